@@ -1,6 +1,6 @@
-//! Measures how long every call takes per unit of its declared cost. Also measures the contracts that take the most
-//! time per unit of gas. Each call runs on a worst-case state in memory. A unit of cost should take at most a
-//! microsecond.
+//! Measures how long every call takes per unit of its declared cost. Also measures the contracts that are slowest
+//! relative to the gas that they use. Each call runs on a worst-case state in memory. A unit of cost should take at
+//! most a microsecond.
 
 // Clippy forbids clocks in this crate, but a benchmark needs a clock.
 #![allow(clippy::disallowed_types)]

@@ -27,7 +27,7 @@ fn block(chain: &MemoryChain) {
     black_box(chain.build(chain.draft(Vec::new())));
 }
 
-/// Runs a block in which an account adds root stake. The account has root dividends on all subnets.
+/// Runs a block in which an account adds root stake. That account has root dividends on all subnets.
 fn root_stake_change(chain: &MemoryChain) {
     let block = BlockContext { number: chain.head.height + 1, author: None, parent_hash: chain.head.id };
     let mut state = Overlay::new(&chain.state);

@@ -1,7 +1,7 @@
-//! Admission: the checks of a transaction, for the mempool and for blocks (peripherals.md section 5).
+//! Admission: the checks that a transaction must pass to enter the mempool or a block (peripherals.md section 5).
 //!
 //! Rules:
-//! 1. Size, network, range of valid heights, nonce, signature and fee are checked here and nowhere else.
+//! 1. Only this module checks a transaction's size, network, range of valid heights, nonce, signature and fee.
 //! 2. The mempool accepts a nonce that is up to [`MAX_NONCE_AHEAD`] above the signer's next nonce. A block executes
 //!    only the transaction with the next nonce.
 //! 3. A call without a fee is admitted only if it would succeed. Otherwise anybody could fill blocks with failing calls
@@ -34,10 +34,10 @@ errors! {
         WrongNetwork "the transaction is signed for another network";
         NotYetValid(from: u64) "the transaction is valid from height {from} on";
         Expired(until: u64) "the transaction was valid until height {until}";
-        BadSignature "the signature is not the signer's";
+        BadSignature "the signature was not made with the signer's key";
         UnknownBlock "the transaction is signed for a block that is not in this chain";
         NonceUsed(next: u64) "the nonce has been used; the next one is {next}";
-        NonceAhead(next: u64) "the nonce is ahead; the next one is {next}";
+        NonceAhead(next: u64) "the nonce is too high; the signer's next nonce is {next}";
         CannotPayFee { needed: Tao, balance: Tao } "the fee is {needed} TAO and the signer has {balance} TAO";
         Call(error: CallError) "{}: {}", error.name(), error.sentence();
     }
@@ -48,7 +48,7 @@ impl InvalidTransaction {
     const fn details(&self) -> (&'static str, Code, &'static str) {
         const ASK_NONCE: &str = "Ask the node for the account's nonce and sign again.";
         match self {
-            Self::TooLarge => ("TooLarge", Code::LimitExceeded, "Send less in one transaction."),
+            Self::TooLarge => ("TooLarge", Code::LimitExceeded, "Send a smaller transaction."),
             Self::WrongNetwork => {
                 let remedy = "Ask the node for its genesis hash and sign again.";
                 ("WrongNetwork", Code::InvalidArgument, remedy)
@@ -129,8 +129,8 @@ pub fn check_body(
     height: u64,
     transaction: &Transaction,
 ) -> Result<(), InvalidTransaction> {
-    // An extrinsic's signature covers the hash of a recent block, its birth block. The state does not contain the hash
-    // of the head yet. So if the birth block is the head, this check is left to block execution.
+    // An extrinsic's signature covers the hash of a recent block, its birth block. The state does not yet contain the
+    // hash of the newest block. If that block is the birth block, the check must wait until block execution.
     if transaction.extrinsic().is_some_and(|extrinsic| extrinsic.birth.saturating_add(1) < height) {
         check_birth(state, height, transaction)?;
     }
@@ -155,8 +155,9 @@ pub(crate) fn check_birth(
 }
 
 impl Extrinsic {
-    /// Whether the extrinsic's birth block is above `head`, or is a different block at the height of `head`. A mempool
-    /// needs this check in addition to [`admit`], which knows only the hashes of the blocks before `head`.
+    /// Whether the extrinsic's birth block conflicts with `head`: it is newer, or it has the same height but another
+    /// hash. A mempool needs this check in addition to [`admit`], which knows only the hashes of the blocks before
+    /// `head`.
     pub fn contradicts(&self, head: &Head) -> bool {
         self.birth > head.height || self.birth == head.height && self.birth_hash != head.id
     }
@@ -175,8 +176,8 @@ pub(crate) fn check(
         return Err(InvalidTransaction::WrongNetwork);
     }
     if let Call::Ethereum { message } = &body.call {
-        // An Ethereum signature does not cover `body.tip`. So the only valid tip is the one that follows from the
-        // signed gas price.
+        // An Ethereum signature does not cover `body.tip`. To prevent tampering, the tip must equal the amount that is
+        // computed from the signed gas price.
         if body.tip != message.tip(&settings.limits) {
             return Err(InvalidTransaction::BadSignature);
         }

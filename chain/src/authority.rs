@@ -1,16 +1,16 @@
 //! Authorities: the accounts that make blocks, with their voting power.
 //!
 //! Rules:
-//! 1. An authority set is a list of accounts with powers; the hash of the set depends on their order.
+//! 1. An authority set is a list of accounts, each with a voting power. The set's hash depends on the list's order.
 //! 2. A quorum is *more than two thirds* of all power; a blocking minority is *more than one third*.
 //! 3. With equal powers, the proposer of a round is the authority at index `(height + round) mod n`. With unequal
-//!    powers, `hash(genesis, height, round) mod total_power` selects the proposer. Each authority is then selected with
-//!    a probability proportional to its power.
+//!    powers, `hash(genesis, height, round) mod total_power` selects the proposer. An authority's chance of being
+//!    selected is then proportional to its power.
 //! 4. A set is chosen in one of two modes ([`ConsensusMode`]). The consensus algorithm uses only the resulting set, and
 //!    does not depend on the mode.
 //!
-//! Deviation: CometBFT selects proposers by priorities that it carries over from round to round. Rule 3 needs no such
-//! state.
+//! Deviation: CometBFT selects proposers by priorities, which it must store from round to round. This chain computes
+//! the proposer without storing anything (rule 3).
 
 use crate::crypto::{AccountId, Domain, Hash};
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -20,8 +20,8 @@ use std::{fmt, str::FromStr};
 /// The account of an authority; the same key is its identity on the peer-to-peer network.
 pub type AuthorityId = AccountId;
 
-/// The maximum number of authorities. It is limited because nodes keep every vote of a round in memory, and
-/// certificates list the votes.
+/// The maximum number of authorities. The limit exists because nodes keep every vote of a round in memory, and
+/// certificates list all votes.
 pub const MAX_AUTHORITIES: usize = 128;
 
 /// How a network chooses its authorities.
@@ -30,7 +30,7 @@ pub const MAX_AUTHORITIES: usize = 128;
 )]
 #[serde(rename_all = "lowercase")]
 pub enum ConsensusMode {
-    /// A list that governance appoints.
+    /// Governance appoints the authorities.
     #[default]
     Authority,
     /// At the end of every era, the candidates with the most TAO staked on root are elected.
@@ -38,7 +38,7 @@ pub enum ConsensusMode {
 }
 
 impl ConsensusMode {
-    /// Its name in files and commands.
+    /// The name of the mode in files and commands.
     pub const fn name(self) -> &'static str {
         match self {
             ConsensusMode::Authority => "authority",
@@ -132,7 +132,8 @@ impl AuthoritySet {
         power * 3 > self.total() * 2
     }
 
-    /// Whether `power` is more than one third of the total, and so includes at least one honest authority.
+    /// Whether `power` is more than one third of the total. A group with that much power is assumed to include an
+    /// honest authority.
     pub fn is_blocking(&self, power: u128) -> bool {
         power * 3 > self.total()
     }
@@ -221,7 +222,7 @@ mod tests {
             *turns.entry(set.proposer(&Hash::ZERO, height, 0).expect("not empty")).or_insert(0u32) += 1;
         }
         let small = turns[&AccountId([1; 32])];
-        assert!((400..600).contains(&small), "a quarter of 2,000 is 500, not {small}");
+        assert!((400..600).contains(&small), "expected about 500 of 2,000 turns, got {small}");
     }
 
     #[test]
@@ -249,7 +250,8 @@ mod tests {
             let set = AuthoritySet::new((0..).zip(powers).map(|(id, power)| authority(id, power)));
             for power in 0..=set.total() {
                 let rest = set.total() - power;
-                prop_assert!(!(set.is_quorum(power) && set.is_blocking(rest) && set.is_quorum(rest)));
+                // Two groups with this power have at least `power - rest` in common.
+                prop_assert!(!set.is_quorum(power) || set.is_blocking(power - rest));
                 prop_assert_eq!(set.is_quorum(power), !set.is_blocking(rest) && power * 3 != set.total() * 2);
             }
         }

@@ -21,7 +21,7 @@ use x25519_dalek::{X25519_BASEPOINT_BYTES, x25519};
 /// The number of bytes that sealing adds to a payload: the one-time public key and the authentication tag.
 pub const SEAL_BYTES: usize = 32 + 16;
 
-/// The secret of the round of `height`. It is derived from public data, so that a network needs no external service.
+/// The secret of the beacon round at `height`. It is derived from public data, so a network needs no external service.
 pub fn round_secret(genesis: &Hash, height: u64) -> [u8; 32] {
     Hash::of_value(Domain::SEED, &("beacon", genesis, height)).0
 }
@@ -31,8 +31,8 @@ pub fn round_key(genesis: &Hash, round: u64) -> [u8; 32] {
     x25519(round_secret(genesis, round), X25519_BASEPOINT_BYTES)
 }
 
-/// Seals `payload` to the round with this public key. `entropy` must be unpredictable; it may be used again for other
-/// payloads or rounds.
+/// Seals `payload` to the round with this public key. `entropy` must be unpredictable. The same `entropy` can safely be
+/// reused for other payloads or rounds.
 ///
 /// ```
 /// use taonet_chain::{Hash, beacon::{LocalBeacon, Opened, round_key, seal}};
@@ -84,8 +84,8 @@ impl LocalBeacon {
     }
 }
 
-/// Derives the cipher from the one-time public key and the Diffie-Hellman secret. The round's key needs no separate
-/// argument, because `shared` depends on it.
+/// Derives the cipher from the one-time public key and the Diffie-Hellman secret. The round's key is not an argument,
+/// because `shared` is already derived from it.
 fn cipher(public: &[u8; 32], shared: &[u8; 32]) -> ChaCha20Poly1305 {
     ChaCha20Poly1305::new(&Hash::of_value(Domain::SEAL, &(public, shared)).0.into())
 }
@@ -121,7 +121,7 @@ mod tests {
             seal(&other, &[1; 32], b"row"),
         ];
         let publics: std::collections::BTreeSet<&[u8]> = seals.iter().map(|sealed| &sealed[..32]).collect();
-        assert_eq!(publics.len(), seals.len(), "no key seals twice");
+        assert_eq!(publics.len(), seals.len(), "each seal must use a different one-time key");
     }
 
     proptest! {

@@ -5,8 +5,8 @@
 //!    block is a vote for its result.
 //! 2. The id of a block is the hash of its header. The header contains neither the consensus round nor the certificate.
 //!    So a block keeps its id when it is proposed again in a later round.
-//! 3. Every transaction of a block has one receipt, in the same order. The header commits to the receipts together with
-//!    the events of their transactions.
+//! 3. Every transaction of a block has one receipt, in the same order. The header commits to each receipt and to the
+//!    events of its transaction.
 
 use crate::{
     authority::{AuthorityId, AuthoritySet},
@@ -29,17 +29,17 @@ pub struct Header {
     /// When the block was proposed, in milliseconds since the Unix epoch. It is at least one slot after the parent's
     /// timestamp.
     pub timestamp_ms: u64,
-    /// The authority that built it.
+    /// The authority that built the block.
     pub proposer: AuthorityId,
     /// The id of the previous block.
     pub parent: BlockId,
     /// The root of the state tree after this block.
     pub state_root: Hash,
-    /// The hash of the list of its transactions' hashes.
+    /// The hash of the list of the block's transaction hashes.
     pub transactions_root: Hash,
-    /// The hash of the list of its receipts' hashes.
+    /// The hash of the list of the block's receipt hashes.
     pub receipts_root: Hash,
-    /// The hash of its evidence.
+    /// The hash of the block's evidence.
     pub evidence_root: Hash,
     /// The hash of the authority set that decides this block.
     pub authorities: Hash,
@@ -57,7 +57,7 @@ impl Header {
     }
 }
 
-/// A header with the evidence and the transactions that it commits to.
+/// A block: a header, evidence, and transactions.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Block {
     /// The header.
@@ -74,8 +74,8 @@ impl Block {
         self.header.id()
     }
 
-    /// Whether the transactions and the evidence match their roots in the header. Only then does the id identify the
-    /// whole block.
+    /// Whether the transactions and the evidence match their roots in the header. If they match, the id identifies the
+    /// whole block and not only its header.
     pub fn is_whole(&self) -> bool {
         self.checked_ids().is_some()
     }
@@ -93,11 +93,11 @@ impl Block {
 pub struct CommittedBlock {
     /// The block.
     pub block: Block,
-    /// Precommits of more than two thirds of the power.
+    /// Precommits from authorities with more than two thirds of the voting power.
     pub certificate: Certificate,
 }
 
-/// The head of the chain. Together with the state, it is enough to build or check the next block.
+/// The head of the chain. The head and the state are enough to build or check the next block.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Head {
     /// The height of the newest block.
@@ -106,13 +106,13 @@ pub struct Head {
     pub id: BlockId,
     /// Its timestamp, in milliseconds since the Unix epoch.
     pub timestamp_ms: u64,
-    /// The state root after it.
+    /// The state root after the newest block.
     pub state_root: Hash,
     /// The authorities that decide the next height.
     pub authorities: AuthoritySet,
 }
 
-/// The data of the current block that calls and the per-block logic ([`crate::step`]) can read.
+/// Data about the current block. It is available to every call and to the per-block logic ([`crate::step`]).
 #[derive(Clone, Copy, Debug)]
 pub struct BlockContext {
     /// The number of the block.
@@ -132,10 +132,10 @@ pub struct Receipt {
     pub result: Result<(), CallError>,
     /// What the signer paid to the block's author, tip included.
     pub fee: Tao,
-    /// The index of its first event among the events of the block.
+    /// The index of the transaction's first event in the block's list of events.
     pub first_event: u32,
-    /// The number of its events. A failed call has at most one event, which reports either a fee paid in alpha or the
-    /// gas used.
+    /// The number of events that the transaction emitted. A failed call has at most one event, which reports either a
+    /// fee paid in alpha or the gas used.
     pub event_count: u32,
 }
 

@@ -4,8 +4,8 @@
 //! 1. Each row of the `calls!` table below defines one call: its number, its name on the public network, its fields,
 //!    its cost, and its flags. The module [`calls`](crate::calls) executes the calls.
 //! 2. The number of a call never changes, because signed and stored transactions contain it.
-//! 3. A unit of cost is about a microsecond of work. Fees and the limits of blocks are based on this unit. Some calls
-//!    cost more for each stored entry that they move ([`cost_of_entries`](crate::fees::cost_of_entries)).
+//! 3. A unit of cost is about a microsecond of work. Fees and block limits are based on this unit. Some calls cost more
+//!    for each stored entry that they move ([`cost_of_entries`](crate::fees::cost_of_entries)).
 
 use crate::{
     authority::{Authority, ConsensusMode},
@@ -27,7 +27,7 @@ enum Flag {
     Development,
     /// A coldkey can make the call even after it has announced a swap.
     DuringSwap,
-    /// Anybody can make the call in safe mode, an emergency state that pauses the calls that move value.
+    /// Anybody can make the call in safe mode. Safe mode is an emergency pause of all calls that move value.
     Safe,
     /// The call is administrative. In safe mode, only governance (the sudo account) can make it.
     Governing,
@@ -74,15 +74,15 @@ calls! {
     1 transfer_keep_alive TransferKeepAlive { to: AccountId, amount: Tao } costs 100;
     /// Moves all TAO to another account. With `keep_alive`, the signer keeps the existential deposit.
     2 transfer_all TransferAll { to: AccountId, keep_alive: bool } costs 100;
-    /// Makes several calls. An inner call fails if it would incur an extra cost for state entries (rule 3).
+    /// Makes several calls. A call with an extra cost for stored entries (rule 3) fails inside a batch.
     3 batch Batch { calls: Vec<Inner>, mode: BatchMode } costs with_calls(100, calls);
     /// Does nothing, except that its bytes are recorded in the block.
     4 remark Remark { bytes: Vec<u8> } costs 100, Safe;
     /// Runs an Ethereum transaction ([`contracts`](crate::contracts)). The sender's Ethereum key signs it.
     5 ethereum_transact Ethereum { message: Box<Message> } costs message.gas_limit.div_ceil(GAS_PER_COST);
 
-    // Stake (staking.md sections 1 to 7 and 9). `limit` is a price in RAO per whole alpha. If the whole amount cannot
-    // trade within the limit, the call fails, or trades only a part if `allow_partial` is set.
+    // Stake (staking.md sections 1 to 7 and 9). `limit` is a price in RAO per whole alpha. The call fails unless the
+    // whole amount can trade within the limit. With `allow_partial`, it trades a part instead.
 
     /// Stakes TAO of the signer with a hotkey on a subnet.
     10 add_stake AddStake { hotkey: AccountId, netuid: u16, amount: Tao } costs 400 + on_root(*netuid);
@@ -114,10 +114,10 @@ calls! {
         destination_coldkey: AccountId, hotkey: AccountId, origin_netuid: u16, destination_netuid: u16,
         amount: Alpha, min_received: Alpha
     } costs 800 + on_root(*origin_netuid) + on_root(*destination_netuid);
-    /// Moves stake with a hotkey to another subnet.
+    /// Moves stake to another subnet, keeping the same hotkey.
     19 swap_stake SwapStake { hotkey: AccountId, origin_netuid: u16, destination_netuid: u16, amount: Alpha }
         costs 800 + on_root(*origin_netuid) + on_root(*destination_netuid);
-    /// Moves stake with a hotkey to another subnet. `limit` is the lowest accepted value of
+    /// Like `SwapStake`, but with a price limit. `limit` is the lowest accepted value of
     /// `origin_price / destination_price`, multiplied by 10^9.
     20 swap_stake_limit SwapStakeLimit {
         hotkey: AccountId, origin_netuid: u16, destination_netuid: u16, amount: Alpha, limit: u64, allow_partial: bool
@@ -141,7 +141,7 @@ calls! {
 
     /// Creates a subnet at its lock cost. The hotkey gets UID 0.
     30 register_network RegisterNetwork { hotkey: AccountId } costs 10_000;
-    /// Starts a subnet: its token can be traded and it emits.
+    /// Starts a subnet, which enables emission and trading of its token.
     31 start_call StartCall { netuid: u16 } costs 200;
     /// Creates a subnet with an identity.
     32 register_network_with_identity RegisterNetworkWithIdentity {
@@ -158,8 +158,8 @@ calls! {
     36 trigger_epoch TriggerEpoch { netuid: u16 } costs 200;
     /// Changes the owner hotkey of a subnet.
     38 set_sn_owner_hotkey SetOwnerHotkey { netuid: u16, hotkey: AccountId } costs 300, Governing;
-    /// Lets the owner of a subnet lower its maximum number of UIDs to `max_n`. If there are more neurons, those that
-    /// earned least are removed.
+    /// Lets the owner of a subnet lower its maximum number of UIDs to `max_n`. If there are too many neurons, the
+    /// lowest earners are removed.
     39 sudo_trim_to_max_allowed_uids TrimSubnet { netuid: u16, max_n: u16 } costs 10_000, Governing;
 
     // Neurons (registration.md sections 2 to 6, peripherals.md section 1).
@@ -194,8 +194,8 @@ calls! {
     /// Reveals committed weights.
     63 reveal_weights RevealWeights { netuid: u16, mechanism: u8, reveal: Reveal }
         costs 300 + reveal.uids.len() as u64, Free, Safe;
-    /// Reveals several commits in mechanism 0. If one reveal fails, all fail. Each reveal costs as much as a full row
-    /// of weights. The call fails early if it has more reveals than the signer has commits.
+    /// Reveals several commits in mechanism 0. If one reveal fails, all fail. Each reveal is priced as if it had a
+    /// weight for every UID. The call fails early if it has more reveals than the signer has commits.
     64 batch_reveal_weights BatchRevealWeights { netuid: u16, reveals: Vec<Reveal> }
         costs 200 + 400 * reveals.len() as u64, Free, Safe;
     /// Commits to encrypted weights, which the chain decrypts by itself later. `commit` is a
@@ -248,8 +248,8 @@ calls! {
     82 enter_safe_mode EnterSafeMode costs 100, Safe;
     /// Lets governance end safe mode early.
     83 leave_safe_mode LeaveSafeMode costs 100, Governing;
-    /// Limits how much can leave the signer's account in a day, and names a *rescuer*, a key that can freeze the
-    /// account. The cost covers storing every subnet's alpha price, which is used to value outgoing alpha.
+    /// Sets the signer's daily spending limit and its *rescuer*, a key that can freeze the account. The call also
+    /// stores every subnet's alpha price, so that spent alpha can be counted in TAO.
     84 set_guard SetGuard { daily: Option<Tao>, rescuer: Option<AccountId> } costs 1_000, Safe;
     /// Freezes a coldkey until governance resets or swaps it; signed by the coldkey or its rescuer.
     85 freeze_coldkey FreezeColdkey { coldkey: AccountId } costs 1_500, Safe;
@@ -368,7 +368,8 @@ impl Call {
     /// Whether the call has no fee. Such a call can enter a block only if it succeeds.
     pub fn is_free(&self) -> bool {
         match self {
-            // An oversized certificate is ignored, not rejected. The fee stops it from wasting block space for free.
+            // An oversized certificate is ignored, not rejected. Such a call pays a fee, so that nobody can fill blocks
+            // for free.
             Call::ServeAxonTls { certificate, .. } => certificate.len() <= MAX_CERTIFICATE_BYTES,
             Call::DevImpersonate { call, .. } => call.call().is_free(),
             _ => self.has(Flag::Free),
@@ -412,7 +413,8 @@ impl Call {
         }
     }
 
-    /// If the call removes alpha from a stake, returns that stake's hotkey and netuids. The stake can then pay the fee.
+    /// If the call removes alpha from a stake, returns that stake's hotkey and netuids. The fee of such a call can be
+    /// paid from that stake.
     pub(crate) fn stake_taken(&self) -> Option<(&AccountId, RangeInclusive<u16>)> {
         match self {
             Call::RemoveStake { hotkey, netuid, .. }
@@ -437,8 +439,8 @@ pub(crate) const FIRST_DEVELOPMENT_CALL: u8 = 150;
 /// The call numbers of `Batch` and `Propose`.
 const WITH_CALLS: [u8; 2] = [3, 73];
 
-/// A call inside a batch, a proposal or a development call. It cannot itself be any of these three, and the decoder
-/// enforces that. So calls nest only one level deep, and no input can cause deep recursion in the decoder.
+/// A call inside a batch, a proposal or a development call. The decoder rejects these three kinds of call as inner
+/// calls. So calls nest only one level deep, and no input can cause deep recursion.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize)]
 pub struct Inner(Box<Call>);
 
@@ -460,7 +462,7 @@ impl BorshDeserialize for Inner {
     fn deserialize_reader<R: io::Read>(reader: &mut R) -> io::Result<Inner> {
         let number = u8::deserialize_reader(reader)?;
         if number >= FIRST_DEVELOPMENT_CALL || WITH_CALLS.contains(&number) {
-            let error = "a batch, a proposal or a development call inside another call";
+            let error = "a batch, a proposal or a development call cannot be inside another call";
             return Err(io::Error::new(io::ErrorKind::InvalidData, error));
         }
         Ok(Inner(Box::new(Call::deserialize_variant(reader, number)?)))
@@ -475,7 +477,7 @@ pub enum BatchMode {
     Stop,
     /// The whole batch fails.
     All,
-    /// The other calls are made nevertheless.
+    /// The other calls still run.
     Force,
 }
 
@@ -492,8 +494,8 @@ pub struct Reveal {
 /// A payer's signed promise to pay a miner from a [payment channel](crate::ledger::channels).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
 pub struct Voucher {
-    /// A number that changes whenever a development network is reverted to a checkpoint. Only miners and payers check
-    /// it, because the chain state does not contain it.
+    /// A number that changes whenever a development network is reverted to a checkpoint. Miners and payers check this
+    /// number. The chain cannot, because its state does not contain the current number.
     pub branch: u32,
     /// The price of the current request plus the prices of all earlier requests in this channel.
     pub total: Tao,
@@ -518,7 +520,7 @@ pub struct AxonInfo {
     pub protocol: u8,
 }
 
-/// The address at which a hotkey serves Prometheus metrics. The fields are those of [`AxonInfo`].
+/// The address at which a hotkey serves Prometheus metrics. The fields mean the same as in [`AxonInfo`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
 #[allow(missing_docs)]
 pub struct PrometheusInfo {

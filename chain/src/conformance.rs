@@ -5,7 +5,7 @@
 //! module replays those writes.
 //!
 //! Rules:
-//! 1. No call, block or node uses this module: the state of a chain follows from its genesis and its blocks alone.
+//! 1. Nodes never use this module. The state of a real chain depends only on its genesis and its blocks.
 //! 2. A write checks only that its target exists, not permissions, times or ranges. So a write such as [`Write::Pool`]
 //!    can break the invariants of economics.md section 5.
 
@@ -38,18 +38,18 @@ pub enum Write {
     Pool { netuid: u16, tao: Tao, alpha: Alpha, alpha_out: Alpha, moving_price: I96F32 },
     /// Sets the moving price.
     MovingPrice { netuid: u16, price: I96F32 },
-    /// Sets the fraction of the last epoch's incentive that was withheld from the owner's miners.
+    /// Sets the fraction of the last epoch's incentive that was withheld because the subnet owner's miners earned it.
     MinerBurned { netuid: u16, fraction: U96F32 },
     /// Sets the price of a registration.
     Burn { netuid: u16, price: Tao },
-    /// Links a child to its parent without the cool-down. A proportion of `u64::MAX` is 100%.
+    /// Links a child to its parent immediately, without the usual waiting period. A proportion of `u64::MAX` is 100%.
     ChildLink { netuid: u16, parent: AccountId, child: AccountId, proportion: u64 },
     /// Sets the childkey take of a hotkey, in 65,535ths.
     ChildkeyTake { netuid: u16, hotkey: AccountId, take: u16 },
 }
 
 /// Stores the emission of each neuron in a recorded epoch. These amounts decide which neuron a registration replaces.
-/// If this chain ran the epoch itself, each stored amount would differ by at most one unit.
+/// The recorded amounts differ by at most one unit from the amounts that this chain would compute.
 pub fn record_epoch(state: &mut Overlay<'_>, netuid: u16, recorded: &[Earnings]) {
     let emission = |earned: &Earnings| earned.incentive.units().saturating_add(earned.dividend);
     epochs::set_emission(state, netuid, &recorded.iter().map(emission).collect());
@@ -147,7 +147,7 @@ mod tests {
         let mut state = Overlay::new(&chain.state);
         let before = issuance::issuance(&state).total;
         let (account, amount) = (account("//nobody"), Tao::new(500));
-        write(&mut state, Write::Fund { account, amount }).expect("the cap is far");
+        write(&mut state, Write::Fund { account, amount }).expect("the supply is far below its cap");
         assert_eq!(accounts::balance(&state, &account), amount);
         assert_eq!(issuance::issuance(&state).total, before.saturating_add(amount));
         assert_eq!(violations(&state), []);
@@ -218,7 +218,7 @@ mod tests {
             neurons::neurons(&state, 1).into_iter().zip(incentives).map(earned).collect();
         record_epoch(&mut state, 1, &recorded);
         let register = Call::BurnedRegister { netuid: 1, hotkey: account("//new") };
-        call(&mut state, 5, "//Eve", &register).expect("somebody can go");
+        call(&mut state, 5, "//Eve", &register).expect("a neuron can be replaced");
         assert_eq!(neurons::uid(&state, 1, &account("//new")), Some(3));
     }
 }

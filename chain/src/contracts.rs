@@ -6,17 +6,17 @@
 //!    to whole RAO, and the receiving contract sees the rounded amount.
 //! 2. Contracts move TAO and stake only through [`dispatch`](crate::dispatch). So daily spending limits (guards) and
 //!    freezes also apply to contracts. While the network is paused (safe mode), no Ethereum transaction enters a block.
-//! 3. Other calls are priced in units of cost, and one unit equals [`GAS_PER_COST`] gas. So gas has a constant base
-//!    price, and counts towards the block's cost limit. A transaction's gas limit must fit into the block, and the
-//!    sender pays for it in advance. Unused gas is refunded to the sender, and does not count towards the block's
-//!    limit.
+//! 3. Native calls are priced in units of cost, and one unit equals [`GAS_PER_COST`] gas. A unit of cost has a constant
+//!    price, so the base price of gas is constant too. Gas counts towards the block's cost limit. A transaction's gas
+//!    limit must fit into the block, and the sender pays for it in advance. Unused gas is refunded to the sender, and
+//!    does not count towards the block's limit.
 //! 4. A failed transaction only pays its fee, raises the nonce, and emits the event that says why it failed.
 //! 5. The Ethereum hash of a transaction does not cover the sender field that this chain adds. So blocks and mempools
 //!    identify transactions by [`Transaction::id`] instead.
 //! 6. Each block has a budget of [execution gas](params::Settings::execution_gas), which all its contracts share. The
-//!    budget ensures that they finish within the slot time. A transaction's gas limit can exceed this budget, and the
-//!    excess is called the *reservoir*. The reservoir can pay only for deployed code and new storage words. These cost
-//!    much gas but little time.
+//!    budget ensures that the contracts finish within the slot time. A transaction's gas limit can exceed this budget,
+//!    and the excess is called the *reservoir*. The reservoir can pay only for deployed code and new storage words.
+//!    Both need a lot of gas but little time.
 
 mod abi;
 mod backend;
@@ -48,7 +48,8 @@ use taonet_subnets::amount::Tao;
 /// The gas that every transaction uses.
 const TRANSACTION_GAS: u64 = 21_000;
 
-/// How many gas limits [`estimate_gas`] tries. If none of them works, it returns the highest possible limit.
+/// The number of different gas limits to try in [`estimate_gas`]. If none works, that function returns the highest
+/// possible limit.
 const ESTIMATES: usize = 3;
 
 /// The block in which a message runs.
@@ -62,7 +63,7 @@ pub struct Environment {
 /// The result of a message.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Execution {
-    /// Whether it succeeded.
+    /// Whether the message succeeded.
     pub result: Result<(), CallError>,
     /// The receiver, or the address of the new contract.
     pub to: Address,
@@ -101,10 +102,10 @@ impl Message {
     }
 }
 
-/// Decodes the bytes that an Ethereum wallet sent. `genesis` and `limits` are those of the receiving network.
+/// Decodes the bytes that an Ethereum wallet sent. `genesis` and `limits` describe the receiving network.
 ///
 /// # Errors
-/// Why the bytes are not a transaction.
+/// Fails if the bytes are not a valid transaction.
 pub fn decode(genesis: Hash, limits: &Limits, bytes: &[u8]) -> Result<Transaction, Error> {
     let (nonce, message, signature) = ethereum::decode(bytes)?;
     let body = Body::ethereum(genesis, nonce, message.tip(limits), message);
@@ -131,7 +132,7 @@ pub fn simulate(state: &dyn StateRead, environment: Environment, message: &Messa
 /// A gas limit with which a message succeeds. The limit includes a margin, because the ledger changes in every block.
 ///
 /// # Errors
-/// If the message fails even with its own gas limit, returns that failed execution.
+/// If the message fails even with `message.gas_limit`, returns that failed execution.
 pub fn estimate_gas(
     state: &dyn StateRead,
     environment: Environment,
@@ -145,7 +146,8 @@ pub fn estimate_gas(
     }
     let reserve = if full.gas_used == machine::least_gas(message) { 0 } else { full.gas_used / 4 };
     let limits = std::iter::successors(full.gas_used.checked_add(reserve), |gas| gas.checked_mul(2));
-    // With less gas an inner call can fail while the message succeeds. So the number of events must match too.
+    // With less gas, an inner call can fail even though the message succeeds. Comparing the number of events detects
+    // this.
     let is_same = |other: Execution| other.result.is_ok() && other.events.len() == full.events.len();
     Ok(limits.take(ESTIMATES).find(|gas| *gas < most && is_same(run(*gas))).unwrap_or(most))
 }
@@ -174,7 +176,7 @@ pub fn transact(
         .map_err(|_| InvalidTransaction::CannotPayFee { needed: prepaid, balance })?;
     guards::spend(state, &body.signer, prepaid, environment.block.number);
     let mut execution = machine::run(state, environment, message, message.gas_limit);
-    // The EVM normally raises the nonce itself. It does not if it rejects the message before running it.
+    // The EVM raises the nonce itself, except when it rejects a message without running it.
     if accounts::nonce(state, &body.signer) == body.nonce {
         accounts::count_transaction(state, &body.signer);
     }

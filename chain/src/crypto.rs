@@ -1,11 +1,11 @@
 //! Hashes, accounts with their addresses, and signatures.
 //!
 //! Rules:
-//! 1. Every hash is a keyed blake3 hash, and its key is a [`Domain`]. So hashes of different kinds of data cannot
-//!    collide.
+//! 1. Every hash is a keyed blake3 hash. Each kind of data has its own key, called a [`Domain`], so hashes of different
+//!    kinds of data cannot collide.
 //! 2. A signature covers `Hash::of(domain, bytes)`, not the bytes themselves.
-//! 3. All nodes must accept exactly the same signatures. So ed25519 signatures are always checked with `verify_strict`,
-//!    and never in batches.
+//! 3. All nodes must accept exactly the same signatures, but ed25519 verification methods disagree on edge cases.
+//!    Signatures are therefore always checked with `verify_strict`, and never in batches.
 //! 4. An account is 32 bytes. A user's account is a public key. The key is ed25519, or sr25519 for users who sign
 //!    extrinsics ([`crate::extrinsic`]). A subnet's account has no key, so no signature is valid for it.
 //! 5. The address of an account is its SS58 form (keys-and-axons.md section 1): `base58(42 ‖ account ‖ checksum)`. The
@@ -54,19 +54,20 @@ impl Domain {
     pub const STATE_NODE: Domain = Domain(b"taonet.state-node...............");
     /// The seed that selects the proposer of a round when the authorities have unequal powers.
     pub const PROPOSER: Domain = Domain(b"taonet.proposer.................");
-    /// A message between nodes; its hash is its id in gossip.
+    /// A message between nodes. The hash serves as the message id in gossip.
     pub const MESSAGE: Domain = Domain(b"taonet.message..................");
     /// The cipher key of a timelock-encrypted payload.
     pub const SEAL: Domain = Domain(b"taonet.seal.....................");
-    /// A payment channel; its hash is its account.
+    /// A payment channel. The hash serves as the channel's account.
     pub const CHANNEL: Domain = Domain(b"taonet.channel..................");
-    /// The total that a payer owes a miner.
+    /// A voucher: a signed statement of the total that a payer owes a miner.
     pub const VOUCHER: Domain = Domain(b"taonet.voucher..................");
     /// A paid request from a customer to a miner.
     pub const QUESTION: Domain = Domain(b"taonet.question.................");
-    /// A miner's reply to such a request.
+    /// A miner's reply to a paid request.
     pub const ANSWER: Domain = Domain(b"taonet.answer...................");
-    /// Seeds that are derived from public data, for the built-in miners and validators and for the timelock beacon.
+    /// Seeds that are derived from public data. The built-in miners, the built-in validators and the timelock beacon
+    /// use such seeds.
     pub const SEED: Domain = Domain(b"taonet.seed.....................");
 }
 
@@ -128,7 +129,7 @@ impl<'de> Deserialize<'de> for Hash {
     }
 }
 
-/// An ed25519 signature, 64 bytes.
+/// An ed25519 or sr25519 signature, 64 bytes.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, BorshSerialize, BorshDeserialize)]
 pub struct Signature(pub [u8; 64]);
 
@@ -159,7 +160,7 @@ impl<'de> Deserialize<'de> for Signature {
     }
 }
 
-/// An account: an ed25519 public key, or the keyless account of a subnet. Its text form is its SS58 address.
+/// An account: a public key, or a keyless account such as a subnet's. An account is written as an SS58 address.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, BorshSerialize, BorshDeserialize)]
 pub struct AccountId(pub [u8; 32]);
 
@@ -184,7 +185,7 @@ impl AccountId {
         VerifyingKey::from_bytes(&self.0).is_ok_and(|key| key.verify_strict(bytes, &signature).is_ok())
     }
 
-    /// Whether this account signed `bytes` with sr25519, as the wallets of the public network do.
+    /// Whether this account signed `bytes` with sr25519, as Bittensor wallets do.
     pub fn verify_sr25519(&self, bytes: &[u8], signature: &Signature) -> bool {
         let key = schnorrkel::PublicKey::from_bytes(&self.0);
         let signature = schnorrkel::Signature::from_bytes(&signature.0);
@@ -225,9 +226,9 @@ impl Keypair {
         Signature(self.0.sign(bytes).to_bytes())
     }
 
-    /// Returns a valid signature from which **anybody can compute the secret key**. The secret scalar is used as the
-    /// nonce, so `R` equals the public key. That saves the slow curve multiplication in signing (RFC 8032
-    /// section 5.1.6).
+    /// Returns a valid signature from which **anybody can compute the secret key**. Signing normally needs a slow curve
+    /// multiplication to compute `R = nonce * B` (RFC 8032 section 5.1.6). This method uses the secret scalar as the
+    /// nonce, so `R` is simply the public key.
     pub(crate) fn sign_revealing_key(&self, domain: Domain, bytes: &[u8]) -> Signature {
         let (secret, public) = (self.0.to_scalar(), self.account().0);
         let challenge = Sha512::digest([public, public, Hash::of(domain, bytes).0].as_flattened());
@@ -269,7 +270,7 @@ impl Sr25519Keypair {
         self.0.to_bytes()
     }
 
-    /// The secret key in the form of wallet files: 64 bytes.
+    /// The 64-byte secret key, as wallet files store it.
     pub fn secret(&self) -> [u8; 64] {
         self.expand().to_bytes()
     }
@@ -280,7 +281,7 @@ impl Sr25519Keypair {
     }
 }
 
-/// The secret sr25519 key of a wallet of the public network.
+/// A secret sr25519 key from a Bittensor wallet.
 #[derive(Clone)]
 pub struct WalletKey(Box<schnorrkel::Keypair>);
 
@@ -327,7 +328,7 @@ impl rand_core::RngCore for NoEntropy {
 
 impl rand_core::CryptoRng for NoEntropy {}
 
-/// The sr25519 signing context that the wallets of the public network use.
+/// The sr25519 signing context that Bittensor wallets use.
 const SR25519_CONTEXT: &[u8] = b"substrate";
 
 /// The SS58 prefix of an address.
@@ -397,7 +398,7 @@ mod tests {
             ("0OIl", Error::NotBase58),
             ("5FA9nQDVg267DEd8m1ZypXLBnvN7SFxYwV7ndqSYGiN9TTp", Error::NotAnAccount),
             ("5FA9nQDVg267DEd8m1ZypXLBnvN7SFxYwV7ndqSYGiN9TTpv", Error::Checksum),
-            // The same key with another network's prefix.
+            // A valid address with another network's prefix.
             ("15oF4uVJwmo4TdGW7VfQxNLavjCXviqxT9S1MgbjMNHr6Sp5", Error::NotAnAccount),
         ];
         for (text, error) in table {

@@ -1,5 +1,5 @@
-//! The errors of calls (events-errors.md section 2). Each error has the same name as on the public network, and a
-//! stable number.
+//! The errors of calls (events-errors.md section 2). Each error has a stable number, and the same name as on the public
+//! Bittensor network.
 //!
 //! Rules:
 //! 1. A name has the same meaning as on the public network; tools and test vectors rely on that.
@@ -47,10 +47,10 @@ macro_rules! codes {
         }
 
         impl Code {
-            /// All of them.
+            /// All codes.
             pub const ALL: &[Code] = &[$(Code::$name),*];
 
-            /// Its name.
+            /// The name of the code, such as `rate_limited`.
             pub const fn text(self) -> &'static str {
                 match self { $(Code::$name => $text),* }
             }
@@ -95,10 +95,10 @@ macro_rules! call_errors {
         }
 
         impl CallError {
-            /// All of them, by number.
+            /// All errors, sorted by number.
             pub const ALL: &[CallError] = &[$(CallError::$name),*];
 
-            /// The public network's name.
+            /// The name of the error, as on the public network.
             pub const fn name(self) -> &'static str {
                 match self { $(CallError::$name => stringify!($name)),* }
             }
@@ -122,13 +122,13 @@ macro_rules! call_errors {
 }
 
 call_errors! {
-    // Who may do what.
+    // Permissions.
     100 BadOrigin NotAuthorized "The caller does not have the right to do this."
-        "Sign with the subnet owner's coldkey or with the sudo account, whichever the call asks for.";
+        "Sign with the key that the call requires: the subnet owner's coldkey or the sudo account.";
     101 NonAssociatedColdKey NotAuthorized "This coldkey does not own the hotkey."
         "Sign with the coldkey that registered the hotkey, or use another hotkey.";
     102 HotKeyAccountNotExists NotFound "No coldkey owns this hotkey."
-        "Check the address; it exists once it is registered somewhere, or after `taonet wallet associate-hotkey`.";
+        "Check the address. To give the hotkey an owner, register it or run `taonet wallet associate-hotkey`.";
     103 HotKeyNotRegisteredInSubNet NotRegistered "The hotkey has no UID on this subnet."
         "Register it there first.";
     104 HotKeyNotRegisteredInNetwork NotRegistered "The hotkey has no UID on this subnet."
@@ -136,99 +136,99 @@ call_errors! {
     105 CannotUseSystemAccount InvalidArgument "This account belongs to the network and has no key."
         "Use an ordinary key.";
     106 CallDisabled Disabled "This call is switched off on this network."
-        "Development calls need a genesis that says dev; a parameter that is fixed or built in cannot be set.";
+        "Development calls need dev = true in the genesis. Fixed and built-in parameters cannot be set.";
     107 TooManyHotkeys LimitExceeded
-        "The coldkey has owned or staked to as many hotkeys as it may: 512, half of which others can give it."
-        "Use another coldkey or a known hotkey. For a swap, the new coldkey signs `taonet tx accept-coldkey-swap`.";
+        "The coldkey's list of hotkeys is full. The limit is 512, or 256 when another account adds the hotkey."
+        "Use a hotkey from the list. For a coldkey swap, let the new coldkey run `taonet tx accept-coldkey-swap`.";
     108 TooMuchForABlock LimitExceeded
         "The call would move more stakes or locks than a block has room for."
-        "Swap a hotkey subnet by subnet, or use swap_hotkey_v2 with keep_stake; unstake before you swap a coldkey.";
+        "Swap a hotkey on one subnet at a time, or with keep_stake. Before a coldkey swap, remove some stakes.";
 
     // Money.
     200 NotEnoughBalanceToStake InsufficientBalance "The coldkey's free balance is too low."
         "Use a smaller amount or fund the coldkey.";
     201 InsufficientBalance InsufficientBalance
-        "The balance is too low for this payment while keeping what the account needs to exist."
+        "The balance is too low to make this payment and keep the existential deposit."
         "Use a smaller amount or fund the account.";
     202 BelowMinimum InvalidArgument
-        "The payment would leave its receiver with an account below the existential deposit of 500 rao."
+        "The receiver's balance would be below the existential deposit of 500 rao."
         "Pay at least 500 rao to an account that does not exist yet.";
     203 AmountTooLow InvalidArgument "The amount is zero, below the minimum stake plus fee, or worth too little."
         "Use a larger amount; see min_stake. A smaller stake can be sold only as a whole.";
     204 NotEnoughStakeToWithdraw InsufficientBalance "The stake is smaller than the amount."
         "Use at most the stake you hold with this hotkey on this subnet.";
     205 InsufficientLiquidity InsufficientLiquidity
-        "The pool cannot fill this order, or it is above a thousand times the reserve, or too small for a share."
+        "The pool cannot fill this order. The amount may exceed 1,000 times the reserve, or be too small."
         "Use another amount; look at the reserves of the subnet's pool.";
     206 SlippageTooHigh InsufficientLiquidity "The whole order cannot be filled within the limit price."
-        "Allow partial filling, use a smaller amount or a looser limit.";
+        "Allow a partial fill, use a smaller amount, or loosen the limit.";
     207 SubtokenDisabled SubtokenDisabled "The subnet has not been started, so its token cannot be traded."
-        "The owner starts it with the start call.";
+        "Wait until the subnet's owner calls start_call.";
     208 TransferDisallowed Disabled "Stake of this subnet cannot be given to others."
         "Ask the subnet's owner to set transfers_enabled, or move the stake under your own coldkey.";
-    209 SameNetuid InvalidArgument "The stake is already there: coldkey, hotkey and subnet are the same."
+    209 SameNetuid InvalidArgument "Origin and destination have the same coldkey, hotkey and subnet."
         "Name another destination.";
     210 CannotBurnOrRecycleOnRootSubnet InvalidArgument "Root has no alpha that could be burned or recycled."
         "Name a subnet above 0.";
-    211 SameAutoStakeHotkeyAlreadySet AlreadyExists "This hotkey is already the one that the miners stake with."
+    211 SameAutoStakeHotkeyAlreadySet AlreadyExists "This hotkey is already the auto-stake hotkey."
         "Nothing to do.";
 
     // Takes.
     240 DelegateTakeTooLow InvalidArgument
-        "The take is below the minimum, or not a change in the direction of the call."
+        "The take is below the minimum, or this call would change it in the wrong direction."
         "Raise a take with increase_take and lower it with decrease_take; see min_delegate_take.";
-    241 DelegateTakeTooHigh InvalidArgument "The take is above the largest one allowed."
+    241 DelegateTakeTooHigh InvalidArgument "The take is above the maximum."
         "Use at most max_delegate_take.";
     242 DelegateTxRateLimitExceeded RateLimited "The take of this hotkey was changed too recently to be raised."
         "Wait tx_delegate_take_rate_limit blocks after its last change.";
 
     // Locks.
-    260 StakeUnavailable LimitExceeded "The stake is locked, or it may burn for what an authority signs."
-        "Use at most what is not locked; the owner of an authority leaves first, and waits for evidence_window blocks.";
+    260 StakeUnavailable LimitExceeded "The stake is locked, or it backs an authority and can still be slashed."
+        "Use only unlocked stake. An authority must first call leave_authorities and wait evidence_window blocks.";
     261 LockHotkeyMismatch InvalidArgument "There is a lock on this subnet already, for another hotkey."
         "Lock for that hotkey, or move the lock first.";
-    262 InsufficientStakeForLock InsufficientBalance "The coldkey has less alpha on the subnet than would be locked."
+    262 InsufficientStakeForLock InsufficientBalance "The lock would be larger than the coldkey's stake on the subnet."
         "Stake more, or lock less.";
     263 NoExistingLock NotFound "The coldkey has no lock on this subnet."
         "Lock some stake first.";
     264 ActiveLockExists AlreadyExists "The new coldkey has a lock of its own."
         "Use a coldkey without locks.";
-    265 AccountRejectsLockedAlpha PolicyViolation "The receiver has not asked for locked stake."
-        "Let the receiver call set_reject_locked_alpha with false, or move less than is locked.";
+    265 AccountRejectsLockedAlpha PolicyViolation "The receiver does not accept locked stake."
+        "Let the receiver call set_reject_locked_alpha with false, or transfer only unlocked stake.";
 
     // Child keys.
     266 DuplicateChild InvalidArgument "A child occurs twice."
         "Name each child once.";
     267 InvalidChild InvalidArgument "A hotkey cannot be its own child."
         "Name other hotkeys.";
-    268 TooManyChildren LimitExceeded "A hotkey can have five children on a subnet."
+    268 TooManyChildren LimitExceeded "A hotkey can have at most five children on a subnet."
         "Name at most five.";
-    269 ProportionOverflow InvalidArgument "The proportions come to more than the whole."
-        "Lower them: together they are at most 2^64 - 1.";
-    270 ChildParentInconsistency PolicyViolation "A child would lend to its own parent."
-        "Name hotkeys that do not lend to this one.";
+    269 ProportionOverflow InvalidArgument "The proportions add up to more than 100%."
+        "Lower the proportions so that their sum is at most 2^64 - 1.";
+    270 ChildParentInconsistency PolicyViolation "A hotkey cannot be both a parent and a child of another."
+        "Name only children that are not parents of this hotkey.";
     271 NotEnoughStakeToSetChildkeys InsufficientBalance
-        "All stake with the hotkey is worth less than the stake threshold."
+        "The hotkey's total stake is below the stake threshold."
         "Stake more to the hotkey; see stake_threshold.";
-    272 InvalidChildkeyTake InvalidArgument "The take of a child is out of its range."
+    272 InvalidChildkeyTake InvalidArgument "The childkey take is out of range."
         "Choose a value from the subnet's min_childkey_take to childkey_take_max.";
     273 TxChildkeyTakeRateLimitExceeded RateLimited "This take was set too recently to be raised."
-        "Wait tx_childkey_take_rate_limit blocks after the last change, or lower it.";
+        "Wait tx_childkey_take_rate_limit blocks after the last change. Lowering the take needs no wait.";
 
     // Root claims.
-    280 InvalidSubnetNumber InvalidArgument "A claim names 1 to 5 subnets, and a list of subnets to keep names some."
-        "Send that many netuids.";
+    280 InvalidSubnetNumber InvalidArgument "A claim needs 1 to 5 subnets. A KeepSubnets list needs 1 to 4,096."
+        "Change the number of netuids in the list.";
 
     // Pools.
     300 SwapInputTooLarge LimitExceeded "The order is above a thousand times the pool's reserve."
         "Use a smaller amount.";
-    301 ReservesTooLow InsufficientLiquidity "The pool's reserve is too low, or nothing would come out."
+    301 ReservesTooLow InsufficientLiquidity "The pool's reserve is too low, or the trade would pay out zero."
         "Use a larger amount, or wait until the pool has grown.";
     302 PriceLimitExceeded InsufficientLiquidity "The price is already at or past the limit."
         "Use a looser limit price.";
 
     // Registration.
-    400 RegistrationNotPermittedOnRootSubnet InvalidArgument "The root network is not a subnet for this purpose."
+    400 RegistrationNotPermittedOnRootSubnet InvalidArgument "This call is not allowed on the root network."
         "Name a subnet above 0.";
     401 SubNetRegistrationDisabled Disabled "Registration is switched off."
         "Try another subnet, or ask its owner.";
@@ -236,19 +236,19 @@ call_errors! {
         "Nothing to do; or register another hotkey.";
     403 NoNeuronIdAvailable LimitExceeded "All slots are taken and none can be replaced."
         "Wait until a neuron leaves its immunity period.";
-    404 TooManyRegistrationsThisBlock RateLimited "There were as many registrations in this block as are allowed."
+    404 TooManyRegistrationsThisBlock RateLimited "This block has reached its limit of registrations."
         "Try again in the next block.";
-    405 TooManyRegistrationsThisInterval RateLimited "There were as many registrations in this interval as are allowed."
-        "Try again in the next interval; on root, after block 100.";
-    406 StakeTooLowForRoot LimitExceeded "Every member of the full root network has at least this much root stake."
+    405 TooManyRegistrationsThisInterval RateLimited "This interval has reached its limit of registrations."
+        "Try again in the next interval. On root, try again after block 100.";
+    406 StakeTooLowForRoot LimitExceeded "Root is full, and this hotkey has too little stake to replace a member."
         "Stake more TAO to the hotkey on root.";
     407 RegistrationPriceLimitExceeded InsufficientLiquidity "The price of a registration is above the limit."
         "Use a higher limit, or wait: the price falls with time.";
-    408 InvalidWorkBlock Expired "The work was not done on one of the last three blocks."
-        "Solve again, on the block before the newest one.";
+    408 InvalidWorkBlock Expired "The proof of work is not based on one of the last three blocks."
+        "Compute a new proof of work, based on the block before the newest block.";
     409 InvalidDifficulty InvalidArgument "The work does not meet the subnet's difficulty."
         "Look up the difficulty and solve again.";
-    410 InvalidSeal InvalidArgument "The work is not that of this block, nonce and hotkey, or has been used."
+    410 InvalidSeal InvalidArgument "The work does not match this block, nonce and hotkey, or was already used."
         "Solve for this hotkey, and send each solution once.";
 
     // Subnets.
@@ -256,7 +256,7 @@ call_errors! {
         "List the subnets and check the number.";
     501 NetworkTxRateLimitExceeded RateLimited "A subnet was created too recently."
         "Wait network_rate_limit blocks after the last creation.";
-    502 SubnetLimitReached LimitExceeded "There are as many subnets as allowed and none is old enough to be replaced."
+    502 SubnetLimitReached LimitExceeded "The subnet limit is reached, and no subnet is old enough to be replaced."
         "Wait until a subnet leaves its immunity period.";
     503 CannotAffordLockCost InsufficientBalance "The balance is below the lock cost of a new subnet."
         "Fund the coldkey, or wait: the lock cost falls with time.";
@@ -268,18 +268,18 @@ call_errors! {
         "List the subnets and check the number.";
 
     507 InvalidIdentity LimitExceeded "A field of the identity is too long."
-        "Names and addresses take 256 bytes, descriptions and links 1,024.";
+        "Shorten names and addresses to 256 bytes, and descriptions and links to 1,024.";
     508 NotSubnetOwner NotAuthorized "The caller does not own this subnet."
         "Sign with the coldkey that owns the subnet.";
-    509 SymbolDoesNotExist InvalidArgument "This is not one of the symbols that tokens can have."
-        "Choose another letter; the list starts with the Greek ones.";
+    509 SymbolDoesNotExist InvalidArgument "This symbol is not in the list of token symbols."
+        "Choose another letter, for example a lowercase Greek letter.";
     510 SymbolAlreadyInUse AlreadyExists "Another subnet's token has this symbol."
         "Choose another letter.";
     511 TrimmingWouldExceedMaxImmunePercentage LimitExceeded
-        "Of the slots that would be left, four fifths or more would be held by neurons that cannot go."
-        "Trim to more slots, or wait until more neurons leave their immunity period.";
+        "Immune neurons would hold 80% or more of the remaining slots."
+        "Keep more slots, or wait until more neurons leave their immunity period.";
     512 LockCostHasRisen Expired
-        "A subnet was created after this was signed, so the lock cost is higher than it was then."
+        "Another subnet was created after this transaction was signed, which raised the lock cost."
         "Look up the lock cost and sign again.";
 
     // Parameters.
@@ -294,51 +294,51 @@ call_errors! {
         "Parameters of this subnet are frozen shortly before its epoch."
         "Try again after the next epoch, or set admin_freeze_window to 0.";
     604 ValueNotInBounds InvalidArgument "The value is outside the parameter's range."
-        "Look up the range, and the owner's, with `taonet hparams get`.";
-    605 InvalidValue InvalidArgument "The value does not go together with the network's other settings."
+        "Look up the range with `taonet hparams get`. A subnet owner may have a narrower range.";
+    605 InvalidValue InvalidArgument "The value conflicts with other settings of the network."
         "Look up the parameter's rule in the list of parameters.";
     606 TxRateLimitExceeded RateLimited "This setting was changed too recently."
-        "Wait. Owners have owner_hyperparam_rate_limit for most settings, child keys have set_children_rate_limit.";
-    607 EpochTriggerAlreadyPending AlreadyExists "An early epoch, or one put off, is already pending."
+        "Wait. Most settings are limited by owner_hyperparam_rate_limit, and child keys by set_children_rate_limit.";
+    607 EpochTriggerAlreadyPending AlreadyExists "A triggered or deferred epoch is already pending."
         "Wait until it has run.";
-    608 AutoEpochAlreadyImminent AlreadyExists "The next epoch comes sooner than a triggered one could."
+    608 AutoEpochAlreadyImminent AlreadyExists "The regular epoch will run sooner than a triggered epoch would."
         "Nothing to do: wait for it.";
     609 DynamicTempoBlockedByCommitReveal Disabled
-        "An early epoch would make commits expire, so commit-reveal forbids it."
+        "The subnet uses commit-reveal, and an early epoch would make commits expire."
         "Switch commit_reveal_enabled off first.";
     610 LiquidAlphaDisabled Disabled "Liquid alpha is off on this subnet, so its rates cannot be set."
         "Switch liquid_alpha_enabled on first.";
     611 AlphaHighTooLow InvalidArgument "The highest bond rate of liquid alpha is too low."
-        "Use at least 1,638 of 65,535.";
+        "Use a value of at least 1,638 (2.5%).";
     612 AlphaLowOutOfRange InvalidArgument "The lowest bond rate of liquid alpha is too low, or above the highest."
-        "Use at least 1,638 of 65,535, and at most the highest rate.";
-    613 FeeRateTooHigh InvalidArgument "The fee of a pool cannot be above 10,000 of 65,535."
+        "Use a value from 1,638 (2.5%) up to the highest rate.";
+    613 FeeRateTooHigh InvalidArgument "The fee rate of a pool cannot be above 10,000/65,535."
         "Choose a smaller rate.";
     614 InvalidRootClaimThreshold InvalidArgument "The threshold of root claims cannot be above 0.01 alpha."
         "Choose at most 10,000,000 base units.";
-    615 InvalidNumRootClaim InvalidArgument "A block cannot claim for more than 50 coldkeys by itself."
+    615 InvalidNumRootClaim InvalidArgument "A block can claim automatically for at most 50 coldkeys."
         "Choose a number from 0 to 50.";
 
     // Weights.
     700 CanNotSetRootNetworkWeights InvalidArgument "The root network has no weights."
         "Name a subnet above 0.";
-    701 WeightVecNotEqualSize InvalidArgument "There are not as many weights as UIDs."
+    701 WeightVecNotEqualSize InvalidArgument "The lists of UIDs and weights differ in length."
         "Send one weight for each UID.";
     702 UidsLengthExceedUidsInSubNet InvalidArgument "There are more weights than UIDs on the subnet."
         "Send at most one weight for each UID.";
     703 NotEnoughStakeToSetWeights InsufficientBalance "The hotkey's stake is below the stake threshold."
         "Stake more to the hotkey; see stake_threshold.";
-    704 IncorrectWeightVersionKey InvalidArgument "The version key is older than the subnet asks for."
+    704 IncorrectWeightVersionKey InvalidArgument "The version key is lower than the subnet requires."
         "Update the validator; see weights_version_key.";
     705 SettingWeightsTooFast RateLimited "This hotkey set weights, or registered, too recently."
         "Wait weights_set_rate_limit blocks after its last update.";
     706 NeuronNoValidatorPermit NotAuthorized "The hotkey has no validator permit."
-        "Stake more and wait for the next epoch: the best staked hotkeys get permits.";
+        "Stake more and wait for the next epoch. Permits go to the hotkeys with the most stake.";
     707 DuplicateUids InvalidArgument "A UID occurs twice."
         "Send each UID once.";
     708 UidVecContainInvalidOne InvalidArgument "A UID does not exist on this subnet."
         "Look up the UIDs in the metagraph.";
-    709 WeightVecLengthIsLow InvalidArgument "There are fewer weights than the subnet asks for."
+    709 WeightVecLengthIsLow InvalidArgument "There are fewer weights than the subnet requires."
         "Send more weights; see min_allowed_weights.";
     710 CommitRevealEnabled Disabled "The subnet uses commit-reveal, so weights cannot be set openly."
         "Commit the weights instead, or let the owner switch commit_reveal_enabled off.";
@@ -348,18 +348,18 @@ call_errors! {
         "Wait weights_set_rate_limit blocks after its last update.";
     713 TooManyUnrevealedCommits LimitExceeded "The hotkey has ten commits that are not revealed yet."
         "Reveal some, or wait until they expire.";
-    714 ExpiredWeightCommit Expired "The commit could be revealed only in an epoch that has passed."
-        "Commit again, and reveal exactly reveal_period epochs later.";
+    714 ExpiredWeightCommit Expired "The epoch for revealing this commit has passed."
+        "Commit again, wait exactly reveal_period epochs, and then reveal.";
     715 NoWeightsCommitFound NotFound "The hotkey has no commit that could be revealed."
-        "Commit first, then reveal reveal_period epochs later.";
+        "Commit first, wait reveal_period epochs, and then reveal.";
     716 InvalidRevealCommitHashNotMatch InvalidArgument "None of the hotkey's commits has the hash of this reveal."
         "Send exactly the UIDs, values, salt and version key that were hashed, on the same subnet and mechanism.";
     717 RevealTooEarly TooEarly "The commit cannot be revealed yet."
-        "Reveal reveal_period epochs after the commit.";
-    718 IncorrectCommitRevealVersion InvalidArgument "The commit is of another version of commit-reveal."
+        "Wait until reveal_period epochs have passed since the commit.";
+    718 IncorrectCommitRevealVersion InvalidArgument "The commit uses the wrong version of commit-reveal."
         "Update the validator; the version is 4.";
-    719 CommitTooLong LimitExceeded "A timelocked commit has at most 5,000 bytes."
-        "Seal fewer weights.";
+    719 CommitTooLong LimitExceeded "The timelocked commit is longer than 5,000 bytes."
+        "Commit fewer weights.";
 
     // Serving.
     800 InvalidIpType InvalidArgument "The address is neither IPv4 nor IPv6."
@@ -368,18 +368,18 @@ call_errors! {
         "Use an address that others can reach; loopback works on development networks.";
     802 InvalidPort InvalidArgument "Port 0 cannot be served."
         "Use the port on which the axon or Prometheus is served.";
-    803 ServingRateLimitExceeded RateLimited "The hotkey published where it can be reached too recently."
+    803 ServingRateLimitExceeded RateLimited "The hotkey published its address too recently."
         "Wait serving_rate_limit blocks.";
     804 AccountNotAllowedCommit NotRegistered "The hotkey has no UID on this subnet, so it cannot commit."
         "Register it there first, and sign with the hotkey.";
-    805 TooManyFieldsInCommitmentInfo LimitExceeded "A commitment has at most three fields."
+    805 TooManyFieldsInCommitmentInfo LimitExceeded "The commitment has more than three fields."
         "Send fewer fields.";
     806 SpaceLimitExceeded LimitExceeded
         "A field has more than 512 bytes, or the hotkey published more than commitment_space in this epoch."
-        "Send less, or wait for the next epoch; even an empty commitment counts 100 bytes.";
+        "Send less, or wait for the next epoch. Every commitment counts as at least 100 bytes.";
 
     // Swapped keys.
-    810 NewHotKeyIsSameWithOld InvalidArgument "The new hotkey is the old one."
+    810 NewHotKeyIsSameWithOld InvalidArgument "The new hotkey is the same as the old hotkey."
         "Name another hotkey.";
     811 NewHotKeyNotCleanForRootSwap InvalidArgument "The new hotkey has root stake or root dividends of its own."
         "Use a hotkey that nobody staked to on root.";
@@ -388,28 +388,28 @@ call_errors! {
     813 HotKeySwapOnSubnetIntervalNotPassed RateLimited "This coldkey swapped a hotkey on this subnet too recently."
         "Wait hotkey_swap_interval blocks after the last swap there.";
     814 NotEnoughBalanceToPaySwapHotKey InsufficientBalance "The balance is below the price of swapping a hotkey."
-        "Fund the coldkey: one subnet costs 0.001 TAO, all of them 0.1 TAO.";
+        "Fund the coldkey. A swap costs 0.001 TAO on one subnet, or 0.1 TAO on all subnets.";
     815 NotEnoughBalanceToPaySwapColdKey InsufficientBalance "The balance is below the price of swapping a coldkey."
         "Fund the coldkey: the first announcement costs 0.1 TAO.";
     816 ColdkeySwapAnnouncementNotFound NotFound "This coldkey has announced no swap."
         "Announce the new coldkey by its hash first.";
-    817 ColdkeySwapTooEarly TooEarly "The announced swap has to wait."
+    817 ColdkeySwapTooEarly TooEarly "The delay of the announced swap has not passed yet."
         "Wait coldkey_swap_delay blocks after the announcement.";
     818 ColdkeySwapReannouncedTooEarly TooEarly "The announcement cannot be replaced or taken back yet."
         "Wait coldkey_swap_reannounce_delay blocks after the swap became possible.";
     819 AnnouncedColdkeyHashDoesNotMatch InvalidArgument "Another coldkey was announced."
         "Name the coldkey whose hash was announced.";
     820 ColdKeyAlreadyAssociated AlreadyExists "The new coldkey has hotkeys or has staked."
-        "Use a coldkey that was never used, or let it sign `taonet tx accept-coldkey-swap`.";
+        "Choose an unused coldkey, or let the new coldkey sign `taonet tx accept-coldkey-swap`.";
     821 NewColdKeyIsHotkey InvalidArgument "The new coldkey is a hotkey."
-        "Use a coldkey that was never used, or let it agree: by set_reject_locked_alpha with false.";
+        "Choose an unused coldkey, or let the new coldkey sign `taonet tx accept-coldkey-swap`.";
     822 ColdkeySwapAnnounced NotAuthorized
         "The coldkey is about to be swapped: it can do nothing else, and nobody can give it stake."
         "Make the swap, take the announcement back, or dispute it if it is not yours.";
     823 ColdkeySwapDisputed NotAuthorized "This coldkey is frozen or its swap is disputed, so it can make no call."
         "Ask governance to reset or swap it.";
     824 TipTooHigh LimitExceeded "The tip is too high for safe mode, or for a coldkey that has announced a swap."
-        "In safe mode, tip up to 1 TAO in all. During a swap, up to the fee, or 1 TAO to swap, dispute or freeze.";
+        "In safe mode, tip at most 1 TAO in total. During a swap, tip at most the fee (1 TAO to swap or freeze).";
 
     // Authorities. This group and the next four are not on the public network.
     900 InvalidAuthorities InvalidArgument "The list of authorities is empty, repeats an account or is too long."
@@ -417,53 +417,53 @@ call_errors! {
     901 AlreadyCandidate AlreadyExists "The hotkey already stands for election."
         "Nothing to do: the next election counts its root stake.";
     902 NotCandidate NotFound "The hotkey does not stand for election."
-        "Look up who does with `taonet authorities list`.";
+        "Look up the candidates with `taonet authorities list`.";
     903 NotEnoughAuthorityStake InsufficientBalance "The hotkey has too little stake on root to be an authority."
         "Stake more to it on root; see authority_min_stake.";
-    904 TooManyCandidates LimitExceeded "There are 512 candidates, and all of them have as much root stake."
+    904 TooManyCandidates LimitExceeded "There are 512 candidates, and this hotkey has too little stake to replace one."
         "Stake more to the hotkey on root.";
     905 AuthorityIsJailed NotAuthorized "The authority is jailed."
-        "Free it first; see when that is possible with `taonet authorities list`.";
+        "Unjail the authority first. `taonet authorities list` shows when that is possible.";
     906 NotJailed NotFound "The account is not jailed."
         "Nothing to do.";
     907 JailNotOver TooEarly "The authority has not been jailed for long enough."
         "Wait until jail_blocks have passed since it was jailed.";
-    908 ConsensusModeUnchanged AlreadyExists "The network is in this mode, or about to be."
+    908 ConsensusModeUnchanged AlreadyExists "This consensus mode is already set for the next era."
         "Nothing to do.";
 
     // Development networks.
     920 NotADevelopmentNetwork NotAuthorized "Development calls exist on development networks only."
-        "Start one with `taonet up`, or make the call as the account that it is about.";
-    921 SupplyExhausted LimitExceeded "Less TAO than that is left to be minted."
+        "Start a development network with `taonet up`, or sign an ordinary call with the account's own key.";
+    921 SupplyExhausted LimitExceeded "Minting this amount would exceed the maximum supply."
         "Ask for less: there are never more than 21,000,000 TAO.";
 
     // Payment channels.
-    930 NothingToCollect InsufficientBalance "The channel owes or holds no more than the fee of collecting."
+    930 NothingToCollect InsufficientBalance "The amount that can be collected is too small to cover the fee."
         "Collect a voucher with a higher total; `taonet channel show` shows what was collected.";
     931 InvalidVoucher NotAuthorized "The payer did not sign this voucher for this channel."
-        "Collect it unchanged, with the hotkey and on the subnet for which it was signed.";
+        "Send the voucher unchanged. Use the hotkey and the subnet that it was signed for.";
     932 ChannelEmpty NotFound "The channel holds no TAO."
         "Check the payer, the miner's hotkey and the subnet with `taonet channel show`.";
     933 NoticePeriodNotOver TooEarly "The miner still has time to collect from this channel."
-        "Close it again from the block that `taonet channel show` names.";
+        "Wait for the block that `taonet channel show` names, then close the channel again.";
 
     // Governance by holders.
     940 GovernanceNotOffered NotAuthorized "Governance is not offered to this account."
         "Let governance run `taonet governance hand-over` first.";
     941 HoldersDoNotGovern Disabled "A key governs this network, not the holders."
         "Let that key run `taonet governance hand-over holders`.";
-    942 TooLittleVoice Disabled "The conviction of all locks on root is below the quorum: 2 % of the stake there."
+    942 TooLittleVoice Disabled "The total conviction on root is below the quorum, 2 % of the root stake."
         "Lock more stake on root and let it mature; see `taonet governance list`.";
     943 NoVoice NotAuthorized "The coldkey has no conviction on root, or had none when the proposal was opened."
-        "Lock stake on root (netuid 0); it counts for proposals that are opened in later blocks.";
-    944 NotADelegate NotFound "The hotkey was not among the 64 with most locks on root when the proposal was opened."
-        "Let its lockers vote with their coldkeys.";
-    945 InvalidProposal InvalidArgument "The proposal has no call, more than 16, or one that only a key can make."
-        "Propose 1 to 16 calls of governance.";
+        "Lock stake on root (netuid 0). A lock counts only for proposals that are opened in later blocks.";
+    944 NotADelegate NotFound "When the proposal was opened, this hotkey was not in the top 64 by locked root stake."
+        "The coldkeys that locked stake for it must vote themselves.";
+    945 InvalidProposal InvalidArgument "The proposal has no calls, more than 16 calls, or a forbidden call."
+        "Propose 1 to 16 governance calls.";
     946 AlreadyProposing AlreadyExists "The coldkey has an open proposal."
         "Withdraw that one, or wait until it ends.";
-    947 TooManyProposals LimitExceeded "16 proposals are open, and each is passing or has a proposer with more voice."
-        "Wait until one ends, or let a coldkey with more voice propose.";
+    947 TooManyProposals LimitExceeded "16 proposals are open, and this proposal cannot replace any of them."
+        "Wait until a proposal ends, or propose with a coldkey that has more voting power.";
     948 ProposalNotOpen NotFound "No open proposal has this number."
         "See the open ones with `taonet governance list`.";
     949 NotProposer NotAuthorized "Another coldkey made this proposal."
@@ -474,12 +474,12 @@ call_errors! {
     // Safe mode and guards.
     960 SafeMode Disabled "The network is in safe mode, which does not allow this call."
         "Wait until it ends; see `taonet safe-mode show`.";
-    961 SafeModeTooSoon TooEarly "After a safe mode, the guardian must wait as long as it lasted."
-        "Wait for the block that `taonet safe-mode show` names, or let governance enter it.";
+    961 SafeModeTooSoon TooEarly "The guardian must wait for as long as the last safe mode lasted."
+        "Wait for the block that `taonet safe-mode show` names, or let governance enter safe mode.";
     962 NotInSafeMode NotFound "The network is not in safe mode."
         "Nothing to do.";
-    963 GuardLimitExceeded LimitExceeded "More would leave the coldkey than its guard still allows, fee included."
-        "Move less or wait; `taonet guard show` shows what can still leave.";
+    963 GuardLimitExceeded LimitExceeded "The call and its fee would exceed the coldkey's daily spending limit."
+        "Move less or wait. `taonet guard show` shows how much the coldkey can still spend.";
     964 InvalidGuard InvalidArgument "The daily limit is below 1 TAO, or the rescuer is the coldkey itself."
         "Allow at least 1 TAO, and name another key as rescuer.";
     965 NotRescuer NotAuthorized "The signer is neither this coldkey nor its rescuer."
@@ -489,13 +489,13 @@ call_errors! {
     980 ContractsDisabled Disabled "This network has no contracts." "Use a network whose genesis has a chain_id.";
     981 InvalidChainId InvalidArgument "The transaction is signed for another chain id."
         "Ask the node with eth_chainId, and sign again.";
-    982 GasPriceTooLow InvalidArgument "The transaction offers less than the price of gas."
+    982 GasPriceTooLow InvalidArgument "The transaction's gas price is below the network's gas price."
         "Ask the node with eth_gasPrice, and sign again.";
     983 OutOfGas LimitExceeded "The transaction needs more gas than its limit."
         "Ask the node with eth_estimateGas; some instructions cost more here than on Ethereum.";
     984 ContractReverted PolicyViolation "The contract reverted." "Read its reason in the event EthereumExecuted.";
     985 ContractTrapped InvalidArgument "The contract has an invalid instruction, or its code is too long."
-        "Compile it for the EVM version cancun, to at most 24,576 bytes.";
+        "Compile it for the EVM version cancun, and keep its code within 24,576 bytes.";
     986 InvalidPrecompileCall InvalidArgument "The precompile has no such function, or an argument is out of range."
         "Compare the call with the precompiles in the book's page on contracts.";
     987 IndirectPrecompileCall NotAuthorized "A delegated or static call cannot change the ledger."
@@ -508,7 +508,7 @@ impl CallError {
         self as u16
     }
 
-    /// The error with a number.
+    /// The error with the given number, if there is one.
     pub fn from_number(number: u16) -> Option<CallError> {
         CallError::ALL.iter().copied().find(|error| error.number() == number)
     }
@@ -537,7 +537,7 @@ impl BorshDeserialize for CallError {
     fn deserialize_reader<R: io::Read>(reader: &mut R) -> io::Result<CallError> {
         let number = u16::deserialize_reader(reader)?;
         CallError::from_number(number)
-            .ok_or_else(|| io::Error::new(io::ErrorKind::InvalidData, "unknown number of a call error"))
+            .ok_or_else(|| io::Error::new(io::ErrorKind::InvalidData, "unknown call error number"))
     }
 }
 

@@ -5,8 +5,8 @@
 //! 1. A block stores an Ethereum transaction in three parts: the [`Message`], the nonce, and the signature (`r` and
 //!    `s`). The message includes the sender's address, so decoding a block needs no key recovery. To check the
 //!    signature, a node re-encodes the message exactly as the wallet did.
-//! 2. Transactions are not malleable: nobody can derive a second valid transaction from a signed one. `s` must be in
-//!    the lower half of its range (EIP-2), and each field that the signature does not cover has only one valid value.
+//! 2. Transactions are not malleable: nobody can derive a second valid transaction from a signed one. The value `s`
+//!    must be in the lower half of its range (EIP-2). Fields that the signature does not cover must be zero or empty.
 
 use self::TransactionType::{AccessList, DynamicFee, Legacy};
 use crate::{AccountId, Error, Hash, Signature};
@@ -22,10 +22,10 @@ use serde::{Serialize, Serializer};
 use sha3::{Digest, Keccak256};
 use std::fmt;
 
-/// The gas that pays for one unit of cost.
+/// The amount of gas that equals one unit of *cost*, this chain's measure of the work of a call.
 pub const GAS_PER_COST: u64 = 50;
 
-/// The wei in one RAO: a TAO has 18 decimals for Ethereum's tools, and 9 in the ledger.
+/// The number of wei in one RAO. TAO has 18 decimals in Ethereum tools, and 9 decimals in the ledger.
 pub const WEI_PER_RAO: u64 = 1_000_000_000;
 
 /// The chain id of development networks whose genesis does not set a chain id.
@@ -110,7 +110,7 @@ pub struct Message {
 }
 
 impl Message {
-    /// The number `v` of its signature.
+    /// The `v` value of the message's signature.
     pub fn v(&self) -> u128 {
         u128::from(self.y_parity) + if self.kind == Legacy { 35 + 2 * u128::from(self.chain_id) } else { 0 }
     }
@@ -152,7 +152,8 @@ pub fn sign(secret: [u8; 32], nonce: u64, mut message: Message) -> Option<Vec<u8
     Some(encode(nonce, &message, Some(&Signature(signature))))
 }
 
-/// Whether `message.from` made this signature. Fields that the transaction type does not sign must be zero or empty.
+/// Whether `message.from` made this signature. Also checks that the fields that are unused in this transaction type are
+/// zero or empty.
 pub(crate) fn verify(nonce: u64, message: &Message, signature: &Signature) -> bool {
     (message.kind == DynamicFee || message.max_priority_fee == 0)
         && (message.kind != Legacy || message.access_list.is_empty())

@@ -1,10 +1,10 @@
 //! Events: everything that can be observed in a block (events-errors.md section 1).
 //!
 //! Rules:
-//! 1. Names and fields match the public network, so that its tools and test vectors work here. This chain adds the
-//!    events `PricePaid` and `NeuronRemoved`, and the amounts in `RootClaimed`.
+//! 1. Names and fields match the public Bittensor network, so that Bittensor's tools and test vectors work here. This
+//!    chain's additions include the events `PricePaid` and `NeuronRemoved`, and the amounts in `RootClaimed`.
 //! 2. A block first emits the events of its per-block logic ([`crate::step`]), and then the events of each transaction.
-//! 3. The number of an event never changes: headers commit to it and nodes store it.
+//! 3. The number of an event never changes, because the number is hashed into block headers and stored by nodes.
 
 use crate::{
     authority::ConsensusMode,
@@ -73,9 +73,9 @@ pub enum Event {
     AlphaRecycled { coldkey: AccountId, hotkey: AccountId, amount: Alpha, netuid: u16 } = 15,
     /// Alpha was destroyed permanently.
     AlphaBurned { coldkey: AccountId, hotkey: AccountId, amount: Alpha, netuid: u16 } = 16,
-    /// `amount` TAO was staked, and the alpha that it bought was burned.
+    /// `amount` TAO was used to buy alpha, and this alpha was burned.
     AddStakeBurn { netuid: u16, hotkey: AccountId, amount: Tao, alpha: Alpha } = 17,
-    /// A coldkey chose the hotkey to which the earnings of its miners on a subnet are staked.
+    /// A coldkey chose its auto-stake hotkey on a subnet. The coldkey's mining earnings are staked with that hotkey.
     AutoStakeDestinationSet { coldkey: AccountId, netuid: u16, hotkey: AccountId } = 18,
     /// The incentive of the miner `hotkey` was staked with `destination`, the auto-stake hotkey of the miner's owner.
     AutoStakeAdded {
@@ -92,7 +92,7 @@ pub enum Event {
 
     /// A subnet was created. `mechanism` is always 1, which means that a pool sets the price.
     NetworkAdded { netuid: u16, mechanism: u16 } = 30,
-    /// A subnet was started. `block` is its first block with emission.
+    /// A subnet was started. Its emission begins in `block`.
     FirstEmissionBlockNumberSet { netuid: u16, block: u64 } = 31,
     /// A subnet was dissolved.
     NetworkRemoved { netuid: u16 } = 32,
@@ -110,11 +110,11 @@ pub enum Event {
 
     /// A hotkey got a UID. Subnet 0 is root.
     NeuronRegistered { netuid: u16, uid: u16, hotkey: AccountId } = 40,
-    /// The signer had too little TAO for the fee, so `alpha` of its stake was sold. The block's author got the
-    /// proceeds, `tao`.
+    /// The signer had too little TAO for the fee, so some of its stake was sold. `alpha` is the amount sold, and `tao`
+    /// is what the block's author received.
     TransactionFeePaidWithAlpha { who: AccountId, netuid: u16, alpha: Alpha, tao: Tao } = 41,
-    /// A hotkey lost its UID, because another hotkey replaced it or the subnet was trimmed. `score` is the hotkey's
-    /// last emission. On root, `score` is the hotkey's stake instead.
+    /// A hotkey lost its UID, because another hotkey took the slot or the subnet was trimmed. `score` is the removed
+    /// hotkey's last emission. On root, `score` is that hotkey's stake instead.
     NeuronRemoved { netuid: u16, uid: u16, hotkey: AccountId, score: Alpha, replaced_by: Option<AccountId> } =
         42,
     /// The price of a registration, a subnet or a key swap was paid, in addition to the fee.
@@ -126,7 +126,7 @@ pub enum Event {
 
     /// The weights of a validator were set, openly or by a reveal.
     WeightsSet { netuid: u16, mechanism: u8, uid: u16 } = 60,
-    /// A validator committed to weights by their hash.
+    /// A validator committed a hash of its weights.
     WeightsCommitted { hotkey: AccountId, netuid: u16, mechanism: u8, hash: Hash } = 61,
     /// A validator revealed a commit.
     WeightsRevealed { hotkey: AccountId, netuid: u16, mechanism: u8, hash: Hash } = 62,
@@ -146,7 +146,7 @@ pub enum Event {
     EpochDeferred { netuid: u16, from: u64, to: u64 } = 71,
     /// An epoch was skipped because a hotkey held two slots.
     EpochSkipped { netuid: u16, block: u64 } = 72,
-    /// The miners of a subnet earned these amounts in an epoch, by UID.
+    /// The miners of a subnet earned incentive in an epoch. `amounts` is indexed by UID.
     IncentiveAlphaEmittedToMiners { netuid: u16, amounts: Vec<Alpha> } = 73,
     /// The subnet's owner requested an early epoch.
     EpochTriggered { netuid: u16, by: AccountId, fires_at: u64 } = 74,
@@ -191,7 +191,7 @@ pub enum Event {
     SetChildren { hotkey: AccountId, netuid: u16, children: Vec<(u64, AccountId)> } = 111,
     /// The childkey take of a hotkey was set. The take is in 65,535ths.
     ChildKeyTakeSet { hotkey: AccountId, take: u16 } = 112,
-    /// A root validator chose whether it lends its stake weight to the owners of new subnets.
+    /// A root validator chose whether to lend its stake weight to the owners of new subnets.
     AutoParentDelegationEnabledSet { hotkey: AccountId, enabled: bool } = 113,
 
     /// The identity of a coldkey was set.
@@ -216,15 +216,15 @@ pub enum Event {
     /// The new coldkey accepted an announced coldkey swap.
     ColdkeySwapAccepted { old_coldkey: AccountId, new_coldkey: AccountId } = 129,
 
-    /// A miner collected `amount` from a payment channel. The amount minus the fee bought `alpha`.
+    /// A miner collected `amount` from a payment channel. After `fee` was deducted, the rest was used to buy `alpha`.
     PaymentCollected { netuid: u16, payer: AccountId, payee: AccountId, amount: Tao, fee: Tao, alpha: Alpha } =
         135,
-    /// The notice period of a payment channel began. The payer can withdraw from block `closes_at` on.
+    /// The notice period for closing a payment channel began. The payer can withdraw in block `closes_at` or later.
     ChannelClosing { netuid: u16, payer: AccountId, payee: AccountId, closes_at: u64 } = 136,
-    /// The payer withdrew the rest of a payment channel.
+    /// The payer withdrew the remaining funds from a payment channel.
     ChannelClosed { netuid: u16, payer: AccountId, payee: AccountId, refund: Tao } = 137,
 
-    /// A hotkey became a candidate for authority, with this stake on root.
+    /// A hotkey became a candidate in authority elections. `stake` is its stake on root.
     CandidateJoined { hotkey: AccountId, stake: Tao } = 140,
     /// A hotkey is no longer a candidate.
     CandidateLeft { hotkey: AccountId } = 141,
@@ -255,12 +255,12 @@ pub enum Event {
     Voted { proposal: u32, voter: AccountId, aye: bool, voice: Tao } = 164,
     /// A proposal passed the first count. It is executed in block `ends_at` if it still passes then.
     ProposalAccepted { proposal: u32, ends_at: u64 } = 165,
-    /// The guardian vetoed a proposal to replace the guardian. The proposal now needs more than half of all voting
-    /// power.
+    /// The guardian vetoed a proposal that would replace the guardian. This veto does not end the proposal, but the
+    /// proposal now needs more than half of all voting power.
     QuorumRaised { proposal: u32, quorum: Tao } = 166,
     /// A call of an accepted proposal failed, so none of its calls was made.
     ProposedCallFailed { proposal: u32, index: u32, error: CallError } = 167,
-    /// A proposal ended. The proposer got `refund` of its deposit back.
+    /// A proposal ended. `refund` is the amount of the deposit that the proposer got back.
     ProposalEnded { proposal: u32, status: ProposalStatus, ayes: Tao, nays: Tao, refund: Tao } = 168,
 
     /// Safe mode began or was extended. `until` is the first block after safe mode. No event is emitted when safe mode
@@ -271,7 +271,7 @@ pub enum Event {
     /// A coldkey set its guard: a daily spending limit, and a rescuer key that can freeze the coldkey. Changes that
     /// loosen the guard apply only from `from_block` on.
     GuardSet { coldkey: AccountId, daily: Option<Tao>, rescuer: Option<AccountId>, from_block: u64 } = 172,
-    /// A coldkey was frozen by itself or by its rescuer.
+    /// A coldkey was frozen. `by` is the coldkey itself or its rescuer.
     ColdkeyFrozen { coldkey: AccountId, by: AccountId } = 173,
 
     /// An Ethereum transaction ended. `to` is the receiver, or the contract that was created. `reason` is the revert
@@ -292,21 +292,21 @@ pub enum Event {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum ProposalStatus {
-    /// Before the first count.
+    /// Voting is open, and the votes have not been counted yet.
     Voting,
-    /// Between the two counts.
+    /// The proposal passed the first count of votes, and waits for the second count.
     Waiting,
     /// All its calls were made.
     Executed,
     /// It passed, but a call failed.
     Failed,
-    /// It did not pass a count.
+    /// It had too few votes at one of the two counts.
     Rejected,
     /// Its proposer ended it.
     Withdrawn,
     /// The guardian ended it.
     Vetoed,
-    /// The list of open proposals was full, and this proposal made room for one whose proposer has more voting power.
+    /// The list of open proposals was full, and a proposer with more voting power replaced this proposal.
     Replaced,
 }
 
@@ -383,7 +383,7 @@ mod tests {
     use crate::{CallError, params::Param};
     use std::collections::BTreeSet;
 
-    /// The markers that enclose the generated table in the book's page.
+    /// The markers that enclose the generated table in `docs/book/events.md`.
     const MARKS: (&str, &str) = ("<!-- events -->\n", "<!-- end of events -->\n");
 
     /// An event as the source declares it: number, name, fields and documentation.
@@ -392,8 +392,8 @@ mod tests {
     /// All events, read from the source of the enum.
     fn events() -> Vec<Entry> {
         let source = include_str!("event.rs");
-        let (_, variants) = source.split_once("pub enum Event {\n").expect("the enum");
-        let (variants, _) = variants.split_once("\n}\n").expect("its end");
+        let (_, variants) = source.split_once("pub enum Event {\n").expect("the source declares `Event`");
+        let (variants, _) = variants.split_once("\n}\n").expect("the enum has a closing brace");
         let (mut events, mut doc, mut code) = (Vec::new(), Vec::new(), String::new());
         for line in variants.lines().map(str::trim).filter(|line| !line.starts_with("#[") && !line.is_empty())
         {
@@ -418,7 +418,7 @@ mod tests {
             Some((name, fields)) => (name, fields.trim_end_matches('}').to_owned()),
             None => (variant.split('(').next().expect("a name"), fields_of_struct(variant)),
         };
-        // Only tuple types contain a comma.
+        // Fields are split at ", ". The comma inside a tuple type must not split a field, so its space is removed.
         let fields = fields.replace("(u64, ", "(u64,").trim().trim_end_matches(',').to_owned();
         let fields = fields.split(", ").map(|field| format!("`{}`", field.trim().replace("(u64,", "(u64, ")));
         (number, name.to_owned(), fields.collect(), doc.to_owned())
@@ -426,17 +426,18 @@ mod tests {
 
     fn fields_of_struct(variant: &str) -> String {
         let name = variant.split(['(', ')']).nth(1).expect("the type of the only field");
-        let (_, fields) =
-            include_str!("event.rs").split_once(&format!("pub struct {name} {{\n")).expect("it");
-        let (fields, _) = fields.split_once("\n}\n").expect("its end");
+        let (_, fields) = include_str!("event.rs")
+            .split_once(&format!("pub struct {name} {{\n"))
+            .expect("the source declares the struct");
+        let (fields, _) = fields.split_once("\n}\n").expect("the struct has a closing brace");
         fields.lines().filter_map(|line| line.trim().strip_prefix("pub ")).collect::<Vec<_>>().join(" ")
     }
 
     #[test]
     fn the_page_of_the_book_is_up_to_date() {
         let page = include_str!("../../docs/book/events.md");
-        let (_, rest) = page.split_once(MARKS.0).expect("the page has a place for the events");
-        let (printed, _) = rest.split_once(MARKS.1).expect("and its end");
+        let (_, rest) = page.split_once(MARKS.0).expect("the page has the start marker");
+        let (printed, _) = rest.split_once(MARKS.1).expect("the page has the end marker");
         let row = |(number, name, fields, doc): Entry| {
             format!("| {number} | `{name}` | {} | {doc} |\n", fields.join(", "))
         };
@@ -444,17 +445,17 @@ mod tests {
         let expected = format!("\n| number | event | fields | when |\n| --- | --- | --- | --- |\n{rows}\n");
         assert!(
             printed == expected,
-            "docs/book/events.md is not up to date; between its marks belongs\n{expected}"
+            "docs/book/events.md is not up to date; put this text between its markers:\n{expected}"
         );
     }
 
     /// The specification of events and errors.
     const SPEC: &str = include_str!("../../docs/spec/events-errors.md");
 
-    /// The events and errors of the specification that this chain does not have, each with the reason.
+    /// Events and errors that the specification lists but this chain lacks, each with the reason.
     const ABSENT: [(&str, &str); 3] = [
         ("Deprecated", "this chain has no deprecated calls"),
-        ("RootNetworkDoesNotExist", "root is there from genesis on"),
+        ("RootNetworkDoesNotExist", "the root network always exists"),
         ("ReservesOutOfBalance", "pools are created with even weights, which are never out of range"),
     ];
 
@@ -498,7 +499,7 @@ mod tests {
         let rows = events.lines().filter(|line| line.starts_with("| ") && !line.starts_with("| event"));
         let cells: Vec<String> = rows.filter_map(|row| row.split('|').nth(1).map(without_remarks)).collect();
         let listed: Vec<&str> = cells.iter().flat_map(|cell| names(cell)).collect();
-        assert!(listed.len() > 50, "the table is read: {listed:?}");
+        assert!(listed.len() > 50, "too few events were parsed: {listed:?}");
         assert_eq!(missing(listed.iter().copied(), &ours), Vec::<&str>::new());
         assert!(listed.iter().all(|name| !is_absent(name) || !ours.contains(*name)));
     }
@@ -511,7 +512,7 @@ mod tests {
         let sentences = errors.lines().flat_map(|line| line.split(". "));
         let lists = sentences.map(|sentence| sentence.split_once(": ").map_or(sentence, |(_, list)| list));
         let listed: Vec<&str> = lists.flat_map(names).collect();
-        assert!(listed.len() > 90, "the lists are read: {listed:?}");
+        assert!(listed.len() > 90, "too few errors were parsed: {listed:?}");
         assert_eq!(missing(listed.iter().copied(), &ours), Vec::<&str>::new());
         assert!(listed.iter().all(|name| !is_absent(name) || !ours.contains(*name)));
     }

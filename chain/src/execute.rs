@@ -1,8 +1,8 @@
 //! The state transition: how a block turns one state into the next.
 //!
 //! Executing a block takes these steps, in this order:
-//! 1. If the proposer of round 0 did not build the block, a missed slot is counted against it. This step is skipped if
-//!    `max_missed_slots` is 0.
+//! 1. If the proposer of round 0 did not build the block, that proposer is recorded as having missed its slot. This
+//!    step is skipped if `max_missed_slots` is 0.
 //! 2. Authorities are jailed if the block contains evidence of their misbehavior.
 //! 3. At the end of an era, the next authorities are chosen ([`crate::ledger::authorities`]).
 //! 4. The block step runs: emission, due epochs and everything else that happens without a call ([`crate::step`]).
@@ -10,12 +10,12 @@
 //!    runs atomically.
 //! 6. The roots of the state, the receipts and the next authorities are computed.
 //!
-//! [`build`] makes a block out of a draft, and [`execute`] checks a block of another authority; both run the same
-//! steps. A header contains the roots that result from executing its block. So a vote for a block is also a vote for
-//! its result.
+//! [`build`] makes a block out of a draft, and [`execute`] checks a block that another authority built. Both functions
+//! run the same steps. A block's header contains the roots from step 6, so a vote for a block is also a vote for the
+//! block's result.
 //!
 //! A node checks each signature only once. [`build`] checks no signatures, because the mempool has already checked
-//! them. The caller of [`execute_with`] says which signatures it has already checked.
+//! them. [`execute_with`] lets the caller say which signatures have already been checked.
 
 mod run;
 
@@ -40,7 +40,7 @@ use crate::{
 };
 use run::Run;
 
-/// The maximum number of pieces of evidence in a block. Each piece costs the check of two signatures.
+/// The maximum number of pieces of evidence in a block. Each piece requires two signature checks.
 pub const MAX_EVIDENCE: usize = 16;
 
 /// The contents of a block that an authority wants to propose.
@@ -48,20 +48,20 @@ pub const MAX_EVIDENCE: usize = 16;
 pub struct Draft {
     /// The time on the proposer's clock. The block's timestamp is `max(timestamp_ms, parent_timestamp + slot_ms)`.
     pub timestamp_ms: u64,
-    /// The authority.
+    /// The authority that proposes the block.
     pub proposer: AuthorityId,
     /// The misbehavior that the proposer has seen.
     pub evidence: Vec<Evidence>,
     /// The transactions in the order of their execution. Their signatures have been checked.
     pub transactions: Vec<Transaction>,
-    /// The secret of the beacon round of this height.
+    /// The timelock beacon's secret for this height.
     pub beacon: [u8; 32],
 }
 
 /// The result of a block.
 #[derive(Clone, Debug)]
 pub struct Outcome {
-    /// The state root after it.
+    /// The state root after the block.
     pub root: Hash,
     /// The changes of the state.
     pub changes: Changes,
@@ -86,7 +86,7 @@ pub struct Replay {
     pub events: Vec<Event>,
 }
 
-/// Builds the block of a draft on top of `head`. Transactions that are invalid or do not fit are left out.
+/// Builds a block from `draft`, on top of `head`. Transactions that are invalid or do not fit are left out.
 pub fn build(
     network: &Network,
     head: &Head,
@@ -104,8 +104,8 @@ pub trait Waiting {
     /// `was_taken` says whether the block included the previous transaction. If it did not, no later transaction of the
     /// same signer can be in this block.
     ///
-    /// Implementations skip a transaction without further checks if `may_fit` returns false. A transaction that stays
-    /// out of the block pays no fee, so it should cause as little work as possible.
+    /// Implementations skip a transaction without further checks if `may_fit` returns false. Skipping must be cheap,
+    /// because a skipped transaction pays no fee.
     fn next(&mut self, was_taken: bool, may_fit: &dyn Fn(&Transaction) -> bool) -> Option<Transaction>;
 }
 
@@ -116,8 +116,8 @@ impl Waiting for () {
     }
 }
 
-/// Like [`build`], but then keeps taking transactions from `waiting` while the block has room. An invalid transaction
-/// is replaced by the next waiting transaction, so it cannot crowd out valid ones.
+/// Like [`build`], but then keeps taking transactions from `waiting` while the block has room. Invalid transactions
+/// take no room, so they cannot crowd out valid transactions.
 pub fn build_from(
     network: &Network,
     head: &Head,
@@ -191,11 +191,11 @@ pub fn execute_with(
     if is_same { Ok(outcome) } else { Err(Error::BlockResult) }
 }
 
-/// Executes a committed block again. `state` is the state before the block. The function `epoch` runs the block's
-/// epochs, and `observer` is told what the block step does.
+/// Executes a committed block again. `state` is the state before the block. The `epoch` function is called to run each
+/// epoch. The block step reports its actions to `observer`.
 ///
-/// The execution is the same as the original, including calls that fail. But the header, the roots and the
-/// transactions' signatures are not checked again.
+/// The replay has the same results as the original execution, including any failed calls. But the header, the roots and
+/// the transactions' signatures are not checked again.
 ///
 /// # Errors
 /// The block cannot be executed on this state.

@@ -3,17 +3,17 @@
 //! Rules:
 //! 1. A fee is paid in TAO to the author of the block, and is not refunded if the call fails.
 //! 2. If the signer has too little TAO, a stake can pay the fee instead. This requires a call that removes alpha from
-//!    exactly one stake, such as `remove_stake`. Enough alpha of that stake is sold to cover the fee, and the author
-//!    gets the TAO. The pool charges no fee for this sale. Locked or slashable stake cannot pay. A tip is always paid
-//!    in TAO.
-//! 3. If the fee converted to alpha rounds down to 0, the whole stake is sold to pay it. A stake worth less than the
-//!    fee cannot pay.
+//!    exactly one stake, such as `remove_stake`. The chain sells enough of that stake to cover the fee, and the author
+//!    gets the TAO. The pool charges no trading fee for this sale. Locked or slashable stake cannot pay. A tip is
+//!    always paid in TAO.
+//! 3. The fee is converted to alpha at the current price. If the result rounds down to 0, the whole stake is sold. If
+//!    the result is larger than the stake, the stake cannot pay.
 //! 4. Some calls cost extra for the state entries that they touch. This cost is added to the fee. The call fails if
 //!    neither the signer's balance nor a stake can pay the extra cost.
 //!
-//!    An announced coldkey swap is an exception: its fee is capped at the signer's balance. The signer has already paid
-//!    for the announcement. Also, the mempool must predict that the swap will succeed, and it does so without counting
-//!    the swap's entries.
+//!    An announced coldkey swap is an exception: its fee is capped at the signer's balance. One reason is that the
+//!    signer has already paid for the announcement. The other reason is that the mempool must predict whether the swap
+//!    will succeed. The mempool does not count the swap's entries, so their cost must not make the swap fail.
 //! 5. A signer can have a *guard*, a daily spending limit. Fees count against that limit, whether they are paid in TAO
 //!    or in alpha. A fee cannot exceed what is left of the limit.
 
@@ -77,7 +77,8 @@ pub struct EntryCost {
 }
 
 /// Counts the extra cost of the state entries that a call touches ([`calls`]). Counting stops with an error when the
-/// cost exceeds one of three limits: the block's cost limit, the signer's balance after the fee, or the signer's guard.
+/// cost exceeds one of three limits: the block's cost limit, the signer's balance after the base fee, or the signer's
+/// daily spending limit.
 pub fn cost_of_entries(state: &dyn StateRead, block: &BlockContext, body: &Body) -> EntryCost {
     if !calls::can_have_entries(&body.call) {
         return EntryCost { units: 0, error: None };
@@ -105,7 +106,7 @@ pub fn cost_of_entries(state: &dyn StateRead, block: &BlockContext, body: &Body)
     }
 }
 
-/// Adds the cost of the entries of a call to its fee (rule 4).
+/// Returns `fee` plus the extra fee for the state entries that the call touches (rule 4).
 pub(crate) fn with_entries(state: &dyn StateRead, body: &Body, fee: Tao, entries: EntryCost) -> Tao {
     if entries.units == 0 {
         return fee;
@@ -114,9 +115,9 @@ pub(crate) fn with_entries(state: &dyn StateRead, body: &Body, fee: Tao, entries
     if body.call.stake_taken().is_some() { all } else { all.min(accounts::balance(state, &body.signer)) }
 }
 
-/// Takes the fee `needed` from the signer. Returns the TAO that the author got. If a stake paid the fee, also returns
-/// the event for that. If the signer cannot pay, the error holds the signer's balance, and the caller must revert the
-/// state.
+/// Takes the fee `needed` from the signer. Returns the TAO that the author got. If a stake paid the fee, also returns a
+/// `TransactionFeePaidWithAlpha` event. If the signer cannot pay, the error holds the signer's balance, and the caller
+/// must revert the state.
 pub(crate) fn pay(
     state: &mut Overlay<'_>,
     block: &BlockContext,
@@ -149,7 +150,8 @@ fn author(block: &BlockContext) -> AccountId {
     block.author.unwrap_or(accounts::BURN_ACCOUNT)
 }
 
-/// The stake that pays a fee of `needed`, and the alpha that is sold for it; `None` if no stake can pay.
+/// Finds the stake that can pay the fee `needed`. Returns that stake and the amount of alpha to sell, or `None` if no
+/// stake can pay.
 pub(crate) fn alpha_due(
     state: &dyn StateRead,
     now: u64,
@@ -195,7 +197,7 @@ mod tests {
     };
     use taonet_subnets::amount::{Alpha, Tao};
 
-    /// A signer without any TAO. `chain_with` gives it alpha, staked with `//val-b` on subnet 1.
+    /// A signer without any TAO. `chain_with` gives this signer an alpha stake with `//val-b` on subnet 1.
     const POOR: &str = "//poor";
 
     fn chain_with(alpha: Alpha) -> MemoryChain {
@@ -203,7 +205,7 @@ mod tests {
         let stake = GenesisStake { hotkey: account("//val-b"), coldkey: account(POOR), alpha };
         genesis.subnets[0].stakes.push(stake);
         genesis.params.insert("num_root_claims".to_owned(), ParamText::from(0));
-        MemoryChain::new(&genesis).expect("it builds")
+        MemoryChain::new(&genesis).expect("the genesis is valid")
     }
 
     fn stake_of(chain: &MemoryChain) -> Alpha {
@@ -226,7 +228,7 @@ mod tests {
     /// Produces a block that contains only `transaction`. Returns the transaction's receipt and events.
     fn execute(chain: &mut MemoryChain, transaction: Transaction) -> (Receipt, Vec<Event>) {
         let (_, outcome) = chain.produce(vec![transaction]);
-        let [receipt] = outcome.receipts[..] else { panic!("one receipt") };
+        let [receipt] = outcome.receipts[..] else { panic!("expected exactly one receipt") };
         (receipt, receipt.events(&outcome.events).to_vec())
     }
 
@@ -279,7 +281,7 @@ mod tests {
             );
             assert!(
                 *tao == receipt.fee && needed.units() - tao.units() < needed.units() / 1_000,
-                "{call:?}: {tao} for {needed}"
+                "{call:?}: paid {tao} TAO, expected {needed} TAO"
             );
             assert_eq!(violations(&chain.state), []);
         }
@@ -288,7 +290,7 @@ mod tests {
     #[test]
     fn the_author_keeps_an_alpha_fee_when_the_call_fails() {
         let mut chain = chain_with(Alpha::whole(10));
-        let before = subnets::state_of(&chain.state, 1).expect("it exists");
+        let before = subnets::state_of(&chain.state, 1).expect("the subnet exists");
         let author: AccountId = chain.draft(Vec::new()).proposer;
         let held = accounts::balance(&chain.state, &author);
         // One unit is too little to unstake.
@@ -300,7 +302,7 @@ mod tests {
         };
         assert_eq!(accounts::balance(&chain.state, &author), held.saturating_add(tao));
         assert_eq!(stake_of(&chain), Alpha::whole(10).saturating_sub(alpha));
-        let after = subnets::state_of(&chain.state, 1).expect("it exists");
+        let after = subnets::state_of(&chain.state, 1).expect("the subnet exists");
         assert_eq!(after.user_flow, before.user_flow - tao.units() as i64);
         assert_eq!(accounts::nonce(&chain.state, &account(POOR)), 1);
         assert_eq!(violations(&chain.state), []);

@@ -38,7 +38,7 @@ impl Keypair {
     /// ```
     ///
     /// # Errors
-    /// The part of the URI that is not a phrase or a path.
+    /// The URI has an invalid phrase or an invalid path.
     pub fn from_uri(uri: &str) -> Result<Keypair, Error> {
         let (seed, path) = parse(uri)?;
         Ok(Keypair::from_seed(path.into_iter().fold(seed, |seed, code| derive(&seed, &code))))
@@ -52,7 +52,7 @@ pub struct DevKey(Keypair);
 
 impl DevKey {
     /// The key of a URI such as `//Alice`; `None` if the URI is invalid or has a phrase. Never pass a URI that a user
-    /// supplied. The user may rely on the path being secret, and signing would leak the key.
+    /// supplied. The user may believe that the URI is secret, but every signature would leak the key.
     ///
     /// ```
     /// use taonet_chain::{Domain, keys::DevKey};
@@ -84,7 +84,7 @@ impl Sr25519Keypair {
     /// ```
     ///
     /// # Errors
-    /// The part of the URI that is not a phrase or a path.
+    /// The URI has an invalid phrase or an invalid path.
     pub fn from_uri(uri: &str) -> Result<Sr25519Keypair, Error> {
         let (seed, path) = parse(uri)?;
         Ok(path.into_iter().fold(Sr25519Keypair::from_seed(seed), |key, code| key.derive(code)))
@@ -158,7 +158,7 @@ mod tests {
         assert!(accounts.len() >= DEV_ACCOUNTS.len());
         for account in accounts {
             let text =
-                |field: &str| account[field].as_str().unwrap_or_else(|| panic!("{field} of {account}"));
+                |field: &str| account[field].as_str().unwrap_or_else(|| panic!("no {field} in {account}"));
             let key = Keypair::from_uri(text("uri")).expect("a URI");
             assert_eq!(
                 hex::encode(key.account().0),

@@ -5,10 +5,10 @@
 //! 1. An account signs a [`Transaction`] that contains a [`Call`]. [`admit`](admit::admit) checks whether the mempool
 //!    may accept the transaction.
 //! 2. An authority [`build`]s a [`Block`], and the other nodes [`execute`](execute()) it. Building and executing do the
-//!    same work: they apply the evidence of misbehavior, run the block [`step`], and then run the [`calls`] of the
-//!    transactions.
-//! 3. Calls and the block step change the tables of the [`ledger`], which are views of one ordered [`state`]. The
-//!    [`params`] are the adjustable settings that calls and the block step read.
+//!    same work: they punish proven misbehavior, run the block [`step`] (emission and epochs), and then run the
+//!    [`calls`] of the transactions.
+//! 3. Calls and the block step change the tables of the [`ledger`], which are views of one ordered [`state`]. They also
+//!    read the adjustable settings in [`params`].
 //! 4. [`Receipt`]s and [`Event`]s report the results, and [`query`] reads the state. The header contains the root of
 //!    the state tree and the hash of the receipts.
 //!
@@ -70,97 +70,97 @@ pub use vote::{BlockId, Certificate, Evidence, Network, Proposal, Vote, VoteKind
 use taonet_subnets::amount::{Alpha, Tao};
 
 error::errors! {
-    /// Why a genesis, a key, foreign bytes, a block, a proof or a state is invalid. Calls fail with a [`CallError`],
-    /// and transactions are rejected with an [`InvalidTransaction`].
+    /// The error for an invalid genesis, key, wallet encoding, block, proof or state. Calls and transactions have their
+    /// own error types: [`CallError`] and [`InvalidTransaction`].
     Error {
-        // The line of the file counts from 1. The field is empty for invalid TOML.
+        // `line` is the line number in the genesis file, starting at 1. `field` is empty if the TOML is invalid.
         Genesis { line: Option<usize>, field: String, sentence: String, remedy: &'static str }
             "genesis{}{}: {sentence}. {remedy}",
             line.map(|line| format!(" line {line}")).unwrap_or_default(),
             if field.is_empty() { String::new() } else { format!(", field `{field}`") };
 
         // Addresses and secret URIs.
-        NotBase58 "not base58; an address looks like 5FA9nQDV…";
+        NotBase58 "the address is not valid base58; an address looks like 5FA9nQDV…";
         NotAnAccount "not an address with SS58 prefix 42";
         Checksum "the address has a wrong checksum; check it for typing errors";
-        Phrase "the part before // must be empty (development keys) or 64 hex digits of a seed";
+        Phrase "the part before // must be a seed of 64 hex digits, or empty for a development key";
         SoftJunction "ed25519 keys have only hard junctions: write // instead of /";
         EmptyJunction "a junction is empty; write a name or a number after each //";
 
         // Extrinsics, and the bytes that an Ethereum wallet sent.
-        ExtrinsicFormat "the extrinsic is not signed, not of version 4, or cut off";
-        ExtrinsicTooLong(max: usize) "an extrinsic has at most {max} bytes";
-        PaddedCall "the call has bytes without an effect, such as repeated members of a set; leave them out";
+        ExtrinsicFormat "the extrinsic is unsigned, is truncated, or has a version other than 4";
+        ExtrinsicTooLong(max: usize) "the extrinsic is longer than the limit of {max} bytes";
+        PaddedCall "the call contains redundant bytes, such as duplicate members of a set; remove them";
         UnusableSigner "nobody can sign for this account";
-        Era(max: u64) "the era of the extrinsic is longer than {max} blocks, or does not begin with the named block";
+        Era(max: u64) "the extrinsic's era is longer than {max} blocks, or does not start at its birth block";
         UndecodableCall "the call of the extrinsic cannot be decoded; connect again to read the current metadata";
         Unavailable(call: &'static str) "{call} cannot be called on this network";
         NestedBatch "a batch cannot contain another batch or a development call";
         UnequalLists "the lists of revealed weights have different lengths";
-        NotText "a text is not UTF-8";
+        NotText "a text field is not valid UTF-8";
         PublicBeacon "weights that are sealed to the public randomness beacon cannot be opened here; switch \
             commit_reveal_weights_enabled off, or commit by hash";
         EthereumType "only the transaction types 0, 1 and 2 are supported; blobs and delegations are not";
-        Rlp "the transaction is not in canonical RLP, or names no chain id (EIP-155)";
+        Rlp "the transaction is not in canonical RLP, or has no chain id (EIP-155)";
         EthereumSignature "the signature of the transaction is invalid";
 
         // Blocks.
         BlockNetwork "the block belongs to another network";
         NotNext "the block does not follow the head of the chain";
-        NotTrusted "it is not the block that the operator trusts at this height";
+        NotTrusted "the block differs from the block that the operator trusts at this height";
         Proposer "the block's proposer is not an authority";
-        BlockTooEarly "the block is earlier than one slot after its parent";
-        BlockBeacon "the block's beacon secret is not that of its height";
-        BlockAuthorities "the block names another set of authorities";
-        BlockLists "the block's lists are not those its header commits to";
-        BlockTooLarge "the block is above the limits of bytes, cost or evidence";
-        Evidence(index: usize) "evidence {index} of the block is invalid, too old or already punished";
+        BlockTooEarly "the block's timestamp is less than one slot after its parent's timestamp";
+        BlockBeacon "the block's beacon secret is wrong for the block's height";
+        BlockAuthorities "the block's header has the wrong authority set hash";
+        BlockLists "the block's transactions or evidence do not match the hashes in its header";
+        BlockTooLarge "the block exceeds its size limit, its cost limit or its evidence limit";
+        Evidence(index: usize) "evidence item {index} of the block is invalid, too old or already punished";
         Transaction(index: usize, error: InvalidTransaction) "transaction {index} of the block: {error}";
         BlockResult "executing the block does not give the result in its header";
 
-        // Certificates. `is_of_certificate` lists them too.
+        // Certificates. Keep this group in sync with `is_of_certificate`.
         RepeatedSigner "the certificate counts an authority twice";
-        UnknownSigner "a signer of the certificate is not an authority of its height";
+        UnknownSigner "a signer of the certificate is not an authority at the certificate's height";
         CertificateSignature "a signature of the certificate is invalid";
         NoQuorum "the signers of the certificate have two thirds of the power or less";
 
-        // Headers, changes of authorities and proofs that a light client checks.
+        // Light client checks of headers, authority set changes and proofs.
         OtherNetwork "the header belongs to another network";
         NotAfter { known: u64 } "the header is not after block {known}";
-        NotTheAnchor "the header is not the one that is trusted";
-        OtherAuthorities "the header names other authorities than those known for its height";
-        OtherBlock "the certificate is about another block";
-        NextAuthorities "the authorities are not those that the header names for the next height";
+        NotTheAnchor "the header is not the trusted header";
+        OtherAuthorities "the header's authority set differs from the set that is expected at its height";
+        OtherBlock "the certificate is for a different block";
+        NextAuthorities "the new authority set does not match the `next_authorities` hash in the header";
         Proof "the proof does not lead from the value to the state root";
 
-        // Invariants that do not hold.
+        // Violated state invariants.
         AboveCap { issued: Tao } "{issued} TAO exist, which is above the cap";
         Issuance { issued: Tao, held: Tao } "{issued} TAO are issued, but accounts hold {held}";
         Backing { netuid: u16, held: Tao, reserve: Tao }
-            "the account of subnet {netuid} holds {held} TAO, but its pool claims {reserve}";
+            "the account of subnet {netuid} holds {held} TAO, but its pool's reserve is {reserve} TAO";
         AlphaOut { netuid: u16, owed: Alpha, alpha_out: Alpha }
-            "subnet {netuid} owes {owed} alpha, but only {alpha_out} is out";
+            "subnet {netuid} owes {owed} alpha, but only {alpha_out} alpha exists outside its pool";
         Shares { netuid: u16, hotkey: AccountId, owned: Alpha, total: Alpha }
-            "stakers of {hotkey} on subnet {netuid} own {owned} alpha, but it has {total}";
+            "stakers of {hotkey} on subnet {netuid} own {owned} alpha, but the hotkey's total is only {total}";
         Short { netuid: u16, hotkey: AccountId, owned: Alpha, total: Alpha }
             "{hotkey} has {total} alpha on subnet {netuid}, but its stakers own only {owned}";
         Root { tao: Tao, alpha_out: Alpha, staked: Alpha }
-            "root has {tao} TAO, {alpha_out} alpha out and {staked} staked";
-        Owner { hotkey: AccountId } "the owner of {hotkey} and the list of its owner's hotkeys disagree";
-        Dust { account: AccountId, held: Tao } "{account} holds {held} TAO, which is too little to exist";
+            "root's totals disagree: its reserve is {tao} TAO, alpha_out is {alpha_out}, and {staked} is staked";
+        Owner { hotkey: AccountId } "the table of owners and the table of owned hotkeys disagree about {hotkey}";
+        Dust { account: AccountId, held: Tao } "{account} holds {held} TAO, which is below the existential deposit";
         Slot { netuid: u16, hotkey: AccountId }
-            "{hotkey} holds a slot of subnet {netuid} that the index does not know";
-        Index { indexed: usize, slots: usize } "the index of slots has {indexed} entries for {slots} slots";
+            "{hotkey} holds a slot on subnet {netuid}, but its entry in the UID index is missing or wrong";
+        Index { indexed: usize, slots: usize } "the UID index has {indexed} entries, but there are {slots} slots";
         Vectors { netuid: u16, slots: usize } "an epoch vector of subnet {netuid} does not have {slots} entries";
         Link { netuid: u16, hotkey: AccountId }
-            "a link of {hotkey} on subnet {netuid} is not the same at its other end";
-        Lock { netuid: u16, coldkey: AccountId } "the index of locks on subnet {netuid} is wrong about {coldkey}";
+            "the two stored copies of a parent-child link of {hotkey} on subnet {netuid} differ";
+        Lock { netuid: u16, coldkey: AccountId } "the lock of {coldkey} on subnet {netuid} does not match the index";
         Claimants { listed: u64, indexed: usize, entries: usize }
-            "{listed} claimants are listed, but {entries} have entries and {indexed} are indexed";
+            "the claimant count is {listed}, but the list has {entries} entries and the index has {indexed}";
         Authority { authority: AccountId }
-            "{authority} is a jailed authority, or its open term does not match the authority set";
-        Proposal { number: u32 } "proposal {number} does not agree with the agenda or with its voters";
-        Handover "the offer of governance is not consistent";
+            "{authority} is in the authority set although jailed, or its term of office does not match that set";
+        Proposal { number: u32 } "proposal {number} does not match the list of proposals or the stored votes";
+        Handover "the state of the governance handover is inconsistent";
         Leftover { table: &'static str, netuid: u16 }
             "table {table} has entries of subnet {netuid}, which does not exist";
     }
@@ -171,7 +171,7 @@ impl Error {
         Error::Genesis { line: None, field: field.into(), sentence: sentence.into(), remedy }
     }
 
-    /// Whether [`Certificate::verify`] returns this error.
+    /// Whether this is one of the errors that [`Certificate::verify`] can return.
     pub fn is_of_certificate(&self) -> bool {
         matches!(
             self,
@@ -180,7 +180,7 @@ impl Error {
     }
 }
 
-/// The chapters of the book whose examples are doc tests of this crate.
+/// Runs the examples in these chapters of the book as doc tests.
 #[cfg(doctest)]
 mod book {
     macro_rules! chapters {

@@ -2,13 +2,14 @@
 //!
 //! Rules:
 //! 1. The anchor is the genesis, or a header whose id the user trusts.
-//! 2. A header is valid under two conditions. It must name the authority set that the client expects at that height,
-//!    and its certificate must be signed by that set. The client does not need the headers between the anchor and that
-//!    header.
+//! 2. A header is valid under two conditions. It must contain the hash of the authority set that the client expects at
+//!    its height, and its certificate must be signed by that set. The client can check a header without the headers
+//!    that came before it.
 //! 3. The authority set changes only through an [`AuthoritySetChange`], which consists of a valid header and the new
-//!    set. The header contains the hash of the new set. A client that applies every change knows the set of every
-//!    height after the anchor.
-//! 4. The client accepts a state value, or its absence, if a Merkle proof leads to the state root of a valid header.
+//!    set. The header contains the hash of the new set. By applying every change, the client learns the authority set
+//!    for each height after the anchor.
+//! 4. A Merkle proof shows that a state key has a certain value, or is absent. The client checks the proof against the
+//!    state root of a valid header.
 //!
 //! The client assumes that two thirds of an authority set never sign a conflicting chain, even after the set's term has
 //! ended. A user who does not trust the old sets should choose a later header as the anchor.
@@ -36,7 +37,7 @@ use borsh::{BorshDeserialize, BorshSerialize};
 pub struct CertifiedHeader {
     /// The header.
     pub header: Header,
-    /// Precommits of more than two thirds of the power.
+    /// Precommits from authorities with more than two thirds of the voting power.
     pub certificate: Certificate,
 }
 
@@ -87,7 +88,7 @@ impl LightChain {
         Ok(LightChain::at(network, head.height, head.authorities))
     }
 
-    /// Trusts that these authorities decide the heights after `height`.
+    /// Starts from a trusted authority set. `authorities` must be the set that decides the block after `height`.
     pub fn at(network: Network, height: u64, authorities: AuthoritySet) -> LightChain {
         LightChain { network, height, authorities }
     }
@@ -131,7 +132,8 @@ impl LightChain {
     /// Checks a header above the current [`height`](LightChain::height).
     ///
     /// # Errors
-    /// The reason why it is invalid. `OtherAuthorities` may mean that changes of the set are missing.
+    /// The header is invalid. The error `OtherAuthorities` can also mean that the client has missed a change of the
+    /// authority set.
     pub fn check(&self, certified: &CertifiedHeader) -> Result<(), Error> {
         let CertifiedHeader { header, certificate } = certified;
         if header.genesis != self.network.genesis {
@@ -150,7 +152,7 @@ impl LightChain {
     /// Applies a change of the authority set.
     ///
     /// # Errors
-    /// Those of [`check`](LightChain::check), and `NextAuthorities`. Then nothing is changed.
+    /// Any error of [`check`](LightChain::check), or `NextAuthorities`. After an error, the client is unchanged.
     pub fn apply(&mut self, change: &AuthoritySetChange) -> Result<(), Error> {
         self.check(&change.certified)?;
         if !change.is_whole() {
@@ -162,11 +164,11 @@ impl LightChain {
     }
 }
 
-/// Checks a proof that `key` has `value` in the state after the block of `header`. `None` means that the key is absent.
-/// The caller must have checked the header.
+/// Checks a proof that `key` has `value` in the state after the block of `header`. A `value` of `None` means that the
+/// key is absent. The caller must have checked the header.
 ///
 /// # Errors
-/// `Proof`.
+/// [`Error::Proof`] if the proof is invalid.
 pub fn check_value(header: &Header, key: &[u8], value: Option<&[u8]>, proof: &Proof) -> Result<(), Error> {
     if proof.verify(&header.state_root, key, value) { Ok(()) } else { Err(Error::Proof) }
 }
@@ -186,7 +188,7 @@ mod tests {
     const SECOND: [u16; 3] = [3, 4, 5];
 
     fn key(index: u16) -> Keypair {
-        Keypair::from_uri(&DevOptions::authority_uri(index)).expect("a constant")
+        Keypair::from_uri(&DevOptions::authority_uri(index)).expect("the URI is valid")
     }
 
     fn certificate(network: &Network, header: &Header, signers: &[u16]) -> Certificate {
@@ -210,7 +212,7 @@ mod tests {
     fn stage() -> Fixture {
         let genesis = Genesis::dev(DevOptions::default());
         let network = Network { genesis: genesis.hash(), branch: 0 };
-        let mut chain = MemoryChain::new(&genesis).expect("a preset");
+        let mut chain = MemoryChain::new(&genesis).expect("the preset is valid");
         let mut headers = Vec::new();
         let mut change = None;
         for height in 1..=6 {
@@ -230,7 +232,7 @@ mod tests {
 
     impl Fixture {
         fn light(&self) -> LightChain {
-            LightChain::at_genesis(&self.genesis, 0).expect("a preset")
+            LightChain::at_genesis(&self.genesis, 0).expect("the preset is valid")
         }
 
         fn after_change(&self) -> LightChain {
@@ -256,7 +258,7 @@ mod tests {
     fn from_a_trusted_header_nothing_before_it_is_needed() {
         let stage = stage();
         let id = stage.change.certified.header.id();
-        let light = LightChain::at_header(stage.network, &id, &stage.change).expect("the very header");
+        let light = LightChain::at_header(stage.network, &id, &stage.change).expect("the id matches");
         assert_eq!(light, stage.after_change());
         let anchor =
             |id: &Hash, change: &AuthoritySetChange| LightChain::at_header(stage.network, id, change);
@@ -282,7 +284,7 @@ mod tests {
                 Error::NotAfter { known: 3 },
             ),
             (
-                "the set before",
+                "a header with the previous authority set",
                 |stage, header| header.header.authorities = stage.headers[0].header.authorities,
                 Error::OtherAuthorities,
             ),
@@ -304,7 +306,7 @@ mod tests {
             ),
             ("too little power", |_, header| header.certificate.signatures.truncate(2), Error::NoQuorum),
             (
-                "one counted twice",
+                "a repeated signer",
                 |_, header| header.certificate.signatures[0] = header.certificate.signatures[2],
                 Error::RepeatedSigner,
             ),
@@ -319,13 +321,13 @@ mod tests {
         let mut header = stage.headers[5].clone();
         recertified(&stage, &mut header, &FIRST);
         let stranger = Error::UnknownSigner;
-        assert_eq!(light.check(&header), Err(stranger), "signed by the set before");
+        assert_eq!(light.check(&header), Err(stranger), "the previous set signed the header");
     }
 
     #[test]
     fn a_header_of_another_branch_is_invalid() {
         let stage = stage();
-        let other = LightChain::at_genesis(&stage.genesis, 1).expect("a preset");
+        let other = LightChain::at_genesis(&stage.genesis, 1).expect("the preset is valid");
         let refused = Error::CertificateSignature;
         assert_eq!(other.check(&stage.headers[0]), Err(refused));
     }
@@ -345,7 +347,7 @@ mod tests {
         let stage = stage();
         let (header, state) = (&stage.headers[5].header, &stage.chain.state);
         let tree = Tree::of(state);
-        let (there, value) = state.scan(&[BALANCES_PREFIX]).next().expect("somebody has money");
+        let (there, value) = state.scan(&[BALANCES_PREFIX]).next().expect("an account has a balance");
         let absent = [&there[..], &[0]].concat();
         let (proof, nothing) = (tree.prove(&there), tree.prove(&absent));
         assert_eq!(check_value(header, &there, Some(&value), &proof), Ok(()));
@@ -353,9 +355,9 @@ mod tests {
         let mut altered = proof.clone();
         altered.siblings[0].0[0] ^= 1;
         for (name, key, value, proof) in [
-            ("another value", &there, Some(&b"more"[..]), &proof),
-            ("denied", &there, None, &proof),
-            ("invented", &absent, Some(&b"more"[..]), &nothing),
+            ("a wrong value", &there, Some(&b"more"[..]), &proof),
+            ("an existing key claimed to be absent", &there, None, &proof),
+            ("a value for an absent key", &absent, Some(&b"more"[..]), &nothing),
             ("an altered proof", &there, Some(&value[..]), &altered),
             ("the proof of another key", &there, Some(&value[..]), &nothing),
         ] {

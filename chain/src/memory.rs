@@ -43,7 +43,7 @@ impl MemoryChain {
         self.network.genesis
     }
 
-    /// A draft of the next block with these transactions. The block will be timed one slot after the newest block.
+    /// A draft of the next block with these transactions. The block's timestamp will be one slot after its parent's.
     pub fn draft(&self, transactions: Vec<Transaction>) -> Draft {
         let height = self.head.height.saturating_add(1);
         let proposer = self.head.authorities.proposer(&self.network.genesis, height, 0).unwrap_or_default();

@@ -2,13 +2,15 @@
 //! and the docs all derive from that declaration.
 //!
 //! Rules:
-//! 1. A parameter belongs to a subnet or to the whole network. Root is a subnet here and has its own values.
+//! 1. A parameter belongs to a subnet or to the whole network. The root network counts as a subnet, and has its own
+//!    values.
 //! 2. The number of a parameter never changes and is never reused, because transactions contain it.
 //! 3. A value is an integer in the parameter's own unit. A fixed-point number is given as its raw integer.
 //! 4. Setting a parameter emits one event, which shows the value as text. The event has the same name as on the public
 //!    network ([`Param::event_name`]).
 //!
-//! Deviation: `alpha_low` and `alpha_high` are two parameters and not one pair, so that every parameter is one number.
+//! Deviation from subtensor: `alpha_low` and `alpha_high` are two separate parameters instead of one pair, so that
+//! every parameter is one number.
 
 mod table;
 
@@ -31,11 +33,11 @@ pub struct ParamId(pub u16);
 pub enum Who {
     /// The subnet's owner can set values in the range `(min, max)`. Governance can set the parameter too.
     Owner(i128, i128),
-    /// Governance: the sudo account.
+    /// Only governance (the sudo account) can set the parameter.
     Root,
-    /// Nobody after the genesis.
+    /// Only the genesis can set the parameter.
     Fixed,
-    /// Nobody, not even the genesis: the value is hard-coded.
+    /// The value is hard-coded. Not even the genesis can set it.
     Constant,
 }
 
@@ -60,7 +62,7 @@ pub(crate) const MECHANISMS_RATE: Rate = Rate::Blocks(7_200);
 pub enum Window {
     /// Nobody.
     Open,
-    /// Governance and owner alike.
+    /// Both governance and the subnet's owner.
     Frozen,
     /// The owner only.
     FrozenOwner,
@@ -116,12 +118,12 @@ impl Param {
         table::SUBNET.iter().chain(table::NETWORK)
     }
 
-    /// The parameter with a number.
+    /// Finds a parameter by its number.
     pub fn by_id(id: ParamId) -> Option<&'static Param> {
         Param::all().find(|param| param.id == id)
     }
 
-    /// The parameter with a name.
+    /// Finds a parameter by its name.
     pub fn by_name(name: &str) -> Option<&'static Param> {
         Param::all().find(|param| param.name == name)
     }
@@ -154,8 +156,8 @@ impl fmt::Display for Param {
     }
 }
 
-/// Pairs of parameter name and event name, for the events whose names on the public network do not follow the usual
-/// pattern (`TempoSet` for `tempo`).
+/// Irregular event names, as `(parameter, event)`. Usually the event name follows from the parameter name: for example,
+/// setting `tempo` emits `TempoSet`.
 const OTHER_NAMES: [(&str, &str); 19] = [
     ("activity_cutoff_factor", "ActivityCutoffFactorMilliSet"),
     ("bonds_reset_enabled", "BondsResetToggled"),
@@ -344,7 +346,8 @@ impl Unit {
 /// How many decimals of a fixed-point number are shown.
 const DECIMALS: usize = 12;
 
-/// Formats a fixed-point number, rounded to nearest (ties up), so that parsing and showing it again does not drift.
+/// Formats a fixed-point number as the nearest decimal, with ties rounded up. Parsing the text and formatting it again
+/// gives the same text.
 fn decimal(raw: u128, bits: u32) -> String {
     let (one, scale) = (1u128 << bits, 10u128.pow(DECIMALS as u32));
     // No overflow: the product is below 2^64 * 10^12 < 2^104.
@@ -355,8 +358,8 @@ fn decimal(raw: u128, bits: u32) -> String {
     shown.strip_suffix('.').map_or_else(|| shown.to_owned(), |whole| format!("{whole}.0"))
 }
 
-/// Converts decimal text to the nearest raw integer of a fixed-point number, with ties rounded up. Decimal literals are
-/// converted in the same way (economics.md section 2).
+/// Converts decimal text to the nearest raw integer of a fixed-point number, with ties rounded up. The decimal
+/// constants in the specification are converted in the same way (economics.md section 2).
 fn from_decimal(text: &str, bits: u32) -> Option<i128> {
     let (whole, fraction) = text.split_once('.')?;
     let whole: u128 = whole.parse().ok()?;
@@ -434,7 +437,8 @@ mod tests {
             for value in [param.default, param.min, param.max] {
                 let text = param.show(value);
                 let back = param.parse(&text).unwrap_or_else(|| panic!("{param} {text}"));
-                // A fixed-point number is shown with twelve decimals, and does not drift when it is written back.
+                // A fixed-point number is shown with only twelve decimals, so the parsed value may differ slightly.
+                // Showing the parsed value must still give the same text.
                 assert!(
                     back == value || text.contains('.') && back.abs_diff(value) < 1 << 25,
                     "{param} {text}"
@@ -450,18 +454,18 @@ mod tests {
         let factor = Param::by_name("burn_increase_mult").expect("a parameter");
         let shown = |text| factor.parse(text).map(|value| factor.show(value));
         for text in ["0.255", "0.1", "1.26", "0.999999999999", "7.0"] {
-            assert_eq!(shown(text).as_deref(), Some(text), "the nearest decimal, not the one below");
+            assert_eq!(shown(text).as_deref(), Some(text), "the value must be rounded, not truncated");
         }
     }
 
     #[test]
     fn the_page_of_the_book_is_the_registry() {
-        let (_, rest) = PAGE.split_once(MARKS.0).expect("the page has a place for the registry");
-        let (printed, _) = rest.split_once(MARKS.1).expect("and its end");
+        let (_, rest) = PAGE.split_once(MARKS.0).expect("the page has the start marker");
+        let (printed, _) = rest.split_once(MARKS.1).expect("the page has the end marker");
         let expected = table_markdown();
         assert!(
             printed == expected,
-            "docs/book/parameters.md is not up to date; between its marks belongs\n{expected}"
+            "docs/book/parameters.md is not up to date; put this text between its markers:\n{expected}"
         );
     }
 
@@ -480,9 +484,9 @@ mod tests {
 
     /// Two tables in Markdown: the parameters of each subnet, and those of the whole network.
     fn table_markdown() -> String {
-        let mut text = String::from("\n## Of each subnet\n\n");
+        let mut text = String::from("\n## Subnet parameters\n\n");
         table(&mut text, |scope| scope != Scope::Network);
-        text.push_str("\n## Of the whole network\n\n");
+        text.push_str("\n## Network parameters\n\n");
         table(&mut text, |scope| scope == Scope::Network);
         text.push('\n');
         text
@@ -504,7 +508,7 @@ mod tests {
                 range(param),
                 who(param),
                 param.doc,
-                if param.scope == Scope::UserSubnet { " Not of root." } else { "" },
+                if param.scope == Scope::UserSubnet { " Not on root." } else { "" },
                 param.error.name(),
             );
         }
@@ -583,7 +587,7 @@ mod tests {
         let setting = Setting { param: param.id, value: 3 << 63 };
         let event = Event::ParamSet { netuid: Some(1), setting };
         assert_eq!(event.public_name().as_deref(), Some("BurnIncreaseMultSet"));
-        let shown = serde_json::to_value(&event).expect("memory does not fail");
+        let shown = serde_json::to_value(&event).expect("encoding cannot fail");
         let fields = serde_json::json!({ "netuid": 1, "param": "burn_increase_mult", "value": "1.5" });
         assert_eq!(shown, serde_json::json!({ "ParamSet": fields }));
     }

@@ -70,7 +70,7 @@ mod tests {
         let tempo = of_one.iter().find(|param| param.name == "tempo").expect("listed");
         assert_eq!((tempo.value.as_str(), tempo.default.as_str(), tempo.who), ("20", "360", "owner"));
         let owners = |(min, max): (&str, &str)| Some((min.to_owned(), max.to_owned()));
-        assert_eq!(tempo.owner_range, owners(("360", "50400")), "narrower than root's");
+        assert_eq!(tempo.owner_range, owners(("360", "50400")), "the owner has a narrower range");
         let burn = of_one.iter().find(|param| param.name == "burn_increase_mult").expect("listed");
         assert_eq!(burn.value, "1.26");
     }

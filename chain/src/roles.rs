@@ -6,9 +6,9 @@
 //! 2. A validator draws its questions from a seed, which is `hash(block hash, validator hotkey)`. Miners cannot prepare
 //!    for the questions: the seed is unknown before the block exists, and differs between validators. A real validator
 //!    also mixes its secret key into the block hash, so that miners cannot compute the seed even after the block.
-//! 3. If the subnet uses commit-reveal, weights are encrypted (*sealed*). They can be decrypted from a chosen height
-//!    on, which is the height of the epoch that should use them. If the tempo changes in the meantime, the weights may
-//!    be decrypted later than planned, but never earlier.
+//! 3. If the subnet uses commit-reveal, weights are encrypted (*sealed*). They cannot be decrypted before a chosen
+//!    height: the height of the epoch that should use them. If the tempo changes in the meantime, the weights may be
+//!    decrypted later than planned, but never earlier.
 
 pub mod payments;
 
@@ -34,7 +34,7 @@ use taonet_subnets::{
     yuma::{activity_cutoff, submission::WeightsPayload},
 };
 
-/// A subnet after some block.
+/// The state of a subnet after a given block.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Subnet {
     /// The height of the block.
@@ -54,7 +54,7 @@ pub struct Subnet {
 /// A neuron as miners and validators see it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Neuron {
-    /// Its number.
+    /// Its UID.
     pub uid: Uid,
     /// Its hotkey.
     pub hotkey: AccountId,
@@ -64,13 +64,13 @@ pub struct Neuron {
     pub registered_at: u64,
     /// The last block in which it set weights or registered; 0 for never.
     pub last_update: u64,
-    /// Its share of the miners' pay in the last epoch, in 65,535ths.
+    /// Its share of the miners' emission in the last epoch. `u16::MAX` means 100 %.
     pub incentive: u16,
     /// The address of its axon.
     pub axon: Option<SocketAddr>,
 }
 
-/// The rules of a subnet for weights.
+/// A subnet's rules for setting weights.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Rules {
     /// The number of blocks that a validator must wait before it sets weights again.
@@ -199,9 +199,9 @@ pub fn rows(state: &dyn StateRead, netuid: u16) -> Vec<PublishedWeights> {
         .collect()
 }
 
-/// The calls with which a validator submits its current weights again after block `height`, in order to stay active. A
-/// mechanism gets a call once half of the activity cutoff has passed since the last update. An inactive validator gets
-/// no call, because its weights no longer count. Weights for replaced neurons are left out.
+/// Returns the calls that keep a validator active by resubmitting its current weights after block `height`. There is
+/// one call for each mechanism whose last update is at least half of the activity cutoff old. There is no call if the
+/// validator is already inactive, because its weights no longer count. Weights for replaced neurons are left out.
 pub fn repeated_weights(state: &dyn StateRead, height: u64, hotkey: &AccountId) -> Vec<Call> {
     let mut calls = Vec::new();
     for (netuid, uid) in neurons::registrations(state, hotkey) {
@@ -217,8 +217,8 @@ pub fn repeated_weights(state: &dyn StateRead, height: u64, hotkey: &AccountId) 
                 subnet.neurons.get(usize::from(j)).is_some_and(|one| one.registered_at < last)
             });
             let rules = Rules::read(state, netuid);
-            // If the validator has an unrevealed commit, the repeated old weights would be revealed after that commit
-            // and overwrite its newer weights.
+            // Skip a validator that has an unrevealed commit. The resubmitted old weights would be revealed last, and
+            // would overwrite the newer weights in that commit.
             let has_commit = rules.reveal_period.is_some_and(|period| {
                 let (all, epoch) =
                     (neurons::neurons(state, netuid), commits::now_epoch(state, netuid, height));
@@ -343,7 +343,7 @@ mod tests {
             subnet.sealed_to(&Rules { reveal_period: Some(period), ..Rules::default() })
         };
         assert_eq!([1, 2, 5].map(|period| sealed(40, period)), [Some(40), Some(60), Some(120)]);
-        assert_eq!(sealed(u64::MAX, 3), Some(u64::MAX), "a subnet without epochs");
+        assert_eq!(sealed(u64::MAX, 3), Some(u64::MAX), "the subnet has no epochs");
         assert_eq!(Subnet::default().sealed_to(&Rules::default()), None);
     }
 }

@@ -7,14 +7,14 @@
 //! 4. The credit is shared among the subnets. Each subnet's share is added to its pool as liquidity, or is used to buy
 //!    alpha. Each subnet also sets new alpha aside for its participants. The rest of the credit is destroyed
 //!    (`coinbase`).
-//! 5. Each subnet whose epoch is due takes the alpha that was set aside for it (`epochs`). Then these epochs run one by
-//!    one and pay out the alpha (`payout`).
+//! 5. The step finds the subnets whose epoch is due, and takes the alpha that they have set aside (`epochs`). Then
+//!    these epochs run one by one and pay out that alpha (`payout`).
 //! 6. The moving prices are updated. This comes after the emission, so step 4 uses the moving prices of the previous
 //!    block.
 //! 7. On subnets whose epoch was due, requested changes of child keys take effect if their cool-down is over.
 //! 8. The parent block's hash selects a few coldkeys, and their root dividends are claimed.
-//! 9. If a proposal's voting or waiting phase ends, its votes are counted. If the proposal passes the count at the end
-//!    of the waiting phase, its calls are executed.
+//! 9. If a governance proposal reaches the end of its voting phase or its waiting phase, its votes are counted. If the
+//!    proposal has enough votes at the end of the waiting phase, its calls are executed.
 
 mod coinbase;
 mod epochs;
@@ -52,12 +52,12 @@ use taonet_subnets::{
     },
 };
 
-/// The automatic claims of a block read at most this many entries, which takes about 60 ms. Each hotkey counts as one
-/// entry, and so do its dividends on each subnet. The limit is enough for five coldkeys that each stake to fifteen
-/// validators on 128 subnets.
+/// The automatic claims of a block read at most this many entries, which takes about 60 ms. A hotkey counts as one
+/// entry, plus one entry for each subnet on which it has dividends. The limit is enough for five coldkeys that each
+/// stake to fifteen validators on 128 subnets.
 const MAX_CLAIM_ENTRIES: usize = 10_240;
 
-/// A subnet during the step. All subnets are read once and written back together.
+/// A subnet that is held in memory during the step. All subnets are read once and written back together.
 struct LoadedSubnet {
     netuid: u16,
     params: SubnetParams,
@@ -115,8 +115,8 @@ pub fn step_observed(
     }
     update_moving_prices(&mut live, &network, block.number);
     store(state, &live);
-    // Find the subnets whose epoch was due in this block. Transactions can also set `last_epoch_block`, but none has
-    // run yet.
+    // Find the subnets whose epoch was due in this block. Transactions can also set `last_epoch_block`, but no
+    // transaction of this block has run yet.
     let slots = live.iter().filter(|live| live.subnet.clock.last_epoch_block == block.number);
     for netuid in slots.map(|live| live.netuid).filter(|netuid| *netuid != ROOT) {
         events.extend(children::grant_requests(state, netuid, block.number));
@@ -178,8 +178,8 @@ fn lower_prices(state: &mut Overlay<'_>, live: &mut [LoadedSubnet], block: u64) 
             }
             _ => rule.decayed(subnet.burn, block),
         };
-        // Root's registration counter is reset whenever root's epoch is due. That epoch first becomes due in block 100
-        // and never runs, so the counter is reset in every block from then on (matches subtensor).
+        // Root's registration counter is reset whenever root's epoch is due. That epoch becomes due in block 100 and
+        // stays due, because it never runs. So the counter is reset in every later block too (matches subtensor).
         if *netuid == ROOT && subnet.clock.counters(params.tempo).due(block) {
             subnet.registrations.this_interval = 0;
         }

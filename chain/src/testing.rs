@@ -83,6 +83,6 @@ pub(crate) fn check_errors(number: u64, rows: Vec<Row>) {
         let mut after = Overlay::new(&base);
         setup(&mut after);
         assert_eq!(call(&mut after, number, signer, &failing), Err(error), "{name}");
-        assert_eq!(after.into_changes(), before.into_changes(), "{name} leaves a trace");
+        assert_eq!(after.into_changes(), before.into_changes(), "{name}: the failed call changed the state");
     }
 }

@@ -2,7 +2,7 @@
 //!
 //! Rules:
 //! 1. The signer signs the whole [`Body`]: nonce, network, range of valid heights, tip and call.
-//! 2. A transaction is executed at most once: its nonce must be the next one of its signer.
+//! 2. A transaction is executed at most once: its nonce must equal the signer's next nonce.
 //! 3. A transaction is valid on only one network, identified by the genesis hash, and only at the heights
 //!    `valid_from..=valid_until`.
 //! 4. The tools of the public network sign an [`Extrinsic`] instead. The transaction keeps the extrinsic's bytes, and
@@ -27,8 +27,8 @@ use taonet_subnets::amount::Tao;
 
 pub use crate::call::MAX_TRANSACTION_BYTES;
 
-/// This many bytes count as one unit of cost. (One unit stands for one microsecond of work.) At this rate, a block that
-/// reaches the byte limit pays about the same fees as a block that reaches the cost limit.
+/// The number of bytes that count as one unit of cost. One unit corresponds to one microsecond of work. At this rate, a
+/// block that reaches the byte limit pays about the same fees as a block that reaches the cost limit.
 pub(crate) const BYTES_PER_COST: u64 = 4;
 
 /// Everything a signer signs.
@@ -67,10 +67,10 @@ impl Body {
 }
 
 impl Extrinsic {
-    /// The body of the transaction that the extrinsic stands for.
+    /// Decodes the extrinsic into the body of a transaction.
     ///
     /// # Errors
-    /// The first part of the extrinsic that is invalid.
+    /// Fails if a part of the extrinsic is invalid. The error names the first such part.
     pub fn decode(&self) -> Result<Body, Error> {
         let parts = Parts::read(&self.bytes)?;
         let body = Body {
@@ -150,7 +150,7 @@ impl Transaction {
     /// Converts an extrinsic into a transaction. Does not check the signature.
     ///
     /// # Errors
-    /// Why the extrinsic cannot be a transaction.
+    /// Fails if the extrinsic cannot be decoded.
     pub fn from_extrinsic(extrinsic: Extrinsic) -> Result<Transaction, Error> {
         Ok(Transaction { body: extrinsic.decode()?, proof: Proof::Extrinsic(Box::new(extrinsic)) })
     }
@@ -262,7 +262,7 @@ mod tests {
         assert!(key.account() == BURN_ACCOUNT && !transfer(&key).verify());
     }
 
-    /// Two signatures with the same nonce would reveal the key.
+    /// Two sr25519 signatures with the same signing nonce would reveal the secret key.
     #[test]
     fn sr25519_nonces_depend_on_the_message_and_on_the_secret() {
         let nonce = |seed, message: &[u8]| {

@@ -1,6 +1,7 @@
 //! Votes, proposals, certificates and evidence.
 //!
-//! The algorithm that produces these is in the crate `consensus`. The types are here because blocks contain them.
+//! The algorithm that produces these messages is in the crate `consensus`. The types are here because blocks contain
+//! them.
 //!
 //! Rules:
 //! 1. The signed bytes always include the [`Network`], so a vote for one network is invalid on every other network.
@@ -21,7 +22,7 @@ use std::collections::BTreeSet;
 /// The id of a block: the hash of its header.
 pub type BlockId = Hash;
 
-/// Identifies a network. Every signature of consensus covers these fields.
+/// Identifies a network. The signature of every consensus message covers these fields.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, BorshSerialize, BorshDeserialize)]
 pub struct Network {
     /// The hash of the genesis.
@@ -98,9 +99,8 @@ pub struct Proposal {
     pub value: BlockId,
     /// The earlier round in which more than two thirds prevoted for this block, if it is proposed again.
     pub valid_round: Option<u32>,
-    /// The prevotes of that round. The proposal includes them because a double signer could send its prevote to only
-    /// some nodes. The other nodes would then never see a quorum of prevotes for that round, and the chain would stall
-    /// forever.
+    /// The prevotes of `valid_round`. A faulty authority could send its prevote to only some nodes. If the proposal did
+    /// not include the prevotes, the other nodes would never see the quorum, and the chain would stall forever.
     pub polka: Vec<Vote>,
     /// The authority that proposes.
     pub proposer: AuthorityId,
@@ -153,7 +153,7 @@ impl Certificate {
     /// Checks that the certificate proves that `authorities` decided the block on `network`.
     ///
     /// # Errors
-    /// The reason why it does not.
+    /// Fails if a signer is repeated or unknown, if the signers are not a quorum, or if a signature is invalid.
     pub fn verify(&self, network: &Network, authorities: &AuthoritySet) -> Result<(), Error> {
         let mut seen = BTreeSet::new();
         let mut power = 0u128;
@@ -264,8 +264,8 @@ mod tests {
             ("all", certificate(&FOUR), Ok(())),
             ("nobody", certificate(&[]), Err(Error::NoQuorum)),
             ("half", certificate(&FOUR[..2]), Err(Error::NoQuorum)),
-            ("twice", certificate(&["//Bob", "//Bob", "//Dave", "//Eve"]), Err(Error::RepeatedSigner)),
-            ("a stranger", certificate(&["//Bob", "//Alice", "//Dave"]), Err(Error::UnknownSigner)),
+            ("Bob twice", certificate(&["//Bob", "//Bob", "//Dave", "//Eve"]), Err(Error::RepeatedSigner)),
+            ("a non-authority", certificate(&["//Bob", "//Alice", "//Dave"]), Err(Error::UnknownSigner)),
             ("forged", forged, Err(Error::CertificateSignature)),
             (
                 "of another round",
@@ -295,7 +295,7 @@ mod tests {
         let proposals = |other: Proposal| Evidence::Proposals(proposal("//Bob", BLOCK, None), other);
         let table = [
             ("nil and a block", votes(vote("//Bob", place, Some(BLOCK))), true),
-            ("the same twice", votes(bob.clone()), false),
+            ("the same vote twice", votes(bob.clone()), false),
             ("another voter", votes(vote("//Eve", place, Some(BLOCK))), false),
             ("another kind", votes(vote("//Bob", (5, 2, VoteKind::Precommit), Some(BLOCK))), false),
             ("another round", votes(vote("//Bob", (5, 3, VoteKind::Prevote), Some(BLOCK))), false),
@@ -315,7 +315,7 @@ mod tests {
         for (name, evidence, proves) in table {
             assert_eq!(evidence.verify(&NETWORK), proves, "{name}");
             assert_eq!(evidence.accused(), (account("//Bob"), 5), "{name}");
-            OTHERS.iter().for_each(|other| assert!(!evidence.verify(other), "{name}, elsewhere"));
+            OTHERS.iter().for_each(|other| assert!(!evidence.verify(other), "{name}, on another network"));
         }
     }
 

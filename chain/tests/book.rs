@@ -5,7 +5,7 @@
 //!    to the code are correct.
 //! 2. The command outputs in the chapter on explanations match the test snapshots. The example entry in the chapter on
 //!    hyperparameters exists in the parameter registry.
-//! 3. Every chapter with an example has the sections that the introduction promises, and every page is in the summary.
+//! 3. Every chapter with an example has the standard sections (`SECTIONS`), and every page is listed in the summary.
 //! 4. The page on errors lists exactly the errors that the code defines.
 
 use std::{collections::BTreeSet, fmt::Write, fs, path::Path};
@@ -62,7 +62,7 @@ fn rows(text: &str) -> impl Iterator<Item = Vec<&str>> {
     rows.map(|row| row.split(" | ").collect())
 }
 
-/// All names that a page of the specification gives for functions of the public network.
+/// The names of the upstream functions that a page of the specification lists.
 fn names(page: &str) -> BTreeSet<String> {
     let paragraphs = page.split("\n\n").filter_map(|paragraph| paragraph.split_once(UPSTREAM));
     let table = page.split_once(NAMES).map(|(_, table)| table).unwrap_or_default();
@@ -80,9 +80,9 @@ fn every_name_of_the_specification_is_in_the_map() {
     let mapped = mapped(&read("docs/book/map.md"));
     let all: BTreeSet<String> =
         SPECIFICATION.iter().flat_map(|page| names(&read(&format!("docs/spec/{page}.md")))).collect();
-    assert!(all.len() > 150, "the specification names more than {} functions", all.len());
+    assert!(all.len() > 150, "found only {} function names in the specification", all.len());
     let missing: Vec<String> = all.difference(&mapped).cloned().collect();
-    nothing("docs/book/map.md does not say where these live", &missing);
+    nothing("these functions are missing from docs/book/map.md", &missing);
 }
 
 #[test]
@@ -97,21 +97,21 @@ fn every_call_is_in_the_map() {
             words.next()?.parse::<u8>().ok().and(words.next())
         })
         .collect();
-    assert!(names.len() > 60, "there are more than {} calls", names.len());
+    assert!(names.len() > 60, "found only {} calls", names.len());
     let missing: Vec<String> =
         names.into_iter().filter(|name| !mapped.contains(*name)).map(str::to_owned).collect();
-    nothing("docs/book/map.md does not say where these calls live", &missing);
+    nothing("these calls are missing from docs/book/map.md", &missing);
 }
 
 #[test]
 fn the_map_names_existing_functions() {
     let map = read("docs/book/map.md");
     let links: Vec<&str> = map.split("](../../").skip(1).collect();
-    assert!(links.len() > 200, "the map has more than {} links into the code", links.len());
+    assert!(links.len() > 200, "found only {} links to the code in the map", links.len());
     let mut wrong = Vec::new();
     for link in links {
-        let (path, rest) = link.split_once(')').expect("a link ends");
-        let Some(name) = quoted(rest).next() else { panic!("{path}: which function?") };
+        let (path, rest) = link.split_once(')').expect("the link has a closing parenthesis");
+        let Some(name) = quoted(rest).next() else { panic!("no function name follows the link to {path}") };
         let code = read(path);
         let defines =
             |kind| code.contains(&format!("{kind} {name}(")) || code.contains(&format!("{kind} {name}<"));
@@ -121,7 +121,7 @@ fn the_map_names_existing_functions() {
             wrong.push(format!("{path} {name}"));
         }
     }
-    nothing("docs/book/map.md says these exist", &wrong);
+    nothing("docs/book/map.md names these items, but they do not exist", &wrong);
 }
 
 #[test]
@@ -141,7 +141,7 @@ fn the_screens_are_those_of_the_commands() {
     assert_eq!(screens.len(), taken.len());
     let old = screens.into_iter().filter(|screen| !taken.iter().any(|text| text.contains(screen)));
     nothing(
-        "docs/book/explaining.md shows these, and the commands do not",
+        "these outputs in docs/book/explaining.md do not match the snapshots",
         &old.map(str::to_owned).collect::<Vec<_>>(),
     );
 }
@@ -150,8 +150,8 @@ fn the_screens_are_those_of_the_commands() {
 fn the_example_line_is_in_the_registry() {
     let words = |text: &str| text.split_whitespace().collect::<Vec<_>>().join(" ");
     let chapter = read("docs/book/hyperparameters.md");
-    let (_, line) = chapter.split_once("```text\n").expect("the line");
-    let (line, _) = line.split_once("```").expect("its end");
+    let (_, line) = chapter.split_once("```text\n").expect("the chapter has a text block");
+    let (line, _) = line.split_once("```").expect("the text block is closed");
     assert!(words(&read("chain/src/params/table.rs")).contains(&words(line)), "not in the registry: {line}");
 }
 
@@ -159,7 +159,7 @@ fn the_example_line_is_in_the_registry() {
 fn every_chapter_has_the_same_sections() {
     let list = read("chain/src/lib.rs");
     let chapters: Vec<&str> = list.split('"').filter(|name| name.ends_with(".md")).collect();
-    assert!(chapters.len() > 15, "the book has more than {} chapters with examples", chapters.len());
+    assert!(chapters.len() > 15, "found only {} chapters with examples", chapters.len());
     let mut wrong = Vec::new();
     for chapter in chapters {
         let text = read(&format!("docs/book/{chapter}"));
@@ -168,7 +168,7 @@ fn every_chapter_has_the_same_sections() {
             wrong.push(format!("{chapter}: {}", sections.join(", ")));
         }
     }
-    nothing("these chapters are made differently", &wrong);
+    nothing("these chapters lack the standard sections or a Rust example", &wrong);
 }
 
 #[test]
@@ -178,7 +178,7 @@ fn every_page_is_in_the_summary() {
     let names = fs::read_dir(book).expect("the book").flatten().map(|entry| entry.file_name());
     let pages = names.map(|name| name.to_string_lossy().into_owned()).filter(|name| name.ends_with(".md"));
     let lost = pages.filter(|page| page != "SUMMARY.md" && !summary.contains(&format!("]({page})")));
-    nothing("docs/book/SUMMARY.md does not name these", &lost.collect::<Vec<_>>());
+    nothing("these pages are missing from docs/book/SUMMARY.md", &lost.collect::<Vec<_>>());
 }
 
 /// Two tables in Markdown: the errors grouped by code, and the errors sorted by number.
@@ -187,7 +187,7 @@ fn error_tables() -> String {
     for &code in Code::ALL {
         let names: Vec<_> =
             CallError::ALL.iter().filter(|error| error.code() == code).map(|error| error.name()).collect();
-        let names = if names.is_empty() { "(of tools)".to_owned() } else { names.join(", ") };
+        let names = if names.is_empty() { "(used only by tools)".to_owned() } else { names.join(", ") };
         // Writing into a string cannot fail.
         let _ = writeln!(text, "| `{code}` | {names} |");
     }
@@ -213,11 +213,11 @@ const ERROR_MARKS: (&str, &str) = ("<!-- errors -->\n", "<!-- end of errors -->\
 #[test]
 fn the_page_on_errors_is_up_to_date() {
     let page = read("docs/book/errors.md");
-    let (_, rest) = page.split_once(ERROR_MARKS.0).expect("the page has a place for the errors");
-    let (printed, _) = rest.split_once(ERROR_MARKS.1).expect("and its end");
+    let (_, rest) = page.split_once(ERROR_MARKS.0).expect("the page has the start marker");
+    let (printed, _) = rest.split_once(ERROR_MARKS.1).expect("the page has the end marker");
     let expected = error_tables();
     assert!(
         printed == expected,
-        "docs/book/errors.md is not up to date; between its marks belongs\n{expected}"
+        "docs/book/errors.md is not up to date; put this text between its markers:\n{expected}"
     );
 }

@@ -31,8 +31,8 @@ const CODES: u8 = 161;
 const CODE_INFO: u8 = 162;
 const STORAGE: u8 = 163;
 
-/// At most this much of a balance is put into the ledger, whose balances are `u64`. The rest is added back for the
-/// comparison.
+/// The largest balance that is put into the ledger, which stores balances as `u64`. The excess of a larger balance is
+/// kept outside the ledger, and added back for the comparison.
 const MOST_WEI: u64 = 1 << 63;
 
 /// The contract into which Ethereum writes the root of its beacon chain before a block.
@@ -54,7 +54,7 @@ fn main() -> ExitCode {
         }
     }
     if counts.is_empty() && failed == 0 {
-        eprintln!("no case for Cancun: set FIXTURES to BlockchainTests/GeneralStateTests of ethereum/tests");
+        eprintln!("no Cancun tests: set FIXTURES to BlockchainTests/GeneralStateTests of ethereum/tests");
         return ExitCode::FAILURE;
     }
     counts.iter().for_each(|(result, count)| println!("{count:6} {result}"));
@@ -79,7 +79,7 @@ fn check(path: &str, case: &Value) -> Result<&'static str, String> {
         ([block], [transaction]) if list(&block["withdrawals"]).is_empty() => {
             (&block["blockHeader"], transaction)
         }
-        _ => return Ok("not run: not one block with one valid transaction and without withdrawals"),
+        _ => return Ok("not run: the case has withdrawals, or is not a single valid transaction"),
     };
     let (rules, message) = (rules(header, transaction), message(transaction));
     let mut before = Ledger { state: ledger(&case["pre"]), saw_missing_precompile: Cell::new(false) };
@@ -147,7 +147,7 @@ fn compare_state(
     let tables = ledger(expected);
     for (name, table) in [("nonces", NONCES), ("code", CODES), ("code", CODE_INFO), ("storage", STORAGE)] {
         if !state.scan(&[table]).eq(tables.scan(&[table])) {
-            return Err(format!("other {name}"));
+            return Err(format!("mismatch in the {name}"));
         }
     }
     let mut balances: BTreeMap<AccountId, U256> =
@@ -159,10 +159,10 @@ fn compare_state(
         let (wei, expected) =
             (balances.remove(&address(name).account()).unwrap_or_default(), number(&account["balance"]));
         if wei != expected {
-            return Err(format!("{name} has {wei} wei, not {expected}"));
+            return Err(format!("{name} has {wei} wei, expected {expected}"));
         }
     }
-    balances.values().find(|wei| !U256::is_zero(wei)).map_or(Ok(()), |wei| Err(format!("{wei} wei are left")))
+    balances.values().find(|wei| !U256::is_zero(wei)).map_or(Ok(()), |wei| Err(format!("{wei} extra wei")))
 }
 
 fn compare_receipt(execution: &Execution, header: &Value) -> Result<(), String> {
@@ -171,7 +171,7 @@ fn compare_receipt(execution: &Execution, header: &Value) -> Result<(), String> 
     // capped at a fifth of the used gas.
     let is_refund = |gas| gas == 0 || gas == used / 5 || gas % 100 == 0 && (2_800..used / 5).contains(&gas);
     if !used.checked_sub(expected).is_some_and(is_refund) {
-        return Err(format!("{used} gas, not {expected}"));
+        return Err(format!("used {used} gas, expected {expected}"));
     }
     let mut bloom = vec![0; 256];
     for event in &execution.events {
@@ -182,7 +182,7 @@ fn compare_receipt(execution: &Execution, header: &Value) -> Result<(), String> 
             }
         }
     }
-    if bloom == bytes(&header["bloom"]) { Ok(()) } else { Err("other logs".into()) }
+    if bloom == bytes(&header["bloom"]) { Ok(()) } else { Err("mismatch in the logs".into()) }
 }
 
 /// A state in which every account has the existential deposit.
@@ -193,8 +193,8 @@ struct Ledger {
 
 impl StateRead for Ledger {
     fn get(&self, key: &[u8]) -> Option<Vec<u8>> {
-        // Before a call, the EVM reads the target's nonce to see whether the target exists. This reveals calls to
-        // missing precompiles.
+        // Before a call, the EVM reads the target's nonce to see whether the target exists. Watching these reads
+        // detects calls to precompiles that we do not implement.
         if key[0] == NONCES && missing_precompiles().any(|one| key[1..] == one.account().0) {
             self.saw_missing_precompile.set(true);
         }

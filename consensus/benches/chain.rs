@@ -33,7 +33,7 @@ fn lone_authority() -> Replica<MemoryStore> {
         chunk_bytes: taonet_consensus::snapshot::MAX_CHUNK_BYTES,
     };
     Replica::open(config, MemoryStore::new(head, &changes, 1_000), 1, &mut Vec::new())
-        .expect("the genesis is sound")
+        .expect("the genesis is valid")
 }
 
 /// One authority: build, sign, decide and commit, one block per step.
@@ -81,9 +81,9 @@ fn catch_up(c: &mut Criterion) {
         b.iter(|| {
             world.crash(3);
             world.wipe(3);
-            world.start(3).expect("an empty store is sound");
+            world.start(3).expect("the node starts with an empty store");
             while world.height(3) < 400 {
-                world.run_for(1).expect("nothing forbidden happens");
+                world.run_for(1).expect("no invariant is violated");
             }
         });
     });

@@ -7,17 +7,17 @@
 //!
 //! Rules:
 //! 1. A node at block 0 with an empty log *observes*: it follows the chain and signs nothing.
-//! 2. The node waits until *other* authorities with more than two thirds of the power have reported their heights, and
-//!    until it has caught up with all of them. Let `h` be the highest reported height. At least one of these
-//!    authorities is honest and took part in the last decision before the data was lost. So the node cannot have voted
-//!    above `h + 1`, and it may vote again from `h + 2` on.
-//! 3. Only reports from the authority set of the node's own height count. While the node is behind, that set may be
-//!    outdated and its reports prove nothing. This is why the node must catch up first.
-//! 4. A node whose key has never signed anything votes at once ([`Config::trust_empty`](crate::Config)). The operator
-//!    sets that option for a new node. The nodes of a new network start in the same way.
+//! 2. The node waits for height reports from *other* authorities that hold more than two thirds of the power. It then
+//!    catches up with all of them. Let `h` be the highest reported height. At least one of these authorities is honest
+//!    and took part in the last decision before the data was lost. So the node cannot have voted above `h + 1`, and it
+//!    may vote again from `h + 2` on.
+//! 3. A report counts only if its sender is an authority at the node's own height. While the node is behind, that set
+//!    may be outdated and its reports prove nothing. This is why the node must catch up first.
+//! 4. If a node's key has never signed anything, the operator can set [`Config::trust_empty`](crate::Config). The node
+//!    then votes at once. The nodes of a new network also start with this option.
 //! 5. An authority that is a quorum by itself votes at once, because it cannot learn from the others what it signed.
-//! 6. The log records that the node observes ([`WalEntry::Observing`](crate::store::WalEntry)), so that the node still
-//!    observes after a restart.
+//! 6. An observing node writes [`WalEntry::Observing`](crate::store::WalEntry) to its log, so that it still observes
+//!    after a restart.
 //!
 //! If a third or more of the authorities lose their data at once, the chain stops until an operator confirms that the
 //! nodes have not voted ([`Config::trust_empty`](crate::Config)). A Byzantine authority can delay a node that lost its
@@ -100,31 +100,31 @@ mod tests {
         let cases = [
             Case { name: "no reports", height: 1, reported: &[], expected: DoubleSignGuard::Observing },
             Case {
-                name: "two others are not a quorum, whatever our own power is",
+                name: "two other authorities are not a quorum; our own power does not count",
                 height: 7,
                 reported: &[(1, 7), (2, 7)],
                 expected: DoubleSignGuard::Observing,
             },
             Case {
-                name: "other nodes do not count",
+                name: "reports from non-authorities do not count",
                 height: 1,
                 reported: &[(1, 1), (2, 1), (9, 1)],
                 expected: DoubleSignGuard::Observing,
             },
             Case {
-                name: "it may have voted at height 1 before",
+                name: "the node may have voted at height 1 before",
                 height: 1,
                 reported: &[(1, 1), (2, 1), (3, 1)],
                 expected: below(3),
             },
             Case {
-                name: "it is behind, and others may decide by now",
+                name: "the node is behind, so its authority set may be outdated",
                 height: 7,
                 reported: &[(1, 50), (2, 7), (3, 7)],
                 expected: DoubleSignGuard::Observing,
             },
             Case {
-                name: "it has caught up",
+                name: "the node has caught up",
                 height: 50,
                 reported: &[(1, 50), (2, 7), (3, 7)],
                 expected: below(52),

@@ -26,12 +26,12 @@ use taonet_chain::{
 pub struct Config {
     /// The network: genesis and branch.
     pub network: Network,
-    /// Slot and timeouts, from the genesis.
+    /// The slot duration and the timeouts, as set in the genesis.
     pub timing: Timing,
     /// The key of the node. The node votes while this key's account is an authority, and otherwise only follows the
     /// chain.
     pub key: Keypair,
-    /// Whether a node without any data may vote at once (see [`crate::double_sign_guard`]).
+    /// Whether a node that has no stored data may vote immediately (see [`crate::double_sign_guard`]).
     pub trust_empty: bool,
     /// The height and id of a block that the operator trusts. The node accepts only snapshots of a chain that contains
     /// this block, even if former authorities have signed a conflicting chain.
@@ -112,7 +112,7 @@ pub enum Acceptance {
     Reject(Misbehavior),
 }
 
-/// The misbehavior of a peer.
+/// The ways in which a peer can misbehave.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Misbehavior {
     /// It belongs to another network.
@@ -123,7 +123,7 @@ pub enum Misbehavior {
     Unauthorized,
     /// It sent votes of more than two rounds in one response.
     Votes,
-    /// It sent a proposal that does not match the attached block, or whose attached prevotes are not a valid polka.
+    /// It sent a proposal that does not match the attached block, or whose attached prevotes are not a valid quorum.
     Proposal,
     /// It sent a transaction that can never be valid.
     Transaction,
@@ -136,14 +136,14 @@ pub enum Misbehavior {
 impl fmt::Display for Misbehavior {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
-            Misbehavior::OtherNetwork => "it belongs to another network",
+            Misbehavior::OtherNetwork => "the peer belongs to another network",
             Misbehavior::Signature => "invalid signature",
-            Misbehavior::Unauthorized => "vote or proposal of an unauthorized node",
-            Misbehavior::Votes => "votes of more than two rounds",
+            Misbehavior::Unauthorized => "vote or proposal from an unauthorized signer",
+            Misbehavior::Votes => "votes from more than two rounds in one response",
             Misbehavior::Proposal => "inconsistent proposal",
             Misbehavior::Transaction => "transaction that can never be valid",
-            Misbehavior::Block => "undecided or unrequested block",
-            Misbehavior::Snapshot => "wrong snapshot, or a chunk longer than this node's `chunk_mib`",
+            Misbehavior::Block => "block that has no valid certificate or was not requested",
+            Misbehavior::Snapshot => "invalid snapshot, or a chunk longer than this node's `chunk_mib`",
         })
     }
 }

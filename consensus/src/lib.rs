@@ -1,20 +1,20 @@
-//! A deterministic state machine, the *replica*, that agrees with other nodes on blocks and synchronizes with them.
+//! The *replica*: a deterministic state machine that reaches consensus on blocks and synchronizes with other nodes.
 //!
-//! **One height.** A height starts one slot after the last block ([`timing`]). Its proposer builds a block from the
-//! [`mempool`], signs it and sends it to all nodes. The other authorities execute the block and *prevote* for it if
-//! their result matches the header. If the block gets more than two thirds of the prevotes, the authorities lock on the
-//! block and send a *precommit*. More than two thirds of the precommits decide the block. A decision is final, so there
-//! are no forks. If the proposer is silent or messages are late, the authorities vote *nil* after a timeout, and the
-//! next round has another proposer. [`tendermint`] implements this algorithm, following the Tendermint paper clause by
-//! clause.
+//! **One height.** A height starts one slot (the block interval) after the last block ([`timing`]). The height's
+//! proposer builds a block from the [`mempool`], signs it and sends it to all nodes. The other authorities execute the
+//! block and *prevote* for it if their result matches the header. If the block gets more than two thirds of the
+//! prevotes, the authorities lock on the block and send a *precommit*. More than two thirds of the precommits decide
+//! the block. A decision is final, so there are no forks. If the proposer is silent or messages are late, the
+//! authorities vote *nil* after a timeout, and the next round has another proposer. [`tendermint`] implements this
+//! algorithm, following the Tendermint paper clause by clause.
 //!
 //! **Synchronization.** Gossip never retransmits a lost message. Peers therefore report their progress to each other,
-//! and send whatever the other side lacks. That can be the proposal and the votes of the current height, or decided
-//! blocks with their certificates. A node that is too far behind to catch up by blocks gets a [`snapshot`] of the
-//! state, verified against a certified header.
+//! and send whatever the other side lacks. They send the proposal and the votes of the current height, or decided
+//! blocks with their certificates. If a node is too far behind to catch up block by block, it gets a [`snapshot`] of
+//! the state, verified against a certified header.
 //!
-//! **Crashes.** Every input of a height is appended to a write-ahead log before it is handled, and the log is durable
-//! before the node sends any signed message (`replica/wal.rs`). A restarted node replays its log and repeats its
+//! **Crashes.** Every input of a height is appended to a write-ahead log before it is handled. The log is synced to
+//! disk before the node sends any signed message (`replica/wal.rs`). A restarted node replays its log and repeats its
 //! messages. A node that lost its log does not know what it signed, and does not vote for a while
 //! ([`double_sign_guard`]).
 //!
@@ -73,11 +73,11 @@ pub use timing::{Control, Production, Time};
 use std::fmt;
 use taonet_chain::{Code, Hash, InvalidTransaction};
 
-/// Why a message cannot be decoded, a store cannot be opened, the mempool rejects a transaction, or a node cannot mine.
+/// An error from decoding a message, opening a store, adding a transaction to the mempool, or mining a block.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[allow(missing_docs)]
 pub enum Error {
-    /// A message has more than [`MAX_MESSAGE_BYTES`].
+    /// A message is longer than [`MAX_MESSAGE_BYTES`].
     TooLong(usize),
     /// The bytes do not encode a message.
     Malformed,
@@ -90,10 +90,10 @@ pub enum Error {
     Log { height: u64, record: usize },
     /// The transaction is invalid.
     Invalid(InvalidTransaction),
-    /// The transaction is already waiting.
+    /// The transaction is already in the mempool.
     Known,
-    /// The account already has [`mempool::MAX_PER_ACCOUNT`] waiting transactions, or a transaction with this nonce and
-    /// nearly the same tip.
+    /// The account already has [`mempool::MAX_PER_ACCOUNT`] waiting transactions, or the new transaction may not
+    /// replace the waiting one with the same nonce.
     AccountFull,
     /// The mempool is full, and no waiting transaction ranks lower.
     MempoolFull,
@@ -101,12 +101,12 @@ pub enum Error {
     NotDevelopment,
     /// The next height is allowed to start, or has started. Mining could create a second block at the same height.
     InProgress,
-    /// The keys for mining have two thirds of the power or less.
+    /// The keys that are available for mining do not hold more than two thirds of the power.
     NoQuorum,
 }
 
 impl Error {
-    /// The stable name, the code and the remedy that a client gets.
+    /// Returns what a client is told about this error: a stable name, an error code and a remedy.
     pub const fn details(&self) -> (&'static str, Code, &'static str) {
         const fn cannot_mine(remedy: &str) -> (&str, Code, &str) {
             ("CannotMine", Code::PolicyViolation, remedy)
@@ -116,25 +116,25 @@ impl Error {
                 ("InvalidMessage", Code::InvalidArgument, "Run the same version as the other nodes.")
             }
             Error::StateRoot { .. } | Error::Log { .. } => {
-                ("Storage", Code::Internal, "Move the database away and sync again.")
+                ("Storage", Code::Internal, "Move the database aside and sync the node again.")
             }
             Error::Invalid(reason) => (reason.name(), reason.code(), reason.remedy()),
-            Error::Known => ("Known", Code::AlreadyExists, "Wait for its block."),
+            Error::Known => ("Known", Code::AlreadyExists, "Wait until the transaction is in a block."),
             Error::AccountFull => {
-                let remedy = "Wait until earlier transactions are in a block, or tip a tenth more.";
+                let remedy = "Wait until earlier transactions are in a block, or raise the tip by 10 %.";
                 ("AccountFull", Code::LimitExceeded, remedy)
             }
-            Error::MempoolFull => ("Full", Code::LimitExceeded, "Try again later, or tip more."),
+            Error::MempoolFull => ("Full", Code::LimitExceeded, "Try again later, or raise the tip."),
             Error::NotDevelopment => cannot_mine(
-                "Start a development network with `taonet up`. For the public network's limits with control of time, \
+                "Start a development network with `taonet up`. To give it the limits of the public network, \
                  write `network.preset = \"mainnet\"` in a file for `taonet up --setup`.",
             ),
             Error::InProgress => cannot_mine("Pause all nodes first, as `taonet dev` does."),
-            Error::NoQuorum => cannot_mine("Let authorities with development keys make blocks again."),
+            Error::NoQuorum => cannot_mine("Give a quorum to the authorities that have development keys."),
         }
     }
 
-    /// What to do about it.
+    /// What the user can do about this error.
     pub const fn remedy(&self) -> &'static str {
         self.details().2
     }
@@ -143,7 +143,7 @@ impl Error {
 impl fmt::Display for Error {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Error::TooLong(bytes) => write!(f, "a message of {bytes} bytes exceeds {MAX_MESSAGE_BYTES}"),
+            Error::TooLong(bytes) => write!(f, "message too long: {bytes} bytes, limit {MAX_MESSAGE_BYTES}"),
             Error::Malformed => f.write_str("malformed message"),
             Error::TooMany => f.write_str("a list in the message exceeds its limit"),
             Error::StateRoot { expected, found } => {
@@ -151,21 +151,21 @@ impl fmt::Display for Error {
             }
             Error::Log { height, record } => write!(
                 f,
-                "the log is damaged: entry {record} does not belong to height {height}, and the node must not vote \
-                 without it; remove its data and let it catch up"
+                "the write-ahead log is damaged: entry {record} is not valid for height {height}, so the node cannot \
+                 vote safely; delete the node's data and sync again"
             ),
             Error::Invalid(reason) => reason.fmt(f),
             Error::Known => f.write_str("the transaction is already waiting for a block"),
             Error::AccountFull => {
                 write!(
                     f,
-                    "the account has {} waiting transactions, or one with this nonce",
+                    "the account already has {} waiting transactions, or has one with the same nonce",
                     mempool::MAX_PER_ACCOUNT
                 )
             }
             Error::MempoolFull => f.write_str("the mempool is full of transactions with higher tips"),
             Error::NotDevelopment => f.write_str("blocks are mined on development networks only"),
-            Error::InProgress => f.write_str("blocks are still made by agreement"),
+            Error::InProgress => f.write_str("cannot mine while block production is running"),
             Error::NoQuorum => f.write_str("the authorities with development keys have no quorum"),
         }
     }

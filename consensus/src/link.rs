@@ -1,14 +1,17 @@
-//! The faults of a link between two nodes: one type for the simulator, scenario files, the command line and `p2p`.
+//! Simulated network faults between two nodes. The simulator, scenario files, the command line and the `p2p` crate all
+//! describe faults with [`Link`].
 //!
-//! The replica does not use this type; what carries its messages does. The simulator carries whole messages, and `p2p`
-//! carries a stream of bytes, which loses nothing and keeps its order:
+//! The faults are applied by the transport, not by the consensus code. There are two transports. The simulator delivers
+//! whole messages. `p2p` sends a byte stream, which never loses or reorders data. The same fault therefore has
+//! different effects:
 //!
-//! | fault                   | in the simulator                        | in `p2p`                             |
-//! |-------------------------|-----------------------------------------|--------------------------------------|
-//! | mute, cut               | messages are lost                       | bytes wait; the connection is closed |
-//! | jitter                  | adds to the latency; messages overtake  | varies the latency up and down       |
-//! | loss                    | the message is lost                     | the packet is sent again, later      |
-//! | duplication, reordering | messages arrive twice, or are held back | refused                              |
+//! | fault                   | in the simulator                         | in `p2p`                       |
+//! |-------------------------|------------------------------------------|--------------------------------|
+//! | mute                    | messages are lost                        | outgoing bytes are held back   |
+//! | cut                     | messages are lost                        | the connection is closed       |
+//! | jitter                  | adds a delay, which can reorder messages | raises or lowers the latency   |
+//! | loss                    | the message is lost                      | the packet is sent again later |
+//! | duplication, reordering | messages arrive twice, or are held back  | not supported                  |
 
 use crate::timing::Time;
 use serde::{Deserialize, Deserializer};
@@ -25,8 +28,8 @@ pub enum LinkStatus {
     Cut,
 }
 
-/// How messages travel from a node to one peer. By default a link has no faults. A scenario file can set `latency_ms`,
-/// `jitter_ms` and `loss_percent`.
+/// The faults that affect messages from a node to one peer. By default a link has no faults. A scenario file can set
+/// `latency_ms`, `jitter_ms` and `loss_percent`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct Link {
@@ -37,7 +40,7 @@ pub struct Link {
     pub latency_ms: Time,
     /// The largest random change of the delay, in milliseconds.
     pub jitter_ms: Time,
-    /// The loss, in millionths.
+    /// The probability that a message or packet is lost, in parts per million.
     #[serde(rename = "loss_percent", deserialize_with = "percent_as_ppm")]
     pub loss_ppm: u32,
     /// The percentage of messages that arrive twice.
@@ -49,7 +52,7 @@ pub struct Link {
 }
 
 impl Link {
-    /// The millionths in one percent.
+    /// One percent, in parts per million.
     pub const PERCENT: u32 = 10_000;
 
     /// A fast local network.
@@ -59,14 +62,15 @@ impl Link {
     pub const ROUGH: Link =
         Link { loss_ppm: 5 * Link::PERCENT, duplicate_percent: 5, reorder_percent: 5, ..Link::delay(1, 59) };
 
-    /// An open link that only delays.
+    /// An open link whose only fault is a delay.
     pub const fn delay(latency_ms: Time, jitter_ms: Time) -> Link {
         let status = LinkStatus::Open;
         Link { status, latency_ms, jitter_ms, loss_ppm: 0, duplicate_percent: 0, reorder_percent: 0 }
     }
 }
 
-/// Reads a whole percentage. One that overflows becomes the maximum, which acts like any other above 100.
+/// Reads an integer percentage and converts it to parts per million. The result saturates at `u32::MAX`. This is
+/// harmless, because all values above 100 % have the same effect.
 fn percent_as_ppm<'de, D: Deserializer<'de>>(from: D) -> Result<u32, D::Error> {
     let percent = u32::try_from(u64::deserialize(from)?).unwrap_or(u32::MAX);
     Ok(percent.saturating_mul(Link::PERCENT))

@@ -3,34 +3,35 @@
 //! Rules:
 //! 1. Every waiting transaction has passed [`taonet_chain::admit_verified`] and has a valid signature.
 //! 2. A block gets each account's transactions in nonce order, up to the first gap. Transactions with a higher tip per
-//!    byte go first. If tips are equal, accounts take turns: no account gets a second transaction in before every
-//!    account has had a first. Within a turn, the account that has waited longest goes first.
+//!    byte go first. If tips are equal, accounts take turns: the block takes one transaction from each account, then a
+//!    second from each, and so on. Within a turn, the account that has waited longest goes first.
 //! 3. The pool limits the number of transactions, their total size, and the number per account. If the pool is full, it
-//!    evicts the last transaction of the account with the lowest [`Rank`]. A new transaction is rejected if its own
-//!    account would rank lowest. As a result, higher tips win, and an account with many transactions cannot crowd out
-//!    the first transaction of another account.
+//!    finds the account with the lowest [`Rank`] and evicts that account's last transaction. A new transaction is
+//!    rejected if its own account would rank lowest. As a result, higher tips win, and an account with many
+//!    transactions cannot crowd out the first transaction of another account.
 //! 4. An account's balance must cover the fees and tips of all its waiting transactions.
 //! 5. A new transaction replaces a waiting transaction with the same nonce if the new tip is at least 10 % higher.
 //! 6. A *free call* (a call without a fee) cannot be validated until all earlier nonces of its account are used. To
 //!    limit spam, only neurons may submit a free call after a nonce gap.
 //! 7. A waiting transaction may become invalid, or may never reach any proposer. A node that never proposes would not
-//!    notice either case. So a nearly full pool rechecks some accounts after each block ([`Mempool::recheck`]).
-//! 8. Neurons cannot tip on their free calls, such as setting weights. A full pool therefore *protects* one small free
-//!    call per neuron from eviction, however high the other tips are. Once a protected call has missed two blocks, it
-//!    goes ahead of all transactions with tips. Among such calls, the oldest goes first.
+//!    notice either case. After each block, a nearly full pool therefore rechecks some accounts ([`Mempool::recheck`]).
+//!    Invalid transactions are dropped, and valid ones are broadcast again.
+//! 8. Tips are ignored on free calls, such as a neuron's call to set weights. A full pool therefore *protects* one
+//!    small free call per neuron from eviction, however high the other tips are. Once a protected call has missed two
+//!    blocks, it goes ahead of all transactions with tips. Among such calls, the oldest goes first.
 //! 9. A *freeze* is a transaction that freezes its signer's account, for example after the key was stolen. A freeze
 //!    replaces all waiting transactions of that account, so a thief cannot block the freeze by filling the account's
-//!    queue. Only another freeze can replace a freeze. The new freeze must not expire earlier, and needs a higher tip
-//!    (rule 5). An equal tip is enough if the old freeze expires and the new freeze does not.
-//! 10. A tip is paid only if the transaction enters a block, so a high tip on a hopeless transaction is free. An
-//!     account therefore ranks below the others, regardless of tips, if one of its transactions is unlikely to enter a
-//!     block. This applies to transactions that need more than a third of a block's cost limit or execution gas. It
-//!     also applies to transactions that expire soon after they arrive, and these cannot replace a waiting transaction
-//!     either.
+//!    queue. Only another freeze can replace a freeze. The new freeze must be valid for at least as long, and needs a
+//!    higher tip (rule 5). An equal tip is enough if only the old freeze has an expiry height.
+//! 10. A tip is paid only if the transaction enters a block, so an attacker could offer high tips that are never paid.
+//!     To prevent this, an account ranks below the others, regardless of tips, if one of its transactions is unlikely
+//!     to enter a block. Two kinds of transactions count as unlikely. The first kind needs more than a third of a
+//!     block's cost limit or execution gas. The second kind expires soon after it arrives; this kind also cannot
+//!     replace a waiting transaction.
 //! 11. The cost of some calls depends on how many state entries they touch ([`can_have_entries`]). The pool drops such
 //!     a call if the block builder has room for the call but refuses it. Without this rule, an attacker could make the
-//!     call fail in every block by means of an earlier transaction. The call would then stay in the pool without ever
-//!     paying.
+//!     builder refuse the call in every block, by placing another transaction before it. The call would then stay in
+//!     the pool without ever paying a fee.
 
 mod queue;
 
@@ -61,7 +62,8 @@ pub const MAX_BYTES: usize = 16 * 1024 * 1024;
 pub const MAX_PER_ACCOUNT: usize = 64;
 
 /// The maximum number of accounts that a nearly full mempool checks again after a block. The value exceeds
-/// `MAX_TRANSACTIONS / MAX_PER_ACCOUNT`, so one recheck covers a pool that consists of full queues.
+/// `MAX_TRANSACTIONS / MAX_PER_ACCOUNT`. If every account has `MAX_PER_ACCOUNT` transactions, one recheck therefore
+/// covers the whole pool.
 const MAX_RECHECKED: usize = 320;
 
 /// The maximum cost of a protected call (rule 8). This is enough to set weights for all neurons of a full subnet.
@@ -70,8 +72,8 @@ const MAX_PROTECTED_COST: u64 = 1_000;
 /// The maximum size of a protected call in memory. The limit prevents a few hundred such calls from filling the pool.
 const MAX_PROTECTED_BYTES: usize = 8 * 1024;
 
-/// A transaction *expires soon* (rule 10) if it is valid for fewer than this many further blocks. This gives several
-/// proposers a chance to include a transaction.
+/// A transaction *expires soon* (rule 10) if it has fewer than `MIN_LIFETIME` blocks left. The value is large enough
+/// that several proposers get a chance to include the transaction.
 const MIN_LIFETIME: u64 = 6;
 
 /// Transactions that wait for a block.
@@ -108,7 +110,7 @@ impl Mempool {
         self.known.len()
     }
 
-    /// Whether no transaction waits.
+    /// Whether the pool is empty.
     pub fn is_empty(&self) -> bool {
         self.known.is_empty()
     }
@@ -118,7 +120,7 @@ impl Mempool {
         self.accounts.values().flat_map(|queue| queue.entries.values()).map(|entry| &entry.transaction)
     }
 
-    /// Whether the transaction with this hash waits.
+    /// Whether the transaction with this hash is in the pool.
     pub fn contains(&self, transaction: &Hash) -> bool {
         self.known.contains(transaction)
     }
@@ -230,8 +232,8 @@ impl Mempool {
         let since = arrived.max(queue.settled);
         let overdue =
             if is_protected && position == 0 { height.saturating_sub(since).saturating_sub(1) } else { 0 };
-        // Waiting since this height and since the previous height count as equal. Which of the two a new transaction
-        // gets depends only on how early this node committed the last block.
+        // Treat an arrival at `height` like an arrival at `height - 1`. The difference between the two only reflects
+        // how early this node committed the last block.
         let waits_since = Reverse(since.min(height.saturating_sub(1)));
         Some(Next {
             overdue,
@@ -250,8 +252,8 @@ impl Mempool {
         }
     }
 
-    /// Updates the pool after a block with the transactions `settled`. Removes waiting transactions whose nonce is now
-    /// used, and transactions that expire before `height`.
+    /// Updates the pool after a block was committed. `settled` holds the block's transactions. Removes waiting
+    /// transactions whose nonce is now used, and transactions that expire before `height`.
     pub fn settle<'t>(&mut self, settled: impl IntoIterator<Item = &'t Transaction>, height: u64) {
         // Within a block, an account's nonces ascend. The last insertion into the map is therefore the highest nonce.
         let last: BTreeMap<_, _> = settled.into_iter().map(|one| (one.body.signer, one.body.nonce)).collect();
@@ -389,7 +391,7 @@ impl Mempool {
     }
 }
 
-/// Whether a transaction would freeze its signer in the next block (rule 9).
+/// Whether a transaction would freeze its signer's account in the next block (rule 9).
 fn freezes(state: &dyn StateRead, entry: &Entry) -> bool {
     let body = &entry.transaction.body;
     swaps::freezes_signer(state, &body.signer, &body.call)

@@ -55,7 +55,7 @@ pub struct Status {
     pub step: Step,
     /// Whether the node has a proposal of that round.
     pub proposal: bool,
-    /// The prevotes of that round that the node has: bit `i` stands for authority `i`.
+    /// The prevotes of that round that the node has: bit `i` is set if the node has the prevote of authority `i`.
     pub prevotes: u128,
     /// The precommits of that round that the node has, in the same form.
     pub precommits: u128,
@@ -79,8 +79,8 @@ pub enum Message {
     Fetch(u64),
     /// The response to `Fetch`: consecutive blocks with their certificates.
     Blocks(Vec<CommittedBlock>),
-    /// The response to `Fetch` from a node that no longer has the requested blocks: a snapshot of the state after a
-    /// later block.
+    /// The response to `Fetch` if the responding node no longer has the requested blocks. It offers a snapshot of the
+    /// state after a later block.
     Snapshot(Box<SnapshotManifest>),
     /// Requests all changes of authorities after this height. Also requests the header at this height, if the peer
     /// still has it.
@@ -372,7 +372,7 @@ mod tests {
             ),
             ("hashes of a manifest", offer(CHUNKS, 1, 1), offer(CHUNKS + 1, 1, 1)),
             ("chunks", chunks(vec![chunk(1); CHUNKS]), chunks(vec![chunk(1); CHUNKS + 1])),
-            ("key of a question", after_key(MAX_KEY_BYTES), after_key(MAX_KEY_BYTES + 1)),
+            ("key in a request", after_key(MAX_KEY_BYTES), after_key(MAX_KEY_BYTES + 1)),
         ];
         for (name, most, more) in cases {
             assert_eq!(Message::decode(&most.encode()), Ok(most), "{name}");
@@ -398,7 +398,7 @@ mod tests {
         );
         let mut longer = Message::Fetch(1).encode();
         longer.push(0);
-        assert_eq!(Message::decode(&longer), Err(Error::Malformed), "bytes left over");
+        assert_eq!(Message::decode(&longer), Err(Error::Malformed), "trailing bytes are an error");
         // A list that claims four billion votes and has none.
         assert_eq!(Message::decode(&[4, 0xFF, 0xFF, 0xFF, 0xFF]), Err(Error::Malformed));
     }
@@ -426,7 +426,7 @@ mod tests {
                 prop_assert_eq!(message.encode(), bytes.clone());
             }
             bytes.truncate(cut.index(bytes.len()));
-            prop_assert!(Message::decode(&bytes).is_err(), "half a message is none");
+            prop_assert!(Message::decode(&bytes).is_err(), "a truncated message must not decode");
         }
     }
 }

@@ -4,15 +4,15 @@
 //! 1. A node sends its [`Status`] to a peer when the peer connects, and again at every heartbeat. The peer responds
 //!    with the messages that the node lacks. This makes up for lost gossip, which is never retransmitted.
 //! 2. A node that is behind requests blocks from *one* peer that is ahead, and from another peer if that request fails.
-//!    If a peer is only one height ahead, the node first waits for one heartbeat, because it will probably decide that
-//!    height without help.
+//!    If a peer is only one height ahead, the node first waits for one heartbeat. In that time, the node will probably
+//!    decide the height without help.
 //! 3. Peers with the fewest failures are asked first. A failure is a timeout or a wrong response; a useful response
-//!    cancels one failure. An unresponsive peer therefore delays the node only once, by [`MAX_RESPONSE_MS`], and is
+//!    cancels one failure. An unresponsive peer therefore delays the node by [`MAX_RESPONSE_MS`] only once, and is
 //!    asked last from then on. However, a *stranger* (a peer that is not an authority) can clear its record by
 //!    reconnecting with a new key. For that reason, every second request goes to an authority, if any authority is
 //!    ahead.
-//! 4. A peer that has pruned the requested blocks responds with a snapshot of the state ([`crate::snapshot`]). Peers
-//!    that may still have the blocks are asked before such a peer.
+//! 4. A peer that has pruned the requested blocks responds with a snapshot of the state ([`crate::snapshot`]). The node
+//!    remembers this, and prefers peers that may still have the blocks.
 //! 5. Each peer gets a limited number of response bytes per second ([`RateLimiter`]). A request above the limit is
 //!    answered later; only the latest such request of each peer is kept.
 //!
@@ -34,8 +34,8 @@ pub(crate) const MAX_PEERS: usize = 512;
 /// How long a response may take: ten times the transfer time of a full response on a slow link.
 pub(crate) const MAX_RESPONSE_MS: Time = 2_000;
 
-/// The rate limit for responses to one peer, in bytes per millisecond. At 8 MB per second, this is more than the peer
-/// can verify.
+/// The rate limit for responses to one peer, in bytes per millisecond. This is 8 MB per second, which is faster than
+/// the peer can verify the data.
 const MAX_BYTES_PER_MS: i64 = 8_192;
 
 /// The largest allowance that a peer can save up: a few full responses.
@@ -45,11 +45,10 @@ const MAX_BURST_BYTES: i64 = 4 * MAX_RESPONSE_BYTES as i64;
 /// allowance by reconnecting.
 const MAX_FIRST_BYTES: i64 = MAX_RESPONSE_BYTES as i64;
 
-/// After this many failures of an authority, a node stops waiting for that authority's blocks and accepts a stranger's
-/// snapshot.
+/// Once an authority has failed this many times, a node stops waiting for its blocks and accepts a stranger's snapshot.
 const AUTHORITY_ATTEMPTS: u32 = 3;
 
-/// The minimum number of bytes that each request is charged against the rate limit, even if the response is empty.
+/// Each request counts as at least this many bytes against the rate limit, even if the response is empty.
 const REQUEST_BYTES: i64 = 1_024;
 
 /// Limits the bytes that one peer gets from this node.
@@ -86,7 +85,7 @@ impl RateLimiter {
 struct Peer {
     status: Option<Status>,
     limiter: RateLimiter,
-    /// A request above the limit.
+    /// A request that exceeded the rate limit and will be answered later.
     postponed: Option<Message>,
     /// Timeouts and wrong responses, minus useful responses.
     failures: u32,
@@ -113,7 +112,7 @@ struct Request {
 pub(crate) struct Peers {
     all: BTreeMap<NodeId, Peer>,
     request: Option<Request>,
-    /// The peer that was last asked for blocks, so that the next request goes to another.
+    /// The peer that was last asked for blocks, so that the next request can go to a different peer.
     last_asked: Option<NodeId>,
     /// Whether the last request for blocks was restricted to authorities.
     asked_authority: bool,
@@ -282,8 +281,9 @@ impl Peers {
     }
 }
 
-/// Whether `response` answers `request`. Successive requests ask for later and later data. If a response starts before
-/// the requested position, it belongs to an older request. An empty response answers any request of its kind.
+/// Whether `response` answers `request`. Each request asks for later data than the previous one. A response that starts
+/// before the requested position therefore belongs to an older request. An empty response answers any request of its
+/// kind.
 fn is_answer(request: &Message, response: &Message) -> bool {
     match (request, response) {
         (Message::Fetch(first), Message::Blocks(blocks)) => {
@@ -355,22 +355,22 @@ mod tests {
         assert_eq!(
             all.request_blocks(4, 1, MAX_RESPONSE_MS - 1, &AuthoritySet::default()),
             None,
-            "an answer is awaited"
+            "the node is still waiting for a response"
         );
         assert_eq!(
             all.request_blocks(4, 1, MAX_RESPONSE_MS, &AuthoritySet::default()),
             Some(node(2)),
-            "it did not come"
+            "the request to peer 0 timed out"
         );
-        assert_eq!(answered(&mut all, 0), None, "too late");
+        assert_eq!(answered(&mut all, 0), None, "the response of peer 0 is too late");
         assert_eq!(answered(&mut all, 2), Some(Message::Fetch(4)));
-        assert_eq!(answered(&mut all, 2), None, "once");
+        assert_eq!(answered(&mut all, 2), None, "a request is answered only once");
         assert_eq!(all.request_blocks(5, 1, 0, &AuthoritySet::default()), Some(node(3)));
         all.remove(&node(3));
         assert_eq!(
             all.request_blocks(5, 1, 0, &AuthoritySet::default()),
             Some(node(2)),
-            "the one asked has left, and 0 stalled before"
+            "peer 3 has disconnected, and peer 0 timed out earlier"
         );
     }
 
@@ -385,19 +385,19 @@ mod tests {
             let asked = all.request_blocks(4, 1, 0, &AuthoritySet::default());
             asked.inspect(|peer| assert_eq!(answered(all, peer.0[0]), Some(Message::Fetch(4))))
         };
-        assert_eq!([ask(&mut all), ask(&mut all)], [Some(node(2)); 2], "only 2 never failed");
+        assert_eq!([ask(&mut all), ask(&mut all)], [Some(node(2)); 2], "only peer 2 never failed");
         all.helped(&node(0));
         assert_eq!([ask(&mut all), ask(&mut all), ask(&mut all)], [node(0), node(2), node(0)].map(Some));
         all.remove(&node(0));
         all.remove(&node(2));
-        assert_eq!(ask(&mut all), Some(node(1)), "better than nobody");
+        assert_eq!(ask(&mut all), Some(node(1)), "peer 1 is the only peer left");
     }
 
     #[test]
     fn a_peer_that_lacks_the_block_is_asked_after_those_that_may_have_it() {
         let mut all = peers(&[9, 9, 9]);
         assert_eq!(all.request_blocks(4, 1, 0, &AuthoritySet::default()), Some(node(0)));
-        assert_eq!(all.take_request(&node(0), &Message::AuthoritySetChanges(Vec::new())), None, "not that");
+        assert_eq!(all.take_request(&node(0), &Message::AuthoritySetChanges(Vec::new())), None);
         assert_eq!(answered(&mut all, 0), Some(Message::Fetch(4)));
         all.lacks(&node(0), 4);
         assert!(
@@ -412,7 +412,7 @@ mod tests {
         assert!(all.is_waiting(MAX_RESPONSE_MS - 1) && !all.is_waiting(MAX_RESPONSE_MS));
         all.helped(&node(1));
         all.helped(&node(2));
-        assert_eq!(all.request_blocks(5, 1, 0, &AuthoritySet::default()), Some(node(1)), "0 stalled");
+        assert_eq!(all.request_blocks(5, 1, 0, &AuthoritySet::default()), Some(node(1)), "peer 0 timed out");
     }
 
     #[test]
@@ -464,7 +464,7 @@ mod tests {
             }
         }
         let allowed = 10_000 * MAX_BYTES_PER_MS as u64;
-        assert!((allowed * 9 / 10..allowed * 11 / 10).contains(&sent), "{sent} of {allowed}");
+        assert!((allowed * 9 / 10..allowed * 11 / 10).contains(&sent), "sent {sent}, limit {allowed}");
     }
 
     #[test]
@@ -472,11 +472,11 @@ mod tests {
         let mut all = peers(&[1]);
         all.count_response(&node(0), MAX_FIRST_BYTES as usize + 3 * MAX_BYTES_PER_MS as usize);
         assert!(!all.allows(&node(0), 0));
-        let at = all.postpone(&node(0), Message::Fetch(1)).expect("nothing waited before");
-        assert_eq!(all.postpone(&node(0), Message::Fetch(2)), None, "one answer is enough");
+        let at = all.postpone(&node(0), Message::Fetch(1)).expect("no earlier request is postponed");
+        assert_eq!(all.postpone(&node(0), Message::Fetch(2)), None, "a timer is already running");
         assert!(!all.allows(&node(0), at - 1));
         assert!(all.allows(&node(0), at));
-        assert_eq!(all.take_postponed(&node(0)), Some(Message::Fetch(2)), "the last one counts");
+        assert_eq!(all.take_postponed(&node(0)), Some(Message::Fetch(2)), "only the last request is kept");
         assert_eq!(all.take_postponed(&node(0)), None);
     }
 }

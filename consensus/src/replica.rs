@@ -3,7 +3,7 @@
 //! Rules:
 //! 1. [`Replica::step`] is deterministic: the same store and the same inputs at the same times give the same outputs.
 //!    Effects that take time are returned as data ([`Outgoing`]). A call to the [`Store`] is complete when it returns.
-//! 2. *Durable before sent.* A step returns what it signed only after it has synced the write-ahead log (`wal.rs`).
+//! 2. *Durable before sent.* A step syncs the write-ahead log (`wal.rs`) before it returns any signed message.
 //! 3. Only [`Agreement`] decides. Synchronization passes the certificates of received blocks to the agreement, so all
 //!    blocks are committed by the same code.
 //! 4. A step executes at most one block, so that other inputs do not wait long. The remaining work is done in later
@@ -68,8 +68,8 @@ pub struct Replica<S> {
 }
 
 impl<S: Store> Replica<S> {
-    /// Opens a store, replays the log of the height in progress, and adds the first outputs to `out`. Messages that
-    /// were signed before a crash are signed and sent again.
+    /// Opens a store, replays the log of the height in progress, and adds the first outputs to `out`. If the node
+    /// signed messages before a crash, it signs and sends them again.
     pub fn open(config: Config, store: S, now: Time, out: &mut Vec<Outgoing>) -> Result<Replica<S>, Error> {
         let chain = Chain::open(config.network, store)?;
         let wal = chain.read_checked_wal()?;
@@ -293,7 +293,7 @@ impl<S: Store> Replica<S> {
     }
 }
 
-/// The chain at this node.
+/// This node's copy of the chain.
 #[derive(Debug)]
 struct Chain<S> {
     network: Network,

@@ -3,7 +3,7 @@
 //! Rules:
 //! 1. A node that no longer has a requested block responds with a [`SnapshotManifest`]. The manifest contains the
 //!    certified header of a later block, the authorities of the next height, and the hashes of all state chunks.
-//! 2. The receiver uses the snapshot only if no more reliable peer is likely to have the block. The receiver first
+//! 2. The receiver ignores the snapshot if a more reliable peer is likely to have the block. The receiver first
 //!    verifies the changes of authorities ([`AuthoritySetChange`]) up to the offered header. This verification starts
 //!    at the receiver's own head, or at a block that the operator trusts. The receiver also checks that the chunk
 //!    hashes yield the header's state root. Then it requests the chunks and verifies each chunk against its hash.
@@ -17,9 +17,9 @@
 //!    therefore doubles its limit once authorities with more than a third of the power have sent a longer chunk. At
 //!    least one of these authorities is honest, so the chunk really is that long.
 //!
-//! A node takes a snapshot only when a peer needs one. The snapshot shows the state at the last height that is a
-//! multiple of [`INTERVAL`], and is served for [`LIFE`] blocks. The state is therefore copied at most once in that
-//! time, however many nodes join.
+//! A node takes a snapshot only when a peer needs one. The snapshot holds the state at the last height that is a
+//! multiple of [`INTERVAL`], and is served for [`LIFE`] blocks. During these blocks, the state is not copied again, no
+//! matter how many nodes join.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::collections::BTreeSet;
@@ -156,7 +156,7 @@ impl Pieces {
     /// Where the next piece begins.
     pub(crate) fn position(&self) -> Position {
         let Some((key, value)) = self.entries.last() else { return Position::default() };
-        // The length always fits, because no value of the state has 4 GiB.
+        // The length always fits, because every value in the state is smaller than 4 GiB.
         Position { key: key.clone(), bytes: u32::try_from(value.len()).unwrap_or(u32::MAX) }
     }
 
@@ -238,7 +238,7 @@ mod tests {
     fn fit(chunks: &[Chunk], first: u16, from: &Position) -> (Vec<Chunk>, bool) {
         let wanted = chunks.iter().map(|chunk| chunk.index).filter(|index| *index >= first);
         fit_chunks(wanted, from.clone(), |index, key| {
-            let chunk = chunks.iter().find(|chunk| chunk.index == index).expect("it is wanted");
+            let chunk = chunks.iter().find(|chunk| chunk.index == index).expect("the chunk exists");
             let from = chunk.entries.partition_point(|(other, _)| other.as_slice() < key);
             chunk.entries[from..].iter().cloned()
         })
@@ -251,20 +251,20 @@ mod tests {
         while arrived.len() < all.len() {
             let first = arrived.last().map_or(1, |chunk| chunk.index + 1);
             let (chunks, unfinished) = fit(&all, first, &pieces.position());
-            let bytes = borsh::object_length(&chunks).expect("it has a length");
+            let bytes = borsh::object_length(&chunks).expect("the chunks can be encoded");
             assert!(bytes < MAX_MESSAGE_BYTES - 1_024, "{bytes} bytes in answer {answers}");
             answers += 1;
-            assert!(answers < 20 && !chunks.is_empty(), "it does not end");
-            assert!(!unfinished || chunks.len() == 1, "a piece travels alone");
+            assert!(answers < 20 && !chunks.is_empty(), "the download makes no progress");
+            assert!(!unfinished || chunks.len() == 1, "a response with a piece must hold nothing else");
             for chunk in chunks {
-                assert!(pieces.add(chunk.entries, MAX_CHUNK_BYTES), "pieces follow each other");
+                assert!(pieces.add(chunk.entries, MAX_CHUNK_BYTES), "the pieces must be in order");
                 if !unfinished {
                     let entries = std::mem::take(&mut pieces).into_entries();
                     arrived.push(Chunk { index: chunk.index, entries });
                 }
             }
         }
-        assert!(arrived == all, "something got lost on the way");
+        assert!(arrived == all, "the received chunks differ from the originals");
     }
 
     #[test]
@@ -280,13 +280,13 @@ mod tests {
         assert!(pieces.add(vec![(vec![5], vec![1])], MAX_CHUNK_BYTES));
         assert!(pieces.add(vec![(vec![5], vec![2]), (vec![6], vec![])], MAX_CHUNK_BYTES));
         assert_eq!(pieces.position(), Position { key: vec![6], bytes: 0 });
-        assert!(!pieces.clone().add(vec![(vec![4], vec![])], MAX_CHUNK_BYTES), "backwards");
+        assert!(!pieces.clone().add(vec![(vec![4], vec![])], MAX_CHUNK_BYTES), "the keys must ascend");
         assert!(pieces.clone().add(vec![(vec![7], vec![0; MAX_CHUNK_BYTES - 1_000])], MAX_CHUNK_BYTES));
         let short = (8..28).map(|key| (vec![key], Vec::new()));
         let entries = [(vec![7], vec![0; MAX_CHUNK_BYTES - 1_000])].into_iter().chain(short);
         assert!(
             !pieces.clone().add(entries.collect(), MAX_CHUNK_BYTES),
-            "short entries need more memory than bytes"
+            "the memory overhead of each entry counts toward the limit"
         );
         assert!(!pieces.add(vec![(vec![7], vec![0; MAX_CHUNK_BYTES])], MAX_CHUNK_BYTES), "too long");
     }

@@ -1,12 +1,12 @@
 //! The persistent data of a replica: the trait [`Store`], and its implementation in memory.
 //!
 //! Rules:
-//! 1. Every method is synchronous: later calls see its effect. Only a snapshot may be taken in the background. A
-//!    store that fails ends the process.
-//! 2. Inputs of the height in progress are appended to the write-ahead log before they are handled, and the log is
-//!    synced before the node sends any signed message. `replica/wal.rs` does both, and replays the log after a crash.
+//! 1. Every method is synchronous: later calls see its effect. The only exception is [`Store::take_snapshot`], which
+//!    may finish in the background. A store that fails ends the process.
+//! 2. Inputs of the height in progress are appended to the write-ahead log before they are handled. The log is synced
+//!    before the node sends any signed message. `replica/wal.rs` does both, and replays the log after a crash.
 //! 3. A commit is atomic: state, block, head and the new log change together.
-//! 4. Every change of authorities is kept forever ([`AuthoritySetChange`]), because new nodes follow these changes from
+//! 4. Every change of authorities is kept forever ([`AuthoritySetChange`]), because a new node needs all changes since
 //!    the genesis to verify a snapshot.
 //! 5. Besides the state, a store holds at most one snapshot, which the node either serves or receives
 //!    ([`crate::snapshot`]).
@@ -52,8 +52,7 @@ pub enum WalEntry {
 }
 
 impl WalEntry {
-    /// Whether this can be an entry of `height` on `network`: it is about that height, and its signatures are valid.
-    /// Otherwise the log is damaged.
+    /// Whether this entry refers to `height` and has valid signatures for `network`. If not, the log is damaged.
     pub fn belongs_to(&self, height: u64, network: &Network) -> bool {
         match self {
             WalEntry::Observing | WalEntry::Joined | WalEntry::Start | WalEntry::Timeout { .. } => true,
@@ -66,7 +65,7 @@ impl WalEntry {
     }
 }
 
-/// Keeps the state, the chain, and the log of the height in progress.
+/// Stores the state, the chain, and the write-ahead log of the height in progress.
 pub trait Store: StateRead {
     /// The head of the chain.
     fn head(&self) -> Head;
@@ -91,7 +90,7 @@ pub trait Store: StateRead {
     /// Stores the developer's settings.
     fn keep_control(&mut self, control: &Control);
 
-    /// Makes the log durable, and with it all other writes so far.
+    /// Makes the log and all other earlier writes durable.
     fn sync_wal(&mut self);
 
     /// Adds a decided block with its outcome, and replaces the log by `log`. The head becomes
@@ -134,8 +133,9 @@ pub trait Store: StateRead {
     /// Adds a verified chunk to the snapshot.
     fn put_chunk(&mut self, chunk: &Chunk);
 
-    /// Replaces the state by the complete snapshot, the head by its header, the authority changes by `set_changes`,
-    /// and the log by `log`. All blocks are deleted. This is atomic and durable.
+    /// Installs the complete snapshot: it replaces the state, and its header becomes the head. `set_changes` replaces
+    /// the stored changes of authorities, and `log` replaces the log. All blocks are deleted. This is atomic and
+    /// durable.
     fn install(&mut self, set_changes: &[AuthoritySetChange], log: &[WalEntry]);
 }
 
@@ -151,8 +151,8 @@ pub(crate) fn is_first(header: &Header) -> bool {
     header.parent == header.genesis
 }
 
-/// The number of blocks that are kept by default. This is enough to serve a node that was offline for minutes, and few
-/// enough to fit in memory.
+/// The number of blocks that are kept by default. These blocks fit in memory, and are enough to serve a node that was
+/// offline for a few minutes.
 pub const HISTORY: u64 = 1_000;
 
 /// A store in memory for tests, simulations and benchmarks. It can revert blocks and simulate power failures.
@@ -402,13 +402,13 @@ mod tests {
         store.append_to_wal(&timeout(1));
         grow(&network, &mut store, &[WalEntry::Observing]);
         store.append_to_wal(&timeout(2));
-        assert!(store.block(1).is_none(), "the oldest of three is forgotten");
+        assert!(store.block(1).is_none(), "only the last two blocks are kept");
         assert_eq!(store.at_risk(), 3);
         for survive in (0..=3).rev() {
             let mut crashed = store.clone();
             crashed.lose_power(survive);
             let root = Tree::of(&crashed).root();
-            assert_eq!(root, crashed.head().state_root, "{survive} survive: state and tip agree");
+            assert_eq!(root, crashed.head().state_root, "{survive} operations survive");
             match survive {
                 0 => assert_eq!((crashed.head(), crashed.read_wal(), root), synced.clone()),
                 1 => assert_eq!(
@@ -418,7 +418,7 @@ mod tests {
                 2 => assert_eq!((crashed.head().height, crashed.read_wal()), (3, vec![WalEntry::Observing])),
                 _ => assert_eq!((crashed.head().height, crashed.read_wal().len()), (3, 2)),
             }
-            assert_eq!(crashed.block(1).is_some(), survive < 2, "{survive} survive");
+            assert_eq!(crashed.block(1).is_some(), survive < 2, "{survive} operations survive");
         }
     }
 
@@ -434,7 +434,7 @@ mod tests {
             assert!(store.revert());
             assert_eq!((store.head().height, Tree::of(&store).root()), (height, roots[height as usize]));
         }
-        assert!(!store.revert(), "three blocks are kept");
+        assert!(!store.revert(), "only three blocks were kept");
         assert_ne!(store.head().authorities, AuthoritySet::default());
         assert_ne!(roots[2], Hash::ZERO);
     }

@@ -12,14 +12,14 @@
 //!    two thirds of the power. These prevotes count even if the node first saw a different vote of the same authority.
 //!    The paper assumes that all correct processes see the same messages, which does not hold here if an authority
 //!    votes twice. A node could then lock on a value because of prevotes that the other nodes did not count. Without
-//!    the attached polka, the two sides would reject each other's proposals forever.
+//!    the attached polka, that node and the others would reject each other's proposals forever.
 //! 2. *Memory is bounded.* Messages are kept from [`ROUNDS_BEHIND`] rounds back to [`ROUNDS_AHEAD`] rounds ahead, with
 //!    at most two proposals per round. For rounds further ahead, only the latest vote of each authority is kept (for
 //!    L55). If a node turns out to need a dropped message, it recovers through synchronization with its peers.
 //! 3. *A timestamp in the future does not make a block invalid.* The node does not prevote for such a block (L22). It
 //!    can still lock on the block and decide it, if more than two thirds have accepted the block.
-//! 4. *A certificate counts like the precommits that it contains* (L49). This is how a node decides the blocks that it
-//!    gets by synchronization.
+//! 4. *A certificate has the same effect as the precommits that it contains* (L49). This is how a node decides the
+//!    blocks that it gets by synchronization.
 //! 5. *Only votes make a node skip to a later round* (L55). Proposals do not count for this.
 
 mod rules;
@@ -167,7 +167,8 @@ impl Agreement {
         }
     }
 
-    /// Deviation 1: the prevotes in a proposal count as a polka, even if other votes were seen before.
+    /// Deviation 1: the prevotes in a proposal count as a polka, even if this node first saw different votes from the
+    /// same authorities.
     fn count_polka(&mut self, proposal: Proposal, out: &mut Vec<Output>) {
         let voters = proposal.polka.iter().map(|vote| &vote.voter);
         let is_polka = has_consistent_polka(&proposal) && self.authorities.is_quorum(self.power_of(voters));
@@ -315,8 +316,9 @@ impl Agreement {
     }
 }
 
-/// Whether a proposal's polka is well formed: all votes are prevotes for the proposed block in `valid_round`, that
-/// round is earlier than the proposal's, and no voter appears twice. Without a `valid_round`, the polka must be empty.
+/// Whether a proposal's polka is well formed. All votes must be prevotes for the proposed block in `valid_round`. That
+/// round must be earlier than the proposal's round, and no voter may appear twice. Without a `valid_round`, the polka
+/// must be empty.
 pub(crate) fn has_consistent_polka(proposal: &Proposal) -> bool {
     let Some(valid_round) = proposal.valid_round else { return proposal.polka.is_empty() };
     let expected = (proposal.height, valid_round, VoteKind::Prevote, Some(proposal.value));

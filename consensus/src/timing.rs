@@ -4,7 +4,7 @@
 //! 1. A height starts one slot after the timestamp of its parent, or at once if that time has passed. All nodes derive
 //!    the start from the same block, so local delays do not add up. A late block shifts the schedule permanently. If
 //!    the parent's timestamp is in the future, the slot is counted from the time at which this node decided the parent.
-//!    This can bring the start forward by at most `max_drift_ms`.
+//!    The height then starts earlier, but by at most `max_drift_ms`.
 //! 2. A block's timestamp is normally the parent's timestamp plus one slot. If the proposer is late by more than a
 //!    tenth of a slot, it uses the current time instead. Thanks to this tolerance, a timer that fires a millisecond
 //!    late does not shift the schedule. The same genesis and transactions therefore produce the same timestamps and
@@ -52,8 +52,8 @@ pub fn timeout(timing: &Timing, round: u32, step: Step) -> Time {
     base.saturating_add(growth).min(timing.max_timeout_ms)
 }
 
-/// The time between two status messages. It is twice the vote timeout, so a message that is still missing by then was
-/// lost.
+/// The time between two status messages. It is twice the vote timeout, so a vote that has not arrived within this time
+/// can be considered lost.
 pub fn heartbeat(timing: &Timing) -> Time {
     timing.vote_ms.saturating_mul(2).max(MIN_HEARTBEAT_MS)
 }
@@ -122,8 +122,8 @@ mod tests {
     fn a_height_starts_one_slot_after_its_parent_and_waits_for_no_stamp_in_the_future() {
         assert_eq!(start(&TIMING, 100_000, 100_000), 112_000);
         assert_eq!(start(&TIMING, 100_000, 130_000), 112_000);
-        assert_eq!(start(&TIMING, 100_000, 99_700), 111_700, "its stamp was in the future");
-        assert_eq!(start(&TIMING, 100_000, 0), 111_500, "further than the next one may be");
+        assert_eq!(start(&TIMING, 100_000, 99_700), 111_700, "the parent's timestamp is in the future");
+        assert_eq!(start(&TIMING, 100_000, 0), 111_500, "the start is at most `max_drift_ms` earlier");
         assert_eq!(start(&TIMING, u64::MAX, u64::MAX), u64::MAX);
     }
 

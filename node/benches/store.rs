@@ -17,7 +17,8 @@ use taonet_consensus::Store;
 use taonet_node::store::{History, RocksStore};
 use world::World;
 
-/// The lowest limit of epochs per block that lets all 1,028 subnets run an epoch within a tempo of 360 blocks.
+/// The maximum number of epochs per block. With fewer, the 1,028 subnets could not all run an epoch within a tempo of
+/// 360 blocks.
 const EPOCHS_PER_BLOCK: u8 = 3;
 
 /// The environment variable that tells a child process in which folder to create the database. The database is created
@@ -68,8 +69,8 @@ impl Disk {
         self.tree.apply(outcome.delta);
     }
 
-    /// Makes blocks up to a height. Prints the median time of a block, the bytes written to files per block (including
-    /// compactions), and the memory in use after the last block.
+    /// Makes blocks up to a height. Prints the median time per block, the written bytes per block (including
+    /// compactions), and the final memory usage.
     fn grow(&mut self, name: &str, height: u64) {
         let (mut times, before) = (Vec::new(), written_kib());
         while self.store.head().height < height {

@@ -62,7 +62,7 @@ impl ApiError {
         ApiError::new(Kind::InvalidArgument, "InvalidRequest", sentence, remedy)
     }
 
-    /// The first state cannot be built from a genesis.
+    /// The genesis is invalid, so the initial state cannot be built.
     pub fn invalid_genesis(error: taonet_chain::Error) -> ApiError {
         match error {
             taonet_chain::Error::Genesis { sentence, remedy, .. } => ApiError::invalid(sentence, remedy),
@@ -191,7 +191,7 @@ fn without_detail(status: &Status) -> ApiError {
         }
         Code::OutOfRange | Code::ResourceExhausted => {
             let sentence = format!("the request or its answer is too long: {text}");
-            ApiError::new(Kind::LimitExceeded, "TooLarge", sentence, "Send or ask for less at a time.")
+            ApiError::new(Kind::LimitExceeded, "TooLarge", sentence, "Send or request less data at a time.")
         }
         code => {
             let remedy = "See the node's log (`taonet logs`).";
@@ -212,21 +212,21 @@ pub(crate) fn escaped(text: &str, length: usize) -> String {
     if text.chars().nth(length).is_some() { format!("{start}…") } else { start }
 }
 
-/// Explains why the node at `address` cannot be reached. The causes are an untrusted certificate, a server without TLS,
-/// or no answer.
+/// Explains why the node at `address` cannot be reached. There are three possible causes: the certificate is not
+/// trusted, the server does not use TLS, or no server answers.
 pub(crate) fn connect_error(error: &(dyn Error + 'static), address: &str) -> ApiError {
     let mut cause = error;
     loop {
         match (tls_error(cause), cause.source()) {
             (Some(rustls::Error::InvalidMessage(_)), _) => {
                 let sentence = format!("the server at {address} does not use TLS");
-                let remedy = "Write http:// if the node serves clients unencrypted, as on this computer.";
+                let remedy = "Use http:// if the node serves clients without TLS, as local nodes usually do.";
                 return ApiError::new(Kind::Unknown, "NoTls", sentence, remedy);
             }
             (Some(reason), _) => {
                 let sentence = format!("the certificate of {address} is not trusted: {reason}");
-                let remedy = "Name the node's certificate, or that of its signer, with --ca or in TAONET_CA. It must \
-                              be valid today and for the name in the address.";
+                let remedy = "Pass the node's certificate or its issuer's certificate with --ca or in TAONET_CA. The \
+                              node's certificate must be valid today, and must match the host name in the address.";
                 return ApiError::new(Kind::NotAuthorized, "Untrusted", sentence, remedy);
             }
             (None, Some(source)) => cause = source,

@@ -5,10 +5,11 @@
 //! 1. The signed text has eight lines, joined by `\n`: `btauth/1`, the scheme, the HTTP method in upper case, the
 //!    request target as sent, SHA-256 of the raw body in lower-case hex, the nonce, the sender, and the receiver or
 //!    `-`.
-//! 2. The nonce is the time in nanoseconds since the Unix epoch. Every request has a new nonce, even a repeated
-//!    request.
-//! 3. The proof travels in six `X-Bittensor-…` headers ([`header`]). An absent scheme means `sr25519`, with which the
-//!    official SDK signs. taonet signs with `ed25519`, always names that scheme, and accepts both schemes.
+//! 2. The nonce is the time in nanoseconds since the Unix epoch. Every request needs a new nonce, even if it is a
+//!    retry.
+//! 3. The proof travels in six `X-Bittensor-…` headers ([`header`]). If the headers name no scheme, the scheme is
+//!    `sr25519`, which the official SDK uses. taonet signs with `ed25519`, always names that scheme, and accepts both
+//!    schemes.
 //! 4. The receiver makes its checks in a fixed order, and each failure has its own [`ErrorReply`]; see
 //!    [`Verifier::verify`].
 //!
@@ -149,7 +150,7 @@ impl IntoResponse for ErrorReply {
     }
 }
 
-/// Authenticates requests for one receiver, and remembers them while they are fresh.
+/// Authenticates requests for one receiver. To detect replays, it remembers each request until the nonce is too old.
 #[derive(Debug)]
 pub struct Verifier {
     me: AccountId,
@@ -247,14 +248,14 @@ fn check_age(nonce: u64, now: u64) -> Result<(), ErrorReply> {
     if age > MAX_AGE_NS {
         let ms = age / 1_000_000;
         let message = format!(
-            "the nonce is {ms} ms old, more than 10 s; sign each request freshly and check the clock"
+            "the nonce is {ms} ms old, but the limit is 10 s; sign each request with a new nonce and check the clock"
         );
         Err(unauthorized("stale_nonce", message))
     } else if ahead > MAX_AHEAD_NS {
         let ms = ahead / 1_000_000;
         Err(unauthorized(
             "early_nonce",
-            format!("the nonce is {ms} ms ahead, more than 2 s; check the clock"),
+            format!("the nonce is {ms} ms in the future, but the limit is 2 s; check the clock"),
         ))
     } else {
         Ok(())
@@ -317,21 +318,21 @@ fn signature(text: &str) -> Result<Signature, ErrorReply> {
     Ok(Signature(bytes))
 }
 
-/// The maximum number of remembered requests, which take 3 MB. A nonce is fresh for twelve seconds, so this allows
-/// about five thousand requests per second. At this limit new requests are refused, because forgetting old requests
-/// would allow replays.
+/// The maximum number of remembered requests; a full memory takes 3 MB. A nonce is accepted for up to twelve seconds,
+/// so the limit allows about five thousand requests per second. At this limit new requests are refused, because
+/// forgetting old requests would allow replays.
 pub const MAX_REMEMBERED: usize = 1 << 16;
 
-/// The maximum number of remembered requests of one sender: a 64th of the total, because a subnet has at most 64
-/// validators by default. A validator asks a miner a few times per block.
+/// The maximum number of remembered requests of one sender: 1/64 of the total, because a subnet has at most 64
+/// validators by default. This is plenty, because a validator sends a miner only a few requests per block.
 const MAX_PER_SENDER: usize = MAX_REMEMBERED / 64;
 
-/// After the clock is set back, new nonces look older than the forgotten ones and are refused. This is the longest time
-/// that such an outage may last. If the clock was set back by more, the verifier accepts requests again at once.
-/// Answering a request twice is better than answering none for hours.
+/// The longest time for which the verifier refuses all requests after the clock was set back. The refusals happen
+/// because new nonces are then below [`ReplayMemory::known_from`]. If the refusals would last longer, the verifier
+/// accepts requests again at once. Answering a request twice is better than answering none for hours.
 const MAX_REFUSAL_NS: u64 = 60_000_000_000;
 
-/// The accepted requests that are still fresh, the oldest first.
+/// The accepted requests whose nonces are not yet too old, the oldest first.
 #[derive(Debug, Default)]
 struct ReplayMemory {
     seen: BTreeSet<(u64, AccountId)>,
@@ -343,7 +344,7 @@ struct ReplayMemory {
 }
 
 impl ReplayMemory {
-    /// Remembers a request. Forgets the requests older than `oldest`, because the check of the age refuses them anyway.
+    /// Remembers a request. Forgets the requests older than `oldest`, because `check_age` refuses them anyway.
     fn remember(&mut self, nonce: u64, sender: AccountId, oldest: u64) -> Result<(), ErrorReply> {
         self.forget(oldest);
         let now = oldest.saturating_add(MAX_AGE_NS);
@@ -351,8 +352,7 @@ impl ReplayMemory {
             self.known_from = now;
         }
         if nonce < self.known_from || self.seen.contains(&(nonce, sender)) {
-            let message =
-                "this request was received before, or may have been; sign each retry with a fresh nonce";
+            let message = "this request may have been received before; sign each retry with a fresh nonce";
             return Err(unauthorized("replayed_request", message));
         }
         let of_sender = self.counts.get(&sender).copied().unwrap_or(0);

@@ -3,9 +3,9 @@
 //! Rules:
 //! 1. The client never polls. To wait for something, it opens a stream or sends a request that the node answers later.
 //! 2. Every method fails with an [`ApiError`] if the node cannot be reached, is too busy, does not have what is asked
-//!    for, or runs another version. A stream ends with an error status if the node stops, or has already pruned the
-//!    next block of the stream.
-//! 3. A token is sent unencrypted only to this computer, unless the user passes `--insecure`.
+//!    for, or runs another version. A stream ends with an error status if the node stops, or if the node has already
+//!    pruned the next block of the stream.
+//! 3. The client refuses to send a token to another computer without TLS, unless the user passes `--insecure`.
 //! 4. With `https://`, the node's certificate must be in the file given by `--ca`, or be signed by a certificate in
 //!    that file. The system's certificate authorities are not trusted, because a node does not need a public
 //!    certificate.
@@ -158,7 +158,7 @@ requests! {
             mechanism: mechanism.into(),
             hotkey: hotkey.map(ToString::to_string),
         });
-    /// The locks of a subnet, and the conviction that they give.
+    /// The stake locks on a subnet, and the conviction that results from these locks.
     locks(netuid: u16) -> proto::Locks = chain.get_locks(proto::GetLocksRequest { netuid: netuid.into() });
     /// A payment channel.
     channel(channel: &Channel) -> proto::Channel
@@ -185,8 +185,8 @@ requests! {
     /// Sets the block production mode. `horizon` is the last height that may start in manual mode.
     produce(production: Production, horizon: u64) -> proto::Control
         = development.set_production(proto::SetProductionRequest { production: production.into(), horizon });
-    /// Mines blocks, and reports the progress. The last report is marked as done. `validators` are addresses. While it
-    /// mines, the node resubmits the weights of these validators, so that they stay active.
+    /// Mines blocks, and reports the progress. The last report is marked as done. `validators` holds the addresses of
+    /// subnet validators. During the mining, the node resubmits their weights, so that these validators stay active.
     mine(until: Until, validators: &[String]) -> Streaming<proto::Mined>
         = development.mine(proto::MineRequest { until: Some(until), validators: validators.to_vec() });
     /// Saves the current state as a checkpoint. With `replace`, it overwrites a checkpoint of the same name.
@@ -425,7 +425,8 @@ impl Access {
     fn endpoint(&self, address: &str) -> Result<(Endpoint, String), ApiError> {
         let address = if address.contains("://") { address.to_owned() } else { format!("http://{address}") };
         let invalid = |error: &dyn Display| {
-            ApiError::invalid(format!("invalid address `{address}`: {error}"), "Write http://127.0.0.1:9850.")
+            let remedy = "Use an address such as http://127.0.0.1:9850.";
+            ApiError::invalid(format!("invalid address `{address}`: {error}"), remedy)
         };
         let mut endpoint = Endpoint::from_shared(address.clone())
             .map_err(|error| invalid(&error))?
@@ -437,8 +438,8 @@ impl Access {
             endpoint = endpoint.tls_config(self.tls()?).map_err(|error| invalid(&error))?;
         } else if self.token.is_some() && !self.insecure && !is_local(endpoint.uri()) {
             let sentence = format!("the token would be sent to {address} unencrypted");
-            let remedy = "Write https:// and name the node's certificate with --ca, use an SSH tunnel, or allow it \
-                          with --insecure.";
+            let remedy = "Use https:// and pass the node's certificate with --ca. Alternatively, use an SSH tunnel, or \
+                          pass --insecure to send the token unencrypted.";
             return Err(ApiError::new(Code::PolicyViolation, "TokenUnencrypted", sentence, remedy));
         }
         Ok((endpoint, address))
@@ -446,18 +447,18 @@ impl Access {
 
     fn tls(&self) -> Result<ClientTlsConfig, ApiError> {
         let Some(file) = &self.ca else {
-            let remedy = "Name the node's certificate, or that of its signer, with --ca or in TAONET_CA.";
+            let remedy = "Pass the node's certificate or its issuer's certificate with --ca or in TAONET_CA.";
             return Err(ApiError::invalid("https:// needs a trusted certificate", remedy));
         };
         let unreadable = |reason: &dyn Display| {
             let sentence = format!("no certificates can be read from {}: {reason}", file.display());
-            let remedy = "Name a PEM file with --ca or in TAONET_CA: -----BEGIN CERTIFICATE----- ...";
+            let remedy = "Pass a PEM file with --ca or in TAONET_CA: -----BEGIN CERTIFICATE----- ...";
             ApiError::invalid(sentence, remedy)
         };
         let text = fs::read(file).map_err(|error| unreadable(&error))?;
         let found: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&text).collect();
         if found.map_err(|error| unreadable(&error))?.is_empty() {
-            return Err(unreadable(&"it has none"));
+            return Err(unreadable(&"the file contains no certificate"));
         }
         Ok(ClientTlsConfig::new().timeout(CONNECT_TIME).ca_certificate(Certificate::from_pem(text)))
     }

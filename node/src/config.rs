@@ -213,9 +213,8 @@ impl FromStr for TrustedBlock {
             let (height, id) = (height.parse().ok()?, Hash::from_hex(id)?);
             Some(TrustedBlock { height, id })
         });
-        parsed.ok_or_else(|| {
-            format!("invalid block `{text}`: write HEIGHT:HASH, such as 7200: and 64 hex digits")
-        })
+        parsed
+            .ok_or_else(|| format!("invalid block `{text}`: write HEIGHT:HASH, where HASH has 64 hex digits"))
     }
 }
 
@@ -270,7 +269,7 @@ impl Config {
 impl NodeFile {
     /// Reads a settings file.
     pub fn load(file: &Path) -> Result<NodeFile, Error> {
-        let text = read(file, "write one; `taonet node --help` shows an example")?;
+        let text = read(file, "create the file; `taonet node --help` shows an example")?;
         toml::from_str(&text).map_err(|error| {
             // Lines count from 1.
             let line = error
@@ -295,7 +294,7 @@ impl NodeFile {
 /// Reads a genesis file.
 pub fn load_genesis(file: &Path) -> Result<Genesis, Error> {
     let remedy = "copy the network's genesis file there, or correct its path in node.toml";
-    // `files::read` limits the file size, and a genesis that copies the state of another network can be larger.
+    // Do not use `files::read` here: a genesis that copies the state of another network can exceed its size limit.
     let text = fs::read_to_string(file).map_err(|error| unreadable(file, error, remedy))?;
     Genesis::from_toml(&text).map_err(|error| match error {
         taonet_chain::Error::Genesis { line, field, sentence, remedy } => {
@@ -347,7 +346,7 @@ mod tests {
         settings.storage.archive = true;
         settings.trust = Some(format!("7200:{}", Hash([7; 32])).parse().expect("a block"));
         let (_dir, file) = written(&settings.to_toml());
-        assert_eq!(NodeFile::load(&file).expect("own text"), settings);
+        assert_eq!(NodeFile::load(&file).expect("the written settings are valid"), settings);
     }
 
     #[test]
@@ -369,7 +368,8 @@ mod tests {
         let starts = |rpc: &str| load(rpc).api_credentials().map(drop);
         starts("substrate = \"127.0.0.1:9944\"\n").expect("allowed");
         starts("substrate = \"0.0.0.0:9944\"\ninsecure = true\n").expect("allowed");
-        let refused = starts("substrate = \"0.0.0.0:9944\"\n").expect_err("open to everybody");
+        let refused =
+            starts("substrate = \"0.0.0.0:9944\"\n").expect_err("the address is public and has no TLS");
         assert!(refused.to_string().contains(": the Substrate endpoint would be unencrypted"), "{refused}");
     }
 
@@ -416,13 +416,11 @@ mod tests {
     fn a_key_file_of_anything_else_is_refused() {
         let dir = tempfile::tempdir().expect("a folder");
         let file = dir.path().join("key");
+        // `save_key` creates the file with the right permissions, so that only its content can be refused.
+        save_key(&file, &Keypair::from_seed([7; 32])).expect("written");
         fs::write(&file, "password\n").expect("written");
-        #[cfg(unix)]
-        std::os::unix::fs::PermissionsExt::set_mode(
-            &mut fs::metadata(&file).expect("there").permissions(),
-            0o600,
-        );
-        assert!(load_key(&file).is_err());
+        let error = load_key(&file).expect_err("refused");
+        assert!(error.to_string().contains("not a secret seed"), "{error}");
     }
 
     #[test]

@@ -5,7 +5,7 @@
 //! 1. Each address has a *share*: it may use only a part of the server's connections, requests and buffered bytes. So
 //!    no client can lock the other clients out.
 //! 2. Loopback addresses have no share; only the server's total limits apply. All local programs connect from the same
-//!    address, and they may include a whole test network. The operator runs these programs and can trust them.
+//!    address, and they may include a whole test network. These programs are trusted, because the operator runs them.
 //! 3. A stream counts as a request in progress until it ends. A connection without requests in progress is idle.
 //! 4. When the server is at its connection limit, a new connection replaces the connection that has been idle longest.
 //! 5. The bytes of an answer count as *unread* until all of them have been sent.
@@ -226,7 +226,7 @@ pub(crate) struct Connection {
     pub(crate) address: Option<IpAddr>,
     /// Requests in progress.
     in_progress: watch::Sender<usize>,
-    /// The key that the connection had in [`Counts::idle`] when it was last idle.
+    /// The most recent key of this connection in [`Counts::idle`].
     idle: Mutex<u64>,
     /// Notified when another connection replaces this one.
     end: Arc<Notify>,
@@ -250,8 +250,8 @@ impl Connection {
         Some(RequestPermit(Arc::clone(self)))
     }
 
-    /// Waits until the connection has been idle for `time`. Also returns if the first request has not begun after the
-    /// duration `first`.
+    /// Waits until the connection has been idle for `time`. Returns earlier if the connection's first request does not
+    /// begin within the duration `first`.
     pub(crate) fn unused(&self, first: Duration, time: Duration) -> impl Future<Output = ()> {
         let mut in_progress = self.in_progress.subscribe();
         async move {
@@ -426,7 +426,11 @@ mod tests {
         drop(all[1].begin_request());
         let ended = |index: usize| all[index].replaced().now_or_never().is_some();
         let fourth = admit(&limiter, "127.0.0.1", 1);
-        assert_eq!([ended(0), ended(1), ended(2)], [false, false, true], "the last has never asked");
+        assert_eq!(
+            [ended(0), ended(1), ended(2)],
+            [false, false, true],
+            "connection 2 has been idle longest"
+        );
         let fifth = admit(&limiter, "127.0.0.1", 1);
         assert_eq!([ended(0), ended(1)], [false, true]);
         let all_served = [fourth[0].begin_request(), fifth[0].begin_request()];
@@ -439,15 +443,19 @@ mod tests {
     fn an_answer_counts_until_it_has_been_sent() {
         let limiter = ConnectionLimiter::new(LIMITS);
         let (local, remote) = (admit(&limiter, "::1", 1), admit(&limiter, "192.0.2.1", 1));
-        let first = remote[0].count_bytes(Bytes::from_static(&[7; 10])).expect("the first");
+        let first = remote[0].count_bytes(Bytes::from_static(&[7; 10])).expect("the share has room");
         assert_eq!(&first[..], [7; 10]);
-        assert!(remote[0].count_bytes(Bytes::from_static(b"more")).is_none(), "its share is used up");
-        let whole = local[0].count_bytes(Bytes::from_static(&[0; 90])).expect("no share on loopback");
+        assert!(
+            remote[0].count_bytes(Bytes::from_static(b"more")).is_none(),
+            "the share of the address is used up"
+        );
+        let whole =
+            local[0].count_bytes(Bytes::from_static(&[0; 90])).expect("loopback has no limit per address");
         let rest = whole.slice(80..);
         drop(whole);
         assert!(
             limiter.is_full() && limiter.wait_for_room().now_or_never().is_none(),
-            "a slice keeps the whole part"
+            "all 90 bytes count as unread while a slice of them exists"
         );
         drop(rest);
         assert!(!limiter.is_full() && limiter.wait_for_room().now_or_never().is_some());

@@ -6,12 +6,12 @@
 //! 1. The driver has its own thread, so that the node's network tasks keep running while the replica waits for the
 //!    disk.
 //! 2. Each pass of the loop first handles one due timer or mines one block. Then it handles the most urgent network
-//!    event, and then the next client request. The queue of events is bounded in the crate `p2p`, and the queue of
-//!    requests by [`MAX_WAITING_REQUESTS`].
-//! 3. After each step, all actions of the replica have been carried out, and the metrics are up to date. The exceptions
-//!    are batched until the driver is idle: broadcasts of new transactions, verdicts on gossiped transactions (accept,
-//!    ignore or reject), and block writes that need no `fsync`. Under load, new transactions wait up to [`BATCH_DELAY`]
-//!    longer.
+//!    event, and then the next client request. Both queues are bounded: the crate `p2p` limits the events, and
+//!    [`MAX_WAITING_REQUESTS`] limits the requests.
+//! 3. After each step, all actions of the replica have been carried out, and the metrics are up to date. As an
+//!    exception, three kinds of work are batched until the driver is idle: broadcasts of new transactions, verdicts on
+//!    gossiped transactions (accept, ignore or reject), and block writes that need no `fsync`. Under load, new
+//!    transactions wait up to [`BATCH_DELAY`] longer.
 //! 4. After a store error or a violated consensus invariant, the thread unwinds to [`spawn`], and the replica is not
 //!    used again. The driver also stops if it cannot execute a decided block.
 //! 5. If `check_invariants` is set, the invariants of the economy are checked on the committed state when the node
@@ -106,7 +106,7 @@ pub(crate) struct Parts {
     pub(crate) metrics: Metrics,
     /// Whether the invariants of the economy are checked after every block.
     pub(crate) check_invariants: bool,
-    /// The transactions that were in the mempool at the checkpoint, if the node was reverted to a checkpoint.
+    /// After a revert to a checkpoint: the transactions that were in the mempool when the checkpoint was made.
     pub(crate) mempool: Vec<Transaction>,
     /// Signals that the replica is open.
     pub(crate) ready: oneshot::Sender<()>,
@@ -133,7 +133,7 @@ pub(crate) fn spawn(parts: Parts) -> Result<oneshot::Receiver<Result<(), Error>>
     Ok(ended)
 }
 
-/// Converts the payload of a panic, which is a store error or a message, into an error.
+/// Converts the payload of a panic into an error. The payload is a store error or a message.
 fn panic_error(reason: Box<dyn Any + Send>) -> Error {
     let reason = match reason.downcast::<Error>() {
         Ok(error) => return *error,

@@ -61,7 +61,7 @@ pub enum Error {
         dir.display(), found.short(), expected.short()
     )]
     OtherNetwork { dir: PathBuf, found: Hash, expected: Hash },
-    /// Another version of the program wrote the directory, with another layout.
+    /// The database was written by another version of the program and has a different format.
     #[error("{} has database format {found}; this program writes format {expected}", dir.display())]
     OtherFormat { dir: PathBuf, found: u32, expected: u32 },
     /// Another process has opened the database.
@@ -94,7 +94,8 @@ pub enum Error {
     /// An invariant of the economy is violated after a block. Invariants are checked only with `--check-invariants`.
     #[error("after block {height} an invariant does not hold: {violation}")]
     Invariant { height: u64, violation: taonet_chain::Error },
-    /// The authorities decided a block that is invalid here: this node's state or program differs from theirs.
+    /// The authorities decided a block that this node finds invalid. This node has a different state or runs a
+    /// different program.
     #[error("the authorities decided block {height}, but this node cannot execute it: {reason}")]
     Halted { height: u64, reason: taonet_chain::Error },
     /// A bug, or a state that this program did not write.
@@ -128,7 +129,7 @@ impl Error {
                 "start the node with the genesis that made this directory, or give it an empty directory"
             }
             Error::OtherFormat { .. } => {
-                "use the program version that wrote it, or move the directory away and sync again"
+                "use the program version that wrote the database, or move the directory away and sync again"
             }
             Error::InUse { .. } => "stop that node, or start this one from another directory",
             Error::Corrupt { dir, .. } => {
@@ -153,15 +154,15 @@ impl Error {
             Error::System { .. } => "check the permissions and limits of this user, then start again",
             Error::Invariant { .. } => {
                 "stop all nodes of the network and keep their directories for a bug report; without \
-                 --check-invariants a node goes on"
+                 --check-invariants a node keeps running"
             }
             Error::Halted { reason: taonet_chain::Error::NotTrusted, .. } => {
-                "check --trust; if it is right, a peer sent a false history: move the database away and sync from \
-                 other peers"
+                "check --trust; if that block is correct, a peer sent a false history: move the database away and \
+                 sync from other peers"
             }
             Error::Halted { .. } => {
-                "run the same version of taonet as the other nodes; if it is the same, keep the database for a bug \
-                 report, move it away and sync again"
+                "run the same version of taonet as the other nodes; if you already do, move the database away, keep it \
+                 for a bug report, and sync again"
             }
             Error::Internal(_) => "keep the log for a bug report, move the database away and sync again",
         };
@@ -223,7 +224,7 @@ mod tests {
         assert_eq!(lines.len(), 4, "{long}");
         assert!(lines[..3].iter().all(|line| line.chars().count() <= WIDTH), "{long}");
         assert!(lines[0].starts_with("error: word") && lines[1].starts_with("       word"), "{long}");
-        assert_eq!(lines[0].chars().count(), 96, "as many words as fit");
+        assert_eq!(lines[0].chars().count(), 96, "the line has as many words as fit");
         assert_eq!(lines[3], format!("try:   {}", "x".repeat(120)), "a long word stays whole");
     }
 }

@@ -1,8 +1,8 @@
 //! The Ethereum endpoint: JSON-RPC by `POST /`. It shares the address, TLS, token and limits of the gRPC API.
 //!
 //! Rules:
-//! 1. Every block is final, so `latest`, `safe`, `finalized` and `pending` all name the last block. Only the `pending`
-//!    nonce takes the mempool into account.
+//! 1. Every block is final, so `latest`, `safe`, `finalized` and `pending` all name the last block. The one exception
+//!    is a request for the `pending` nonce, which also counts the transactions in the mempool.
 //! 2. A request costs the client nothing, but a contract call can take as long as executing a whole block. So contract
 //!    calls run one at a time, as *slow reads* ([`StateReader::read_slow`]). Log searches and requests for receipts
 //!    with many logs are slow reads too.
@@ -38,7 +38,7 @@ use taonet_chain::{
 use taonet_consensus::Error;
 use tokio::sync::Semaphore;
 
-/// The maximum length of a message. It is twice as much as the longest transaction needs in hex encoding.
+/// The maximum length of a message. It is twice the length of the longest hex-encoded transaction.
 const MAX_MESSAGE_BYTES: usize = 128 << 10;
 /// The maximum number of messages that are answered concurrently. Further messages wait before they are parsed.
 const MAX_MESSAGES: usize = 64;
@@ -57,8 +57,8 @@ pub(crate) struct Endpoint {
     reader: Arc<StateReader>,
     history: Arc<History>,
     messages: Semaphore,
-    /// Limits the messages that wait for a slow read, so that a quarter of [`MAX_MESSAGES`] stays free for
-    /// transactions.
+    /// Limits the number of messages that wait for a slow read. A quarter of [`MAX_MESSAGES`] therefore stays available
+    /// for other requests, such as new transactions.
     slow: Semaphore,
     addresses: AddressQueues,
 }
@@ -84,7 +84,7 @@ impl Endpoint {
 
     async fn answer_all(self: &Arc<Self>, body: Body) -> Answer<Vec<u8>> {
         let bytes = to_bytes(body, MAX_MESSAGE_BYTES).await.map_err(|_| {
-            RpcError::new(-32600, format!("a message has at most {MAX_MESSAGE_BYTES} bytes, sent in one go"))
+            RpcError::new(-32600, format!("the message is incomplete or exceeds {MAX_MESSAGE_BYTES} bytes"))
         })?;
         let _permits = (self.addresses.enter().await, self.messages.acquire().await);
         let (requests, is_batch) = parse(&String::from_utf8_lossy(&bytes), MAX_VALUES)?;
@@ -123,8 +123,7 @@ impl Endpoint {
                 if !is_slow {
                     return self.reader.read(read).await?;
                 }
-                let busy =
-                    |_| RpcError::new(-32005, "too many calls of contracts are waiting; try again later");
+                let busy = |_| RpcError::new(-32005, "too many contract calls are waiting; try again later");
                 let _waiting = self.slow.try_acquire().map_err(busy)?;
                 self.reader.read_slow(read).await?
             }
@@ -200,7 +199,7 @@ impl Endpoint {
 }
 
 /// The environment of a simulation. The simulation runs as the first transaction after the block that `tag` names. The
-/// work that the chain does before the transactions of every block, such as emission, is skipped.
+/// simulation skips the work at the start of a block, such as emission.
 fn environment(chain: &Chain<'_>, tag: &Value) -> Answer<Environment> {
     let height = chain.height(tag)?;
     let (parent_hash, timestamp_ms) = chain.hash_and_time(height)?;
@@ -229,8 +228,9 @@ fn failure(execution: &Execution, settings: &Settings) -> RpcError {
     match execution.result {
         Err(CallError::OutOfGas) if execution.execution_gas == most && most < settings.limits.block_gas() => {
             let text = format!(
-                "OutOfGas: The transaction needs more than {} gas in all, or more than {most} besides new code and \
-                 storage. Split it, or use longer slots: taonet up --blocks 1s.",
+                "OutOfGas: The transaction needs more than {} gas in total, or more than {most} gas for execution \
+                 (not counting new code and storage). Split the transaction, or use longer slots: \
+                 taonet up --blocks 1s.",
                 execution.gas_used
             );
             RpcError::new(-32000, text)
@@ -274,13 +274,13 @@ fn bytes(value: &Value) -> Answer<Vec<u8>> {
 
 fn address(value: &Value) -> Answer<Address> {
     let address = bytes(value)?.try_into().map(Address);
-    address.map_err(|_| RpcError::params("an address has 40 hex digits"))
+    address.map_err(|_| RpcError::params("an address must have 40 hex digits"))
 }
 
 fn word(value: &Value) -> Answer<Hash> {
     let digits = value.as_str().and_then(|text| text.strip_prefix("0x"));
     let word = digits.and_then(|digits| Hash::from_hex(&format!("{digits:0>64}")));
-    word.ok_or_else(|| RpcError::params("a hash or a word is 0x and at most 64 hex digits"))
+    word.ok_or_else(|| RpcError::params("a hash or a word must be 0x followed by at most 64 hex digits"))
 }
 
 fn number<T: TryFrom<u128>>(value: &Value) -> Answer<T> {
@@ -433,7 +433,8 @@ impl Chain<'_> {
         let (mut found, mut searched) = (Vec::new(), 0);
         for height in first..=end("toBlock")?.min(self.head.height) {
             if searched > MAX_SEARCHED || found.len() > MAX_LOGS {
-                let text = format!("the block range is too large; ask for {first} to {} first", height - 1);
+                let text =
+                    format!("the block range is too large; start with blocks {first} to {}", height - 1);
                 return Err(RpcError::new(-32005, text));
             }
             // If the block is no longer kept, `StoredBlock::read` below returns the error.

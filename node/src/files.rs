@@ -123,8 +123,8 @@ mod tests {
         assert_eq!(read_own(&file("long")).expect_err("too long").kind(), io::ErrorKind::InvalidData);
         // Only root can change the owner of a file.
         if geteuid().is_root() {
-            chown(file("own"), Some(12_345), None).expect("given away");
-            let refused = read_own(&file("own")).expect_err("somebody else's");
+            chown(file("own"), Some(12_345), None).expect("the owner is changed");
+            let refused = read_own(&file("own")).expect_err("the file belongs to another user");
             assert_eq!(refused.kind(), io::ErrorKind::PermissionDenied);
         }
     }

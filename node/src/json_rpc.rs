@@ -37,7 +37,7 @@ impl RpcError {
 
     /// An answer would exceed its limit.
     pub(crate) fn too_long() -> RpcError {
-        RpcError::new(-32000, "the answer is too long; ask for less at a time")
+        RpcError::new(-32000, "the answer is too long; request less data at a time")
     }
 
     /// The error for a transaction that is refused before it reaches a block. The reason goes into `data`, because
@@ -129,7 +129,10 @@ pub(crate) fn parse_hex(text: &str) -> Answer<Vec<u8>> {
 /// The requests of a message, and whether they are a batch.
 pub(crate) fn parse(text: &str, max_values: usize) -> Answer<(Vec<Value>, bool)> {
     if text.bytes().filter(|byte| matches!(byte, b'[' | b'{' | b',' | b':')).count() > max_values {
-        return Err(RpcError::new(-32700, format!("Parse error: a message has at most {max_values} values")));
+        return Err(RpcError::new(
+            -32700,
+            format!("Parse error: the message has more than {max_values} values"),
+        ));
     }
     match serde_json::from_str(text) {
         Ok(Value::Array(requests)) if (1..=MAX_BATCH).contains(&requests.len()) => Ok((requests, true)),

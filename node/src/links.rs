@@ -73,15 +73,11 @@ pub fn load(dir: &Path, genesis: &Genesis) -> Result<NodeFaults, Error> {
     };
     if !genesis.is_dev() {
         let sentence = "link faults exist on development networks only";
-        let remedy = "remove the file, or mark the network dev in its genesis";
+        let remedy = "remove the file, or use the genesis of a development network";
         return Err(Error::config(&file, sentence, remedy));
     }
     let invalid = |error: &dyn ToString| {
-        Error::config(
-            &file,
-            error.to_string(),
-            "correct the file, or remove it: then there are no link faults",
-        )
+        Error::config(&file, error.to_string(), "correct the file, or remove it to run without link faults")
     };
     let LinksFile { seed, link } = toml::from_str(&text).map_err(|error| invalid(&error))?;
     let link_faults = link_faults(seed, link).map_err(|error| invalid(&error))?;
@@ -118,7 +114,7 @@ fn link_faults(seed: u64, entries: Vec<LinkEntry>) -> Result<NodeFaults, ApiErro
     let link = |entry: LinkEntry| {
         let peer: AccountId = entry.peer.parse().map_err(|error| {
             let sentence = format!("invalid node `{}`: {error}", quoted(&entry.peer));
-            ApiError::invalid(sentence, "Name the SS58 account of a node.")
+            ApiError::invalid(sentence, "Use the SS58 address of the node's account.")
         })?;
         let delay = Link::delay(entry.latency_ms.into(), entry.jitter_ms.into());
         Ok((peer, Link { status: entry.status, loss_ppm: entry.loss_ppm, ..delay }))
@@ -169,7 +165,7 @@ mod tests {
     #[test]
     fn link_faults_round_trip_through_file_and_api() {
         let dir = tempfile::tempdir().unwrap();
-        assert_eq!(load(dir.path(), &dev()).unwrap(), NodeFaults::default(), "no file, no conditions");
+        assert_eq!(load(dir.path(), &dev()).unwrap(), NodeFaults::default(), "the file does not exist");
         save(dir.path(), &link_faults()).unwrap();
         assert_eq!(load(dir.path(), &dev()).unwrap(), link_faults());
         assert_eq!(from_proto(&to_proto(&link_faults())).unwrap(), link_faults());
@@ -206,7 +202,8 @@ mod tests {
             authorities: vec![dev().sudo],
             accounts: Vec::new(),
         };
-        let error = load(dir.path(), &Genesis::mainnet(options)).expect_err("not dev");
+        let error =
+            load(dir.path(), &Genesis::mainnet(options)).expect_err("this is not a development network");
         assert!(error.to_string().contains("development networks only"), "{error}");
     }
 

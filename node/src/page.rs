@@ -5,8 +5,8 @@
 //!    match `Host`. This locks out all other web pages, even pages served from another port of this computer.
 //! 2. The static files need no token, because they are the same for every network. All other requests need the token,
 //!    which keeps out other users of this computer.
-//! 3. The Content Security Policy lets the browser run only the static files. It forbids parsing strings as HTML, and
-//!    embedding the page in a frame.
+//! 3. The Content Security Policy lets the browser run only the static files. The policy forbids the page to parse
+//!    strings as HTML, and forbids other pages to embed it in a frame.
 //! 4. The limits on connections, headers and bodies are the same as in the HTTP server of a miner.
 
 use crate::{
@@ -26,8 +26,8 @@ use std::time::Duration;
 use taonet_chain::Code;
 use tokio::net::TcpListener;
 
-/// The time limit for a request. The page's buttons run commands, and the limit leaves enough time to run the longest
-/// command and then to stop it.
+/// The time limit for a request. A button on the page can start a command. This limit is long enough for the slowest
+/// command to run and then be stopped.
 const REQUEST_TIME: Duration = Duration::from_secs(120);
 
 const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src data:; \
@@ -73,7 +73,7 @@ pub async fn serve(
 }
 
 fn check(request: &HttpRequest, token: Option<&str>) -> Result<(), ApiError> {
-    let remedy = "Open the whole address that `taonet page` prints.";
+    let remedy = "Open the complete URL that `taonet page` prints.";
     let header = |name| request.headers().get(name).map(header::HeaderValue::as_bytes);
     let is_own = |origin: &[u8]| origin == [b"http://", header(HOST).unwrap_or_default()].concat();
     if !header(ORIGIN).is_none_or(is_own) || Guard::new(None, true).check_upgrade(request).is_err() {

@@ -3,8 +3,8 @@
 //! Rules:
 //! 1. Logs go to stderr, one line each. The filter comes from the variable `TAONET_LOG` or from `node.toml`.
 //! 2. If a parent process redirects the log to a file, it passes the path of that file in [`LOG_FILE_VARIABLE`]. When
-//!    the file gets too long, the logging process moves the contents to `<file>.old`, replacing any earlier file of
-//!    that name.
+//!    the file gets too long, the child process moves the contents to `<file>.old`, replacing any earlier file of that
+//!    name.
 //! 3. Metrics are served at `/metrics` in the Prometheus text format, and include the metrics of the peer-to-peer
 //!    network.
 
@@ -39,12 +39,12 @@ pub const LOG_VARIABLE: &str = "TAONET_LOG";
 /// The variable with the path of the file to which a process writes its log.
 pub const LOG_FILE_VARIABLE: &str = "TAONET_LOG_FILE";
 
-/// The default log filter. It keeps only the errors of libp2p, because any peer could flood the log with libp2p's other
-/// messages.
+/// The default log filter. For libp2p, only errors are logged, because any peer could flood the log by triggering
+/// libp2p's other messages.
 pub(crate) const DEFAULT_LOG: &str = "info,libp2p=error";
 
-/// A log with more bytes than this is moved to `<file>.old`. This is enough for days of ordinary logs, and small
-/// compared to a disk.
+/// A log with more bytes than this is moved to `<file>.old`. The limit is enough for days of ordinary logging, yet
+/// takes little disk space.
 const MAX_LOG_BYTES: u64 = 32 << 20;
 /// How often the length of the log is checked.
 const CHECK_INTERVAL: Duration = Duration::from_secs(5);
@@ -54,8 +54,8 @@ const FIRST_READ: u64 = 16 << 10;
 /// Upper bounds of the histogram buckets for the time between blocks, in seconds. They are chosen for slots of 250 ms
 /// and of 12 s.
 const INTERVALS: [f64; 12] = [0.1, 0.2, 0.25, 0.275, 0.3, 0.4, 0.6, 1.0, 2.0, 6.0, 12.5, 30.0];
-/// Upper bounds of the buckets for the duration of one step of the replica, in seconds. They are small, because a step
-/// must be much shorter than a slot.
+/// Upper bounds of the buckets for the duration of one step of the replica (the consensus state machine), in seconds.
+/// They are small, because a step must be much shorter than a slot.
 const WORK: [f64; 10] = [0.0005, 0.001, 0.002, 0.004, 0.008, 0.016, 0.032, 0.064, 0.25, 1.0];
 
 /// Whether colors are allowed: the variable `NO_COLOR` is unset or empty.
@@ -66,9 +66,9 @@ pub fn wants_color() -> bool {
 /// What a log line contains besides its level and its message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LogFormat {
-    /// The time in microseconds, and the module. This format is always used if `TAONET_LOG` is set.
+    /// A timestamp with microseconds, and the module name. This format is always used if `TAONET_LOG` is set.
     Full,
-    /// The time in seconds.
+    /// A timestamp in whole seconds.
     Short,
 }
 
@@ -83,7 +83,7 @@ impl FormatTime for LogFormat {
     }
 }
 
-/// Starts writing logs to stderr. Only the first call of a process has an effect.
+/// Starts writing logs to stderr. Only the first call in a process has an effect.
 pub fn init_logging(filter: &str, format: LogFormat) {
     let named = env::var(LOG_VARIABLE).ok().and_then(|named| named.parse::<Targets>().ok());
     let format = if named.is_some() { LogFormat::Full } else { format };
@@ -104,14 +104,14 @@ pub fn keep_short() {
         loop {
             thread::sleep(CHECK_INTERVAL);
             if let Err(error) = rotate(&log, MAX_LOG_BYTES) {
-                return eprintln!("cannot shorten the log {}: {error}", log.display());
+                return eprintln!("cannot rotate the log {}: {error}", log.display());
             }
         }
     });
 }
 
-/// Moves the text of a log to `<log>.old` if it is longer than `longest`. The file is emptied, not renamed, because the
-/// process keeps it open and appends to it.
+/// If the log has more than `longest` bytes, moves its contents to `<log>.old`. The file is emptied, not renamed,
+/// because the process keeps it open and appends to it.
 fn rotate(log: &Path, longest: u64) -> io::Result<()> {
     if fs::symlink_metadata(log)?.len() <= longest {
         return Ok(());
@@ -125,7 +125,7 @@ fn rotate(log: &Path, longest: u64) -> io::Result<()> {
     file.set_len(0)
 }
 
-/// The last lines of a log, `count` at most. The next read from `log` continues after them.
+/// Returns up to `count` lines from the end of a log. The next read from `log` continues after them.
 pub fn last_lines(log: &mut File, count: usize) -> io::Result<Vec<String>> {
     let end = log.seek(SeekFrom::End(0))?;
     let mut length = FIRST_READ;
@@ -161,20 +161,20 @@ pub(crate) struct Metrics {
 }
 
 impl Metrics {
-    /// Adds the metrics of the node to those in `registry`.
+    /// Registers the metrics of the node in `registry`.
     pub(crate) fn new(mut registry: Registry) -> Metrics {
         let own = registry.sub_registry_with_prefix("taonet");
         let (interval, work) = (Histogram::new(INTERVALS), || Histogram::new(WORK));
         Metrics {
             height: add(own, "height", "Height of the last block", Gauge::default()),
-            round: add(own, "round", "Round of agreement on the next height", Gauge::default()),
+            round: add(own, "round", "Consensus round for the next height", Gauge::default()),
             mempool: add(own, "mempool", "Transactions in the mempool", Gauge::default()),
             peers: add(own, "peers", "Connected peers", Gauge::default()),
             transactions: add(own, "transactions", "Transactions executed", Counter::default()),
             refused: add(own, "refused", "Transactions refused", Counter::default()),
             block_interval: add(own, "block_interval_seconds", "Time between two blocks", interval),
-            step: add(own, "step_seconds", "Time of one step of the replica", work()),
-            commit: add(own, "commit_seconds", "Time of a step that committed a block", work()),
+            step: add(own, "step_seconds", "Duration of one consensus step", work()),
+            commit: add(own, "commit_seconds", "Duration of a step that committed a block", work()),
             memory: add(own, "resident_memory_bytes", "Resident memory of the process", Gauge::default()),
             registry: Arc::new(registry),
         }
@@ -197,7 +197,7 @@ impl Metrics {
         self.peers.set(gauge(progress.peers));
     }
 
-    /// Records the time of one step of the replica.
+    /// Records the duration of one step of the replica.
     pub(crate) fn observe_step(&self, took: Duration, committed: bool) {
         self.step.observe(took.as_secs_f64());
         if committed {
@@ -211,7 +211,7 @@ fn add<M: Metric + Clone>(registry: &mut Registry, name: &str, help: &str, metri
     metric
 }
 
-/// The resident memory of this process in bytes; 0 where the system does not report it.
+/// The resident memory of this process in bytes; 0 if the system does not report it.
 pub fn resident_bytes() -> u64 {
     let status = fs::read_to_string("/proc/self/status").unwrap_or_default();
     let kib =
@@ -224,7 +224,7 @@ pub fn resident_bytes() -> u64 {
 pub struct Progress {
     /// The height of the last block.
     pub height: u64,
-    /// The round of agreement on the next height.
+    /// The current consensus round for the next height.
     pub round: u32,
     /// Transactions in the mempool.
     pub mempool: usize,

@@ -21,7 +21,7 @@ use std::{
 };
 use taonet_consensus::NodeId;
 
-/// The code of the "identity hash" of multihashes, whose digest is the encoded key itself.
+/// The multihash code of the identity hash. With this hash, the digest in a peer id is the encoded key itself.
 const IDENTITY_HASH: u64 = 0;
 
 /// The libp2p key pair of a node key.
@@ -59,7 +59,7 @@ impl Address {
         Address { socket, host: None, node: None }
     }
 
-    /// An address with a port and a host, which is either a host name or an IP address.
+    /// Creates an address from a host and a port. `host` is a host name or an IP address.
     pub fn of_host(host: &str, port: u16) -> Address {
         match host.parse() {
             Ok(ip) => Address::tcp(SocketAddr::new(ip, port)),
@@ -74,7 +74,7 @@ impl Address {
         Address { node: Some(node), ..self }
     }
 
-    /// IP address and port. With a host name, the IP address is unspecified.
+    /// The IP address and port. If the address has a host name, the IP address is `0.0.0.0`.
     pub fn socket(&self) -> SocketAddr {
         self.socket
     }

@@ -3,13 +3,13 @@
 //! Rules:
 //! 1. Authorities are always accepted, because the chain stops without them.
 //! 2. All other peers, called *strangers*, share [`Limits::connections`]. One IP address may use only a fraction of
-//!    these connections ([`PART_PER_ADDRESS`]). Loopback is exempt, because whole test networks use that address. When
-//!    all connections are in use, a newcomer can evict the newest connection of the address with the most connections.
-//!    That address must have at least two more connections than the newcomer's address. Without eviction, a few
-//!    computers could lock out all new nodes.
+//!    these connections ([`PART_PER_ADDRESS`]). The loopback address is exempt, because all nodes of a test network
+//!    share it. When all connections are in use, the node finds the address with the most connections. If that address
+//!    has at least two more than the newcomer's address, its newest connection is evicted to make room. Without
+//!    eviction, a few computers could lock out all new nodes.
 //! 3. While the process uses too much memory ([`Limits::memory_bytes`]), only authorities are accepted. At one and a
-//!    half times that limit, the connections of all strangers are closed. This frees their buffers, whose total size
-//!    libp2p does not limit.
+//!    half times that limit, the connections of all strangers are closed. Closing them frees their buffers; libp2p
+//!    itself does not limit the total size of these buffers.
 //! 4. Outgoing connections are not limited here: they lead to configured peers.
 
 use crate::{Error, config::*, transport::origin};
@@ -84,8 +84,8 @@ impl Admission {
         Ok(())
     }
 
-    /// Finds the address with the most connections and returns its newest connection. That address must have at least
-    /// two more connections than `address`.
+    /// Finds the address with the most connections and returns its newest connection. Returns `None` unless the busiest
+    /// address has at least two more connections than `address`.
     fn replaceable(&self, address: Option<IpAddr>) -> Option<(ConnectionId, PeerId)> {
         let mut counts = HashMap::<_, usize>::new();
         let others = || self.incoming.iter().filter(|(_, (peer, _))| !self.authorities.contains(peer));
@@ -171,7 +171,7 @@ impl NetworkBehaviour for Admission {
     }
 
     fn poll(&mut self, _: &mut Context<'_>) -> Poll<ToSwarm<Infallible, THandlerInEvent<Self>>> {
-        // The swarm polls after each accepted connection and each check, so there is no need for a waker.
+        // No waker is needed, because the swarm is polled anyway after each accepted connection and each memory check.
         self.displaced.pop_front().map_or(Poll::Pending, |(peer_id, connection)| {
             Poll::Ready(ToSwarm::CloseConnection { peer_id, connection: CloseConnection::One(connection) })
         })
@@ -190,7 +190,7 @@ mod tests {
         Admission::new(&Limits { connections, ..Limits::default() })
     }
 
-    /// Adds connections of new peers. Returns the first refused one and the reason.
+    /// Adds `count` connections from new peers. Returns the index of the first refused connection, and the reason.
     fn connect(admission: &mut Admission, count: usize, address: Option<IpAddr>) -> Option<(usize, Error)> {
         (0..count).find_map(|at| {
             let peer = PeerId::random();
@@ -229,7 +229,7 @@ mod tests {
         assert_eq!(
             connect(&mut admission, 6, 5),
             (Err(Error::TooManyConnections), None),
-            "now all have the same"
+            "every address now has one connection, so none is evicted"
         );
     }
 

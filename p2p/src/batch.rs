@@ -4,12 +4,13 @@
 //! Rules:
 //! 1. The transactions of a batch are delivered and validated one by one. Each result (the *verdict*) counts for or
 //!    against the sending peer exactly as if the transaction had come alone.
-//! 2. Gossip forwards a batch only if all its transactions were accepted. Otherwise this node publishes the accepted
-//!    transactions as a new batch. So an invalid transaction cannot spread by sharing a batch with valid transactions.
-//! 3. Gossip does not recognize a transaction that it has already seen in another batch. So an attacker can make honest
-//!    peers send duplicates. Duplicates count as *useless* messages, and too many of those get a peer banned.
-//!    Authorities must never ban each other, so transactions from an authority never count as useless. An authority
-//!    that floods this node still gets only its share of the [queue](crate::queue).
+//! 2. Gossip forwards a batch only if all its transactions were accepted. If only some were accepted, this node
+//!    publishes them as a new batch. So an invalid transaction cannot spread by sharing a batch with valid
+//!    transactions.
+//! 3. Gossip detects duplicate messages, but not the same transaction in two different batches. An attacker can use
+//!    this to make honest peers send duplicates. Duplicates count as *useless* messages, and a peer that sends too many
+//!    is banned. Authorities must never ban each other, so transactions from an authority never count as useless. An
+//!    authority that floods this node still gets only its share of the [queue](crate::queue).
 
 use crate::{
     codec,
@@ -79,7 +80,7 @@ impl SwarmLoop {
         }
     }
 
-    /// Whether the peer is penalized if the node ignores one of its gossip messages in this lane (rule 3).
+    /// Whether an ignored gossip message of the kind `lane` counts as a useless message from `peer` (rule 3).
     pub(crate) fn counts_as_useless(&self, peer: &PeerId, lane: Lane) -> bool {
         lane != Lane::Transactions || !self.swarm.behaviour().admission.authorities.contains(peer)
     }

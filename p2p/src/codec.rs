@@ -3,13 +3,14 @@
 //! Rules:
 //! 1. A gossip payload begins with a tag. The rest is a message, a batch of transactions, or the announcement of a
 //!    message that is too long for gossip.
-//! 2. A direct frame is its length (`u32`, little endian) and its borsh bytes. A length above the limit is rejected
-//!    before the content is read, and memory grows with the received bytes, not with the claimed length.
-//! 3. Bytes that cannot be decoded are errors of kind `InvalidData`: the sender is at fault, not the connection. libp2p
-//!    reports a malformed response, but not a malformed request. So for a malformed request the codec reports success,
-//!    and passes on the error in place of the request.
-//! 4. Every protocol and topic name contains the genesis hash and the branch, so that nodes of different networks have
-//!    no protocol in common.
+//! 2. A frame of the direct protocol consists of a length (`u32`, little endian) followed by borsh-encoded content. A
+//!    length above the limit is rejected before the content is read. The buffer grows with the received bytes, not with
+//!    the claimed length.
+//! 3. Malformed bytes cause an error of kind `InvalidData`, which means that the sender is at fault, not the
+//!    connection. libp2p reports such an error for a response, but discards it for a request. The codec therefore
+//!    returns `Ok(Err(error))` for a malformed request, so that the swarm loop sees the error.
+//! 4. Every protocol and topic name contains the genesis hash and the branch number, so that nodes of different
+//!    networks have no protocol in common.
 
 use crate::{
     Error,
@@ -70,7 +71,7 @@ impl Names {
     }
 }
 
-/// The hash and length of a long message, which is fetched from the peer that announces it.
+/// The hash and length of a long message. The message itself is fetched from the announcing peer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub(crate) struct Announcement {
     pub(crate) hash: Hash,
@@ -127,13 +128,13 @@ pub(crate) fn read_payload(bytes: &[u8]) -> io::Result<Payload> {
         }
         Some((&ANNOUNCED, announcement)) => match Announcement::try_from_slice(announcement) {
             Ok(announcement) if announcement.is_plausible() => Ok(Payload::Announced(announcement)),
-            _ => Err(invalid("implausible announcement")),
+            _ => Err(invalid("the announcement is malformed or has an invalid length")),
         },
         Some((&BATCH, messages)) => match u32::deserialize(&mut &*messages)? as usize {
             2..=BATCH_TRANSACTIONS => Ok(Payload::Batch(borsh::from_slice(messages)?)),
             _ => Err(invalid("a batch has too few or too many transactions")),
         },
-        _ => Err(invalid("not a short message, an announcement or a batch")),
+        _ => Err(invalid("expected a short message, an announcement or a batch")),
     }
 }
 
@@ -325,13 +326,13 @@ mod tests {
         let table: [(&str, Vec<u8>); 8] = [
             ("empty", Vec::new()),
             ("empty batch", batch(&[])),
-            ("too many in a batch", batch(&vec![Vec::new(); BATCH_TRANSACTIONS + 1])),
+            ("oversized batch", batch(&vec![Vec::new(); BATCH_TRANSACTIONS + 1])),
             ("unknown tag", vec![9, 1, 2, 3]),
             ("too long for gossip", inline(&blocks(GOSSIP_BYTES + 1).encode())),
-            ("short enough not to be announced", Announcement { hash, bytes: GOSSIP_BYTES as u32 }.payload()),
-            ("longer than a message", Announcement { hash, bytes: MAX_MESSAGE_BYTES as u32 + 1 }.payload()),
+            ("announced size too small", Announcement { hash, bytes: GOSSIP_BYTES as u32 }.payload()),
+            ("announced size too big", Announcement { hash, bytes: MAX_MESSAGE_BYTES as u32 + 1 }.payload()),
             (
-                "a byte too many",
+                "trailing byte after an announcement",
                 [Announcement { hash, bytes: GOSSIP_BYTES as u32 + 1 }.payload(), vec![0]].concat(),
             ),
         ];
@@ -368,7 +369,7 @@ mod tests {
             let bytes = damaged(random, &frames);
             let limit = 350;
             let (request, read) = read::<Request>(limit, &bytes);
-            assert!(read <= limit as u64 + 4, "read beyond the limit");
+            assert!(read <= limit as u64 + 4, "the codec must not read beyond the limit");
             if let Ok(request) = request {
                 assert_eq!(frame(&request), bytes[..read as usize]);
             }

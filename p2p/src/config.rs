@@ -1,7 +1,8 @@
 //! All limits and timeouts of the peer-to-peer layer.
 //!
 //! Rules:
-//! 1. Every queue, list and buffer that a peer can fill has a named limit here, with its reason.
+//! 1. Every queue, list and buffer that a peer can fill has a named limit here, and each limit's comment gives the
+//!    reason for it.
 //! 2. Times and sizes are chosen for 2 to 32 nodes on one computer. They are not part of consensus, so nodes may use
 //!    different values.
 
@@ -39,8 +40,8 @@ impl Default for Limits {
 /// The default of [`Limits::bytes_per_second`]: twice the rate at which a peer serves blocks.
 const STRANGER_BYTES: u32 = 16 << 20;
 
-/// The node reads from *strangers* in turns. A stranger is a peer that dialed this node and is not an authority. This
-/// is the number of bytes per turn, enough for a few hundred votes or transactions.
+/// The number of bytes that the node reads from one *stranger* before the next stranger gets a turn. This is enough for
+/// a few hundred votes or transactions. A stranger is a peer that dialed this node and is not an authority.
 pub(crate) const TURN_BYTES: usize = 64 * 1024;
 
 /// Strangers may send a burst of `bytes_per_second * BURST_TIME` bytes. At the default rate, this is enough for a few
@@ -56,28 +57,28 @@ pub(crate) const CLOSE_TIME: Duration = Duration::from_millis(500);
 /// The capacity of the command queue to the swarm loop. The sender waits while the queue is full.
 pub(crate) const COMMAND_QUEUE: usize = 1024;
 
-/// The longest message that is sent by gossip, which copies each message for every peer. A longer message is only
-/// announced, and peers then fetch it directly.
+/// The maximum length of a message that is sent by gossip. Gossip copies each message for every peer, so a longer
+/// message is only announced, and peers then fetch it directly.
 pub(crate) const GOSSIP_BYTES: usize = 256 * 1024;
 
 /// The maximum number of transactions in one gossip message. A batch is forwarded only after all its transactions are
 /// checked, and checking this many takes a few milliseconds.
 pub(crate) const BATCH_TRANSACTIONS: usize = 64;
 
-/// A batch is sent as soon as it has this many bytes. Its last transaction may take it over this limit, but it stays
-/// far below [`GOSSIP_BYTES`].
+/// A batch is sent as soon as it has this many bytes. The last transaction may exceed this limit, but the batch always
+/// stays far below [`GOSSIP_BYTES`].
 pub(crate) const BATCH_BYTES: usize = 16 * 1024;
 
-/// The longest gossip frame: the longest message with its envelope. Gossip applies this limit to its read buffer, which
-/// can also hold 8 KiB of the next frame.
+/// The maximum length of a gossip frame: the longest message, its envelope, and a margin. The margin is needed because
+/// gossip applies this limit to its whole read buffer, which may already hold 8 KiB of the next frame.
 pub(crate) const GOSSIP_FRAME_BYTES: usize = GOSSIP_BYTES + 16 * 1024;
 
 /// The longest gossip frame without a message. This is enough for the subscriptions to both topics.
 pub(crate) const GOSSIP_CONTROL_BYTES: usize = 256;
 
-/// The maximum number of control frames on one connection in a [`CONTROL_PERIOD`]. Control frames are gossip frames
-/// without a message, and messages of the identify protocol. An honest peer sends about ten when it connects, and then
-/// a few in a minute.
+/// The maximum number of control frames on one connection in a [`CONTROL_PERIOD`]. A control frame is either a gossip
+/// frame without a message or a message of the identify protocol. An honest peer sends about ten when it connects, and
+/// then a few per minute.
 pub(crate) const CONTROL_FRAMES: u32 = 24;
 
 /// The count of control frames is reset after this time.
@@ -100,12 +101,11 @@ pub(crate) const DIRECT_WAITING: usize = 256;
 /// The maximum total length of the direct messages that are queued for one peer.
 pub(crate) const DIRECT_WAITING_BYTES: usize = 4 * MAX_MESSAGE_BYTES;
 
-/// The maximum number of announced messages that are fetched at once from all peers that are not authorities. Fetches
+/// The maximum number of concurrent fetches of announced messages, counted over all peers except authorities. Fetches
 /// from authorities do not count, so other peers cannot block proposals by announcing messages and never sending them.
 pub(crate) const FETCHES: usize = 16;
 
-/// The maximum number of announced messages that are fetched at once from one peer, so that one peer cannot use up all
-/// [`FETCHES`].
+/// The maximum number of concurrent fetches from one peer. It keeps a single peer from using up all [`FETCHES`].
 pub(crate) const FETCHES_PER_PEER: usize = 4;
 
 /// The maximum total length of the announced messages that are kept for peers to fetch. The oldest are dropped first.
@@ -114,7 +114,8 @@ pub(crate) const BODY_CACHE_BYTES: usize = 4 * MAX_MESSAGE_BYTES;
 /// The timeout of a handshake. After the handshake, a peer has the same time to prove that it belongs to this network.
 pub(crate) const HANDSHAKE_TIME: Duration = Duration::from_secs(5);
 
-/// How long a refused peer stays connected, so that it can learn, too, that the two nodes are on different networks.
+/// How long a refused peer stays connected. The delay gives the peer time to see for itself that the two nodes are on
+/// different networks.
 pub(crate) const REFUSAL_GRACE: Duration = Duration::from_millis(200);
 
 /// The number of violations that ends the connection and starts a ban.
@@ -122,11 +123,11 @@ pub(crate) const VIOLATIONS: u32 = 8;
 
 /// The default of [`Limits::useless`]. An honest peer forwards only what its own replica accepted, so few of its
 /// messages are useless: late votes, and transactions for which this mempool is too full. A peer may send a quarter of
-/// this number per second indefinitely. That is about the transaction rate of a network that runs on two cores.
+/// `USELESS_MESSAGES` per second indefinitely. That is about the transaction rate of a network that runs on two cores.
 pub(crate) const USELESS_MESSAGES: u32 = 16_384;
 
-/// The penalty for announcing a message and then not having it, as a number of useless messages. This is not a
-/// violation, because a busy peer may have dropped the message before it was fetched. But there must be some penalty,
+/// If a peer announces a message but no longer has it, the failed fetch counts as this many useless messages. It is not
+/// a violation, because a busy peer may have dropped the message before it was fetched. But there must be some penalty,
 /// because false announcements are cheap and cause wasted requests.
 pub(crate) const MISSING_BODY_COST: u32 = 64;
 
@@ -147,16 +148,17 @@ pub(crate) const BANS: usize = 256;
 /// The maximum number of addresses that the node stays connected to, whether configured or added by a command.
 pub(crate) const DIAL_TARGETS: usize = 256;
 
-/// The pause before the first new attempt to reach a peer. It doubles up to [`LAST_RETRY`].
+/// The pause before the first retry of a dial. The pause doubles after each failure, up to [`LAST_RETRY`].
 pub(crate) const FIRST_RETRY: Duration = Duration::from_millis(50);
 
 /// The longest pause between attempts to reach a peer.
 pub(crate) const LAST_RETRY: Duration = Duration::from_secs(2);
 
-/// The pause after a peer was refused or banned.
+/// The pause before this node dials a peer that it has refused or banned.
 pub(crate) const REFUSED_RETRY: Duration = Duration::from_secs(30);
 
-/// The maximum number of incoming connections from one peer, which may dial several addresses of this node at once.
+/// The maximum number of incoming connections from one peer. It is above 1 because a peer may dial several addresses of
+/// this node at once.
 pub(crate) const CONNECTIONS_PER_PEER: usize = 4;
 
 /// One IP address may use at most `Limits::connections / PART_PER_ADDRESS` incoming connections.
@@ -190,10 +192,10 @@ pub(crate) const HISTORY: usize = 10;
 
 /// How long gossip remembers the id of a message, to recognize duplicates.
 ///
-/// This must be longer than a message can be delayed. A node keeps a message for [`HISTORY`] heartbeats and then queues
-/// it for up to [`GOSSIP_WAIT`], ten seconds in all. A direct fetch takes up to [`DIRECT_TIMEOUT`]. The library's
-/// default of a minute would waste memory, because under load each second adds thousands of ids.
+/// This time must exceed the longest possible delay of a message. A node keeps a message for [`HISTORY`] heartbeats and
+/// then queues it for up to [`GOSSIP_WAIT`], ten seconds in all. A direct fetch takes up to [`DIRECT_TIMEOUT`]. The
+/// library's default of a minute would waste memory, because under load each second adds thousands of ids.
 pub(crate) const DUPLICATES: Duration = Duration::from_secs(15);
 
-/// The timeout of idle connections. It is so long that they are in effect never closed.
+/// The timeout of idle connections. It is one year, so in practice idle connections are never closed.
 pub(crate) const IDLE_TIME: Duration = Duration::from_secs(365 * 24 * 3600);

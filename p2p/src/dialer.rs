@@ -3,9 +3,11 @@
 //! Rules:
 //! 1. A *target* is an address to which this node should always be connected. Each target is in one of three states:
 //!    waiting, dialing or connected.
-//! 2. After each failure the pause doubles, from [`FIRST_RETRY`] to [`LAST_RETRY`]. The pause is reset when this node
-//!    admits the peer. After this node refuses or bans the peer, the pause is [`REFUSED_RETRY`].
-//! 3. If a target's peer is known and is already connected, even through another address, the target is not dialed.
+//! 2. After a failed dial, the node pauses before it dials again. The pause doubles with each failure, from
+//!    [`FIRST_RETRY`] to [`LAST_RETRY`]. The pause is reset when this node admits the peer. After this node refuses or
+//!    bans the peer, the pause is [`REFUSED_RETRY`].
+//! 3. A target is not dialed if its peer is already connected, even through another address. This requires that the
+//!    peer's id is known.
 
 use crate::{Address, address::peer_id, config::*};
 use libp2p::{
@@ -170,7 +172,7 @@ mod tests {
         let mut pause = FIRST_RETRY;
         for _ in 0..10 {
             let dial = dialer.due(now, nobody).expect("due");
-            assert_eq!(dialer.next_wake(), None, "one attempt at a time");
+            assert_eq!(dialer.next_wake(), None, "no retry is scheduled while a dial is running");
             assert_eq!(dialer.failed(dial.connection_id(), now), Some(&address(1)));
             assert_eq!(dialer.next_wake(), Some(now + pause));
             assert!(dialer.due(now, nobody).is_none());
@@ -251,6 +253,6 @@ mod tests {
         dialer.retry_now(now);
         let dial = dialer.due(now, nobody).expect("due at once");
         dialer.failed(dial.connection_id(), now);
-        assert_eq!(dialer.next_wake(), Some(now + FIRST_RETRY), "and short pauses again");
+        assert_eq!(dialer.next_wake(), Some(now + FIRST_RETRY), "the pause was reset");
     }
 }

@@ -1,16 +1,16 @@
 //! Simulated faults on the links to peers, for tests. The faults can be changed while the node runs.
 //!
 //! Rules:
-//! 1. A [`Link`] describes the faults that this node applies to one peer. Each end of a connection has its own
-//!    faults, and `taonet net` sets both.
+//! 1. A [`Link`] describes the faults that this node applies to one peer. Each end of a connection has its own faults.
+//!    The command `taonet net` sets the faults at both ends.
 //! 2. **Cut**: connections to the peer are closed at once, and neither side can open a new one. Nothing is transmitted.
 //! 3. **Mute**: a one-way cut. The bytes of the peer still arrive, but this node's bytes wait until the link is open
 //!    again. If the link stays mute for half a minute, pings time out. The connection is then closed, and the waiting
 //!    bytes are lost. A new connection is impossible, because a handshake needs both directions.
 //! 4. **Latency** and **jitter** delay outgoing bytes. A **lost** packet is sent again, so loss shows up as an extra
 //!    delay. The order of the bytes does not change, as with TCP.
-//! 5. The seed and the peer determine the random numbers. But the count of numbers that are drawn depends on the
-//!    traffic, so runs of real processes are not exactly repeatable.
+//! 5. The seed and the peer determine the random numbers. But the traffic determines how many numbers are drawn, so
+//!    runs of real processes are not exactly repeatable.
 //! 6. [`shaped_stream`](crate::shaped_stream) buffers only a limited number of delayed bytes. When the buffer is full,
 //!    writers wait.
 
@@ -25,14 +25,14 @@ pub const MAX_DELAY: Duration = Duration::from_secs(1);
 /// The highest packet loss, in millionths. A real TCP connection would break if it lost more than half of its packets.
 pub const MAX_LOSS_PPM: u32 = 500_000;
 
-/// Checks that a stream of bytes can have the faults of a link.
+/// Checks that the faults of `link` are within the limits and can be simulated on a TCP connection.
 pub fn check_link(link: &Link) -> Result<(), Error> {
     let sentence = if Duration::from_millis(link.latency_ms.saturating_add(link.jitter_ms)) > MAX_DELAY {
-        format!("latency and jitter together are at most {MAX_DELAY:?}")
+        format!("latency and jitter together must not exceed {MAX_DELAY:?}")
     } else if link.loss_ppm > MAX_LOSS_PPM {
         format!("at most {} % of the packets may be lost", MAX_LOSS_PPM / Link::PERCENT)
     } else if link.duplicate_percent > 0 || link.reorder_percent > 0 {
-        "a stream of bytes neither duplicates nor reorders messages".to_owned()
+        "a TCP connection cannot duplicate or reorder messages".to_owned()
     } else {
         return Ok(());
     };
@@ -44,7 +44,7 @@ pub fn check_link(link: &Link) -> Result<(), Error> {
 pub struct NodeFaults {
     /// The seed of the random numbers.
     pub seed: u64,
-    /// The links by peer; all others have no faults.
+    /// The faults of the link to each peer. Links to unlisted peers have no faults.
     pub links: BTreeMap<NodeId, Link>,
 }
 
@@ -67,14 +67,13 @@ impl NodeFaults {
 pub struct FaultControl(Arc<watch::Sender<NodeFaults>>);
 
 impl FaultControl {
-    /// Checks and shares the link faults.
+    /// Creates a control with these initial faults. Fails if the faults are invalid.
     pub fn new(link_faults: NodeFaults) -> Result<FaultControl, Error> {
         link_faults.check()?;
         Ok(FaultControl(Arc::new(watch::channel(link_faults).0)))
     }
 
-    /// Replaces all link faults; on an error nothing changes. When this returns, the links that are cut have stopped
-    /// transmitting.
+    /// Replaces all link faults; on an error nothing changes. A cut takes effect before this function returns.
     pub fn set(&self, link_faults: NodeFaults) -> Result<(), Error> {
         link_faults.check()?;
         self.0.send_replace(link_faults);
@@ -107,8 +106,8 @@ const MILLION: u64 = 1_000_000;
 ///
 /// Rules:
 /// 1. A write is divided into packets. The whole write gets the delay of its slowest packet.
-/// 2. Each packet takes the latency plus or minus the jitter. A lost packet is sent again after [`RETRANSMISSION`].
-///    This time doubles with each further loss, up to [`RETRIES`] losses.
+/// 2. Each packet is delayed by the latency, plus or minus a random amount of at most the jitter. A lost packet is sent
+///    again after [`RETRANSMISSION`]. This time doubles with each further loss, up to [`RETRIES`] losses.
 /// 3. A write is never sent before an earlier write of the same connection.
 #[derive(Debug)]
 pub(crate) struct Delays {
@@ -122,7 +121,7 @@ impl Delays {
         Delays { random: seed, last: None }
     }
 
-    /// The time at which a write at `now` leaves.
+    /// Returns the time at which to send `bytes` bytes that were written at `now`.
     pub(crate) fn due(&mut self, now: Instant, link: &Link, bytes: usize) -> Instant {
         let packets = bytes.div_ceil(PACKET_BYTES).max(1);
         let delay = (0..packets).map(|_| self.packet(link)).max().unwrap_or_default();
@@ -225,8 +224,8 @@ mod tests {
         let few = Link { loss_ppm: 10_000, ..Link::default() };
         let late =
             |bytes| (0..1_000).filter(|&seed| Delays::new(seed).due(start, &few, bytes) > start).count();
-        assert!(late(1_400) < 30, "one packet of a hundred");
-        assert!(late(140_000) > 500, "a hundred packets are seldom all lucky");
+        assert!(late(1_400) < 30, "a single packet is late about 1 % of the time");
+        assert!(late(140_000) > 500, "a write of 100 packets usually loses at least one");
     }
 
     #[test]

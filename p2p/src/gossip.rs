@@ -5,18 +5,17 @@
 //!    paths counts as one message. Gossip needs no signatures, because the messages are already signed. The topic is
 //!    part of the hash, so that nobody can suppress a message by sending its bytes on the wrong topic first.
 //! 2. A message is forwarded only after the replica (the consensus state machine) has validated it.
-//! 3. A node sends its own messages to all subscribed peers at once, so that a vote needs one hop. It forwards the
+//! 3. A node sends its own messages to all subscribed peers at once, so that a vote arrives in one hop. It forwards the
 //!    messages of other nodes only to its mesh, which has about four peers.
-//! 4. A frame contains one message, one control message, or subscriptions. Any other frame is refused, and the rate of
-//!    frames without a message is limited ([`CONTROL_FRAMES`]). The library does not limit the work that control
-//!    messages cause. For example, for each id in an IDONTWANT message it searches all messages that are queued for the
-//!    peer.
+//! 4. A frame contains one message, one control message, or subscriptions. Any other frame is refused. Frames that
+//!    carry no message are rate-limited ([`CONTROL_FRAMES`]), because the library does not limit the work that they
+//!    cause. For example, the library searches the peer's whole send queue for each id in an IDONTWANT message.
 //!
 //! Deviations from the defaults of gossipsub:
-//! - Peers have no score, because scoring treats many nodes at one address as an attack. [`crate::peers`] counts
+//! - Peer scoring is disabled, because it treats many nodes at one address as an attack. [`crate::peers`] counts
 //!   violations instead.
-//! - IHAVE is neither sent nor answered, because without scores the library never forgets the ids that it has asked
-//!   for. Lost votes are sent again when a peer's `Status` message shows that the peer lacks them.
+//! - IHAVE is neither sent nor answered. With scoring disabled, the library would keep every id that it requests in
+//!   memory forever. Lost votes are sent again when a peer's `Status` message shows that the peer lacks them.
 
 use crate::{Error, codec::Names, config::*, metrics::Violation};
 use libp2p::{
@@ -41,7 +40,7 @@ use tokio::time::Instant;
 /// The gossipsub behaviour, restricted to our two topics, so that peers cannot fill memory with other topics.
 type Gossipsub = gossipsub::Behaviour<IdentityTransform, WhitelistSubscriptionFilter>;
 
-/// The library does not export this type.
+/// The event type of gossipsub's connection handler. The library does not export it by name.
 type HandlerEvent = THandlerOutEvent<Gossipsub>;
 
 #[derive(Debug)]
@@ -58,8 +57,7 @@ pub(crate) struct Gossip {
     /// For each connection, the number of frames without a message since the start of the current [`CONTROL_PERIOD`].
     control_frames: HashMap<ConnectionId, u32>,
     period_start: Instant,
-    /// This queue never holds more than one violation, because the swarm polls it empty before delivering the next
-    /// frame.
+    /// This queue never holds more than one violation, because the swarm drains it before delivering the next frame.
     violations: VecDeque<(PeerId, Violation)>,
 }
 
@@ -82,7 +80,7 @@ impl Gossip {
     /// Checks a frame against rule 4.
     fn check(&mut self, connection: ConnectionId, event: &HandlerEvent) -> Result<(), Violation> {
         let HandlerEvent::Message { rpc, invalid_messages } = event else { return Ok(()) };
-        // The library adds an entry for extensions to every frame.
+        // The library adds one control message (for extensions) to every decoded frame. Do not count it.
         let controls = rpc.control_msgs.len().saturating_sub(1);
         match (&rpc.messages[..], controls, rpc.subscriptions.len(), invalid_messages.len()) {
             ([message], 0, 0, 0) if self.is_well_formed(message) => Ok(()),
@@ -115,7 +113,7 @@ impl Gossip {
     }
 }
 
-/// The settings of honest nodes.
+/// The gossipsub settings of an honest node.
 pub(crate) fn config(names: &Names) -> gossipsub::ConfigBuilder {
     let mut config = gossipsub::ConfigBuilder::default();
     config
@@ -128,12 +126,13 @@ pub(crate) fn config(names: &Names) -> gossipsub::ConfigBuilder {
         .max_publish_messages(1)
         .max_control_message_size(GOSSIP_CONTROL_BYTES)
         .flood_publish(true)
-        // These satisfy outbound_min <= low <= n <= high and 2 * outbound_min <= n, which the builder does not check.
+        // The mesh sizes must satisfy `outbound_min <= low <= n <= high` and `2 * outbound_min <= n`. The builder does
+        // not check this.
         .mesh_outbound_min(1)
         .mesh_n_low(3)
         .mesh_n(4)
         .mesh_n_high(8)
-        // No IHAVE, and no answer to IHAVE or IWANT.
+        // Do not send IHAVE, and do not answer IHAVE or IWANT.
         .history_gossip(0)
         .max_ihave_messages_heartbeat(0)
         .gossip_retransimission(0)

@@ -7,7 +7,7 @@
 //!            commands (one bounded queue)
 //!   node ─────────────────────────────────▶ swarm loop ──▶ gossip      agreement topic, transactions topic
 //!    ▲                                        │   ▲        direct      messages to one peer, long bodies
-//!    └── agreement ─ sync ─ transactions ─────┘   │        identify    the network of a peer
+//!    └── agreement ─ sync ─ transactions ─────┘   │        identify    which network a peer is on
 //!          events (three bounded lanes)           └──────────────────── TCP
 //! ```
 //!
@@ -17,16 +17,16 @@
 //!    (mDNS), because two networks on one computer must never connect.
 //! 2. **Broadcasts** travel by anonymous gossip. A node forwards a message only after its replica (the consensus state
 //!    machine) has validated it. A message above 256 KiB is only announced. Each node fetches the message (the *body*)
-//!    from the peer that announced it, and forwards the announcement after its replica has accepted the message. So a
-//!    body crosses each connection once.
+//!    from the announcing peer, so a body crosses each connection at most once. The node forwards the announcement
+//!    after its replica has accepted the body.
 //! 3. **Direct messages** are requests with an empty response.
-//! 4. Gossip and direct messages can be lost. Replicas exchange `Status` messages to find out what a peer has missed,
-//!    and send it again.
+//! 4. Gossip and direct messages can be lost. Replicas exchange `Status` messages to find out which messages a peer has
+//!    missed, and then resend those messages.
 //! 5. **Votes before transactions.** Votes and transactions have separate topics, and separate lanes in the event queue
 //!    ([`Events`]).
 //! 6. **Peers are not trusted.** All frames, queues and lists are bounded; see `config.rs`. Only `codec.rs` decodes
-//!    bytes. Violations are counted and lead to a ban. Everything that waits for a peer has a timeout, and authorities
-//!    can connect even when other peers have used up the limits.
+//!    bytes. Repeated protocol violations lead to a ban. Every wait for a peer has a timeout. Authorities can connect
+//!    even when other peers have used up the connection limits.
 //! 7. **Link faults** are simulated in the transport, below these protocols. A link can be cut, muted in one direction,
 //!    delayed or made lossy while the node runs ([`FaultControl`]).
 //!
@@ -79,7 +79,7 @@ pub enum Error {
     /// The libp2p protocols cannot be set up.
     #[error("the network cannot be set up: {0}")]
     Setup(String),
-    #[error("too many connections of this peer")]
+    #[error("too many connections from this peer")]
     TooManyOfPeer,
     #[error("too many connections")]
     TooManyConnections,

@@ -1,15 +1,17 @@
-//! Receives messages from peers. A message that is too long for gossip is announced, and its *body* is fetched.
+//! Receives messages from peers. If a message is too long for gossip, only an announcement is gossiped. The receiver
+//! then fetches the full message, called the *body*.
 //!
 //! Rules:
 //! 1. Malformed messages, messages on the wrong topic and false announcements count as violations by the peer that sent
 //!    them. This holds even for forwarded messages, because an honest node checks a message before it forwards it.
-//! 2. The event queue has one *lane* for each priority. If the lane of a message is full, the message is dropped,
-//!    counted in the metrics, and not forwarded.
-//! 3. An announced message is fetched from the peer that announced it. That peer has the body, because gossip forwards
-//!    an announcement only after the message was accepted. A missing body is a minor fault ([`MISSING_BODY_COST`]); a
-//!    timeout or a wrong body is a violation.
-//! 4. The node caches a body for other peers only if the node created it or the replica accepted it. So a peer cannot
-//!    push a proposal out of the cache with invalid messages. Each peer can fetch a body only once.
+//! 2. The event queue has one *lane* for each priority. If the sync or transaction lane has no room for a message, the
+//!    message is dropped, counted in the metrics, and not forwarded.
+//! 3. An announced message is fetched from the peer that announced it. That peer should have the body, because a node
+//!    forwards an announcement only after it has fetched and accepted the body. A missing body earns a small penalty
+//!    ([`MISSING_BODY_COST`]); a timeout or a wrong body is a violation.
+//! 4. The node caches a body for other peers only if the node created the body or its replica (the consensus state
+//!    machine) accepted the body. So a peer cannot push a proposal out of the cache with invalid messages. Each peer
+//!    can fetch a body only once.
 
 use crate::{
     Event, GossipId,
@@ -77,7 +79,7 @@ impl BodyCache {
         }
     }
 
-    /// The body with this hash, unless `peer` got it before.
+    /// Returns the body with this hash, unless `peer` has already fetched it.
     fn take(&mut self, hash: &Hash, peer: PeerId) -> Option<&[u8]> {
         let body = self.bodies.iter_mut().find(|body| body.hash == *hash)?;
         body.sent_to.insert(peer).then_some(body.bytes.as_slice())
@@ -140,8 +142,8 @@ impl SwarmLoop {
         self.pending.insert(request, Pending { peer, bytes: 0, fetch: Some(fetch) });
     }
 
-    /// Passes a message to the node. `gossip` is its id and topic, if it came by gossip. Returns `false` if the message
-    /// was dropped.
+    /// Passes a message to the node. If the message came by gossip, `gossip` holds its id and topic. Returns `false` if
+    /// the message was dropped.
     pub(crate) fn deliver(
         &mut self,
         peer: PeerId,
@@ -317,7 +319,7 @@ mod tests {
             for n in 1..=5 {
                 let id = MessageId::new(&[n]);
                 cache.unjudged.insert(id.clone(), (hash(n), vec![n; MAX_MESSAGE_BYTES]));
-                assert!(cache.take(&hash(n), peer).is_none(), "no verdict so far");
+                assert!(cache.take(&hash(n), peer).is_none(), "a body is not served before its verdict");
                 cache.judge(&id, is_accepted);
             }
             cache.forget_peer(&peer);

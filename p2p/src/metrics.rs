@@ -1,8 +1,8 @@
 //! The Prometheus metrics of the network.
 //!
-//! libp2p counts its connections, gossip and pings under `libp2p_*`. This crate's own metrics are under `taonet_p2p_*`.
-//! Each label has a fixed set of values, so peers cannot create new time series. That is why libp2p's identify metrics
-//! and per-topic gossip metrics are left out: they use data from peers as labels.
+//! libp2p's metrics for connections, gossip and pings are named `libp2p_*`. This crate's own metrics are named
+//! `taonet_p2p_*`. Each label has a fixed set of values, so peers cannot create new time series. libp2p's identify
+//! metrics and per-topic gossip metrics are left out, because their labels contain data from peers.
 
 use libp2p::metrics as libp2p_metrics;
 use prometheus_client::{
@@ -21,7 +21,7 @@ pub(crate) enum DropReason {
     TransactionLane,
     /// There is no connected peer to receive a broadcast.
     Alone,
-    /// The queues to all peers, or to the recipient, are full.
+    /// The send queue to the recipient is full. For a broadcast, the send queue to at least one peer is full.
     Slow,
     /// The recipient is not connected.
     NotConnected,
@@ -40,7 +40,7 @@ pub(crate) enum Violation {
     BadBytes,
     /// A message on the wrong topic.
     WrongTopic,
-    /// A message that the replica rejected.
+    /// A message that consensus rejected as invalid.
     Rejected,
     /// The peer announced a long message, and then did not send it or sent a different one.
     FalseAnnouncement,

@@ -44,7 +44,7 @@ pub struct Config {
 pub struct Network {
     /// Sends the node's commands to the network. A sender waits while the queue is full.
     pub commands: mpsc::Sender<Command>,
-    /// The events for the node, by priority.
+    /// The events for the node, delivered in order of priority.
     pub events: Events,
     /// The connected nodes of this network, sorted.
     pub peers: watch::Receiver<Vec<NodeId>>,

@@ -1,12 +1,12 @@
 //! The connected peers: which of them belong to this network, their violations, and bans.
 //!
 //! Rules:
-//! 1. A peer is *admitted* once it uses one of our protocols. The protocol names are specific to this network, so this
-//!    shows that the peer belongs to it. Only admitted peers count as connected. A peer that is not admitted within
+//! 1. A peer is *admitted* once it uses one of our protocols. The protocol names are specific to this network, so only
+//!    a member of this network uses them. Only admitted peers count as connected. A peer that is not admitted within
 //!    [`HANDSHAKE_TIME`] is refused.
-//! 2. Violations are counted, and one is forgiven per [`FORGIVE_AFTER`]. A peer whose count reaches [`VIOLATIONS`] is
-//!    banned for [`BAN_TIME`]. Reconnecting does not reset the peer's [`Record`]. An invalid message counts even if the
-//!    peer has disconnected by the time it is validated.
+//! 2. Violations are counted. The count drops by one for each [`FORGIVE_AFTER`] without a new violation. A peer whose
+//!    count reaches [`VIOLATIONS`] is banned for [`BAN_TIME`]. Reconnecting does not reset the peer's [`Record`]. An
+//!    invalid message counts even if the peer has disconnected by the time it is validated.
 //! 3. A *useless* message is valid but not needed, such as a late vote. One such message is not a violation, but too
 //!    many in a short time count as one violation ([`Limits::useless`]).
 //! 4. The direct messages that are queued for each peer are limited, so that a peer that stops reading cannot exhaust
@@ -79,7 +79,7 @@ impl Peers {
         });
     }
 
-    /// Removes a peer after its last connection closed. Returns the node if it was admitted.
+    /// Removes a peer after its last connection closed. Returns its node id if the peer was admitted.
     pub(crate) fn closed(&mut self, id: &PeerId) -> Option<NodeId> {
         let peer = self.connected.remove(id)?;
         if self.former.len() >= FORMER_PEERS {
@@ -97,7 +97,8 @@ impl Peers {
         }
     }
 
-    /// Admits a peer that used one of our protocols. Returns its node id, unless it was already admitted or refused.
+    /// Admits a peer that used one of our protocols. Returns its node id, or `None` if the peer was already admitted or
+    /// refused.
     pub(crate) fn admit(&mut self, id: &PeerId) -> Option<NodeId> {
         let peer = self.connected.get_mut(id).filter(|peer| !peer.admitted && !peer.refused)?;
         peer.admitted = true;
@@ -112,8 +113,8 @@ impl Peers {
         peer.topics.len() == 2
     }
 
-    /// Marks a peer of another network, to be disconnected after [`REFUSAL_GRACE`]. Returns its node id, unless it was
-    /// already refused.
+    /// Marks a peer of another network, to be disconnected after [`REFUSAL_GRACE`]. Returns its node id, or `None` if
+    /// the peer was already refused.
     pub(crate) fn refuse(&mut self, id: &PeerId, now: Instant) -> Option<NodeId> {
         let peer = self.connected.get_mut(id).filter(|peer| !peer.refused)?;
         peer.refused = true;
@@ -149,7 +150,7 @@ impl Peers {
         too_many
     }
 
-    /// Bans a peer and clears its record. If the list is full, drops the oldest ban and returns its peer.
+    /// Bans a peer and clears its record. If the ban list is full, lifts the oldest ban and returns the unbanned peer.
     pub(crate) fn ban(&mut self, id: PeerId, now: Instant) -> Option<PeerId> {
         if let Some(record) = self.record(&id) {
             *record = Record::clean(now);
@@ -184,7 +185,7 @@ impl Peers {
         deadlines.chain(self.bans.front().map(|(_, until)| *until)).min()
     }
 
-    /// Counts a direct message that waits for a peer. Returns `false` if too many are waiting.
+    /// Reserves room for a direct message in the send queue to a peer. Returns `false` if the queue is full.
     pub(crate) fn reserve(&mut self, id: &PeerId, bytes: usize) -> bool {
         let Some(peer) = self.connected.get_mut(id) else { return false };
         let fits = peer.waiting < DIRECT_WAITING && peer.waiting_bytes + bytes <= DIRECT_WAITING_BYTES;
@@ -195,7 +196,8 @@ impl Peers {
         fits
     }
 
-    /// Stops counting a direct message that no longer waits. After a reconnection the count starts from zero.
+    /// Releases the room that [`Peers::reserve`] took. The subtraction saturates, because a reconnection resets the
+    /// counts to zero.
     pub(crate) fn release(&mut self, id: &PeerId, bytes: usize) {
         if let Some(peer) = self.connected.get_mut(id) {
             peer.waiting = peer.waiting.saturating_sub(1);
@@ -245,7 +247,7 @@ mod tests {
         assert!(!peers.subscribed(&id, TopicHash::from_raw("a")));
         assert!(peers.subscribed(&id, TopicHash::from_raw("b")));
         assert_eq!(peers.admit(&id), Some(NodeId::default()));
-        assert_eq!(peers.admit(&id), None, "only once");
+        assert_eq!(peers.admit(&id), None, "a peer is admitted only once");
         assert_eq!(peers.nodes(), [NodeId::default()]);
         assert_eq!(peers.next_wake(), None);
         assert_eq!(peers.closed(&id), Some(NodeId::default()));
@@ -259,8 +261,8 @@ mod tests {
         assert_eq!(peers.next_wake(), Some(now + HANDSHAKE_TIME));
         assert_eq!(peers.overdue(now), None);
         assert_eq!(peers.overdue(now + HANDSHAKE_TIME), Some((id, NodeId::default(), false)));
-        assert_eq!(peers.overdue(now + HANDSHAKE_TIME), None, "only once");
-        assert_eq!(peers.closed(&id), None, "it never counted");
+        assert_eq!(peers.overdue(now + HANDSHAKE_TIME), None, "an overdue peer is reported only once");
+        assert_eq!(peers.closed(&id), None, "the peer was never admitted");
     }
 
     #[test]
@@ -268,7 +270,7 @@ mod tests {
         let now = Instant::now();
         let (mut peers, id) = with_peer(now);
         assert_eq!(peers.refuse(&id, now), Some(NodeId::default()));
-        assert_eq!(peers.refuse(&id, now), None, "told once");
+        assert_eq!(peers.refuse(&id, now), None, "a refusal is reported only once");
         assert_eq!(peers.admit(&id), None);
         assert_eq!(peers.overdue(now + REFUSAL_GRACE), Some((id, NodeId::default(), true)));
     }
@@ -281,10 +283,10 @@ mod tests {
             assert!(!peers.add_violation(&id, now));
         }
         let later = now + FORGIVE_AFTER * 2;
-        assert!(!peers.add_violation(&id, later), "two were forgiven");
+        assert!(!peers.add_violation(&id, later), "two violations were forgiven");
         assert!(!peers.add_violation(&id, later));
         assert!(peers.add_violation(&id, later));
-        assert!(!peers.add_violation(&PeerId::random(), now), "a stranger has no record");
+        assert!(!peers.add_violation(&PeerId::random(), now), "an unknown peer has no record");
     }
 
     #[test]
@@ -297,11 +299,11 @@ mod tests {
             peers.opened(id, NodeId::default(), now);
         }
         peers.closed(&id);
-        assert!(!peers.add_violation(&id, now), "what it sent before it left is judged as well");
+        assert!(!peers.add_violation(&id, now), "the peer is still one violation short of a ban");
         peers.opened(id, NodeId::default(), now);
         assert!(peers.add_violation(&id, now));
         peers.ban(id, now);
-        assert!(!peers.add_violation(&id, now), "a ban settles everything before it");
+        assert!(!peers.add_violation(&id, now), "a ban clears the earlier violations");
         // The number of remembered peers is limited.
         peers.closed(&id);
         for _ in 0..FORMER_PEERS {
@@ -341,7 +343,7 @@ mod tests {
         peers.release(&id, 1);
         assert!(!peers.reserve(&id, DIRECT_WAITING_BYTES));
         assert!(peers.reserve(&id, DIRECT_WAITING_BYTES - DIRECT_WAITING + 1));
-        assert!(!peers.reserve(&PeerId::random(), 1), "nobody waits for a stranger");
+        assert!(!peers.reserve(&PeerId::random(), 1), "an unknown peer has no send queue");
     }
 
     #[test]
@@ -349,18 +351,18 @@ mod tests {
         let now = Instant::now();
         let (mut peers, id) = with_peer(now);
         let mut send = |count: u32, at: Instant| (0..count).filter(|_| peers.add_useless(&id, 1, at)).count();
-        assert_eq!(send(USELESS_MESSAGES, now), 0, "a burst");
+        assert_eq!(send(USELESS_MESSAGES, now), 0, "a full burst is allowed");
         assert_eq!(
             send(USELESS_MESSAGES / 4, now + Duration::from_secs(1)),
             0,
-            "and a quarter of it per second"
+            "a quarter of the limit is allowed each second"
         );
-        assert_eq!(send(1, now + Duration::from_secs(1)), 1, "no more");
+        assert_eq!(send(1, now + Duration::from_secs(1)), 1, "one more message exceeds the limit");
         assert_eq!(
             send(8 * (USELESS_MESSAGES + 1), now + Duration::from_secs(1)),
             8,
-            "each time it is used up"
+            "each time the limit is exceeded counts as one violation"
         );
-        assert_eq!(send(USELESS_MESSAGES, now + Duration::from_secs(9)), 0, "it is forgotten");
+        assert_eq!(send(USELESS_MESSAGES, now + Duration::from_secs(9)), 0, "a new burst is allowed");
     }
 }

@@ -2,20 +2,22 @@
 //! transactions.
 //!
 //! Rules:
-//! 1. Votes, proposals and events about connections come first, then synchronization, then transactions. But after each
-//!    sync message, up to [`TRANSACTIONS_PER_SYNC`] waiting transactions are delivered before the next sync message.
-//!    Otherwise a peer that keeps requesting blocks could starve all transactions.
-//! 2. The agreement lane drops nothing. While it is full the loop does not poll the network, so that the senders wait.
+//! 1. The agreement lane (votes, proposals and connection events) comes first, then sync messages, then transactions.
+//!    But after each sync message, up to [`TRANSACTIONS_PER_SYNC`] waiting transactions are delivered before the next
+//!    sync message. Otherwise a peer that keeps requesting blocks could starve all transactions.
+//! 2. The agreement lane drops nothing. While it is full, the swarm loop does not poll the network, which makes the
+//!    sending peers wait.
 //! 3. When the other two lanes are full, they drop new messages, and the loop counts the drops. The node requests
 //!    dropped blocks again, and the sender of a dropped transaction can send it again.
 //! 4. A full lane still accepts messages from a peer that is within its *share*. If `n` peers have messages in the
-//!    lane, each share is `limit / n`. So a peer that floods the lane loses only its own messages. In the worst case,
+//!    lane, each share is `limit / n`. So one peer cannot shut out the others by flooding the lane. In the worst case,
 //!    peers arrive one by one and each fills its share. The lane then exceeds its limit by `limit * (1/2 + 1/3 + …)`,
 //!    which stays below `9 * limit`.
 //! 5. After this node sends a sync request to a peer, the sync lane accepts one message from that peer (the response)
 //!    even if the lane is full.
 //!
-//! A lane limits both events and bytes, because one message can be a thousand times as long as another.
+//! A lane limits both the number of events and their total size, because one message can be a thousand times as long as
+//! another.
 
 use crate::shaped_stream::lock;
 use libp2p::gossipsub::MessageId;
@@ -43,8 +45,8 @@ pub enum Event {
     Refused { node: NodeId, network: String },
 }
 
-/// The id of a message that came by gossip. The transactions of a batch share one id, so the node must report its
-/// verdicts on them in the order of their arrival.
+/// The id of a message that came by gossip. The transactions of a batch share one id, so the node must report their
+/// validation results in the order in which the transactions arrived.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct GossipId(pub(crate) MessageId, pub(crate) Lane);
 
@@ -59,15 +61,15 @@ const LIMITS: [(usize, usize); 3] = [
     (8192, 2 * MAX_MESSAGE_BYTES),
 ];
 
-/// How many waiting transactions the node gets between two sync messages. Verifying them takes about as long as
-/// handling a response with blocks.
+/// How many waiting transactions the node gets between two sync messages. Verifying this many takes about as long as
+/// handling one sync response with blocks.
 const TRANSACTIONS_PER_SYNC: usize = 64;
 
 #[derive(Default)]
 struct Queue {
     lanes: [VecDeque<(Event, usize)>; 3],
     bytes: [usize; 3],
-    /// The events and bytes of each peer with waiting messages, by lane.
+    /// For each lane: the number and total size of the queued messages from each peer.
     senders: [HashMap<NodeId, (usize, usize)>; 3],
     /// How many transactions go before the next sync message.
     transactions_first: usize,
@@ -118,9 +120,9 @@ impl Queue {
 #[derive(Default)]
 struct Shared {
     queue: Mutex<Queue>,
-    /// An event was added, or the swarm loop ended.
+    /// Notified when an event is added or the swarm loop ends.
     filled: Notify,
-    /// The agreement lane has room again, or the receiver was dropped.
+    /// Notified when the agreement lane has room again or the receiver is dropped.
     drained: Notify,
 }
 
@@ -303,7 +305,7 @@ mod tests {
             let all = flood(1);
             assert_eq!([2, 3, 1, 2].map(flood), [all / 2, all / 3, 0, 0]);
             assert!(events.try_recv().is_some());
-            assert_eq!(flood(1), 0, "it still has more than its share");
+            assert_eq!(flood(1), 0, "peer 1 is still above its share");
             while events.try_recv().is_some() {}
             assert!(sender.0.queue().senders.iter().all(HashMap::is_empty));
         }

@@ -2,18 +2,18 @@
 //! whose peer does not read.
 //!
 //! Rules:
-//! 1. A connection is established only over an open link, and closed as soon as its link is cut. From that moment on,
-//!    the connection's streams reject all reads and writes.
+//! 1. A connection can be established only while its link is open. When the link is cut, the connection is closed, and
+//!    its streams immediately reject all reads and writes.
 //! 2. Without faults, bytes go straight to the stream. With faults, the bytes wait in the stream's [`Pipe`] until the
 //!    time that [`Delays`] has computed. The connection's task then sends them. The stream cannot do this itself,
 //!    because libp2p may not poll it again, whereas the connection is always polled.
 //! 3. A pipe holds at most [`PIPE_BYTES`]. When it is full, the writer waits. As with a socket, a flush succeeds even
-//!    while bytes are still delayed, but closing waits until all bytes are sent. Bytes of a dropped stream are still
-//!    sent.
+//!    while bytes are still delayed, but closing waits until all bytes are sent. If a stream is dropped, its delayed
+//!    bytes are still sent.
 //! 4. A mute link sends nothing. If a stream is dropped while the link is mute, its delayed bytes are lost.
-//! 5. On a link without faults, a connection fails if one of its streams is blocked and completes no flush within
-//!    [`Limits::unread_time`](crate::Limits). Gossip flushes after each message. Without this timeout, a peer that
-//!    stops reading would block gossip's full send queue forever.
+//! 5. On a link without faults, a connection fails if one of its streams stays blocked for
+//!    [`Limits::unread_time`](crate::Limits). Each completed flush resets this timeout, and gossip flushes after each
+//!    message. Without this timeout, a peer that stops reading would block gossip's full send queue forever.
 //! 6. Closing a connection takes at most [`CLOSE_TIME`].
 
 use crate::{FaultControl, NodeFaults, address::node_id, config::CLOSE_TIME, faults::Delays};
@@ -44,7 +44,7 @@ use tokio::{
 };
 
 /// The maximum number of delayed bytes per stream. At the longest latency (one second) this allows 2 Mibit/s. The total
-/// stays small: a connection has at most 64 streams, and an honest peer keeps only three streams open.
+/// memory use stays small: a connection has at most 64 streams, and an honest peer keeps only three streams open.
 const PIPE_BYTES: usize = 256 * 1024;
 
 /// A longer write is divided into pieces of this length, each with its own delay.
@@ -112,7 +112,7 @@ impl<S: AsyncWrite + Unpin> Pipe<S> {
         Poll::Ready(Ok(taken))
     }
 
-    /// Flushes the stream; delayed bytes count as sent.
+    /// Flushes the stream. If the pipe holds delayed bytes, succeeds without waiting for them.
     fn flush(&mut self, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
         self.check()?;
         if self.is_empty() { self.stream().poll_flush(cx) } else { Poll::Ready(Ok(())) }
@@ -458,7 +458,7 @@ mod tests {
     }
 
     fn write(pipe: &mut Pipe<Sink>, bytes: &[u8], due: Instant) -> Poll<usize> {
-        pipe.delay(bytes, |_| due, &context()).map(|taken| taken.expect("it works"))
+        pipe.delay(bytes, |_| due, &context()).map(|taken| taken.expect("the write succeeds"))
     }
 
     /// A connection whose peer neither reads nor sends.

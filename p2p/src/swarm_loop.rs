@@ -4,8 +4,8 @@
 //! 1. The loop takes commands even while the event queue is full, so that the node and the network cannot deadlock.
 //! 2. Votes and proposals reach the node through the *agreement lane* of the event queue. The swarm is polled only
 //!    while this lane has room. A full lane therefore slows down the peers instead of dropping votes.
-//! 3. There is no reply to a command. A message that cannot be sent now is dropped and counted, because it would be
-//!    outdated later.
+//! 3. There is no reply to a command. If a message cannot be sent now, it is dropped and counted in the metrics. It is
+//!    not retried, because it would soon be outdated.
 //! 4. A broadcast above [`GOSSIP_BYTES`] is kept in the [`BodyCache`], and only its hash and length are gossiped. Peers
 //!    then fetch the message.
 //! 5. A peer of another network is refused. The refusal is logged, reported as an event and counted in the metrics.
@@ -53,10 +53,9 @@ use tokio::{
 pub enum Command {
     /// Send a transaction, proposal or vote to all nodes. Repeating it within a few seconds has no effect.
     Broadcast(Message),
-    /// Send new transactions to all nodes in as few messages as possible, and report verdicts (accept, ignore or
-    /// reject) on received messages. Gossip forwards a message only after its verdict, so every message that was
-    /// received with an `id` needs a verdict within five seconds. A rejection counts as a violation by the peer that
-    /// sent the message.
+    /// Broadcast `transactions` in as few messages as possible, and report `verdicts` (accept, ignore or reject) on
+    /// received messages. Every message that was received with an `id` needs a verdict within five seconds; otherwise
+    /// gossip does not forward it. A rejection counts as a violation by the peer that sent the message.
     Batch { transactions: Vec<Transaction>, verdicts: Vec<(NodeId, Option<GossipId>, Acceptance)> },
     /// Send a message to one connected node.
     Send { to: NodeId, message: Message },
@@ -77,7 +76,7 @@ pub(crate) struct Behaviour {
     pub(crate) banned: allow_block_list::Behaviour<BlockedPeers>,
     /// Limits incoming connections.
     pub(crate) admission: Admission,
-    /// Finds out the network of a peer.
+    /// Finds out which network a peer belongs to.
     pub(crate) identify: identify::Behaviour,
     /// Finds dead connections.
     pub(crate) ping: ping::Behaviour,
@@ -161,7 +160,7 @@ impl SwarmLoop {
     /// Keeps a connection to `address` from now on.
     pub(crate) fn add_target(&mut self, address: Address) {
         if !self.dialer.add(address.clone(), Instant::now()) {
-            tracing::debug!(%address, "address not added: it is known, or there are too many");
+            tracing::debug!(%address, "peer address not added: it is a duplicate, or the list is full");
         }
     }
 
@@ -178,7 +177,7 @@ impl SwarmLoop {
                 },
                 event = self.swarm.select_next_some(), if has_room => self.on_swarm_event(event),
                 () = self.events.drained() => {}
-                // When the link faults change, a link may work again. So the dialer retries without its pause.
+                // When the link faults change, a link may work again. So the dialer retries immediately.
                 Ok(()) = self.links.changed() => self.dialer.retry_now(Instant::now()),
                 () = sleep_until(deadline.unwrap_or_else(Instant::now)), if deadline.is_some() => {}
             }
@@ -212,7 +211,7 @@ impl SwarmLoop {
         }
     }
 
-    /// Encodes our own message, unless it is too long.
+    /// Encodes an outgoing message. Returns `None` if the message is too long.
     fn encode(&self, message: &Message) -> Option<Vec<u8>> {
         let bytes = message.encode();
         if bytes.len() > MAX_MESSAGE_BYTES {
@@ -229,7 +228,7 @@ impl SwarmLoop {
 
     fn broadcast(&mut self, message: &Message) {
         let Some(topic) = self.names.topic(message) else {
-            return tracing::error!("message not broadcast: it is for one peer only");
+            return tracing::error!("message not broadcast: this kind of message must be sent to one peer");
         };
         let Some(bytes) = self.encode(message) else { return };
         self.metrics.sent(message.lane(), bytes.len());
@@ -263,7 +262,7 @@ impl SwarmLoop {
         };
         let Some(bytes) = self.encode(message) else { return };
         if !self.peers.reserve(&peer, bytes.len()) {
-            tracing::debug!(node = %to, "message not sent: too many are waiting");
+            tracing::debug!(node = %to, "message not sent: the send queue to this node is full");
             return self.metrics.dropped(DropReason::Slow);
         }
         self.metrics.sent(message.lane(), bytes.len());
@@ -456,7 +455,8 @@ impl SwarmLoop {
         }
     }
 
-    /// Checks the memory, disconnects overdue peers, ends bans, and dials targets.
+    /// Runs the timed tasks: checks the memory use, disconnects peers whose deadline has passed, lifts expired bans,
+    /// and starts the dials that are due.
     pub(crate) fn handle_deadlines(&mut self, now: Instant) {
         self.swarm.behaviour_mut().admission.check_memory(now);
         while let Some((peer, node, is_refused)) = self.peers.overdue(now) {
@@ -474,7 +474,7 @@ impl SwarmLoop {
             let connection = dial.connection_id();
             self.metrics.dials.inc();
             if let Err(error) = self.swarm.dial(dial) {
-                tracing::debug!(%error, "not dialed");
+                tracing::debug!(%error, "cannot dial a peer");
                 self.dialer.failed(connection, now);
             }
         }

@@ -1,4 +1,4 @@
-//! Tests with real nodes and real sockets of 127.0.0.1. Nothing sleeps: the tests wait for events, and a timeout is
+//! Tests with real nodes and real sockets on 127.0.0.1. Nothing sleeps: the tests wait for events, and a timeout is
 //! always a failure.
 
 mod hostile;
@@ -41,7 +41,7 @@ pub(crate) fn proposal(bytes: usize) -> Message {
     Message::Proposal(Box::new(ProposedBlock { proposal, block: block(bytes) }))
 }
 
-/// An answer with one block of at least `bytes` bytes.
+/// A sync response with one block of at least `bytes` bytes.
 pub(crate) fn blocks(bytes: usize) -> Message {
     let certificate = Certificate { height: 1, round: 0, value: Hash::ZERO, signatures: Vec::new() };
     Message::Blocks(vec![CommittedBlock { block: block(bytes), certificate }])
@@ -195,7 +195,7 @@ impl Node {
 async fn start_error(listen: Address) -> Error {
     let config = Config { listen: vec![listen], ..config(9) };
     match spawn(config, &mut Registry::default()).await {
-        Ok(_) => panic!("the port is taken"),
+        Ok(_) => panic!("the node started, but listening should have failed"),
         Err(error) => error,
     }
 }
@@ -260,7 +260,8 @@ async fn both_may_dial_at_once() {
 #[tokio::test]
 async fn only_the_accepted_transactions_of_a_batch_are_forwarded() {
     let mut nodes = line(3).await;
-    // The first range fills two batches, each with ignored transactions. The second is one fully accepted batch.
+    // Transactions 0..70 form two batches, and node 1 ignores some transactions in each. Transactions 70..80 form one
+    // batch, which node 1 accepts completely.
     for (numbers, ignored) in [(0..70, &[0, 5, 69][..]), (70..80, &[])] {
         let transactions = numbers.clone().map(transfer).collect();
         nodes[0].tell(Command::Batch { transactions, verdicts: Vec::new() }).await;
@@ -376,7 +377,7 @@ async fn everybody_hears_everybody(mut nodes: Vec<Node>) {
         let others = (0..4).filter(|other| *other != n);
         let mut expected: Vec<_> = others.map(|other| vote(other as u64).encode()).collect();
         expected.sort();
-        assert_eq!(heard, expected, "each exactly once");
+        assert_eq!(heard, expected, "each vote of the other nodes arrives exactly once");
     }
 }
 
@@ -529,7 +530,8 @@ async fn say(from: &Node, to: &Node, message: &Message) {
     from.tell(Command::Send { to: to.id, message: message.clone() }).await;
 }
 
-/// Cuts the link at both ends, sends from both, heals it, and checks what arrived.
+/// Cuts the link at both ends and sends messages in both directions. After the link is restored, only new messages may
+/// arrive.
 #[tokio::test]
 async fn nothing_crosses_a_cut() {
     let mut nodes = pair().await;

@@ -7,19 +7,20 @@
 //! Rules for handshakes:
 //! 1. A handshake that takes longer than [`HANDSHAKE_TIME`] fails.
 //! 2. At most [`HANDSHAKES`] incoming handshakes are in progress. At that limit, the node finds the IP address with the
-//!    most handshakes, and aborts that address's oldest handshake. So an attacker's silent connections mostly evict
-//!    each other. An honest handshake finishes long before it becomes the oldest.
+//!    most handshakes, and aborts that address's oldest handshake. So if an attacker opens many idle connections, they
+//!    mostly evict each other. An honest handshake finishes long before it becomes the oldest.
 //!
-//! Rules for the [`Throttle`], which limits how fast a node reads from *strangers* (peers that dialed this node and are
-//! not authorities):
+//! A *stranger* is a peer that dialed this node and is not an authority. The [`Throttle`] limits how fast the node
+//! reads from strangers, by these rules:
 //! 1. All strangers share [`Limits::bytes_per_second`]. An unfinished frame is dropped after
 //!    [`DIRECT_TIMEOUT`](crate::config::DIRECT_TIMEOUT), so the rate also bounds the memory that unfinished frames can
 //!    occupy.
 //! 2. Connections take turns. After a connection has read [`TURN_BYTES`], it queues behind the other connections that
 //!    have used up their turn. So all busy connections get an equal share, and a silent connection costs the others
-//!    nothing. Even if new connections keep arriving, a pause is never longer than `Limits::connections` turns.
-//! 3. The throttle sits below yamux. Above yamux it would have no effect, because yamux keeps reading from the socket
-//!    and buffers the data.
+//!    nothing. Even if new connections keep arriving, a connection never waits for more than `Limits::connections`
+//!    turns.
+//! 3. The throttle wraps the connection below yamux. Throttling yamux's streams would have no effect, because yamux
+//!    would keep reading from the socket and buffer the data.
 
 use crate::{
     Address, Error, FaultControl, Limits,
@@ -242,8 +243,8 @@ async fn unless<T>(
     }
 }
 
-/// The IP address that a connection counts against in the per-address limits. With IPv6 this is the /64 prefix, because
-/// one host usually owns all addresses in it.
+/// The IP address that a connection counts against in the per-address limits. For IPv6 this is the /64 prefix, because
+/// one host usually owns a whole /64 network.
 pub(crate) fn origin(address: &Multiaddr) -> Option<IpAddr> {
     match address.iter().next()? {
         Protocol::Ip4(ip) => Some(ip.into()),
@@ -278,8 +279,8 @@ impl Incoming {
 pub(crate) struct Throttle {
     turn_time: Duration,
     longest_pause: Duration,
-    /// A virtual clock that each turn advances by `turn_time`. If it is more than [`BURST_TIME`] ahead of real time,
-    /// the connection pauses for the excess.
+    /// A virtual clock that each turn advances by `turn_time`. If this clock is more than [`BURST_TIME`] ahead of real
+    /// time when a turn ends, the connection pauses until the lead has shrunk to `BURST_TIME`.
     busy_until: Mutex<Instant>,
     authorities: Mutex<HashSet<PeerId>>,
 }
@@ -410,9 +411,9 @@ mod tests {
         let mut honest = incoming.add(ip(1));
         let mut silent: Vec<_> = (1..HANDSHAKES).map(|_| incoming.add(ip(2))).collect();
         let mut third = incoming.add(ip(3));
-        assert!(silent.remove(0).await.is_err(), "the oldest of them");
+        assert!(silent.remove(0).await.is_err(), "the oldest silent handshake is aborted");
         for waiting in silent.iter_mut().chain([&mut honest, &mut third]) {
-            assert!(waiting.now_or_never().is_none(), "all others go on");
+            assert!(waiting.now_or_never().is_none(), "all other handshakes continue");
         }
         // Completed handshakes do not count.
         drop(silent);
@@ -449,7 +450,7 @@ mod tests {
         while let Some((now, sent)) = all.iter_mut().min().filter(|next| next.0 < start + DIRECT_TIMEOUT) {
             *sent += TURN_BYTES;
             *now += throttle.end_turn(&peer, *now).unwrap_or_default();
-            assert!(*sent < 2 << 20, "more than its share");
+            assert!(*sent < 2 << 20, "no connection may exceed its share");
         }
         assert!(all.iter().all(|(_, sent)| *sent > 1 << 20));
         assert!(all.iter().map(|(_, sent)| sent).sum::<usize>() < 180 << 20);

@@ -11,7 +11,7 @@ use std::hint::black_box;
 
 use taonet_subnets::yuma::{Ballot, Neuron, Output, Params, Row, Subnet, epoch, oracle};
 
-/// The number of neurons, and how many of them are validators.
+/// The size of a subnet, as `(neurons, validators)`.
 const SMALL: (u16, u16) = (256, 64);
 const LARGE: (u16, u16) = (4_096, 256);
 const BLOCK: u64 = 5_000_000;

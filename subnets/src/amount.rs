@@ -5,8 +5,8 @@
 //! 2. The alpha of one subnet is a different token from the alpha of another. The type system only keeps TAO and alpha
 //!    apart. The code that stores amounts must keep the alpha of different subnets apart.
 //! 3. The supply of TAO, and of each subnet's alpha, is capped at 21 million whole units ([`MAX_SUPPLY`]).
-//! 4. There are no operators that could overflow: sums and differences are checked or saturating, as the name of each
-//!    method says.
+//! 4. The types do not implement `+` and `-`, which could overflow. They have `checked_*` and `saturating_*` methods
+//!    instead.
 //! 5. `Display` shows whole units with nine decimals: `1.500000000`. Serialization writes base units as an integer.
 //!    Deserialization also accepts whole units as a string (`"1.5"`), which is easier to write by hand in a genesis
 //!    file.
@@ -142,7 +142,7 @@ fn parse_decimal(text: &str) -> Result<u64, Error> {
         return Err(error("too many decimals; the smallest unit is 0.000000001"));
     }
     let all = format!("{whole}{fraction:0<DECIMAL_PLACES$}");
-    all.parse().map_err(|_| error("the amount is too large; at most 18446744073.709551615 can be written"))
+    all.parse().map_err(|_| error("the amount is too large; the maximum is 18446744073.709551615"))
 }
 
 #[cfg(test)]
@@ -193,7 +193,7 @@ mod tests {
 
     #[test]
     fn json_carries_base_units_and_accepts_decimal_text() {
-        assert_eq!(serde_json::to_string(&Tao::whole(2)).expect("memory does not fail"), "2000000000");
+        assert_eq!(serde_json::to_string(&Tao::whole(2)).expect("the amount serializes"), "2000000000");
         for (json, expected) in
             [("7", Some(7)), ("\"1.5\"", Some(1_500_000_000)), ("-1", None), ("1.5", None)]
         {
@@ -206,8 +206,8 @@ mod tests {
         fn text_and_encoding_round_trip(units: u64) {
             let amount = Alpha::new(units);
             prop_assert_eq!(amount.to_string().parse(), Ok(amount));
-            let bytes = borsh::to_vec(&amount).expect("memory does not fail");
-            prop_assert_eq!(borsh::from_slice::<Alpha>(&bytes).expect("just written"), amount);
+            let bytes = borsh::to_vec(&amount).expect("the amount serializes");
+            prop_assert_eq!(borsh::from_slice::<Alpha>(&bytes).expect("the bytes decode"), amount);
         }
     }
 }

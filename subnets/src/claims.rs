@@ -47,8 +47,8 @@ pub fn watermark_after_stake(claimed: i128, rate: I96F32, added: Tao) -> i128 {
 }
 
 /// The watermark after root stake has shrunk by `removed`. On the public Bittensor network the watermark stops at 0, so
-/// the coldkey can lose some of its unclaimed dividends. If `below_zero` is true, the watermark can become negative and
-/// nothing is lost.
+/// the coldkey can lose some of its unclaimed dividends. This function does the same if `below_zero` is false. If it is
+/// true, the watermark can become negative and nothing is lost.
 pub fn watermark_after_unstake(claimed: i128, rate: I96F32, removed: Tao, below_zero: bool) -> i128 {
     let claimed = claimed.saturating_sub(earned(rate, removed).floor());
     if below_zero { claimed } else { claimed.max(0) }
@@ -64,9 +64,9 @@ fn earned(rate: I96F32, root_stake: Tao) -> I96F32 {
 /// The hash is split into four `u64` words, which are used cyclically. Each index is `(previous + word) % n`. At the
 /// start, `previous` is the first word.
 ///
-/// As in subtensor, the addition saturates. The first addition doubles the first word, so it saturates for half of all
-/// hashes, and all these hashes select the same first index. [`fair_claim_indices`] selects every index with the same
-/// probability.
+/// As in subtensor, the addition saturates. The first addition adds the first word to itself, so it saturates for half
+/// of all hashes. All these hashes select the same first index. [`fair_claim_indices`] selects every index with the
+/// same probability.
 pub fn auto_claim_indices(parent_hash: &[u8; 32], k: u64, n: u64) -> BTreeSet<u64> {
     let first = parent_hash.first_chunk().map_or(0, |word| u64::from_be_bytes(*word));
     select(parent_hash, k, n, first)
@@ -97,7 +97,7 @@ mod tests {
     fn a_credit_larger_than_the_stake_is_rejected() {
         assert_eq!(credit(I96F32::ZERO, Alpha::new(2), Tao::new(1)), None);
         assert_eq!(credit(I96F32::ONE, Alpha::new(1), Tao::new(1)), Some(I96F32::from_int(2)));
-        assert_eq!(credit(I96F32::ONE, Alpha::ZERO, Tao::ZERO), Some(I96F32::ONE), "no stake earns nothing");
+        assert_eq!(credit(I96F32::ONE, Alpha::ZERO, Tao::ZERO), Some(I96F32::ONE), "the rate is unchanged");
     }
 
     #[test]
@@ -105,7 +105,7 @@ mod tests {
         let owed = I96F32::from_int(DEFAULT_CLAIM_THRESHOLD);
         assert_eq!(claimable(owed, owed), Some(Alpha::new(DEFAULT_CLAIM_THRESHOLD)));
         assert_eq!(claimable(owed.sub(I96F32::from_bits(1)), owed), None);
-        assert_eq!(claimable(I96F32::from_bits(1), I96F32::ZERO), None, "less than one unit");
+        assert_eq!(claimable(I96F32::from_bits(1), I96F32::ZERO), None, "less than one unit is owed");
     }
 
     #[test]

@@ -5,11 +5,11 @@
 //! 2. [`terms`]: how much of a subnet's TAO becomes liquidity in its pool, and how much buys alpha (section 5);
 //! 3. [`accrue`]: how the subnet's new alpha is split among owner, miners, validators and root, and saved until the
 //!    epoch (section 6);
-//! 4. [`dividends`]: how the epoch pays validators, the parents that lent them stake, and their nominators (section 8).
+//! 4. [`dividends`]: how the epoch pays validators, their parent hotkeys and their nominators (section 8).
 //!
 //! Root dividends are not paid directly; stakers claim them later: [`crate::claims`].
 //!
-//! Amounts are floored when they are converted from fixed point to integers. The remainder is never minted.
+//! Amounts are rounded down when they are converted from fixed point to integers. The remainder is never minted.
 
 pub mod dividends;
 
@@ -43,12 +43,11 @@ fn fraction_of_u16(parts: u16) -> U96F32 {
 /// How the TAO of a block is shared among subnets. The variants are Bittensor's current rule and its two predecessors.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum ShareRule {
-    /// By moving price: February to autumn 2025.
+    /// In proportion to the moving price. In force from February to autumn 2025.
     Price,
-    /// By net flow of TAO into the subnet: November 2025 to June 2026.
+    /// In proportion to the net flow of TAO into the subnet. In force from November 2025 to June 2026.
     Flow(FlowRule),
-    /// By moving price, reduced by the fraction of the miner incentive that the owner's keys earned: since 22 June
-    /// 2026.
+    /// In proportion to `moving_price * (1 - miner_burned)`; see [`Candidate`]. In force since 22 June 2026.
     #[default]
     PriceAndMiners,
 }
@@ -89,7 +88,7 @@ pub fn price_shares(candidates: &[Candidate]) -> Vec<U64F64> {
     in_proportion(candidates.iter().map(Candidate::price).collect())
 }
 
-/// Each subnet's share under `rule`, including disabled subnets.
+/// Each subnet's share under `rule`. This function ignores `emission_enabled`, so disabled subnets get a share too.
 pub fn shares(rule: ShareRule, candidates: &[Candidate]) -> Vec<U64F64> {
     match rule {
         ShareRule::Price => price_shares(candidates),
@@ -143,12 +142,13 @@ fn sum(parts: impl Iterator<Item = U64F64>) -> U64F64 {
     parts.fold(U64F64::ZERO, U64F64::add)
 }
 
-/// The cap on the alpha that is added to a subnet's pool in each block, together with TAO. The variants are Bittensor's
+/// Each block adds TAO and alpha to a subnet's pool. This rule caps the added alpha. The variants are Bittensor's
 /// current rule and its two predecessors.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum InjectionRule {
     /// If `price < emission / block_emission`, the cap is `block_emission`, taken as an amount of alpha. Otherwise
-    /// there is no cap. The names are fields of [`TermsInput`]. In force from February to autumn 2025.
+    /// there is no cap. The variables in these formulas are fields of [`TermsInput`]. In force from February to autumn
+    /// 2025.
     BlockEmission,
     /// The cap is `min(alpha_emission, block_emission)`. In force from November 2025 to June 2026.
     AlphaEmission,
@@ -158,8 +158,8 @@ pub enum InjectionRule {
 }
 
 impl InjectionRule {
-    /// The TAO that does not enter the pool as liquidity buys alpha (see [`terms`]). Returns whether that alpha stays
-    /// in circulation, owned by the protocol. Only `BlockEmission` takes it out of circulation.
+    /// The protocol buys alpha with the excess TAO (see [`terms`]). Returns whether the protocol keeps that alpha.
+    /// Under `BlockEmission`, the alpha is taken out of circulation instead.
     pub fn keeps_bought_alpha(self) -> bool {
         self != Self::BlockEmission
     }
@@ -193,15 +193,16 @@ pub struct TermsInput {
     pub root_proportion: U96F32,
 }
 
-/// Divides the TAO that a subnet gets in a block into liquidity for its pool and TAO that buys alpha (emission.md
-/// section 5).
+/// Splits a subnet's TAO emission for one block into two parts: liquidity for the pool, and TAO for buying alpha
+/// (emission.md section 5).
 ///
 /// TAO and alpha enter the pool together, at the current price. `rule` caps the alpha. If the cap is reached, the
-/// remaining TAO (the *excess*) buys alpha instead. The current cap is root's proportion of the emission, which shrinks
-/// as a subnet issues alpha. So liquidity grows fast in a young subnet and slowly in an old subnet.
+/// remaining TAO (the *excess*) buys alpha instead. The current cap is `root_proportion * alpha_emission`, and
+/// `root_proportion` shrinks as the subnet issues more alpha. So liquidity grows fast in a young subnet and slowly in
+/// an old subnet.
 ///
-/// The terms of all subnets are computed before any is applied. The ledger applies them with [`Pool::reweigh`], then
-/// buys with the excess, then calls [`Pool::deposit`].
+/// The terms of all subnets are computed before any is applied. To apply them, the ledger calls [`Pool::reweigh`], buys
+/// alpha with the excess, and then calls [`Pool::deposit`].
 ///
 /// [`Pool::reweigh`]: crate::pool::Pool::reweigh
 /// [`Pool::deposit`]: crate::pool::Pool::deposit
@@ -231,14 +232,15 @@ pub struct Accrual {
     pub validator: Alpha,
     /// For root's stakers.
     pub root: Alpha,
-    /// Root's part if [`root_sells`] is false. This alpha is taken out of circulation.
+    /// If [`root_sells`] is false, root's part goes here instead. This alpha is taken out of circulation.
     pub recycled: Alpha,
 }
 
 /// Splits the alpha that a subnet emits in one block (emission.md section 6).
 ///
-/// The owner's cut comes first. Miners and validators get half of the rest each, and root's stakers get their part of
-/// the validators' half. Each part is rounded down, so a few base units per block go to nobody.
+/// The owner's cut comes first. Half of the rest goes to miners, and half to validators. The fraction `root_proportion`
+/// of the validators' half goes to root's stakers instead. Each part is rounded down, so a few base units per block go
+/// to nobody.
 ///
 /// `owner_cut` is in 65,535ths; `None` if the owner gets nothing. The caller must compute `root_proportion` after
 /// adding this emission to the alpha in circulation. `root_sells` comes from [`root_sells`].
@@ -266,7 +268,8 @@ pub struct FlowAverages {
     /// The flow from users: TAO that is staked or paid for registrations, minus TAO that is unstaked. Fees do not
     /// count.
     pub user: I64F64,
-    /// The flow from the protocol: TAO that is injected or buys alpha, minus the TAO from selling root dividends.
+    /// The flow from the protocol: TAO that the protocol adds to the pool or spends on alpha, minus the TAO from
+    /// selling root dividends.
     pub protocol: I64F64,
 }
 
@@ -284,11 +287,11 @@ impl FlowAverages {
 /// The settings of the flow rule.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct FlowRule {
-    /// Whether the protocol's flow counts.
+    /// Whether the protocol's flow is subtracted from the users' flow.
     pub net: bool,
     /// A subnet whose flow is below this value gets nothing.
     pub cutoff: I64F64,
-    /// The power to which a subnet's flow above the cutoff is raised, from 1 to 2.
+    /// The exponent in `(flow - cutoff)^exponent`, from 1 to 2.
     pub exponent: U64F64,
 }
 
@@ -301,9 +304,9 @@ impl Default for FlowRule {
 /// Each subnet's share by net flow of TAO, the rule from November 2025 to June 2026 (emission.md section 10).
 ///
 /// A subnet's net flow is the users' flow minus the protocol's flow. Each flow is the TAO put in minus the TAO taken
-/// out. The protocol's flows are scaled down so that their sum never exceeds the sum of the users' flows. The shares
-/// are proportional to the *claims* `(net_flow - cutoff)^exponent`. A subnet below the cutoff has no claim. A negative
-/// cutoff is first raised to `min(lowest net flow, 0)`, if that is higher.
+/// out. The positive protocol flows of all subnets are scaled down so that their sum does not exceed the sum of the
+/// positive user flows. Each subnet's share is proportional to its *claim*, `(net_flow - floor)^exponent`, where
+/// `floor = max(cutoff, min(lowest_net_flow, 0))`. A subnet whose net flow is below `floor` gets nothing.
 ///
 /// Deviation: the public network computed the power with only 32 fraction bits, so its shares have errors of up to
 /// `7 * 10^-4`. Here the error is at most 10^-18 of the largest claim. With the default exponent of 1, both
@@ -395,7 +398,7 @@ mod tests {
         assert_eq!(
             shares(ShareRule::PriceAndMiners, &all_burned)[0].to_bits(),
             half,
-            "then prices alone decide"
+            "if all miner incentive is withheld, the shares follow the prices alone"
         );
     }
 
@@ -406,9 +409,9 @@ mod tests {
         assert_eq!(emitted, [U96F32::from_int(1_000), U96F32::ZERO]);
         assert_eq!(emissions(ShareRule::default(), Tao::new(1_000), &[off, off]), [U96F32::ZERO; 2]);
         assert!(root_sells(&[candidate(1 << 31), candidate((1 << 31) + 1)]));
-        assert!(!root_sells(&[candidate(1 << 31), candidate(1 << 31)]), "strictly above 1");
+        assert!(!root_sells(&[candidate(1 << 31), candidate(1 << 31)]), "the sum must be above 1");
         let stable = Candidate { mechanism: Mechanism::Stable, ..off };
-        assert!(root_sells(&[stable, candidate(1)]), "a fixed price counts 1, switched off or not");
+        assert!(root_sells(&[stable, candidate(1)]), "a stable subnet has the price 1, even if disabled");
     }
 
     #[test]
@@ -431,7 +434,7 @@ mod tests {
         assert_eq!(
             of(InjectionRule::BlockEmission, &dear),
             [100, 200, 0],
-            "the price is above its share of TAO"
+            "there is no cap if the price is above the subnet's share of the block emission"
         );
         assert!(
             !InjectionRule::BlockEmission.keeps_bought_alpha()

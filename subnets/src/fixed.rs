@@ -14,13 +14,13 @@
 //! | [`to_u64`](I32F32::to_u64), [`to_u16`](I32F32::to_u16) | floored | clamped to the target's range |
 //! | [`convert`](I32F32::convert) | low fraction bits dropped (floor) or zeros appended | saturates |
 //!
-//! Numbers are compared by their raw integers. The types do not implement operators such as `+` and `*`, so that a
-//! reader always sees which rounding and which overflow rule a line uses. Borsh stores the raw integer.
+//! Numbers are compared by their raw integers. The types have named methods instead of operators such as `+` and `*`.
+//! The method name tells the reader which rules for rounding and overflow apply. Borsh stores the raw integer.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 
-/// A fixed-point type. Conversions between types go through an integer part and 64 fraction bits, which can hold any
-/// value of any of these types exactly.
+/// A fixed-point type. Conversions between types go through an integer part and 64 fraction bits, a form that
+/// represents every value of every type exactly.
 pub trait Fixed: Copy {
     /// Returns the integer part (floored), and the remaining fraction in units of 2^-64.
     fn to_parts(self) -> (i128, u64);
@@ -110,7 +110,7 @@ macro_rules! fixed_point {
 
             /// `self / other`, truncated toward zero; 0 when `other` is 0 or the quotient does not fit.
             #[inline]
-            #[allow(clippy::should_implement_trait)] // the operator would hide what a division by 0 gives
+            #[allow(clippy::should_implement_trait)] // with `/`, the result 0 for a zero divisor would surprise
             pub fn div(self, other: Self) -> Self {
                 self.checked_div(other).unwrap_or(Self::ZERO)
             }
@@ -255,7 +255,8 @@ fn divide_i64(a: i64, b: i64, fraction: u32) -> Option<i64> {
 const fn multiply_signed(a: i128, b: i128, fraction: u32) -> i128 {
     let (low, high) = product(a.unsigned_abs(), b.unsigned_abs());
     let negative = (a < 0) != (b < 0);
-    // To round toward minus infinity, a negative product is lowered by one unit if the shift drops a bit that is set.
+    // The result must be rounded toward minus infinity. So if the product is negative and the shift drops any nonzero
+    // bits, add 1 to the magnitude.
     let dropped = low & ((1 << fraction) - 1) != 0;
     let (magnitude, carried) =
         shifted_right(low, high, fraction).overflowing_add((negative && dropped) as u128);
@@ -307,8 +308,8 @@ fn divide_unsigned(a: u128, b: u128, fraction: u32) -> Option<u128> {
     if whole >> (128 - fraction) != 0 {
         return None;
     }
-    // Compute 64 fraction bits from the remainder, and drop those that are not needed. Rounding down twice loses
-    // nothing: `floor(floor(r * 2^64 / b) / 2^(64 - f)) = floor(r * 2^f / b)`.
+    // Compute 64 fraction bits from the remainder, and drop those that are not needed. Rounding down twice gives the
+    // same result as rounding down once: `floor(floor(r * 2^64 / b) / 2^(64 - f)) = floor(r * 2^f / b)`.
     let digit = next_digit(a % b, b) >> (64 - fraction);
     Some((whole << fraction) | digit as u128)
 }
@@ -324,7 +325,8 @@ const fn next_digit(remainder: u128, divisor: u128) -> u64 {
         digit = u64::MAX as u128;
     }
     let mut rest = remainder - digit * high;
-    // At most two corrections: an estimate from the divisor's leading digit is at most 2 too high.
+    // `digit` was estimated from the divisor's leading digit, and is too high by at most 2. So this loop runs at most
+    // twice.
     while rest >> 64 == 0 && digit * low > rest << 64 {
         digit -= 1;
         rest += high;

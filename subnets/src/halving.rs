@@ -2,9 +2,9 @@
 //! section 2).
 //!
 //! A block emits one whole unit until half of the supply cap is issued, then half a unit until three quarters are
-//! issued, and so on. The number of halvings is the number of thresholds `t_j = ceil(cap * (1 - 2^-j))` that the
-//! issuance has reached; after 30 halvings nothing is emitted. The rule applies to TAO, based on the total TAO
-//! issuance, and to each subnet's alpha, based on that subnet's alpha issuance.
+//! issued, and so on. Halving number `j` happens when the issuance reaches the threshold
+//! `t_j = ceil(cap * (1 - 2^-j))`. After 30 halvings nothing is emitted. The rule applies to TAO, based on the total
+//! TAO issuance, and to each subnet's alpha, based on that subnet's alpha issuance.
 //!
 //! No logarithm is needed: `t_j <= issued` is the same as `cap - issued <= floor(cap / 2^j)`.
 
@@ -23,7 +23,7 @@ pub fn alpha_emission(issued: Alpha) -> Alpha {
     Alpha::new(emission(issued.units()))
 }
 
-/// The number of halvings that an issuance has passed, from 0 to 30.
+/// The number of halvings so far, from 0 to 30, when `issued` base units have been issued.
 pub fn halvings(issued: u64) -> u32 {
     let remaining = MAX_SUPPLY.saturating_sub(issued);
     (1..=HALVINGS).take_while(|halving| remaining <= MAX_SUPPLY >> halving).count() as u32

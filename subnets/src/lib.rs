@@ -5,7 +5,8 @@
 //!
 //! 1. [`fixed`]: fixed-point numbers with precisely specified rounding. [`amount`]: separate types for amounts of TAO
 //!    and alpha.
-//! 2. [`halving`] says how much TAO a block creates. [`emission`] shares it among subnets and distributes their alpha.
+//! 2. [`halving`] says how much TAO a block creates. [`emission`] divides this TAO among the subnets, and distributes
+//!    each subnet's alpha.
 //! 3. [`yuma`]: once per tempo, an epoch turns validators' weights into incentive for miners and dividends for
 //!    validators.
 //! 4. [`pool`]: the market between TAO and the alpha of a subnet.
@@ -37,21 +38,21 @@ pub mod registration;
 pub mod share_pool;
 pub mod yuma;
 
-/// Why a text is invalid, or a miner does not answer a request.
+/// An error from parsing a text, or a miner's reason for refusing a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Error {
-    /// A text is not a valid amount, policy, challenge or answer. The message says how to write one.
+    /// A text is not a valid amount, policy, challenge or answer. The message describes the expected form.
     Parse(String),
     /// The caller is not registered on the subnet.
     NotRegistered,
     /// The caller has no validator permit.
     NoPermit,
-    /// The caller has reached its limit for this block.
+    /// The caller has reached its request limit for this block.
     TooManyRequests,
 }
 
 impl Error {
-    /// The error for a text that does not have this form.
+    /// Creates a parse error with the message "expected `form`".
     pub fn expected(form: &str) -> Error {
         Error::Parse(format!("expected {form}"))
     }
@@ -68,7 +69,7 @@ impl std::fmt::Display for Error {
             Error::TooManyRequests => {
                 write!(
                     f,
-                    "at most {} requests per block; wait for the next block",
+                    "you may send at most {} requests per block; wait for the next block",
                     neurons::MAX_REQUESTS_PER_BLOCK
                 )
             }

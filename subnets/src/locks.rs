@@ -1,10 +1,10 @@
-//! Stake locks: mass that decays, and conviction that matures (staking.md section 10).
+//! Stake locks: the locked amount decays over time, and builds up conviction meanwhile (staking.md section 10).
 //!
 //! Rules:
 //! 1. The *mass* of a lock is its locked alpha. It decays with the time constant `unlock`, unless the lock is
 //!    perpetual.
-//! 2. Over time, the mass builds up *conviction*, which is a weight that counts for the lock's hotkey. Conviction grows
-//!    with the time constant `maturity`. Existing conviction decays with the same time constant.
+//! 2. *Conviction* is a weight in favor of the lock's hotkey. It moves exponentially toward the current mass, with the
+//!    time constant `maturity`. So it first rises, and later falls as the mass decays.
 //! 3. If the lock's hotkey is the subnet owner's hotkey, the conviction equals the mass from the start.
 //! 4. If both mass and conviction are below 100 base units, the lock is dust and is removed.
 
@@ -22,7 +22,7 @@ const DUST: u64 = 100;
 /// The number of terms in the Taylor series of `e^x`, not counting the leading 1.
 const SERIES_TERMS: i128 = 63;
 
-/// The cap on `elapsed / constant` in [`decay`]. At this value the result is practically zero.
+/// The cap on `elapsed / constant` in [`decay`]. At the cap, the decay factor is practically zero.
 const MAX_TIME_CONSTANTS: i128 = 40;
 
 /// The alpha that one coldkey has locked on one subnet, in favor of one hotkey.
@@ -50,8 +50,8 @@ pub struct LockTerms {
 }
 
 impl Lock {
-    /// Rolls the lock forward to block `now`. If the resulting mass and conviction are both 0, the lock is to be
-    /// removed.
+    /// Returns the state of the lock at block `now`. If its mass and conviction are then both 0, the caller should
+    /// remove the lock.
     #[must_use]
     pub fn rolled(self, now: u64, terms: &LockTerms) -> Self {
         let elapsed = now.saturating_sub(self.last_update);

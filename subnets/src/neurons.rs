@@ -9,8 +9,8 @@
 //! Rules:
 //! 1. Miners and validators are state machines with no access to a clock, keys or the network. They get a view of the
 //!    chain as plain numbers, and return actions. Either a simulation or a real process then executes these actions.
-//! 2. A neuron is identified by its UID *and* the block of its registration. So a neuron that takes over a UID does not
-//!    inherit the scores of its predecessor.
+//! 2. A neuron is identified by its UID *and* the block in which it registered. So a neuron that takes over a UID does
+//!    not inherit the scores of its predecessor.
 //! 3. Each subnet has a [`task`], which defines its questions and how answers are scored. The tasks [`beliefs`] and
 //!    [`tour`] are built in, and the [`registry`] holds each task's miners and validator. Each neuron has a [`policy`],
 //!    which says how the neuron deviates from the standard behavior.
@@ -29,7 +29,7 @@ pub use validator::{
     Neuron, PublishedWeights, Rating, Ratings, ValidatorAction, ValidatorEvent, ValidatorRole, ValidatorView,
 };
 
-/// The number of a neuron on its subnet.
+/// The index of a neuron within its subnet.
 pub type Uid = u16;
 
 /// The public key of a hotkey.

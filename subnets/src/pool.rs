@@ -2,9 +2,9 @@
 //!
 //! Rules:
 //! 1. A pool holds a TAO reserve `y` and an alpha reserve `x`, with the weights `q` for TAO and `b = 1 - q` for alpha.
-//!    A trade moves along `x^b * y^q = constant`; with equal weights that is the usual `x * y = k` (sections 1 to 4).
+//!    A trade keeps `x^b * y^q` constant. With equal weights, this is the usual rule `x * y = k` (sections 1 to 4).
 //! 2. The price of alpha is `(b / q) * (y / x)` TAO (section 2). The protocol can add TAO and alpha in any ratio
-//!    without changing the price, because the weights absorb the difference ([`Pool::reweigh`], section 9).
+//!    without changing the price, because it adjusts the weights to compensate ([`Pool::reweigh`], section 9).
 //! 3. A trade pays a fee and respects a price limit ([`Pool::buy`], sections 5 to 7).
 //! 4. A subnet without a market ([`Mechanism::Stable`], such as root) trades at exactly 1, without fee or limit.
 //! 5. The *moving price* is a moving average of the price over several weeks ([`moving_price`], section 10).
@@ -88,9 +88,9 @@ impl BorshDeserialize for QuoteWeight {
 /// How a subnet turns TAO into alpha.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub enum Mechanism {
-    /// One alpha is always one TAO: mechanism 0, used by root.
+    /// One alpha always costs one TAO. This is mechanism 0, which root uses.
     Stable,
-    /// A weighted pool determines the price: mechanism 1, used by every other subnet.
+    /// A weighted pool determines the price. This is mechanism 1, which all other subnets use.
     #[default]
     Dynamic,
 }
@@ -182,7 +182,7 @@ impl Pool {
         self.alpha = self.alpha.saturating_add(alpha);
     }
 
-    /// The pool with the weights that its next trade uses.
+    /// Returns the pool as its next trade sees it. A pool that has never traded gets equal weights.
     fn ready(&self) -> Self {
         let quote_weight = if self.initialised { self.quote_weight } else { QuoteWeight::EQUAL };
         Self { quote_weight, initialised: true, ..*self }
@@ -254,16 +254,16 @@ fn weighted(weight: u64, other: u64, reserve: u64, addition: u64) -> u128 {
 /// How fast a moving price follows the price.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Averaging {
-    /// The weight of one block's price in the average. A new subnet uses a lower weight, which approaches this value as
-    /// the subnet ages.
+    /// The smoothing factor: the weight of one block's price in the average. A new subnet uses a lower weight, which
+    /// approaches `alpha` as the subnet ages.
     pub alpha: I96F32,
     /// The age of a subnet, in blocks, at which the weight is half of `alpha`.
     pub halving_blocks: u64,
 }
 
 impl Default for Averaging {
-    /// The default `alpha` is 0.000003, which gives the average a half-life of 231,000 blocks (32 days). A subnet
-    /// reaches half of this weight at an age of 201,600 blocks.
+    /// The default `alpha` is 0.000003, which gives the average a half-life of 231,000 blocks (32 days). A subnet's
+    /// weight reaches `alpha / 2` at an age of 201,600 blocks.
     fn default() -> Self {
         Self { alpha: I96F32::from_bits(12_885), halving_blocks: 201_600 }
     }
@@ -274,8 +274,8 @@ impl Default for Averaging {
 /// The spot price is capped at 1, and enters the average with a weight of `alpha * age / (age + halving_blocks)`.
 ///
 /// Matches subtensor's rounding: products and the result are floored to 2^-32. In an old subnet, a rising average
-/// therefore stalls about `8 * 10^-5` below the price, where its step rounds to zero. A falling average drops by at
-/// least 2^-32 per block.
+/// therefore stops about `8 * 10^-5` below the price, because the increase per block then rounds to zero. A falling
+/// average drops by at least 2^-32 per block.
 pub fn moving_price(
     old: I96F32,
     spot: U64F64,
@@ -375,7 +375,7 @@ mod tests {
             assert_eq!(after, before);
         }
         let mut pool = Pool { tao: Tao::new(MIN_RESERVE), ..example(WEIGHT_SCALE / 2) };
-        assert_eq!(pool.sell(Alpha::new(1), 0, 0), Err(PoolError::ReservesTooLow), "one unit buys nothing");
+        assert_eq!(pool.sell(Alpha::new(1), 0, 0), Err(PoolError::ReservesTooLow), "the payout would be 0");
     }
 
     #[test]
@@ -469,14 +469,14 @@ mod tests {
 
         #[test]
         fn encoding_round_trips(pool in any_pool()) {
-            let bytes = borsh::to_vec(&pool).expect("memory does not fail");
-            prop_assert_eq!(borsh::from_slice::<Pool>(&bytes).expect("just written"), pool);
+            let bytes = borsh::to_vec(&pool).expect("the value serializes");
+            prop_assert_eq!(borsh::from_slice::<Pool>(&bytes).expect("the bytes decode"), pool);
         }
     }
 
     #[test]
     fn weights_out_of_range_do_not_decode() {
-        let bytes = borsh::to_vec(&(QuoteWeight::MAX.quote() + 1)).expect("memory does not fail");
+        let bytes = borsh::to_vec(&(QuoteWeight::MAX.quote() + 1)).expect("the value serializes");
         assert!(borsh::from_slice::<QuoteWeight>(&bytes).is_err());
     }
 }

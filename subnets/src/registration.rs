@@ -1,12 +1,12 @@
-//! What neuron slots and subnets cost, and which of them are replaced (registration.md).
+//! The cost of registering a neuron or a subnet, and the choice of the neuron or subnet to replace (registration.md).
 //!
 //! Rules:
 //! 1. A neuron slot has a burn price. The price halves every `half_life` blocks and is multiplied by 1.26 with every
 //!    registration, so that demand determines the price ([`BurnRule`], section 3).
 //! 2. A new neuron in a full subnet replaces the one with the lowest emission ([`neuron_to_prune`], section 4).
-//! 3. Creating a subnet locks TAO. Right after a subnet is created, the lock cost is twice what that subnet paid. The
-//!    cost then falls linearly: it is back at the paid amount after one interval, and keeps falling until it reaches a
-//!    minimum ([`LockPrice`], section 7).
+//! 3. Creating a subnet locks TAO. Right after a subnet is created, the lock cost is twice the amount that was just
+//!    locked. The cost then falls linearly. It equals the locked amount after one interval, and keeps falling until it
+//!    reaches a minimum ([`LockPrice`], section 7).
 //! 4. The pool of a new subnet starts at the median price of all subnets ([`median_price`], section 8).
 //! 5. If there are too many subnets, the one with the lowest moving price is dissolved ([`subnet_to_prune`], section
 //!    9). Its TAO is divided among the holders of its alpha ([`divide_pot`]).
@@ -56,8 +56,8 @@ impl BurnRule {
         self.decayed_by(burn, factor)
     }
 
-    /// The price multiplied by the [`decay_factor`] of the half-life. The caller can cache the factor: computing it
-    /// takes a microsecond, which matters for a thousand subnets in every block.
+    /// The price multiplied by the [`decay_factor`] of the half-life. The factor is a parameter so that the caller can
+    /// cache it. Computing the factor takes a microsecond, which adds up when every block updates a thousand subnets.
     pub fn decayed_by(&self, burn: Tao, factor: u64) -> Tao {
         let price = (u128::from(burn.units()) * u128::from(factor)) >> 32;
         self.clamped(Tao::new(u64::try_from(price).unwrap_or(u64::MAX)))
@@ -136,8 +136,8 @@ impl Default for PruneRule {
 }
 
 /// The UIDs that are never pruned. `owned` holds the neurons of the subnet owner's coldkey, and the function picks the
-/// `limit` oldest of them. If that leaves out the neuron of the owner's hotkey, this neuron is put first and the list
-/// is truncated to `limit` again.
+/// `limit` oldest of them. If the neuron of the owner's hotkey is not among the picked neurons, it is inserted at the
+/// front. The list is then truncated to `limit` again.
 pub fn immortal_uids(owned: &[NeuronSlot], owner_hotkey: Option<u16>, limit: usize) -> Vec<u16> {
     let mut ordered: Vec<(u64, u16)> = owned.iter().map(|slot| (slot.registered, slot.uid)).collect();
     ordered.sort_unstable();
@@ -169,8 +169,8 @@ pub fn neuron_to_prune(slots: &[NeuronSlot], immortal: &[u16], now: u64, rule: P
 /// applies while the block emission is one TAO.
 pub const LOCK_REDUCTION_INTERVAL: u64 = 100_800;
 
-/// The default minimum of the lock cost. Until the first subnet is created, this also counts as the amount of the last
-/// lock.
+/// The default minimum of the lock cost. Until the first subnet is created, this value is also used as
+/// [`LockPrice::last`].
 pub const MIN_LOCK: Tao = Tao::whole(1_000);
 
 /// The values from which the lock cost of a new subnet is computed.
@@ -204,7 +204,8 @@ pub fn reduction_interval(interval: u64, block_emission: Tao) -> u64 {
     U64F64::from_int(interval).mul(whole).to_u64()
 }
 
-/// The median of the prices above zero: the mean of the middle two if their number is even, 1 if there are none.
+/// The median of the positive prices, or 1 if no price is positive. For an even number of prices, the median is the
+/// mean of the middle two.
 pub fn median_price(prices: impl IntoIterator<Item = U64F64>) -> U64F64 {
     let mut prices: Vec<U64F64> = prices.into_iter().filter(|&price| price > U64F64::ZERO).collect();
     prices.sort_unstable();
@@ -240,8 +241,8 @@ pub fn subnet_to_prune(subnets: &[SubnetSlot], now: u64, immunity: u64) -> Optio
 
 /// Divides the `pot` of a dissolved subnet in proportion to `claims`; nobody gets anything if all claims are zero.
 ///
-/// Parts are rounded down. The claims that lost the largest fractions by rounding then get one more unit each, until
-/// the parts sum to the pot exactly. Among equal fractions, the earlier claim comes first.
+/// Parts are rounded down. The leftover units then go to the claims with the largest remainders, one unit per claim, so
+/// the parts sum to the pot exactly. If two remainders are equal, the earlier claim wins.
 pub fn divide_pot(pot: Tao, claims: &[u64]) -> Vec<Tao> {
     let total: u128 = claims.iter().map(|&claim| u128::from(claim)).sum();
     if total == 0 {
@@ -287,7 +288,7 @@ mod tests {
         let rule = BurnRule::default();
         assert_eq!(rule.decayed(Tao::whole(1), 1), Tao::whole(1));
         assert_eq!(BurnRule { half_life: 0, ..rule }.decayed(Tao::whole(1), 9), Tao::whole(1));
-        assert_eq!(rule.decayed(Tao::ZERO, 1), rule.min, "clamped all the same");
+        assert_eq!(rule.decayed(Tao::ZERO, 1), rule.min, "the minimum also applies in block 1");
     }
 
     fn slot(uid: u16, emission: u64, registered: u64) -> NeuronSlot {
@@ -323,7 +324,7 @@ mod tests {
         let slots = [slot(0, 1, 1), slot(1, 5, 99)];
         let rule = PruneRule { immunity_period: 10, min_non_immune: 1 };
         assert_eq!(neuron_to_prune(&slots, &[], 100, rule), Some(1));
-        assert_eq!(neuron_to_prune(&slots, &[1], 100, rule), None, "an exposed one does not go instead");
+        assert_eq!(neuron_to_prune(&slots, &[1], 100, rule), None, "the non-immune neuron is still spared");
     }
 
     #[test]
@@ -335,8 +336,12 @@ mod tests {
             assert_eq!(price.at(1_000 + blocks), Tao::new(cost), "after {blocks} blocks");
         }
         assert_eq!(price.at(u64::MAX), MIN_LOCK);
-        assert_eq!(LockPrice { last_block: 0, ..price }.at(0), MIN_LOCK, "the first one is not doubled");
-        assert_eq!(LockPrice { interval: 0, ..price }.at(2_000), Tao::whole(2_000), "it does not fall");
+        assert_eq!(LockPrice { last_block: 0, ..price }.at(0), MIN_LOCK, "the first cost is not doubled");
+        assert_eq!(
+            LockPrice { interval: 0, ..price }.at(2_000),
+            Tao::whole(2_000),
+            "the cost stays constant"
+        );
     }
 
     #[test]

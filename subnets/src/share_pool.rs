@@ -9,14 +9,14 @@
 //!
 //! These rules have two consequences, as in subtensor:
 //! - If `D > 0` but `V = 0`, a deposit gets no share. Callers must check [`SharePool::accepts`] first.
-//! - The denominator is larger than a share but has the same 21 digits, so it loses low digits that the shares keep.
-//!   When nearly all stake leaves a large pool, the total value of the remaining shares can therefore differ from `V`
-//!   by a few units ([`SharePool::rounding`]).
+//! - The denominator is larger than a single share but also has only 21 digits, so it is rounded more coarsely. It can
+//!   therefore drift away from the sum of the shares. After nearly all stake has left a large pool, the total value of
+//!   the remaining shares can differ from `V` by a few units ([`SharePool::rounding`]).
 //!
-//! This module deviates from subtensor in one respect. Each dividend to a nearly empty pool multiplies the difference
-//! described above, which would let stakers create alpha. Two safeguards prevent this. First, the value of a share is
-//! capped at `V`. Second, the pool tracks the precise sum of its shares. If all shares together are worth more than `V`
-//! + [`EXCESS_TOLERANCE`], that sum replaces the denominator.
+//! This module deviates from subtensor in one respect. It adds two safeguards against creating alpha from rounding
+//! errors. If the shares of a nearly empty pool are worth slightly more than `V`, each dividend multiplies the excess.
+//! The first safeguard caps the value of a share at `V`. The second safeguard tracks the precise sum of all shares. If
+//! the excess grows beyond [`EXCESS_TOLERANCE`], that sum replaces the denominator.
 
 use std::fmt;
 
@@ -40,8 +40,8 @@ pub struct SharePool {
 }
 
 impl SharePool {
-    /// An empty pool in which former stakers still hold `shares` because of rounding. The first deposit gets `shares`
-    /// shares for each unit of alpha.
+    /// An empty pool in which rounding has left former stakers with shares. The argument is the sum of these leftover
+    /// shares. In the first deposit, each unit of alpha buys as many shares as are left over.
     pub fn inflated(shares: u64) -> SharePool {
         SharePool { shares: ShareSum::of(SafeFloat::from_u64(shares)), ..SharePool::default() }
     }
@@ -56,18 +56,20 @@ impl SharePool {
         Alpha::new(value.scaled(share, self.denominator).map_or(0, SafeFloat::to_u64))
     }
 
-    /// The largest accepted difference between the value of the pool and the sum of the values of its `stakers`.
+    /// The rounding tolerance of a pool with this number of `stakers`. The values of all stakers together may differ
+    /// from the pool's value by this amount.
     ///
-    /// Each value is floored to a unit. In addition, the shares differ from the denominator by the accumulated rounding
-    /// errors of deposits and withdrawals. This error is assumed to stay below one share, because even the largest
-    /// possible denominator is precise to 10^-4 shares.
+    /// The tolerance has two parts. First, each staker's value is rounded down, which loses up to one unit per staker.
+    /// Second, deposits and withdrawals round the denominator `D`, so `D` drifts away from the sum of the shares. One
+    /// rounding changes even the largest `D` by at most 10^-4. The total drift is therefore assumed to stay below 1,
+    /// which corresponds to a value of `V / D`.
     pub fn rounding(&self, stakers: usize) -> Alpha {
         let stakers = Alpha::new(u64::try_from(stakers).unwrap_or(u64::MAX));
         let one_share = self.uncapped_value_of(SafeFloat::from_u64(1)).saturating_add(Alpha::new(1));
         stakers.saturating_add(one_share)
     }
 
-    /// The value that belongs to no share, such as what stakers gave up when they [left](SharePool::leave).
+    /// The part of the pool's value that no staker owns, such as the remainders that [`SharePool::leave`] discards.
     pub fn unowned(&self) -> Alpha {
         self.value_of(self.denominator.minus(self.shares.to_float()).unwrap_or_default())
     }
@@ -108,14 +110,14 @@ impl SharePool {
             return Some(self.replace(share, SafeFloat::ZERO));
         }
         let removed = self.shares_for(amount);
-        // `minus` returns `None` when it subtracts from zero. The value then stays zero.
+        // `minus` returns `None` when it subtracts from zero. In that case the denominator or the share stays zero.
         self.value = self.value.saturating_sub(amount);
         self.denominator = self.denominator.minus(removed).unwrap_or(self.denominator);
         Some(self.replace(share, share.minus(removed).unwrap_or(share)))
     }
 
-    /// Withdraws the whole value of a share and returns that value. If rounding leaves a small rest of the share, the
-    /// rest is discarded.
+    /// Withdraws the whole value of a share and returns that value. If rounding leaves a small remainder of the share,
+    /// the remainder is discarded.
     pub fn leave(&mut self, share: SafeFloat) -> Alpha {
         let value = self.value_of(share);
         let rest = self.withdraw(share, value).unwrap_or(share);
@@ -140,8 +142,8 @@ impl SharePool {
     }
 
     /// The shares that the first deposit into an empty pool gets: normally one share per unit of alpha. If former
-    /// stakers have left shares behind, the deposit gets more shares, enough to dilute the leftover shares to a value
-    /// of one unit.
+    /// stakers have left shares behind, the deposit gets more shares. The leftover shares are then diluted to a total
+    /// value of one unit.
     fn first_shares(&self, amount: Alpha) -> SafeFloat {
         let (amount, left) = (SafeFloat::from_u64(amount.units()), self.shares.to_float());
         amount.scaled(left, SafeFloat::from_u64(1)).filter(|_| left.to_u64() > 0).unwrap_or(amount)
@@ -208,7 +210,7 @@ impl ShareSum {
 /// The largest mantissa.
 const MAX_MANTISSA: u128 = 1_000_000_000_000_000_000_000;
 
-/// Decimal digits of [`MAX_MANTISSA`] after the leading one.
+/// The number of zeros in [`MAX_MANTISSA`].
 const DIGITS: i64 = 21;
 
 /// Shifting any mantissa right by this many decimal digits gives zero.
@@ -366,7 +368,7 @@ mod tests {
         assert_eq!(pool.value_of(b), Alpha::new(3_750_000_000));
         let c = pool.deposit(SafeFloat::ZERO, Alpha::new(7));
         assert_eq!((c.mantissa(), c.exponent()), (560_000_000_000_000_000_000, -20));
-        let b = pool.withdraw(b, Alpha::new(1_000_000_001)).expect("b is worth more");
+        let b = pool.withdraw(b, Alpha::new(1_000_000_001)).expect("b's share covers the amount");
         assert_eq!(pool.value, Alpha::new(4_000_000_006));
         assert_eq!((b.mantissa(), b.exponent()), (219_999_999_920_000_000_000, -11));
         assert_eq!(pool.value_of(b), Alpha::new(2_749_999_999));
@@ -427,7 +429,7 @@ mod tests {
             0 | 1 if pool.accepts(amount) => shares[staker] = pool.deposit(shares[staker], amount),
             2 => {
                 let amount = amount.min(pool.value_of(shares[staker]));
-                shares[staker] = pool.withdraw(shares[staker], amount).expect("capped at the value");
+                shares[staker] = pool.withdraw(shares[staker], amount).expect("the share covers the amount");
             }
             3 if !pool.denominator.is_zero() => pool.distribute(amount),
             _ => {}
@@ -510,7 +512,7 @@ mod tests {
                 apply(&mut pool, &mut shares, step);
                 let (owned, rounding) = (sum(&pool, &shares), pool.rounding(shares.len()).units());
                 let is_close = pool.denominator.is_zero() || owned.abs_diff(pool.value.units()) <= rounding;
-                prop_assert!(is_close, "{owned} of {} units after {step:?}", pool.value.units());
+                prop_assert!(is_close, "the stakers own {owned} of {} units after {step:?}", pool.value.units());
             }
         }
 
@@ -523,7 +525,7 @@ mod tests {
             pool.distribute(Alpha::new(dividend));
             let share = pool.deposit(SafeFloat::ZERO, Alpha::new(second));
             let value = pool.value_of(share).units();
-            prop_assert!(value <= second && second - value <= 1, "{value} for {second}");
+            prop_assert!(value <= second && second - value <= 1, "a deposit of {second} is worth {value}");
         }
 
         #[test]
@@ -531,8 +533,8 @@ mod tests {
             let mut pool = SharePool::default();
             let _ = pool.deposit(SafeFloat::ZERO, Alpha::new(deposit));
             pool.value = Alpha::new(value);
-            let bytes = borsh::to_vec(&pool).expect("memory does not fail");
-            prop_assert_eq!(borsh::from_slice::<SharePool>(&bytes).expect("just written"), pool);
+            let bytes = borsh::to_vec(&pool).expect("writing to a Vec cannot fail");
+            prop_assert_eq!(borsh::from_slice::<SharePool>(&bytes).expect("the encoding is valid"), pool);
         }
 
         #[test]
@@ -557,8 +559,8 @@ mod tests {
 
         #[test]
         fn the_encoding_of_numbers_round_trips(a in any_float()) {
-            let bytes = borsh::to_vec(&a).expect("memory does not fail");
-            prop_assert_eq!(borsh::from_slice::<SafeFloat>(&bytes).expect("just written"), a);
+            let bytes = borsh::to_vec(&a).expect("writing to a Vec cannot fail");
+            prop_assert_eq!(borsh::from_slice::<SafeFloat>(&bytes).expect("the encoding is valid"), a);
         }
     }
 }

@@ -1,7 +1,7 @@
 //! One epoch of Yuma consensus on a subnet. The results match the specification, yuma.md, bit for bit.
 //!
-//! Validators publish rows of weights, one number per neuron that they score. Once per tempo, an epoch turns all rows
-//! into two payments, *incentive* for miners and *dividends* for validators:
+//! Each validator publishes a row of weights, with one weight for each neuron that it scores. Once per tempo, an epoch
+//! turns all rows into two payments, *incentive* for miners and *dividends* for validators:
 //!
 //! ```text
 //! stake, activity, permits ──► active stake S                          stake.rs        E1 to E4
@@ -12,9 +12,9 @@
 //! I + D ──► shares of the emission ──► payments                        yuma.rs         section 8
 //! ```
 //!
-//! A weight counts only as far as the majority of stake supports it. This stops a minority from favoring its own
-//! miners. Bonds reward validators that recognize good miners early, so a validator that copies the weights of others
-//! earns less.
+//! Each weight is clipped to the highest value that a majority of the stake supports. Clipping stops a minority from
+//! favoring its own miners. Bonds reward validators that recognize good miners early, so a validator that copies the
+//! weights of others earns less.
 //!
 //! Related modules: [`stake`] computes the voting power of a neuron, [`schedule`] decides when an epoch runs,
 //! [`mechanisms`] runs one epoch for each mechanism of a subnet, and [`submission`] prepares weights for storage.
@@ -50,8 +50,8 @@ use masks::Validators;
 use matrix::{normalize, pay, proportion_from_u16, proportion_to_u16, sum};
 use stake::Voters;
 
-/// The number of weights in one part, which is a range of columns that is computed together (see `masks.rs`). A matrix
-/// of this many weights takes 320 KiB.
+/// The number of weights in one *part*. A part is a range of columns that the epoch processes together (see
+/// `masks.rs`). A matrix of this many weights takes 320 KiB.
 const WEIGHTS_PER_PART: usize = 1 << 15;
 
 /// Runs one epoch of one mechanism in `block`, distributing `emission` RAO.
@@ -173,9 +173,9 @@ fn trace_consensus(weights: &Rows, kappa: I32F32, consensus: &[I32F32], trace: &
 
 /// Each neuron's share of the emission as a miner, as a validator, and in total (section 8).
 ///
-/// The shares are the incentives and the dividends, each divided by the sum of all incentives and dividends. If this
-/// sum is 0, there are no usable weights. The emission is then divided by active stake or, if no stake is active, by
-/// all stake.
+/// The shares are `incentive / sum` and `dividends / sum`, where `sum` is the sum of all incentives and dividends. If
+/// this sum is 0, there are no usable weights. The emission is then distributed in proportion to active stake. If no
+/// stake is active, all stake counts.
 fn shares(
     incentive: &[I32F32],
     dividends: &[I32F32],

@@ -1,5 +1,5 @@
-//! The worked example of yuma.md section 14: two validators and three miners, under all three bond rules, with every
-//! intermediate result that the text shows.
+//! The worked example of yuma.md section 14: two validators and three miners, under all three bond rules. The tests
+//! check every intermediate result that the section shows.
 
 use std::collections::BTreeMap;
 
@@ -52,7 +52,7 @@ fn example(yuma3: bool, liquid_alpha: bool) -> (Subnet, Vec<Ballot>) {
     (subnet, ballots)
 }
 
-/// Keeps every vector and every matrix by its step.
+/// Records every traced vector and matrix, keyed by its step.
 #[derive(Default)]
 struct Notes {
     vectors: BTreeMap<Step, Vec<i64>>,
@@ -74,7 +74,7 @@ fn run(yuma3: bool, liquid_alpha: bool) -> (Output, Notes) {
     let (subnet, ballots) = example(yuma3, liquid_alpha);
     let mut notes = Notes::default();
     let output = epoch_traced(&subnet, &ballots, BLOCK, EMISSION, &mut notes);
-    assert_eq!(output, epoch(&subnet, &ballots, BLOCK, EMISSION), "watching changes nothing");
+    assert_eq!(output, epoch(&subnet, &ballots, BLOCK, EMISSION), "tracing does not change the output");
     (output, notes)
 }
 
@@ -86,7 +86,7 @@ fn check_what_all_rules_share(output: &Output, notes: &Notes) {
     assert_eq!(notes.vectors[&Step::Consensus], [0, 0, 2_863_296_966, 1_431_670_329, 0]);
     let clipped = &notes.rows[&Step::WeightsClipped];
     assert_eq!(clipped[0], normalized[0]);
-    assert_eq!(clipped[1], [(2, 1_171_367_716), (3, 1_431_670_329)], "M3 is cut, M4 dropped");
+    assert_eq!(clipped[1], [(2, 1_171_367_716), (3, 1_431_670_329)], "UID 3 is clipped, UID 4 is dropped");
     assert_eq!(notes.vectors[&Step::RanksRaw][2..4], [2_186_525_265, 1_431_670_328]);
     assert_eq!(output.active, [true, true, false, false, false]);
     assert_eq!(output.stake_weight, [39_320, 26_213, 0, 0, 0]);
@@ -97,7 +97,7 @@ fn check_what_all_rules_share(output: &Output, notes: &Notes) {
     assert_eq!(output.server_emission, [0, 0, 108_776_470_860, 71_223_529_055, 0]);
 }
 
-/// What distinguishes the bond rules.
+/// A bond rule and the results that are specific to it.
 struct Expected {
     yuma3: bool,
     liquid_alpha: bool,

@@ -1,13 +1,12 @@
 //! Benchmarks a whole network through the command line. The network has four nodes and the subnet `tour`, all as real
 //! processes.
 //!
-//! The benchmark takes about four minutes and prints rows for the result table of `make bench`. Costs are given
-//! relative to the time of one signature check, which `taonet load` measures. The load generator shares the computer
-//! with the nodes.
+//! The benchmark takes about four minutes and prints rows for the result table of `make bench`. Costs are given as
+//! multiples of the time of one signature check, which `taonet load` measures. The load generator runs on the same
+//! computer as the nodes.
 //!
-//! With the argument `contracts`, the benchmark instead measures the block times of the default network while the most
-//! expensive contracts run. That takes about five minutes. Further arguments select the contracts whose names contain
-//! them.
+//! With the argument `contracts`, the benchmark instead measures block times while the default network runs the most
+//! expensive contracts. That takes about five minutes. Further arguments filter the contracts by a part of their name.
 
 #[allow(dead_code, reason = "the chain's tests use the rest")]
 #[path = "../../chain/tests/fuzz/wallet.rs"]
@@ -36,7 +35,7 @@ const DAY: u32 = 345_600;
 /// A day's blocks are mined in this many batches. The block rate and the memory use are measured for each batch.
 const PARTS: u32 = 8;
 
-/// The number of consecutive blocks that each contract fills with its calls.
+/// For each contract, this many consecutive blocks are filled with calls to the contract.
 const FULL_BLOCKS: usize = 8;
 
 /// A running network, which is shut down on drop.
@@ -103,7 +102,7 @@ async fn contracts(network: &Network, names: &[String]) -> Result<(), ApiError> 
     let (genesis, limits) = (client.raw_block(1).await?.committed.block.header.genesis, Limits::default());
     let mut nonces = 0..;
     let mut sign = |message| {
-        decode(genesis, &limits, &wallet::raw(nonces.next().expect("endless"), message)).expect("it decodes")
+        decode(genesis, &limits, &wallet::raw(nonces.next().expect("a nonce"), message)).expect("it decodes")
     };
     println!(
         "| contract | ms between blocks, median | longest | final after ms, median | latest |\n|---|---|---|---|---|"
@@ -122,8 +121,8 @@ async fn contracts(network: &Network, names: &[String]) -> Result<(), ApiError> 
                     _ => None,
                 },
             );
-        // The call takes 95 % of a block's gas. The rest leaves room for validators' weights, which would otherwise
-        // push the call into a later block.
+        // The call takes 95 % of a block's gas. The other 5 % are left for the transactions that set weights. Without
+        // that room, the call would be delayed to a later block.
         let message =
             Message { gas_limit: limits.block_gas() / 20 * 19, value: 1, ..wallet::message(to, input) };
         time_blocks(&client, &name, &[(); FULL_BLOCKS].map(|()| sign(message.clone()))).await?;

@@ -2,7 +2,7 @@
 //!
 //! Each file below `calls` and `ledger` is one family, and its first doc line is the family's title. An error belongs
 //! to a family if the file mentions it, either in code (`CallError::Name`) or in backticks in a doc comment. Doc
-//! comments cover the errors that a function only propagates.
+//! comments are scanned because an error that a function only propagates with `?` does not appear in its code.
 
 use std::{
     collections::BTreeSet,

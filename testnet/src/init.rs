@@ -2,9 +2,9 @@
 //! tests and a CI workflow.
 //!
 //! Rules:
-//! 1. The files are copies of `testnet/skeleton` and `testnet/python/skeleton`. Only the subnet's name and the location
-//!    of taonet are filled in.
-//! 2. The new crate depends on taonet either as a checkout on this computer or as a git repository.
+//! 1. The files are copies of `testnet/skeleton` and `testnet/python/skeleton`. The only changes are the subnet's name
+//!    and the location of taonet.
+//! 2. The new crate gets taonet either from a checkout on this computer or from a git repository.
 //! 3. The crate gets a copy of taonet's `Cargo.lock`, so it builds with the dependency versions that taonet was tested
 //!    with. Cargo removes the lock entries that the crate does not use.
 //! 4. Nothing is overwritten: the folder must be new or empty.
@@ -148,7 +148,7 @@ impl Dependency {
     fn about(&self) -> String {
         match self {
             Dependency::Checkout(folder) => format!(
-                "From the checkout in `{}`. Other computers, and CI, need it from a repository:\n\
+                "From the checkout in `{}`. Other computers and CI must get taonet from a repository:\n\
                  in both `Cargo.toml` files, replace each taonet path with `{{ git = \"…\", rev = \"…\" }}`.",
                 folder.display()
             ),
@@ -201,7 +201,7 @@ pub fn prune_locks(folder: &Path) -> bool {
 pub fn write(folder: &Path, files: Vec<File>) -> Result<Vec<&'static str>, ApiError> {
     let failed = |path: &Path| {
         let path = path.to_path_buf();
-        let remedy = "name a folder that you may write, on a disk with free space";
+        let remedy = "name a writable folder on a disk with free space";
         move |error: io::Error| ApiError::invalid(format!("cannot write {}: {error}", path.display()), remedy)
     };
     fs::create_dir_all(folder).map_err(failed(folder))?;

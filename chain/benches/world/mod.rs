@@ -1,4 +1,4 @@
-//! A network for benchmarks that is as large as the limits allow. It has many subnets, each with 64 validators and 192
+//! A benchmark network that is as large as the limits allow. It has many subnets, each with 64 validators and 192
 //! miners.
 //!
 //! Rules:
@@ -31,7 +31,7 @@ pub struct World {
     pub epochs_per_block: u8,
 }
 
-/// An account without a known key; the benchmark signs nothing.
+/// An account without a known private key. The benchmark needs no keys, because it signs nothing.
 pub fn account(kind: u8, group: u16, index: u32) -> AccountId {
     let mut bytes = [kind; 32];
     bytes[..2].copy_from_slice(&group.to_be_bytes());
@@ -39,7 +39,7 @@ pub fn account(kind: u8, group: u16, index: u32) -> AccountId {
     AccountId(Hash::of(Domain::STATE_KEY, &bytes).0)
 }
 
-/// The hotkey of a validator, which uses this hotkey on all subnets.
+/// The hotkey of a validator. Each validator uses the same hotkey on all subnets.
 pub fn validator(index: u32) -> AccountId {
     account(b'v', 0, index)
 }
@@ -89,7 +89,7 @@ impl World {
             for index in 0..VALIDATORS {
                 let values = uids.iter().map(|&uid| weight(netuid, index, uid)).collect();
                 let call = Call::SetWeights { netuid, uids: uids.clone(), values, version_key: 0 };
-                dispatch(&mut state, &block, &validator(index), &call).expect("weights");
+                dispatch(&mut state, &block, &validator(index), &call).expect("the weights are valid");
             }
         }
         state.into_changes()

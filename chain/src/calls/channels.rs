@@ -1,18 +1,17 @@
 //! Collecting payments and closing payment channels.
 //!
 //! Rules:
-//! 1. The payer (a customer) signs *vouchers*, each of which states the total that it owes so far. The payee (a miner's
-//!    hotkey) collects that total minus what it has already collected, but at most the channel's balance.
-//! 2. A hotkey usually has no TAO for fees, so the fee for this call is taken from the collected amount.
+//! 1. The payer (a customer) signs *vouchers*, which state the total amount owed so far. The payee (a miner's hotkey)
+//!    collects the unpaid part of that total, up to the channel's balance.
+//! 2. A hotkey usually has no TAO for fees, so the fee for collecting is taken from the collected amount.
 //! 3. The remaining TAO buys alpha of the subnet. This alpha is staked to the payee, and belongs to the coldkey that
-//!    owns the payee. If the purchase would exceed the limit price, the coldkey gets the TAO instead. So a front-runner
-//!    who moves the price cannot make the call fail.
-//! 4. If the payee is no longer a neuron of the subnet, the TAO goes to the payee itself and not to its owner. The
-//!    payee may have been replaced in a hotkey swap. A swap leaves the old hotkey without an owner, so a stranger could
-//!    have claimed it.
+//!    owns the payee. If the purchase would exceed the limit price, the coldkey gets the TAO instead. This fallback
+//!    ensures that a front-runner cannot make the call fail by moving the price.
+//! 4. If the payee is no longer a neuron of the subnet, the TAO goes to the payee itself and not to its owner. That
+//!    owner could be a stranger: a hotkey swap leaves the old hotkey unowned, and anybody can claim it.
 //! 5. The payer closes a channel with two calls. The first starts a notice period of two tempos, in which the payee can
-//!    still collect. The second call returns the remaining TAO to the payer. Safe mode (the network's emergency pause)
-//!    blocks collecting, so the notice period restarts when safe mode ends.
+//!    still collect. The second call returns the remaining TAO to the payer. Nobody can collect during safe mode (the
+//!    network's emergency pause), so the notice period restarts when safe mode ends.
 
 use super::{prelude::*, stake::market};
 use crate::{
@@ -70,7 +69,7 @@ fn buy_alpha(
     Ok(bought)
 }
 
-/// Starts the notice period of a channel, or returns its TAO after that period.
+/// Starts the notice period of a channel. If that period is already over, refunds the channel's TAO to the payer.
 pub(super) fn close(state: &mut Overlay<'_>, now: u64, channel: Channel) -> CallResult {
     let Channel { payer, payee, netuid } = channel;
     let ((collected, closes_at), refund) =

@@ -6,9 +6,9 @@
 //! 2. When the limit of subnets is reached, the subnet with the lowest moving price is dissolved, and the new subnet
 //!    gets its netuid. Subnets in their immunity period are exempt.
 //! 3. The creator owns the subnet. The hotkey named in the call gets UID 0 and becomes the owner hotkey. Root
-//!    validators lend their stake weight to that hotkey by making it their child.
+//!    validators make that hotkey their child, which gives it their stake weight.
 //! 4. Each creation doubles the lock cost. The call fails if another subnet was created after the call was signed
-//!    ([`check_price_signed`]). So nobody pays more than they expected.
+//!    ([`check_price_signed`]). This check ensures that nobody pays more than they expected.
 //! 5. Nobody can stake to the subnet until its owner calls `start_call`. Governance decides whether the subnet gets a
 //!    share of the TAO emission.
 //! 6. A token has a symbol from a fixed list, and each symbol belongs to at most one subnet. A new subnet gets the
@@ -44,11 +44,11 @@ const SYMBOLS: &str = "\
 pub(super) enum Number {
     /// A netuid that no subnet has.
     Free(u16),
-    /// The netuid of a subnet that is dissolved to make room.
+    /// The netuid of an existing subnet, which must be dissolved to make room.
     Of(u16),
 }
 
-/// The cost of a subnet in block `now`.
+/// The cost of creating a subnet in block `now`.
 pub fn lock_cost(state: &dyn StateRead, now: u64) -> Tao {
     let network = params::network(state);
     let Creation { last_block, last_lock } = subnets::creation(state);

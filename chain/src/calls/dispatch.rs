@@ -40,8 +40,8 @@ pub(crate) fn check_development(state: &dyn StateRead, call: &Call) -> Result<()
     ensure(is_allowed, CallError::NotADevelopmentNetwork)
 }
 
-/// Checks whether a call would succeed now, by executing it without keeping its changes. An announced coldkey swap is
-/// too expensive to execute here, so only its checks run.
+/// Checks whether a call would succeed now, by executing it without keeping its changes. `SwapColdkeyAnnounced` is too
+/// expensive for such a dry run, so only its checks run.
 pub(crate) fn try_call(
     state: &dyn StateRead,
     block: &BlockContext,
@@ -77,7 +77,8 @@ fn execute(state: &mut Overlay<'_>, block: &BlockContext, origin: &AccountId, ca
         Call::Batch { calls, mode } => batch(state, block, origin, calls, *mode),
         Call::Remark { .. } => Ok(Vec::new()),
         // Top-level Ethereum transactions never reach this function: block execution passes them directly to
-        // `contracts`. So this message must be nested in another call, and no signature proves its sender.
+        // `contracts`. A message that arrives here is therefore nested in another call. It is rejected, because no
+        // signature proves its sender.
         Call::Ethereum { .. } => Err(CallError::BadOrigin),
 
         Call::AddStake { hotkey, netuid, amount } => {

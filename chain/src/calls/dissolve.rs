@@ -3,22 +3,22 @@
 //! Rules, in this order:
 //! 1. Unclaimed root dividends of the subnet are lost.
 //! 2. The TAO of the pool is divided among the stakers and the *protocol* (the network itself), in proportion to their
-//!    alpha. The protocol owns the alpha that it has bought, and the alpha in the pool. If a payment to a staker fails,
-//!    that TAO stays in the subnet's account.
+//!    alpha. The protocol's alpha is the alpha that it has bought plus the alpha in the pool. If a payment to a staker
+//!    fails, that TAO stays in the subnet's account.
 //!
-//!    Subnets from the genesis are an exception (matches subtensor): the alpha in their pool does not count for the
-//!    protocol. So even somebody who buys at the last minute gets a share of all TAO in the pool. The exception does
-//!    not apply if `payout_rule` is `fair`.
+//!    Subnets from the genesis are an exception (matches subtensor): the alpha in their pool does not count as the
+//!    protocol's alpha. Their stakers get correspondingly more TAO, even if they bought just before the dissolution.
+//!    The exception does not apply if `payout_rule` is `fair`.
 //! 3. If the subnet was created before `network_registration_start_block`, its owner gets the lock cost back, minus the
 //!    value of the owner's cut in the last epoch.
-//! 4. The remaining TAO in the subnet's account above the existential deposit is recycled.
+//! 4. The TAO that remains in the subnet's account is recycled, except for the existential deposit.
 //! 5. The subnet's data is removed. The next subnet with the same netuid inherits three things (matches subtensor):
 //!    some parameters ([`inherited`]), the root proportion, and the auto-stake hotkeys of coldkeys.
 //!
 //! A subnet with very many stakers is dissolved over several blocks. Meanwhile its token is not traded and it gets no
 //! emission. The first blocks add up the stake of all hotkeys. Each later block pays some stakers and removes some
-//! state entries, until the remaining work fits into one block. So nobody can prevent a dissolution by creating many
-//! tiny stakes.
+//! state entries, until the remaining work fits into one block. Because the work is spread out, nobody can prevent a
+//! dissolution by creating many tiny stakes.
 //!
 //! Governance can dissolve a subnet, but its owner cannot. Creating a subnet dissolves another subnet if the limit of
 //! subnets is reached.
@@ -42,8 +42,8 @@ use taonet_subnets::{
     registration::{SubnetSlot, divide_pot, subnet_to_prune},
 };
 
-/// The batch size of a dissolution that takes several blocks. The work must be bounded because nobody pays a fee for
-/// it. A block either adds up the stake of this many hotkeys, or removes up to this many entries from each table.
+/// The batch size of a dissolution that takes several blocks. Nobody pays a fee for this work, so it must be bounded.
+/// Each block either adds up the stake of this many hotkeys, or removes up to this many entries from each table.
 const PER_BLOCK: usize = 1_000;
 
 /// The cost of paying a staker and removing the stake.
@@ -72,7 +72,7 @@ pub(super) fn weakest_subnet(state: &dyn StateRead, now: u64) -> Option<u16> {
     subnet_to_prune(&subnet_slots(state), now, params::network(state).network_immunity_period)
 }
 
-/// The data that decides which subnet makes room for a new one.
+/// The data that decides which subnet is dissolved when a new subnet needs room.
 pub fn subnet_slots(state: &dyn StateRead) -> Vec<SubnetSlot> {
     let slot = |(netuid, subnet): (u16, SubnetState)| SubnetSlot {
         netuid,
@@ -89,7 +89,7 @@ pub(super) fn count(state: &dyn StateRead, netuid: u16, meter: &mut CostMeter) {
     meter.include(&at_once);
 }
 
-/// The maximum cost of a dissolution that happens in a single block: two fifths of a block.
+/// The maximum cost of a dissolution that happens in a single block: two fifths of the block's cost limit.
 fn most_at_once(state: &dyn StateRead) -> u64 {
     params::settings(state).limits.block_cost / 5 * 2
 }
@@ -142,7 +142,7 @@ fn sum_pools(state: &mut Overlay<'_>, netuid: u16, before: Dissolution) {
 }
 
 /// Does one block's work on one ongoing dissolution. Subnets that still have unpaid stakers come first. Otherwise an
-/// attacker could delay these payments by adding state entries to another subnet that is being dissolved.
+/// attacker could delay these payments by making the cleanup of another subnet take very long.
 pub(crate) fn continue_dissolution(state: &mut Overlay<'_>) -> Vec<Event> {
     let is_paid = |(netuid, _): &(u16, _)| stakes::first_stakes(state, *netuid, 1).is_empty();
     let Some((netuid, dissolution)) = subnets::dissolutions(state).into_iter().min_by_key(is_paid) else {
@@ -225,8 +225,8 @@ fn pay_holders(state: &mut Overlay<'_>, netuid: u16) {
     }
 }
 
-/// The alpha of a subnet that belongs to the protocol: the alpha that it bought, and usually the alpha in the pool
-/// (rule 2).
+/// The protocol's alpha on a subnet (rule 2). This is the alpha that the protocol has bought. On most subnets it also
+/// includes the alpha in the pool.
 fn protocol_claim(state: &dyn StateRead, netuid: u16) -> Alpha {
     let subnet = subnets::state_of(state, netuid).unwrap_or_default();
     let is_of_genesis = subnets::subnet(state, netuid).is_none_or(|subnet| subnet.registered_at == 0);

@@ -7,9 +7,8 @@
 //!    all hotkeys of the signer.
 //! 2. The entries of long lists are counted before the call runs. Their cost is added to the signer's fee, and counts
 //!    towards the block's cost limit.
-//! 3. A call is not executed if its entries cost more than the signer can pay, or more than a block's cost limit
-//!    allows. Counting stops as soon as the cost is too high. The signer then pays one unit of cost for each entry that
-//!    was counted.
+//! 3. A call is not executed if the cost of its entries exceeds the signer's funds or the block's cost limit. Counting
+//!    stops as soon as the cost is too high. The signer then pays one unit of cost for each entry that was counted.
 
 use super::{
     CostMeter, FEW_HOTKEYS,
@@ -26,7 +25,7 @@ use std::collections::BTreeSet;
 /// The cost of reading the signer's stake with one hotkey.
 const PER_HOTKEY: u64 = 4;
 
-/// The fixed part of the cost of checking whether a stake can pay a fee (see [`cost_of_fee_check`]).
+/// The fixed part of [`cost_of_fee_check`].
 const FEE_CHECK: u64 = 100;
 
 /// A hotkey has one dividend rate for each subnet on which it earns root dividends. A call can read this many rates at
@@ -71,7 +70,7 @@ pub fn can_have_entries(call: &Call) -> bool {
     has_few || call.stake_taken().is_some() || can_have_many_entries(call)
 }
 
-/// The cost of the entries that a call of `origin` moves or reads.
+/// The cost of the entries that `call` moves or reads when `origin` makes it.
 ///
 /// # Errors
 /// Fails if the cost is above `most`. The error holds the number of entries that were counted before counting stopped.
@@ -115,16 +114,17 @@ pub fn count_entries(
         Call::DissolveNetwork { netuid } if ensure_sudo(state, origin).is_ok() => {
             dissolve::count(state, *netuid, &mut meter);
         }
-        // Raising the minimum can force the sale of any stake. If the change comes from a governance proposal (origin
-        // `HOLDERS`), these sales run outside any transaction. They are counted so that the block's work stays bounded.
+        // Raising the minimum nomination sells every nomination below it, so any stake may be affected. If the change
+        // comes from a governance proposal (origin `HOLDERS`), these sales run outside any transaction. Counting them
+        // here keeps the block's work bounded.
         Call::SetParam { param: ParamId::nominator_min_required_stake, value, .. }
             if *origin == HOLDERS && *value > params::network(state).nominator_min_required_stake.into() =>
         {
             meter.add(PER_SALE, state.scan(&[stakes::STAKE_SHARES_PREFIX]));
         }
         Call::ClaimRoot { subnets } => count_claim(state, origin, subnets, &mut meter),
-        // A hotkey can remove its own owner only if it is neither a neuron nor an owner hotkey on any subnet. Checking
-        // that reads all subnets.
+        // With this call, a hotkey can remove its own owner. That is forbidden if the hotkey is a neuron or an owner
+        // hotkey on any subnet, so the call reads all subnets.
         Call::TryAssociateHotkey { hotkey } if hotkey == origin => meter.add(1, subnets::netuids(state)),
         Call::DevImpersonate { account, call } => {
             return count_entries(state, block, account, call.call(), most);
@@ -136,8 +136,8 @@ pub fn count_entries(
     meter.total().ok_or(meter.entries)
 }
 
-/// Counts a coldkey's hotkeys, except the first `FEW_HOTKEYS`. A call that removes stake may read all of its hotkeys. A
-/// call that unstakes from all subnets reads them again for each subnet on which the coldkey has a lock.
+/// Counts a coldkey's hotkeys, except the first `FEW_HOTKEYS`. A call that removes stake may read all hotkeys of the
+/// coldkey. `UnstakeAll` and `UnstakeAllAlpha` read them again for each subnet on which the coldkey has a lock.
 fn count_hotkeys(state: &dyn StateRead, origin: &AccountId, call: &Call, meter: &mut CostMeter) {
     let many = stakes::staking_hotkeys(state, origin).into_iter().skip(FEW_HOTKEYS);
     let leaves_all = matches!(call, Call::UnstakeAll { .. } | Call::UnstakeAllAlpha { .. });

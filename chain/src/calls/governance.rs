@@ -2,8 +2,8 @@
 //!
 //! Rules for parameters:
 //! 1. The registry of [`crate::params`] defines who can set what. Shortly before an epoch, many parameters are
-//!    *frozen*: nobody can change them. The registry exempts governance from the freeze for some parameters. Proposals
-//!    that the token holders have accepted are always exempt. Rate limits apply only to subnet owners.
+//!    *frozen*. The registry says whether a parameter is frozen for everybody or only for the subnet's owner. The
+//!    freeze never applies to proposals that the token holders have accepted. Rate limits apply only to subnet owners.
 //! 2. Setting the tempo restarts the count of blocks to the next epoch. Changing the number of mechanisms gives all
 //!    mechanisms equal shares of the emission. Raising the minimum nomination unstakes all nominations below it.
 //! 3. On development networks anybody can set any parameter except the built-in constants (`Who::Constant`), at any
@@ -11,9 +11,9 @@
 //!
 //! Rules for authorities:
 //! 4. Governance appoints the list of authorities and chooses the consensus mode.
-//! 5. A hotkey can join the candidates for authority, leave them, and ask to be released from jail. The hotkey or its
-//!    coldkey signs these calls. Changes to the authorities take effect in the next era. There is one exception: in
-//!    authority mode, a newly appointed list takes effect at the next height.
+//! 5. A hotkey can become a candidate for authority, withdraw its candidacy, and ask to be released from jail. The
+//!    hotkey or its coldkey signs these calls. Changes to the authorities take effect in the next era. There is one
+//!    exception: in authority mode, a newly appointed list takes effect at the next height.
 //!
 //! Deviation: the calls check that the subnet exists before they check the signer's rights.
 
@@ -24,7 +24,7 @@ use crate::{
     params::{Param, ParamId, Rate, Scope, Setting, SubnetParams, Who, Window},
 };
 
-/// The maximum of `max_allowed_uids * mechanism_count` for a subnet. It bounds the work of an epoch.
+/// The upper limit on a subnet's `max_allowed_uids * mechanism_count`. It bounds the work of an epoch.
 pub const MAX_UIDS: u16 = 256;
 
 /// The lowest allowed value of `alpha_low` and `alpha_high`: 0.025, in 65,535ths.
@@ -217,7 +217,7 @@ pub(super) fn set_authorities(
     Ok(vec![Event::AuthoritiesSet { hash: set.hash() }])
 }
 
-/// Sets how the authorities of the next era are chosen.
+/// Sets how authorities are chosen from the next era on.
 pub(super) fn set_consensus_mode(
     state: &mut Overlay<'_>,
     origin: &AccountId,

@@ -3,16 +3,16 @@
 //!
 //! Rules:
 //! 1. A coldkey can make itself the owner of an unowned hotkey with `try_associate_hotkey`. As on the public network,
-//!    the hotkey does not have to agree. To get rid of an unwanted owner, the hotkey can sign the same call itself and
-//!    become its own owner. This works only if the coldkey has not used the hotkey (see `is_unused_by`).
+//!    the hotkey does not have to agree. To get rid of an unwanted owner, the hotkey can sign `try_associate_hotkey`
+//!    itself and become its own owner. This works only if the coldkey has not used the hotkey (see `is_unused_by`).
 //! 2. Each coldkey has a bounded list of the hotkeys that it owns or stakes to. Other accounts can add to this list by
 //!    transferring stake to the coldkey. Such transfers can fill at most half of the list. Transfers of root stake have
 //!    a tighter limit (`MAX_GIVEN_ON_ROOT`).
 //! 3. `increase_take` raises a hotkey's take, and `decrease_take` lowers it. If the hotkey has no take yet, either call
-//!    can set it. After any change, the owner must wait before it can raise the take, so that nominators have time to
-//!    leave. The same applies to childkey takes.
-//! 4. When a subnet is created, root validators make its owner hotkey their child, with all of their stake weight. A
-//!    validator can opt out.
+//!    can set it. After any change, the owner must wait before it can raise the take. The wait gives nominators time to
+//!    leave. Childkey takes have such a wait too.
+//! 4. When a subnet is created, root validators make its owner hotkey their child, and lend it all of their stake
+//!    weight. A validator can opt out.
 //!
 //! Deviation: the take of a child key can only be set on a subnet that exists.
 
@@ -20,7 +20,7 @@ use super::prelude::*;
 use crate::ledger::{children::Link, identities::Identity, params::has_waited, stakes::MAX_HOTKEYS};
 use std::collections::BTreeSet;
 
-/// Once a coldkey has root stake with this many hotkeys, others cannot transfer root stake with a further hotkey to it.
+/// Once a coldkey has root stake with this many hotkeys, it cannot receive root stake for any other hotkey by transfer.
 /// Each root stake can have one dividend record per subnet, and a coldkey swap must move all these records. Without
 /// this limit, others could make the swap too large for a block.
 const MAX_GIVEN_ON_ROOT: usize = 32;
@@ -74,8 +74,8 @@ pub(super) fn try_associate(state: &mut Overlay<'_>, coldkey: &AccountId, hotkey
 }
 
 /// Whether `owner` can lose `hotkey` without harm. Three conditions must hold. The owner has no stake with the hotkey.
-/// The hotkey is neither a neuron nor the owner hotkey of any subnet. No root stake is locked for the hotkey, so it has
-/// no voting power.
+/// The hotkey is neither a neuron nor the owner hotkey of any subnet. The hotkey has no voting power, that is, no root
+/// stake is locked for it.
 ///
 /// A UID on root is ignored, because anybody can register any hotkey there.
 fn is_unused_by(state: &dyn StateRead, owner: &AccountId, hotkey: &AccountId) -> bool {
@@ -168,7 +168,7 @@ pub(super) fn set_children(
     Ok(event.into_iter().collect())
 }
 
-/// Sets the childkey take of `position.hotkey`: the part of the parents' dividends that this child keeps.
+/// Sets the childkey take of `position.hotkey`: the part of its parents' dividends that the hotkey keeps.
 pub(super) fn set_childkey_take(
     state: &mut Overlay<'_>,
     now: u64,

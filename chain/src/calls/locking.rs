@@ -3,8 +3,7 @@
 //! Rules:
 //! 1. A coldkey can increase its lock and move it to another hotkey. There is no call to unlock: a lock ends only by
 //!    decaying.
-//! 2. `claim_root` and `set_root_claim_type` add the coldkey to the list of coldkeys whose dividends are claimed
-//!    automatically.
+//! 2. `claim_root` and `set_root_claim_type` also enroll the coldkey for automatic claims of its dividends.
 
 use super::prelude::*;
 use crate::ledger::claims::RootClaimType;
@@ -65,8 +64,8 @@ pub(super) fn set_reject_locked_alpha(
     Ok(vec![Event::RejectLockedAlphaUpdated { coldkey: *origin, enabled }])
 }
 
-/// Claims the root dividends of `origin` from some subnets. If a sale or a payment fails, the whole claim is reverted,
-/// unless `payout_rule` is `fair`.
+/// Claims the root dividends of `origin` from some subnets. A failed sale or payment normally reverts the whole claim.
+/// If `payout_rule` is `fair`, the rest of the claim still succeeds.
 pub(super) fn claim_root(state: &mut Overlay<'_>, origin: &AccountId, subnets: &BTreeSet<u16>) -> CallResult {
     ensure((1..=MAX_CLAIMED_SUBNETS).contains(&subnets.len()), CallError::InvalidSubnetNumber)?;
     claims::enter_by_call(state, origin);

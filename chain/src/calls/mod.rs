@@ -80,7 +80,7 @@ enum Role {
     Root,
 }
 
-/// The role of `origin` for a subnet. An account that is both owner and governance acts as governance.
+/// The role that `origin` has on a subnet. An account that is both owner and governance acts as governance.
 fn role_over(state: &dyn StateRead, origin: &AccountId, netuid: u16) -> Result<Role, CallError> {
     let subnet = subnets::subnet(state, netuid).ok_or(CallError::SubnetDoesNotExist)?;
     if ensure_sudo(state, origin).is_ok() {
@@ -90,7 +90,7 @@ fn role_over(state: &dyn StateRead, origin: &AccountId, netuid: u16) -> Result<R
     Ok(Role::Owner)
 }
 
-/// Checks that `origin` is the account that governs.
+/// Checks that `origin` is governance (the sudo account).
 fn ensure_sudo(state: &dyn StateRead, origin: &AccountId) -> Result<(), CallError> {
     ensure(crate::ledger::governance::governance(state).account == *origin, CallError::BadOrigin)
 }

@@ -1,14 +1,14 @@
 //! The calls of subnet owners (registration.md sections 7 and 10, emission.md section 7, yuma.md sections 9 and 11).
 //!
 //! Rules:
-//! 1. After `start_call`, a subnet's token can be traded, and the subnet emits.
+//! 1. After `start_call`, a subnet's token can be traded, and its emission begins.
 //! 2. A *trim* lowers a subnet's number of UIDs. It removes the neurons that earned least in the last epoch. Among
-//!    neurons that earned the same, the highest UID is removed first. Immune neurons stay: those in their immunity
-//!    period, and a limited number of the owner's neurons. They must hold less than 80% of the UIDs that remain. The
-//!    remaining neurons are renumbered from 0, and keep their order.
+//!    neurons that earned the same, the highest UID is removed first. Neurons in their immunity period are never
+//!    removed, and neither are a few of the owner's neurons. Together these protected neurons must hold less than 80%
+//!    of the remaining UIDs. The remaining neurons are renumbered from 0, and keep their order.
 //! 3. The owner can trigger an early epoch. It runs `admin_freeze_window` blocks later, so that participants have
-//!    notice. Until then the subnet's parameters are frozen. A subnet with commit-reveal cannot trigger an epoch,
-//!    because an early epoch would make commits expire.
+//!    notice. Until then the subnet's parameters are frozen. Early epochs are forbidden on subnets with commit-reveal,
+//!    because they would make commits expire.
 //! 4. The *split* lists each mechanism's share of the subnet's emission. The shares must sum to 65,535.
 
 use super::{
@@ -74,8 +74,8 @@ pub(super) fn update_symbol(
 }
 
 /// Makes `hotkey` the owner hotkey of a subnet, that is, the hotkey that gets the owner's cut. The hotkey must be
-/// unowned or belong to the subnet's owner. An owner hotkey receives no incentive. Without this check, the owner could
-/// name somebody else's miner and cut off its incentive.
+/// unowned or belong to the subnet's owner. Otherwise the owner could harm somebody else's miner by naming it here,
+/// because an owner hotkey receives no incentive.
 ///
 /// The rate limit of this call also applies to governance.
 pub(super) fn set_owner_hotkey(

@@ -1,14 +1,14 @@
-//! Handing governance over, and how holders govern by proposals. The public network has only its sudo key.
+//! Handing governance over, and governing by proposals. The public network has neither: a sudo key governs it.
 //!
 //! The *holders* are the coldkeys that have locked stake on root. Their voting power is called *voice*. The *guardian*
 //! is a key that can veto their proposals. The *block step* is the code that runs in every block before the
 //! transactions.
 //!
 //! Rules for a handover:
-//! 1. The governing account names a successor, and governs until the successor accepts. If the successor is a key, it
-//!    accepts by calling `accept_governance`. If the successors are the holders, they take over automatically once
-//!    their total voice is high enough. The total is checked at the time of the offer, and then every `era_length`
-//!    blocks.
+//! 1. The current governing account names a successor. It keeps its role until the successor accepts. If the successor
+//!    is a key, it accepts by calling `accept_governance`. If the offer goes to the holders, they take over
+//!    automatically once their total voice is high enough. The total is checked at the time of the offer, and then
+//!    every `era_length` blocks.
 //! 2. When the holders take over, the guardian's term of office restarts. If there is no guardian, the key that
 //!    governed before becomes the guardian.
 //!
@@ -18,10 +18,10 @@
 //! 4. After the second count, the block step executes the proposal's calls with the origin [`HOLDERS`]. If one call
 //!    fails, all are reverted. A block counts the votes of at most one proposal. The total cost of a proposal's calls
 //!    must fit into one block. This total includes the extra cost of the state entries that the calls touch.
-//! 5. A coldkey can have one open proposal. If the list of open proposals is full, a new proposal can replace another.
-//!    Only proposals that are currently losing their vote can be replaced. Among them, the proposal whose proposer has
-//!    the least voice is chosen, and the new proposer must have more voice. So nobody can keep the list full just by
-//!    paying deposits.
+//! 5. A coldkey can have one open proposal. If the list of open proposals is full, a new proposal can replace one that
+//!    would currently not pass. Among such proposals, the chain picks the one from the proposer with the least voice.
+//!    The new proposer must have more voice than that proposer. This rule prevents an attacker from keeping the list
+//!    full just by paying deposits.
 //! 6. A proposer pays a deposit. The deposit is returned if the turnout is at least 10% of the total voice, or if the
 //!    proposal ends during safe mode. Otherwise the deposit is recycled.
 //! 7. A veto ends a proposal. There is one exception: if the proposal only replaces the guardian, a veto merely raises
@@ -40,7 +40,7 @@ use crate::{
 /// The maximum number of calls in a proposal. In a longer list, voters could overlook a harmful call.
 const MAX_PROPOSED_CALLS: usize = 16;
 
-/// Offers governance to another account. An offer to `origin` itself withdraws the pending offer.
+/// Offers governance to another account. If `to` is `origin` itself, the pending offer is withdrawn.
 pub(super) fn hand_over(state: &mut Overlay<'_>, now: u64, origin: &AccountId, to: &AccountId) -> CallResult {
     ensure_sudo(state, origin)?;
     let successor = Some(*to).filter(|to| to != origin);
@@ -156,8 +156,8 @@ pub(super) fn vote(state: &mut Overlay<'_>, origin: &AccountId, number: u32, aye
 /// Votes with the root stake that is locked for `hotkey`. The hotkey or its owner signs.
 ///
 /// A hotkey is easier to steal than a coldkey, so the hotkey cannot overrule a vote that its owner has cast. If the
-/// owner is frozen because of a suspected theft, the hotkey cannot sign at all. The thief may have swapped in a hotkey
-/// of their own.
+/// owner is frozen because of a suspected theft, the hotkey cannot vote at all. The thief may have replaced the owner's
+/// hotkey with their own.
 pub(super) fn vote_as_hotkey(
     state: &mut Overlay<'_>,
     (origin, hotkey): (&AccountId, &AccountId),
@@ -200,7 +200,7 @@ pub(super) fn veto(state: &mut Overlay<'_>, now: u64, origin: &AccountId, number
 }
 
 /// Runs in the block step. If governance is offered to the holders and a check is due, checks their total voice
-/// (rule 1). Then counts the votes on at most one proposal: the most overdue one (rule 3).
+/// (rule 1). Then counts the votes on the proposal that has been due for longest, if any (rule 3).
 pub(crate) fn end_phases(state: &mut Overlay<'_>, block: &BlockContext) -> Vec<Event> {
     let (agenda, now) = (proposals::agenda(state), block.number);
     let mut events = Vec::new();
@@ -272,8 +272,8 @@ pub(crate) fn enact(
     })
 }
 
-/// Whether a call is forbidden in a proposal. These calls could restrict the [`HOLDERS`] account, or end the very
-/// proposal that is being executed.
+/// Whether a call is forbidden in a proposal. These calls could restrict the [`HOLDERS`] account, or end the proposal
+/// while it is being executed.
 fn needs_a_key(call: &Call) -> bool {
     matches!(
         call,
@@ -296,7 +296,7 @@ fn end(
     let is_returned =
         ayes.saturating_add(nays).saturating_mul(10) >= proposal.voice() || safe_mode(state).is_on(now);
     let mut refund = Tao::ZERO;
-    // This fails only if governance has emptied the `DEPOSITS` account by applying a coldkey swap to it.
+    // The withdrawal fails only if governance has emptied the `DEPOSITS` account with a coldkey swap.
     if accounts::withdraw(state, &DEPOSITS, proposal.deposit).is_ok() {
         match is_returned && accounts::deposit(state, &proposal.proposer, proposal.deposit).is_ok() {
             true => refund = proposal.deposit,

@@ -1,24 +1,24 @@
-//! What stops a thief: safe mode, guards, and freezing a coldkey.
+//! Protections against stolen keys: safe mode, guards, and freezing a coldkey.
 //!
 //! Rules for safe mode, an emergency pause of the network:
 //! 1. Only calls with the flag `Safe` are allowed. Governance can also make calls with the flag `Governing`. During one
 //!    safe mode, each account except governance can tip at most [`MAX_URGENT_TIP`] in total. That amount is enough to
-//!    get into a full mempool. The cap matters because tips go to the block's author. Without the cap, a thief who
-//!    authors blocks could drain a stolen key through tips.
-//! 2. Safe mode ends after `safe_mode_duration`. Governance can enter, extend and leave it at any time. The *guardian*,
-//!    an emergency key that governance names, can only enter it. If a safe mode lasted `n` blocks, the guardian must
-//!    wait `n` blocks before entering safe mode again.
+//!    get a transaction into a full mempool. Tips go to the block's author. So without the cap, a thief who is also a
+//!    block author could drain a stolen key through tips.
+//! 2. Safe mode ends after `safe_mode_duration`. Governance can enter, extend and leave it at any time. Governance can
+//!    also name a *guardian*, an emergency key that can enter safe mode but cannot extend or leave it. If a safe mode
+//!    lasted `n` blocks, the guardian must wait `n` blocks before entering safe mode again.
 //!
 //! Rules for guards:
 //! 3. A [guard](crate::ledger::guards) limits how much value can leave a coldkey in a day. The unused part of that
 //!    limit is the *allowance*. A call fails if it would move more than the allowance. Locking stake and moving a lock
-//!    also use up the allowance, because the rightful owner could not undo these calls.
+//!    also count against the allowance. If a thief made these calls, the rightful owner could not undo them.
 //! 4. A transaction cannot enter a block if its fee and tip are above the allowance. Calls that freeze the coldkey or
 //!    dispute its swap are exempt. Otherwise a thief could block these calls by using up the allowance.
 //! 5. A coldkey can be frozen by itself or by its *rescuer*, a second key that the guard names. A frozen coldkey can
 //!    make no calls until governance resets it. The state represents a freeze as a disputed coldkey swap. Freezing also
 //!    removes the rescuer, so that the rescuer cannot freeze the coldkey again after the reset.
-//! 6. Two kinds of call are *urgent*: a coldkey freezes itself, or executes its announced swap. An urgent call can
+//! 6. A call is *urgent* if it freezes its own signer, or executes the signer's announced swap. An urgent call can
 //!    always tip up to [`MAX_URGENT_TIP`], even if a thief has used up the limits of rules 1 and 4.
 
 use super::{prelude::*, swap_coldkey::set_disputed};
@@ -35,7 +35,7 @@ use crate::{
 /// again.
 const MIN_DAILY: Tao = Tao::whole(1);
 
-/// The most that an account can tip in total during one safe mode. It is also the highest tip of an urgent call (a
+/// The limit on the total tips of an account during one safe mode. It is also the highest tip of an urgent call (a
 /// freeze or an announced swap). It equals the fees of eight full blocks.
 const MAX_URGENT_TIP: Tao = Tao::whole(1);
 
@@ -100,8 +100,8 @@ pub(super) fn within_guard(
     execute: impl FnOnce(&mut Overlay<'_>) -> CallResult,
 ) -> CallResult {
     let allowance = guards::guard(state, origin, now).allowance().filter(|_| match call {
-        // Inner calls are checked one by one. An announced swap is exempt. Removing a guard takes the same delay as a
-        // swap, so enforcing the guard here would not stop a thief.
+        // Inner calls are checked one by one. An announced swap is exempt, because the guard could not stop it: a thief
+        // who can wait for the swap's delay can also remove the guard in that time.
         Call::Batch { .. } | Call::DevImpersonate { .. } | Call::SwapColdkeyAnnounced { .. } => false,
         _ => !(call.is_governing() && ensure_sudo(state, origin).is_ok()),
     });

@@ -1,5 +1,5 @@
-//! Registering neurons: for the price of a slot, by proof of work, and on root by stake (registration.md sections 2
-//! to 6).
+//! Registering neurons (registration.md sections 2 to 6). A slot on a subnet costs TAO or a proof of work. Slots on
+//! root go to the hotkeys with the most stake.
 //!
 //! Rules:
 //! 1. The TAO that is paid for a registration buys alpha from the subnet's pool, and that alpha is destroyed. The
@@ -7,9 +7,10 @@
 //! 2. Setting `registration_rule` to `interval` selects the rule that the public network used earlier. Under that rule,
 //!    a registration does not raise the price immediately. Instead the number of registrations per block and per
 //!    interval is limited.
-//! 3. Root accepts any hotkey while it has free slots. Once root is full, a new hotkey needs more root stake than the
-//!    weakest member. Root members normally lend their stake weight to the owner hotkeys of new subnets. If a third
-//!    party registers the hotkey, this lending is off until the hotkey's owner turns it on.
+//! 3. Root accepts any hotkey while it has free slots. Once root is full, a new hotkey replaces the member with the
+//!    least root stake, and must have more root stake than that member. Root members normally lend their stake weight
+//!    to the owner hotkeys of new subnets. If a third party registers the hotkey, this lending is off until the
+//!    hotkey's owner turns it on.
 //! 4. Proof of work requires the network parameter `pow_registration`. The subnet must also use the `interval` rule,
 //!    because only that rule adjusts the difficulty. The hotkey signs the call, and the call names the coldkey that
 //!    will own the hotkey. The call has no fee, because the hotkey may have no TAO.
@@ -24,7 +25,7 @@ use taonet_subnets::registration::historic;
 /// A proof of work.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Work {
-    /// The number of the block whose hash the work is based on.
+    /// The work is based on the hash of the block with this number.
     pub(super) number: u64,
     /// The nonce that was found.
     pub(super) nonce: u64,

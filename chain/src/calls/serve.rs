@@ -2,9 +2,9 @@
 //!
 //! Rules:
 //! 1. Only a hotkey that is registered on the subnet can publish. The hotkey itself signs the call.
-//! 2. Broadcast and loopback addresses are rejected. Only an axon can have the address 0, which means that the axon is
-//!    offline.
-//! 3. Axon and Prometheus have separate rate limits. The first publication of each is always allowed.
+//! 2. Broadcast and loopback addresses are rejected. The address 0 is allowed for axons only, and means that the axon
+//!    is offline.
+//! 3. Axon and Prometheus have separate rate limits. The limits do not apply to the first publication.
 //! 4. An invalid certificate is ignored, and the previous certificate stays.
 //!
 //! Deviation: development networks accept loopback addresses, because everything runs on one machine there.
@@ -27,7 +27,7 @@ struct Endpoint {
     may_be_zero: bool,
 }
 
-/// Publishes the axon of the hotkey `origin`, and the certificate of its key if there is one.
+/// Publishes the axon of the hotkey `origin`, and a TLS certificate if one is given.
 pub(super) fn serve_axon(
     state: &mut Overlay<'_>,
     now: u64,

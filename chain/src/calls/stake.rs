@@ -1,4 +1,4 @@
-//! Staking, unstaking, and burning and recycling stake (staking.md sections 3, 4, 6 and 9).
+//! Adding, removing, burning and recycling stake (staking.md sections 3, 4, 6 and 9).
 //!
 //! Rules:
 //! 1. A trade is simulated before anything moves. Its checks run in the same order as on the public network.
@@ -18,7 +18,8 @@ use taonet_subnets::pool::{MAX_INPUT_RATIO, Mechanism, swap_fee};
 pub(super) struct Limit {
     /// The price in RAO per whole alpha. For a move between subnets, it is `10^9 * origin_price / destination_price`.
     pub(super) price: u64,
-    /// If the whole amount cannot trade within the limit: whether to trade a part of it instead of failing.
+    /// Whether to trade a part of the amount if the whole amount would exceed the limit. If false, the call fails
+    /// instead.
     pub(super) allow_partial: bool,
 }
 
@@ -36,7 +37,7 @@ pub(super) fn market(state: &dyn StateRead, netuid: u16) -> (Pool, u16) {
     (pool, params::subnet(state, netuid).fee_rate)
 }
 
-/// Whether the input `amount` of a trade is more than the pool accepts in one trade.
+/// Whether `amount` is more than the pool accepts as the input of one trade.
 fn is_too_large(pool: &Pool, amount: u64, reserve: u64) -> bool {
     pool.mechanism == Mechanism::Dynamic && amount > reserve.saturating_mul(MAX_INPUT_RATIO)
 }
@@ -45,7 +46,7 @@ pub(super) fn min_stake(state: &dyn StateRead) -> Tao {
     Tao::new(params::network(state).min_stake)
 }
 
-/// The minimum amount that `add_stake` accepts on a subnet: the minimum stake plus the pool's fee on that amount.
+/// The minimum amount that `add_stake` accepts on a subnet: the minimum stake plus the pool's fee for staking it.
 pub fn least_stake(state: &dyn StateRead, netuid: u16) -> Tao {
     let (pool, fee_rate) = market(state, netuid);
     let min_stake = min_stake(state);
@@ -137,8 +138,8 @@ pub(super) fn remove_stake(
 
 /// Checks that the stake can be removed, and returns the amount that will be sold.
 ///
-/// Without a limit price, `amount` is capped at the current stake. With a limit price, two things differ (matches
-/// subtensor). An `amount` above the stake is an error, and the sale is allowed even if `subtoken_enabled` is off.
+/// Without a limit price, `amount` is capped at the current stake. With a limit price, an `amount` above the stake is
+/// an error, and the sale is allowed even if `subtoken_enabled` is off. Both differences match subtensor.
 fn check_remove(
     state: &dyn StateRead,
     now: u64,
@@ -195,9 +196,9 @@ pub(super) fn check_not_bound(state: &dyn StateRead, now: u64, position: &Positi
     ensure(!is_bound, CallError::StakeUnavailable)
 }
 
-/// Sells all stake of a coldkey with a hotkey, root included. Skips subnets that are not started, and subnets on which
-/// `check_unstake` fails. The whole call is reverted if a sale fails after passing that check, or if the total proceeds
-/// are below `min_received`.
+/// Sells everything that a coldkey has staked to a hotkey, including root stake. Skips subnets that are not started,
+/// and subnets on which `check_unstake` fails. The whole call is reverted if a sale fails after passing that check, or
+/// if the total proceeds are below `min_received`.
 pub(super) fn unstake_all(
     state: &mut Overlay<'_>,
     block: &BlockContext,
@@ -208,7 +209,7 @@ pub(super) fn unstake_all(
     leave(state, block, keys, netuids, min_received).map(|(_, events)| events)
 }
 
-/// Sells all stake of a coldkey with a hotkey on all subnets except root, and stakes the proceeds on root.
+/// Sells everything that a coldkey has staked to a hotkey, except root stake. Then stakes the proceeds on root.
 pub(super) fn unstake_all_alpha(
     state: &mut Overlay<'_>,
     block: &BlockContext,
@@ -286,8 +287,8 @@ pub(super) fn recycle_alpha(
     Ok(vec![Event::AlphaRecycled { coldkey, hotkey, amount, netuid }])
 }
 
-/// Checks and removes up to `amount` alpha from the stake, and returns the removed amount. Both burning and recycling
-/// use this function.
+/// Removes up to `amount` alpha from the stake, and returns the removed amount. This function holds the checks that
+/// burning and recycling share.
 fn destroy(state: &mut Overlay<'_>, now: u64, position: Position, amount: Alpha) -> Result<Alpha, CallError> {
     let Position { coldkey, hotkey, netuid } = position;
     ensure(subnets::exists(state, netuid), CallError::SubnetNotExists)?;
@@ -318,7 +319,7 @@ fn clear_if_small(state: &mut Overlay<'_>, block: &BlockContext, position: Posit
     paid.ok().map(|(_, removed)| removed)
 }
 
-/// Sells all nominations below the minimum, in the order of hotkey, coldkey and subnet. This runs when the minimum is
+/// Sells all nominations below the minimum, ordered by hotkey, then coldkey, then subnet. This runs when the minimum is
 /// raised.
 pub(super) fn clear_all_small(state: &mut Overlay<'_>, block: &BlockContext) -> Vec<Event> {
     let shares = stakes::shares_after(state, None, usize::MAX).into_iter();

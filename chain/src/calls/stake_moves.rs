@@ -5,7 +5,7 @@
 //! 2. Within a subnet nothing is traded: the alpha moves directly, and must be worth at least the minimum stake.
 //! 3. Between subnets the alpha is sold at the origin, and the TAO buys alpha at the destination. The pool fee is paid
 //!    once: at the origin, or at the destination if the origin is root. If the sale brings less than the minimum stake,
-//!    the TAO is not staked again, and goes to the free balance.
+//!    the TAO goes to the free balance instead of being staked again.
 //! 4. A transfer to another coldkey needs `transfers_enabled` on both subnets. Locked stake cannot leave its subnet. If
 //!    locked stake goes to another coldkey on the same subnet, the lock moves with it.
 
@@ -40,7 +40,7 @@ impl Move {
         self.from.netuid == self.to.netuid
     }
 
-    /// The event of the move, after stake worth `tao` has moved.
+    /// The event that reports the move. `tao` is the value of the moved stake.
     fn event(&self, tao: Tao) -> Event {
         let Position { coldkey, hotkey, netuid: origin_netuid } = self.from;
         let destination_netuid = self.to.netuid;
@@ -146,7 +146,7 @@ fn within_subnet(
     Ok((tao, amount, vec![removed, added]))
 }
 
-/// Sells at the origin and buys at the destination; returns the TAO of the sale, the bought alpha, and the events.
+/// Sells at the origin and buys at the destination. Returns the sale's proceeds, the bought alpha, and the events.
 fn across_subnets(
     state: &mut Overlay<'_>,
     block: &BlockContext,

@@ -5,12 +5,12 @@
 //!    `coldkey_swap_delay` blocks later. After another `coldkey_swap_reannounce_delay` blocks, the coldkey can replace
 //!    or withdraw the announcement. Only the first announcement costs `key_swap_cost`.
 //! 2. Normally the successor must be unused: it has never staked, and is not a hotkey. An attacker could exploit this
-//!    to block the swap, for example by transferring stake to the successor. So a used successor is allowed if it has
-//!    called `accept_coldkey_swap`, or if it accepts locked stake from everybody.
+//!    to block the swap, for example by transferring stake to the successor. To defeat this attack, a used successor
+//!    can agree to the swap. It either calls `accept_coldkey_swap`, or opts in to receiving locked stake.
 //!
-//!    A swap also adds hotkeys to the successor's list of hotkeys, whose length is limited. An attacker could fill that
+//!    Each coldkey has a bounded list of hotkeys, and a swap adds to the successor's list. An attacker could fill that
 //!    list by swapping their own coldkey to the same successor. So a swap can fill at most half of the list, unless the
-//!    successor has accepted the swap.
+//!    successor has called `accept_coldkey_swap`.
 //! 3. Everything moves to the successor: identity, subnets, stakes with their root dividends, hotkeys, locks, and
 //!    finally the balance. A successor that is already in use keeps its settings. The old coldkey's guard (its daily
 //!    spending limit) is removed, and does not pass to the successor.
@@ -18,11 +18,11 @@
 //!    coldkey, because additional stakes could make the swap too large.
 //! 5. If a coldkey is stolen, its owner can still sign with it to dispute the thief's announcement. Then nothing moves
 //!    until governance resets the coldkey. Governance can also swap directly.
-//! 6. A coldkey is *frozen* after a dispute (rule 5) or after `freeze_coldkey`. An attacker must not be able to stop
-//!    governance from swapping a frozen coldkey, so in this case the successor may be in use. The same applies to every
-//!    swap that the token holders decide by vote. If moving all stakes of a frozen coldkey costs more than half a
-//!    block, only the oldest stakes move. The coldkey keeps the other stakes and stays frozen, and governance can
-//!    repeat the swap.
+//! 6. A coldkey is *frozen* after a dispute (rule 5) or after `freeze_coldkey`. When governance swaps a frozen coldkey,
+//!    a used successor is always allowed. Otherwise an attacker could block this rescue as in rule 2. Swaps that the
+//!    token holders decide by vote have the same exemption. If moving all stakes of a frozen coldkey would exceed half
+//!    of a block's cost limit, only the oldest stakes move. The coldkey keeps the other stakes and stays frozen, and
+//!    governance can repeat the swap.
 
 use super::{CostMeter, prelude::*, swap_hotkey::pay};
 use crate::ledger::{
@@ -35,8 +35,8 @@ use crate::ledger::{
 /// The cost of moving one stake (a share in a hotkey's pool on one subnet) to another coldkey.
 const PER_SHARE: u64 = 20;
 
-/// The cost of moving one *watermark*. A watermark records how much of one subnet's root dividends a staker can no
-/// longer claim.
+/// The cost of moving one *watermark*. A watermark is the part of a subnet's root dividends that a staker cannot claim,
+/// for example because it is already paid.
 const PER_WATERMARK: u64 = 10;
 
 /// Adds the cost of moving a coldkey's stakes to `meter`.
@@ -59,8 +59,8 @@ fn count_hotkey(state: &dyn StateRead, old: &AccountId, hotkey: &AccountId, mete
     meter.add(PER_WATERMARK, rates.iter().filter(has_watermark));
 }
 
-/// Splits a coldkey's hotkeys into two lists. The stakes with the first list move in this swap, and the stakes with the
-/// second list stay (rule 6).
+/// Splits a coldkey's hotkeys into two lists. This swap moves the stakes of the hotkeys in the first list. The stakes
+/// of the other hotkeys stay (rule 6).
 fn split_hotkeys(state: &dyn StateRead, old: &AccountId) -> (Vec<AccountId>, Vec<AccountId>) {
     let (is_frozen, half) = (swaps::is_frozen(state, old), params::settings(state).limits.block_cost / 2);
     let mut meter = CostMeter::new(half);
@@ -218,9 +218,9 @@ pub(super) fn dispute(state: &mut Overlay<'_>, now: u64, origin: &AccountId) -> 
     Ok(vec![Event::ColdkeySwapDisputed { coldkey: *origin }])
 }
 
-/// Freezes a coldkey, and undoes what a thief may have done with it. Takes back its votes, removes its rescuer (the
-/// second key that can freeze it), and cancels any pending increase of its spending limit. The owner could not do this
-/// afterwards, because a frozen coldkey cannot make calls.
+/// Freezes a coldkey, and undoes what a thief may have done with it. The coldkey loses its votes and its rescuer (a
+/// second key that can freeze it). Any pending increase of its spending limit is cancelled. The owner could not make
+/// these changes afterwards, because a frozen coldkey cannot make calls.
 pub(super) fn set_disputed(state: &mut Overlay<'_>, now: u64, coldkey: &AccountId, pending: Announcement) {
     swaps::set_announcement(state, coldkey, Some(&Announcement { disputed: true, ..pending }));
     proposals::take_back_votes(state, coldkey);

@@ -4,21 +4,21 @@
 //! 1. The new hotkey takes over the old hotkey's slot (UID). It also gets the published addresses, weight commits,
 //!    child and parent links, takes, locks and stake. If the old hotkey was a subnet's owner hotkey or a miner's
 //!    auto-stake hotkey, the new hotkey takes over that role.
-//! 2. On root, the new hotkey also gets the unclaimed root dividends. It must not have root dividends of its own. If
-//!    root stake moves, the old hotkey stops being a candidate for authority. The candidacy does not move, because the
-//!    candidate's node still signs with the old key. If the old hotkey is jailed, the new hotkey is jailed too. Stake
-//!    that can be slashed cannot move.
+//! 2. On root, the new hotkey also gets the unclaimed root dividends. The swap fails if the new hotkey already has root
+//!    dividends. If root stake moves, the old hotkey stops being a candidate for authority. The candidacy does not
+//!    move, because the candidate's node still signs with the old key. If the old hotkey is jailed, the new hotkey is
+//!    jailed too. The swap fails if it would move stake that can still be slashed.
 //! 3. In a swap on all subnets, the old hotkey's owner and delegate take also move to the new hotkey.
 //! 4. With `keep_stake`, stake and dividends stay with the old hotkey. The old hotkey then keeps its owner, because
 //!    nobody can unstake from a hotkey without an owner.
 //! 5. A swap never raises the take that the stakers pay.
 //! 6. Strangers must not be able to block a swap. They can register any hotkey on root, stake to it, and lock stake for
-//!    it. So a swap tolerates an unwanted slot on root, and a swap with `keep_stake` always fits into a block. If such
-//!    a swap has too many locks or links to move, it moves them subnet by subnet, starting at the lowest netuid. The
-//!    rest stay with the old hotkey.
+//!    it. So a swap succeeds even if a stranger has registered the new hotkey on root. Also, a swap with `keep_stake`
+//!    always fits into a block. If there are too many locks or links, such a swap moves only those on the lowest
+//!    netuids. The rest stay with the old hotkey.
 //! 7. Each staker has a bounded list of the hotkeys that it stakes to. Swaps must not fill that list. In a swap on all
-//!    subnets, the new hotkey replaces the old hotkey in that list. In a swap on one subnet, a staker whose list is
-//!    already at least half full keeps its stake with the old hotkey.
+//!    subnets, the new hotkey replaces the old hotkey in that list. A swap on one subnet adds the new hotkey to the
+//!    list. If a staker's list is already at least half full, its stake stays with the old hotkey instead.
 
 use super::{CostMeter, FEW_HOTKEYS, prelude::*};
 use crate::call::HOTKEY_SWAP_COST;
@@ -28,15 +28,15 @@ use std::collections::BTreeSet;
 /// hotkeys.
 const PER_STAKE: u64 = 30;
 
-/// The cost of moving or raising one *watermark*. A watermark records how much of one subnet's root dividends a staker
-/// can no longer claim.
+/// The cost of moving or raising one *watermark*. A watermark is the part of a subnet's root dividends that a staker
+/// cannot claim, for example because it is already paid.
 const PER_WATERMARK: u64 = 11;
 
 /// The cost of moving a lock and updating the index of locks by hotkey.
 const PER_LOCK: u64 = 20;
 
-/// The cost of moving a lock on root. Locks on root are voting power, so the old lock must first be saved for the
-/// governance proposals that are still open.
+/// The cost of moving a lock on root. Locks on root give voting power. Open governance proposals still count the old
+/// lock, so a copy of it must be saved first.
 const PER_ROOT_LOCK: u64 = 50;
 
 /// The cost of checking, for one neuron, whether its auto-stake hotkey is the swapped hotkey.
@@ -70,15 +70,15 @@ impl Swap<'_> {
     }
 }
 
-/// What stays with the old hotkey (rule 6). Locks stay on all subnets whose netuid is at least `locks`. Links to
-/// parents and children stay on all subnets whose netuid is at least `links`. `None` means that all of them move.
+/// What stays with the old hotkey (rule 6). `locks` is the first netuid from which locks no longer move. `links` is the
+/// first netuid from which links to parents and children no longer move. `None` means that nothing stays.
 #[derive(Clone, Copy, Default)]
 struct Staying {
     locks: Option<u16>,
     links: Option<u16>,
 }
 
-/// Charges `meter` for the state entries that a swap moves. A swap that would fail adds nothing.
+/// Charges `meter` for the state entries that a swap moves. Charges nothing if the swap would fail.
 pub(super) fn count(
     state: &dyn StateRead,
     now: u64,
@@ -247,9 +247,9 @@ fn swap_on(
     if neurons::uid(state, netuid, new).is_none() {
         neurons::rename(state, netuid, old, new);
     } else {
-        // Both hotkeys have a slot on root, and each keeps its slot. `check` allows this only if the new hotkey does
-        // not lend to new subnets, as happens when a stranger registers it. Now that the owner uses the hotkey, lending
-        // is turned on.
+        // Both hotkeys have a slot on root, and each keeps its slot. When a stranger registers a hotkey on root, that
+        // hotkey does not lend its stake weight to new subnets. `check` accepts a registered new hotkey only in that
+        // state. The owner now uses the hotkey, so lending is turned on.
         children::set_lends_to_new_subnets(state, new, true);
     }
     identities::rename(state, netuid, old, new);

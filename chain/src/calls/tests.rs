@@ -1,10 +1,10 @@
 //! Tests of calls: their effects, and their errors. The errors must occur in the same order as on the public network.
 //!
 //! This file tests the table of errors, and the calls that `dispatch.rs` executes itself: transfers, batches and
-//! development calls. Each module tests one family of the other calls.
+//! development calls. The submodules test the other calls, one family each.
 //!
-//! The rows passed to `check_errors` follow the order of the call's checks. Each row passes the checks that the earlier
-//! rows fail.
+//! The rows passed to `check_errors` follow the order of the call's checks. So each row gets further through the checks
+//! than the rows before it.
 
 mod channels;
 mod dissolve;
@@ -64,8 +64,8 @@ fn price_paid(uri: &str, amount: &str) -> Event {
     Event::PricePaid { who: account(uri), amount: amount.parse().expect("an amount") }
 }
 
-/// One call of each kind. Each call is decoded from its number followed by zeros, which gives empty lists, empty
-/// strings and keyless accounts.
+/// One call of each kind. Each call is decoded from its number followed by zeros. So its lists and strings are empty,
+/// and its accounts are all zeros.
 fn one_of_each() -> Vec<Call> {
     let sample = |number: u8| {
         let mut bytes = vec![0; 4_096];
@@ -102,7 +102,7 @@ fn errors() {
         1,
         vec![
             ("above the balance", |_| {}, "//Bob", pay("//Eve", u64::MAX), CallError::InsufficientBalance),
-            ("nothing to pay with", |_| {}, "//nobody", pay("//Eve", 1), CallError::InsufficientBalance),
+            ("the sender has no TAO", |_| {}, "//nobody", pay("//Eve", 1), CallError::InsufficientBalance),
             ("too little to open an account", |_| {}, "//Bob", pay("//new", 499), CallError::BelowMinimum),
         ],
     );
@@ -117,7 +117,8 @@ fn amounts_at_the_edge() {
     assert!(call(&mut state, 1, "//nobody", &pay("//new", 0)).is_ok());
     assert!(call(&mut state, 1, "//Bob", &pay("//Bob", 7)).is_ok());
     assert_eq!(accounts::balance(&state, &account("//Bob")), all);
-    // First transfer the existential deposit. Then transfer everything but dust, which is destroyed with the account.
+    // First transfer the existential deposit. Then transfer all but 499 RAO. That remainder is below the deposit, so it
+    // is destroyed with the account.
     assert!(call(&mut state, 1, "//Bob", &pay("//new", 500)).is_ok());
     let issued = issuance::issuance(&state).total;
     assert!(call(&mut state, 1, "//Bob", &pay("//new", all.units() - 500 - 499)).is_ok());
@@ -191,11 +192,11 @@ fn development_calls_cannot_be_nested() {
     assert_eq!(Inner::new(outer.clone()), None);
     assert_eq!(Inner::new(Call::DevFund { account, amount: Tao::new(1) }), None);
     // The first 33 bytes are the call's number and its account. Repeating them encodes 30,000 nested calls.
-    let head = borsh::to_vec(&outer).expect("memory does not fail")[..33].to_vec();
+    let head = borsh::to_vec(&outer).expect("encoding succeeds")[..33].to_vec();
     let deep = head.repeat(30_000);
     assert!(borsh::from_slice::<Call>(&deep).is_err());
-    let bytes = borsh::to_vec(&outer).expect("memory does not fail");
-    assert_eq!(borsh::from_slice::<Call>(&bytes).expect("just written"), outer);
+    let bytes = borsh::to_vec(&outer).expect("encoding succeeds");
+    assert_eq!(borsh::from_slice::<Call>(&bytes).expect("decoding succeeds"), outer);
 }
 
 #[test]
@@ -253,7 +254,7 @@ fn errors_of_development_calls() {
             CallError::CannotUseSystemAccount,
         ),
         (
-            "the inner error",
+            "the inner call fails",
             |_| {},
             NOBODY,
             as_account("//Two", pay(NOBODY, u64::MAX)),
@@ -267,13 +268,13 @@ fn errors_of_development_calls() {
             CallError::InvalidValue,
         ),
         ("no such subnet", |_| {}, NOBODY, dev_set(Some(77), "tempo", 50), CallError::SubnetDoesNotExist),
-        ("built in", |_| {}, NOBODY, dev_set(None, "existential_deposit", 500), CallError::CallDisabled),
+        ("a constant", |_| {}, NOBODY, dev_set(None, "existential_deposit", 500), CallError::CallDisabled),
         (
             "out of range",
             |_| {},
             NOBODY,
             dev_set(Some(1), "tempo", -1),
-            Param::by_name("tempo").expect("one").error,
+            Param::by_name("tempo").expect("a parameter").error,
         ),
     ];
     check_errors(5, rows);
@@ -284,7 +285,7 @@ fn funding_raises_the_issuance() {
     let base = dev_state();
     let mut state = Overlay::new(&base);
     let before = issuance::issuance(&state).total;
-    let events = call(&mut state, 1, NOBODY, &fund(NOBODY, 7_000)).expect("funds");
+    let events = call(&mut state, 1, NOBODY, &fund(NOBODY, 7_000)).expect("the call succeeds");
     assert_eq!(events, [Event::Funded { account: account(NOBODY), amount: Tao::new(7_000) }]);
     assert_eq!(accounts::balance(&state, &account(NOBODY)), Tao::new(7_000));
     assert_eq!(issuance::issuance(&state).total, before.saturating_add(Tao::new(7_000)));
@@ -329,7 +330,7 @@ fn anybody_sets_every_parameter_that_is_not_built_in_at_any_time() {
 fn a_new_tempo_starts_a_new_cycle() {
     let base = reluctant();
     let mut state = Overlay::new(&base);
-    call(&mut state, 19, NOBODY, &dev_set(Some(1), "tempo", 7)).expect("sets");
+    call(&mut state, 19, NOBODY, &dev_set(Some(1), "tempo", 7)).expect("the call succeeds");
     assert_eq!(params::subnet(&state, 1).tempo, 7);
     assert_eq!(subnets::state_of(&state, 1).expect("subnet 1").clock.last_epoch_block, 19);
 }
@@ -339,13 +340,13 @@ fn events_name_the_impersonated_account() {
     let base = dev_state();
     let mut state = Overlay::new(&base);
     let before = accounts::balance(&state, &account("//Bob"));
-    let events = call(&mut state, 1, NOBODY, &as_account("//Bob", pay(NOBODY, 5_000))).expect("pays");
+    let events = call(&mut state, 1, NOBODY, &as_account("//Bob", pay(NOBODY, 5_000))).expect("works");
     let paid = Event::Transfer { from: account("//Bob"), to: account(NOBODY), amount: Tao::new(5_000) };
     assert_eq!(events, [paid]);
     assert_eq!(accounts::balance(&state, &account("//Bob")), before.saturating_sub(Tao::new(5_000)));
     let take_over = Call::SetAuthorities { authorities: Vec::new() };
     let refused = call(&mut state, 1, NOBODY, &as_account("//Alice", take_over));
-    assert_eq!(refused, Err(CallError::InvalidAuthorities), "the origin check passes, the list check fails");
+    assert_eq!(refused, Err(CallError::InvalidAuthorities), "only the empty list is wrong");
 }
 
 #[test]
@@ -370,7 +371,7 @@ fn other_networks_refuse_development_calls() {
         let refusal = Err(InvalidTransaction::Call(CallError::NotADevelopmentNetwork));
         assert_eq!(admit(&chain.state, 1, &transaction), refusal);
         let (block, _) = chain.produce(vec![transaction]);
-        assert_eq!(block.transactions, [], "a builder leaves it out");
+        assert_eq!(block.transactions, [], "the block must not include the transaction");
         let dispatched = call(&mut Overlay::new(&chain.state), 1, "//Alice", &development);
         assert_eq!(dispatched, Err(CallError::NotADevelopmentNetwork));
     }
@@ -392,8 +393,8 @@ fn every_error_has_a_unique_name_and_number_and_a_remedy() {
         assert_eq!(CallError::from_number(error.number()), Some(error));
         assert_eq!(CallError::ALL.iter().find(|other| other.name() == error.name()), Some(&error));
         assert!(error.sentence().ends_with('.') && error.remedy().ends_with('.'), "{error:?}");
-        let bytes = borsh::to_vec(&error).expect("memory does not fail");
-        assert_eq!(borsh::from_slice::<CallError>(&bytes).expect("just written"), error);
+        let bytes = borsh::to_vec(&error).expect("encoding succeeds");
+        assert_eq!(borsh::from_slice::<CallError>(&bytes).expect("decoding succeeds"), error);
     }
     assert_eq!(CallError::from_number(0), None);
     assert!(borsh::from_slice::<CallError>(&[0, 0]).is_err());

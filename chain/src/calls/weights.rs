@@ -5,14 +5,14 @@
 //!    submitted order, zeros included.
 //! 2. A neuron that sets only a weight for itself needs neither a permit nor a minimum number of entries.
 //!
-//! Rules for commit-reveal, which hides weights until they are too old to be worth copying:
-//! 3. The block of a commit is stored as the neuron's last update, because the validator chose its weights at that
-//!    time. A reveal does not change the last update.
-//! 4. A commit can be revealed exactly `reveal_period` epochs later. A reveal removes all older commits of its hotkey;
-//!    a batch reveal removes only the commits that it reveals.
+//! Rules for commit-reveal, which hides weights until copying them is no longer useful:
+//! 3. A commit sets the neuron's `last_update` to the current block, because that is when the validator chose its
+//!    weights. A reveal does not change `last_update`.
+//! 4. A commit can be revealed exactly `reveal_period` epochs later. A single reveal also removes the hotkey's older
+//!    commits. A batch reveal removes only the commits that it reveals.
 //! 5. Revealed weights must pass the same checks as weights that are set openly. Only the rate limit is skipped,
 //!    because it was checked at the time of the commit.
-//! 6. This file only stores timelocked commits. The per-block logic in `step` decrypts them later.
+//! 6. This module stores timelocked commits but does not decrypt them. The per-block logic in `step` does that later.
 //!
 //! Deviation: if `set_weights` names root or a subnet that does not exist, the error reports the invalid subnet instead
 //! of "commit-reveal is enabled". Commits on root are rejected. Root has no epochs, so a commit there would never be
@@ -62,7 +62,7 @@ pub(super) fn set_weights(
     set_checked_weights(state, now, origin, mechanism, submission)
 }
 
-/// Checks and stores weights, set openly or by a reveal.
+/// Checks and stores weights. They come either from `set_weights` or from a reveal.
 pub(crate) fn set_checked_weights(
     state: &mut Overlay<'_>,
     now: u64,
@@ -155,20 +155,20 @@ pub(super) fn commit(
     Ok(vec![Event::WeightsCommitted { hotkey: *origin, netuid, mechanism: number, hash: *hash }])
 }
 
-/// The maximum number of timelocked commits per mechanism and epoch. It allows each of 256 neurons its maximum number
-/// of commits.
+/// The maximum number of timelocked commits per mechanism and epoch. It is enough for 256 neurons with
+/// `MAX_OPEN_COMMITS` commits each.
 const MAX_TIMELOCKED: usize = 256 * MAX_OPEN_COMMITS;
 
 /// A timelocked commit.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Sealed<'s> {
     pub(super) bytes: &'s [u8],
-    /// The first round of the beacon that can open it.
+    /// The round of the timelock beacon from which the commit can be decrypted.
     pub(super) round: u64,
     pub(super) version: u16,
 }
 
-/// Commits the hotkey `origin` to sealed weights.
+/// Commits the hotkey `origin` to encrypted weights.
 pub(super) fn commit_timelocked(
     state: &mut Overlay<'_>,
     now: u64,
@@ -182,7 +182,7 @@ pub(super) fn commit_timelocked(
     let epoch = commits::now_epoch(state, netuid, now);
     let all = commits::timelocked(state, index, epoch);
     let own = all.iter().filter(|one| one.hotkey == *origin).count();
-    // A commit stays when its hotkey is deregistered, so the number of slots does not limit the number of commits.
+    // The total needs its own limit: commits of deregistered hotkeys stay, so more than 256 hotkeys can have commits.
     let has_room = own < MAX_OPEN_COMMITS && all.len() < MAX_TIMELOCKED;
     ensure(has_room, CallError::TooManyUnrevealedCommits)?;
     commits::push_timelocked(state, (index, epoch), origin, (now, round), bytes);

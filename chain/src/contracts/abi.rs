@@ -10,7 +10,7 @@ use taonet_subnets::amount::{Alpha, Tao};
 /// The selector of `Error(string)`.
 const ERROR: [u8; 4] = [0x08, 0xc3, 0x79, 0xa0];
 
-/// The maximum number of characters of a revert reason that an event keeps.
+/// An event keeps at most this many characters of a revert reason.
 const MAX_REASON: usize = 256;
 
 /// The arguments of a function.

@@ -5,8 +5,8 @@
 //!    reverting a frame also reverts the changes and events of the precompiles that the frame called.
 //! 2. The engine neither creates nor destroys TAO. Fees are charged outside the engine. If a contract self-destructs
 //!    and names itself as the beneficiary, its TAO stays in its account.
-//! 3. The *ledger precompiles* give contracts access to staking and other native calls. TAO that is sent to one of them
-//!    stays with the caller, unless the precompile transfers it.
+//! 3. The *ledger precompiles* give contracts access to staking and other native calls. If a caller attaches TAO to
+//!    such a call, the caller keeps that TAO unless the precompile itself transfers it.
 
 use super::{Environment, wei};
 use crate::{
@@ -103,7 +103,8 @@ impl Rules {
     }
 }
 
-/// The keys of data that lasts for one transaction. A reverted frame undoes its changes to this data.
+/// A key for temporary data, which is discarded after the transaction. Reverting a frame undoes its changes to this
+/// data.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Temporary {
     Warm(H160, Option<H256>),
@@ -123,7 +124,7 @@ struct Frame {
 pub(super) struct Backend<'a, 'b> {
     pub(super) state: &'a mut Overlay<'b>,
     pub(super) environment: Environment,
-    /// Why the ledger refused the last transfer that failed.
+    /// The ledger's error for the most recent failed transfer.
     pub(super) refusal: Option<CallError>,
     /// The sender of the message. This field is set only while the engine starts. The engine rejects a sender that has
     /// code, so `code_size` reports 0 for this address. This lets a simulation use a contract as the sender.
@@ -133,7 +134,7 @@ pub(super) struct Backend<'a, 'b> {
     frames: Vec<Frame>,
     temporary: BTreeMap<Temporary, H256>,
     journal: Vec<(Temporary, Option<H256>)>,
-    /// The values from before the transaction of all storage words that it has written.
+    /// For each storage word that the transaction has written, the word's value before the transaction.
     original: BTreeMap<(H160, H256), H256>,
 }
 
@@ -317,7 +318,8 @@ impl RuntimeBackend for Backend<'_, '_> {
         self.events.push(Event::ContractCreated { address, account: address.account() });
         Ok(())
     }
-    /// Does nothing, like `withdrawal`. The engine calls these two only for fees, which are charged elsewhere (rule 2).
+    /// Does nothing, like `withdrawal`. The engine calls both methods only for fees, which are charged elsewhere (rule
+    /// 2).
     fn deposit(&mut self, _: H160, _: U256) {}
     fn withdrawal(&mut self, _: H160, _: U256) -> Result<(), ExitError> {
         Ok(())

@@ -1,13 +1,13 @@
 //! Runs a message in the engine (the crate `evm`), and counts its gas.
 //!
 //! Rules:
-//! 1. An instruction costs the same gas as on Ethereum. Instructions that are slow for their gas on this chain also pay
-//!    a surcharge ([`extra_gas`]).
-//! 2. Clearing storage refunds no gas, because it does not make the block faster.
+//! 1. An instruction costs the same gas as on Ethereum. Some instructions take longer on this chain than that gas pays
+//!    for, so they have a surcharge ([`extra_gas`]).
+//! 2. Clearing storage refunds no gas, because it does not reduce the block's execution time.
 //! 3. Each byte of a message, and each byte of its logs, costs at least as much as a byte of a native transaction.
 //! 4. Frames are on the heap, so no contract can overflow the stack of a node.
-//! 5. Short state values are cached while a message runs. A warm read costs too little gas to pay for a database
-//!    access.
+//! 5. Short state values are cached while a message runs. Ethereum charges very little gas for a repeated ("warm")
+//!    read, too little to pay for a database access.
 
 use super::{
     Environment, Execution,
@@ -176,8 +176,8 @@ pub fn run_with_rules(
     }
 }
 
-/// Pays for storing a new contract's code out of the reservoir ([`Rules::reservoir`]). Call this after the constructor
-/// has returned. Returns the part of the price that the reservoir did not cover.
+/// Uses gas from the reservoir ([`Rules::reservoir`]) to pay for storing a new contract's code. Call this after the
+/// constructor has returned. Returns the part of the price that the reservoir did not cover.
 ///
 /// The gas from the reservoir is added to the constructor's frame. The engine then either charges the whole price, or
 /// fails and consumes all gas of the frame. In both cases the added gas is used up, and cannot reach the caller.
@@ -205,9 +205,9 @@ where
         >,
 {
     let end = |frame: I::Interpreter, result| {
-        // After a fatal error, the engine would abort all calling frames too. A callee must not have that power, yet it
-        // can cause a fatal error by creating code of an impossible length. So a fatal error is treated as running out
-        // of gas.
+        // After a fatal error, the engine would abort all calling frames too. A callee can cause a fatal error on
+        // purpose, by creating code of an impossible length. To keep it from aborting its callers, a fatal error is
+        // treated as running out of gas.
         let result =
             if let Err(ExitError::Fatal(_)) = result { Err(ExitException::OutOfGas.into()) } else { result };
         let (state, retval) = frame.deconstruct();
@@ -262,8 +262,9 @@ impl Etable<Backend<'_, '_>> for Instructions {
             return Control::Exit(result);
         }
         if before_store.is_some_and(|gas| gas - machine.state.gasometer.gas64() > GAS_PER_NEW_WORD) {
-            // The extra gas of a new storage word is refunded from the reservoir. The engine's only way to add gas to a
-            // frame is to merge in a callee's unused gas. So the refund is passed as the gasometer of a pretend callee.
+            // The extra gas of a new storage word is refunded from the reservoir. The engine can add gas to a frame
+            // only by merging in a callee's unused gas. So this code creates a gasometer that holds the refund, and
+            // merges it as if a callee had returned.
             let repaid = GasometerState::new(backend.take_from_reservoir(GAS_PER_NEW_WORD), false);
             machine.state.gasometer.merge(repaid, MergeStrategy::Revert);
         }
@@ -276,7 +277,8 @@ impl Etable<Backend<'_, '_>> for Instructions {
     }
 }
 
-/// The surcharge on Ethereum's gas for an instruction. `cargo bench --bench calls` measures whether it is enough.
+/// The gas that an instruction costs in addition to its Ethereum price. `cargo bench --bench calls` measures whether it
+/// is enough.
 fn extra_gas(machine: &Machine<'_>, backend: &Backend<'_, '_>, opcode: Opcode) -> u64 {
     let operand = |index| machine.stack.peek(index).unwrap_or_default();
     let length = |index| u64::from(operand(index).try_into().unwrap_or(u32::MAX));
@@ -290,7 +292,7 @@ fn extra_gas(machine: &Machine<'_>, backend: &Backend<'_, '_>, opcode: Opcode) -
         Opcode::ADDMOD | Opcode::MULMOD => 25,
         Opcode::SHA3 => 50 + length(1) / 4,
         Opcode::LOG0 | Opcode::LOG1 | Opcode::LOG2 | Opcode::LOG3 | Opcode::LOG4 => 5 * length(1),
-        // These read the state, even for a warm address.
+        // These instructions read the state, even for a warm address.
         Opcode::SLOAD | Opcode::EXTCODESIZE => 50,
         Opcode::BALANCE | Opcode::SELFBALANCE | Opcode::BLOCKHASH => 100,
         Opcode::EXTCODEHASH | Opcode::SSTORE => 200,
@@ -313,8 +315,8 @@ fn prepare(machine: &mut Machine<'_>, rules: &Rules, opcode: Opcode) -> Result<(
                 machine.state.gasometer.record_gas64(5)?;
             }
         }
-        // The engine sizes the memory differently from Ethereum in these two instructions. Without the corrections, a
-        // later `MSIZE` would return a wrong value.
+        // For these two instructions, the engine does not grow the memory exactly as Ethereum does. Without the
+        // corrections, a later `MSIZE` would return a wrong value.
         Opcode::CODECOPY => machine.memory.resize_offset(machine.stack.peek(0)?, machine.stack.peek(2)?)?,
         Opcode::CREATE2 if machine.stack.peek(2)?.is_zero() => machine.stack.set(1, U256::zero())?,
         _ => {}

@@ -1,16 +1,17 @@
-//! Precompiles: Ethereum's first four, and the *ledger precompiles*, which give contracts access to the ledger. The
-//! ledger precompiles have the same addresses and function signatures as on the public network.
+//! Precompiled contracts. This chain has Ethereum's first four precompiles. It also has *ledger precompiles*, which
+//! give contracts access to the ledger. The ledger precompiles have the same addresses and function signatures as on
+//! the public network.
 //!
 //! Rules:
 //! 1. A function that changes the ledger dispatches a native [`Call`], with its direct caller as the origin. It rejects
 //!    `STATICCALL`, which must not change state. It also rejects `DELEGATECALL`, which would let a contract act in the
-//!    name of whoever called that contract.
+//!    name of its own caller.
 //! 2. Such a function first charges gas for the native call and for the state entries that the call touches. A function
 //!    that only reads charges gas for each read, and stops reading when the gas runs out.
 //! 3. An error of the ledger becomes a revert, whose text is the error's name, message and remedy.
 //! 4. Ethereum and the public network have precompiles that this chain does not implement. Calling such a precompile
-//!    reverts. If the call instead succeeded with empty output, a caller of a proof verifier could mistake that for a
-//!    valid proof.
+//!    reverts. Succeeding with empty output would be dangerous: a contract that calls a missing proof verifier could
+//!    conclude that the proof is valid.
 
 use super::{
     abi::{self, Arguments, Output},
@@ -43,11 +44,11 @@ use taonet_subnets::{
     pool::{DEFAULT_BUY_LIMIT, DEFAULT_SELL_LIMIT, Pool},
 };
 
-/// The base gas of every call to a ledger precompile. The bytes of a value can be charged only after the value has been
-/// read. So a caller can run out of gas with one read unpaid, and the base gas covers that read.
+/// The base gas of every call to a ledger precompile. The gas for reading a value depends on its length, so it is
+/// charged after the read. If the caller runs out of gas at that point, the base gas covers the unpaid read.
 const BASE_GAS: u64 = 1_000;
 
-/// The fixed gas of reading a value. The value's bytes cost extra.
+/// The fixed gas for reading a value. Each byte of the value adds to this.
 const READ_GAS: u64 = 100;
 
 /// The gas of starting a scan. It is high because the database also has to skip deleted entries.
@@ -64,7 +65,7 @@ const VERIFY_GAS: u64 = 5_000;
 /// the largest number of deleted entries that a node keeps.
 const LIST_GAS: u64 = 1_000_000;
 
-/// The functions by address and selector.
+/// The functions, indexed by address and selector.
 static SELECTORS: LazyLock<BTreeMap<(u16, [u8; 4]), Body>> = LazyLock::new(|| {
     let entry = |&(address, signature, body): &(u16, &str, Body)| {
         let [a, b, c, d, ..] = keccak(signature.as_bytes()).0;
@@ -149,8 +150,8 @@ fn call(
     }
 }
 
-/// A state whose reads cost gas. When the gas has run out, the state appears empty, and the precompile discards its
-/// result.
+/// A view of the state that charges gas for each read. When the gas has run out, the state appears empty, and the
+/// precompile discards its result.
 pub(super) struct Metered<'a> {
     state: &'a dyn StateRead,
     used: Cell<u64>,
@@ -333,7 +334,7 @@ functions! { state, value;
             => state.pay(LIST_GAS).map(|()| Vec::from_iter(stakes::holders(state, netuid, &hotkey)))?;
         read "getNominatorMinRequiredStake()" () => params::network(state).min_nomination();
     }
-    // Pools. A price is in wei for a whole alpha.
+    // Pools. Prices are in wei per whole alpha.
     0x808 {
         read "getAlphaPrice(uint16)" (netuid) => in_wei(subnet(state, netuid).pool.price());
         read "getMovingAlphaPrice(uint16)" (netuid) => in_wei(moving_price(state, netuid));

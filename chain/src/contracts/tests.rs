@@ -1,7 +1,7 @@
 //! Calls every function of the ledger's precompiles through the EVM.
 //!
 //! A getter must return the same value as [`query`] or the native call. Any other function must change the ledger
-//! exactly as its native call does. A function without such a check fails the test.
+//! exactly as its native call does. The test fails if any function is left unchecked.
 
 use super::{
     Address, Environment, Execution, Message,
@@ -211,7 +211,7 @@ fn metagraph(world: &mut World) {
         for (uid, expected) in (0..).zip(&column) {
             world.reads(&format!("get{name}(uint16,uint16)"), &[n(1), n(uid)], &[*expected]);
         }
-        assert!(seen.insert(column), "{name} could be mistaken for another column");
+        assert!(seen.insert(column), "{name} equals another column, so the test would miss a mix-up");
     }
     world.reads("getTrust(uint16,uint16)", &[n(1), n(3)], &[n(0)]);
     world.reads("getUidCount(uint16)", &[n(1)], &[n(8)]);
@@ -263,8 +263,8 @@ fn pools(world: &mut World) {
     let (hotkey, netuid, amount) = (account("//val-a"), 2, Tao::whole(70));
     let buy = Call::AddStake { hotkey, netuid, amount };
     let events = dispatch(&mut Overlay::new(&world.chain.state), &world.now().block, &account("//Bob"), &buy);
-    // The quote is compared with the event, not with the resulting stake. Rounding of shares can make the stake one
-    // unit smaller.
+    // The quote is compared with the event, not with the resulting stake. A stake is stored as shares of a pool, and
+    // rounding can make it one unit smaller than the quote.
     let paid_out = events.into_iter().flatten().filter_map(|event| match event {
         Event::StakeAdded { alpha_out, .. } => Some(n(alpha_out.units())),
         _ => None,
@@ -293,7 +293,7 @@ fn pools(world: &mut World) {
         ("SubnetMechanism", n(1)),
     ] {
         world.reads(&format!("get{name}(uint16)"), &[n(2)], &[expected]);
-        assert!(seen.insert(expected), "{name} could be mistaken for another number");
+        assert!(seen.insert(expected), "{name} equals another value, so the test would miss a mix-up");
     }
     let sum = query::Price::from(U64F64::from_bits(pool.price.bits + all[3].pool.price.bits));
     world.reads("getSumAlphaPrice()", &[], &[in_wei(sum.rao)]);

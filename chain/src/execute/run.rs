@@ -1,19 +1,19 @@
 //! A block while it is being executed.
 //!
 //! Limits:
-//! 1. A block has a limit on bytes and a limit on cost. The base cost of a transaction is the cost of its call or the
-//!    cost of its bytes, whichever is higher. Some calls also pay an *entry cost* for the state entries that they touch
-//!    ([`crate::fees::cost_of_entries`]).
+//! 1. A block has a limit on bytes and a limit on *cost*, a measure of work. The *base cost* of a transaction is
+//!    `max(cost of its call, cost of its bytes)`. Some calls also pay an *entry cost* for the state entries that they
+//!    touch ([`crate::fees::cost_of_entries`]).
 //! 2. Calls without a fee can use at most half of a block, so that transactions with a fee always have the other half.
 //! 3. Only the base cost decides whether a transaction fits into the block. Computing the entry cost takes time, and
 //!    nobody would pay for that time if the transaction were then left out. As a result, the entry cost of the last
 //!    transaction can take the block over its cost limit. The total always stays below twice the limit.
 //! 4. Some transactions pay their fee out of a stake. One trade can lower the alpha price so far that thousands of
-//!    these transactions can no longer pay. Checking each of them takes time and earns no fee. So a proposer spends at
-//!    most one block's cost limit on such checks ([`calls::cost_of_fee_check`]). After that, it skips every transaction
-//!    whose fee might have to come from a stake.
-//! 5. A block has a budget of gas for executing contracts. An Ethereum transaction fits only if the rest of this budget
-//!    covers the transaction's worst case.
+//!    these transactions can no longer pay. Checking and rejecting them takes time and earns no fee. So each check is
+//!    assigned a cost ([`calls::cost_of_fee_check`]), and the total is capped at `block_cost`. Once the cap is reached,
+//!    the proposer skips every transaction whose fee might have to come from a stake.
+//! 5. A block has a budget of gas for executing contracts. An Ethereum transaction fits only if the remaining budget
+//!    covers the most gas that the transaction could use.
 
 use super::{MAX_EVIDENCE, Outcome, Replay, Waiting};
 use crate::{
@@ -62,7 +62,8 @@ impl<'a> Run<'a> {
         timestamp_ms: u64,
     ) -> Run<'a> {
         let mut state = Overlay::new(state);
-        // A missed slot is counted first, because evidence can change the authority set of this height.
+        // Check for a missed slot before processing evidence. The check needs the authority set of this height, and
+        // evidence can remove an authority from the stored set.
         let missed = authorities::note_proposer(&mut state, &network.genesis, &block);
         let settings = params::settings(&state);
         let room = BlockSpace {
@@ -142,7 +143,7 @@ impl<'a> Run<'a> {
         let mut kept: Vec<Transaction> = Vec::new();
         kept.extend(first.into_iter().filter(|transaction| self.try_transaction(transaction)));
         let mut was_taken = true;
-        // In a nearly full block, the first transaction that is not taken ends the search.
+        // Once the block is nearly full, the loop stops at the first transaction that cannot be included.
         while let Some(transaction) = waiting.next(was_taken, &|next| {
             (self.room.is_nearly_full() || self.room.after(next).is_some()) && self.may_check_fee(&next.body)
         }) {
@@ -169,7 +170,7 @@ impl<'a> Run<'a> {
         has_time()
     }
 
-    /// Executes a transaction if it is valid and fits; returns whether it did.
+    /// Executes a transaction if it is valid and fits into the block. Returns whether the transaction was executed.
     fn try_transaction(&mut self, transaction: &Transaction) -> bool {
         self.room
             .after(transaction)
@@ -232,8 +233,9 @@ impl<'a> Run<'a> {
                 Err(error) if must_succeed && entries.units == 0 => {
                     return Err(InvalidTransaction::Call(error));
                 }
-                // Normally a failed `must_succeed` call is left out of the block. This call stays in, so that the
-                // signer pays for the counting of its entries. Only an announced coldkey swap can get here.
+                // Normally a failed `must_succeed` call is left out of the block. But here the node has already counted
+                // the call's state entries, so the call is included and the signer pays for that work. Only an
+                // announced coldkey swap reaches this case.
                 Err(_) if must_succeed => swaps::restart_delay(state, &body.signer, block.number),
                 _ => {}
             }
@@ -263,7 +265,7 @@ impl<'a> Run<'a> {
     }
 }
 
-/// The room of a block for transactions.
+/// Tracks how much of a block's capacity its transactions have used.
 #[derive(Clone, Copy, Debug)]
 struct BlockSpace {
     limits: Limits,
@@ -292,8 +294,8 @@ impl Used {
 }
 
 impl BlockSpace {
-    /// The room after adding a transaction, not counting the cost of its entries; `None` if the transaction does not
-    /// fit.
+    /// The block's space after adding a transaction, without the transaction's entry cost; `None` if the transaction
+    /// does not fit.
     fn after(&self, transaction: &Transaction) -> Option<BlockSpace> {
         let (size, cost) = (transaction.size(), transaction.body.cost());
         let all = self.all.with(size as u64, cost);
@@ -309,8 +311,8 @@ impl BlockSpace {
         fits.then_some(BlockSpace { all, free, ..*self })
     }
 
-    /// Whether less than 2% of the bytes or of the cost limit is left. It is then not worth looking for smaller
-    /// transactions.
+    /// Whether the block has used more than 98% of its byte limit or of its cost limit. It is then not worth looking
+    /// for smaller transactions.
     fn is_nearly_full(&self) -> bool {
         let Limits { block_bytes, block_cost, .. } = self.limits;
         !self.all.with(block_bytes / 50, block_cost / 50).fits(&self.limits, 1)

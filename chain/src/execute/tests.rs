@@ -1,5 +1,5 @@
-//! End-to-end tests of blocks. They cover invalid blocks and transactions, payments, and that building and executing a
-//! block give the same result.
+//! End-to-end tests of blocks. They cover payments, invalid blocks and invalid transactions. They also check that
+//! building and executing a block give the same result.
 
 use crate::{
     AccountId, AxonInfo, Block, Body, Call, CallError, Certificate, DevOptions, Error, Event, Evidence,
@@ -43,11 +43,11 @@ fn blocks_and_headers_survive_encoding() {
     let mut chain = chain();
     let transaction = signed(&chain, "//Alice", pay("//Bob", Tao::whole(1)));
     let (block, outcome) = chain.produce(vec![transaction.clone()]);
-    let bytes = borsh::to_vec(&block).expect("memory does not fail");
-    assert_eq!(borsh::from_slice::<Block>(&bytes).expect("just written"), block);
-    assert_eq!(transaction.size(), borsh::to_vec(&transaction).expect("memory does not fail").len());
-    let bytes = borsh::to_vec(&outcome.receipts).expect("memory does not fail");
-    assert_eq!(borsh::from_slice::<Vec<crate::Receipt>>(&bytes).expect("just written"), outcome.receipts);
+    let bytes = borsh::to_vec(&block).expect("encoding cannot fail");
+    assert_eq!(borsh::from_slice::<Block>(&bytes).expect("the bytes decode"), block);
+    assert_eq!(transaction.size(), borsh::to_vec(&transaction).expect("encoding cannot fail").len());
+    let bytes = borsh::to_vec(&outcome.receipts).expect("encoding cannot fail");
+    assert_eq!(borsh::from_slice::<Vec<crate::Receipt>>(&bytes).expect("the bytes decode"), outcome.receipts);
 }
 
 #[test]
@@ -59,7 +59,7 @@ fn a_transfer_moves_the_amount_and_the_fee_goes_to_the_author() {
     let before = (balance(&chain, "//Alice"), balance(&chain, "//Ferdie"));
     let transaction = signed(&chain, "//Alice", call);
     let (block, outcome) = chain.produce(vec![transaction]);
-    let [receipt] = outcome.receipts[..] else { panic!("one receipt") };
+    let [receipt] = outcome.receipts[..] else { panic!("expected exactly one receipt") };
     assert_eq!((receipt.result, receipt.fee), (Ok(()), fee));
     let (from, to) = (account("//Alice"), account("//Ferdie"));
     assert_eq!(receipt.events(&outcome.events), [Event::Transfer { from, to, amount: Tao::whole(5) }]);
@@ -75,7 +75,7 @@ fn a_failed_call_leaves_its_fee_and_nonce_and_nothing_else() {
     let before = balance(&chain, "//Alice");
     let transaction = signed(&chain, "//Alice", pay("//Bob", Tao::whole(2_000_000)));
     let (_, outcome) = chain.produce(vec![transaction]);
-    let [receipt] = outcome.receipts[..] else { panic!("one receipt") };
+    let [receipt] = outcome.receipts[..] else { panic!("expected exactly one receipt") };
     assert_eq!(receipt.result, Err(CallError::InsufficientBalance));
     assert!(receipt.events(&outcome.events).is_empty());
     assert_eq!(balance(&chain, "//Alice"), before.saturating_sub(receipt.fee));
@@ -93,7 +93,7 @@ fn each_error_of_admission() {
         ("another network", Body { genesis: Hash::ZERO, ..good() }, InvalidTransaction::WrongNetwork),
         ("too early", Body { valid_from: 5, ..good() }, InvalidTransaction::NotYetValid(5)),
         ("too late", Body { valid_until: 0, ..good() }, InvalidTransaction::Expired(0)),
-        ("far ahead", Body { nonce: MAX_NONCE_AHEAD + 1, ..good() }, InvalidTransaction::NonceAhead(0)),
+        ("high nonce", Body { nonce: MAX_NONCE_AHEAD + 1, ..good() }, InvalidTransaction::NonceAhead(0)),
         ("no money", poor, InvalidTransaction::CannotPayFee { needed, balance: Tao::ZERO }),
     ];
     for (name, body, refusal) in table {
@@ -183,9 +183,9 @@ fn bytes_count_towards_the_cost_like_work() {
     };
     let size = signed(&chain, "//Eve", junk.clone()).size() as u64;
     let filled = fee(junk).saturating_mul(limits.block_bytes / size);
-    assert!(filled.units() > full_block.units() * 9 / 10, "{filled} of {full_block}");
+    assert!(filled.units() > full_block.units() * 9 / 10, "the fees total only {filled} TAO");
     assert_eq!(fee(serve(vec![7; 65])), Tao::ZERO);
-    assert!(fee(serve(vec![7; 32_000])) > Tao::new(1_000_000), "no certificate is that long");
+    assert!(fee(serve(vec![7; 32_000])) > Tao::new(1_000_000), "an oversized certificate pays a fee");
 }
 
 #[test]
@@ -271,9 +271,9 @@ fn evidence_that_proves_nothing_is_left_out() {
     let mut chain = MemoryChain::new(&genesis).expect("the preset builds");
     (0..4).for_each(|_| drop(chain.produce(Vec::new())));
     let table = [
-        ("a stranger", double_vote(&chain, "//Alice", 4)),
+        ("not an authority", double_vote(&chain, "//Alice", 4)),
         ("too old", double_vote(&chain, "//Dave", 2)),
-        ("of the future", double_vote(&chain, "//Dave", 5)),
+        ("a future height", double_vote(&chain, "//Dave", 5)),
     ];
     for (name, evidence) in table {
         let (block, _) = chain.build(crate::Draft { evidence: vec![evidence], ..chain.draft(Vec::new()) });
@@ -329,8 +329,8 @@ fn the_issuance_is_the_sum_of_all_balances_when_accounts_are_reaped() {
 
 #[test]
 fn a_proposer_checks_a_bounded_number_of_fees_that_a_stake_must_pay() {
-    /// A fake mempool that asks `may_fit` 3,000 times about the same transaction, and counts how often the answer is
-    /// yes. It never returns a transaction.
+    /// A fake mempool that calls `may_fit` 3,000 times with the same transaction, and counts how often the result is
+    /// true. It never returns a transaction.
     struct Checks(Transaction, usize);
     impl super::Waiting for Checks {
         fn next(&mut self, _: bool, may_fit: &dyn Fn(&Transaction) -> bool) -> Option<Transaction> {
@@ -339,8 +339,8 @@ fn a_proposer_checks_a_bounded_number_of_fees_that_a_stake_must_pay() {
         }
     }
     let (mut chain, hotkey) = (chain(), account("//val-a"));
-    // Both accounts get enough TAO for the base fee of `burn_alpha`. //many owns many hotkeys, which makes the call
-    // cost more than that.
+    // Both accounts get enough TAO for the base fee of `burn_alpha`. But //many owns many hotkeys, so its call also has
+    // an extra fee, which its balance cannot cover.
     for who in ["//few", "//many"] {
         chain.produce(vec![signed(&chain, "//Alice", pay(who, Tao::new(200_000)))]);
     }
@@ -349,8 +349,8 @@ fn a_proposer_checks_a_bounded_number_of_fees_that_a_stake_must_pay() {
     });
     let burn = Call::BurnAlpha { hotkey, netuid: 1, amount: Alpha::whole(1) };
     let costly = Call::UnstakeAll { hotkey, min_received: Tao::ZERO };
-    // The proposer can spend 250,000 units on fee checks, and a check normally costs 100 units. For //many it costs
-    // 1,000 units: 4 more for each of 223 hotkeys and 2 subnets. The call itself never runs.
+    // The proposer can spend 250,000 units on fee checks, and a check normally costs 100 units. For //many, a check
+    // costs `100 + 4 * (223 hotkeys + 2 subnets) = 1,000` units. The call itself never runs.
     for (signer, call, expected) in [
         ("//no-tao", &burn, 2_500),
         ("//no-tao", &costly, 2_500),

@@ -3,10 +3,10 @@
 //! Rules:
 //! 1. A hotkey belongs to the first coldkey that the genesis lists with it.
 //! 2. Each subnet's account holds the TAO of its pool. Root's account holds the TAO that is staked on root. Staked
-//!    alpha counts in the subnet's `alpha_out`.
+//!    alpha is added to `alpha_out`, the subnet's total of alpha outside the pool.
 //! 3. A started subnet emits from the first block on. Its moving price starts at the price of its pool.
-//! 4. A subnet that is copied from another network takes these starting values from its history instead
-//!    ([`super::history`]).
+//! 4. A subnet that is copied from another network gets its first emission block and its moving price from its recorded
+//!    history instead ([`super::history`]).
 
 use super::{Genesis, GenesisNeuron, GenesisSubnet, ParamText, ParamTexts, Timing};
 use crate::{
@@ -36,7 +36,7 @@ use taonet_subnets::{
 const MAX_ID: usize = 64;
 
 impl Genesis {
-    /// Builds block 0. Returns its head and its whole state.
+    /// Builds block 0. Returns the head of the chain and the whole initial state.
     ///
     /// # Errors
     /// The first field with an invalid value.
@@ -84,19 +84,19 @@ impl Genesis {
         if propose_ms > 0 && vote_ms > 0 && max_timeout_ms >= propose_ms.max(vote_ms) {
             return Ok(());
         }
-        let remedy = "Set propose_ms and vote_ms above 0, and max_timeout_ms to at least their maximum.";
-        Err(Error::genesis("timing", "a timeout is zero or above the maximum", remedy))
+        let remedy = "Set propose_ms and vote_ms above 0, and max_timeout_ms to at least the larger one.";
+        Err(Error::genesis("timing", "a timeout is zero or above max_timeout_ms", remedy))
     }
 
     fn listed_authorities(&self) -> Result<AuthoritySet, Error> {
         let set = AuthoritySet::new(self.authorities.iter().map(|&authority| authority.into()));
         if set.is_empty() {
             let remedy = "List at least one authority.";
-            return Err(Error::genesis("authorities", "without authorities there are no blocks", remedy));
+            return Err(Error::genesis("authorities", "the list of authorities is empty", remedy));
         }
         if set.len() != self.authorities.len() {
             let sentence =
-                format!("an authority is repeated or has no power, or there are more than {MAX_AUTHORITIES}");
+                format!("the list has a duplicate, a power of 0, or more than {MAX_AUTHORITIES} entries");
             let remedy = "List each account once, with a power above 0.";
             return Err(Error::genesis("authorities", sentence, remedy));
         }
@@ -111,15 +111,15 @@ impl Genesis {
     ) -> Result<AuthoritySet, Error> {
         if self.consensus == ConsensusMode::Stake {
             for authority in listed.iter() {
-                // This cannot fail, because the limit of candidates is higher than the limit of authorities.
+                // This cannot fail, because the candidate list has room for more than the maximum number of
+                // authorities.
                 authorities::add_candidate(state, 0, &authority.id);
             }
         }
         authorities::init(state, self.consensus, listed).map_err(|few| {
             let sentence =
                 format!("only {} authorities can be elected; {} are needed", few.found, few.needed);
-            let remedy =
-                "Give them authority_min_stake under [root], or lower min_authorities under [params].";
+            let remedy = "Stake authority_min_stake with each authority in [root], or lower min_authorities.";
             Error::genesis("authorities", sentence, remedy)
         })
     }
@@ -128,7 +128,7 @@ impl Genesis {
         for (index, account) in self.accounts.iter().enumerate() {
             if !accounts::balance(state, &account.account).is_zero() {
                 let sentence = format!("the account {} is listed twice", account.account);
-                let remedy = "List it once, with the sum.";
+                let remedy = "List the account once, with its total balance.";
                 return Err(Error::genesis(format!("accounts[{index}]"), sentence, remedy));
             }
             mint(state, &account.account, account.balance, &format!("accounts[{index}].balance"))?;
@@ -162,8 +162,8 @@ impl Genesis {
         for (index, subnet) in self.subnets.iter().enumerate() {
             subnet.add(state, &format!("subnets[{index}]"), self.height)?;
         }
-        // In a copied subnet, the owner hotkey may already belong to a coldkey other than the subnet's owner. `own`
-        // does not change an existing owner.
+        // Assign each subnet's owner hotkey to the subnet's owner. In a copied subnet, that hotkey may already belong
+        // to another coldkey, and `own` then changes nothing.
         self.subnets.iter().for_each(|subnet| stakes::own(state, &subnet.owner_hotkey, &subnet.owner));
         Ok(())
     }
@@ -254,7 +254,7 @@ impl GenesisSubnet {
         }
         if neurons::count(state, self.netuid) >= usize::from(max) {
             let sentence = format!("the subnet has slots for only {max} neurons");
-            return Err(Error::genesis(field, sentence, "Raise max_allowed_uids or list fewer."));
+            return Err(Error::genesis(field, sentence, "Remove neurons or raise max_allowed_uids."));
         }
         let registered_at = neuron.history.as_ref().map_or(height, |history| history.registered_at);
         let uid = registration::append(state, self.netuid, &neuron.hotkey, registered_at);
@@ -278,7 +278,7 @@ fn mint(state: &mut Overlay<'_>, to: &AccountId, amount: Tao, field: &str) -> Re
     Err(Error::genesis(
         field,
         sentence,
-        "Choose at least the existential deposit, and stay within the maximum supply.",
+        "Use an amount of at least the existential deposit, and keep the total within the maximum supply.",
     ))
 }
 
@@ -287,7 +287,7 @@ fn check_owned(state: &dyn StateRead, field: &str, hotkey: &AccountId) -> Result
         return Ok(());
     }
     let sentence = format!("no coldkey owns the hotkey {hotkey}");
-    Err(Error::genesis(field, sentence, "List it among the neurons of a subnet, with its coldkey."))
+    Err(Error::genesis(field, sentence, "List the hotkey and its coldkey as a neuron of a subnet."))
 }
 
 fn set_owner(
@@ -298,7 +298,7 @@ fn set_owner(
 ) -> Result<(), Error> {
     if !stakes::is_new_or_owned(state, hotkey, coldkey) || accounts::is_subnet_account(hotkey) {
         let sentence = format!("the hotkey {hotkey} already belongs to another coldkey, or to a subnet");
-        return Err(Error::genesis(field, sentence, "Name each hotkey with one coldkey."));
+        return Err(Error::genesis(field, sentence, "Always list a hotkey with the same coldkey."));
     }
     stakes::own(state, hotkey, coldkey);
     Ok(())
@@ -318,7 +318,7 @@ fn set_params(
         };
         let value = param.parse(text).filter(|value| param.who != Who::Constant && param.allows(*value));
         if !value.is_some_and(|value| set(param, value)) {
-            let remedy = "Give a value in its range, and parameters of the network under [params].";
+            let remedy = "Use a value within the allowed range. Put network parameters under [params].";
             return Err(Error::genesis(field, format!("invalid value {text}"), remedy));
         }
     }
@@ -399,9 +399,9 @@ mod tests {
         for (index, hash) in hashes.iter().enumerate() {
             assert!(!hashes[..index].contains(hash), "{index}");
         }
-        // The optional fields after `subnets` add no bytes when they are unset, so they do not change the hash.
-        let bytes = borsh::to_vec(&dev()).expect("memory does not fail");
-        assert!(bytes.ends_with(&borsh::to_vec(&dev().subnets).expect("memory does not fail")));
+        // Unset optional fields must not change the hash, so the encoding must end with `subnets`.
+        let bytes = borsh::to_vec(&dev()).expect("encoding cannot fail");
+        assert!(bytes.ends_with(&borsh::to_vec(&dev().subnets).expect("encoding cannot fail")));
     }
 
     #[test]
@@ -433,7 +433,7 @@ mod tests {
 
     #[test]
     fn a_mainnet_starts_empty_with_the_public_defaults() {
-        let chain = MemoryChain::new(&mainnet()).expect("builds");
+        let chain = MemoryChain::new(&mainnet()).expect("the genesis is valid");
         assert_eq!(subnets::netuids(&chain.state), [0]);
         let new = params::new_subnet(&chain.state);
         assert_eq!((new.tempo, new.commit_reveal_enabled, new.emission_enabled), (360, true, false));
@@ -443,7 +443,7 @@ mod tests {
 
     #[test]
     fn a_localnet_has_what_the_tests_of_the_sdk_expect() {
-        let mut chain = MemoryChain::new(&localnet()).expect("builds");
+        let mut chain = MemoryChain::new(&localnet()).expect("the genesis is valid");
         chain.produce(Vec::new());
         assert_eq!(violations(&chain.state), []);
         assert_eq!(subnets::netuids(&chain.state), [0, 1]);
@@ -451,7 +451,7 @@ mod tests {
             "5GrwvaEF5zXb26Fz9rcQpDWS57CtERHpNehXCPcNoHGKutQY".parse().expect("an address");
         assert_eq!(crate::query::network(&chain.state, 0).sudo, alice);
         assert_eq!(accounts::balance(&chain.state, &alice), Tao::whole(1_000_000));
-        let [root, apex] = &query::subnets(&chain.state)[..] else { panic!("two subnets") };
+        let [root, apex] = &query::subnets(&chain.state)[..] else { panic!("expected two subnets") };
         assert_eq!((root.owner, root.neurons, root.max_neurons), (Some(alice), 0, 64));
         assert_eq!((apex.name.as_str(), apex.symbol.as_str(), apex.epochs.tempo), ("apex", "α", 100));
         assert_eq!((apex.neurons, apex.burn, apex.started), (1, Tao::new(100_000_000), false));
@@ -465,7 +465,7 @@ mod tests {
     #[test]
     fn on_a_localnet_a_new_owner_is_paid_while_a_tool_makes_its_first_transactions() {
         let owner = GenesisAccount { account: account("//Bob"), balance: Tao::whole(10_000) };
-        let mut chain = MemoryChain::new(&Genesis { accounts: vec![owner], ..localnet() }).expect("builds");
+        let mut chain = MemoryChain::new(&Genesis { accounts: vec![owner], ..localnet() }).expect("valid");
         let hotkey = account("//hotkey");
         // Client tools wait one block longer than `start_call_delay`.
         let delay = params::network(&chain.state).start_call_delay + 1;
@@ -555,7 +555,7 @@ mod tests {
             (String::new(), None),
         ];
         for (text, line) in table {
-            let error = Genesis::from_toml(&text).expect_err("broken");
+            let error = Genesis::from_toml(&text).expect_err("the file is invalid");
             assert!(
                 line.is_none() || matches!(error, Error::Genesis { line: at, .. } if at == line),
                 "{error}"

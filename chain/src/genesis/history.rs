@@ -3,8 +3,8 @@
 //!
 //! Rules:
 //! 1. A subnet or a neuron without a history is new. A field that is left out has its default.
-//! 2. The new chain starts at the other network's last height ([`Genesis::height`]), so all block numbers are copied
-//!    unchanged. This preserves the ages and the activity of neurons, and the time of the next epoch.
+//! 2. The new chain starts at the other network's last height ([`Genesis::height`]), so all block numbers can be copied
+//!    unchanged. Neurons keep their age and stay active, and the next epoch runs on schedule.
 //! 3. Only the first mechanism of a subnet is copied.
 
 use super::{
@@ -38,7 +38,7 @@ use taonet_subnets::{
     yuma::Row,
 };
 
-/// Parameters that the public network does not have. They keep their values from the development preset.
+/// Parameters that the public network does not have. A copied network takes their values from the development preset.
 const OWN_PARAMS: [&str; 3] = ["era_length", "min_authorities", "jail_blocks"];
 
 fn is_default<T: Default + PartialEq>(value: &T) -> bool {
@@ -65,34 +65,35 @@ history! {
         /// The cost of its creation.
         #[serde(serialize_with = "decimal")]
         locked: Tao,
-        /// The first block in which it emitted, if it is started.
+        /// The first block with emission. Ignored if the subnet has not been started.
         first_emission_block: u64,
         /// The price of a registration.
         #[serde(serialize_with = "decimal")]
         burn: Tao,
-        /// The moving average of its price.
+        /// The moving average of the subnet's alpha price.
         #[serde(with = "fixed")]
         moving_price: I96F32,
-        /// The weight of the TAO reserve in its weighted pool, in units of 10^-18; 0 if the pool has never traded.
+        /// The weight of the TAO reserve in the subnet's weighted pool, in units of 10^-18; 0 if the pool has never
+        /// traded.
         quote_weight: u64,
         /// The fraction of the last epoch's incentive that was withheld from the owner's miners.
         #[serde(with = "fixed")]
         miner_burned: I96F32,
-        /// The alpha outside the pool, apart from the stakes that the genesis lists. It consists of pending emission,
+        /// The alpha that is neither in the pool nor in a stake that the genesis lists. This includes pending emission,
         /// burned alpha, and the stake of unlisted accounts.
         #[serde(serialize_with = "decimal")]
         other_alpha: Alpha,
         /// The part of `other_alpha` that the next epoch will pay out, in base units.
         pending: Pending,
-        /// The counters of its epochs.
+        /// The subnet's epoch counters.
         clock: Clock,
-        /// Its identity.
+        /// The subnet's identity.
         identity: Option<SubnetIdentity>,
-        /// The links by which parents lend stake weight to children. Each child's parents keep the order of this list.
+        /// The parent-child links between hotkeys. A child's parents are stored in the order in which they appear here.
         children: Vec<GenesisChild>,
         /// The initial number of shares per base unit of stake, for every hotkey. Stakers own shares of a hotkey's
-        /// total stake, and rounding on the other network can have raised this ratio above 1. Use 0 if that has not
-        /// happened.
+        /// total stake. Normally one base unit buys one share, but rounding on the other network may have inflated the
+        /// number of shares. Use 0 if there is no such inflation.
         shares_per_unit: u64,
     }
 
@@ -155,7 +156,7 @@ mod fixed {
         let ParamText(text) = ParamText::deserialize(from)?;
         let bits = Unit::Fixed32.parse(&text).filter(|bits| *bits >= 0 && text.contains('.'));
         bits.map(I96F32::from_bits)
-            .ok_or_else(|| de::Error::custom("write a decimal as text, such as \"0.25\""))
+            .ok_or_else(|| de::Error::custom("write a decimal number in quotes, such as \"0.25\""))
     }
 }
 
@@ -198,8 +199,8 @@ impl GenesisSubnet {
         });
         if let Some(identity) = &history.identity {
             if !identity.is_valid() {
-                let remedy = "Shorten its texts: names to 256 bytes, others to 1,024.";
-                return Err(Error::genesis(format!("{field}.history.identity"), "it is too long", remedy));
+                let remedy = "Shorten names to 256 bytes, and the other fields to 1,024 bytes.";
+                return Err(Error::genesis(format!("{field}.history.identity"), "text is too long", remedy));
             }
             identities::set_subnet_identity(state, netuid, identity);
         }
@@ -278,9 +279,9 @@ pub struct Continued {
 }
 
 impl Genesis {
-    /// A development network that continues another one. The development accounts, including those of the official SDK,
-    /// have some TAO. The rest of the other network's issuance goes to the burn account. Both networks then have the
-    /// same issuance, and therefore the same block emission.
+    /// A development network that continues another one. Each development account gets some TAO, including the accounts
+    /// of the official SDK. The rest of the other network's issuance goes to the burn account. Both networks then have
+    /// the same issuance, and therefore the same block emission.
     pub fn continuing(id: String, other: Continued) -> Genesis {
         let mut genesis = Genesis::dev(DevOptions { id, ..DevOptions::default() });
         genesis.height = other.height;
@@ -302,7 +303,8 @@ impl Genesis {
         genesis
     }
 
-    /// The height and the histories, for the genesis hash; `None` if the network does not continue another network.
+    /// Returns the height and the histories, which the genesis hash must cover; `None` if the network does not continue
+    /// another network.
     pub(super) fn history(&self) -> Option<impl BorshSerialize> {
         let subnets: Vec<_> = self.subnets.iter().map(|subnet| &subnet.history).collect();
         let neurons = self.subnets.iter().flat_map(|subnet| &subnet.neurons);
@@ -312,8 +314,8 @@ impl Genesis {
     }
 }
 
-/// The parameters whose `value` differs from their `usual` value. A value outside this network's range is clamped to
-/// that range.
+/// Returns the parameters for which `value(id)` differs from `usual(id)`. A value outside this network's range is
+/// clamped to that range.
 pub fn changed(
     value: impl Fn(ParamId) -> Option<i128>,
     usual: impl Fn(ParamId) -> Option<i128>,

@@ -7,8 +7,8 @@
 //! 4. The error for an invalid genesis names the field, the reason, and the remedy.
 //! 5. There are three presets. [`Genesis::dev`] has a subnet that works from block 1. [`Genesis::mainnet`] has no
 //!    subnets. [`Genesis::localnet`] has the setup that the tests of the official Bittensor SDK expect.
-//! 6. A network can continue from the state of another network. Its genesis then has that network's last height and the
-//!    [`history`] of its subnets. The genesis hash covers height and histories only if they are present.
+//! 6. A network can continue from the state of another network. The genesis then contains the old network's last height
+//!    and the [`history`] of each subnet. These fields affect the genesis hash only if they are present.
 
 mod build;
 pub mod history;
@@ -35,7 +35,7 @@ pub use presets::{DEV_MINERS, DEV_NETUID, DEV_NOMINATOR, DEV_VALIDATORS, DevOpti
 pub struct Genesis {
     /// The name of the network.
     pub id: String,
-    /// Whether this is a development network, which allows development calls and loopback axons.
+    /// Whether this is a development network, which allows development calls and axons with loopback addresses.
     #[serde(default)]
     pub dev: bool,
     /// The timestamp of block 0 in milliseconds since the Unix epoch. If it is 0, block 1 sets the starting time.
@@ -46,18 +46,19 @@ pub struct Genesis {
     #[serde(default, skip_serializing_if = "is_zero")]
     #[borsh(skip)]
     pub height: u64,
-    /// The account of governance.
+    /// The sudo account, which governs the network.
     pub sudo: AccountId,
     /// How authorities are chosen.
     #[serde(default)]
     pub consensus: ConsensusMode,
     /// The slot time and the timeouts of consensus.
     pub timing: Timing,
-    /// The limits and prices of blocks.
+    /// The block limits and the fee rate.
     #[serde(default)]
     pub limits: Limits,
-    /// The authorities in the order in which they propose. In stake mode they are the first candidates, and need stake
-    /// on root. If the genesis lists no coldkey for such an authority, the authority becomes its own owner.
+    /// The authorities in the order in which they propose. In stake mode (see `consensus`), these accounts are the
+    /// candidates in the first election, and need stake on root. A candidate that no coldkey owns becomes its own
+    /// owner.
     pub authorities: Vec<GenesisAuthority>,
     /// Parameters of the network that differ from the defaults.
     #[serde(default)]
@@ -108,7 +109,7 @@ pub struct GenesisOwner {
 pub struct Timing {
     /// The minimum time between a block and its parent.
     pub slot_ms: u64,
-    /// How far ahead of an authority's clock the timestamp of a proposal can be.
+    /// The maximum time by which a proposal's timestamp may be ahead of the local clock.
     pub max_drift_ms: u64,
     /// The timeout for a proposal in round 0.
     pub propose_ms: u64,
@@ -148,7 +149,7 @@ impl Timing {
 pub struct GenesisAuthority {
     /// Its account.
     pub account: AccountId,
-    /// Its voting power; in stake mode its root stake counts instead.
+    /// Its voting power. In stake mode, the voting power is the authority's root stake instead.
     #[serde(default = "one")]
     pub power: u64,
 }
@@ -176,7 +177,7 @@ pub struct GenesisAccount {
 /// Parameters by name.
 pub type ParamTexts = BTreeMap<String, ParamText>;
 
-/// The value of a parameter as text. A file can give a number, true, or false instead.
+/// The value of a parameter as text. In the TOML file, the value can also be an integer or a boolean.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, Serialize)]
 #[serde(transparent)]
 pub struct ParamText(pub String);
@@ -204,15 +205,15 @@ impl<'de> Deserialize<'de> for ParamText {
     }
 }
 
-/// The root network, where TAO is staked to validators of all subnets.
+/// The root network. TAO that is staked with a validator on root counts on all subnets.
 #[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct GenesisRoot {
     /// Its parameters.
     pub params: ParamTexts,
-    /// Its stakes. The hotkey of each stake needs an owner. Neurons and the owner hotkeys of subnets already have an
-    /// owner, as do authorities in stake mode. If a stake names the same account as hotkey and coldkey, that account
-    /// becomes its own owner.
+    /// The stakes on root. The hotkey of each stake must belong to a coldkey. This is already the case for neurons, for
+    /// the owner hotkeys of subnets, and for authorities in stake mode. If a stake names the same account as hotkey and
+    /// coldkey, that account becomes its own owner.
     pub stakes: Vec<GenesisRootStake>,
 }
 
@@ -245,7 +246,7 @@ pub struct GenesisSubnet {
     /// The alpha in its pool.
     #[serde(serialize_with = "decimal")]
     pub alpha: Alpha,
-    /// Whether it is started: its token can be traded and it emits from block 1 on.
+    /// Whether the subnet is started. A started subnet allows trading, and has emission from block 1 on.
     #[serde(default)]
     pub started: bool,
     /// Its parameters.
@@ -295,27 +296,26 @@ impl Genesis {
     /// Reads a genesis file and checks it.
     ///
     /// # Errors
-    /// The line of invalid TOML, or the first field with an invalid value.
+    /// The TOML is invalid, or a field has an invalid value. The error names the line or the field.
     pub fn from_toml(text: &str) -> Result<Genesis, Error> {
         let genesis: Genesis = toml::from_str(text).map_err(|error| {
             let before = error.span().and_then(|span| text.get(..span.start));
             let line = before.map(|before| before.matches('\n').count() + 1);
             let sentence = error.message().trim_end_matches('.').replace('\n', "; ");
-            let remedy =
-                "Correct this line; `taonet up` writes a complete genesis.toml into its network's folder.";
+            let remedy = "Correct this line; for an example, see the genesis.toml that `taonet up` writes.";
             Error::Genesis { line, field: String::new(), sentence, remedy }
         })?;
         genesis.build()?;
         Ok(genesis)
     }
 
-    /// The genesis as a file that [`Genesis::from_toml`] reads.
+    /// Serializes the genesis as TOML, which [`Genesis::from_toml`] can read back.
     pub fn to_toml(&self) -> String {
         // This cannot fail: the genesis is plain data, and all its keys are text.
         toml::to_string(self).unwrap_or_default()
     }
 
-    /// The identity of the network.
+    /// The genesis hash, which identifies the network.
     pub fn hash(&self) -> Hash {
         let hash = Hash::of_value(Domain::GENESIS, self);
         self.history().map_or(hash, |history| Hash::of_value(Domain::GENESIS, &(hash, history)))

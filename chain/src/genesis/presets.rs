@@ -1,4 +1,5 @@
-//! The presets: a development network, a network like the public one, and a network for the tests of the official SDK.
+//! The presets: a development network, a network like Bittensor's mainnet, and a network for the tests of the official
+//! Bittensor SDK.
 
 use super::{
     Genesis, GenesisAccount, GenesisAuthority, GenesisNeuron, GenesisOwner, GenesisRoot, GenesisRootStake,
@@ -45,8 +46,8 @@ pub const DEV_MINERS: [(&str, &str); 5] =
 pub const DEV_NETUID: u16 = 1;
 
 /// The reserves of the dev subnet's pool, in whole TAO and whole alpha. The pool is small, so that each block moves the
-/// price visibly. The price is above 1 so that root stakers earn dividends. They earn only while the sum of all
-/// subnets' moving prices is above 1.
+/// price visibly. Root stakers earn dividends only while the moving prices of all subnets sum to more than 1. This is
+/// the only subnet, so its price starts above 1.
 const DEV_POOL: (u64, u64) = (5_000, 4_000);
 
 impl Default for DevOptions {
@@ -77,7 +78,7 @@ impl DevOptions {
 pub struct MainnetOptions {
     /// The name of the network.
     pub id: String,
-    /// The account of governance.
+    /// The sudo account, which governs the network.
     pub sudo: AccountId,
     /// The authorities, with equal power.
     pub authorities: Vec<AccountId>,
@@ -135,18 +136,20 @@ impl Genesis {
     /// local test network with fast blocks, so this preset has that network's accounts, parameters and subnets.
     ///
     /// Deviations:
-    /// - New subnets get TAO emission without a decision of governance, as they did when those tests were written.
-    /// - A new subnet can be started only after four blocks. The tests start a subnet, register a neuron, add stake,
-    ///   and then expect that the first epoch has run. On subtensor, enough blocks pass during these steps because
-    ///   finality is slower. Here the delay makes up for the missing blocks.
+    /// - New subnets get TAO emission without approval by governance. Subtensor did the same when the tests were
+    ///   written.
+    /// - A new subnet can be started only four blocks after its creation. The tests create and start a subnet, register
+    ///   a neuron, add stake, and then expect that the first epoch has run. On subtensor, finality is slower, so these
+    ///   steps take enough blocks to reach the epoch. Here the steps take fewer blocks, and the four extra blocks make
+    ///   up the difference.
     /// - The price of a registration falls more slowly, because the tests expect to pay nearly the initial price.
     pub fn localnet(id: String, authorities: u16) -> Genesis {
         let account = |(index, uri): (usize, &&str)| GenesisAccount {
             account: sr25519_account(uri),
             balance: Tao::whole(if index < 3 { 1_000_000 } else { 2_000 }),
         };
-        // From `//Alice`, the SDK derives an sr25519 key and `taonet` an ed25519 key. The ed25519 key needs TAO for
-        // fees too.
+        // The SDK derives an sr25519 key from `//Alice`, but the `taonet` tool derives an ed25519 key. The ed25519
+        // account needs TAO for fees too.
         let taonet = GenesisAccount { account: dev_account("//Alice"), balance: Tao::whole(1_000) };
         let root_params = texts([
             ("activity_cutoff_factor", 50_000),
@@ -170,7 +173,7 @@ impl Genesis {
             ]),
             new_subnet: texts([
                 ("tempo", 10),
-                // The SDK's tests assume an activity cutoff of 5,000 blocks. This factor comes as close as allowed.
+                // The SDK's tests assume an activity cutoff of 5,000 blocks. The maximum factor comes closest to that.
                 ("activity_cutoff_factor", 50_000),
                 ("burn_half_life", 1_000),
                 ("initial_burn", 100_000_000),
@@ -291,7 +294,7 @@ pub(super) fn accounts(uri: &str) -> [AccountId; 2] {
     [dev_account(uri), sr25519_account(uri)]
 }
 
-/// The account of a development URI in the official SDK, whose keys are sr25519.
+/// The sr25519 account that the official SDK derives from a development URI.
 fn sr25519_account(uri: &str) -> AccountId {
     Sr25519Keypair::from_uri(uri).map(|key| key.account()).unwrap_or_default()
 }

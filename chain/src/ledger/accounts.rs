@@ -2,11 +2,11 @@
 //!
 //! Rules:
 //! 1. An account exists while it holds at least the existential deposit of 500 RAO.
-//! 2. If a payment leaves an account with less than this deposit, the account is removed. Its remaining balance is
-//!    destroyed, which lowers the issuance.
+//! 2. If a payment leaves an account with less than this deposit, the account is removed. The account's remaining
+//!    balance is destroyed, which lowers the issuance.
 //! 3. A payment that would leave its receiver below the deposit fails. A payment of 0 always succeeds and does nothing.
 //! 4. All TAO is in accounts: each subnet, root included, has a keyless account that holds the TAO staked there.
-//! 5. A nonce remains when its account is removed, so that no transaction is executed twice.
+//! 5. When an account is removed, its nonce is kept, so that its old transactions cannot be replayed.
 
 use super::{
     governance::{DEPOSITS, HOLDERS},
@@ -31,7 +31,7 @@ pub const EXISTENTIAL_DEPOSIT: Tao = Tao::new(NetworkParams::DEFAULT.existential
 /// An account without a key: TAO sent there is burned, but still counts as issued.
 pub const BURN_ACCOUNT: AccountId = AccountId([0; 32]);
 
-/// The first bytes of a subnet's account. The netuid follows, big endian; the rest is zero.
+/// The first bytes of a subnet's account. They are followed by the netuid in big-endian order, and then by zeros.
 const SUBNET_ACCOUNT_PREFIX: &[u8; 14] = b"taonet/subnet/";
 
 /// The first byte of every state key that holds a balance.
@@ -46,7 +46,7 @@ pub fn subnet_account(netuid: u16) -> AccountId {
     AccountId(bytes)
 }
 
-/// Whether an account belongs to a subnet, so that nobody can sign for it.
+/// Whether an account belongs to a subnet. Nobody can sign for such an account.
 pub fn is_subnet_account(account: &AccountId) -> bool {
     let netuid = account.0.get(14..16).and_then(|bytes| bytes.try_into().ok()).map(u16::from_be_bytes);
     netuid.is_some_and(|netuid| subnet_account(netuid) == *account)
@@ -72,7 +72,8 @@ pub fn balance_key(account: &AccountId) -> Vec<u8> {
     BALANCES.raw_key(account)
 }
 
-/// Decodes a balance from a raw state value. Returns zero if `value` is `None`, and `None` if the bytes are invalid.
+/// Decodes a balance from a raw state value. A missing value means a balance of zero. Returns `None` if the bytes are
+/// invalid.
 pub fn balance_of_value(value: Option<&[u8]>) -> Option<Tao> {
     value.map_or(Some(Tao::ZERO), |value| borsh::from_slice(value).ok())
 }
@@ -138,8 +139,8 @@ pub(crate) fn pay_fee(state: &mut Overlay<'_>, author: Option<AccountId>, fee: T
     }
 }
 
-/// Takes `amount` from an account; the caller must deposit it elsewhere or destroy it. Fails with `InsufficientBalance`
-/// if the account has less.
+/// Takes `amount` from an account. The caller must deposit this TAO elsewhere or destroy it. Fails with
+/// `InsufficientBalance` if the account has less.
 pub(crate) fn withdraw(state: &mut Overlay<'_>, from: &AccountId, amount: Tao) -> Result<(), CallError> {
     let left = balance(state, from).checked_sub(amount).ok_or(CallError::InsufficientBalance)?;
     settle(state, from, left);
@@ -195,15 +196,15 @@ mod tests {
         let base = MemoryState::default();
         let mut state = Overlay::new(&base);
         issuance::mint(&mut state, Tao::new(2_000));
-        deposit(&mut state, &A, Tao::new(2_000)).expect("above the deposit");
+        deposit(&mut state, &A, Tao::new(2_000)).expect("the amount is above the existential deposit");
         assert_eq!(spendable(&state, &A), Tao::new(1_500));
         assert_eq!(deposit(&mut state, &B, Tao::new(499)), Err(CallError::BelowMinimum));
         assert_eq!(transfer(&mut state, &A, &B, Tao::new(499)), Err(CallError::BelowMinimum));
         // The payer is checked first.
         assert_eq!(transfer(&mut state, &B, &BURN_ACCOUNT, Tao::new(1)), Err(CallError::InsufficientBalance));
         assert_eq!(withdraw(&mut state, &A, Tao::new(2_001)), Err(CallError::InsufficientBalance));
-        transfer(&mut state, &A, &B, EXISTENTIAL_DEPOSIT).expect("opens the account");
-        transfer(&mut state, &A, &B, Tao::new(1_001)).expect("leaves dust");
+        transfer(&mut state, &A, &B, EXISTENTIAL_DEPOSIT).expect("the payment creates B");
+        transfer(&mut state, &A, &B, Tao::new(1_001)).expect("A can pay, although it is then removed");
         assert_eq!((balance(&state, &A), balance(&state, &B)), (Tao::ZERO, Tao::new(1_501)));
         assert_eq!(issuance::issuance(&state).total, Tao::new(1_501));
     }

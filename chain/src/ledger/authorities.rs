@@ -1,47 +1,48 @@
 //! Authorities: how they are chosen, when each one served, and how they are jailed.
 //!
 //! Rules for choosing:
-//! 1. In authority mode governance appoints a list. In stake mode the candidates with most TAO staked on root are
-//!    elected; the voting power of each authority is its root stake in RAO. The genesis chooses the mode, and
-//!    governance can change it.
+//! 1. There are two modes. In *authority mode*, governance appoints the authorities. In *stake mode*, the candidates
+//!    with the most TAO staked on root are elected. An elected authority's voting power is its root stake in RAO. The
+//!    genesis chooses the mode, and governance can change it.
 //! 2. An era has `era_length` blocks. Its last block chooses the next authority set. This happens after the block's
 //!    evidence is processed, and before the block's emission and transactions. The new set decides blocks from the next
 //!    height on. Only two changes take effect sooner: jailing an authority, and appointing a new list in authority
 //!    mode.
-//! 3. An election ignores jailed candidates. Of the others, it takes the `max_authorities` candidates with the most
-//!    root stake. Candidates with equal stake are ordered by account. A candidate must have joined by the middle of the
-//!    era. The election counts each candidate's lowest stake during the era, so that nobody is elected with stake
-//!    borrowed for one block. This stake must reach `authority_min_stake`.
+//! 3. An election chooses the `max_authorities` candidates with the most root stake, and skips jailed candidates.
+//!    Candidates with equal stake are ordered by account. A candidate must have joined by the middle of the era. The
+//!    election counts each candidate's lowest stake during the era, so that nobody is elected with stake borrowed for
+//!    one block. This stake must reach `authority_min_stake`.
 //! 4. The set and the mode stay the same if fewer than `min_authorities` candidates qualify, or if all appointed
 //!    authorities are jailed.
 //! 5. A hotkey can become a candidate in either mode. When the list of candidates is full, a newcomer with more root
 //!    stake replaces the candidate with the least root stake.
-//! 6. A *term* is a range of heights in which an account is an authority. A term is stored until misbehavior during it
-//!    can no longer be punished.
+//! 6. A *term* is a range of heights in which an account is an authority. The state keeps a term for as long as
+//!    misbehavior from that term can be punished.
 //!
 //! Rules for double signing:
 //! 7. Evidence is valid if it proves misbehavior and is at most `evidence_window` blocks old. The accused must have
-//!    been an authority at the height of the misbehavior. One punishment settles all earlier misbehavior of that
-//!    authority.
-//! 8. A punished authority is jailed, and leaves the set immediately. After `jail_blocks` it can ask to be freed, and
-//!    can then be chosen again. The last remaining authority is never jailed, because a network without authorities
-//!    could never be repaired.
-//! 9. Up to `jail_burn` TAO of the authority's free balance is burned. In stake mode, the authority's owner is slashed
-//!    too: the fraction `jail_burn_share` of the owner's root stake with the authority is burned. Both parameters are 0
-//!    by default. Nominators lose nothing: they do not run the node.
+//!    been an authority at the height of the misbehavior. After a punishment, the authority cannot be punished again
+//!    for any earlier misbehavior.
+//! 8. A punished authority is jailed, and leaves the set immediately. After `jail_blocks` blocks, the authority can ask
+//!    to be freed, and can then be chosen again. The last remaining authority is never jailed, because a network
+//!    without authorities could never be repaired.
+//! 9. Up to `jail_burn` TAO of the authority's free balance is burned. In stake mode, the coldkey that owns the
+//!    authority is slashed too. This owner loses the fraction `jail_burn_share` of the TAO that it has staked with the
+//!    authority on root. Both parameters are 0 by default. Nominators lose nothing, because they do not run the node.
 //! 10. The owner cannot move this stake while it could be slashed ([`is_slashable`]). That period starts at the
 //!     election, and ends `evidence_window` blocks after the authority's term.
 //!
 //! Rules for missed slots:
 //! 11. Each height is the *slot* of its round-0 proposer. That proposer misses its slot if another authority builds the
 //!     block.
-//! 12. An authority is jailed after it misses `max_missed_slots` of its slots in a row. But the remaining authorities
-//!     must keep more than two thirds of the power with which the era started.
+//! 12. An authority is jailed after it misses `max_missed_slots` of its slots in a row. There is one condition: the
+//!     remaining authorities must keep more than two thirds of the era's initial voting power.
 //!
-//! This condition is needed because a missed slot does not prove absence. Attackers with a third of the power can
-//! reject the blocks of honest proposers, and so get them jailed. With the condition, attackers need `2/3 * 2/3 = 4/9`
-//! of the power to become a quorum this way. With that much power they could halt the network anyway.
-//! 13. While `max_missed_slots` is 0, nothing is counted.
+//!     The condition is needed because a missed slot does not prove that the proposer was offline. Attackers with a
+//!     third of the power can reject honest blocks, and so get the honest proposers jailed. But at least 2/3 of the
+//!     power always remains, and a quorum is 2/3 of what remains. To become a quorum, attackers therefore need
+//!     `2/3 * 2/3 = 4/9` of the initial power. With that much power they could halt the network anyway.
+//! 13. If `max_missed_slots` is 0, missed slots are not counted.
 //!
 //! Deviation: the public network has only an appointed list of authorities. It has no elections, eras or jail.
 
@@ -103,7 +104,7 @@ pub struct Era {
 }
 
 impl Era {
-    /// Its last block, unless `era_length` changes before that block.
+    /// The era's last block, assuming that `era_length` does not change.
     pub fn last_block(&self, network: &NetworkParams) -> u64 {
         self.first_block.saturating_add(network.era_length.saturating_sub(1))
     }
@@ -152,7 +153,8 @@ pub fn candidates(state: &dyn StateRead) -> Vec<(AccountId, u64)> {
     CANDIDATES.iter(state).map(|(hotkey, candidate)| (hotkey, candidate.since)).collect()
 }
 
-/// The candidates that could be elected now, best first. An election takes the first `max_authorities` of them.
+/// The candidates that could be elected now, highest stake first. An election takes the first `max_authorities` of
+/// them.
 pub fn ranked(state: &dyn StateRead) -> Vec<Authority> {
     let NetworkParams { authority_min_stake, era_length, .. } = params::network(state);
     let middle = era(state).first_block.saturating_add(era_length / 2);
@@ -183,8 +185,8 @@ pub(crate) fn init(
     Ok(set)
 }
 
-/// Replaces the appointed list in block `number`, and releases its members from jail. In stake mode, the list has no
-/// effect until the network switches back to authority mode.
+/// Replaces the appointed list in block `number`, and releases the members of the new list from jail. In stake mode,
+/// the list has no effect until the network switches back to authority mode.
 pub(crate) fn appoint(state: &mut Overlay<'_>, number: u64, list: &AuthoritySet) {
     APPOINTED.put(state, &(), list);
     list.iter().for_each(|authority| free(state, &authority.id));
@@ -202,8 +204,8 @@ pub(crate) fn set_mode(state: &mut Overlay<'_>, mode: ConsensusMode) {
 }
 
 /// Adds a candidate in block `number`. Returns `Some(None)` if the list had room, and `Some(Some(other))` if the new
-/// candidate replaces `other`. Returns `None`, and adds nothing, if the list is full of candidates with at least as
-/// much stake.
+/// candidate replaces `other`. Returns `None`, and adds nothing, if the list is full and `hotkey` has no more stake
+/// than the weakest candidate.
 pub(crate) fn add_candidate(
     state: &mut Overlay<'_>,
     number: u64,
@@ -231,7 +233,8 @@ pub(crate) fn remove_candidate(state: &mut Overlay<'_>, hotkey: &AccountId) {
 }
 
 /// Handles a hotkey swap. The candidacy ends instead of moving to the new hotkey, because the candidate's node still
-/// signs with the old key. If the old hotkey is jailed, the new hotkey is jailed too, because it receives the stake.
+/// signs with the old key. If the old hotkey is jailed, the new hotkey is jailed too. Otherwise the stake could escape
+/// the punishment through a swap.
 pub(crate) fn swap_hotkey(state: &mut Overlay<'_>, old: &AccountId, new: &AccountId) {
     remove_candidate(state, old);
     if let Some(jail_term) = jail_term(state, old) {
@@ -319,7 +322,7 @@ fn install(state: &mut Overlay<'_>, number: u64, set: &AuthoritySet) {
     for left in before.iter().filter(|authority| set.power(&authority.id) == 0) {
         let open = TERMS.iter_from(state, &left.id).find(|(_, last)| *last == OPEN);
         match open {
-            // This account leaves the set before it has decided any block, so its term is removed.
+            // This account leaves the set before its term has begun, so its term is removed.
             Some((key, _)) if key.1 > number => TERMS.remove(state, &key),
             Some((key, _)) => TERMS.put(state, &key, &number),
             None => {}
@@ -336,7 +339,7 @@ pub fn served(state: &dyn StateRead, authority: &AuthorityId, height: u64) -> bo
     TERMS.iter_from(state, authority).any(|((_, first), last)| first <= height && height <= last)
 }
 
-/// Whether an account was an authority at `height` or later, or will be one.
+/// Whether an account has a term that is still open, or that ended at `height` or later.
 fn served_since(state: &dyn StateRead, authority: &AuthorityId, height: u64) -> bool {
     TERMS.iter_from(state, authority).any(|(_, last)| last >= height)
 }
@@ -425,8 +428,8 @@ pub(crate) fn punish(
     Event::AuthorityJailed(AuthorityJailed { authority, cause, height, until, burned })
 }
 
-/// Counts a missed slot if the proposer of round 0 did not build this block. If this gets that proposer jailed, returns
-/// the event.
+/// Counts a missed slot if the proposer of round 0 did not build this block. Returns an event if that proposer is
+/// jailed as a result.
 pub(crate) fn note_proposer(state: &mut Overlay<'_>, genesis: &Hash, block: &BlockContext) -> Option<Event> {
     let limit = params::network(state).max_missed_slots;
     let author = block.author.filter(|_| limit > 0)?;
@@ -445,7 +448,7 @@ pub(crate) fn note_proposer(state: &mut Overlay<'_>, genesis: &Hash, block: &Blo
     Some(Event::AuthorityJailed(AuthorityJailed { authority, cause, height, until, burned: Tao::ZERO }))
 }
 
-/// Jails an account in block `number`. If it is an authority, the next block is decided without it.
+/// Jails an account in block `number`. If the account is an authority, it leaves the set before the next block.
 fn jail(state: &mut Overlay<'_>, number: u64, authority: &AuthorityId, cause: JailCause) -> JailTerm {
     let until = number.saturating_add(params::network(state).jail_blocks);
     let jail_term = JailTerm { cause, since: number, until };
@@ -454,7 +457,7 @@ fn jail(state: &mut Overlay<'_>, number: u64, authority: &AuthorityId, cause: Ja
     jail_term
 }
 
-/// The set without one of its members.
+/// The current authority set without `authority`.
 fn without(state: &dyn StateRead, authority: &AuthorityId) -> AuthoritySet {
     AuthoritySet::new(authorities(state).iter().filter(|other| other.id != *authority).copied())
 }

@@ -11,10 +11,10 @@ tables! {
     RECENT_BLOCKS: Table<u8, Hash> = 24, "The hashes of the last 256 blocks, keyed by `height % 256`.";
 }
 
-/// The number of blocks whose hash is known.
+/// The number of recent block hashes that the state stores.
 pub const KNOWN_BLOCKS: u64 = 256;
 
-/// The hash of block `number` as block `now` sees it; `None` if it is too old or not known yet.
+/// The hash of block `number`; `None` unless that block is one of the [`KNOWN_BLOCKS`] blocks before block `now`.
 pub fn recent(state: &dyn StateRead, number: u64, now: u64) -> Option<Hash> {
     let is_recent = (1..=KNOWN_BLOCKS).contains(&now.checked_sub(number)?);
     if is_recent { RECENT_BLOCKS.get(state, &place(number)) } else { None }

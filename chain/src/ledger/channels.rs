@@ -1,10 +1,11 @@
-//! Payment channels: TAO that a customer has put aside for one miner on one subnet. The public network has none.
+//! Payment channels: TAO that a customer has put aside for one miner on one subnet. The public Bittensor network has no
+//! payment channels.
 //!
 //! Rules:
 //! 1. Each channel has a keyless account that holds its TAO. The payer funds this account with an ordinary transfer.
 //! 2. A [`Voucher`] states the total that the payer owes since the first use of the channel.
-//! 3. The collected total never decreases, not even when the channel is closed or its subnet is dissolved. So a voucher
-//!    pays only once.
+//! 3. The payee receives the voucher's total minus the total that it has already collected. The collected total is
+//!    never reset, even if the channel is closed or its subnet is dissolved. So a voucher pays only once.
 
 use super::{governance::safe_mode, params};
 use crate::{
@@ -34,7 +35,7 @@ pub struct Channel {
 }
 
 impl Channel {
-    /// The account that holds its TAO.
+    /// The account that holds the channel's TAO.
     pub fn account(&self) -> AccountId {
         AccountId(Hash::of_value(Domain::CHANNEL, self).0)
     }
@@ -50,7 +51,7 @@ impl Channel {
         (collected, closes_at.map(after_safe_mode))
     }
 
-    /// The length of its notice period, in blocks.
+    /// The length of the channel's notice period, in blocks.
     pub(crate) fn notice(&self, state: &dyn StateRead) -> u64 {
         MIN_NOTICE.max(2 * u64::from(params::subnet(state, self.netuid).tempo))
     }

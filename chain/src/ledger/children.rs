@@ -3,13 +3,13 @@
 //! Rules:
 //! 1. A hotkey lends fractions of its stake weight to at most five children. The fractions sum to at most 1. A hotkey
 //!    cannot be its own child, and none of its children can be its parent.
-//! 2. `set_children` creates a *request*, which is granted only after a cool-down. So nobody can move stake weight to a
-//!    different hotkey in every block.
+//! 2. The call `set_children` creates a *request*, which is granted only after a cool-down. The cool-down prevents
+//!    rapid moves of stake weight between hotkeys.
 //! 3. A child keeps a part of the dividends that its parents' stake earns. This part is the childkey take.
-//! 4. Lent stake counts in epochs and for dividends. Its ownership does not change.
+//! 4. Lent stake counts as the child's stake when epochs and dividends are computed. The stakers still own the stake.
 //! 5. Each link between a parent and a child is stored under both hotkeys. The order of the parents affects how
 //!    dividends are shared. A new parent is appended to the child's list of parents. When a hotkey changes its own
-//!    children, its list of parents is sorted by account (matches subtensor).
+//!    children, its list of parents is also re-sorted by account, as in subtensor.
 //! 6. Requests are granted and dividends are shared outside any transaction, so nobody pays a fee for that work. The
 //!    lists of parents and of requests are therefore bounded. If a list is full, a newcomer with more stake replaces
 //!    the hotkey with the least stake.
@@ -39,7 +39,8 @@ tables! {
     NO_AUTO_PARENT: Table<AccountId, ()> = 106, "The root validators that do not lend to new subnets.";
 }
 
-/// One end of a parent-child link: the fraction that is lent (`u64::MAX` is 100%), and the other hotkey.
+/// An entry in a list of children or parents: the lent fraction (`u64::MAX` is 100%), and the hotkey of the child or
+/// parent.
 pub type Link = (u64, AccountId);
 
 /// The maximum number of children of a hotkey on a subnet.
@@ -48,7 +49,7 @@ pub const MAX_CHILDREN: usize = 5;
 /// The maximum number of parents of a hotkey on a subnet: twice the number of slots on root.
 pub const MAX_PARENTS: usize = 128;
 
-/// The maximum number of hotkeys with a waiting request for children on a subnet.
+/// The maximum number of pending requests on a subnet.
 pub const MAX_PENDING: usize = 256;
 
 /// A request for children.
@@ -113,8 +114,8 @@ pub fn lends_to_new_subnets(state: &dyn StateRead, hotkey: &AccountId) -> bool {
     !NO_AUTO_PARENT.contains(state, hotkey)
 }
 
-/// The alpha and the root stake that count for a hotkey in a subnet's epoch: its own stake, minus what it lends to
-/// children, plus what its parents lend to it.
+/// Returns the *inherited* alpha and root stake of a hotkey, which are the amounts that an epoch uses. Each amount is
+/// `own stake - lent to children + borrowed from parents`.
 pub fn inherited(state: &dyn StateRead, netuid: u16, hotkey: &AccountId) -> (Alpha, Tao) {
     let lent: Vec<u64> = children(state, netuid, hotkey).iter().map(|link| link.0).collect();
     let parents = parents(state, netuid, hotkey);
@@ -136,7 +137,7 @@ pub fn stake_weight(state: &dyn StateRead, netuid: u16, hotkey: &AccountId) -> u
 /// Whether a hotkey has enough stake to have children. Its stake on all subnets counts, valued at current prices.
 pub(crate) fn reaches_threshold(state: &dyn StateRead, hotkey: &AccountId) -> bool {
     let threshold = params::network(state).stake_threshold;
-    // The threshold is checked first: it is usually 0, and computing the worth reads every subnet.
+    // The threshold is usually 0. Testing for 0 first avoids `hotkey_worth`, which reads every subnet.
     threshold == 0 || stakes::hotkey_worth(state, hotkey).units() >= threshold
 }
 
@@ -156,8 +157,8 @@ pub(crate) fn check(
     ensure(!lends_back, CallError::ChildParentInconsistency)
 }
 
-/// Requests children for `hotkey` in block `now`. The request is granted after the cool-down, or immediately if
-/// `subtoken_enabled` is off.
+/// Requests children for `hotkey` in block `now`. The request is granted after the cool-down, or immediately if the
+/// subnet has not been started (`subtoken_enabled` is off).
 ///
 /// Fails if the list of requests is full and `hotkey` has too little stake to replace another request. A request to
 /// remove all children is an exception: instead of failing, it takes effect immediately.
@@ -180,8 +181,8 @@ pub(crate) fn request(
     Ok(Some(Event::SetChildrenScheduled { hotkey: *hotkey, netuid, block: cool_down, children }))
 }
 
-/// Grants those requests on a subnet that have finished their cool-down by block `now`. A request that is no longer
-/// valid is dropped.
+/// Grants each request on a subnet whose cool-down ended before block `now`. A request that is no longer valid is
+/// dropped.
 pub(crate) fn grant_requests(state: &mut Overlay<'_>, netuid: u16, now: u64) -> Vec<Event> {
     let is_started = params::subnet(state, netuid).subtoken_enabled;
     let due: Vec<_> = requests(state, netuid).filter(|(_, one)| one.cool_down < now || !is_started).collect();
@@ -193,7 +194,8 @@ pub(crate) fn grant_requests(state: &mut Overlay<'_>, netuid: u16, now: u64) -> 
     events
 }
 
-/// Sets the children of `hotkey`, unless they conflict with its parents or a child has no room for another parent.
+/// Sets the children of `hotkey`. Returns `None` and changes nothing if the children are invalid, or if a child has no
+/// room for another parent.
 pub fn set(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId, children: Vec<Link>) -> Option<Event> {
     check(state, netuid, hotkey, &children).ok()?;
     if !make_room_for_parent(state, netuid, hotkey, &children) {
@@ -259,8 +261,8 @@ pub(crate) fn forget_some(state: &mut Overlay<'_>, netuid: u16, most: usize) -> 
 }
 
 /// Moves the child key data on a subnet from `old` to `new`, for a hotkey swap. This data consists of the links, the
-/// childkey take, and the rate limit timers. Requests that `old` made, or that name `old` as a child, are updated too.
-/// On root, the setting [`lends_to_new_subnets`] also moves.
+/// childkey take, and the rate limit timers. Requests are updated too, if they were made by `old` or list `old` as a
+/// child. On root, the setting [`lends_to_new_subnets`] also moves.
 ///
 /// The existing links of `new` are replaced. A request that becomes invalid is dropped when it is due. Fails with
 /// `InvalidChild` if `new` is a child or a parent of `old`.
@@ -334,8 +336,8 @@ fn relink_side(
     near.put_or_remove(state, &(netuid, *hotkey), &links);
 }
 
-/// Returns the hotkey in `hotkeys` with the least stake, provided that `newcomer` has more stake. Each hotkey's own
-/// stake counts, including any part that it lends.
+/// Returns the hotkey in `hotkeys` with the least stake, provided that `newcomer` has more stake. The comparison uses
+/// each hotkey's own stake, before any lending.
 fn weaker(
     state: &dyn StateRead,
     netuid: u16,

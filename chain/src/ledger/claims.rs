@@ -1,21 +1,21 @@
-//! Root dividends: what root's stakers can claim of each subnet's alpha (emission.md section 9).
+//! Root dividends: the subnet alpha that stakers on root earn and can claim (emission.md section 9).
 //!
 //! Rules:
-//! 1. Each (hotkey, subnet) has a rate: the dividends per unit of root stake. It only grows.
-//! 2. Each (subnet, hotkey, coldkey) has a *watermark*. A staker is owed `root_stake * rate - watermark`. The watermark
-//!    excludes dividends that the staker has already claimed, and dividends that were earned before it staked. When the
-//!    stake changes, the watermark is adjusted so that the owed amount stays the same. Once a watermark has been
-//!    written, it stays in the state even if it is 0.
+//! 1. Each (hotkey, subnet) pair has a *rate*: the total dividends so far per unit of root stake. The rate only grows.
+//! 2. Each (subnet, hotkey, coldkey) triple has a *watermark*. A staker is owed `root_stake * rate - watermark`.
+//!    Subtracting the watermark removes the dividends that were already claimed, and those from before the stake was
+//!    added. When the stake changes, the watermark is adjusted so that the owed amount stays the same. Once a watermark
+//!    has been written, it stays in the state even if it is 0.
 //! 3. Each coldkey chooses whether its claimed alpha is sold for root stake or kept as alpha stake ([`RootClaimType`]).
 //! 4. Coldkeys with root stake are in a numbered list of *claimants*. Each block selects a few claimants and claims
 //!    their dividends automatically. A coldkey is added when it stakes to root, or calls `claim_root` or
-//!    `set_root_claim_type`. It is removed when it unstakes its last root stake, and the last claimant then takes its
-//!    number. Receiving root stake from another coldkey does not always add the receiver. To find such coldkeys, each
-//!    block scans a few stakes.
+//!    `set_root_claim_type`. A coldkey is removed when it unstakes all its root stake, and the last entry of the list
+//!    then fills the gap. A coldkey that receives root stake from another coldkey is not always added. To find these
+//!    missing coldkeys, each block scans a few stakes.
 //! 5. Unclaimed dividends of a dissolved subnet are lost.
-//! 6. By default, three flaws of the public network are reproduced. Unstaking loses a part of the unclaimed dividends.
-//!    One failing sale stops all claims of a coldkey. Accounts without stake can fill the list of claimants. Setting
-//!    `payout_rule` to `fair` fixes all three.
+//! 6. By default, this module reproduces three flaws of the public Bittensor network. First, a coldkey that unstakes
+//!    loses part of its unclaimed dividends. Second, one failing sale stops all claims of a coldkey. Third, accounts
+//!    without stake can fill the list of claimants. Setting `payout_rule` to `fair` fixes all three.
 
 mod pay;
 
@@ -84,7 +84,7 @@ pub fn claim_type(state: &dyn StateRead, coldkey: &AccountId) -> RootClaimType {
     ROOT_CLAIM_TYPES.read(state, coldkey)
 }
 
-/// The alpha of a subnet that a coldkey is owed for its root stake with a hotkey.
+/// The unclaimed dividends of one root stake, in the alpha of subnet `netuid`.
 pub fn owed(state: &dyn StateRead, netuid: u16, hotkey: &AccountId, coldkey: &AccountId) -> Alpha {
     let rate = ROOT_RATES.read(state, &(*hotkey, netuid));
     let stake = root_stake_of(state, hotkey, coldkey);
@@ -130,9 +130,9 @@ pub fn claimed(state: &dyn StateRead, netuid: u16, hotkey: &AccountId, coldkey: 
     ROOT_CLAIMED.read(state, &(netuid, *hotkey, *coldkey))
 }
 
-/// Credits alpha of a subnet to the root stakers of a hotkey. If `amount` exceeds their total root stake, it would
-/// raise the rate by more than 1, which is not allowed. The hotkey's owner then gets the whole amount as stake instead.
-/// If `payout_rule` is `fair`, the owner gets only the part that exceeds the root stake.
+/// Credits alpha of a subnet to the root stakers of a hotkey. One payment may raise the rate by at most 1, so `amount`
+/// may not exceed the hotkey's root stake. If `amount` is larger, the hotkey's owner gets the whole amount as stake
+/// instead. If `payout_rule` is `fair`, the owner gets only the part that exceeds the root stake.
 pub(crate) fn credit(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId, amount: Alpha) {
     let rate = ROOT_RATES.read(state, &(*hotkey, netuid));
     // For most neurons `amount` is 0. The root stake does not matter then, so it is not read.
@@ -176,7 +176,7 @@ pub(crate) fn move_watermarks(
     from: (&AccountId, &AccountId),
     to: (&AccountId, &AccountId),
 ) {
-    // A watermark exists only on subnets on which the hotkey has a rate.
+    // Only the subnets with a rate for this hotkey can have a watermark.
     for (netuid, _) in rates(state, from.0) {
         let key = (netuid, *from.0, *from.1);
         if let Some(moved) = ROOT_CLAIMED.get(state, &key) {
@@ -301,7 +301,7 @@ pub(crate) fn sweep(state: &mut Overlay<'_>) {
     }
 }
 
-/// The key prefix of the table of rates of root dividends.
+/// The key prefix of the table `ROOT_RATES`.
 pub(crate) const ROOT_RATES_PREFIX: u8 = ROOT_RATES.prefix();
 
 #[cfg(test)]
@@ -320,7 +320,7 @@ mod tests {
     /// Returns the claimants in order, and checks that the list has no gaps or duplicates.
     fn listed(state: &dyn StateRead) -> Vec<AccountId> {
         let list: Vec<_> =
-            (0..claimants(state)).map(|index| claimant(state, index).expect("no gap")).collect();
+            (0..claimants(state)).map(|index| claimant(state, index).expect("the list has no gap")).collect();
         assert_eq!(list.iter().collect::<BTreeSet<_>>().len(), list.len());
         assert_eq!(claimant(state, claimants(state)), None);
         list
@@ -382,7 +382,7 @@ mod tests {
         sweep(&mut state);
         stakes::increase(&mut state, ROOT, &AccountId([0; 32]), &cold(200), Alpha::new(1));
         sweep(&mut state);
-        assert_eq!(claimants(&state), 30, "nothing after the last share");
+        assert_eq!(claimants(&state), 30, "the scan has reached the end, and has not restarted yet");
         sweep(&mut state);
         assert_eq!(claimants(&state), 31);
     }

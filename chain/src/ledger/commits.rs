@@ -4,12 +4,12 @@
 //! 1. A commit is either a *hash commit*, which the validator reveals later, or a *timelocked commit*, which the chain
 //!    decrypts. Like weights, commits are stored by *index*, a number that identifies one mechanism of one subnet (see
 //!    `epochs.rs`). A hotkey has at most [`MAX_OPEN_COMMITS`] hash commits.
-//! 2. A commit belongs to the epoch of its block ([`now_epoch`]). Sometimes an epoch is due in a block but is deferred
-//!    to a later block. A commit in that block then counts as if the epoch had already run.
+//! 2. A commit belongs to the epoch of its block ([`now_epoch`]). An epoch can be deferred, so that it runs later than
+//!    it was due. A commit made during that delay counts as if the epoch had already run.
 //! 3. Timelocked commits are stored in one list per epoch, in the order of their arrival. The table `WAITING` records
-//!    which lists exist. So a block that has nothing to decrypt reads only that one key.
-//! 4. If a neuron registered after a validator's oldest unrevealed commit ([`oldest_open`]), the epoch ignores that
-//!    validator's weight for the neuron.
+//!    which lists exist. `WAITING` is a single state entry, so a block with nothing to decrypt needs only one read.
+//! 4. An epoch ignores a validator's weight for a neuron if the neuron is newer than the validator's oldest unrevealed
+//!    commit ([`oldest_open`]).
 
 use super::{neurons::Neuron, params, subnets};
 use crate::{
@@ -54,13 +54,13 @@ pub struct Timelocked {
     pub hotkey: AccountId,
     /// The block of the commit.
     pub block: u64,
-    /// The first round of the beacon that can open it.
+    /// The first round of the timelock beacon in which the commit can be decrypted.
     pub round: u64,
-    /// The number under which its sealed bytes are stored, unique within the epoch.
+    /// The key of the commit's encrypted bytes in `SEALED`. This number is unique within the epoch.
     number: u32,
 }
 
-/// The epoch to which commits and reveals in `block` belong on a subnet.
+/// The number of the subnet's epoch for commits and reveals that are made in `block`.
 pub fn now_epoch(state: &dyn StateRead, netuid: u16, block: u64) -> u64 {
     let clock = subnets::state_of(state, netuid).unwrap_or_default().clock;
     clock.counters(params::subnet(state, netuid).tempo).epoch_of_transactions(block)
@@ -91,8 +91,8 @@ pub(crate) fn epochs_of(waiting: &BTreeSet<(u16, u64)>, index: u16) -> impl Iter
     waiting.range((index, 0)..=(index, u64::MAX)).map(|(_, epoch)| *epoch)
 }
 
-/// For each neuron, the block of its oldest commit that can still be revealed. `epoch` is the subnet's current epoch
-/// number.
+/// Returns the block of each neuron's oldest open commit. A commit is *open* if it can still be revealed. `epoch` is
+/// the subnet's current epoch number.
 pub fn oldest_open(
     state: &dyn StateRead,
     index: u16,
@@ -101,8 +101,8 @@ pub fn oldest_open(
     reveal_period: u64,
 ) -> BTreeMap<AccountId, u64> {
     let mut times = BTreeMap::<AccountId, (Vec<CommitTime>, Vec<CommitTime>)>::new();
-    // A commit stays when its hotkey is deregistered, so the table can be much longer than the list of neurons. It is
-    // therefore read by hotkey instead of being scanned.
+    // A commit stays when its hotkey is deregistered, so the table can be much longer than the list of neurons. Looking
+    // up each neuron's hotkey avoids a scan of the whole table.
     if HASH_COMMITS.iter_from(state, &index).next().is_some() {
         for Neuron { hotkey, .. } in neurons {
             let (hashed, _) = times.entry(*hotkey).or_default();
@@ -136,7 +136,8 @@ pub(crate) fn push_timelocked(
     put_timelocked(state, index, epoch, &all);
 }
 
-/// Removes the timelocked commits of an epoch except `kept`, which must be a subset of them.
+/// Removes all timelocked commits of an epoch that are not in `kept`. Every commit in `kept` must already be stored for
+/// this epoch.
 pub(crate) fn keep_timelocked(state: &mut Overlay<'_>, index: u16, epoch: u64, kept: &Vec<Timelocked>) {
     let old = timelocked(state, index, epoch);
     let numbers: BTreeSet<u32> = kept.iter().map(|commit| commit.number).collect();

@@ -2,12 +2,12 @@
 //!
 //! Rules:
 //! 1. The pure function [`yuma::mechanisms::epochs`] computes an epoch for all mechanisms of a subnet. This file reads
-//!    its input and stores its output.
+//!    that function's input from the state, and stores the output.
 //! 2. Each row of weights or bonds, and each vector of results, is stored as one value. Some data exists once per
 //!    subnet, and is keyed by netuid. Other data exists once per mechanism, and is keyed by the mechanism's *index*.
 //!    For a subnet's first mechanism, the index equals the netuid.
-//! 3. A new neuron starts without weights, bonds or scores. If it reuses a UID, the weights that validators set for
-//!    that UID are zeroed.
+//! 3. A new neuron starts without weights, bonds or scores. If the neuron reuses a UID, the validators' existing
+//!    weights for that UID are set to zero.
 //! 4. When a subnet is trimmed to fewer neurons, everything that is stored by UID moves to the neuron's new UID.
 
 use super::{children, commits, neurons, params, subnets};
@@ -34,8 +34,8 @@ tables! {
     CONSENSUS: Table<u16, Vec<u16>> = 57, "The consensus weight of each neuron.";
     DIVIDENDS: Table<u16, Vec<u16>> = 58, "The share of each validator in the last epoch.";
     VALIDATOR_TRUST: Table<u16, Vec<u16>> = 59, "How closely each validator's weights agree with the consensus.";
-    EMISSION: Table<u16, Vec<u64>> = 60, "What the last epoch emitted to each neuron: the score for pruning.";
-    MECHANISM_SPLITS: Table<u16, Vec<u16>> = 61, "How mechanisms share the emission, if not evenly.";
+    EMISSION: Table<u16, Vec<u64>> = 60, "Each neuron's emission in the last epoch. Used as the pruning score.";
+    MECHANISM_SPLITS: Table<u16, Vec<u16>> = 61, "Each mechanism's share of the emission. Absent if shares are equal.";
 }
 
 /// An incentive mechanism of a subnet. Each mechanism has its own weights and bonds.
@@ -101,7 +101,8 @@ pub struct Earnings {
     pub hotkey: AccountId,
     /// Its incentive as a miner. Exactly this amount is paid.
     pub incentive: Alpha,
-    /// Its dividend as a validator. The validators' alpha is divided in proportion to these numbers.
+    /// Its dividend as a validator. This is only a relative weight: the alpha for validators is divided in proportion
+    /// to their dividends.
     pub dividend: u64,
 }
 
@@ -125,7 +126,7 @@ pub fn vectors(state: &dyn StateRead, netuid: u16) -> Vectors {
     }
 }
 
-/// The index of a mechanism; `None` if the subnet does not have it.
+/// The index of a mechanism; `None` if the mechanism does not exist.
 pub fn existing(state: &dyn StateRead, mechanism: Mechanism) -> Option<u16> {
     let Mechanism { netuid, number } = mechanism;
     let exists = subnets::exists(state, netuid) && number < params::subnet(state, netuid).mechanism_count;
@@ -302,8 +303,9 @@ pub(crate) fn set_split(state: &mut Overlay<'_>, netuid: u16, split: Option<&[u1
     }
 }
 
-/// Prepares a change of the number of mechanisms. The data of removed mechanisms is deleted, new mechanisms start
-/// without weights, and the emission split becomes even. Must be called before the parameter changes.
+/// Prepares the state for a new value of the parameter `mechanism_count`. The data of removed mechanisms is deleted,
+/// new mechanisms start without weights, and the emission split becomes even. Must be called before the parameter
+/// changes.
 pub(crate) fn set_mechanism_count(state: &mut Overlay<'_>, netuid: u16, count: u8) {
     let old = params::subnet(state, netuid).mechanism_count;
     for index in (count..old).filter_map(|number| Mechanism { netuid, number }.index()) {
@@ -370,8 +372,8 @@ fn set_slot<T: BorshSerialize + BorshDeserialize>(
     table.put(state, &key, &vector);
 }
 
-/// Removes the weights and bonds of a replaced neuron, and zeroes the weights that others set for it. The bonds that
-/// others hold to it stay until the next epoch masks them.
+/// Removes the weights and bonds of a replaced neuron, and zeroes the validators' weights for its UID. The validators'
+/// bonds to this UID are left unchanged, because the next epoch ignores them.
 pub(crate) fn forget_slot(state: &mut Overlay<'_>, netuid: u16, uid: u16) {
     for index in indices(state, netuid) {
         WEIGHTS.remove(state, &(index, uid));
@@ -395,7 +397,7 @@ pub(crate) fn forget_bonds_to(state: &mut Overlay<'_>, netuid: u16, uid: u16) {
     }
 }
 
-/// Keeps the data of the neurons whose UIDs are in `kept`, which must be ascending, and renumbers them from 0. Call
+/// Keeps only the data of the UIDs in `kept`, and renumbers these UIDs from 0. `kept` must be in ascending order. Call
 /// this before the subnet's parameters change.
 pub(crate) fn renumber(state: &mut Overlay<'_>, netuid: u16, kept: &[u16]) {
     for index in indices(state, netuid) {

@@ -1,11 +1,10 @@
 //! Who governs, who is the guardian, and whether the network is in safe mode.
 //!
 //! Rules:
-//! 1. Exactly one account governs. It is either an ordinary key or [`HOLDERS`], the account of the token holders, which
-//!    acts only through accepted proposals.
-//! 2. The *guardian* is a key that can veto proposals and enter *safe mode*, an emergency pause of the calls that move
-//!    value. The state stores the block in which the guardian's term ends, and the block in which safe mode ends. So
-//!    the term and safe mode expire by themselves, without a call.
+//! 1. Exactly one account governs. It is either an ordinary key or the special account [`HOLDERS`]. `HOLDERS`
+//!    represents the token holders, and acts only through accepted proposals.
+//! 2. The *guardian* is a key that can veto proposals and enter *safe mode*, an emergency pause of all calls that move
+//!    funds. The guardian's term and safe mode each have a stored end block, and expire automatically in that block.
 
 use crate::{
     crypto::AccountId,
@@ -17,7 +16,7 @@ use taonet_subnets::amount::Tao;
 tables! {
     GOVERNANCE: Table<(), Governance> = 140, "Who governs, and the guardian.";
     SAFE_MODE: Table<(), SafeMode> = 141, "The current or the last safe mode.";
-    SAFE_MODE_TIPS: Table<AccountId, (u64, Tao)> = 148, "The first block of a safe mode, and an account's tips since.";
+    SAFE_MODE_TIPS: Table<AccountId, (u64, Tao)> = 148, "A safe mode's first block, and an account's tips in it.";
 }
 
 /// The account of all holders. Its bytes are neither an ed25519 nor an sr25519 public key, so no signature is valid.
@@ -31,7 +30,7 @@ pub const DEPOSITS: AccountId = AccountId(*b"taonet/deposits\0\0\0\0\0\0\0\0\0\0
 pub struct Governance {
     /// The account that governs; the public network calls it the sudo key.
     pub account: AccountId,
-    /// The account to which governance is offered.
+    /// The account that has been offered the role of governance, and has not accepted yet.
     pub successor: Option<AccountId>,
     /// The most recently appointed guardian, and the first block after its term. The term may already have ended.
     pub guardian: Option<(AccountId, u64)>,
@@ -47,9 +46,9 @@ impl Governance {
 /// The range of blocks of a safe mode. Both fields are 0 if the network has never been in safe mode.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct SafeMode {
-    /// The block in which it was entered or last extended.
+    /// The block in which safe mode was entered or last extended.
     pub since: u64,
-    /// The first block after it.
+    /// The first block after safe mode has ended.
     pub until: u64,
 }
 
@@ -76,7 +75,7 @@ pub fn safe_mode(state: &dyn StateRead) -> SafeMode {
     SAFE_MODE.read(state, &())
 }
 
-/// What an account has tipped since safe mode was entered or last extended; `None` outside safe mode.
+/// The total of an account's transaction tips since safe mode was entered or last extended; `None` outside safe mode.
 pub(crate) fn tips(state: &dyn StateRead, account: &AccountId, now: u64) -> Option<Tao> {
     let current = Some(safe_mode(state)).filter(|mode| mode.is_on(now))?;
     let (since, tips) = SAFE_MODE_TIPS.read(state, account);

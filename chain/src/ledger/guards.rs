@@ -1,19 +1,20 @@
-//! Guards: the daily limit and the rescuer that the owner of a coldkey has chosen. The public network has none.
+//! Guards: optional protection of a coldkey against theft. A guard consists of a daily spending limit and a rescuer
+//! key. The public Bittensor network has no guards.
 //!
 //! Rules:
 //! 1. The limit caps the value that leaves the coldkey (the *outflow*) within any `guard_period` blocks. This file
-//!    calls that period a *day*, and a 24th of it an *hour*. An amount counts against the limit until one day after the
-//!    next full hour.
+//!    calls that period a *day*, and a 24th of it an *hour*. The time of an outflow is rounded up to a full hour. The
+//!    outflow counts against the limit for one day from then.
 //! 2. The *rescuer* is a second key that can freeze the coldkey. Two changes apply immediately: lowering the limit, and
-//!    naming a rescuer if there is none yet. Every other change is pending for `coldkey_swap_delay` blocks. A new
-//!    change replaces the pending change.
-//! 3. The outflow of a call is measured by comparing the state before and after it, so that the guard covers every kind
-//!    of call. The outflow is the decrease in the coldkey's TAO plus the decrease in its alpha on each subnet. TAO
-//!    counts whether it is free or staked on root. The proceeds of a trade do not offset the outflow, because a thief
-//!    could manipulate the pool and profit from the trade.
-//! 4. Alpha is valued at the highest of three prices: the current price, the moving price, and the highest price
-//!    recorded when the guard was set or changed. A thief could crash the current price to move more alpha within the
-//!    limit, but cannot quickly lower the other two prices.
+//!    naming a rescuer if there is none yet. Every other change stays pending, and applies only after
+//!    `coldkey_swap_delay` blocks. A new change replaces the pending change.
+//! 3. The outflow is measured by comparing the state before and after a call. This works for every kind of call. The
+//!    outflow is the decrease in the coldkey's TAO plus the decrease in its alpha on each subnet. TAO counts whether it
+//!    is free or staked on root. What the coldkey receives in a trade is not subtracted from the outflow. Otherwise a
+//!    thief could bypass the limit by making the coldkey trade at a manipulated price.
+//! 4. Alpha is valued at the highest of three prices: the current price, the moving price, and the *recorded price*.
+//!    The recorded price is the highest price seen at any change of the guard's settings. A thief could crash the
+//!    current price to move more alpha within the limit, but cannot quickly lower the other two prices.
 
 use super::{
     accounts, params,
@@ -47,7 +48,7 @@ const MAX_SUMS: u64 = 25;
 /// The settings that the owner of a coldkey chooses. The default is no guard.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
 pub struct GuardTerms {
-    /// The most that can leave in `guard_period` blocks.
+    /// The maximum outflow within `guard_period` blocks.
     pub daily: Option<Tao>,
     /// The key that can freeze the coldkey.
     pub rescuer: Option<AccountId>,

@@ -2,13 +2,14 @@
 //! section 2).
 //!
 //! Rules:
-//! 1. An identity is human-readable text. Every field has a size limit, because the only cost of storing an identity is
-//!    the fee of one call.
-//! 2. A registered hotkey can publish a few fields on its subnet. A commitment replaces the previous one.
+//! 1. An identity is human-readable text. Storing an identity costs only a transaction fee, so every field has a size
+//!    limit to prevent state bloat.
+//! 2. A registered hotkey can publish a *commitment* on its subnet: a few fields of data. A new commitment replaces the
+//!    previous one.
 //! 3. A hotkey can publish only a limited number of bytes in each epoch. Even an empty commitment counts against that
 //!    limit.
 //!
-//! Deviation: there are no timelocked commitment fields.
+//! Deviation from subtensor: there are no timelocked commitment fields.
 
 use super::subnets;
 use crate::{
@@ -42,7 +43,7 @@ pub const MAX_FIELDS: usize = 3;
 /// The maximum number of bytes of a field.
 pub const MAX_FIELD_BYTES: usize = 512;
 
-/// Every commitment counts as at least this many bytes against the limit of its epoch.
+/// For the limit on bytes per epoch (rule 3), every commitment counts as at least this many bytes.
 pub const MIN_COUNTED_BYTES: u64 = 100;
 
 impl Identity {

@@ -3,25 +3,27 @@
 //! Rules:
 //! 1. All TAO that exists is in accounts, and the total never exceeds the supply cap.
 //! 2. Every subnet's account holds at least the TAO reserve of its pool. On root, one alpha is one TAO.
-//! 3. A subnet's `alpha_out` (the alpha outside its pool) is at least the sum of the staked, pending and unclaimed
-//!    alpha and the protocol's alpha. There is one exception: the parameter `ck_burn` subtracts some alpha from
-//!    `alpha_out` although stakers received that alpha (see `step/payout.rs`).
-//! 4. The stakes with a hotkey sum to the value of its share pool, up to rounding. The sum can be a few base units
-//!    higher after nearly all stakers have left a large pool. The sum can also be lower, because stakers who leave may
-//!    abandon a small part of their value in the pool (see `share_pool.rs`).
+//! 3. A subnet's `alpha_out` is the alpha outside its pool. It covers all alpha that the subnet owes:
+//!    `alpha_out >= staked + pending + unclaimed + protocol_alpha`. There is one exception. If the parameter `ck_burn`
+//!    is above 0, some alpha is paid to stakers and is also subtracted from `alpha_out` (see `step/payout.rs`).
+//! 4. A hotkey's stakers own shares of its *share pool*. The sum of their stakes equals the value of this pool, except
+//!    for rounding. The sum can be a few base units too high after nearly all stakers have left a large pool. The sum
+//!    can also be lower, because stakers who leave may abandon a small part of their value in the pool (see
+//!    `share_pool.rs`).
 //! 5. The UIDs of a subnet have no gaps, and the index from hotkeys to UIDs matches them. Every result vector of an
 //!    epoch has one entry per UID.
 //! 6. An account holds at least the existential deposit.
 //! 7. A coldkey's list of owned hotkeys matches the table of owners. The link between a parent hotkey and a child
 //!    hotkey is stored at both ends, and the two copies agree. The index of locks matches the locks, and the index of
 //!    root claimants matches the list of claimants.
-//! 8. Every entry with a netuid in its key belongs to an existing subnet, except the entries that a dissolution keeps
-//!    (registration.md section 9).
+//! 8. Every entry with a netuid in its key belongs to an existing subnet, except for some entries that are kept when a
+//!    subnet is dissolved (registration.md section 9).
 //! 9. An account is in the authority set if and only if its term of office is still open. No account in the set is
 //!    jailed.
 //! 10. The agenda (the list of proposals) names exactly the stored proposals. The vote totals of an open proposal match
-//!     the votes of its voters. Governance is never offered to the account that already governs. A recount of the token
-//!     holders' voting power is scheduled if and only if governance is on offer to the holders.
+//!     the votes of its voters. Governance is never offered to the account that already governs. While governance is
+//!     offered to the token holders, a count of their voting power is scheduled. At all other times, no count is
+//!     scheduled.
 //!
 //! The checks read every table completely. Tests run them after calls, and simulations run them after every block.
 
@@ -202,7 +204,7 @@ fn vectors_fit(state: &dyn StateRead, netuid: u16, slots: usize) -> bool {
     lengths.into_iter().chain(by_mechanism).all(|length| length == slots)
 }
 
-/// Links that parent and child store differently.
+/// Finds the links whose two copies, under the parent and under the child, do not match.
 fn link_violations(state: &dyn StateRead) -> Vec<Error> {
     let mut found = Vec::new();
     for (near, far) in [(&CHILDREN, &PARENTS), (&PARENTS, &CHILDREN)] {
@@ -276,7 +278,7 @@ mod tests {
     fn check(name: &str, break_it: impl FnOnce(&mut Overlay<'_>), expected: &[Error]) {
         let base = dev_state();
         let mut state = Overlay::new(&base);
-        assert_eq!(violations(&state), [], "before: {name}");
+        assert_eq!(violations(&state), [], "{name}: the initial state must be valid");
         break_it(&mut state);
         assert_eq!(violations(&state), expected, "{name}");
     }
@@ -286,13 +288,13 @@ mod tests {
         let (parent, child) = (account("//parent"), account("//child"));
         let (lent, borrowed) = (vec![(1, child)], vec![(2, parent)]);
         let at = |hotkey| Error::Link { netuid: NETUID, hotkey };
-        check("one end", |state| CHILDREN.put(state, &(NETUID, parent), &lent), &[at(parent)]);
-        check("the other end", |state| PARENTS.put(state, &(NETUID, child), &borrowed), &[at(child)]);
+        check("parent only", |state| CHILDREN.put(state, &(NETUID, parent), &lent), &[at(parent)]);
+        check("child only", |state| PARENTS.put(state, &(NETUID, child), &borrowed), &[at(child)]);
         let differ = |state: &mut Overlay<'_>| {
             CHILDREN.put(state, &(NETUID, parent), &lent);
             PARENTS.put(state, &(NETUID, child), &borrowed);
         };
-        check("two proportions", differ, &[at(parent), at(child)]);
+        check("different proportions", differ, &[at(parent), at(child)]);
     }
 
     #[test]
@@ -306,12 +308,12 @@ mod tests {
             locks::add(state, NETUID, &coldkey, &hotkey, Alpha::new(1_000), 1).expect("enough stake");
         };
         let wrong = [Error::Lock { netuid: NETUID, coldkey }];
-        check("without a lock", |state| LOCKERS.put(state, &(NETUID, hotkey, coldkey), &()), &wrong);
+        check("index entry only", |state| LOCKERS.put(state, &(NETUID, hotkey, coldkey), &()), &wrong);
         let unlisted = |state: &mut Overlay<'_>| {
             lock(state);
             LOCKERS.remove(state, &(NETUID, hotkey, coldkey));
         };
-        check("without an entry", unlisted, &wrong);
-        check("in step", lock, &[]);
+        check("lock only", unlisted, &wrong);
+        check("lock and index entry", lock, &[]);
     }
 }

@@ -1,8 +1,8 @@
 //! The issuance of TAO: the only place where TAO is created or destroyed (emission.md section 1).
 //!
 //! Rules:
-//! 1. Minting never raises the issuance above [`MAX_SUPPLY`]. A request for more mints only the amount that is still
-//!    available.
+//! 1. Minting never raises the issuance above [`MAX_SUPPLY`]. If too much is requested, only the remaining supply is
+//!    minted.
 //! 2. Destroyed (*recycled*) TAO lowers the issuance, so the same amount can be emitted again.
 //! 3. At all times the issuance is the sum of all balances.
 

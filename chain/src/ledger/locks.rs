@@ -1,16 +1,16 @@
 //! Locks on stake (staking.md section 10).
 //!
 //! Rules:
-//! 1. A coldkey has at most one lock on a subnet, for one hotkey. The locked alpha is the lock's *mass*, and the
-//!    coldkey cannot unstake it. Over time the hotkey gains *conviction* from the lock. The hotkey with the most
-//!    conviction can take over the subnet.
+//! 1. A coldkey has at most one lock on a subnet, for one hotkey. The coldkey cannot unstake the locked alpha. The
+//!    locked amount is called the lock's *mass*. Over time the hotkey gains *conviction* from the lock. The hotkey with
+//!    the most conviction can take over the subnet.
 //! 2. A lock decays over time, unless the coldkey has chosen *perpetual* locks on that subnet. This choice is stored
-//!    separately and outlasts the lock.
+//!    separately, and is kept when the lock is removed.
 //! 3. Before a lock changes, it is *rolled*: its mass and conviction are updated to the current block. A lock that has
 //!    decayed to almost nothing (dust) is removed.
-//! 4. When stake moves to another coldkey within a subnet, unlocked stake moves first. Locked stake stays locked, and
-//!    takes a proportional part of the conviction along. A transfer of locked stake fails if the receiver has a lock
-//!    for another hotkey, or does not accept locked alpha.
+//! 4. When stake moves to another coldkey within a subnet, unlocked stake moves first. Any locked stake that moves
+//!    stays locked, and a proportional part of the conviction moves with it. A transfer of locked stake fails if the
+//!    receiver has a lock for another hotkey, or does not accept locked alpha.
 //! 5. When a hotkey or a coldkey is swapped, its locks move to the new key.
 //! 6. The module `sums` keeps the sum of all locks for each hotkey.
 //! 7. A lock for a subnet's owner hotkey gets its full conviction immediately. This does not apply on root, where
@@ -55,7 +55,8 @@ pub(super) struct HotkeyLock {
     lock: Lock,
 }
 
-/// Identifies a group of locks that share one sum: same subnet, same hotkey, and same terms of decay.
+/// Identifies a group of locks that are added up in one sum. The locks in a group have the same subnet, hotkey and
+/// terms of decay.
 #[derive(Clone, Copy, Debug)]
 struct Class {
     netuid: u16,
@@ -193,7 +194,7 @@ pub(crate) fn check_available(
     ensure(is_available, CallError::StakeUnavailable)
 }
 
-/// Updates a coldkey's lock, and the sum that contains it, to block `now`.
+/// Rolls a coldkey's lock to block `now`, and updates the hotkey's sum of locks.
 pub(crate) fn roll(state: &mut Overlay<'_>, netuid: u16, coldkey: &AccountId, now: u64) {
     let Some((hotkey, before)) = lock(state, netuid, coldkey) else { return };
     let class = class_of(state, netuid, coldkey, &hotkey);
@@ -223,7 +224,8 @@ pub(crate) fn add(
     Ok(())
 }
 
-/// Lowers a coldkey's lock by `amount`, which was removed from the coldkey's stake. The conviction falls in proportion.
+/// Lowers a coldkey's lock by `amount`, after that amount was removed from the coldkey's stake. The conviction falls in
+/// proportion.
 pub(crate) fn reduce(state: &mut Overlay<'_>, netuid: u16, coldkey: &AccountId, amount: Alpha, now: u64) {
     roll(state, netuid, coldkey, now);
     let Some((hotkey, before)) = lock(state, netuid, coldkey) else { return };
@@ -333,10 +335,9 @@ pub(crate) fn check_swap(
     ensure(is_accepted, CallError::AccountRejectsLockedAlpha)
 }
 
-/// Moves all locks of a swapped coldkey to the new coldkey, each with its mode (decaying or perpetual). If both
+/// Moves all locks of a swapped coldkey to the new coldkey. Each lock keeps its mode (decaying or perpetual). If both
 /// coldkeys have a lock on a subnet, the two locks are merged. The merged lock takes its hotkey and its mode from the
-/// larger lock. If the new coldkey's lock always won, an attacker could dictate the hotkey and the mode by giving the
-/// new coldkey a tiny lock.
+/// larger lock. This prevents an attacker from dictating the hotkey and the mode by giving the new coldkey a tiny lock.
 pub(crate) fn swap_coldkey(
     state: &mut Overlay<'_>,
     old: &AccountId,
@@ -383,8 +384,9 @@ fn join(
     sums::add(state, &class, &joined);
 }
 
-/// Moves all locks for a swapped hotkey on a subnet to the new hotkey. If `old` is the subnet's owner hotkey, this
-/// function treats `new` as the owner hotkey too. Call it before the subnet's owner hotkey changes.
+/// Handles a hotkey swap on a subnet: all locks for `old` become locks for `new`. If `old` is the subnet's owner
+/// hotkey, this function treats `new` as the owner hotkey too. Call this function before the subnet's owner hotkey
+/// changes.
 pub(crate) fn swap_hotkey(state: &mut Overlay<'_>, netuid: u16, old: &AccountId, new: &AccountId, now: u64) {
     let lockers: Vec<AccountId> = lockers(state, netuid, old).collect();
     let before = class(state, netuid, old, false);

@@ -7,8 +7,8 @@
 //! 3. A table marked `counted` holds per-account entries of a subnet. The fee for dissolving the subnet grows with the
 //!    number of these entries.
 //! 4. Each result vector of an epoch is stored as one value. The subnet data that changes in every block is also stored
-//!    as one value. An empty block therefore writes at most two keys per subnet: that data, and the balance of the
-//!    subnet's account.
+//!    as one value. An empty block therefore writes at most two values per subnet: the changing subnet data, and the
+//!    balance of the subnet's account.
 
 pub mod accounts;
 pub mod authorities;

@@ -52,7 +52,7 @@ pub struct Prometheus {
 /// The certificate of an axon.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Certificate {
-    /// The number of the algorithm. The miners' software defines what each number means.
+    /// The number of the key's algorithm. The chain does not interpret this number; the miners' software does.
     pub algorithm: u8,
     /// The public key, at most 64 bytes.
     pub public_key: Vec<u8>,

@@ -1,4 +1,4 @@
-//! The genesis settings, the values of all parameters, and the blocks in which subnet owners last changed them.
+//! The genesis settings, the values of all parameters, and the rate limits on changes by subnet owners.
 
 use super::{governance::HOLDERS, subnets, subnets::ROOT};
 use crate::{
@@ -21,8 +21,8 @@ tables! {
     NEW_SUBNET: Table<(), SubnetParams> = 23, "The parameters of new subnets.";
 }
 
-/// The key in `OWNER_CLOCKS` for changes of the owner hotkey. This action and the next three are not parameters, but
-/// they have rate limits like parameters.
+/// The key in `OWNER_CLOCKS` for changes of the owner hotkey. This constant and the next three identify actions, not
+/// parameters. They have a `ParamId` because they are rate-limited in the same way as parameters.
 pub(crate) const OWNER_HOTKEY: ParamId = ParamId(900);
 
 /// The key in `OWNER_CLOCKS` for trimming a subnet to fewer neurons.
@@ -39,25 +39,26 @@ pub(crate) const SPLIT: ParamId = ParamId(903);
 pub struct Settings {
     /// The genesis hash.
     pub genesis: Hash,
-    /// Whether this is a development network, which allows development calls and loopback axons.
+    /// Whether this is a development network, which allows development calls and axons with loopback addresses.
     pub dev: bool,
     /// The minimum time between two blocks, in milliseconds.
     pub slot_ms: u64,
-    /// The limits and prices of blocks.
+    /// The block limits and the fee rate.
     pub limits: Limits,
 }
 
 impl Settings {
-    /// The total gas that contracts can spend on execution in one block. The limit corresponds to a quarter of the slot
-    /// time. This leaves time for the proposer and then the other nodes to execute the block, even if several nodes
-    /// share a core. A slot below 250 ms counts as 250 ms, so that ordinary contracts run on every network.
+    /// The total gas that contracts can spend on execution in one block. Using all of this gas takes about a quarter of
+    /// a slot. The margin is needed because the proposer executes a block first, and the other nodes execute it
+    /// afterwards. Several nodes may also share a core. A slot below 250 ms counts as 250 ms, so that ordinary
+    /// contracts run on every network.
     pub fn execution_gas(&self) -> u64 {
         let micros = self.slot_ms.max(250).saturating_mul(1_000) / 4;
         micros.min(self.limits.block_cost).saturating_mul(GAS_PER_COST)
     }
 }
 
-/// The limits and prices of blocks.
+/// The block limits and the fee rate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct Limits {
@@ -71,7 +72,7 @@ pub struct Limits {
     pub fee_per_cost: Tao,
     /// The number of blocks during which an authority can still be punished for a misbehavior.
     pub evidence_window: u64,
-    /// The balance that a punished authority loses.
+    /// The TAO that is burned from the balance of a punished authority.
     #[serde(serialize_with = "decimal")]
     pub jail_burn: Tao,
 }
@@ -126,9 +127,9 @@ pub fn new_subnet(state: &dyn StateRead) -> SubnetParams {
     NEW_SUBNET.get(state, &()).unwrap_or_else(SubnetParams::fresh)
 }
 
-/// Whether a subnet is so close to its epoch that its parameters are frozen for `origin`. Governance proposals of the
-/// token holders are exempt, because they have been public for days. Without the exemption, a subnet's owner could make
-/// a proposal fail by moving the epoch.
+/// Whether `origin` is barred from changing a subnet's parameters because the next epoch is near. Governance proposals
+/// of the token holders are exempt, because they have been public for days. Without the exemption, a subnet's owner
+/// could make a proposal fail by scheduling an epoch right after the proposal's execution.
 pub(crate) fn is_frozen(state: &dyn StateRead, origin: &AccountId, netuid: u16, now: u64) -> bool {
     let clock = subnets::state_of(state, netuid).unwrap_or_default().clock;
     let window = u64::from(network(state).admin_freeze_window);

@@ -1,15 +1,15 @@
 //! Trades with a subnet's pool, and their bookkeeping (pools.md section 8, staking.md sections 3 and 4).
 //!
 //! Rules:
-//! 1. `alpha_out` is the alpha outside the pool. A buy adds the bought alpha to `alpha_out`. All TAO that the buyer
-//!    pays, including the fee, counts as staked and as volume (matches subtensor).
+//! 1. `alpha_out` is the alpha outside the pool. A buy adds the bought alpha to `alpha_out`. The buyer's whole payment,
+//!    including the fee, is added to the total of staked TAO and to the trading volume, as in subtensor.
 //! 2. A sale subtracts the sold alpha from `alpha_out`. The proceeds of the sale are subtracted from the total of
-//!    staked TAO, and count as volume.
+//!    staked TAO, and added to the trading volume.
 //! 3. The pool's TAO is in the subnet's account. A buyer's TAO moves there before the trade, and a seller is paid from
 //!    there.
-//! 4. TAO that the pool does not accept stays with the coldkey, except for a few RAO of rounding.
-//! 5. The author of the block gets the whole fee. The fee of a buy is TAO. The fee of a sale is alpha. That alpha is
-//!    sold right after the user's own sale, without a further fee, and the author gets the TAO.
+//! 4. If a buy is only partly filled, the coldkey keeps the unused TAO, except for a few RAO of rounding.
+//! 5. The author of the block gets the whole fee. A buyer pays the fee in TAO, and a seller pays it in alpha. An alpha
+//!    fee is sold right after the user's own sale, without a further fee, and the author gets the TAO.
 
 use super::{
     accounts::{self, subnet_account},
@@ -148,9 +148,9 @@ pub(crate) fn stake_into_subnet(
     Ok((alpha_out, Event::StakeAdded { coldkey, hotkey, tao_in, alpha_out, netuid, fee }))
 }
 
-/// Returns how much of `amount` the pool accepts. If the remainder is below the existential deposit, it counts as
-/// rounding and goes to the subnet too (matches subtensor). Fails if the trade would take all alpha out of the pool:
-/// the price would then be 0, and limit prices would stop working.
+/// Returns how much of `amount` the pool accepts. An unused remainder below the existential deposit is treated as a
+/// rounding error, and is included in the result (matches subtensor). Fails if the trade would take all alpha out of
+/// the pool: the price would then be 0, and limit prices would stop working.
 fn accepted(state: &dyn StateRead, netuid: u16, amount: Tao, terms: Terms) -> Result<Tao, CallError> {
     let pool = subnets::state_of(state, netuid).unwrap_or_default().pool;
     let Ok(trade) = pool.quote_buy(amount, terms.limit, terms.fee_rate(state, netuid)) else {
@@ -214,8 +214,8 @@ fn unstake(
     Ok(trade)
 }
 
-/// Sells the fee of a sale, which is alpha, and pays the TAO to the block's author. Returns the amount paid. If the
-/// block has no author, the alpha is not sold and belongs to nobody.
+/// Converts a seller's alpha fee to TAO, and pays the TAO to the block's author. Returns the amount paid. If the block
+/// has no author, the alpha is not sold and belongs to nobody.
 fn sell_fee(
     state: &mut Overlay<'_>,
     block: &BlockContext,

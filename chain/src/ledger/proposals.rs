@@ -3,12 +3,12 @@
 //! Rules:
 //! 1. The *holders* are the coldkeys that have locked stake on root. A lock gains *conviction* over time. A holder's
 //!    voting power, called its *voice*, is the conviction of its lock when the proposal is opened. Later changes of the
-//!    lock do not affect that proposal, so no lock can vote twice.
+//!    lock do not affect that proposal. So a holder cannot vote, pass its lock to another coldkey, and vote again.
 //! 2. Each lock names a hotkey, which is the holder's *delegate*. The delegate votes with the holder's voice, unless
 //!    the holder casts its own vote.
 //! 3. Opening a proposal stores only the largest delegates, each with its total voice. A holder's own lock is stored
-//!    later: just before the lock changes, or when the holder votes. If a holder's delegate is not among the stored
-//!    delegates, the holder's voice counts only once the holder votes.
+//!    later: just before the lock changes, or when the holder votes. If a holder's delegate was not stored, the
+//!    holder's voice counts only if the holder casts its own vote.
 //! 4. Ending a proposal does not touch the stored locks and votes. A holder's outdated records are removed the next
 //!    time that something is stored for that holder.
 
@@ -40,8 +40,8 @@ const MAX_ENDED_PROPOSALS: usize = 16;
 /// The maximum number of delegates of a proposal. It equals the number of slots on root.
 pub const MAX_DELEGATES: usize = 64;
 
-/// The list of proposals. In most blocks, the block step reads only this list. It reads a proposal only when the
-/// proposal's voting or waiting phase ends.
+/// The list of proposals. The per-block logic usually reads only this list. A proposal itself is read only when its
+/// voting or waiting phase ends.
 #[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Agenda {
     /// The number of the newest proposal. Proposals are numbered from 1.
@@ -50,8 +50,8 @@ pub struct Agenda {
     pub open: BTreeMap<u32, u64>,
     /// The ended proposals that are still stored, oldest first.
     pub ended: Vec<u32>,
-    /// The next block in which the holders' total voice is counted. Set only while governance is on offer to the
-    /// holders.
+    /// The next block in which the holders' total voice is counted. This is `Some` only while the role of governance is
+    /// offered to the holders.
     pub next_count: Option<u64>,
 }
 
@@ -72,8 +72,7 @@ pub struct Proposal {
     pub vetoed: bool,
     /// The index and the error of the call that failed.
     pub failure: Option<(u32, CallError)>,
-    /// The total voice of the holders that cast their own vote, in this order: nays, ayes, and votes that were taken
-    /// back.
+    /// The total voice of the holders that voted directly, as `[nays, ayes, withdrawn votes]`.
     pub direct: [Tao; 3],
     /// The value of [`needed_voice`] when the proposal was opened.
     pub needed: Tao,
@@ -81,13 +80,13 @@ pub struct Proposal {
     pub delegates: Vec<Delegate>,
 }
 
-/// A hotkey that can vote on behalf of the holders whose locks name it.
+/// A hotkey that can vote on behalf of holders (rule 2).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Delegate {
-    /// The hotkey that the locks name.
+    /// The delegate's hotkey.
     pub hotkey: AccountId,
-    /// The hotkey's owner when the proposal was opened. The current owner is ignored, because a hotkey swap leaves the
-    /// old hotkey without an owner, and anybody can then claim it.
+    /// The hotkey's owner when the proposal was opened. The current owner cannot be trusted: after a hotkey swap,
+    /// anybody can become the owner of the old hotkey.
     pub owner: Option<AccountId>,
     /// The total voice of this delegate's holders, except for holders that cast their own vote.
     pub voice: Tao,
@@ -134,8 +133,8 @@ impl Proposal {
         &mut self.direct[aye.map_or(2, usize::from)]
     }
 
-    /// Subtracts a holder's voice from the total that currently contains it: a total of direct votes, or the voice of
-    /// the holder's delegate. Returns the holder's voice.
+    /// Removes a holder's voice from the tally. The voice is subtracted from `direct` if the holder has voted, and
+    /// otherwise from the holder's delegate. Returns the holder's voice.
     fn take_voice(&mut self, state: &dyn StateRead, voter: Voter) -> Tao {
         // Because of rounding, a delegate's total can be a few RAO less than the sum of its holders' voices.
         let take = |from: &mut Tao, voice: Tao| {
@@ -165,8 +164,8 @@ impl Proposal {
         self.direct.into_iter().fold(total(&self.delegates), Tao::saturating_add)
     }
 
-    /// The minimum voice of the ayes for the proposal to pass: `max(self.voice(), self.needed) / 5`. After a veto, the
-    /// ayes must also exceed `self.voice() / 2`.
+    /// The total voice that the ayes need for the proposal to pass: `max(self.voice(), self.needed) / 5`. After a veto,
+    /// the ayes must also exceed `self.voice() / 2`.
     pub fn quorum(&self) -> Tao {
         let voice = self.voice().units();
         let fifth = voice.max(self.needed.units()).div_ceil(5);
@@ -261,8 +260,8 @@ pub(crate) fn set_next_count(state: &mut Overlay<'_>, next_count: Option<u64>) {
     AGENDA.put_or_remove(state, &(), &agenda);
 }
 
-/// The lock or the vote of a coldkey for each open proposal. If nothing is stored for a proposal, the lock has not
-/// changed since that proposal was opened, and the current lock is used.
+/// The lock or the vote of a coldkey for each open proposal. If nothing is stored for a proposal, the current lock is
+/// used. This is correct because a lock is always stored before it changes.
 fn voters(state: &dyn StateRead, coldkey: &AccountId) -> BTreeMap<u32, Voter> {
     let open = agenda(state).open;
     if open.is_empty() {
@@ -320,10 +319,10 @@ pub(crate) fn take_back_votes(state: &mut Overlay<'_>, coldkey: &AccountId) {
     }
 }
 
-/// Moves the open proposals, the delegates and the votes of a swapped coldkey to the new coldkey. This takes them away
-/// from anyone who stole the old coldkey. If the new coldkey has already cast its own vote, that vote stays and gains
-/// the old coldkey's voice. Otherwise the new coldkey keeps the larger of the two voices, and the smaller voice is
-/// lost.
+/// Moves the open proposals, the delegates and the votes of a swapped coldkey to the new coldkey. A thief who has the
+/// old coldkey then no longer controls them. If the new coldkey has already cast its own vote, that vote stays and
+/// gains the old coldkey's voice. Otherwise the new coldkey keeps the larger of the two voices, and the smaller voice
+/// is lost.
 pub(crate) fn swap_coldkey(state: &mut Overlay<'_>, old: &AccountId, new: &AccountId) {
     let (mut from, mut to) = (voters(state, old), voters(state, new));
     for (number, mut proposal) in open(state) {

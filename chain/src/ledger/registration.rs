@@ -2,9 +2,9 @@
 //! to 5).
 //!
 //! Rules:
-//! 1. In a full subnet a new neuron replaces the one that earned least. The subnet's owner hotkey is never replaced. If
-//!    the pruning rule picks the owner hotkey anyway, the new hotkey pays the price but gets no slot (matches
-//!    subtensor).
+//! 1. In a full subnet, a new neuron replaces the neuron that earned least. The subnet's owner hotkey is never
+//!    replaced. If the owner hotkey's slot is selected, the owner hotkey keeps it. The new hotkey then pays the price
+//!    but gets no slot, as in subtensor.
 //! 2. A proof of work is based on the hash of one of the last [`WORK_WINDOW`] blocks. Each proof pays for only one
 //!    registration.
 //!
@@ -51,7 +51,7 @@ pub(crate) fn burn_rule(params: &SubnetParams) -> BurnRule {
     }
 }
 
-/// Checks that an account may be used as a hotkey. The account of a subnet may not.
+/// Checks that `hotkey` is not a subnet's account, because such accounts cannot be used as hotkeys.
 pub(crate) fn check_hotkey(hotkey: &AccountId) -> Result<(), CallError> {
     ensure(!accounts::is_subnet_account(hotkey), CallError::CannotUseSystemAccount)
 }
@@ -160,7 +160,7 @@ pub(crate) fn removals(
     (0..).zip(neurons::neurons(state, netuid)).filter(|(uid, _)| is_removed(*uid)).map(event).collect()
 }
 
-/// Returns the hash of block `number` if a proof of work based on that block is valid in block `now`.
+/// Returns the hash of block `number`, if that block can be the base of a proof of work in block `now`.
 pub(crate) fn workable(state: &dyn StateRead, number: u64, now: u64) -> Option<Hash> {
     let age = now.checked_sub(number)?;
     if (1..=WORK_WINDOW).contains(&age) { blocks::recent(state, number, now) } else { None }
@@ -172,12 +172,12 @@ pub(crate) fn is_used(state: &dyn StateRead, number: u64, seal: &Hash) -> bool {
     USED_WORK.contains(state, &(number, *seal))
 }
 
-/// Marks a seal as used.
+/// Marks a proof of work as used. `seal` is the hash of the proof.
 pub(crate) fn use_up(state: &mut Overlay<'_>, number: u64, seal: &Hash) {
     USED_WORK.put(state, &(number, *seal), &());
 }
 
-/// Forgets the used seals of the block that has just become too old for proofs of work.
+/// Removes the records of used proofs that have just expired.
 pub(crate) fn forget_old_work(state: &mut Overlay<'_>, now: u64) {
     if let Some(old) = now.checked_sub(WORK_WINDOW + 1) {
         USED_WORK.clear(state, &old);

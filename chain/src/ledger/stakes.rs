@@ -1,4 +1,5 @@
-//! Stake: the owners of hotkeys, and what each coldkey staked with them (staking.md sections 1, 2, 7 and 9).
+//! Stake: who owns each hotkey, and how much each coldkey has staked with each hotkey (staking.md sections 1, 2, 7 and
+//! 9).
 //!
 //! Rules:
 //! 1. A hotkey exists once a coldkey owns it. A hotkey can reject its owner, but only while the owner has not used the
@@ -6,9 +7,9 @@
 //! 2. Each hotkey has a *share pool* on each subnet, and a stake is a share in that pool. Dividends raise the value of
 //!    the pool, while the shares stay the same.
 //! 3. Zero shares and empty pools are not stored.
-//! 4. Decreasing a stake by more than its value does nothing, so callers must check the amount first.
-//! 5. A hotkey's *take* is the part of its dividends that its owner keeps. If no take is stored, the default take
-//!    applies, even if `max_delegate_take` is lower than the default.
+//! 4. An attempt to withdraw more than a stake is worth does nothing, so callers must check the amount first.
+//! 5. A hotkey's owner keeps a part of the hotkey's dividends, called the *take*. If no take is stored, the default
+//!    take applies, even if `max_delegate_take` is lower than the default.
 //! 6. Each coldkey has a *list of hotkeys*: the hotkeys that it owns or has staked to. Unstaking, claims and swaps read
 //!    the whole list, so the list is limited to [`MAX_HOTKEYS`] entries. Only a coldkey swap can exceed the limit.
 
@@ -43,15 +44,14 @@ tables! {
 /// The key of a share: subnet, hotkey, coldkey.
 pub type ShareKey = (u16, AccountId, AccountId);
 
-/// The key of a share with its fields reordered: hotkey, coldkey, subnet. The public network iterates over shares in
-/// this order.
+/// A [`ShareKey`] in a different order: hotkey, coldkey, subnet. The public network iterates over shares in this order.
 pub type SharePlace = (AccountId, AccountId, u16);
 
-/// The default part of dividends that a hotkey's owner keeps: 18 %, in 65,535ths.
+/// The default take: 18 %, in 65,535ths.
 pub const DEFAULT_TAKE: u16 = 11_796;
 
-/// The maximum number of hotkeys of a coldkey. It is enough for the miners of two full subnets, and small enough that a
-/// call can read all of them.
+/// The maximum length of a coldkey's list of hotkeys. The limit is large enough for the miners of two full subnets, and
+/// small enough that a call can read the whole list.
 pub const MAX_HOTKEYS: usize = 512;
 
 /// The coldkey that owns a hotkey.
@@ -135,7 +135,8 @@ pub fn hotkey_total(state: &dyn StateRead, netuid: u16, hotkey: &AccountId) -> A
     share_pool(state, netuid, hotkey).value
 }
 
-/// The value in TAO of all stake with a hotkey, at each subnet's current price. Only the sum is rounded.
+/// The value in TAO of all stake with a hotkey, at each subnet's current price. The values are added up first, and the
+/// total is then rounded down.
 pub(crate) fn hotkey_worth(state: &dyn StateRead, hotkey: &AccountId) -> Tao {
     let worth = |(netuid, subnet): (u16, SubnetState)| {
         subnet.pool.price().mul(U64F64::from_int(hotkey_total(state, netuid, hotkey).units()))
@@ -278,7 +279,8 @@ pub(crate) fn set_auto_stake(state: &mut Overlay<'_>, coldkey: &AccountId, netui
     AUTO_STAKE.put(state, &(*coldkey, netuid), hotkey);
 }
 
-/// Stores an empty pool whose first deposit gets `shares_per_unit` shares for each base unit. Only a genesis uses this.
+/// Stores an empty pool with a preset exchange rate. `shares_per_unit` is the number of shares that the first deposit
+/// gets per base unit of alpha. Only a genesis uses this.
 pub(crate) fn start_pool(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId, shares_per_unit: u64) {
     if shares_per_unit > 1 {
         STAKE_POOLS.put(state, &(netuid, *hotkey), &SharePool::inflated(shares_per_unit));
@@ -302,7 +304,7 @@ pub(crate) fn increase(
     note_staking(state, coldkey, hotkey);
 }
 
-/// Takes alpha out of the stake of a coldkey, if it has that much.
+/// Takes `amount` out of a coldkey's stake. Does nothing if the stake is smaller than `amount`.
 pub(crate) fn decrease(
     state: &mut Overlay<'_>,
     netuid: u16,
@@ -327,7 +329,7 @@ pub(crate) fn leave(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId, co
     worth
 }
 
-/// Raises the value of all stakes with a hotkey in proportion.
+/// Adds `amount` to a hotkey's share pool. Every stake in the pool gains value in proportion to its size.
 pub(crate) fn distribute(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId, amount: Alpha) {
     if !amount.is_zero() {
         let mut pool = share_pool(state, netuid, hotkey);
@@ -337,8 +339,9 @@ pub(crate) fn distribute(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountI
 }
 
 /// What each staker could claim if the subnet were dissolved, as pairs of coldkey and alpha. The pairs are sorted by
-/// hotkey, then by coldkey. If a staker's shares are worth 0, the staker claims one base unit of alpha per share,
-/// unless `payout_rule` is `fair`. Empty pools are skipped. Both special cases match subtensor.
+/// hotkey, then by coldkey. Two special cases come from subtensor. First, empty pools are skipped. Second, a stake
+/// whose value rounds down to 0 counts as one base unit of alpha per share. The second case does not apply if
+/// `payout_rule` is `fair`.
 pub(crate) fn final_claims(state: &dyn StateRead, netuid: u16) -> Vec<(AccountId, Alpha)> {
     let (mut claims, is_fair) = (Vec::new(), params::network(state).pays_fairly());
     for (hotkey, pool) in share_pools(state, netuid).into_iter().filter(|(_, pool)| !pool.value.is_zero()) {
@@ -428,8 +431,9 @@ pub(crate) fn move_stakes(
         increase(state, netuid, new, &coldkey, value);
         moved = moved.saturating_add(value.units().into());
     }
-    // The subnet may be dissolving, which sums its pools over several blocks. Correct the running sum, so that the
-    // moved alpha is counted exactly once.
+    // A dissolution adds up the subnet's pools over several blocks, in order of hotkey. The stake may have moved
+    // between a counted pool and an uncounted pool. Correct the running sum, so that the moved alpha is counted exactly
+    // once.
     if let Some(mut dissolution) = dissolution {
         let [left, came] =
             [old, new].map(|hotkey| if Some(*hotkey) <= dissolution.summed_to { moved } else { 0 });
@@ -438,9 +442,9 @@ pub(crate) fn move_stakes(
     }
 }
 
-/// If `old` has a lower take than `new`, gives that take to `new`. The rate limit on take changes then runs from the
-/// more recent change of the two takes. Without this rule, a swap could raise the take of the moved stakers without
-/// warning.
+/// If `old` has a lower take than `new`, gives that take to `new`. Otherwise a hotkey swap could suddenly raise the
+/// take that the moved stakers pay. For the rate limit on take changes, `new` gets the later of the two hotkeys' change
+/// times.
 pub(crate) fn keep_take(state: &mut Overlay<'_>, old: &AccountId, new: &AccountId) {
     let taken = |hotkey| take(state, hotkey).unwrap_or(DEFAULT_TAKE);
     let (lower, clock) = (taken(old), take_set_at(state, old).max(take_set_at(state, new)));
@@ -477,9 +481,9 @@ pub(crate) fn redirect_auto_stake(state: &mut Overlay<'_>, netuid: u16, old: &Ac
     }
 }
 
-/// Moves all stakes and hotkeys of a coldkey to another one, except for the `staying` hotkeys. The auto-stake settings
-/// move as well, but only if the new coldkey owns no hotkeys yet. A coldkey that owns hotkeys may already have its own
-/// settings.
+/// Moves all stakes and hotkeys from the coldkey `old` to the coldkey `new`, except for the hotkeys in `staying`. The
+/// auto-stake settings move as well, but only if the new coldkey owns no hotkeys yet. A coldkey that owns hotkeys may
+/// already have its own settings.
 pub(crate) fn replace_coldkey(
     state: &mut Overlay<'_>,
     old: &AccountId,

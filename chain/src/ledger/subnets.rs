@@ -28,7 +28,7 @@ tables! {
     SUBNET_STATES: Table<u16, SubnetState> = 31, "The part of each subnet that changes in every block.";
     CREATION: Table<(), Creation> = 32, "When and at what cost a subnet was last created.";
     CREATIONS: Table<u16, u64> = 33, "How many subnets have used each netuid.";
-    REMAINS: Table<u16, Remains> = 34, "What the next subnet with a netuid inherits from a dissolved one.";
+    REMAINS: Table<u16, Remains> = 34, "The values of a dissolved subnet that its successor inherits.";
 }
 
 pub use crate::params::ROOT;
@@ -40,7 +40,7 @@ pub struct Subnet {
     pub name: String,
     /// The symbol of its token.
     pub symbol: String,
-    /// The owner's coldkey; `None` for root.
+    /// The owner's coldkey. Only root can be without an owner.
     pub owner: Option<AccountId>,
     /// The owner's hotkey.
     pub owner_hotkey: Option<AccountId>,
@@ -59,10 +59,10 @@ pub struct SubnetState {
     pub alpha_out: Alpha,
     /// The part of `alpha_out` that the protocol bought.
     pub protocol_alpha: Alpha,
-    /// The moving average of its price over the last weeks.
+    /// The moving average of the alpha price over the last weeks.
     pub moving_price: I96F32,
-    /// The fraction of the last epoch's incentive that was not paid out, because the subnet owner's own miners earned
-    /// it.
+    /// The fraction of the last epoch's incentive that the subnet owner's own miners earned. This incentive is not paid
+    /// out.
     pub miner_burned: U96F32,
     /// Root's share of the subnet's stake weight, as of the last block with emission. Stored only for display.
     pub root_proportion: U96F32,
@@ -85,8 +85,8 @@ pub struct SubnetState {
     pub clock: Clock,
     /// The price of a registration.
     pub burn: Tao,
-    /// Registrations in this block and in this interval. They are limited only on root, and on subnets whose
-    /// `registration_rule` is `interval`.
+    /// The numbers of registrations in this block and in the current adjustment interval. Limits on these numbers apply
+    /// only to root, and to subnets whose `registration_rule` is `interval`.
     pub registrations: Registrations,
     /// Totals since the genesis.
     pub totals: Totals,
@@ -109,13 +109,13 @@ pub struct Pending {
 }
 
 impl Pending {
-    /// The alpha that the epoch distributes: all except the owner's cut.
+    /// The alpha that the epoch distributes. This is all pending alpha except the owner's cut.
     pub fn for_epoch(&self) -> Alpha {
         self.server.saturating_add(self.validator).saturating_add(self.root)
     }
 }
 
-/// The emission of a block to a subnet.
+/// The emission that a subnet received in one block.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct LastBlock {
     /// TAO that was added to the pool.
@@ -131,7 +131,7 @@ pub struct LastBlock {
     pub root_sold: Tao,
 }
 
-/// The counters of a subnet's epochs, without its tempo. See [`Counters`] for the meaning of each field.
+/// A subnet's epoch counters. This is [`Counters`] without the tempo. See [`Counters`] for the meaning of each field.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize,
 )]
@@ -185,7 +185,7 @@ pub struct Registrations {
     pub this_block: u16,
     /// In this interval.
     pub this_interval: u16,
-    /// In this interval, by proof of work.
+    /// The registrations in this interval that were paid with a proof of work.
     pub works: u16,
 }
 
@@ -228,7 +228,7 @@ impl SubnetState {
 /// The last creation of a subnet.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Creation {
-    /// The block of the last creation by a user; 0 for none.
+    /// The block in which a user last created a subnet; 0 if that has never happened.
     pub last_block: u64,
     /// The cost of that creation. Before the first creation, this is the minimum lock cost.
     pub last_lock: Tao,
@@ -237,16 +237,17 @@ pub struct Creation {
 /// A dissolution that takes several blocks.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Dissolution {
-    /// The TAO that is paid out for the subnet's alpha.
+    /// The TAO that is paid out to the holders of the subnet's alpha.
     pub pot: Tao,
     /// The total alpha among which `pot` is divided.
     pub claims: u128,
-    /// The last hotkey whose stake has been added to `claims`; `None` when all stakes have been added.
+    /// A cursor for computing `claims` over several blocks: the last hotkey that has been counted. `None` once all
+    /// hotkeys have been counted.
     pub summed_to: Option<AccountId>,
 }
 
-/// The values of a dissolved subnet that the next subnet with its netuid inherits (registration.md section 9; matches
-/// subtensor).
+/// The values that outlive a dissolved subnet. The next subnet with the same netuid inherits them, as in subtensor
+/// (registration.md section 9).
 #[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Remains {
     /// The parameters of the dissolved subnet. The next subnet inherits only some of them.

@@ -5,11 +5,11 @@
 //!    the announcement, the delay gives the real owner time to dispute it.
 //! 2. After the announcement, the coldkey can only complete, dispute or withdraw the swap. A dispute freezes the
 //!    coldkey until governance resets the swap.
-//! 3. A thief cannot drain such a coldkey through fees. The coldkey's tips are limited, and its calls enter a block
-//!    only if they succeed.
+//! 3. A thief cannot use fees to drain a coldkey that has announced a swap. The coldkey's tips are limited, and its
+//!    calls enter a block only if they succeed.
 //! 4. Rule 3 has one exception. Before a swap runs, the chain counts the state entries that the swap would move (see
-//!    `calls/entries.rs`). If the swap fails after this count, it still enters the block and pays for the counting. The
-//!    delay then restarts, so that a thief cannot keep repeating the failing swap.
+//!    `calls/entries.rs`). If the swap then fails, the transaction still enters the block, and the coldkey pays for the
+//!    counting. The delay then restarts, so that a thief cannot keep repeating the failing swap.
 
 use crate::{
     call::Call,
@@ -41,7 +41,7 @@ pub struct Announcement {
     pub accepted: bool,
 }
 
-/// The hash of the new coldkey in an announcement. It is BLAKE2b-256 of the account, as in the public network's tools.
+/// Hashes the new coldkey for an announcement. The hash function is BLAKE2b-256, as in Bittensor's tools.
 pub fn coldkey_hash(coldkey: &AccountId) -> Hash {
     blake2_256(&coldkey.0)
 }
@@ -68,7 +68,8 @@ pub fn freezes_signer(state: &dyn StateRead, signer: &AccountId, call: &Call) ->
 /// If `signer` has announced a swap or is frozen, checks that it may still make this call.
 pub fn check_not_announced(state: &dyn StateRead, signer: &AccountId, call: &Call) -> Result<(), CallError> {
     match announcement(state, signer) {
-        // Governance must be able to end every dispute, even a dispute about the swap of its own account.
+        // A frozen signer may still call `ResetColdkeySwap`. Otherwise the governance account could never end a dispute
+        // about its own swap.
         Some(pending) if pending.disputed && !matches!(call, Call::ResetColdkeySwap { .. }) => {
             Err(CallError::ColdkeySwapDisputed)
         }

@@ -35,7 +35,7 @@ macro_rules! params {
             /// The default values.
             pub const DEFAULT: $name = $name { $($field: $default),* };
 
-            /// The values of a new subnet.
+            /// The initial values for a newly created subnet or network.
             pub fn fresh() -> $name {
                 $name { $($field: $new),* }
             }
@@ -91,9 +91,9 @@ params! {
     /// The parameters of one subnet.
     SubnetParams SUBNET
     1 tempo u16 = 360 / 360, 0..=65_535 Blocks Subnet Owner(360, 50_400), Frozen Blocks(360), TempoOutOfBounds
-        "Blocks between two epochs; 0 means that none runs.";
+        "Blocks between two epochs; 0 disables epochs.";
     2 immunity_period u16 = 4_096 / 5_000, 0..=65_535 Blocks Subnet Owner(0, 65_535), Frozen Setting, ValueNotInBounds
-        "Blocks after its registration during which a neuron is immune; immune neurons are replaced last.";
+        "How many blocks a new neuron is immune. Immune neurons are replaced last.";
     3 max_allowed_uids u16 = 256 / 256, 1..=256 Count Subnet Owner(1, 256), Frozen Setting, ValueNotInBounds
         "The number of neuron slots; at least min_allowed_uids and the current number of neurons.";
     4 min_allowed_uids u16 = 64 / 64, 0..=256 Count Subnet Root, Frozen Free, ValueNotInBounds
@@ -101,14 +101,14 @@ params! {
     5 max_allowed_validators u16 = 128 / 64, 0..=256 Count Subnet Root, Frozen Free, ValueNotInBounds
         "The number of validator permits; not above max_allowed_uids.";
     6 min_non_immune_uids u16 = 10 / 10, 0..=65_535 Count Subnet Root, Open Free, ValueNotInBounds
-        "If at most this many neurons are not immune, a registration replaces an immune neuron instead.";
+        "If the subnet has this many non-immune neurons or fewer, a registration replaces an immune neuron.";
     7 immune_owner_uids_limit u16 = 1 / 1, 1..=10 Count Subnet Owner(1, 10), Frozen Setting, InvalidValue
         "How many of the owner's neurons are never replaced.";
     8 min_allowed_weights u16 = 1_024 / 1, 0..=65_535 Count Subnet Owner(0, 65_535), Frozen Setting, ValueNotInBounds
         "The minimum number of weights that a validator must set; capped at the number of neurons.";
     9 weights_version_key u64 = 0 / 0, 0..=18_446_744_073_709_551_615 Count Subnet
         Owner(0, 18_446_744_073_709_551_615), Frozen Tempos(5), ValueNotInBounds
-        "The minimum version key of weights; 0 accepts any.";
+        "The minimum version key that validators must send with their weights; 0 accepts any key.";
     10 weights_set_rate_limit u64 = 100 / 100, 0..=18_446_744_073_709_551_615 Blocks Subnet
         Root, Open Free, ValueNotInBounds
         "Blocks that a hotkey must wait before it sets weights again.";
@@ -127,7 +127,7 @@ params! {
     16 yuma3_enabled bool = false / true, 0..=1 Flag Subnet Owner(0, 1), Frozen Setting, ValueNotInBounds
         "Selects the bond formula: off means relative bonds, on means absolute bonds.";
     17 liquid_alpha_enabled bool = false / false, 0..=1 Flag Subnet Owner(0, 1), Frozen Setting, ValueNotInBounds
-        "Whether each pair of validator and miner has a bond rate of its own; needs yuma3_enabled.";
+        "Whether the bond rate is computed separately for each validator-miner pair. Requires yuma3_enabled.";
     18 alpha_low u16 = 45_875 / 45_875, 1_638..=65_535 Part16 Subnet
         Owner(1_638, 65_535), Frozen Setting, ValueNotInBounds
         "The lowest bond rate of liquid alpha; at most alpha_high. It can be set only while liquid alpha is on.";
@@ -143,7 +143,7 @@ params! {
         Owner(100_000_001, 21_000_000_000_000_000), Frozen Setting, ValueNotInBounds
         "The highest price of a registration; above min_burn.";
     23 burn_half_life u16 = 360 / 360, 1..=36_100 Blocks UserSubnet Owner(1, 36_100), Frozen Setting, InvalidValue
-        "Blocks in which the price of a registration halves.";
+        "The half-life of the registration price, in blocks.";
     24 burn_increase_mult u128 = 23_242_897_532_874_035_200 / 23_242_897_532_874_035_200,
         18_446_744_073_709_551_616..=55_340_232_221_128_654_848 Fixed64 UserSubnet
         Owner(18_446_744_073_709_551_616, 55_340_232_221_128_654_848), Frozen Setting, InvalidValue
@@ -154,7 +154,7 @@ params! {
         Owner(0, 18_446_744_073_709_551_615), Frozen Setting, ValueNotInBounds
         "Blocks that a hotkey must wait before it publishes its axon or its Prometheus address again.";
     27 recycle_withheld bool = false / false, 0..=1 Flag Subnet Owner(0, 1), Frozen Setting, ValueNotInBounds
-        "Whether incentive withheld from the owner's own miners is recycled; otherwise it is burned.";
+        "The owner's own miners are not paid. If this is on, their incentive is recycled instead of burned.";
     28 owner_cut_enabled bool = true / true, 0..=1 Flag UserSubnet Owner(0, 1), Frozen Free, ValueNotInBounds
         "Whether the owner gets a cut of the subnet's alpha.";
     29 emission_enabled bool = true / false, 0..=1 Flag UserSubnet Root, Open Free, ValueNotInBounds
@@ -162,19 +162,19 @@ params! {
     30 subtoken_enabled bool = false / false, 0..=1 Flag Subnet Root, Frozen Free, ValueNotInBounds
         "Whether the subnet's token can be traded; set by the start call.";
     31 ema_price_halving u64 = 201_600 / 201_600, 0..=18_446_744_073_709_551_615 Blocks Subnet Root, Open Free,
-        ValueNotInBounds "The subnet's age at which its moving price follows the price at half the final rate.";
+        ValueNotInBounds "The moving price adapts faster as a subnet ages. At this age it has half its final speed.";
     32 fee_rate u16 = 33 / 33, 0..=10_000 Part16 Subnet Root, Open Free, FeeRateTooHigh
         "The fee of a trade in the subnet's pool.";
     33 max_registrations_per_block u16 = 1 / 1, 0..=65_535 Count Subnet Root, Frozen Free, ValueNotInBounds
         "The limit of registrations per block, on root and on subnets whose registration_rule is interval.";
     34 target_registrations u16 = 2 / 2, 0..=65_535 Count Subnet Root, Frozen Free, ValueNotInBounds
-        "The target of registrations per interval; three times as many are allowed. For root and the interval rule.";
+        "The target of registrations per interval; the limit is triple that. Used by root and by the interval rule.";
     35 rho u16 = 10 / 10, 0..=65_535 Count Subnet Owner(0, 65_535), Frozen Setting, ValueNotInBounds
-        "The sigmoid steepness of an earlier consensus. It has no effect and is kept for tools.";
+        "The sigmoid steepness in an earlier version of Yuma consensus. It has no effect and is kept for tools.";
     36 activity_cutoff u16 = 5_000 / 5_000, 360..=65_535 Blocks Subnet Owner(360, 65_535), Frozen Setting,
         ValueNotInBounds "The predecessor of activity_cutoff_factor. It has no effect and is kept for tools.";
     37 bonds_reset_enabled bool = false / false, 0..=1 Flag Subnet Owner(0, 1), Frozen Setting, ValueNotInBounds
-        "Whether a neuron can clear the bonds to itself by publishing a ResetBonds commitment.";
+        "Whether a miner can clear all validators' bonds to it by publishing a ResetBonds commitment.";
     38 reveal_period u64 = 1 / 1, 1..=100 Epochs Subnet Owner(1, 100), Frozen Setting, ValueNotInBounds
         "Epochs between the commitment of weights and their reveal.";
     39 transfers_enabled bool = true / true, 0..=1 Flag Subnet Owner(0, 1), Frozen Setting, ValueNotInBounds
@@ -182,11 +182,11 @@ params! {
     40 owner_cut_auto_lock bool = false / false, 0..=1 Flag UserSubnet Owner(0, 1), Frozen Free, ValueNotInBounds
         "Whether the owner's cut is locked as it is paid.";
     41 min_childkey_take u16 = 0 / 0, 0..=65_535 Part16 Subnet Owner(0, 65_535), Frozen Setting, InvalidValue
-        "The minimum childkey take on this subnet; within the network's range.";
+        "The minimum childkey take on this subnet; between childkey_take_min and childkey_take_max.";
     42 root_claim_threshold u64 = 500_000 / 500_000, 0..=10_000_000 Alpha Subnet Owner(0, 10_000_000), Open Free,
         InvalidRootClaimThreshold "The minimum amount of root dividends that can be claimed.";
     43 mechanism_count u8 = 1 / 1, 1..=2 Count Subnet Owner(1, 2), Frozen MECHANISMS_RATE, InvalidValue
-        "The number of mechanisms; its product with max_allowed_uids is at most 256.";
+        "The number of mechanisms. Multiplied by max_allowed_uids, it must not exceed 256.";
     44 initial_burn u64 = 100_000_000 / 1_000_000_000, 0..=21_000_000_000_000_000 Rao Subnet Fixed, Open Free,
         ValueNotInBounds "The price of a registration when the subnet is created. It then adjusts automatically.";
     45 difficulty u64 = 10_000_000 / 10_000_000, 0..=18_446_744_073_709_551_615 Count Subnet
@@ -204,13 +204,13 @@ params! {
         Owner(0, 18_446_744_073_709_551_615), Frozen Setting, ValueNotInBounds
         "How much of the old price an adjustment keeps; used only if registration_rule is interval.";
     50 validator_prune_len u64 = 1 / 1, 1..=1 Blocks Subnet Constant, Open Free, ValueNotInBounds
-        "A remnant of an earlier consensus; no rule reads it.";
+        "A leftover from an earlier version of Yuma consensus. It has no effect.";
     51 scaling_law_power u16 = 50 / 50, 50..=50 Hundredths Subnet Constant, Open Free, ValueNotInBounds
-        "A remnant of an earlier consensus; no rule reads it.";
+        "A leftover from an earlier version of Yuma consensus. It has no effect.";
     52 max_weight_limit u16 = 65_535 / 65_535, 65_535..=65_535 Part16 Subnet Constant, Open Free, ValueNotInBounds
         "The maximum share of a validator's weights that one neuron can get; always 100 %.";
     53 registration_rule u8 = 0 / 0, 0..=1 RegistrationRule UserSubnet Root, Open Free, ValueNotInBounds
-        "The rule for the price of a registration: half_life, or interval (the rule until January 2026).";
+        "How the registration price adjusts: half_life, or interval (Bittensor's rule until January 2026).";
 }
 
 params! {
@@ -222,13 +222,13 @@ params! {
     1_002 subnet_owner_cut u16 = 11_796 / 11_796, 0..=65_535 Part16 Network Root, Open Free, ValueNotInBounds
         "The owner's part of a subnet's alpha.";
     1_003 max_delegate_take u16 = 11_796 / 11_796, 0..=65_535 Part16 Network Root, Open Free, ValueNotInBounds
-        "The highest take (share of dividends) that a validator can set. If it sets none, its take is 11,796.";
+        "The highest take (share of dividends) that a validator can set. The default take is 11,796 (18 %).";
     1_004 subnet_moving_alpha u64 = 12_885 / 12_885, 0..=4_294_967_296 Fixed32 Network Root, Open Free, ValueNotInBounds
-        "The weight of one block's price in a subnet's moving price. Young subnets use a lower weight.";
+        "The smoothing factor per block for a subnet's moving price. Young subnets use a lower factor.";
     1_005 max_epochs_per_block u8 = 2 / 2, 1..=255 Count Network Root, Open Free, ValueNotInBounds
         "How many epochs may run in a block; the others are deferred.";
     1_006 admin_freeze_window u16 = 10 / 10, 0..=65_535 Blocks Network Root, Open Free, ValueNotInBounds
-        "Blocks before an epoch in which a subnet's parameters are frozen.";
+        "A subnet's parameters are frozen for this many blocks before each epoch.";
     1_007 owner_hyperparam_rate_limit u16 = 2 / 2, 0..=65_535 Count Network Root, Open Free, ValueNotInBounds
         "Tempos that an owner waits between two changes of the same parameter.";
     1_008 stake_threshold u64 = 0 / 0, 0..=18_446_744_073_709_551_615 Rao Network Root, Open Free, ValueNotInBounds
@@ -241,22 +241,22 @@ params! {
     1_011 subnet_limit u16 = 128 / 128, 0..=4_095 Count Network Root, Open Free, ValueNotInBounds
         "How many subnets there can be, root not counted.";
     1_012 network_rate_limit u64 = 7_200 / 7_200, 0..=18_446_744_073_709_551_615 Blocks Network Root, Open Free,
-        ValueNotInBounds "Blocks between two creations of subnets.";
+        ValueNotInBounds "The minimum number of blocks between two subnet creations.";
     1_013 network_min_lock u64 = 1_000_000_000_000 / 1_000_000_000_000, 0..=21_000_000_000_000_000 Rao Network
         Root, Open Free,
         ValueNotInBounds "The minimum lock cost of a subnet.";
     1_014 lock_reduction_interval u64 = 100_800 / 100_800, 0..=18_446_744_073_709_551_615 Blocks Network
         Root, Open Free,
-        ValueNotInBounds "Blocks in which the lock cost of a subnet falls by the amount that was last paid.";
+        ValueNotInBounds "Over this many blocks, the lock cost of a new subnet falls by the last price paid.";
     1_015 network_immunity_period u64 = 1_296_000 / 1_296_000, 0..=18_446_744_073_709_551_615 Blocks Network
         Root, Open Free,
-        ValueNotInBounds "For how long after its creation a subnet cannot be replaced.";
+        ValueNotInBounds "How many blocks a new subnet is protected from being replaced.";
     1_016 start_call_delay u64 = 0 / 0, 0..=18_446_744_073_709_551_615 Blocks Network Root, Open Free, ValueNotInBounds
         "Blocks between the creation of a subnet and its start.";
     1_017 min_delegate_take u16 = 0 / 0, 0..=65_535 Part16 Network Root, Open Free, ValueNotInBounds
         "The lowest take (share of dividends) that a validator can set.";
     1_018 childkey_take_min u16 = 0 / 0, 0..=65_535 Part16 Network Root, Open Free, ValueNotInBounds
-        "The minimum childkey take; a subnet may ask for more.";
+        "The minimum childkey take. A subnet may set a higher minimum.";
     1_019 childkey_take_max u16 = 11_796 / 11_796, 0..=65_535 Part16 Network Root, Open Free, ValueNotInBounds
         "The maximum childkey take.";
     1_020 ck_burn u64 = 0 / 0, 0..=18_446_744_073_709_551_615 Part64 Network Root, Open Free, ValueNotInBounds
@@ -279,12 +279,12 @@ params! {
     1_027 unlock_rate u64 = 934_866 / 934_866, 1..=18_446_744_073_709_551_615 Blocks Network Fixed, Open Free,
         ValueNotInBounds "The time constant with which a lock decays, unless it is perpetual.";
     1_028 maturity_rate u64 = 934_866 / 934_866, 1..=18_446_744_073_709_551_615 Blocks Network Fixed, Open Free,
-        ValueNotInBounds "The time constant with which a lock becomes conviction.";
+        ValueNotInBounds "The time constant with which a lock gains conviction.";
     1_029 coldkey_swap_delay u64 = 36_000 / 36_000, 0..=18_446_744_073_709_551_615 Blocks Network Root, Open Free,
-        ValueNotInBounds "Blocks before an announced coldkey swap can run, or a relaxed spending guard applies.";
+        ValueNotInBounds "The delay of an announced coldkey swap, and of any loosening of a spending limit.";
     1_030 coldkey_swap_reannounce_delay u64 = 7_200 / 7_200, 0..=18_446_744_073_709_551_615 Blocks Network
         Root, Open Free, ValueNotInBounds
-        "Blocks that a coldkey must wait, after its announced swap becomes possible, before it announces another.";
+        "How long a coldkey must wait to announce another swap, counted from the end of coldkey_swap_delay.";
     1_031 key_swap_cost u64 = 100_000_000 / 100_000_000, 0..=21_000_000_000_000_000 Rao Network
         Fixed, Open Free, ValueNotInBounds "What it costs to swap a coldkey, or a hotkey on all subnets.";
     1_032 key_swap_on_subnet_cost u64 = 1_000_000 / 1_000_000, 0..=21_000_000_000_000_000 Rao Network
@@ -307,7 +307,7 @@ params! {
         "The power to which flows are raised before they are compared; used only if share_rule is flow.";
     1_039 flow_smoothing u64 = 29_597_889_189_277 / 29_597_889_189_277, 0..=18_446_744_073_709_551_615 Part63 Network
         Root, Open Free, ValueNotInBounds
-        "The weight of one block's flow in the averages of flows; used only if share_rule is flow.";
+        "The smoothing factor per block for the moving averages of TAO flows; used only if share_rule is flow.";
     1_040 net_flow_enabled bool = true / true, 0..=1 Flag Network Root, Open Free, ValueNotInBounds
         "Whether the protocol's TAO inflow is subtracted from a subnet's flow; used only if share_rule is flow.";
     1_041 network_registration_start_block u64 = 0 / 0, 0..=18_446_744_073_709_551_615 Blocks Network Root, Open Free,
@@ -321,9 +321,9 @@ params! {
     1_052 pow_registration bool = false / false, 0..=1 Flag Network Root, Open Free, ValueNotInBounds
         "Whether a proof of work can pay for a registration on subnets whose registration_rule is interval.";
     1_053 payout_rule u8 = 0 / 0, 0..=1 PayoutRule Network Root, Open Free, ValueNotInBounds
-        "How dividends and dissolved subnets are paid: exact (as on the public network) or fair (without its flaws).";
+        "How dividends and dissolved subnets are paid out: exact (like subtensor) or fair (with its flaws fixed).";
     1_054 exact_lock_sums bool = false / false, 0..=1 Flag Network Root, Open Free, ValueNotInBounds
-        "Whether the sums of locks are exact, so that conviction cannot be manipulated; off on the public network.";
+        "Whether lock totals are computed exactly. Subtensor's inexact totals let attackers manipulate conviction.";
     1_060 era_length u64 = 7_200 / 7_200, 1..=18_446_744_073_709_551_615 Blocks Network Root, Open Free,
         ValueNotInBounds "The length of an era. The last block of an era chooses the authorities of the next era.";
     1_061 max_authorities u16 = 64 / 64, 1..=128 Count Network Root, Open Free, ValueNotInBounds
@@ -335,9 +335,9 @@ params! {
     1_064 jail_blocks u64 = 7_200 / 7_200, 0..=18_446_744_073_709_551_615 Blocks Network Root, Open Free,
         ValueNotInBounds "Blocks between the jailing of an authority and its earliest release.";
     1_065 max_missed_slots u32 = 0 / 0, 0..=4_294_967_295 Count Network Root, Open Free, ValueNotInBounds
-        "The number of missed slots in a row that jails an authority; 0 turns this off.";
+        "An authority is jailed after it misses this many slots in a row; 0 turns this off.";
     1_066 jail_burn_share u16 = 0 / 0, 0..=65_535 Part16 Network Fixed, Open Free, ValueNotInBounds
-        "In stake mode, the part of its root stake that the owner of a double-signing authority loses.";
+        "The slash for double signing in stake mode, as a fraction of the owner's own root stake.";
     1_070 voting_period u64 = 50_400 / 50_400, 1..=2_628_000 Blocks Network Root, Open Free, ValueNotInBounds
         "Blocks between the opening of a proposal and the first count of its votes.";
     1_071 enactment_period u64 = 14_400 / 14_400, 1..=2_628_000 Blocks Network Root, Open Free, ValueNotInBounds
@@ -345,11 +345,11 @@ params! {
     1_072 proposal_deposit u64 = 10_000_000_000 / 10_000_000_000, 500..=10_000_000_000_000 Rao Network
         Root, Open Free, ValueNotInBounds "A proposal's deposit; lost if the turnout is below 10 %.";
     1_073 guardian_term u64 = 2_628_000 / 2_628_000, 0..=2_628_000 Blocks Network Root, Open Free, ValueNotInBounds
-        "Blocks for which a new guardian can veto proposals and enter safe mode.";
+        "The length of a guardian's term. The guardian can veto proposals and enter safe mode.";
     1_074 safe_mode_duration u64 = 7_200 / 7_200, 1..=216_000 Blocks Network Root, Open Free, ValueNotInBounds
         "Blocks after which safe mode ends by itself.";
     1_075 guard_period u64 = 7_200 / 7_200, 1..=2_628_000 Blocks Network Fixed, Open Free, ValueNotInBounds
-        "Blocks for which a spent amount counts against the daily limit of a coldkey's guard.";
+        "The length of a day for the daily spending limits of coldkeys.";
 }
 
 impl NetworkParams {

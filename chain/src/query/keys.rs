@@ -35,7 +35,7 @@ pub struct AccountInfo {
     pub hotkeys: Vec<AccountId>,
     /// Its stakes, by hotkey and subnet.
     pub stakes: Vec<StakeInfo>,
-    /// What happens to its root dividends.
+    /// Whether its root dividends are sold for TAO or kept as alpha.
     pub root_claim_type: RootClaimType,
     /// The netuids and UIDs of its neurons, if it is a hotkey.
     pub registrations: Vec<(u16, u16)>,
@@ -53,8 +53,8 @@ pub struct StakeInfo {
     pub worth: Tao,
     /// The TAO that selling the whole stake would yield now, after the price impact and the pool's fee.
     pub proceeds: Tao,
-    /// The root dividends in this subnet's alpha that the account can claim. The account earned them by staking with
-    /// this hotkey on root.
+    /// The account's unclaimed root dividends, in this subnet's alpha. The account earned them by staking with this
+    /// hotkey on root.
     pub claimable: Alpha,
 }
 
@@ -95,7 +95,7 @@ fn stake(state: &dyn StateRead, netuid: u16, hotkey: &AccountId, coldkey: &Accou
 #[allow(missing_docs)]
 pub struct ColdkeyInfo {
     pub coldkey: AccountId,
-    /// What happens to its root dividends.
+    /// Whether its root dividends are sold for TAO or kept as alpha.
     pub root_claim_type: RootClaimType,
     /// Its auto-stake hotkey on each subnet. The earnings of the coldkey's miners are staked with that hotkey.
     pub auto_stakes: Vec<(u16, AccountId)>,
@@ -187,7 +187,7 @@ pub struct HotkeySubnetInfo {
     pub uid: Option<u16>,
     /// The total stake with the hotkey on this subnet.
     pub stake: Alpha,
-    /// The hotkey's commission on the dividends that it earns with its parents' stake weight.
+    /// The hotkey's commission as a child. It applies to the dividends from stake weight that parents have lent.
     pub childkey_take: u16,
     /// The hotkeys to which it lends stake weight, each with the lent proportion (`u64::MAX` means 100 %).
     pub children: Vec<Link>,

@@ -42,7 +42,7 @@ pub struct NetworkInfo {
     pub lock_cost: Tao,
     /// The number of subnets, not counting root.
     pub subnets: u16,
-    /// The account of governance.
+    /// The sudo account, which governs the network.
     pub sudo: AccountId,
     /// Whether this is a development network.
     pub dev: bool,
@@ -109,7 +109,7 @@ pub struct StandingInfo {
     pub appointed: bool,
     /// The block in which it became a candidate.
     pub candidate_since: Option<u64>,
-    /// The number of slots that it missed in a row, if the network counts missed slots.
+    /// How many times in a row it has missed its turn to propose. Always 0 if the network does not count this.
     pub missed_slots: u32,
     /// Its jail term, if it is jailed.
     pub jail: Option<JailTerm>,
@@ -174,7 +174,7 @@ pub struct ParamInfo {
     pub who: &'static str,
     /// The smallest and the largest value that the owner may set.
     pub owner_range: Option<(String, String)>,
-    /// Whether it is frozen before an epoch, at least for the owner.
+    /// Whether the owner is barred from changing the parameter shortly before an epoch. Governance may be barred too.
     pub frozen: bool,
     /// Whether the owner's changes are rate-limited.
     pub rate_limited: bool,

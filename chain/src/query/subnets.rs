@@ -54,7 +54,7 @@ pub struct SubnetInfo {
     pub name: String,
     /// The symbol of its token.
     pub symbol: String,
-    /// The coldkey of the owner; `None` for root.
+    /// The coldkey of the owner. Only root can be without an owner.
     pub owner: Option<AccountId>,
     /// The hotkey of the owner.
     pub owner_hotkey: Option<AccountId>,
@@ -85,8 +85,8 @@ pub struct SubnetInfo {
     pub tao_injected: Tao,
     /// The TAO that the protocol has spent on buying alpha since the genesis.
     pub tao_bought: Tao,
-    /// The fraction of the last epoch's incentive that was not paid out, because the subnet owner's own miners earned
-    /// it. The value is a fixed-point number with 32 fraction bits.
+    /// The fraction of the last epoch's incentive that the subnet owner's own miners earned. This incentive is not paid
+    /// out. The value is a fixed-point number with 32 fraction bits.
     #[serde(serialize_with = "as_text")]
     pub miner_burned_bits: u128,
 }
@@ -116,7 +116,7 @@ pub struct PoolInfo {
 /// The epochs of a subnet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub struct EpochInfo {
-    /// Blocks between two epochs; 0 means that none runs.
+    /// Blocks between two epochs; 0 disables epochs.
     pub tempo: u16,
     /// The index of the last epoch.
     pub index: u64,
@@ -128,7 +128,7 @@ pub struct EpochInfo {
     pub next_block: Option<u64>,
 }
 
-/// The emission of a block to a subnet.
+/// The emission that a subnet received in one block.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub struct EmissionInfo {
     /// The TAO that was added to the pool.
@@ -242,7 +242,7 @@ pub struct NeuronInfo {
     pub active: bool,
     /// Whether it has a validator permit.
     pub validator_permit: bool,
-    /// The part of its weights that agrees with the consensus.
+    /// How closely its weights agree with the consensus.
     pub validator_trust: u16,
     /// Its consensus weight.
     pub consensus: u16,
@@ -376,7 +376,7 @@ pub struct TimelockedInfo {
     pub epoch: u64,
     /// The block in which it was made.
     pub block: u64,
-    /// The first height at which it can be opened.
+    /// The first height at which it can be decrypted.
     pub round: u64,
 }
 

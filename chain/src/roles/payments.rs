@@ -7,7 +7,8 @@
 //!    the price of one question.
 //! 2. A miner accepts a voucher only if the *channel* (the customer's deposit for this miner) covers it and is not
 //!    closing. So the miner can collect every voucher that it accepts.
-//! 3. A miner collects (redeems) its vouchers shortly before each epoch, and at most one tempo after selling an answer.
+//! 3. A miner collects (redeems) its vouchers shortly before each epoch. It never waits longer than one tempo after
+//!    selling an answer.
 //! 4. A development network starts a new *branch* each time it is reverted. Customers and miners ignore vouchers from
 //!    other branches.
 //! 5. A miner may buy answers from other miners to serve a customer. It then spends at most what the customer paid.
@@ -40,11 +41,11 @@ pub const SPARE_MINERS: usize = 2;
 /// valid payment creates an entry.
 const MAX_PAYERS: usize = 4_096;
 
-/// A miner collects this many blocks before an epoch.
+/// How many blocks before an epoch a miner collects its vouchers.
 const LEAD: u64 = 3;
 
-/// The key with which a neuron pays for answers. The key is derived from the hotkey's secret, so others cannot link the
-/// two accounts.
+/// The key with which a neuron pays for answers. The key is derived from the hotkey's secret, so others cannot tell
+/// which hotkey it belongs to.
 pub fn customer_key(hotkey: &Keypair) -> Keypair {
     Keypair::from_seed(Hash::of_value(Domain::SEED, &("customer", hotkey.seed())).0)
 }
@@ -55,7 +56,7 @@ pub fn order_budget(paid: Option<Tao>, orders: usize) -> Tao {
     paid.map_or(Tao::MAX, |paid| Tao::new(paid.units() / orders.max(1) as u64))
 }
 
-/// A channel after some block.
+/// The state of a channel after a given block.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[allow(missing_docs)]
 pub struct ChannelView {
@@ -113,17 +114,17 @@ impl ChannelView {
 #[derive(Clone, Debug)]
 pub struct Seller {
     price: Tao,
-    /// The shortest tempo that the miner has seen. The miner collects at least once per this many blocks. A payer must
-    /// give two tempos' notice to close a channel, and a running notice period may be based on this tempo. The initial
-    /// value is the default tempo, which also applies after the subnet is dissolved.
+    /// The shortest tempo that the miner has seen. The miner collects at least once every `tempo` blocks. Closing a
+    /// channel takes two tempos, and a payer may have started closing while the tempo was at its shortest. The initial
+    /// value is the default tempo, because the chain uses the default after a subnet is dissolved.
     tempo: u64,
-    /// The last voucher of each payer, with the height of the last attempt to collect. Before the first attempt, this
-    /// is the height of the first sale.
+    /// The last voucher of each payer, with the height of the last attempt to collect. Before the first attempt, the
+    /// height of the payer's first purchase is stored instead.
     vouchers: BTreeMap<AccountId, (Voucher, u64)>,
 }
 
 impl Seller {
-    /// A miner with this price, or with the default one.
+    /// Creates a seller that charges `price`, or [`DEFAULT_PRICE`] if `price` is `None`.
     pub fn new(price: Option<Tao>) -> Seller {
         let tempo = SubnetParams::default().tempo.into();
         Seller { price: price.unwrap_or(DEFAULT_PRICE), tempo, vouchers: BTreeMap::new() }
@@ -148,7 +149,7 @@ impl Seller {
     ) -> Result<(), &'static str> {
         let (price, last) = self.offer(view);
         if view.closes_at.is_some() {
-            return Err("the channel is closing; finish closing it, then fill it again");
+            return Err("the channel is closing; finish closing it, then fund it again");
         }
         if voucher.total < view.total(last.as_ref()).saturating_add(price) {
             return Err("the total is too low; sign the last total plus the price");

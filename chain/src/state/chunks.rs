@@ -24,7 +24,7 @@ pub type Entry = (Vec<u8>, Vec<u8>);
 
 /// The chunk that a key belongs to.
 pub fn chunk_of(key: &[u8]) -> u16 {
-    // There are fewer chunks than a u16 has values.
+    // Every chunk number fits in a `u16`.
     u16::try_from(bucket_of(&Hash::of(Domain::STATE_KEY, key)) / BUCKETS).unwrap_or(u16::MAX)
 }
 
@@ -111,11 +111,11 @@ mod tests {
         let expected = chunk_hash(chunk, &entries);
         type Corrupt = fn(&mut Vec<Entry>);
         let changes: [(&str, Corrupt, bool); 6] = [
-            ("a value", |entries| entries[0].1.push(1), true),
-            ("one less", |entries| drop(entries.pop()), true),
-            ("nothing left", Vec::clear, true),
-            ("another order", |entries| entries.swap(0, 1), false),
-            ("a key twice", |entries| entries.insert(0, entries[0].clone()), false),
+            ("a value is changed", |entries| entries[0].1.push(1), true),
+            ("an entry is removed", |entries| drop(entries.pop()), true),
+            ("all entries are removed", Vec::clear, true),
+            ("two entries are swapped", |entries| entries.swap(0, 1), false),
+            ("a key appears twice", |entries| entries.insert(0, entries[0].clone()), false),
             ("a key of another chunk", |entries| entries[0].0 = vec![0; 7], false),
         ];
         for (name, change, is_chunk) in changes {

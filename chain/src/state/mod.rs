@@ -100,16 +100,16 @@ impl StateRead for MemoryState {
     }
 }
 
-/// A key and its previous entry in the overlay. `None` means that the key was unchanged, `Some(None)` that it was
-/// removed, and `Some(Some(_))` that it had a new value.
+/// A key and its previous entry in the overlay. `None` means that the overlay had not touched the key. `Some(None)`
+/// means that the overlay had removed the key, and `Some(Some(_))` means that the overlay had set it.
 type Replaced = (Vec<u8>, Option<Option<Vec<u8>>>);
 
 /// Changes on top of a view.
 pub struct Overlay<'a> {
     base: &'a dyn StateRead,
     changes: Changes,
-    /// The undo log of the open attempts. Each write appends the previous entry of `changes`. The log is empty when no
-    /// attempt is open.
+    /// The undo log of the open attempts (see [`Overlay::attempt`]). Each write appends the previous entry of
+    /// `changes`. The log is empty when no attempt is open.
     journal: Vec<Replaced>,
     /// The number of open attempts.
     depth: usize,

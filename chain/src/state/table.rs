@@ -100,7 +100,7 @@ impl<A: Key, B: Key, C: Key> Key for (A, B, C) {
     }
 }
 
-/// Encodes a table's key, or the first fields of a key, behind the table's prefix.
+/// Encodes the table's prefix, followed by a key or by the first fields of a key.
 fn raw_key(prefix: u8, key: &impl Key) -> RawKey {
     let mut raw = RawKey::new();
     raw.push(prefix);
@@ -190,7 +190,8 @@ impl<K: Key, V: BorshSerialize + BorshDeserialize> Table<K, V> {
         self.clear_some(state, start, usize::MAX);
     }
 
-    /// Removes the first `most` entries whose key starts with `start`. Returns whether the limit was reached.
+    /// Removes entries whose key starts with `start`, in ascending order and up to the limit `most`. Returns whether
+    /// the limit was reached.
     pub fn clear_some(&self, state: &mut Overlay<'_>, start: &impl Key, most: usize) -> bool {
         let raw = raw_key(self.prefix, start);
         let keys: Vec<Vec<u8>> = state.scan(&raw).take(most).map(|(key, _)| key).collect();
@@ -238,19 +239,19 @@ impl<K: Key, V: BorshSerialize + BorshDeserialize> Table<K, V> {
     #[allow(clippy::panic)]
     fn broken(&self) -> ! {
         panic!(
-            "the state is corrupt: an entry of table {} does not decode; sync this node afresh",
+            "the state is corrupt: an entry of table {} does not decode; delete the data and sync again",
             self.prefix
         )
     }
 }
 
-/// A table without its types.
+/// A description of a table, with the key and value types erased.
 pub(crate) struct TableInfo {
     pub(crate) prefix: u8,
     pub(crate) name: &'static str,
     /// Reads the subnet out of a raw key; `None` if the keys belong to no subnet.
     pub(crate) subnet: fn(&[u8]) -> Option<u16>,
-    /// Whether the fee for dissolving a subnet counts the subnet's entries in this table.
+    /// Whether a subnet's entries in this table count toward the fee for dissolving the subnet.
     pub(crate) is_counted: bool,
 }
 
@@ -267,7 +268,7 @@ impl<K: Key, V> Table<K, V> {
         Keys { prefix: self.prefix, key: PhantomData }
     }
 
-    /// The table without its types.
+    /// Describes the table, with the key and value types erased.
     pub(crate) const fn info(&self, name: &'static str, is_counted: bool) -> TableInfo {
         TableInfo {
             prefix: self.prefix,

@@ -51,7 +51,7 @@ pub struct Delta {
     buckets: Vec<(usize, Bucket)>,
 }
 
-/// A proof, against a state root, that a key has a certain value or is absent.
+/// A proof that a key has a certain value or is absent. It is verified against a state root.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub struct Proof {
     /// All entries of the key's bucket, ascending by key hash.
@@ -70,8 +70,8 @@ impl Default for Tree {
 }
 
 impl Tree {
-    /// Builds the tree of a whole state in one scan, keeping only hashes in memory. The result is the same as applying
-    /// the [`Tree::preview`] of all entries to an empty tree.
+    /// Builds the tree of a whole state in one scan, keeping only hashes in memory. The result is the same as inserting
+    /// all entries into an empty tree with [`Tree::preview`] and [`Tree::apply`].
     pub fn of(state: &dyn StateRead) -> Tree {
         // The entries are split into lists by the first byte of the key's hash. Each list is small enough to be sorted
         // within the CPU cache, and is freed after use.
@@ -108,8 +108,8 @@ impl Tree {
             delta.nodes.push((BUCKETS + bucket, leaf(&entries)));
             delta.buckets.push((bucket, entries));
         }
-        // The list of changed nodes serves as a queue, ordered level by level and ascending within a level. For each
-        // node, or pair of siblings, the loop appends the parent.
+        // The list of changed nodes serves as a queue, ordered level by level and ascending within a level. The loop
+        // takes one node at a time, or two if they are siblings, and appends their parent.
         let mut next = 0;
         while let Some(&(index @ 2.., node)) = delta.nodes.get(next) {
             let changed = delta.nodes.get(next + 1).filter(|(other, _)| *other == index ^ 1);
@@ -156,7 +156,7 @@ impl Tree {
         self.nodes.get(place(index)).copied().unwrap_or_default()
     }
 
-    /// The entries of a bucket after `updates`, which must ascend by key hash.
+    /// The entries of a bucket after applying `updates`, which must be sorted by key hash.
     fn updated(&self, bucket: usize, updates: &[Update]) -> Bucket {
         let mut present: &[Entry] = self.buckets.get(bucket).map_or(&[], |entries| entries);
         let mut entries = Vec::with_capacity(present.len() + updates.len());

@@ -7,11 +7,13 @@
 //!    account before it is added to the subnet's pool. TAO stays in the credit if the deposit fails or if no subnet is
 //!    entitled to it.
 //! 3. An *injection* puts a subnet's TAO and new alpha into its pool, in three steps. First, the pool's weights are
-//!    adjusted for the new liquidity. Second, the *excess* (the TAO that does not become liquidity) buys alpha while
-//!    the reserves still have their old values. Third, the liquidity is added to the reserves.
+//!    adjusted for the new liquidity. Second, the chain buys alpha with the *excess*, which is the TAO that does not
+//!    become liquidity. The reserves still have their old values during this purchase. Third, the liquidity is added to
+//!    the reserves.
 //! 4. After all injections, each subnet's alpha is set aside for its participants.
 //!
-//! The rules of sharing and injecting are parameters, so that earlier blocks of the public network can be replayed:
+//! Two parameters select how the TAO is shared and how it is injected. Their older values make it possible to replay
+//! earlier blocks of the public network:
 //!
 //! | parameter | value | in force on the public network |
 //! | --- | --- | --- |

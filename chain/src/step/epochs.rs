@@ -3,12 +3,12 @@
 //!
 //! Rules for epochs:
 //! 1. Subnets are checked in ascending order. At most `max_epochs_per_block` epochs run in a block; the other epochs
-//!    are deferred to the next block. A subnet on which a hotkey holds two slots skips its epoch.
-//! 2. Every subnet that runs an epoch takes its pending alpha before any subnet pays out.
-//! 3. When a subnet that is older than a year runs an epoch, it may get a new owner. Hotkeys gain *conviction* from
-//!    locked stake. The owner can change once the total conviction reaches a tenth of the subnet's `alpha_out`. The
-//!    hotkey with the most conviction then becomes the owner hotkey, and its coldkey becomes the owner. In a tie, the
-//!    hotkey that sorts last wins. The winning hotkey is registered if it has no slot.
+//!    are deferred to the next block. A subnet skips its epoch if one hotkey holds two of its UIDs.
+//! 2. The pending alpha of all these epochs is taken out of the subnets' state before any epoch pays out.
+//! 3. A subnet that is older than a year may get a new owner at each epoch. Hotkeys gain *conviction* from locked
+//!    stake. The owner can change once the total conviction reaches a tenth of the subnet's `alpha_out`. The hotkey
+//!    with the most conviction then becomes the owner hotkey, and its coldkey becomes the owner. In a tie, the hotkey
+//!    that sorts last wins. The winning hotkey is registered if it has no UID.
 //!
 //! Rules for timelocked weights:
 //! 4. A commit is opened exactly `reveal_period` epochs after the epoch in which it was made. Commits are opened in the
@@ -46,12 +46,12 @@ use taonet_subnets::{
     },
 };
 
-/// A subnet's owner cannot be replaced during this many blocks after the subnet's creation (365.25 days).
+/// The age in blocks that a subnet must reach before its owner can be replaced (365.25 days).
 pub(super) const SAFE_BLOCKS: u64 = 2_629_800;
 
 /// The maximum number of late commits that one block opens. A commit is *late* if it is opened in a block in which its
-/// subnet runs no epoch. Further late commits wait for the next block. Without this limit, the commits of all subnets
-/// could be encrypted for the same beacon round, and that round's block would take seconds.
+/// subnet runs no epoch. Further late commits wait for the next block. The commits of all subnets could be encrypted
+/// for the same beacon round. Without this limit, one block would have to open them all, which would take seconds.
 const MAX_OPENED_LATE: usize = 256;
 
 /// An owner can change only if the sum of all conviction reaches `alpha_out / QUORUM`.
@@ -116,7 +116,7 @@ fn hotkeys_are_unique(state: &dyn StateRead, netuid: u16) -> bool {
     neurons::neurons(state, netuid).iter().all(|neuron| seen.insert(neuron.hotkey))
 }
 
-/// Gives a subnet to the coldkey of the hotkey with most conviction, if rule 3 holds.
+/// Finds the hotkey with the most conviction and makes its coldkey the subnet's owner, if rule 3 allows the change.
 pub(super) fn change_owner(
     state: &mut Overlay<'_>,
     netuid: u16,

@@ -1,4 +1,4 @@
-//! Observing a block step: where all TAO and alpha go, in more detail than the events show.
+//! Lets a caller observe where all TAO and alpha go in a block step, in more detail than the chain's events show.
 //!
 //! The step reports each action when it happens. Nothing is computed only for the observer. Normal block execution uses
 //! the observer `()`, which ignores everything. `taonet explain` collects the actions in a `Vec<StepEvent>`.
@@ -34,7 +34,7 @@ pub enum StepEvent {
     SetAside { netuid: u16, emission: Alpha, accrual: Accrual },
     /// The TAO that no subnet got was destroyed.
     Destroyed(Tao),
-    /// An epoch took the alpha that was set aside.
+    /// An epoch started, and will pay out `pending`, the alpha that was set aside for it.
     Took { netuid: u16, pending: Pending },
     /// A child key shared its dividend with the hotkeys that lend it stake.
     Shared { netuid: u16, child: AccountId, parents: Vec<(AccountId, Alpha)>, kept: Alpha, recycled: Alpha },
@@ -58,7 +58,7 @@ pub enum Payment {
     OwnerCut,
     /// The incentive of a miner, paid as stake to the miner's coldkey.
     Incentive,
-    /// Incentive that the subnet owner's own hotkeys earned. It is recycled or burned instead of being paid.
+    /// The incentive of a hotkey that belongs to the subnet owner. It is recycled or burned instead of being paid.
     Withheld { recycled: bool },
     /// A validator's take of its dividends, paid as stake to the validator's coldkey.
     Take,
@@ -66,7 +66,7 @@ pub enum Payment {
     Stakers,
     /// A validator's take of its root dividends, paid as stake to the validator's coldkey.
     RootTake,
-    /// Root dividends that the validator's stakers on root can claim.
+    /// Root dividends that can be claimed by those who stake with the validator on the root subnet.
     RootStakers,
 }
 

@@ -4,17 +4,18 @@
 //! 1. The owner gets the owner's cut, as stake with the owner's hotkey.
 //! 2. A miner's coldkey gets the incentive as stake with the miner's hotkey, or with another hotkey that the coldkey
 //!    chose. The subnet owner's own hotkeys get no incentive: their incentive is recycled or burned.
-//! 3. Validators get their take as stake. The rest of the dividend raises the value of every stake with the validator.
-//!    If the validator has no stakers, the rest goes to whoever stakes with the validator next (matches subtensor). If
-//!    `payout_rule` is `fair`, this ownerless rest goes to the validator's owner instead.
-//! 4. Validators also get their take of the root dividends. The validator's stakers on root can claim the rest.
+//! 3. Validators get their take (commission) as stake. The rest of the dividend raises the value of every stake with
+//!    the validator. If the validator has no stakers, the rest goes to whoever stakes with the validator next (matches
+//!    subtensor). If `payout_rule` is `fair`, the owner of a validator without stakers gets the rest instead.
+//! 4. Validators also get their take of the root dividends. Those who stake with the validator on the root subnet can
+//!    claim the rest.
 //!
 //! Rules for child keys (emission.md section 8.2):
 //! 5. The dividend of a hotkey is first shared with its *parents*, the hotkeys that lend it stake weight. This sharing
 //!    only changes the proportions in which the validators' alpha is divided; the full amount is always paid. However,
 //!    the parameter `ck_burn` counts some of the paid alpha as recycled, which lowers `alpha_out`. Stakers can
 //!    therefore own more alpha than `alpha_out` (matches subtensor).
-//! 6. Neurons without a dividend go through the same payments, with an amount of 0. As a side effect, a root dividend
+//! 6. The payment code also runs for neurons without a dividend, with an amount of 0. As a side effect, a root dividend
 //!    rate (claimable alpha per TAO of root stake) is stored for every hotkey, even if the rate is 0.
 
 use super::{Payment, StepEvent, StepObserver};

@@ -247,7 +247,7 @@ fn a_replayed_block_has_the_same_outcome_and_its_events_add_up() {
         let (block, outcome) = chain.produce(transactions);
         let mut notes = Vec::<StepEvent>::new();
         let replayed =
-            replay(&chain.network, &before, &block, &epochs::run, &mut notes).expect("it was made");
+            replay(&chain.network, &before, &block, &epochs::run, &mut notes).expect("the block replays");
         assert_eq!(replayed.changes, outcome.changes);
         assert_eq!((replayed.receipts, replayed.events), (outcome.receipts, outcome.events));
         epochs_seen += check_notes(&notes);
@@ -280,8 +280,8 @@ fn check_notes(notes: &[StepEvent]) -> usize {
 
 #[test]
 fn a_cap_that_is_too_low_starves_the_highest_subnets() {
-    // There are seven subnets with a tempo of 3. A cap of two epochs per block serves only six of them. A cap of three
-    // serves all seven.
+    // There are seven subnets with a tempo of 3. With a cap of two epochs per block, only six of them ever run an
+    // epoch. With a cap of three, all seven do.
     let tempo = 3;
     for (cap, served) in [("2", 6), ("3", 7)] {
         let mut genesis = Genesis::dev(DevOptions { tempo, ..DevOptions::default() });
@@ -298,7 +298,7 @@ fn a_cap_that_is_too_low_starves_the_highest_subnets() {
                 }
             }
         }
-        assert!(epochs.keys().copied().eq(1..=served), "a cap of {cap} serves {epochs:?}");
+        assert!(epochs.keys().copied().eq(1..=served), "cap {cap}, epochs by subnet: {epochs:?}");
         assert!(epochs.values().all(|epochs| *epochs >= 9), "{epochs:?}");
     }
 }
@@ -336,7 +336,7 @@ fn two_subnets() -> MemoryState {
     let owner = Subnet { owner: Some(account("//Alice")), ..Subnet::default() };
     create_subnet(&mut state, 2, &owner, &values, Pool::new(Tao::whole(4_000), Alpha::whole(8_000)));
     accounts::transfer(&mut state, &account("//Alice"), &accounts::subnet_account(2), Tao::whole(4_000))
-        .expect("she is rich");
+        .expect("Alice has enough TAO");
     for (netuid, price, burned) in [(1, 3i128 << 31, 1u128 << 31), (2, 1 << 31, 0)] {
         subnets::update(&mut state, netuid, |subnet| {
             subnet.first_emission_block = Some(1);
@@ -353,7 +353,7 @@ fn choose(state: &mut Overlay<'_>, param: &str, name: &str) {
     let param = Param::by_name(param).expect("a parameter");
     let value = param.parse(name).expect("a rule");
     let choice = Call::SetParam { netuid: None, param: param.id, value };
-    call(state, 1, "//Alice", &choice).expect("she governs");
+    call(state, 1, "//Alice", &choice).expect("Alice may set parameters");
 }
 
 fn subnet(state: &Overlay<'_>, netuid: u16) -> SubnetState {
@@ -370,8 +370,8 @@ fn thousandths(state: &Overlay<'_>) -> [u64; 2] {
 
 #[test]
 fn each_rule_of_sharing() {
-    // The prices are in the ratio 3:1, and the flows 1:4. Under `price_and_miners`, the price of subnet 1 counts only
-    // half, because half of its incentive is withheld.
+    // The prices are in the ratio 3:1, and the flows 1:4. Under `price_and_miners`, the price of subnet 1 is halved,
+    // because the subnet withholds half of its miners' incentive.
     let table = [("price", [750, 250]), ("price_and_miners", [600, 400]), ("flow", [200, 800])];
     let base = two_subnets();
     for (rule, expected) in table {
@@ -396,7 +396,7 @@ fn flows_are_averaged_and_cleared_only_where_they_decide() {
         let after = subnet(&state, 1);
         let placed = after.last.tao_in.saturating_add(after.last.excess).units() as i64;
         assert_eq!(after.user_flow, if is_cleared { 0 } else { 1 << 40 }, "{rule}");
-        assert_eq!(after.protocol_flow, placed, "{rule}: what the block itself put in counts next time");
+        assert_eq!(after.protocol_flow, placed, "{rule}: the injected TAO is the next block's flow");
         assert_eq!(after.flow_averages.user > I64F64::ZERO, is_cleared, "{rule}");
     }
 }
@@ -416,7 +416,7 @@ fn a_flow_fades_with_the_smoothing() {
         let average = subnet(&state, 1).flow_averages.user;
         assert_eq!(average.round(), thousand, "{average:?}");
     }
-    assert_eq!(thousandths(&state), [0, 1_000], "who loses TAO gets none");
+    assert_eq!(thousandths(&state), [0, 1_000], "a subnet with a negative flow gets no TAO");
 }
 
 #[test]
@@ -442,8 +442,8 @@ fn each_rule_of_injecting() {
     }
 }
 
-/// TAO above the injection limit buys alpha. The rule `block_emission` recycles that alpha, and the later rules keep it
-/// for the protocol.
+/// The TAO that exceeds the injection limit is used to buy alpha. The rule `block_emission` recycles that alpha, and
+/// the later rules keep it for the protocol.
 #[test]
 fn bought_alpha_left_circulation_under_the_first_rule() {
     let base = two_subnets();
@@ -497,10 +497,10 @@ fn automatic_claims_read_a_bounded_number_of_dividends() {
     for count in [1, 5, 7] {
         let mut state = Overlay::new(&base);
         let events = claim_automatically(&mut state, &parent, count, &mut ());
-        let (claimed, drawn) = (claims::all_claimed(&state).len(), usize::try_from(count).expect("few"));
+        let (claimed, drawn) = (claims::all_claimed(&state).len(), usize::try_from(count).expect("it fits"));
         let most = MAX_CLAIM_ENTRIES.min(drawn * MAX_CLAIM_ENTRIES / 5);
-        // Each coldkey may overshoot its limit, because a claim always finishes the hotkey that it has started.
-        assert!((most * 9 / 10..=most + 5 * 100).contains(&claimed), "{claimed} for {count}");
+        // Each coldkey may overshoot its limit, because a claim never stops in the middle of a hotkey's dividends.
+        assert!((most * 9 / 10..=most + 5 * 100).contains(&claimed), "{claimed} claims, {count} coldkeys");
         assert_eq!(events.len(), drawn.min(5));
     }
 }

@@ -19,7 +19,7 @@ const WRITE: u64 = 4;
 
 /// The calls that are expected to fail in this state, with their errors. They fail only after most of their checks.
 const FAILING: [(&str, &str); 4] = [
-    // Proof of work is off and no weights were committed; separate tests cover both.
+    // Proof of work and commit-reveal are disabled in this state; separate tests cover both.
     ("register", "SubNetRegistrationDisabled"),
     ("reveal_weights", "CommitRevealDisabled"),
     ("batch_reveal_weights", "CommitRevealDisabled"),
@@ -76,7 +76,7 @@ fn a_call_pays_for_its_reads_and_writes() {
         let counted = Counted { state: &before, read: Cell::new(0) };
         let (result, writes) = execute(&counted, &row.signer, &row.call);
         let entries =
-            count_entries(&before, &block(NOW), &row.signer, &row.call, 250_000).expect("a block has room");
+            count_entries(&before, &block(NOW), &row.signer, &row.call, 250_000).expect("the call fits");
         let (name, cost) = (row.call.name(), row.call.cost() + entries);
         let reads = counted.read.get() / ENTRIES;
         let work = reads + WRITE * writes as u64;
@@ -85,13 +85,13 @@ fn a_call_pays_for_its_reads_and_writes() {
             result = result.as_ref().err()
         );
         if work > cost {
-            too_cheap.push(format!("{name}: {reads} reads and {writes} writes for {cost}"));
+            too_cheap.push(format!("{name}: {reads} reads and {writes} writes exceed its cost of {cost}"));
         }
         if let Err(error) = result {
             failing.push((name, error));
         }
     }
-    assert!(too_cheap.is_empty(), "too cheap:\n  {}", too_cheap.join("\n  "));
+    assert!(too_cheap.is_empty(), "these calls are too cheap:\n  {}", too_cheap.join("\n  "));
     let failing: Vec<(&str, &str)> = failing.iter().map(|(name, error)| (*name, error.as_str())).collect();
     assert_eq!(failing, FAILING);
 }

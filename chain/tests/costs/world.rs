@@ -26,7 +26,7 @@ use taonet_chain::{
 };
 use taonet_subnets::amount::{Alpha, Tao};
 
-/// As many subnets as there may be by default.
+/// The default limit on the number of subnets.
 const SUBNETS: u16 = 128;
 
 /// The block in which the calls are made.
@@ -45,7 +45,7 @@ pub(crate) fn account(uri: &str) -> AccountId {
 
 /// An account that is used nowhere else.
 fn stranger(kind: u8, index: usize) -> AccountId {
-    let index = u32::try_from(index).expect("few").to_be_bytes();
+    let index = u32::try_from(index).expect("the index fits in a u32").to_be_bytes();
     AccountId(std::array::from_fn(|at| if at == 0 { kind } else { index[at % 4] }))
 }
 
@@ -113,7 +113,7 @@ pub(crate) fn crowded() -> MemoryState {
     state
 }
 
-/// Gives each governance delegate one decaying and one perpetual lock on root. The locks grow with the index.
+/// Gives each governance delegate one decaying and one perpetual lock on root. A higher index locks a larger amount.
 fn lock_on_root(state: &mut MemoryState) {
     for index in 0..2 * MAX_DELEGATES {
         let (coldkey, hotkey, tao) = (stranger(b'v', index), stranger(b'd', index / 2), 100 + index as u64);

@@ -54,7 +54,8 @@ fn balance(chain: &MemoryChain, of: Address) -> u64 {
     accounts::balance(&chain.state, &of.account()).units()
 }
 
-/// Code that forwards its input to `to` with the opcode `call`, then passes the answer to the final opcode `end`.
+/// EVM code that forwards its input to the address `to`, using the opcode `call`. It then ends with the opcode `end`,
+/// which returns or reverts with the callee's output.
 fn forward(call: &str, to: Address, end: &str) -> Vec<u8> {
     let value = if matches!(call, "f1" | "f2") { "5f" } else { "" };
     bytes(&format!(
@@ -86,7 +87,7 @@ fn send(chain: &mut MemoryChain, message: Message) -> (Result<(), CallError>, u6
     let receipt = outcome.receipts[0];
     let [others @ .., Event::EthereumExecuted { gas_used, reason, .. }] = receipt.events(&outcome.events)
     else {
-        panic!("the last event has the gas")
+        panic!("the last event must be `EthereumExecuted`")
     };
     assert_eq!(receipt.fee.units(), 10 * gas_used);
     (receipt.result, *gas_used, reason.clone(), others.len())
@@ -113,7 +114,7 @@ fn the_example_of_eip_155_has_one_valid_signature() {
     };
     let low = "67cbe9d8997f761aecb703304b3800ccf555c9f3dc64214b297fb1966a3b6d83";
     let high = "98341627668089e51348fccfb4c7ff31c55912f2d2e47ef09652acf665fad3be";
-    let sender = Address::from_hex("0x9d8A62f656a8d1615C1294fd71e9CFb3E4855A4F").expect("its checksum");
+    let sender = Address::from_hex("0x9d8A62f656a8d1615C1294fd71e9CFb3E4855A4F").expect("a valid address");
     assert_eq!(with("25", low).map(|one| (one.body.signer, one.verify())), Ok((sender.account(), true)));
     assert_eq!(
         (with("26", high), with("1b", low)),
@@ -249,7 +250,7 @@ fn code_is_told_the_whole_rao_that_moved_and_the_time_of_its_block() {
         Message { value: 1_999_999_999, ..message(Some(contract), Vec::new()) },
     )]);
     draft.timestamp_ms = 77_900;
-    chain.apply(&chain.build(draft).0).expect("others agree");
+    chain.apply(&chain.build(draft).0).expect("the block is valid");
     assert_eq!(
         [0, 1].map(|index| storage(&chain.state, contract, Hash(word(index))).0),
         [word(1_000_000_000), word(77)]
@@ -438,14 +439,14 @@ fn lists_of_stakes_pay_for_the_entries_that_a_swap_has_removed() {
         let Execution { result, gas_used, .. } =
             simulate(&state, &Message { gas_limit: 2_000_000, ..message(Some(precompile(0x805)), read) });
         let (units, paid) = (counted.1.get(), (gas_used - 21_000) / GAS_PER_COST);
-        assert!(result.is_ok() && (500..paid).contains(&units), "{result:?}: {units} units for {paid}");
+        assert!(result.is_ok() && (500..paid).contains(&units), "{result:?}: used {units}, paid {paid}");
     }
 }
 
 #[test]
 fn blocks_without_contracts_read_and_write_the_same_with_and_without_a_chain_id() {
     let mut chain = MemoryChain::new(&Genesis { chain_id: Some(0), ..genesis() }).expect("it builds");
-    // The other state has a chain id and a contract with storage, which are in the tables from 160 to 163.
+    // `other` has a chain id and a contract with storage. Tables 160 to 163 hold this data.
     let mut other = MemoryChain::new(&Genesis { chain_id: Some(1337), ..genesis() }).expect("it builds");
     assert_eq!(send(&mut other, message(None, bytes("5a5a55 6001 5f f3"))).0, Ok(()));
     let entries = (160..=163).flat_map(|table| other.state.scan(&[table]));
@@ -552,7 +553,7 @@ fn random_contracts_among_native_calls_conserve_tao_and_alpha() {
             };
             all.insert(random.below(6) as usize, by_alice(&chain, call));
             let (block, _) = chain.build(chain.draft(all.clone()));
-            let outcome = chain.apply(&block).expect("others get the same result");
+            let outcome = chain.apply(&block).expect("the block is valid");
             assert_eq!(violations(&chain.state), []);
             let of_event = |event: &Event| {
                 if let Event::EthereumExecuted { gas_used, .. } = event { *gas_used } else { 0 }

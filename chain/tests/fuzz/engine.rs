@@ -98,7 +98,7 @@ fn damage(random: &mut Random, bytes: &mut Vec<u8>, good: &[Vec<u8>]) {
 
 /// An edge case as one to eight bytes, little endian.
 fn edge(random: &mut Random) -> Vec<u8> {
-    let number = *random.pick(&EDGES).expect("there are edges");
+    let number = *random.pick(&EDGES).expect("`EDGES` is not empty");
     let width = 1 << random.below(4);
     number.to_le_bytes()[..width].to_vec()
 }
@@ -127,7 +127,7 @@ fn with_edge(random: &mut Random, text: &str) -> String {
     let places: Vec<usize> = (0..text.len()).filter(digits).collect();
     let Some(&at) = random.pick(&places) else { return text.to_owned() };
     let after = text[at..].find(|c: char| !c.is_ascii_digit()).map_or(text.len(), |length| at + length);
-    let edge = *random.pick(&EDGES).expect("there are edges");
+    let edge = *random.pick(&EDGES).expect("`EDGES` is not empty");
     let sign = if random.chance(20) { "-" } else { "" };
     format!("{}{sign}{edge}{}", &text[..at], &text[after..])
 }
@@ -145,7 +145,7 @@ fn with_word(random: &mut Random, text: &str, words: &[&str]) -> String {
 pub(crate) fn one_form<T: borsh::BorshSerialize + borsh::BorshDeserialize>(bytes: &[u8]) -> Option<T> {
     let value: T = borsh::from_slice(bytes).ok()?;
     let written = borsh::to_vec(&value).expect("writing into a vector cannot fail");
-    assert_eq!(hex(&written), hex(bytes), "two forms of one value");
+    assert_eq!(hex(&written), hex(bytes), "two encodings decode to the same value");
     Some(value)
 }
 

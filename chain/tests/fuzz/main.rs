@@ -117,7 +117,7 @@ fn extrinsics() -> Vec<Vec<u8>> {
     ];
     let extrinsic = |call: &Vec<u8>| {
         let signature = MultiSignature::Sr25519([1; 64]);
-        // An era of 64 blocks that begins with block 0, the first nonce, and no tip.
+        // The last four bytes encode the era (64 blocks, starting at block 0), the nonce 0 and the tip 0.
         [(0x84u8, dest(), signature, [5u8, 0, 0, 0]).encode(), call.clone()].concat().encode()
     };
     calls.iter().map(extrinsic).collect()
@@ -134,7 +134,7 @@ fn extrinsics_decode_or_fail() {
         bytes,
     };
     let accepted = good.iter().filter(|bytes| Transaction::from_extrinsic(of(bytes.to_vec())).is_ok());
-    assert_eq!(accepted.count(), good.len() - 1, "all but the one that writes an unknown key");
+    assert_eq!(accepted.count(), good.len() - 1, "only the raw storage write is refused");
     let mut taken = 0u64;
     fuzz(CASES, |random| {
         if let Ok(transaction) = Transaction::from_extrinsic(of(damaged(random, &good))) {
@@ -230,7 +230,7 @@ fn random_call(random: &mut Random, accounts: &[AccountId]) -> Call {
         let mut bytes = vec![random.bits() as u8];
         while bytes.len() < 400 {
             match random.below(8) {
-                0..=2 => bytes.extend(random.pick(accounts).expect("there are some").0),
+                0..=2 => bytes.extend(random.pick(accounts).expect("the list is not empty").0),
                 3 => bytes.extend([random.below(3) as u8, 0]),
                 4 => bytes.extend(random.below(1 << 40).to_le_bytes()),
                 5 => bytes.extend(u64::MAX.to_le_bytes()),
@@ -250,7 +250,7 @@ fn random_transaction(
     keys: &[Keypair],
     accounts: &[AccountId],
 ) -> Transaction {
-    let key = random.pick(keys).expect("there are some");
+    let key = random.pick(keys).expect("the list is not empty");
     let signer = key.account();
     let (nonce, genesis) = (accounts::nonce(&chain.state, &signer), chain.genesis());
     let tip = if random.chance(5) { Tao::new(random.bits()) } else { Tao::ZERO };
@@ -282,7 +282,7 @@ fn no_call_breaks_the_ledger() {
             done += outcome.receipts.iter().filter(|receipt| receipt.result.is_ok()).count();
         }
     });
-    println!("{done} of {all} calls did something");
+    println!("{done} of {all} calls succeeded");
 }
 
 const WORDS: [&str; 12] =
@@ -307,12 +307,12 @@ fn an_accepted_genesis_makes_a_valid_chain() {
             }
         }
     });
-    println!("{read} damaged genesis files still make sense");
+    println!("{read} damaged genesis files were accepted");
 }
 
-/// Every accepted genesis gives a chain that makes blocks and keeps its invariants.
+/// Asserts that the chain of this genesis produces blocks and keeps its invariants.
 fn sound(genesis: &Genesis, text: &str) {
-    let mut chain = MemoryChain::new(genesis).expect("it was read, so it builds");
+    let mut chain = MemoryChain::new(genesis).expect("a genesis that parses also builds");
     for height in 0..3 {
         assert_eq!(violations(&chain.state), Vec::new(), "after block {height} of\n{text}");
         chain.produce(Vec::new());

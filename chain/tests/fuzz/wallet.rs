@@ -134,8 +134,8 @@ pub(crate) fn worst_contracts() -> Vec<(String, Vec<u8>, Vec<u8>)> {
 
 /// The programs of [`worst_contracts`] that do not follow the common pattern of a prologue and one loop.
 fn whole_programs() -> Vec<(&'static str, String)> {
-    // Given more than a million gas, this loop stops just before the gas runs out. The call then succeeds, and nodes
-    // must store its results.
+    // If the call has more than a million gas, this loop stops just before the gas runs out. The call then succeeds,
+    // and nodes must store its results.
     let kept = |body: &str| format!("5a 620f4240 11 5b {body} 80 61c350 5a 11 17 6006 57");
     vec![
         // The callee fills or returns 32 KiB of new memory.
@@ -145,8 +145,8 @@ fn whole_programs() -> Vec<(&'static str, String)> {
         ("kept words", kept("5a 43 6020 1b 5a 01 55")),
         ("kept logs", kept("5f5fa0")),
         ("kept accounts", kept("5f5f5f5f 64e8d4a51000 43 6020 1b 5a 01 5a f1 50")),
-        // Creates 43,008 bytes of code, which the *reservoir* (gas that is set aside for new code and storage) pays
-        // for.
+        // Creates 43,008 bytes of code. The gas comes from the *reservoir*, which is set aside for new code and
+        // storage.
         (
             "new code, then jumpdest",
             format!("646154005ff3 5f52 6005601b5ff0 6005601b5ff0 {} 6014 56", "5b".repeat(64)),

@@ -10,8 +10,8 @@ pub(super) struct Entry {
     pub(super) id: Hash,
     /// The bytes that the transaction takes in memory.
     pub(super) size: usize,
-    /// The tip in RAO per 1,024 bytes. Always 0 for free calls (calls without a fee). Validators have no TAO for tips,
-    /// so tips would let other free calls get ahead of the validators' calls.
+    /// The tip in RAO per 1,024 bytes. Always 0 for free calls (calls without a fee). Validators set weights with free
+    /// calls and have no TAO for tips. If tips counted, others could outbid them.
     pub(super) tip_per_kib: u64,
     /// Whether this is a neuron's small free call, which is protected from eviction (rule 8 of the mempool).
     pub(super) is_protected: bool,
@@ -37,7 +37,8 @@ impl Entry {
         self.transaction.body.nonce
     }
 
-    /// For two transactions that both freeze their signer: whether `self` may replace `old` (rule 9 of the mempool).
+    /// Whether `self` may replace `old`, given that both transactions freeze their signer's account (rule 9 of the
+    /// mempool).
     pub(super) fn is_better_freeze(&self, old: &Entry) -> bool {
         let (new, waiting) = (&self.transaction.body, &old.transaction.body);
         if new.valid_until == u64::MAX && waiting.valid_until < u64::MAX {
@@ -53,11 +54,12 @@ impl Entry {
     }
 }
 
-/// The priority of an account in a full pool. The account with the lowest rank loses its last transaction. Ranks are
-/// compared field by field.
+/// The priority of an account in a full pool. The pool evicts the last transaction of the lowest-ranked account. Ranks
+/// are compared field by field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Rank {
-    /// Whether no nonce is missing. Transactions after a gap cannot enter a block, so their tips would never be paid.
+    /// Whether the account's waiting nonces are consecutive, starting at its next nonce. Transactions after a gap
+    /// cannot enter a block, so their tips would never be paid.
     is_gapless: bool,
     /// Whether the account's only transaction is a small free call of a neuron.
     is_protected: bool,
@@ -73,7 +75,7 @@ pub(super) struct Rank {
 }
 
 impl Rank {
-    /// The rank of an account with these waiting transactions and this next nonce; `None` if nothing waits.
+    /// The rank of an account with these waiting transactions and this next nonce; `None` if `waiting` is empty.
     pub(super) fn of<'a>(next: u64, waiting: impl Iterator<Item = &'a Entry> + Clone) -> Option<Rank> {
         let last = waiting.clone().max_by_key(|entry| entry.nonce())?;
         let tip_per_kib = waiting.clone().map(|entry| entry.tip_per_kib).min()?;
@@ -128,9 +130,9 @@ pub(super) struct Queue {
     pub(super) next: u64,
     /// The height at which the pool last rechecked the first transaction; 0 if it never did.
     pub(super) checked: u64,
-    /// The height after the last block with a transaction of the account; 0 if unknown.
+    /// The height of the last block that included one of the account's transactions, plus one; 0 if unknown.
     pub(super) settled: u64,
-    /// The account's rank after the last change; `None` if nothing waits.
+    /// The account's rank after the last change; `None` if the queue is empty.
     pub(super) rank: Option<Rank>,
 }
 

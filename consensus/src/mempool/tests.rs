@@ -60,11 +60,11 @@ fn a_block_is_offered_the_best_tips_in_the_order_of_nonces() {
     let (genesis, state) = ledger();
     let mut pool = Mempool::default();
     for (account, nonce, tip) in [(0, 0, 10), (0, 1, 900), (1, 0, 500), (2, 1, 10_000), (3, 0, 5)] {
-        pool.insert(&state, 1, transfer(&genesis, account, nonce, tip)).expect("it is good");
+        pool.insert(&state, 1, transfer(&genesis, account, nonce, tip)).expect("it is valid");
     }
     // Account 2 lacks nonce 0. Account 0's transaction with the small tip must precede the one with the large tip.
     assert_eq!(tips(&offered(&mut pool, &state, 1)), [(500, 0), (10, 0), (900, 1), (5, 0)]);
-    assert_eq!(pool.len(), 5, "offering takes nothing out");
+    assert_eq!(pool.len(), 5, "`offer` removes no transaction");
 }
 
 #[test]
@@ -78,7 +78,7 @@ fn waiting_transactions_of_a_thief_cannot_keep_out_a_freeze() {
     for first in [0, 1] {
         let mut pool = bounded(MAX_PER_ACCOUNT, MAX_BYTES);
         for nonce in (first..).take(MAX_PER_ACCOUNT) {
-            pool.insert(&state, 1, transfer(&genesis, 0, nonce, 9)).expect("it is good");
+            pool.insert(&state, 1, transfer(&genesis, 0, nonce, 9)).expect("it is valid");
         }
         assert!(pool.insert(&state, 1, forged.clone()).is_err() && pool.len() == MAX_PER_ACCOUNT);
         assert_eq!(pool.insert(&state, 1, freeze.clone()), Ok(freeze.id()));
@@ -104,10 +104,10 @@ fn a_freeze_is_replaced_only_by_one_that_lasts_as_long() {
         ((0, u64::MAX), (1_000_000, u64::MAX), true),
     ] {
         let mut pool = Mempool::default();
-        pool.insert(&state, 1, freeze(old)).expect("it is good");
-        // The thief's later transaction must not reserve the TAO for the owner's tip.
-        pool.insert(&state, 1, transfer(&genesis, 0, 1, nearly_all)).expect("it is good");
-        assert_eq!(pool.insert(&state, 1, freeze(new)).is_ok(), replaces, "{old:?} by {new:?}");
+        pool.insert(&state, 1, freeze(old)).expect("it is valid");
+        // The thief tips nearly the whole balance. The owner must still be able to pay the tip of a new freeze.
+        pool.insert(&state, 1, transfer(&genesis, 0, 1, nearly_all)).expect("it is valid");
+        assert_eq!(pool.insert(&state, 1, freeze(new)).is_ok(), replaces, "old {old:?}, new {new:?}");
     }
 }
 
@@ -116,8 +116,8 @@ fn among_equal_tips_the_earlier_transaction_goes_first() {
     let (genesis, state) = ledger();
     for [early, late] in [[0, 1], [1, 0]] {
         let mut pool = Mempool::default();
-        pool.insert(&state, 1, transfer(&genesis, early, 0, 0)).expect("it is good");
-        pool.insert(&state, 2, transfer(&genesis, late, 0, 0)).expect("it is good");
+        pool.insert(&state, 1, transfer(&genesis, early, 0, 0)).expect("it is valid");
+        pool.insert(&state, 2, transfer(&genesis, late, 0, 0)).expect("it is valid");
         assert_eq!(places(&genesis, &offered(&mut pool, &state, 3)), [(early, 0), (late, 0)]);
     }
 }
@@ -127,7 +127,7 @@ fn places(genesis: &Genesis, transactions: &[Transaction]) -> Vec<(usize, u64)> 
     let accounts: Vec<AccountId> = (0..3).map(|index| transfer(genesis, index, 0, 0).body.signer).collect();
     let place = |transaction: &Transaction| {
         let index = accounts.iter().position(|account| *account == transaction.body.signer);
-        (index.expect("one of these"), transaction.body.nonce)
+        (index.expect("a known account"), transaction.body.nonce)
     };
     transactions.iter().map(place).collect()
 }
@@ -143,22 +143,22 @@ fn among_equal_tips_accounts_take_turns() {
     let [high, middle, low] = order;
     let table: [Turns<'_>; 4] = [
         (
-            "a long row waits for others",
+            "a second transaction comes after the first transactions of other accounts",
             &[(high, 0, 0), (high, 1, 0), (low, 0, 0)],
             &[(high, 0), (low, 0), (high, 1)],
         ),
         (
-            "round after round",
+            "two accounts alternate",
             &[(middle, 0, 7), (middle, 1, 7), (middle, 2, 7), (low, 0, 7), (low, 1, 7)],
             &[(middle, 0), (low, 0), (middle, 1), (low, 1), (middle, 2)],
         ),
         (
-            "the tip comes first",
+            "a higher tip overrides the turns",
             &[(high, 0, 0), (low, 0, 900), (low, 1, 900)],
             &[(low, 0), (low, 1), (high, 0)],
         ),
         (
-            "the account decides last",
+            "the account id breaks a tie",
             &[(low, 0, 0), (high, 0, 0), (middle, 0, 0)],
             &[(high, 0), (middle, 0), (low, 0)],
         ),
@@ -166,7 +166,7 @@ fn among_equal_tips_accounts_take_turns() {
     for (rule, waiting, expected) in table {
         let mut pool = Mempool::default();
         for &(account, nonce, tip) in waiting {
-            pool.insert(&state, 1, transfer(&genesis, account, nonce, tip)).expect("it is good");
+            pool.insert(&state, 1, transfer(&genesis, account, nonce, tip)).expect("it is valid");
         }
         assert_eq!(places(&genesis, &offered(&mut pool, &state, 1)), expected, "{rule}");
     }
@@ -177,7 +177,7 @@ fn an_account_offers_no_more_after_a_transaction_that_was_not_taken() {
     let (genesis, state) = ledger();
     let mut pool = Mempool::default();
     for (account, nonce, tip) in [(0, 0, 900), (0, 1, 900), (0, 2, 900), (1, 0, 5), (1, 1, 5)] {
-        pool.insert(&state, 1, transfer(&genesis, account, nonce, tip)).expect("it is good");
+        pool.insert(&state, 1, transfer(&genesis, account, nonce, tip)).expect("it is valid");
     }
     let mut offer = pool.offer(&state, 1);
     let offered: Vec<_> = [true, false, true, true]
@@ -199,7 +199,7 @@ fn a_block_without_room_for_free_calls_is_offered_none() {
     let free = Transaction::sign(&key, free);
     let mut pool = Mempool::default();
     for transaction in [free, transfer(&genesis, 0, 0, 0)] {
-        pool.insert(&state, 1, transaction).expect("it is good");
+        pool.insert(&state, 1, transaction).expect("it is valid");
     }
     for (takes_free, expected) in [(true, 2), (false, 1)] {
         let mut offer = pool.offer(&state, 1);
@@ -235,7 +235,7 @@ fn the_next_nonce_follows_the_consecutive_ones() {
     for (waiting, expected) in table {
         let mut pool = Mempool::default();
         for &nonce in waiting {
-            pool.insert(&state, 1, transfer(&genesis, 0, nonce, 0)).expect("it is good");
+            pool.insert(&state, 1, transfer(&genesis, 0, nonce, 0)).expect("it is valid");
         }
         assert_eq!(pool.next_nonce(&state, &signer), expected, "{waiting:?}");
     }
@@ -250,14 +250,14 @@ fn invalid_transactions_are_refused() {
     let mut forged = good.clone();
     forge(&mut forged);
     assert_eq!(pool.insert(&state, 1, forged), Err(refused(InvalidTransaction::BadSignature)));
-    // A failing free call is refused with its error, but a forged signature does not get it executed.
+    // A failing free call is refused with the call's error. If its signature is forged, the call is not even executed.
     let mut free = good.body.clone();
     free.call = Call::SetWeights { netuid: 999, uids: vec![0], values: vec![1], version_key: 0 };
     let mut free = Transaction::sign(&Keypair::from_uri("//Alice").expect("a constant"), free);
     assert!(matches!(pool.insert(&state, 1, free.clone()), Err(Error::Invalid(InvalidTransaction::Call(_)))));
     forge(&mut free);
     assert_eq!(pool.insert(&state, 1, free), Err(refused(InvalidTransaction::BadSignature)));
-    // A forged signature does not cause a search of the signer's stakes either.
+    // The signature is also checked before the signer's stakes are searched.
     let body = Body { signer: AccountId([7; 32]), tip: Tao::ZERO, ..good.body.clone() };
     let call = Call::UnstakeAll { hotkey: AccountId([8; 32]), min_received: Tao::ZERO };
     let forged = Transaction { body: Body { call, ..body }, proof: good.proof.clone() };
@@ -303,32 +303,32 @@ type Evicted<'a> = (&'a str, [(usize, u64, u64); 4], (usize, u64, u64), Option<(
 fn a_full_pool_evicts_the_lowest_rank() {
     let (genesis, state) = ledger();
     let table: [Evicted<'_>; 11] = [
-        ("the lowest tip", [(0, 0, 9), (1, 0, 5), (2, 0, 7), (3, 0, 8)], (4, 0, 6), Some((1, 0))),
-        ("nobody for less", [(0, 0, 9), (1, 0, 5), (2, 0, 7), (3, 0, 8)], (4, 0, 4), None),
-        ("nobody among equals", [(0, 0, 5), (1, 0, 5), (2, 0, 5), (3, 0, 5)], (4, 0, 5), None),
+        ("the lowest tip is evicted", [(0, 0, 9), (1, 0, 5), (2, 0, 7), (3, 0, 8)], (4, 0, 6), Some((1, 0))),
+        ("a lower tip is refused", [(0, 0, 9), (1, 0, 5), (2, 0, 7), (3, 0, 8)], (4, 0, 4), None),
+        ("an equal tip is refused", [(0, 0, 5), (1, 0, 5), (2, 0, 5), (3, 0, 5)], (4, 0, 5), None),
         (
-            "the largest crowd among equals",
+            "with equal tips, the longest queue is shortened",
             [(0, 0, 5), (0, 1, 5), (0, 2, 5), (1, 0, 5)],
             (4, 0, 5),
             Some((0, 2)),
         ),
-        ("also when it pays nothing", [(0, 0, 0), (0, 1, 0), (0, 2, 0), (0, 3, 0)], (4, 0, 0), Some((0, 3))),
-        ("not to become a crowd itself", [(0, 0, 5), (0, 1, 5), (1, 0, 5), (2, 0, 5)], (1, 1, 5), None),
-        ("not one of its own", [(0, 0, 5), (0, 1, 5), (1, 0, 9), (2, 0, 9)], (0, 2, 9), None),
+        ("zero tips count as equal", [(0, 0, 0), (0, 1, 0), (0, 2, 0), (0, 3, 0)], (4, 0, 0), Some((0, 3))),
+        ("no eviction for an equal queue", [(0, 0, 5), (0, 1, 5), (1, 0, 5), (2, 0, 5)], (1, 1, 5), None),
+        ("an account cannot evict itself", [(0, 0, 5), (0, 1, 5), (1, 0, 9), (2, 0, 9)], (0, 2, 9), None),
         (
-            "a high tip behind a low one protects nothing",
+            "a high tip after a low tip does not prevent eviction",
             [(0, 0, 1), (0, 1, 99), (1, 0, 5), (2, 0, 5)],
             (3, 0, 2),
             Some((0, 1)),
         ),
-        ("nor does it push out others", [(0, 0, 1), (1, 0, 5), (2, 0, 5), (3, 0, 5)], (0, 1, 99), None),
+        ("a later high tip evicts nothing", [(0, 0, 1), (1, 0, 5), (2, 0, 5), (3, 0, 5)], (0, 1, 99), None),
         (
-            "what waits for a missing nonce",
+            "a transaction after a nonce gap is evicted first",
             [(0, 1, 99), (1, 0, 0), (2, 0, 0), (3, 0, 0)],
             (4, 0, 0),
             Some((0, 1)),
         ),
-        ("and nobody for such", [(0, 0, 0), (1, 0, 0), (2, 0, 0), (3, 0, 0)], (4, 1, 99), None),
+        ("a nonce gap evicts nothing", [(0, 0, 0), (1, 0, 0), (2, 0, 0), (3, 0, 0)], (4, 1, 99), None),
     ];
     for (rule, waiting, (account, nonce, tip), leaves) in table {
         let mut pool = bounded(4, MAX_BYTES);
@@ -358,7 +358,7 @@ fn nobody_leaves_for_nothing() {
     assert!(long.size() > 2 * small);
     assert_eq!(pool.insert(&state, 1, long), Err(Error::MempoolFull));
     assert_eq!((pool.len(), pool.bytes), (4, 4 * small));
-    assert!(pool.contains(&transfer(&genesis, 0, 0, 100).id()), "the first is still there");
+    assert!(pool.contains(&transfer(&genesis, 0, 0, 100).id()), "nothing was evicted");
 }
 
 /// A long transaction of a development account, with this tip per 1,024 bytes.
@@ -442,12 +442,12 @@ fn transactions_that_cannot_be_paid_any_more_take_no_room_in_a_block() {
     let amount = accounts::balance(&chain.state, &gone.signer).saturating_sub(Tao::new(1_000_000));
     gone.call = Call::Transfer { to: AccountId([7; 32]), amount };
     let key = Keypair::from_uri(taonet_chain::keys::DEV_ACCOUNTS[0]).expect("a constant");
-    pool.insert(&chain.state, 1, Transaction::sign(&key, gone)).expect("it is good");
+    pool.insert(&chain.state, 1, Transaction::sign(&key, gone)).expect("it is valid");
     for nonce in 1..64 {
-        pool.insert(&chain.state, 1, transfer(&genesis, 0, nonce, 2_000_000)).expect("as far as one can see");
+        pool.insert(&chain.state, 1, transfer(&genesis, 0, nonce, 2_000_000)).expect("it is valid so far");
     }
     for account in [1, 2] {
-        pool.insert(&chain.state, 1, transfer(&genesis, account, 0, 0)).expect("it is good");
+        pool.insert(&chain.state, 1, transfer(&genesis, account, 0, 0)).expect("it is valid");
     }
     let (block, _) = chain.build_from(chain.draft(Vec::new()), &mut pool.offer(&chain.state, 1));
     assert_eq!(block.transactions.len(), 3);
@@ -466,8 +466,8 @@ fn only_free_calls_of_neurons_wait_for_a_missing_nonce() {
     let free = |uri| signed(&genesis, uri, 1, Call::SetCommitment { netuid: 1, fields: Vec::new() });
     let refusal = Error::Invalid(InvalidTransaction::NonceAhead(0));
     assert_eq!(pool.insert(&state, 1, free("//nobody")), Err(refusal));
-    pool.insert(&state, 1, free("//m1")).expect("gossip can change the order");
-    pool.insert(&state, 1, transfer(&genesis, 0, 0, 0)).expect("it is good");
+    pool.insert(&state, 1, free("//m1")).expect("a neuron may submit after a nonce gap");
+    pool.insert(&state, 1, transfer(&genesis, 0, 0, 0)).expect("it is valid");
     pool.insert(&state, 1, free("//Alice")).expect("no nonce is missing");
 }
 
@@ -503,9 +503,9 @@ fn a_node_that_never_proposes_drops_invalid_transactions_and_repeats_valid_ones(
     let (block, _) = chain.produce(vec![signed(&genesis, "//Alice", 0, all)]);
     pool.settle(&block.transactions, 2);
     assert_eq!(pool.recheck(&chain.state, 2), [transfer(&genesis, 1, 0, 9_000)]);
-    assert_eq!(pool.recheck(&chain.state, 2), [], "a pool with room repeats nothing");
+    assert_eq!(pool.recheck(&chain.state, 2), [], "the pool is no longer nearly full");
     for account in 2..5 {
-        pool.insert(&chain.state, 2, transfer(&genesis, account, 0, 0)).expect("it replaces one");
+        pool.insert(&chain.state, 2, transfer(&genesis, account, 0, 0)).expect("it fits, or evicts another");
     }
 }
 
@@ -544,7 +544,7 @@ proptest! {
                     let (least, of) = least.expect("it is full");
                     prop_assert!(least < newcomer, "{least:?} {newcomer:?}");
                     let left = |pool: &Mempool| pool.accounts.get(&of).map_or(0, |queue| queue.entries.len());
-                    prop_assert_eq!(left(&pool) + 1, left(&before), "the last of the least left");
+                    prop_assert_eq!(left(&pool) + 1, left(&before), "the lowest rank lost a transaction");
                 }
                 _ => {}
             }
@@ -602,7 +602,7 @@ fn neither_tips_nor_other_free_calls_keep_out_the_weights_of_a_validator() {
         let (mut pool, mut chain) = (Mempool::default(), MemoryChain::new(&genesis).expect("a preset"));
         let flood = (0..8).flat_map(|nonce| [weights(rival, nonce), transfer(&genesis, 0, nonce, 900)]);
         for transaction in flood.chain([weights(honest, 0)]) {
-            pool.insert(&state, 1, transaction).expect("it is good");
+            pool.insert(&state, 1, transaction).expect("it is valid");
         }
         // Each block has room for one transaction.
         for height in 1..=4 {
@@ -614,9 +614,9 @@ fn neither_tips_nor_other_free_calls_keep_out_the_weights_of_a_validator() {
     }
     let mut full = bounded(2, MAX_BYTES);
     for account in 0..2 {
-        full.insert(&state, 1, transfer(&genesis, account, 0, 900)).expect("it is good");
+        full.insert(&state, 1, transfer(&genesis, account, 0, 900)).expect("it is valid");
     }
-    let first = full.insert(&state, 1, weights("//val-a", 0)).expect("a neuron has one place");
+    let first = full.insert(&state, 1, weights("//val-a", 0)).expect("the call is protected");
     assert_eq!(full.insert(&state, 1, weights("//val-a", 1)), Err(Error::MempoolFull));
     full.insert(&state, 1, transfer(&genesis, 2, 0, 9_000)).expect("a higher tip");
     assert!(full.contains(&first));
@@ -629,7 +629,7 @@ fn a_free_call_that_needs_much_memory_is_not_protected() {
         let call = Call::SetCommitment { netuid: 1, fields: vec![Field::Raw(Vec::new()); fields] };
         let (free, mut pool) = (signed(&genesis, "//m1", 1, call), bounded(1, MAX_BYTES));
         assert!(free.body.cost() <= MAX_PROTECTED_COST);
-        let id = pool.insert(&state, 1, free).expect("it is not checked before its nonce is the next one");
+        let id = pool.insert(&state, 1, free).expect("a call after a nonce gap is not executed yet");
         pool.settle([&signed(&genesis, "//m1", 0, Call::AcceptGovernance)], 1);
         let _ = pool.insert(&state, 1, transfer(&genesis, 0, 0, 900));
         assert_eq!(pool.contains(&id), is_protected);
@@ -654,7 +654,7 @@ fn tips_that_may_never_be_paid_hold_no_place_in_a_full_pool() {
         for transaction in
             [first.clone(), transfer(&genesis, 0, 1, 9_000), honest.clone(), transfer(&genesis, 2, 0, 0)]
         {
-            pool.insert(&state, 1, transaction).expect("there is room, or a lower rank");
+            pool.insert(&state, 1, transaction).expect("it fits, or evicts another");
         }
         assert_eq!(pool.insert(&state, 1, first), Err(Error::MempoolFull));
     }
@@ -669,7 +669,7 @@ fn a_tip_holds_no_place_for_more_than_a_third_of_the_execution_gas() {
             |genesis: &Genesis| contracts::decode(genesis.hash(), &genesis.limits, &raw).expect("it decodes");
         genesis.accounts.push(GenesisAccount { account: sent(&genesis).body.signer, balance: Tao::whole(1) });
         let (state, mut pool) = (MemoryChain::new(&genesis).expect("it builds").state, bounded(1, MAX_BYTES));
-        pool.insert(&state, 1, sent(&genesis)).expect("it is good");
+        pool.insert(&state, 1, sent(&genesis)).expect("it is valid");
         assert_eq!(
             pool.insert(&state, 1, transfer(&genesis, 0, 0, 0)).err(),
             stays.then_some(Error::MempoolFull)
@@ -684,7 +684,7 @@ fn a_transaction_that_expires_at_once_cancels_no_other() {
     for call in [body.call, Call::FreezeColdkey { coldkey: body.signer }] {
         for nonce in [0, 1] {
             let mut pool = Mempool::default();
-            let waiting = pool.insert(&state, 1, transfer(&genesis, 0, nonce, 100)).expect("it is good");
+            let waiting = pool.insert(&state, 1, transfer(&genesis, 0, nonce, 100)).expect("it is valid");
             let _ = pool.insert(&state, 1, tipped(&genesis, "//Alice", call.clone(), 900, 1));
             assert!(pool.contains(&waiting));
         }
@@ -721,7 +721,7 @@ fn a_call_whose_entries_delay_a_swap_pays_in_that_block() {
     let honest = signed(&genesis, "//Eve", 0, Call::AnnounceColdkeySwap { new_coldkey_hash: Hash::ZERO });
     let attack = [transfer(&genesis, 0, 0, 1_000_000), tipped(&genesis, "//Ferdie", swap, 1_000, 50)];
     for transaction in attack.iter().chain([&honest]) {
-        pool.insert(&chain.state, 1, transaction.clone()).expect("it is good");
+        pool.insert(&chain.state, 1, transaction.clone()).expect("it is valid");
     }
     assert_eq!(next_block(&mut chain, &mut pool), attack);
     assert_eq!(next_block(&mut chain, &mut pool), [honest]);
@@ -735,7 +735,7 @@ fn a_call_with_entries_that_a_block_refuses_is_dropped() {
     let burn = Call::BurnAlpha { hotkey: AccountId([1; 32]), netuid: 1, amount: Alpha::whole(1) };
     let pause = tipped(&genesis, "//Alice", Call::EnterSafeMode, 900, 50);
     for transaction in [pause.clone(), claim, signed(&genesis, "//Dave", 0, burn)] {
-        pool.insert(&chain.state, 1, transaction).expect("it is good");
+        pool.insert(&chain.state, 1, transaction).expect("it is valid");
     }
     assert_eq!((next_block(&mut chain, &mut pool), pool.len()), (vec![pause], 0));
 }

@@ -26,13 +26,14 @@ pub(super) struct CurrentHeight {
     pub(super) blocks: BTreeMap<BlockId, Candidate>,
     /// Proposals that arrived before this height and are not handled yet.
     pub(super) early_proposals: VecDeque<ProposedBlock>,
-    /// The latest verified vote of each authority for a round far ahead. These votes are not logged or forwarded until
-    /// authorities with more than a third of the power have reached the same round. Without this rule, a single
-    /// authority could fill every node's disk with votes.
+    /// Each authority's latest verified vote for a round that is far ahead of ours. These votes are logged only once
+    /// authorities with more than a third of the power have reached the same round. They are not forwarded by gossip on
+    /// arrival. Without this rule, a single authority could fill every node's disk with votes.
     pub(super) future_votes: BTreeMap<AuthorityId, (Vote, Time)>,
     /// When the previous block was committed at this node.
     pub(super) entered: Time,
-    /// Whether the slot has come. Other conditions can still delay the start of the height.
+    /// Whether the scheduled start time of the height has been reached. Other conditions can still delay the start of
+    /// the height.
     pub(super) is_due: bool,
     /// The certificate that came with a block from a peer.
     pub(super) certificate: Option<Certificate>,
@@ -181,7 +182,8 @@ impl<S: Store> Replica<S> {
             self.outgoing.push(Outgoing::InvalidProposal { proposer: proposal.proposer, reason });
             Validity::Invalid
         } else if proposal.valid_round.is_none() && author != proposal.proposer {
-            // A proposer may propose another authority's block only if that block had a polka in an earlier round.
+            // A proposer may propose another authority's block only if a quorum prevoted for that block in an earlier
+            // round.
             Validity::Invalid
         } else if timing::is_timely(&self.config.timing, timestamp, self.now) {
             Validity::Valid

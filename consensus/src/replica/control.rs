@@ -2,20 +2,20 @@
 //!
 //! Rules:
 //! 1. *Start.* A height starts when its slot has come and [`Production`] permits it. By default, every height is
-//!    permitted. With [`Production::Manual`], heights are permitted only up to a limit, which a developer's command
-//!    raises. With [`Production::Instant`], a height starts as soon as a valid transaction is waiting or another node
-//!    has started that height. No timeout runs before the start, so a network can wait for hours.
-//! 2. *Clock.* A node's time is the system time plus an offset. When the node mines a block or fetches a decided block,
-//!    it moves its clock forward to the block's timestamp if that is later. One node can therefore mine a day's worth
-//!    of blocks in seconds, and the other nodes' clocks jump ahead once they have these blocks. A block that the node
-//!    decided by voting does not move the clock. If it did, one proposer with a fast clock would push all clocks ahead.
+//!    permitted. With [`Production::Manual`], heights are permitted only up to a limit. A developer can raise that
+//!    limit with a command. With [`Production::Instant`], a height starts as soon as a valid transaction is waiting or
+//!    another node has started that height. No timeout runs before the start, so a network can wait for hours.
+//! 2. *Clock.* A node's time is the system time plus an offset. If the node mines or fetches a block whose timestamp is
+//!    in the future, it moves its clock forward to that timestamp. One node can therefore mine a day's worth of blocks
+//!    in seconds, and the other nodes' clocks jump ahead once they have these blocks. Blocks that are decided by normal
+//!    voting do not move the clock. If they did, one proposer with a fast clock would push all clocks ahead.
 //! 3. *Mining.* A node is *held* while manual production does not permit the next height. A held node that has the keys
 //!    of a quorum can *mine*: it builds block after block at full speed. Mined blocks are executed normally, have
 //!    timestamps one slot apart, and are signed by a quorum. Other nodes therefore cannot tell them from ordinary
 //!    blocks. The store is synced only after the last block. When a held node fetches blocks from an authority, it
-//!    checks only the last certificate of each response, because the last block's hash covers the earlier blocks. It
-//!    still executes every block.
-//! 4. The settings are stored and survive a crash. All of this applies only if the genesis marks the network as a
+//!    checks only the last certificate of each response. This is enough because the last block's hash covers the
+//!    earlier blocks. The node still executes every block.
+//! 4. The settings are stored and survive a crash. These rules apply only if the genesis marks the network as a
 //!    development network. Other networks use the system time.
 
 use super::Replica;

@@ -58,7 +58,8 @@ impl<S: Store> Replica<S> {
     }
 
     fn add_to_mempool(&mut self, transaction: Transaction) -> Result<(), Error> {
-        // No block would take this transaction, so it could displace others with a tip that it never pays.
+        // Reject a transaction that no block can include. It could evict other transactions by offering a tip that it
+        // would never pay.
         if transaction.extrinsic().is_some_and(|extrinsic| extrinsic.contradicts(&self.chain.head)) {
             return Err(Error::Invalid(InvalidTransaction::UnknownBlock));
         }
@@ -111,8 +112,8 @@ impl<S: Store> Replica<S> {
     /// (line 55 of the Tendermint paper).
     fn on_future_vote(&mut self, vote: Vote) -> Acceptance {
         let round = vote.round;
-        // An authority could sign votes for any number of rounds, so verify at most one such vote per authority and
-        // heartbeat.
+        // An authority could sign votes for any number of rounds. To limit the work, verify at most one such vote from
+        // each authority per heartbeat interval.
         let heartbeat = timing::heartbeat(&self.config.timing);
         let is_enough =
             |(known, at): &(Vote, Time)| known.round >= round || self.now < at.saturating_add(heartbeat);
@@ -151,8 +152,8 @@ impl<S: Store> Replica<S> {
     fn on_votes(&mut self, votes: Vec<Vote>) -> Acceptance {
         let rounds: BTreeSet<u32> = votes.iter().map(|vote| vote.round).collect();
         if rounds.len() > 2 {
-            // An honest peer sends at most two rounds. Without this limit, one authority could make us verify votes for
-            // any number of rounds.
+            // An honest peer sends votes from at most two rounds. Without this limit, one authority could make us
+            // verify votes for any number of rounds.
             return Acceptance::Reject(Misbehavior::Votes);
         }
         let mut result = Acceptance::Ignore;
@@ -246,7 +247,8 @@ impl<S: Store> Replica<S> {
     }
 }
 
-/// Whether a proposal matches its block and its polka. This does not check who the authorities are.
+/// Whether a proposal matches its block and its polka (the attached prevotes). This does not check who the authorities
+/// are.
 fn is_consistent(proposed: &ProposedBlock) -> bool {
     let ProposedBlock { proposal, block } = proposed;
     block.id() == proposal.value && block.is_whole() && has_consistent_polka(proposal)

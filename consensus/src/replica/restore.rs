@@ -6,7 +6,7 @@
 //!    peer may still have the blocks, or may offer the same snapshot.
 //! 2. No part of a snapshot is stored before the snapshot's header is verified. No chunk is stored before its hash is
 //!    verified.
-//! 3. The node cannot double sign at the new height, because it has never been at that height.
+//! 3. After the snapshot is installed, there is no risk of double signing: the node has never been at the new height.
 //! 4. Installing a snapshot deletes all stored blocks, so an archive node that already has blocks refuses snapshots. A
 //!    node also abandons a snapshot from a non-authority as soon as some authority may be able to send the blocks.
 
@@ -36,7 +36,7 @@ pub(super) struct Restore {
     since: Time,
     bytes: u64,
     manifest: Box<SnapshotManifest>,
-    /// The light client that follows the changes of authorities up to the snapshot's header. If the operator has
+    /// The light client that verifies the changes of authorities up to the snapshot's header. If the operator has
     /// configured a trusted block above our head, this is `None` until that block's header has arrived.
     light: Option<LightChain>,
     /// The height of this node's head when the restore began; `None` if the verification starts at the trusted header
@@ -137,7 +137,8 @@ impl Restore {
             return chunks.into_iter().all(|chunk| self.add_chunk(store, chunk));
         }
         let Ok([piece]) = <[Chunk; 1]>::try_from(chunks) else { return false };
-        // Require nearly full pieces, as an honest server sends them. Many small pieces would delay this node.
+        // An honest server fills each response, so reject small pieces. A server could use many of them to delay this
+        // node.
         let is_full = borsh::object_length(&piece).is_ok_and(|bytes| bytes > MAX_RESPONSE_BYTES / 8 * 7);
         is_full && self.pieces.add(piece.entries, self.chunk_bytes)
     }
@@ -269,8 +270,8 @@ impl<S: Store> Replica<S> {
         let Some(Restore { manifest, start, set_changes, .. }) = self.restore.take() else { return };
         let head = manifest.head();
         let (guard, log) = self.next_guard(&head);
-        // Reading all stored changes of authorities is expensive, and any peer can offer a snapshot. The changes are
-        // therefore read only now, after the snapshot has been verified.
+        // Reading all stored changes of authorities is expensive, and any peer can offer a snapshot. So the changes are
+        // not read until the snapshot has been verified.
         let mut all = self.chain.store.authority_set_changes(0, usize::MAX);
         all.retain(|change| Some(change.height()) <= start);
         all.extend(set_changes);

@@ -23,7 +23,8 @@ const BLOCK_READ_BYTES: usize = 64 * 1024;
 pub(super) struct ReceivedBlocks {
     from: NodeId,
     blocks: vec::IntoIter<CommittedBlock>,
-    /// Whether the certificate of the last block proves all blocks, so that the other certificates need no check.
+    /// Whether the certificate of the last block also proves the earlier blocks. If so, their certificates are not
+    /// checked.
     is_proven: bool,
 }
 
@@ -318,14 +319,15 @@ impl<S: Store> Chain<S> {
         self.store.snapshot().filter(|kept| kept.missing.is_empty()).map(|kept| kept.manifest)
     }
 
-    /// The manifest of a snapshot after the block at `height`, and the changes that turn the current state into that
-    /// snapshot. Returns `None` if the store no longer has that block, or lacks the undo record of a later block.
+    /// The manifest of a snapshot after the block at `height`, and the changes that turn the current state into the
+    /// snapshot's state. Returns `None` if the store no longer has that block, or lacks the undo record of a later
+    /// block.
     fn compose(&self, height: u64) -> Option<(SnapshotManifest, Changes)> {
         let set_change = self.change_at(height)?;
         let mut differences = Changes::new();
         for later in height.saturating_add(1)..=self.head.height {
             for (key, value) in self.store.undo(later)? {
-                // The earliest undo record of a key has the key's value after `height`.
+                // The earliest undo record for a key holds the value that the key had after block `height`.
                 differences.entry(key).or_insert(value);
             }
         }

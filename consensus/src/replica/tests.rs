@@ -57,7 +57,7 @@ impl TestReplica {
             chunk_bytes: crate::snapshot::MAX_CHUNK_BYTES,
         };
         let mut out = Vec::new();
-        let replica = Replica::open(config, store, NOW, &mut out).expect("the store is sound");
+        let replica = Replica::open(config, store, NOW, &mut out).expect("the store is valid");
         TestReplica { genesis, network, keys, replica, now: NOW, out }
     }
 
@@ -93,7 +93,7 @@ impl TestReplica {
                 _ => None,
             })
             .collect();
-        let [verdict] = verdicts.as_slice() else { panic!("one verdict per message: {verdicts:?}") };
+        let [verdict] = verdicts.as_slice() else { panic!("expected one verdict, got {verdicts:?}") };
         *verdict
     }
 
@@ -227,7 +227,7 @@ fn behind(height: u64) -> TestReplica {
     node
 }
 
-/// A chain with the keys of everyone who may ever sign for it.
+/// A chain, with the keys of all its present and future authorities.
 struct Chain {
     genesis: Genesis,
     network: Network,
@@ -371,7 +371,7 @@ impl Exchange {
             let key = Keypair::from_seed([100 + index as u8; 32]);
             let config = chain.config(key);
             let mut out = Vec::new();
-            exchange.nodes.push(Replica::open(config, store, now, &mut out).expect("the store is sound"));
+            exchange.nodes.push(Replica::open(config, store, now, &mut out).expect("the store is valid"));
             exchange.apply(index, out);
         }
         for (a, b) in (0..exchange.nodes.len()).flat_map(|a| (0..a).map(move |b| (a, b))) {
@@ -391,7 +391,7 @@ impl Exchange {
         let mut steps = 0;
         while !done(&self.nodes) {
             let ((at, _), (index, incoming)) = self.queue.pop_first().expect("heartbeats never end");
-            assert!(at < end, "it does not come to an end");
+            assert!(at < end, "the condition was not met within a simulated day");
             self.now = at;
             let mut out = Vec::new();
             self.nodes[index].step(at, incoming, &mut out);
@@ -411,14 +411,14 @@ impl Exchange {
             match outgoing {
                 Outgoing::WakeAt { at, timer } => self.add(at.max(self.now), index, Incoming::Wake(timer)),
                 Outgoing::Send { to, message } => {
-                    let bytes = borsh::object_length(&message).expect("it has a length");
-                    assert!(bytes <= MAX_MESSAGE_BYTES, "{bytes} bytes cannot be sent");
+                    let bytes = borsh::object_length(&message).expect("the message can be encoded");
+                    assert!(bytes <= MAX_MESSAGE_BYTES, "a message of {bytes} bytes is too long");
                     let from = Exchange::id(index);
                     let to = (0..self.nodes.len()).find(|node| Exchange::id(*node) == to);
-                    let to = to.expect("everybody is known");
+                    let to = to.expect("the recipient is a known node");
                     self.add(self.now + 1, to, Incoming::Received { from, message });
                 }
-                Outgoing::Penalty { .. } => panic!("nobody misbehaves here: {outgoing:?}"),
+                Outgoing::Penalty { .. } => panic!("an honest node was penalized: {outgoing:?}"),
                 _ => {}
             }
         }

@@ -2,10 +2,11 @@
 //!
 //! Rules:
 //! 1. Every input of the height in progress is appended to the WAL before it is handled ([`WalEntry`]).
-//! 2. A signed vote or proposal waits among the outputs of its step. At the end of the step,
-//!    [`Replica::sync_wal_and_release`] syncs the WAL. **This is where a vote becomes durable.**
-//! 3. A node that starts replays its WAL. The replica is deterministic, so the same inputs restore the state from
-//!    before the crash and lead to the same signatures.
+//! 2. When the node signs a vote or proposal, the message is held back until the end of the current [`Replica::step`].
+//!    [`Replica::sync_wal_and_release`] then syncs the WAL to disk and releases the message. **This is where a vote
+//!    becomes durable.**
+//! 3. On startup, a node replays its WAL. The replica is deterministic, so it reaches the state that it had before the
+//!    crash, and signs the same messages again.
 
 use super::{Chain, Replica};
 use crate::{
@@ -38,18 +39,18 @@ impl<S: Store> Replica<S> {
         out.append(&mut self.outgoing);
     }
 
-    /// Handles the entries from before a crash again (rule 3).
+    /// Replays the entries that were logged before a crash (rule 3).
     pub(super) fn replay_wal(&mut self, wal: Vec<WalEntry>) {
         wal.into_iter().for_each(|entry| self.handle_wal_entry(entry));
     }
 
-    /// Handles an entry, for the first time or again after a crash.
+    /// Handles an entry that is either new or being replayed.
     fn handle_wal_entry(&mut self, entry: WalEntry) {
         match entry {
             WalEntry::Observing => {}
             WalEntry::Joined => {
-                // This entry must be durable. It may be all that lets the node vote after a restart, when
-                // `Config::trust_empty` may no longer be set.
+                // This entry must be durable. After a restart, `Config::trust_empty` may no longer be set. The node
+                // then relies on this entry to know that it may vote.
                 self.must_sync = true;
                 self.guard = DoubleSignGuard::MayVote;
                 self.current.agreement.join(self.me);

@@ -1,5 +1,6 @@
 //! The clauses of Algorithm 1 in the Tendermint paper (arXiv 1807.04938). A comment such as L55 refers to line 55 of
-//! that algorithm. `fire` shows the order in which the clauses are tried.
+//! that algorithm. The method `fire` tries the clauses in a fixed order. As in the paper, `2f + 1` means more than two
+//! thirds of the power, and `f + 1` means more than one third. A *polka* is `2f + 1` prevotes for the same value.
 
 use super::{Agreement, Output, Step, ValidValue, Validity, Window};
 use std::collections::{BTreeMap, BTreeSet};
@@ -41,7 +42,7 @@ impl Agreement {
         }
     }
 
-    /// Moves votes from `beyond` into the window once the window covers their round, so that they are counted.
+    /// Counts the votes in `beyond` whose round is no longer too far ahead, by moving them into `window`.
     fn recall_beyond(&mut self, out: &mut Vec<Output>) {
         let now = self.round;
         self.beyond.retain(|_, vote| vote.round > now || Window::covers(now, vote.round));

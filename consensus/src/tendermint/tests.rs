@@ -66,7 +66,7 @@ fn schedule(round: u32, step: Step) -> Output {
     Output::Schedule { round, step }
 }
 
-/// An authority whose own messages come back to it at once, as in a replica.
+/// An authority that receives its own messages at once, as it does in a real node.
 struct Node {
     agreement: Agreement,
     me: u8,
@@ -114,7 +114,7 @@ impl Node {
     }
 }
 
-/// Locked on A in round 0, and now in round 1.
+/// A node that locked on A in round 0 and is now in round 1.
 fn locked_on_a() -> Node {
     let node = Node::started(3).given([new(0, A), prevote(0, 0, Some(A)), prevote(1, 0, Some(A))]);
     assert_eq!(node.agreement.locked, Some((0, A)));
@@ -127,7 +127,7 @@ fn l14_the_proposer_asks_for_a_block_and_l19_proposes_it() {
     assert_eq!(node.when(Input::Start), [Output::Build { round: 0 }]);
     let proposed = Output::Propose { round: 0, value: A, justification: None };
     assert_eq!(node.when(Input::Value { round: 0, value: A }), [proposed, prevoted(0, Some(A))]);
-    assert_eq!(node.when(Input::Value { round: 0, value: B }), [], "a second block of the same round");
+    assert_eq!(node.when(Input::Value { round: 0, value: B }), [], "a second block is not proposed");
 }
 
 #[test]
@@ -151,7 +151,7 @@ fn l18_a_block_for_a_round_that_is_over_is_not_proposed() {
 #[test]
 fn l21_others_wait_for_the_proposal() {
     assert_eq!(Node::new(3).when(Input::Start), [schedule(0, Step::Propose)]);
-    assert_eq!(Node::started(3).when(Input::Start), [], "a second start");
+    assert_eq!(Node::started(3).when(Input::Start), [], "a second start is ignored");
 }
 
 #[test]
@@ -182,14 +182,14 @@ fn l23_a_locked_authority_refuses_another_new_block() {
 
 #[test]
 fn l28_prevotes_when_lock_is_older() {
-    // Locked on A in round 0; B had a polka in round 1 that we did not see.
+    // We locked on A in round 0. B had a polka in round 1, but we did not see that polka.
     let mut node = locked_on_a().given([timeout(1, Step::Precommit)]);
     assert_eq!(node.when(again(2, B, 1)), [prevoted(2, Some(B))]);
 }
 
 #[test]
 fn l28_refuses_when_lock_is_newer() {
-    // Locked on A in round 1; the polka of B in round 0 is older.
+    // We lock on A in round 1. The polka for B is from round 0, so it is older than our lock.
     let mut node = Node::started(3).given([
         timeout(0, Step::Precommit),
         new(1, A),
@@ -226,7 +226,7 @@ fn l28_waits_for_a_polka_that_is_claimed_but_not_proven() {
 fn l28_ignores_a_polka_of_the_same_or_a_later_round() {
     for valid_round in [1, 2] {
         let mut node = Node::started(3).given([timeout(0, Step::Precommit)]);
-        assert_eq!(node.when(again(1, B, valid_round)), [], "polka of round {valid_round} in round 1");
+        assert_eq!(node.when(again(1, B, valid_round)), [], "the polka is from round {valid_round}");
     }
 }
 
@@ -234,9 +234,9 @@ fn l28_ignores_a_polka_of_the_same_or_a_later_round() {
 fn l28_a_polka_must_be_a_quorum_of_different_authorities_for_this_value() {
     let good = |voter| vote(VoteKind::Prevote, voter, 0, Some(B));
     let cases: [(&str, Vec<Vote>); 5] = [
-        ("two of four", vec![good(0), good(1)]),
-        ("one of them twice", vec![good(0), good(1), good(1)]),
-        ("a stranger among them", vec![good(0), good(1), good(9)]),
+        ("only two of four votes", vec![good(0), good(1)]),
+        ("a duplicate vote", vec![good(0), good(1), good(1)]),
+        ("a vote from a non-authority", vec![good(0), good(1), good(9)]),
         ("a vote for another block", vec![good(0), good(1), vote(VoteKind::Prevote, 2, 0, Some(A))]),
         ("a precommit", vec![good(0), good(1), vote(VoteKind::Precommit, 2, 0, Some(B))]),
     ];
@@ -273,7 +273,7 @@ fn hidden_lock_is_released_by_the_polka_that_the_proposal_carries() {
         Output::Equivocation(evidence) => Some(evidence.accused()),
         _ => None,
     });
-    assert_eq!(accused, Some((id(0), HEIGHT)), "and the double vote comes to light");
+    assert_eq!(accused, Some((id(0), HEIGHT)), "the double vote is reported");
 }
 
 #[test]
@@ -303,7 +303,7 @@ fn l36_needs_the_proposal_and_its_validity() {
     let votes = [prevote(0, 0, Some(A)), prevote(1, 0, Some(A)), prevote(2, 0, Some(A))];
     let mut unseen = Node::started(3).given(votes.clone()).given([timeout(0, Step::Propose)]);
     assert_eq!(unseen.agreement.locked, None);
-    assert_eq!(unseen.when(new(0, A)), [precommitted(0, Some(A))], "once the proposal is there");
+    assert_eq!(unseen.when(new(0, A)), [precommitted(0, Some(A))], "we precommit when the proposal arrives");
     let invalid = Input::Proposal(bare(0, A, None), Validity::Invalid);
     let node = Node::started(3).given([invalid]).given(votes);
     assert_eq!(node.agreement.locked, None);
@@ -344,22 +344,22 @@ fn l49_decides_in_any_step_and_for_any_round() {
     let mut node = Node::started(3).given(commit(0));
     assert!(node.when(new(0, A)).contains(&decided(0)), "the proposal comes last");
     let mut node = Node::started(3).given([new(0, A), timeout(0, Step::Precommit)]).given(commit(0).take(2));
-    assert_eq!(node.when(precommit(2, 0, Some(A))), [decided(0)], "from a round that is over");
+    assert_eq!(node.when(precommit(2, 0, Some(A))), [decided(0)], "a past round can decide");
     let mut node = Node::new(3).given([new(0, A)]).given(commit(0).take(2));
-    assert_eq!(node.when(precommit(2, 0, Some(A))), [decided(0)], "before the height has started here");
-    assert_eq!(node.when(timeout(0, Step::Propose)), [], "and nothing comes after it");
+    assert_eq!(node.when(precommit(2, 0, Some(A))), [decided(0)], "we decide before our height starts");
+    assert_eq!(node.when(timeout(0, Step::Propose)), [], "there is no output after the decision");
 }
 
 #[test]
 fn l49_needs_more_than_two_thirds_for_one_valid_block_in_one_round() {
     let cases: [(&str, Vec<Input>); 4] = [
-        ("two of four", vec![new(0, A), precommit(0, 0, Some(A)), precommit(1, 0, Some(A))]),
+        ("only two of four votes", vec![new(0, A), precommit(0, 0, Some(A)), precommit(1, 0, Some(A))]),
         (
-            "two blocks",
+            "precommits for two blocks",
             vec![new(0, A), precommit(0, 0, Some(A)), precommit(1, 0, Some(A)), precommit(2, 0, Some(B))],
         ),
         (
-            "two rounds",
+            "precommits in two rounds",
             vec![new(0, A), precommit(0, 0, Some(A)), precommit(1, 0, Some(A)), precommit(2, 1, Some(A))],
         ),
         (
@@ -405,7 +405,7 @@ fn l55_skips_to_a_round_with_more_than_a_third_of_the_power() {
 #[test]
 fn l55_counts_one_round_at_a_time() {
     let mut node = Node::started(3).given([prevote(0, 2, None)]);
-    assert_eq!(node.when(prevote(1, 3, None)), [], "one in round 2 and one in round 3");
+    assert_eq!(node.when(prevote(1, 3, None)), [], "votes of different rounds do not add up");
 }
 
 #[test]
@@ -413,7 +413,7 @@ fn l55_reaches_beyond_the_window_with_the_latest_votes() {
     let far = ROUNDS_AHEAD + 1_000;
     let mut node = Node::started(3).given([prevote(0, far - 1, None), prevote(0, far, None)]);
     assert_eq!(node.when(prevote(1, far, None)), [schedule(far, Step::Propose)]);
-    // The votes that made us skip to this round count in it.
+    // The votes that made us skip to this round are also counted as votes of this round.
     let out = node.given([timeout(far, Step::Propose)]);
     assert_eq!(out.agreement.votes(far, VoteKind::Prevote).count(), 3);
 }
@@ -422,24 +422,24 @@ fn l55_reaches_beyond_the_window_with_the_latest_votes() {
 fn l57_no_proposal_in_time_prevotes_nil() {
     let mut node = Node::started(3);
     assert_eq!(node.when(timeout(0, Step::Propose)), [prevoted(0, None)]);
-    assert_eq!(node.when(timeout(0, Step::Propose)), [], "once");
-    assert_eq!(Node::started(3).when(timeout(1, Step::Propose)), [], "another round's timeout");
+    assert_eq!(node.when(timeout(0, Step::Propose)), [], "a repeated timeout is ignored");
+    assert_eq!(Node::started(3).when(timeout(1, Step::Propose)), [], "round 1 has not started");
 }
 
 #[test]
 fn l61_no_polka_in_time_precommits_nil() {
     let mut node = Node::started(3).given([new(0, A)]);
     assert_eq!(node.when(timeout(0, Step::Prevote)), [precommitted(0, None)]);
-    assert_eq!(Node::started(3).when(timeout(0, Step::Prevote)), [], "not while waiting for a proposal");
+    assert_eq!(Node::started(3).when(timeout(0, Step::Prevote)), [], "we have not prevoted yet");
 }
 
 #[test]
 fn l65_no_decision_in_time_starts_the_next_round() {
     let mut node = Node::started(3);
     assert_eq!(node.when(timeout(0, Step::Precommit)), [schedule(1, Step::Propose)]);
-    assert_eq!(node.when(timeout(0, Step::Precommit)), [], "once");
+    assert_eq!(node.when(timeout(0, Step::Precommit)), [], "a repeated timeout is ignored");
     assert_eq!(node.when(timeout(1, Step::Precommit)), [schedule(2, Step::Propose)]);
-    assert_eq!(node.when(timeout(2, Step::Precommit)), [Output::Build { round: 3 }], "round 3 is ours");
+    assert_eq!(node.when(timeout(2, Step::Precommit)), [Output::Build { round: 3 }], "we propose in round 3");
 }
 
 #[test]
@@ -464,7 +464,7 @@ fn nothing_is_sent_before_the_start() {
     assert_eq!(node.when(prevote(1, 5, None)), []);
     let out = node.when(Input::Start);
     assert_eq!(out.first(), Some(&schedule(0, Step::Propose)));
-    assert_eq!(node.agreement.round(), 5, "what was heard before counts now: {out:?}");
+    assert_eq!(node.agreement.round(), 5, "the votes from before the start count now: {out:?}");
 }
 
 #[test]
@@ -477,7 +477,7 @@ fn a_contradiction_is_evidence_once() {
     let out = node.when(new(0, B));
     let [Output::Equivocation(evidence)] = out.as_slice() else { panic!("{out:?}") };
     assert_eq!(evidence.accused(), (id(0), HEIGHT));
-    assert_eq!(node.when(new(0, Hash([0xC; 32]))), [], "a third proposal is not even kept");
+    assert_eq!(node.when(new(0, Hash([0xC; 32]))), [], "a third proposal is ignored");
 }
 
 #[test]

@@ -10,16 +10,16 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use std::collections::{BTreeMap, BTreeSet};
 use taonet_chain::{AuthorityId, AuthoritySet, BlockId, Evidence, Proposal, Vote, VoteKind};
 
-/// How many past rounds are kept. Old precommits can still decide a block (L49, that is, line 49 of the algorithm in
-/// the Tendermint paper). They are needed only until some node decides. Timeouts grow with each round, so this many
-/// rounds span minutes.
+/// How many past rounds are kept. The precommits of a past round can still decide a block (L49, that is, line 49 of the
+/// algorithm in the Tendermint paper). These precommits are needed only until some node decides. Timeouts grow with
+/// each round, so the kept rounds cover several minutes.
 pub const ROUNDS_BEHIND: u32 = 16;
 
 /// How many future rounds are kept. Connected nodes are at most a few rounds apart.
 pub const ROUNDS_AHEAD: u32 = 8;
 
-/// Two proposals are kept per round. Either of them may be decided, and together they prove that the proposer double
-/// signed. A third proposal would add nothing.
+/// Two proposals are kept per round. Either proposal may be decided, and the two together prove that the proposer
+/// signed twice. A third proposal would add nothing.
 const PROPOSALS_PER_ROUND: usize = 2;
 
 /// The result of checking a proposed block.
@@ -59,12 +59,12 @@ impl Tally {
         first.is_some_and(|first| first.value == vote.value || self.double_voters.contains(&vote.voter))
     }
 
-    /// The power that voted for `value`; `None` is nil.
+    /// The total power of the votes for `value`; `None` stands for nil.
     pub(super) fn power_of(&self, value: Option<BlockId>) -> u128 {
         self.powers.get(&value).copied().unwrap_or(0)
     }
 
-    /// The power that voted for anything.
+    /// The total power of all counted votes, including the votes for nil.
     pub(super) fn power(&self) -> u128 {
         self.powers.values().sum()
     }

@@ -35,7 +35,8 @@ fn a_set_that_changes_at_every_height() -> Result<(), Violation> {
         assert!(world.run_to_height(height, 20_000)?, "stuck at {}", world.highest());
         sets.insert(world.checks().agreement.authorities().hash());
     }
-    assert_eq!(sets.len(), 28, "members repeat every 7 heights, powers every 4: each height had another set");
+    // The members repeat every 7 heights and the powers every 4 heights, so there are 7 * 4 different sets.
+    assert_eq!(sets.len(), 28);
     let goal = world.highest() + 3;
     assert!(world.run_to_height(goal, 20_000)?);
     Ok(())
@@ -70,10 +71,10 @@ fn a_quorum_counts_power_and_not_members() -> Result<(), Violation> {
     world.crash(0);
     let stopped = world.highest() + 1;
     world.run_for(30_000)?;
-    assert!(world.highest() <= stopped, "three eighths decided block {}", world.highest());
+    assert!(world.highest() <= stopped, "3/8 of the power decided block {}", world.highest());
     world.start(0)?;
     world.crash(1);
-    assert!(world.run_to_height(stopped + 3, 60_000)?, "seven eighths are enough");
+    assert!(world.run_to_height(stopped + 3, 60_000)?, "7/8 of the power is a quorum");
     Ok(())
 }
 
@@ -103,7 +104,7 @@ fn world(seed: u64) -> Result<World, Violation> {
 
 /// Submits calls of one signer to the first node, in order.
 fn submit(world: &mut World, signer: &str, calls: Vec<Call>) -> Result<(), Violation> {
-    let store = world.replica(0).expect("it runs").store();
+    let store = world.replica(0).expect("the node is running").store();
     let first = accounts::nonce(store, &account(signer));
     let genesis = world.genesis().hash();
     for (nonce, call) in (first..).zip(calls) {
@@ -114,7 +115,8 @@ fn submit(world: &mut World, signer: &str, calls: Vec<Call>) -> Result<(), Viola
     Ok(())
 }
 
-/// Makes a hotkey a candidate: its owner claims it, stakes to it, and joins the election.
+/// Makes a hotkey a candidate. The coldkey becomes the hotkey's owner, stakes to the hotkey, and enters it in the
+/// election.
 fn join_authorities(world: &mut World, coldkey: &str, hotkey: AccountId, tao: u64) -> Result<(), Violation> {
     let stake = Call::AddStake { hotkey, netuid: 0, amount: Tao::whole(tao) };
     let calls = vec![Call::TryAssociateHotkey { hotkey }, stake, Call::JoinAuthorities { hotkey }];
@@ -132,7 +134,7 @@ fn ask_for_stake_mode(world: &mut World) -> Result<(), Violation> {
 
 /// The authorities of the next height, as this node sees them.
 fn deciders(world: &World, node: usize) -> Vec<AccountId> {
-    let store = world.replica(node).expect("it runs").store();
+    let store = world.replica(node).expect("the node is running").store();
     authorities(store).iter().map(|one| one.id).collect()
 }
 
@@ -148,10 +150,10 @@ fn all_build(world: &mut World, expected: &[AccountId]) -> Result<(), Violation>
     let end = world.lowest() + 100;
     while !waiting.is_empty() {
         let next = world.lowest() + 1;
-        assert!(next < end, "these build nothing: {waiting:?}");
+        assert!(next < end, "these authorities built no block: {waiting:?}");
         run_to(world, next)?;
         let builder = world.last(0).map(|last| last.block.block.header.proposer).expect("a block");
-        assert!(expected.contains(&builder), "{builder} builds without a right to");
+        assert!(expected.contains(&builder), "{builder} built a block, but is not an expected authority");
         waiting.remove(&builder);
     }
     Ok(())
@@ -207,7 +209,7 @@ fn restarts_in_the_middle_of_an_era_and_across_its_end() -> Result<(), Violation
         run_to(&mut world, height)?;
     }
     run_to(&mut world, 3 * ERA)?;
-    let store = world.replica(OBSERVER).expect("it runs").store();
+    let store = world.replica(OBSERVER).expect("the node is running").store();
     assert_eq!((era(store).mode, era(store).number), (ConsensusMode::Stake, 4));
     Ok(())
 }

@@ -1,8 +1,8 @@
 //! Networks with faulty nodes:
-//! - Crashes at every store call, with every possible number of surviving unsynced writes.
+//! - Crashes. A node crashes at each store call in turn, and loses none, some or all of its unsynced writes.
 //! - Random faults from fixed seeds: no invariant breaks, the network recovers, and a seed always gives the same run.
 //!   The invariant checks themselves are tested as well.
-//! - Byzantine authorities. With less than a third of the power they are harmless and punished. With more, they can
+//! - Byzantine authorities. With less than a third of the power, they do no harm and are punished. With more, they can
 //!   break the agreement, but they leave evidence.
 
 use crate::sim::{
@@ -21,7 +21,7 @@ use taonet_chain::{
 use taonet_consensus::{Committed, Replica, Store};
 use taonet_subnets::amount::Tao;
 
-/// The height during which nodes die.
+/// The height during which nodes crash.
 const HEIGHT: u64 = 2;
 
 /// A simulated network in which all nodes have decided the height `HEIGHT - 1`.
@@ -44,18 +44,18 @@ fn calls_of_a_height(authorities: u16, node: usize) -> Result<u64, Violation> {
 }
 
 fn blocks(world: &World, node: usize, heights: u64) -> Vec<BlockId> {
-    let store = world.replica(node).expect("it runs").store();
-    (1..=heights).map(|height| store.block(height).expect("it is kept").block.id()).collect()
+    let store = world.replica(node).expect("the node is running").store();
+    (1..=heights).map(|height| store.block(height).expect("a stored block").block.id()).collect()
 }
 
 /// Crashes `node` at its store call number `call` during `HEIGHT`. If `again` is above 0, the node crashes a second
-/// time, at store call number `again` after its restart. In each crash, the disk keeps `survive` unsynced operations.
+/// time after its restart, at store call number `again`. In each crash, the disk keeps `survive` unsynced operations.
 /// Asserts that all nodes agree in the end. Returns the number of operations that the first crash lost.
 fn crash(authorities: u16, node: usize, call: u64, survive: u64, again: u64) -> Result<u64, Violation> {
     let mut world = world(authorities)?;
     world.crash_at_call(node, call, survive);
-    let name = format!("{authorities} nodes, node {node}, call {call}, {survive} survive, again {again}");
-    assert!(world.run_until(5_000, |world| !world.is_up(node))?, "{name}: it does not die");
+    let name = format!("{authorities} nodes, node {node}, call {call}, survive {survive}, again {again}");
+    assert!(world.run_until(5_000, |world| !world.is_up(node))?, "{name}: the node did not crash");
     let lost = world.lost(node);
     if again > 0 {
         world.crash_at_call(node, again, survive);
@@ -67,14 +67,15 @@ fn crash(authorities: u16, node: usize, call: u64, survive: u64, again: u64) -> 
         world.start(node)?;
     }
     storm::check_replay(&world, node)?;
-    assert!(world.run_to_height(HEIGHT + 1, 10_000)?, "{name}: at {}", world.lowest());
+    assert!(world.run_to_height(HEIGHT + 1, 10_000)?, "{name}: stuck at height {}", world.lowest());
     let all = (0..usize::from(authorities)).map(|node| blocks(&world, node, HEIGHT + 1));
     assert!(all.collect::<Vec<_>>().windows(2).all(|pair| pair[0] == pair[1]), "{name}");
     assert_eq!(world.checks().accountability.evidence(), [], "{name}");
     Ok(lost)
 }
 
-/// Tries every store call of the height with every number of surviving writes.
+/// Crashes `node` at each store call of `HEIGHT`, once for each possible number of surviving unsynced writes. Returns
+/// the number of store calls, and the largest number of unsynced writes.
 fn crash_everywhere(authorities: u16, node: usize, again: u64) -> Result<(u64, u64), Violation> {
     let (calls, mut longest) = (calls_of_a_height(authorities, node)?, 0);
     for call in 1..=calls {
@@ -90,7 +91,7 @@ fn crash_everywhere(authorities: u16, node: usize, again: u64) -> Result<(u64, u
 #[test]
 fn a_lone_authority_survives_a_crash_at_every_call() -> Result<(), Violation> {
     let (calls, tail) = crash_everywhere(1, 0, 0)?;
-    // The calls: the start, the built block, the commit, and the sync before sending.
+    // The four store calls log the start, log the built block, commit the block, and sync before messages are sent.
     assert_eq!((calls, tail), (4, 3));
     Ok(())
 }
@@ -107,7 +108,7 @@ fn a_lone_authority_survives_a_second_crash_at_every_call_of_its_recovery() -> R
 fn four_authorities_survive_a_crash_of_any_at_every_call() -> Result<(), Violation> {
     for node in 0..4 {
         let (calls, tail) = crash_everywhere(4, node, 0)?;
-        assert!(calls >= 10 && tail >= 2, "node {node}: {calls} calls, a tail of {tail}: too easy");
+        assert!(calls >= 10 && tail >= 2, "node {node}: only {calls} calls and {tail} unsynced writes");
     }
     Ok(())
 }
@@ -160,7 +161,7 @@ fn storms_break_neither_agreement_nor_progress() {
     }
     println!("{all:#?}");
     let kinds = [all.crashes, all.crashes_at_calls, all.partitions, all.one_way, all.set_changes];
-    assert!(kinds.iter().all(|count| *count > 200), "these were no storms: {all:#?}");
+    assert!(kinds.iter().all(|count| *count > 200), "too few faults were injected: {all:#?}");
     assert!(all.twins > 15 && all.byzantine > 40 && all.wiped > 10 && all.punished > 30, "{all:#?}");
 }
 
@@ -184,7 +185,7 @@ fn a_seed_has_one_digest() {
         assert_eq!(first, second, "seed {seed}");
         first.digest
     });
-    assert_eq!(digests, [0x7d0f_2b02_be7d_df40, 0x61ff_4a56_d174_dd10], "they are {digests:#x?} now");
+    assert_eq!(digests, [0x7d0f_2b02_be7d_df40, 0x61ff_4a56_d174_dd10], "the digests are now {digests:#x?}");
 }
 
 /// A valid genesis state, and a broken copy from which one funded account was deleted.
@@ -209,13 +210,14 @@ fn a_ledger_is_read_once_per_height_and_must_be_sound() {
     let (sound, broken) = ledgers();
     let mut checks = Conservation::default();
     assert_eq!(checks.check(0, &sound), Ok(()));
-    assert_eq!(checks.check(0, &broken), Ok(()), "another node has shown height 0");
+    assert_eq!(checks.check(0, &broken), Ok(()), "height 0 was already checked");
     let found = checks.check(1, &broken);
     let issuance = |broken: &_| matches!(broken, taonet_chain::Error::Issuance { .. });
     assert!(matches!(&found, Err(Violation::Ledger { height: 1, broken }) if issuance(broken)), "{found:?}");
 }
 
-/// A *twin* is an authority whose key runs on two nodes. This cuts links so that each node reaches only one of the two.
+/// A *twin* is an authority whose key runs on two nodes. This function cuts links so that every other node reaches only
+/// one of these two nodes.
 fn part_twins(world: &mut World, twin: usize, copy: usize) -> Result<(), Violation> {
     world.rewire_all(|a, b| {
         let meets = |x: usize, y: usize| (a, b) == (x, y) || (b, a) == (x, y);
@@ -243,21 +245,21 @@ fn a_twin_is_accused_and_punished_and_nobody_else() -> Result<(), Violation> {
     for (authorities, twin) in [(4, 3), (5, 1), (7, 2)] {
         let mut world = World::new(Options::calm(authorities).twin(twin).gossip(true), 31)?;
         let copy = usize::from(authorities);
-        assert!(world.run_to_height(2, 10_000)?, "both copies have heard that everybody is new");
+        assert!(world.run_to_height(2, 10_000)?, "the network starts");
         part_twins(&mut world, twin, copy)?;
         (0..copy).for_each(|node| world.set_link(node, copy, Link::delay(150, 10)));
         let mut asked = 0;
         while world.checks().accountability.punished() == 0 {
             // The original gets this transaction before its twin, so they may propose different blocks.
             asked += 1;
-            assert!(asked < 200, "{authorities} nodes: nobody noticed up to {}", world.highest());
+            assert!(asked < 200, "{authorities} nodes: no punishment up to height {}", world.highest());
             submit_to_one(&mut world, twin, asked)?;
             world.run_for(300)?;
         }
         assert_eq!(accused(&world), [world.id(twin)]);
-        assert_eq!(world.checks().agreement.authorities().power(&world.id(twin)), 0, "it is off the list");
+        assert_eq!(world.checks().agreement.authorities().power(&world.id(twin)), 0, "the twin was removed");
         let goal = world.highest() + 5;
-        assert!(world.run_to_height(goal, 30_000)?, "{authorities} nodes go on without it");
+        assert!(world.run_to_height(goal, 30_000)?, "{authorities} nodes: no progress without the twin");
     }
     Ok(())
 }
@@ -287,14 +289,14 @@ fn grows_with(byzantine: Box<dyn MessageFilter>) -> Result<World, Violation> {
     let name = byzantine.name();
     let mut world = World::new(Options::calm(4), 33)?;
     world.corrupt(3, byzantine);
-    assert!(world.run_to_height(20, 120_000)?, "{name}: at {}", world.lowest());
+    assert!(world.run_to_height(20, 120_000)?, "{name}: stuck at height {}", world.lowest());
     Ok(world)
 }
 
 #[test]
 fn no_byzantine_node_among_four_stops_the_chain() -> Result<(), Violation> {
     for way in 0..byzantine::BEHAVIORS {
-        grows_with(byzantine::by_number(way).expect("there are so many"))?;
+        grows_with(byzantine::by_number(way).expect("the behavior exists"))?;
     }
     assert!(byzantine::by_number(byzantine::BEHAVIORS).is_none());
     Ok(())
@@ -312,7 +314,7 @@ fn an_equivocator_is_soon_removed() -> Result<(), Violation> {
 #[test]
 fn bad_blocks_are_never_decided_and_cost_their_proposer_only_its_turn() -> Result<(), Violation> {
     let world = grows_with(Box::new(byzantine::InvalidProposer::default()))?;
-    let store = world.replica(0).expect("it runs").store();
+    let store = world.replica(0).expect("the node is running").store();
     let by_byzantine =
         (1..=20).filter_map(|height| store.block(height)).filter(|b| b.block.header.proposer == world.id(3));
     assert_eq!(by_byzantine.count(), 0);
@@ -331,14 +333,15 @@ fn a_replayer_proves_nothing_against_those_it_repeats() -> Result<(), Violation>
 const ERA: u64 = 10;
 const JAIL: u64 = 14;
 
-/// A double signer loses a tenth of its stake (`BURN_SHARE`, in 65,535ths), and `BURN` from its balance.
+/// A double signer loses `BURN_SHARE / 65_535` (a tenth) of its stake. It also loses `BURN` from its balance.
 const BURN_SHARE: u64 = 6_553;
 const BURN: Tao = Tao::whole(7);
 
 /// The number of missed slots in a row that leads to jail.
 const MISSED: u64 = 3;
 
-/// The authority that is Byzantine or offline: //Eve, with 13,000 of 46,000 TAO, less than a third.
+/// The authority that is Byzantine or offline. It is //Eve, whose 13,000 TAO are less than a third of the total stake
+/// of 46,000 TAO.
 const BYZANTINE: usize = 3;
 
 /// Four elected authorities with 10,000 to 13,000 TAO. All are connected, and none forwards messages.
@@ -362,12 +365,12 @@ fn run_to(world: &mut World, height: u64) -> Result<(), Violation> {
 
 /// The authorities of the height after node 0's head.
 fn deciders(world: &World) -> Vec<AccountId> {
-    authorities(world.ledger(0).expect("it is there")).iter().map(|one| one.id).collect()
+    authorities(world.ledger(0).expect("a ledger")).iter().map(|one| one.id).collect()
 }
 
 /// The balance and the stake of the Byzantine authority.
 fn funds(world: &World) -> (Tao, u64) {
-    let (ledger, byzantine) = (world.ledger(0).expect("it is there"), world.id(BYZANTINE));
+    let (ledger, byzantine) = (world.ledger(0).expect("a ledger"), world.id(BYZANTINE));
     (accounts::balance(ledger, &byzantine), stakes::stake(ledger, ROOT, &byzantine, &byzantine).units())
 }
 
@@ -379,8 +382,12 @@ fn jailed(world: &mut World) -> Result<AuthorityJailed, Violation> {
             _ => None,
         })
     };
-    assert!(world.run_until(60_000, |world| jail_term(world).is_some())?, "nobody up to {}", world.highest());
-    Ok(jail_term(world).expect("there is one"))
+    assert!(
+        world.run_until(60_000, |world| jail_term(world).is_some())?,
+        "nobody was jailed up to height {}",
+        world.highest()
+    );
+    Ok(jail_term(world).expect("an authority was jailed"))
 }
 
 /// The Byzantine authority asks to be released. Returns the height of the block with this call, and its result.
@@ -409,11 +416,11 @@ fn an_equivocator_is_jailed_burnt_freed_and_elected_again() -> Result<(), Violat
     assert_eq!((jail_term.authority, jail_term.until), (byzantine, height + JAIL));
     assert_eq!(last.authorities.len(), 3);
     assert_eq!(deciders(&world), all.iter().copied().filter(|id| *id != byzantine).collect::<Vec<_>>());
-    let burnt = u64::try_from(u128::from(staked) * u128::from(BURN_SHARE) / 65_535).expect("small");
+    let burnt = u64::try_from(u128::from(staked) * u128::from(BURN_SHARE) / 65_535).expect("the amount fits");
     assert_eq!(jail_term.burned, BURN.saturating_add(Tao::new(burnt)));
     assert_eq!(funds(&world), (free.saturating_sub(BURN), staked - burnt));
 
-    // From now on it is honest.
+    // From now on the authority is honest.
     world.make_honest(BYZANTINE);
     serves_its_time(&mut world, &jail_term, staked - burnt)
 }
@@ -432,7 +439,7 @@ fn serves_its_time(world: &mut World, jail_term: &AuthorityJailed, power: u64) -
     // The authority is elected again in the last block of the era.
     let end = (freed + 1).next_multiple_of(ERA);
     while world.height(0) < end {
-        assert!(!deciders(world).contains(&convict), "at {}", world.height(0));
+        assert!(!deciders(world).contains(&convict), "elected early, at height {}", world.height(0));
         let next = world.height(0) + 1;
         assert!(world.run_until(20_000, |world| world.height(0) >= next)?);
     }
@@ -446,7 +453,7 @@ fn serves_its_time(world: &mut World, jail_term: &AuthorityJailed, power: u64) -
         let by_it = |last: &Committed| last.block.block.header.proposer == convict;
         world.height(0) > end + 5 && world.last(0).is_some_and(|last| by_it(last))
     };
-    assert!(world.run_until(120_000, builds)?, "at {}", world.height(0));
+    assert!(world.run_until(120_000, builds)?, "stuck at height {}", world.height(0));
     Ok(())
 }
 
@@ -464,7 +471,7 @@ fn an_authority_that_misses_its_slots_is_jailed_without_a_burn_and_returns() -> 
     let height = world.height(0) + 1;
     run_to(&mut world, height + 8)?;
     let rounds = (height..height + 8).map(|height| {
-        let store = world.replica(0).expect("it runs").store();
+        let store = world.replica(0).expect("the node is running").store();
         store.block(height).expect("kept").certificate.round
     });
     assert_eq!(rounds.max(), Some(0));
@@ -472,8 +479,8 @@ fn an_authority_that_misses_its_slots_is_jailed_without_a_burn_and_returns() -> 
     serves_its_time(&mut world, &jail_term, before.1)
 }
 
-/// No node forwards messages, so none gets both conflicting votes directly. The conflict shows when the certificate of
-/// a block contains the other precommit.
+/// No node forwards messages, so none gets both conflicting votes directly. A node detects the double vote when a
+/// block's certificate contains a precommit that conflicts with the precommit that the node received.
 #[test]
 fn a_certificate_reveals_a_double_vote() -> Result<(), Violation> {
     for seed in 80..92 {

@@ -1,4 +1,4 @@
-//! The tests of this crate that need a whole network: one binary.
+//! The tests of this crate that need a whole network. They are compiled into one binary.
 
 mod authorities;
 mod faults;

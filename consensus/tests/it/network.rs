@@ -49,7 +49,11 @@ fn four_killed_nodes_resume_at_the_last_block() -> Result<(), Violation> {
         world.run_for(37 * round)?;
         (0..4).for_each(|node| world.crash(node));
         let kept = (0..4).map(|node| world.height(node)).max().unwrap_or(0);
-        assert!(kept >= world.highest(), "a block that was told of is lost: {kept} of {}", world.highest());
+        assert!(
+            kept >= world.highest(),
+            "block {} was announced, but only {kept} are stored",
+            world.highest()
+        );
         for node in 0..4 {
             world.start(node)?;
         }
@@ -79,21 +83,21 @@ fn exactly_one_third_silent_stops_the_chain_and_its_return_resumes_it() -> Resul
         silent.iter().for_each(|node| world.crash(*node));
         let stopped = world.highest() + 1;
         world.run_for(60_000)?;
-        assert!(world.highest() <= stopped, "{powers:?}: two thirds decided block {}", world.highest());
+        assert!(world.highest() <= stopped, "{powers:?}: 2/3 of the power decided block {}", world.highest());
         let before = world.replica(0).map_or(0, |replica| replica.agreement().round());
         for node in silent {
             world.start(*node)?;
         }
         assert!(world.run_to_height(stopped + 2, 25_000)?, "{powers:?}: no progress: {}", world.lowest());
-        let store = world.replica(0).map(Replica::store).expect("it runs");
-        let round = store.block(stopped).expect("it is kept").certificate.round;
-        assert!(round <= before + 3, "{powers:?}: round {round}, and it was {before} at their return");
+        let store = world.replica(0).map(Replica::store).expect("the node is running");
+        let round = store.block(stopped).expect("a stored block").certificate.round;
+        assert!(round <= before + 3, "{powers:?}: restarted in round {before}, but decided in round {round}");
     }
     Ok(())
 }
 
-/// Three of four nodes keep the chain going, even if one of them joins late just as another node fails. This requires
-/// that the late node has never lost its data.
+/// The fourth node joins late, at the moment when another node fails. The three running nodes keep the chain going, but
+/// only if the late node has never lost its data.
 #[test]
 fn a_late_newcomer_makes_up_for_one_that_fails() -> Result<(), Violation> {
     let goes_on = |is_new: bool, height: u64, failing: usize| -> Result<bool, Violation> {
@@ -110,7 +114,8 @@ fn a_late_newcomer_makes_up_for_one_that_fails() -> Result<(), Violation> {
     for (height, failing) in (1..6).flat_map(|height| (0..3).map(move |failing| (height, failing))) {
         assert!(goes_on(true, height, failing)?, "node {failing} fails at height {height}");
     }
-    // A node whose key may have signed before must not vote at once, and the others lack a quorum.
+    // After a loss of data, the late node must not vote at once, because its key may have signed before. The other two
+    // nodes have no quorum without it.
     assert!(!goes_on(false, 5, 1)?);
     Ok(())
 }
@@ -124,7 +129,11 @@ fn half_against_half_decides_nothing() -> Result<(), Violation> {
     world.run_for(60_000)?;
     assert!(world.highest() <= stopped, "half of the power decided block {}", world.highest());
     world.heal()?;
-    assert!(world.run_to_height(stopped + 3, 25_000)?, "no progress after the heal: {}", world.lowest());
+    assert!(
+        world.run_to_height(stopped + 3, 25_000)?,
+        "stuck at height {} after reconnecting",
+        world.lowest()
+    );
     Ok(())
 }
 
@@ -139,14 +148,17 @@ fn a_wiped_node_observes_before_it_votes_again() -> Result<(), Violation> {
     let mut first_open = None;
     for _ in 0..400 {
         world.run_for(10)?;
-        let replica = world.replica(1).expect("it runs");
+        let replica = world.replica(1).expect("the node is running");
         if replica.guard() == DoubleSignGuard::MayVote {
             first_open = Some(replica.head().height + 1);
             break;
         }
     }
-    let first_open = first_open.expect("it votes again in time");
-    assert!(first_open >= wiped_at + 2, "it votes at {first_open}, and lost its memory at {wiped_at}");
+    let first_open = first_open.expect("the node votes again in time");
+    assert!(
+        first_open >= wiped_at + 2,
+        "wiped at height {wiped_at}, but votes already at height {first_open}"
+    );
     assert!(world.run_to_height(first_open + 8, 10 * SLOT_MS + 2_000)?);
     Ok(())
 }
@@ -165,7 +177,7 @@ fn a_wiped_node_that_restarts_still_observes() -> Result<(), Violation> {
         world.crash(1);
         world.start(1)?;
         world.run_for(2_000)?;
-        let replica = world.replica(1).expect("it runs");
+        let replica = world.replica(1).expect("the node is running");
         assert_ne!(replica.guard(), DoubleSignGuard::MayVote);
     }
     Ok(())
@@ -188,7 +200,7 @@ fn transactions_travel_and_are_executed_everywhere() -> Result<(), Violation> {
     let goal = world.highest() + 12;
     assert!(world.run_to_height(goal, 20_000)?);
     for node in 0..4 {
-        let store = world.replica(node).map(Replica::store).expect("it runs");
+        let store = world.replica(node).map(Replica::store).expect("the node is running");
         let next = accounts::nonce(store, &alice.account());
         assert!(next > 0, "nothing was executed on node {node}");
         assert!(accounts::balance(store, &bob) > Tao::whole(100_000));
@@ -232,13 +244,13 @@ fn a_replica_opened_from_the_log_is_the_same() -> Result<(), Violation> {
 /// The maximum clock drift that a development network allows.
 const DRIFT_MS: i64 = 5_000;
 
-/// Runs sixteen blocks while authority 1 has a wrong clock, and returns how many it proposed.
+/// Runs sixteen blocks while authority 1 has a wrong clock, and returns how many of these blocks authority 1 proposed.
 fn blocks_by_the_wrong_clock(skew_ms: i64) -> Result<usize, Violation> {
     let mut world = World::new(Options::calm(4), 61)?;
     assert!(world.run_to_height(2, 5_000)?);
     world.set_skew(1, skew_ms);
     assert!(world.run_until(120_000, |world| world.highest() >= 18)?, "{skew_ms} ms: {}", world.highest());
-    let store = world.replica(0).map(Replica::store).expect("it runs");
+    let store = world.replica(0).map(Replica::store).expect("the node is running");
     let own = |height: &u64| store.block(*height).is_some_and(|b| b.block.header.proposer == world.id(1));
     Ok((3..=18).filter(own).count())
 }
@@ -246,10 +258,10 @@ fn blocks_by_the_wrong_clock(skew_ms: i64) -> Result<usize, Violation> {
 #[test]
 fn a_wrong_clock_harms_only_its_own_node() -> Result<(), Violation> {
     let cases = [
-        ("right", 0, 4..=4),
+        ("correct", 0, 4..=4),
         ("a little fast", 100, 4..=4),
-        ("as fast as is forgiven", DRIFT_MS, 4..=4),
-        ("faster", DRIFT_MS + 300, 0..=3),
+        ("fast by the maximum drift", DRIFT_MS, 4..=4),
+        ("fast by more than the maximum drift", DRIFT_MS + 300, 0..=3),
         ("an hour fast", 3_600_000, 0..=0),
         ("a little slow", -100, 4..=4),
         ("an hour slow", -3_600_000, 0..=0),
@@ -267,7 +279,7 @@ fn a_timestamp_in_the_future_delays_nobody() -> Result<(), Violation> {
     world.set_skew(1, DRIFT_MS);
     // Every fourth block has a timestamp five seconds in the future. Thirty blocks should still take only about eight
     // seconds.
-    assert!(world.run_to_height(30, 10_000)?, "at {}", world.lowest());
+    assert!(world.run_to_height(30, 10_000)?, "stuck at height {}", world.lowest());
     Ok(())
 }
 
@@ -278,7 +290,7 @@ fn stamps_are_a_slot_or_more_apart_whatever_the_clocks_say() -> Result<(), Viola
     for (node, skew_ms) in [-2_500, 2_500, -1_000, 1_000].into_iter().enumerate() {
         world.set_skew(node, skew_ms);
     }
-    assert!(world.run_to_height(20, 120_000)?, "at {}", world.lowest());
+    assert!(world.run_to_height(20, 120_000)?, "stuck at height {}", world.lowest());
     Ok(())
 }
 
@@ -298,7 +310,7 @@ fn far_ahead(height: u64) -> Result<World, Violation> {
 
 fn same_state(world: &World, height: u64) {
     let ids = (0..world.len()).filter(|node| world.is_up(*node)).map(|node| {
-        let store = world.replica(node).map(Replica::store).expect("it runs");
+        let store = world.replica(node).map(Replica::store).expect("the node is running");
         store.block(height).map(|block| (block.block.id(), block.block.header.state_root))
     });
     let ids: Vec<_> = ids.collect();
@@ -350,7 +362,7 @@ fn a_node_joins_at_every_moment_of_a_round() -> Result<(), Violation> {
         world.crash(1);
         world.run_for(100 + 15 * moment)?;
         world.start(1)?;
-        let other = world.replica(0).expect("it runs").agreement();
+        let other = world.replica(0).expect("the node is running").agreement();
         steps.insert((other.step(), other.round().min(1)));
         let goal = world.highest() + 3;
         assert!(world.run_to_height(goal, 10_000)?, "moment {moment}: {}", world.lowest());
@@ -378,7 +390,7 @@ fn a_node_that_is_one_behind_gets_the_one_block() -> Result<(), Violation> {
 fn a_new_authority_joins_at_height_0_and_votes_when_it_may() -> Result<(), Violation> {
     let mut world = World::new(Options::calm(4), 44)?;
     world.crash(2);
-    assert!(world.run_to_height(30, 60_000)?, "three of four go on");
+    assert!(world.run_to_height(30, 60_000)?, "three of four nodes make progress");
     world.wipe(2);
     world.start(2)?;
     assert!(world.run_until(5_000, |world| world.height(2) + 1 >= world.highest())?);
@@ -386,17 +398,17 @@ fn a_new_authority_joins_at_height_0_and_votes_when_it_may() -> Result<(), Viola
     world.run_for(2_000)?;
     world.crash(0);
     let goal = world.highest() + 4;
-    assert!(world.run_to_height(goal, 30_000)?, "at {}", world.lowest());
+    assert!(world.run_to_height(goal, 30_000)?, "stuck at height {}", world.lowest());
     Ok(())
 }
 
-/// How many blocks each node keeps: fewer than the newcomer lacks.
+/// How many blocks each node keeps. The newcomer is further behind than this, so it needs a snapshot.
 const KEPT: u64 = 60;
 
 /// The node that was offline since genesis. Node 0 makes the blocks, and nodes 1 and 2 are Byzantine.
 const NEWCOMER: usize = 3;
 
-/// A chain whose first blocks all nodes have pruned.
+/// A chain that is so long that all running nodes have pruned its first blocks.
 fn grown(seed: u64) -> Result<World, Violation> {
     let mut world = World::new(Options::calm(1).observers(3).history(KEPT), seed)?;
     world.crash(NEWCOMER);
@@ -424,7 +436,7 @@ fn a_new_node_synchronizes_among_byzantine_peers_and_blames_them() -> Result<(),
         world.heal()?;
         let there = |world: &World| world.height(NEWCOMER) + 1 >= world.highest();
         assert!(world.run_until(60_000, there)?, "seed {seed}: at {}", world.height(NEWCOMER));
-        assert!(world.checks().snapshots() > 0, "seed {seed}: the blocks were there after all");
+        assert!(world.checks().snapshots() > 0, "seed {seed}: no snapshot was installed");
         let offences: BTreeSet<Misbehavior> =
             (1..NEWCOMER).flat_map(|byzantine| world.misbehavior(byzantine)).copied().collect();
         assert!(world.misbehavior(0).is_empty());
@@ -433,7 +445,7 @@ fn a_new_node_synchronizes_among_byzantine_peers_and_blames_them() -> Result<(),
         assert_eq!(root(&world, NEWCOMER), root(&world, 0), "seed {seed}");
     }
     println!(
-        "{blamed} of 24 worlds blamed a Byzantine node for a snapshot, {from_byzantine} snapshots came from one"
+        "{blamed} of 24 runs reported a forged snapshot; {from_byzantine} snapshots came from Byzantine nodes"
     );
     assert!(blamed >= 20, "{blamed} of 24");
     Ok(())

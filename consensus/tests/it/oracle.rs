@@ -1,14 +1,16 @@
-//! Compares our Tendermint state machine with an independent implementation, `arc-malachitebft-core-driver`.
+//! Compares our Tendermint state machine with an independent implementation: the driver of Malachite
+//! (`arc-malachitebft-core-driver`).
 //!
 //! Both get the same random inputs. These are valid and invalid proposals (with and without a valid round), votes and
 //! double votes up to eight rounds ahead, and timeouts. Both must produce the same votes, proposals and decisions, in
 //! the same order.
 //!
-//! The comparison ignores two intended differences. Their driver starts a prevote timer even when it precommits nil at
-//! once. It also reports the round in which it noticed a decision, while we report the round of the proposal. The
-//! inputs contain no conflicting *proposals*, because their driver keeps all of them and we keep only two.
+//! The comparison ignores two intended differences. Malachite starts a prevote timer even when it precommits nil at
+//! once. Malachite also reports the round in which it noticed a decision, while we report the round of the proposal.
+//! The inputs contain no conflicting *proposals*, because Malachite keeps all proposals of a round and we keep only
+//! two.
 //!
-//! The second half of this file has the types that their driver needs. Nothing is signed.
+//! The second half of this file has the types that Malachite needs. Nothing is signed.
 
 use crate::sim::random::Random;
 use arc_malachitebft_core_driver::{Driver, Input as TheirInput, Output as TheirOutput};
@@ -29,7 +31,7 @@ const HEIGHT: u64 = 1;
 const RUNS: u64 = 30_000;
 const INPUTS: u64 = 60;
 
-/// An input in a form that both implementations can be given.
+/// An input for both implementations, in a common form.
 #[derive(Clone, Copy, Debug)]
 enum Event {
     Propose { round: u32, value: u8, valid_round: Option<u32>, valid: bool },

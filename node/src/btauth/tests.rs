@@ -83,8 +83,8 @@ fn says<T>(result: &Result<T, ErrorReply>, text: &str) -> bool {
 #[test]
 fn a_fresh_request_is_accepted() {
     assert_eq!(verdict(NOW, |_| ()), Ok(alice().account()));
-    assert_eq!(verdict(NOW - MAX_AGE_NS, |_| ()), Ok(alice().account()), "the oldest");
-    assert_eq!(verdict(NOW + MAX_AHEAD_NS, |_| ()), Ok(alice().account()), "the earliest");
+    assert_eq!(verdict(NOW - MAX_AGE_NS, |_| ()), Ok(alice().account()), "the oldest allowed nonce");
+    assert_eq!(verdict(NOW + MAX_AHEAD_NS, |_| ()), Ok(alice().account()), "the newest allowed nonce");
 }
 
 #[test]
@@ -132,7 +132,7 @@ fn the_nonce_must_be_recent() {
     assert!(says(&old, "is 10000 ms old"));
     assert_eq!(named(old), Err("stale_nonce".into()));
     let early = verdict(NOW + MAX_AHEAD_NS + 1, |_| ());
-    assert!(says(&early, "is 2000 ms ahead"));
+    assert!(says(&early, "is 2000 ms in the future"));
     assert_eq!(named(early), Err("early_nonce".into()));
 }
 
@@ -184,7 +184,11 @@ fn only_authenticated_requests_are_remembered() {
 
     let forged = Request { body: b"other", ..request };
     assert_eq!(named(verifier.verify(&forged, header, NOW)), Err("bad_signature".into()));
-    assert_eq!(verifier.verify(&request, header, NOW), Ok(alice().account()), "the forgery left no trace");
+    assert_eq!(
+        verifier.verify(&request, header, NOW),
+        Ok(alice().account()),
+        "the forgery was not remembered"
+    );
     assert_eq!(named(verifier.verify(&request, header, NOW + 1)), Err("replayed_request".into()));
     assert_eq!(named(verifier.verify(&request, header, NOW + MAX_AGE_NS + 1)), Err("stale_nonce".into()));
 }
@@ -259,14 +263,14 @@ fn one_sender_cannot_fill_the_memory() {
     assert_eq!(named(memory.remember(9_999_999, sender(1), 0)), Err("overloaded".into()));
     assert_eq!(memory.remember(9_999_999, sender(2), 0), Ok(()));
     let replay = memory.remember(5, sender(1), 0);
-    assert_eq!(named(replay), Err("replayed_request".into()), "a replay is still called by its name");
-    assert_eq!(memory.remember(9_999_999, sender(1), 1), Ok(()), "room comes with age");
+    assert_eq!(named(replay), Err("replayed_request".into()), "a replay is not reported as overload");
+    assert_eq!(memory.remember(9_999_999, sender(1), 1), Ok(()), "an expired request makes room");
     assert_eq!(
         named(memory.remember(1, sender(1), 1)),
         Err("replayed_request".into()),
-        "the oldest fresh nonce is kept"
+        "the oldest unexpired nonce is still remembered"
     );
-    assert_eq!(memory.remember(2, sender(3), 2), Ok(()), "another sender, another request");
+    assert_eq!(memory.remember(2, sender(3), 2), Ok(()), "another sender may use the same nonce");
 }
 
 #[test]
@@ -275,7 +279,7 @@ fn forgotten_requests_are_refused_after_the_clock_was_set_back() {
     assert_eq!(memory.remember(1_000, sender(1), 900), Ok(()));
     assert_eq!(memory.remember(5_000, sender(1), 4_900), Ok(()));
     assert_eq!(named(memory.remember(1_000, sender(1), 900)), Err("replayed_request".into()));
-    assert_eq!(memory.remember(1_001, sender(1), 900), Ok(()), "this one was never received");
+    assert_eq!(memory.remember(1_001, sender(1), 900), Ok(()), "this nonce is newer than the forgotten one");
 }
 
 #[test]

@@ -29,7 +29,7 @@ impl BlockingClient {
     pub fn connect(address: &str, access: &Access) -> Result<BlockingClient, ApiError> {
         let runtime = Builder::new_current_thread().enable_all().build().map_err(|error| {
             let remedy = "Check the limits of this user (`ulimit -a`).";
-            ApiError::new(Code::Internal, "System", format!("no runtime: {error}"), remedy)
+            ApiError::new(Code::Internal, "System", format!("cannot start the runtime: {error}"), remedy)
         })?;
         let client = runtime.block_on(access.connect(address))?;
         Ok(BlockingClient { runtime, client })

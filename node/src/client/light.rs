@@ -26,7 +26,7 @@ const MAX_PAGES: usize = 10_000;
 /// The error for an answer of the node that fails a check of the light client.
 fn unverified(error: Error) -> ApiError {
     let sentence = format!("the node's answer cannot be verified: {error}");
-    let remedy = "Check that the genesis is this network's, then ask another node.";
+    let remedy = "Check that the genesis belongs to this network, then ask another node.";
     ApiError::new(Code::PolicyViolation, "NotBelieved", sentence, remedy)
 }
 
@@ -34,18 +34,18 @@ fn unverified(error: Error) -> ApiError {
 /// dishonest.
 fn reverted(branch: u32) -> ApiError {
     let sentence = format!(
-        "the network was reverted to a checkpoint, and signatures made before do not count on branch {branch}"
+        "the network was reverted to a checkpoint, and signatures from before the revert are invalid on branch {branch}"
     );
-    let remedy = "Trust a block that was made since: --trust HEIGHT:HASH.";
+    let remedy = "Trust a block that was made after the revert: --trust HEIGHT:HASH.";
     ApiError::new(Code::PolicyViolation, "TakenBack", sentence, remedy)
 }
 
 /// A value of the state, or its absence, with a valid proof.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct VerifiedValue {
-    /// The header of the block whose state root the proof was checked against.
+    /// The header of the block. The proof was checked against the state root in this header.
     pub header: Header,
-    /// The raw value; `None` if the key has none.
+    /// The raw value; `None` if the key has no value.
     pub value: Option<Vec<u8>>,
 }
 
@@ -105,8 +105,9 @@ impl LightClient {
         Ok(VerifiedValue { header: certified.header, value: answer.value.clone() })
     }
 
-    /// Switches to the branch that the node reports. The branch number cannot be proven, because the developer who
-    /// reverts the network chooses it. But the branch must contain the trusted block.
+    /// Switches to the branch that the node reports. The node cannot prove the branch number, because a developer
+    /// chooses that number when reverting the network. The client only requires that the branch contains the trusted
+    /// block.
     fn switch_branch(&mut self, branch: u32) -> Result<(), ApiError> {
         if branch == self.network.branch {
             return Ok(());

@@ -1,12 +1,12 @@
 //! Signs transactions with one key and submits them.
 //!
-//! The signer asks the node for each nonce. The node's answer takes the account's transactions in the mempool into
-//! account. So a client can submit many transactions without waiting for blocks. If the mempool drops a transaction,
+//! The signer asks the node for each nonce. The node returns the first nonce after the sender's transactions in the
+//! mempool. So a client can submit many transactions without waiting for blocks. If the mempool drops a transaction,
 //! its nonce is used again.
 //!
 //! There is one exception. The owner of a stolen coldkey can freeze the coldkey, or dispute its swap. For these calls
-//! the signer takes the nonce from the state and ignores the mempool. The call then replaces any transaction with that
-//! nonce that the thief has left in the mempool.
+//! the signer takes the nonce from the state and ignores the mempool. If the thief has left a transaction with the same
+//! nonce in the mempool, the owner's call replaces it.
 //!
 //! Freezes, disputes, votes and vetoes never expire, because they may wait a long time for inclusion while the chain is
 //! in safe mode.
@@ -34,8 +34,8 @@ pub struct Signer {
 pub struct Submitted {
     /// Its id.
     pub id: Hash,
-    /// The last height at which to wait for the transaction. After this height the transaction cannot be executed any
-    /// more, unless it is one that never expires.
+    /// The last height at which to wait for the transaction. Most transactions expire after this height; freezes,
+    /// disputes, votes and vetoes never expire.
     pub wait_until: u64,
 }
 

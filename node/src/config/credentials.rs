@@ -4,8 +4,8 @@
 //! write-ahead log cannot tell whether it is new or has lost its data, so it normally observes two heights before it
 //! votes ([`taonet_consensus::double_sign_guard`]). With this file, a new node votes immediately:
 //! 1. The program that generates the key for a node creates the file.
-//! 2. The node removes the file before it signs anything. A node whose database is deleted later has no such file, so
-//!    it does not mistake itself for a new node.
+//! 2. The node removes the file before it signs anything. If the database is deleted later, the file is already gone,
+//!    so the node is not treated as new.
 //! 3. If the power fails after the file is removed and before the log is written, the node observes two heights before
 //!    it votes. This is slower, but safe.
 
@@ -28,7 +28,8 @@ use tokio_rustls::{
     },
 };
 
-/// The minimum length of a token, in characters. Sixteen hex digits are 64 bits, which is too much to guess.
+/// The minimum length of a token, in characters. Sixteen random hex digits are 64 bits, so an attacker cannot guess
+/// them.
 const SHORTEST_TOKEN: usize = 16;
 /// The protocols that TLS negotiates (ALPN): gRPC, and plain HTTP for `/metrics`.
 const PROTOCOLS: [&[u8]; 2] = [b"h2", b"http/1.1"];
@@ -40,9 +41,8 @@ pub fn load_key(file: &Path) -> Result<Keypair, Error> {
     match load_signing_key(file)? {
         SigningKey::Ed25519(key) => Ok(*key),
         SigningKey::Sr25519(_) => {
-            let sentence =
-                "this is an sr25519 key of the official SDK, with which taonet signs only transactions";
-            Err(Error::config(file, sentence, "name another key; `taonet wallet create` makes one"))
+            let sentence = "this is an sr25519 key of the official SDK; taonet can use such a key only to sign transactions";
+            Err(Error::config(file, sentence, "use another key; `taonet wallet create` makes one"))
         }
     }
 }
@@ -52,8 +52,8 @@ pub fn load_signing_key(file: &Path) -> Result<SigningKey, Error> {
     let text = read_secret(file, "write 64 hex digits of a secret seed there, mode 0600")?;
     if text.starts_with('{') {
         return key_of_wallet(&text).ok_or_else(|| {
-            let remedy = "name the file `coldkey` of a wallet, or one in its folder `hotkeys`";
-            Error::config(file, "this file has no `privateKey` that fits its `publicKey`", remedy)
+            let remedy = "use a wallet's `coldkey` file, or a file in the wallet's `hotkeys` folder";
+            Error::config(file, "this file has no `privateKey` that matches its `publicKey`", remedy)
         });
     }
     let mut seed = [0; 32];
@@ -120,9 +120,10 @@ impl Config {
         let substrate = rpc.substrate.map(|address| ("Substrate endpoint", address));
         let is_open = |(_, address): &(&str, SocketAddr)| !address.ip().is_loopback() && !rpc.insecure;
         if let Some((name, address)) = api.into_iter().chain(substrate).find(is_open) {
-            let sentence = format!("the {name} would be unencrypted on {address}, beyond this computer");
-            let remedy = "set a certificate with tls under [rpc] (for the API only), or listen on 127.0.0.1 behind an \
-                          SSH tunnel or a TLS proxy, or allow it with insecure = true";
+            let sentence =
+                format!("the {name} would be unencrypted on {address}, which is not a loopback address");
+            let remedy = "set a certificate with tls under [rpc] (for the API only); or listen on 127.0.0.1 behind an \
+                          SSH tunnel or a TLS proxy; or allow unencrypted connections with insecure = true";
             return Err(Error::config(&self.dir.join(FILE_NAME), sentence, remedy));
         }
         let tls = rpc.tls.as_ref().map(|tls| acceptor(&self.dir, tls)).transpose()?;
@@ -140,7 +141,7 @@ impl NodeFile {
             return Ok(Some(token));
         }
         let sentence = format!("the token is shorter than {SHORTEST_TOKEN} characters");
-        Err(Error::config_at(&file, Some(1), sentence, "write a longer one, of random characters"))
+        Err(Error::config_at(&file, Some(1), sentence, "write a longer token of random characters"))
     }
 }
 
@@ -158,7 +159,7 @@ fn acceptor(dir: &Path, settings: &TlsSettings) -> Result<TlsAcceptor, Error> {
     })?;
     let config = ServerConfig::builder().with_no_client_auth().with_single_cert(chain, secret);
     let mut config = config.map_err(|error| {
-        Error::config(&key, error, "set a certificate under [rpc] tls and the key that belongs to it")
+        Error::config(&key, error, "set tls under [rpc] to a certificate and its matching key")
     })?;
     config.alpn_protocols = PROTOCOLS.map(<[u8]>::to_vec).to_vec();
     Ok(TlsAcceptor::from(Arc::new(config)))

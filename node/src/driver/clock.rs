@@ -1,8 +1,8 @@
 //! The clock and the timers that the driver provides for the replica.
 //!
-//! The computer's clock may be set back. This often hits all nodes at once, because they run on one computer or use the
-//! same time server. If the nodes followed that clock, setting it back by an hour would delay all timers, and stop the
-//! network, for an hour.
+//! The computer's clock may be set back. This often affects all nodes at once, because they run on one computer or use
+//! the same time server. Suppose that the clock is set back by an hour. If the nodes followed it, all timers would fire
+//! an hour late, and the network would stop for that hour.
 //!
 //! So the node's clock never goes back. Instead it runs 10% slower until the computer's clock has caught up.
 
@@ -113,14 +113,14 @@ mod tests {
         let mut clock = Clock { shown: wall, at: start, is_ahead: false };
         assert_eq!(clock.show(wall + second, start + second), wall + second);
         let forward = wall + 60 * second;
-        assert_eq!(clock.show(forward, start + 2 * second), forward, "it was set forward");
+        assert_eq!(clock.show(forward, start + 2 * second), forward, "the computer's clock was set forward");
         let mut before = forward;
         for n in 3..582 {
             let now = clock.show(wall + n * second, start + n * second);
-            assert!(now > before && now - before < second, "it goes on, more slowly");
+            assert!(now > before && now - before < second, "the node's clock advances, but more slowly");
             before = now;
         }
         let later = 600 * second;
-        assert_eq!(clock.show(wall + later, start + later), wall + later, "both agree again");
+        assert_eq!(clock.show(wall + later, start + later), wall + later, "both clocks agree again");
     }
 }

@@ -1,10 +1,11 @@
 //! Mines blocks as fast as the node can, until a goal is reached (see [`taonet_consensus::control`]).
 //!
 //! Subnet validators cannot set weights at that pace, so their weights would expire at the activity cutoff. To prevent
-//! this, the client names validators, and the node resubmits their weights in transactions that impersonate them.
+//! this, the client sends a list of validators. The node impersonates each of these validators and resubmits its
+//! weights.
 //!
-//! The node waits for authorities that fall behind, unless they have stopped. Otherwise the node would prune blocks
-//! that those authorities still need, and they could catch up only by snapshot sync.
+//! The node waits for authorities that fall behind, unless they have stopped. If the node did not wait, it would prune
+//! blocks that those authorities still need, and they could catch up only by snapshot sync.
 
 use super::{Driver, Origin};
 use crate::{
@@ -45,7 +46,7 @@ const STALL_TIME: Duration = Duration::from_secs(5);
 /// The number of development keys for authorities. Each key is derived from the index of its authority.
 const NUMBERED_AUTHORITIES: u16 = 128;
 
-/// The publicly known keys. Every authority of a development network has one of them.
+/// The publicly known keys. Every authority of a development network uses one of these keys.
 fn development_keys() -> Vec<DevKey> {
     let numbered = (0..NUMBERED_AUTHORITIES).map(DevOptions::authority_uri);
     let neurons = DEV_VALIDATORS.iter().map(|(uri, ..)| *uri).chain(DEV_MINERS.iter().map(|(uri, _)| *uri));

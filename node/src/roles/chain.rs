@@ -59,7 +59,7 @@ pub(crate) trait Chain {
     /// Whether this is a development network.
     fn is_dev(&self) -> impl Future<Output = Result<bool, ApiError>>;
 
-    /// The public key for timelock encryption to one round of the network's randomness beacon.
+    /// The public key of one round of the network's randomness beacon. The key is used for timelock encryption.
     fn round_key(&self, round: u64) -> impl Future<Output = Result<[u8; 32], ApiError>>;
 
     /// The netuids and names of all subnets except root, the oldest first.
@@ -226,7 +226,10 @@ impl Chain for GrpcChain {
 }
 
 async fn in_time<T>(read: impl Future<Output = Result<T, ApiError>>) -> Result<T, ApiError> {
-    tokio::time::timeout(READ_TIME, read).await.unwrap_or_else(|_| Err(ApiError::busy("reads")))
+    tokio::time::timeout(READ_TIME, read).await.unwrap_or_else(|_| {
+        let sentence = format!("the node did not answer within {} seconds", READ_TIME.as_secs());
+        Err(ApiError { sentence, ..ApiError::busy("reads") })
+    })
 }
 
 fn rules(parameters: &proto::Parameters) -> Result<Rules, ApiError> {
@@ -300,12 +303,12 @@ fn address(axon: &proto::Axon) -> Option<SocketAddr> {
 }
 
 fn no_node() -> ApiError {
-    ApiError::invalid("no node is named", "Name one or more with --rpc.")
+    ApiError::invalid("no node address was given", "Pass one or more addresses with --rpc.")
 }
 
 fn bad_answer(what: &str) -> ApiError {
     let sentence = format!("the node's answer is invalid: {what}");
-    ApiError::invalid(sentence, "Use a node and a role of the same version.")
+    ApiError::invalid(sentence, "Use the same version of taonet as the node.")
 }
 
 /// The arguments of every role.
@@ -390,7 +393,7 @@ mod tests {
                 row(3, None),
             ],
         };
-        let subnet = subnet(metagraph).expect("it is readable");
+        let subnet = subnet(metagraph).expect("the answer is valid");
         assert_eq!((subnet.height, subnet.tempo, subnet.next_epoch), (7, 20, 20));
         let axons: Vec<_> = subnet.neurons.iter().map(|neuron| (neuron.uid, neuron.axon)).collect();
         let here = SocketAddr::from(([127, 0, 0, 1], 9_000));
@@ -405,7 +408,7 @@ mod tests {
             proto::Metagraph { neurons: vec![neuron(0, true), neuron(1, false)], ..Default::default() };
         let row = |uid| proto::WeightsRow { uid, uids: vec![1, 2], values: vec![10, 20] };
         let weights = proto::Weights { rows: vec![row(1), row(0)], ..Default::default() };
-        let read = rows(&metagraph, &weights).expect("it is readable");
+        let read = rows(&metagraph, &weights).expect("the answer is valid");
         assert_eq!(read, [PublishedWeights { uid: 0, stake: 7, weights: vec![(1, 10), (2, 20)] }]);
         let wide = proto::WeightsRow { uid: 0, uids: vec![70_000], values: vec![1] };
         let weights = proto::Weights { rows: vec![wide], ..Default::default() };

@@ -1,5 +1,5 @@
-//! A customer buys answers from miners. `taonet ask` and the gateway use this module. So do validators that pay for
-//! answers, and miners that buy from other miners.
+//! A customer buys answers from miners. `taonet ask` and the gateway are customers. Validators that pay for answers and
+//! miners that buy from other miners use this module too.
 //!
 //! Rules:
 //! 1. The customer asks the miners with the highest incentive. If a miner does not answer, the customer asks the next
@@ -7,8 +7,8 @@
 //! 2. The customer pays through a payment channel. If the channel has too little TAO, the customer makes a deposit and
 //!    waits until the deposit is in a block.
 //! 3. A payment is a *voucher*: the signed total that the miner may collect from the channel. The customer signs one
-//!    voucher per miner and question, and does not sign another if the miner refuses it. So a missing answer costs at
-//!    most the price of one question.
+//!    voucher per miner and question, even if the miner refuses that voucher. So a missing answer costs at most the
+//!    price of one question.
 //! 4. The customer accepts an answer only if the miner has signed it.
 
 use super::{
@@ -173,7 +173,7 @@ impl<'c, C: Chain> Customer<'c, C> {
         let view = self.chain.channel(channel).await.map_err(|error| error.to_string())?;
         if let Some(block) = view.closes_at {
             return Err(format!(
-                "the channel is closing; run `taonet channel close` again from block {block} on"
+                "the channel is closing; run `taonet channel close` again at block {block} or later"
             ));
         }
         let body = json!(question).to_string();
@@ -181,8 +181,8 @@ impl<'c, C: Chain> Customer<'c, C> {
         let mut height = view.height;
         if let Some(amount) = view.deposit_for(voucher.total) {
             let deposited = self.chain.deposit(channel, amount).await;
-            height =
-                deposited.map_err(|error| format!("{} cannot fill the channel: {error}", channel.payer))?;
+            height = deposited
+                .map_err(|error| format!("{} cannot deposit into the channel: {error}", channel.payer))?;
             purchase.deposit = amount;
         }
         (purchase.price, purchase.voucher) = (offer.price, Some(voucher));
@@ -197,8 +197,8 @@ impl<'c, C: Chain> Customer<'c, C> {
     }
 }
 
-/// Finds a subnet by its netuid or name. Fails if several subnets have the name, which can happen because owners choose
-/// names freely.
+/// Finds a subnet by its netuid or name. Fails if several subnets have that name. Names need not be unique, because
+/// owners choose them freely.
 fn find(subnets: &[(u16, String)], wanted: &str) -> Result<(u16, String), ApiError> {
     let fits = |(netuid, name): &&(u16, String)| wanted.parse().map_or(name == wanted, |n: u16| n == *netuid);
     if subnets.iter().filter(fits).count() > 1 {
@@ -208,7 +208,7 @@ fn find(subnets: &[(u16, String)], wanted: &str) -> Result<(u16, String), ApiErr
     subnets.iter().find(fits).cloned().ok_or_else(|| {
         let names: Vec<String> = subnets.iter().take(16).map(|(_, name)| quoted(name)).collect();
         let remedy =
-            format!("Name one of: {}. `taonet up --subnets` starts other built-in ones.", names.join(", "));
+            format!("Use one of: {}. `taonet up --subnets` starts other built-in subnets.", names.join(", "));
         ApiError::not_found(format!("the network has no subnet `{}`", quoted(wanted)), &remedy)
     })
 }
@@ -220,8 +220,8 @@ fn find(subnets: &[(u16, String)], wanted: &str) -> Result<(u16, String), ApiErr
 struct Suppliers(BTreeMap<String, u16>);
 
 impl Suppliers {
-    /// Chooses a subnet with this name, and returns its netuid as text. Returns the name itself if no subnet has it.
-    /// `subnets` must be sorted by age, the oldest first.
+    /// Chooses a subnet with this name, and returns its netuid as text. If no subnet has this name, returns the name
+    /// unchanged. `subnets` must be sorted by age, the oldest first.
     fn choose(&mut self, subnets: &[(u16, String)], name: &str) -> String {
         let named = subnets.iter().filter(|subnet| subnet.1 == name).map(|subnet| subnet.0);
         let chosen = named.min_by_key(|netuid| self.0.get(name) != Some(netuid));
@@ -230,7 +230,7 @@ impl Suppliers {
     }
 }
 
-/// How much a user buys, and for how much.
+/// How many answers a user buys, and at what maximum price.
 #[derive(Clone, Copy, Debug, clap::Args)]
 pub struct BuyerArgs {
     /// Buy the answers of this many miners of each subnet, the best first
@@ -262,7 +262,7 @@ impl Market {
             let subnet = find(&all, wanted)?;
             if wanted.parse::<u16>().is_err() && !self.chain.is_dev().await? {
                 let sentence = format!(
-                    "not a development network, and any owner can name a subnet `{}`",
+                    "subnet names work only on development networks, because any owner can name a subnet `{}`",
                     quoted(wanted)
                 );
                 return Err(ApiError::invalid(sentence, "Use the netuid."));

@@ -4,8 +4,8 @@
 //! 1. The field `model` names a subnet, or several subnets joined with `+`. The user's last message is the input.
 //! 2. The miners return weighted guesses, and the reply is the best guess. The extra field `taonet` lists all guesses
 //!    and the purchases.
-//! 3. Every request spends TAO. So the gateway refuses requests from pages of other websites, and listens on a
-//!    non-loopback address only if it has an API key.
+//! 3. Every request spends TAO. So the gateway refuses requests from pages of other websites. The gateway also needs an
+//!    API key to listen on a non-loopback address.
 
 use super::{
     chain::Chain,
@@ -70,8 +70,8 @@ impl Gateway {
 
     async fn handle(&self, request: HttpRequest) -> Result<Response, ApiError> {
         self.guard.check_upgrade(&request).map_err(|error| {
-            let remedy = "Call the gateway from a program, not from a web page. If it has an API key, send that key; \
-        otherwise use an IP address or localhost in the URL.";
+            let remedy = "Call the gateway from a program, not from a web page. If the gateway has an API key, send \
+                          that key; otherwise use an IP address or localhost in the URL.";
             ApiError::new(error.code, &error.name, "the API key is wrong, or a web page sent the request", remedy)
         })?;
         let _protected = protect(&request);
@@ -96,7 +96,7 @@ async fn complete(market: &Market, body: &[u8]) -> Result<Response, ApiError> {
     let request: Value = serde_json::from_slice(body).unwrap_or_default();
     let (model, input) = request["model"].as_str().zip(last_message(&request)).ok_or_else(|| {
         let remedy = r#"Send {"model":"text","messages":[{"role":"user","content":"off with her ___"}]}."#;
-        ApiError::invalid("the request needs a model and a message of the user", remedy)
+        ApiError::invalid("the request needs a model and a user message", remedy)
     })?;
     let question = Question { input, options: Vec::new() };
     let (beliefs, purchases) = market.beliefs(&market.subnets(model).await?, &[question]).await?;

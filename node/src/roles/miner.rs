@@ -4,8 +4,7 @@
 //! server, publishes the address, and collects payments.
 //!
 //! A policy (`--policy`) can make the miner simulate an outage. The miner then publishes nothing, and answers every
-//! question at once with a "busy" error. For validators the effect is like a closed port, and they do not have to wait
-//! for a timeout.
+//! question at once with a "busy" error. As with a closed port, validators get the error without waiting for a timeout.
 
 mod model;
 mod server;
@@ -69,7 +68,7 @@ fn base_url(text: &str) -> Result<String, &'static str> {
 
 impl MinerArgs {
     /// Returns the miner's policy, and the source from which the miner gets its answers. If the policy names no method,
-    /// one is filled in. `subnet` is the name of the subnet.
+    /// this function sets the method. `subnet` is the name of the subnet.
     fn source(self, subnet: &str, task: Option<AnyTask>) -> Result<(MinerPolicy, Source), Error> {
         let MinerArgs { mut policy, method, endpoint, model, .. } = self;
         if endpoint.is_some() || model.is_some() {
@@ -80,7 +79,8 @@ impl MinerArgs {
                 ));
             }
             let base = endpoint.or_else(|| base_url(&env::var("OPENAI_BASE_URL").ok()?).ok());
-            let base = base.ok_or_else(|| invalid("the model has no server", "Name one with --endpoint."))?;
+            let base =
+                base.ok_or_else(|| invalid("the model has no server URL", "Pass the URL with --endpoint."))?;
             policy.method = model.unwrap_or_else(|| "default".to_owned());
             let (model, api_key) = (policy.method.clone(), env::var("OPENAI_API_KEY").ok());
             return Ok((
@@ -123,8 +123,8 @@ pub(super) async fn serve<C: Chain>(chain: &C, listener: TcpListener, server: &S
 
 /// Passes each new state of the subnet to the server, publishes the miner's address, and collects the miner's payments.
 async fn follow<C: Chain>(chain: &C, server: &Server) {
-    /// The maximum number of payments that are collected concurrently. Each needs a transaction, and the mempool holds
-    /// at most twice this many transactions per account.
+    /// The maximum number of payments that are collected concurrently. Each collection needs a transaction. The limit
+    /// is half of the number of transactions that the mempool accepts from one account.
     const MAX_COLLECTIONS: usize = 32;
     let (mut follower, mut due) = (HeadFollower::new(chain), VecDeque::new());
     let mut subnet = Subnet { tempo: u64::MAX, ..Subnet::default() };

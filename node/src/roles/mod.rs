@@ -1,5 +1,5 @@
-//! The programs that take part in a subnet, called *roles*: `taonet miner`, `taonet validator`, and the customers of
-//! miners.
+//! The programs that take part in a subnet are called *roles*. The roles are `taonet miner`, `taonet validator`, and
+//! the customers who buy answers from miners.
 //!
 //! ```text
 //!             gRPC: blocks, metagraph, calls                    gRPC

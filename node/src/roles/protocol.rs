@@ -9,9 +9,9 @@
 //! The task defines the JSON of the challenge and of the answer. The field `method` names the miner's algorithm for
 //! human readers, and does not affect scores.
 //!
-//! A validator signs its request ([`crate::btauth`]). A customer pays instead of signing. Its first request gets an
-//! [`Offer`] with status 402, and it then repeats the request with a [`Payment`]. The headers and the fields of the
-//! offer are named as in the x402 payment protocol.
+//! A validator signs its request ([`crate::btauth`]). A customer pays instead of signing. The miner answers the
+//! customer's first request with an [`Offer`] and status 402. The customer then repeats the request with a [`Payment`].
+//! The headers and the fields of the offer are named as in the x402 payment protocol.
 
 use super::chain::Neuron;
 use crate::{
@@ -221,8 +221,8 @@ pub(crate) async fn serve(
     tokio::join!(handling, receive(listener, time, jobs));
 }
 
-/// Keeps the connection of a request from being closed to make room for a new connection, as long as the returned
-/// permit exists. Anybody can connect to a miner, so call this only for authenticated or paid requests.
+/// Protects the connection of a request. While the returned permit exists, the server does not close this connection to
+/// make room for a new one. Anybody can connect to a miner, so call this only for authenticated or paid requests.
 pub(crate) fn protect(request: &HttpRequest) -> Option<RequestPermit> {
     request.extensions().get::<Arc<Connection>>().and_then(Connection::begin_request)
 }
@@ -276,7 +276,7 @@ pub(super) async fn post(
     body: &str,
     time: Duration,
 ) -> Result<Response<Bytes>, String> {
-    let request = Request::post(format!("http://{}{FORWARD}", miner.axon.ok_or("it has no address")?));
+    let request = Request::post(format!("http://{}{FORWARD}", miner.axon.ok_or("the miner has no address")?));
     let request = headers.into_iter().fold(request, |request, (name, value)| request.header(name, value));
     exchange(request, Body::from(body.to_owned()), time, MAX_BODY_BYTES).await
 }
@@ -320,8 +320,8 @@ pub(crate) fn may_connect(miner: &Neuron, is_dev: bool) -> bool {
 
 /// Whether an address is globally reachable, according to the IANA registries of special-purpose addresses.
 ///
-/// This check prevents server-side request forgery. A neuron can publish any address. It could direct a validator to
-/// the validator's own private network, or to the metadata service of a cloud provider.
+/// This check prevents server-side request forgery. A neuron can publish any address. A malicious neuron could direct a
+/// validator to the validator's own private network, or to the metadata service of a cloud provider.
 fn is_global(address: IpAddr) -> bool {
     match address.to_canonical() {
         IpAddr::V4(address) => is_global_v4(address),
@@ -337,7 +337,7 @@ fn is_global_v4(address: Ipv4Addr) -> bool {
         || address.is_multicast();
     !special
         && match address.octets() {
-            // "This network", carrier-grade NAT, protocol assignments, and benchmarks.
+            // These ranges are reserved for "this network", carrier-grade NAT, protocol assignments, and benchmarks.
             [0, ..] | [100, 64..=127, ..] | [192, 0, 0, _] | [198, 18..=19, ..] => false,
             [first, ..] => first < 240,
         }
@@ -345,7 +345,7 @@ fn is_global_v4(address: Ipv4Addr) -> bool {
 
 fn is_global_v6(address: Ipv6Addr) -> bool {
     match address.segments() {
-        // Protocol assignments, documentation, and IPv4 addresses (6to4).
+        // These ranges are reserved for protocol assignments, documentation, and embedded IPv4 addresses (6to4).
         [0x2001, 0..=0x1ff, ..] | [0x2001, 0xdb8, ..] | [0x2002, ..] | [0x3fff, 0..=0xfff, ..] => false,
         [first, ..] => (0x2000..0x4000).contains(&first),
     }

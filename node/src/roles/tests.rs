@@ -95,7 +95,7 @@ impl World {
     }
 }
 
-/// A [`Chain`] on top of the world, whose calls come from the hotkey `me`.
+/// A [`Chain`] on top of a [`World`]. All calls are made as the hotkey `me`.
 struct View {
     world: Arc<World>,
     me: AccountId,
@@ -123,16 +123,16 @@ impl Chain for View {
     }
 
     async fn rules(&self, _: u16) -> Result<Rules, ApiError> {
-        let reveal_period = *self.world.reveal_period.lock().expect("held for one line");
+        let reveal_period = *self.world.reveal_period.lock().expect("a lock");
         Ok(Rules { weights_rate_limit: 0, weights_version: VERSION, reveal_period })
     }
 
     async fn rows(&self, _: u16) -> Result<Vec<PublishedWeights>, ApiError> {
-        Ok(self.world.rows.lock().expect("held for one line").clone())
+        Ok(self.world.rows.lock().expect("a lock").clone())
     }
 
     async fn is_dev(&self) -> Result<bool, ApiError> {
-        Ok(!*self.world.is_public.lock().expect("held for one line"))
+        Ok(!*self.world.is_public.lock().expect("a lock"))
     }
 
     async fn round_key(&self, round: u64) -> Result<[u8; 32], ApiError> {
@@ -166,7 +166,7 @@ impl Chain for View {
             let address = SocketAddr::from((std::net::Ipv4Addr::from_bits(axon.ip as u32), axon.port));
             let mut subnet = self.world.subnet();
             let me = subnet.neurons.iter_mut().find(|neuron| neuron.hotkey == self.me);
-            me.expect("only neurons serve").axon = Some(address);
+            me.expect("the caller is a neuron").axon = Some(address);
         }
         self.world.calls.send((self.me, call)).map_err(|_| ApiError::stopping())
     }
@@ -189,7 +189,7 @@ impl Chain for Flaky {
     type Blocks = stream::Iter<std::vec::IntoIter<Result<Head, ApiError>>>;
 
     async fn watch(&self) -> Result<Self::Blocks, ApiError> {
-        let mut attempts = self.attempts.lock().expect("held for one line");
+        let mut attempts = self.attempts.lock().expect("a lock");
         *attempts += 1;
         let head = |height| Ok(Head { height, hash: Hash::ZERO });
         match *attempts {
@@ -240,10 +240,10 @@ impl Chain for Flaky {
 async fn a_lost_node_is_retried_and_missed_blocks_are_skipped() {
     let chain = Flaky { attempts: Mutex::new(0) };
     let mut follower = HeadFollower::new(&chain);
-    assert_eq!(follower.next().await.height, 3, "the newest of what is there, after one attempt in vain");
+    assert_eq!(follower.next().await.height, 3, "the second attempt returns the newest block");
     assert_eq!(follower.next().await.height, 30);
     assert_eq!(follower.next().await.height, 40);
-    assert_eq!(*chain.attempts.lock().expect("free"), 4);
+    assert_eq!(*chain.attempts.lock().expect("a lock"), 4);
 }
 
 #[tokio::test]
@@ -251,14 +251,14 @@ async fn a_new_stream_begins_with_the_last_block() {
     let (world, _called) = World::new(vec![]);
     world.block();
     let view = world.seen_by(&key(1));
-    let mut blocks = view.watch().await.expect("it can be watched");
+    let mut blocks = view.watch().await.expect("a stream");
     assert_eq!(blocks.next().await.map(|head| head.map(|head| head.height)), Some(Ok(1)));
 }
 
 const TOKEN: &str = "0123456789abcdef";
 
-/// Starts the only node of the network `network`. Tests tell two nodes apart by giving them different networks. If
-/// `locked` is set, the node requires TLS and a token.
+/// Starts a network with a single node. `network` is the id of the network. Tests tell two nodes apart by giving them
+/// different networks. If `locked` is set, the node requires TLS and a token.
 async fn node(dir: &Path, network: &str, locked: bool) -> Handle {
     let genesis = Genesis::dev(DevOptions { id: network.into(), authorities: 1, ..DevOptions::default() });
     let mut settings = NodeFile::default();
@@ -323,11 +323,11 @@ async fn a_role_connects_with_the_token_and_the_certificate() {
         ca: Some(folder.path().join("locked/tls.pem")),
         ..Access::default()
     };
-    let (_, chain) = open(&args, &access).expect("its settings");
+    let (_, chain) = open(&args, &access).expect("the settings are valid");
     HeadFollower::new(&chain).next().await;
-    assert!(!chain.subnet(1).await.expect("it is read").neurons.is_empty());
+    assert!(!chain.subnet(1).await.expect("a subnet").neurons.is_empty());
 
-    let (_, stranger) = open(&args, &Access { token: None, ..access }).expect("its settings");
+    let (_, stranger) = open(&args, &Access { token: None, ..access }).expect("the settings are valid");
     let refused = stranger.watch().await.err().expect("no token");
     assert_eq!(refused.name, "TokenNeeded");
     node.stop().await.expect("stopped");
@@ -426,9 +426,9 @@ async fn a_taken_port_and_a_missing_key_have_their_exit_codes() {
     assert_eq!(taken.exit_code(), EXIT_IN_USE, "{taken}");
     let nonsense = RoleArgs { rpc: vec!["::".into()], ..args.role.clone() };
     let nonsense = validator::run(ValidatorArgs { role: nonsense, ..args.clone() }, &access, None).await;
-    let nonsense = nonsense.expect_err("no address");
+    let nonsense = nonsense.expect_err("the address is invalid");
     assert_eq!(nonsense.exit_code(), EXIT_CONFIG, "{nonsense}");
     let unheard = Access { token: Some("two\nlines".into()), ..access };
-    let unheard = validator::run(args, &unheard, None).await.expect_err("no such header");
+    let unheard = validator::run(args, &unheard, None).await.expect_err("the token is not a valid header");
     assert_eq!(unheard.exit_code(), EXIT_CONFIG, "{unheard}");
 }

@@ -9,8 +9,8 @@
 //! because other customers keep the miner busy. So after a failed purchase the validator asks again with an ordinary
 //! signed request.
 //!
-//! The validator does not pay miners with zero incentive. Such miners could otherwise collect payments without ever
-//! answering.
+//! A miner that never answers has zero incentive. The validator does not pay miners with zero incentive, so that they
+//! cannot collect payments for nothing.
 
 use super::{
     chain::{Chain, Head, HeadFollower, Neuron, RoleArgs, Rules, Subnet, invalid, name, open, subnet_name},
@@ -289,7 +289,7 @@ async fn weights_call<C: Chain>(
     let Some(round) = subnet.sealed_to(rules) else { return Ok(ballot.open()) };
     let mut entropy = [0; 32];
     getrandom::fill(&mut entropy).map_err(|error| {
-        let sentence = format!("the system has no random numbers: {error}");
+        let sentence = format!("cannot get random numbers from the system: {error}");
         ApiError::new(Code::Internal, "NoEntropy", sentence, "Try again.")
     })?;
     Ok(ballot.sealed(round, &chain.round_key(round).await?, &entropy))
@@ -298,8 +298,8 @@ async fn weights_call<C: Chain>(
 /// The maximum number of questions in progress: one for each neuron of a subnet of the default size.
 const MAX_IN_PROGRESS: usize = 256;
 /// The maximum number of questions in progress to one axon. A miner accepts only 32 connections from one validator.
-/// Without this limit, many neurons could publish a competitor's address as their own. The questions for these neurons
-/// would then use up the validator's connections to the competitor.
+/// Many neurons could publish a competitor's address as their own. Without this limit, the questions for these neurons
+/// would use up all 32 connections to the competitor.
 const MAX_PER_AXON: usize = 16;
 
 /// The reply of one miner, or an error message.
@@ -402,7 +402,7 @@ struct Page {
     hotkey: AccountId,
     height: u64,
     rounds: u64,
-    /// By ascending uid.
+    /// Sorted by ascending UID.
     miners: Vec<MinerScore>,
 }
 

@@ -203,7 +203,7 @@ pub(super) fn follow<T: Send + 'static>(
     let progress = context.progress.clone();
     let height = from_height.unwrap_or_else(|| progress.borrow().height.saturating_add(1)).max(1);
     let (reader, pick) = (Arc::clone(reader), Arc::new(pick));
-    // A stream does nothing while its client does not ask for the next answer.
+    // The stream runs only when its client asks for the next answer.
     let answers = stream::try_unfold((progress, height), move |(mut progress, mut height)| {
         let _permit = &permit;
         let (reader, pick) = (Arc::clone(&reader), Arc::clone(&pick));
@@ -223,8 +223,8 @@ pub(super) fn follow<T: Send + 'static>(
 }
 
 /// Streams the newest head each time the chain grows. After skipping blocks, the stream pauses for one millisecond per
-/// skipped block, up to a second. This keeps clients from slowing down a development node that produces blocks at full
-/// speed.
+/// skipped block, up to a second. Without the pause, clients could slow down a development node that produces blocks at
+/// full speed.
 pub(super) fn follow_latest(
     context: &Context,
     reader: &Arc<StateReader>,

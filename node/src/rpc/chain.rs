@@ -99,8 +99,8 @@ grpc_service! {
 
     async fn submit_transactions(service, request: SubmitTransactionsRequest) -> proto::SubmitTransactionsReply {
         if request.transactions.len() > MAX_PER_ACCOUNT {
-            let sentence = format!("a request has at most {MAX_PER_ACCOUNT} transactions");
-            return Err(ApiError::new(Code::LimitExceeded, "TooLarge", sentence, "Send fewer at a time."));
+            let sentence = format!("a request may have at most {MAX_PER_ACCOUNT} transactions");
+            return Err(ApiError::new(Code::LimitExceeded, "TooLarge", sentence, "Send smaller batches."));
         }
         let _permits = service.batch_room.acquire_many(request.transactions.len() as u32).await;
         let decoded = request.transactions.iter().map(|bytes| convert::transaction(bytes).map(Box::new));
@@ -136,15 +136,15 @@ grpc_service! {
         let id = convert::hash(&request.id)?;
         let found = service.reader.read(move |view| blocks::transaction(view, &id)).await?;
         found.ok_or_else(|| {
-            let sentence = format!("no block of this node has the transaction {id}");
-            ApiError::not_found(sentence, "Check the id. A transaction in the mempool has no block yet.")
+            let sentence = format!("this node has no block with the transaction {id}");
+            ApiError::not_found(sentence, "Check the id. The transaction may still be in the mempool.")
         })
     }
 
     async fn prove_state(service, request: ProveStateRequest) -> proto::ProvenValue {
         let tree = service.context.ask(|reply| Request::StateTree { reply }).await?;
         let tree = tree.ok_or_else(|| {
-            let remedy = "Ask again when there is a block. The genesis file defines the first state.";
+            let remedy = "Ask again when there is a block. The genesis file defines the initial state.";
             ApiError::not_found("no block has been decided yet, so nothing can be proven", remedy)
         })?;
         let (history, branch) = (Arc::clone(&service.history), service.context.network.branch);

@@ -6,8 +6,8 @@
 //! 1. The API runs at most two reads at a time. Only one of them may be slow, so that other requests still get through.
 //! 2. Each IP address has at most one slow read in the queue. So a read waits behind at most one read from each other
 //!    address.
-//! 3. If a read takes at least [`LONG_READ`], its address must then pause for as long as the read took. This gives
-//!    other clients their turn.
+//! 3. If a read takes at least [`LONG_READ`], the next slow read from the same address is delayed by the duration of
+//!    that read. This gives other clients their turn.
 //! 4. Loopback addresses are exempt from the limits per address, as in [`crate::connections`].
 
 use super::{history::History, server};
@@ -41,8 +41,8 @@ const CONCURRENT_READS: usize = 2;
 /// answer.
 const MAX_STREAMS: usize = 256;
 
-/// The maximum number of waiting slow reads. This many reads finish within the request timeout, even if each read uses
-/// the gas of a full block.
+/// The maximum number of waiting slow reads. A full queue is processed within the request timeout, even if each read
+/// uses the gas of a full block.
 const MAX_SLOW: usize = 48;
 
 /// A read that takes at least this time counts as long. Calls of ordinary contracts take less.
@@ -95,8 +95,8 @@ pub(super) struct Service {
 /// `read name(Request) -> Reply = f;` calls `f(view, request)` with a [`View`] of the database.
 ///
 /// `past name(Request) -> Reply = f;` calls `f(state, request)` with the state after the requested block. With
-/// `= f, field`, that field of the [`Network`] is passed as a third argument. With `= f | read_slow`, the method runs
-/// as a slow read.
+/// `= f, field`, `f` gets `network.field` (see [`Network`]) as a third argument. With `= f | read_slow`, the method
+/// runs as a slow read.
 ///
 /// An `async fn` gets the service and the request, and returns the reply or an [`ApiError`].
 macro_rules! grpc_service {
@@ -180,7 +180,7 @@ impl StateReader {
     ) -> Result<T, ApiError> {
         let _permit = self.waiting.try_acquire().map_err(|_| ApiError::busy("requests"))?;
         if self.limiter.is_full() {
-            return Err(ApiError::busy("answers, because clients have not read the last ones,"));
+            return Err(ApiError::busy("requests (too many earlier answers are unread)"));
         }
         self.read_for_stream(read).await
     }
@@ -202,8 +202,8 @@ impl StateReader {
     }
 
     /// Waits until fewer than [`CONCURRENT_READS`] reads are running, and then runs `read` on a snapshot, on a blocking
-    /// thread. Streams call this method directly and bypass [`MAX_READS`], because [`MAX_STREAMS`] already limits their
-    /// number.
+    /// thread. Streams call this method directly and bypass [`MAX_READS`], because [`MAX_STREAMS`] already limits the
+    /// number of streams.
     pub(crate) async fn read_for_stream<T: Send + 'static>(
         &self,
         read: impl FnOnce(&View<'_>) -> Result<T, ApiError> + Send + 'static,
@@ -371,7 +371,7 @@ mod tests {
         };
         let mut flood = Vec::from_iter((0..100).map(|n| post(n / 4, "eth_call")));
         flood.retain_mut(|call| call.now_or_never().is_none());
-        assert_eq!(flood.len(), MAX_SLOW, "the others are refused");
+        assert_eq!(flood.len(), MAX_SLOW, "calls beyond the limit are refused");
         assert!(post(200, "eth_sendRawTransaction").now_or_never().is_some());
     }
 

@@ -61,7 +61,7 @@ pub(super) fn transaction(bytes: &[u8]) -> Result<Transaction, ApiError> {
         return Err(InvalidTransaction::TooLarge.into());
     }
     borsh::from_slice(bytes).map_err(|error| {
-        let remedy = "Send the borsh encoding of a signed transaction of this version.";
+        let remedy = "Send a borsh-encoded signed transaction, in the format of this node's version.";
         ApiError::new(Code::InvalidArgument, "Undecodable", format!("not a transaction: {error}"), remedy)
     })
 }
@@ -134,8 +134,9 @@ fn to_json(value: &impl serde::Serialize) -> String {
     serde_json::to_string(value).unwrap_or_default()
 }
 
-/// Generates [`arguments`] from a table that lists the arguments that the API shows for each call. `amount.units` shows
-/// the result of `amount.units()`. `mechanism as "mecid"` shows `mechanism` under the name that Bittensor's tools use.
+/// Generates [`arguments`] from a table. For each call, the table lists the arguments that the API shows.
+/// `amount.units` shows the result of `amount.units()`. `mechanism as "mecid"` shows `mechanism` under the name that
+/// Bittensor's tools use.
 macro_rules! arguments {
     ($($call:ident { $($field:ident $(. $convert:ident)? $(as $name:literal)?),* } $(= $object:expr)?;)*) => {
         /// The arguments of a call as a JSON object.
@@ -303,7 +304,7 @@ mod tests {
         let calls: Vec<Call> = every_call().collect();
         assert!(calls.iter().any(|call| call.name() == "set_commitment"), "all kinds are covered");
         for call in calls {
-            assert!(arguments(&call).is_object(), "{} has none", call.name());
+            assert!(arguments(&call).is_object(), "the arguments of {} are not a JSON object", call.name());
         }
     }
 }

@@ -24,8 +24,8 @@ use taonet_consensus::{Error, Production};
 use tokio::sync::mpsc;
 use tokio_stream::{StreamExt, wrappers::ReceiverStream};
 
-/// The number of progress reports that mining buffers for a slow client. Further reports are dropped, except the final
-/// report.
+/// How many progress reports are buffered for a slow client during mining. Further reports are dropped, except the
+/// final report.
 const STREAM_BUFFER: usize = 4;
 
 grpc_service! {
@@ -149,7 +149,8 @@ impl Service {
     }
 
     async fn check_goal(&self, until: Option<Until>) -> Result<Until, ApiError> {
-        let missing = || ApiError::invalid("the goal is missing", "Name blocks, epochs or the halving.");
+        let missing =
+            || ApiError::invalid("the mining goal is missing", "Set `blocks`, `epochs` or `halving`.");
         let until = until.ok_or_else(missing)?;
         if let Until::Epochs(epochs) = &until {
             let netuid = convert::netuid(epochs.netuid)?;
@@ -166,18 +167,18 @@ impl Service {
         self.check_development()?;
         let proto::RevertRequest { name, branch, offset_ms, dry_run } = request;
         if !is_valid_name(&name) || self.context.checkpoints.read(&name).is_none() {
-            let remedy = "List them with `taonet dev checkpoints`.";
+            let remedy = "List the checkpoints with `taonet dev checkpoints`.";
             return Err(ApiError::not_found(format!("there is no checkpoint `{}`", quoted(&name)), remedy));
         }
         let present = self.context.network.branch;
         if branch <= present {
             let sentence = format!("branch {branch} is not new: this node is on branch {present}");
-            return Err(ApiError::invalid(sentence, "Choose a branch number above that of every node."));
+            return Err(ApiError::invalid(sentence, "Choose a number higher than every node's branch."));
         }
         if dry_run {
             let checkpoints = self.context.checkpoints.clone();
             let checked = tokio::task::spawn_blocking(move || checkpoints.check(&name)).await;
-            let remedy = "Revert to another one; `taonet dev checkpoints` lists them.";
+            let remedy = "Revert to another checkpoint; `taonet dev checkpoints` lists them.";
             let broken = |error| ApiError::new(Code::Internal, "BrokenCheckpoint", error, remedy);
             return checked.map_err(|_| ApiError::stopping())?.map_err(broken);
         }
@@ -197,13 +198,13 @@ fn check_new(all: &[CheckpointInfo], name: &str) -> Result<(), ApiError> {
         return Err(ApiError::invalid(sentence, "Use up to 40 letters, digits, dashes and underscores."));
     }
     if all.iter().any(|info| info.name == name) {
-        let remedy = "Choose another name, or revert to it with `taonet dev revert`.";
+        let remedy = "Choose another name, or revert to that checkpoint with `taonet dev revert`.";
         let sentence = format!("there is already a checkpoint `{name}`");
         return Err(ApiError::new(Code::AlreadyExists, "CheckpointExists", sentence, remedy));
     }
     if all.len() >= MAX_CHECKPOINTS {
         let sentence = format!("a node keeps at most {MAX_CHECKPOINTS} checkpoints");
-        let remedy = "Remove one from the folder `checkpoints` in the directory of every node.";
+        let remedy = "Remove a checkpoint from the folder `checkpoints` in the directory of every node.";
         return Err(ApiError::new(Code::LimitExceeded, "TooManyCheckpoints", sentence, remedy));
     }
     Ok(())
@@ -232,7 +233,7 @@ grpc_service! {
     async fn set_links(service, request: LinkConditions) -> proto::LinkConditions {
         service.check_links()?;
         let links = &service.context.links;
-        let invalid = |error| ApiError::invalid(error, "Send conditions within the limits of links.proto.");
+        let invalid = |error| ApiError::invalid(error, "Keep the values within the limits in links.proto.");
         links.set(from_proto(&request)?).map_err(invalid)?;
         tracing::info!("{} links have faults now, as a client requested", request.links.len());
         Ok(to_proto(&links.get()))

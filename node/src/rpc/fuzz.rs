@@ -100,7 +100,7 @@ fn every_method_that_older_clients_call_still_exists() {
     ];
     for (service, names) in published {
         for path in names.split(' ').map(|name| format!("/taonet.v1.{service}/{name}")) {
-            assert!(api.methods.iter().any(|method| method.path == path), "keep {path} beside its new name");
+            assert!(api.methods.iter().any(|method| method.path == path), "older clients still call {path}");
         }
     }
 }
@@ -148,7 +148,7 @@ fn ask_everything(is_dev: bool) {
     });
     runtime.block_on(still_alive(node, &client, is_dev));
     drop(runtime);
-    assert_eq!(panics.load(Ordering::Relaxed), 0, "a panic on the way out");
+    assert_eq!(panics.load(Ordering::Relaxed), 0, "a thread panicked during shutdown");
 }
 
 /// Sends a request and waits for the beginning of the answer. A request to `GetTransaction` may wait for a block far in
@@ -173,7 +173,7 @@ async fn ask(channel: &Channel, client: &Client, path: &str, request: Vec<u8>) -
 /// Checks that the node makes blocks again.
 async fn still_alive(node: Handle, client: &Client, is_dev: bool) {
     if is_dev {
-        client.produce(Production::Interval, 0).await.expect("a node that listens");
+        client.produce(Production::Interval, 0).await.expect("the node accepts the command");
     }
     let height = client.status().await.expect("a status").height;
     client.wait_for_height(height + 1).await.expect("another block");

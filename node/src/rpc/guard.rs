@@ -1,4 +1,4 @@
-//! Checks that a request has the token, and does not come from a web page.
+//! Checks that a request has the token and that it does not come from a web page.
 //!
 //! Rules:
 //! 1. The token is checked first, also for `/metrics`. The guard compares hashes instead of the tokens themselves, to
@@ -8,7 +8,7 @@
 //!    that permission. Wallets still work, because browser extensions do not need the permission.
 //! 3. An attacker can bypass CORS by pointing the page's own host name to this computer (DNS rebinding). Therefore a
 //!    node on loopback without a token or TLS checks the `Host` header. The host must be an IP address or `localhost`,
-//!    and the attacker's domain is neither. In addition, every node without a token refuses requests whose `Origin` is
+//!    which rules out the attacker's domain. In addition, every node without a token refuses requests whose `Origin` is
 //!    another site.
 
 use crate::api_error::ApiError;
@@ -60,7 +60,7 @@ impl Protocol {
 pub(crate) struct Guard {
     /// The hash of the token that clients must send.
     token: Option<Hash>,
-    /// Whether requests must name the server by IP address or as `localhost` (rule 3).
+    /// Whether the `Host` header must be an IP address or `localhost` (rule 3).
     is_open: bool,
 }
 
@@ -74,13 +74,13 @@ impl Guard {
         if !self.accepts_token(header) {
             let sentence = "this node answers only requests with its token";
             let remedy =
-                "Name the node's token with --token, in TAONET_TOKEN, or as `Authorization: Bearer ...`.";
+                "Pass the node's token with --token, in TAONET_TOKEN, or as `Authorization: Bearer ...`.";
             let error = ApiError::new(Code::NotAuthorized, "TokenNeeded", sentence, remedy);
             return Err((StatusCode::UNAUTHORIZED, error));
         }
         let only_reads = [Method::GET, Method::HEAD].contains(request.method());
         let is_grpc = Protocol::of(request.headers()) == Protocol::Grpc;
-        // The path `/` is exempt from this check. It serves Ethereum's JSON-RPC, and a help text for other requests.
+        // Requests to the path `/` need not be gRPC. That path serves Ethereum's JSON-RPC and a help text.
         if !is_grpc && !only_reads && request.uri().path() != "/" {
             let remedy = "Send `content-type: application/grpc`, as every gRPC library does.";
             let error =
@@ -89,9 +89,8 @@ impl Guard {
         }
         if self.is_open && !is_addressed_locally(request) {
             let sentence =
-                "a node without a token answers only to an IP address or to localhost, not to another name";
-            let remedy =
-                "Write 127.0.0.1 or localhost in the address, or give the node a token ([rpc] token).";
+                "this node has no token, so the host in the URL must be an IP address or localhost";
+            let remedy = "Use 127.0.0.1 or localhost in the URL, or give the node a token ([rpc] token).";
             let error = ApiError::new(Code::NotAuthorized, "ForeignName", sentence, remedy);
             return Err((StatusCode::FORBIDDEN, error));
         }
@@ -113,7 +112,7 @@ impl Guard {
             return Err(ApiError::new(
                 Code::NotAuthorized,
                 "TokenNeeded",
-                "this node needs its token",
+                "this node requires a token",
                 remedy,
             ));
         }
@@ -129,8 +128,8 @@ impl Guard {
     }
 }
 
-/// Returns the `Origin` header of a request if it names anything but this computer. Even a plain IP address is foreign,
-/// because an attacker can serve a page from an IP address.
+/// Returns the `Origin` header of a request, unless the origin is this computer. Any other IP address counts as
+/// foreign, because an attacker can serve a page from an IP address.
 fn foreign_origin<T>(request: &http::Request<T>) -> Option<&str> {
     let origin = request.headers().get(ORIGIN)?.to_str().unwrap_or_default();
     let is_local = |origin: http::Uri| matches!(origin.host(), Some("localhost" | "127.0.0.1" | "[::1]"));
@@ -183,7 +182,8 @@ mod tests {
     use tonic::codegen::Service;
 
     async fn status(is_open: bool, method: &str, path: &str, headers: &[(&str, &str)]) -> u16 {
-        // `is_open = false` stands for a node with a token. Other tests below check the token itself.
+        // With `is_open = false`, the guard skips the `Host` check, as it does on a node with a token. No token is set
+        // here, because other tests below cover the token check.
         let guard = Guard::new(None, is_open);
         let mut router =
             Router::new().fallback(any(async || "served")).layer(from_fn_with_state(guard, check));
@@ -204,7 +204,7 @@ mod tests {
             let headers = [("host", "127.0.0.1:9850"), ("content-type", kind)];
             assert_eq!(status(true, "POST", revert, &headers).await, 415, "{kind}");
         }
-        assert_eq!(status(false, "POST", revert, &[]).await, 415, "with a token too");
+        assert_eq!(status(false, "POST", revert, &[]).await, 415, "the content type is always checked");
         assert_eq!(status(true, "POST", "/", &[("host", "localhost")]).await, 200);
     }
 
@@ -223,7 +223,11 @@ mod tests {
             assert_eq!(status(true, "GET", "/metrics", &[("host", host)]).await, open, "{host}");
             assert_eq!(status(false, "GET", "/metrics", &[("host", host)]).await, locked, "{host}");
         }
-        assert_eq!(status(true, "GET", "http://evil.example/metrics", &[]).await, 403, "as HTTP/2 has it");
+        assert_eq!(
+            status(true, "GET", "http://evil.example/metrics", &[]).await,
+            403,
+            "the host is in the URI"
+        );
     }
 
     #[tokio::test]

@@ -200,8 +200,8 @@ pub(super) fn future_block(height: u64, last: u64) -> ApiError {
 
 fn not_kept(height: u64) -> ApiError {
     let sentence = format!("the state after block {height} is no longer kept");
-    let remedy =
-        "Ask for one of the last 1,000 blocks. A development network keeps all with `taonet up --archive`.";
+    let remedy = "Ask for one of the last 1,000 blocks. To keep all states on a development network, start it with \
+         `taonet up --archive`.";
     ApiError::not_found(sentence, remedy)
 }
 
@@ -215,7 +215,7 @@ fn require_kept(height: u64, last: u64) -> Result<(), ApiError> {
 }
 
 /// The changes of authorities from a height on. If the node still has the block at that height, the first entry
-/// contains its header, even if that block changed no authorities.
+/// contains the header of that block. This holds even if the block changed no authorities.
 pub(super) fn authority_set_changes(
     view: &View<'_>,
     request: &proto::ListAuthoritySetChangesRequest,
@@ -251,14 +251,14 @@ mod tests {
         let store =
             RocksStore::open(&folder.path().join("db"), &genesis, store::History::Archive).expect("a store");
         let history = History::default();
-        // The store has no undo records, so a merge that begins ends with `not_kept`.
+        // The store has no undo records. So the error `not_kept` shows that a merge was allowed to start.
         let merge = |height, last| store.reader().read(|view| history.changes(view, height, last)).map(drop);
-        let running = history.long_merge.try_lock().expect("free");
+        let running = history.long_merge.try_lock().expect("the lock is free");
         assert_eq!(merge(0, MAX_BACK + 1).expect_err("refused").name, "Busy");
         assert_eq!(merge(0, MAX_BACK), Err(not_kept(0)));
         locked(&history.kept).push(PastState { height: 5, merged: 2 * MAX_BACK, changes: Arc::default() });
         assert_eq!(merge(5, 4 * MAX_BACK).expect_err("refused").name, "Busy");
-        assert_eq!(merge(5, 2 * MAX_BACK), Ok(()), "the old state is still kept, and needs no merge");
+        assert_eq!(merge(5, 2 * MAX_BACK), Ok(()), "the state is cached, so it needs no merge");
         drop(running);
         assert_eq!(merge(0, MAX_BACK + 1), Err(not_kept(0)));
     }

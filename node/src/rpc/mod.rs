@@ -7,8 +7,8 @@
 //! 2. A stream keeps neither a snapshot nor a queue of blocks. The stream only remembers the next height, and reads
 //!    that block once the block exists. So a slow client uses no extra memory and misses no blocks.
 //! 3. Every resource that clients can use is limited. [`server`] and [`crate::connections`] limit connections and
-//!    traffic, and [`StateReader`] limits reads and streams. [`guard`] rejects requests without the token and requests
-//!    from web pages.
+//!    traffic, and [`StateReader`] limits reads and streams. [`guard`] rejects requests that lack the token or that
+//!    come from web pages.
 
 mod blocks;
 mod chain;
@@ -125,8 +125,8 @@ async fn with_detail(response: Response) -> Response {
             ApiError::invalid(sentence, "Send a message of the package taonet.v1.")
         }
         Code::OutOfRange => {
-            let sentence = format!("a request has at most {MAX_REQUEST_BYTES} bytes");
-            ApiError::new(Kind::LimitExceeded, "TooLarge", sentence, "Send less at a time.")
+            let sentence = format!("a request may have at most {MAX_REQUEST_BYTES} bytes");
+            ApiError::new(Kind::LimitExceeded, "TooLarge", sentence, "Send less data at a time.")
         }
         _ => return response,
     };

@@ -58,8 +58,8 @@ const MAX_CONNECTIONS_PER_ADDRESS: usize = 32;
 /// that the node allows.
 const MAX_REQUESTS_PER_ADDRESS: usize = 64;
 /// The maximum total length of the answers that clients have not read yet. At this limit the node delays further
-/// answers. The limit leaves room for a few of the longest answers. It is far below the memory usage at which the node
-/// starts to refuse new peers.
+/// answers. The limit leaves room for a few answers of the maximum size, and is far below the memory usage at which the
+/// node starts to refuse new peers.
 const MAX_UNREAD_BYTES: usize = 128 << 20;
 /// The maximum total length of the answers that one address has not read: a quarter of [`MAX_UNREAD_BYTES`].
 const MAX_UNREAD_BYTES_PER_ADDRESS: usize = 32 << 20;
@@ -67,13 +67,13 @@ const MAX_UNREAD_BYTES_PER_ADDRESS: usize = 32 << 20;
 const MAX_REQUESTS_PER_CONNECTION: u32 = 128;
 /// The maximum length of the headers of a request: enough for a token and the headers that libraries add.
 const MAX_HEADER_BYTES: usize = 16 * 1024;
-/// How long a client may take for the TLS handshake, for its first request, and for the headers of a request in HTTP/1.
+/// The time limit for each of these steps: the TLS handshake, starting the first request, and sending HTTP/1 headers.
 const MAX_HANDSHAKE_TIME: Duration = Duration::from_secs(10);
 /// How long a connection may be idle. This rarely affects clients: neurons and monitors keep a stream open, and other
 /// clients send their next request sooner.
 const IDLE_TIME: Duration = Duration::from_secs(60);
-/// How long a client may take to read a part of an answer. A part can be a whole answer of 16 MiB, which requires a
-/// rate of about 2 Mbit/s.
+/// How long a client may take to read a part of an answer. A part can be a whole answer of 16 MiB. To read that in
+/// time, a client needs about 2 Mbit/s.
 const UNREAD_TIME: Duration = Duration::from_secs(60);
 /// How long a request of at most 64 KiB may take to arrive.
 const REQUEST_TIME: Duration = Duration::from_secs(10);
@@ -102,7 +102,8 @@ pub(super) const CONNECTION_LIMITS: Limits = Limits {
 /// The type of a TLS handshake record: the first byte that a TLS client sends.
 const TLS_HANDSHAKE: u8 = 22;
 
-/// The only method without a deadline for its answer. It may wait for a block, and the client decides for how long.
+/// The only method without a deadline for its answer. The method may wait for a future block, and the client chooses
+/// how long to wait.
 pub(super) const WAITING_METHOD: &str = "/taonet.v1.Chain/GetTransaction";
 
 /// The deadlines of a connection and of each request.
@@ -218,7 +219,7 @@ impl Server {
 
 /// The answer to a plain HTTP request if the server requires TLS.
 async fn tls_needed(request: Request) -> Response<Body> {
-    let remedy = "Write https:// before its address, and name its certificate with --ca or in TAONET_CA.";
+    let remedy = "Use https://, and pass the node's certificate with --ca or in TAONET_CA.";
     let sentence = "this node requires TLS";
     let error = ApiError::new(Code::NotAuthorized, "TlsNeeded", sentence, remedy);
     Protocol::of(request.headers()).reject(error, StatusCode::BAD_REQUEST)
@@ -274,7 +275,7 @@ fn with_deadline(body: Body, time: Duration) -> Body {
             }
             _ => {
                 let sentence = format!("the request did not arrive within {time:?}");
-                Err(late(sentence, "Send it in one go.").into())
+                Err(late(sentence, "Send the whole request without pauses.").into())
             }
         };
         Some((chunk, chunks))
@@ -300,7 +301,7 @@ impl HttpBody for CountedBody {
         let frame = ready!(Pin::new(&mut self.body).poll_frame(context));
         Poll::Ready(frame.map(|frame| match frame?.into_data() {
             Ok(bytes) => {
-                let unread = || axum::Error::new("answers to your address have not been read");
+                let unread = || axum::Error::new("too many answers for your IP address are still unread");
                 self.connection.count_bytes(bytes).map(Frame::data).ok_or_else(unread)
             }
             Err(trailers) => Ok(trailers),
@@ -351,7 +352,7 @@ mod tests {
     }
 
     fn connection(address: [u8; 4]) -> Arc<Connection> {
-        ConnectionLimiter::new(CONNECTION_LIMITS).admit(IpAddr::from(address)).expect("the first")
+        ConnectionLimiter::new(CONNECTION_LIMITS).admit(IpAddr::from(address)).expect("the limiter has room")
     }
 
     /// A client's end of a connection to the server.
@@ -368,7 +369,7 @@ mod tests {
         let (mut stream, served) = connected(server, &connection([192, 0, 2, 1]));
         stream.write_all(request.as_bytes()).await.expect("sent");
         let mut answer = Vec::new();
-        stream.read_to_end(&mut answer).await.expect("an end");
+        stream.read_to_end(&mut answer).await.expect("the connection ends");
         served.await.expect("no panic");
         String::from_utf8_lossy(&answer).into_owned()
     }
@@ -411,7 +412,7 @@ mod tests {
         let (finish, finished) = oneshot::channel::<()>();
         let once = Arc::new(std::sync::Mutex::new(Some((begun, finished))));
         let held = move || async move {
-            let (begun, finished) = once.lock().expect("whole").take().expect("asked once");
+            let (begun, finished) = once.lock().expect("a lock").take().expect("asked once");
             let _ = begun.send(());
             let _ = finished.await;
             "at last"
@@ -423,7 +424,7 @@ mod tests {
         beginning.await.expect("it is in progress");
         // Let the idle timeout pass, by waiting until the server closes a second, idle connection.
         exchange(&server, "").await;
-        finish.send(()).expect("still there");
+        finish.send(()).expect("the handler still waits");
         let mut answer = String::new();
         stream.read_to_string(&mut answer).await.expect("an answer");
         assert!(answer.ends_with("at last"), "{answer}");
@@ -436,11 +437,11 @@ mod tests {
         let (mut server, _stop) = server(Timeouts { unread: SHORT, ..PATIENT });
         server.router = server.router.route("/long", get(async || vec![7; LENGTH]));
         let limiter = ConnectionLimiter::new(Limits { unread_bytes: LENGTH, ..CONNECTION_LIMITS });
-        let connection = limiter.admit(IpAddr::from([127, 0, 0, 1])).expect("the first");
+        let connection = limiter.admit(IpAddr::from([127, 0, 0, 1])).expect("the limiter has room");
         let (mut stream, served) = connected(&server, &connection);
         stream.write_all(GET.replace("quick", "long").as_bytes()).await.expect("sent");
         served.await.expect("no panic");
-        assert!(!limiter.is_full(), "its bytes no longer count");
+        assert!(!limiter.is_full(), "the answer no longer counts as unread");
         let mut read = Vec::new();
         let _ = stream.read_to_end(&mut read).await;
         assert!(read.starts_with(b"HTTP/1.1 200 ") && read.len() < LENGTH, "{}", read.len());
@@ -452,7 +453,7 @@ mod tests {
         let (mut server, _stop) = server(Timeouts { unread: SHORT, ..PATIENT });
         server.router = server.router.route("/long", get(async || vec![7; LENGTH]));
         let limiter = ConnectionLimiter::new(Limits { unread_bytes: LENGTH, ..CONNECTION_LIMITS });
-        let connection = limiter.admit(IpAddr::from([127, 0, 0, 1])).expect("the first");
+        let connection = limiter.admit(IpAddr::from([127, 0, 0, 1])).expect("the limiter has room");
         let (mut stream, served) = connected(&server, &connection);
         stream.write_all(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n").await.expect("sent");
         // Settings: a flow-control window of zero. Then GET http://localhost/long on stream 1.
@@ -484,7 +485,7 @@ mod tests {
             let mut answer = String::new();
             client.read_to_string(&mut answer).await.expect("an answer");
             assert!(answer.ends_with("quick"), "{answer}");
-            assert_eq!(silent[0].read(&mut [0]).await.ok(), Some(0), "the first was replaced");
+            assert_eq!(silent[0].read(&mut [0]).await.ok(), Some(0), "the oldest connection was closed");
             drop(stop);
         };
         tokio::join!(serving, asking);
@@ -519,7 +520,7 @@ mod tests {
             let answer = asked().await;
             assert!(answer.starts_with(&format!("HTTP/1.1 {name} ")), "{answer}");
             drop(permits);
-            assert!(asked().await.ends_with("quick"), "there is a permit again");
+            assert!(asked().await.ends_with("quick"), "the address is below its limit again");
         }
     }
 
@@ -546,7 +547,7 @@ mod tests {
         stream.write_all(GET.as_bytes()).await.expect("sent");
         drop(stop);
         let mut answer = String::new();
-        stream.read_to_string(&mut answer).await.expect("an end");
+        stream.read_to_string(&mut answer).await.expect("the connection ends");
         served.await.expect("no panic");
     }
 
@@ -560,8 +561,9 @@ mod tests {
         for words in [&[][..], &[TLS_HANDSHAKE, 3, 1]] {
             let mut client = TcpStream::connect(address).await.expect("connected");
             client.write_all(words).await.expect("sent");
-            let (stream, peer) = listener.accept().await.expect("somebody");
-            let connection = ConnectionLimiter::new(CONNECTION_LIMITS).admit(peer.ip()).expect("the first");
+            let (stream, peer) = listener.accept().await.expect("a connection");
+            let connection =
+                ConnectionLimiter::new(CONNECTION_LIMITS).admit(peer.ip()).expect("the limiter has room");
             let refused = server.handle(stream, &connection).await.expect_err("too late");
             assert_eq!(refused.kind(), io::ErrorKind::TimedOut);
             assert_eq!(client.read(&mut [0]).await.ok(), Some(0), "the connection has ended");
@@ -574,7 +576,7 @@ mod tests {
         let key = PrivateKeyDer::try_from(made.key_pair.serialize_der()).expect("a key");
         let config = ServerConfig::builder().with_no_client_auth();
         TlsAcceptor::from(Arc::new(
-            config.with_single_cert(vec![made.cert.der().clone()], key).expect("they fit"),
+            config.with_single_cert(vec![made.cert.der().clone()], key).expect("the key matches"),
         ))
     }
 

@@ -112,8 +112,8 @@ pub(super) fn forecast(view: &View<'_>, transaction: &Transaction, slot_ms: u64)
         Ok(events) => (None, events),
         Err(error) => (Some(error), Vec::new()),
     };
-    // In a block, the fee is paid before the call is executed. So the balance must cover both the fee and the call, and
-    // so must the coldkey's daily spending limit (its *guard*).
+    // In a block, the fee is paid before the call is executed. So the balance must cover both the fee and the call. The
+    // coldkey's daily spending limit (its *guard*) must also cover both.
     let left = accounts::balance(&state, &body.signer).units();
     let error = error.or_else(|| (left < fee).then_some(CallError::InsufficientBalance));
     let allowed = max_fee(&state, number, body).units();
@@ -373,7 +373,7 @@ fn summary(state: &dyn StateRead, number: u32, info: &Proposal) -> proto::Propos
 pub(super) fn proposal(state: &StateAt<'_>, request: &proto::GetProposalRequest) -> Answer<proto::Proposal> {
     let (height, number) = (state.height, request.number);
     let mut info = proposals::proposal(state, number).ok_or_else(|| {
-        let remedy = "The chain keeps the open proposals and the last ended ones: `taonet governance list`.";
+        let remedy = "The chain keeps only open and recently ended proposals; see `taonet governance list`.";
         ApiError::not_found(format!("there is no proposal {number}"), remedy)
     })?;
     info.delegates.sort_by_key(|delegate| Reverse(delegate.voice));

@@ -12,7 +12,7 @@ use taonet_chain::state::{MemoryState, chunks::Entry};
 /// The memory limit of a cached table: enough for the pools of 1,028 subnets, or for 7,000 accounts.
 const MAX_CACHED_TABLE_BYTES: usize = 1 << 20;
 
-/// The bytes that an entry needs in addition to its key and value.
+/// The memory that an entry needs in addition to its key and value, in bytes.
 const ENTRY_OVERHEAD: usize = 100;
 
 /// The cached tables, indexed by the first byte of their keys. A table that is too large is `None`.
@@ -38,8 +38,8 @@ impl TableCache {
         TableCache((0..=u8::MAX).map(|_| OnceCell::new()).collect())
     }
 
-    /// The table that a key belongs to, if that table is small enough to be cached. `scan` reads all entries with a
-    /// prefix from the database.
+    /// Returns the table that `key` belongs to, or `None` if that table is too large to be cached. To load a table,
+    /// this function calls `scan`, which must return all database entries with the given prefix.
     pub(super) fn table<I: Iterator<Item = Entry>>(
         &self,
         key: &[u8],

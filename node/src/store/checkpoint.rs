@@ -2,15 +2,15 @@
 //!
 //! | file         | content                                                                        |
 //! |--------------|--------------------------------------------------------------------------------|
-//! | `NAME/db`    | a copy of the database with its whole history; files that never change are shared |
+//! | `NAME/db`    | a copy of the database with its whole history; immutable files are hard-linked |
 //! | `NAME/about` | [`CheckpointInfo`]                                                             |
 //!
 //! Rules:
 //! 1. A checkpoint is written under a temporary name and then renamed, so an incomplete checkpoint is never visible.
 //! 2. A revert does not change the checkpoint. The revert copies the checkpoint's database and starts a new *branch* of
-//!    the chain in the copy. It clears the copy's consensus log, because the votes in that log belong to the old
-//!    branch. Then it swaps the copy with the node's database atomically, so that a power failure leaves one of the two
-//!    intact.
+//!    the chain in the copy. The copy's consensus log is cleared, because its votes belong to the old branch. Finally,
+//!    the copy replaces the node's database atomically, so that a power failure leaves either the old or the new
+//!    database intact.
 
 use super::{
     columns::{Column, Database, classify, encode, meta},
@@ -37,10 +37,10 @@ const MAX_NAME: usize = 40;
 /// The folder of checkpoints in a node's directory.
 const FOLDER: &str = "checkpoints";
 
-/// The state of a node at a checkpoint, besides the database.
+/// The data that a checkpoint stores in addition to the database.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
 pub(crate) struct CheckpointInfo {
-    /// Its name.
+    /// The name of the checkpoint.
     pub(crate) name: String,
     /// The last block.
     pub(crate) head: Head,
@@ -87,13 +87,13 @@ impl Checkpoints {
         all
     }
 
-    /// The checkpoint with a name.
+    /// Looks up a checkpoint by name.
     pub(crate) fn read(&self, name: &str) -> Option<CheckpointInfo> {
         let bytes = fs::read(Some(self.0.join(name).join("about")).filter(|file| file.is_file())?).ok()?;
         CheckpointInfo::try_from_slice(&bytes).ok()
     }
 
-    /// Saves the current database as a checkpoint. It replaces one with the same name.
+    /// Saves the current database as a checkpoint. An existing checkpoint with the same name is replaced.
     pub(crate) fn make(&self, view: &View<'_>, info: &CheckpointInfo) -> Result<(), Error> {
         let dir = self.0.join(&info.name);
         let unfinished = self.0.join(format!(".{}", info.name));
@@ -105,13 +105,14 @@ impl Checkpoints {
             .map_err(|error| classify(&unfinished, &error))?;
         fs::write(unfinished.join("about"), encode(info))
             .map_err(|error| Error::storage(&unfinished, error))?;
-        // An exchange keeps one complete checkpoint under the name, also if the node crashes.
+        // Swap the directories atomically, so that `dir` holds a complete checkpoint even if the node crashes.
         let flags = if dir.exists() { RenameFlags::EXCHANGE } else { RenameFlags::empty() };
         renameat_with(CWD, &unfinished, CWD, &dir, flags).map_err(|error| Error::storage(&dir, error))?;
         remove(&unfinished)
     }
 
-    /// Checks that the database of a checkpoint opens. This is done on a copy, because opening writes.
+    /// Checks that the database of a checkpoint can be opened. The check uses a copy, because opening a database
+    /// modifies its files.
     pub(crate) fn check(&self, name: &str) -> Result<(), Error> {
         let copied = self.0.join(format!(".{name}"));
         remove(&copied)?;
@@ -125,7 +126,7 @@ impl Checkpoints {
         opened
     }
 
-    /// Replaces the closed database `db` by that of a checkpoint. Returns the mempool of the checkpoint.
+    /// Replaces the closed database `db` with the database of a checkpoint. Returns the mempool of the checkpoint.
     pub(crate) fn restore(&self, db: &Path, revert: &Revert) -> Result<Vec<Transaction>, Error> {
         let lock = Arc::new(lock(db)?);
         let info = self
@@ -142,8 +143,8 @@ impl Checkpoints {
     }
 }
 
-/// Puts a database on a new branch and removes the votes from its log (rule 2). The node then starts no height before a
-/// developer's command.
+/// Puts a database on a new branch and removes the votes from its log (rule 2). Block production is set to manual, so
+/// the node waits for a developer's command before it makes the next block.
 fn begin_branch(database: &Database, revert: &Revert) -> Result<(), Error> {
     let control = Control { production: Production::Manual { horizon: 0 }, offset_ms: revert.offset_ms };
     let mut batch = WriteBatch::default();
@@ -154,7 +155,7 @@ fn begin_branch(database: &Database, revert: &Revert) -> Result<(), Error> {
     for sequence in 0..database.entries::<WalEntry>(Column::Log)?.len() as u64 {
         batch.delete_cf(log, sequence.to_be_bytes());
     }
-    // Without this record a node at block 0 would assume that it has lost its log.
+    // The log must not be empty, or a node at block 0 would assume that it has lost its log.
     batch.put_cf(log, 0u64.to_be_bytes(), encode(&WalEntry::Joined));
     database.write(batch)?;
     database.fsync_wal()

@@ -8,8 +8,8 @@
 //! | heights | block id                    | height                                                  |
 //! | index   | transaction id              | [`Location`]                                             |
 //! | undo    | height                      | [`Changes`](taonet_chain::state::Changes) that undo the block |
-//! | turns   | height                      | changes of authorities |
-//! | snapshot | number of a chunk, `u16` big endian, and raw key | raw value; see `snapshot.rs`         |
+//! | turns   | height                      | the change of the authority set at that height |
+//! | snapshot | chunk number (`u16` big endian), then raw key | raw value; see `snapshot.rs`         |
 //! | log     | sequence, `u64` big endian  | a write-ahead log record for the current height         |
 //! | meta    | `format`, `genesis`, `tip`  | `u32`, [`Hash`](taonet_chain::Hash), [`Head`](taonet_chain::Head) |
 //! | meta    | `control`, `branch`         | [`Control`](taonet_consensus::Control), `u32`; 0 if missing |
@@ -19,8 +19,8 @@
 //! Rules:
 //! 1. All values are encoded with borsh, except in the columns `state` and `snapshot`.
 //! 2. If a value cannot be decoded, the database is reported as corrupt, and the error names the column.
-//! 3. The entries of deleted blocks stay in `heights` and `index` until a compaction drops them. Readers ignore these
-//!    entries.
+//! 3. When a block is deleted, its entries stay in `heights` and `index` until a compaction drops them. Readers ignore
+//!    these entries.
 
 use crate::Error;
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -101,8 +101,8 @@ pub struct Results {
 }
 
 impl Results {
-    /// The cost of searching these results. The block, each receipt, each event, and every 64 bytes of contract logs
-    /// count as one unit each.
+    /// The cost of searching these results. The cost is 1 for the block, plus 1 per receipt, 1 per event, and 1 per 64
+    /// bytes of contract logs.
     pub(crate) fn search_cost(&self) -> usize {
         let bytes = |event: &Event| if let Event::ContractLog { data, .. } = event { data.len() } else { 0 };
         1 + self.receipts.len() + self.events.len() + self.events.iter().map(bytes).sum::<usize>() / 64
@@ -118,17 +118,17 @@ pub struct Location {
     pub position: u32,
 }
 
-/// Options that limit an iterator to the keys with a prefix. Without this limit, the iterator would go on past the
-/// prefix and skip deleted entries until it finds an existing key. That can be slow, and transaction fees do not cover
-/// the work.
+/// Options that limit an iterator to the keys with a prefix. Without this limit, the iterator would continue past the
+/// last key with the prefix, stepping over deleted entries until it reached a live key. That can be slow, and
+/// transaction fees do not cover the work.
 pub(super) fn within(prefix: &[u8]) -> ReadOptions {
     let mut options = ReadOptions::default();
     options.set_iterate_range(PrefixRange(prefix));
     options
 }
 
-/// The heights of deleted blocks. Usually they form a single range. Each change of the setting `history` can add one
-/// more range.
+/// The heights of deleted blocks. Usually they form a single range. Changing the node's `history` setting can add
+/// another range.
 #[derive(Debug, Default, BorshSerialize, BorshDeserialize)]
 pub(super) struct Pruned(Vec<Range<u64>>);
 
@@ -150,9 +150,10 @@ impl Pruned {
 /// An open database.
 pub(super) struct Database {
     pub(super) db: DB,
-    /// Its directory, for error messages.
+    /// The directory of the database, for error messages.
     pub(super) dir: PathBuf,
-    /// A copy of `pruned` in the column `meta`. Compactions read it to drop the entries of deleted blocks (rule 3).
+    /// An in-memory copy of the value that the column `meta` stores under `pruned`. Compactions read it to drop the
+    /// entries of deleted blocks (rule 3).
     pub(super) pruned: Arc<Mutex<Pruned>>,
     /// The file lock that keeps other processes from opening the database. It is the last field, so that it is dropped
     /// after `db`.
@@ -201,7 +202,7 @@ impl Database {
         self.db.write(batch).map_err(|error| self.failed(&error))
     }
 
-    /// An error if less than `needed_mib` is free on the disk.
+    /// Fails if the disk has less than `needed_mib` MiB of free space.
     pub(super) fn require_space(&self, needed_mib: u64) -> Result<(), Error> {
         let dir = &self.dir;
         let disk = rustix::fs::statvfs(dir).map_err(|error| Error::storage(dir, error))?;
@@ -212,8 +213,8 @@ impl Database {
         Err(Error::NoSpace { dir: dir.clone(), free_mib, needed_mib })
     }
 
-    /// Syncs RocksDB's own write-ahead log to the disk. Every write passes through that file, so the replica's WAL and
-    /// everything else written so far survive a loss of power once this returns.
+    /// Syncs RocksDB's own write-ahead log to the disk. Once this returns, all writes so far survive a power failure,
+    /// including the consensus records in the column `log`.
     pub(super) fn fsync_wal(&self) -> Result<(), Error> {
         self.db.flush_wal(true).map_err(|error| self.failed(&error))
     }
@@ -232,7 +233,8 @@ impl Database {
     }
 }
 
-/// Converts a RocksDB error into corruption or an error of the operating system.
+/// Classifies a RocksDB error as [`Error::Corrupt`] (damaged or missing data) or [`Error::Storage`] (any other
+/// failure).
 pub(super) fn classify(dir: &Path, error: &rocksdb::Error) -> Error {
     let detail = error.to_string();
     let missing_file = detail.contains("No such file or directory");

@@ -1,18 +1,21 @@
 //! The database of a node: RocksDB, with one atomic batch for each block.
 //!
 //! Rules:
-//! 1. One batch writes the state, the block, its results, the index, the undo record and the head, **and replaces the
-//!    log of the finished height**. So all of these always agree, and a restart needs no repair.
-//! 2. Written data survives a crash of the process immediately, and a power failure after the next `sync_wal`. The
-//!    replica syncs after each block that it decides, and once for many blocks when it catches up.
+//! 1. One batch writes the state, the block, its results, the index, the undo record and the head. **The same batch
+//!    replaces the consensus write-ahead log (WAL) of the finished height.** These parts are therefore always
+//!    consistent, and a restart needs no repair.
+//! 2. Data survives a process crash as soon as it is written. It survives a power failure only after the next
+//!    `sync_wal`. The replica (the consensus state machine) calls `sync_wal` after each block that it decides. While
+//!    catching up, it makes one call for many blocks.
 //! 3. The disk must have free space when a node starts and before each commit ([`RocksStore::keep_free`]). If space is
-//!    short, the store fails before it writes. So the log stays intact, and the node can continue later.
-//! 4. A store that fails is not used again: [`fatal`] unwinds to the start of the driver's thread, which stops the
-//!    node. Other threads read through a [`Reader`], which returns errors instead and never stops the node.
-//! 5. Only the driver's thread writes, except for the thread that copies the state for snapshot sync ([`snapshot`]).
+//!    short, the store fails before it writes. So the WAL stays intact, and the node can continue later.
+//! 4. The store is used by the *driver* thread, which runs the replica. If the store fails, [`fatal`] unwinds that
+//!    thread, and the node stops. Other threads read through a [`Reader`], which returns errors instead and never stops
+//!    the node.
+//! 5. Only two threads write: the driver thread, and the thread that copies the state for snapshot sync ([`snapshot`]).
 //! 6. After [`RocksStore::group_commits`], consecutive blocks share a batch. A state key that several of these blocks
 //!    change is written only once. The store writes the batch before any operation that needs the database to be up to
-//!    date. Until then readers do not see these blocks, and a crash loses them.
+//!    date. Until the batch is written, readers do not see its blocks, and a crash loses them.
 //!
 //! An *undo record* holds the old values of the keys that a block changed. The store keeps the undo records of the last
 //! [`DEFAULT_HISTORY`] blocks. It keeps the blocks and their results [`BLOCKS_PER_UNDO`] times as long, so that lagging
@@ -52,11 +55,11 @@ use taonet_consensus::{
     Chunk, Control, Snapshot, SnapshotManifest, Store, WalEntry, store::changes_authorities,
 };
 
-/// The number of undo records that are kept by default. They cover four minutes of 250 ms blocks, or three hours of 12
-/// s blocks.
+/// The number of undo records that are kept by default. They cover four minutes at a block time of 250 ms, or three
+/// hours at 12 s.
 pub const DEFAULT_HISTORY: u64 = 1_000;
-/// The number of blocks that a node keeps for each undo record that it keeps. Blocks are small, so this is cheap. With
-/// the default history a peer that is 10,000 blocks behind can still catch up block by block.
+/// The ratio of stored blocks to stored undo records. Blocks are small, so this is cheap. With the default history a
+/// peer that is 10,000 blocks behind can still catch up block by block.
 pub const BLOCKS_PER_UNDO: u64 = 12;
 /// The free disk space that a node requires by default, in MiB. This is many times the space needed to write the
 /// largest batch, including RocksDB's own log and a compaction.
@@ -66,20 +69,20 @@ pub const DEFAULT_FREE_MIB: u64 = 64;
 const MAX_GROUP_BLOCKS: u64 = 512;
 /// A batch of several blocks is written as soon as it has this many bytes.
 const MAX_GROUP_BYTES: usize = 2 << 20;
-/// If at least this many blocks are deleted at once, they are deleted as a range. A range needs only one write, but
-/// every deleted range slows later reads.
+/// If at least this many blocks are deleted at once, they are deleted as a range. A range deletion needs only one
+/// write, but each range deletion slows down later reads.
 const RANGE_BLOCKS: u64 = 32;
 
 /// How much of the past is kept.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum History {
-    /// Undo records of this many blocks.
+    /// Keep the undo records of this many recent blocks.
     Blocks(u64),
-    /// Everything.
+    /// Keep all blocks and undo records.
     Archive,
 }
 
-/// Unwinds to the start of the driver's thread, without a panic message.
+/// Stops the node by unwinding the driver thread, without printing a panic message (rule 4).
 pub(crate) fn fatal(reason: Error) -> ! {
     panic::resume_unwind(Box::new(reason))
 }
@@ -89,7 +92,7 @@ pub struct RocksStore {
     database: Arc<Database>,
     history: History,
     head: Head,
-    /// The number of the next log record.
+    /// The sequence number of the next WAL record.
     next: u64,
     /// The free space that every commit requires, in MiB.
     free_mib: u64,
@@ -160,13 +163,13 @@ impl RocksStore {
         &self.database
     }
 
-    /// Sets the free space that the disk must have, in MiB. Fails if it has less.
+    /// Sets the required free disk space, in MiB. Fails if less space is free now.
     pub fn keep_free(&mut self, mib: u64) -> Result<(), Error> {
         self.free_mib = mib;
         self.require_space()
     }
 
-    /// The number of the current branch. It is 0 at first, and grows with each revert to a checkpoint.
+    /// The number of the chain's current branch. It is 0 at first, and grows with each revert to a checkpoint.
     pub fn branch(&self) -> Result<u32, Error> {
         Ok(self.database.get(Column::Meta, meta::BRANCH)?.unwrap_or_default())
     }
@@ -233,7 +236,7 @@ impl RocksStore {
         self.database.write(batch)
     }
 
-    /// Replaces the log of the finished height.
+    /// Replaces the WAL records of the finished height with `log`.
     fn replace_wal(&self, batch: &mut WriteBatch, log: &[WalEntry]) -> Result<(), Error> {
         let column = self.database.column(Column::Log)?;
         for sequence in 0..self.next {
@@ -253,7 +256,7 @@ impl RocksStore {
     ) -> Result<(), Error> {
         let height = committed.block.header.height;
         let key = height.to_be_bytes();
-        // The pair has the encoding of `Results`.
+        // This tuple has the same encoding as `Results`.
         let results = (&outcome.receipts, &outcome.events);
         batch.put_cf(self.database.column(Column::Blocks)?, key, encode(committed));
         batch.put_cf(self.database.column(Column::Results)?, key, encode(&results));
@@ -278,7 +281,7 @@ impl RocksStore {
         Ok(())
     }
 
-    /// Deletes the blocks and undo records that the last `count` blocks have made too old.
+    /// Deletes the blocks and undo records that have expired because `count` new blocks were added.
     fn prune(&self, batch: &mut WriteBatch, count: u64) -> Result<(), Error> {
         let History::Blocks(kept) = self.history else { return Ok(()) };
         let too_old = |age: u64| {
@@ -452,7 +455,7 @@ impl Store for RocksStore {
         if !accepts {
             WARNING.call_once(|| {
                 tracing::warn!(
-                    "an archive accepts no snapshot from peers; if it stays behind, connect it to another archive"
+                    "an archive node cannot sync from a snapshot; if it lags, connect it to another archive node"
                 );
             });
         }

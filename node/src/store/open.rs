@@ -4,14 +4,14 @@
 //! 1. A new database is created in `<dir>.new`, and renamed to `<dir>` once it contains block 0 and is on disk. So
 //!    `<dir>` never holds a half-created database, and any missing file there means that the database is damaged.
 //! 2. Only one process can open a database: the file `<dir>.lock` is locked while the database is open.
-//! 3. Format and genesis are checked before anything else is read.
+//! 3. The format version and the genesis hash are checked before anything else is read.
 //! 4. A power failure can leave an incomplete record at the end of RocksDB's own log. That record is dropped, which is
-//!    safe because it was never synced. With any other damage the database does not open. RocksDB starts a new log
+//!    safe because it was never synced. Any other damage prevents the database from opening. RocksDB starts a new log
 //!    whenever it opens, so a database without a log is damaged.
-//! 5. The database needs little memory, because many nodes may run on one laptop. One cache holds RocksDB's data
-//!    blocks, indexes and bloom filters, and the write buffers of all columns share one budget. Indexes and filters are
-//!    partitioned. On a large network they do not fit into the cache, and without partitions each read would load a
-//!    megabyte of index and filter data.
+//! 5. The database is configured to use little memory, because many nodes may run on one laptop. One cache holds
+//!    RocksDB's data blocks, indexes and bloom filters, and the write buffers of all columns share one budget. Indexes
+//!    and filters are partitioned. Without partitions, the indexes and filters of a large state would not fit into the
+//!    cache, and each read would load a megabyte of them.
 //! 6. This code calls only functions that exist in RocksDB 7.8, because the node links to the library of the Linux
 //!    distribution.
 
@@ -30,24 +30,25 @@ use std::{
 };
 use taonet_chain::{Genesis, Hash, Head, state::Changes};
 
-/// The read cache in bytes, indexes and filters included.
+/// The size of the read cache in bytes, including indexes and filters.
 const CACHE_BYTES: usize = 12 << 20;
-/// The write buffers of all columns together, in bytes.
+/// The total size of the write buffers of all columns, in bytes.
 const BUFFERS_BYTES: usize = 8 << 20;
 /// The size of one write buffer, in bytes.
 ///
 /// This size bounds the cost of scans. A scan must skip deleted entries until a compaction into the last level drops
-/// them. Up to two buffers and four files of this size accumulate before a compaction starts. The gas for listing
-/// stakes from a contract assumes that all of them are full of deleted entries.
+/// them. Up to two buffers and four files of this size accumulate before a compaction starts. A contract can scan
+/// stakes, and the gas cost of that scan assumes the worst case: all these buffers and files are full of deleted
+/// entries.
 const BUFFER_BYTES: usize = 1 << 20;
 /// The size of RocksDB's first level for the state, in bytes. The keys in new files are spread over the whole key
 /// range, so each compaction of new files rewrites the entire first level. With RocksDB's default of 256 MiB, that
 /// would mean rewriting the whole state every few blocks.
 const STATE_LEVEL_BYTES: u64 = 2 << 20;
-/// The size of the first level for the indexes of blocks and transactions. It can be larger than [`STATE_LEVEL_BYTES`],
-/// because these indexes are never scanned.
+/// The size of the first level for the indexes of blocks and transactions. These indexes are never scanned, so deleted
+/// entries do not slow them down, and the level can be larger than [`STATE_LEVEL_BYTES`].
 const INDEX_LEVEL_BYTES: u64 = 16 << 20;
-/// The maximum size of RocksDB's own log, in bytes. It limits what a restart must read.
+/// The maximum size of RocksDB's own log, in bytes. It limits how much data a restart must replay.
 const WAL_BYTES: u64 = 16 << 20;
 /// RocksDB's block size (its unit of reading) for the columns of blocks, results and undo records, in bytes.
 const HISTORY_BLOCK_BYTES: usize = 32 << 10;
@@ -70,7 +71,7 @@ pub(super) fn open(dir: &Path, genesis: &Genesis) -> Result<Database, Error> {
 
 pub(super) fn lock(dir: &Path) -> Result<File, Error> {
     let io = |error: io::Error| Error::storage(dir, format!("it cannot be locked: {error}"));
-    // Mode 0600, because every user who can read the file could lock it.
+    // Use mode 0600, because any user with read access to the file could take the lock.
     let mut file = File::options();
     file.write(true).create(true).truncate(true).mode(0o600);
     let file = file.open(with_suffix(dir, ".lock")).map_err(io)?;
@@ -94,8 +95,8 @@ fn create(dir: &Path, genesis: &Genesis, lock: &Arc<File>) -> Result<(), Error> 
     File::open(parent).and_then(|parent| parent.sync_all()).map_err(io)
 }
 
-/// Checks that RocksDB's own log exists. RocksDB accepts a missing log, and would silently lose the last blocks and
-/// votes.
+/// Checks that RocksDB's own log exists. RocksDB itself would open the database without the log, and the latest blocks
+/// and votes would be silently lost.
 fn require_log(dir: &Path) -> Result<(), Error> {
     let io = |error: io::Error| Error::storage(dir, error);
     for entry in fs::read_dir(dir).map_err(io)? {
@@ -179,7 +180,7 @@ fn column_options(column: Column, cache: &Cache, pruned: &Arc<Mutex<Pruned>>) ->
     }
     table.set_index_type(BlockBasedIndexType::TwoLevelIndexSearch);
     table.set_pin_top_level_index_and_filter(true);
-    // Finds a key in its block with a hash table instead of a search.
+    // Look up keys within a data block by hash instead of by binary search.
     table.set_data_block_index_type(DataBlockIndexType::BinaryAndHash);
     table.set_data_block_hash_ratio(0.75);
     let mut options = Options::default();
@@ -209,8 +210,8 @@ fn column_options(column: Column, cache: &Cache, pruned: &Arc<Mutex<Pruned>>) ->
         });
     }
     if !matches!(column, Column::State | Column::Snapshot) {
-        // Most data of these columns is deleted soon. So only data that lives long enough to reach the third level is
-        // compressed, such as the old blocks of an archive node.
+        // Most data in these columns is deleted soon, so compressing it is not worthwhile. Compression starts at the
+        // third level, which holds long-lived data such as the old blocks of an archive node.
         options.set_compression_per_level(&[
             DBCompressionType::None,
             DBCompressionType::None,

@@ -2,7 +2,7 @@
 //! and does not stop the node.
 //!
 //! Rules:
-//! 1. A read sees the database as it was after one block, because it reads everything from one snapshot.
+//! 1. All values in a read belong to the same block height, because they come from one snapshot.
 //! 2. The queries of the crate `chain` read through [`StateRead`], whose methods cannot return errors. If a [`View`]
 //!    cannot read a value, it reports the value as missing and remembers the error. [`Reader::read`] then discards the
 //!    result and returns that error. So a faulty disk never causes a wrong answer.
@@ -17,7 +17,7 @@ use taonet_chain::{
     state::{Changes, StateRead},
 };
 
-/// An entry of the state, key and value.
+/// A key and its value from the state, or a read error.
 pub type Entry = Result<(Vec<u8>, Vec<u8>), Error>;
 
 /// Opens snapshots of a database that a [`RocksStore`](super::RocksStore) writes.
@@ -31,7 +31,7 @@ impl Reader {
         Reader { database }
     }
 
-    /// Runs `read` on a snapshot. Fails if any part of it could not be read.
+    /// Runs `read` on a snapshot. Fails if any database access during `read` fails.
     pub fn read<T, E: From<Error>>(&self, read: impl FnOnce(&View<'_>) -> Result<T, E>) -> Result<T, E> {
         let view = View {
             database: &self.database,
@@ -64,7 +64,7 @@ impl View<'_> {
         head.ok_or_else(|| self.database.corrupt(Column::Meta, "the last block is missing"))
     }
 
-    /// The block at a height; `None` for the genesis, and for blocks that are not stored yet or any more.
+    /// The block at a height; `None` for the genesis, for future blocks and for pruned blocks.
     pub fn block(&self, height: u64) -> Result<Option<CommittedBlock>, Error> {
         self.value(Column::Blocks, &height.to_be_bytes())
     }
@@ -74,7 +74,7 @@ impl View<'_> {
         self.value(Column::Results, &height.to_be_bytes())
     }
 
-    /// The height of the block with an id.
+    /// Looks up the height of a block by its id.
     pub fn height_of(&self, id: &Hash) -> Result<Option<u64>, Error> {
         let pruned = self.pruned()?;
         Ok(self.value(Column::Heights, &id.0)?.filter(|height| !pruned.contains(*height)))
@@ -95,7 +95,8 @@ impl View<'_> {
         self.value(Column::Undo, &height.to_be_bytes())
     }
 
-    /// At most `limit` changes of authorities from a height on. Block 1 counts as such a change.
+    /// Returns up to `limit` changes of the authority set, starting at the height `from`. Block 1 always counts as a
+    /// change.
     pub fn authority_set_changes(&self, from: u64, limit: usize) -> Result<Vec<AuthoritySetChange>, Error> {
         let set_changes = self.database.column(Column::SetChanges)?;
         let mode = IteratorMode::From(&from.to_be_bytes(), Direction::Forward);
@@ -107,7 +108,7 @@ impl View<'_> {
         entries.map(set_change).collect()
     }
 
-    /// The last change of authorities up to a height.
+    /// The last change of the authority set at or before `height`.
     pub fn last_authority_set_change(&self, height: u64) -> Result<Option<AuthoritySetChange>, Error> {
         let set_changes = self.database.column(Column::SetChanges)?;
         let mode = IteratorMode::From(&height.to_be_bytes(), Direction::Reverse);
@@ -116,7 +117,7 @@ impl View<'_> {
         self.database.decode(Column::SetChanges, &value).map(Some)
     }
 
-    /// The entries of the state with a prefix, from a key on, in ascending order of their keys.
+    /// Iterates over the state entries whose keys begin with `prefix`, in ascending order, starting at `key`.
     pub fn entries_from(&self, prefix: &[u8], key: &[u8]) -> Result<impl Iterator<Item = Entry> + '_, Error> {
         let state = self.database.column(Column::State)?;
         let entries =

@@ -2,16 +2,17 @@
 //!
 //! Rules:
 //! 1. An entry is stored under the number of its chunk followed by its state key, so each chunk is a contiguous range
-//!    of the column. A key that consists of the chunk number alone is a *mark*: it says that the chunk is complete.
+//!    of the column. The chunk number alone is also used as a key. This key is the chunk's *mark*, and it exists only
+//!    if the chunk is complete.
 //! 2. The manifest in the column `meta` describes the snapshot. When a node takes a snapshot, it writes the manifest
 //!    last, so that an interrupted snapshot does not count. When a node downloads a snapshot, it writes the manifest
 //!    first, and the marks record the progress. Each mark is written in one batch with its chunk.
 //! 3. A separate thread takes the snapshot, because copying a large state takes minutes and consensus must go on
 //!    meanwhile. The thread copies the state as it is when [`StateCopy::start`] returns. The copy bypasses RocksDB's
-//!    own log: the replica waits for every sync of that log, and the extra data would slow these syncs down. Instead,
-//!    the copy is flushed to disk before the manifest is written.
-//! 4. A snapshot is installed in one batch: state, last block, log and changes of authorities. All stored blocks are
-//!    deleted.
+//!    write-ahead log, because consensus waits whenever that log is synced to disk, and more data would make the wait
+//!    longer. Instead, the copy is flushed to disk before the manifest is written.
+//! 4. Installing a snapshot takes one batch, which writes the state, the head, the consensus log and the changes of the
+//!    authority set. The batch also deletes all stored blocks.
 
 use super::{
     RocksStore,
@@ -36,7 +37,7 @@ use taonet_chain::{
 };
 use taonet_consensus::{Chunk, Snapshot, SnapshotManifest, WalEntry};
 
-/// Greater than all keys of any column.
+/// A key that sorts after every real key in every column.
 const END: [u8; 64] = [u8::MAX; 64];
 /// A batch is written when it has this many bytes, so that a copy of the state needs little memory.
 const BATCH_BYTES: usize = 1 << 20;
@@ -57,7 +58,7 @@ impl RocksStore {
         Ok(Some(Snapshot { manifest, missing }))
     }
 
-    /// The entries of a chunk from a key on.
+    /// The entries of a chunk, starting at the key `from`.
     pub(super) fn try_chunk<'a>(
         &'a self,
         index: u16,
@@ -76,7 +77,7 @@ impl RocksStore {
         Ok(entries.filter(|entry| !matches!(entry, Ok((key, _)) if key.is_empty())))
     }
 
-    /// Deletes the snapshot, and begins another one if there is a manifest.
+    /// Deletes the stored snapshot. If `manifest` is given, stores it as the start of a new download.
     pub(super) fn reset_snapshot(&self, manifest: Option<&SnapshotManifest>) -> Result<(), Error> {
         let mut batch = WriteBatch::default();
         let column = self.database.column(Column::Meta)?;
@@ -162,7 +163,7 @@ impl StateCopy {
             let state = job.database.db.snapshot();
             let _ = started.send(());
             if let Err(error) = job.run(&state, &manifest, &differences) {
-                tracing::warn!("cannot take a snapshot for nodes that join: {error}");
+                tracing::warn!("cannot take a snapshot for joining nodes: {error}");
                 job.discard();
             }
         };
@@ -181,7 +182,7 @@ impl StateCopy {
     /// Waits until the copy is complete.
     pub(super) fn join(&mut self) {
         if let Some(thread) = self.thread.take() {
-            // The thread logs its errors, and a panic is logged as well.
+            // The result can be ignored, because any error or panic of the thread has already been logged.
             let _ = thread.join();
         }
     }
@@ -231,8 +232,8 @@ impl CopyJob {
         if self.stopped.load(Relaxed) { Ok(()) } else { database.put(Column::Meta, meta::SNAPSHOT, manifest) }
     }
 
-    /// Requires room for a whole copy, and for the blocks that are committed meanwhile. A copy must not use up the
-    /// minimum of free disk space, because the node stops below that minimum.
+    /// Checks that the disk has room for a whole copy, and for the blocks that are committed meanwhile. The node stops
+    /// if less than `free_mib` is free, so the copy must leave at least that much.
     fn require_room(&self) -> Result<(), Error> {
         let database = &*self.database;
         let size = database

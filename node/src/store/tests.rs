@@ -1,6 +1,6 @@
-//! Tests that compare a real database with a chain in memory, across commits, damaged files and snapshots.
+//! Tests that compare a real database with an in-memory chain.
 //!
-//! The tests also cover killed processes, power failures and full disks.
+//! They cover commits, snapshots, damaged files, killed processes, power failures and full disks.
 
 use super::{columns::FORMAT, *};
 use std::{
@@ -44,7 +44,7 @@ impl Fixture {
         RocksStore::open(&self.database(), &genesis("store-test"), history)
     }
 
-    /// Commits a block with a transfer to the store and to the chain in memory.
+    /// Builds a block that contains one transfer, and commits it to both the store and the in-memory chain.
     fn commit(&mut self, store: &mut RocksStore, log: &[WalEntry]) -> CommittedBlock {
         let transfer = self.transfer();
         let (block, outcome) = self.chain.produce(vec![transfer]);
@@ -149,7 +149,7 @@ fn a_killed_process_loses_nothing() {
     let killed = tempfile::tempdir().expect("a folder");
     copy(&fixture.database(), killed.path());
     let survived =
-        RocksStore::open(killed.path(), &genesis("store-test"), History::Archive).expect("a whole store");
+        RocksStore::open(killed.path(), &genesis("store-test"), History::Archive).expect("an intact store");
     fixture.assert_same(&survived);
     assert_eq!(survived.read_wal(), [WalEntry::Start]);
 }
@@ -256,7 +256,7 @@ fn undo_records_undo_blocks() {
     let before = fixture.chain.state.clone();
     fixture.commit(&mut store, &[]);
     let undo: Changes =
-        store.database.get(Column::Undo, &2u64.to_be_bytes()).expect("readable").expect("there");
+        store.database.get(Column::Undo, &2u64.to_be_bytes()).expect("readable").expect("an undo record");
     let mut state = fixture.chain.state.clone();
     state.apply(&undo);
     assert_eq!(state, before);
@@ -348,7 +348,7 @@ fn damage(dir: &Path, part: &str, how: impl Fn(&Path)) {
         name.starts_with(part) || name.ends_with(part)
     };
     let damaged: Vec<PathBuf> = files.filter(named).collect();
-    assert!(!damaged.is_empty(), "there is no {part}");
+    assert!(!damaged.is_empty(), "no file name matches {part}");
     damaged.iter().for_each(|path| how(path));
 }
 
@@ -363,7 +363,7 @@ fn scramble(path: &Path) {
 fn filled() -> Fixture {
     let mut fixture = Fixture::new();
     for _ in 0..2 {
-        // Opening writes the records of the previous log into tables.
+        // When RocksDB opens the database, it moves the records of the previous log into table files.
         let mut store = fixture.open();
         (0..20).for_each(|_| drop(fixture.commit(&mut store, &[WalEntry::Start])));
     }
@@ -384,8 +384,7 @@ fn damaged_files_are_noticed_when_opening() {
     for (name, part, how) in damages {
         let fixture = filled();
         damage(&fixture.database(), part, how);
-        let error =
-            fixture.open_with(History::Archive).err().unwrap_or_else(|| panic!("{name}: not noticed"));
+        let error = fixture.open_with(History::Archive).err().unwrap_or_else(|| panic!("undetected: {name}"));
         assert!(matches!(error, Error::Corrupt { .. }), "{name}: {error}");
         assert_eq!(error.exit_code(), 74);
         assert!(error.remedy().contains("sync"), "{}", error.remedy());
@@ -429,13 +428,13 @@ fn offering() -> (Fixture, RocksStore, SnapshotManifest, Changes) {
     }
     let tree = fixture.chain.tree.clone();
     let authorities = fixture.chain.head.authorities.clone();
-    let certified = (&store.block(4).expect("it is kept")).into();
+    let certified = (&store.block(4).expect("the height is stored")).into();
     let manifest =
         SnapshotManifest { change: AuthoritySetChange { certified, authorities }, chunks: tree.chunks() };
     let mut differences = Changes::new();
     for height in 5..=6 {
         fixture.commit(&mut store, &[]);
-        for (key, value) in store.undo(height).expect("it is kept") {
+        for (key, value) in store.undo(height).expect("the height is stored") {
             differences.entry(key).or_insert(value);
         }
     }
@@ -452,7 +451,7 @@ fn chunks(store: &RocksStore, manifest: &SnapshotManifest) -> Vec<Chunk> {
 
 fn take_snapshot(store: &mut RocksStore, manifest: &SnapshotManifest, differences: &Changes) {
     store.take_snapshot(manifest, differences);
-    store.copy.as_mut().expect("it has begun").join();
+    store.copy.as_mut().expect("the copy has started").join();
     assert!(!store.is_taking_snapshot());
 }
 
@@ -473,7 +472,7 @@ fn a_snapshot_taken_here_is_installed_there_and_the_chain_goes_on() {
     take_snapshot(&mut store, &manifest, &differences);
     assert_eq!(store.snapshot().map(|kept| kept.missing.len()), Some(0));
     let chunks = chunks(&store, &manifest);
-    assert!(chunks.iter().all(|chunk| manifest.has(chunk)), "each is what its hash says");
+    assert!(chunks.iter().all(|chunk| manifest.has(chunk)), "each chunk matches its hash");
     let (dir, mut joined) = other();
     joined.append_to_wal(&WalEntry::Start);
     joined.begin_snapshot(&manifest);
@@ -487,7 +486,7 @@ fn a_snapshot_taken_here_is_installed_there_and_the_chain_goes_on() {
     // Executing the next two blocks gives the same head.
     let mut follow = MemoryChain::new(&genesis("store-test")).expect("a genesis");
     for height in 1..=6 {
-        let committed = store.block(height).expect("it is kept");
+        let committed = store.block(height).expect("the height is stored");
         let outcome = follow.apply(&committed.block).expect("a good block");
         if height > 4 {
             joined.commit(&committed, &outcome, &[]);
@@ -506,12 +505,12 @@ fn downloaded_chunks_survive_a_kill() {
     joined.begin_snapshot(&manifest);
     chunks[..5].iter().for_each(|chunk| joined.put_chunk(chunk));
     let mut joined = reopened(&dir, joined);
-    let kept = joined.snapshot().expect("it is being gathered");
+    let kept = joined.snapshot().expect("the partial snapshot is kept");
     assert_eq!((kept.manifest, kept.missing.len()), (manifest.clone(), chunks.len() - 5));
     assert!(joined.chunk(chunks[2].index, &[]).eq(chunks[2].entries.iter().cloned()));
-    assert_eq!(joined.head().height, 0, "nothing has happened to the state");
+    assert_eq!(joined.head().height, 0, "the state is unchanged");
     joined.begin_snapshot(&manifest);
-    let kept = joined.snapshot().expect("it begins again");
+    let kept = joined.snapshot().expect("the download restarts");
     assert_eq!(kept.missing.len(), chunks.len());
     assert_eq!(joined.chunk(chunks[2].index, &[]).count(), 0);
 }
@@ -521,8 +520,8 @@ fn a_snapshot_is_read_again_only_after_a_change() {
     let (_rig, mut store, manifest, differences) = offering();
     assert_eq!(store.snapshot(), None);
     take_snapshot(&mut store, &manifest, &differences);
-    let kept = store.snapshot().expect("it is complete");
-    store.reset_snapshot(None).expect("it is cleared without the cache");
+    let kept = store.snapshot().expect("the snapshot is complete");
+    store.reset_snapshot(None).expect("the snapshot is deleted, bypassing the cache");
     assert_eq!(store.snapshot(), Some(kept), "the cache is used");
     store.begin_snapshot(&manifest);
     assert_eq!(store.snapshot().map(|kept| kept.missing), Some(manifest.wanted()));
@@ -535,7 +534,7 @@ fn a_snapshot_is_read_again_only_after_a_change() {
 fn an_interrupted_copy_does_not_count() {
     let (_rig, mut store, manifest, differences) = offering();
     take_snapshot(&mut store, &manifest, &differences);
-    store.reset_snapshot(None).expect("it is cleared");
+    store.reset_snapshot(None).expect("the snapshot is deleted");
     assert_eq!(store.snapshot(), None);
     store.install(&[], &[]);
     assert_eq!(store.head().height, 6, "there is nothing to install");
@@ -548,7 +547,7 @@ fn a_store_can_be_closed_while_a_snapshot_is_taken() {
     store.take_snapshot(&manifest, &differences);
     drop(store);
     let store = fixture.open();
-    assert!(store.snapshot().is_none_or(|kept| kept.missing.is_empty()), "all of it or nothing");
+    assert!(store.snapshot().is_none_or(|kept| kept.missing.is_empty()), "a partial copy is not kept");
 }
 
 #[test]
@@ -574,7 +573,7 @@ fn changes_of_authorities_are_kept_when_their_blocks_are_deleted() {
 const WRITER: &str = "TAONET_TEST_WRITER";
 const TEST: &str = "store::tests::a_process_killed_at_any_moment_leaves_whole_blocks";
 
-/// A chain in memory that equals the store's chain at a height.
+/// Builds an in-memory chain up to `height`. It has the same blocks as the chain that the child process writes.
 fn grown(height: u64) -> Fixture {
     let mut fixture = Fixture::new();
     while fixture.chain.head.height < height {
@@ -585,7 +584,7 @@ fn grown(height: u64) -> Fixture {
 }
 
 fn open(dir: &Path) -> RocksStore {
-    RocksStore::open(dir, &genesis("store-test"), History::Archive).expect("a whole store")
+    RocksStore::open(dir, &genesis("store-test"), History::Archive).expect("an intact store")
 }
 
 #[test]
@@ -614,10 +613,10 @@ fn kill_after(blocks: usize, folder: &Path) -> u64 {
     command.args(["--exact", TEST, "--nocapture", "--quiet"]).env(WRITER, folder.join("db"));
     // A killed writer cannot delete its temporary files, so put them into our folder, which is removed later.
     command.env("TMPDIR", folder).stdout(Stdio::piped()).stderr(Stdio::null());
-    let mut writer = Killed(command.spawn().expect("it starts"));
+    let mut writer = Killed(command.spawn().expect("the writer starts"));
     let lines = BufReader::new(writer.0.stdout.take().expect("piped")).lines();
     let heights = lines.filter_map(|line| line.expect("readable").strip_prefix("block ")?.parse().ok());
-    heights.take(blocks).last().expect("it writes")
+    heights.take(blocks).last().expect("the writer reports a block")
 }
 
 /// A process that is killed when this value is dropped.
@@ -625,8 +624,8 @@ struct Killed(Child);
 
 impl Drop for Killed {
     fn drop(&mut self) {
-        self.0.kill().expect("it runs");
-        self.0.wait().expect("it is dead");
+        self.0.kill().expect("the process can be killed");
+        self.0.wait().expect("the process exits");
     }
 }
 
@@ -652,7 +651,7 @@ fn a_torn_end_of_the_log_loses_its_end_and_nothing_else() {
         fixture.commit(&mut store, &[WalEntry::Start]);
         store.append_to_wal(&WalEntry::Joined);
     }
-    let length = wal(&fixture.database()).metadata().expect("it is there").len();
+    let length = wal(&fixture.database()).metadata().expect("the log exists").len();
     let mut last = 6;
     for cut in [0, 1, 30, 200, length / 6, length / 3, length / 2, length - 1, length] {
         let torn = tempfile::tempdir().expect("a folder");
@@ -660,19 +659,19 @@ fn a_torn_end_of_the_log_loses_its_end_and_nothing_else() {
         wal(torn.path()).set_len(length - cut).expect("cut");
         let store = open(torn.path());
         let height = store.head().height;
-        assert!(height <= last, "less of the log is left");
+        assert!(height <= last, "a shorter log must not give a greater height");
         grown(height).assert_same(&store);
         assert!([WalEntry::Start, WalEntry::Joined].starts_with(&store.read_wal()), "{:?}", store.read_wal());
         last = height;
     }
-    assert_eq!(last, 0, "all blocks were in the log");
+    assert_eq!(last, 0, "with an empty log, all blocks are lost");
 }
 
 /// The newest log of RocksDB.
 fn wal(dir: &Path) -> fs::File {
     let files = fs::read_dir(dir).expect("files").map(|entry| entry.expect("a file").path());
     let log = files.filter(|path| path.extension().is_some_and(|extension| extension == "log")).max();
-    fs::OpenOptions::new().write(true).open(log.expect("a log")).expect("it opens")
+    fs::OpenOptions::new().write(true).open(log.expect("a log")).expect("the log opens")
 }
 
 #[test]
@@ -715,9 +714,10 @@ fn a_new_checkpoint_has_its_name_before_the_old_one_is_deleted() {
     make(2).expect("its replacement");
     assert_eq!(checkpoints.list(), [info(2)]);
 
-    // A file in place of the old folder stops `make` at the deletion, as a crash could.
+    // Replace the old checkpoint's folder with a file. `make` then fails when it deletes the old checkpoint, which
+    // simulates a crash at that step.
     let old = fixture.dir.path().join("checkpoints/a");
-    fs::remove_dir_all(&old).and_then(|()| fs::write(&old, "")).expect("a file instead");
-    make(3).expect_err("a file is no folder");
+    fs::remove_dir_all(&old).and_then(|()| fs::write(&old, "")).expect("the folder is replaced");
+    make(3).expect_err("deleting the old checkpoint fails");
     assert_eq!(checkpoints.list(), [info(3)]);
 }

@@ -150,7 +150,7 @@ async fn an_error_does_not_grow_with_the_request() {
     let channel = channel.connect().await.expect("connected");
     let (mut time, mut links) = (DevelopmentClient::new(channel.clone()), LinksClient::new(channel.clone()));
     let held = SetProductionRequest { production: Production::Manual.into(), horizon: 0 };
-    time.set_production(held).await.expect("held");
+    time.set_production(held).await.expect("production is paused");
     let long = "n".repeat(40_000);
     let link = LinkCondition { peer: long.clone(), ..LinkCondition::default() };
     for status in [
@@ -159,7 +159,7 @@ async fn an_error_does_not_grow_with_the_request() {
         time.make_checkpoint(MakeCheckpointRequest { name: long.clone(), replace: false }).await.map(drop),
         time.revert(RevertRequest { name: long, ..RevertRequest::default() }).await.map(drop),
     ] {
-        let error = ApiError::from(status.expect_err("no such thing"));
+        let error = ApiError::from(status.expect_err("the long name is refused"));
         assert!(error.sentence.len() < 200, "{}", error.name);
         assert!(error.sentence.contains("nnn…") || error.name == "CannotMine", "{error:?}");
     }
@@ -172,7 +172,8 @@ async fn an_undecodable_message_is_refused_with_a_detail() {
     let node = fixture.start().await;
     let channel = Endpoint::from_shared(format!("http://{}", node.address())).expect("an address");
     let mut raw = tonic::client::Grpc::new(channel.connect().await.expect("connected"));
-    // Send a `GetBlockRequest` to `GetAccount`. Its first field is a number, but `GetAccount` expects a string.
+    // Send a `GetBlockRequest` to `GetAccount`. The request's first field is a number, but `GetAccount` expects a
+    // string.
     let number = GetBlockRequest { block: Some(get_block_request::Block::Height(7)) };
     let long = GetBlockRequest { block: Some(get_block_request::Block::Hash("f".repeat(1 << 17))) };
     let table = [
@@ -222,7 +223,7 @@ async fn blocks_come_from_the_past_and_then_live_without_gaps() {
     for height in 1..=6 {
         let block = blocks.message().await.expect("no error").expect("a block");
         assert_eq!(block.height, height);
-        assert!(height == 1 || block.parent == parent, "block {height} does not follow");
+        assert!(height == 1 || block.parent == parent, "block {height} has the wrong parent");
         assert_eq!(block.signers.len(), 1);
         parent = block.hash;
     }
@@ -271,9 +272,9 @@ async fn a_stream_ends_with_a_reason_when_the_node_stops() {
     let client = node.client().expect("a client");
     let mut blocks = client.blocks(None).await.expect("a stream");
     blocks.message().await.expect("no error").expect("a block");
-    let mut last = client.heads(Some(u64::MAX)).await.expect("it waits for the last of all blocks");
+    let mut last = client.heads(Some(u64::MAX)).await.expect("a stream can start at a future height");
     let stopped = tokio::time::timeout(Duration::from_secs(5), node.stop()).await;
-    stopped.expect("an open stream does not hold the node").expect("stopped");
+    stopped.expect("the node stops despite open streams").expect("stopped");
     let reason = loop {
         match blocks.message().await {
             Ok(Some(_)) => {}
@@ -282,7 +283,7 @@ async fn a_stream_ends_with_a_reason_when_the_node_stops() {
         }
     };
     assert_eq!(reason.name, "Stopping", "{reason}");
-    assert_eq!(ApiError::from(last.message().await.expect_err("it never came")).name, "Stopping");
+    assert_eq!(ApiError::from(last.message().await.expect_err("the node stopped")).name, "Stopping");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -319,15 +320,15 @@ async fn the_state_after_a_past_block_is_the_one_its_root_commits_to() {
         }
         assert_eq!(state, chain.state, "after block {height}");
         let raw = client.raw_block(height + 1).await.expect("a block");
-        let outcome = chain.apply(&raw.committed.block).expect("it follows");
+        let outcome = chain.apply(&raw.committed.block).expect("the block is valid");
         assert_eq!((outcome.receipts, outcome.events), (raw.receipts, raw.events));
     }
     let beyond = ReadStateRequest { height: 1_000_000, ..ReadStateRequest::default() };
-    assert_eq!(client.state_page(beyond).await.expect_err("not yet").code, Code::NotFound);
+    assert_eq!(client.state_page(beyond).await.expect_err("a future height").code, Code::NotFound);
     node.stop().await.expect("stopped");
 }
 
-/// The node of a network whose genesis is not marked dev.
+/// Starts a node whose genesis has `dev = false`.
 async fn real_network() -> (Fixture, Handle) {
     let fixture = Fixture::new("real");
     let file = fixture.folder.path().join("genesis.toml");
@@ -397,14 +398,14 @@ async fn a_node_that_is_not_paused_refuses() {
     let client = node.client().expect("a client");
     client.wait_for_height(1).await.expect("a block");
     let refused = [
-        client.mine(Until::Blocks(1), &[]).await.map(drop).expect_err("moving"),
-        client.checkpoint("now", false).await.map(drop).expect_err("moving"),
+        client.mine(Until::Blocks(1), &[]).await.map(drop).expect_err("the node is not paused"),
+        client.checkpoint("now", false).await.map(drop).expect_err("the node is not paused"),
     ];
     assert!(refused.iter().all(|error| error.name == "CannotMine"), "{refused:?}");
-    client.produce(Production::Manual, 0).await.expect("held");
+    client.produce(Production::Manual, 0).await.expect("production is paused");
     let names = ["", "a/b", "..", &"x".repeat(41)];
     for name in names {
-        let error = client.checkpoint(name, false).await.expect_err("no name");
+        let error = client.checkpoint(name, false).await.expect_err("the name is invalid");
         assert!(
             error.name == "CannotMine" || error.sentence.contains("invalid checkpoint name"),
             "{error:?}"
@@ -456,14 +457,14 @@ async fn without_the_token_every_request_is_refused() {
         access.connect(&address).await.expect("a client")
     };
     let wrong = with("0123456789abcdeg").await;
-    assert_eq!(wrong.status().await.expect_err("another token").name, "TokenNeeded");
-    assert_eq!(wrong.heads(None).await.expect_err("streams too").name, "TokenNeeded");
-    assert_eq!(wrong.control().await.expect_err("and control").name, "TokenNeeded");
-    assert_eq!(wrong.links().await.expect_err("and links").name, "TokenNeeded");
+    assert_eq!(wrong.status().await.expect_err("a wrong token").name, "TokenNeeded");
+    assert_eq!(wrong.heads(None).await.expect_err("a wrong token").name, "TokenNeeded");
+    assert_eq!(wrong.control().await.expect_err("a wrong token").name, "TokenNeeded");
+    assert_eq!(wrong.links().await.expect_err("a wrong token").name, "TokenNeeded");
     let friend = with(TOKEN).await;
-    assert_eq!(friend.status().await.expect("let in").name, "n0");
-    friend.links().await.expect("here too");
-    node.client().expect("a client").status().await.expect("it knows its own token");
+    assert_eq!(friend.status().await.expect("the token is accepted").name, "n0");
+    friend.links().await.expect("the token is accepted");
+    node.client().expect("a client").status().await.expect("the node's own client has the token");
     assert!(ethereum(&address, "localhost").await.starts_with("HTTP/1.1 401 "));
     // The metrics need the token, too.
     let answer = page(&address, "/metrics").await;
@@ -516,7 +517,7 @@ async fn an_unencrypted_address_beyond_loopback_needs_permission() {
         other => panic!("{other:?}"),
     }
     config.settings.rpc.insecure = true;
-    spawn(config).await.expect("as the operator wants").stop().await.expect("stopped");
+    spawn(config).await.expect("`insecure` allows this address").stop().await.expect("stopped");
 }
 
 /// Writes a self-signed certificate for 127.0.0.1 into the folder of the node.
@@ -544,9 +545,9 @@ async fn a_client_that_trusts_the_certificate_uses_tls() {
     let (node, address) = encrypted(&fixture).await;
     let access = Access { ca: Some(fixture.folder.path().join("tls.pem")), ..Access::default() };
     let friend = access.connect(&address).await.expect("trusted");
-    friend.wait_for_height(1).await.expect("streams too");
+    friend.wait_for_height(1).await.expect("streams work over TLS");
     assert_eq!(friend.status().await.expect("an answer").name, "n0");
-    node.client().expect("a client").status().await.expect("it knows its own certificate");
+    node.client().expect("a client").status().await.expect("the node's own client trusts the node");
     node.stop().await.expect("stopped");
 }
 
@@ -556,14 +557,14 @@ async fn an_untrusted_certificate_is_named_as_the_reason() {
     let (node, address) = encrypted(&fixture).await;
     with_tls(&other, 0o600);
     let trusts = |ca: &Fixture| Access { ca: Some(ca.folder.path().join("tls.pem")), ..Access::default() };
-    let at_once = trusts(&other).connect(&address).await.expect_err("another certificate");
-    let later = trusts(&other).lazy(&address).expect("a client").status().await.expect_err("the same");
+    let at_once = trusts(&other).connect(&address).await.expect_err("an untrusted certificate");
+    let later = trusts(&other).lazy(&address).expect("a client").status().await.expect_err("untrusted");
     for error in [at_once, later] {
         assert_eq!(error.name, "Untrusted", "{error}");
         assert!(error.remedy.contains("--ca") && error.remedy.contains("TAONET_CA"), "{}", error.remedy);
     }
     let elsewhere = address.replace("127.0.0.1", "localhost");
-    let error = trusts(&fixture).connect(&elsewhere).await.expect_err("another name");
+    let error = trusts(&fixture).connect(&elsewhere).await.expect_err("a wrong host name");
     assert!(error.name == "Untrusted" && error.sentence.contains("localhost"), "{error}");
     let error = Access::default().connect(&address).await.expect_err("no trusted certificate");
     assert!(error.remedy.contains("--ca"), "{error}: {}", error.remedy);
@@ -579,9 +580,9 @@ async fn plain_http_and_tls_do_not_mix() {
     let address = node.address().to_string();
     let plain = Client::connect(&address).await.expect("connected");
     for error in [
-        plain.status().await.expect_err("a request"),
-        plain.heads(None).await.expect_err("a stream"),
-        plain.control().await.expect_err("control"),
+        plain.status().await.expect_err("a request needs TLS"),
+        plain.heads(None).await.expect_err("a stream needs TLS"),
+        plain.control().await.expect_err("a control request needs TLS"),
     ] {
         assert!(error.name == "TlsNeeded" && error.remedy.contains("https://"), "{error}");
     }
@@ -616,7 +617,7 @@ async fn a_certificate_needs_its_key_and_then_replaces_the_permission() {
     refused(beyond.clone(), "").await;
     with_tls(&fixture, 0o600);
     beyond.settings.rpc.address = ([0, 0, 0, 0], 0).into();
-    spawn(beyond).await.expect("encrypted beyond loopback").stop().await.expect("stopped");
+    spawn(beyond).await.expect("TLS allows a public address").stop().await.expect("stopped");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -630,7 +631,7 @@ async fn more_requests_at_once_than_a_connection_carries_are_all_answered() {
     };
     let asked: Vec<_> = (0..500).map(ask).collect();
     for answer in asked {
-        answer.await.expect("no panic").expect("it waits, and is not refused");
+        answer.await.expect("no panic").expect("every request is answered");
     }
     node.stop().await.expect("stopped");
 }

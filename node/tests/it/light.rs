@@ -20,19 +20,19 @@ fn genesis() -> Genesis {
 async fn change_authorities(client: &Client, power: u64) {
     let authorities = vec![Authority { id: key(&DevOptions::authority_uri(0)).account(), power }];
     let signer = client.signer(key("//Alice"));
-    let submitted = signer.submit(Call::SetAuthorities { authorities }).await.expect("taken");
+    let submitted = signer.submit(Call::SetAuthorities { authorities }).await.expect("accepted");
     let done = client.wait_for_transaction(&submitted.id, submitted.wait_until).await.expect("executed");
     assert_eq!(done.error, None, "{done:?}");
 }
 
 async fn pay(client: &Client) {
-    let submitted = client.signer(key("//Bob")).submit(transfer(5)).await.expect("taken");
+    let submitted = client.signer(key("//Bob")).submit(transfer(5)).await.expect("accepted");
     client.wait_for_transaction(&submitted.id, submitted.wait_until).await.expect("executed");
 }
 
 fn unverified(error: &Error) -> ApiError {
     let sentence = format!("the node's answer cannot be verified: {error}");
-    let remedy = "Check that the genesis is this network's, then ask another node.";
+    let remedy = "Check that the genesis belongs to this network, then ask another node.";
     ApiError::new(Code::PolicyViolation, "NotBelieved", sentence, remedy)
 }
 
@@ -44,7 +44,7 @@ async fn from_the_genesis_alone_balances_are_proven_over_changes_of_authorities(
     client.wait_for_height(1).await.expect("a block");
     let mut light = LightClient::at_genesis(client.clone(), &genesis()).expect("a genesis");
     let (before, nothing) = light.balance(&account("//receiver")).await.expect("proven");
-    assert_eq!(nothing, Tao::ZERO, "its absence is proven");
+    assert_eq!(nothing, Tao::ZERO, "the proof shows that the account does not exist");
     pay(&client).await;
     change_authorities(&client, 7).await;
     change_authorities(&client, 9).await;
@@ -59,7 +59,7 @@ async fn from_the_genesis_alone_balances_are_proven_over_changes_of_authorities(
     let trusted = TrustedBlock { height: before.height, id: before.id() };
     let mut later = LightClient::at_block(client.clone(), genesis().hash(), trusted);
     assert_eq!(later.balance(&account("//receiver")).await.expect("proven").1, Tao::whole(5));
-    // The trusted block itself needs no signatures.
+    // For a value at the trusted block itself, the client does not need to check signatures.
     let mut only = LightClient::at_block(client.clone(), genesis().hash(), trusted);
     let then = only.value(&balance_key(&account("//receiver")), Some(before.height)).await.expect("proven");
     assert_eq!((then.value, &then.header), (None, &before));
@@ -67,7 +67,7 @@ async fn from_the_genesis_alone_balances_are_proven_over_changes_of_authorities(
     let mut wrong = LightClient::at_block(client.clone(), genesis().hash(), wrong);
     let refused = wrong.balance(&account("//Bob")).await.expect_err("another chain");
     assert_eq!(refused, unverified(&Error::NotTheAnchor));
-    let missing = light.value(b"key", Some(1_000_000)).await.expect_err("the future");
+    let missing = light.value(b"key", Some(1_000_000)).await.expect_err("a future height");
     assert_eq!(missing.name, "NotFound");
     node.stop().await.expect("stopped");
 }
@@ -98,7 +98,7 @@ async fn every_false_answer_is_refused_with_its_reason() {
     let first = client.prove(b"", Some(1)).await.expect("an answer");
     let first: CertifiedHeader = borsh::from_slice(&first.header).expect("a header");
     change_authorities(&client, 7).await;
-    // The old authorities still decide the block that replaces them.
+    // The block that changes the authority set is still signed by the old set, so wait for one more block.
     let height = client.status().await.expect("a status").height;
     client.wait_for_height(height + 1).await.expect("a block");
     let asked = balance_key(&account("//Bob"));
@@ -107,10 +107,10 @@ async fn every_false_answer_is_refused_with_its_reason() {
     type Corrupt = fn(&mut Answer, &CertifiedHeader);
     let cases: [(&str, Corrupt, Error); 9] = [
         ("an altered value", |answer, _| answer.value = Some(vec![1; 8]), Error::Proof),
-        ("a denied value", |answer, _| answer.value = None, Error::Proof),
+        ("a value reported as absent", |answer, _| answer.value = None, Error::Proof),
         ("an altered proof", |answer, _| answer.proof.siblings[3].0[0] ^= 1, Error::Proof),
         (
-            "an altered proof and the root to go with it",
+            "an altered state root",
             |answer, _| answer.certified.header.state_root = Hash([1; 32]),
             Error::OtherBlock,
         ),
@@ -126,7 +126,7 @@ async fn every_false_answer_is_refused_with_its_reason() {
             Error::CertificateSignature,
         ),
         (
-            "a header of the old set",
+            "a header that names the old authority set",
             |answer, first| {
                 answer.certified.header.authorities = first.header.authorities;
                 certify(&mut answer.certified, 0);
@@ -160,11 +160,11 @@ async fn every_false_answer_is_refused_with_its_reason() {
         let refused = light.verify(&asked, None, &spoiled).await.expect_err(name);
         assert_eq!(refused, unverified(&expected), "{name}");
     }
-    let elsewhen = light.verify(&asked, Some(honest.height + 1), &honest).await.expect_err("not asked for");
+    let elsewhen = light.verify(&asked, Some(honest.height + 1), &honest).await.expect_err("wrong height");
     assert_eq!(elsewhen, unverified(&Error::OtherBlock));
     let nonsense = proto::ProvenValue { header: vec![1, 2, 3], ..honest.clone() };
     assert_eq!(light.verify(&asked, None, &nonsense).await.expect_err("not a header").name, "OtherVersion");
-    light.verify(&asked, None, &honest).await.expect("the truth");
+    light.verify(&asked, None, &honest).await.expect("the unaltered answer is accepted");
     node.stop().await.expect("stopped");
 }
 
@@ -195,7 +195,7 @@ async fn after_a_return_to_a_checkpoint_only_a_block_since_then_can_be_trusted()
     light.verify(&asked, None, &old).await.expect("proven");
     light.verify(&asked, None, &new).await.expect("proven on another branch as well");
     let mixed = proto::ProvenValue { branch: 3, ..old.clone() };
-    assert_eq!(light.verify(&asked, None, &mixed).await.expect_err("signed before"), reverted);
-    light.verify(&asked, None, &old).await.expect("and back");
+    assert_eq!(light.verify(&asked, None, &mixed).await.expect_err("signed for the old branch"), reverted);
+    light.verify(&asked, None, &old).await.expect("the old branch is still accepted");
     node.stop().await.expect("stopped");
 }

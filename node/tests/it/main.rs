@@ -16,7 +16,7 @@ struct Fixture {
 }
 
 impl Fixture {
-    /// A folder for the node of a development network of one authority.
+    /// Creates the folder for a node that is the only authority of a development network.
     fn new(network: &str) -> Fixture {
         let folder = tempfile::tempdir().expect("a folder");
         write_genesis(folder.path(), network);

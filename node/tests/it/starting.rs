@@ -1,4 +1,4 @@
-//! Starting a node: after a stop, from wrong or damaged files, and in a new network.
+//! Tests of starting a node: after a stop, with wrong or damaged files, and in a new network.
 
 use crate::{Fixture, balance, key, status, transfer, write_genesis};
 use std::{fs, path::Path, time::Duration};
@@ -40,7 +40,7 @@ async fn a_node_that_checks_its_invariants_goes_on_while_they_hold() {
     let node = spawn(config).await.expect("a running node");
     let client = node.client().expect("a client");
     client.signer(key("//Alice")).execute(transfer(7)).await.expect("executed");
-    // Past the first epoch of the development subnet.
+    // Wait until the development subnet has run its first epoch.
     client.wait_for_height(21).await.expect("blocks");
     node.stop().await.expect("stopped");
 }
@@ -52,7 +52,7 @@ async fn two_nodes_cannot_share_a_directory() {
     let error = fixture.refused().await;
     assert!(matches!(error, Error::InUse { .. }), "{error}");
     assert_eq!(error.exit_code(), 75);
-    node.client().expect("a client").wait_for_height(1).await.expect("the first goes on");
+    node.client().expect("a client").wait_for_height(1).await.expect("the first node keeps running");
     node.stop().await.expect("stopped");
 }
 
@@ -62,13 +62,13 @@ async fn a_taken_port_is_named() {
     let node = first.start().await;
     let mut config = second.config();
     config.settings.rpc.address = node.address();
-    let error = spawn(config).await.err().expect("taken");
+    let error = spawn(config).await.err().expect("the port is taken");
     assert_eq!(error.exit_code(), 75);
     assert!(error.to_string().contains(&node.address().to_string()), "{error}");
 
     let mut config = second.config();
     config.settings.p2p.listen = vec![node.peer_addresses()[0].to_string()];
-    let error = spawn(config).await.err().expect("taken");
+    let error = spawn(config).await.err().expect("the port is taken");
     assert_eq!(error.exit_code(), 75, "{error}");
     node.stop().await.expect("stopped");
 }
@@ -104,10 +104,10 @@ async fn a_node_on_a_full_disk_says_so_and_does_not_start() {
     let fixture = Fixture::new("full");
     let mut config = fixture.config();
     config.settings.storage.free_mib = u64::MAX;
-    let error = spawn(config).await.err().expect("no disk has so much");
+    let error = spawn(config).await.err().expect("no disk has this much free space");
     assert!(matches!(error, Error::NoSpace { .. }), "{error}");
     assert_eq!(error.exit_code(), 74);
-    fixture.start().await.stop().await.expect("there is room for the default");
+    fixture.start().await.stop().await.expect("the node runs with the default `free_mib`");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -235,7 +235,7 @@ async fn a_new_node_votes_at_once_although_the_others_are_ahead() {
 
     let folder = folder(&genesis, 3, addresses);
     let late = start(&folder).await;
-    assert!(!folder.path().join(config::NEVER_SIGNED).exists(), "the key may have signed by now");
+    assert!(!folder.path().join(config::NEVER_SIGNED).exists(), "the marker is removed at startup");
     reach(&late, 5).await;
     // Stop one of the first three nodes. Now there is a quorum only if the late node votes.
     nodes.remove(2).stop().await.expect("stopped");

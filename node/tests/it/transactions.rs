@@ -1,4 +1,4 @@
-//! Tests of the path of a transaction from signing to its block, and of every reason to refuse it.
+//! Tests that follow a transaction from signing to execution, and tests of every reason for refusing a transaction.
 
 use crate::{Fixture, account, balance, key, status, transfer};
 use taonet_chain::{
@@ -41,12 +41,12 @@ async fn a_burst_of_one_signer_is_executed_in_its_order() {
     let signer = client.signer(key("//Alice"));
     let mut submitted = Vec::new();
     for _ in 0..10 {
-        submitted.push(signer.submit(transfer(1)).await.expect("taken"));
+        submitted.push(signer.submit(transfer(1)).await.expect("accepted"));
     }
     let mut nonces = Vec::new();
     for one in submitted {
         let executed = client.wait_for_transaction(&one.id, one.wait_until).await.expect("executed");
-        nonces.push(executed.into_result().expect("worked").nonce);
+        nonces.push(executed.into_result().expect("succeeded").nonce);
     }
     assert_eq!(nonces, (0..10).collect::<Vec<u64>>());
     assert_eq!(balance(&client, "//receiver").await, 10 * RAO_PER_TAO);
@@ -63,11 +63,11 @@ async fn the_next_nonce_counts_waiting_transactions() {
         // Use a new signer each time, as separate commands would. Each signer must get the nonce from the node.
         let transaction = client.signer(key("//Alice")).sign(transfer(1)).await.expect("signed");
         assert_eq!(transaction.body.nonce, nonce);
-        let id = client.submit(&transaction).await.expect("taken");
+        let id = client.submit(&transaction).await.expect("accepted");
         submitted.push((id, transaction.body.valid_until));
     }
     for (id, until) in submitted {
-        client.wait_for_transaction(&id, until).await.expect("executed").into_result().expect("worked");
+        client.wait_for_transaction(&id, until).await.expect("executed").into_result().expect("succeeded");
     }
     assert_eq!(balance(&client, "//receiver").await, 5 * RAO_PER_TAO);
     node.stop().await.expect("stopped");
@@ -81,7 +81,7 @@ async fn a_failed_call_costs_its_fee_and_says_why() {
     let before = balance(&client, "//Ferdie").await;
     let executed = client.signer(key("//Ferdie")).execute(transfer(1_000_000_000)).await.expect("executed");
     let (id, height, fee) = (executed.id.clone(), executed.height, executed.fee);
-    let error = executed.into_result().expect_err("too much");
+    let error = executed.into_result().expect_err("the amount exceeds the balance");
     let paid = Some(Box::new(Paid { id, height, fee }));
     assert_eq!(error, ApiError { paid, ..ApiError::from(CallError::InsufficientBalance) });
     assert!(fee > 0);
@@ -149,8 +149,8 @@ async fn wrong_transactions_are_refused_each_with_its_reason() {
         assert!(!error.remedy.is_empty());
     }
     let waiting = made_wrong(&client, resigned(|body| body.nonce += 1)).await;
-    client.submit(&waiting).await.expect("it waits for the nonce before it");
-    assert_eq!(client.submit(&waiting).await.expect_err("twice").name, "Known");
+    client.submit(&waiting).await.expect("a transaction with a nonce gap is queued");
+    assert_eq!(client.submit(&waiting).await.expect_err("a duplicate").name, "Known");
     node.stop().await.expect("stopped");
 }
 
@@ -161,7 +161,7 @@ async fn two_signers_with_one_key_find_the_right_nonce() {
     let client = node.client().expect("a client");
     let (first, second) = (client.signer(key("//Alice")), client.signer(key("//Alice")));
     for signer in [&first, &second, &first, &second] {
-        signer.execute(transfer(1)).await.expect("executed").into_result().expect("worked");
+        signer.execute(transfer(1)).await.expect("executed").into_result().expect("succeeded");
     }
     assert_eq!(balance(&client, "//receiver").await, 4 * RAO_PER_TAO);
     node.stop().await.expect("stopped");
@@ -173,19 +173,20 @@ async fn a_dropped_transaction_does_not_block_the_later_ones_of_its_signer() {
     let node = fixture.start().await;
     let client = node.client().expect("a client");
     let signer = client.signer(key("//Alice"));
-    client.produce(Production::Manual, 0).await.expect("held");
+    client.produce(Production::Manual, 0).await.expect("manual production");
     let horizon = client.status().await.expect("a status").height + 2;
-    client.produce(Production::Manual, horizon).await.expect("held");
+    client.produce(Production::Manual, horizon).await.expect("manual production");
     client.wait_for_height(horizon).await.expect("the last block");
-    signer.submit(transfer(1)).await.expect("taken");
-    // This fee-free call is invalid. The mempool accepts it for now, and drops it once its nonce is the next one.
-    signer.submit(Call::SetCommitment { netuid: 9, fields: Vec::new() }).await.expect("taken");
+    signer.submit(transfer(1)).await.expect("accepted");
+    // This fee-free call is invalid. The mempool accepts it for now, and drops it after the preceding transfer has been
+    // executed.
+    signer.submit(Call::SetCommitment { netuid: 9, fields: Vec::new() }).await.expect("accepted");
     let horizon = client.status().await.expect("a status").height + 3;
-    client.produce(Production::Manual, horizon).await.expect("held");
+    client.produce(Production::Manual, horizon).await.expect("manual production");
     client.wait_for_height(horizon).await.expect("the last block");
     let next = async || client.prepare(&signer.account()).await.expect("a nonce").nonce;
     assert_eq!(next().await, 1);
-    signer.submit(transfer(1)).await.expect("taken");
+    signer.submit(transfer(1)).await.expect("accepted");
     assert_eq!(next().await, 2);
     node.stop().await.expect("stopped");
 }
@@ -196,11 +197,11 @@ async fn a_freeze_takes_the_nonce_of_a_waiting_transaction_and_never_expires() {
     let node = fixture.start().await;
     let client = node.client().expect("a client");
     let signer = client.signer(key("//Alice")).with_tip(Tao::new(7));
-    client.produce(Production::Manual, 0).await.expect("held");
+    client.produce(Production::Manual, 0).await.expect("manual production");
     let horizon = client.status().await.expect("a status").height + 2;
-    client.produce(Production::Manual, horizon).await.expect("held");
+    client.produce(Production::Manual, horizon).await.expect("manual production");
     client.wait_for_height(horizon).await.expect("the last block");
-    signer.submit(transfer(1)).await.expect("taken");
+    signer.submit(transfer(1)).await.expect("accepted");
     for (call, nonce) in [
         (Call::FreezeColdkey { coldkey: account("//Alice") }, 0),
         (Call::DisputeColdkeySwap, 0),
@@ -228,7 +229,8 @@ async fn a_dry_run_says_what_would_happen_and_changes_nothing() {
     assert_eq!(bad.error.map(|error| error.name), Some("InsufficientBalance".into()));
     assert_eq!(balance(&client, "//receiver").await, 0);
     assert_eq!(client.prepare(&account("//Alice")).await.expect("a nonce").nonce, 0);
-    // This call reads every subnet, so its fee is more than its fixed part. The forecast includes the extra fee.
+    // This call reads every subnet, so it pays an extra fee on top of the fixed fee. The forecast includes the extra
+    // fee.
     let call = Call::TryAssociateHotkey { hotkey: account("//Alice") };
     let forecast =
         client.dry_run(&signer.sign(call.clone()).await.expect("signed")).await.expect("a forecast");
@@ -277,7 +279,7 @@ async fn waiting_ends_when_the_transaction_can_no_longer_come() {
     let node = fixture.start().await;
     let client = node.client().expect("a client");
     let height = status(&client).await.height;
-    let error = client.wait_for_transaction(&Hash::ZERO, height + 1).await.expect_err("never");
+    let error = client.wait_for_transaction(&Hash::ZERO, height + 1).await.expect_err("the wait expires");
     assert_eq!((error.name.as_str(), error.code), ("NotExecuted", Code::Expired));
     assert_eq!(client.transaction(&Hash::ZERO).await.expect_err("unknown").code, Code::NotFound);
     node.stop().await.expect("stopped");
@@ -291,7 +293,7 @@ async fn parameters_are_set_by_sudo_alone() {
     let param = taonet_chain::params::Param::by_name("tempo").expect("a parameter");
     let call = || Call::SetParam { netuid: Some(1), param: param.id, value: 30 };
     let refused = client.signer(key("//Ferdie")).execute(call()).await.expect("executed").into_result();
-    assert_eq!(refused.expect_err("no right").code, Code::NotAuthorized);
+    assert_eq!(refused.expect_err("Ferdie is not sudo").code, Code::NotAuthorized);
     client.signer(key("//Alice")).execute(call()).await.expect("executed").into_result().expect("allowed");
     let parameters = client.parameters(Some(1)).await.expect("parameters").parameters;
     let tempo = parameters.iter().find(|parameter| parameter.name == "tempo").expect("listed");

@@ -1,4 +1,4 @@
-//! Peers that use the right protocols and send invalid messages.
+//! Tests with hostile peers, which use the right protocols but send invalid messages.
 
 use super::*;
 use crate::{
@@ -225,7 +225,8 @@ async fn the_longest_gossip_messages_can_follow_each_other() {
     }
 }
 
-/// The strangers occupy all fetch slots, by announcing messages and never sending them.
+/// Strangers (peers that are not authorities) occupy all fetch slots by announcing messages and never sending them. An
+/// authority's proposal must still arrive.
 #[tokio::test]
 async fn silent_strangers_do_not_keep_an_authoritys_proposal_away() {
     let (mut victim, honest, _) = three_nodes().await;
@@ -368,8 +369,8 @@ async fn bodies_of_a_stranger_displace_no_proposal() {
 
 #[tokio::test]
 async fn announcing_missing_bodies_gets_the_sender_banned() {
-    // An honest peer's cache may have dropped the body, so a missing body only counts as useless messages. With a limit
-    // of 1, each missing body becomes a violation.
+    // An honest peer's cache may have dropped the body, so a missing body only raises the peer's count of useless
+    // messages. This test limits that count to 1, so each missing body becomes a violation.
     let (mut victim, honest, mut hostile) = scene_with(Limits { useless: 1, ..Limits::default() }).await;
     // Fetches per peer are limited, so let each fetch fail before announcing the next message.
     for n in 0..VIOLATIONS {
@@ -477,7 +478,8 @@ async fn a_banned_peer_cannot_come_back_at_once() {
     }
     hostile.until(|event| matches!(event, SwarmEvent::ConnectionClosed { num_established: 0, .. })).await;
     hostile.swarm.dial(victim.network.listening[0].multiaddr()).unwrap();
-    // The victim closes the connection as soon as it learns the peer's key. The dialer may briefly see it as open.
+    // The victim closes the connection as soon as it learns the peer's key. The hostile node may briefly see the
+    // connection as open.
     hostile
         .until(|event| {
             matches!(event, SwarmEvent::ConnectionClosed { .. } | SwarmEvent::OutgoingConnectionError { .. })

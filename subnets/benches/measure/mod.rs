@@ -2,8 +2,8 @@
 //! a row of a Markdown table.
 //!
 //! Rules:
-//! 1. The two functions run alternately, so that other load on the computer slows both equally. Each figure is a
-//!    median.
+//! 1. The two functions run alternately, so that background load affects both equally. Each printed number is the
+//!    median of several rounds.
 //! 2. Under callgrind (`make instructions`) the work runs once, and the number of its instructions is printed instead
 //!    of its time.
 
@@ -19,7 +19,7 @@ use std::{
 
 const ROUNDS: usize = 9;
 
-/// Short work is repeated for this many seconds in each round.
+/// In each round, a function is called repeatedly until this many seconds have passed.
 const ROUND_SECONDS: f64 = 0.03;
 
 /// The name of callgrind's output files, if instructions are counted.
@@ -52,9 +52,9 @@ fn median(mut values: [f64; ROUNDS]) -> f64 {
     values[ROUNDS / 2]
 }
 
-/// Counts the instructions of `work`. Callgrind writes its counts to a numbered file at each call of `getppid`. So the
-/// calls of `parent_id` mark the start and the end of the measurement. A libc function is used as the marker, because
-/// callgrind can find it even in a binary without symbols.
+/// Counts the instructions of `work`. Callgrind is configured to write its counts to a numbered file at each call of
+/// `getppid`. `parent_id` calls `getppid`, so its two calls mark the start and the end of the measurement. A libc
+/// function is used as the marker, because callgrind can find it even in a binary without symbols.
 fn instructions<T>(file: &str, work: impl Fn() -> T) -> String {
     static FILES: AtomicU32 = AtomicU32::new(2);
     black_box(parent_id());

@@ -1,14 +1,15 @@
-//! How an epoch pays validators, the parents that lent them stake, and their nominators (emission.md section 8).
+//! How an epoch pays validators, their parent hotkeys and their nominators (emission.md section 8).
 //!
 //! Rules:
 //! 1. If no miner earned anything, validators also get the miners' half (8.1).
-//! 2. The stake that earns a hotkey's dividend is its own stake, minus the stake lent to its children, plus the stake
-//!    lent by its parents. Each parent gets a share of the dividend in proportion to the stake that it lent, and the
-//!    hotkey keeps the rest. If a parent has a different owner, the hotkey also keeps its childkey take of that
-//!    parent's share, and the chain may recycle a part of that share (8.2).
+//! 2. A hotkey earns its dividend with `own stake - stake lent to children + stake lent by parents`. Each parent gets a
+//!    share of the dividend in proportion to the stake that it lent, and the hotkey keeps the rest. If a parent has a
+//!    different owner, two amounts are deducted from the parent's share: the hotkey's childkey take, and an optional
+//!    part that the chain recycles (8.2).
 //! 3. Each dividend is split into an alpha part and a root part, in proportion to the hotkey's alpha stake and weighted
-//!    root stake. The subnet has accumulated two amounts since the last epoch. The amount for validators is shared in
-//!    proportion to the alpha parts. The amount for root is shared in proportion to the root parts (8.3).
+//!    root stake. These parts serve as weights for the actual payments. The alpha that the subnet has set aside for
+//!    validators is divided among the hotkeys in proportion to their alpha parts. The alpha set aside for root is
+//!    divided in proportion to their root parts (8.3).
 //! 4. A validator keeps its take of both payments; the rest goes to everyone who staked to it (8.4).
 //! 5. The chain withholds any miner incentive that the subnet owner's keys earn. The withheld fraction reduces the
 //!    subnet's TAO emission until the next epoch (8.4).
@@ -26,9 +27,9 @@ pub fn validator_alpha(server: Alpha, validator: Alpha, incentives: impl IntoIte
 /// A hotkey's dividend and the stake that earned it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Earned {
-    /// Its dividend after the parents got their shares.
+    /// The hotkey's dividend, after its parents have received their shares.
     pub dividend: u64,
-    /// Its current stake.
+    /// The hotkey's current stake.
     pub stake: HotkeyStake,
 }
 
@@ -41,7 +42,7 @@ pub struct Dividends {
     pub root: U96F32,
 }
 
-/// Splits `validator` and `root`, the accumulated alpha for each kind of stake, among these hotkeys.
+/// Divides two amounts among `hotkeys`: `validator` rewards alpha stake, and `root` rewards root stake (rule 3).
 pub fn split_by_stake(
     validator: Alpha,
     root: Alpha,
@@ -91,7 +92,7 @@ pub struct HotkeyStake {
 }
 
 impl HotkeyStake {
-    /// `proportion * (alpha + root * tao_weight)`: the stake weight of a part of this stake.
+    /// The stake weight of the given proportion of this stake: `proportion * (alpha + root * tao_weight)`.
     fn contribution(self, proportion: U96F32, tao_weight: U96F32) -> U96F32 {
         let alpha = U96F32::from_int(self.alpha.units()).mul(proportion);
         alpha.add(U96F32::from_int(self.root.units()).mul(proportion).mul(tao_weight))
@@ -101,9 +102,9 @@ impl HotkeyStake {
 /// A hotkey that lends stake to another hotkey, its child.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Parent {
-    /// Its whole stake.
+    /// The parent's whole stake.
     pub stake: HotkeyStake,
-    /// The part that it lends to the child; 2^64 - 1 for everything.
+    /// The proportion of its stake that the parent lends to the child; `u64::MAX` means 100 %.
     pub proportion: u64,
     /// Whether parent and child belong to the same coldkey, in which case nothing is deducted from the parent's share.
     pub same_owner: bool,
@@ -114,7 +115,7 @@ pub struct Parent {
 pub struct ChildTerms {
     /// The child's take, in 65,535ths.
     pub take: u16,
-    /// The part that is recycled; 2^64 - 1 for everything.
+    /// The proportion that is recycled; `u64::MAX` means 100 %.
     pub burn: u64,
     /// The weight of root stake, from [`tao_weight`](super::tao_weight).
     pub tao_weight: U96F32,

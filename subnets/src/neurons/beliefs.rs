@@ -7,12 +7,12 @@
 //! ```
 //!
 //! Rules:
-//! 1. The *loss* of a belief is its squared error (the Brier score). The loss is 0 for a certain and right belief, 1
-//!    for an empty belief, and 2 for a certain but wrong belief. A miner minimizes its expected loss by reporting its
-//!    true probabilities.
+//! 1. The *loss* of a belief is its squared error (the Brier score). The loss is 0 if all probability is on the right
+//!    answer, and 2 if all probability is on one wrong answer. An empty belief has the loss 1. A miner minimizes its
+//!    expected loss by reporting its true probabilities.
 //! 2. The *baseline* is the simplest miner of a subnet. A miner's score measures how much lower its loss is than the
-//!    baseline's loss on the same questions. Other miners do not affect the score. A miner scores 0 unless it beats
-//!    both the baseline and an answer of empty beliefs.
+//!    baseline's loss on the same questions. Other miners do not affect the score. To score above 0, a miner needs a
+//!    lower mean loss than the baseline, and that loss must also be below 1.
 //! 3. The score is `(baseline's loss - miner's loss) / (2 * baseline's mean loss on the whole test set)`. A perfect
 //!    miner therefore scores 0.5 on average. The factor 2 leaves room for higher scores in rounds where the baseline
 //!    does badly.
@@ -36,7 +36,7 @@ pub const WHOLE: u64 = 65_535;
 /// 96 % right answers from a miner with 98 %.
 pub const MAX_QUESTIONS: usize = 64;
 
-/// The maximum number of guesses in a belief, so that a full answer fits into one HTTP body.
+/// The maximum number of guesses in a belief. The limit ensures that a full answer fits into one HTTP body.
 const MAX_GUESSES: usize = 16;
 
 /// [`Belief::product`] adds this to every share before it multiplies. Otherwise a share of 0 in one belief would
@@ -57,8 +57,8 @@ pub struct Question {
 }
 
 impl Question {
-    /// Splits the input at spaces into `count` parts, one for each subnet that is asked. Returns the question with the
-    /// part at `index`.
+    /// Splits the input at spaces into `count` parts, and returns a question that contains only the part at `index`. A
+    /// miner uses this to send each part to a different subnet.
     pub fn part(&self, index: usize, count: usize) -> Question {
         let input = self.input.splitn(count, ' ').nth(index).unwrap_or_default().to_owned();
         Question { input, options: self.options.clone() }
@@ -153,7 +153,7 @@ impl TryFrom<BTreeMap<String, Number>> for Belief {
     fn try_from(numbers: BTreeMap<String, Number>) -> Result<Belief, Error> {
         let weights: Option<Vec<_>> =
             numbers.iter().map(|(guess, number)| Some((guess.as_str(), billionths(number)?))).collect();
-        weights.map(Belief::new).ok_or_else(|| Error::expected("shares from 0 to 10^10"))
+        weights.map(Belief::new).ok_or_else(|| Error::expected("a number from 0 to 10^10 for each guess"))
     }
 }
 
@@ -231,7 +231,7 @@ pub struct Example {
 /// The honest validator of this task.
 #[derive(Clone)]
 struct Judge {
-    /// Each example with the loss of the baseline; never empty.
+    /// Each example, paired with the baseline's loss on it. The list is never empty.
     test_set: Arc<[(Example, u64)]>,
     /// The baseline's mean loss on the test set; at least 1.
     mean_loss: u64,

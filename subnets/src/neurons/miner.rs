@@ -1,13 +1,13 @@
 //! A miner: when it publishes its address, and whose requests it answers.
 //!
 //! Rules:
-//! 1. A miner publishes its address if the chain has no address or a different address for it. The miner waits at least
-//!    [`SERVE_INTERVAL`] blocks before it tries again, because the chain limits how often a neuron may publish its
-//!    address.
+//! 1. A miner publishes its address if its entry on the chain is missing or shows a different address. The miner waits
+//!    at least [`SERVE_INTERVAL`] blocks before it tries again, because the chain limits how often a neuron may publish
+//!    its address.
 //! 2. A miner answers only hotkeys with a validator permit on the subnet (keys-and-axons.md section 2).
 //! 3. A miner answers at most [`MAX_REQUESTS_PER_BLOCK`] requests per caller and block.
-//! 4. A development chain can return to an earlier height. A miner treats that as a new block, and publishes its
-//!    address again at once if the address is missing.
+//! 4. A development chain can be reverted to an earlier height. A miner treats a revert like a new block. If its
+//!    address is now missing, the miner publishes it again without waiting.
 
 use super::Uid;
 use crate::Error;
@@ -40,7 +40,8 @@ pub struct Caller {
     pub permit: bool,
 }
 
-/// The decisions of a miner. The answers come from its [`task::Miner`](super::task::Miner).
+/// Decides when a miner publishes its address and which requests it accepts. The answers come from its
+/// [`task::Miner`](super::task::Miner).
 #[derive(Clone, Debug)]
 pub struct MinerRole {
     address: SocketAddr,
@@ -72,7 +73,7 @@ impl MinerRole {
         Some(self.address)
     }
 
-    /// Decides whether to answer a request, and counts it. `None` is a caller without a UID.
+    /// Decides whether to answer a request, and counts it. `caller` is `None` if the caller has no UID.
     pub fn admit(&mut self, caller: Option<Caller>) -> Result<(), Error> {
         let caller = caller.ok_or(Error::NotRegistered)?;
         if !caller.permit {
@@ -98,19 +99,19 @@ mod tests {
     #[test]
     fn the_address_is_published_when_it_is_missing_or_wrong() {
         let elsewhere = SocketAddr::from(([127, 0, 0, 1], 9_001));
-        // (what, height, registered, published, publish now?)
+        // Columns: description, height, is registered, address on the chain, expects to publish.
         let table = [
-            ("not registered yet", 1, false, None, false),
-            ("registered: publish", 2, true, None, true),
-            ("not in the chain yet: wait", 3, true, None, false),
-            ("now it is", 4, true, Some(here()), false),
-            ("nothing to do", 30, true, Some(here()), false),
-            ("an old address, as after a restart: publish", 31, true, Some(elsewhere), true),
-            ("rejected: not again at once", 40, true, Some(elsewhere), false),
-            ("but after ten blocks", 41, true, Some(elsewhere), true),
-            ("the chain went back: publish", 7, true, None, true),
-            ("and wait", 16, true, None, false),
-            ("and try again", 17, true, None, true),
+            ("the miner is not registered yet", 1, false, None, false),
+            ("the miner publishes once it is registered", 2, true, None, true),
+            ("the miner waits for its pending address", 3, true, None, false),
+            ("the address is on the chain", 4, true, Some(here()), false),
+            ("the address is still on the chain", 30, true, Some(here()), false),
+            ("the miner replaces an outdated address", 31, true, Some(elsewhere), true),
+            ("the miner does not retry after nine blocks", 40, true, Some(elsewhere), false),
+            ("the miner retries after ten blocks", 41, true, Some(elsewhere), true),
+            ("the miner publishes at once after a revert", 7, true, None, true),
+            ("the miner waits again after the revert", 16, true, None, false),
+            ("the miner retries ten blocks after the revert", 17, true, None, true),
         ];
         let mut role = MinerRole::new(here());
         for (what, height, registered, published, publish) in table {
@@ -150,7 +151,7 @@ mod tests {
         for height in [3, 4] {
             role.committed(&block(height));
             for _ in 0..MAX_REQUESTS_PER_BLOCK {
-                assert_eq!(role.admit(caller(1)), Ok(()), "the chain returned to an earlier height");
+                assert_eq!(role.admit(caller(1)), Ok(()), "a revert also resets the limit");
             }
         }
     }

@@ -1,28 +1,28 @@
 //! Policies: how a validator, miner or trader deviates from the standard behavior.
 //!
-//! | for | written | behavior |
+//! | role | syntax | behavior |
 //! |---|---|---|
-//! | validator | `honest` | sets the average score of every miner |
+//! | validator | `honest` | uses each miner's average score as its weight |
 //! | | `noisy` | uses the scores of the last round instead of averages |
-//! | | `lazy:3` | asks only once in three tempos and repeats its weights meanwhile |
-//! | | `late:1` | sets the weights of one epoch ago |
-//! | | `copier` | asks nobody; sets the stake-weighted mean of the other validators' weights |
-//! | | `cabal:a,b` | asks nobody; gives all weight to its members |
-//! | | `self` | asks nobody; gives all weight to itself |
+//! | | `lazy:3` | queries miners only every third tempo, and repeats its weights in between |
+//! | | `late:1` | sets the weights that it computed one epoch ago |
+//! | | `copier` | queries no miners; sets the stake-weighted mean of the other validators' weights |
+//! | | `cabal:a,b` | queries no miners; gives all weight to the neurons `a` and `b` |
+//! | | `self` | queries no miners; gives all weight to itself |
 //! | | `withhold:50` | gives half of its weight to the subnet's owner, whose incentive is withheld |
-//! | | `pays:8` | asks every eighth round as a paying customer |
+//! | | `pays:8` | queries miners as a paying customer in every eighth round |
 //! | miner | `two-opt` | answers with this method of its task |
-//! | | `drift:100=sweep` | changes to another method at a block; may be repeated |
+//! | | `drift:100=sweep` | switches to the method `sweep` at block 100; may occur several times |
 //! | | `slow:900` | takes 900 milliseconds per answer, which may be too late |
-//! | | `skips:4` | does not answer every fourth question |
+//! | | `skips:4` | skips every fourth question |
 //! | | `price:0.002` | sells an answer for this much TAO instead of 0.001 |
-//! | | `customers:sweep` | answers paying customers with another method than validators |
+//! | | `customers:sweep` | uses the method `sweep` for paying customers, but not for validators |
 //! | trader | `whale:2000@100..200` | buys alpha for 2,000 TAO at block 100 and sells it at block 200 |
 //! | all | `offline:100..200` | does nothing from block 100 to block 199; `offline` alone means all blocks |
 //!
 //! Rules:
-//! 1. Parts are combined with `+`: `late:1+withhold:20+offline:300..340`. Each part may occur once, and a validator has
-//!    at most one of `honest`, `noisy`, `copier`, `cabal` and `self`.
+//! 1. Parts are combined with `+`: `late:1+withhold:20+offline:300..340`. Each part except `drift` may occur only once.
+//!    A validator has at most one of `honest`, `noisy`, `copier`, `cabal` and `self`.
 //! 2. A policy is plain data without randomness, so simulations and real processes can use the same policies.
 //! 3. A *cabal* is a group of neurons that favor each other. The type parameter `K` identifies its members: it is a
 //!    name in a written policy, and a hotkey at run time.
@@ -104,7 +104,7 @@ impl<K> Policy<K> {
         Policy { report, ..Policy::default() }
     }
 
-    /// Whether the validator asks miners.
+    /// Whether the validator queries miners.
     pub fn asks(&self) -> bool {
         matches!(self.report, WeightSource::Honest | WeightSource::LastRound)
     }
@@ -152,7 +152,7 @@ pub struct MethodChange {
 /// How a miner answers.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct MinerPolicy {
-    /// The miner's first method; empty for the default of its task.
+    /// The miner's initial method. An empty name selects the task's default method.
     pub method: String,
     /// The miner's later methods, by ascending block.
     pub drift: Vec<MethodChange>,
@@ -191,8 +191,8 @@ impl MinerPolicy {
         [&self.method].into_iter().chain(later).chain(&self.customers).map(String::as_str)
     }
 
-    /// Whether the miner answers the question with the number `question` within `timeout_ms`. Questions are counted
-    /// from 1.
+    /// Whether the miner answers a question within `timeout_ms`. `question` is the question's sequence number, starting
+    /// at 1.
     pub fn answers(&self, question: u64, timeout_ms: u64) -> bool {
         let skipped = self.skips > 0 && question.is_multiple_of(self.skips);
         !skipped && self.slow_ms <= timeout_ms
@@ -477,7 +477,7 @@ mod tests {
             assert_eq!(text.parse::<TraderPolicy>().map(|policy| policy.to_string()).as_deref(), Ok(text));
         }
         assert_eq!(policy("offline").offline, Some(0..u64::MAX));
-        assert_eq!(policy(" late:1 + noisy "), policy("noisy+late:1"), "in any order");
+        assert_eq!(policy(" late:1 + noisy "), policy("noisy+late:1"), "the order does not matter");
     }
 
     #[test]
@@ -514,7 +514,7 @@ mod tests {
         assert_eq!(methods, ["sweep", "sweep", "greedy", "greedy", "or-opt", "or-opt"]);
         let answered: Vec<bool> = (1..=6).map(|question| miner.answers(question, 700)).collect();
         assert_eq!(answered, [true, true, false, true, true, false]);
-        assert!(!miner.answers(1, 699), "after the timeout");
+        assert!(!miner.answers(1, 699), "the answer takes longer than the timeout");
     }
 
     #[test]
@@ -524,6 +524,6 @@ mod tests {
         let acts: Vec<(usize, TraderAction)> =
             acts.enumerate().filter_map(|(height, act)| Some((height, act?))).collect();
         assert_eq!(acts, [(5, TraderAction::Buy(2_000_000_000)), (8, TraderAction::Sell(8))]);
-        assert_eq!(whale.committed(8, 0), None, "nothing to sell");
+        assert_eq!(whale.committed(8, 0), None, "the trader has no alpha to sell");
     }
 }

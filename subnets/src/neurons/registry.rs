@@ -1,11 +1,12 @@
-//! Holds the code of a task for the simulator and for real processes. A *judge* is the [`Validator`] that asks and
-//! scores, and a *method* is a named [`Miner`] that answers.
+//! A registry of the implementations of a task, used by both the simulator and real processes. A *judge* is a
+//! [`Validator`] implementation: it creates challenges and scores answers. A *method* is a named [`Miner`]
+//! implementation.
 //!
 //! Rules:
 //! 1. A [`TaskRegistry`] belongs to one [`Task`]. Every validator gets its own copy of the judge, and every miner gets
 //!    its own copy of its method. A copy keeps its own state between questions.
-//! 2. Challenges and answers travel as the JSON that real processes exchange, so that simulated tests also exercise the
-//!    encoding. An answer that cannot be read counts as missing.
+//! 2. Challenges and answers are always passed as JSON, even in the simulator, so that simulated tests also exercise
+//!    the encoding. An answer that cannot be read counts as missing.
 //! 3. Judges and methods must be `Clone`, because a checkpoint of the simulator copies them. If they make random
 //!    choices, they must keep their own seeded generator.
 //! 4. The name of a subnet determines which built-in task it runs ([`AnyTask::of_subnet`]).
@@ -156,7 +157,7 @@ impl<T: Task + 'static> TaskRegistry<T> {
         )
     }
 
-    /// Adds a method for miners. The first one is the default.
+    /// Adds a method for miners. The first method added is the default.
     pub fn method<M: Miner<T> + Clone + Send + 'static>(mut self, name: &str, miner: M) -> TaskRegistry<T> {
         if self.0.methods.is_empty() {
             name.clone_into(&mut self.0.default_method);
@@ -194,7 +195,7 @@ impl AnyTask {
         self.judges.get(validator).unwrap_or(&self.judge).clone()
     }
 
-    /// A new miner that uses the method with this name. An empty name stands for the default method.
+    /// A new miner that uses the method with this name. An empty name selects the default method.
     pub fn miner(&self, method: &str) -> Option<Box<dyn AnyMiner>> {
         self.methods.get(if method.is_empty() { self.default_method() } else { method }).cloned()
     }

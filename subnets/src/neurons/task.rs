@@ -6,8 +6,8 @@
 //! 3. A [`Validator`] asks and scores: `forward` creates the challenge of a round, and `score` gives each answer a
 //!    [`Verdict`]. [`crate::neurons::validator`] turns verdicts into weights, in the same way for every task.
 //!
-//! The same traits are used in a single-process simulation and in real processes that communicate over HTTP. Only a
-//! simulation requires deterministic implementations.
+//! The same traits are used in a single-process simulation and in real processes that communicate over HTTP.
+//! Implementations must be deterministic only if they are used in a simulation.
 //!
 //! This example is a whole subnet whose task is to find square roots:
 //!
@@ -55,7 +55,7 @@ use std::fmt;
 pub struct Score(pub u16);
 
 impl Score {
-    /// The lowest score: no answer or a wrong one.
+    /// The lowest score, given for a missing or wrong answer.
     pub const ZERO: Score = Score(0);
     /// The highest score.
     pub const MAX: Score = Score(u16::MAX);
@@ -92,9 +92,9 @@ impl Verdict {
 
 /// The challenges and answers of a subnet.
 ///
-/// The text form is one JSON value, so that miners can be written in any language. The JSON comes from untrusted peers,
-/// so the `read_*` functions must limit the size of their input and must never panic. A value that is written and then
-/// read back must equal the original.
+/// Each challenge and each answer is sent as one JSON value, so that miners can be written in any language. The JSON
+/// comes from untrusted peers, so the `read_*` functions must limit the size of their input and must never panic. A
+/// value that is written and then read back must equal the original.
 pub trait Task {
     /// The question of a validator.
     type Challenge;
@@ -164,8 +164,8 @@ pub trait Miner<T: Task> {
         Vec::new()
     }
 
-    /// The answer of a miner that has placed [orders](Miner::orders). For each order, `bought` holds the answer in
-    /// JSON, or `None` if no miner sold an answer.
+    /// Answers `challenge` using the answers that were bought with [`Miner::orders`]. `bought` has one entry per order:
+    /// the purchased JSON, or `None` if the purchase failed.
     fn forward_with(&mut self, challenge: &T::Challenge, _bought: &[Option<String>]) -> T::Answer {
         self.forward(challenge)
     }
@@ -183,7 +183,7 @@ pub struct Order {
 }
 
 impl Order {
-    /// An order for a subnet that works on the task `T`.
+    /// Creates an order to `subnet`, which must run the task `T`.
     pub fn new<T: Task>(subnet: &str, challenge: &T::Challenge) -> Order {
         Order { subnet: subnet.to_owned(), task: T::NAME, challenge: T::write_challenge(challenge) }
     }
@@ -200,7 +200,8 @@ pub trait Validator<T: Task> {
     fn score(&mut self, challenge: &T::Challenge, answers: &[Option<T::Answer>]) -> Vec<Verdict>;
 }
 
-/// A small random number generator. It has implementations in many languages, so challenges can be reproduced anywhere.
+/// A small random number generator. SplitMix64 is available in many languages, so challenges can be reproduced
+/// anywhere.
 pub(super) struct SplitMix64(pub(super) u64);
 
 impl SplitMix64 {

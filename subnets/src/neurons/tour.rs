@@ -6,9 +6,9 @@
 //! 2. An answer is an order of the points. It is valid if it contains every point exactly once; the trip returns to its
 //!    first point. A *leg* connects two consecutive points. Its length is their Euclidean distance, rounded down
 //!    ([`Point::distance`]).
-//! 3. The score compares an answer with the shortest known tour. That is the shortest among the round's valid answers
-//!    and a tour that the validator finds itself. The score is `(best / length)^8` ([`Judge`]).
-//! 4. Miners differ by their [`Method`], from a simple heuristic to a local search.
+//! 3. The score compares an answer with the shortest known tour. The known tours are the round's valid answers, plus
+//!    one tour that the validator computes itself. The score is `(best / length)^8` ([`Judge`]).
+//! 4. Each miner uses a [`Method`]. The methods range from a simple heuristic to a local search.
 //!
 //! The task is a good example for three reasons: finding the shortest tour is hard, checking an answer takes
 //! microseconds, and better methods give clearly better results. Integer arithmetic makes all validators agree exactly.
@@ -116,7 +116,7 @@ impl Challenge {
 
     /// Derives a challenge with `count` points from `seed`. The count is clamped to the valid range.
     ///
-    /// Each point takes one number of splitmix64: x is its lowest 16 bits, y the next 16 bits.
+    /// Each point comes from one output of SplitMix64: `x` is the lowest 16 bits, and `y` is the next 16 bits.
     pub fn draw(seed: u64, count: usize) -> Challenge {
         let mut numbers = SplitMix64(seed);
         let mut point = || {
@@ -137,13 +137,13 @@ impl Challenge {
     /// Why `order` is not a valid tour; `None` if it visits every point exactly once.
     pub fn fault(&self, order: &[u16]) -> Option<String> {
         if order.len() != self.points.len() {
-            return Some(format!("{} stops instead of {}", order.len(), self.points.len()));
+            return Some(format!("the tour has {} points instead of {}", order.len(), self.points.len()));
         }
         let mut seen = vec![false; self.points.len()];
         for &at in order {
             match seen.get_mut(usize::from(at)) {
-                None => return Some(format!("no point {at}")),
-                Some(true) => return Some(format!("point {at} twice")),
+                None => return Some(format!("point {at} does not exist")),
+                Some(true) => return Some(format!("point {at} is visited twice")),
                 Some(unseen) => *unseen = true,
             }
         }
@@ -155,7 +155,8 @@ impl Challenge {
 ///
 /// The score is `(best / length)^8`. The tours of sensible methods differ in length by only a few percent, so the plain
 /// ratio would give miners little incentive to improve. With the eighth power, a tour that is 5 % longer than the best
-/// earns two thirds of the full score. At 10 % it earns less than half, and at 25 % a sixth.
+/// earns two thirds of the full score. A tour that is 10 % longer earns less than half, and one that is 25 % longer
+/// earns a sixth.
 ///
 /// The shortest possible tour is unknown, so `best` is the length of the shortest tour found in the round. A miner that
 /// beats all built-in methods therefore lowers the scores of the others.
@@ -215,7 +216,7 @@ const PIECE: usize = 3;
 /// | `nearest` | always go to the nearest point not yet visited | 22 % | 0.230 |
 /// | `greedy` | always add the shortest leg that still fits into a tour | 17 % | 0.311 |
 /// | `two-opt` | start with `nearest`, then reverse parts of the tour while that makes it shorter | 5 % | 0.659 |
-/// | `or-opt` | from several starts, reverse parts and move short pieces while that helps | 0 % | 1.000 |
+/// | `or-opt` | improve several initial tours by reversing parts and moving short pieces | 0 % | 1.000 |
 ///
 /// The ranking holds on average, not for every single challenge. All methods are deterministic: if two choices are
 /// equally good, a method takes the point with the lower index. Tests check the numbers above.
@@ -383,7 +384,7 @@ fn or_opt(distances: &Distances, mut tour: Vec<usize>) -> Vec<usize> {
 }
 
 /// Replaces two legs a→b and c→d by a→c and b→d wherever that shortens the tour, and reverses the points from b to c.
-/// If two legs cross, this replacement is always shorter. Returns whether the tour changed.
+/// If the two legs cross, the replacement always shortens the tour. Returns whether the tour changed.
 fn two_opt_pass(distances: &Distances, tour: &mut [usize]) -> bool {
     let mut changed = false;
     let count = tour.len();
@@ -400,7 +401,8 @@ fn two_opt_pass(distances: &Distances, tour: &mut [usize]) -> bool {
     changed
 }
 
-/// Moves every piece of up to [`PIECE`] points to its best place. Returns whether the tour changed.
+/// Moves each *piece* (up to [`PIECE`] consecutive points) to its best position in the tour. Returns whether the tour
+/// changed.
 fn or_opt_pass(distances: &Distances, tour: &mut Vec<usize>) -> bool {
     let mut changed = false;
     for length in 1..=PIECE.min(tour.len().saturating_sub(2)) {

@@ -1,17 +1,17 @@
 //! A validator: when it asks miners, how their scores become weights, and when it sets them.
 //!
 //! Rules:
-//! 1. In a round, a validator sends the same challenge to every miner with an address. There are five rounds per tempo,
-//!    or more if rounds would otherwise be over [`LONGEST_PAUSE`] blocks apart. A round starts only after the previous
-//!    round has ended.
+//! 1. In a round, a validator sends the same challenge to every miner with an address. There are five rounds per tempo.
+//!    A long tempo has more, because rounds are scheduled at most [`LONGEST_PAUSE`] blocks apart. A round starts only
+//!    after the previous round has ended.
 //! 2. A validator without a permit does nothing, because miners would reject its requests and the chain would reject
 //!    its weights.
 //! 3. Each miner's scores are combined into a moving average ([`Ratings`]). A missing verdict counts as 0.
 //! 4. Weights matter only when an epoch runs, so they are set once per epoch. This happens in the last quarter of the
 //!    tempo, but no more than [`LONGEST_LEAD`] blocks before the epoch. A validator's very first weights are set as
-//!    soon as it has scores. If weights are rejected, the validator waits as long as between two rounds and then tries
-//!    again. At most one transaction with weights is pending at any time.
-//! 5. A development chain can return to an earlier height. The validator then resets its schedule, but keeps its
+//!    soon as it has scores. If the chain rejects the weights, the validator tries again after the usual pause between
+//!    rounds. At most one transaction with weights is pending at any time.
+//! 5. A development chain can be reverted to an earlier height. The validator then resets its schedule, but keeps its
 //!    ratings of the miners.
 //!
 //! A validator's [`Policy`] can change these rules.
@@ -100,7 +100,7 @@ impl ValidatorView {
     }
 }
 
-/// The events of a validator.
+/// An event that a validator reacts to.
 #[derive(Clone, Debug)]
 pub enum ValidatorEvent<T: Task> {
     /// A block was committed.
@@ -120,7 +120,7 @@ pub enum ValidatorEvent<T: Task> {
     },
 }
 
-/// The actions of a validator.
+/// An action that a validator asks its caller to perform.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ValidatorAction<C> {
     /// Send this challenge to all these miners, then report [`ValidatorEvent::Answered`].
@@ -148,7 +148,7 @@ pub struct ValidatorRole<T: Task, V> {
     next_round_at: u64,
     /// The challenge of the open round, and the miners that got it.
     open: Option<(T::Challenge, Vec<Neuron>)>,
-    /// Whether there are verdicts that the last weights do not include.
+    /// Whether new verdicts have arrived since the validator last set weights.
     unreported: bool,
     weights_pending: bool,
     weights_set_at: Option<u64>,
@@ -309,8 +309,8 @@ const MEMORY: u64 = 8;
 /// little.
 ///
 /// In a *paid* round, the validator asks as a paying customer. Paid rounds also have a separate average, which caps the
-/// miner's score. A miner that gives customers worse answers therefore gets a lower overall score, even if only a few
-/// rounds are paid.
+/// miner's score. So if a miner gives worse answers to customers, its overall score drops, even if only a few rounds
+/// are paid.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Rating {
     /// The block in which the miner registered.
@@ -342,8 +342,8 @@ impl Rating {
 
     /// The average score.
     pub fn score(&self) -> Score {
-        // A low average of a few paid rounds can be bad luck, so the cap has a margin that shrinks as the number of
-        // paid rounds grows.
+        // The score is capped at `paid_average + margin`. With few paid rounds, a low average can be bad luck. So the
+        // margin starts large and shrinks as more rounds are paid.
         let margin = self.average / self.paid_rounds.clamp(1, MEMORY);
         Score(u16::try_from(self.average.min(self.paid_average + margin) >> 16).unwrap_or(u16::MAX))
     }
@@ -397,8 +397,8 @@ impl Ratings {
 }
 
 impl Policy {
-    /// The weights to set. A miner that was asked and scored nothing has the weight 0. If all weights would be 0, the
-    /// list is empty.
+    /// The weights to set. A miner whose score is 0 is listed with the weight 0. If all weights would be 0, the list is
+    /// empty.
     pub(super) fn weights(&self, view: &ValidatorView, ratings: &Ratings) -> Weights {
         let scores = |score: fn(&Rating) -> Score| {
             ratings.iter().map(|(uid, rating)| (uid, score(rating).0)).collect()
@@ -431,7 +431,8 @@ fn copied(view: &ValidatorView) -> Weights {
     sums.into_iter().map(|(uid, sum)| (uid, to_weight(scaled(sum)))).collect()
 }
 
-/// Gives the highest weight to the hotkeys for which `deserves` holds, and 0 to all other neurons with an address.
+/// Gives the highest weight to each neuron for which `deserves` returns true. All other neurons with an address get the
+/// weight 0.
 fn everything_to(view: &ValidatorView, deserves: impl Fn(&Hotkey) -> bool) -> Weights {
     let others = view.neurons.iter().filter(|neuron| Some(neuron.uid) != view.permitted);
     others

@@ -5,12 +5,12 @@
 //! 2. Everything else is evaluated as `exp((p / q) * ln(a / b))` in wide fixed point, with an error bound. The bound
 //!    gives an interval that contains the true result. If this interval contains no integer, all its values have the
 //!    same floor, which is the answer. Only about one input in 2^90 fails this test.
-//! 3. If the result *is* an integer, the interval contains an integer however high the precision is. Such a result is
-//!    recognized with integer arithmetic ([`Power::is_exactly`]). In the remaining cases a second evaluation uses 1,120
-//!    fraction bits.
+//! 3. If the result *is* an integer, the interval contains that integer at any precision. Such a result is recognized
+//!    with integer arithmetic ([`Power::is_exactly`]). In the remaining cases a second evaluation uses 1,120 fraction
+//!    bits.
 //!
-//! The exponent is at most 99, because it is at most the ratio of a pool's two weights, which lie between 0.01 and
-//! 0.99. Larger exponents would need a wider error bound. Results are capped at 2^64 - 1 (section 6).
+//! The exponent is at most the ratio of a pool's two weights. Each weight lies between 0.01 and 0.99, so the exponent
+//! is at most 99. Larger exponents would need a wider error bound. Results are capped at 2^64 - 1 (section 6).
 
 use ruint::Uint;
 use ruint::aliases::U256;
@@ -135,9 +135,9 @@ fn multiply<const BITS: usize, const LIMBS: usize>(
 ///
 /// At 1,120 fraction bits, the logarithm sums fewer than 2^8 terms, each with an error of at most 4 units, and adds
 /// `ln 2` at most 128 times. So its error is less than 2^18. After the multiplication by an exponent of at most 99, the
-/// error is less than 2^25, and the exponential does not increase it. The exponential's own series has an error below
-/// 2^9. Each of at most 14 squarings doubles that error and adds one, which gives less than 2^24. The bound of 2^32
-/// thus leaves a wide margin.
+/// error is less than 2^25, and the exponential does not amplify this error. The exponential's own series has an error
+/// below 2^9. Each of at most 14 squarings doubles that error and adds one, which gives less than 2^24. The bound of
+/// 2^32 thus leaves a wide margin.
 fn error_bound<const BITS: usize, const LIMBS: usize>() -> Uint<BITS, LIMBS> {
     Uint::ONE << 32
 }
@@ -302,7 +302,11 @@ mod tests {
     #[test]
     fn only_the_result_itself_is_exact() {
         let power = Power::reduced(27, 8, 2, 3);
-        assert_eq!(power.evaluate::<448, 7>(), Err(SCALE / 4 * 9), "no width proves an exact result");
+        assert_eq!(
+            power.evaluate::<448, 7>(),
+            Err(SCALE / 4 * 9),
+            "the error bound cannot prove an integer result"
+        );
         assert_eq!(power.evaluate::<2304, 36>(), Err(SCALE / 4 * 9));
         assert!(power.is_exactly(SCALE / 4 * 9));
         assert!(!power.is_exactly(SCALE / 4 * 9 - 1));

@@ -1,11 +1,12 @@
 //! Trades with a pool (pools.md sections 5 and 7).
 //!
 //! Rules, in the order in which they are checked:
-//! 1. The fee is taken from the input. The remaining input may be at most 1,000 times the reserve that it goes into.
-//! 2. The reserve that pays out must hold at least 0.001 alpha or TAO.
+//! 1. The fee is taken from the input. The remaining input may be at most 1,000 times the pool's reserve of the input
+//!    token.
+//! 2. The reserve of the output token must hold at least 0.001 alpha or TAO.
 //! 3. The price must be better than the limit: below it for a buy, above it for a sale.
-//! 4. If the whole input would move the price beyond the limit, the pool takes only as much input as moves the price to
-//!    the limit.
+//! 4. If the whole input would move the price beyond the limit, the trade is filled only partly and stops at the limit
+//!    price.
 //! 5. The payout must be above zero and must not exceed the reserve.
 
 use std::fmt;
@@ -20,7 +21,7 @@ pub const DEFAULT_BUY_LIMIT: u64 = 1_000_000_000_000_000;
 /// The default limit of a sale: 10^-6 TAO per alpha, in RAO per alpha. At this price and below, alpha cannot be sold.
 pub const DEFAULT_SELL_LIMIT: u64 = 1_000;
 
-/// The largest input, as a multiple of the reserve that it goes into.
+/// The largest input, as a multiple of the pool's reserve of the input token.
 pub const MAX_INPUT_RATIO: u64 = 1_000;
 
 /// The minimum size of the output reserve, in base units. If the reserve holds less, a trade is rejected.
@@ -48,8 +49,8 @@ impl Side {
     }
 }
 
-/// The amounts of a trade. If the trade stops at its price limit, the trader keeps the part of the input that is
-/// neither `paid_in` nor `fee`.
+/// The amounts of a trade. If the trade stops at its price limit, the trader pays only `paid_in + fee` and keeps the
+/// rest of the input.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Trade<In = u64, Out = u64> {
     /// What went into the reserve, without the fee.
@@ -69,7 +70,7 @@ pub type Sell = Trade<Alpha, Tao>;
 /// Why a pool rejects a trade. The variants are named after subtensor's errors.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PoolError {
-    /// The input exceeds 1,000 times the reserve that it would go into.
+    /// The input exceeds 1,000 times the pool's reserve of the input token.
     SwapInputTooLarge,
     /// The reserve is too small to pay out.
     ReservesTooLow,
@@ -92,8 +93,8 @@ impl fmt::Display for PoolError {
 
 impl std::error::Error for PoolError {}
 
-/// The fee on `amount`; `rate` is in 65,535ths. As in subtensor, the rate is floored to 2^-64 first. If the exact fee
-/// is a whole number, the result can therefore be one unit too low.
+/// The fee on `amount`; `rate` is in 65,535ths. As in subtensor, the rate is floored to 2^-64 first. The product can
+/// then fall just below a whole number, which makes the fee one unit too low.
 pub fn swap_fee(amount: u64, rate: u16) -> u64 {
     U64F64::from_int(amount).mul(U64F64::from_ratio(rate, FEE_SCALE)).to_u64()
 }
@@ -131,7 +132,8 @@ impl Pool {
     /// to 5).
     ///
     /// The function simulates the largest allowed buy, 1,000 times the reserve, and returns how much of that input is
-    /// used. A stable pool has a fixed price, so it takes any amount or nothing.
+    /// used. A stable pool has a fixed price, so the result is `Tao::MAX` if that price is within the limit, and zero
+    /// otherwise.
     pub fn max_buy(&self, limit: u64, fee_rate: u16) -> Result<Tao, PoolError> {
         if self.mechanism == Mechanism::Stable {
             return Ok(if limit >= RAO_PER_TAO { Tao::MAX } else { Tao::ZERO });

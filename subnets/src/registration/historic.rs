@@ -52,8 +52,8 @@ impl IntervalRule {
         next
     }
 
-    /// `alpha * value + (1 - alpha) * value * (registrations + target) / (2 *
-    /// target)`, clamped to `bounds`. If the target is 0, `value` is only clamped. All products are floored.
+    /// `alpha * value + (1 - alpha) * value * (registrations + target) / (2 * target)`,
+    /// clamped to `bounds`. If the target is 0, `value` is only clamped. All products are floored.
     fn adjust(&self, value: u64, registrations: u32, bounds: &RangeInclusive<u64>) -> u64 {
         let (value, target) = (u128::from(value), u128::from(self.target));
         // No overflow: the result is at most 2^64 * 2^18 * 2^18.
@@ -122,7 +122,11 @@ mod tests {
             ((60_000, 0), Prices { burn: 10_000, ..start }),
         ];
         for ((burns, works), expected) in table {
-            assert_eq!(rule().adjusted(start, burns, works), expected, "{burns} burns, {works} works");
+            assert_eq!(
+                rule().adjusted(start, burns, works),
+                expected,
+                "{burns} burns, {works} proofs of work"
+            );
         }
     }
 
@@ -134,7 +138,7 @@ mod tests {
         let all = IntervalRule { alpha: u64::MAX, ..rule() };
         assert_eq!(all.adjusted(start, 4, 0).burn, 1_000);
         let none = IntervalRule { target: 0, ..rule() };
-        assert_eq!(none.adjusted(start, 4, 0).burn, 1_000, "no target moves nothing");
+        assert_eq!(none.adjusted(start, 4, 0).burn, 1_000, "with a target of 0, the price does not change");
     }
 
     #[test]
@@ -149,7 +153,7 @@ mod tests {
     #[test]
     fn a_solver_finds_the_first_nonce_of_its_range() {
         let work = Work::new(&[1; 32], &[2; 32]);
-        let (nonce, seal) = work.solve(64, 0..10_000).expect("one in 64 is found");
+        let (nonce, seal) = work.solve(64, 0..10_000).expect("about one nonce in 64 meets the difficulty");
         assert!(meets(&seal, 64) && work.seal(nonce) == seal);
         assert_eq!(work.solve(64, 0..nonce), None);
         assert_eq!(work.solve(64, nonce..nonce + 1), Some((nonce, seal)));

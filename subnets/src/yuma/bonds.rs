@@ -13,22 +13,22 @@ use super::matrix::{
 use super::{Params, Row, Rows, Step, Trace};
 use crate::fixed::{I32F32, I64F64};
 
-/// Computes the new bonds and what they earn, for one range of columns after the other.
+/// Computes the new bonds and the dividends, one range of columns at a time.
 pub(super) struct Bonds<'a> {
     params: &'a Params,
     validators: &'a Validators<'a>,
-    /// C
+    /// The consensus weight of each miner (the vector C of yuma.md).
     consensus: &'a [I32F32],
-    /// I
+    /// The incentive of each miner (the vector I of yuma.md).
     incentive: &'a [I32F32],
-    /// The rate of the moving average: 1 minus the part that is kept (7.1).
+    /// The rate of the moving average: 1 minus the fraction of the old bond that is kept (7.1).
     rate: I32F32,
     /// The sigmoid that gives each bond its own rate, if liquid alpha applies.
     liquid: Option<LiquidAlpha>,
     /// By validator: the bonds to store. A bond that is too small for a u16 is stored as an explicit 0.
     stored: Vec<Row>,
-    /// By validator: the value of its bonds. This is the sum, over all miners, of the validator's share of the miner's
-    /// bonds times the miner's incentive.
+    /// By validator: the value of its bonds. This is the sum of `share * incentive` over all miners, where `share` is
+    /// the validator's fraction of all bonds to that miner.
     values: Vec<I32F32>,
 }
 
@@ -47,7 +47,7 @@ impl<'a> Bonds<'a> {
         Self { params, validators, consensus, incentive, rate, liquid, stored, values }
     }
 
-    /// Applies the subnet's formula to a `range` of columns, given its weights V and its `old` bonds.
+    /// Computes the new bonds for a `range` of columns, from the `weights` and the `old` bonds in these columns.
     pub(super) fn add(
         &mut self,
         weights: &mut Rows,
@@ -63,7 +63,7 @@ impl<'a> Bonds<'a> {
         }
     }
 
-    /// The rows to store, and D, each validator's share of the dividends.
+    /// Returns the bonds to store and each validator's share of the dividends.
     pub(super) fn finish(self, trace: &mut dyn Trace) -> (Vec<Row>, Vec<I32F32>) {
         let mut dividends = self.values;
         if self.params.yuma3 {
@@ -74,8 +74,8 @@ impl<'a> Bonds<'a> {
         (self.stored, dividends)
     }
 
-    /// Relative bonds (7.2): per miner, bonds are shares among validators, weighted by stake. For storage, a miner's
-    /// bonds are scaled so that the largest is 1.
+    /// Relative bonds (7.2). The bonds to a miner sum to 1, and each bond follows the validator's `weight * stake`. For
+    /// storage, the bonds to a miner are scaled so that the largest is 1.
     fn relative(
         &mut self,
         bonds: &mut Rows,
@@ -143,7 +143,7 @@ impl<'a> Bonds<'a> {
 }
 
 /// Turns `new` into `rate * new + (1 - rate) * old`. The resulting rows are sorted by UID and have no zeros. `load`
-/// overwrites the values of a row with the proportions of its old bonds.
+/// must overwrite the values of a row with the old bonds, converted to proportions.
 fn average(new: &mut Rows, old: &[Entries<'_>], rate: I32F32, load: impl Fn(&mut SparseRow, Entries<'_>)) {
     let (keep, mut values) = (I32F32::ONE.sub(rate), Vec::new());
     for (row, &stored) in new.0.iter_mut().zip(old) {

@@ -1,11 +1,11 @@
-//! The consensus on weights, and what follows from it (yuma.md section 6, steps E6 to E9).
+//! The consensus weight of each miner, the clipping of weights, and the ranks (yuma.md section 6, steps E6 to E9).
 
 use super::Rows;
 use super::matrix::{Entries, SparseRow, normalize, product, sum};
 use crate::fixed::I32F32;
 
-/// Turns the weights W into V, the weights from which bonds are made (E9). With a penalty of 0, V equals W. With a
-/// penalty of 1, V is W clipped at the consensus.
+/// Turns the normalized weights W into the weights V, which are the input for the bonds (E9). With a penalty of 0, V
+/// equals W. With a penalty of 1, V is W clipped at the consensus.
 pub(super) fn penalize(weights: &mut Rows, consensus: &[I32F32], penalty: I32F32) {
     match penalty {
         I32F32::ZERO => {}
@@ -14,8 +14,8 @@ pub(super) fn penalize(weights: &mut Rows, consensus: &[I32F32], penalty: I32F32
     }
 }
 
-/// Reduces every weight of a row to at most the consensus, which turns W into W̄ (E7). Where the consensus is 0, a
-/// positive weight is dropped from the row, but a weight that was already 0 is kept.
+/// Caps every weight of a row at the consensus (E7). Where the consensus is 0, a positive weight is dropped from the
+/// row, but a weight that was already 0 is kept.
 fn clip(row: &mut SparseRow, consensus: &[I32F32]) {
     const DROPPED: I32F32 = I32F32::MIN;
     row.update(consensus, |weight, &consensus| {
@@ -34,7 +34,7 @@ fn interpolate(row: &mut SparseRow, consensus: &[I32F32], penalty: I32F32) {
     row.retain(|weight| weight > I32F32::ZERO);
 }
 
-/// R: for each neuron, the clipped weights times the stake behind them (E8).
+/// The rank of each neuron: the sum of `stake * clipped_weight` over all validators (E8).
 pub(super) fn ranks(weights: &Rows, consensus: &[I32F32], stakes: &[I32F32]) -> Vec<I32F32> {
     let mut ranks = vec![I32F32::ZERO; consensus.len()];
     for (row, &stake) in weights.0.iter().zip(stakes) {
@@ -45,21 +45,24 @@ pub(super) fn ranks(weights: &Rows, consensus: &[I32F32], stakes: &[I32F32]) -> 
     ranks
 }
 
-/// C: the median of each of the `columns` columns of `weights` (E6), weighted by the `active_stake` of the rows. A
-/// missing entry is a score of 0. `kappa` is the share of stake that must support a weight.
+/// The consensus: the median of each column of `weights`, weighted by the `active_stake` of the rows (E6). `columns` is
+/// the number of columns. The entries of a column are called scores, and a missing entry is a score of 0. `kappa` is
+/// the share of stake that must support a weight.
 ///
-/// Among the scores sorted ascending, the median is the smallest one whose cumulative stake (all stake on scores up to
-/// it) is **strictly greater** than `total - kappa`. If there is none, it is the largest score; without stake, 0.
+/// The specification sorts the scores in ascending order and adds up their stakes. The median is the first score at
+/// which the running sum is **strictly greater** than `total - kappa`. If that never happens, the median is the largest
+/// score. If there is no stake, the median is 0.
 ///
-/// The code finds the same score by searching from the top: it is the largest score for which the stake on this score
-/// and on all larger scores is at least `kappa`. A histogram of the stake shows which bin contains the median, and only
-/// the scores in that bin are sorted.
+/// The code finds the same score from the other end. It adds up the stakes from the largest score downward, and stops
+/// when the sum reaches `kappa`. A histogram of the stake shows which bin contains the median, and only the scores in
+/// that bin are sorted.
 pub fn consensus(weights: &Rows, active_stake: &[I32F32], columns: usize, kappa: I32F32) -> Vec<I32F32> {
     let voters: Vec<usize> = (0..active_stake.len()).filter(|&i| active_stake[i] > I32F32::ZERO).collect();
     let mut stakes: Vec<I32F32> = voters.iter().map(|&i| active_stake[i]).collect();
     normalize(&mut stakes);
-    // Each stake is shifted left, and the freed low bits count voters. So a voter whose stake was rounded to 0 still
-    // counts in two edge cases: if kappa is 0, one voter is needed, and if kappa exceeds the total, all are needed.
+    // Each stake is shifted left, and the freed low bits count voters. A voter thus adds to the sum even if its stake
+    // was rounded to 0. This matters in two edge cases. If kappa is 0, the median needs one voter. If kappa exceeds the
+    // total stake, the median needs all voters.
     let counted = |stake: I32F32, voters: usize| ((stake.to_bits() as u64) << COUNT_BITS) + voters as u64;
     let total = counted(sum(&stakes), voters.len());
     let needed = counted(kappa.clamp(I32F32::ZERO, I32F32::from_int(2)), 0).min(total).max(1);
@@ -101,7 +104,7 @@ impl Range {
     }
 }
 
-/// The number of low bits in a sum of stakes that count how many voters the sum includes.
+/// In a sum of stakes, this many low bits hold the number of voters.
 const COUNT_BITS: u32 = 24;
 
 /// A score with the stake behind it.
@@ -152,9 +155,9 @@ impl Histogram {
 struct MedianBin {
     low: i64,
     width: u64,
-    /// The stake that the median needs from this bin.
+    /// The stake that is still needed after all higher bins have been counted.
     needed: u64,
-    /// Where its votes are in the list that all columns share.
+    /// The positions of this bin's votes in the shared list of votes.
     places: std::ops::Range<usize>,
 }
 

@@ -1,6 +1,7 @@
-//! The exponential of liquid alpha (yuma.md section 2.5), computed for many numbers at a time.
+//! The exponential function that liquid alpha uses (yuma.md section 2.5), computed for many numbers at a time.
 //!
-//! Every step of its series is floored, so no faster formula gives the same bits.
+//! The specification defines the function as a Taylor series in which every step is floored. A faster formula would
+//! round differently, so this module evaluates the same series.
 
 use std::hint::select_unpredictable;
 
@@ -42,10 +43,10 @@ pub(super) fn replace_by_exps(numbers: &mut [I32F32]) {
     }
 }
 
-/// The most exponentials that are computed together. A position among them fits into a byte.
+/// The maximum number of exponentials in one batch. An index into a batch fits into a byte.
 pub(super) const BATCH: usize = 256;
 
-/// Aligned, so that no vector instruction reads two cache lines.
+/// A batch of numbers. It is aligned so that no vector load crosses a cache line.
 #[derive(Clone)]
 #[repr(align(64))]
 struct Batch([u64; BATCH]);
@@ -54,8 +55,8 @@ struct Batch([u64; BATCH]);
 /// the loop adds the next term to all the sums.
 ///
 /// Term `i` is `floor(floor(previous_term * a) / i)`. This step has three implementations with the same result, but the
-/// faster two work only for small values. The largest `a` has the largest terms, so its term selects the
-/// implementation. The loop stops when that term is 0.
+/// faster two work only for small values. Each pass chooses the implementation by the largest term, which belongs to
+/// the largest `a`. The loop stops when the largest term is 0.
 fn series(numbers: &[I32F32], sums: &mut Batch) {
     let mut magnitudes = Batch([0; BATCH]);
     zip(&mut magnitudes.0, numbers, |a, x| *a = x.to_bits().clamp(-LIMIT, LIMIT).unsigned_abs());
@@ -94,13 +95,14 @@ fn times(term: u64, a: u64) -> u64 {
     ((u128::from(term) * u128::from(a)) >> 32) as u64
 }
 
-/// Equals [`times`] if `term` and the result are below 2^47. Vector instructions multiply only 64 bits.
+/// Equals [`times`] if `term` and the result are below 2^47. It avoids the 128-bit product, which vector instructions
+/// cannot compute.
 #[inline]
 fn times_in_halves(term: u64, a: u64) -> u64 {
     term.wrapping_mul(low(a >> 16)).wrapping_add(term.wrapping_mul(a & 0xffff) >> 16) >> 16
 }
 
-/// The low 32 bits. Vector instructions multiply those faster.
+/// The low 32 bits. Vector instructions multiply 32-bit numbers faster than 64-bit numbers.
 #[inline]
 fn low(x: u64) -> u64 {
     u64::from(x as u32)
@@ -124,14 +126,15 @@ impl SmallDivisor {
         Self { inverse: (1u64 << shift).div_ceil(i) as u32, shift, quotient, multiple: quotient * i as u32 }
     }
 
-    /// Equals `n / i` for `n < 2^31`: the error of the inverse adds less than `1 / i`.
+    /// Equals `n / i` for `n < 2^31`. Rounding up `inverse` raises the exact quotient by less than `1 / i`, which is
+    /// too little to change the floor.
     #[inline]
     fn of_31_bits(self, n: u64) -> u64 {
         (low(n) * u64::from(self.inverse)).wrapping_shr(self.shift)
     }
 
-    /// Equals `n / i` for `n < 2^47`: every full 2^26 in `n` adds `quotient` to the result, and what is then left of
-    /// `n` fits into 31 bits.
+    /// Equals `n / i` for `n < 2^47`. With `high = n / 2^26`, the result is `high * quotient + rest / i`, where
+    /// `rest = n - high * multiple` fits into 31 bits.
     #[inline]
     fn of_47_bits(self, n: u64) -> u64 {
         let high = low(n >> 26);

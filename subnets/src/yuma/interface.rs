@@ -1,4 +1,4 @@
-//! What an epoch reads, what it returns, and the intermediate results that it can show (yuma.md sections 3 to 8).
+//! The inputs, outputs and intermediate results of an epoch (yuma.md sections 3 to 8).
 
 use super::Rows;
 use crate::fixed::{I32F32, I64F64};
@@ -30,8 +30,8 @@ pub struct Params {
     pub alpha_low: u16,
     /// The highest liquid rate, in 65,535ths.
     pub alpha_high: u16,
-    /// The steepness of the sigmoid that determines the liquid rate, in hundredths. The sigmoid's input is the distance
-    /// of a weight from the consensus or from its bond.
+    /// The steepness of the sigmoid that determines the liquid rate, in hundredths. The sigmoid's input is
+    /// `weight - consensus` for a growing bond, and `bond - weight` for a shrinking bond.
     pub alpha_sigmoid_steepness: i16,
     /// Whether weights are committed first and revealed later.
     pub commit_reveal: bool,
@@ -106,7 +106,7 @@ pub struct Neuron {
 pub struct Ballot {
     /// The block in which the weights were last set or, with commit-reveal, committed.
     pub last_update: u64,
-    /// The block of the oldest open commit ([`super::submission::oldest_open_commit`]).
+    /// The block of the oldest commit that is neither revealed nor expired ([`super::submission::oldest_open_commit`]).
     pub oldest_commit: Option<u64>,
     /// The weights.
     pub weights: Row,
@@ -132,7 +132,7 @@ pub struct Output {
     pub incentive: Vec<u16>,
     /// The share of the validators' payment.
     pub dividends: Vec<u16>,
-    /// How much of a validator's weights the consensus supports.
+    /// The sum of a validator's weights after they are clipped to the consensus.
     pub validator_trust: Vec<u16>,
     /// Whether the neuron has a validator permit from now on.
     pub validator_permit: Vec<bool>,
@@ -172,8 +172,8 @@ steps! {
     Stake = "stake",
     /// Vector S: active stake, normalized (E4).
     ActiveStake = "active_stake",
-    /// Rows: the stored weights as integers, after masking (E5.3). Masking removes self-weights, weights set by neurons
-    /// without a permit, and weights that were set before their target registered.
+    /// Rows: the stored weights as integers, after masking (E5.3). Masking removes self-weights and the weights of
+    /// neurons without a permit. It also removes weights that are older than their target's registration.
     WeightsMasked = "weights_masked",
     /// Rows W: the masked weights, normalized (E5.5).
     WeightsNorm = "weights_norm",
@@ -237,7 +237,7 @@ pub trait Trace {
     /// A sparse matrix with one row per UID.
     fn rows(&mut self, _step: Step, _rows: &Rows) {}
 
-    /// The stake weight of each UID in alpha, after the threshold (section 4).
+    /// The stake weight of each UID in alpha, after `stake_threshold` is applied (section 4).
     fn stake_totals(&mut self, _totals: &[I64F64]) {}
 }
 

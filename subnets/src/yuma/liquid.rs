@@ -1,4 +1,5 @@
-//! Liquid alpha: how fast a bond follows a weight, per pair of validator and miner (yuma.md section 7.4).
+//! Liquid alpha gives each validator-miner pair its own rate at which the bond moves toward the weight (yuma.md section
+//! 7.4).
 //!
 //! The rate is a sigmoid between `alpha_low` and `alpha_high`. A growing bond has a high rate if the validator's weight
 //! is far above the consensus. A falling bond has a high rate if the weight is far below the bond.
@@ -19,7 +20,7 @@ pub struct LiquidAlpha {
     range: I32F32,
     /// The factor of the distance in the exponent: `-alpha_sigmoid_steepness / 100`.
     slope: I32F32,
-    /// The rate at the distance 0, which is very common.
+    /// The precomputed rate for a distance of 0. That distance is very common.
     at_zero: I32F32,
 }
 
@@ -50,14 +51,14 @@ impl LiquidAlpha {
         self.low.add(I32F32::ONE.saturating_div(I32F32::ONE.add(exponential)).mul(self.range))
     }
 
-    /// Replaces every distance by its [`LiquidAlpha::rate`]. A distance of 0 costs no exponential.
+    /// Replaces every distance by its [`LiquidAlpha::rate`]. A distance of 0 gets the precomputed rate.
     fn replace_by_rates(&self, distances: &mut [I32F32]) {
         for distances in distances.chunks_mut(BATCH) {
             if all(distances, |&distance| distance != I32F32::ZERO) {
                 self.compute_rates(distances);
                 continue;
             }
-            // Lists the distances that are not 0, without a branch. The `%` avoids checks of indices.
+            // Lists the distances that are not 0, without a branch. The `%` lets the compiler omit bounds checks.
             let (mut values, mut positions, mut count) = ([I32F32::ZERO; BATCH], [0; BATCH], 0);
             for (position, &distance) in distances.iter().enumerate() {
                 (values[count % BATCH], positions[count % BATCH]) = (distance, position as u8);
@@ -83,9 +84,9 @@ impl LiquidAlpha {
         map(values, move |sigmoid| plus(low, product(sigmoid, range)));
     }
 
-    /// Turns the weights V in `bonds` into the new bonds E. Each weight is averaged with its `old` bond at the rate of
-    /// that pair, and the result is capped at 1. Zeros and bonds without a weight are dropped. Returns the rates if
-    /// `is_traced`.
+    /// On entry, `bonds` holds the weights. On return, it holds the new bonds. Each weight is averaged with its `old`
+    /// bond at the rate of that pair, and the result is capped at 1. A bond is dropped if it is 0 or if its pair has no
+    /// weight. Returns the rates if `is_traced`.
     pub(super) fn average(
         &self,
         bonds: &mut Rows,
@@ -99,8 +100,8 @@ impl LiquidAlpha {
             if !row.is_dense() {
                 seen.splice(.., ascending(row.entries()).map(|(_, weight)| weight));
             }
-            // The row holds its weights first, then the consensus of its columns, then its old bonds. `rates` holds
-            // the consensus, then the distances, then the rates.
+            // Two buffers are reused. `row` holds first the weights, then the consensus, then the old bonds. `rates`
+            // holds first the consensus, then the distances, then the rates.
             row.take_values(&mut weights);
             row.update(consensus, |_, &consensus| consensus);
             row.take_values(&mut rates);
@@ -133,8 +134,8 @@ fn exponent(slope: I32F32, distance: I32F32) -> I32F32 {
     )
 }
 
-/// Sets a value to 0 unless its UID is greater than all earlier UIDs of the row. The specification applies this rule
-/// when it computes the rates. A sorted row does not change.
+/// Replaces the values of out-of-order entries by 0. An entry is in order if its UID is greater than all earlier UIDs
+/// of the row. The specification applies this rule when it computes the rates. A sorted row does not change.
 fn ascending<T: Default>(entries: impl Iterator<Item = (u16, T)>) -> impl Iterator<Item = (u16, T)> {
     let mut greatest = None;
     entries.map(move |(uid, value)| {
@@ -170,7 +171,7 @@ mod tests {
 
     #[test]
     fn slope_is_truncated_towards_zero_for_either_sign() {
-        // 0.01 has no exact form: -42949672.96 and 42949672.96 both lose their fraction.
+        // 0.01 * 2^32 is 42949672.96. The fraction .96 is dropped for both signs.
         assert_eq!(sigmoid(1).slope.to_bits(), -42_949_672);
         assert_eq!(sigmoid(-1).slope.to_bits(), 42_949_672);
         assert_eq!(sigmoid(0).slope, I32F32::ZERO);

@@ -4,8 +4,9 @@
 //! 1. A weight counts if the validator has a permit and the weight is newer than the registration of its target. A
 //!    validator's weight for itself counts only if the validator is the subnet's owner. Explicit zeros are kept.
 //! 2. A bond counts unless its target has registered since the last epoch. The validator does not need a permit.
-//! 3. A large subnet is computed in *parts*. A part is a range of columns that fits into the processor's cache. This is
-//!    possible because only sums combine values from different columns.
+//! 3. A large subnet is computed in *parts*. A part is a range of columns that fits into the processor's cache. Parts
+//!    can be computed one at a time, because the only operation across columns is a sum, which can be accumulated part
+//!    by part.
 
 use std::{borrow::Cow, ops::Range};
 
@@ -14,7 +15,8 @@ use super::stake::Voters;
 use super::{Ballot, Rows, Step, Subnet, Trace};
 use crate::fixed::I32F32;
 
-/// A stored row without the entries that do not count. Most rows lose no entry, and are not copied.
+/// A stored row, reduced to the entries that count. Most rows keep all their entries, and are borrowed instead of
+/// copied.
 struct MaskedRow<'a> {
     pairs: Cow<'a, [(u16, u16)]>,
     is_ascending: bool,
@@ -32,7 +34,8 @@ impl<'a> MaskedRow<'a> {
         Self { pairs, is_ascending, sum }
     }
 
-    /// The entries in the columns of `part`. An unsorted row is returned whole, because its epoch has only one part.
+    /// The entries in the columns of `part`. An unsorted row is returned whole, because an epoch with an unsorted row
+    /// is never cut into parts.
     fn entries(&self, part: &Range<usize>) -> Entries<'_> {
         let all = Entries::known(&self.pairs, self.is_ascending);
         if self.is_ascending { all.within(part) } else { all }
@@ -44,7 +47,7 @@ impl<'a> MaskedRow<'a> {
 #[derive(Default)]
 pub(super) struct Validators<'a> {
     uids: Vec<usize>,
-    /// S, the active stake of each validator.
+    /// The active stake of each validator (the vector S of yuma.md).
     pub(super) active_stake: Vec<I32F32>,
     weights: Vec<MaskedRow<'a>>,
     bonds: Vec<MaskedRow<'a>>,
@@ -102,12 +105,13 @@ impl<'a> Validators<'a> {
         let count = self.weight_counts().sum::<usize>().div_ceil(weights_per_part);
         let mut rows = self.weights.iter().chain(&self.bonds);
         let is_cut = count > 1 && rows.all(|row| row.is_ascending);
-        // Loops are fastest with a power of two.
+        // The vectorized loops are fastest if the width is a power of two.
         let width = if is_cut { 1 << (self.columns / count).max(1).ilog2() } else { self.columns.max(1) };
         (0..self.columns.max(1)).step_by(width).map(|start| start..self.columns.min(start + width)).collect()
     }
 
-    /// Loads the columns of `part` of W into `rows`. Each weight is divided by the sum of its whole row (E5.5).
+    /// Loads the normalized weights in the columns of `part` into `rows`. Each weight is divided by the sum of its
+    /// whole row (E5.5).
     pub(super) fn load_weights(&self, part: &Range<usize>, rows: &mut Rows) {
         rows.0.resize_with(self.weights.len(), SparseRow::default);
         for ((row, entries), weights) in rows.0.iter_mut().zip(cut(&self.weights, part)).zip(&self.weights) {
@@ -121,7 +125,7 @@ impl<'a> Validators<'a> {
         cut(&self.bonds, part)
     }
 
-    /// Turns one value per validator into one per neuron. The other neurons get the default value.
+    /// Expands a list with one value per validator into a list indexed by UID. All other neurons get the default value.
     pub(super) fn by_uid<T: Clone + Default>(&self, values: Vec<T>) -> Vec<T> {
         let mut by_uid = vec![T::default(); self.columns];
         self.uids.iter().zip(values).for_each(|(&uid, value)| by_uid[uid] = value);

@@ -1,8 +1,8 @@
 //! Vectors and sparse matrices of fixed-point numbers (yuma.md section 2).
 //!
-//! Each step of an epoch combines the entries of a row with one value per column. The loops for this are [`map`], [`zip`],
-//! [`zip3`] and [`fold`]. They use the processor's widest vector instructions, and compute the same integers on every
-//! processor.
+//! Each step of an epoch combines the entries of a row with one value per column. The steps use the loops [`map`],
+//! [`zip`], [`zip3`] and [`fold`]. These loops use the processor's widest vector instructions, and compute the same
+//! integers on every processor.
 
 use std::ops::Range;
 
@@ -17,9 +17,9 @@ pub fn sum(values: &[I32F32]) -> I32F32 {
     I32F32::from_bits(sum.clamp(i64::MIN.into(), i64::MAX.into()) as i64)
 }
 
-/// Divides every value by their sum; a vector with the sum 0 does not change.
+/// Divides each value by the sum of all values. If the sum is 0, the values do not change.
 ///
-/// The result sums to at most 1, usually to a few units of 2^-32 less.
+/// The results sum to at most 1. Because of rounding, their sum is usually a few multiples of 2^-32 below 1.
 pub fn normalize(values: &mut [I32F32]) {
     let sum = sum(values);
     if sum != I32F32::ZERO {
@@ -61,12 +61,13 @@ pub fn proportion_from_u16(k: u16) -> I32F32 {
 
 /// `floor(share * emission)`, clamped to `0 ..= 2^64 - 1`.
 pub(super) fn pay(share: I32F32, emission: u64) -> u64 {
-    // 63 by 64 bits: the product is exact, so this floor is the only rounding.
+    // The factors have 63 and 64 bits, so the product fits into a `u128`. Only the shift below rounds.
     let product = share.to_bits().max(0) as u128 * u128::from(emission);
     u64::try_from(product >> I32F32::FRACTION_BITS).unwrap_or(u64::MAX)
 }
 
-/// A stored u16 as a raw number, `k / 2^32`, for values that are normalized next.
+/// Uses a stored u16 as the raw bits of a number, which gives `k / 2^32`. Use this when the scale does not matter
+/// because the values are normalized afterwards.
 #[inline]
 pub(super) fn raw(k: u16) -> I32F32 {
     I32F32::from_bits(k.into())
@@ -110,7 +111,7 @@ pub(super) fn fold<A, B, T>(left: &[A], right: &[B], mut result: T, rule: impl F
     result
 }
 
-/// Whether all items pass `test`. The loop has no early exit, so that it tests many at a time.
+/// Whether all items pass `test`. The loop has no early exit, so that the compiler can vectorize it.
 pub(super) fn all<A>(items: &[A], test: impl Fn(&A) -> bool) -> bool {
     items.is_empty() || fold(items, items, true, move |all, item, _| all & test(item))
 }
@@ -136,7 +137,8 @@ impl<'a, T: Copy> Entries<'a, T> {
         Self { pairs, offset: 0, is_ascending }
     }
 
-    /// The entries of a whole ascending row whose UIDs are in `uids`. The start of the range becomes column 0.
+    /// The entries whose UIDs are in `uids`. The start of the range becomes column 0. `self` must be a whole row in
+    /// ascending order.
     pub(super) fn within(self, uids: &Range<usize>) -> Self {
         let span = self.span().unwrap_or_default();
         let gaps = span.len() - self.pairs.len();
@@ -172,7 +174,7 @@ impl<'a, T: Copy> Entries<'a, T> {
     }
 }
 
-/// Stands in place of the UID at a position of a dense row that has no entry. The value at this position is 0.
+/// The placeholder UID that marks an empty position in a dense row. The value at an empty position is 0.
 const GAP: u16 = u16::MAX;
 
 /// A row is stored densely only if the dense form takes at most this many positions per entry.
@@ -181,9 +183,9 @@ const MAX_POSITIONS_PER_ENTRY: usize = 3;
 /// A row of a sparse matrix: UIDs (columns) and their values. It keeps the order of its entries. An entry with the
 /// value 0 stays in the row until it is dropped explicitly.
 ///
-/// Most rows are ascending and nearly full. Such a row is *dense*: it has a position for every UID from its first to
-/// its last, so that a loop reads the row and the columns side by side. The `rule` closures of the methods below are
-/// applied to its gaps as well, so they must map 0 to 0.
+/// Most rows are ascending and nearly full. Such a row is stored in *dense* form, with a position for every UID between
+/// its first and its last UID. A loop can then iterate over the row and a per-column slice together, without lookups.
+/// The methods below also apply their `rule` closure to the empty positions, so the closure must map 0 to 0.
 #[derive(Clone, Debug, Default)]
 pub(super) struct SparseRow {
     uids: Vec<u16>,
@@ -329,8 +331,8 @@ impl SparseRow {
         }
     }
 
-    /// Sorts the entries, and adds an entry with the value 0 for each UID of `stored` that this row lacks. It may add
-    /// such entries for other UIDs too.
+    /// Sorts the entries, and adds an entry with the value 0 for each UID of `stored` that this row lacks. The method
+    /// may also add zero entries for other UIDs.
     pub(super) fn include(&mut self, stored: Entries<'_>) {
         let covers = |own: &Range<usize>| {
             stored.pairs.is_empty()
@@ -347,8 +349,8 @@ impl SparseRow {
         }
     }
 
-    /// Replaces each value by the value that `stored` has for the same UID, converted by `scale`. A UID that is missing
-    /// from `stored` gets the value 0.
+    /// Looks up each UID of this row in `stored`, converts the stored value with `scale`, and writes the result into
+    /// this row. A UID that is missing from `stored` gets the value 0.
     pub(super) fn look_up(&mut self, stored: Entries<'_>, scale: impl Fn(u16) -> I32F32) {
         if self.has_positions_of(stored) {
             return zip(&mut self.values, stored.pairs, move |value, pair| *value = scale(pair.1));
@@ -436,12 +438,12 @@ fn saturating_sum(a: I32F32, b: I32F32) -> I32F32 {
 /// A prepared divisor: each division costs two multiplications.
 ///
 /// For raw numbers the quotient is `floor(a * 2^32 / d)`. With `m = floor((2^64 - 1) / d)`, the product `a * m / 2^32`
-/// is below the exact quotient by at most `a / 2^32`, which is at most 1. The remainder shows whether this estimate
-/// must be raised by 1.
+/// is an estimate of the quotient. The estimate is too low by at most `a / 2^32`, which is at most 1. The remainder
+/// shows whether the estimate must be raised by 1.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Divisor {
-    /// `d`. A divisor of 0 is replaced by the smallest positive number. This is safe, because all values that it
-    /// divides are 0 too.
+    /// `d`. A divisor of 0 is replaced by the smallest positive number. The replacement changes no result, because a
+    /// divisor is 0 only when all its numerators are 0.
     plain: I32F32,
     /// `m`
     reciprocal: u64,

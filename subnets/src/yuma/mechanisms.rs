@@ -4,7 +4,7 @@
 use super::{Ballot, Output, Row, Subnet, epoch};
 use crate::fixed::U64F64;
 
-/// The maximum number of mechanisms that the storage indices allow; the limit of the network may be lower.
+/// The maximum number of mechanisms for which a [`storage_index`] fits into a `u16`. A network may set a lower limit.
 const MAX_MECHANISMS: u8 = 16;
 /// A *split* lists each mechanism's part of the emission. The parts must add up to this value.
 pub const WHOLE: u16 = u16::MAX;

@@ -198,7 +198,7 @@ pub fn epoch(subnet: &Subnet, ballots: &[Ballot], block: u64, emission: u64) -> 
 }
 
 /// Section 4, steps 2 to 5. Returns the stake weights in whole RAO, and each neuron's share of the stake.
-/// `stake_threshold` applies only to the shares.
+/// `stake_threshold` affects the shares, but not the returned stake weights.
 fn stake(subnet: &Subnet) -> (Vec<u64>, Vector) {
     let tao_weight: I64F64 = U96F32::from_ratio(subnet.params.tao_weight, u64::MAX).convert();
     let (mut raw, mut totals) = (Vec::new(), Vec::new());

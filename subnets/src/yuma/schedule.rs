@@ -5,9 +5,9 @@
 //! root, by ascending netuid. If the decision is [`EpochDecision::Run`], the chain then runs the epoch and calls
 //! [`Counters::stepped`].
 //!
-//! Subnets with low netuids are served first. So if the limit is too low, the subnets with the highest netuids never
-//! get an epoch. For `n` subnets with the tempo `T`, the limit must be at least `ceil(n / T)`. The tests below derive
-//! this.
+//! Subnets with low netuids are served first. If the limit of epochs per block is too low, the subnets with the highest
+//! netuids never get an epoch. For `n` subnets with the tempo `T`, the limit must be at least `ceil(n / T)`. The
+//! documentation of the test module derives this bound.
 
 /// After this many blocks without an epoch, an epoch is due regardless of the tempo.
 const MAX_BLOCKS_WITHOUT_STEP: u64 = 50_400;
@@ -21,7 +21,7 @@ pub struct Counters {
     pub last_epoch_block: u64,
     /// The block at which a manually triggered or deferred epoch becomes due; 0 if there is no such epoch.
     pub pending_epoch_at: u64,
-    /// Blocks since an epoch last ran and took the pending emission.
+    /// The number of blocks since the last epoch that ran. A skipped epoch does not reset this counter.
     pub blocks_since_last_step: u64,
     /// The number of epochs so far, including skipped ones. A weight commit uses this number to identify its epoch.
     pub epoch_index: u64,
@@ -36,8 +36,8 @@ pub enum EpochDecision {
     Wait,
     /// An epoch is due, but the block has reached its limit of epochs. The epoch is due again in the next block.
     Deferred,
-    /// The epoch is due but is skipped, because a hotkey occurs twice among the UIDs. The pending emission is kept for
-    /// the next epoch.
+    /// The epoch is due but is skipped, because two UIDs have the same hotkey. The pending emission is kept for the
+    /// next epoch.
     Skipped,
     /// The epoch runs and distributes the pending emission.
     Run,
@@ -121,12 +121,12 @@ impl Counters {
 mod tests {
     //! Tests the epoch counters, and derives how many epochs per block are needed to serve all subnets.
     //!
-    //! Let m be the limit. The *rank* r of a subnet is the number of subnets with lower netuids, and T_j is the tempo
-    //! of the subnet of rank j. An epoch that is due stays due until it runs. It waits in a block only if m subnets of
-    //! lower rank run in that block.
+    //! Let m be the limit of epochs per block. The *rank* r of a subnet is the number of subnets with lower netuids,
+    //! and T_j is the tempo of the subnet of rank j. An epoch that is due stays due until it runs. The epoch is
+    //! deferred in a block only if m subnets of lower rank run in that block.
     //!
     //! **Bound on the wait.** A subnet runs at most once in any T consecutive blocks, so at most ceil(w / T_j) times in
-    //! w blocks. During a wait of w blocks, m·w epochs of lower rank have run:
+    //! w blocks. While a subnet waits for w blocks, the subnets of lower rank run m·w epochs:
     //!
     //! ```text
     //! m·w <= sum over j < r of ceil(w / T_j) < w·U + r      with U = sum over j < r of 1 / T_j
@@ -137,13 +137,13 @@ mod tests {
     //!
     //! **Starvation.** Let all tempos be T. Rank 0 is never deferred, so it always runs at the same offset (block
     //! number modulo T). Suppose that all ranks below r have settled on fixed offsets, and r < m·T. Rank r is then
-    //! deferred until it reaches an offset that fewer than m lower ranks use, and it keeps that offset. By induction,
-    //! the first m·T ranks fill every block, and no higher rank runs again. `MAX_BLOCKS_WITHOUT_STEP` does not help: it
-    //! makes an epoch due, but does not give the epoch priority.
+    //! deferred until it reaches an offset with room, that is, with fewer than m subnets of lower rank. It keeps that
+    //! offset from then on. By induction, the first m·T ranks fill every block, and no higher rank runs again.
+    //! `MAX_BLOCKS_WITHOUT_STEP` does not help: it makes an epoch due, but does not give the epoch priority.
     //!
     //! **The lowest sufficient limit** for n subnets with the same tempo is therefore m = ceil(n / T). For 1,028
-    //! subnets and a tempo of 360 it is 3. With the default of 2, the first 720 subnets are served and the other 308
-    //! never run.
+    //! subnets and a tempo of 360, this gives m = 3. With the default limit of 2, the first 720 subnets are served and
+    //! the other 308 never run.
 
     use proptest::prelude::*;
 
@@ -213,7 +213,7 @@ mod tests {
         assert!(!clock().frozen(1_099, 0));
         let triggered = Counters { pending_epoch_at: 1_060, ..clock() };
         assert!(triggered.frozen(1_059, 10));
-        assert!(!triggered.frozen(1_060, 10), "it is due or was deferred");
+        assert!(!triggered.frozen(1_060, 10), "the freeze ends when the triggered epoch is due");
         assert!(!Counters { tempo: 0, ..clock() }.frozen(1_099, 10));
     }
 
@@ -329,7 +329,7 @@ mod tests {
                 assert_eq!(
                     simulation.starved(),
                     (served + 1..=subnets).collect::<Vec<u16>>(),
-                    "{subnets} {tempo} {cap}"
+                    "{subnets} subnets, tempo {tempo}, limit {cap}"
                 );
             }
         }

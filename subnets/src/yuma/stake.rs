@@ -92,7 +92,7 @@ impl Voters {
     }
 }
 
-/// The number of blocks after which a neuron that sets no weights is inactive, at least 1.
+/// The number of blocks for which a neuron stays active after it sets weights. The result is at least 1.
 pub fn activity_cutoff(params: &Params) -> u64 {
     (u64::from(params.activity_cutoff_factor) * u64::from(params.tempo) / 1_000).max(1)
 }

@@ -1,5 +1,5 @@
-//! The arithmetic and the encoding of submitted weights (yuma.md section 10). The chain checks who may set weights, and
-//! when.
+//! The arithmetic and the encoding of submitted weights (yuma.md section 10). Permissions and timing are checked by the
+//! chain, not by this module.
 //!
 //! Commits are encoded in SCALE, as on the public network: integers are little-endian, lists start with a compact
 //! length.
@@ -25,7 +25,7 @@ pub fn max_upscale(values: &[u16]) -> Vec<u16> {
     let scaled = |value: &u16| {
         let value = I32F32::from_int(*value);
         // The order of multiplication and division changes the rounding. Multiplying first would overflow for values
-        // above 32,768, so larger maxima need the division first.
+        // above 32,768, so the division comes first if the maximum is above 32,768.
         if maximum <= 32_768 {
             value.mul(whole).div(maximum_fixed)
         } else {
@@ -137,8 +137,8 @@ pub fn remove_bonds_to(rows: &mut [Row], uid: u16) {
 /// The content of a timelocked commit (section 10.4), in SCALE: `(hotkey: vec u8, uids: vec u16, values: vec u16,
 /// version_key: u64)`.
 ///
-/// An older form has no hotkey. Bytes that do not decode in the newer form are decoded in the older form. As on the
-/// public network, bytes after the last field are ignored.
+/// An older form has no hotkey. Decoding tries the newer form first, and falls back to the older form. As on the public
+/// network, bytes after the last field are ignored.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WeightsPayload {
     /// The public key of the hotkey; `None` in the older form.
@@ -231,7 +231,7 @@ mod tests {
     fn large_maxima_are_divided_before_they_are_multiplied() {
         assert_eq!(max_upscale(&[32_768, 32_767, 1]), [65_535, 65_533, 2]);
         assert_eq!(max_upscale(&[32_769, 32_768, 16_384, 1]), [65_535, 65_533, 32_767, 2]);
-        assert_eq!(max_upscale(&[2, 1]), [65_535, 32_768], "a tie goes up");
+        assert_eq!(max_upscale(&[2, 1]), [65_535, 32_768], "32,767.5 is rounded up");
         assert_eq!(max_upscale(&[0, 0]), [0, 0]);
         assert!(max_upscale(&[]).is_empty());
     }
@@ -303,10 +303,10 @@ mod tests {
     #[test]
     fn malformed_payloads_are_rejected() {
         let table: [(&str, &[u8]); 5] = [
-            ("nothing", &[]),
-            ("a list that is not there", &[0xfe, 0xff, 0xff, 0xff]),
-            ("a length in more bytes than it needs", &[1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0]),
-            ("a length of lengths", &[3, 0, 0, 0, 1, 0, 0, 0, 0]),
+            ("the input is empty", &[]),
+            ("the list is missing after its length", &[0xfe, 0xff, 0xff, 0xff]),
+            ("a length uses more bytes than necessary", &[1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0]),
+            ("a length uses SCALE's big-integer mode", &[3, 0, 0, 0, 1, 0, 0, 0, 0]),
             ("no version key", &[0, 0, 0, 0, 0]),
         ];
         for (name, bytes) in table {

@@ -155,8 +155,8 @@ struct Case {
 
 const BLOCK: u64 = 1_000_000;
 
-/// Block numbers near the boundaries at which weights and bonds are masked. Most come from a short list, so that
-/// registrations, updates and commits often fall into the same block.
+/// Block numbers near the boundaries at which weights and bonds are masked. Most of the numbers come from a short list,
+/// so that registrations, updates and commits often fall into the same block.
 fn blocks() -> impl Strategy<Value = u64> {
     prop_oneof![
         6 => select(vec![900_000u64, 990_000, 995_000, 995_001, 999_640, 999_641, 999_900]),
@@ -286,8 +286,8 @@ fn anything() -> impl Strategy<Value = Case> {
     )
 }
 
-/// A subnet of validators with the given stakes, followed by `miners` miners. All registered long ago, are active and
-/// have no weights.
+/// A subnet of validators with the given stakes, followed by `miners` miners. All neurons are active, were registered
+/// long ago, and have no weights.
 fn subnet(stakes: &[u64], miners: usize) -> (Subnet, Vec<Ballot>) {
     let validator = |&alpha_stake: &u64| Neuron {
         alpha_stake,
@@ -376,7 +376,7 @@ fn total_disagreement_pays_active_stake_and_lets_bonds_decay() {
         assert_eq!(output.consensus, [0; 6]);
         assert_eq!(output.validator_trust, [0; 6]);
         assert_eq!(output.validator_emission[..3], [333_333; 3]);
-        assert_eq!(output.bonds[0], [(3, 35_999)], "nine tenths of 40000, truncated twice");
+        assert_eq!(output.bonds[0], [(3, 35_999)], "the bond decays to 0.9 * 40,000, minus rounding");
     }
 }
 
@@ -421,7 +421,7 @@ fn the_owner_may_vote_for_itself_but_not_with_a_stale_vote() {
 fn an_open_commit_older_than_the_target_hides_the_vote() {
     for (oldest_commit, commit_reveal, counts) in [
         (None, true, true),
-        (Some(8_000), true, true), // as old as the registration: not older
+        (Some(8_000), true, true), // the commit is in the block of the registration
         (Some(7_999), true, false),
         (Some(7_999), false, true),
     ] {
@@ -468,7 +468,7 @@ fn bonds_to_a_neuron_registered_since_the_last_step_are_forgotten() {
     for (last_step_block, registered_at, kept) in [
         (9_640, 9_640, true),
         (9_640, 9_641, false),
-        (0, 9_639, true), // no epoch yet: the limit is one tempo ago
+        (0, 9_639, true), // the first epoch assumes that the last step was one tempo ago
         (0, 9_640, false),
     ] {
         let (mut subnet, mut ballots) = subnet(&[1_000], 1);
@@ -486,7 +486,7 @@ fn among_equal_stakes_the_higher_uid_takes_the_seat() {
     {
         let (mut subnet, ballots) = subnet(&[500; 3], 0);
         subnet.params.max_allowed_validators = seats;
-        assert_eq!(run(&subnet, &ballots).validator_permit, expected, "{seats} seats");
+        assert_eq!(run(&subnet, &ballots).validator_permit, expected, "{seats} permits");
     }
 }
 
@@ -499,7 +499,7 @@ fn the_owner_keeps_its_seat_and_is_spared_the_threshold() {
     let output = run(&subnet, &ballots);
     assert_eq!(output.validator_permit, [false, true, false]);
     assert_eq!(output.stake_weight, [0, 65_535, 0]);
-    assert_eq!(output.stake, [500, 400, 0], "before the threshold");
+    assert_eq!(output.stake, [500, 400, 0], "`stake` ignores the threshold");
 }
 
 #[test]

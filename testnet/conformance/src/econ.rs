@@ -1,11 +1,12 @@
 //! Checks the golden vectors of the economic rules: pools, emission, shares, prices, selections, payouts, locks.
 //!
 //! A file is an object with one list of cases per rule. The name of a list determines its rule. If two lists have the
-//! same name, the runner tells them apart by a field that only one of them has. The name of the file does not matter.
-//! Some lists hold sequences of operations; each step of a sequence counts as one case. Top-level fields with a string
-//! value are comments.
+//! same name, the rule is chosen by a field that occurs in only one of the two lists. The name of the file does not
+//! matter. Some lists hold sequences of operations; each step of a sequence counts as one case. Top-level fields with a
+//! string value are comments.
 //!
-//! A file with the list `steps` holds whole blocks, which the chain itself executes: see [`run`].
+//! A file with a top-level list `steps` records whole blocks. These blocks are replayed on the chain's own code; see
+//! [`run`].
 
 mod pool;
 mod run;
@@ -142,7 +143,7 @@ fn boundary(item: &Fields<'_>) -> Outcome<Results> {
     Ok(results! { emission_before: before, emission_after: after })
 }
 
-/// TAO and alpha follow the same halving schedule, so both results are compared with the same field.
+/// TAO and alpha follow the same halving schedule, so both results are compared with the recorded field `emission`.
 fn block_emission(item: &Fields<'_>) -> Outcome<Results> {
     let issuance = item.get("issuance")?;
     let (tao, alpha) =
@@ -204,7 +205,8 @@ fn moving_price(item: &Fields<'_>) -> Outcome<Results> {
     Ok(results! { after_3_consecutive_blocks_bits: after })
 }
 
-/// A flow share may differ from the recorded share by one thousandth, because the recorded shares are approximations.
+/// The tolerance for emission shares that are computed from TAO flows: one thousandth. The recorded shares are only
+/// approximations.
 const FLOW_TOLERANCE: u128 = (1 << 64) / 1_000;
 
 fn flow_shares(item: &Fields<'_>) -> Outcome<Results> {

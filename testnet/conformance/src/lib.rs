@@ -1,8 +1,8 @@
-//! Golden vectors: files of recorded inputs and exact results, checked against the pure crates.
+//! Checks this implementation against golden vectors, which are files of recorded inputs and exact results.
 //!
 //! This crate runs all JSON files of a directory and returns a [`Report`]. The report counts the cases that pass. For
 //! each difference, it names the file, the case and the field, and gives the expected and the computed value. Files are
-//! read in the order of their names. Unreadable files, unknown kinds and unknown fields are failures.
+//! read in the order of their names. Unreadable files, unknown kinds of vectors and unknown fields count as failures.
 //!
 //! Integers must match exactly. JSON integers are read as `u64` or `i64`, never as floating point; numbers wider than
 //! 64 bits are decimal strings.
@@ -73,7 +73,7 @@ impl fmt::Display for Report {
 }
 
 /// Runs all JSON files of `dir` in the order of their names; `check` runs the cases of one file. With `strict`, a case
-/// fails if it has a field that no rule reads.
+/// fails if its check leaves a field unread.
 fn run(dir: &Path, strict: bool, check: impl Fn(&mut Cases<'_>, &Value) -> Outcome) -> io::Result<Report> {
     let failed = |what| io::Error::other(format!("{what}. Give the directory that holds the JSON files."));
     let unreadable =
@@ -244,8 +244,8 @@ mod tests {
             (r#""bonds":[[2,49549"#, r#""bonds":[[2,49548"#, "bonds[0][1]"),
             (r#""kappa":2147450879"#, r#""kappa":2147450880"#, "trace.kappa"),
             (r#""bonds_ema":[[2,3247296208"#, r#""bonds_ema":[[2,3247296209"#, "trace.bonds_ema[0][1]"),
-            // This bond rate belongs to a validator-miner pair with a weight. The rates of other pairs are not
-            // compared.
+            // Bond rates are compared only for validator-miner pairs that have a weight. This rate belongs to such a
+            // pair.
             ("3142981289", "3142981288", "trace.alphas[0][1]"),
             (r#""110680464442257309696000000000000""#, r#""0""#, "trace.stake_filtered_i64f64[0]"),
         ] {
@@ -351,7 +351,7 @@ mod tests {
         report_of(econ, &run.to_string())
     }
 
-    /// Replays a whole run, in which everything must agree.
+    /// Replays the run in the file `name`, and checks that every block matches the recording.
     fn agrees(name: &str, blocks: u64) {
         let text =
             fs::read_to_string(vectors("econ").join(name)).expect("the vectors are part of the project");
@@ -404,7 +404,7 @@ mod tests {
         run["steps"][1]["ops"][0]["result"] = "Ok".into();
         let report = replay(&run);
         assert_eq!((report.passed, report.failures.len()), (1, 1), "{report}");
-        let failure = report.failures.first().expect("one");
+        let failure = report.failures.first().expect("there is a failure");
         assert_eq!((failure.case.as_str(), failure.field.as_str()), ("block 1", "ops[0] start_call result"));
         assert_eq!((failure.expected.as_str(), failure.got.as_str()), ("\"Ok\"", "\"SubnetNotExists\""));
         assert_eq!(report.skipped, ["any_name.json: blocks 2 to 3, as block 1 differs"]);
@@ -445,7 +445,7 @@ mod tests {
             let mut run = small();
             run["steps"][0]["ops"][0] = op;
             let report = replay(&run);
-            let failure = report.failures.first().expect("it cannot be run");
+            let failure = report.failures.first().expect("the operation is invalid");
             assert!(failure.got.contains(reason), "{failure}");
         }
     }

@@ -218,12 +218,12 @@ recorded_tuple! { A 0, B 1, C 2, D 3 }
 recorded_tuple! { A 0, B 1, C 2, D 3, E 4 }
 recorded_tuple! { A 0, B 1, C 2, D 3, E 4, F 5 }
 
-/// The first byte of every account of a run.
+/// The first byte of every ID that [`account`] returns.
 const ACCOUNT_MARK: u8 = 1;
 
-/// Recorded runs identify accounts by numbers; this converts such a number to an account ID. The ID ends with the
-/// number in big-endian order, so IDs sort like their numbers. The first byte is non-zero, so number 0 does not become
-/// the all-zero account.
+/// Converts an account number to an account ID. The recorded block sequences identify accounts by such numbers. The ID
+/// ends with the number in big-endian order, so IDs sort like their numbers. The first byte is non-zero, so number 0
+/// does not become the all-zero account.
 pub(super) fn account(number: u64) -> AccountId {
     let mut bytes = [0; 32];
     bytes[0] = ACCOUNT_MARK;

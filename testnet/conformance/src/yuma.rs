@@ -155,8 +155,8 @@ fn commit_hash(item: &Fields<'_>) -> Outcome<Results> {
     Ok(results! { preimage: hex::encode(commitment.preimage()), hash: commitment.hash() })
 }
 
-/// Checks in which blocks several subnets run their epochs. Between blocks, a case may change a tempo or trigger an
-/// epoch.
+/// Checks the epoch schedule: which subnets run or defer their epochs in each block. Between blocks, a case may change
+/// a tempo or trigger an epoch.
 fn schedule(item: &Fields<'_>) -> Outcome<Results> {
     let max_epochs: u8 = item.get("max_epochs_per_block")?;
     let mut subnets = item.list("subnets", |subnet| {
@@ -268,8 +268,8 @@ impl Network {
         }
     }
 
-    /// Applies the changes that a file lists before an epoch. A change sets a parameter, a state field, or the element
-    /// of a field for one UID.
+    /// Applies the changes that a file lists before an epoch. A change sets a parameter, a whole state field, or one
+    /// UID's entry in a state field.
     fn set(&mut self, changes: &Value) -> Outcome {
         for (field, change) in changes.as_object().ok_or("the changes of a step are not an object")? {
             if field == "params" {
@@ -392,7 +392,7 @@ fn find<'r>(results: &'r Results, field: &str) -> Outcome<&'r Value> {
     Ok(&found.ok_or_else(|| format!("the expected field {field:?} is not known"))?.1)
 }
 
-/// A checksum of the bonds: their number, their sum, and their sum weighted by position (modulo 2^64).
+/// A checksum of the bonds: their count, their sum, and the sum of `(row + 1) * (uid + 1) * bond` modulo 2^64.
 fn digest(bonds: &[Row]) -> [u64; 3] {
     let mut digest = [0u64; 3];
     for (i, row) in (1..).zip(bonds) {
@@ -447,8 +447,8 @@ impl Recorder {
     }
 }
 
-/// Reduces the dense matrix `expected` to the positions at which the sparse rows in `got` have an entry. A file lists
-/// the bond rate of every pair of neurons, but the epoch computes a rate only for pairs with a weight.
+/// Keeps only those entries of the dense matrix `expected` that also exist in the sparse matrix `got`. A file lists the
+/// bond rate of every pair of neurons, but the epoch computes a rate only for pairs with a weight.
 fn pick(expected: &Value, got: &Value) -> Outcome<Value> {
     let (dense, sparse): (Vec<Vec<i64>>, Vec<Vec<i64>>) = (Recorded::read(expected)?, Recorded::read(got)?);
     same_length(sparse.len(), &[dense.len()])?;

@@ -29,7 +29,7 @@ fn blocks(criterion: &mut Criterion) {
     });
 }
 
-/// Measures a subnet of 64 validators and 192 miners. No subnet of the public network has more.
+/// Measures a subnet of 64 validators and 192 miners. No subnet of the public network has more neurons.
 fn epochs(criterion: &mut Criterion) {
     let mut group = criterion.benchmark_group("sim, 256 neurons");
     group.sample_size(20);
@@ -37,7 +37,7 @@ fn epochs(criterion: &mut Criterion) {
     full.run_blocks(40);
     let next = |sim: &Sim| {
         let subnet = taonet_chain::query::subnet(sim.state(), 1).expect("subnet 1");
-        subnet.epochs.next_block.expect("it has epochs") - sim.height()
+        subnet.epochs.next_block.expect("the subnet runs epochs") - sim.height()
     };
     full.run_blocks(next(&full) - 1);
     group.bench_function("the block that runs the epoch", |bencher| {

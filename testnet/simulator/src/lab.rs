@@ -8,8 +8,8 @@
 //! 2. The agreement is the fraction of weight that honest validators give to honest miners. The rest goes to the
 //!    cabal's miners. Each validator splits both amounts at random among the miners of each side.
 //! 3. The cabal's validators give all their weight to the cabal's miners.
-//! 4. The chain's own epoch function runs several times, and bonds carry over. The result is the share of the last
-//!    epoch's emission that goes to honest miners and validators.
+//! 4. The chain's own epoch function runs several times, and each epoch starts with the bonds of the previous epoch.
+//!    The result is the share of the last epoch's emission that goes to honest miners and validators.
 //!
 //! The honest majority is safe if its part of the emission is at least its part of the stake. Otherwise the cabal's
 //! share of the stake would grow with every epoch.
@@ -41,7 +41,7 @@ pub struct Question {
     pub kappas: Vec<u16>,
     /// The cabal's parts of the stake, in percent.
     pub cabals: Vec<u32>,
-    /// The parts of their weight that honest validators give to honest miners, in percent.
+    /// The agreements to test. An agreement is the percentage of weight that honest validators give to honest miners.
     pub agreements: Vec<u32>,
     /// The number of trials for each combination.
     pub trials: u32,
@@ -89,9 +89,9 @@ pub struct Map {
     /// The part of the emission that honest neurons keep, in millionths. There is a row for each of
     /// [`Question::agreements`], and a column for each of [`Question::cabals`].
     pub kept: Vec<Vec<u64>>,
-    /// For each row, the largest cabal against which honest neurons are safe, in percent of the stake. This does not
-    /// mean that all smaller cabals are harmless: the weight from honest validators can earn a small cabal more than
-    /// its share of the stake.
+    /// For each row, the largest cabal against which honest neurons are safe, in percent of the stake. A smaller cabal
+    /// is not always harmless. Honest validators give some weight to the cabal's miners, and a small cabal can earn
+    /// more than its share of the stake from that weight alone.
     pub safe_up_to: Vec<Option<u32>>,
 }
 
@@ -254,10 +254,10 @@ pub fn text(answer: &Answer, color: bool) -> String {
     let Question { cabals, agreements, trials, epochs, validators, seed, .. } = &answer.question;
     let mut text = format!(
         "What an honest majority keeps of the emission against a cabal that rates itself\n\
-         {trials} trials of {epochs} epochs, {validators} validators and {validators} miners, half of each the \
-         cabal's, seed {seed}\n\
-         Rows: the part of their weight that the honest give to honest miners. Columns: the cabal's part\n\
-         of the stake. Cells: percent of the emission that the honest keep; * at least their stake share.\n"
+         {trials} trials of {epochs} epochs, {validators} validators and {validators} miners (half of each in the \
+         cabal), seed {seed}\n\
+         Rows: the weight that honest validators give to honest miners. Columns: the cabal's part of the\n\
+         stake. Cells: the honest side's percentage of the emission; * if at least its share of the stake.\n"
     );
     // Writing to a string cannot fail.
     for map in &answer.maps {
@@ -270,8 +270,7 @@ pub fn text(answer: &Answer, color: bool) -> String {
         }
         text.push('\n');
     }
-    text +=
-        "\nThe largest cabal against which the honest keep at least their share of the stake\n  honest give ";
+    text += "\nThe largest cabal against which the honest side earns at least its share of the stake\n  honest give ";
     text.extend(agreements.iter().map(|agreement| format!("{agreement:>5}%")));
     for map in &answer.maps {
         let _ = write!(text, "\n  κ = {:<8}", decimal(map.kappa));
@@ -333,8 +332,8 @@ fn map_svg(question: &Question, map: &Map) -> String {
     let above = top - 8;
     let mut svg = format!(
         "<text x=\"12\" y=\"22\" font-size=\"14\">κ = {}</text>\n\
-         <text x=\"{left}\" y=\"42\">the cabal's part of the stake → (framed: the honest keep at least their \
-         stake's part)</text>\n\
+         <text x=\"{left}\" y=\"42\">the cabal's part of the stake → (framed: the honest side earns at \
+         least its share of the stake)</text>\n\
          <text x=\"12\" y=\"{above}\">honest ↓</text>\n",
         decimal(map.kappa)
     );
@@ -399,7 +398,7 @@ mod tests {
         assert!(kept[0] > 900_000 && kept[2] > 550_000, "{kept:?}");
         assert!(kept[3] < 400_000 && kept[4] < 200_000, "{kept:?}");
         assert_eq!(maps[0].safe_up_to[0], Some(45));
-        assert!(kept.is_sorted_by(|a, b| a >= b), "a larger cabal never helps the honest: {kept:?}");
+        assert!(kept.is_sorted_by(|a, b| a >= b), "honest neurons keep less as the cabal grows: {kept:?}");
     }
 
     #[test]
@@ -409,9 +408,9 @@ mod tests {
         assert_eq!(
             maps[0].kept[0],
             [1_000_000],
-            "65 % of the stake support the honest weights: the cabal is cut off"
+            "65 % of the stake exceeds kappa, so the cabal's weights are clipped to 0"
         );
-        assert!(maps[1].kept[0][0] <= 650_000, "65 % are not enough: {:?}", maps[1].kept);
+        assert!(maps[1].kept[0][0] <= 650_000, "65 % of the stake is below kappa: {:?}", maps[1].kept);
     }
 
     #[test]

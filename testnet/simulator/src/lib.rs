@@ -2,8 +2,8 @@
 //!
 //! - [`harness`] tests subnet logic: the same network description runs as a single chain, a simulated cluster, or real
 //!   nodes.
-//! - [`scenario`] runs scenarios from files: a network, events, and expected results.
-//! - [`sim`] is a network in memory: many replicas, virtual time, faults from a seed.
+//! - [`scenario`] runs scenarios from files: each file describes a network, events, and expected results.
+//! - [`sim`] simulates a network of many replicas in memory. Time is virtual, and a seed determines the faults.
 //! - [`explain`] explains results of the chain, such as emissions, by running the chain's code again.
 //! - [`lab`] runs experiments with Yuma consensus.
 //!
@@ -18,21 +18,21 @@ pub mod sim;
 
 use taonet_chain::{CallError, Receipt};
 
-/// Why a network cannot be built, a step of a test failed, a scenario is invalid, or there is no explanation.
+/// An error from building a network, running a test or a scenario, or explaining a result of the chain.
 #[allow(missing_docs)]
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum HarnessError {
-    // Networks and the steps of tests.
+    // Errors in building a network or running a test.
     /// A name is empty, is too long, or contains a character that is not allowed.
     #[error("invalid name `{0}`: use 1 to 64 letters, digits, dashes and underscores")]
     Name(String),
     /// Two subnets, two accounts, or two neurons of a subnet have the same name.
-    #[error("the name `{0}` is used twice; give each subnet, account and neuron of a subnet its own")]
+    #[error("the name `{0}` is used twice; subnets, accounts and a subnet's neurons need unique names")]
     Twice(String),
-    /// Nothing has this name.
+    /// A name is unknown. `known` lists the valid names.
     #[error("unknown name `{name}`; there are {known}")]
     Unknown { name: String, known: String },
-    /// A text is not a policy.
+    /// A string cannot be parsed as a neuron's policy.
     #[error(transparent)]
     Policy(#[from] taonet_subnets::Error),
     /// The questions of a subnet cannot be read.
@@ -41,13 +41,13 @@ pub enum HarnessError {
     /// A neuron has a shell command, which a simulated network cannot run.
     #[error("{0} runs a command, which needs a network of processes; give it a policy instead")]
     Program(String),
-    /// A neuron or an owner comes before the first subnet.
-    #[error("{0} belongs to a subnet; name the subnet before it")]
+    /// A neuron or an owner was added to the builder before any subnet.
+    #[error("{0} belongs to a subnet; add a subnet first")]
     NoSubnet(&'static str),
     /// The number of authorities is not allowed.
     #[error("{0} authorities cannot make blocks; use 1 to 128")]
     Authorities(u16),
-    /// The genesis that follows from the description is invalid.
+    /// The network's description results in an invalid genesis.
     #[error(transparent)]
     Genesis(#[from] taonet_chain::Error),
     /// The mempool refused a transaction.
@@ -58,36 +58,35 @@ pub enum HarnessError {
     Failed { who: String, height: u64, error: CallError, receipt: Receipt },
     /// A transaction was not executed in time.
     #[error(
-        "the transaction of {who} was not executed by block {height}; is its nonce or its money used elsewhere?"
+        "the transaction of {who} was not executed by block {height}; \
+         another transaction may have used its nonce or its funds"
     )]
     NotExecuted { who: String, height: u64 },
-    /// A parameter does not exist, or does not allow a value.
+    /// A parameter does not exist, or the given value is invalid for that parameter.
     #[error("invalid value {0} for the parameter {1}; `taonet hparams list` shows names and ranges")]
     Param(String, String),
     /// A condition did not become true in time.
-    #[error(
-        "the condition did not become true within {0}; wait longer, or look at what the network did instead"
-    )]
+    #[error("the condition did not become true within {0}; wait longer, or inspect the network's state")]
     Timeout(String),
     /// No subnet has epochs to wait for.
-    #[error("no subnet runs epochs; add one that is started and has a tempo above 0")]
+    #[error("no subnet runs epochs; add a started subnet with a tempo above 0")]
     NoEpochs,
     /// A block is no longer kept.
-    #[error("block {0} is no longer kept; ask about one of the last {1}")]
+    #[error("block {0} is no longer kept; use one of the last {1} blocks")]
     Forgotten(u64, usize),
     /// A checkpoint belongs to another network.
-    #[error("the checkpoint `{0}` belongs to another network; use one of this network")]
+    #[error("the checkpoint `{0}` belongs to another network; use a checkpoint of this network")]
     ForeignCheckpoint(String),
     /// An invariant of the ledger does not hold. This is a bug of the chain.
-    #[error("after block {0} {1}")]
+    #[error("after block {0}, {1}")]
     Broken(u64, taonet_chain::Error),
     /// A subnet no longer exists.
-    #[error("the subnet {0} is dissolved; look at it in an earlier block")]
+    #[error("the subnet {0} has been dissolved; query it at an earlier block")]
     Dissolved(String),
     /// A subnet has not run an epoch yet.
-    #[error("no epoch of {0} has run yet; make blocks until one has")]
+    #[error("no epoch of {0} has run yet; produce more blocks first")]
     NoEpochYet(String),
-    /// A node does not exist, or it is down when it must be up, or up when it must be down.
+    /// A node does not exist, or is not in the state (running or stopped) that the operation requires.
     #[error("node `{0}` is not {1}; nodes are called n0, n1 and so on, authorities first")]
     Node(String, &'static str),
     /// The nodes of a cluster violated a rule of the protocol.
@@ -98,14 +97,15 @@ pub enum HarnessError {
     /// A scenario file is invalid. Lines and columns count from 1, columns in characters.
     #[error("line {line}, column {column}: {sentence}")]
     Scenario { line: usize, column: usize, sentence: String },
-    /// An assertion is invalid from this byte of its text on.
+    /// An assertion is invalid. `at` is the byte offset of the error in the assertion's text.
     #[error("{sentence}")]
     Expr { at: usize, sentence: String },
     /// The backend of a scenario cannot continue.
     #[error("{0}")]
     Backend(String),
 
-    // Explanations. All but the first two mean that this program and the chain disagree.
+    // Errors in explaining a result. The first two mean that the requested epoch or mechanism does not exist. The
+    // others mean that this program and the chain computed different results.
     #[error("no epoch of subnet {0} ran in block {1}")]
     NoEpochInBlock(u16, u64),
     #[error("subnet {0} has no mechanism {1}")]
@@ -117,14 +117,14 @@ pub enum HarnessError {
     #[error("executing block {0} gives events that differ from the chain's")]
     OtherEvents(u64),
     #[error(
-        "executing block {block} gives another value than the chain has under the key {}",
+        "executing block {block} gives a value that differs from the chain's, for the state key {}",
         hex::encode(key)
     )]
     OtherState { block: u64, key: Vec<u8> },
     /// `uid` is the first neuron that differs.
-    #[error("running the epoch of subnet {netuid} again pays UID {uid} another amount than the chain did")]
+    #[error("the recomputed payout of UID {uid} on subnet {netuid} differs from the chain's payout")]
     OtherPayout { netuid: u16, uid: usize },
-    #[error("{what}: the parts are {parts}, the whole is {whole}")]
+    #[error("{what}: the parts add up to {parts}, but the total is {whole}")]
     Sum { what: String, parts: u128, whole: u128 },
 }
 
@@ -134,7 +134,8 @@ impl HarnessError {
         HarnessError::Backend(error.to_string())
     }
 
-    /// The line, the column and the sentence of an error in a scenario file. Other errors are at the start of the file.
+    /// The line, the column and the message of an error in a scenario file. For any other error, the line and the
+    /// column are both 1.
     pub fn in_file(&self) -> (usize, usize, String) {
         match self {
             HarnessError::Scenario { line, column, sentence } => (*line, *column, sentence.clone()),
@@ -142,7 +143,7 @@ impl HarnessError {
         }
     }
 
-    /// The first byte of an error in an assertion, and 0 for other errors.
+    /// The byte offset of an error within an assertion's text. Returns 0 for any other error.
     pub fn in_assertion(&self) -> usize {
         if let HarnessError::Expr { at, .. } = self { *at } else { 0 }
     }
@@ -154,7 +155,7 @@ impl HarnessError {
     }
 }
 
-/// The chapters of the book whose examples are doc tests of this crate.
+/// Runs the examples in these chapters of the book as doc tests.
 #[cfg(doctest)]
 mod book {
     #[doc = include_str!("../../../docs/book/agreement.md")]

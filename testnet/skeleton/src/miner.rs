@@ -28,8 +28,8 @@ pub struct Thorough;
 
 impl Miner<Change> for Thorough {
     fn forward(&mut self, challenge: &Challenge) -> Answer {
-        // `fewest[amount]` holds the smallest number of coins that add up to `amount`, and the value of
-        // the last coin.
+        // `fewest[amount]` describes the best way to pay `amount`, as a pair: the number of coins, and
+        // the value of the last coin.
         let mut fewest = vec![(0, 0)];
         for amount in 1..=challenge.amount {
             let fitting = challenge.coins.iter().filter(|coin| **coin <= amount);

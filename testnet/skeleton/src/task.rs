@@ -1,7 +1,8 @@
 //! The task: pay an amount with as few coins as possible.
 //!
-//! Challenges and answers are sent as JSON, so that miners can be written in any language. Neither can
-//! be trusted: `is_valid` checks a challenge, and the validator checks an answer.
+//! Challenges and answers are sent as JSON, so that miners can be written in any language. Both arrive
+//! over the network and must be checked: `is_valid` checks a challenge, and the validator checks an
+//! answer.
 
 use serde::{Deserialize, Serialize};
 use taonet_subnets::neurons::task::SerdeTask;

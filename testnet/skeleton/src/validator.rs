@@ -1,7 +1,8 @@
 //! The validator of this subnet: an answer with fewer coins gets a higher score.
 //!
-//! An answer is hard to find but easy to check. The validator adds up the coins, and compares their
-//! number with the best answer of the round. The validator never has to solve the task itself.
+//! An answer is hard to find but easy to check. The validator checks that the coins add up to the amount.
+//! Then it compares the number of coins with the shortest correct answer of the round. The validator
+//! never has to solve the task itself.
 
 use crate::task::{Answer, Challenge, Change};
 use taonet_subnets::neurons::task::{Score, Validator, Verdict};
@@ -27,7 +28,7 @@ impl Validator<Change> for Cashier {
         let fewest = right.map(Vec::len).min().unwrap_or_default();
         let judge = |answer: &Option<Answer>| match answer {
             None => Verdict::missing(),
-            Some(coins) if !is_right(&coins) => Verdict::new(Score::ZERO, "not the amount"),
+            Some(coins) if !is_right(&coins) => Verdict::new(Score::ZERO, "invalid payment"),
             Some(coins) => {
                 let score = Score(u16::MAX >> (coins.len() - fewest).min(15));
                 Verdict::new(score, format!("{} coins", coins.len()))

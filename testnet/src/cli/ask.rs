@@ -23,17 +23,17 @@ use taonet_subnets::neurons::{
     tour::{Challenge, Point, Tour},
 };
 
-/// The number of places in a random challenge for the subnet `tour`, whose miners search for the shortest round trip
-/// through the places. With `see+hear+tour`, each place is given as four digits: two for x, and two for y. The subnet
-/// `see` reads each digit from an image, and `hear` recognizes it in a recording.
+/// The number of places in a random challenge for the subnet `tour`. Its miners search for the shortest round trip
+/// through the places. With `taonet ask see+hear+tour`, each place is given as four digits: two for x, and two for y.
+/// The subnet `see` reads each digit from an image, and the subnet `hear` recognizes the same digit in a recording.
 const PLACES: usize = 12;
 
 const EXAMPLES: &str = "\
 Examples:
-  taonet ask see                        a written digit that no miner has learned
-  taonet ask text \"off with her ___\"    the missing word
-  taonet ask see+hear                   one digit, written and spoken
-  taonet ask see+hear+tour              a round trip through places that are written and spoken";
+  taonet ask see                        recognize a written digit from the test set
+  taonet ask text \"off with her ___\"    fill in the missing word
+  taonet ask see+hear                   recognize a digit from an image and a recording
+  taonet ask see+hear+tour              recognize coordinates, then plan a round trip";
 
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
@@ -43,7 +43,7 @@ pub(super) struct Ask {
     subnets: String,
     /// The input: a text, hex digits, or points such as [[1,2],[3,4],...] [default: a random example]
     input: Option<String>,
-    /// Wait until the miners have collected the payments, and show the alpha that they bought
+    /// Wait until the miners have collected the payments, and show how much alpha the payments bought
     #[arg(long)]
     wait: bool,
     #[command(flatten)]
@@ -64,7 +64,7 @@ pub(super) struct Gateway {
 
 #[derive(Debug, Args)]
 struct Buyer {
-    /// The key that pays: a name, //URI, seed or file [default: on development networks //Alice]
+    /// The key that pays: a name, //URI, seed or file [default: //Alice, on development networks only]
     #[arg(long, short, value_name = "KEY", env = "TAONET_KEY", hide_env_values = true)]
     key: Option<String>,
     #[command(flatten)]
@@ -80,9 +80,11 @@ impl Buyer {
         names::require_trusted(&status)?;
         session::confirm(global.yes, &format!("payments to miners by {payer}"), &status)?;
         if status.dev && client.control().await.is_ok_and(|now| now.production() == Production::Manual) {
-            output.warn("blocks are made manually: a deposit needs `taonet dev mine 1` in another window");
+            output.warn(
+                "blocks are made manually: to confirm a deposit, run `taonet dev mine 1` in another window",
+            );
         } else if !status.dev {
-            output.note("the first payment to a miner waits for a block");
+            output.note("the first payment to each miner must wait until its deposit is in a block");
         }
         Ok((client.clone(), Market::new(client, key, self.limits), payer))
     }
@@ -134,8 +136,8 @@ struct Effect {
     netuid: u16,
     name: String,
     paid: u64,
-    /// The alpha that the payments will buy at the current price. If `collected_at` is set, this is the alpha that the
-    /// payments actually bought.
+    /// The alpha that the payments will buy at the current price. If `collected_at` is set, the field holds the alpha
+    /// that the payments actually bought.
     alpha: u64,
     alpha_price: u64,
     collected_at: Option<u64>,
@@ -153,7 +155,7 @@ impl Ask {
                 output.note(format!("the built-in miners only fill gaps: write {GAP} for the missing word"));
             }
             if self.wait {
-                output.note("waiting until the miners collect, which they do before each epoch");
+                output.note("waiting for the miners to collect the payments; they do so before each epoch");
                 if client.control().await.is_ok_and(|now| now.production() != Production::Interval) {
                     output.warn(
                         "blocks are made on request: run `taonet dev blocks interval` in another window",
@@ -180,13 +182,16 @@ impl Ask {
                 Some(_) => {
                     return Err(ApiError::invalid(
                         "this subnet chooses the places itself, and takes no input",
-                        "Leave it out.",
+                        "Leave out the input.",
                     ));
                 }
                 None => examples(&experts, count)?.into_iter().map(|one| (one.question, one.truth)).unzip(),
             };
             if count > 1 && report.truths.iter().any(|truth| truth.parse::<u16>().is_err()) {
-                return Err(ApiError::invalid("the places of a trip need digits", "Ask see+hear+tour."));
+                return Err(ApiError::invalid(
+                    "`tour` can only be combined with subnets that recognize digits",
+                    "Use see+hear+tour.",
+                ));
             }
             (report.beliefs, report.purchases) = market.beliefs(&experts, &report.questions).await?;
         }
@@ -215,7 +220,9 @@ fn random(end: usize) -> Result<usize, ApiError> {
 /// Draws random examples from the test sets. With several subnets, each example combines one input per subnet. The
 /// combined inputs have the same correct answer, such as a written 7 and a spoken 7.
 fn examples(subnets: &[(u16, String)], count: usize) -> Result<Vec<Example>, ApiError> {
-    let none = || ApiError::invalid("taonet has no example for this", "Add an input, or ask see+hear.");
+    let none = || {
+        ApiError::invalid("taonet has no example input for these subnets", "Add an input, or ask see+hear.")
+    };
     let sets: Option<Vec<_>> =
         subnets.iter().map(|(_, name)| Some(BuiltIn::named(name)?.test_set())).collect();
     let sets = sets.ok_or_else(none)?;
@@ -247,8 +254,8 @@ fn round_trip(purchase: &Purchase, challenge: &Challenge) -> Option<(u64, Vec<u1
 
 impl Effect {
     /// Estimates how much alpha the payments will buy. If `wait_from` is set, also watches the blocks after that height
-    /// until the miners have collected the payments. The real amount then replaces the estimate. Gives up after two
-    /// tempos.
+    /// until the miners have collected the payments. The real amount then replaces the estimate. Stops waiting after `2
+    /// * tempo` blocks.
     async fn measure(
         &mut self,
         client: &Client,
@@ -330,7 +337,7 @@ impl Report {
         for Effect { name, paid, alpha, alpha_price, collected_at, .. } in &self.subnets {
             let (alpha, price) = (amount(*alpha), amount(*alpha_price));
             let effect = match collected_at {
-                Some(block) => format!("by block {block} the miners collected, and bought {alpha} α"),
+                Some(block) => format!("by block {block} the miners collected it and bought {alpha} α"),
                 None => format!("the miners will collect it, and buy about {alpha} α at {price} τ"),
             };
             lines.push(format!("paid       {} τ to {}; {effect}", exact(*paid), without_control_codes(name)));
@@ -338,7 +345,7 @@ impl Report {
         let deposits: u64 = self.purchases.iter().map(|purchase| purchase.deposit.units()).sum();
         if deposits > 0 {
             lines.push(format!(
-                "deposited  {} τ in channels; `taonet channel close` returns the rest",
+                "deposited  {} τ in channels; `taonet channel close` returns the unspent part",
                 exact(deposits)
             ));
         }

@@ -23,20 +23,20 @@ use taonet_node::{ApiError, Client, cli::Global, proto::SubmitTransactionReply};
 /// The groups of commands with their help texts. In a name, `|` separates aliases.
 const GROUPS: [(&str, &str); 18] = [
     ("wallet|w", "Keys, balances and transfers"),
-    ("wallet swap-coldkey", "Replace the signer by another coldkey after a delay"),
-    ("stake|st", "Stake TAO to hotkeys, unstake it, show stakes"),
+    ("wallet swap-coldkey", "Replace the signing coldkey with another coldkey after a delay"),
+    ("stake|st", "Stake TAO to hotkeys, unstake, and show stakes"),
     ("stake child|children", "Delegate stake weight to other hotkeys"),
-    ("lock|conviction", "Lock stake for conviction, show locks"),
+    ("lock|conviction", "Lock stake to gain conviction, and show locks"),
     ("root", "The root network: membership, takes, dividends"),
     ("authorities|authority", "The authorities that make blocks: list, join, leave, unjail"),
-    ("subnets|s|subnet", "Show subnets, create one, register on one"),
-    ("subnets mechanisms|mech", "Several incentive mechanisms in one subnet"),
+    ("subnets|s|subnet", "Show and create subnets, and register neurons"),
+    ("subnets mechanisms|mech", "Show and configure the incentive mechanisms of a subnet"),
     ("weights", "Set, commit and show the weights of validators"),
     ("axon", "Publish a miner's address and commitments"),
     ("channel", "Payment channels from customers to miners: show, collect, close"),
     ("hparams|hp|sudo", "Show and set the parameters of a subnet or of the network"),
-    ("governance|gov", "Who governs; proposals and votes of holders"),
-    ("guard", "Protect a coldkey against theft: a daily limit, a rescuer, freezing"),
+    ("governance|gov", "Show who governs the network; make proposals and vote on them"),
+    ("guard", "Protect a coldkey against theft with a daily limit and a rescuer who can freeze it"),
     ("safe-mode", "Stop all movement of value for a limited time"),
     ("query|q", "Query a node"),
     ("tx", "Sign and send any transaction"),
@@ -175,7 +175,7 @@ impl ChainCommand {
 /// The option `--block` of a query.
 #[derive(Args)]
 struct BlockOption {
-    /// Show the state after this block, one of the last 1,000 [default: the last one]
+    /// Show the state after this block, which must be among the last 1,000 [default: the last block]
     #[arg(long = "block", value_name = "HEIGHT")]
     after_block: Option<u64>,
 }
@@ -189,7 +189,7 @@ pub(super) fn local<T: Args>(
     ChainCommand::new::<T>(name, Action::Local(Box::new(run)))
 }
 
-/// A query whose answer is one value.
+/// A query that fetches one value and prints it.
 pub(super) fn query<T: Args, V: Serialize + 'static>(
     name: &str,
     text: fn(&V) -> String,
@@ -213,7 +213,7 @@ pub(super) fn query_part<T: Args, V: 'static>(
     })
 }
 
-/// A query that prints its answers itself.
+/// A query whose function `run` prints the output.
 pub(super) fn stream<T: Args>(
     name: &str,
     run: impl AsyncFn(&Session, T) -> Result<(), ApiError> + Copy + 'static,

@@ -47,7 +47,7 @@ pub(super) enum Dev {
         /// The number of blocks
         #[arg(value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
         blocks: u64,
-        /// Wait for miners and validators before each block, and for your validators' weights before each epoch
+        /// Wait for miners and validators before each block; before each epoch, wait until your validators set weights
         #[arg(long)]
         with_neurons: bool,
     },
@@ -67,8 +67,8 @@ pub(super) enum Dev {
     Checkpoints,
     /// Show or set the block production mode
     Blocks {
-        /// When blocks are made. interval: in every slot; manual: only by `taonet dev mine` and `warp`; instant:
-        /// whenever a transaction is pending
+        /// The mode: interval (a block in every slot), manual (blocks only from `taonet dev mine` and `warp`), or
+        /// instant (a block whenever a transaction is pending)
         #[arg(value_parser = production)]
         mode: Option<Production>,
     },
@@ -188,7 +188,7 @@ async fn or_signal<T>(
     tokio::select! {
         done = work => done,
         signal = signals.next() => {
-            let message = format!("{signal}: stopped before the end; blocks that were mined stay");
+            let message = format!("{signal}: stopped before the end; the blocks mined so far are kept");
             let error = CliError::new(message, "See the current height: taonet status");
             Err(CliError { exit_code: EXIT_INTERRUPTED, ..error })
         }
@@ -196,7 +196,7 @@ async fn or_signal<T>(
 }
 
 /// Waits for a stopped node to restart. Returns the error `Reverted` if the network was reverted to a checkpoint in the
-/// meantime. Every revert starts a new branch, so the node then reports a number other than `branch`.
+/// meantime. Every revert changes the node's branch number. `branch` is the number from before the node stopped.
 pub(super) async fn reverted(client: &Client, branch: u32) -> Option<ApiError> {
     const RESTART_TIME: Duration = Duration::from_secs(10);
     let on_another_branch = async {
@@ -205,12 +205,12 @@ pub(super) async fn reverted(client: &Client, branch: u32) -> Option<ApiError> {
         }
     };
     timeout(RESTART_TIME, on_another_branch).await.ok()?;
-    let sentence = "the network went back to a checkpoint while the transaction waited";
+    let sentence = "the network went back to a checkpoint while the transaction was pending";
     Some(ApiError::new(
         Code::Expired,
         "Reverted",
         sentence,
-        "Read the state again, and send what is still needed.",
+        "Check the current state, and send the transaction again if it is still needed.",
     ))
 }
 
@@ -242,7 +242,7 @@ async fn mine(
     screen: &mut Screen,
 ) -> Result<(Value, String), CliError> {
     for absent in time_control.absent() {
-        screen.line(format!("{absent}; it gets the blocks after: {}", absent.remedy()));
+        screen.line(format!("{absent}; it will catch up on the mined blocks later. {}", absent.remedy()));
     }
     let work = async {
         let goal = Goal::new(&until, may_mint, time_control, screen).await?;
@@ -255,8 +255,9 @@ async fn mine(
             None => time_control.mine(until, |mined| show(mined, None)).await?,
         };
         let mined_s = started.elapsed().as_secs_f64();
-        let show =
-            |last: u64| screen.long_progress(&format!(" block {}: the last node is at {last}", mined.height));
+        let show = |last: u64| {
+            screen.long_progress(&format!(" block {}: the slowest node is at block {last}", mined.height))
+        };
         time_control.wait_for_all(mined.height, TimeControl::time_limit(mined.blocks), show).await?;
         Ok((mined, goal.minted, mined_s, started.elapsed().as_secs_f64()))
     };
@@ -300,10 +301,10 @@ async fn blocks(
     Ok((json!(values.collect::<Vec<_>>()), lines.collect::<Vec<_>>().join("\n")))
 }
 
-/// Mining more than this number of blocks takes minutes.
+/// The threshold for a long run: mining more blocks than this takes minutes.
 const MANY: u64 = 5_000;
 
-/// The number of blocks that remain until the halving after `--until-halving` has minted TAO.
+/// After `--until-halving` has minted TAO, the halving is this many blocks away.
 const LAST: u64 = 100;
 
 /// The account that receives the TAO minted by `--until-halving`. This account never trades.
@@ -333,7 +334,7 @@ pub(in crate::cli) struct Warp {
     /// Mint nothing: mine every block until the halving, even if it takes hours
     #[arg(long, conflicts_with_all = ["epochs", "blocks"])]
     no_mint: bool,
-    /// Wait for miners and validators before each block, and for your validators' weights before each epoch
+    /// Wait for miners and validators before each block; before each epoch, wait until your validators set weights
     #[arg(long, conflicts_with = "until_halving")]
     with_neurons: bool,
 }
@@ -381,8 +382,8 @@ impl Goal {
                     mint(time_control, minted).await?;
                     let whole = minted / RAO_PER_TAO;
                     screen.line(format!(
-                        "the next halving is {blocks} blocks away, but depends only on how much TAO exists:\n\
-                         minted {whole} τ for {HOLDER}, so it comes in {LAST} blocks; --no-mint mines all of them"
+                        "the next halving is {blocks} blocks away, but it depends only on how much TAO exists:\n\
+                         minted {whole} τ for {HOLDER}, so it comes in {LAST} blocks; --no-mint skips this"
                     ));
                     return Ok(Goal { blocks: LAST, minted });
                 }
@@ -390,7 +391,7 @@ impl Goal {
             }
         };
         if blocks > MANY {
-            screen.line(format!("{blocks} blocks to mine; Ctrl-C ends it and keeps the mined blocks"));
+            screen.line(format!("{blocks} blocks to mine; Ctrl-C stops mining and keeps the mined blocks"));
         }
         Ok(Goal { blocks, minted: 0 })
     }

@@ -1,6 +1,6 @@
 //! The exit code of a command.
 //!
-//! A command that succeeds exits with 0. An error exits with 1, unless the command chooses one of the codes below.
+//! A command that succeeds exits with 0. A command that fails exits with 1, unless it chooses one of the codes below.
 //! Nodes, miners and validators have more codes: see [`taonet_node::Error::exit_code`].
 
 use std::{fmt::Display, io, process::ExitCode};
@@ -40,7 +40,7 @@ impl From<ApiError> for CliError {
     }
 }
 
-/// An error of the operating system.
+/// Converts an error of the operating system to an [`ApiError`].
 pub(super) fn system(what: impl Display, error: &io::Error) -> ApiError {
     let hint = "Check the permissions and limits (`ulimit -a`) of this user.";
     ApiError::new(Code::Internal, "System", format!("{what}: {error}"), hint)

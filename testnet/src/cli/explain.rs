@@ -35,7 +35,7 @@ use taonet_subnets::amount::Tao;
 pub(super) struct Explain {
     #[command(subcommand)]
     what: Topic,
-    /// Explain as of this block, one of the last 1,000 [default: the last one]
+    /// Explain as of this block, which must be among the last 1,000 [default: the last block]
     #[arg(long, global = true, value_name = "HEIGHT")]
     block: Option<u64>,
 }
@@ -71,14 +71,14 @@ enum Topic {
         #[arg(long, short = 'u', default_value_t = 1)]
         netuid: u16,
     },
-    /// How the built-in validators of this computer score the miners, and why
+    /// How the built-in validators on this computer score the miners, and why
     Scores(Neurons),
     /// What a stake cost, what it would sell for, and which events changed it
     Stake {
-        /// A coldkey, or a hotkey that it owns [default: the neuron that runs this program, or //Alice]
+        /// A coldkey, or one of its hotkeys [default: the neuron that runs this program, or //Alice]
         account: Option<String>,
     },
-    /// Which neuron and which subnet will be removed next, and why earlier ones were removed
+    /// Which neuron and which subnet will be removed next, and the reasons for past removals
     Removal(Neurons),
     /// The TAO and alpha that a block emitted, subnet by subnet
     Emission {
@@ -181,7 +181,7 @@ impl Explain {
 fn error(word: &str, output: Output) -> Result<(), CliError> {
     let errors = explain::error::explain(word);
     if errors.is_empty() {
-        let hint = "Use its number, its name as a failed command prints it, or a kind such as rate_limited.";
+        let hint = "Use the error's number or name from a failed command, or a kind such as rate_limited.";
         return Err(CliError::new(format!("no error matches `{word}`"), hint));
     }
     output.result(&errors, || screen::errors(&errors).trim_end().to_owned());
@@ -222,10 +222,10 @@ struct Node<'g> {
 /// Returns a hint that tells the user how to wait for the next epoch of the subnet.
 fn wait_for_epoch(subnet: &proto::Subnet) -> String {
     let Some(next) = subnet.next_epoch_block else {
-        return "None is scheduled: choose another subnet.".into();
+        return "No epoch is scheduled: choose another subnet.".into();
     };
     format!(
-        "Wait for it: `taonet query block {next} --wait`, or `taonet dev warp --epochs 1 -u {}`.",
+        "Wait for the next epoch: `taonet query block {next} --wait`, or `taonet dev warp --epochs 1 -u {}`.",
         subnet.netuid
     )
 }
@@ -237,7 +237,8 @@ impl Node<'_> {
             (BlockingClient::connect(&address(global)?, &global.access)?, Output::from(global));
         let (status, own) = (client.ask(Client::status)?, env!("CARGO_PKG_VERSION"));
         if status.version != own {
-            let versions = format!("the node has version {}, this program {own}", status.version);
+            let versions =
+                format!("the node has version {}, but this program has version {own}", status.version);
             output.note(format!("warning: {versions}; explanations may fail"));
         }
         Ok(Node { global, output, client, height: block.unwrap_or(status.height), is_past: block.is_some() })
@@ -280,7 +281,9 @@ impl Node<'_> {
         let explained = epoch(&trace, &before, netuid, mechanism, &names::all(self.global));
         before.finish()?;
         let explained = explained.map_err(|error| match error {
-            HarnessError::NoMechanism(..) => CliError::new(error, "Leave out --mechanism for the first one."),
+            HarnessError::NoMechanism(..) => {
+                CliError::new(error, "Leave out --mechanism to use mechanism 0.")
+            }
             _ => disagreement(error),
         })?;
         Ok((subnet, explained))
@@ -332,14 +335,14 @@ impl Node<'_> {
         let Some(neuron) = explained.neurons.iter().find(|neuron| neuron.hotkey == address) else {
             is_registered?;
             let message = format!(
-                "{} registered after the last epoch, so only the next one can pay it",
+                "{} registered after the last epoch, so it cannot be paid before the next epoch",
                 names::of(&address)
             );
             return Err(CliError::new(message, &wait_for_epoch(&subnet)));
         };
         if is_registered.is_err() {
             self.output.note(format!(
-                "it has lost its UID since this epoch: taonet explain removal {}",
+                "the neuron has lost its UID since this epoch: taonet explain removal {}",
                 names::of(&address)
             ));
         }
@@ -362,12 +365,12 @@ impl Node<'_> {
             explained.neurons[neuron.uid].summary.extend(rating.map(|rating| format!(" {rating}")));
             let text = screen::neuron(&explained, neuron.uid, wanted.formulas).unwrap_or_default();
             let heading =
-                format!("What the validators see now (all miners: taonet explain scores -u {netuid})");
+                format!("The validators' current scores (all miners: taonet explain scores -u {netuid})");
             if !scores.is_empty() {
                 format!("{text}\n{heading}\n{}", screens::scores(&scores))
             } else if self.is_past && neuron.weights.is_empty() && !self.validators(netuid).is_empty() {
                 format!(
-                    "{text}\nWhat the validators see of each miner now: taonet explain scores -u {netuid}"
+                    "{text}\nThe validators' current scores for each miner: taonet explain scores -u {netuid}"
                 )
             } else {
                 text
@@ -408,8 +411,11 @@ impl Node<'_> {
         let (netuid, hotkey) = self.find(of.netuid, of.neuron.as_deref())?;
         let scores = self.ask_validators(netuid.unwrap_or(1), hotkey);
         if scores.is_empty() {
-            let hint = "They ask only miners that have published an address. `taonet status` shows who runs.";
-            return Err(CliError::new("no built-in validator on this computer has such scores yet", hint));
+            let hint = "Validators score only miners that have published an address. See `taonet status`.";
+            return Err(CliError::new(
+                "no built-in validator on this computer has matching scores yet",
+                hint,
+            ));
         }
         self.output.result(&scores_json(&scores), || screens::scores(&scores));
         Ok(())
@@ -477,7 +483,7 @@ impl Node<'_> {
         let (netuid, limit) = (trade.netuid, trade.limit.map(Tao::units));
         let explained = self.read(|state| explain::price::price(state, self.height, netuid, order, limit))?;
         let explained = explained.ok_or_else(|| {
-            CliError::new(format!("there is no subnet {netuid}"), "`taonet subnets list` shows them.")
+            CliError::new(format!("there is no subnet {netuid}"), "`taonet subnets list` shows all subnets.")
         })?;
         self.output.result(&explained, || screen::price(&explained));
         Ok(())

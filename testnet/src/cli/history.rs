@@ -47,16 +47,16 @@ type Row = Vec<(&'static str, Cell)>;
 
 const NEURON_LEGEND: &str = "\
 CONSENSUS  the weight that the validators agree to give this neuron
-INCENTIVE  its share of the miners' pay; MINED is that share in alpha
-VTRUST     the part of its own weights that the other validators agree with
-DIVIDENDS  its share of the validators' pay
-EMISSION   its pay in both roles as the chain records it; the lowest is removed first";
+INCENTIVE  the neuron's share of the miners' pay; MINED is that share in alpha
+VTRUST     the fraction of the neuron's weights that the other validators agree with
+DIVIDENDS  the neuron's share of the validators' pay
+EMISSION   the recorded pay as miner and validator; the lowest-paid neuron is removed first";
 
 const SUBNET_LEGEND: &str = "\
-PRICE         what one alpha costs in the pool, which holds POOL_TAO and POOL_ALPHA
-MOVING_PRICE  a slow average of the price; the subnet with the lowest is removed first
+PRICE         the price of one alpha in the pool; POOL_TAO and POOL_ALPHA are the pool's reserves
+MOVING_PRICE  a moving average of the price; the subnet with the lowest average is removed first
 MINED         what all miners earned in the epoch
-REGISTRATION  what a UID costs";
+REGISTRATION  the cost of registering a neuron";
 
 pub(super) async fn show(session: &Session, wanted: History) -> Result<(), ApiError> {
     let (client, mut screen) = (&session.client, session.output.screen());
@@ -94,7 +94,7 @@ pub(super) async fn show(session: &Session, wanted: History) -> Result<(), ApiEr
     if rows.is_empty() {
         let with = hotkey.map(|hotkey| format!(" with {}", names::of(&hotkey))).unwrap_or_default();
         let next = now.next_epoch_block.unwrap_or(now.height);
-        let hint = format!("Check --netuid, or wait for the next one: taonet query block {next} --wait");
+        let hint = format!("Check --netuid, or wait for the next epoch: taonet query block {next} --wait");
         return Err(ApiError::not_found(format!("subnet {netuid} has had no epoch{with} yet"), &hint));
     }
     let of = hotkey.as_ref().map(|hotkey| format!("{} on ", names::of(hotkey))).unwrap_or_default();

@@ -10,7 +10,8 @@ use std::{
 use taonet_chain::{AccountId, Code, Keypair, keys::DEV_ACCOUNTS};
 use taonet_node::{ApiError, config};
 
-/// The environment variable that holds the path of a neuron's key file. It is set for the neuron's program.
+/// The environment variable that holds the path of a neuron's key file. The variable is set when `taonet` starts a
+/// neuron's program.
 const NEURON_KEY: &str = "TAONET_KEY_FILE";
 
 /// A row of `taonet wallet list`.
@@ -37,7 +38,7 @@ pub(super) fn of_neuron() -> Option<String> {
 pub(super) fn entropy() -> Result<[u8; 32], ApiError> {
     let mut bytes = [0; 32];
     getrandom::fill(&mut bytes).map_err(|error| {
-        let sentence = format!("the system has no random numbers: {error}");
+        let sentence = format!("cannot get random numbers from the system: {error}");
         ApiError::new(Code::Internal, "NoEntropy", sentence, "Try again, or pass a seed or a salt.")
     })?;
     Ok(bytes)

@@ -66,7 +66,7 @@ impl Load {
         screen.end_status();
         let round = round.map_err(|error| match error.downcast_ref::<ApiError>() {
             Some(error) => error.clone().into(),
-            None => CliError::new(error, "See `taonet status`, or name accounts with a balance with --from."),
+            None => CliError::new(error, "See `taonet status`, or use --from to choose funded accounts."),
         })?;
         let on_time = round.on_time();
         let value = json!({ "mix": self.mix.to_string(), "on_time": on_time, "round": round });
@@ -92,7 +92,7 @@ impl Load {
         if let count @ 1.. = engine.neurons() {
             screen.done(
                 "neurons",
-                format!("{count} of them stay on subnet 1, and raise its price of registration"),
+                format!("{count} accounts stay registered on subnet 1, which raises its registration cost"),
             );
         }
         let mut watch = |arrival: &Arrival, pending| screen.status(&status(arrival, pending));

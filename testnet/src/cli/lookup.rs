@@ -29,7 +29,7 @@ const CONNECT_TIMEOUT: Duration = Duration::from_millis(300);
 
 /// The hint that is shown if no network is running.
 const START: &str =
-    "See `taonet ls`, start one with `taonet up -d`, or name a node with --rpc http://host:port.";
+    "See `taonet ls`, start a network with `taonet up -d`, or name a node with --rpc http://host:port.";
 
 /// Finds the network whose id is `name` or begins with `name`. If several match and only one of them runs, returns the
 /// running one.
@@ -54,7 +54,7 @@ fn find_by(
             let sentence = format!("{what} in {}", home.path().display());
             return ApiError::new(Code::NotFound, "NetworkDown", sentence, START);
         }
-        let sentence = format!("several networks fit: {}", fitting.join(", "));
+        let sentence = format!("several networks match: {}", fitting.join(", "));
         ApiError::new(Code::InvalidArgument, "WhichNetwork", sentence, "Name one with --network.")
     })
 }
@@ -164,7 +164,7 @@ impl Source {
 
 pub(super) fn cannot_read(path: &Path, error: &io::Error) -> CliError {
     let message = format!("cannot read {}: {error}", path.display());
-    CliError::usage(message, "Name a text file that you may read.")
+    CliError::usage(message, "Name a readable text file.")
 }
 
 /// Reads a network file, and returns its options and its text.
@@ -183,7 +183,11 @@ pub(super) fn from_environment(quiet: bool) -> Option<Options> {
     let file = env::var_os(hosts::SETUP).filter(|file| !file.is_empty())?;
     let warn = |error: CliError| {
         WARNED.call_once(|| {
-            Screen::new(quiet).line(format!("warning: no names from {}: {}", hosts::SETUP, error.error));
+            Screen::new(quiet).line(format!(
+                "warning: cannot read names from {}: {}",
+                hosts::SETUP,
+                error.error
+            ));
         });
     };
     network_file(file.as_ref(), None).map(|(options, _)| options).map_err(warn).ok()
@@ -233,15 +237,19 @@ pub(super) mod tests {
         };
         let found = |name: &str, records: Vec<Record>| choose(records, name).map(|record| record.id);
         assert_eq!(found("", vec![up("a")]), Ok("a".into()));
-        assert_eq!(found("", vec![up("a"), record("b", 1)]), Ok("a".into()), "only one runs");
-        assert_eq!(found("", vec![record("b", 1)]), Ok("b".into()), "a stopped one can be removed");
+        assert_eq!(
+            found("", vec![up("a"), record("b", 1)]),
+            Ok("a".into()),
+            "the running network is preferred"
+        );
+        assert_eq!(found("", vec![record("b", 1)]), Ok("b".into()), "a stopped network is found too");
         assert_eq!(found("", vec![]), Err(vec![]));
         assert_eq!(found("b", vec![up("a")]), Err(vec![]));
         assert_eq!(found("", vec![up("a"), up("b")]), Err(vec!["a".into(), "b".into()]));
         assert_eq!(found("quiet-f", vec![up("loud-owl"), up("quiet-falcon")]), Ok("quiet-falcon".into()));
         assert_eq!(found("dev", vec![up("dev"), up("dev-2")]), Ok("dev".into()));
         let only_one = only(vec![up("a"), record("b", 1)], "").map(|record| record.id);
-        assert_eq!(only_one, Err(vec!["a".into(), "b".into()]), "only a named network is removed");
+        assert_eq!(only_one, Err(vec!["a".into(), "b".into()]), "`only` does not prefer the running network");
     }
 
     #[test]
@@ -254,8 +262,8 @@ pub(super) mod tests {
         assert_eq!(super::address(&global), Ok(address(&first)));
 
         let log = tempfile::NamedTempFile::new().expect("a file");
-        let paused =
-            Process::start(Command::new("tail").args(["-f", "/dev/null"]), log.path()).expect("it runs");
+        let paused = Process::start(Command::new("tail").args(["-f", "/dev/null"]), log.path())
+            .expect("the process starts");
         assert!(paused.pause());
         let mut network = record("dev", 2);
         (network.nodes[0].process, network.nodes[0].rpc) = (Some(paused), address(&first));

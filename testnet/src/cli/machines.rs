@@ -5,8 +5,8 @@
 //! 1. A command with `--shard` does its part of the work, and prints one line of JSON.
 //! 2. `join` combines these lines, and prints the same result as the command without `--shard`. `join` needs one line
 //!    from every shard, and all lines must come from the same command.
-//! 3. `join` ignores other lines and duplicate shards, because its input may be Kubernetes logs, and a pod may run
-//!    twice.
+//! 3. `join` ignores other lines and duplicate shards, because its input may be Kubernetes logs. Such logs contain
+//!    other output, and Kubernetes may run a pod twice.
 
 use super::{
     lookup::network_file,
@@ -62,7 +62,7 @@ impl Start {
                 "everybody who reaches these nodes controls the network, because its keys are public";
             return Err(CliError::usage(
                 message,
-                "Use it only in a private network, and confirm that with --insecure.",
+                "Run the nodes only in a private network, and pass --insecure to accept the risk.",
             ));
         }
         let (options, _) = network_file(&self.setup, self.workdir)?;
@@ -94,7 +94,7 @@ pub(super) struct Kubernetes {
     /// The prefix of the name of every Kubernetes object
     #[arg(long, default_value = "taonet")]
     name: String,
-    /// The image with taonet
+    /// The container image that contains taonet
     #[arg(long, default_value = concat!("localhost/taonet:", env!("CARGO_PKG_VERSION")))]
     image: String,
     /// The image that contains taonet and your own programs; the programs start in the image's working directory
@@ -124,7 +124,7 @@ impl Export {
                 let why = text.lines().next().unwrap_or_default().trim_start_matches("error: ");
                 CliError::usage(
                     format!("the Job could not run: {why}"),
-                    "After --, write sim storm or lab consensus-map.",
+                    "After `--`, write `sim storm` or `lab consensus-map`.",
                 )
             })?;
             manifests.job(&words, shards.unwrap_or(1))
@@ -170,7 +170,7 @@ fn joined(text: &str) -> Result<Partial, CliError> {
     let lines: Vec<ShardResult> = text.lines().filter_map(|line| serde_json::from_str(line).ok()).collect();
     if let Some(pair) = lines.windows(2).find(|pair| pair[0].work != pair[1].work) {
         return Err(wrong(format!(
-            "the shards are of different commands: {}; {}",
+            "the shards come from different commands: {}; {}",
             pair[0].work, pair[1].work
         )));
     }
@@ -178,7 +178,10 @@ fn joined(text: &str) -> Result<Partial, CliError> {
     let results: BTreeMap<usize, Partial> =
         lines.into_iter().map(|line| (line.shard.index, line.result)).collect();
     if let Some(missing) = (0..count).find(|index| !results.contains_key(index)) {
-        return Err(wrong(format!("shard {missing}/{count} is missing; the input has {}", results.len())));
+        return Err(wrong(format!(
+            "shard {missing}/{count} is missing; shards in the input: {}",
+            results.len()
+        )));
     }
     let add = |mut sum: Partial, next| {
         match (&mut sum, next) {
@@ -194,7 +197,10 @@ fn joined(text: &str) -> Result<Partial, CliError> {
         }
         sum
     };
-    results.into_values().reduce(add).ok_or_else(|| wrong("the input has no result of a shard".to_owned()))
+    results
+        .into_values()
+        .reduce(add)
+        .ok_or_else(|| wrong("the input contains no result from any shard".to_owned()))
 }
 
 #[cfg(test)]

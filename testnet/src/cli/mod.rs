@@ -41,7 +41,7 @@ use taonet_node::{
 };
 use ui::{Outcome, Output};
 
-/// A lightweight reference network for subnets: its own chain, one binary
+/// A lightweight reference network for subnets, with its own chain, in one binary
 #[derive(Debug, Parser)]
 #[command(name = "taonet", version, max_term_width = 100, arg_required_else_help = true)]
 struct Taonet {
@@ -88,7 +88,7 @@ enum Command {
     /// Explain a miner's pay, a stake, a removal, an epoch, the halving, a price or an error
     #[command(visible_alias = "x")]
     Explain(explain::Explain),
-    /// Create your own subnet in Python or Rust: miner, validator, and tests on a whole chain
+    /// Create your own subnet in Python or Rust, with a miner, a validator and tests
     Init(offline::Init),
     /// Run experiments with the incentive mechanism
     #[command(subcommand)]
@@ -125,7 +125,7 @@ enum Command {
         /// A command line for the shell
         command: String,
     },
-    /// Run one node from its directory until it is stopped
+    /// Run one node from its directory, in the foreground
     Node(NodeCommand),
 }
 
@@ -251,13 +251,13 @@ mod tests {
     #[test]
     fn every_call_has_a_command_with_its_name() {
         let line = line(&chain_commands());
-        let transactions = line.find_subcommand("tx").expect("a group");
+        let transactions = line.find_subcommand("tx").expect("the group `tx` exists");
         // Every call can be decoded from its number followed by zeros.
         let call = |number| Call::deserialize(&mut [&[number][..], &[0; 512]].concat().as_slice()).ok();
         let calls: Vec<Call> = (0..=u8::MAX).filter_map(call).collect();
-        assert!(calls.iter().any(|call| call.name() == "set_commitment"), "all kinds are looked at");
-        // These calls have no command, because only tools send them. Instead of a batch, a user sends single calls.
-        // Instead of the `dev_set_*` calls, a user sets a parameter by name.
+        assert!(calls.iter().any(|call| call.name() == "set_commitment"), "some calls were not decoded");
+        // These calls have no command, because only tools send them. A user sends single calls instead of a batch, and
+        // sets a parameter by name instead of using a `dev_set_*` call.
         let for_tools =
             ["batch", "remark", "ethereum_transact", "dev_set_moving_price", "dev_set_subnet_owner"];
         for call in calls.iter().filter(|call| !for_tools.contains(&call.name())) {

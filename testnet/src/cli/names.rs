@@ -14,8 +14,9 @@
 //! 3. An argument that accepts a netuid or a UID also accepts the name of the subnet or the neuron.
 //! 4. A command loads the names of its network on first use. If a long-running command finds an account without a name,
 //!    it reloads the names, at most once a second.
-//! 5. Two kinds of names are unsafe. An owner can give a subnet any name, and anybody can sign with a development key.
-//!    A command that uses such a name refuses to sign, except on a development network.
+//! 5. Some names are unsafe: names of subnets (an owner can choose any name), of development keys (their secrets are
+//!    public), and of accounts in a network's files. A command that uses such a name refuses to sign, except on a
+//!    development network.
 //! 6. If this computer has no `network.json` for the network, the names come from the network file that `TAONET_SETUP`
 //!    points to.
 
@@ -58,9 +59,10 @@ use taonet_simulator::explain::Names;
 static GLOBAL: OnceLock<Global> = OnceLock::new();
 /// The names, and when they were last read.
 static KNOWN: Mutex<(Vec<&Named>, Option<Instant>)> = Mutex::new((Vec::new(), None));
-/// Set if the command line has a subnet name that was parsed before the network was known, and so is not resolved yet.
+/// Set if a subnet name was parsed before the network was known. That name still has to be resolved.
 static UNRESOLVED: AtomicBool = AtomicBool::new(false);
-/// Set when the command first uses an unsafe name (rule 5). Holds the error to report outside development networks.
+/// Set when the command first uses an unsafe name (rule 5). Holds the error to report if the network is not a
+/// development network.
 static UNTRUSTED: OnceLock<ApiError> = OnceLock::new();
 
 /// An account with a name.
@@ -251,8 +253,8 @@ pub(super) fn account(text: &str) -> Result<AccountId, ApiError> {
             format!("invalid account {}: {error}", quoted(text)),
             "Copy the address again.",
         )),
-        // `taonet` cannot derive the key of a neuron that uses the official SDK. If there is no key, look up the
-        // account by name.
+        // If `text` does not resolve to a key, look up the account by name. This is needed for neurons that use the
+        // official SDK, because `taonet` cannot derive their keys.
         Err(_) => signing_key(text).map(|key| key.account()).or_else(|error| {
             let named = find(text).ok_or(error)?;
             if ![HOLDERS, DEPOSITS].contains(&named.account) {
@@ -292,7 +294,7 @@ pub(super) async fn uid(client: &Client, netuid: u16, text: &str) -> Result<u16,
 
 fn no_uid(name: &str, netuid: u16) -> ApiError {
     let sentence = format!("{name} has no UID on subnet {netuid}");
-    let remedy = format!("Register it, or see whether it lost one: taonet explain removal {name}");
+    let remedy = format!("Register it, or check whether it was removed: taonet explain removal {name}");
     ApiError { sentence, remedy, ..CallError::HotKeyNotRegisteredInSubNet.into() }
 }
 
@@ -337,7 +339,7 @@ pub(super) fn for_role(role: &mut RoleArgs, global: &Global) -> Result<(), CliEr
     Ok(())
 }
 
-/// Lets every argument that is a netuid take the name of a subnet too.
+/// Makes every netuid argument also accept the name of a subnet.
 pub(super) fn for_subnets(command: Command) -> Command {
     // In these two commands, the netuid refers to a subnet of another network.
     if ["up", "fork"].contains(&command.get_name()) {
@@ -374,8 +376,8 @@ pub(super) fn subnet(text: &str) -> Result<u16, String> {
     let found: Vec<_> = all.iter().filter(|subnet| subnet.name == text).collect();
     match found.as_slice() {
         [one] => u16::try_from(one.netuid).map_err(|error| error.to_string()),
-        [] => Err("no subnet has this name; `taonet subnets list` shows them".into()),
-        // Any owner can choose any name.
+        [] => Err("no subnet has this name; `taonet subnets list` shows all subnets".into()),
+        // Subnet names are not unique, because an owner can choose any name.
         _ => Err("several subnets have this name; use the number from `taonet subnets list`".into()),
     }
 }

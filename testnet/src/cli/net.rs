@@ -42,7 +42,7 @@ pub(super) enum Net {
     Processes(Processes),
     /// Cut every link between groups of nodes: partition n0,n1 / n2,n3
     ///
-    /// Nodes that are not named form one more group. A partition replaces the previous one.
+    /// Nodes that are not named form one more group. A new partition replaces the previous partition.
     Partition {
         /// The groups, separated by /
         #[arg(required = true, value_name = "NODES [/ NODES]...")]
@@ -72,22 +72,22 @@ pub(super) enum Processes {
 
 #[derive(Debug, Args)]
 pub(super) struct Names {
-    /// The names of nodes or neurons (n0 val-a …), or all; in `taonet net`, all selects only the nodes
+    /// The names of nodes or neurons (n0 val-a …), or `all`; in `taonet net`, `all` selects only the nodes
     #[arg(required = true)]
     names: Vec<String>,
 }
 
 #[derive(Debug, Args)]
 pub(super) struct LinkArgs {
-    /// The first end of the link: a node, or all
+    /// The first end of the link: a node, or `all`
     from: String,
-    /// The other end
+    /// The other end of the link: a node, or `all`
     #[arg(default_value = "all")]
     to: String,
     /// The delay of the link, such as 40ms; latency plus jitter must not exceed 1s
     #[arg(long, value_parser = time)]
     latency: Option<u64>,
-    /// The variation of the latency, up and down
+    /// The random variation of the latency
     #[arg(long, value_parser = time)]
     jitter: Option<u64>,
     /// The share of packets that are lost and sent again, at most 50%
@@ -190,14 +190,15 @@ fn read(record: &Record) -> Result<Faults, CliError> {
     Ok(Faults::read(record).map_err(|error| system("links.toml", &error))?)
 }
 
-/// Stores the link settings and sends them to the running nodes. Returns a note that lists the other nodes.
+/// Stores the link settings and sends them to the running nodes. Returns a note that lists the nodes that are not
+/// running.
 async fn apply(record: &Record, faults: &Faults) -> Result<String, CliError> {
     faults.write(record).map_err(|error| system("links.toml", &error))?;
     let absent = faults.send(record).await?;
     if absent.is_empty() {
         return Ok(String::new());
     }
-    Ok(format!("\nnot running: {}; the change applies there at the next start", absent.join(" ")))
+    Ok(format!("\nnot running: {}; these nodes get the change when they start", absent.join(" ")))
 }
 
 async fn cut(record: &Record, groups: &[String]) -> Result<String, CliError> {
@@ -220,7 +221,7 @@ async fn heal(record: &Record, all: bool, output: Output) -> Result<String, CliE
         nodes.push(Node { record: node.clone(), client });
     }
     if nodes.len() * 3 <= record.nodes.len() * 2 {
-        return Ok(format!("healed; too few nodes run to make blocks{later}"));
+        return Ok(format!("healed; too few nodes are running to make blocks{later}"));
     }
     let mut height = 0;
     for node in &nodes {
@@ -234,7 +235,7 @@ async fn heal(record: &Record, all: bool, output: Output) -> Result<String, CliE
         if height > 0 {
             node::agree(&nodes, height, node::TIMEOUT).await?;
         }
-        format!("have met at block {height}")
+        format!("are connected at block {height}")
     } else {
         output.note("healed; waiting for the next block on every node");
         let agreement = node::agree(&nodes, height + 1, node::TIMEOUT).await?;
@@ -253,7 +254,7 @@ async fn change(record: &Record, args: LinkArgs) -> Result<String, CliError> {
     };
     let change = Change { status, latency_ms: args.latency, jitter_ms: args.jitter, loss_ppm: args.loss };
     if change == Change::default() && args.seed.is_none() {
-        let hint = "Use some of: --latency 40ms --jitter 10ms --loss 1% --cut --mute --open";
+        let hint = "Use one or more of: --latency 40ms --jitter 10ms --loss 1% --cut --mute --open";
         return Err(CliError::new("nothing to change", hint));
     }
     // Muting both directions would be a cut.
@@ -492,7 +493,10 @@ fn select_of(record: &Record, names: &[String], known: usize, all: usize) -> Res
         let index = record.member_names().take(known).position(|one| one == name);
         selected.push(index.ok_or_else(|| {
             let all = named(record, &(0..known).collect::<Vec<_>>());
-            CliError::new(format!("{} has no {kind} {name}", record.id), &format!("Name one of: {all} all"))
+            CliError::new(
+                format!("{} has no {kind} {name}", record.id),
+                &format!("Use `all`, or one of: {all}"),
+            )
         })?);
     }
     selected.sort_unstable();
@@ -571,7 +575,7 @@ mod tests {
     fn all_selects_the_nodes_that_the_command_would_change() {
         let mut record = record("quiet-falcon", 3);
         record.nodes[1].process = Some(Process::this());
-        let choose = |action: Action| action.choose(&record, &words("all"), false).expect("some");
+        let choose = |action: Action| action.choose(&record, &words("all"), false).expect("`all` is valid");
         assert_eq!(choose(Action::Kill), (vec![1], vec![0, 2]));
         assert_eq!(choose(Action::Pause), (vec![1], vec![0, 2]));
         assert_eq!(choose(Action::Resume), (vec![], vec![0, 1, 2]));
@@ -585,6 +589,9 @@ mod tests {
         record.nodes[1].process = Some(Process::this());
         let error = Action::Pause.choose(&record, &words("n1 n2"), false).expect_err("n2 does not run").error;
         assert_eq!(error.sentence, "n2: it does not run");
-        assert_eq!(Action::Pause.choose(&record, &words("n1"), false).expect("it runs"), (vec![1], vec![]));
+        assert_eq!(
+            Action::Pause.choose(&record, &words("n1"), false).expect("n1 is running"),
+            (vec![1], vec![])
+        );
     }
 }

@@ -29,7 +29,7 @@ use tokio::{
 /// A node that does not answer in this time is shown as silent.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// On a terminal, `taonet down` asks before it deletes a network that is older than this.
+/// On a terminal, `taonet down` asks for confirmation before it deletes a network that is older than this.
 const WORTH_KEEPING: Duration = Duration::from_secs(600);
 
 /// How often `taonet logs --follow` reads the files.
@@ -73,7 +73,7 @@ pub(super) fn list(output: Output) -> Outcome {
 
 #[derive(Debug, Args)]
 pub(super) struct Down {
-    /// The network's id, or the beginning of it; not needed if there is only one
+    /// The network's id or a prefix of the id; optional if there is only one network
     id: Option<String>,
     /// Keep the network's folder with its databases, logs and network.json
     #[arg(long)]
@@ -90,7 +90,7 @@ impl Down {
         if is_old && !self.keep && !global.yes && super::ui::ask(&question) == Some(false) {
             return Err(CliError::new(
                 "the network was not stopped",
-                "Stop it and keep its blocks with --keep.",
+                "Use --keep to stop the network without deleting its blocks.",
             ));
         }
         let stopped = record.processes().iter().filter(|process| process.is_running()).count();
@@ -101,8 +101,11 @@ impl Down {
         }
         let left: Vec<String> = record.stop().iter().map(|process| process.pid.to_string()).collect();
         if !left.is_empty() {
-            let message = format!("these processes of {} do not end: {}", record.id, left.join(" "));
-            return Err(CliError::new(message, "Check the disk or debugger that holds them, and try again."));
+            let message = format!("these processes of {} did not exit: {}", record.id, left.join(" "));
+            return Err(CliError::new(
+                message,
+                "Check whether a stuck disk or a debugger blocks them, and try again.",
+            ));
         }
         if !self.keep && record.dir.exists() {
             fs::remove_dir_all(&record.dir).map_err(|error| {
@@ -110,7 +113,8 @@ impl Down {
                 CliError::new(message, "Remove it yourself.")
             })?;
         }
-        let (id, kept) = (&record.id, if self.keep { "; `taonet restart all` continues it" } else { "" });
+        let (id, kept) =
+            (&record.id, if self.keep { "; `taonet restart all` starts the network again" } else { "" });
         Output::from(global).result(&json!({ "id": id, "stopped": stopped, "kept": self.keep }), || {
             format!("{id}: {stopped} {} stopped{kept}", if stopped == 1 { "process" } else { "processes" })
         });
@@ -120,7 +124,7 @@ impl Down {
 
 #[derive(Debug, Args)]
 pub(super) struct Accounts {
-    /// The network's id, or the beginning of it
+    /// The network's id or a prefix of the id
     id: Option<String>,
     /// Show the seeds too
     #[arg(long)]
@@ -158,7 +162,7 @@ pub(super) fn account_line(account: &AccountRecord) -> String {
 
 #[derive(Debug, Args)]
 pub(super) struct Status {
-    /// The network's id, or the beginning of it
+    /// The network's id or a prefix of the id
     id: Option<String>,
 }
 

@@ -25,13 +25,13 @@ use taonet_simulator::lab::{self, Question, answer, kappa};
 
 #[derive(Debug, Args)]
 pub(super) struct Init {
-    /// The folder to create; its last part is the name of the subnet
+    /// The folder to create; the subnet is named after this folder
     #[arg(default_value = "my-subnet")]
     folder: PathBuf,
     /// Write the subnet in Python instead of Rust
     #[arg(long, conflicts_with_all = ["path", "git"])]
     python: bool,
-    /// Depend on this checkout of taonet [default: the checkout around this program or around the current folder]
+    /// Depend on this checkout of taonet [default: the checkout that contains this program or the current folder]
     #[arg(long, value_name = "CHECKOUT", conflicts_with = "git")]
     path: Option<PathBuf>,
     /// Use taonet from a git repository
@@ -52,7 +52,7 @@ impl Init {
         let files = init::write(&self.folder, init::skeleton(&name, &origin))?;
         if !init::prune_locks(&self.folder) {
             output.note(
-                "the first `cargo test` downloads packages and updates Cargo.lock; then --locked works",
+                "the first `cargo test` downloads packages and updates Cargo.lock; after that, you can use --locked",
             );
         }
         let (from, value) = match &origin {
@@ -71,7 +71,7 @@ impl Init {
         output.result(&value, || folder.to_string());
         output.note(format!(
             "\nnext:  cd {folder} && cargo test\n       {} scenario run {}\n\
-             then:  {folder}/src/task.rs, which is yours",
+             then:  {folder}/src/task.rs (edit it to define your task)",
             program(),
             self.folder.join("scenarios").display()
         ));
@@ -86,7 +86,7 @@ impl Init {
         output.result(&value, || folder.to_string());
         output.note(format!(
             "\nnext:  cd {folder} && pytest\n       {} up --setup subnet.toml\n\
-             then:  miner.py and validator.py, which are yours",
+             then:  miner.py and validator.py (edit them to define your task)",
             program()
         ));
         Ok(ExitCode::SUCCESS)
@@ -111,12 +111,12 @@ impl Init {
 
 #[derive(Debug, Subcommand)]
 pub(super) enum Conformance {
-    /// Epochs: one JSON file per case
+    /// Check Yuma consensus epochs; each JSON file holds one case
     Yuma {
         /// The directory with the files
         dir: PathBuf,
     },
-    /// The economy: pools, emission, shares, prices, and whole runs of blocks
+    /// Check the economy: pools, emission, shares, prices, and sequences of blocks
     Econ {
         /// The directory with the files
         dir: PathBuf,
@@ -155,18 +155,18 @@ pub(super) struct ConsensusMap {
     /// The values of kappa to try; kappa is the share of stake that must support a weight
     #[arg(long, value_delimiter = ',', default_value = "0.4,0.5,0.6", value_parser = fraction)]
     kappa: Vec<f64>,
-    /// The cabal's shares of the stake, in percent [default: 5 to 70 in steps of 5]
+    /// The shares of the stake to try for the cabal, in percent [default: 5 to 70 in steps of 5]
     #[arg(long, value_delimiter = ',', value_name = "PERCENT", value_parser = clap::value_parser!(u32).range(0..=100))]
     cabal: Vec<u32>,
-    /// Trials for each cell of the map
+    /// The number of trials for each combination of parameters
     #[arg(long, default_value_t = Question::default().trials)]
     #[arg(value_parser = clap::value_parser!(u32).range(1..=100_000))]
     trials: u32,
-    /// Epochs of each trial
+    /// The number of epochs in each trial
     #[arg(long, default_value_t = Question::default().epochs)]
     #[arg(value_parser = clap::value_parser!(u32).range(1..=10_000))]
     epochs: u32,
-    /// The number of validators, and of miners
+    /// The number of validators; there are equally many miners
     #[arg(long, default_value_t = Question::default().validators)]
     #[arg(value_parser = clap::value_parser!(u16).range(2..=1_024))]
     validators: u16,

@@ -4,7 +4,7 @@
 //! Rules:
 //! 1. The server is one of the network's processes, and stops when the network stops. The server listens on loopback
 //!    only.
-//! 2. The server keeps no history and does nothing between requests. It reads from the nodes for one request at a time.
+//! 2. The server keeps no history and does nothing between requests. It handles only one read request at a time.
 //! 3. The server's address and token are in a file that only the current user can read.
 //!
 //! [`read`] collects the data, and [`commands`] runs the commands behind the buttons. [`top`] uses both modules to show
@@ -94,7 +94,7 @@ pub(super) fn address(record: &Record) -> Result<String, ApiError> {
         server.stdin(OwnedFd::from(listener)).stdout(log.try_clone()?).stderr(log).spawn()?;
         Ok(url)
     };
-    start().map_err(|error| system("cannot start the server of the page", &error))
+    start().map_err(|error| system("cannot start the page's web server", &error))
 }
 
 async fn serve(record: Record) -> Outcome {
@@ -153,6 +153,9 @@ fn number<T: FromStr>(request: &Request, name: &str) -> Result<T, ApiError> {
     let value =
         request.query.split('&').find_map(|pair| pair.strip_prefix(name)?.strip_prefix('=')?.parse().ok());
     value.ok_or_else(|| {
-        ApiError::invalid(format!("`{name}` is missing or invalid"), "Add it to the query as a number.")
+        ApiError::invalid(
+            format!("`{name}` is missing or invalid"),
+            "Add it to the URL's query string as a number.",
+        )
     })
 }

@@ -63,10 +63,10 @@ fn about_governance() -> Vec<ChainCommand> {
         .about("A proposal: its calls, its votes, and what it would change")
         .also("governance show"),
         query("safe-mode", screens::safe_mode, async |client, ()| client.governance().await)
-            .about("Whether the network is in safe mode, and who can enter it")
+            .about("Whether the network is in safe mode, and who can turn safe mode on")
             .also("safe-mode show"),
         query("guard", screens::guard, async |client, of: Account| client.coldkey(&of.account()?).await)
-            .about("The guard of a coldkey, and how much of its daily limit is left")
+            .about("A coldkey's theft protection, and how much of its daily limit is left")
             .also("guard show"),
     ]
 }
@@ -104,7 +104,7 @@ fn about_accounts() -> Vec<ChainCommand> {
         query("hotkey|children|takes", screens::hotkey, async |client, of: Hotkey| {
             client.hotkey(&of.account()?, of.netuid).await
         })
-        .about("Takes, children, parents and commitments of a hotkey")
+        .about("A hotkey's take rates, children, parents and commitments")
         .also("stake child show|get, root get-take"),
         query_part("claims|root-claims", screens::claims, claims_json, async |client, of: Account| {
             let account = of.account()?;
@@ -131,7 +131,7 @@ fn about_subnets() -> Vec<ChainCommand> {
         .about("The neurons of a subnet")
         .also("subnets metagraph"),
         stream("history", history::show)
-            .about("A subnet or a neuron epoch by epoch, as a table or as CSV")
+            .about("The history of a subnet or a neuron, with one row per epoch, as a table or as CSV")
             .also("history, subnets history"),
         query_part("alpha-price", screens::price, price_json, async |client, of: Subnet| {
             client.subnet(of.netuid()).await
@@ -153,7 +153,7 @@ fn about_subnets() -> Vec<ChainCommand> {
         .about("The emission shares of a subnet's mechanisms")
         .also("subnets mechanisms show|count|emissions"),
         query("locks|conviction", screens::locks, async |client, of: Subnet| client.locks(of.netuid()).await)
-            .about("The locks of a subnet and the conviction they give")
+            .about("The locked stake on a subnet, and the resulting conviction")
             .also("subnets conviction, lock list"),
         query_part("subnet-identity", screens::subnet_identity, identity_json, async |client, of: Subnet| {
             client.subnet(of.netuid()).await
@@ -228,7 +228,7 @@ struct Events {
     /// Stop after this height
     #[arg(long, value_name = "HEIGHT")]
     to: Option<u64>,
-    /// Only events with this name; can be repeated [default: all; text output omits root claims of zero]
+    /// Only events with this name; can be repeated [default: all, but text output omits empty root claims]
     #[arg(long = "name", value_name = "NAME")]
     names: Vec<String>,
     /// Only events of this subnet
@@ -457,7 +457,7 @@ struct Proof {
     /// The account whose balance is proved: an address, or a key's name, URI or file
     #[arg(value_name = "ACCOUNT", required_if_eq("what", BALANCE))]
     account: Option<String>,
-    /// Prove the value as of this block, one of the last 1,000 [default: the last block]
+    /// Prove the value as of this block, which must be among the last 1,000 [default: the last block]
     #[arg(long = "block", alias = "height")]
     height: Option<u64>,
     /// The trusted genesis file [default: fetch the genesis from the node, and print its hash]
@@ -490,7 +490,7 @@ async fn prove(session: &Session, wanted: Proof) -> Result<(), ApiError> {
     let key = match (wanted.what.as_str(), &wanted.account) {
         (BALANCE, Some(account)) => accounts::balance_key(&names::account(account)?),
         (text, _) => hex::decode(text.trim_start_matches("0x")).map_err(|error| {
-            let hint = "Write it in hexadecimal, or use `balance` and an account.";
+            let hint = "Write the key in hexadecimal, or use `balance ACCOUNT`.";
             ApiError::invalid(format!("invalid key `{text}`: {error}"), hint)
         })?,
     };

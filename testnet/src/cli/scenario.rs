@@ -51,7 +51,7 @@ pub(super) enum Scenario {
         /// Files, folders, or names of bundled scenarios
         #[arg(required = true)]
         which: Vec<String>,
-        /// The backend, instead of the one in the file
+        /// Override the backend of the scenario file
         #[arg(long, value_name = "BACKEND", value_parser = backend_kind)]
         on: Option<BackendKind>,
     },
@@ -63,11 +63,11 @@ pub(super) enum Scenario {
 pub(super) struct Run {
     /// Files, folders, or names of bundled scenarios [default: all bundled ones]
     which: Vec<String>,
-    /// The backend, instead of the one in the file: sim (one chain in this process), cluster (many replicas over a
+    /// Override the backend of the scenario file: sim (one chain in this process), cluster (many replicas over a
     /// simulated network) or processes (real nodes)
     #[arg(long, value_name = "BACKEND", value_parser = backend_kind)]
     on: Option<BackendKind>,
-    /// The seed, instead of the one in the file
+    /// Override the seed of the scenario file
     #[arg(long)]
     seed: Option<u64>,
     /// Apply the change in each scenario's `fails_if` table, which must make the scenario fail
@@ -234,7 +234,7 @@ impl Run {
                 let changed = broken(&checked).ok_or_else(|| {
                     let hint =
                         "Add [fails_if] with `path`, `to` and `about` to the file, or leave out --broken.";
-                    let message = format!("{} has no change that must make it fail", source.name);
+                    let message = format!("{} has no `fails_if` table", source.name);
                     CliError::usage(message, hint)
                 })?;
                 checked = changed.map_err(|error| source.invalid(&error))?;
@@ -243,8 +243,9 @@ impl Run {
             checked.scenario.on = self.on.unwrap_or(checked.scenario.on);
             jobs.push(Job { source, checked });
         }
-        distinct(jobs.iter().map(|job| job.checked.scenario.name.get_ref().as_str()))
-            .map_err(|error| CliError::usage(error, "Give each file a different `name`, or run one."))?;
+        distinct(jobs.iter().map(|job| job.checked.scenario.name.get_ref().as_str())).map_err(|error| {
+            CliError::usage(error, "Give each file a different `name`, or run them separately.")
+        })?;
         Ok(jobs)
     }
 
@@ -272,7 +273,7 @@ impl Run {
         let (mark, word) = match (report.held(), self.broken) {
             (true, false) => ('✔', "held"),
             (true, true) => ('✘', "held"),
-            (false, true) => ('✔', "fails, as it must"),
+            (false, true) => ('✔', "fails as expected"),
             (false, false) => ('✘', "FAILED"),
         };
         let (backend, height) = (report.layer.to_string(), report.height);
@@ -286,8 +287,7 @@ impl Run {
         {
             let to = change.to.as_ref().map_or_else(|| "removed".to_owned(), |to| format!("set to {to}"));
             let path = &change.path;
-            text +=
-                &format!("    all assertions hold despite the change: with `{path}` {to}, one must fail\n");
+            text += &format!("    all assertions hold, but at least one should fail with `{path}` {to}\n");
         }
         if report.held() == self.broken {
             text += &format!("    run it again: {}\n", self.again(file, report));
@@ -307,8 +307,8 @@ impl Run {
         }
         let folder = self.bundle.join(&finished.name);
         write_report(&folder, &job.checked, report)?;
-        // Write the original scenario, without the `fails_if` change. If this run used `--broken`, so does the command
-        // in `again.txt`.txt applies it again.
+        // Write the original scenario, without the `fails_if` change. If this run used `--broken`, the command in
+        // `again.txt` also has `--broken`, and applies the change again.
         write(&folder, "scenario.toml", &job.source.text)?;
         // If the scenario runs custom programs, `again.txt` must name the original file, because the programs are in
         // that file's folder.
@@ -448,11 +448,11 @@ mod tests {
     const VALID: &str = "schema = 1\nname = \"true\"\ntime = { until = { blocks = 2 } }\n\
                          network = { authorities = 1 }\n\
                          [[assert]]\nexpr = \"height() == 2\"\n\
-                         [fails_if]\npath = \"seed\"\nto = 9\nabout = \"It does not.\"\n";
+                         [fails_if]\npath = \"seed\"\nto = 9\nabout = \"This change has no effect.\"\n";
 
     fn run(folder: &Path, broken: bool, report: PathBuf) -> Run {
         let file = folder.join("a scenario.toml");
-        fs::write(&file, VALID).expect("written");
+        fs::write(&file, VALID).expect("writing succeeds");
         Run {
             which: vec![file.display().to_string()],
             on: None,
@@ -468,12 +468,12 @@ mod tests {
     fn a_change_without_effect_is_reported_with_the_files_to_run_it_again() {
         let folder = tempfile::tempdir().expect("a folder");
         let run = run(folder.path(), true, folder.path().join("report"));
-        let job = run.jobs().expect("it is valid").remove(0);
+        let job = run.jobs().expect("the scenario is valid").remove(0);
         let finished = run.execute(&job, &mut Screen::new(true));
         let text = run.summary(&job, &finished);
-        assert!(text.contains("hold despite the change: with `seed` set to 9, one must fail"), "{text}");
+        assert!(text.contains("hold, but at least one should fail with `seed` set to 9"), "{text}");
         assert!(text.contains("a scenario.toml' --on sim --seed 9 --broken\n"), "{text}");
-        run.write_files(&job, &finished).expect("written");
+        run.write_files(&job, &finished).expect("writing succeeds");
         let left = |name| fs::read_to_string(folder.path().join("bundle/true").join(name)).expect(name);
         assert_eq!(left("scenario.toml"), VALID);
         assert!(left("again.txt").ends_with("scenario run scenario.toml --on sim --seed 9 --broken\n"));
@@ -484,8 +484,8 @@ mod tests {
         let folder = tempfile::tempdir().expect("a folder");
         let run = run(folder.path(), false, folder.path().join("a scenario.toml"));
         let verdict = folder.path().join("verdict.xml");
-        run.run(Output { json: false, quiet: true }).expect_err("no folder can have the name of the file");
-        let verdict = fs::read_to_string(verdict).expect("the verdict is there");
+        run.run(Output { json: false, quiet: true }).expect_err("the report's path is a file, not a folder");
+        let verdict = fs::read_to_string(verdict).expect("the JUnit report exists");
         assert!(verdict.contains("tests=\"1\" failures=\"0\" errors=\"0\""), "{verdict}");
     }
 
@@ -494,8 +494,8 @@ mod tests {
         let crashes = VALID.to_owned() + "[[at]]\nblock = 1\ndo = { crash = \"n0\" }\n";
         check_one(&crashes, Some(BackendKind::Cluster)).expect("a cluster has nodes");
         let check_one = |text: &str| check_one(text, None);
-        check_one(&crashes).expect_err("one chain has none");
-        check_one(VALID).expect("it is valid");
+        check_one(&crashes).expect_err("the backend `sim` has no nodes");
+        check_one(VALID).expect("the scenario is valid");
         let slow = VALID.replace("authorities = 1", "link = { latency_ms = 100000 }");
         let error = check_one(&format!("on = \"processes\"\n{slow}")).expect_err("the link is too slow");
         assert!(
@@ -524,7 +524,7 @@ mod tests {
     #[test]
     fn a_file_is_found_without_its_extension() {
         let folder = tempfile::tempdir().expect("a folder");
-        fs::write(folder.path().join("mine.toml"), "text").expect("written");
+        fs::write(folder.path().join("mine.toml"), "text").expect("writing succeeds");
         let found = sources(&[folder.path().join("mine").display().to_string()]).expect("the file");
         assert_eq!(found[0].text, "text");
     }
@@ -535,7 +535,7 @@ mod tests {
         assert_eq!(error.sentence, "no scenario `cliping`");
         assert!(error.remedy.starts_with("Did you mean `clipping`?"), "{error:?}");
         let folder = tempfile::tempdir().expect("a folder");
-        let error = sources(&[folder.path().display().to_string()]).expect_err("it is empty").error;
+        let error = sources(&[folder.path().display().to_string()]).expect_err("the folder is empty").error;
         assert_eq!(error.remedy, "Name a folder with .toml files.");
     }
 }

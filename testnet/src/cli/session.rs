@@ -66,7 +66,7 @@ pub(super) struct Signing {
         hide_env_values = true
     )]
     key: Option<String>,
-    /// Pay this amount in addition to the fee, to go ahead of other pending transactions
+    /// Pay this amount in addition to the fee, so that the transaction goes ahead of other pending transactions
     #[arg(long, value_name = "TAO")]
     tip: Option<Tao>,
     /// Show what would happen on the current state, without sending the transaction
@@ -80,7 +80,8 @@ pub(super) struct Signing {
     wait: bool,
 }
 
-/// A call that is ready to be signed, with any commit-reveal secrets that it creates or reveals.
+/// A call that is ready to be signed, with any secrets that the call creates or reveals. A *secret* is the weights and
+/// the salt of a commit in commit-reveal.
 #[derive(Debug)]
 pub(super) struct PlannedCall {
     pub(super) call: Call,
@@ -96,7 +97,7 @@ impl From<Call> for PlannedCall {
     }
 }
 
-/// The file with the weights and the salt of a commit. The file is named after the committed hash.
+/// The file that stores the secret of a commit. The file is named after the committed hash.
 #[derive(Debug)]
 pub(super) struct SecretFile {
     pub(super) path: PathBuf,
@@ -145,7 +146,7 @@ pub(super) fn confirm(yes: bool, what: &str, status: &Status) -> Result<(), ApiE
     match ask(&format!("{what}\nSign this on the network {}?", status.network)) {
         Some(true) => Ok(()),
         Some(false) => Err(not_confirmed("not signed")),
-        None => Err(not_confirmed("not a development network, and no terminal to ask for confirmation")),
+        None => Err(not_confirmed("cannot ask for the required confirmation without a terminal")),
     }
 }
 
@@ -305,7 +306,7 @@ impl Session {
         let PlannedCall { call, secret, revealed } = plan;
         let stored = secret.map(SecretFile::store).transpose()?.flatten();
         // `remove` deletes the secret's file if the commit fails. Errors are ignored: a leftover file is never read,
-        // because the chain has no commit with its hash.
+        // because files are looked up only for commits that are on the chain.
         let remove = || stored.iter().for_each(|file| drop(fs::remove_file(file)));
         let submitted = signer.submit(call).await.inspect_err(|error| {
             // Keep the secret if the connection was lost, because the node may already have accepted the call.
@@ -314,7 +315,7 @@ impl Session {
             }
         })?;
         if let Some(file) = &stored {
-            self.output.note(format!("stored until it is revealed: {}", file.display()));
+            self.output.note(format!("this file stores the weights until the reveal: {}", file.display()));
         }
         if signing.no_wait {
             let reply = SubmitTransactionReply { id: submitted.id.to_string() };
@@ -338,7 +339,7 @@ impl Session {
                 .is_ok_and(|block| block.proposer == executed.signer)
         {
             self.output
-                .note(format!("{} made this block, so its fees came back", names::of(&executed.signer)));
+                .note(format!("{} proposed this block and so got the fee back", names::of(&executed.signer)));
         }
         Ok(())
     }
@@ -363,8 +364,8 @@ impl Session {
         let loses_much = lost > whole * NOTABLE_LOSS;
         if loses_much {
             let text = format!(
-                "this trade moves the price against itself, and so loses {:.1} % ({lost:.4} τ) compared with the \
-                 current price. A smaller amount loses less.",
+                "this trade moves the price, and therefore loses {:.1} % ({lost:.4} τ) compared with the \
+                 current price. A smaller trade loses less.",
                 lost / whole * 100.0
             );
             self.output.warn(wrap("warning: ", 9, &text).trim_end());
@@ -403,8 +404,8 @@ impl Session {
         }
     }
 
-    /// Warns if the call takes stake out of the root network while the signer has unclaimed root dividends, which would
-    /// be lost.
+    /// Warns if the call takes stake out of the root network while the signer has unclaimed root dividends. Those
+    /// dividends would be lost.
     async fn warn_of_lost_dividends(&self, signer: &AccountId, call: &Call) -> Result<(), ApiError> {
         let leaves_root = match call {
             Call::RemoveStake { netuid, .. }
@@ -435,15 +436,15 @@ impl Session {
     }
 
     /// Warns if a call dissolves a subnet while `payout_rule` is not `fair`. In that case the chain uses the public
-    /// network's payout rule, which lets late buyers take TAO from the subnet's alpha holders.
+    /// network's payout rule, which lets last-minute buyers take TAO from the subnet's other alpha holders.
     async fn warn_of_unfair_payout(&self, call: &Call) -> Result<(), ApiError> {
         let dissolves = |call: &Call| matches!(call, Call::DissolveNetwork { .. });
         let proposes =
             matches!(call, Call::Propose { calls } if calls.iter().any(|one| dissolves(one.call())));
         if (dissolves(call) || proposes) && self.parameter(None, "payout_rule").await? != "fair" {
             self.output.note(
-                "warning: late buyers and worthless shares can take TAO from the holders of a dissolved subnet. \
-                 To prevent that, first set `payout_rule` to `fair`",
+                "warning: when a subnet is dissolved, last-minute buyers and owners of worthless stake can take TAO \
+                 from the other alpha holders. To prevent that, first set `payout_rule` to `fair`",
             );
         }
         Ok(())

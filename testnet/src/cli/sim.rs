@@ -57,7 +57,7 @@ pub(super) struct Storms {
     seeds: Range<u64>,
     #[command(flatten)]
     length: Length,
-    /// The number of threads [default: one for each core]; the result does not depend on it
+    /// The number of threads, which does not affect the result [default: one for each core]
     #[arg(long)]
     threads: Option<usize>,
     /// Do only one part of the work, such as 0/4, and print a line for `taonet join`
@@ -73,7 +73,7 @@ struct Length {
     /// Simulate only a few seconds of virtual time, with quarter-second slots
     #[arg(long, conflicts_with = "hours")]
     short: bool,
-    /// How authorities are chosen: `authority` (governance names them) or `stake` (elected by stake)
+    /// How authorities are chosen: `authority` (appointed by governance) or `stake` (elected by stake)
     #[arg(long, default_value_t = ConsensusMode::Authority, value_name = "MODE")]
     consensus: ConsensusMode,
 }
@@ -209,6 +209,7 @@ fn error(violation: &Violation, output: Output) -> CliError {
     CliError::new(format!("seed {seed}, {nodes} nodes: {failure}"), command)
 }
 
+/// Prints a report. A *twin* is a second node that uses the key of an authority.
 pub(super) fn print(report: &Report, seconds: f64, output: Output) {
     let hours = report.simulated_ms as f64 / HOUR_MS as f64;
     let speed = speed(report, seconds);
@@ -253,7 +254,7 @@ fn run_all(
 ) -> Result<Report, Violation> {
     let cores = thread::available_parallelism().map_or(1, NonZeroUsize::get);
     let (next, sum) = (AtomicUsize::new(0), Mutex::new((Report::default(), None::<(u64, Violation)>)));
-    // Takes storms in order, until none is left or one has failed.
+    // Each thread runs the next unstarted storm, until all storms are started or a storm has failed.
     let work = || {
         while let Some(storm) = storms.get(next.fetch_add(1, Relaxed)) {
             let result = storm.run();
@@ -297,7 +298,7 @@ impl FromStr for Shard {
             text.split_once('/').and_then(|(index, count)| index.parse().ok().zip(count.parse().ok()));
         let numbers = numbers.filter(|(index, count): &(u16, u16)| index < count);
         let (index, count) =
-            numbers.ok_or("expected an index from 0 and the number of shards, such as 0/4")?;
+            numbers.ok_or("expected INDEX/COUNT, such as 0/4; the first shard has index 0")?;
         Ok(Shard { index: index.into(), count: count.into() })
     }
 }

@@ -177,7 +177,8 @@ struct Column {
 }
 
 impl Column {
-    /// The minimum width of an address column. An address keeps at least eight characters, and a name is never cut.
+    /// The minimum width of an address column. An address keeps at least eight characters. A cell with fewer than 40
+    /// characters is an account's name, and is never cut.
     fn least(&self) -> usize {
         self.cells.iter().map(|cell| length(cell)).filter(|length| *length < 40).fold(8, usize::max)
     }
@@ -489,6 +490,6 @@ mod tests {
         assert!(text.contains(&format!("{name} 18446744073709551615")), "{text}");
 
         let columns = (0..40).fold(Table::new(&["x"]), |table, _| table.text("LONG TITLE", |row| *row));
-        assert!(columns.to_string().starts_with("LONG… LONG…"), "no column is cut to nothing");
+        assert!(columns.to_string().starts_with("LONG… LONG…"), "columns keep a minimum width");
     }
 }

@@ -1,9 +1,9 @@
 //! `taonet up` starts a network and watches it. `taonet fork` writes the genesis file for `taonet up --fork`.
 //!
-//! The network is up when every node has the same block and the same state root. If the nodes do not get there, the
-//! error names the node and the check that failed. By default, the command watches the network until Ctrl-C, and then
-//! removes the network. With `--detach`, the network keeps running after the command ends. With `--until-epoch`, the
-//! command ends with a report on the economy.
+//! The network is up when every node has the same block and the same state root. If the nodes do not reach agreement,
+//! the error names the node and the check that failed. By default, the command watches the network until Ctrl-C, and
+//! then removes the network. With `--detach`, the network keeps running after the command ends. With `--until-epoch`,
+//! the command ends with a report on the economy.
 
 use super::{
     lookup::Source,
@@ -52,7 +52,7 @@ pub(super) struct Up {
     #[arg(long, value_name = "NAMES", value_delimiter = ',', conflicts_with_all = ["preset", "setup", "fork"])]
     #[arg(value_parser = PossibleValuesParser::new(BUILT_IN.iter().map(|subnet| subnet.name).chain([TOUR])))]
     subnets: Vec<String>,
-    /// The number of nodes; each is an authority and a process [default: 4, or 2 with --preset localnet]
+    /// The number of nodes; each node is an authority and a process [default: 4, or 2 with --preset localnet]
     #[arg(long, value_parser = clap::value_parser!(u16).range(1..=32))]
     nodes: Option<u16>,
     /// Keep the network running in the background (stop it with: taonet down)
@@ -62,7 +62,7 @@ pub(super) struct Up {
     #[arg(long, value_name = "N", conflicts_with_all = ["detach", "preset"])]
     #[arg(value_parser = clap::value_parser!(u64).range(1..))]
     until_epoch: Option<u64>,
-    /// How authorities are chosen: `authority` by a list, `stake` by an election at the end of every era
+    /// How authorities are chosen: `authority` (appointed by governance) or `stake` (elected at the end of every era)
     #[arg(long, value_name = "MODE", default_value_t)]
     consensus: ConsensusMode,
     /// When blocks are made: manual (by `taonet dev`), instant (for each transaction), an interval such as 12s, or sdk.
@@ -78,21 +78,21 @@ pub(super) struct Up {
     /// The port for the official SDK and btcli, if it is free; 0 takes any free port
     #[arg(long, value_name = "PORT", default_value_t = plan::Options::default().sdk_port)]
     sdk_port: u16,
-    /// Start the network that a network file or a scenario describes; its programs start in the file's folder
+    /// Start the network from a network file or a scenario; the file's programs run in the file's folder
     #[arg(long, value_name = "FILE", conflicts_with_all = ["preset", "nodes", "consensus"])]
     setup: Option<PathBuf>,
-    /// Start from a copy of another network's subnet. Give a file that `taonet fork` printed, or a node's URL together
-    /// with --netuid, such as wss://entrypoint-finney.opentensor.ai:443 --netuid 64. In a fork, --run names neurons by
-    /// UID: 12=COMMAND
+    /// Start from a copy of another network's subnet. Pass a file with the output of `taonet fork`, or a node's URL
+    /// together with --netuid, such as wss://entrypoint-finney.opentensor.ai:443 --netuid 64. In a fork, --run names
+    /// neurons by UID: 12=COMMAND
     #[arg(long, value_name = "URL|FILE", conflicts_with_all = ["preset", "setup", "until_epoch", "consensus"])]
     fork: Option<String>,
     /// The subnet to fork [default: the subnet in the file]
     #[arg(long, short = 'u', value_name = "N", requires = "fork")]
     netuid: Option<u16>,
     /// Run your own program, in any language, in place of a neuron such as text-1 or m1. The program gets TAONET_RPC,
-    /// TAONET_KEY_FILE and TAONET_NETUID in its environment. Any `taonet` command that the program runs signs as the
-    /// neuron. A Python file that imports bittensor needs no flags, because it gets the SDK's variables (BT_…) and a
-    /// wallet with the neuron's sr25519 keys
+    /// TAONET_KEY_FILE and TAONET_NETUID in its environment. If the program calls `taonet`, those commands sign with
+    /// the neuron's key. A Python file that imports bittensor also gets the SDK's variables (BT_…) and a wallet with
+    /// the neuron's sr25519 keys, so it needs no flags
     #[arg(long, value_name = "NAME=COMMAND", value_parser = own_program)]
     run: Vec<(String, String)>,
 }
@@ -339,7 +339,10 @@ impl Up {
 fn print_report(report: &epochs::Report, output: Output) -> ExitCode {
     output.line(report, || report.to_string());
     for problem in &report.problems {
-        let hint = format!("start it with -d instead of --until-epoch, then: {} explain epoch", program());
+        let hint = format!(
+            "start the network with -d instead of --until-epoch, then run: {} explain epoch",
+            program()
+        );
         let _ = write!(io::stderr(), "{}", CliError::new(problem, &hint));
     }
     ExitCode::from(u8::from(!report.problems.is_empty()))
@@ -391,8 +394,8 @@ async fn open(source: &str, netuid: Option<u16>, screen: &mut Screen) -> Result<
     };
     Fork::new(genesis, netuid).ok_or_else(|| {
         CliError::new(
-            format!("{source} has no such subnet with neurons"),
-            "Name one of its subnets with --netuid.",
+            format!("{source} has no subnet with neurons, or lacks the requested subnet"),
+            "Choose an existing subnet with --netuid.",
         )
     })
 }
@@ -411,7 +414,7 @@ mod tests {
     #[test]
     fn the_mainnet_preset_has_its_own_pace() {
         let output = Output { json: false, quiet: true };
-        let refused = up(&["--preset", "mainnet", "--blocks", "manual"]).run(output).expect_err("two paces");
+        let refused = up(&["--preset", "mainnet", "--blocks", "manual"]).run(output).expect_err("a conflict");
         assert_eq!(refused.exit_code, EXIT_USAGE);
     }
 

@@ -3,8 +3,8 @@
 //! Rules:
 //! 1. The command never mines blocks.
 //! 2. The command fails immediately if the neuron that it waits for has ended. When waiting for an epoch, the command
-//!    fails if any neuron has ended without being killed. That second check is skipped if a neuron's program started
-//!    the command. A neuron that is being restarted does not count as ended.
+//!    fails if any neuron has ended, unless `taonet kill` ended that neuron. However, if a neuron's program started the
+//!    command, waiting for an epoch checks no neurons. A neuron that is being restarted does not count as ended.
 //! 3. After `--timeout` seconds the command fails with the error `Timeout`.
 //! 4. If `--rpc` names a node that has not started yet, the command waits for the node. This wait counts toward
 //!    `--timeout`.
@@ -134,7 +134,7 @@ impl Wait {
             }
             _ => "See `taonet status` and `taonet logs`, or wait longer with --timeout.",
         };
-        let sentence = format!("{} did not come in {} s", self.goal.text(), self.timeout);
+        let sentence = format!("timed out after {} s waiting for {}", self.timeout, self.goal.text());
         ApiError::new(Code::LimitExceeded, "Timeout", sentence, remedy).into()
     }
 }

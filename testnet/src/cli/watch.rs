@@ -54,9 +54,9 @@ pub(super) async fn until_all_end(network: &mut Running, screen: &mut Screen) ->
 struct Watch<'a> {
     record: &'a mut Record,
     screen: &'a mut Screen,
-    /// The nodes that do not run, by index.
+    /// The indices of the nodes that are not running.
     ended: BTreeSet<usize>,
-    /// The neurons that do not run, by name.
+    /// The names of the neurons that are not running.
     ended_neurons: BTreeSet<String>,
     /// The last epoch that was shown, by subnet.
     epochs: BTreeMap<u16, u64>,
@@ -68,7 +68,7 @@ struct Watch<'a> {
 }
 
 impl Watch<'_> {
-    /// The nodes that run, by index.
+    /// The indices of the running nodes.
     fn running(&self) -> impl Iterator<Item = usize> {
         (0..self.record.nodes.len()).filter(|index| !self.ended.contains(index))
     }
@@ -189,7 +189,7 @@ fn epoch_line(
     let line = format!(" epoch {:<3} {name}α {:.4} τ  {}", subnet.epochs, price(subnet), shown.join("  "));
     let paid = record.neurons.iter().rev().filter_map(|one| Some((&one.name, revenue.get(&one.hotkey)?)));
     let paid: String = paid.map(|(miner, rao)| format!("  {miner} {} τ", exact(*rao))).collect();
-    if paid.is_empty() { line } else { format!("{line}\n{:1$}sold for{paid}", "", 13 + name.len()) }
+    if paid.is_empty() { line } else { format!("{line}\n{:1$}revenue{paid}", "", 13 + name.len()) }
 }
 
 fn status_line(height: u64, subnet: &Subnet, running: usize, record: &Record) -> String {

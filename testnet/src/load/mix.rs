@@ -3,7 +3,7 @@
 //! The accounts are divided among the kinds in these proportions. The shares of `stake` and `weights` are rounded up,
 //! and the remaining accounts send transfers. A transfer moves a tiny amount to the next account. A stake transaction
 //! stakes to a neuron of subnet 1. An account that sets weights is registered on subnet 1 and gives all its weight to
-//! itself. The chain accepts such a self-weight without a validator permit.
+//! itself. The chain accepts such a self-weight even if the account has no validator permit.
 
 use std::{fmt, str::FromStr};
 use taonet_chain::{AccountId, Body, Call, Hash, Keypair, Transaction};

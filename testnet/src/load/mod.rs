@@ -4,8 +4,8 @@
 //! Rules:
 //! 1. The accounts are spread over all nodes. Each account keeps a fixed number of transactions in flight (the
 //!    *depth*). Whenever one of these transactions is included in a block, the account submits a new one. The load
-//!    therefore adapts to the speed of the network. [`Plan::rate`] can set an additional limit. If an account has room
-//!    for several transactions, it sends them in one request.
+//!    therefore adapts to the speed of the network. [`Plan::rate`] can set an additional limit. If the depth allows an
+//!    account to send several transactions, the account sends them in one request.
 //! 2. Each account sends one kind of transaction; the [`Mix`] divides the accounts among the kinds.
 //! 3. All transactions are signed before the measurement.
 //! 4. A transaction has *arrived* when the first node's block stream delivers its block. By then the block is decided,
@@ -14,8 +14,8 @@
 //!    stop sending, and all transactions that are still in flight must arrive.
 //! 6. If a node refuses a transaction, the transaction is submitted again after the next block. Refusals are counted by
 //!    error name.
-//! 7. The time of one signature check serves as a yardstick for the computer's speed. It is measured again after each
-//!    block, because the speed of a shared computer changes from second to second.
+//! 7. To measure the computer's speed, this module times signature checks. That timing is repeated after each block,
+//!    because the speed of a shared computer changes from second to second.
 
 mod mix;
 mod round;
@@ -44,8 +44,8 @@ use tokio::{
 /// The TAO that each new account receives. It is enough for the fees of a hundred thousand transactions.
 const ALLOWANCE: Tao = Tao::whole(10);
 
-/// How many transfers each payer has in flight while it funds the new accounts. A node accepts twice as many pending
-/// transactions from one account.
+/// How many transfers each payer has in flight while it funds the new accounts. This is half of a node's limit for the
+/// pending transactions of one account.
 const WAVE: usize = 32;
 
 /// A transaction counts as lost if it is still in flight this many blocks after the measurement has ended.
@@ -241,13 +241,13 @@ impl Load {
         ))
     }
 
-    /// The number of transactions that each account may need.
+    /// The number of transactions to sign for each account.
     fn each(&self, plan: Plan) -> usize {
         match (plan.length, plan.rate) {
             (Length::Transactions(count), _) => count.div_ceil(self.senders.len()),
             (Length::Blocks { warm_up, measured }, None) => (warm_up + measured) * plan.depth,
             (Length::Blocks { warm_up, measured }, Some(rate)) => {
-                // Blocks may take twice their slot on a busy computer.
+                // On a busy computer, a block may take as long as two slots.
                 let seconds = 2.0 * (warm_up + measured) as f64 * self.slot_ms as f64 / 1e3;
                 (rate * seconds / self.senders.len() as f64).ceil() as usize + 1
             }
@@ -286,8 +286,8 @@ impl Load {
     }
 }
 
-/// How many signatures of transfers one core checks per second. Times `checks` separate checks and takes the median, so
-/// that interruptions by other programs do not distort the result.
+/// How many signatures of transfers one core checks per second. The function measures `checks` separate checks and
+/// takes the median, so that interruptions by other programs do not distort the result.
 pub fn verifications(checks: usize) -> f64 {
     let key = Keypair::from_seed([1; 32]);
     let transfer = sign(&key, Hash::ZERO, 0, mix::transfer(key.account()));
@@ -305,7 +305,7 @@ const CHECKS_PER_BLOCK: usize = 9;
 /// two blocks.
 const TICK: Duration = Duration::from_millis(5);
 
-/// The state that the senders and the reader of blocks share.
+/// The state that is shared by the senders and the task that reads blocks.
 struct InFlight {
     /// How many more transactions each account may have in flight.
     room: Vec<Semaphore>,

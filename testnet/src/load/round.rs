@@ -117,8 +117,7 @@ pub struct Round {
     pub client_cores: f64,
     /// The average number of busy cores on the whole computer.
     pub busy_cores: f64,
-    /// How many signatures one core checks per second. This is an upper bound on the transactions per second for one
-    /// core.
+    /// How many signatures one core checks per second. One core cannot process more transactions per second than this.
     pub signature_checks_per_second: f64,
     /// The fraction of the nodes' processor time that goes into signature checks, assuming that each node checks each
     /// signature once.
@@ -195,17 +194,17 @@ impl Round {
             format!("the mempool: {times} submissions were refused with {name}")
         } else if self.asked_per_second.is_none() && self.per_block.median >= NEARLY * self.on_the_way as f64
         {
-            format!("the sender: each block takes all {} in flight", self.on_the_way)
+            format!("the sender: each block includes all {} transactions in flight", self.on_the_way)
         } else if self.per_block.median >= NEARLY * fit as f64 {
-            format!("the block's {of}: {fit} transfers fit")
+            format!("the block limit ({of}): {fit} transfers fit into a block")
         } else if self.busy_cores >= NEARLY * cores {
             let (busy, signatures) = (self.busy_cores, self.signature_part * 100.0);
             format!(
-                "the processor: {busy:.1} of {cores} cores busy, {others:.1} of them elsewhere; \
-                 {signatures:.0} % of the nodes' time checks signatures"
+                "the processor: {busy:.1} of {cores} cores busy, {others:.1} of them with other programs; \
+                 the nodes spend {signatures:.0} % of their time on signatures"
             )
         } else {
-            "no measured limit (CPU, block space, mempool); probably latency".to_owned()
+            "latency, probably: CPU, block space and mempool were below their limits".to_owned()
         }
     }
 }
@@ -217,27 +216,28 @@ impl fmt::Display for Round {
         writeln!(f, "{depth} in flight per account, {on_the_way} in total{}", asked.unwrap_or_default())?;
         writeln!(
             f,
-            "  {transactions} in {blocks} blocks in {seconds:.1} s: {:.0} per second",
+            "  {transactions} transactions in {blocks} blocks in {seconds:.1} s: {:.0} per second",
             self.per_second
         )?;
         let row =
             |f: &mut fmt::Formatter<'_>, name: &str, spread: Spread| writeln!(f, "{name:<46} {spread:.0}");
-        row(f, "  per second, by fifths: min, median, max", self.per_second_of_fifths)?;
+        row(f, "  per second, in 5 periods: min, median, max", self.per_second_of_fifths)?;
         row(f, "  per block", self.per_block)?;
-        row(f, "  between two blocks, ms", self.interval_ms)?;
+        row(f, "  ms between two blocks", self.interval_ms)?;
         writeln!(f, "  blocks that needed another round: {} of {blocks}", self.late_blocks)?;
         let (median, p99, max) = (self.wait_median_ms, self.wait_p99_ms, self.wait_max_ms);
-        writeln!(f, "  until final: median {median:.0} ms, 99 % within {p99:.0} ms, all within {max:.0} ms")?;
+        writeln!(f, "  finality: median {median:.0} ms, 99 % within {p99:.0} ms, all within {max:.0} ms")?;
         let (nodes, clients, busy) = (self.node_cores, self.client_cores, self.busy_cores);
-        writeln!(f, "  cores busy: {busy:.2}; of these the nodes {nodes:.2}, this program {clients:.2}")?;
+        writeln!(f, "  busy cores: {busy:.2} (nodes {nodes:.2}, this program {clients:.2})")?;
         let (checks, percent) = (self.signature_checks_per_second, self.signature_part * 100.0);
-        writeln!(f, "  signatures: a core checks {checks:.0} per second; {percent:.0} % of the nodes' time")?;
+        writeln!(f, "  signature checks: {checks:.0}/s per core, {percent:.0} % of the nodes' time")?;
         writeln!(f, "  failed {}, lost {}, refused {:?}", self.failed, self.lost, self.refused)?;
         write!(f, "  limited by {}", self.limited_by)
     }
 }
 
-/// Returns how many transfers fit into a block, and which block limit sets that number: `"cost"` or `"bytes"`.
+/// Returns how many transfers fit into a block, and the name of the block limit that is reached first: `"cost"` or
+/// `"bytes"`.
 fn transfers_per_block() -> (u64, &'static str) {
     let limits = Limits::default();
     let transfer = sign(&Keypair::from_seed([1; 32]), Hash::ZERO, 0, mix::transfer(AccountId::default()));

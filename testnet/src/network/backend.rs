@@ -64,20 +64,20 @@ const TRACE_LINES: usize = 1_000;
 /// How many bytes from the end of each log go into the report of a failure.
 const LOG_BYTES: usize = 1 << 20;
 
-/// Checks that a scenario can run on the backend that the scenario specifies.
+/// Checks that a scenario can run on its chosen backend.
 ///
 /// # Errors
-/// The first part of the scenario that the backend cannot run.
+/// Returns an error for the first part of the scenario that the backend cannot run.
 pub fn check(checked: &Checked) -> Result<(), HarnessError> {
     if checked.scenario.on == BackendKind::Processes {
         check_links(checked, |link| {
-            check_link(link).map_err(|error| format!("{error}, where nodes are processes"))
+            check_link(link).map_err(|error| format!("{error} (a limit of the `processes` backend)"))
         })?;
     }
     check_backend(checked)
 }
 
-/// Starts a scenario's network on the backend that the scenario specifies. Custom programs start in `folder`.
+/// Starts a scenario's network on the scenario's chosen backend. Custom programs start in `folder`.
 ///
 /// # Errors
 /// Fails if the backend cannot run the scenario, or the network does not start.
@@ -94,7 +94,7 @@ pub struct ProcessBackend {
     chain: RemoteChain,
     network: Running,
     runtime: Runtime,
-    /// The link faults at the start of the scenario, which `heal` restores.
+    /// The link faults at the start of the scenario. The action `heal` restores these faults.
     initial_links: Faults,
     links: Faults,
     head: Head,
@@ -183,7 +183,8 @@ impl ProcessBackend {
             }
             Ok(())
         };
-        let late = format!("not all of {} miners published an address in {BLOCK_TIMEOUT:?}", expected.len());
+        let late =
+            format!("some of the {} miners published no axon within {BLOCK_TIMEOUT:?}", expected.len());
         self.runtime
             .block_on(async { timeout(BLOCK_TIMEOUT, waiting).await })
             .unwrap_or(Err(HarnessError::Backend(late)))

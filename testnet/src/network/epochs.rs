@@ -1,14 +1,15 @@
-//! Checks that a network's neurons work, and that its economy is healthy after some epochs.
+//! Checks that a network's neurons have started working, and that its economy is healthy after some epochs.
 //!
 //! Rules of [`until`]:
 //! 1. The function waits until the requested epoch has run on every subnet, and all nodes have the block of that epoch.
 //!    A custom program (a user's own miner or validator) may start slowly. If the network has custom programs, epochs
-//!    count only from the moment when all neurons work.
+//!    are counted only from the moment when all neurons are working.
 //! 2. The function then checks the four conditions below, and lists the failed conditions in the [`Report`].
 //!    - The emission has added TAO to the pool, or has spent TAO on alpha.
 //!    - If the chain has bought alpha, the price has changed.
 //!    - Every custom miner has earned something.
-//!    - At least two miners earn different amounts. With a network file, it is enough that one miner earns something.
+//!    - At least two miners earn different amounts. If the network comes from a network file, it is enough that one
+//!      miner earns something.
 
 use super::{
     neurons::VALIDATOR,
@@ -35,7 +36,7 @@ use tokio::{
     time::{Instant, sleep, timeout, timeout_at},
 };
 
-/// How long a neuron may take to start working, in addition to the blocks that it needs.
+/// How long a neuron may take to start working. [`time_limit`] adds the time of the blocks that the neuron needs.
 pub(super) const SERVING_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A miner must publish its axon within this number of blocks.
@@ -131,7 +132,7 @@ impl From<&Subnet> for Pool {
 /// # Errors
 /// Fails if a neuron has ended, or does not start working in time.
 pub async fn serving(node: &Node, record: &Record) -> Result<(), ApiError> {
-    let failed = |error: ApiError| node.record.failure(format!("request for the neurons: {error}"));
+    let failed = |error: ApiError| node.record.failure(format!("cannot read the neurons: {error}"));
     let started = Instant::now();
     let mut blocks = node.client.blocks(None).await.map_err(failed)?;
     loop {
@@ -152,7 +153,7 @@ pub async fn serving(node: &Node, record: &Record) -> Result<(), ApiError> {
         match block {
             Ok(Ok(Some(_))) => {}
             Ok(_) => {
-                let check = format!("it stopped before {} worked", idle.name);
+                let check = format!("the node stopped before {} was ready", idle.name);
                 return Err(node.record.failure(check));
             }
             Err(_) => return Err(too_late(idle, limit)),
@@ -283,7 +284,7 @@ fn has_offline_times(miner: &NeuronRecord) -> bool {
     policy.is_some_and(|policy| policy.offline.is_some())
 }
 
-/// Waits until the epoch with this number is final on all nodes, and returns the report.
+/// Waits until epoch number `epoch` is final on all nodes, and returns the report.
 ///
 /// # Errors
 /// Fails if a node has stopped, is late, or has a different block.
@@ -295,7 +296,7 @@ pub async fn until(
     screen: &mut Screen,
 ) -> Result<Report, ApiError> {
     let first = &nodes[0];
-    let failed = |error: ApiError| first.record.failure(format!("request for the subnet: {error}"));
+    let failed = |error: ApiError| first.record.failure(format!("cannot read the subnet: {error}"));
     let (mut before, mut height, mut last) = (Vec::new(), 0, epoch);
     let has_programs = record.neurons.iter().any(|neuron| neuron.program.is_some());
     for netuid in record.netuids() {
@@ -358,7 +359,7 @@ async fn follow(
     limit: Duration,
     screen: &mut Screen,
 ) -> Result<u64, ApiError> {
-    let failed = |error: ApiError| node.record.failure(format!("request for epochs: {error}"));
+    let failed = |error: ApiError| node.record.failure(format!("cannot watch the epochs: {error}"));
     let names = vec!["EpochRan".to_owned()];
     let request = WatchEventsRequest { from_height: Some(1), names, netuid: Some(subnet.netuid) };
     let mut stream = node.client.events(request).await.map_err(failed)?;
@@ -376,11 +377,11 @@ async fn follow(
                 }
             }
             Ok(Ok(Some(_))) => {}
-            Ok(_) => return Err(node.record.failure("it stopped before the epoch ran")),
+            Ok(_) => return Err(node.record.failure("the node stopped before the epoch ran")),
             Err(_) => return Err(node.record.failure(format!("no epoch ran in {limit:?}"))),
         }
     }
-    Err(node.record.failure("epochs count from 1"))
+    Err(node.record.failure("epoch numbers start at 1"))
 }
 
 fn problems(subnet: &SubnetReport, record: &Record) -> Vec<String> {
@@ -395,19 +396,20 @@ fn problems(subnet: &SubnetReport, record: &Record) -> Vec<String> {
     let different: BTreeSet<u32> = paid.filter(|&incentive| incentive > 0).collect();
     let mut problems = Vec::new();
     if subnet.tao_injected + subnet.tao_bought == 0 {
-        problems.push("no TAO went into the pool and none bought alpha".to_owned());
+        problems.push("the emission neither added TAO to the pool nor bought alpha".to_owned());
     }
     let (found, expected) = (different.len(), if record.preset == plan::FILE { 1 } else { 2 });
     if found < expected {
-        problems
-            .push(format!("the miners have {found} different incentives above zero; expected {expected}"));
+        problems.push(format!(
+            "the miners have {found} distinct non-zero incentives; expected at least {expected}"
+        ));
     }
     for neuron in subnet.metagraph.iter().filter(|neuron| neuron.incentive == 0) {
         let own = miners.get(neuron.hotkey.as_str()).filter(|known| known.program.is_some());
         problems.extend(own.map(|known| format!("{} earned nothing in the last epoch", known.name)));
     }
-    // The emission adds TAO and alpha to the pool in proportion, which leaves the price unchanged. So expect a new
-    // price only if the chain has bought alpha.
+    // The emission adds TAO and alpha to the pool at the current price, which leaves the price unchanged. So expect a
+    // new price only if the chain has bought alpha.
     if subnet.tao_bought > 0 && subnet.pool_before.price == subnet.pool_after.price {
         problems
             .push(format!("the price has not moved: {:.9} τ per α", subnet.pool_after.price as f64 / 1e9));

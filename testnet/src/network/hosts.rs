@@ -1,14 +1,15 @@
 //! Starts one node or neuron of a network that runs on several computers.
 //!
 //! Rules:
-//! 1. The genesis and all keys are derived from the network file, so that file is all that the computers must share.
+//! 1. The genesis and all keys are derived from the network file. The computers need to share only this file.
 //! 2. The first host runs `n0`, the second host runs `n1`, and so on. All nodes use the same ports.
 //! 3. The data folder is named after the hash of the genesis. A changed network file therefore starts a new chain in a
 //!    new folder, and the old chain stays on the disk.
 //! 4. A node without a data folder may have lost the record of its earlier votes, and could then sign conflicting
-//!    votes. Such a node first asks the other nodes for their heights. If any node has a block, this node starts as a
-//!    non-voting observer. If more than two thirds of the nodes have no block, the network is new and this node votes
-//!    immediately. While waiting for the answers, the node sends `NO_BLOCKS` to every peer that connects.
+//!    votes. Such a node first asks the other nodes for their heights. If any other node has a block, the starting node
+//!    becomes a non-voting observer. If more than two thirds of the nodes have no block, the network is new and the
+//!    starting node votes immediately. While waiting for the answers, the node sends `NO_BLOCKS` to every peer that
+//!    connects.
 //! 5. A miner listens on the local IP address that its computer uses to connect to the nodes.
 
 use super::{
@@ -57,10 +58,11 @@ const NO_BLOCKS: [u8; 10] = *b"no blocks\n";
 const ATTEMPT_TIME: Duration = Duration::from_secs(1);
 
 /// Converts a network file to options. The file must mark each program that uses the official SDK with `sdk = true`.
-/// Such a program gets sr25519 keys instead of ed25519 keys, and all keys must be derived from the file alone (rule 1).
+/// The mark is needed because such a program gets sr25519 keys instead of ed25519 keys. Every computer must be able to
+/// derive all keys from the file alone (rule 1).
 ///
 /// # Errors
-/// If real processes cannot run the network, or if a program imports the official SDK without `sdk = true`.
+/// Fails if real processes cannot run the network, or if a program imports the official SDK without `sdk = true`.
 pub fn options(setup: NetworkSpec, folder: PathBuf) -> Result<Options, String> {
     let declared = neurons::of_setup(&setup, false)?;
     let options = Options { folder, ..Options::of(setup) };
@@ -92,7 +94,7 @@ pub async fn command(
     }
     let Some(index) = record.neurons.iter().position(|neuron| neuron.name == name) else {
         let known = record.member_names().collect::<Vec<_>>().join(" ");
-        return Err(invalid(format!("the network has no node or neuron {name}, only {known}")));
+        return Err(invalid(format!("the network has no node or neuron {name}; it has only {known}")));
     };
     let dir = record.dir.join(name);
     if dir.exists() {
@@ -113,7 +115,9 @@ pub async fn command(
 fn record(home: &Home, options: &Options, hosts: &[String]) -> io::Result<Record> {
     if hosts.len() != usize::from(options.node_count()) {
         let (nodes, hosts) = (options.node_count(), hosts.len());
-        return Err(invalid(format!("the file has `authorities = {nodes}`, and --hosts names {hosts}")));
+        return Err(invalid(format!(
+            "the file has `authorities = {nodes}`, but --hosts lists {hosts} hosts"
+        )));
     }
     let neurons = options.neurons().map_err(invalid)?;
     let seed = options.setup.as_ref().map_or(0, |setup| setup.seed);

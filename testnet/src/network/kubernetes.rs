@@ -31,7 +31,7 @@ pub struct Manifests {
     pub name: String,
     /// The image with `taonet`.
     pub image: String,
-    /// The image with `taonet` and the custom programs.
+    /// The image with `taonet` and the user's own miners and validators (the *custom programs*).
     pub programs_image: Option<String>,
 }
 
@@ -73,8 +73,8 @@ impl Manifests {
 
     fn node(&self, node: &str, hosts: &str) -> [Value; 3] {
         let name = self.name_of(node);
-        // A node refuses unknown peers once its memory use reaches `memory_bytes`. Give the pod twice that amount,
-        // because the connected peers may need more.
+        // A node refuses unknown peers once its memory use reaches `memory_bytes`. Peers that are already connected can
+        // push the memory use higher, so give the pod twice that amount.
         let memory = format!("{}Mi", 2 * (Limits::default().memory_bytes >> 20));
         let mut container = container(&name, &self.image, &start(node, hosts), ("1", &memory));
         let probe = |period: u32, failures: u32| {
@@ -106,10 +106,7 @@ impl Manifests {
             (None, _) => (&self.image, ("500m", "256Mi")),
             (Some(_), Some(image)) => (image, ("1", "2Gi")),
             (Some(_), None) => {
-                return Err(format!(
-                    "{} is a program of your own, which needs --programs-image",
-                    neuron.name
-                ));
+                return Err(format!("{} runs your own program, so it needs --programs-image", neuron.name));
             }
         };
         let words = [&start(&neuron.name, hosts)[..], &["--workdir=.", &port]].concat();
@@ -187,11 +184,12 @@ fn checked(objects: Vec<Value>) -> Result<Vec<Value>, String> {
         let is_plain = name.bytes().all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-'));
         if !is_plain || name.len() > 63 || !name.starts_with(char::is_lowercase) || name.ends_with('-') {
             return Err(format!(
-                "invalid Kubernetes name `{name}`: use up to 63 of a-z, 0-9 and inner dashes"
+                "invalid Kubernetes name `{name}`: use at most 63 lower-case letters, digits and dashes; \
+                 begin with a letter, and do not end with a dash"
             ));
         }
         if !seen.insert((object["kind"].as_str(), name)) {
-            return Err(format!("two members would have the name `{name}` in Kubernetes"));
+            return Err(format!("two nodes or neurons would have the name `{name}` in Kubernetes"));
         }
     }
     Ok(objects)
@@ -260,7 +258,7 @@ mod tests {
         for (miners, says) in [
             ("{ name = 'a', command = 'x' }", "needs --programs-image"),
             ("{ name = 'a_' }", "name `lab-a-`"),
-            ("{ name = 'a' }, { name = 'A' }", "two members"),
+            ("{ name = 'a' }, { name = 'A' }", "two nodes or neurons"),
         ] {
             assert!(network(miners).expect_err(miners).contains(says), "{miners}");
         }

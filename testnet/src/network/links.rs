@@ -42,7 +42,7 @@ pub struct Change {
     pub latency_ms: Option<u64>,
     /// The variation of the delay, in milliseconds.
     pub jitter_ms: Option<u64>,
-    /// Packets lost, in millionths.
+    /// The packet loss, in parts per million.
     pub loss_ppm: Option<u32>,
 }
 
@@ -111,7 +111,7 @@ impl Faults {
         self.links.values().try_for_each(check_link)
     }
 
-    /// The faults of the direction from one node to another.
+    /// The faults of the link from node `from` to node `to`.
     pub fn link(&self, from: usize, to: usize) -> Link {
         self.links.get(&(from, to)).copied().unwrap_or_default()
     }
@@ -139,7 +139,7 @@ impl Faults {
         pairs(nodes).for_each(|(from, to)| self.change(from, to, change));
     }
 
-    /// Changes the faults of the direction from one node to another.
+    /// Changes the faults of the link from node `from` to node `to`. The opposite direction does not change.
     pub fn change(&mut self, from: usize, to: usize, change: &Change) {
         let link = self.link(from, to);
         let changed = Link {
@@ -179,21 +179,21 @@ fn accounts(record: &Record) -> io::Result<Vec<AccountId>> {
 }
 
 async fn send_to(node: &NodeRecord, link_faults: &NodeFaults) -> Result<(), ApiError> {
-    let failed = |error: ApiError| node.failure(format!("change of its links: {error}"));
+    let failed = |error: ApiError| node.failure(format!("cannot change its links: {error}"));
     node.connect().await.map_err(failed)?.set_links(link_faults).await.map_err(failed)
 }
 
 /// Counts the authorities that the best-connected node can reach, including the node itself. If these authorities are
 /// too few for a quorum, the network cannot make blocks.
 ///
-/// The count starts from the connections that the nodes report, and leaves out paused nodes and cut links. The reports
-/// need this correction because they lag behind. A paused node seems connected until it misses a ping, and a cut link
-/// seems open until the nodes close the connection.
+/// The count starts from the connections that the nodes report, and leaves out paused nodes and cut links. This
+/// correction is needed because the nodes' reports can be out of date. A paused node seems connected until it misses a
+/// ping, and a cut link seems open until the nodes close the connection.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Quorum {
-    /// The reached authorities.
+    /// The number of reachable authorities.
     pub authorities: usize,
-    /// All authorities.
+    /// The total number of authorities.
     pub all_authorities: usize,
     /// The power of the reached authorities.
     pub power: u64,

@@ -15,8 +15,8 @@
 //! 2. All processes end when the [`Running`] value is dropped or the program is killed, unless [`Running::detach`] was
 //!    called.
 //! 3. A network comes from a preset, from a [`Fork`] of another network, or from a
-//!    [`NetworkSpec`](taonet_simulator::harness::NetworkSpec) (see [`Options::of`]). The test harness can run the
-//!    same description in memory.
+//!    [`NetworkSpec`](taonet_simulator::harness::NetworkSpec) (see [`Options::of`]). The test harness can run the same
+//!    `NetworkSpec` in memory.
 //! 4. A neuron is a built-in program, or a custom program in any language ([`Options::programs`]). Both get their
 //!    settings from the environment:
 //!
@@ -65,7 +65,7 @@ pub use plan::{Fork, Options};
 
 use crate::screen::Screen;
 use links::Faults;
-use node::{Node, system_failure};
+use node::{Node, failure, system_failure};
 use plan::Preset;
 use process::{OwnerLock, Process};
 use record::{Home, NeuronRecord, NodeRecord, Record};
@@ -132,7 +132,7 @@ impl Running {
             if attempt == PLANS || !first_unconnected.is_some_and(NodeRecord::found_port_taken) {
                 return Err(error);
             }
-            screen.line("another program has taken a port; planning again");
+            screen.line("another program has taken a port; trying again with new ports");
             attempt += 1;
         }
     }
@@ -170,7 +170,7 @@ impl Running {
     fn plan(home: &Home, options: &Options, screen: &mut Screen) -> Result<Running, ApiError> {
         let mut entropy = [0; 4];
         getrandom::fill(&mut entropy)
-            .map_err(|error| system_failure("no entropy for a name", &io::Error::other(error)))?;
+            .map_err(|error| system_failure("cannot generate a random name", &io::Error::other(error)))?;
         let id = plan::id_from(entropy);
         let mut record = plan::make(home, &id, options).map_err(|error| planning_error(home, &error))?;
         record.supervisor = (!options.detached).then(Process::this);
@@ -210,7 +210,7 @@ impl Running {
     pub fn neuron(&self, name: &str) -> Result<&NeuronRecord, ApiError> {
         self.record.neurons.iter().find(|neuron| neuron.name == name).ok_or_else(|| {
             let known: Vec<&str> = self.record.neurons.iter().map(|neuron| neuron.name.as_str()).collect();
-            let error = system_failure(&format!("no neuron {name}"), &io::ErrorKind::NotFound.into());
+            let error = failure("the network", format!("there is no neuron {name}"));
             ApiError { remedy: format!("name one of: {}", known.join(" ")), ..error }
         })
     }
@@ -238,16 +238,13 @@ impl Running {
 
 /// Converts an error of `plan::make` to an `ApiError`. The cause is either an invalid option or a file system error.
 fn planning_error(home: &Home, error: &io::Error) -> ApiError {
-    let (what, remedy) = match error.kind() {
-        io::ErrorKind::InvalidInput => {
-            ("invalid options for a network".to_owned(), "`taonet up --help` lists all options")
-        }
-        _ => (
-            format!("no folder for the network below {}", home.path().display()),
-            "choose another place with TAONET_HOME, or check permissions and free space there",
-        ),
-    };
-    ApiError { remedy: remedy.into(), ..system_failure(&what, error) }
+    if error.kind() == io::ErrorKind::InvalidInput {
+        let remedy = "`taonet up --help` lists all options".into();
+        return ApiError { remedy, ..failure("invalid options for a network", error) };
+    }
+    let what = format!("cannot create the network's folder in {}", home.path().display());
+    let remedy = "choose another place with TAONET_HOME, or check permissions and free space there".into();
+    ApiError { remedy, ..system_failure(&what, error) }
 }
 
 fn announce(record: &Record, subnets: usize, screen: &mut Screen) {

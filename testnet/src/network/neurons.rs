@@ -1,9 +1,9 @@
 //! Plans, starts, pauses, kills and restarts the miners and validators of a network.
 //!
 //! Rules:
-//! 1. A description ([`NetworkSpec`]) gives each neuron its name, keys, subnet and policy, as on all backends.
-//! 2. A neuron may be a custom program, including a program that uses the official SDK ([`super::sdk`]). A description
-//!    with accounts that trade, or with miners that join later, is refused unless a scenario runs it.
+//! 1. A network description ([`NetworkSpec`]) gives each neuron its name, keys, subnet and policy.
+//! 2. A neuron may be a user's own *custom program*, which may use the official SDK ([`super::sdk`]). Only a scenario
+//!    can run trading accounts, or miners that join later. Outside a scenario, such descriptions are refused.
 //! 3. Each neuron has a folder with its key (mode 0600) and its log. If neurons on two subnets have the same name, the
 //!    netuid is appended to each name.
 //! 4. A custom program runs in a shell under a wrapper process (`taonet wrap`), in its own process group. If the
@@ -81,7 +81,8 @@ pub(super) fn neuron(
     Ok(NeuronRecord { name, role, netuid, hotkey, uri, coldkey_uri, ..NeuronRecord::default() })
 }
 
-/// Lists the neurons of a description. Unless `in_scenario` is set, refuses what only a scenario can run (rule 2).
+/// Lists the neurons of a description. Unless `in_scenario` is set, refuses trading accounts and miners that join later
+/// (rule 2).
 pub(super) fn of_setup(setup: &NetworkSpec, in_scenario: bool) -> Result<Vec<NeuronRecord>, String> {
     let trader = setup.accounts.iter().find(|account| !account.trades.is_empty());
     if let Some(account) = trader.filter(|_| !in_scenario) {
@@ -127,7 +128,8 @@ pub(super) fn of_setup(setup: &NetworkSpec, in_scenario: bool) -> Result<Vec<Neu
     Ok(all)
 }
 
-/// Returns a miner's method and policy. The policy is `None` if it only names the method.
+/// Returns a miner's method and policy. The returned policy is `None` if the miner's policy specifies nothing but the
+/// method.
 fn work_of(miner: &MinerSpec, subnet: &str) -> Result<(String, Option<String>), String> {
     let (mut policy, (default, methods)) = (miner.policy.clone(), AnyTask::methods_of(subnet));
     if policy.method.is_empty() {
@@ -136,7 +138,7 @@ fn work_of(miner: &MinerSpec, subnet: &str) -> Result<(String, Option<String>), 
     let unknown = policy.methods().find(|method| !methods.contains(method));
     if let Some(method) = unknown.filter(|_| miner.command.is_none()) {
         let name = &miner.name;
-        return Err(format!("the built-in miner has no method {method}; give {name} a program of its own"));
+        return Err(format!("the built-in miner has no method {method}; run your own program as {name}"));
     }
     let method = policy.method.clone();
     let is_plain = policy == MinerPolicy::by(method.as_str());
@@ -296,12 +298,12 @@ pub fn pause(neuron: &NeuronRecord) -> Result<(), ApiError> {
 pub async fn restart(network: &mut Record, index: usize) -> Result<(Client, u64), ApiError> {
     let neuron = &network.neurons[index];
     if neuron.program.is_some() && origin(neuron).ok().as_ref() != Some(&neuron.origin) {
-        let check = "the network's folder is a copy, so the command in it is not trusted";
+        let check = "the network's folder is a copy, so the neuron's stored command is not trusted";
         let remedy = "start a new network with taonet up".into();
         return Err(ApiError { remedy, ..failure(&neuron.name, check) });
     }
     let node = network.nodes.iter().find(|node| NodeState::of(node.process) == NodeState::Running);
-    let none = || request_failure(ApiError::not_found("no node runs", "start them too: taonet restart all"));
+    let none = || request_failure(ApiError::not_found("no node runs", "start the nodes: taonet restart all"));
     let client = node.ok_or_else(none)?.connect().await.map_err(request_failure)?;
     let _lock = lock_for_restart(neuron)?;
     let nonce = replace_process(network, index, &client).await;

@@ -35,8 +35,8 @@ pub const TIMEOUT: Duration = Duration::from_secs(60);
 /// The time between attempts to connect to a node that does not listen yet.
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
-/// The timeout for one connection attempt. Without it, an unrelated process that listens at the address and never
-/// answers would block the attempt.
+/// The timeout for one connection attempt. An unrelated process might listen at the address and never answer, which
+/// would block the attempt forever.
 const ATTEMPT_TIME: Duration = Duration::from_secs(1);
 
 /// The number of log lines in an error.
@@ -65,7 +65,7 @@ pub(super) fn request_failure(error: ApiError) -> ApiError {
 }
 
 impl NodeRecord {
-    /// The error of a check that this node failed, with the last lines of its log.
+    /// Builds the error for a failed check of this node. The message includes the last lines of the node's log.
     pub fn failure(&self, check: impl fmt::Display) -> ApiError {
         failure_with_log(&self.name, check, &self.log)
     }
@@ -128,8 +128,8 @@ pub(super) fn start(network: &Record, node: &NodeRecord) -> io::Result<Process> 
 pub async fn connect(record: &NodeRecord) -> Result<Node, ApiError> {
     let answer = timeout(TIMEOUT, async {
         loop {
-            // Ask for the status as well. A node listens before it opens its database and its peer-to-peer port, and
-            // these steps can still fail.
+            // A successful connection is not enough, so also ask for the status. A node accepts connections before it
+            // opens its database and its peer-to-peer port, and opening those can still fail.
             let asked = async {
                 let client = record.connect().await?;
                 client.status().await.map(|_| client)
@@ -157,7 +157,7 @@ pub async fn connect(record: &NodeRecord) -> Result<Node, ApiError> {
 /// Fails if a node is not connected in time.
 pub async fn connected(nodes: &[Node]) -> Result<(), ApiError> {
     for node in nodes {
-        let failed = |error: ApiError| node.record.failure(format!("request for its peers: {error}"));
+        let failed = |error: ApiError| node.record.failure(format!("cannot read its peers: {error}"));
         let waiting = async {
             while (node.client.status().await.map_err(failed)?.peers as usize) < nodes.len() - 1 {
                 sleep(POLL_INTERVAL).await;
@@ -181,7 +181,7 @@ pub async fn agree(nodes: &[Node], height: u64, time_limit: Duration) -> Result<
         let expected = first.get_or_insert_with(|| block.clone());
         if (&expected.hash, &expected.state_root) != (&block.hash, &block.state_root) {
             return Err(node.record.failure(format!(
-                "at block {height} it has {} with state root {}; {} has {} with {}",
+                "its block {height} has hash {} and state root {}, but {} has hash {} and state root {}",
                 block.hash, block.state_root, nodes[0].record.name, expected.hash, expected.state_root
             )));
         }
@@ -190,12 +190,12 @@ pub async fn agree(nodes: &[Node], height: u64, time_limit: Duration) -> Result<
 }
 
 async fn block_of(node: &Node, height: u64, time_limit: Duration) -> Result<Block, ApiError> {
-    let failed = |error: ApiError| node.record.failure(format!("request for block {height}: {error}"));
+    let failed = |error: ApiError| node.record.failure(format!("cannot read block {height}: {error}"));
     match timeout(time_limit, node.client.wait_for_height(height)).await {
         Ok(result) => result.map_err(failed)?,
         Err(_) => {
             let at = node.client.status().await.map_or(0, |status| status.height);
-            let check = format!("block {height} expected within {time_limit:?}, it is at block {at}");
+            let check = format!("did not reach block {height} within {time_limit:?}; it is at block {at}");
             return Err(node.record.failure(check));
         }
     };
@@ -209,7 +209,7 @@ pub fn not_running(name: &str, log: &Path) -> ApiError {
 }
 
 pub(super) fn stuck(name: &str, log: &Path) -> ApiError {
-    let remedy = "find out what blocks it: a disk that does not answer, or a debugger";
+    let remedy = "check whether an unresponsive disk or a debugger is blocking the process";
     ApiError { remedy: remedy.into(), ..failure_with_log(name, "its process does not end", log) }
 }
 

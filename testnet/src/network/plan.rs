@@ -72,9 +72,10 @@ pub struct Options {
     pub subnets: Vec<String>,
     /// A description of the network, from a network file or a scenario. It replaces the preset.
     pub setup: Option<NetworkSpec>,
-    /// A genesis that continues a subnet of another network, instead of the preset.
+    /// A genesis with a copy of another network's subnet. It replaces the preset.
     pub fork: Option<Fork>,
-    /// The number of nodes of a preset or a fork. A description has its own number ([`Options::node_count`]).
+    /// The number of nodes of a preset or a fork. If `setup` is set, the description decides the number of nodes
+    /// instead (see [`Options::node_count`]).
     pub nodes: u16,
     /// Keep all history.
     pub archive: bool,
@@ -86,7 +87,8 @@ pub struct Options {
     pub bare: bool,
     /// How authorities are chosen. In stake mode the development preset gives each authority root stake.
     pub consensus: ConsensusMode,
-    /// The custom programs that replace built-in neurons. Maps the name of a neuron to a shell command.
+    /// The user's own miners and validators (*custom programs*), which replace built-in neurons. Maps the name of a
+    /// neuron to a shell command.
     pub programs: BTreeMap<String, String>,
     /// The working directory for the custom programs in `setup`. The commands in `programs` start in the current
     /// folder.
@@ -127,7 +129,7 @@ impl Default for Options {
 }
 
 impl Options {
-    /// The network of a description, with one node for each of its authorities.
+    /// Creates the options for a network description, with one node for each authority.
     pub fn of(setup: NetworkSpec) -> Options {
         Options { setup: Some(setup), ..Options::default() }
     }

@@ -7,11 +7,12 @@
 //!    writing ([`Writers`]). These files are the logs, the databases and the [`OwnerLock`].
 //! 3. The supervisor is the process that started the network. Every other process has its own process group, so Ctrl-C
 //!    reaches only the supervisor, which then stops the others in order.
-//! 4. If the supervisor runs in the foreground, the other processes end with it, even if it is killed. The supervisor
-//!    holds a file lock ([`OwnerLock`]), and each process ends when this lock is released ([`follow_supervisor`]).
-//! 5. To stop a process, this module sends SIGTERM, and then SIGKILL after [`STOP_TIMEOUT`]. A process that is still
-//!    running after twice that time is reported to the caller. Such a process is blocked in the kernel, or cannot be
-//!    signaled.
+//! 4. If the supervisor runs in the foreground, the other processes end when the supervisor exits or is killed. The
+//!    supervisor holds a file lock ([`OwnerLock`]), and each process ends when this lock is released
+//!    ([`follow_supervisor`]).
+//! 5. To stop a process, this module sends SIGTERM, and then SIGKILL after [`STOP_TIMEOUT`]. If the process is still
+//!    running after `2 * STOP_TIMEOUT`, it is reported to the caller. Such a process is blocked in the kernel, or
+//!    cannot be signaled.
 //! 6. Systems other than Linux have neither pidfds nor `/proc`, so this file uses `ps` and `lsof` there.
 
 use rustix::process::{Pid, Signal, WaitId, WaitIdOptions, waitid};
@@ -232,7 +233,8 @@ impl OwnerLock {
     }
 }
 
-/// Makes the current process end with its supervisor, if it has one. A paused process ends when it is resumed.
+/// If the current process has a supervisor, makes the process end when the supervisor ends. A paused process ends when
+/// it is resumed.
 pub fn follow_supervisor() {
     let Some(lock) = env::var_os(SUPERVISOR_VARIABLE) else { return };
     let Ok(lock) = File::open(lock) else {
@@ -243,7 +245,7 @@ pub fn follow_supervisor() {
         loop {
             match lock.lock_shared() {
                 Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
-                Err(error) => return eprintln!("this process does not end with its supervisor: {error}"),
+                Err(error) => return eprintln!("cannot watch the supervisor process: {error}"),
                 Ok(()) => return Process::this().signal(Signal::TERM),
             }
         }
@@ -339,8 +341,8 @@ pub(super) struct Ports(Vec<TcpListener>);
 
 impl Ports {
     /// Reserves the wanted port, or any free port if the wanted port is taken or 0. Also opens and closes a connection
-    /// to the port. That connection stays in `TIME_WAIT` for a minute, which keeps the kernel from assigning the port
-    /// to a process that binds port 0.
+    /// to the port. That connection stays in `TIME_WAIT` for a minute. During that minute, the kernel does not assign
+    /// the port to a process that asks for any free port.
     pub(super) fn reserve(&mut self, wanted: u16) -> io::Result<u16> {
         let port = self.reserve_plain(wanted)?;
         let _client = TcpStream::connect((Ipv4Addr::LOCALHOST, port))?;
@@ -348,8 +350,8 @@ impl Ports {
         Ok(port)
     }
 
-    /// Like [`Ports::reserve`], but leaves no connection behind. Use this for a user's own program, which may not set
-    /// `SO_REUSEADDR` and then could not bind a port in `TIME_WAIT`.
+    /// Like [`Ports::reserve`], but leaves no connection behind. Use this for a user's own program. Such a program
+    /// might not set `SO_REUSEADDR`, which is needed to bind a port in `TIME_WAIT`.
     pub(super) fn reserve_plain(&mut self, wanted: u16) -> io::Result<u16> {
         let bind = |port| TcpListener::bind((Ipv4Addr::LOCALHOST, port));
         let listener = bind(wanted).or_else(|_| bind(0))?;

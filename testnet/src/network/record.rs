@@ -1,7 +1,7 @@
 //! The records of the networks on this computer. Each network has a folder below `~/.taonet` (or `TAONET_HOME`), and
 //! its record is the file `network.json` in that folder.
 //!
-//! The record has all endpoints, keys and processes, so that tools need not guess ports. Its keys are development keys,
+//! The record has all endpoints, keys and processes, so that tools need not guess ports. The keys are development keys,
 //! which are public.
 //!
 //! A folder may be a copy, or may come from another person, so the file is not trusted:
@@ -10,7 +10,7 @@
 //! 2. The process ids in the file are not trusted either. The operating system reports which processes belong to the
 //!    network ([`Writers`]).
 //! 3. The file may contain the command of a user's own miner or validator (a *custom program*). That command is never
-//!    run from a copy of the original folder.
+//!    run if the network's folder is a copy.
 
 use super::process::{OwnerLock, Process, SUPERVISOR_VARIABLE, Writers, stop_all};
 use serde::{Deserialize, Serialize};
@@ -40,8 +40,8 @@ const FILE: &str = "network.json";
 const NAMES: &str = "names";
 
 /// Empty marker files in a neuron's folder. `taonet kill` and `taonet restart` write them before they end the neuron's
-/// process. The markers are files rather than fields of the record, so that commands which have already read the record
-/// still see changes.
+/// process. The markers are files rather than fields of the record, because a running command reads the record only
+/// once and would miss a changed field.
 pub(super) const KILLED: &str = "killed";
 pub(super) const RESTARTING: &str = "restarting";
 
@@ -255,8 +255,8 @@ impl Record {
         files::check_own_folder(dir)?;
         let text = files::read_own(&dir.join(FILE))?;
         let mut record: Record = serde_json::from_str(&text).map_err(invalid)?;
-        // Drop every PID that refers to a running process, because the file could name an unrelated process (rule 2).
-        // `find_processes` gets the network's running processes from the operating system instead.
+        // Keep only the PIDs of ended processes. A running process that the file names could be unrelated to the
+        // network (rule 2). `find_processes` gets the network's running processes from the operating system instead.
         let ended = |process: &Process| !process.is_running();
         record.dir = dir.canonicalize()?;
         // Use the folder's name as the id, because the file in a copied folder still has the id of the original.

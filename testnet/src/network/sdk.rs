@@ -7,11 +7,12 @@
 //!    The SDK's wallet path is the folder of the network.
 //! 2. A neuron normally has ed25519 keys. A program that uses the SDK gets sr25519 keys instead, derived from the same
 //!    URIs. The reason is that `Axon` and `Dendrite` accept only sr25519, and older SDK releases support no other key
-//!    type. The genesis registers whichever keys the program has.
+//!    type. In both cases, the genesis registers the keys that the neuron actually uses.
 //! 3. The network description can declare `sdk = true` for a program. If the setting is absent, the program is assumed
 //!    to use the SDK if its command names a Python file that imports `bittensor`.
-//! 4. The SDK derives an sr25519 key from `//Alice`, whereas `taonet` derives an ed25519 key. The genesis gives both
-//!    accounts the same balance. The same applies to every development account.
+//! 4. The SDK derives an sr25519 key from `//Alice`, whereas `taonet` derives an ed25519 key. These keys have different
+//!    accounts, and the genesis gives both accounts the same balance. The other development URIs are treated in the
+//!    same way.
 //! 5. In a scenario, only the hotkey is sr25519. The coldkey stays ed25519, because the scenario runner signs with it.
 //!    A scenario also omits the extra accounts of rule 4, so that real nodes and the simulator start with the same
 //!    issuance.
@@ -81,7 +82,7 @@ pub(super) fn choose_keys(all: &mut [NeuronRecord], in_scenario: bool) -> Result
         let neuron = &mut all[index];
         let Some(program) = &neuron.program else {
             if neuron.sdk.take() == Some(true) {
-                return Err(format!("{} has sdk = true, but no program of its own", neuron.name));
+                return Err(format!("{} has `sdk = true` but no custom program", neuron.name));
             }
             continue;
         };
@@ -188,7 +189,7 @@ pub(super) fn write_wallet(dir: &Path, neuron: &NeuronRecord) -> io::Result<()> 
 pub(super) fn remedy(log: &str) -> Option<&'static str> {
     ["checkip.amazonaws.com", "ExternalIPNotFound"].iter().any(|words| log.contains(words)).then_some(
         "the SDK asks the internet for the address of this computer; to run without internet, add the file \
-         offline/sitecustomize.py of docs/book/bring-your-subnet.md",
+         offline/sitecustomize.py, as shown in docs/book/bring-your-subnet.md",
     )
 }
 

@@ -55,7 +55,7 @@ fn record(rpc: &str) -> Record {
 #[tokio::test]
 async fn another_listener_is_not_mistaken_for_a_stopped_node() {
     let (_listener, address) = stranger().await;
-    let failure = connect(&record(&address).nodes[0]).await.err().expect("it does not run");
+    let failure = connect(&record(&address).nodes[0]).await.err().expect("an error");
     assert_eq!(failure.sentence, "n0: the process ended before it answered");
 }
 
@@ -72,7 +72,7 @@ async fn a_node_whose_port_was_taken_says_so_by_its_exit_code() {
             tokio::task::yield_now().await;
         }
         node.process = Some(process);
-        assert!(connect(&node).await.is_err(), "it has ended");
+        assert!(connect(&node).await.is_err(), "connecting to an ended node should fail");
         assert_eq!(node.found_port_taken(), taken, "{code}");
     }
 }
@@ -90,19 +90,16 @@ async fn a_node_that_listens_and_then_ends_has_not_started() {
     });
     let connected = connect(&node).await;
     process.kill();
-    assert_eq!(
-        connected.err().expect("it never answered").sentence,
-        "n0: the process ended before it answered"
-    );
+    assert_eq!(connected.err().expect("an error").sentence, "n0: the process ended before it answered");
 }
 
 #[tokio::test]
 async fn a_node_is_not_started_on_a_port_that_is_in_use() {
     let (_listener, address) = stranger().await;
     let mut network = record(&address);
-    let failure = restart(&mut network, 0).await.err().expect("its place is taken");
+    let failure = restart(&mut network, 0).await.err().expect("an error");
     assert_eq!(failure.sentence, format!("n0: another process answers at {address}"));
-    assert_eq!(network.nodes[0].process, None, "nothing was started");
+    assert_eq!(network.nodes[0].process, None, "no process should have been started");
 }
 
 fn shell(words: &str, log: &Path) -> Process {
@@ -117,7 +114,7 @@ fn a_process_belongs_to_the_folder_whose_log_it_writes() {
     let (writer, other) = (shell("exec tail -f /dev/null", &log), shell("exec tail -f /dev/null", &notes));
     let reader = shell(&format!("exec tail -f {}", log.display()), &folder.join("unread"));
     let found = Writers::below(&folder);
-    assert_eq!(found.others(), [writer], "neither who reads a log nor who writes another file");
+    assert_eq!(found.others(), [writer], "only the process that writes the log should be found");
     assert_eq!((found.of(&[log]), found.of(&[notes])), (Some(writer), None));
     assert_eq!(stop_all(&[writer, other, reader]), []);
 }
@@ -165,7 +162,7 @@ fn a_record_belongs_to_the_folder_it_is_read_from() {
     let dir = folder.path().canonicalize().expect("a path");
     assert_eq!((&read.dir, &read.nodes[0].dir), (&dir, &dir.join("n0")));
     assert_eq!(read.nodes[0].log, dir.join("n0/log"));
-    assert_eq!(read.binary, PathBuf::new(), "no program is taken from a file");
+    assert_eq!(read.binary, PathBuf::new(), "the binary's path must not be read from the file");
 }
 
 #[test]
@@ -185,7 +182,7 @@ fn a_record_cannot_claim_a_foreign_process() {
     let log = read.nodes[0].log.clone();
     let own = Process::start(Command::new("tail").args(["-f", "/dev/null"]), &log).expect("it runs");
     read.find_processes(&Writers::below(&read.dir));
-    assert_eq!(read.processes(), [own], "it is known by its log");
+    assert_eq!(read.processes(), [own], "the process that writes the log should be found");
     assert_eq!(read.stop(), []);
     assert!(!own.is_running() && stranger.kill());
 }
@@ -209,7 +206,7 @@ fn a_pipe_in_the_place_of_a_record_is_refused_and_not_waited_for() {
     let folder = tempfile::tempdir().expect("a folder");
     let home = Home::at(folder.path());
     let dir = home.create("quiet-falcon-7f3a12").expect("a folder");
-    assert_eq!((home.records().len(), home.refused().len()), (0, 0), "it never came up");
+    assert_eq!((home.records().len(), home.refused().len()), (0, 0), "a folder without a record is ignored");
     let pipe = dir.join("network.json");
     mknodat(CWD, &pipe, FileType::Fifo, Mode::RUSR | Mode::WUSR, 0).expect("a pipe");
     assert_eq!(home.records().len(), 0);
@@ -224,7 +221,7 @@ fn a_plan_that_fails_leaves_no_folder() {
     let options = Options::of(NetworkSpec { subnets: vec![subnet], ..NetworkSpec::default() });
     let folder = tempfile::tempdir().expect("a folder");
     let made = make(&Home::at(folder.path()), "quiet-falcon-7f3a12", &options);
-    made.expect_err("a node has this name");
+    made.expect_err("the validator has the same name as a node");
     assert_eq!(fs::read_dir(folder.path()).expect("the home").count(), 0);
 }
 
@@ -239,13 +236,13 @@ fn tour(miner: &str) -> SubnetSpec {
 
 #[test]
 fn a_description_gives_each_neuron_its_key_subnet_and_work() {
-    let all = of_setup(&setup(vec![tour("or-opt")]), false).expect("processes do this");
+    let all = of_setup(&setup(vec![tour("or-opt")]), false).expect("a valid description");
     let [validator, miner] = &all[..] else { panic!("{all:?}") };
     assert_eq!((validator.name.as_str(), validator.uri.as_str(), validator.netuid), ("v", "//v//hot", 1));
     assert_eq!((validator.policy.as_deref(), validator.timeout_ms.is_some()), (Some("honest"), true));
     let work = |neuron: &NeuronRecord| (neuron.method.clone(), neuron.policy.clone());
     assert_eq!(work(miner), (Some("or-opt".into()), None));
-    let all = of_setup(&setup(vec![tour("slow:100+offline:1..9")]), false).expect("processes do this");
+    let all = of_setup(&setup(vec![tour("slow:100+offline:1..9")]), false).expect("a valid description");
     let policy = Some("two-opt+slow:100+offline:1..9".into());
     assert_eq!(work(&all[1]), (Some("two-opt".into()), policy));
 }
@@ -254,7 +251,7 @@ fn a_description_gives_each_neuron_its_key_subnet_and_work() {
 fn a_custom_program_may_use_any_method() {
     let mut own = setup(vec![tour("magic")]);
     own.subnets[0].miners[0].command = Some("python miner.py".into());
-    let all = of_setup(&own, false).expect("its method is its own affair");
+    let all = of_setup(&own, false).expect("a custom program may use any method");
     assert_eq!(all[1].program.as_deref(), Some("python miner.py"));
 }
 
@@ -322,7 +319,7 @@ fn a_program_of_the_sdk_has_one_hotkey_everywhere() {
     let all = Options::of(own.clone()).neurons().expect("neurons");
     assert!(all[0].policy.as_ref().is_some_and(|policy| policy.contains(&all[1].hotkey)), "{all:?}");
     own.subnets.push(tour("sweep"));
-    assert!(Options::of(own).check().expect_err("two keys").contains("m-1 uses the official SDK and m-2"));
+    assert!(Options::of(own).check().expect_err("a conflict").contains("m-1 uses the official SDK and m-2"));
 }
 
 #[test]
@@ -341,7 +338,7 @@ fn a_localnet_has_the_accounts_of_the_sdk_and_an_endpoint_on_two_nodes() {
 fn a_name_on_two_subnets_has_two_folders() {
     let mut second = tour("sweep");
     second.name = "other".into();
-    let all = of_setup(&setup(vec![tour("sweep"), second]), false).expect("processes do this");
+    let all = of_setup(&setup(vec![tour("sweep"), second]), false).expect("a valid description");
     let names: Vec<&str> = all.iter().map(|one| one.name.as_str()).collect();
     assert_eq!(names, ["v-1", "m-1", "v-2", "m-2"]);
 }
@@ -355,11 +352,11 @@ fn descriptions_that_need_a_scenario_are_refused() {
     let trader = AccountSpec::new("whale", 1).trades("tour", "whale:10@5".parse().expect("a policy"));
     let trading = NetworkSpec { accounts: vec![trader], ..setup(vec![tour("sweep")]) };
     assert!(of_setup(&trading, false).expect_err("a trader").contains("whale"));
-    assert!(of_setup(&trading, true).is_ok(), "a scenario trades for it");
+    assert!(of_setup(&trading, true).is_ok(), "a scenario may have trading accounts");
     let mut later = setup(vec![tour("sweep")]);
     later.subnets[0].miners[0].joins = Some(9);
     assert!(of_setup(&later, false).expect_err("a newcomer").contains("m joins later"));
-    assert!(of_setup(&later, true).is_ok(), "a scenario registers it");
+    assert!(of_setup(&later, true).is_ok(), "a scenario may have miners that join later");
 }
 
 #[test]
@@ -383,7 +380,7 @@ fn only_folder_errors_mention_the_folder() {
     let folder = blames(io::ErrorKind::PermissionDenied).remedy;
     assert!(folder.contains("TAONET_HOME"), "{folder}");
     let asked = blames(io::ErrorKind::InvalidInput);
-    assert!(asked.sentence.starts_with("this computer: invalid options for a network"), "{asked}");
+    assert!(asked.sentence.starts_with("invalid options for a network"), "{asked}");
     assert_eq!(asked.remedy, "`taonet up --help` lists all options");
 }
 
@@ -414,7 +411,7 @@ fn a_slow_link_stays_slow_through_a_partition() {
     faults.open(2);
     let link = faults.link(0, 1);
     assert_eq!((link.latency_ms, link.loss_ppm), (40, 10_000));
-    assert_eq!(faults.link(1, 0), Link::default(), "only the direction that was changed");
+    assert_eq!(faults.link(1, 0), Link::default(), "the opposite direction should be unchanged");
     faults.change(0, 1, &Change { latency_ms: Some(0), loss_ppm: Some(0), ..Change::default() });
     assert_eq!(faults, Faults::default());
 }
@@ -454,7 +451,7 @@ fn say(all: &[Production]) -> Productions {
 #[test]
 fn a_paused_network_says_how_to_make_a_block() {
     let sentence = |all: &[Production]| say(all).sentence();
-    assert_eq!(sentence(&[]), None, "nobody knows");
+    assert_eq!(sentence(&[]), None);
     assert_eq!(sentence(&[Production::Interval; 2]), None);
     let by_hand = "blocks: by hand (taonet dev mine, taonet dev blocks interval)";
     assert_eq!(sentence(&[Production::Manual; 2]).as_deref(), Some(by_hand));
@@ -466,7 +463,7 @@ fn a_paused_network_says_how_to_make_a_block() {
 fn a_node_that_differs_is_named() {
     let all = say(&[Production::Interval, Production::Manual]);
     assert!(all.is_held() && all.common().is_none());
-    let sentence = all.sentence().expect("they differ");
+    let sentence = all.sentence().expect("a sentence");
     assert!(sentence.contains("not the same on all nodes: n0 interval, n1 manual"), "{sentence}");
 }
 
@@ -478,7 +475,7 @@ fn an_absent_node_is_named_with_a_remedy() {
     assert_eq!(list(&all), "n0 does not run, n2 is paused, n3 does not answer");
     assert_eq!(remedies(&all[..2]), "taonet net restart n0; taonet net resume n2");
     let control = TimeControl { nodes: Vec::new(), absent: all[..1].to_vec(), validators: Vec::new() };
-    let error = control.need_all().expect_err("n0 is away");
+    let error = control.need_all().expect_err("n0 is absent");
     assert_eq!(error.sentence, "n0 does not run, and all nodes must take part");
 }
 
@@ -487,5 +484,5 @@ fn a_planned_port_is_not_given_to_a_process_that_asks_for_any() {
     let planned = [(); 20].map(|()| super::process::Ports::default().reserve(0).expect("a port"));
     let bind = |port| std::net::TcpListener::bind(("127.0.0.1", port))?.local_addr();
     assert!((0..5_000).all(|_| !planned.contains(&bind(0).expect("a port").port())));
-    bind(planned[0]).expect("its owner can listen");
+    bind(planned[0]).expect("a reserved port can be bound explicitly");
 }

@@ -1,8 +1,9 @@
 //! Controls block production on all nodes of a development network (see `taonet_consensus::control`).
 //!
 //! Rules:
-//! 1. *Holding* pauses the network. First all nodes stop starting new heights. Then they finish the highest height that
-//!    any node has started. Afterwards all nodes have the same last block, and no vote is in transit.
+//! 1. *Holding* pauses the network. First, each node is told not to start a new height. Then all nodes finish the
+//!    highest height that any node has started. Afterwards all nodes have the same last block, and no vote is in
+//!    transit.
 //! 2. *Mining* makes blocks on request. The first node builds the blocks, and the other nodes fetch them. A node that
 //!    is down catches up later.
 //! 3. Every node makes a *checkpoint* at the same block. *Reverting* restores that state and its clock on every node.
@@ -17,8 +18,8 @@
 //!
 //! 6. A block waits up to one slot for every running validator to submit a transaction.
 //! 7. The last block before an epoch waits until every custom validator has submitted weights for that epoch. A
-//!    scenario waits only for a validator's first weights, because the scenario may later cut links, so that further
-//!    weights never arrive.
+//!    scenario waits only for a validator's first weights. Later weights might never arrive, because the scenario may
+//!    cut links.
 //! 8. If a custom miner has been registered for at least [`BLOCKS_TO_SERVE`] blocks, a block waits until the miner has
 //!    submitted its axon.
 //! 9. No block waits for a neuron that is paused or was killed. If a neuron has ended by itself, mining fails.
@@ -152,8 +153,8 @@ impl fmt::Display for Absent {
 pub struct TimeControl {
     pub(super) nodes: Vec<Node>,
     pub(super) absent: Vec<Absent>,
-    /// The hotkeys of the working validators. Mining keeps these validators active, although they have no time to set
-    /// weights.
+    /// The hotkeys of the working validators. Mining leaves validators no time to set weights, so the mining node keeps
+    /// these validators from becoming inactive.
     pub(super) validators: Vec<String>,
 }
 
@@ -257,7 +258,7 @@ impl TimeControl {
         if left.is_empty() {
             return Ok(());
         }
-        let sentence = format!("{} could not be set to make blocks as before", left.join(", "));
+        let sentence = format!("cannot restore the block production mode of {}", left.join(", "));
         let remedy = format!("When all nodes run again, use `taonet dev blocks {}`.", mode_name(before));
         Err(ApiError::new(Code::Internal, "StillHeld", sentence, &remedy))
     }
@@ -376,8 +377,8 @@ impl TimeControl {
         Ok(common)
     }
 
-    /// Reverts every node to a checkpoint, whatever state the node is in. This also reunites nodes on different
-    /// branches. If a node cannot open the checkpoint, no node is reverted.
+    /// Reverts every node to a checkpoint, regardless of the node's current height or branch. This also reunites nodes
+    /// on different branches. If a node cannot open the checkpoint, no node is reverted.
     pub async fn revert(&self, name: &str) -> Result<Checkpoint, ApiError> {
         self.need_all()?;
         let known = self.checkpoints().await?;
@@ -399,7 +400,7 @@ impl TimeControl {
             let restarted = timeout(SYNC_TIMEOUT, restarted(node, branch)).await;
             let control = restarted.unwrap_or_else(|_| Err(late(name, target.height, 0, SYNC_TIMEOUT)))?;
             if control.hash != target.hash {
-                return Err(disagreement(format!("{name} came back with block {}", control.hash)));
+                return Err(disagreement(format!("{name} restarted with the wrong block {}", control.hash)));
             }
         }
         Ok(target)
@@ -444,10 +445,9 @@ async fn restarted(node: &Node, branch: u32) -> Result<Control, ApiError> {
             }
             _ => {
                 let (name, log) = (&node.record.name, node.record.log.display());
-                let sentence = format!("{name} ended while it was reverted");
-                let remedy = format!(
-                    "Read {log}, start it with `taonet net restart {name}`, and revert all nodes again."
-                );
+                let sentence = format!("{name} ended during the revert");
+                let remedy =
+                    format!("Read {log}, run `taonet net restart {name}`, and revert all nodes again.");
                 return Err(ApiError::new(Code::Internal, "NodeEnded", sentence, &remedy));
             }
         }
@@ -467,13 +467,13 @@ fn of_node(node: &Node, error: ApiError) -> ApiError {
 }
 
 fn disagreement(sentence: impl fmt::Display) -> ApiError {
-    let remedy = "Revert all nodes to a checkpoint: `taonet dev checkpoints`, `taonet dev revert NAME`. If no node \
-                  failed before, keep the folder for a bug report.";
+    let remedy = "Revert all nodes to a checkpoint: `taonet dev checkpoints`, `taonet dev revert NAME`. Unless a \
+                  node failed earlier, this is a bug: keep the network's folder for a bug report.";
     ApiError::new(Code::Internal, "Disagreement", sentence, remedy)
 }
 
 fn late(name: &str, height: u64, at: u64, time_limit: Duration) -> ApiError {
-    let sentence = format!("{name} is at block {at} and not at {height} after {time_limit:?}");
+    let sentence = format!("{name} did not reach block {height} within {time_limit:?}; it is at block {at}");
     ApiError::new(Code::Internal, "NodeLate", sentence, "See `taonet status` and `taonet logs`.")
 }
 
@@ -485,8 +485,8 @@ pub(super) fn remedies(absent: &[Absent]) -> String {
     absent.iter().map(Absent::remedy).collect::<Vec<_>>().join("; ")
 }
 
-/// Waits until the next block may be made (rules 6 to 9). A scenario skips rule 6, because its blocks wait for their
-/// slots anyway.
+/// Waits until the next block may be made (rules 6 to 9). A scenario skips rule 6, because each of its blocks already
+/// takes a full slot.
 pub(super) async fn before_block(
     client: &Client,
     record: &mut Record,
@@ -511,7 +511,7 @@ pub(super) async fn before_block(
             if let Some(missing) = missing {
                 if started.elapsed() > SERVING_TIMEOUT {
                     let check = format!(
-                        "it has {missing} after {SERVING_TIMEOUT:?}, and no block comes until it does"
+                        "it has {missing} after {SERVING_TIMEOUT:?}, so the next block cannot be made"
                     );
                     return Err(of_program(neuron, check));
                 }

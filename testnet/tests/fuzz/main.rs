@@ -2,7 +2,7 @@
 //! panic.
 //!
 //! Rules:
-//! 1. The fuzzer mutates the files that come with taonet, so the inputs exercise all the syntax in those files.
+//! 1. The fuzzer's inputs are mutated copies of the files that come with taonet.
 //! 2. If a parser accepts an input, using the result (for example, to build a genesis) must not panic either.
 
 #[path = "../../../chain/tests/fuzz/engine.rs"]

@@ -95,7 +95,7 @@ fn silent_stake_is_blamed_only_while_it_counts() {
     net.refuses("explain epoch", &["query block 20 --wait"]);
     net.run("weights set -u 1 -k val-c --uids m1,m2 --weights 1,1; weights set -u 1 -k val-b --uids val-b --weights 1");
     net.epoch();
-    let reasons = ["val-a: never set weights", "val-b → val-b left out: a weight for oneself"];
+    let reasons = ["val-a: never set weights", "val-b → val-b left out: a validator's weight for itself"];
     net.says(
         "explain epoch",
         &["73.76 % of the voting stake rates nobody", "no miner can earn", reasons[0], reasons[1]],
@@ -134,7 +134,7 @@ fn hidden_outdated_and_expired_weights_say_why_they_do_not_count() {
     let net = Net::new();
     net.set("commit_reveal_enabled true");
     net.run("weights commit -u 1 -k val-a --uids 8 --weights 1; weights commit -u 1 -k val-b --uids m1 --weights 1");
-    net.says("weights set -u 1 -k val-c --uids m2 --weights 1", &["will reveal these in block 20"]);
+    net.says("weights set -u 1 -k val-c --uids m2 --weights 1", &["will be revealed in block 20"]);
     net.run("subnets register -u 1 -k //Bob -H //new");
     net.epoch();
     net.says("explain epoch", &["is hidden; it can be revealed after epoch 1", "val-c → m2 1.0000"]);
@@ -181,7 +181,7 @@ fn a_reveal_opens_the_newest_valid_commit() {
         );
     }
     net.epoch();
-    net.says("weights reveal -u 1 -k val-a", &["replaces 1 older"]);
+    net.says("weights reveal -u 1 -k val-a", &["older commits dropped: 1"]);
     net.says("weights reveal-batch -u 1 -k val-b", &["commit 1 of 2 is skipped"]);
     net.says("weights reveal -u 1 -k val-c", &["commit 2 of 2 is skipped"]);
     net.says("weights show", &["val-a → m2:1.0000 val-b → m2:1.0000 val-c → m1:1.0000"]);
@@ -200,7 +200,7 @@ fn mechanisms_child_keys_and_withheld_alpha_show_where_it_went() {
     net.all_vote("--mechanism 1 --uids m3 --weights 1");
     net.run("weights set -u 1 -k m1 --uids m2,own --weights 1,1");
     net.epoch();
-    let child = "m1 votes with lent stake, so it passes on dividends of";
+    let child = "m1 votes with lent stake, so it passes on dividends:";
     net.says("explain epoch", &["mechanism 1 m3 4.1", "was withheld and burned", child]);
     net.says("explain neuron m1", &[child, "α to val-b"]);
     net.says("explain neuron val-b", &[child]);
@@ -276,7 +276,7 @@ fn prices_are_shown_before_and_after_and_explain_the_balance() {
     }
     net.says(
         "wallet transfer -k //Bob --to m5 --amount 1",
-        &["//Bob sent 1.0000 τ to m5", "its fees came back"],
+        &["//Bob sent 1.0000 τ to m5", "got the fee back"],
     );
 }
 
@@ -322,7 +322,7 @@ fn events_name_the_neuron_that_had_the_uid_in_their_block() {
     net.says(&format!("weights set -u 1 -k val-b {weights} --dry-run"), &[set]);
     net.says(&format!("weights set -u 1 -k val-b {weights}"), &[set]);
     let block = net.json("query block");
-    assert!(!block["events"].to_string().contains("hotkey"), "JSON has the fields of the chain");
+    assert!(!block["events"].to_string().contains("hotkey"), "the JSON output should have no added hotkeys");
     let id = block["transactions"][0]["id"].as_str().expect("a transaction");
     for command in ["query block", &format!("query tx {id}"), &format!("explain transaction {id}")] {
         net.says(command, &[set]);
@@ -438,7 +438,7 @@ async fn a_public_network_needs_netuids_own_keys_and_limits() {
     let (net, node) = Net::public().await;
     let rpc = format!("--rpc {}", node.client().expect("a client").address());
     let refuses = |line: &str, phrase: &str| net.refuses(&format!("{line} -k //Dave -y {rpc}"), &[phrase]);
-    let asks = |line: &str| net.refuses(&format!("{line} -k //Dave {rpc}"), &["no terminal to ask"]);
+    let asks = |line: &str| net.refuses(&format!("{line} -k //Dave {rpc}"), &["without a terminal"]);
 
     net.run(&format!("subnets show -u tour {rpc}; wallet balance m1 {rpc}"));
     for line in ["stake add -u tour --amount 1 --limit-price 9", "subnets register -u tour", "ask tour"] {
@@ -448,13 +448,13 @@ async fn a_public_network_needs_netuids_own_keys_and_limits() {
         refuses(&format!("{line} --amount 1"), "secret is public");
     }
     net.refuses(&format!("ask 1 -k bob -y {rpc}"), &["secret is public"]);
-    // The option with the value `none` is invalid. If the key check wrongly passes, the process exits instead of
-    // hanging.
+    // The value `none` is invalid on purpose. If the command wrongly accepts the key, it exits because of that value,
+    // and the test does not hang.
     for role in ["miner --method none", "validator --questions none"] {
         net.refuses(&format!("{role} -u 1 -k val-a {rpc}"), &["secret is public"]);
         refuses(&format!("{role} -u tour"), "any owner can name a subnet `tour`");
     }
-    // A neuron that uses the official SDK has a name, but `taonet` does not have its key.
+    // `taonet` knows the name of a neuron that uses the official SDK, but does not have that neuron's key.
     let setup = net.0.0.path().join("subnet.toml");
     let text = include_str!("../../sdk/neurons/subnet.toml").replace("command =", "sdk = true, command =");
     fs::write(&setup, text).expect("a file");

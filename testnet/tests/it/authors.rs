@@ -61,7 +61,7 @@ fn fails(home: &Home, line: &str, parts: &[&str]) {
 /// Finds a neuron by name in the contents of `network.json`.
 fn neuron<'v>(network: &'v Value, name: &str) -> &'v Value {
     let neurons = network["neurons"].as_array().expect("neurons");
-    neurons.iter().find(|neuron| neuron["name"] == name).expect("it is there")
+    neurons.iter().find(|neuron| neuron["name"] == name).expect("a neuron with this name")
 }
 
 /// Whether a process runs and is not a zombie.
@@ -90,7 +90,7 @@ fn a_custom_program_gets_its_settings_and_ends_with_the_network() {
     up.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::null());
     let mut up = up.spawn().expect("taonet runs");
     let mut first = String::new();
-    BufReader::new(up.stdout.take().expect("piped")).read_line(&mut first).expect("one line when it is up");
+    BufReader::new(up.stdout.take().expect("piped")).read_line(&mut first).expect("the first line of output");
     let network = &serde_json::from_str::<Value>(&first).expect("JSON")["network"];
     let miner = neuron(network, "m1");
 
@@ -140,7 +140,7 @@ fn a_program_that_exits_fails_the_network_with_its_exit_code_and_log() {
             assert!(printed.contains(part), "{way:?}: {part} is missing in\n{printed}");
         }
     }
-    assert_eq!(fs::read_dir(home.0.path()).map_or(0, Iterator::count), 0, "nothing is left");
+    assert_eq!(fs::read_dir(home.0.path()).map_or(0, Iterator::count), 0, "the home folder should be empty");
 }
 
 #[test]
@@ -167,13 +167,13 @@ fn the_command_line_signs_for_a_program_with_the_keys_of_the_sdk() {
 #[test]
 fn the_miner_in_python_earns() {
     if !has_python() {
-        return eprintln!("not run: this computer has no python3 of version 3.9 or later");
+        return eprintln!("skipped: Python 3.9 or later is not installed");
     }
     let home = Home::new();
     let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("../examples/miner.py");
     let run = format!("m1=python3 -B {}", file.display());
     let report = home.json(&["up", "--json", "--nodes", "1", "--until-epoch", "3", "--run", &run]);
-    assert_eq!(report["problems"], serde_json::json!([]), "it earned nothing");
+    assert_eq!(report["problems"], serde_json::json!([]), "the miner should earn something");
 }
 
 #[test]
@@ -183,7 +183,7 @@ fn a_program_for_a_neuron_that_does_not_exist_is_refused() {
     assert_eq!(refused.status.code(), Some(1));
     let talk = String::from_utf8_lossy(&refused.stderr);
     assert!(talk.contains("no neuron m9") && talk.contains("val-a"), "{talk}");
-    assert_eq!(fs::read_dir(home.0.path()).map_or(0, Iterator::count), 0, "nothing is left");
+    assert_eq!(fs::read_dir(home.0.path()).map_or(0, Iterator::count), 0, "the home folder should be empty");
 }
 
 /// The description of a network with a custom miner program.
@@ -294,7 +294,7 @@ fn wait_finds_the_subnet_of_a_neuron_unless_another_is_named() {
     home.up(&["--setup", &write(&home, "s.toml", file)]);
     for neuron in ["m", "//m//hot"] {
         json(&home, &format!("wait axon {neuron}"));
-        fails(&home, &format!("wait axon {neuron} -u a --timeout 0"), &["did not come"]);
+        fails(&home, &format!("wait axon {neuron} -u a --timeout 0"), &["timed out"]);
     }
 }
 
@@ -323,7 +323,10 @@ fn one_file_serves_scenarios_and_up_from_any_folder() {
     assert_eq!(json(&home, &format!("scenario run {file}"))[0]["held"], true);
     write(&home, "judge.sh", &format!("taonet wait epoch 2; {JUDGE}"));
     let report = json(&home, &format!("up --until-epoch 2 --setup {file}"));
-    assert!(number(&report["subnet"], "epochs") >= 4, "a slow start does not count: {report}");
+    assert!(
+        number(&report["subnet"], "epochs") >= 4,
+        "epochs before the first weights should not count: {report}"
+    );
     write(&home, "judge.sh", "echo a new bug; exit 3");
     for command in ["scenario run", "up -d --setup"] {
         fails(&home, &format!("{command} {file}"), &["judge: its program has ended", "a new bug"]);
@@ -356,8 +359,8 @@ fn a_task_in_rust_earns_on_real_nodes() {
     assert_eq!(report["names"][text(good, "hotkey")], "good");
 }
 
-/// Each neuron runs this test executable, because building the subnet's real program takes minutes. `make test-neuron`
-/// builds the real program.
+/// Each neuron runs this test executable instead of the subnet's real program, which takes minutes to build.
+/// `make test-neuron` builds the real program.
 #[test]
 fn a_new_rust_subnet_earns_on_real_nodes() {
     if let Ok(words) = env::var("NEURON_WORDS") {
@@ -394,7 +397,7 @@ impl Background {
     /// Waits for a line with this text on stderr.
     fn says(&mut self, text: &str) {
         let mut lines = BufReader::new(self.0.stderr.as_mut().expect("piped")).lines();
-        assert!(lines.any(|line| line.expect("text").contains(text)), "it ended without `{text}`");
+        assert!(lines.any(|line| line.expect("text").contains(text)), "the command never printed `{text}`");
     }
 
     /// Waits until the command has succeeded, and returns its stdout.
@@ -431,7 +434,7 @@ fn computers_that_share_only_the_file_make_one_network() {
     let mut members = vec![start(("n0", &homes[0]))];
     members[0].says("waits for the other nodes");
     let alone = TcpStream::connect((first.as_str(), 30_333)).and_then(read_to_string);
-    assert_eq!(alone.expect("text"), "no blocks\n", "alone, it cannot know whether it has voted before");
+    assert_eq!(alone.expect("text"), "no blocks\n", "a lone node should keep waiting for the other nodes");
     members.extend([("n1", &homes[1]), ("m", &homes[2])].map(start));
     for (line, says) in [("wait axon m", "m serves at"), ("subnets show 1", " m ")] {
         let mut command = Command::new(TAONET);
@@ -485,7 +488,7 @@ fn the_book_has_every_key_of_the_network_file() {
     let subnet = ["[[subnet]]", "[[subnet]]\n[[subnet.validators]]", "[[subnet]]\n[[subnet.miners]]"];
     let others = ["", "[network]", "[network.link]", "[[account]]", "[[account]]\n[[account.trades]]"];
     for table in subnet.into_iter().chain(others) {
-        // The error of an unknown key lists the known ones.
+        // The error message for an unknown key lists all valid keys.
         let error = read(&format!("{table}\nzzz = 1")).expect_err(table).in_file().2;
         for key in error.split_once("expected").expect(&error).1.split('`').skip(1).step_by(2) {
             assert!(page.contains(&format!("`{key}`")), "{table}: {key}");
@@ -508,7 +511,11 @@ impl Subnet {
         let folder = fresh.path().join(NAME);
         let told = taonet(fresh.path(), &[&["init", NAME], words].concat());
         assert!(told.status.success(), "{}", String::from_utf8_lossy(&told.stderr));
-        assert_eq!(String::from_utf8_lossy(&told.stdout), format!("{NAME}\n"), "the folder is the result");
+        assert_eq!(
+            String::from_utf8_lossy(&told.stdout),
+            format!("{NAME}\n"),
+            "stdout should name the folder"
+        );
         let subnet = Subnet(lasting(kind).join(NAME));
         subnet.take_over(&folder);
         subnet
@@ -518,7 +525,7 @@ impl Subnet {
     fn take_over(&self, fresh: &Path) {
         let wanted = files(fresh);
         for old in files(&self.0).iter().filter(|old| !wanted.contains(old)) {
-            fs::remove_file(self.0.join(old)).expect("an old file goes");
+            fs::remove_file(self.0.join(old)).expect("an old file is removed");
         }
         for path in wanted {
             let (text, place) = (fs::read(fresh.join(&path)).expect("a file"), self.0.join(&path));
@@ -555,7 +562,7 @@ impl Subnet {
         assert!(["blake3", "borsh", "ed25519-dalek", "serde_json"].iter().all(|name| lock.contains(name)));
         for heavy in ["rocksdb", "libp2p", "tokio", "tonic", "clap", "proptest"] {
             assert!(!tree.contains(heavy), "a subnet's tests would compile {heavy}:\n{tree}");
-            assert!(!lock.contains(&format!("name = \"{heavy}\"")), "{heavy} is not for a subnet's tests");
+            assert!(!lock.contains(&format!("name = \"{heavy}\"")), "the lock file lists {heavy}");
         }
     }
 }
@@ -620,7 +627,7 @@ fn errors_say_what_to_do() {
         assert_eq!(told.status.code(), Some(1), "{words:?}: {printed}");
         assert!(printed.contains(because) && printed.contains("try:"), "{words:?}: {printed}");
     }
-    assert_eq!(files(here), [PathBuf::from("full/notes")], "nothing was written");
+    assert_eq!(files(here), [PathBuf::from("full/notes")], "no file should have been written");
 }
 
 #[test]

@@ -2,7 +2,8 @@
 //!
 //! Some tests check that `taonet explain` agrees with the chain's events and totals.
 //!
-//! One test forks a subnet from another network, and checks that both copies pay the same in the next epoch.
+//! One test forks a subnet from another network, and checks that the fork and the original pay the same rewards in the
+//! next epoch.
 //!
 //! The last tests buy answers from the built-in subnets, with `taonet ask` and through the gateway.
 
@@ -122,7 +123,7 @@ fn a_validator_hides_its_weights_and_reveals_them() {
     assert!(printed.contains("taonet hparams set commit_reveal_enabled true --netuid 1"), "{printed}");
     user.succeeds("hparams set commit_reveal_enabled true --netuid 1 -k //Alice");
     user.refused("weights commit 1 -k //stranger --uids 3 --weights 1");
-    assert_eq!(kept(), 0, "no salt of a commit that was refused");
+    assert_eq!(kept(), 0, "a refused commit should leave no file");
     user.succeeds("subnets register 1 -k //Bob -H //judge");
     let uid = number(&user.succeeds("query hotkey //judge --netuid 1")["subnets"][0], "uid");
     assert_eq!(user.refused("weights reveal 1 -k //judge"), "NoWeightsCommitFound");
@@ -168,8 +169,8 @@ fn work_registers_a_hotkey_and_can_be_stopped() {
     let mut working = command.stdout(Stdio::null()).stderr(Stdio::piped()).spawn().expect("taonet runs");
     let mut progress = String::new();
     let talk = working.stderr.take().expect("piped");
-    BufReader::new(talk).read_line(&mut progress).expect("it says how far it is");
-    assert!(progress.contains("hashes a second") && progress.contains("are expected"), "{progress}");
+    BufReader::new(talk).read_line(&mut progress).expect("a progress line");
+    assert!(progress.contains("hashes a second") && progress.contains("expected time"), "{progress}");
     interrupt(&working);
     assert_eq!(working.wait().expect("it ends").code(), Some(130));
     assert_eq!(number(&user.succeeds("wallet balance //worker"), "nonce"), 0, "nothing was sent");
@@ -222,7 +223,11 @@ fn explanations_of_a_running_network_are_exact() {
     let price = ask(&["explain", "price", "--netuid", "1", "--buy", "10"]);
     assert!(number(&price["trade"], "paid_out") > 0);
 
-    assert_eq!(ask(&["explain", "epoch", "--block", "41"]), epoch, "the last epoch up to that block");
+    assert_eq!(
+        ask(&["explain", "epoch", "--block", "41"]),
+        epoch,
+        "block 41 should show the epoch of block 40"
+    );
 }
 
 #[test]
@@ -234,7 +239,11 @@ fn errors_and_experiments_need_no_network() {
     let words = ["lab", "consensus-map", "--trials", "1", "--epochs", "1", "--validators", "4", "--json"];
     let map = home.json(&words);
     assert_eq!(map["maps"].as_array().expect("maps").len(), 3);
-    assert_eq!(map, home.json(&[&words[..], &["--threads", "1"]].concat()), "the seed decides");
+    assert_eq!(
+        map,
+        home.json(&[&words[..], &["--threads", "1"]].concat()),
+        "the thread count changed the result"
+    );
 }
 
 /// Runs a command on one of the networks.
@@ -257,7 +266,8 @@ fn standing(home: &Home, network: &Value) -> (u64, Vec<[u64; 3]>) {
 fn the_next_epoch_of_a_forked_subnet_pays_the_same() {
     let home = Home::new();
     let original = home.up(&["--bare", "--nodes", "1", "--blocks", "instant"]);
-    // Turn off automatic root claims. The block hash picks the accounts that claim, and the fork's hashes differ.
+    // Turn off automatic root claims. The block hash decides which accounts claim automatically. The fork has different
+    // block hashes, so it would pick different accounts.
     on(&home, &original, "dev set-param network num-root-claims 0");
     on(&home, &original, "dev set-param 1 tempo 50");
     for (validator, weights) in [("//val-a", ".6,.3,.1"), ("//val-b", ".5,.5,0"), ("//val-c", "0,.1,.9")] {
@@ -275,7 +285,7 @@ fn the_next_epoch_of_a_forked_subnet_pays_the_same() {
     // Replace the miner at UID 4 with a custom program. The miner gets new keys, but its earnings must not change.
     let fork = home.up(&["--fork", &file, "--nodes", "1", "--blocks", "manual", "--run", "4=taonet miner"]);
     let (now, earned) = standing(&home, &fork);
-    assert!((height..height + 50).contains(&now), "{now} is in the same epoch as {height}");
+    assert!((height..height + 50).contains(&now), "blocks {now} and {height} should be in the same epoch");
     assert_eq!(earned, first);
 
     on(&home, &original, "dev warp --epochs 1");
@@ -335,11 +345,11 @@ fn a_customer_pays_for_answers_before_and_after_a_revert_and_gets_the_rest_back(
     events.args(["query", "events", "--name", "PaymentCollected"]).env("TAONET_HOME", home.0.path());
     let mut events = events.stdout(Stdio::piped()).spawn().expect("taonet runs");
     BufReader::new(events.stdout.take().expect("piped")).lines().next().expect("an event").expect("text");
-    events.wait().expect("it ends with its reader");
+    events.wait().expect("the command ends when its stdout is closed");
 
     let asked = run(&home, "ask see --miners 1 --wait");
     let purchase = &asked["purchases"][0];
-    assert_eq!(purchase["voucher"]["total"], 1_000_000, "the total before the revert is void: {asked}");
+    assert_eq!(purchase["voucher"]["total"], 1_000_000, "the revert should reset the total: {asked}");
     assert!(
         asked["subnets"][0]["collected_at"].is_u64() && number(&asked["subnets"][0], "alpha") > 0,
         "{asked}"
@@ -365,7 +375,7 @@ fn the_gateway_sells_to_programs_and_not_to_web_pages() {
         "text-2=taonet miner --endpoint http://127.0.0.1:1",
     ]);
     run(&home, "query block 41 --wait");
-    assert_eq!(incentives(&home, 1), [0, 0, 65_535], "a model that fails costs only its own miner");
+    assert_eq!(incentives(&home, 1), [0, 0, 65_535], "a failing model should affect only its own miner");
 
     let mut gateway = Command::new(TAONET);
     gateway.args(["gateway", "--listen", "127.0.0.1:0", "--json"]).env("TAONET_HOME", home.0.path());
@@ -386,7 +396,7 @@ fn the_gateway_sells_to_programs_and_not_to_web_pages() {
     let table = [
         (post("host: localhost", "text", false), "200", r#""message":{"content":"head""#),
         (post("host: localhost", "1", true), "200", "data: [DONE]"),
-        (post("host: localhost", "gpt", false), "404", "Name one of: text"),
+        (post("host: localhost", "gpt", false), "404", "Use one of: text"),
         (post("host: localhost", "text+1", false), "400", "named twice"),
         (post("host: localhost\r\norigin: https://example.org", "text", false), "401", "web page"),
         (post("host: example.org", "text", false), "401", "web page"),
@@ -396,5 +406,8 @@ fn the_gateway_sells_to_programs_and_not_to_web_pages() {
     for (response, status, part) in table {
         assert!(response.starts_with(&format!("HTTP/1.1 {status}")) && response.contains(part), "{response}");
     }
-    assert!(!home.taonet(&["gateway", "--listen", "0.0.0.0:0"]).status.success(), "it needs an API key");
+    assert!(
+        !home.taonet(&["gateway", "--listen", "0.0.0.0:0"]).status.success(),
+        "a public address needs an API key"
+    );
 }

@@ -6,7 +6,7 @@
 //! 2. No package in [`BANNED`] is built. Each of these packages would add a C library or a second TLS stack.
 //! 3. A heavy dependency may be used directly only by the crates that [`USERS`] lists for it. The crates in [`PURE`]
 //!    must not depend on any package in [`SHELL_ONLY`], even indirectly.
-//! 4. Of the workspace's crates, the simulator depends only on those in [`PURE`].
+//! 4. The simulator depends on no workspace crate except the crates in [`PURE`].
 //! 5. Each package is built in one version, except those in [`DUPLICATES`].
 //! 6. The tests enable the same package features as the program does, so that no package is compiled twice.
 
@@ -93,7 +93,7 @@ impl Metadata {
         self.packages[id]["name"].as_str().expect("a name")
     }
 
-    /// The packages whose names `roots` accepts, and all their direct and indirect dependencies. Excludes
+    /// Returns the packages for which `roots(name)` is true, and all their direct and indirect dependencies. Excludes
     /// dev-dependencies.
     fn reached(&self, roots: impl Fn(&str) -> bool) -> BTreeSet<&str> {
         let mut todo: Vec<&str> =
@@ -142,7 +142,7 @@ fn heavy_dependencies_are_used_by_the_listed_crates_only() {
         }
     }
     for id in metadata.reached(|name| PURE.contains(&name)) {
-        assert!(!SHELL_ONLY.contains(&metadata.name(id)), "a pure crate reaches {id}");
+        assert!(!SHELL_ONLY.contains(&metadata.name(id)), "a crate in `PURE` depends on {id}");
     }
 }
 

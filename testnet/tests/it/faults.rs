@@ -50,7 +50,7 @@ impl Fixture {
 
     async fn height(&self, node: usize) -> u64 {
         let status = timeout(TIMEOUT, self.network.nodes[node].client.status()).await;
-        status.expect("it answers").expect("it knows").height
+        status.expect("an answer in time").expect("a status").height
     }
 
     /// The greatest height of these nodes.
@@ -111,15 +111,18 @@ impl Fixture {
         let height = self.top(&all).await;
         let first = self.history(0, height).await;
         for node in 1..4 {
-            assert_eq!(self.history(node, height).await, first, "n{node} has another history than n0");
+            assert_eq!(self.history(node, height).await, first, "n{node} and n0 have different blocks");
         }
         for height in 1..=height {
-            let block = self.network.nodes[0].client.raw_block(height).await.expect("it is kept");
-            assert!(block.committed.block.evidence.is_empty(), "somebody voted twice before block {height}");
+            let block = self.network.nodes[0].client.raw_block(height).await.expect("a stored block");
+            assert!(
+                block.committed.block.evidence.is_empty(),
+                "block {height} has evidence of a double vote"
+            );
         }
     }
 
-    /// Every block's hash up to a height. The hash covers the state root.
+    /// Returns the hashes of a node's blocks up to `height`. The hash covers the state root.
     async fn history(&self, node: usize, height: u64) -> Vec<String> {
         let heads = self.network.nodes[node].client.heads(Some(1)).await;
         let mut heads = heads.expect("it streams");
@@ -153,11 +156,11 @@ async fn a_minority_stops_while_the_majority_continues() {
     let cut = fixture.height(0).await;
     fixture.go_on(&[1, 2, 3], 6).await;
     // The node may still commit a block that was decided just before the cut.
-    assert!(fixture.height(0).await <= cut + 1, "a node alone has made blocks");
+    assert!(fixture.height(0).await <= cut + 1, "the isolated node has made blocks");
     // The partition still applies after the node restarts.
     fixture.restart(0).await;
     fixture.go_on(&[1, 2, 3], 3).await;
-    assert!(fixture.height(0).await <= cut + 1, "the partition was forgotten");
+    assert!(fixture.height(0).await <= cut + 1, "the restart ended the partition");
     fixture.heal().await;
     fixture.holds().await;
 }
@@ -170,7 +173,7 @@ async fn two_halves_stop_and_continue_after_healing() {
     // Restart two nodes to let time pass. The restarts take at least four slots.
     fixture.restart(0).await;
     fixture.restart(3).await;
-    assert!(fixture.top(&[0, 1, 2, 3]).await <= cut + 1, "a half has made blocks");
+    assert!(fixture.top(&[0, 1, 2, 3]).await <= cut + 1, "blocks were made without a quorum");
     fixture.heal().await;
     fixture.holds().await;
 }
@@ -251,8 +254,8 @@ async fn dropping_a_network_stops_its_processes() {
     assert_eq!(alive, BTreeSet::from(["n0", "n1", "n2", "n3"]));
     fixture.pause(2);
     drop(fixture);
-    assert!(!record.is_running(), "a process is left");
-    assert!(!record.dir.exists(), "the folder is left");
+    assert!(!record.is_running(), "a process is still running");
+    assert!(!record.dir.exists(), "the folder was not removed");
 }
 
 /// The state of a node, according to the output of `taonet net --json`.
@@ -308,7 +311,7 @@ fn commands_inject_and_remove_faults() {
 
     home.json(&["--json", "dev", "blocks", "manual"]);
     let met = home.json(&["--json", "net", "heal"]);
-    assert!(text(&met, "done").starts_with("healed: 4 nodes have met at block "), "{met}");
+    assert!(text(&met, "done").starts_with("healed: 4 nodes are connected at block "), "{met}");
     assert_eq!(met["blocks"], "manual");
 }
 

@@ -20,6 +20,6 @@ use skeleton::{registry, task};
 #[rustfmt::skip]
 #[path = "../../skeleton/src/lib.rs"]
 pub mod skeleton;
-#[expect(dead_code, reason = "its `main` is only compiled")]
+#[expect(dead_code, reason = "the template's `main` is compiled but never called")]
 #[path = "../../skeleton/neuron/main.rs"]
 mod neuron;

@@ -1,4 +1,5 @@
-//! Tests the server of the live page and `taonet top` as processes. `tests/browser.js` tests the page itself.
+//! Runs `taonet top` and the server of the live web page as processes, and tests them. `tests/browser.js` tests the
+//! page itself.
 
 use crate::home::{Home, TAONET, number, text};
 use rustix::{
@@ -63,7 +64,7 @@ fn the_page_is_served_to_its_owner_only_and_ends_with_its_network() {
     home.up(&["--nodes", "1", "--bare", "--blocks", "manual"]);
     let server = Server::of(&home);
     let own = server.headers();
-    assert_eq!(Server::of(&home).headers(), own, "one server");
+    assert_eq!(Server::of(&home).headers(), own, "a second `taonet page` should reuse the server");
     let files =
         ["GET /", "GET /page.css", "GET /page.js"].map(|line| server.send(line, "Host: localhost", ""));
     assert!(files.iter().all(|(status, text)| *status == 200 && !text.contains(&server.token)));

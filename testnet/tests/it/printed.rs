@@ -4,8 +4,8 @@
 //! 1. Every line of an `sh` code block is a command, and so is any inline code that begins with `taonet `. New commands
 //!    in a page are therefore tested automatically.
 //! 2. The commands of a page share one `TAONET_HOME` and one working directory, which mirrors the root of the
-//!    repository. Each command must succeed, unless its line says `# refused`; such a command must fail. A command that
-//!    normally runs until Ctrl-C is interrupted once it has printed its output. If its line says
+//!    repository. A command must fail if its line says `# refused`, and must succeed otherwise. A command that normally
+//!    runs until Ctrl-C is interrupted once it has printed its output. However, if its line says
 //!    `# in a second window`, the command keeps running until the end of the page.
 //! 3. Build commands ([`BUILDERS`]) are skipped, because they ran before this test.
 //! 4. A `text` block directly below an `sh` block is the expected output. The expected lines must appear in order, but
@@ -199,7 +199,7 @@ impl Reader {
                 continue;
             }
             if line.contains("python3") && !has_python() {
-                eprintln!("not run, since this computer has no python3: {line}");
+                eprintln!("skipped because python3 is not installed: {line}");
                 continue;
             }
             if is_endless(line) {
@@ -212,7 +212,11 @@ impl Reader {
             printed.push_str(&text);
         }
         as_on_the_page(&printed).lines().for_each(|line| expected.sees(line));
-        assert_eq!(expected.1, None, "{:?} do not show this, but:\n{printed}", step.lines);
+        assert_eq!(
+            expected.1, None,
+            "an expected line is missing from the output of {:?}:\n{printed}",
+            step.lines
+        );
     }
 
     /// Runs a command that never ends by itself. Stops the command once it has printed the expected lines, or after its
@@ -230,7 +234,7 @@ impl Reader {
                 break;
             }
         }
-        assert!(expected.1.is_none() && is_up(&printed), "{line}: {:?} did not come:\n{printed}", expected.1);
+        assert!(expected.1.is_none() && is_up(&printed), "{line} never printed {:?}:\n{printed}", expected.1);
         if line.ends_with("# in a second window") {
             return self.others.borrow_mut().push(running);
         }
@@ -291,7 +295,7 @@ fn the_commands_of_the_questions_work() {
 #[test]
 fn the_commands_of_the_market_tutorial_work() {
     let page = fs::read_to_string(root().join("docs/book/market.md")).expect("a page");
-    let (built_in, _) = page.split_once("## Your own subnet").expect("a last section, which needs Python");
+    let (built_in, _) = page.split_once("## Your own subnet").expect("the section that needs Python");
     let reader = Reader::new();
     steps(if has_python() { &page } else { built_in }).iter().for_each(|step| reader.takes(step));
 }

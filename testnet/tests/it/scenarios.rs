@@ -1,7 +1,7 @@
 //! Runs scenarios on real nodes through the command line.
 //!
-//! One test pins the state roots that three bundled scenarios reach after 1,000 blocks. A changed root means that the
-//! rules of the chain have changed, so old and new nodes would disagree.
+//! One test runs three bundled scenarios for 1,000 blocks, and compares their state roots with fixed values. A changed
+//! root means that the rules of the chain have changed, so old and new nodes would disagree.
 
 use crate::home::{Home, text};
 use std::{fs, path::Path, process::Output};
@@ -70,7 +70,7 @@ fn a_scenario_holds_on_real_nodes() {
     assert_eq!(output.status.code(), Some(0), "{shown}");
     assert!(shown.contains("held    processes") && shown.contains("24 blocks"), "{shown}");
     assert_eq!(fs::read_to_string(note).expect("the program ran").trim(), "1");
-    assert_eq!(home.json(&["--json", "ls"]).as_array().map(Vec::len), Some(0), "nothing is left");
+    assert_eq!(home.json(&["--json", "ls"]).as_array().map(Vec::len), Some(0), "a network was left behind");
 }
 
 #[test]

@@ -6,7 +6,7 @@
 //! 3. The crates in [`PURE`] use no I/O, clocks, threads, floats, hash maps or randomness.
 //! 4. No work is marked as unfinished.
 //! 5. Links in the documents are valid.
-//! 6. The tables in the book's chapter on limits match the constants in the code, including their doc comments.
+//! 6. The book's chapter on limits lists each limit with the same value and doc comment as the code.
 
 use std::{
     fs,
@@ -65,7 +65,8 @@ fn files(dir: &Path, ending: &str) -> Vec<PathBuf> {
 
 fn sources() -> Vec<(String, String)> {
     let root = root();
-    // Two paths are exempt: the RocksDB bindings are one long table, and the code of the API is generated.
+    // Two paths are exempt: the RocksDB bindings, which are one long list of declarations, and the generated code of
+    // the API.
     let exempt = [root.join("node/librocksdb-sys"), root.join("node/proto/taonet.v1.rs")];
     let paths = CRATES.iter().flat_map(|name| files(&root.join(name), "rs"));
     paths
@@ -98,7 +99,7 @@ fn lines_where(test: impl Fn(&str, &str) -> bool) -> Vec<String> {
 #[test]
 fn every_file_opens_with_module_docs() {
     let bare = sources().into_iter().filter(|(_, text)| !text.starts_with("//!")).map(|(path, _)| path);
-    nothing("these files do not say what they are for", &bare.collect::<Vec<_>>());
+    nothing("these files have no module docs", &bare.collect::<Vec<_>>());
 }
 
 #[test]
@@ -122,7 +123,7 @@ fn functions_are_short() {
             let indent = line.len() - line.trim_start().len();
             let end = format!("{}}}", " ".repeat(indent));
             let end = lines[number..].iter().position(|line| **line == end);
-            let length = end.unwrap_or_else(|| panic!("{path}:{}: where does it end?", number + 1));
+            let length = end.unwrap_or_else(|| panic!("{path}:{}: the function has no end", number + 1));
             // The function in `TABLE` may be longer, because it is a single `match` with one arm for each call.
             let is_table = (path.as_str(), *line) == TABLE;
             if length > FUNCTION_LINES && !is_table {
@@ -147,7 +148,7 @@ fn pure_crates_name_nothing_impure() {
         let code = line.split("//").next().unwrap_or_default();
         pure && IMPURE.iter().any(|word| names(code, word))
     });
-    nothing("the pure crates have no I/O, clock, threads, floats, hash maps or randomness", &found);
+    nothing("the pure crates must not use I/O, clock, threads, floats, hash maps or randomness", &found);
 }
 
 /// Whether `code` contains `word` as a whole word.
@@ -163,14 +164,17 @@ fn names(code: &str, word: &str) -> bool {
 #[test]
 fn nothing_is_left_for_later() {
     let words = [concat!("TO", "DO"), concat!("FIX", "ME"), concat!("#[ign", "ore")];
-    nothing("do it or leave it", &lines_where(|_, line| words.iter().any(|word| line.contains(word))));
+    nothing(
+        "these lines mark unfinished work",
+        &lines_where(|_, line| words.iter().any(|word| line.contains(word))),
+    );
 }
 
 #[test]
 fn the_readme_has_its_figures() {
     let text = fs::read_to_string(root().join("README.md")).expect("a document is readable");
     let blank = text.lines().any(|line| line.len() > 3 && line.chars().all(|c| c.is_ascii_uppercase()));
-    assert!(!blank, "a placeholder stands where a figure belongs");
+    assert!(!blank, "the README has a placeholder instead of a figure");
 }
 
 #[test]
@@ -183,7 +187,7 @@ fn tutorials_have_no_lines_that_only_mdbook_hides() {
             hidden.push(path.display().to_string());
         }
     }
-    nothing("GitHub shows the hidden lines of these", &hidden);
+    nothing("these tutorials have lines that mdBook hides but GitHub shows", &hidden);
 }
 
 #[test]
@@ -201,7 +205,7 @@ fn links_in_documents_lead_somewhere() {
             }
         }
     }
-    nothing("these links lead nowhere", &broken);
+    nothing("these links are broken", &broken);
 }
 
 /// The book's chapter on limits. `MARKS` are the two comments that enclose the chapter's tables.
@@ -301,8 +305,8 @@ fn tables() -> String {
 #[test]
 fn the_chapter_on_limits_lists_every_bound_as_it_is() {
     let page = fs::read_to_string(root().join(PAGE)).expect("the chapter");
-    let (_, rest) = page.split_once(MARKS.0).expect("the chapter has a place for the tables");
-    let (printed, _) = rest.split_once(MARKS.1).expect("and its end");
+    let (_, rest) = page.split_once(MARKS.0).expect("the start marker of the tables");
+    let (printed, _) = rest.split_once(MARKS.1).expect("the end marker of the tables");
     let expected = tables();
     assert!(printed == expected, "write this between the marks of {PAGE}:\n{expected}");
 }
@@ -311,5 +315,5 @@ fn the_chapter_on_limits_lists_every_bound_as_it_is() {
 fn every_bound_says_why() {
     let silent = tables();
     let silent: Vec<&str> = silent.lines().filter(|row| row.contains("|  |")).collect();
-    assert!(silent.is_empty(), "these bounds have no reason:\n{}", silent.join("\n"));
+    assert!(silent.is_empty(), "these limits have no doc comment:\n{}", silent.join("\n"));
 }

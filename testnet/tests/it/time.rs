@@ -122,7 +122,7 @@ fn go_back_alone(address: &str, name: &str) {
     runtime.block_on(async {
         let client = taonet_node::Client::connect(address).await.expect("it answers");
         let request = RevertRequest { name: name.to_owned(), branch: 1, ..RevertRequest::default() };
-        client.revert(request).await.expect("it goes back");
+        client.revert(request).await.expect("the node reverts");
         while client.control().await.map_or(0, |control| control.branch) == 0 {
             tokio::task::yield_now().await;
         }
@@ -200,9 +200,7 @@ fn a_development_command_makes_its_block_and_other_commands_print_a_hint() {
     pay.env("TAONET_HOME", home.0.path()).stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
     let mut pay = pay.spawn().expect("taonet runs");
     let mut talk = String::new();
-    BufReader::new(pay.stderr.take().expect("piped"))
-        .read_line(&mut talk)
-        .expect("it says what it waits for");
+    BufReader::new(pay.stderr.take().expect("piped")).read_line(&mut talk).expect("a hint on stderr");
     assert!(talk.contains("taonet dev mine 1"), "{talk}");
     interrupt(&pay);
     let left = pay.wait_with_output().expect("it ends");
@@ -224,14 +222,14 @@ fn a_running_network_warps_two_epochs_and_continues() {
     let before = epochs(&home);
     let warped = home.json(&["--json", "dev", "warp", "--epochs", "2"]);
     assert!(epochs(&home) >= before + 2);
-    assert!(number(&warped, "blocks") > 20, "a whole tempo and the rest of one: {warped}");
+    assert!(number(&warped, "blocks") > 20, "two epochs should take more than one tempo: {warped}");
     assert_eq!(number(&warped, "nodes"), 2);
     let next = (number(&warped, "height") + 3).to_string();
     let blocks: Vec<Value> = nodes(&network)
         .iter()
         .map(|node| home.json(&["--json", "--rpc", text(node, "rpc"), "query", "block", &next, "--wait"]))
         .collect();
-    assert_eq!(blocks[0]["hash"], blocks[1]["hash"], "agreement goes on where mining ended");
+    assert_eq!(blocks[0]["hash"], blocks[1]["hash"], "the nodes should still agree after the warp");
     assert_eq!(text(&standing(&home)[0], "blocks"), "interval");
 }
 
@@ -265,7 +263,7 @@ fn a_signal_ends_mining_and_the_network_goes_on_by_itself() {
     mine.args(["dev", "mine", "1000000"]).env("TAONET_HOME", home.0.path()).stdin(Stdio::null());
     let mine = mine.stdout(Stdio::null()).stderr(Stdio::piped()).spawn().expect("taonet runs");
     let wait = |height: u64| home.json(&["--json", "query", "block", &height.to_string(), "--wait"]);
-    // Normal block production would be much slower, so reaching this height shows that mining has started.
+    // Wait until mining has started. Without mining, the network would need much longer to reach block 200.
     wait(200);
     interrupt(&mine);
     let ended = mine.wait_with_output().expect("it ends");
@@ -292,8 +290,8 @@ fn a_signal_ends_mining_and_the_network_goes_on_by_itself() {
 fn miners_and_validators_continue_after_a_revert() {
     let home = Home::new();
     home.up(&["--nodes", "2"]);
-    // Returns the UIDs that set weights 20 to 60 blocks after `height`. The first tempo (20 blocks) is skipped, because
-    // it may contain transactions that were sent earlier.
+    // Returns the UIDs that set weights between the blocks `height + 20` and `height + 60`. The first tempo (20 blocks)
+    // is skipped, because it may contain transactions that were sent earlier.
     let weigh_after = |height: u64| {
         let (from, to) = ((height + 20).to_string(), (height + 60).to_string());
         let events = ["--json", "query", "events", "--name", "WeightsSet", "--from", &from, "--to", &to];
@@ -308,7 +306,7 @@ fn miners_and_validators_continue_after_a_revert() {
     let everybody = BTreeSet::from([0, 1, 2]);
     let kept = home.json(&["--json", "dev", "checkpoint", "young"]);
     let warped = home.json(&["--json", "dev", "warp", "--blocks", "300"]);
-    assert_eq!(weigh_after(number(&warped, "height")), everybody, "the life that is given up");
+    assert_eq!(weigh_after(number(&warped, "height")), everybody, "weights are missing before the revert");
     home.json(&["--json", "dev", "revert", "young"]);
-    assert_eq!(weigh_after(number(&kept, "height")), everybody, "the next one");
+    assert_eq!(weigh_after(number(&kept, "height")), everybody, "weights are missing after the revert");
 }

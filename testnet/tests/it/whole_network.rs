@@ -12,8 +12,9 @@
 //! for 100,000 blocks with the default history length, and prints the samples. The normal test suite uses fewer blocks
 //! and a shorter history.
 //!
-//! The size of the database swings by several MiB over thousands of blocks. It grows with the write-ahead log and new
-//! tables, and shrinks at each compaction. A growth rate is therefore meaningful only over many compactions.
+//! The size of the database varies by several MiB over thousands of blocks. The database grows as RocksDB writes its
+//! write-ahead log and new table files, and shrinks at each compaction. A growth rate is therefore meaningful only over
+//! many compactions.
 
 use crate::home::{Home, TAONET, interrupt, nodes, number, text};
 use serde_json::Value;
@@ -94,7 +95,7 @@ fn up_until_epoch_two_reports_a_working_economy() {
     assert_eq!(report["accounts"].as_array().expect("accounts").len(), 10);
     assert_ne!(report["subnet"]["pool_before"]["price"], report["subnet"]["pool_after"]["price"]);
     let left = std::fs::read_dir(home.0.path()).expect("the home").count();
-    assert_eq!(left, 0, "nothing is left behind");
+    assert_eq!(left, 0, "the home folder should be empty");
 }
 
 #[test]
@@ -135,7 +136,11 @@ fn four_killed_nodes_resume_at_their_last_block() {
     let mut restarted: Vec<Restarted> = nodes.iter().map(Restarted::from).collect();
     nodes.iter().zip(&mut restarted).for_each(|(node, process)| wait_until_it_listens(node, process));
     agree(&home, &nodes, before + 5);
-    assert_eq!(text(&block(&home, &nodes[0], before), "hash"), hash, "no block was lost");
+    assert_eq!(
+        text(&block(&home, &nodes[0], before), "hash"),
+        hash,
+        "the restart should keep the last block"
+    );
 }
 
 #[test]
@@ -168,12 +173,12 @@ fn a_node_that_cannot_start_says_why_and_with_which_exit_code() {
         std::fs::copy(dir.join(file), copy.join(file)).expect("copied");
     }
     let taken = start(&copy);
-    assert_eq!(taken.status.code(), Some(75), "a port that is taken");
-    assert!(String::from_utf8_lossy(&taken.stderr).contains("try"), "says what to try");
+    assert_eq!(taken.status.code(), Some(75), "a used port should give exit code 75");
+    assert!(String::from_utf8_lossy(&taken.stderr).contains("try"), "the error should have a hint");
 
     std::fs::write(copy.join("node.toml"), "genesis = \"nowhere.toml\"\n").expect("written");
     let lost = start(&copy);
-    assert_eq!(lost.status.code(), Some(78), "a genesis that is not there");
+    assert_eq!(lost.status.code(), Some(78), "a missing genesis should give exit code 78");
     assert!(String::from_utf8_lossy(&lost.stderr).contains("nowhere.toml"));
 }
 
@@ -187,7 +192,7 @@ fn ctrl_c_stops_everything_and_leaves_nothing_behind() {
         .stdin(Stdio::null());
     let mut up = command.stdout(Stdio::piped()).stderr(Stdio::null()).spawn().expect("taonet runs");
     let mut first = String::new();
-    BufReader::new(up.stdout.take().expect("piped")).read_line(&mut first).expect("one line when it is up");
+    BufReader::new(up.stdout.take().expect("piped")).read_line(&mut first).expect("the first line of output");
     let network = &serde_json::from_str::<Value>(&first).expect("JSON")["network"];
     let processes: Vec<u64> = ["nodes", "neurons"]
         .iter()
@@ -198,8 +203,8 @@ fn ctrl_c_stops_everything_and_leaves_nothing_behind() {
     interrupt(&up);
     assert!(up.wait().expect("it ends").success());
     let alive = processes.iter().filter(|pid| runs(**pid)).count();
-    assert_eq!(alive, 0, "processes are left");
-    assert_eq!(std::fs::read_dir(home.0.path()).expect("the home").count(), 0, "a folder is left");
+    assert_eq!(alive, 0, "some processes are still running");
+    assert_eq!(std::fs::read_dir(home.0.path()).expect("the home").count(), 0, "a folder was not removed");
 }
 
 /// Whether a process runs and is not a zombie.
@@ -218,20 +223,20 @@ fn a_directory_of_another_network_is_refused() {
     std::fs::copy(genesis(&second), genesis(&first)).expect("copied");
     let refused = home.taonet(&["node", "--dir", text(mine, "dir")]);
     assert_eq!(refused.status.code(), Some(78), "{}", String::from_utf8_lossy(&refused.stderr));
-    assert_eq!(number(&block(&home, other, 2), "height"), 2, "the other network is not touched");
+    assert_eq!(number(&block(&home, other, 2), "height"), 2, "the other network should keep running");
 }
 
 /// Waits until a restarted node takes connections; fails as soon as its process has ended.
 fn wait_until_it_listens(node: &Value, process: &mut Restarted) {
     let address = text(node, "rpc").trim_start_matches("http://").to_owned();
     while std::net::TcpStream::connect(&address).is_err() {
-        let ended = process.0.try_wait().expect("it can be asked");
+        let ended = process.0.try_wait().expect("the process's status");
         assert!(ended.is_none(), "{} ended with {ended:?}", text(node, "name"));
         std::thread::yield_now();
     }
 }
 
-/// Copies a folder with all that is in it.
+/// Copies a folder recursively.
 fn copy(from: &Path, to: &Path) {
     assert!(Command::new("cp").arg("-r").args([from, to]).status().expect("cp runs").success());
 }
@@ -247,11 +252,11 @@ fn processes_of_a_killed_start_are_stopped() {
     let up = up.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).status();
     assert_eq!(up.expect("taonet runs").signal(), Some(9));
     let path = home.0.path().canonicalize().expect("a path");
-    assert!(!Writers::below(&path).others().is_empty(), "a node at least");
+    assert!(!Writers::below(&path).others().is_empty(), "at least one process should still be running");
     let stopped = home.json(&["--json", "down"]);
     assert!(number(&stopped, "stopped") > 0, "{stopped}");
     assert_eq!(Writers::below(&path).others(), []);
-    assert_eq!(fs::read_dir(&path).expect("the home").count(), 0, "a folder is left");
+    assert_eq!(fs::read_dir(&path).expect("the home").count(), 0, "a folder was not removed");
 }
 
 #[test]
@@ -271,7 +276,7 @@ fn a_copied_folder_does_not_affect_the_original_network() {
         ("stopped", copied.to_str().expect("text"))
     );
     let refused = other.taonet(&["net", "restart", "n0"]);
-    assert_eq!(refused.status.code(), Some(1), "the first network has its ports");
+    assert_eq!(refused.status.code(), Some(1), "the original network should still hold the ports");
     assert_eq!(number(&other.json(&["--json", "down"]), "stopped"), 0);
     assert!(!copied.exists() && dir.exists(), "only the copy is removed");
     assert_eq!(fs::read_to_string(&victim).expect("readable"), "untouched");
@@ -279,11 +284,10 @@ fn a_copied_folder_does_not_affect_the_original_network() {
     home.json(&["--json", "--rpc", &rpc, "query", "status"]);
 }
 
-/// The variable that overrides the number of blocks.
+/// The environment variable that overrides the soak test's number of blocks.
 const BLOCKS: &str = "TAONET_SOAK_BLOCKS";
 const FEW: u64 = 500;
-/// The history length is at most the number of blocks divided by this value, so that even a short run fills the
-/// history.
+/// The history length is at most `blocks / BLOCKS_PER_HISTORY`, so that even a short run fills the history.
 const BLOCKS_PER_HISTORY: u64 = 25;
 /// The number of samples.
 const SAMPLES: u64 = 50;
@@ -321,7 +325,9 @@ fn soak_keeps_memory_and_disk_flat_and_an_archive_keeps_all_blocks() {
         samples.iter().map(|samples| slope(samples.iter().filter(|s| s.height >= full), of)).collect()
     };
     let (memory, disk) = (slopes(|sample| sample.memory), slopes(|sample| sample.disk));
-    println!("bytes a block from {full} on, two nodes and an archive: memory {memory:.0?}, disk {disk:.0?}");
+    println!(
+        "growth of each node in bytes per block after block {full}: memory {memory:.0?}, disk {disk:.0?}"
+    );
     assert_eq!(kept(&home, &nodes, 1), [false, false, true]);
     assert!(kept(&home, &nodes, blocks)[2]);
     if blocks > FEW {
@@ -364,7 +370,7 @@ fn reset_without_pause(network: &Value, nodes: &[Value], history: u64) {
 
 fn edit(file: &Path, from: &str, to: &str) {
     let before = fs::read_to_string(file).expect("readable");
-    assert!(before.contains(from), "{} says nothing of {from}", file.display());
+    assert!(before.contains(from), "{} does not contain {from}", file.display());
     fs::write(file, before.replace(from, to)).expect("written");
 }
 
@@ -436,7 +442,7 @@ fn a_mixed_load_arrives_at_the_requested_rate() {
     let round = &report["round"];
     assert_eq!(report["mix"], mix);
     assert_eq!((number(round, "lost"), number(round, "failed")), (0, 0), "{report:#}");
-    assert_eq!(number(round, "blocks"), 20, "five seconds of four blocks");
+    assert_eq!(number(round, "blocks"), 20, "five seconds at four blocks per second");
     assert!(
         number(round, "transactions") > 0
             && round["wait_p99_ms"].as_f64() >= round["wait_median_ms"].as_f64()
@@ -453,7 +459,7 @@ fn a_flood_arrives_whole_and_the_chain_goes_on() {
     let report: Value = serde_json::from_slice(&flood.stdout).expect("a report");
     let round = &report["round"];
     assert_eq!(number(round, "lost"), 0, "{report:#}");
-    // The clock starts with the first block, so the transactions in that block are not counted.
+    // The measurement starts when the first block arrives, so the transactions in that block are not counted.
     assert!(number(round, "transactions") <= 3_000 && number(round, "blocks") > 0, "{report:#}");
     // Whether blocks are on time depends on the computer; `make load` measures that.
     assert_eq!(report["on_time"], flood.status.success(), "{report:#}");

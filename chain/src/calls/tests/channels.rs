@@ -1,4 +1,4 @@
-//! Payment channels: the calls, and what a cheating customer or miner can gain.
+//! Tests of payment channels, including attempts by a customer or a miner to cheat.
 
 use super::*;
 use crate::{
@@ -46,13 +46,19 @@ fn errors() {
     let on = |channel| signed_for(ChannelView { channel, ..view });
     let closing = |state: &mut Overlay<'_>| {
         fill(state);
-        call(state, 1, "//Charlie", &close()).expect("a notice");
+        call(state, 1, "//Charlie", &close()).expect("the notice period starts");
     };
     check_errors(
         40,
         vec![
             ("an empty channel", |_| {}, "//m1", signed_for(view), NothingToCollect),
-            ("only the fee", fill, "//m1", collect(pay(&view, None, view.fee), u64::MAX), NothingToCollect),
+            (
+                "the total equals the fee",
+                fill,
+                "//m1",
+                collect(pay(&view, None, view.fee), u64::MAX),
+                NothingToCollect,
+            ),
             ("a stolen voucher", fill, "//m2", signed_for(view), NothingToCollect),
             ("a raised total", fill, "//m1", collect(Voucher { total: Tao::MAX, ..good }, 0), InvalidVoucher),
             (
@@ -70,7 +76,7 @@ fn errors() {
                 signed_for(ChannelView { genesis: Hash::ZERO, ..view }),
                 InvalidVoucher,
             ),
-            ("somebody else closes", fill, "//Eve", close(), ChannelEmpty),
+            ("a stranger closes the channel", fill, "//Eve", close(), ChannelEmpty),
             ("one block early", closing, "//Charlie", close(), NoticePeriodNotOver),
         ],
     );
@@ -111,7 +117,7 @@ fn a_miner_refuses_vouchers_that_it_could_not_collect() {
         let refused = seller.accept(&view, voucher, question.as_bytes());
         assert!(refused.is_err_and(|error| error.starts_with(reason)), "{reason}: {refused:?}");
     }
-    assert_eq!(seller.collect(&ChannelView { branch: 1, ..view }, 0), None, "after a revert");
+    assert_eq!(seller.collect(&ChannelView { branch: 1, ..view }, 0), None, "the chain was reverted");
 }
 
 #[test]
@@ -168,8 +174,8 @@ fn a_longer_tempo_does_not_delay_a_collection_beyond_the_notice_period() {
 }
 
 proptest! {
-    /// Each block takes one random action. The customer funds the channel, buys an answer, or closes the channel. Or
-    /// the miner replays an old voucher, or the subnet is dissolved.
+    /// One random action happens in each block. The customer can fund the channel, buy an answer, or close the channel.
+    /// The miner can replay an old voucher. Governance can dissolve the subnet.
     #[test]
     fn in_any_order_the_miner_gets_what_it_sold_and_the_customer_the_rest(
         steps in prop::collection::vec(0..200_usize, 1..200)

@@ -19,9 +19,15 @@ fn errors() {
     check_errors(
         5,
         vec![
-            ("an owner", |_| {}, "//Eve", DISSOLVE, CallError::BadOrigin),
+            ("not governance", |_| {}, "//Eve", DISSOLVE, CallError::BadOrigin),
             ("root", |_| {}, "//Alice", Call::DissolveNetwork { netuid: ROOT }, CallError::SubnetNotExists),
-            ("none", |_| {}, "//Alice", Call::DissolveNetwork { netuid: 9 }, CallError::SubnetNotExists),
+            (
+                "no such subnet",
+                |_| {},
+                "//Alice",
+                Call::DissolveNetwork { netuid: 9 },
+                CallError::SubnetNotExists,
+            ),
         ],
     );
 }
@@ -40,8 +46,7 @@ fn holders_share_the_pot_by_their_alpha() {
     let staked = issuance::issuance(&state).staked;
     let events = call(&mut state, 5, "//Alice", &DISSOLVE).expect("works");
     assert_eq!(events, [Event::NetworkRemoved { netuid: 1 }]);
-    // In a genesis subnet, the alpha in the pool gives the network no share. So all TAO of the pool goes to the
-    // stakers.
+    // When a genesis subnet is dissolved, only staked alpha earns a payout. So all TAO of the pool goes to the stakers.
     let mut paid = Tao::ZERO;
     for ((coldkey, alpha), held) in holders.iter().zip(held) {
         let got = accounts::balance(&state, coldkey).saturating_sub(held);
@@ -118,18 +123,18 @@ fn a_dissolved_subnet_leaves_only_the_inheritance() {
 
 #[test]
 fn an_owner_from_before_open_registration_gets_its_lock_back() {
-    // Columns: the block in which registration opened, the emission of the last epoch, and the alpha whose value is
-    // deducted from the refund (`None` if there is no refund).
+    // `opened` is the block in which registration opened, and `emitted` is the emission of the last epoch. The value of
+    // `lost` alpha is deducted from the refund. `None` means that there is no refund.
     for (opened, emitted, lost) in
         [(0, 0, None), (5, 0, None), (6, 0, Some(0)), (6, 65_535_000, Some(11_796_000))]
     {
         let base = dev_state();
         let mut state = Overlay::new(&base);
         call(&mut state, 5, "//Eve", &create("//new-2")).expect("works");
-        let subnet = subnets::subnet(&state, 2).expect("the new one");
+        let subnet = subnets::subnet(&state, 2).expect("the subnet exists");
         with_network(&mut state, |network| network.network_registration_start_block = opened);
         epochs::set_emission(&mut state, 2, &vec![emitted, 0]);
-        let price: U96F32 = subnets::state_of(&state, 2).expect("the new one").pool.price().convert();
+        let price: U96F32 = subnets::state_of(&state, 2).expect("the subnet exists").pool.price().convert();
         let worth = |alpha: u64| Tao::new(U96F32::from_int(alpha).mul(price).to_u64());
         let expected = lost.map_or(Tao::ZERO, |alpha| subnet.locked.saturating_sub(worth(alpha)));
         let held = accounts::spendable(&state, &accounts::subnet_account(2));
@@ -163,8 +168,8 @@ fn at_the_limit_the_cheapest_old_subnet_makes_room() {
     ];
     assert_eq!(events, expected);
     assert_eq!((subnets::creations(&state, 1), subnets::creations(&state, 2)), (2, 1));
-    assert_eq!(subnets::subnet(&state, 1).expect("the new one").owner, Some(account("//Dave")));
-    assert_eq!(subnets::subnet(&state, 1).expect("the new one").symbol, "α");
+    assert_eq!(subnets::subnet(&state, 1).expect("the subnet exists").owner, Some(account("//Dave")));
+    assert_eq!(subnets::subnet(&state, 1).expect("the subnet exists").symbol, "α");
     assert_eq!(violations(&state), []);
 }
 
@@ -183,7 +188,7 @@ fn a_subnet_inherits_from_the_previous_one_with_its_netuid() {
     (expected.recycle_withheld, expected.owner_cut_enabled) = (true, false);
     expected.min_non_immune_uids = 3;
     assert_eq!(params::subnet(&state, 1), expected);
-    let next = subnets::state_of(&state, 1).expect("the new one");
+    let next = subnets::state_of(&state, 1).expect("the subnet exists");
     assert_eq!(next.root_proportion, U96F32::from_bits(77));
     assert_eq!((next.alpha_out, next.volume, next.user_flow), (Alpha::ZERO, 0, 0));
     assert_eq!(subnets::remains(&state, 1), None);
@@ -238,7 +243,7 @@ fn a_signer_that_cannot_pay_for_entries_pays_for_counting_them() {
     let most = fee.saturating_add(price.saturating_mul(1_000));
     let mut state = Overlay::new(&chain.state);
     let rest = accounts::balance(&state, &account("//Ferdie")).saturating_sub(most);
-    accounts::transfer(&mut state, &account("//Ferdie"), &account("//Alice"), rest).expect("it has that");
+    accounts::transfer(&mut state, &account("//Ferdie"), &account("//Alice"), rest).expect("enough TAO");
     let changes = state.into_changes();
     chain.state.apply(&changes);
     chain.tree = crate::state::tree::Tree::of(&chain.state);
@@ -271,11 +276,11 @@ fn a_subnet_with_too_many_holders_is_dissolved_over_many_blocks() {
     assert_eq!(call(&mut state, 60, "//Eve", &stake), Err(CallError::SubtokenDisabled));
     let (hotkey, amount) = (account("//val-b"), Alpha::new(1_000_000));
     let sell = Call::RemoveStakeLimit { hotkey, netuid: 1, amount, limit: 1, allow_partial: true };
-    assert_eq!(call(&mut state, 60, "//Ferdie", &sell), Err(CallError::SubtokenDisabled), "with a limit too");
+    assert_eq!(call(&mut state, 60, "//Ferdie", &sell), Err(CallError::SubtokenDisabled));
     subnets::update(&mut state, 1, |subnet| subnet.first_emission_block = None);
     let owner = subnets::subnet(&state, 1).and_then(|subnet| subnet.owner).expect("an owner");
     let start = dispatch(&mut state, &block(60), &owner, &Call::StartCall { netuid: 1 });
-    assert_eq!(start, Err(CallError::SubnetNotExists), "a start would allow trades again");
+    assert_eq!(start, Err(CallError::SubnetNotExists), "starting must not re-enable trading");
     let events: Vec<Vec<Event>> = (0..10)
         .map(|_| {
             let events = continue_dissolution(&mut state);
@@ -343,8 +348,8 @@ fn errors_of_names() {
         vec![
             ("no such subnet", |_| {}, "//Alice", symbol(9, "β"), CallError::SubnetDoesNotExist),
             ("not the owner", |_| {}, "//Eve", symbol(1, "§"), CallError::BadOrigin),
-            ("no symbol", |_| {}, "//Alice", symbol(1, "§"), CallError::SymbolDoesNotExist),
-            ("its own symbol", |_| {}, "//Alice", symbol(1, "α"), CallError::SymbolAlreadyInUse),
+            ("an unknown symbol", |_| {}, "//Alice", symbol(1, "§"), CallError::SymbolDoesNotExist),
+            ("the current symbol", |_| {}, "//Alice", symbol(1, "α"), CallError::SymbolAlreadyInUse),
             ("root's symbol", |_| {}, "//Alice", symbol(1, "Τ"), CallError::SymbolAlreadyInUse),
             ("without a UID", |_| {}, "//nobody", set(&too_long), CallError::HotKeyNotRegisteredInNetwork),
             ("a long field", |_| {}, "//Alice", set(&too_long), CallError::InvalidIdentity),
@@ -408,11 +413,11 @@ fn the_owner_hotkey_changes_once_a_week() {
     let mut state = Overlay::new(&base);
     call(&mut state, 5, "//Eve", &Call::RegisterNetwork { hotkey: account("//new") }).expect("works");
     let set = |hotkey: &str| Call::SetOwnerHotkey { netuid: 2, hotkey: account(hotkey) };
-    let events = call(&mut state, 6, "//Alice", &set("//a")).expect("governance may");
+    let events = call(&mut state, 6, "//Alice", &set("//a")).expect("governance is allowed");
     assert_eq!(events, [Event::SubnetOwnerHotkeySet { netuid: 2, hotkey: account("//a") }]);
     for either in ["//Eve", "//Alice"] {
         assert_eq!(call(&mut state, 50_405, either, &set("//b")), Err(CallError::TxRateLimitExceeded));
     }
-    call(&mut state, 50_406, "//Eve", &set("//c")).expect("a week later");
+    call(&mut state, 50_406, "//Eve", &set("//c")).expect("a week has passed");
     assert_eq!(subnets::subnet(&state, 2).expect("subnet 2").owner_hotkey, Some(account("//c")));
 }

@@ -1,4 +1,4 @@
-//! Random calls. If a new call is not added to this file, the `match` in `name` fails to compile.
+//! Random calls. Every new call must be added to this file, or the function `name` fails to compile.
 
 use super::*;
 use crate::{
@@ -47,7 +47,8 @@ impl Rng {
     }
 }
 
-/// A type whose values can be drawn at random. `field` is the name of the field to fill, and selects plausible values.
+/// A type whose values can be drawn at random. `field` is the name of the field to fill. Implementations use it to
+/// choose plausible values.
 trait Draw: Sized {
     fn draw(rng: &mut Rng, field: &str) -> Self;
 }

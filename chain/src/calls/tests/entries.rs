@@ -1,5 +1,5 @@
-//! Tests of calls that read state entries which other accounts created. Either the signer pays for these reads, or
-//! their number is bounded.
+//! Tests of calls that read many state entries, which may have been created by other accounts. Either the signer must
+//! pay for these reads, or the number of reads must be bounded.
 
 use super::{
     dissolve::stranger,
@@ -93,7 +93,7 @@ fn hotkeys_that_others_gave_do_not_make_a_coldkey_too_large_to_swap() {
     let base = dev_state();
     let mut state = Overlay::new(&base);
     with_dividends(&mut state, MAX_HOTKEYS / 2, &["//Eve"]);
-    call(&mut state, 1, "//Eve", &announce("//fresh")).expect("it fits into half a block");
+    call(&mut state, 1, "//Eve", &announce("//fresh")).expect("the swap fits into half a block");
     call(&mut state, 1, "//fresh", &accept("//Eve")).expect("works");
     let cost = count_entries(&state, &block(36_001), &account("//Eve"), &swap_to("//fresh"), 125_000);
     assert_eq!(cost, Ok(256 * (20 + 100)));
@@ -102,7 +102,7 @@ fn hotkeys_that_others_gave_do_not_make_a_coldkey_too_large_to_swap() {
 #[test]
 fn only_the_entries_of_the_last_call_exceed_a_block() {
     let mut genesis = Genesis::dev(DevOptions::default());
-    // The block has room for one announcement including the cost of its entries, and for the base cost of a second.
+    // The block has room for one announcement with its entries, plus the base cost of a second announcement.
     genesis.limits.block_cost = 10_000;
     let mut chain = MemoryChain::new(&genesis).expect("it builds");
     let signers = ["//Bob", "//Charlie", "//Dave", "//Eve", "//One", "//Two"];
@@ -125,7 +125,7 @@ fn an_announced_swap_is_admitted_without_counting_and_then_succeeds() {
     change(&mut chain, |state| {
         with_network(state, |network| network.coldkey_swap_delay = 0);
         with_dividends(state, 20, &["//old"]);
-        locks::add(state, 1, &account("//old"), &stranger(0), Alpha::whole(1), 0).expect("it has stake");
+        locks::add(state, 1, &account("//old"), &stranger(0), Alpha::whole(1), 0).expect("enough stake");
         // This amount covers the announcement and the base fee of the swap, but not the cost of the swap's entries.
         call(state, 0, "//Eve", &pay("//old", 110_000_000)).expect("works");
         call(state, 0, "//old", &announce("//fresh")).expect("works");
@@ -179,7 +179,7 @@ fn strangers_who_copy_an_announced_hash_cannot_fill_the_successor() {
         call(&mut state, 2, "//Eve", &accept("//a")),
         Err(CallError::AnnouncedColdkeyHashDoesNotMatch)
     );
-    // Accepting one announcement does not accept a later announcement of the same coldkey.
+    // An acceptance applies to one announcement only, not to later announcements of the same coldkey.
     call(&mut state, 50_000, "//a", &announce("//Eve")).expect("works");
     call(&mut state, 50_000, "//Eve", &accept("//a")).expect("works");
     call(&mut state, 100_000, "//a", &announce("//fresh")).expect("works");
@@ -285,9 +285,9 @@ fn a_swap_pays_for_the_parents_of_its_hotkey_and_for_all_requests() {
     (0..100).for_each(|number| children::link(&mut state, 1, &stranger(number), (1, account("//val-b"))));
     assert_eq!(cost(&state), Ok(before + 100 * 10));
     for (number, child) in [(200, "//val-b"), (201, "//val-c"), (202, "//val-c")] {
-        children::request(&mut state, 1, &stranger(number), vec![(1, account(child))], 50).expect("it waits");
+        children::request(&mut state, 1, &stranger(number), vec![(1, account(child))], 50).expect("works");
     }
-    assert_eq!(cost(&state), Ok(before + 100 * 10 + 3 * 2 + 3), "three are read, and one is changed");
+    assert_eq!(cost(&state), Ok(before + 100 * 10 + 3 * 2 + 3), "3 requests are read, and 1 is changed");
 }
 
 #[test]
@@ -304,7 +304,7 @@ fn locks_and_parents_on_many_subnets_cannot_prevent_a_swap_that_keeps_the_stake(
             (0..100).for_each(|number| children::link(state, netuid, &stranger(number), (1, old)));
             for coldkey in (0..600).map(stranger) {
                 stakes::increase(state, netuid, &old, &coldkey, Alpha::new(1_000));
-                locks::add(state, netuid, &coldkey, &old, Alpha::new(1_000), 0).expect("it has stake");
+                locks::add(state, netuid, &coldkey, &old, Alpha::new(1_000), 0).expect("enough stake");
             }
             stakes::decrease(state, netuid, &old, &account("//Ferdie"), Alpha::whole(1));
         }
@@ -420,7 +420,7 @@ fn an_epoch_reads_only_the_largest_sums_of_locks() {
             for number in 1..=count {
                 let (key, amount) = (stranger(number), Alpha::whole(number as u64));
                 stakes::increase(state, 1, &key, &key, amount);
-                locks::add(state, 1, &key, &key, amount, 1).expect("it has stake");
+                locks::add(state, 1, &key, &key, amount, 1).expect("enough stake");
             }
         });
         reads(&chain.state, |state| {

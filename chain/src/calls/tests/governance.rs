@@ -14,8 +14,8 @@ fn owned_by_eve(state: &mut Overlay<'_>) {
     subnets::put_subnet(state, 1, &subnets::Subnet { owner: Some(account("//Eve")), ..subnet });
 }
 
-/// Makes //Eve the owner, and makes two checks fail for the parameter `name`. The rate limit fails because //Eve set
-/// the parameter in block 4. The freeze check fails because the next epoch is near.
+/// Makes //Eve the owner, and makes two checks fail for the parameter `name`. The rate limit check fails because //Eve
+/// set the parameter in block 4. The freeze check fails because the next epoch is near.
 fn frozen_and_too_soon(state: &mut Overlay<'_>, name: &str) {
     owned_by_eve(state);
     with_network(state, |network| {
@@ -30,10 +30,16 @@ fn errors() {
         5,
         vec![
             ("no such parameter", |_| {}, "//Alice", set(Some(1), "nothing", 1), CallError::InvalidValue),
-            ("of the network", |_| {}, "//Alice", set(Some(1), "subnet_limit", 1), CallError::InvalidValue),
-            ("of a subnet", |_| {}, "//Alice", set(None, "tempo", 1), CallError::InvalidValue),
             (
-                "not for root",
+                "a network parameter with a netuid",
+                |_| {},
+                "//Alice",
+                set(Some(1), "subnet_limit", 1),
+                CallError::InvalidValue,
+            ),
+            ("the netuid is missing", |_| {}, "//Alice", set(None, "tempo", 1), CallError::InvalidValue),
+            (
+                "root does not have this parameter",
                 |_| {},
                 "//Alice",
                 set(Some(ROOT), "burn_half_life", 1),
@@ -41,8 +47,14 @@ fn errors() {
             ),
             ("no such subnet", |_| {}, "//nobody", set(Some(9), "tempo", 1), CallError::SubnetDoesNotExist),
             ("a stranger", |_| {}, "//Bob", set(Some(1), "tempo", 360), CallError::BadOrigin),
-            ("a stranger, network", |_| {}, "//Bob", set(None, "subnet_limit", 1), CallError::BadOrigin),
-            ("only for sudo", owned_by_eve, "//Eve", set(Some(1), "kappa", 1), CallError::BadOrigin),
+            (
+                "a stranger sets a network parameter",
+                |_| {},
+                "//Bob",
+                set(None, "subnet_limit", 1),
+                CallError::BadOrigin,
+            ),
+            ("a sudo-only parameter", owned_by_eve, "//Eve", set(Some(1), "kappa", 1), CallError::BadOrigin),
             ("fixed", |_| {}, "//Alice", set(None, "tao_weight", 1), CallError::CallDisabled),
             (
                 "too soon",
@@ -64,14 +76,14 @@ fn errors() {
             ),
             ("out of range", |_| {}, "//Alice", set(Some(1), "min_burn", -1), CallError::ValueNotInBounds),
             (
-                "tempo of an owner",
+                "the tempo is outside the owner's range",
                 owned_by_eve,
                 "//Eve",
                 set(Some(1), "tempo", 359),
                 CallError::TempoOutOfBounds,
             ),
             (
-                "tempo of the sudo account",
+                "the tempo is outside the sudo account's range",
                 |_| {},
                 "//Alice",
                 set(Some(1), "tempo", 65_536),
@@ -85,14 +97,14 @@ fn errors() {
                 CallError::ActivityCutoffFactorMilliOutOfBounds,
             ),
             (
-                "minimum not below the neuron count",
+                "min_allowed_uids equals the number of neurons",
                 |_| {},
                 "//Alice",
                 set(Some(1), "min_allowed_uids", 8),
                 CallError::InvalidValue,
             ),
             (
-                "below the minimum",
+                "max_allowed_uids is below min_allowed_uids",
                 |_| {},
                 "//Alice",
                 set(Some(1), "max_allowed_uids", 63),
@@ -106,7 +118,7 @@ fn errors() {
                 CallError::InvalidValue,
             ),
             (
-                "without liquid alpha",
+                "liquid alpha is disabled",
                 |_| {},
                 "//Alice",
                 set(Some(1), "alpha_low", 2_000),
@@ -122,28 +134,28 @@ fn the_tempo_is_checked_before_the_freeze_window_and_the_rate_limit() {
         5,
         vec![
             (
-                "tempo out of range, frozen and too soon",
+                "tempo: the range is checked first",
                 |state| frozen_and_too_soon(state, "tempo"),
                 "//Eve",
                 set(Some(1), "tempo", 359),
                 CallError::TempoOutOfBounds,
             ),
             (
-                "tempo frozen and too soon",
+                "tempo: the freeze window is checked before the rate limit",
                 |state| frozen_and_too_soon(state, "tempo"),
                 "//Eve",
                 set(Some(1), "tempo", 360),
                 CallError::AdminActionProhibitedDuringWeightsWindow,
             ),
             (
-                "cut-off out of range, frozen and too soon",
+                "activity_cutoff_factor: the range is checked first",
                 |state| frozen_and_too_soon(state, "activity_cutoff_factor"),
                 "//Eve",
                 set(Some(1), "activity_cutoff_factor", 50_001),
                 CallError::ActivityCutoffFactorMilliOutOfBounds,
             ),
             (
-                "another setting out of range, frozen and too soon",
+                "other parameters: the rate limit is checked first",
                 |state| frozen_and_too_soon(state, "min_burn"),
                 "//Eve",
                 set(Some(1), "min_burn", -1),
@@ -189,13 +201,13 @@ fn the_rate_limit_binds_the_owner_alone() {
     owned_by_eve(&mut state);
     with_network(&mut state, |network| network.owner_hyperparam_rate_limit = 2);
     let raise = set(Some(1), "min_burn", 600_000);
-    call(&mut state, 5, "//Eve", &raise).expect("the first is free");
+    call(&mut state, 5, "//Eve", &raise).expect("no rate limit applies yet");
     call(&mut state, 6, "//Alice", &raise).expect("governance is exempt");
     assert_eq!(call(&mut state, 44, "//Eve", &raise), Err(CallError::TxRateLimitExceeded));
     // The rate limit is two tempos of 20 blocks each.
-    call(&mut state, 45, "//Eve", &raise).expect("waited");
+    call(&mut state, 45, "//Eve", &raise).expect("the wait is over");
     // Each parameter has its own rate limit.
-    call(&mut state, 45, "//Eve", &set(Some(1), "max_burn", 200_000_000)).expect("another one");
+    call(&mut state, 45, "//Eve", &set(Some(1), "max_burn", 200_000_000)).expect("works");
 }
 
 /// Governance, the owner of subnet 1, and somebody else.
@@ -340,8 +352,8 @@ fn a_parameter_is_set_where_it_belongs() {
     }
 }
 
-/// Applies `freeze` to the state. Then checks that a subnet parameter can be changed unless the registry marks it as
-/// frozen for that signer.
+/// Applies `freeze` to the state. Then lets each signer change each subnet parameter. The change must fail exactly if
+/// the registry marks the parameter as frozen for that signer.
 fn check_frozen(freeze: impl Fn(&mut Overlay<'_>)) {
     let base = prepared();
     for param in of_subnets() {
@@ -399,20 +411,19 @@ fn only_the_owner_cannot_set_a_parameter_twice_in_a_row() {
         let mut state = Overlay::new(&base);
         let value = ordinary(param);
         for block in [NOW, NOW] {
-            set_param(&mut state, block, SUDO, param, value)
-                .expect("governance is exempt and starts no rate limit");
+            set_param(&mut state, block, SUDO, param, value).expect("governance has no rate limit");
         }
         // Governance may have changed the tempo; the owner's rate limit uses the current tempo.
         let mut values = params::subnet(&state, 1);
         values.tempo = 20;
         params::put_subnet(&mut state, 1, &values);
-        set_param(&mut state, NOW, OWNER, param, value).expect("the first is free");
+        set_param(&mut state, NOW, OWNER, param, value).expect("no rate limit applies yet");
         if wait > 0 {
             let early = set_param(&mut state, NOW + wait - 1, OWNER, param, value);
             assert_eq!(early, Err(CallError::TxRateLimitExceeded), "{param}");
         }
         set_param(&mut state, NOW + wait - 1, SUDO, param, value).expect("governance is still exempt");
-        set_param(&mut state, NOW + wait, OWNER, param, value).expect("waited");
+        set_param(&mut state, NOW + wait, OWNER, param, value).expect("the wait is over");
     }
 }
 

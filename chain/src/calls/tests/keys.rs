@@ -27,17 +27,23 @@ fn errors_of_takes() {
         vec![
             ("no such hotkey", |_| {}, "//Eve", increase("//nobody", 1), CallError::HotKeyAccountNotExists),
             ("no such hotkey", |_| {}, "//Eve", decrease("//nobody", 1), CallError::HotKeyAccountNotExists),
-            ("another's", chosen, "//Eve", increase("//val-b", 0), CallError::NonAssociatedColdKey),
-            ("another's", chosen, "//Eve", decrease("//val-b", 2_000), CallError::NonAssociatedColdKey),
-            ("no raise", chosen, "//Ferdie", increase("//val-b", 1_000), CallError::DelegateTakeTooLow),
+            ("not the owner", chosen, "//Eve", increase("//val-b", 0), CallError::NonAssociatedColdKey),
+            ("not the owner", chosen, "//Eve", decrease("//val-b", 2_000), CallError::NonAssociatedColdKey),
+            ("not higher", chosen, "//Ferdie", increase("//val-b", 1_000), CallError::DelegateTakeTooLow),
             (
-                "above the largest",
+                "above the maximum",
                 chosen,
                 "//Ferdie",
                 increase("//val-b", 11_797),
                 CallError::DelegateTakeTooHigh,
             ),
-            ("everything", chosen, "//Ferdie", increase("//val-b", u16::MAX), CallError::DelegateTakeTooHigh),
+            (
+                "a take of 100%",
+                chosen,
+                "//Ferdie",
+                increase("//val-b", u16::MAX),
+                CallError::DelegateTakeTooHigh,
+            ),
             (
                 "too early",
                 chosen,
@@ -45,9 +51,9 @@ fn errors_of_takes() {
                 increase("//val-b", 1_001),
                 CallError::DelegateTxRateLimitExceeded,
             ),
-            ("no cut", chosen, "//Ferdie", decrease("//val-b", 1_000), CallError::DelegateTakeTooLow),
+            ("not lower", chosen, "//Ferdie", decrease("//val-b", 1_000), CallError::DelegateTakeTooLow),
             (
-                "below the least",
+                "below the minimum",
                 |state| {
                     chosen(state);
                     with_network(state, |network| network.min_delegate_take = 500);
@@ -100,7 +106,13 @@ fn errors_of_auto_stake() {
         1,
         vec![
             ("no such subnet", |_| {}, "//Eve", auto_stake(9, "//val-b"), CallError::SubnetNotExists),
-            ("no slot", |_| {}, "//Eve", auto_stake(1, "//nobody"), CallError::HotKeyNotRegisteredInSubNet),
+            (
+                "not registered",
+                |_| {},
+                "//Eve",
+                auto_stake(1, "//nobody"),
+                CallError::HotKeyNotRegisteredInSubNet,
+            ),
             (
                 "unchanged",
                 |state| stakes::set_auto_stake(state, &account("//Eve"), 1, &account("//val-b")),
@@ -129,7 +141,7 @@ fn a_hotkey_can_leave_only_an_owner_that_does_not_use_it() {
     let associate = |hotkey| Call::TryAssociateHotkey { hotkey: account(hotkey) };
     let mut state = Overlay::new(&base);
     call(&mut state, 1, "//Eve", &associate("//key")).expect("works");
-    // A hotkey can get nominators and a slot on root without its consent.
+    // Anybody can stake to a hotkey or register it on root. Neither stops the hotkey from removing its owner.
     stakes::increase(&mut state, 0, &account("//key"), &account("//Alice"), Alpha::new(1));
     call(&mut state, 101, "//Eve", &Call::RootRegister { hotkey: account("//key") }).expect("works");
     call(&mut state, 102, "//key", &associate("//key")).expect("works");
@@ -170,7 +182,7 @@ fn others_can_fill_half_of_a_coldkeys_list_of_hotkeys() {
     }
     let stake = |hotkey| Call::AddStake { hotkey, netuid: 0, amount: Tao::whole(1) };
     assert_eq!(call(&mut state, 1, "//Eve", &stake(val)), Err(CallError::TooManyHotkeys));
-    call(&mut state, 1, "//Eve", &stake(hotkey(MAX_HOTKEYS))).expect("already in its list");
+    call(&mut state, 1, "//Eve", &stake(hotkey(MAX_HOTKEYS))).expect("the hotkey is in the list");
 }
 
 fn set_children(hotkey: &str, netuid: u16, children: &[(u64, &str)]) -> Call {
@@ -197,7 +209,7 @@ fn errors_of_setting_children() {
         ["//1", "//2", "//3", "//4", "//5", "//6"].into_iter().map(|child| (u64::MAX, child)).collect();
     let just_set = |state: &mut Overlay<'_>| {
         with_hotkey(state);
-        call(state, 51, "//Eve", &set_children("//hot", 1, &[])).expect("never set before");
+        call(state, 51, "//Eve", &set_children("//hot", 1, &[])).expect("no rate limit applies yet");
     };
     let without_stake = |state: &mut Overlay<'_>| {
         with_hotkey(state);
@@ -219,15 +231,27 @@ fn errors_of_setting_children() {
                 CallError::SubnetNotExists,
             ),
             (
-                "somebody else's",
+                "somebody else's hotkey",
                 with_hotkey,
                 "//Bob",
                 set_children("//hot", 1, &twice),
                 CallError::NonAssociatedColdKey,
             ),
-            ("twice", with_hotkey, "//Eve", set_children("//hot", 1, &twice), CallError::DuplicateChild),
-            ("itself", with_hotkey, "//Eve", set_children("//hot", 1, &twice[..1]), CallError::InvalidChild),
-            ("six", with_hotkey, "//Eve", set_children("//hot", 1, &six), CallError::TooManyChildren),
+            (
+                "a repeated child",
+                with_hotkey,
+                "//Eve",
+                set_children("//hot", 1, &twice),
+                CallError::DuplicateChild,
+            ),
+            (
+                "the hotkey is its own child",
+                with_hotkey,
+                "//Eve",
+                set_children("//hot", 1, &twice[..1]),
+                CallError::InvalidChild,
+            ),
+            ("6 children", with_hotkey, "//Eve", set_children("//hot", 1, &six), CallError::TooManyChildren),
             (
                 "above 100%",
                 with_hotkey,
@@ -236,7 +260,7 @@ fn errors_of_setting_children() {
                 CallError::ProportionOverflow,
             ),
             (
-                "its parent",
+                "the child is also a parent",
                 without_stake,
                 "//Eve",
                 set_children("//hot", 1, &[(1, "//p")]),
@@ -272,7 +296,7 @@ fn children_can_be_set_again_after_150_blocks_and_given_up_without_stake() {
 fn errors_of_setting_a_take() {
     let raised = |state: &mut Overlay<'_>| {
         with_hotkey(state);
-        call(state, 1, "//Eve", &set_take("//hot", 1, 10)).expect("never set before");
+        call(state, 1, "//Eve", &set_take("//hot", 1, 10)).expect("no rate limit applies yet");
     };
     let with_minimum = |state: &mut Overlay<'_>| {
         with_hotkey(state);
@@ -282,7 +306,7 @@ fn errors_of_setting_a_take() {
         216_000,
         vec![
             (
-                "somebody else's",
+                "somebody else's hotkey",
                 with_hotkey,
                 "//Bob",
                 set_take("//hot", 9, 11_797),

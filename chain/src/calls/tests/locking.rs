@@ -35,7 +35,7 @@ fn errors_of_locks() {
         1,
         vec![
             ("no such subnet", with_lock, "//Eve", lock_stake("//nobody", 9, 0), CallError::SubnetNotExists),
-            ("nothing", with_lock, "//Eve", lock_stake("//nobody", 1, 0), CallError::AmountTooLow),
+            ("a zero amount", with_lock, "//Eve", lock_stake("//nobody", 1, 0), CallError::AmountTooLow),
             (
                 "no such hotkey",
                 with_lock,
@@ -44,7 +44,7 @@ fn errors_of_locks() {
                 CallError::HotKeyAccountNotExists,
             ),
             (
-                "another hotkey",
+                "the existing lock is for another hotkey",
                 with_lock,
                 "//Eve",
                 lock_stake("//val-a", 1, STAKE),
@@ -52,29 +52,29 @@ fn errors_of_locks() {
             ),
             ("too much", with_stake, "//Eve", too_much, CallError::InsufficientStakeForLock),
             (
-                "locked twice",
+                "all stake is already locked",
                 with_lock,
                 "//Eve",
                 lock_stake("//val-b", 1, 1),
                 CallError::InsufficientStakeForLock,
             ),
-            ("move on no subnet", with_lock, "//Eve", move_lock("//nobody", 9), CallError::SubnetNotExists),
             (
-                "move to nobody",
+                "moving a lock on a missing subnet",
+                with_lock,
+                "//Eve",
+                move_lock("//nobody", 9),
+                CallError::SubnetNotExists,
+            ),
+            (
+                "moving a lock to an unknown hotkey",
                 with_stake,
                 "//Eve",
                 move_lock("//nobody", 1),
                 CallError::HotKeyAccountNotExists,
             ),
-            ("move nothing", with_stake, "//Eve", move_lock("//val-a", 1), CallError::NoExistingLock),
-            ("perpetual on no subnet", with_lock, "//Eve", perpetual, CallError::SubnetNotExists),
-            (
-                "unstaking what is locked",
-                with_lock,
-                "//Eve",
-                remove_stake(STAKE),
-                CallError::StakeUnavailable,
-            ),
+            ("no lock to move", with_stake, "//Eve", move_lock("//val-a", 1), CallError::NoExistingLock),
+            ("no such subnet", with_lock, "//Eve", perpetual, CallError::SubnetNotExists),
+            ("unstaking locked stake", with_lock, "//Eve", remove_stake(STAKE), CallError::StakeUnavailable),
         ],
     );
 }
@@ -134,7 +134,7 @@ fn with_dividends() -> MemoryState {
     let values = params::subnet(&state, 1);
     create_subnet(&mut state, 2, &subnet, &values, pool);
     let (from, to) = (account("//Alice"), accounts::subnet_account(2));
-    accounts::transfer(&mut state, &from, &to, Tao::whole(5_000)).expect("she is rich");
+    accounts::transfer(&mut state, &from, &to, Tao::whole(5_000)).expect("enough TAO");
     for netuid in [1, 2] {
         subnets::update(&mut state, netuid, |subnet| {
             subnet.alpha_out = subnet.alpha_out.saturating_add(Alpha::whole(10));
@@ -159,10 +159,10 @@ fn errors_of_claims() {
     check_errors(
         1,
         vec![
-            ("no subnet", |_| {}, "//Alice", claim([]), bad),
+            ("an empty list", |_| {}, "//Alice", claim([]), bad),
             ("six subnets", |_| {}, "//Alice", claim(1..=6), bad),
-            ("keeps nothing", |_| {}, "//Alice", choose(keep([])), bad),
-            ("keeps too many subnets", |_| {}, "//Alice", choose(keep(0..=4_096)), bad),
+            ("KeepSubnets is empty", |_| {}, "//Alice", choose(keep([])), bad),
+            ("KeepSubnets is too long", |_| {}, "//Alice", choose(keep(0..=4_096)), bad),
         ],
     );
 }
@@ -183,18 +183,19 @@ fn swapped_dividends_become_root_stake() {
         (subnets::state_of(&state, 1).expect("it exists"), subnets::state_of(&state, ROOT).expect("root"));
     let tao = before.pool.tao.saturating_sub(after.pool.tao);
     assert_eq!(events, Ok(vec![Event::RootClaimed { coldkey: account("//Alice"), tao, alpha: Alpha::ZERO }]));
-    // Almost 10 alpha are sold, because the rate is rounded down. The price is 1.25, and the sale lowers it slightly.
+    // Slightly less than 10 alpha are sold, because the dividend rate is rounded down. The price is 1.25, and the sale
+    // lowers it slightly.
     assert!((12_400_000_000..12_500_000_000).contains(&tao.units()), "{tao}");
     assert_eq!(after.alpha_out.units(), before.alpha_out.units() - owed);
     assert_eq!((after.last.root_sold, after.protocol_flow), (tao, -(tao.units() as i64)));
     assert_eq!(root.pool.tao, root_before.pool.tao.saturating_add(tao));
     assert_eq!(root.alpha_out.units(), root.pool.tao.units());
     assert_eq!(held(&state, ROOT), held_before.saturating_add(tao));
-    assert_eq!(issuance::issuance(&state), total, "TAO moved from one stake to another");
+    assert_eq!(issuance::issuance(&state), total, "the claim must not change the issuance");
     assert_eq!(alices(&state, ROOT).0, staked + tao.units());
     assert!(
         alices(&state, 1).1 <= 1 && alices(&state, 2).1.abs_diff(owed) <= 1,
-        "the new stake earned nothing"
+        "the new root stake must not earn earlier dividends"
     );
     assert_eq!(violations(&state), []);
 }
@@ -213,7 +214,7 @@ fn kept_dividends_become_stake() {
         let set = call(&mut state, 1, "//Alice", &choose(choice.clone()));
         let coldkey = account("//Alice");
         assert_eq!(set, Ok(vec![Event::RootClaimTypeSet { coldkey, claim_type: choice.clone() }]));
-        call(&mut state, 1, "//Alice", &claim([1, 2])).expect("she is owed");
+        call(&mut state, 1, "//Alice", &claim([1, 2])).expect("the claim succeeds");
         for (index, netuid) in [1, 2].into_iter().enumerate() {
             let (staked, owed) = before[index];
             let (now, left) = alices(&state, netuid);
@@ -239,12 +240,12 @@ fn a_sale_that_fails_undoes_the_whole_claim() {
     assert_eq!(call(&mut state, 1, "//Alice", &claim([1, 2])), Err(CallError::ReservesTooLow));
     assert_eq!(state.into_changes(), Default::default());
     let mut state = Overlay::new(&base);
-    assert!(call(&mut state, 1, "//Alice", &claim([1])).is_ok(), "the other subnet pays");
+    assert!(call(&mut state, 1, "//Alice", &claim([1])).is_ok(), "subnet 1 can still pay");
     // If `payout_rule` is `fair`, subnet 1 pays even though the sale on subnet 2 fails.
     let mut state = Overlay::new(&base);
     let before = [1, 2].map(|netuid| alices(&state, netuid).1);
     with_network(&mut state, |network| network.payout_rule = 1);
-    call(&mut state, 1, "//Alice", &claim([1, 2])).expect("one subnet pays");
+    call(&mut state, 1, "//Alice", &claim([1, 2])).expect("subnet 1 pays");
     let left = [1, 2].map(|netuid| alices(&state, netuid).1);
     assert!(left[0] <= 1 && left[1].abs_diff(before[1]) <= 1, "{before:?} {left:?}");
 }
@@ -267,24 +268,24 @@ fn claims_enter_the_list_and_only_an_empty_root_stake_leaves_it() {
     let base = dev_state();
     let mut state = Overlay::new(&base);
     let count = claims::claimants(&state);
-    assert_eq!(count, 3, "the root stakers of genesis");
+    assert_eq!(count, 3, "the genesis has three root stakers");
     call(&mut state, 1, "//Eve", &claim([1])).expect("an empty claim succeeds");
-    call(&mut state, 1, "//Bob", &choose(RootClaimType::Keep)).expect("a choice");
+    call(&mut state, 1, "//Bob", &choose(RootClaimType::Keep)).expect("the call succeeds");
     assert_eq!(claims::claimants(&state), count + 2);
     let stake =
         |amount| Call::AddStake { hotkey: account("//val-a"), netuid: ROOT, amount: Tao::new(amount) };
     let unstake =
         |amount| Call::RemoveStake { hotkey: account("//val-a"), netuid: ROOT, amount: Alpha::new(amount) };
-    call(&mut state, 1, "//Dave", &stake(5 * TAO)).expect("he is rich");
+    call(&mut state, 1, "//Dave", &stake(5 * TAO)).expect("enough TAO");
     assert_eq!(claims::claimant(&state, count + 2), Some(account("//Dave")));
-    call(&mut state, 1, "//Dave", &unstake(2 * TAO)).expect("he has as much");
+    call(&mut state, 1, "//Dave", &unstake(2 * TAO)).expect("enough stake");
     assert_eq!(claims::claimants(&state), count + 3);
-    call(&mut state, 1, "//Dave", &unstake(3 * TAO)).expect("he has as much");
+    call(&mut state, 1, "//Dave", &unstake(3 * TAO)).expect("enough stake");
     assert_eq!(claims::claimants(&state), count + 2);
 }
 
-/// Runs the per-block logic (`step`) with this parent hash. Returns the coldkeys whose dividends were claimed
-/// automatically.
+/// Runs the per-block logic (`step`) with a parent hash made from `parent`. Returns the coldkeys whose dividends were
+/// claimed automatically.
 fn claimed_for(state: &mut Overlay<'_>, parent: u8) -> BTreeSet<AccountId> {
     let events = step(state, &BlockContext { parent_hash: Hash([parent; 32]), ..block(1) });
     let coldkey = |event| match event {
@@ -302,7 +303,7 @@ fn each_block_claims_for_the_drawn_coldkeys() {
         with_network(&mut state, |network| network.num_root_claims = count);
         let expected: BTreeSet<_> =
             drawn.iter().filter_map(|index| claims::claimant(&state, *index)).collect();
-        assert_eq!(claimed_for(&mut state, parent), expected, "{count} draws of {parent}");
+        assert_eq!(claimed_for(&mut state, parent), expected, "{count} draws, parent hash {parent}");
         assert_eq!(alices(&state, 1).1 <= 1, expected.contains(&account("//Alice")));
         assert_eq!(violations(&state), []);
     }
@@ -381,7 +382,7 @@ fn tao_that_the_pool_rejects_stays_with_the_coldkey() {
     net.call("//Two", add("//hot", 2, Tao::whole(95_000)));
     assert!(before - net.tao("//Two") < 2_000);
     net.call("//Two", remove_all("//hot", 2));
-    assert!(before - net.tao("//Two") < 3, "both fees are 0.05 %");
+    assert!(before - net.tao("//Two") < 3, "only two fees of 0.05 % are lost");
     assert_eq!(violations(&net.state).len(), 0);
 }
 
@@ -442,7 +443,7 @@ fn a_credit_above_the_root_stake_is_shared_only_where_payouts_are_fair() {
         stakes::increase(&mut state, ROOT, &hotkey, &staker, Alpha::new(1_000));
         claims::credit(&mut state, 1, &hotkey, Alpha::new(1_500));
         assert_eq!(claims::owed(&state, 1, &hotkey, &staker).units(), owed);
-        assert_eq!(stakes::hotkey_total(&state, 1, &hotkey).units(), 1_500 - owed, "the owner's");
+        assert_eq!(stakes::hotkey_total(&state, 1, &hotkey).units(), 1_500 - owed, "the owner gets the rest");
     }
 }
 
@@ -454,7 +455,7 @@ fn accounts_without_root_stake_crowd_the_list_only_where_payouts_are_exact() {
         let before = claims::claimants(&state);
         let choose = Call::SetRootClaimType { claim_type: RootClaimType::Swap };
         with_network(&mut state, |network| network.payout_rule = rule);
-        call(&mut state, 1, "//Eve", &choose).expect("anybody may");
+        call(&mut state, 1, "//Eve", &choose).expect("the call succeeds");
         assert_eq!(claims::claimants(&state), before + more);
         // The block now selects //Eve for an automatic claim. With `fair` payouts that removes her from the list,
         // because she has no root stake. With `exact` payouts she stays.
@@ -483,13 +484,13 @@ fn the_last_buyer_shares_the_pot_of_a_genesis_subnet_only_with_exact_payouts() {
     assert_eq!(gains, [true, false]);
 }
 
-/// Lets the block's author buy and sell first, and then makes the call of //Two. Returns the result of that call.
+/// Lets the block's author buy and sell first. Then //Two makes `call`. Returns the result of that call.
 fn sold_after_the_author(call: impl Fn(Tao) -> Call, min_received: Tao) -> Result<Vec<Event>, CallError> {
     let base = dev_state();
     let mut state = Overlay::new(&base);
     let crowd = add("//val-a", 1, Tao::whole(5_000));
-    self::call(&mut state, 1, "//Bob", &crowd).expect("he is rich");
-    self::call(&mut state, 1, "//Bob", &remove_all("//val-a", 1)).expect("he has it");
+    self::call(&mut state, 1, "//Bob", &crowd).expect("enough TAO");
+    self::call(&mut state, 1, "//Bob", &remove_all("//val-a", 1)).expect("enough stake");
     self::call(&mut state, 1, "//Two", &call(min_received))
 }
 

@@ -31,14 +31,14 @@ fn errors() {
             ),
             ("no such subnet", |_| {}, "//Eve", register(9, "//new"), CallError::SubnetNotExists),
             (
-                "closed",
+                "registration is disabled",
                 |state| with_params(state, |params| params.registration_allowed = false),
                 "//Eve",
                 register(1, "//m1"),
                 CallError::SubNetRegistrationDisabled,
             ),
             (
-                "registered",
+                "already registered",
                 |_| {},
                 "//nobody",
                 register(1, "//m1"),
@@ -54,7 +54,7 @@ fn errors() {
                 CallError::NonAssociatedColdKey,
             ),
             (
-                "full, and nobody can be replaced",
+                "the subnet is full, and nobody can be replaced",
                 |state| {
                     with_params(state, |params| params.max_allowed_uids = 8);
                     // No neuron can be replaced, because the subnet has fewer non-immune neurons than
@@ -85,7 +85,8 @@ fn a_registration_costs_the_price_and_raises_it() {
     let after = subnets::state_of(&state, 1).expect("subnet 1");
     assert_eq!(accounts::balance(&state, &account("//Eve")), balance.saturating_sub(before.burn));
     assert_eq!((before.burn, after.burn), (Tao::whole(1), Tao::new(1_260_000_000)));
-    // The price bought alpha, which was destroyed. That alpha left the pool, but was not added to `alpha_out`.
+    // The TAO paid for the slot bought alpha, which was destroyed. That alpha left the pool, but was not added to
+    // `alpha_out`.
     assert_eq!(after.alpha_out, before.alpha_out);
     assert!(after.pool.alpha < before.pool.alpha);
     assert_eq!(after.totals.registrations_paid, before.burn);
@@ -94,7 +95,7 @@ fn a_registration_costs_the_price_and_raises_it() {
     assert_eq!(violations(&state), []);
 }
 
-/// The events when `new` takes UID 1 from `old`, whose pruning score is 0.
+/// The expected events when `new` replaces `old` at UID 1. The pruning score of `old` is 0.
 fn replaced(netuid: u16, old: &str, new: &str) -> [Event; 2] {
     let (uid, score, hotkey) = (1, Alpha::ZERO, account(new));
     let removed =
@@ -145,7 +146,7 @@ fn root_takes_members_by_stake_once_it_is_full() {
     assert_eq!(call(&mut state, 1, "//Eve", &join("//m2")), Err(CallError::StakeTooLowForRoot));
     let events = call(&mut state, 1, "//Eve", &join("//val-b")).expect("has stake");
     assert_eq!(events, replaced(ROOT, "//m1", "//val-b"));
-    // The limits are three per interval and one per block.
+    // Root allows three registrations per interval. This test has raised the limit per block to 10.
     let third = call(&mut state, 1, "//Eve", &join("//val-c"));
     assert_eq!(third, Err(CallError::TooManyRegistrationsThisInterval));
     subnets::update(&mut state, ROOT, |root| root.registrations.this_block = 10);
@@ -168,12 +169,12 @@ fn a_hotkey_registered_on_root_by_others_does_not_lend() {
     for (signer, lends) in [("//Eve", false), ("//Ferdie", true), ("//val-b", true)] {
         let mut state = Overlay::new(&base);
         let val = account("//val-b");
-        call(&mut state, 101, signer, &Call::RootRegister { hotkey: val }).expect("anybody may");
+        call(&mut state, 101, signer, &Call::RootRegister { hotkey: val }).expect("anybody can sign");
         assert_eq!(children::lends_to_new_subnets(&state, &val), lends, "{signer}");
         call(&mut state, 102, "//Eve", &Call::RegisterNetwork { hotkey: account("//new") }).expect("works");
         assert_eq!(children::children(&state, 2, &val).len(), usize::from(lends), "{signer}");
         let choice = Call::SetAutoParentDelegationEnabled { hotkey: val, enabled: !lends };
-        call(&mut state, 103, "//Ferdie", &choice).expect("its owner decides");
+        call(&mut state, 103, "//Ferdie", &choice).expect("//Ferdie owns the hotkey");
         assert_eq!(children::lends_to_new_subnets(&state, &val), !lends);
     }
 }
@@ -217,11 +218,11 @@ fn at_five(state: &mut Overlay<'_>) {
 /// A `Register` call with a valid proof of work for `hotkey` on block `number`. It names `//Eve` as the owner.
 fn solved(hotkey: &str, number: u64) -> Call {
     let work = Work::new(&hash(number).0, &account(hotkey).0);
-    let (nonce, seal) = work.solve(DIFFICULTY, 0..100_000).expect("one in 16 is found");
+    let (nonce, seal) = work.solve(DIFFICULTY, 0..100_000).expect("one nonce in 16 is valid");
     Call::Register { netuid: 1, block_number: number, nonce, work: Hash(seal), coldkey: account("//Eve") }
 }
 
-/// [`solved`], with something changed.
+/// A call from [`solved`] whose netuid, nonce or work is modified by `change`.
 fn forged(change: impl FnOnce(&mut u16, &mut u64, &mut Hash)) -> Call {
     let mut call = solved("//new", 4);
     if let Call::Register { netuid, nonce, work, .. } = &mut call {
@@ -252,7 +253,7 @@ fn errors_of_work() {
             disabled,
         ),
         (
-            "one in this block",
+            "this block already has a registration",
             |state| {
                 at_five(state);
                 call(state, 5, "//Dave", &burn("//other")).expect("a free slot");
@@ -262,7 +263,7 @@ fn errors_of_work() {
             CallError::TooManyRegistrationsThisBlock,
         ),
         (
-            "six in this interval",
+            "this interval already has six registrations",
             |state| {
                 at_five(state);
                 subnets::update(state, 1, |subnet| subnet.registrations.this_interval = 6);
@@ -271,9 +272,15 @@ fn errors_of_work() {
             solved("//new", 4),
             CallError::TooManyRegistrationsThisInterval,
         ),
-        ("registered", at_five, "//m1", solved("//new", 4), CallError::HotKeyAlreadyRegisteredInSubNet),
+        (
+            "already registered",
+            at_five,
+            "//m1",
+            solved("//new", 4),
+            CallError::HotKeyAlreadyRegisteredInSubNet,
+        ),
         ("too old", at_five, "//new", solved("//new", 5 - WORK_WINDOW - 1), CallError::InvalidWorkBlock),
-        ("of the future", at_five, "//new", solved("//new", 5), CallError::InvalidWorkBlock),
+        ("too new", at_five, "//new", solved("//new", 5), CallError::InvalidWorkBlock),
         ("too easy", at_five, "//new", forged(|_, _, work| work.0 = [255; 32]), CallError::InvalidDifficulty),
         ("another seal", at_five, "//new", forged(|_, _, work| work.0 = [0; 32]), CallError::InvalidSeal),
         ("another nonce", at_five, "//new", forged(|_, nonce, _| *nonce += 1), CallError::InvalidSeal),
@@ -341,8 +348,8 @@ fn the_last_256_blocks_are_known_by_their_hash() {
 
 #[test]
 fn prices_are_adjusted_once_per_interval() {
-    // Columns: the registrations of the first ten blocks (the target is 2), then the price and the difficulty in block
-    // 10.
+    // Columns: the registrations in the first ten blocks, then the resulting price and difficulty. The target is 2
+    // registrations.
     let table: [(&[&str], u64, u64); 5] = [
         (&[], 500_000_000, 8),
         (&["burn"], 1_000_000_000, 12),
@@ -364,11 +371,11 @@ fn prices_are_adjusted_once_per_interval() {
                 None => continue,
             };
             made.expect("a free slot");
-            assert_eq!(prices(&state), (1_000_000_000, DIFFICULTY), "not at once");
+            assert_eq!(prices(&state), (1_000_000_000, DIFFICULTY), "prices must not change yet");
         }
         assert_eq!(prices(&state), (price, difficulty), "{how:?}");
         let counts = subnets::state_of(&state, 1).expect("it exists").registrations;
-        assert_eq!(counts, Default::default(), "the next interval starts");
+        assert_eq!(counts, Default::default(), "a new interval resets the counters");
     }
 }
 
@@ -435,7 +442,7 @@ fn publish(state: &mut Overlay<'_>, hotkey: &str) {
     call(state, 1, hotkey, &prometheus(4, LOOPBACK, 80)).expect("works");
 }
 
-/// How many of these are stored for the hotkey: its axon, its metrics address, and its certificate.
+/// Counts what is stored for the hotkey, out of three things: its axon, its metrics address, and its certificate.
 fn published(state: &dyn StateRead, hotkey: &str) -> usize {
     let hotkey = account(hotkey);
     usize::from(neurons::axon(state, 1, &hotkey).is_some())
@@ -447,19 +454,19 @@ fn published(state: &dyn StateRead, hotkey: &str) -> usize {
 fn errors_of_addresses() {
     let served: fn(&mut Overlay<'_>) = |state| {
         with_params(state, |params| params.serving_rate_limit = 50);
-        call(state, 5, "//m1", &axon(4, LOOPBACK, 80)).expect("the first is free");
-        call(state, 5, "//m1", &prometheus(4, LOOPBACK, 80)).expect("the first is free");
+        call(state, 5, "//m1", &axon(4, LOOPBACK, 80)).expect("no rate limit applies yet");
+        call(state, 5, "//m1", &prometheus(4, LOOPBACK, 80)).expect("no rate limit applies yet");
     };
     for serve in [axon, prometheus] {
         check_errors(
             54,
             vec![
-                ("no slot", |_| {}, "//nobody", serve(5, 0, 0), CallError::HotKeyNotRegisteredInNetwork),
-                ("no such kind", |_| {}, "//m1", serve(5, u128::MAX, 0), CallError::InvalidIpType),
+                ("no UID", |_| {}, "//nobody", serve(5, 0, 0), CallError::HotKeyNotRegisteredInNetwork),
+                ("unknown IP type", |_| {}, "//m1", serve(5, u128::MAX, 0), CallError::InvalidIpType),
                 ("broadcast", served, "//m1", serve(4, u32::MAX.into(), 0), CallError::InvalidIpAddress),
-                ("all ones", |_| {}, "//m1", serve(6, u128::MAX, 0), CallError::InvalidIpAddress),
+                ("all bits set", |_| {}, "//m1", serve(6, u128::MAX, 0), CallError::InvalidIpAddress),
                 ("too soon", served, "//m1", serve(4, 1, 0), CallError::ServingRateLimitExceeded),
-                ("no port", |_| {}, "//m1", serve(4, 1, 0), CallError::InvalidPort),
+                ("port 0", |_| {}, "//m1", serve(4, 1, 0), CallError::InvalidPort),
             ],
         );
     }
@@ -518,10 +525,10 @@ fn axon_and_prometheus_have_separate_rate_limits() {
     let base = dev_state();
     let mut state = Overlay::new(&base);
     with_params(&mut state, |params| params.serving_rate_limit = 50);
-    call(&mut state, 5, "//m1", &axon(4, 1, 80)).expect("the first is free");
-    call(&mut state, 6, "//m1", &prometheus(4, 1, 80)).expect("the first is free");
+    call(&mut state, 5, "//m1", &axon(4, 1, 80)).expect("no rate limit applies yet");
+    call(&mut state, 6, "//m1", &prometheus(4, 1, 80)).expect("no rate limit applies yet");
     let early = call(&mut state, 54, "//m1", &axon_tls(80, &[1]));
-    assert_eq!(early, Err(CallError::ServingRateLimitExceeded), "TLS shares the axon's limit");
+    assert_eq!(early, Err(CallError::ServingRateLimitExceeded), "both axon calls share one rate limit");
     call(&mut state, 55, "//m1", &axon_tls(80, &[1])).expect("50 blocks later");
     let early = call(&mut state, 55, "//m1", &prometheus(4, 1, 80));
     assert_eq!(early, Err(CallError::ServingRateLimitExceeded));
@@ -607,7 +614,7 @@ fn errors_of_commitments() {
     check_errors(
         5,
         vec![
-            ("no slot", |_| {}, "//nobody", commit(vec![raw(1); 4]), CallError::AccountNotAllowedCommit),
+            ("no UID", |_| {}, "//nobody", commit(vec![raw(1); 4]), CallError::AccountNotAllowedCommit),
             (
                 "four fields",
                 |_| {},
@@ -617,7 +624,7 @@ fn errors_of_commitments() {
             ),
             ("a long field", |_| {}, "//m1", commit(vec![raw(513)]), CallError::SpaceLimitExceeded),
             (
-                "too much in an epoch",
+                "too many bytes in one epoch",
                 |state| {
                     for _ in 0..2 {
                         call(state, 5, "//m1", &commit(vec![raw(512); 3])).expect("3,072 bytes fit");
@@ -637,7 +644,7 @@ fn the_last_commitment_counts_and_the_next_epoch_has_room_again() {
     let mut state = Overlay::new(&base);
     let hotkey = account("//m1");
     for _ in 0..31 {
-        let events = call(&mut state, 5, "//m1", &commit(Vec::new())).expect("100 bytes each");
+        let events = call(&mut state, 5, "//m1", &commit(Vec::new())).expect("each counts as 100 bytes");
         assert_eq!(events, [Event::Commitment { netuid: 1, who: hotkey }]);
     }
     assert_eq!(call(&mut state, 5, "//m1", &commit(Vec::new())), Err(CallError::SpaceLimitExceeded));

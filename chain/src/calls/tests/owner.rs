@@ -19,10 +19,10 @@ fn both_rates_of_liquid_alpha_are_set_together() {
         50,
         vec![
             ("not the owner", |_| {}, "//Eve", set(2_000, 3_000), CallError::BadOrigin),
-            ("off", |_| {}, "//Alice", set(2_000, 3_000), CallError::LiquidAlphaDisabled),
-            ("high too low", enabled, "//Alice", set(0, 87), CallError::AlphaHighTooLow),
-            ("low too low", enabled, "//Alice", set(87, 3_000), CallError::AlphaLowOutOfRange),
-            ("low above high", enabled, "//Alice", set(3_001, 3_000), CallError::AlphaLowOutOfRange),
+            ("liquid alpha is off", |_| {}, "//Alice", set(2_000, 3_000), CallError::LiquidAlphaDisabled),
+            ("alpha_high is too small", enabled, "//Alice", set(0, 87), CallError::AlphaHighTooLow),
+            ("alpha_low is too small", enabled, "//Alice", set(87, 3_000), CallError::AlphaLowOutOfRange),
+            ("alpha_low > alpha_high", enabled, "//Alice", set(3_001, 3_000), CallError::AlphaLowOutOfRange),
         ],
     );
     let base = dev_state();
@@ -42,7 +42,7 @@ fn errors_of_creating() {
             ("somebody else's hotkey", |_| {}, "//nobody", create("//m1"), CallError::NonAssociatedColdKey),
             ("a subnet's account", |_| {}, "//nobody", system, CallError::CannotUseSystemAccount),
             (
-                "too soon after another",
+                "too soon after the previous creation",
                 |state| {
                     with_network(state, |network| network.network_rate_limit = 7);
                     subnets::set_creation(state, &Creation { last_block: 4, last_lock: Tao::whole(1) });
@@ -52,7 +52,7 @@ fn errors_of_creating() {
                 CallError::NetworkTxRateLimitExceeded,
             ),
             (
-                "too many",
+                "too many subnets",
                 |state| with_network(state, |network| network.subnet_limit = 1),
                 "//nobody",
                 create("//new"),
@@ -71,7 +71,7 @@ fn errors_of_starting() {
         vec![
             ("no such subnet", |_| {}, "//Alice", start(9), CallError::SubnetNotExists),
             ("not the owner", |_| {}, "//Bob", start(1), CallError::BadOrigin),
-            ("started", |_| {}, "//Alice", start(1), CallError::FirstEmissionBlockNumberAlreadySet),
+            ("already started", |_| {}, "//Alice", start(1), CallError::FirstEmissionBlockNumberAlreadySet),
             (
                 "being dissolved",
                 |state| {
@@ -112,7 +112,7 @@ fn a_subnet_from_its_lock_to_its_first_stake() {
     // The pool starts with the lock cost as its TAO. Its price is the median price of all subnets.
     assert_eq!((info.pool.tao, info.pool.price.rao), (cost, 1_250_000_000));
     assert_eq!((info.burn, info.started, info.symbol.as_str()), (Tao::whole(1), false, "β"));
-    // The lock cost has doubled, and then falls over time.
+    // The creation has doubled the lock cost, which then falls over time.
     assert_eq!(query::network(&state, 9).lock_cost, Tao::whole(200));
     assert_eq!(query::network(&state, 509).lock_cost, Tao::whole(150));
 
@@ -131,7 +131,7 @@ fn a_new_subnet_starts_with_the_defaults_of_the_network() {
     let mut state = Overlay::new(&base);
     call(&mut state, 10, "//Eve", &create("//new")).expect("works");
     assert_eq!(params::subnet(&state, 2), params::new_subnet(&state));
-    // A subnet's epochs are offset by its netuid, so that not all subnets run them in the same block.
+    // A subnet's epochs are offset by its netuid, so that the epochs of different subnets fall in different blocks.
     assert_eq!(subnets::state_of(&state, 2).expect("subnet 2").clock.last_epoch_block, 8);
 }
 
@@ -156,10 +156,11 @@ fn the_owner_hotkey_of_a_subnet_must_belong_to_the_owner() {
     let base = dev_state();
     let mut state = Overlay::new(&base);
     let name = |hotkey| Call::SetOwnerHotkey { netuid: 1, hotkey: account(hotkey) };
-    // An owner hotkey gets no incentive. So if this were allowed, the owner could cut off a competitor's miner.
+    // An owner hotkey gets no incentive. If the owner could name any hotkey, it could take away the incentive of a
+    // competitor's miner.
     let refused = call(&mut state, 60_000, "//Alice", &name("//m2"));
     assert_eq!(refused, Err(CallError::NonAssociatedColdKey));
-    call(&mut state, 60_000, "//Alice", &name("//new")).expect("nobody else's");
+    call(&mut state, 60_000, "//Alice", &name("//new")).expect("the hotkey is unowned");
     assert_eq!(stakes::owner(&state, &account("//new")), Some(account("//Alice")));
     assert_eq!(subnets::subnet(&state, 1).and_then(|subnet| subnet.owner_hotkey), Some(account("//new")));
 }
@@ -179,7 +180,7 @@ fn the_price_of_a_subnet_is_at_most_the_signed_one() {
     assert_eq!(results, [Ok(()), Err(CallError::LockCostHasRisen)]);
     let again = order(&chain, "//Ferdie", "//b");
     let (_, outcome) = chain.produce(vec![again]);
-    assert_eq!(outcome.receipts[0].result, Ok(()), "signed at the current price");
+    assert_eq!(outcome.receipts[0].result, Ok(()), "this call was signed at the current price");
 }
 
 const TRIGGER: Call = Call::TriggerEpoch { netuid: 1 };
@@ -206,7 +207,7 @@ fn errors_of_triggering() {
             ),
             ("not the owner", |_| {}, "//Bob", TRIGGER, CallError::BadOrigin),
             (
-                "commit-reveal",
+                "commit-reveal is enabled",
                 |state| {
                     clock(state, 45, 51);
                     with_params(state, |params| params.commit_reveal_enabled = true);
@@ -216,14 +217,14 @@ fn errors_of_triggering() {
                 CallError::DynamicTempoBlockedByCommitReveal,
             ),
             (
-                "pending",
+                "an epoch is already pending",
                 |state| clock(state, 31, 51),
                 "//Alice",
                 TRIGGER,
                 CallError::EpochTriggerAlreadyPending,
             ),
             (
-                "imminent",
+                "the regular epoch is too near",
                 |state| clock(state, 39, 0),
                 "//Alice",
                 TRIGGER,
@@ -314,7 +315,7 @@ fn errors_of_trimming() {
             ("below the minimum", exposed, "//Alice", trim(1), CallError::InvalidValue),
             ("above the maximum", exposed, "//Alice", trim(257), CallError::InvalidValue),
             (
-                "too many immune",
+                "too many immune neurons",
                 |state| {
                     exposed(state);
                     with_params(state, |params| params.immunity_period = 100);
@@ -332,7 +333,8 @@ fn a_trim_removes_the_lowest_earners_and_renumbers_the_others() {
     let base = dev_state();
     let mut state = Overlay::new(&base);
     exposed(&mut state);
-    // UIDs 0 to 7: val-a, val-b, val-c, m1 to m5. val-a earns nothing, but it is the owner hotkey and is never removed.
+    // UIDs 0 to 7 are //val-a, //val-b, //val-c, and //m1 to //m5. The owner hotkey, //val-a, is never removed, even
+    // though it earns nothing.
     let emission = [0, 5, 0, 9, 0, 7, 0, 1];
     epochs::set_emission(&mut state, 1, &emission.to_vec());
     epochs::set_weights(&mut state, 1, 1, &vec![(3, 30), (4, 40), (5, 50)]);
@@ -402,9 +404,9 @@ fn errors_of_mechanisms() {
     check_errors(
         50,
         vec![
-            ("split of root", |_| {}, "//Alice", split(ROOT, &[65_535]), CallError::SubnetDoesNotExist),
+            ("a split on root", |_| {}, "//Alice", split(ROOT, &[65_535]), CallError::SubnetDoesNotExist),
             ("no such subnet", |_| {}, "//Alice", split(9, &[65_535]), CallError::SubnetDoesNotExist),
-            ("a stranger's split", |_| {}, "//Bob", split(1, &[65_535]), CallError::BadOrigin),
+            ("not the owner", |_| {}, "//Bob", split(1, &[65_535]), CallError::BadOrigin),
             (
                 "frozen",
                 |state| with_network(state, |network| network.admin_freeze_window = 1_000),
@@ -415,7 +417,7 @@ fn errors_of_mechanisms() {
             ("no parts", two, "//Alice", split(1, &[]), CallError::InvalidValue),
             ("too many parts", two, "//Alice", split(1, &[65_535, 0, 0]), CallError::InvalidValue),
             ("a wrong sum", two, "//Alice", split(1, &[65_535, 1]), CallError::InvalidValue),
-            ("no mechanism", |_| {}, "//Alice", count(0), CallError::InvalidValue),
+            ("zero mechanisms", |_| {}, "//Alice", count(0), CallError::InvalidValue),
             ("more than the network allows", two, "//Alice", count(3), CallError::InvalidValue),
             ("too many slots", |_| {}, "//Alice", count(2), CallError::InvalidValue),
             ("too many slots", two, "//Alice", set("max_allowed_uids", 129), CallError::InvalidValue),
@@ -432,7 +434,7 @@ fn each_mechanism_has_its_own_weights_and_last_update() {
     with_params(&mut state, |params| params.weights_set_rate_limit = 10);
     let events = call(&mut state, 50, "//val-b", &score(1, &[3, 4], &[1, 3])).expect("works");
     assert_eq!(events, [Event::WeightsSet { netuid: 1, mechanism: 1, uid: 1 }]);
-    call(&mut state, 51, "//val-b", &score(0, &[5], &[1])).expect("each has a rate limit of its own");
+    call(&mut state, 51, "//val-b", &score(0, &[5], &[1])).expect("rate limits are per mechanism");
     assert_eq!(epochs::weights(&state, 4_097, 1), [(3, 21_845), (4, 65_535)]);
     assert_eq!(epochs::weights(&state, 1, 1), [(5, 65_535)]);
     assert_eq!((epochs::last_update(&state, 1)[1], epochs::last_update(&state, 4_097)[1]), (51, 50));

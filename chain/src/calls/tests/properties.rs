@@ -57,7 +57,7 @@ pub(super) fn fast_chain() -> MemoryChain {
     MemoryChain::new(&genesis).expect("the genesis builds")
 }
 
-/// A chain without transactions: it applies block steps and calls directly.
+/// A simplified chain without transactions. It runs the per-block logic and the calls directly on the state.
 #[derive(Clone)]
 pub(super) struct Bare {
     pub(super) state: MemoryState,
@@ -109,8 +109,8 @@ fn pools(state: &dyn StateRead) -> BTreeMap<(u16, u64), SubnetState> {
     traded.map(|(netuid, subnet)| ((netuid, born(netuid)), subnet)).collect()
 }
 
-/// Checks that the call has not lowered the product of a pool's reserves by more than rounding (economics.md section 5,
-/// invariant 5).
+/// Checks that the call has not lowered the product of a pool's reserves, apart from rounding errors (economics.md
+/// section 5, invariant 5).
 fn check_products(call: &Call, before: &BTreeMap<(u16, u64), SubnetState>, state: &dyn StateRead) {
     for (key, now) in pools(state) {
         let Some(then) = before.get(&key).filter(|then| !then.pool.tao.is_zero()) else { continue };
@@ -121,8 +121,8 @@ fn check_products(call: &Call, before: &BTreeMap<(u16, u64), SubnetState>, state
 
 fn check_events(events: &[Event]) {
     for event in events {
-        let bytes = borsh::to_vec(event).expect("memory does not fail");
-        assert_eq!(&borsh::from_slice::<Event>(&bytes).expect("just written"), event);
+        let bytes = borsh::to_vec(event).expect("encoding succeeds");
+        assert_eq!(&borsh::from_slice::<Event>(&bytes).expect("decoding succeeds"), event);
         assert!(serde_json::to_value(event).is_ok_and(|shown| shown.is_object()), "{event:?}");
     }
 }
@@ -170,8 +170,8 @@ proptest! {
             check_events(&outcome.events);
             check_proofs(&builder, outcome.changes.into_keys().step_by(7));
             for receipt in &outcome.receipts {
-                let bytes = borsh::to_vec(receipt).expect("memory does not fail");
-                prop_assert_eq!(&borsh::from_slice::<Receipt>(&bytes).expect("just written"), receipt);
+                let bytes = borsh::to_vec(receipt).expect("encoding succeeds");
+                prop_assert_eq!(&borsh::from_slice::<Receipt>(&bytes).expect("decoding succeeds"), receipt);
             }
         }
         prop_assert_eq!(Tree::of(&builder.state).root(), builder.head.state_root);
@@ -197,8 +197,8 @@ proptest! {
 
     #[test]
     fn every_call_survives_encoding((_, call) in any_call()) {
-        let bytes = borsh::to_vec(&call).expect("memory does not fail");
-        prop_assert_eq!(borsh::from_slice::<Call>(&bytes).expect("just written"), call);
+        let bytes = borsh::to_vec(&call).expect("encoding succeeds");
+        prop_assert_eq!(borsh::from_slice::<Call>(&bytes).expect("decoding succeeds"), call);
     }
 
     #[test]
@@ -208,8 +208,8 @@ proptest! {
     }
 }
 
-/// Calls that rarely or never succeed with random arguments. Some of them need a jailed authority, or governance by
-/// token holders. Separate tests cover these calls.
+/// Calls that rarely or never succeed with random arguments. For example, some need a jailed authority, and some need a
+/// network that the token holders govern. Separate tests cover these calls.
 const RARE: [&str; 13] = [
     "Propose",
     "Vote",
@@ -226,8 +226,8 @@ const RARE: [&str; 13] = [
     "UnjailAuthority",
 ];
 
-/// Makes at least 24 runs of 120 blocks each. One long run would not do, because a random governance call can stop the
-/// network for good. More runs follow until every kind of call has succeeded once.
+/// Makes at least 24 runs of 120 blocks each. One long run would test less, because a random governance call can stop
+/// the network permanently. More runs follow until every kind of call has succeeded once.
 #[test]
 fn random_histories_hold_every_invariant_and_use_every_call() {
     let mut missing: BTreeSet<&str> =
@@ -249,7 +249,7 @@ fn random_histories_hold_every_invariant_and_use_every_call() {
             return;
         }
     }
-    panic!("never succeeded: {missing:?}");
+    panic!("these calls never succeeded: {missing:?}");
 }
 
 #[test]
@@ -347,16 +347,16 @@ fn call(chain: &MemoryChain, signer: &str, action: &Action, (mechanism, number):
     }
 }
 
-/// Checks that the three tables of timelocked commits (lists, sealed bytes, waiting set) agree. Also checks that no
-/// hotkey has too many commits, and that no commit belongs to a removed mechanism.
+/// Checks that the three tables of timelocked commits agree: the commit lists, the encrypted bytes, and the index of
+/// pending lists. Also checks that no hotkey has too many commits, and that no commit belongs to a removed mechanism.
 fn check_commits(state: &dyn StateRead) {
     let existing: BTreeSet<u16> = epochs::indices(state, 1).collect();
     let waiting = commits::waiting(state);
     let (mut listed, mut open) = (0, BTreeMap::<(u16, u64, AccountId), usize>::new());
     for &(index, epoch) in &waiting {
-        assert!(existing.contains(&index), "mechanism {index} is gone");
+        assert!(existing.contains(&index), "a commit belongs to the removed mechanism {index}");
         let all = commits::timelocked(state, index, epoch);
-        assert!(!all.is_empty(), "an empty list waits");
+        assert!(!all.is_empty(), "the index of pending lists names an empty list");
         listed += all.len();
         for commit in &all {
             assert!(!commits::sealed(state, index, epoch, commit).is_empty());
@@ -398,7 +398,7 @@ proptest! {
         let setup = [set("max_allowed_uids", 128), set("commit_reveal_enabled", 1)];
         for call in setup {
             let block = builder.produce(vec![signed(&builder, "//Alice", call)]).0;
-            follower.apply(&block).expect("a good block");
+            follower.apply(&block).expect("the block is valid");
         }
         for (signer, action, which) in &actions {
             let transaction: Transaction = signed(&builder, signer, call(&builder, signer, action, *which));
@@ -409,7 +409,7 @@ proptest! {
             check_commits(&builder.state);
             check_rows(&builder.state);
         }
-        // After the last commit, all commits are revealed or dropped within the longest reveal period plus one epoch.
+        // Wait for more than the longest reveal period. By then every commit must have been revealed or dropped.
         (0..3 * 5).for_each(|_| drop(builder.produce(Vec::new())));
         prop_assert!(commits::waiting(&builder.state).is_empty());
     }

@@ -100,7 +100,7 @@ fn set_kappa() -> Call {
     Call::SetParam { netuid: Some(1), param: ParamId::kappa, value: 7 }
 }
 
-/// A governed network in which //Dave has proposed these calls.
+/// Like `governed`, but //Dave has also proposed `calls`.
 fn proposed(calls: impl IntoIterator<Item = Call>) -> Bare {
     let mut chain = governed();
     chain.ok("//Dave", propose(calls));
@@ -175,7 +175,7 @@ fn errors() {
 #[test]
 fn proposals_cannot_be_nested() {
     assert_eq!(Inner::new(propose([])), None);
-    let head = borsh::to_vec(&propose([set_kappa()])).expect("memory does not fail")[..5].to_vec();
+    let head = borsh::to_vec(&propose([set_kappa()])).expect("encoding succeeds")[..5].to_vec();
     assert!(borsh::from_slice::<Call>(&head.repeat(200_000)).is_err());
 }
 
@@ -333,7 +333,7 @@ fn a_swapped_coldkey_keeps_no_vote_if_its_successor_has_a_lock_too() {
         chain.fails(old, vote(true), NoVoice);
         chain.ok(new, vote(false));
         chain.run(1);
-        assert_eq!(chain.tally(), [0, 11], "the larger lock counts");
+        assert_eq!(chain.tally(), [0, 11], "only the larger of the two locks counts");
     }
 }
 
@@ -461,7 +461,7 @@ fn a_block_in_which_no_phase_ends_reads_one_entry() {
             self.0.get(key)
         }
         fn scan_from(&self, _: &[u8], _: &[u8]) -> Box<dyn Iterator<Item = (Vec<u8>, Vec<u8>)> + '_> {
-            panic!("a list is read")
+            panic!("the step must not scan the state")
         }
     }
     let base = OnlyAgenda(proposed([set_kappa()]).state);
@@ -470,7 +470,7 @@ fn a_block_in_which_no_phase_ends_reads_one_entry() {
     assert!(state.into_changes().is_empty());
 }
 
-/// A random call. Most of these calls vote, or change a lock on root.
+/// A random call. It is usually a vote or a change to a lock on root.
 fn draw_for_holders(rng: &mut Rng, last: u32) -> Call {
     let (hotkey, other) =
         (account(rng.pick(&["//val-a", "//val-b", "//val-c"])), account(rng.pick(&SIGNERS)));

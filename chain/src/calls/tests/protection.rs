@@ -1,5 +1,5 @@
 //! Tests of the protections against stolen keys: safe mode (an emergency pause), guards (daily spending limits), and
-//! freezing. Random calls check how much a thief can take despite them.
+//! freezing. Some tests make random calls to check how much a thief can still take.
 
 use super::{
     draw::{CALLS, Rng},
@@ -112,7 +112,7 @@ fn a_thief_cannot_use_up_the_tip_of_a_freeze_or_a_swap() {
     change(&mut chain, |state| with_network(state, |network| network.coldkey_swap_delay = 0));
     assert_eq!(send(&mut chain, "//Alice", Call::EnterSafeMode, Tao::ZERO), Ok(()));
     assert_eq!(send(&mut chain, OWNER, Call::Remark { bytes: Vec::new() }, Tao::whole(1)), Ok(()));
-    assert_eq!(send(&mut chain, OWNER, swap.clone(), Tao::new(1)), refused, "it is not announced");
+    assert_eq!(send(&mut chain, OWNER, swap.clone(), Tao::new(1)), refused, "the swap is not announced yet");
     assert_eq!(send(&mut chain, OWNER, super::swap::announce("//fresh"), Tao::ZERO), Ok(()));
     for last in [freeze(), swap] {
         let mut chain = chain.clone();
@@ -144,10 +144,10 @@ fn the_limit_holds_for_any_day() {
         let within =
             |blocks| taken.iter().filter(|(at, _)| at + blocks > now).map(|(_, tao)| tao).sum::<u64>();
         if chain.call(OWNER, &steal(tao)).is_ok() {
-            assert!(within(7_200) + tao <= 100, "too much in block {now}");
+            assert!(within(7_200) + tao <= 100, "the limit is exceeded in block {now}");
             taken.push((now, tao));
         } else {
-            assert!(within(7_500) + tao > 100, "refused in block {now}");
+            assert!(within(7_500) + tao > 100, "a transfer within the limit fails in block {now}");
         }
     }
 }
@@ -263,8 +263,8 @@ fn a_frozen_coldkey_with_too_many_stakes_for_a_block_is_swapped_in_parts() {
     }
 }
 
-/// The value of everything that `OWNER` has in `state`, at the prices in `then`. Unlike the guard, this function reads
-/// all stakes, not only the changed stakes.
+/// The value of everything that `OWNER` has in `state`. The prices are taken from the state `then`. Unlike the guard,
+/// this function reads all stakes, not only the changed stakes.
 fn wealth(state: &dyn StateRead, then: &dyn StateRead) -> Tao {
     let info = query::account(state, &account(OWNER));
     let worth = |stake: &query::StakeInfo| {
@@ -274,8 +274,8 @@ fn wealth(state: &dyn StateRead, then: &dyn StateRead) -> Tao {
 }
 
 /// Signs random calls of every kind with the key of `OWNER`, and executes each call in its own block on top of `base`.
-/// Most of the calls would succeed on an unprotected chain. `check` gets the call, the chain after an empty block, and
-/// the chain after the block with the call.
+/// Most of the calls would succeed on an unprotected chain. `check` gets the call and two versions of the chain: one
+/// whose new block is empty, and one whose new block was offered the call.
 fn with_every_call(base: &MemoryChain, mut check: impl FnMut(&Call, &MemoryChain, &MemoryChain)) {
     let (mut idle, mut rng) = (base.clone(), Rng::new(7));
     idle.produce(Vec::new());
@@ -306,11 +306,11 @@ fn a_guard_counts_all_that_any_transaction_takes() {
         with_every_call(&base, |call, idle, chain| {
             let lost = wealth(&idle.state, &idle.state).saturating_sub(wealth(&chain.state, &idle.state));
             let counted = allowance(idle).saturating_sub(allowance(chain));
-            // A fee in alpha lowers the price a little before the call.
+            // Paying a fee in alpha sells some alpha, which lowers the price slightly before the call runs.
             let tolerance = 5 + counted.units() / 10_000;
             assert!(
                 lost.units() <= counted.units() + tolerance,
-                "{call:?} takes {lost} and counts {counted}"
+                "{call:?} takes {lost} TAO, but the guard counts only {counted} TAO"
             );
             taking.extend((lost > Tao::whole(if free > 0 { 8 } else { 0 })).then_some(call.name()));
         });
@@ -333,9 +333,9 @@ fn in_safe_mode_any_transaction_moves_only_its_fee() {
         let lost = wealth(&idle.state, &idle.state).saturating_sub(wealth(&chain.state, &idle.state));
         let fee = accounts::balance(&chain.state, &payers[1])
             .saturating_sub(accounts::balance(&idle.state, &payers[1]));
-        assert!(fee <= Tao::new(125_000_000), "{call:?} pays {fee}, more than a full block");
+        assert!(fee <= Tao::new(125_000_000), "{call:?} pays {fee} TAO, more than the fees of a full block");
         let price =
             if format!("{call:?}").contains("Swap") { params::network(&base.state).key_swap_cost } else { 0 };
-        assert!(lost.units() <= fee.units() + price, "{call:?} takes {lost}");
+        assert!(lost.units() <= fee.units() + price, "{call:?} takes {lost} TAO from the owner");
     });
 }

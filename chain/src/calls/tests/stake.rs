@@ -41,16 +41,16 @@ fn errors_of_staking() {
                 add("//val-b", 1, 0),
                 CallError::SubtokenDisabled,
             ),
-            ("nothing", |_| {}, "//nobody", add("//nobody", 1, 0), CallError::AmountTooLow),
+            ("a zero amount", |_| {}, "//nobody", add("//nobody", 1, 0), CallError::AmountTooLow),
             (
-                "below minimum and fee",
+                "below the minimum stake plus the fee",
                 |_| {},
                 "//nobody",
                 add("//nobody", 1, 2_000_000),
                 CallError::AmountTooLow,
             ),
             (
-                "below minimum on root",
+                "below the minimum stake on root",
                 |_| {},
                 "//nobody",
                 add("//nobody", ROOT, 1_999_999),
@@ -59,7 +59,7 @@ fn errors_of_staking() {
             ("no money", |_| {}, "//nobody", add("//nobody", 1, TAO), CallError::NotEnoughBalanceToStake),
             ("no such hotkey", |_| {}, "//Eve", add("//nobody", 1, TAO), CallError::HotKeyAccountNotExists),
             (
-                "pool too small to pay",
+                "the pool's reserve is too small",
                 |state| subnets::update(state, 1, |subnet| subnet.pool.alpha = Alpha::new(999_999)),
                 "//Eve",
                 add("//val-b", 1, TAO),
@@ -75,21 +75,21 @@ fn errors_of_staking_with_a_limit() {
         1,
         vec![
             (
-                "price is past the limit",
+                "the price is already past the limit",
                 |_| {},
                 "//Eve",
                 add_limit(1, 0, 1, true),
                 CallError::PriceLimitExceeded,
             ),
             (
-                "does not fit",
+                "the whole amount cannot trade within the limit",
                 |_| {},
                 "//Eve",
                 add_limit(1, 1_000 * TAO, 1_260_000_000, false),
                 CallError::SlippageTooHigh,
             ),
             (
-                "root at a price below 1",
+                "the limit is below root's price of 1",
                 |_| {},
                 "//Eve",
                 add_limit(ROOT, TAO, TAO - 1, false),
@@ -112,7 +112,7 @@ fn errors_of_unstaking() {
                 CallError::SubtokenDisabled,
             ),
             ("no such subnet", |_| {}, "//Ferdie", remove_limit_on(9, TAO), CallError::SubnetNotExists),
-            ("nothing", |_| {}, "//Ferdie", remove("//val-b", 1, 0), CallError::AmountTooLow),
+            ("a zero amount", |_| {}, "//Ferdie", remove("//val-b", 1, 0), CallError::AmountTooLow),
             ("no stake at all", |_| {}, "//Eve", remove("//val-b", 1, TAO), CallError::AmountTooLow),
             (
                 "more than the stake",
@@ -122,7 +122,7 @@ fn errors_of_unstaking() {
                 CallError::NotEnoughStakeToWithdraw,
             ),
             (
-                "pool too small to pay",
+                "the pool's reserve is too small",
                 |state| subnets::update(state, 1, |subnet| subnet.pool.tao = Tao::new(999_999)),
                 "//Ferdie",
                 remove("//val-b", 1, TAO),
@@ -136,14 +136,14 @@ fn errors_of_unstaking() {
                 CallError::AmountTooLow,
             ),
             (
-                "does not fit",
+                "the whole amount cannot trade within the limit",
                 |_| {},
                 "//Ferdie",
                 remove_limit(1_000 * TAO, 1_240_000_000, false),
                 CallError::SlippageTooHigh,
             ),
             (
-                "limit passed",
+                "the price is already past the limit",
                 |_| {},
                 "//Ferdie",
                 remove_limit(TAO, 2_000_000_000, true),
@@ -295,7 +295,13 @@ fn errors() {
             ("no stake to remove", |_| {}, "//Eve", full(1, None), CallError::AmountTooLow),
             ("no such subnet", |_| {}, "//Ferdie", full(9, None), CallError::SubtokenDisabled),
             ("no such subnet", |_| {}, "//Ferdie", full(9, Some(0)), CallError::SubnetNotExists),
-            ("a partial fill", |_| {}, "//Ferdie", full(1, Some(1_240_000_000)), CallError::SlippageTooHigh),
+            (
+                "only a part can be sold",
+                |_| {},
+                "//Ferdie",
+                full(1, Some(1_240_000_000)),
+                CallError::SlippageTooHigh,
+            ),
         ],
     );
 }
@@ -389,7 +395,7 @@ fn a_higher_minimum_pays_out_small_nominations_at_once() {
     );
     assert_eq!(stake(&state, ROOT, "//Eve"), Alpha::ZERO);
     assert_eq!(stake(&state, 1, "//Two"), Alpha::whole(1_000));
-    // Lowering the minimum unstakes no nominations.
+    // Lowering the minimum does not unstake any nomination.
     call(&mut state, 1, "//Eve", &add).expect("works");
     let events = call(&mut state, 1, "//Alice", &minimum(50_000_500)).expect("works");
     assert_eq!((events.len(), stake(&state, ROOT, "//Eve")), (1, Alpha::new(100_000_000)));

@@ -63,8 +63,14 @@ fn errors_of_moving() {
     check_errors(
         1,
         vec![
-            ("to itself", |_| {}, "//Ferdie", shift(same, (1, 1), 0), CallError::SameNetuid),
-            ("to itself on no subnet", |_| {}, "//Ferdie", swap((9, 9), 0), CallError::SameNetuid),
+            ("origin equals destination", |_| {}, "//Ferdie", shift(same, (1, 1), 0), CallError::SameNetuid),
+            (
+                "both ends are the same missing subnet",
+                |_| {},
+                "//Ferdie",
+                swap((9, 9), 0),
+                CallError::SameNetuid,
+            ),
             ("no such origin", |_| {}, "//Ferdie", swap((9, 1), UNIT), CallError::SubnetNotExists),
             ("no such destination", |_| {}, "//Ferdie", swap((1, 9), u64::MAX), CallError::SubnetNotExists),
             (
@@ -88,18 +94,18 @@ fn errors_of_moving() {
                 shift(("//val-b", "//nobody"), (1, 0), 0),
                 CallError::HotKeyAccountNotExists,
             ),
-            ("nothing across", |_| {}, "//Ferdie", swap((1, 0), 0), CallError::AmountTooLow),
-            ("one unit across", |_| {}, "//Ferdie", swap((1, 0), 1), CallError::AmountTooLow),
-            ("just the minimum", |_| {}, "//Ferdie", swap((0, 1), 2_000_000), CallError::AmountTooLow),
+            ("zero, between subnets", |_| {}, "//Ferdie", swap((1, 0), 0), CallError::AmountTooLow),
+            ("one unit, between subnets", |_| {}, "//Ferdie", swap((1, 0), 1), CallError::AmountTooLow),
+            ("exactly the minimum", |_| {}, "//Ferdie", swap((0, 1), 2_000_000), CallError::AmountTooLow),
             (
-                "nothing within",
+                "zero, within a subnet",
                 |_| {},
                 "//Ferdie",
                 shift(("//val-b", "//val-c"), (1, 1), 0),
                 CallError::AmountTooLow,
             ),
             (
-                "one unit within",
+                "one unit, within a subnet",
                 |_| {},
                 "//Ferdie",
                 shift(("//val-b", "//val-c"), (1, 1), 1),
@@ -107,7 +113,7 @@ fn errors_of_moving() {
             ),
             ("no stake", |_| {}, "//Eve", swap((1, 0), u64::MAX), CallError::AmountTooLow),
             (
-                "pool too small to pay",
+                "the pool's reserve is too small",
                 |state| subnets::update(state, 1, |subnet| subnet.pool.tao = Tao::new(999_999)),
                 "//Ferdie",
                 swap((1, 0), UNIT),
@@ -123,7 +129,7 @@ fn errors_of_moving_with_a_limit() {
         1,
         vec![
             (
-                "past the limit, before everything else",
+                "the limit price is checked first",
                 |state| with_params(state, |params| params.subtoken_enabled = false),
                 "//Ferdie",
                 swap_limit((1, 0), 0, 2_000_000_000, true),
@@ -137,21 +143,21 @@ fn errors_of_moving_with_a_limit() {
                 CallError::PriceLimitExceeded,
             ),
             (
-                "no limit within a subnet",
+                "the limit is ignored within a subnet",
                 |_| {},
                 "//Ferdie",
                 swap_limit((1, 1), 0, u64::MAX, false),
                 CallError::SameNetuid,
             ),
             (
-                "does not fit",
+                "the whole amount cannot move to root within the limit",
                 |_| {},
                 "//Ferdie",
                 swap_limit((1, 0), 1_000 * UNIT, 1_240_000_000, false),
                 CallError::SlippageTooHigh,
             ),
             (
-                "does not fit between two pools",
+                "the whole amount cannot move to subnet 2 within the limit",
                 second_subnet,
                 "//Ferdie",
                 swap_limit((1, 2), UNIT, u64::MAX, false),
@@ -170,28 +176,28 @@ fn errors_of_transferring() {
         vec![
             ("to oneself", |_| {}, "//Ferdie", transfer("//Ferdie", (1, 1), UNIT), CallError::SameNetuid),
             (
-                "worth too little, although forbidden",
+                "the amount is checked before transfers_enabled",
                 forbidden,
                 "//Ferdie",
                 transfer("//Eve", (1, 0), 1),
                 CallError::AmountTooLow,
             ),
             (
-                "forbidden by the origin",
+                "the origin subnet forbids transfers",
                 forbidden,
                 "//Ferdie",
                 transfer("//Eve", (1, 0), UNIT),
                 CallError::TransferDisallowed,
             ),
             (
-                "forbidden by the destination",
+                "the destination subnet forbids transfers",
                 forbidden,
                 "//Ferdie",
                 transfer("//Eve", (0, 1), UNIT),
                 CallError::TransferDisallowed,
             ),
             (
-                "forbidden within",
+                "transfers_enabled also applies within a subnet",
                 forbidden,
                 "//Ferdie",
                 transfer("//Eve", (1, 1), 1),
@@ -217,7 +223,7 @@ fn within_a_subnet_shares_change_hands_without_a_trade() {
     else {
         panic!("{events:?}")
     };
-    // At a price of 1.25.
+    // At a price of 1.25, the 2 alpha are worth 2.5 TAO.
     assert_eq!((alpha_in, alpha_out, tao), (Alpha::whole(2), Alpha::whole(2), Tao::new(2_500_000_000)));
     assert_eq!(stake(&state, 1, "//val-b", "//Ferdie"), Alpha::whole(4_998));
     assert_eq!(stake(&state, 1, "//val-c", "//Ferdie"), Alpha::whole(2));
@@ -288,7 +294,7 @@ fn the_hotkey_of_a_stranger_becomes_a_delegate_by_a_move_across_subnets() {
 fn an_amount_below_the_minimum_stake_stays_in_the_balance() {
     let base = dev_state();
     let mut state = Overlay::new(&base);
-    // The price limit allows only a part, which is worth less than the minimum stake.
+    // Only a part of the amount can be sold within the price limit. That part is worth less than the minimum stake.
     let max = |state: &Overlay<'_>, limit| {
         subnets::state_of(state, 1).expect("subnet 1").pool.max_sell(limit, 33).expect("sells")
     };
@@ -338,7 +344,7 @@ fn errors_of_moving_locked_stake() {
         vec![
             ("across subnets", locked, "//Ferdie", swap((1, 0), too_much), CallError::StakeUnavailable),
             (
-                "forbidden, before locks",
+                "transfers_enabled is checked before the lock",
                 |state| {
                     locked(state);
                     with_params(state, |params| params.transfers_enabled = false);
@@ -470,13 +476,13 @@ fn errors_of_staking_to_burn() {
         1,
         vec![
             (
-                "root, after staking worked",
+                "on root, staking succeeds but burning fails",
                 |_| {},
                 "//Eve",
                 stake_and_burn(ROOT, UNIT, None),
                 CallError::CannotBurnOrRecycleOnRootSubnet,
             ),
-            ("nothing", |_| {}, "//Eve", stake_and_burn(1, 0, None), CallError::AmountTooLow),
+            ("a zero amount", |_| {}, "//Eve", stake_and_burn(1, 0, None), CallError::AmountTooLow),
             (
                 "too much",
                 |_| {},
@@ -508,7 +514,7 @@ fn recycled_alpha_can_be_emitted_again_and_burned_alpha_cannot() {
     let [Event::AlphaRecycled { amount, .. }] = events[..] else { panic!("{events:?}") };
     assert_eq!((amount, stake(&state)), (Alpha::whole(4_990), Alpha::ZERO));
     assert_eq!(alpha_out(&state), before.saturating_sub(amount));
-    // An empty stake is not an error.
+    // Recycling succeeds even if the stake is empty.
     assert!(call(&mut state, 1, "//Ferdie", &recycle("//val-b", 1, u64::MAX)).is_ok());
     assert_eq!(violations(&state), []);
 }

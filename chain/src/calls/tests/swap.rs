@@ -49,7 +49,7 @@ fn errors_of_hotkeys() {
                 CallError::NonAssociatedColdKey,
             ),
             (
-                "itself",
+                "the new hotkey equals the old hotkey",
                 |_| {},
                 "//Alice",
                 hotkey("//val-a", "//val-a", None),
@@ -63,7 +63,7 @@ fn errors_of_hotkeys() {
                 CallError::SubnetNotExists,
             ),
             (
-                "registered",
+                "the new hotkey is already registered",
                 |state| {
                     stakes::own(state, &account("//new"), &account("//Alice"));
                     registration::append(state, 1, &account("//new"), 3);
@@ -83,7 +83,7 @@ fn errors_of_hotkeys() {
                 CallError::HotKeySetTxRateLimitExceeded,
             ),
             (
-                "with root stake",
+                "the new hotkey has root stake",
                 |state| stakes::increase(state, ROOT, &account("//new"), &account("//Alice"), Alpha::new(1)),
                 "//Alice",
                 hotkey("//val-a", "//new", None),
@@ -97,7 +97,7 @@ fn errors_of_hotkeys() {
                 CallError::NotEnoughBalanceToPaySwapHotKey,
             ),
             (
-                "a second time on a subnet",
+                "a second swap on the same subnet comes too soon",
                 |state| swaps::set_subnet_clock(state, 1, &account("//Alice"), 1),
                 "//Alice",
                 hotkey("//val-a", "//new", Some(1)),
@@ -196,8 +196,8 @@ fn errors_of_coldkeys() {
                 announce("//fresh"),
                 CallError::NotEnoughBalanceToPaySwapColdKey,
             ),
-            ("announced again", announced, "//Alice", announce("//other"), again),
-            ("taken back", announced, "//Alice", Call::ClearColdkeySwapAnnouncement, again),
+            ("replaced too early", announced, "//Alice", announce("//other"), again),
+            ("withdrawn too early", announced, "//Alice", Call::ClearColdkeySwapAnnouncement, again),
             (
                 "nothing announced",
                 |_| {},
@@ -213,14 +213,14 @@ fn errors_of_coldkeys() {
                 CallError::ColdkeySwapAnnouncementNotFound,
             ),
             (
-                "nothing to take back",
+                "nothing to withdraw",
                 |_| {},
                 "//Eve",
                 Call::ClearColdkeySwapAnnouncement,
                 CallError::ColdkeySwapAnnouncementNotFound,
             ),
             (
-                "another",
+                "another coldkey was announced",
                 announced,
                 "//Alice",
                 swap_to("//other"),
@@ -230,28 +230,28 @@ fn errors_of_coldkeys() {
             ("not governance", |_| {}, "//Eve", root_swap, CallError::BadOrigin),
             ("not governance", |_| {}, "//Eve", reset, CallError::BadOrigin),
             (
-                "a coldkey that stakes",
+                "the new coldkey already has stake",
                 |_| {},
                 "//Alice",
                 Call::SwapColdkey { old_coldkey: account("//Eve"), new_coldkey: account("//Alice") },
                 CallError::ColdKeyAlreadyAssociated,
             ),
             (
-                "a hotkey",
+                "the new coldkey is a hotkey",
                 |_| {},
                 "//Alice",
                 Call::SwapColdkey { old_coldkey: account("//Eve"), new_coldkey: account("//m1") },
                 CallError::NewColdKeyIsHotkey,
             ),
             (
-                "anything else",
+                "an announcement blocks other calls",
                 announced,
                 "//Alice",
                 hotkey("//m1", "//m1", None),
                 CallError::ColdkeySwapAnnounced,
             ),
             (
-                "anything, when disputed",
+                "a dispute blocks even the announced swap",
                 |state| {
                     announced(state);
                     call(state, 1, "//Alice", &Call::DisputeColdkeySwap).expect("works");
@@ -369,18 +369,18 @@ fn others_cannot_prevent_an_agreed_coldkey_swap() {
         amount: gift,
         min_received: Alpha::ZERO,
     };
-    call(&mut state, 2, "//Ferdie", &Call::TryAssociateHotkey { hotkey: fresh }).expect("anybody may");
-    call(&mut state, 2, "//Ferdie", &give).expect("anybody may");
+    call(&mut state, 2, "//Ferdie", &Call::TryAssociateHotkey { hotkey: fresh }).expect("the call succeeds");
+    call(&mut state, 2, "//Ferdie", &give).expect("the call succeeds");
     let stopped = call(&mut state, 36_001, "//Two", &swap_to("//fresh"));
     assert_eq!(stopped, Err(CallError::ColdKeyAlreadyAssociated));
     call(&mut state, 36_002, "//fresh", &Call::SetRejectLockedAlpha { enabled: false }).expect("works");
     // //Ferdie cannot stop the swap, even with a gift of stake that is locked for another hotkey.
     let all = stake(&state, &account("//Ferdie"));
     call(&mut state, 36_002, "//Ferdie", &lock(account("//val-c"), all)).expect("works");
-    call(&mut state, 36_002, "//Ferdie", &give).expect("anybody may");
-    call(&mut state, 36_003, "//Two", &swap_to("//fresh")).expect("nobody can stop it");
+    call(&mut state, 36_002, "//Ferdie", &give).expect("the call succeeds");
+    call(&mut state, 36_003, "//Two", &swap_to("//fresh")).expect("the swap succeeds");
     let missing = own.units() + 2 * gift.units() - stake(&state, &fresh).units();
-    assert!(missing < 4 && stake(&state, &two).is_zero(), "{missing} are missing");
+    assert!(missing < 4 && stake(&state, &two).is_zero(), "{missing} units of alpha are missing");
     assert_eq!(locks::lock(&state, 1, &fresh).map(|(hotkey, _)| hotkey), Some(val));
     assert_eq!(violations(&state), []);
 }
@@ -395,8 +395,8 @@ fn stakers_of_the_new_hotkey_get_nothing_of_old_dividends() {
     let before = owed(&state, &old, "//Alice");
     stakes::own(&mut state, &new, &account("//Alice"));
     let stake = Call::AddStake { hotkey: new, netuid: ROOT, amount: Tao::whole(1_000) };
-    call(&mut state, 49, "//Eve", &stake).expect("anybody may");
-    call(&mut state, 50, "//Alice", &hotkey("//val-a", "//new", None)).expect("nobody can stop it");
+    call(&mut state, 49, "//Eve", &stake).expect("the call succeeds");
+    call(&mut state, 50, "//Alice", &hotkey("//val-a", "//new", None)).expect("the swap succeeds");
     assert!(before > Alpha::ZERO);
     assert_eq!((owed(&state, &new, "//Alice"), owed(&state, &new, "//Eve")), (before, Alpha::ZERO));
 }
@@ -461,7 +461,7 @@ fn a_slot_on_root_that_others_asked_for_does_not_stop_a_swap() {
         let (old, new) = (account("//val-b"), account("//new"));
         stakes::own(&mut state, &new, &account("//Ferdie"));
         let root = |hotkey| Call::RootRegister { hotkey };
-        call(&mut state, 101, "//Eve", &root(new)).expect("anybody may");
+        call(&mut state, 101, "//Eve", &root(new)).expect("the call succeeds");
         if both {
             subnets::update(&mut state, ROOT, |root| root.registrations = Default::default());
             call(&mut state, 102, "//Ferdie", &root(old)).expect("works");

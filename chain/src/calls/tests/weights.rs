@@ -18,14 +18,14 @@ fn errors() {
             ("unequal lists", |_| {}, "//nobody", set(9, &[1], &[]), CallError::WeightVecNotEqualSize),
             ("no such subnet", |_| {}, "//nobody", set(9, &[1], &[1]), CallError::MechanismDoesNotExist),
             (
-                "commit-reveal",
+                "commit-reveal is enabled",
                 |state| with_params(state, |params| params.commit_reveal_enabled = true),
                 "//nobody",
                 set(1, &[0; 9], &[0; 9]),
                 CallError::CommitRevealEnabled,
             ),
             (
-                "too many",
+                "more weights than UIDs",
                 |_| {},
                 "//nobody",
                 set(1, &[0; 9], &[0; 9]),
@@ -57,7 +57,7 @@ fn errors() {
                 CallError::SettingWeightsTooFast,
             ),
             ("no permit", |_| {}, "//m1", set(1, &[4, 4], &[1, 1]), CallError::NeuronNoValidatorPermit),
-            ("twice the same", |_| {}, "//val-b", set(1, &[9, 9], &[1, 1]), CallError::DuplicateUids),
+            ("a repeated UID", |_| {}, "//val-b", set(1, &[9, 9], &[1, 1]), CallError::DuplicateUids),
             (
                 "no such neuron",
                 |_| {},
@@ -66,7 +66,7 @@ fn errors() {
                 CallError::UidVecContainInvalidOne,
             ),
             (
-                "too few",
+                "too few weights",
                 |state| with_params(state, |params| params.min_allowed_weights = 3),
                 "//val-b",
                 set(1, &[3, 4], &[1, 1]),
@@ -92,14 +92,14 @@ fn self_weights_and_owners_need_no_permit() {
     let mut state = Overlay::new(&base);
     with_params(&mut state, |params| params.min_allowed_weights = 3);
     // A miner without a permit can set a weight for itself alone. The rate limit still applies.
-    call(&mut state, 50, "//m1", &set(1, &[3], &[1])).expect("a lone self weight");
+    call(&mut state, 50, "//m1", &set(1, &[3], &[1])).expect("a self-weight needs no permit");
     with_params(&mut state, |params| params.weights_set_rate_limit = 10);
     assert_eq!(call(&mut state, 59, "//m1", &set(1, &[3], &[1])), Err(CallError::SettingWeightsTooFast));
-    call(&mut state, 60, "//m1", &set(1, &[3], &[1])).expect("waited");
+    call(&mut state, 60, "//m1", &set(1, &[3], &[1])).expect("the wait is over");
     // The owner hotkey can set weights without stake and without a permit.
     with_network(&mut state, |network| network.stake_threshold = 1 << 60);
     epochs::set_permit(&mut state, 1, 0, false);
-    call(&mut state, 60, "//val-a", &set(1, &[3, 4, 5], &[1, 1, 1])).expect("the owner");
+    call(&mut state, 60, "//val-a", &set(1, &[3, 4, 5], &[1, 1, 1])).expect("the owner hotkey is exempt");
 }
 
 /// The block in which these tests make their calls; the subnet's last epoch was in block 1,000.
@@ -142,9 +142,9 @@ fn batch(reveals: &[&Reveal]) -> Call {
     Call::BatchRevealWeights { netuid: 1, reveals: reveals.iter().map(|&reveal| reveal.clone()).collect() }
 }
 
-/// //val-b commits to a row in the subnet's present epoch.
+/// //val-b commits to a row of weights in the subnet's current epoch.
 fn committed(state: &mut Overlay<'_>, row: &Reveal) {
-    call(state, NOW, "//val-b", &commit(0, hash("//val-b", 1, row))).expect("commits");
+    call(state, NOW, "//val-b", &commit(0, hash("//val-b", 1, row))).expect("works");
 }
 
 #[test]
@@ -158,7 +158,7 @@ fn errors_of_commits() {
             ("root", |_| {}, "//nobody", on_root, CallError::CanNotSetRootNetworkWeights),
             ("no such subnet", |_| {}, "//nobody", missing, CallError::MechanismDoesNotExist),
             ("no such mechanism", |_| {}, "//nobody", commit(1, zero), CallError::MechanismDoesNotExist),
-            ("open weights", |_| {}, "//nobody", commit(0, zero), CallError::CommitRevealDisabled),
+            ("commit-reveal is off", |_| {}, "//nobody", commit(0, zero), CallError::CommitRevealDisabled),
             ("a stranger", hidden, "//nobody", commit(0, zero), CallError::HotKeyNotRegisteredInSubNet),
             (
                 "too soon",
@@ -172,7 +172,7 @@ fn errors_of_commits() {
                 CallError::CommittingWeightsTooFast,
             ),
             (
-                "an eleventh",
+                "ten commits are already open",
                 |state| {
                     hidden(state);
                     (0..10).for_each(|salt| committed(state, &row(&[3], &[1], salt)));
@@ -197,7 +197,13 @@ fn errors_of_timelocked_commits() {
         vec![
             ("too long", |_| {}, "//nobody", timelocked(1, &[0; 5_001], 3), CallError::CommitTooLong),
             ("no mechanism", |_| {}, "//nobody", timelocked(1, &[], 3), CallError::MechanismDoesNotExist),
-            ("open weights", |_| {}, "//nobody", timelocked(0, &[], 3), CallError::CommitRevealDisabled),
+            (
+                "commit-reveal is off",
+                |_| {},
+                "//nobody",
+                timelocked(0, &[], 3),
+                CallError::CommitRevealDisabled,
+            ),
             (
                 "another version",
                 hidden,
@@ -218,10 +224,10 @@ fn errors_of_timelocked_commits() {
                 CallError::CommittingWeightsTooFast,
             ),
             (
-                "an eleventh",
+                "ten commits are already open",
                 |state| {
                     hidden(state);
-                    let mut commit = |who| call(state, NOW, who, &timelocked(0, &[1], 4)).expect("commits");
+                    let mut commit = |who| call(state, NOW, who, &timelocked(0, &[1], 4)).expect("works");
                     (0..10).for_each(|_| drop(commit("//val-b")));
                     commit("//val-c");
                 },
@@ -238,12 +244,12 @@ fn timelocked_commits_wait_by_epoch_and_mask_like_others() {
     let base = dev_state();
     let mut state = Overlay::new(&base);
     hidden(&mut state);
-    let events = call(&mut state, NOW, "//val-b", &timelocked(0, &[1, 2], 4)).expect("commits");
+    let events = call(&mut state, NOW, "//val-b", &timelocked(0, &[1, 2], 4)).expect("works");
     let hash = Hash(taonet_subnets::yuma::submission::sealed_hash(&[1, 2]));
     let hotkey = account("//val-b");
     let expected = Event::TimelockedWeightsCommitted { hotkey, netuid: 1, mechanism: 0, hash, round: 2_000 };
     assert_eq!(events, [expected]);
-    call(&mut state, NOW + 1, "//val-b", &timelocked(0, &[3], 4)).expect("commits");
+    call(&mut state, NOW + 1, "//val-b", &timelocked(0, &[3], 4)).expect("works");
     let all = commits::timelocked(&state, 1, 5);
     assert_eq!(all.iter().map(|one| one.block).collect::<Vec<_>>(), [NOW, NOW + 1]);
     assert_eq!(commits::sealed(&state, 1, 5, &all[1]), [3]);
@@ -278,7 +284,7 @@ fn a_commit_in_a_block_whose_epoch_was_put_off_belongs_to_the_next_epoch() {
     let base = dev_state();
     let mut state = Overlay::new(&base);
     hidden(&mut state);
-    call(&mut state, 1_020, "//val-b", &commit(0, Hash::ZERO)).expect("commits");
+    call(&mut state, 1_020, "//val-b", &commit(0, Hash::ZERO)).expect("works");
     assert_eq!(commits::by_hash(&state, 1, &account("//val-b"))[0].epoch, 6);
 }
 
@@ -291,7 +297,7 @@ fn a_reveal_stores_the_row_keeps_the_last_update_and_ends_older_commits() {
     rows.iter().for_each(|row| committed(&mut state, row));
     at_epoch(&mut state, 6);
     with_params(&mut state, |params| params.weights_set_rate_limit = 1_000);
-    let events = call(&mut state, NOW + 3, "//val-b", &reveal(0, rows[1].clone())).expect("reveals");
+    let events = call(&mut state, NOW + 3, "//val-b", &reveal(0, rows[1].clone())).expect("works");
     let (hotkey, hash) = (account("//val-b"), hash("//val-b", 1, &rows[1]));
     let expected = [
         Event::WeightsSet { netuid: 1, mechanism: 0, uid: 1 },
@@ -303,7 +309,7 @@ fn a_reveal_stores_the_row_keeps_the_last_update_and_ends_older_commits() {
     assert_eq!(commits::by_hash(&state, 1, &hotkey).len(), 1);
     let older = call(&mut state, NOW + 3, "//val-b", &reveal(0, rows[0].clone()));
     assert_eq!(older, Err(CallError::InvalidRevealCommitHashNotMatch));
-    call(&mut state, NOW + 3, "//val-b", &reveal(0, rows[2].clone())).expect("the newer one is still there");
+    call(&mut state, NOW + 3, "//val-b", &reveal(0, rows[2].clone())).expect("the newer commit remains");
     let again = call(&mut state, NOW + 3, "//val-b", &reveal(0, rows[2].clone()));
     assert_eq!(again, Err(CallError::NoWeightsCommitFound));
 }
@@ -329,7 +335,7 @@ fn errors_of_reveals() {
     check_errors(
         NOW,
         vec![
-            ("open weights", |_| {}, "//val-b", reveal(0, legal()), CallError::CommitRevealDisabled),
+            ("commit-reveal is off", |_| {}, "//val-b", reveal(0, legal()), CallError::CommitRevealDisabled),
             ("no such subnet", |_| {}, "//val-b", missing, CallError::NoWeightsCommitFound),
             ("no such mechanism", hidden, "//val-b", reveal(16, legal()), CallError::NoWeightsCommitFound),
             ("never committed", hidden, "//val-b", reveal(0, legal()), CallError::NoWeightsCommitFound),
@@ -362,7 +368,7 @@ fn errors_of_reveals() {
                 CallError::InvalidRevealCommitHashNotMatch,
             ),
             (
-                "somebody else's",
+                "somebody else's commit",
                 |state| legal_then(state, 6),
                 "//val-c",
                 reveal(0, legal()),
@@ -378,14 +384,14 @@ fn a_reveal_with_invalid_weights_keeps_the_commit() {
         NOW,
         vec![
             (
-                "twice the same",
+                "a repeated UID",
                 |state| broken(state, &[3, 3], &[1, 1]),
                 "//val-b",
                 reveal(0, row(&[3, 3], &[1, 1], 7)),
                 CallError::DuplicateUids,
             ),
             (
-                "too many",
+                "more weights than UIDs",
                 |state| broken(state, &[3; 9], &[1; 9]),
                 "//val-b",
                 reveal(0, row(&[3; 9], &[1; 9], 7)),
@@ -420,7 +426,7 @@ fn zeros_and_unsorted_rows_are_stored_as_they_are() {
         hidden(&mut state);
         committed(&mut state, &row);
         at_epoch(&mut state, 6);
-        call(&mut state, NOW, "//val-b", &reveal(0, row.clone())).expect("reveals");
+        call(&mut state, NOW, "//val-b", &reveal(0, row.clone())).expect("works");
         let stored: Vec<u16> = epochs::weights(&state, 1, 1).iter().map(|(uid, _)| *uid).collect();
         assert_eq!(stored, row.uids);
     }
@@ -438,11 +444,11 @@ fn a_batch_reveals_all_its_commits_or_none() {
     };
     let mut state = Overlay::new(&base);
     prepare(&mut state, 6);
-    let events = call(&mut state, NOW, "//val-b", &batch(&[&rows[2], &rows[0]])).expect("reveals");
+    let events = call(&mut state, NOW, "//val-b", &batch(&[&rows[2], &rows[0]])).expect("works");
     let hashes = [&rows[2], &rows[0]].map(|row| hash("//val-b", 1, row)).to_vec();
     let expected = Event::WeightsBatchRevealed { hotkey: account("//val-b"), netuid: 1, hashes };
     assert_eq!(events.last(), Some(&expected));
-    assert_eq!(epochs::weights(&state, 1, 1), [(3, 65_535)], "the last of the batch stays");
+    assert_eq!(epochs::weights(&state, 1, 1), [(3, 65_535)], "the last reveal sets the weights");
     let kept = commits::by_hash(&state, 1, &account("//val-b"));
     assert_eq!(kept.iter().map(|commit| commit.hash).collect::<Vec<_>>(), [hash("//val-b", 1, &rows[1])]);
 
@@ -480,9 +486,9 @@ fn the_hash_of_one_mechanism_does_not_open_another() {
     let refused = call(&mut state, NOW, "//val-b", &reveal(1, row.clone()));
     assert_eq!(refused, Err(CallError::InvalidRevealCommitHashNotMatch));
     at_epoch(&mut state, 8);
-    call(&mut state, NOW, "//val-b", &commit(1, right)).expect("commits");
+    call(&mut state, NOW, "//val-b", &commit(1, right)).expect("works");
     at_epoch(&mut state, 9);
-    call(&mut state, NOW, "//val-b", &reveal(1, row)).expect("reveals");
+    call(&mut state, NOW, "//val-b", &reveal(1, row)).expect("works");
     assert_eq!(epochs::weights(&state, 4_097, 1), [(3, 32_768), (4, 65_535)]);
     assert!(epochs::weights(&state, 1, 1).is_empty());
 }
@@ -496,10 +502,10 @@ fn an_open_commit_masks_later_registrations() {
     let oldest = |state: &Overlay<'_>| epochs::epoch_input(state, 1).1[0][1].oldest_commit;
     assert_eq!(oldest(&state), Some(NOW));
     at_epoch(&mut state, 6);
-    call(&mut state, NOW + 7, "//val-b", &commit(0, Hash::ZERO)).expect("commits");
-    assert_eq!(oldest(&state), Some(NOW), "the first of two");
+    call(&mut state, NOW + 7, "//val-b", &commit(0, Hash::ZERO)).expect("works");
+    assert_eq!(oldest(&state), Some(NOW), "both commits are open");
     at_epoch(&mut state, 7);
-    assert_eq!(oldest(&state), Some(NOW + 7), "the first has expired");
+    assert_eq!(oldest(&state), Some(NOW + 7), "the first commit has expired");
     with_params(&mut state, |params| params.commit_reveal_enabled = false);
     assert_eq!(oldest(&state), None);
 }
@@ -513,7 +519,7 @@ fn commits_move_with_a_swapped_hotkey() {
     hidden(&mut state);
     committed(&mut state, &row(&[3], &[1], 7));
     let swap = Call::SwapHotkey { hotkey: account("//val-b"), new_hotkey: account("//new"), netuid: Some(1) };
-    call(&mut state, NOW, "//Ferdie", &swap).expect("swaps");
+    call(&mut state, NOW, "//Ferdie", &swap).expect("works");
     assert_eq!(commits::by_hash(&state, 1, &account("//new")).len(), 1);
     assert!(commits::by_hash(&state, 1, &account("//val-b")).is_empty());
     at_epoch(&mut state, 6);

@@ -42,8 +42,8 @@ fn make(chain: &mut MemoryChain, calls: &[(&str, Call)]) -> (Vec<Result<(), Call
     (outcome.receipts.iter().map(|receipt| receipt.result).collect(), outcome.events)
 }
 
-/// Builds a block from `draft` and executes it. Checks that both steps give the same result, including the next
-/// authorities, and that every invariant holds.
+/// Builds a block from `draft` and executes it. Checks that building and executing agree on the result and on the next
+/// authorities. Also checks all state invariants.
 fn take(chain: &mut MemoryChain, draft: Draft) -> (Block, Outcome) {
     let (block, outcome) = chain.build(draft);
     chain.apply(&block).expect("an honest block");
@@ -62,7 +62,7 @@ fn run_to(chain: &mut MemoryChain, height: u64) -> Vec<Event> {
     events
 }
 
-/// A block that carries evidence.
+/// Builds and executes a block that contains `evidence`.
 fn accuse(chain: &mut MemoryChain, evidence: Vec<Evidence>) -> (Block, Outcome) {
     let draft = Draft { evidence, ..chain.draft(Vec::new()) };
     take(chain, draft)
@@ -114,7 +114,7 @@ fn a_network_can_start_in_stake_mode() {
     let [Event::EraStarted { era: 2, first_block: 6, mode: STAKE, authorities: 4, hash }] =
         events.iter().filter(|event| matches!(event, Event::EraStarted { .. })).collect::<Vec<_>>()[..]
     else {
-        panic!("one era: {events:?}")
+        panic!("expected exactly one new era: {events:?}")
     };
     assert_eq!(*hash, chain.head.authorities.hash());
 }
@@ -125,13 +125,13 @@ fn a_genesis_in_stake_mode_needs_candidates_with_stake() {
     poor.root.stakes.pop();
     assert!(
         matches!(poor.build(), Err(Error::Genesis { field, .. }) if field == "authorities"),
-        "three candidates"
+        "three candidates must be too few"
     );
     let mut nobody = genesis(STAKE, &[]);
     nobody.root.stakes.clear();
     assert!(
         matches!(nobody.build(), Err(Error::Genesis { field, .. }) if field == "authorities"),
-        "no candidate"
+        "a genesis without candidates must be invalid"
     );
 }
 
@@ -164,7 +164,7 @@ fn stake_of_one_block_gives_no_power() {
     for call in [Call::TryAssociateHotkey { hotkey }, borrow.clone(), join("//new"), give_back.clone()] {
         assert_eq!(make(&mut chain, &[("//Alice", call)]).0, [Ok(())]);
     }
-    assert_eq!((chain.head.height, chain.head.authorities.power(&hotkey)), (8, 0), "it joined too late");
+    assert_eq!((chain.head.height, chain.head.authorities.power(&hotkey)), (8, 0), "the join was too late");
     run_to(&mut chain, 14);
     for call in [borrow, give_back] {
         assert_eq!(make(&mut chain, &[("//Alice", call)]).0, [Ok(())]);
@@ -214,7 +214,7 @@ fn a_hotkey_with_stake_is_not_elected_unless_it_joined() {
     assert_eq!(ids(&chain.head.authorities)[0], account("//val-a"));
     let leave = Call::LeaveAuthorities { hotkey: account("//val-a") };
     assert_eq!(make(&mut chain, &[("//Alice", leave)]).0, [Ok(())]);
-    assert!(chain.head.authorities.power(&account("//val-a")) > 0, "it stays until the era ends");
+    assert!(chain.head.authorities.power(&account("//val-a")) > 0, "it leaves only at the era's end");
     run_to(&mut chain, 9);
     assert_eq!(chain.head.authorities.power(&account("//val-a")), 0);
 }
@@ -242,7 +242,7 @@ fn a_network_goes_back_to_the_list_as_well() {
     let list = ["//Eve", "//Ferdie"].map(|uri| Authority { id: account(uri), power: 1 }).to_vec();
     let given = make(&mut chain, &[("//Alice", Call::SetAuthorities { authorities: list })]);
     assert_eq!(given.0, [Ok(())]);
-    assert_eq!(chain.head.authorities.len(), 4, "in stake mode the list waits");
+    assert_eq!(chain.head.authorities.len(), 4, "the appointed list has no effect in stake mode");
     make(&mut chain, &[("//Alice", Call::SetConsensusMode { mode: AUTHORITY })]);
     run_to(&mut chain, 4);
     assert_eq!(ids(&chain.head.authorities), accounts_of(&["//Eve", "//Ferdie"]));
@@ -396,7 +396,7 @@ fn draft(chain: &MemoryChain, action: &Action) -> Draft {
     draft
 }
 
-/// The authorities that the last block of an era should choose, computed from the state before that block.
+/// Predicts the authorities of the next era. `chain` must be at the block before the era's last block.
 fn expected(chain: &MemoryChain, evidence: Option<AccountId>) -> Option<Vec<Authority>> {
     let network = params::network(&chain.state);
     let is_free = |id: &AccountId| jail_term(&chain.state, id).is_none() && evidence != Some(*id);
@@ -487,14 +487,14 @@ fn a_double_signer_is_jailed_freed_and_elected_again() {
             burned: Tao::ZERO,
         });
         assert_eq!(outcome.events.first(), Some(&jailed));
-        assert_eq!(chain.head.authorities.power(&account("//Dave")), 0, "at once");
+        assert_eq!(chain.head.authorities.power(&account("//Dave")), 0, "Dave leaves the set immediately");
         run_to(&mut chain, 7);
-        assert_eq!(chain.head.authorities.len(), 3, "nor is it chosen at the end of the era");
+        assert_eq!(chain.head.authorities.len(), 3, "Dave is not chosen for the next era while jailed");
         assert_eq!(make(&mut chain, &[("//Dave", unjail("//Dave"))]).0, [Err(CallError::JailNotOver)]);
         let (results, events) = make(&mut chain, &[("//Dave", unjail("//Dave"))]);
         assert_eq!(results, [Ok(())]);
         assert!(events.contains(&Event::AuthorityUnjailed { authority: account("//Dave") }));
-        assert_eq!(chain.head.authorities.len(), 3, "free, but the era is not over");
+        assert_eq!(chain.head.authorities.len(), 3, "Dave is free, but must wait for the next era");
         run_to(&mut chain, 10);
         assert_eq!(ids(&chain.head.authorities), accounts_of(&order));
     }
@@ -520,7 +520,7 @@ fn one_jailing_settles_everything_up_to_its_block() {
     make(&mut chain, &[("//Dave", unjail("//Dave"))]);
     run_to(&mut chain, 7);
     assert_eq!(chain.head.authorities.len(), 4);
-    // The double vote at height 2 came before the jailing, so it is already settled. Dave was not an authority at
+    // The double vote at height 2 came before the jailing, so it cannot be punished again. Dave was not an authority at
     // height 5, but was one at height 6.
     for (height, counts) in [(2, false), (5, false), (6, true)] {
         let evidence = double_vote(&chain, "//Dave", height);
@@ -569,7 +569,7 @@ fn the_only_authority_is_spared() {
     assert_eq!(outcome.events.first(), Some(&spared));
     assert_eq!((chain.head.authorities.len(), jail_term(&chain.state, &account("//Eve"))), (1, None));
     let (block, _) = chain.build(Draft { evidence: vec![evidence], ..chain.draft(Vec::new()) });
-    assert!(block.evidence.is_empty(), "the offense is settled");
+    assert!(block.evidence.is_empty(), "the offense cannot be punished twice");
 }
 
 #[test]
@@ -614,7 +614,7 @@ fn a_double_signer_pays_the_fine_of_the_genesis() {
         let evidence = double_vote(&chain, "//Dave", 1);
         let (_, outcome) = accuse(&mut chain, vec![evidence]);
         let Some(Event::AuthorityJailed(AuthorityJailed { burned, .. })) = outcome.events.first() else {
-            panic!("jailed")
+            panic!("expected an AuthorityJailed event")
         };
         let of_stake = burned.saturating_sub(Tao::whole(7));
         assert!((expected..=expected + 1).contains(&(of_stake.units() / 1_000_000_000)), "{mode} {burned}");
@@ -670,7 +670,7 @@ fn slashable_stake_cannot_be_moved() {
     assert_eq!((chain.head.height, chain.head.authorities.power(&hotkey)), (8, 0));
     let mut poor = chain.clone();
     let all = accounts::balance(&poor.state, &hotkey);
-    crate::testing::change(&mut poor, |state| accounts::withdraw(state, &hotkey, all).expect("it has that"));
+    crate::testing::change(&mut poor, |state| accounts::withdraw(state, &hotkey, all).expect("has funds"));
     let transaction = crate::testing::signed(&poor, "//Dave", unstake.clone());
     assert!(poor.produce(vec![transaction]).0.transactions.is_empty(), "the stake cannot pay fees");
     let mut forged = chain.clone();
@@ -681,13 +681,13 @@ fn slashable_stake_cannot_be_moved() {
     assert_eq!(make(&mut chain, &[("//Dave", unstake)]).0, [Ok(())]);
 }
 
-/// Makes blocks up to `height`. Whenever it is the turn of `absent`, the proposer of the next round builds the block.
+/// Makes blocks up to `height`. Each time that `absent` should propose, the next round's proposer builds the block.
 fn run_without(chain: &mut MemoryChain, absent: &str, height: u64) -> Vec<Event> {
     let mut events = Vec::new();
     while chain.head.height < height {
         let (set, next) = (chain.head.authorities.clone(), chain.head.height + 1);
         let mut turns = (0..).filter_map(|round| set.proposer(&chain.network.genesis, next, round));
-        let proposer = turns.find(|id| *id != account(absent)).expect("another one");
+        let proposer = turns.find(|id| *id != account(absent)).expect("another authority exists");
         let draft = Draft { proposer, ..chain.draft(Vec::new()) };
         events.extend(take(chain, draft).1.events);
     }
@@ -746,7 +746,7 @@ fn everybody_checks_evidence() {
     run_to(&mut chain, 3);
     let good = double_vote(&chain, "//Dave", 2);
     let (mut block, _) = chain.build(Draft { evidence: vec![good], ..chain.draft(Vec::new()) });
-    let Evidence::Votes(_, vote) = &mut block.evidence[0] else { panic!("two votes") };
+    let Evidence::Votes(_, vote) = &mut block.evidence[0] else { panic!("expected two votes") };
     vote.round = 1;
     block.header.evidence_root = crate::block::evidence_root(&block.evidence);
     assert_eq!(chain.apply(&block).err(), Some(Error::Evidence(0)));

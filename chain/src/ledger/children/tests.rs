@@ -233,7 +233,7 @@ fn a_full_list_of_parents_replaces_the_least_stake() {
     stakes::increase(&mut state, NETUID, &rich, &rich, Alpha::new(1));
     assert!(set(&mut state, NETUID, &rich, vec![(1, child)]).is_some());
     assert_eq!(parents(&state, NETUID, &child).len(), MAX_PARENTS);
-    assert_eq!(children(&state, NETUID, &crowd[0]), [(1, other)], "it lends to the others as before");
+    assert_eq!(children(&state, NETUID, &crowd[0]), [(1, other)], "the other link must stay");
 }
 
 #[test]
@@ -246,7 +246,7 @@ fn a_full_list_of_requests_replaces_the_least_stake() {
     let (empty, rich) = (account("//empty"), account("//rich"));
     assert_eq!(request(&mut state, NETUID, &empty, wish(), 1), Err(CallError::NotEnoughStakeToSetChildkeys));
     let withdrawn = request(&mut state, NETUID, &empty, Vec::new(), 1);
-    assert!(matches!(withdrawn, Ok(Some(Event::SetChildren { .. }))), "lending nothing always works");
+    assert!(matches!(withdrawn, Ok(Some(Event::SetChildren { .. }))), "an empty list needs no room");
     stakes::increase(&mut state, NETUID, &rich, &rich, Alpha::new(1));
     assert!(request(&mut state, NETUID, &rich, wish(), 1).is_ok());
     assert_eq!(pending(&state, NETUID, &crowd[0]), None);

@@ -4,17 +4,19 @@
 //! 1. A claim visits all hotkeys that a coldkey has staked to. For each hotkey, it visits the subnets in ascending
 //!    order.
 //! 2. An amount below the subnet's `root_claim_threshold`, or below one base unit, is left for a later claim.
-//! 3. A staker is owed `root_stake * rate - watermark` on each subnet. Selling dividends costs no fee, and the TAO is
-//!    added to the root stake. The staker's watermarks on all subnets are then raised, so that the new stake gets no
-//!    earlier dividends.
-//! 4. If one sale or payment fails, the whole claim is reverted. This lets one subnet's owner block the claims from all
-//!    subnets, by setting a threshold so low that the sale fails. If `payout_rule` is `fair`, only the failing sale is
-//!    postponed, and the rest of the claim succeeds.
-//! 5. Each block claims automatically for a few coldkeys. Such a claim can read only a limited number of state entries.
-//!    When it reaches the limit, it skips the remaining hotkeys. The coldkey can claim the rest with a call.
+//! 3. A staker is owed `root_stake * rate - watermark` on each subnet. The *rate* is the total dividends per unit of
+//!    root stake, and the *watermark* is the part that this staker cannot claim. Selling dividends costs no fee, and
+//!    the TAO is added to the root stake. The staker's watermarks on all subnets are then raised, so that the new stake
+//!    gets no earlier dividends.
+//! 4. If one sale or payment fails, the whole claim is reverted. A subnet's owner can abuse this to block the claims
+//!    from all subnets. With a very low threshold, the claim tries to sell a tiny amount, and that sale fails. If
+//!    `payout_rule` is `fair`, only the failing sale is postponed, and the rest of the claim succeeds.
+//! 5. In each block, the chain automatically claims the dividends of a few coldkeys. An automatic claim can read only a
+//!    limited number of state entries, and skips the remaining hotkeys when it reaches this limit. The coldkey can
+//!    claim the rest with a call.
 //!
-//! Each sale changes the staker's watermark on every subnet on which the hotkey earns dividends. One claim can contain
-//! a thousand sales. So the watermarks are read once, kept in memory, and written once.
+//! One claim can contain a thousand sales, and each sale changes the staker's watermarks on all subnets. To save state
+//! accesses, the watermarks are read once, updated in memory, and written once.
 
 use super::{ROOT_CLAIMED, RootClaimType, claim_type, claimed, rates};
 use crate::{
@@ -51,7 +53,7 @@ pub struct Claimed {
 }
 
 impl Claimed {
-    /// The event of a claim with these payments.
+    /// Builds the `RootClaimed` event that sums up the payments in `paid`.
     pub(crate) fn event(coldkey: AccountId, paid: &[Claimed]) -> Event {
         let tao = paid.iter().filter_map(|one| one.sold_for).fold(Tao::ZERO, Tao::saturating_add);
         let kept = paid.iter().filter(|one| one.sold_for.is_none());
@@ -148,7 +150,7 @@ impl Claim {
         Ok(())
     }
 
-    /// The subnet of a line and the alpha that can be claimed there, if any.
+    /// Returns the netuid and the claimable alpha of `self.lines[index]`, or `None` if there is nothing to claim.
     fn due(&self, state: &dyn StateRead, index: usize, only: Option<&BTreeSet<u16>>) -> Option<(u16, Alpha)> {
         let line = self.lines.get(index)?;
         let owed = claims::owed(line.rate, self.root_stake, line.claimed);

@@ -1,14 +1,15 @@
 //! The sums of all locks for a hotkey (staking.md section 10).
 //!
 //! Rules:
-//! 1. Decaying and perpetual locks are summed separately, because they change differently. The locks for the subnet's
-//!    owner hotkey have separate sums too. Those sums belong to the role of owner hotkey, not to a particular key.
+//! 1. Decaying and perpetual locks are summed separately, because they change differently over time. The locks for the
+//!    subnet's owner hotkey have separate sums too. These sums are stored under the *owner role* instead of under a
+//!    particular hotkey.
 //! 2. A sum changes with time in the same way as a single lock that has the same mass (locked alpha) and conviction.
-//! 3. To *roll* a lock or a sum is to update it to the current block. When rolling lowers a lock, the decrease is
-//!    subtracted from the lock's sum. The sum is then marked as up to date, although it was not rolled. As a result,
-//!    the sum skips the time since its last change: it gains no conviction for that time, and its other locks do not
-//!    decay (matches subtensor). The sum is rolled properly if `exact_lock_sums` is on, and always on root, where sums
-//!    count as votes.
+//! 3. *Rolling* a lock or a sum updates it to the current block. By default, this module reproduces a flaw of
+//!    subtensor. When a rolled lock has decayed, its decrease is subtracted from the sum, but the sum itself is not
+//!    rolled. The sum's `last_update` is still set to the current block. So the sum misses the conviction of the
+//!    elapsed blocks, and the decay of the other locks. The parameter `exact_lock_sums` fixes this flaw. Sums on root
+//!    are always exact, because they count as votes.
 
 use super::{
     Class, HOTKEY_LOCKS, LOCK_ORDER, OWNER_LOCKS, class, difference, empty, is_empty, owner_hotkey, sum,
@@ -22,8 +23,8 @@ use std::collections::BTreeMap;
 use taonet_subnets::{amount::Tao, fixed::U64F64, locks::Lock};
 
 /// [`convictions`] reads at most this many sums per subnet, starting with the largest. The limit is needed because
-/// epochs read the sums and no fee pays for that work. A full subnet with two sums per neuron uses at most half of the
-/// limit.
+/// epochs read the sums and no fee pays for that work. A full subnet of 256 neurons, with two sums each, needs only
+/// half of the limit.
 const MAX_COUNTED_SUMS: usize = 1_024;
 
 /// The two modes of a lock: decaying (`false`) and perpetual (`true`).
@@ -41,8 +42,8 @@ impl Class {
     }
 }
 
-/// The sum of the perpetual or the decaying locks for `hotkey`, as of its last change. If `hotkey` is `None`, returns
-/// the sum for the subnet's owner hotkey.
+/// The stored sum of the locks for `hotkey`, without rolling. `perpetual` selects perpetual or decaying locks. If
+/// `hotkey` is `None`, returns the sum for the subnet's owner hotkey.
 pub fn lock_sum(
     state: &dyn StateRead,
     netuid: u16,
@@ -56,7 +57,7 @@ pub fn lock_sum(
     }
 }
 
-/// A sum as of its last change.
+/// The stored value of a sum, without rolling.
 pub(super) fn read(state: &dyn StateRead, class: &Class) -> Option<Lock> {
     let hotkey = (!class.terms.owner).then_some(&class.hotkey);
     lock_sum(state, class.netuid, hotkey, class.terms.perpetual)
@@ -90,7 +91,7 @@ fn rolled(state: &dyn StateRead, class: &Class, now: u64) -> Lock {
 /// Updates a sum after one of its locks was rolled from `before` to `after` (rule 3).
 pub(super) fn follow(state: &mut Overlay<'_>, class: &Class, before: &Lock, after: &Lock) {
     let now = after.last_update;
-    // The difference saturates at zero, so a gain counts as no loss.
+    // `difference` saturates, so `lost` is zero for a value that has grown.
     let lost = difference(*before, after);
     let total = match is_empty(&lost) || class.netuid == ROOT || params::network(state).exact_lock_sums {
         true => rolled(state, class, now),

@@ -16,7 +16,7 @@ fn alpha(units: u64) -> Alpha {
 }
 
 /// A state without locks in which `//Eve` and `//Ferdie` have each staked a million units of alpha with `//val-b`.
-/// `//Bob` owns that hotkey.
+/// `//Ferdie` owns that hotkey.
 fn with_stake(base: &MemoryState) -> Overlay<'_> {
     let mut state = Overlay::new(base);
     for coldkey in ["//Eve", "//Ferdie"] {
@@ -31,7 +31,7 @@ fn add_lock(state: &mut Overlay<'_>, coldkey: &str, hotkey: &str, amount: u64, n
 
 fn held(state: &Overlay<'_>, coldkey: &str) -> Option<(u64, u64)> {
     let (hotkey, lock) = lock(state, NETUID, &account(coldkey))?;
-    assert!(LOCKERS.contains(state, &(NETUID, hotkey, account(coldkey))), "the index is out of step");
+    assert!(LOCKERS.contains(state, &(NETUID, hotkey, account(coldkey))), "the lock is not indexed");
     Some((lock.mass.units(), lock.conviction.to_u64()))
 }
 
@@ -113,7 +113,7 @@ fn the_same_alpha_gives_conviction_repeatedly_unless_sums_are_exact() {
                 roll(&mut state, NETUID, &account("//Ferdie"), now);
             }
             let free = available(&state, NETUID, &account(holder), now);
-            transfer(&mut state, NETUID, &account(holder), &account(next), free, now).expect("it is free");
+            transfer(&mut state, NETUID, &account(holder), &account(next), free, now).expect("not locked");
             stakes::decrease(&mut state, NETUID, &val, &account(holder), free);
             stakes::increase(&mut state, NETUID, &val, &account(next), free);
         }

@@ -131,7 +131,8 @@ fn a_dissolution_pays_holders_and_deletes_entries() {
     increase(&mut state, 1, &full, &coldkey, Alpha::new(1_000));
     increase(&mut state, 1, &empty, &coldkey, Alpha::new(1_000));
     let share = share(&state, 1, &full, &coldkey);
-    // The pool is worth one unit, so the staker's shares round to a value of 0. The claim is then the number of shares.
+    // The pool is worth one unit, and the staker owns 1,000 of its 9,999 shares. The stake's value rounds down to 0, so
+    // `final_claims` returns the number of shares instead.
     put(&mut state, (1, full, coldkey), &pool_of(Alpha::new(1), SafeFloat::from_u64(9_999)), share);
     let worthless = pool_of(Alpha::ZERO, share_pool(&state, 1, &empty).denominator);
     put(&mut state, (1, empty, coldkey), &worthless, share);
@@ -167,7 +168,7 @@ fn a_pool_that_differs_from_its_stakers_by_more_than_rounding_is_a_violation() {
         increase(&mut state, 1, &HOT, &staker, Alpha::new(1_000_000));
     }
     let pool = share_pool(&state, 1, &HOT);
-    // The tolerance is 4 units: one per staker, plus the value of one share rounded down (1), plus one.
+    // The tolerance is 4 base units: 2 for the two stakers, 1 for the value of a single share, and 1 for rounding.
     for (shares, holds) in [(1_000_004, true), (1_000_005, false), (999_996, true), (999_995, false)] {
         put(&mut state, (1, HOT, A), &pool, SafeFloat::from_u64(shares));
         let is_of_shares = |found: &Error| matches!(found, Error::Shares { .. } | Error::Short { .. });

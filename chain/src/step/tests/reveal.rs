@@ -90,18 +90,18 @@ fn a_commit_is_revealed_and_counted_in_the_next_epoch() {
     assert!(outcome.receipts.iter().all(|receipt| receipt.result.is_ok()));
     assert_eq!(epochs::last_update(&chain.state, DEV_NETUID)[..3], [5, 5, 5]);
     go_to(&mut chain, 19);
-    assert!(row(&chain).is_empty(), "nobody has seen it yet");
+    assert!(row(&chain).is_empty(), "the weights are still hidden");
 
     let events = go_to(&mut chain, 20);
     assert_eq!(revealed(&events), DEV_VALIDATORS.map(|(hotkey, ..)| account(hotkey)));
     assert!(events.iter().any(|event| matches!(event, Event::EpochRan { netuid: DEV_NETUID, index: 1, .. })));
     assert_eq!(row(&chain), [(4, 21_845), (3, 65_535)]);
-    assert_eq!(epochs::last_update(&chain.state, DEV_NETUID)[1], 5, "the last update is that of the commit");
+    assert_eq!(epochs::last_update(&chain.state, DEV_NETUID)[1], 5, "the commit was made in block 5");
     let metagraph = query::metagraph(&chain.state, DEV_NETUID).expect("the dev subnet");
     let incentive: Vec<u16> = metagraph.iter().map(|neuron| neuron.incentive).collect();
     assert!(incentive[3] > 2 * incentive[4] && incentive[4] > 0, "{incentive:?}");
     assert!(metagraph[1].dividends > 0);
-    assert!(commits::waiting(&chain.state).is_empty(), "nothing is left behind");
+    assert!(commits::waiting(&chain.state).is_empty(), "no commit is still waiting");
 }
 
 #[test]
@@ -137,12 +137,12 @@ fn a_commit_waits_for_a_future_round_only_within_its_epoch() {
         let call = commit(&chain, Some(account("//val-b")), (&[3], &[1]), round);
         send(&mut chain, call);
         go_to(&mut chain, round - 1);
-        assert!(row(&chain).is_empty(), "round {round} is not known yet");
+        assert!(row(&chain).is_empty(), "the beacon has not reached round {round} yet");
         let events = go_to(&mut chain, round);
         assert_eq!(!revealed(&events).is_empty(), opens, "round {round}");
         go_to(&mut chain, 60);
         assert_eq!(!row(&chain).is_empty(), opens, "round {round}");
-        assert!(commits::waiting(&chain.state).is_empty(), "round {round} leaves nothing behind");
+        assert!(commits::waiting(&chain.state).is_empty(), "round {round}: the commit must be removed");
     }
 }
 
@@ -166,7 +166,7 @@ fn later_commits_win_and_invalid_ones_are_dropped() {
     }
     let events = go_to(&mut chain, 20);
     let me = account("//val-b");
-    assert_eq!(revealed(&events), [me, me], "the row with its hotkey, and the older form without");
+    assert_eq!(revealed(&events), [me, me], "only the first two commits are valid");
     assert_eq!(row(&chain), [(4, 65_535)]);
     assert!(commits::waiting(&chain.state).is_empty());
 }
@@ -224,7 +224,7 @@ fn each_mechanism_reveals_its_own_commits() {
     let Call::CommitTimelockedWeights { commit: sealed, .. } =
         commit(&chain, Some(account("//val-b")), (&[3], &[1]), 20)
     else {
-        unreachable!("it is one")
+        unreachable!("`commit` returns this variant")
     };
     send(&mut chain, commit_bytes(1, sealed, 20));
     go_to(&mut chain, 20);
@@ -242,7 +242,7 @@ fn other_nodes_get_the_same_result_and_reject_a_false_secret() {
     let mut wrong = block.clone();
     wrong.header.beacon[0] ^= 1;
     assert_eq!(chain.apply(&wrong).err(), Some(Error::BlockBeacon));
-    let outcome = chain.apply(&block).expect("the same again");
+    let outcome = chain.apply(&block).expect("the unchanged block is valid");
     assert_eq!(revealed(&outcome.events), [account("//val-b")]);
 }
 
@@ -266,8 +266,8 @@ fn a_free_commit_that_would_fail_does_not_enter() {
 
 const NETUID: u16 = 1;
 
-/// In block 1, `//Eve` puts a perpetual lock on a million units for `//val-b`. Within a year, the conviction grows to
-/// almost that amount.
+/// In block 1, `//Eve` stakes a million units of alpha with `//val-b` and locks them perpetually. Within a year, the
+/// conviction grows to almost that amount.
 fn with_conviction(state: &mut Overlay<'_>) {
     let (eve, val) = (account("//Eve"), account("//val-b"));
     let million = Alpha::new(1_000_000);
@@ -276,7 +276,7 @@ fn with_conviction(state: &mut Overlay<'_>) {
     locks::add(state, NETUID, &eve, &val, million, 1).expect("enough stake");
 }
 
-/// The block from which the subnet can change hands.
+/// The first block in which the subnet can get a new owner.
 fn year(state: &Overlay<'_>) -> u64 {
     subnets::subnet(state, NETUID).map_or(0, |subnet| subnet.registered_at) + SAFE_BLOCKS
 }
@@ -306,7 +306,7 @@ fn the_coldkey_of_the_hotkey_with_most_conviction_becomes_the_owner() {
     let (year, val) = (year(&state), account("//val-b"));
     let old_coldkey = subnets::subnet(&state, NETUID).and_then(|subnet| subnet.owner).expect("an owner");
     let new_coldkey = stakes::owner(&state, &val).expect("an owner");
-    assert_ne!(old_coldkey, new_coldkey, "the test needs two owners");
+    assert_ne!(old_coldkey, new_coldkey, "the test needs two different coldkeys");
     let events = change_owner(&mut state, NETUID, Alpha::new(5_000_000), year).expect("a new owner");
     assert_eq!(events.last(), Some(&Event::SubnetOwnerChanged { netuid: NETUID, old_coldkey, new_coldkey }));
     let subnet = subnets::subnet(&state, NETUID).expect("a subnet");
@@ -314,7 +314,7 @@ fn the_coldkey_of_the_hotkey_with_most_conviction_becomes_the_owner() {
     assert!(neurons::uid(&state, NETUID, &val).is_some());
     // Locks for the owner's hotkey have their full conviction at once.
     assert_eq!(locks::convictions(&state, NETUID, year).get(&val), Some(&U64F64::from_int(1_000_000)));
-    assert_eq!(change_owner(&mut state, NETUID, Alpha::new(5_000_000), year), None, "once is enough");
+    assert_eq!(change_owner(&mut state, NETUID, Alpha::new(5_000_000), year), None);
 }
 
 #[test]

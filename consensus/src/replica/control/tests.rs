@@ -51,12 +51,12 @@ fn open(
         chunk_bytes: crate::snapshot::MAX_CHUNK_BYTES,
     };
     let mut out = Vec::new();
-    (Replica::open(config, store, wall, &mut out).expect("the store is sound"), out)
+    (Replica::open(config, store, wall, &mut out).expect("the store is valid"), out)
 }
 
 impl SingleNode {
     fn of(genesis: Genesis) -> SingleNode {
-        let count = u16::try_from(genesis.authorities.len()).expect("few");
+        let count = u16::try_from(genesis.authorities.len()).expect("the count fits in a u16");
         let keys: Vec<String> = (0..count).map(DevOptions::authority_uri).collect();
         let (head, changes) = genesis.build().expect("a preset");
         let (replica, out) = open(&genesis, &keys, MemoryStore::new(head, &changes, 100), NOW);
@@ -136,12 +136,12 @@ fn a_height_starts_when_its_slot_has_come_and_not_beyond_the_horizon() {
     assert_eq!(solo.height(), 5);
     let is_timeout =
         |outgoing: &Outgoing| matches!(outgoing, Outgoing::WakeAt { timer: Timer::Timeout { .. }, .. });
-    assert!(!solo.out.iter().any(is_timeout), "nobody grows impatient");
+    assert!(!solo.out.iter().any(is_timeout), "no timeout is scheduled");
     solo.restart();
     solo.pass(3);
-    assert_eq!(solo.height(), 5, "a restart does not end it");
+    assert_eq!(solo.height(), 5, "the limit survives a restart");
     solo.step(Incoming::Produce(Production::Manual { horizon: 6 }));
-    assert_eq!(solo.height(), 6, "its slot had come long ago");
+    assert_eq!(solo.height(), 6, "height 6 starts at once, because its slot has passed");
     solo.step(Incoming::Produce(Production::Interval));
     solo.pass(2);
     assert_eq!(solo.height(), 8);
@@ -172,12 +172,12 @@ fn instant_blocks_are_made_when_a_transaction_waits() {
     solo.pass(1);
     solo.step(Incoming::Produce(Production::Instant));
     solo.pass(5);
-    assert_eq!(solo.height(), 1, "nothing to do");
+    assert_eq!(solo.height(), 1, "no transaction is waiting");
     solo.step(Incoming::Submitted(solo.transfer(1)));
-    assert_eq!(solo.height(), 1, "its turn has not come");
+    assert_eq!(solo.height(), 1, "nonce 0 is still missing");
     solo.step(Incoming::Submitted(solo.transfer(0)));
     assert_eq!(solo.height(), 2);
-    assert_eq!(accounts::nonce(&solo.replica.chain.store, &key("//Alice").account()), 2, "both are in it");
+    assert_eq!(accounts::nonce(&solo.replica.chain.store, &key("//Alice").account()), 2, "both executed");
     solo.pass(5);
     assert_eq!(solo.height(), 2);
 }
@@ -200,7 +200,7 @@ fn mined_blocks_are_a_slot_apart_and_the_clock_goes_with_them() {
     for _ in 0..20 {
         assert_eq!(solo.mine(), Ok(()));
     }
-    assert!(solo.replica.chain.store.at_risk() > 20, "nothing was made durable on the way");
+    assert!(solo.replica.chain.store.at_risk() > 20, "the store is not synced while mining");
     solo.replica.finish_mining(solo.wall, &mut solo.out);
     assert_eq!((solo.height(), solo.replica.chain.store.at_risk()), (20, 0));
     assert_eq!(solo.timestamp(), NOW + 19 * SLOT_MS);
@@ -209,7 +209,7 @@ fn mined_blocks_are_a_slot_apart_and_the_clock_goes_with_them() {
     let (head, authorities) = (solo.replica.chain.head.clone(), solo.replica.chain.head.authorities.clone());
     let last = solo.replica.chain.store.block(20).expect("kept");
     let network = Network { genesis: solo.genesis.hash(), branch: 0 };
-    assert!(last.certificate.verify(&network, &authorities).is_ok(), "like any other block");
+    assert!(last.certificate.verify(&network, &authorities).is_ok(), "the certificate is valid");
     solo.restart();
     assert_eq!((solo.replica.chain.head.clone(), solo.replica.now), (head, NOW + 19 * SLOT_MS));
 }
@@ -287,7 +287,7 @@ fn mining_twice_from_the_same_state_gives_the_same_blocks() {
 #[test]
 fn mining_needs_paused_block_production() {
     let mut solo = SingleNode::new(4);
-    assert_eq!(solo.mine(), Err(Error::InProgress), "heights start by themselves");
+    assert_eq!(solo.mine(), Err(Error::InProgress), "block production is not paused");
     solo.step(Incoming::Produce(Production::Manual { horizon: 1 }));
     assert_eq!(solo.mine(), Err(Error::InProgress), "height 1 may start");
     solo.hold();
@@ -317,7 +317,7 @@ fn chain_time_and_wall_time_convert_both_ways() {
     control.forward(9);
     assert_eq!(control.offset_ms, 9);
     control.forward(Time::MAX);
-    assert_eq!(control.offset_ms, i64::MAX, "the end of time, and no panic");
+    assert_eq!(control.offset_ms, i64::MAX, "the offset saturates");
 }
 
 /// The nodes, the wall clock, and the messages in transit.
@@ -366,7 +366,7 @@ impl Four {
                     self.messages.extend(others.map(|other| (node, other, message.clone())));
                 }
                 Outgoing::Send { to, message } => {
-                    let other = self.nodes.iter().position(|replica| replica.me == to).expect("one of us");
+                    let other = self.nodes.iter().position(|replica| replica.me == to).expect("a known node");
                     self.messages.push_back((node, other, message));
                 }
                 Outgoing::WakeAt { at, timer } => {
@@ -423,7 +423,7 @@ fn all_nodes_accept_mined_blocks_and_continue_together() {
     let horizon = four.nodes[0].chain.head.height.max(3);
     four.all(Production::Manual { horizon });
     four.pass(5_000);
-    assert_eq!(four.height(), horizon, "they stop where they were told to");
+    assert_eq!(four.height(), horizon, "all nodes stop at the horizon");
     // Mining moves the timestamps further ahead than the allowed clock drift.
     let keys = dev_keys(&four.solo.keys);
     let mut out = Vec::new();
@@ -435,16 +435,16 @@ fn all_nodes_accept_mined_blocks_and_continue_together() {
     four.pass(2_000);
     assert_eq!(four.height(), horizon + 60);
     let late = four.nodes[0].chain.head.timestamp_ms - four.wall;
-    assert!(late > 6_000, "the chain is ahead of the wall by {late} ms");
+    assert!(late > 6_000, "the chain is ahead of the wall clock by {late} ms");
     for replica in &four.nodes {
-        assert!(replica.now >= replica.chain.head.timestamp_ms, "every clock has followed");
+        assert!(replica.now >= replica.chain.head.timestamp_ms, "every clock has moved forward");
     }
     four.all(Production::Interval);
     four.pass(2_500);
     let height = four.nodes[0].chain.head.height;
-    assert!((horizon + 68..=horizon + 71).contains(&height), "a block every slot again: {height}");
+    assert!((horizon + 68..=horizon + 71).contains(&height), "expected one block per slot: {height}");
     let spread = four.nodes.iter().map(|replica| replica.current.agreement.round()).max();
-    assert_eq!(spread, Some(0), "nobody waited for a clock that is behind");
+    assert_eq!(spread, Some(0), "no node needed a second round");
 }
 
 #[test]

@@ -10,7 +10,7 @@ fn a_single_authority_decides_in_one_step() {
         node.now += 250;
         node.step(Incoming::Wake(Timer::Start { height }));
         assert_eq!(node.committed(), Some(height));
-        assert_eq!(node.replica.chain.store.at_risk(), 0, "what is told of is durable");
+        assert_eq!(node.replica.chain.store.at_risk(), 0, "a reported commit is durable");
     }
 }
 
@@ -22,7 +22,7 @@ fn nothing_starts_before_its_slot() {
     let out = node.step(Incoming::Wake(Timer::Start { height: 2 }));
     assert!(
         matches!(out, [Outgoing::WakeAt { at, timer: Timer::Start { height: 2 } }] if *at == NOW + 250),
-        "asked for again: {out:?}"
+        "the timer must be requested again: {out:?}"
     );
 }
 
@@ -34,9 +34,10 @@ fn height_1_waits_until_a_quorum_is_there() {
         node.step(Incoming::Connected(node.id(other)));
     }
     node.report(0, 1);
-    assert_eq!(node.replica.current.agreement.step(), Step::Waiting, "two of four");
+    assert_eq!(node.replica.current.agreement.step(), Step::Waiting, "two of four are not a quorum");
     node.report(2, 1);
-    // Authority 1 proposes round 0 of height 1. It may vote, because no peer is ahead of it.
+    // This node is authority 1, the proposer in round 0 of height 1. A quorum is online now, so it proposes and
+    // prevotes.
     assert_eq!(node.own_votes().len(), 1, "{:?}", node.out);
 }
 
@@ -59,7 +60,7 @@ fn a_block_passes_from_proposal_to_commit() {
     }
     assert_eq!(node.committed(), Some(1));
     let kept = node.replica.chain.store.block(1).expect("it is kept");
-    kept.certificate.verify(&node.network, &node.genesis_set()).expect("its certificate holds");
+    kept.certificate.verify(&node.network, &node.genesis_set()).expect("its certificate is valid");
 }
 
 #[test]
@@ -197,7 +198,7 @@ fn an_invalid_block_is_prevoted_nil_and_reported() {
         ("another state", |block| block.header.state_root = Hash::ZERO, taonet_chain::Error::BlockResult),
         ("another parent", |block| block.header.parent = Hash::ZERO, taonet_chain::Error::NotNext),
         (
-            "somebody else's",
+            "an unknown proposer",
             |block| block.header.proposer = Keypair::from_seed([9; 32]).account(),
             taonet_chain::Error::Proposer,
         ),
@@ -207,13 +208,13 @@ fn an_invalid_block_is_prevoted_nil_and_reported() {
         let mut block = node.block(1, NOW);
         spoil(&mut block);
         let proposed = node.proposed(1, 0, block);
-        assert_eq!(node.receive(1, proposed), Acceptance::Accept, "{name}: its proposer did sign it");
+        assert_eq!(node.receive(1, proposed), Acceptance::Accept, "{name}: the signature is valid");
         assert_eq!(node.own_votes(), [(VoteKind::Prevote, None)], "{name}");
         let opposed = |outgoing: &Outgoing| match outgoing {
             Outgoing::InvalidProposal { reason, .. } => *reason == expected,
             _ => false,
         };
-        assert!(node.out.iter().any(opposed), "{name}: the reason is told, {:?}", node.out);
+        assert!(node.out.iter().any(opposed), "{name}: the reason must be reported, got {:?}", node.out);
     }
 }
 
@@ -222,16 +223,16 @@ fn the_verdict_on_every_kind_of_vote() {
     let elsewhere = Network { genesis: Hash([7; 32]), branch: 0 };
     type Make = fn(&TestReplica, &Network) -> Vote;
     let cases: [(&str, Make, Acceptance); 10] = [
-        ("a good one", |s, _| s.vote(1, VoteKind::Prevote, 0, None), Acceptance::Accept),
-        ("a good one again", |s, _| s.vote(1, VoteKind::Prevote, 0, None), Acceptance::Accept),
+        ("a valid vote", |s, _| s.vote(1, VoteKind::Prevote, 0, None), Acceptance::Accept),
+        ("the same vote again", |s, _| s.vote(1, VoteKind::Prevote, 0, None), Acceptance::Accept),
         ("far ahead", |s, _| s.vote(1, VoteKind::Prevote, u32::MAX, None), Acceptance::Ignore),
         (
-            "further back than that",
+            "far ahead, but one round before the previous vote",
             |s, _| s.vote(1, VoteKind::Prevote, u32::MAX - 1, None),
             Acceptance::Ignore,
         ),
         (
-            "a stranger's",
+            "from a non-authority",
             |s, _| s.vote(4, VoteKind::Prevote, 0, None),
             Acceptance::Reject(Misbehavior::Unauthorized),
         ),
@@ -251,7 +252,7 @@ fn the_verdict_on_every_kind_of_vote() {
             Acceptance::Ignore,
         ),
         (
-            "for a height gone by",
+            "for a past height",
             |s, _| Vote::sign(&s.keys[2], &s.network, (0, 0, VoteKind::Prevote), None),
             Acceptance::Ignore,
         ),
@@ -285,14 +286,14 @@ fn votes_far_ahead_are_logged_only_when_an_honest_authority_must_be_there() {
     let mut node = TestReplica::started(4, 0);
     let logged = node.replica.chain.store.read_wal().len();
     for round in 1_000..=1_200 {
-        // Only one such vote per authority is verified in each heartbeat.
+        // Let time pass, because the replica verifies only one far-ahead vote per authority in each heartbeat interval.
         node.now += 1_000;
         for round in [round, round + 5_000] {
             let vote = node.vote(1, VoteKind::Prevote, round, None);
             assert_eq!(node.receive(1, Message::Vote(vote)), Acceptance::Ignore);
         }
     }
-    assert_eq!(node.replica.chain.store.read_wal().len(), logged, "one authority alone leaves no trace");
+    assert_eq!(node.replica.chain.store.read_wal().len(), logged, "the votes must not be logged yet");
     let second = node.vote(2, VoteKind::Precommit, 1_200, None);
     node.receive(2, Message::Vote(second));
     assert_eq!(node.replica.current.agreement.round(), 1_200);
@@ -325,32 +326,32 @@ fn the_verdict_on_every_kind_of_proposal() {
         polka
     };
     let cases = [
-        ("not its turn", node.proposed(2, 0, block.clone()), Acceptance::Reject(Misbehavior::Unauthorized)),
+        ("wrong proposer", node.proposed(2, 0, block.clone()), Acceptance::Reject(Misbehavior::Unauthorized)),
         (
             "another block",
             with(&|p| p.block.header.timestamp_ms += 1),
             Acceptance::Reject(Misbehavior::Proposal),
         ),
         (
-            "other lists under its header",
+            "a body that does not match the header",
             with(&|p| p.block.evidence.push(Evidence::Votes(prevotes(1).remove(0), prevotes(1).remove(0)))),
             Acceptance::Reject(Misbehavior::Proposal),
         ),
         ("forged", with(&|p| p.proposal.signature.0[0] ^= 1), Acceptance::Reject(Misbehavior::Signature)),
         (
-            "a polka for nothing",
+            "a polka without a valid round",
             with(&|p| p.proposal.polka = prevotes(3)),
             Acceptance::Reject(Misbehavior::Proposal),
         ),
         ("no polka", justified(prevotes(0), 1), Acceptance::Reject(Misbehavior::Proposal)),
-        ("half a polka", justified(prevotes(2), 1), Acceptance::Reject(Misbehavior::Proposal)),
+        ("too few prevotes", justified(prevotes(2), 1), Acceptance::Reject(Misbehavior::Proposal)),
         ("a forged polka", justified(forged(prevotes(3)), 1), Acceptance::Reject(Misbehavior::Signature)),
         ("a later height", with(&|p| p.proposal.height = 9), Acceptance::Ignore),
-        ("a height gone by", with(&|p| p.proposal.height = 0), Acceptance::Ignore),
+        ("a past height", with(&|p| p.proposal.height = 0), Acceptance::Ignore),
         ("far ahead", justified(prevotes(3), 2), Acceptance::Ignore),
-        ("a proven one of the next round", justified(prevotes(3), 1), Acceptance::Accept),
-        ("a good one", good.clone(), Acceptance::Accept),
-        ("the same again", good, Acceptance::Ignore),
+        ("for the next round, with a polka", justified(prevotes(3), 1), Acceptance::Accept),
+        ("a valid proposal", good.clone(), Acceptance::Accept),
+        ("the same proposal again", good, Acceptance::Ignore),
     ];
     for (name, message, expected) in cases {
         assert_eq!(node.receive(1, message), expected, "{name}");
@@ -384,7 +385,7 @@ fn a_replica_repeats_its_messages_after_a_crash_at_any_log_entry() {
     for (store, history) in &stores[..stores.len() - 1] {
         let mut out = Vec::new();
         let again =
-            Replica::open(node.replica.config.clone(), store.clone(), node.now, &mut out).expect("sound");
+            Replica::open(node.replica.config.clone(), store.clone(), node.now, &mut out).expect("it opens");
         assert_eq!(said(&out), *history);
         assert_eq!(again.store().read_wal(), store.read_wal(), "replaying adds nothing to the log");
     }
@@ -433,6 +434,6 @@ fn a_damaged_log_is_not_opened() {
         let mut out = Vec::new();
         let error = Replica::open(node.replica.config.clone(), store, NOW, &mut out).err();
         assert_eq!(error, Some(Error::Log { height: 1, record: length }), "{name}");
-        assert!(out.is_empty(), "{name}: it says nothing");
+        assert!(out.is_empty(), "{name}: the replica must produce no output");
     }
 }

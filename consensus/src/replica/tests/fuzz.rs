@@ -23,10 +23,10 @@ use taonet_chain::{Proof, ledger::accounts, violations};
 /// The replica under attack is authority 0 of four; the attackers hold the keys of all others.
 const AUTHORITIES: u16 = 4;
 
-/// Peers: the other authorities, and as many other nodes.
+/// The number of peers: the three other authorities, and three nodes that are not authorities.
 const PEERS: u64 = 6;
 
-/// Steps of one case.
+/// The number of steps in one fuzz case.
 const STEPS: u64 = 150;
 
 /// The maximum number of messages that one step may send to one peer (votes, proposals, blocks and a status).
@@ -140,10 +140,10 @@ impl Attack {
         assert_eq!(verdicts.len(), usize::from(received), "one verdict per message: {shown:?}");
         for verdict in verdicts {
             let rejected = matches!(verdict, Acceptance::Reject(_));
-            assert!(due != Due::NoReject || !rejected, "{verdict:?}, but it is good: {shown:?}");
+            assert!(due != Due::NoReject || !rejected, "a valid message got {verdict:?}: {shown:?}");
             assert!(
                 due != Due::NoAccept || verdict != Acceptance::Accept,
-                "accepted, but it is forged: {shown:?}"
+                "a forged message was accepted: {shown:?}"
             );
         }
         self.watch(out);
@@ -160,7 +160,7 @@ impl Attack {
                 Outgoing::Send { to, message } => {
                     assert!(
                         message.encode().len() <= crate::MAX_MESSAGE_BYTES,
-                        "an answer that cannot be sent"
+                        "a response exceeds the maximum message length"
                     );
                     if let Message::Fetch(height) = message {
                         self.requested.insert(to, height);
@@ -170,13 +170,13 @@ impl Attack {
                 Outgoing::Broadcast(Message::Vote(vote)) => {
                     assert!(vote.voter == me && vote.verify(&genesis));
                     let said = self.votes.entry((vote.height, vote.round, vote.kind)).or_insert(vote.value);
-                    assert_eq!(*said, vote.value, "a second vote in one round");
+                    assert_eq!(*said, vote.value, "the victim signed two conflicting votes");
                 }
                 Outgoing::Broadcast(Message::Proposal(proposed)) => {
                     let proposal = &proposed.proposal;
                     let said =
                         self.proposals.entry((proposal.height, proposal.round)).or_insert(proposal.value);
-                    assert_eq!(*said, proposal.value, "a second proposal in one round");
+                    assert_eq!(*said, proposal.value, "the victim signed two conflicting proposals");
                     self.blocks.push(proposed.block);
                 }
                 Outgoing::Committed(committed) => {
@@ -211,7 +211,7 @@ impl Attack {
         assert!(replica.current.future_votes.len() <= authorities);
         assert!(
             replica.early_messages() <= 2 * 3 * authorities,
-            "in two rounds, two votes and a proposal of each"
+            "each authority may have two votes and one proposal in each of two rounds"
         );
         assert!(replica.current.blocks.len() <= 2 * rounds + 2);
     }
@@ -320,7 +320,7 @@ impl Attack {
     }
 
     fn transaction(&self, random: &mut Random) -> (Transaction, Due) {
-        let uri = *random.pick(&taonet_chain::keys::DEV_ACCOUNTS).expect("there are some");
+        let uri = *random.pick(&taonet_chain::keys::DEV_ACCOUNTS).expect("it is not empty");
         let key = Keypair::from_uri(uri).expect("a constant");
         let signer = key.account();
         let next = accounts::nonce(&self.node.replica.chain.store, &signer);
@@ -343,7 +343,7 @@ impl Attack {
         (transaction, if forged || !ours { Due::NoAccept } else { Due::NoReject })
     }
 
-    /// The next block as the three attackers decide it, sometimes with an error. The replica may catch up with them.
+    /// The next block, certified by the three attackers. The block or its certificate is sometimes invalid.
     fn decided(&mut self, random: &mut Random) -> CommittedBlock {
         let block = self.draft_block(random);
         let mut committed = self.sign_off(block, random.below(3) as u32);
@@ -408,7 +408,7 @@ impl Attack {
             return timer;
         }
         let step =
-            *random.pick(&[Step::Waiting, Step::Propose, Step::Prevote, Step::Precommit]).expect("four");
+            *random.pick(&[Step::Waiting, Step::Propose, Step::Prevote, Step::Precommit]).expect("a step");
         match random.below(4) {
             0 => Timer::Work,
             1 => Timer::Heartbeat,
@@ -490,7 +490,7 @@ impl Attack {
         store.lose_power(random.below(store.at_risk() as u64 + 1) as usize);
         let mut out = Vec::new();
         self.node.replica =
-            Replica::open(config, store, self.node.now, &mut out).expect("its store is sound");
+            Replica::open(config, store, self.node.now, &mut out).expect("its store is valid");
         self.timers.clear();
         self.height = self.node.replica.chain.head.height + 1;
         self.authorities = self.node.replica.chain.head.authorities.clone();
@@ -503,7 +503,7 @@ impl Attack {
     fn check_end(&self) {
         let replica = &self.node.replica;
         assert_eq!(violations(&replica.chain.store), Vec::new());
-        // Each record of the log is a vote, proposal, block or timeout that counted.
+        // The log holds only inputs that the agreement used, so the number of logged votes is bounded.
         let log = replica.chain.store.read_wal();
         let votes = log.iter().filter(|record| matches!(record, WalEntry::Vote(_))).count();
         let rounds = self.rounds.len() + (ROUNDS_BEHIND + 1 + ROUNDS_AHEAD) as usize;
@@ -511,9 +511,9 @@ impl Attack {
         let again =
             Replica::open(replica.config.clone(), replica.chain.store.clone(), replica.now, &mut Vec::new());
         assert_eq!(
-            again.expect("its store is sound").current.agreement,
+            again.expect("its store is valid").current.agreement,
             replica.current.agreement,
-            "replayed alike"
+            "replaying the log must restore the same agreement"
         );
     }
 }
@@ -542,7 +542,7 @@ fn messages_and_records_decode_or_fail() {
     while attack.sent.len() < 64 || attack.height < 4 {
         attack.attack_once(random);
         let log = attack.node.replica.chain.store.read_wal();
-        records.extend(log.iter().map(|record| borsh::to_vec(record).expect("a vector takes all")));
+        records.extend(log.iter().map(|record| borsh::to_vec(record).expect("it can be encoded")));
     }
     let records: Vec<Vec<u8>> = records.into_iter().collect();
     let mut decoded = [0, 0];
@@ -554,7 +554,7 @@ fn messages_and_records_decode_or_fail() {
         }
         decoded[1] += usize::from(one_form::<WalEntry>(&damaged(random, &records)).is_some());
     });
-    assert!(decoded.iter().all(|count| *count > 0), "too much damage to reach anything: {decoded:?}");
+    assert!(decoded.iter().all(|count| *count > 0), "some damaged inputs must decode: {decoded:?}");
 }
 
 /// One authority votes in every round. Only the rounds near the current one use memory.

@@ -77,7 +77,7 @@ fn a_peer_with_the_blocks_is_preferred() {
     let stores = [chain.store.clone(), chain.store.clone(), archive.store.clone(), chain.empty_store(1_000)];
     let mut net = Exchange::of(stores, &chain);
     net.run_until(|nodes| nodes[3].head() == &head);
-    assert!(net.nodes[3].store().block(1).is_some(), "it has executed everything itself");
+    assert!(net.nodes[3].store().block(1).is_some(), "the node synced block by block");
 }
 
 /// A node at block 0 whose peers 1 and 2 report height 131, and the parts of the snapshot at height 100.
@@ -97,15 +97,15 @@ fn joining(trust: Option<(u64, Hash)>) -> Joining {
         server.receive(1, message);
         server.sent().pop().expect("an answer").1
     };
-    let Message::Snapshot(manifest) = ask(Message::Fetch(1)) else { panic!("a manifest") };
+    let Message::Snapshot(manifest) = ask(Message::Fetch(1)) else { panic!("expected a manifest") };
     let Message::AuthoritySetChanges(set_changes) = ask(Message::FetchAuthoritySetChanges(1)) else {
-        panic!("changes")
+        panic!("no changes")
     };
     let first = *manifest.wanted().first().expect("not empty");
     let Message::Chunks { chunks, .. } =
         ask(Message::FetchChunks { height: 100, first, from: Position::default() })
     else {
-        panic!("chunks")
+        panic!("expected chunks")
     };
     assert_eq!(chunks.len(), manifest.wanted().len(), "a small state fits into one answer");
     let mut node = TestReplica::with(4, 4, chain.empty_store(HISTORY), trust);
@@ -175,11 +175,11 @@ fn a_wrong_header_is_rejected_before_anything_is_stored() {
         ("too few chunks", |_, manifest| manifest.chunks.truncate(9)),
         ("another header", |_, manifest| manifest.change.certified.header.timestamp_ms += 1),
         ("a forged signature", |_, manifest| manifest.change.certified.certificate.signatures[0].1.0[0] ^= 1),
-        ("nobody's signature", |_, manifest| manifest.change.certified.certificate.signatures.clear()),
-        ("other authorities after it", |_, manifest| {
+        ("no signatures", |_, manifest| manifest.change.certified.certificate.signatures.clear()),
+        ("wrong authorities for the next height", |_, manifest| {
             manifest.change.authorities = AuthoritySet::equal([Chain::key(9).account()]);
         }),
-        ("the certificate of a set gone by", |chain, manifest| {
+        ("a certificate from former authorities", |chain, manifest| {
             let old = AuthoritySet::equal((0..4).map(|index| Chain::key(index).account()));
             let mut block = chain.store.block(100).expect("it is kept").block;
             block.header.authorities = chain.store.block(90).expect("it is kept").block.header.authorities;
@@ -242,7 +242,7 @@ fn a_header_that_changes_no_authorities_is_no_progress() {
 fn wrong_changes_of_authorities_are_rejected() {
     type Corrupt = fn(&mut Vec<AuthoritySetChange>);
     let wrong: [(&str, Corrupt); 4] = [
-        ("nothing", Vec::clear),
+        ("an empty response", Vec::clear),
         ("one is missing", |set_changes| drop(set_changes.remove(1))),
         ("a forged signature", |set_changes| set_changes[1].certified.certificate.signatures[0].1.0[0] ^= 1),
         ("other authorities", |set_changes| {
@@ -265,13 +265,13 @@ fn wrong_changes_of_authorities_are_rejected() {
 fn wrong_chunks_are_rejected_and_correct_ones_are_kept() {
     type Corrupt = fn(&mut Vec<Chunk>);
     let wrong: [(&str, Corrupt, usize); 7] = [
-        ("nothing", Vec::clear, 0),
+        ("an empty response", Vec::clear, 0),
         ("another value", |chunks| chunks[3].entries[0].1.push(1), 3),
-        ("an entry less", |chunks| drop(chunks[3].entries.pop()), 3),
-        ("an entry more", |chunks| chunks[3].entries.push((vec![0], vec![0])), 3),
-        ("another number", |chunks| chunks[3].index = chunks[4].index, 3),
-        ("the same again", |chunks| chunks[3] = chunks[2].clone(), 3),
-        ("not those asked for", |chunks| drop(chunks.remove(0)), 0),
+        ("a missing entry", |chunks| drop(chunks[3].entries.pop()), 3),
+        ("an extra entry", |chunks| chunks[3].entries.push((vec![0], vec![0])), 3),
+        ("a wrong chunk number", |chunks| chunks[3].index = chunks[4].index, 3),
+        ("a repeated chunk", |chunks| chunks[3] = chunks[2].clone(), 3),
+        ("the first requested chunk is missing", |chunks| drop(chunks.remove(0)), 0),
     ];
     for (name, spoil, kept) in wrong {
         let mut joining = joining(None);
@@ -280,7 +280,7 @@ fn wrong_chunks_are_rejected_and_correct_ones_are_kept() {
         let wrong = joining.chunks(spoil);
         let verdict = joining.node.receive(1, wrong);
         joining.refused(name, verdict);
-        let snapshot = joining.node.replica.store().snapshot().expect("it is being gathered");
+        let snapshot = joining.node.replica.store().snapshot().expect("a partial snapshot is stored");
         assert_eq!(snapshot.missing.len(), joining.chunks.len() - kept, "{name}");
         joining.rescued(name);
     }
@@ -297,7 +297,7 @@ fn responses_that_were_not_requested_are_ignored() {
         assert_eq!(joining.node.receive(2, message), Acceptance::Ignore);
     }
     joining.offered(1);
-    assert_eq!(joining.node.receive(1, chunks), Acceptance::Ignore, "not yet");
+    assert_eq!(joining.node.receive(1, chunks), Acceptance::Ignore, "chunks were not requested yet");
 }
 
 #[test]
@@ -323,7 +323,7 @@ fn a_silent_server_is_abandoned_and_nothing_is_fetched_twice() {
     joining.turned(1);
     let half = joining.chunks(|chunks| chunks.truncate(chunks.len() / 2));
     joining.node.receive(1, half);
-    assert!(matches!(joining.node.sent()[..], [(_, Message::FetchChunks { .. })]), "the rest");
+    assert!(matches!(joining.node.sent()[..], [(_, Message::FetchChunks { .. })]));
     joining.node.report(2, 131);
     joining.node.now += MAX_RESPONSE_MS;
     joining.node.step(Incoming::Wake(Timer::Heartbeat));
@@ -356,10 +356,10 @@ fn a_slow_server_is_abandoned() {
         joining.node.now += MAX_RESPONSE_MS - 1;
         let chunks = vec![pieces.next().expect("there are chunks left")];
         let crumb = Message::Chunks { height: 100, from: Position::default(), chunks, unfinished: false };
-        assert_eq!(joining.node.receive(1, crumb), Acceptance::Accept, "it is correct");
+        assert_eq!(joining.node.receive(1, crumb), Acceptance::Accept, "the chunk is correct");
     }
     assert_eq!(joining.node.sent(), [(joining.node.id(2), Message::Fetch(1))]);
-    joining.rescued("after crumbs");
+    joining.rescued("after a slow server");
 }
 
 #[test]
@@ -372,7 +372,7 @@ fn the_chain_before_a_trusted_block_does_not_matter() {
     let mut server = TestReplica::with(4, 4, chain.store.clone(), None);
     server.step(Incoming::Connected(server.id(1)));
     server.receive(1, Message::FetchAuthoritySetChanges(95));
-    let [(_, Message::AuthoritySetChanges(set_changes))] = &server.sent()[..] else { panic!("changes") };
+    let [(_, Message::AuthoritySetChanges(set_changes))] = &server.sent()[..] else { panic!("no changes") };
     assert_eq!(set_changes.iter().map(AuthoritySetChange::height).collect::<Vec<_>>(), [95]);
     assert_eq!(
         joining.node.receive(1, Message::AuthoritySetChanges(set_changes.clone())),
@@ -395,7 +395,7 @@ fn another_chain_than_the_trusted_one_is_refused() {
     let mut server = TestReplica::with(4, 4, joining.chain.store.clone(), None);
     server.step(Incoming::Connected(server.id(1)));
     server.receive(1, Message::FetchAuthoritySetChanges(95));
-    let [(_, Message::AuthoritySetChanges(set_changes))] = &server.sent()[..] else { panic!("changes") };
+    let [(_, Message::AuthoritySetChanges(set_changes))] = &server.sent()[..] else { panic!("no changes") };
     let verdict = joining.node.receive(1, Message::AuthoritySetChanges(set_changes.clone()));
     joining.refused("another chain", verdict);
 }
@@ -414,7 +414,7 @@ fn offered_by(chain: &mut Chain) -> u64 {
     let store = chain.store.clone();
     let mut out = Vec::new();
     let mut server =
-        Replica::open(chain.config(Keypair::from_seed([1; 32])), store, NOW, &mut out).expect("sound");
+        Replica::open(chain.config(Keypair::from_seed([1; 32])), store, NOW, &mut out).expect("it opens");
     server.step(NOW, Incoming::Connected(asker), &mut out);
     server.step(NOW, Incoming::Received { from: asker, message: Message::Fetch(1) }, &mut out);
     chain.store = server.into_store();
@@ -429,9 +429,9 @@ fn offered_by(chain: &mut Chain) -> u64 {
 fn one_snapshot_serves_all_until_it_is_too_old() {
     let mut chain = Chain::bare(120);
     chain.extend(230);
-    assert_eq!(offered_by(&mut chain), 200, "of a round height, as those of others");
+    assert_eq!(offered_by(&mut chain), 200, "the height is a multiple of `INTERVAL`");
     chain.extend(469);
-    assert_eq!(offered_by(&mut chain), 200, "once for all");
+    assert_eq!(offered_by(&mut chain), 200, "the stored snapshot is reused");
     chain.extend(1);
     assert_eq!(offered_by(&mut chain), 700);
 }
@@ -443,7 +443,7 @@ fn a_node_with_few_blocks_serves_the_current_state() {
     assert_eq!(offered_by(&mut chain), 130);
 }
 
-/// How many blocks each node keeps in the tests of long chunks: fewer than a new node lacks.
+/// How many blocks each node keeps in the tests of long chunks. With so few blocks, a new node needs a snapshot.
 const SHORT_HISTORY: u64 = 3;
 
 /// Four entries of one chunk, 3.5 MB together: one of them alone is longer than a message.
@@ -549,8 +549,8 @@ fn entries(answer: &mut Message) -> &mut Vec<Entry> {
 fn wrong_pieces_are_rejected_and_the_next_server_helps() {
     type Change = fn(&[Message], &mut Message);
     let wrong: [(&str, Change); 8] = [
-        ("another byte", |_, answer| entries(answer)[0].1[0] ^= 1),
-        ("an entry more", |_, answer| entries(answer).insert(0, (vec![0xfe], vec![1]))),
+        ("a changed byte", |_, answer| entries(answer)[0].1[0] ^= 1),
+        ("an extra entry", |_, answer| entries(answer).insert(0, (vec![0xfe], vec![1]))),
         ("the first piece again", |pieces, answer| {
             *entries(answer) = entries(&mut pieces[0].clone()).clone();
         }),
@@ -559,13 +559,13 @@ fn wrong_pieces_are_rejected_and_the_next_server_helps() {
                 entries(answer)[0].1.truncate(600_000);
             }
         }),
-        ("the end too early", |_, answer| {
+        ("a piece is wrongly marked as the last", |_, answer| {
             if let Message::Chunks { unfinished, .. } = answer {
                 *unfinished = false;
             }
         }),
-        ("nothing, and more to come", |_, answer| entries(answer).clear()),
-        ("crumbs, without end", |_, answer| entries(answer)[0].1.truncate(1)),
+        ("an empty piece", |_, answer| entries(answer).clear()),
+        ("a piece that is too small", |_, answer| entries(answer)[0].1.truncate(1)),
         ("two chunks at once", |_, answer| {
             if let Message::Chunks { chunks, .. } = answer {
                 chunks.push(Chunk { index: 9, entries: Vec::new() });

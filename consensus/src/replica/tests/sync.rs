@@ -45,7 +45,7 @@ fn responses_to_one_peer_are_limited() {
     assert!((100..50_000).contains(&answers), "{answers} answers without time passing");
     node.now += 1_000;
     node.report(2, 1);
-    assert!(!node.sent().is_empty(), "and again when time has passed");
+    assert!(!node.sent().is_empty(), "the node responds again after some time");
 }
 
 #[test]
@@ -60,13 +60,13 @@ fn early_messages_are_used_when_their_height_comes() {
     assert_eq!(late.replica.chain.head.height, 2);
     late.receive(1, Message::Proposal(Box::new(ProposedBlock { proposal, block: blocks[3].block.clone() })));
     for vote in votes {
-        assert_eq!(late.receive(1, Message::Vote(vote)), Acceptance::Ignore, "kept, but not passed on");
+        assert_eq!(late.receive(1, Message::Vote(vote)), Acceptance::Ignore, "the vote is not forwarded");
     }
     late.now += 10_000;
     late.report(1, 5);
     late.receive(1, Message::Blocks(blocks[2..3].to_vec()));
     work(&mut late);
-    assert_eq!(late.replica.chain.head.height, 4, "height 4 was decided from what came early");
+    assert_eq!(late.replica.chain.head.height, 4, "the early messages decided height 4");
 }
 
 #[test]
@@ -162,7 +162,7 @@ fn a_node_that_is_behind_asks_and_catches_up_one_block_a_step() {
         node.step(Incoming::Wake(Timer::Work));
         assert_eq!(node.committed(), Some(height));
     }
-    assert_eq!(node.replica.chain.store.at_risk(), 0, "all of it is durable at the end of the answer");
+    assert_eq!(node.replica.chain.store.at_risk(), 0, "the store is synced after the last block");
     assert_eq!(node.replica.chain.head, source.replica.chain.head);
 }
 
@@ -170,20 +170,20 @@ fn a_node_that_is_behind_asks_and_catches_up_one_block_a_step() {
 fn blocks_that_were_not_asked_for_are_ignored() {
     let (_, blocks) = decided_chain(2);
     let mut node = behind(3);
-    assert_eq!(node.receive(2, Message::Blocks(blocks.clone())), Acceptance::Ignore, "asked somebody else");
+    assert_eq!(node.receive(2, Message::Blocks(blocks.clone())), Acceptance::Ignore, "peer 2 was not asked");
     assert_eq!(node.receive(1, Message::Blocks(blocks.clone())), Acceptance::Accept);
-    assert_eq!(node.receive(1, Message::Blocks(blocks)), Acceptance::Ignore, "answered already");
+    assert_eq!(node.receive(1, Message::Blocks(blocks)), Acceptance::Ignore, "peer 1 has already answered");
 }
 
 /// Changes an honest answer.
 type Corrupt = fn(&Chain, &mut Vec<CommittedBlock>);
 
-/// All the errors in a response for which the sender is to blame. Authorities 0 to 3 decide blocks 1 to 4, and
-/// authorities 4 to 7 decide the later blocks.
+/// Faulty responses for which the sender must be penalized. Authorities 0 to 3 decide blocks 1 to 4, and authorities 4
+/// to 7 decide the later blocks.
 const WRONG_RESPONSES: [(&str, Corrupt); 12] = [
     ("a changed header", |_, blocks| blocks[1].block.header.timestamp_ms += 1),
     ("another state root", |_, blocks| blocks[1].block.header.state_root = Hash::ZERO),
-    ("a transaction more", |_, blocks| {
+    ("an extra transaction", |_, blocks| {
         let extra = blocks[3].block.transactions[0].clone();
         blocks[1].block.transactions.push(extra);
     }),
@@ -195,10 +195,10 @@ const WRONG_RESPONSES: [(&str, Corrupt); 12] = [
         blocks[1].certificate.signatures[1] = again;
     }),
     ("signatures of strangers", |chain, blocks| recertify(chain, &mut blocks[1], &[4, 5, 6, 7])),
-    ("signatures of the set before", |chain, blocks| recertify(chain, &mut blocks[4], &[0, 1, 2, 3])),
+    ("signatures of the old set", |chain, blocks| recertify(chain, &mut blocks[4], &[0, 1, 2, 3])),
     ("a gap", |_, blocks| drop(blocks.remove(1))),
     ("a repetition", |_, blocks| blocks[1] = blocks[0].clone()),
-    ("nothing", |_, blocks| blocks.clear()),
+    ("an empty response", |_, blocks| blocks.clear()),
 ];
 
 fn recertify(chain: &Chain, committed: &mut CommittedBlock, signers: &[u16]) {
@@ -238,7 +238,7 @@ fn every_wrong_response_is_penalized_and_another_peer_is_asked() {
         let penalized =
             |outgoing: &Outgoing| matches!(outgoing, Outgoing::Penalty { peer, .. } if *peer == byzantine);
         let rejected = verdict == Acceptance::Reject(Misbehavior::Block);
-        assert!(rejected != out.iter().any(penalized), "{name}: once, {verdict:?}");
+        assert!(rejected != out.iter().any(penalized), "{name}: expected one penalty, {verdict:?}");
         // The node keeps the valid blocks before the error, and gets the rest from the other peer.
         let height = node.replica.chain.head.height;
         assert_eq!(asked(&out), Some((node.id(2), height + 1)), "{name}");
@@ -248,7 +248,7 @@ fn every_wrong_response_is_penalized_and_another_peer_is_asked() {
     }
 }
 
-/// Blocks that the authorities did decide, although they break a rule of this node.
+/// Blocks that have a valid certificate, but fail this node's validation.
 const DISPUTED: [(&str, Corrupt, taonet_chain::Error); 3] = [
     ("another beacon", |_, blocks| blocks[1].block.header.beacon = [9; 32], taonet_chain::Error::BlockBeacon),
     ("another parent", |_, blocks| blocks[1].block.header.parent = Hash::ZERO, taonet_chain::Error::NotNext),
@@ -350,7 +350,7 @@ fn a_node_one_block_behind_waits_a_heartbeat_before_it_asks() {
     let (source, blocks) = decided_chain(1);
     let mut node = TestReplica::started(4, 0);
     node.report(1, 2);
-    assert_eq!(asked(&node.out), None, "it may decide any moment");
+    assert_eq!(asked(&node.out), None, "the node may still decide height 1 by itself");
     node.now += timing::heartbeat(&node.genesis.timing());
     node.report(1, 2);
     assert_eq!(asked(&node.out), Some((node.id(1), 1)));
@@ -371,7 +371,7 @@ fn in_the_middle_of_a_round_a_decided_block_ends_the_height() {
     node.receive(1, Message::Blocks(blocks));
     work(&mut node);
     assert_eq!(node.replica.chain.head, source.replica.chain.head);
-    assert_eq!(node.replica.current.agreement.round(), 0, "of the next height");
+    assert_eq!(node.replica.current.agreement.round(), 0, "the new height starts at round 0");
 }
 
 #[test]
@@ -383,7 +383,7 @@ fn a_silent_peer_costs_one_timeout() {
     node.step(Incoming::Wake(Timer::Heartbeat));
     let mut out = node.out.clone();
     for height in 1..=6 {
-        assert_eq!(asked(&out), Some((node.id(2), height)), "never the one who stalled");
+        assert_eq!(asked(&out), Some((node.id(2), height)), "the silent peer is not asked again");
         node.receive(2, Message::Blocks(vec![blocks[height as usize - 1].clone()]));
         out = node.step(Incoming::Wake(Timer::Work)).to_vec();
         node.now += timing::heartbeat(&node.genesis.timing());
@@ -403,7 +403,7 @@ fn a_node_catches_up_ten_thousand_blocks() {
     let mut pair = Exchange::of([chain.store.clone(), chain.empty_store(BEHIND)], &chain);
     let head = chain.store.head();
     let steps = pair.run_until(|nodes| nodes[1].head() == &head);
-    assert!(steps > BEHIND, "a block a step, so that nobody waits long for anything else");
+    assert!(steps > BEHIND, "each step must execute at most one block");
 }
 
 fn vote(voter: u8, round: u32, kind: VoteKind) -> Vote {

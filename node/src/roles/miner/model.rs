@@ -37,8 +37,8 @@ pub(crate) struct Endpoint {
     pub(crate) base: String,
     pub(crate) model: String,
     pub(crate) api_key: Option<String>,
-    /// The built-in subnet that the miner serves. Each prompt begins with that subnet's standard question. For any
-    /// other subnet this is `None`, and no standard question is added.
+    /// The built-in subnet that the miner serves. A built-in subnet has a standard question, which is put at the start
+    /// of the prompt. `None` if the subnet is not built in.
     pub(crate) subnet: Option<&'static BuiltIn>,
 }
 

@@ -2,19 +2,18 @@
 //!
 //! Rules:
 //! 1. A request with the headers of [`crate::btauth`] comes from a validator. The server checks the signature (HTTP
-//!    status 401 on failure), the validator permit (403) and the rate limit (429), in this order. Then it checks that
-//!    the miner's policy does not skip the question (503), that the task is right (400), and that a worker is free
-//!    (503).
+//!    status 401 on failure), the validator permit (403) and the rate limit (429), in this order. Then it refuses the
+//!    question if the miner's policy skips it (503), if the task is wrong (400), or if no worker is free (503).
 //! 2. Every other request comes from a customer, and needs a payment (402). The miner accepts the payment only after
 //!    all checks have passed. It keeps the payment even if it then fails to produce an answer.
 //! 3. Customers have a separate pool of workers, so they cannot crowd out validators. The miner's *method* (its
-//!    algorithm) may learn from questions. Customers are answered by a copy of the method, so they cannot influence
-//!    what it learns.
+//!    algorithm) may learn from questions. A temporary copy of the method answers each customer, so customers cannot
+//!    influence what the method learns.
 //! 4. Customers and validators share the model server and the *suppliers* (other miners from which this miner buys). To
 //!    leave capacity for validators, only one customer at a time may use the model server or the suppliers.
-//! 5. Answers from the model server or from suppliers cost the miner something, while a validator permit can cost
-//!    almost nothing. So these answers are free only for validators with at least 1 % of all validators' stake. Each
-//!    such validator gets at most twice as many free answers as an honest validator needs.
+//! 5. The miner has costs for each answer from the model server or from suppliers. An attacker could get a validator
+//!    permit cheaply and run up these costs. So these answers are free only for validators with at least 1 % of all
+//!    validators' stake. Each such validator gets at most twice as many free answers as an honest validator needs.
 
 use super::{
     super::{
@@ -77,7 +76,7 @@ const CATCH_UP_TIME: Duration = Duration::from_secs(2);
 
 /// Where the answers of a miner come from.
 pub(crate) enum Source {
-    /// The name of a task, and the methods of that task by their names.
+    /// The name of a task, and a map from method names to the task's methods.
     Methods(&'static str, Mutex<BTreeMap<String, Box<dyn AnyMiner>>>),
     Endpoint(Endpoint),
 }
@@ -121,8 +120,8 @@ struct State {
     verifier: Verifier,
     role: MinerRole,
     neurons: BTreeMap<AccountId, Caller>,
-    /// The number of questions from each neuron. The policy may skip every n-th question. Counting per sender keeps one
-    /// sender from influencing which questions of other senders are skipped.
+    /// The number of questions from each neuron. The policy may skip every n-th question. Each sender has its own
+    /// count, so that no sender can cause the miner to skip another sender's question.
     questions: BTreeMap<AccountId, u64>,
     /// How many free answers each validator has left (rule 5), by UID.
     quotas: BTreeMap<u16, u64>,
@@ -173,8 +172,8 @@ impl Server {
         role.committed(&subnet.miner_view(&self.key.account()))
     }
 
-    /// Renews the validators' quotas of free answers (rule 5). An honest validator asks five questions until the next
-    /// renewal, and the quota is twice that number.
+    /// Renews the validators' quotas of free answers (rule 5). An honest validator asks five questions between two
+    /// renewals, and the quota is twice that number.
     pub(crate) fn renew_quotas(&self, validators: &[PublishedWeights]) {
         const QUOTA: u64 = 10;
         let total: u128 = validators.iter().map(|one| u128::from(one.stake)).sum();
@@ -241,7 +240,7 @@ impl Server {
         let State { neurons, quotas, .. } = &mut *self.lock();
         let left =
             neurons.get(sender).and_then(|caller| quotas.get_mut(&caller.uid)).filter(|left| **left > 0);
-        let message = "your stake gets no more free answers now; wait, or pay as a customer";
+        let message = "you have no free answers left; wait, or pay as a customer";
         *left.ok_or_else(|| ErrorReply::new(StatusCode::TOO_MANY_REQUESTS, "no_quota", message))? -= 1;
         Ok(())
     }
@@ -288,8 +287,9 @@ impl Server {
         }
         let is_shared = self.is_shared(method, &question)?;
         let turn = async { if is_shared { Some(self.sharing.lock().await) } else { None } };
-        let _one_by_one =
-            timeout(question.timeout() / 10, turn).await.map_err(|_| busy("it serves another customer"))?;
+        let _one_by_one = timeout(question.timeout() / 10, turn)
+            .await
+            .map_err(|_| busy("this miner is serving another customer"))?;
         let permit = acquire(&self.customers)?;
         let (price, _) = locked(&self.seller).offer(&view);
         let accepted = locked(&self.seller).accept(&view, voucher, request.body());
@@ -334,8 +334,8 @@ impl Server {
             let bought =
                 join_all(orders.iter().map(|order| buyer.supply(self.key.account(), order, budget, time)))
                     .await;
-            // Fail instead of giving an incomplete answer. The customer may be a validator in disguise, which would
-            // give that answer a low score. After an error, the validator asks again instead.
+            // Fail instead of giving an incomplete answer. The customer may really be a validator, and would then give
+            // the incomplete answer a low score. If the validator gets an error, it asks again with a signed request.
             if !learns && bought.contains(&None) {
                 return Err(busy("a supplier did not answer"));
             }

@@ -104,9 +104,9 @@ async fn a_cheating_miner_gets_at_most_one_price_and_the_next_miner_answers() {
         }
     };
     tokio::select! {
-        () = cheat(dear.0, Tao::whole(1)) => panic!("it serves forever"),
-        () = cheat(forger.0, DEFAULT_PRICE) => panic!("it serves forever"),
-        () = miner::serve(&chain, honest.0, &server) => panic!("it serves forever"),
+        () = cheat(dear.0, Tao::whole(1)) => panic!("the server stopped"),
+        () = cheat(forger.0, DEFAULT_PRICE) => panic!("the server stopped"),
+        () = miner::serve(&chain, honest.0, &server) => panic!("the server stopped"),
         () = buying => (),
     }
     node.stop().await.expect("stopped");
@@ -157,8 +157,8 @@ async fn a_miner_spends_no_more_for_a_customer_than_the_customer_paid() {
         }
     };
     tokio::select! {
-        () = protocol::serve(&suppliers.0, CONNECTION_TIME, supply) => panic!("it serves forever"),
-        () = miner::serve(&chain, reseller.0, &server) => panic!("it serves forever"),
+        () = protocol::serve(&suppliers.0, CONNECTION_TIME, supply) => panic!("the server stopped"),
+        () = miner::serve(&chain, reseller.0, &server) => panic!("the server stopped"),
         () = buying => (),
     }
 }
@@ -185,7 +185,7 @@ async fn a_slow_failing_or_babbling_model_loses_only_those_questions() {
     let question = |input| json!({ "input": input, "options": ["no", "yes"] });
     let challenge = json!(["late", "long", "fail", "babble", "good"].map(question)).to_string();
     tokio::select! {
-        () = protocol::serve(&listener, CONNECTION_TIME, model) => panic!("it serves forever"),
+        () = protocol::serve(&listener, CONNECTION_TIME, model) => panic!("the server stopped"),
         answer = endpoint.answer(&challenge, Duration::from_secs(3)) => {
             assert_eq!(answer.as_deref(), Ok(r#"[{},{},{},{},{"yes":65535}]"#));
         }
@@ -208,7 +208,7 @@ async fn a_miner_that_is_busy_with_customers_keeps_its_score_in_a_paid_round() {
     query.is_dev = true;
     let question = Question::new(AnyJson::NAME, NETUID, "42", CONNECTION_TIME);
     tokio::select! {
-        () = protocol::serve(&listener, CONNECTION_TIME, busy) => panic!("it serves forever"),
+        () = protocol::serve(&listener, CONNECTION_TIME, busy) => panic!("the server stopped"),
         mut all = query.send_all(question, miners, Some(Customer::of_neuron(&chain, &key(0)))) => {
             assert_eq!(all.remove(0).result.map(|reply| reply.answer), Ok(json!(42)));
         }
@@ -228,7 +228,7 @@ async fn a_validator_pays_no_miner_without_incentive() {
     query.is_dev = true;
     let question = Question::new(AnyJson::NAME, NETUID, "42", CONNECTION_TIME);
     tokio::select! {
-        () = protocol::serve(&listener, CONNECTION_TIME, only_take) => panic!("it serves forever"),
+        () = protocol::serve(&listener, CONNECTION_TIME, only_take) => panic!("the server stopped"),
         _ = query.send_all(question, miners.into(), Some(Customer::of_neuron(&chain, &key(0)))) => (),
     }
     assert_eq!(vouchers.get(), 1);
@@ -250,13 +250,13 @@ async fn a_customer_who_waits_in_vain_for_the_model_pays_nothing() {
         let _unanswered = model.0.accept().await.expect("the first customer's prompt");
         for _ in 0..2 {
             let purchase = buy(2, protocol::MAX_WORK_TIME / 4).await;
-            assert!(purchase.error.is_some_and(|error| error.contains("it serves another customer")));
+            assert!(purchase.error.is_some_and(|error| error.contains("is serving another customer")));
             assert_eq!(purchase.voucher.map(|voucher| voucher.total), Some(DEFAULT_PRICE));
         }
     };
     tokio::select! {
-        () = miner::serve(&chain, axon.0, &server) => panic!("it serves forever"),
-        _ = buy(1, protocol::MAX_WORK_TIME) => panic!("the model never answers"),
+        () = miner::serve(&chain, axon.0, &server) => panic!("the server stopped"),
+        _ = buy(1, protocol::MAX_WORK_TIME) => panic!("the first purchase ended early"),
         () = second => (),
     }
 }
@@ -279,8 +279,8 @@ async fn a_model_works_for_one_customer_at_a_time() {
         Customer::of_neuron(&chain, &key(customer)).buy_from(&miner, &question, DEFAULT_PRICE).await.error
     };
     tokio::select! {
-        () = protocol::serve(&model.0, CONNECTION_TIME, note) => panic!("it serves forever"),
-        () = miner::serve(&chain, axon.0, &server) => panic!("it serves forever"),
+        () = protocol::serve(&model.0, CONNECTION_TIME, note) => panic!("the server stopped"),
+        () = miner::serve(&chain, axon.0, &server) => panic!("the server stopped"),
         errors = join_all([1, 2, 3].map(buy)) => assert_eq!(errors, [None, None, None]),
     }
     assert_eq!(prompts.take().chunk_by(PartialEq::eq).count(), 3);
@@ -291,7 +291,7 @@ async fn neither_a_permit_with_little_stake_nor_a_moved_epoch_makes_a_miner_buy(
     let (listener, address) = listener().await;
     let (world, mut calls) = World::new((0..3).map(|uid| neuron(uid.into(), &key(uid), uid > 0)).collect());
     let row = |(uid, stake)| PublishedWeights { uid, stake, weights: Vec::new() };
-    *world.rows.lock().expect("free") = [(1, 1_000), (2, 9)].map(row).into();
+    *world.rows.lock().expect("a lock") = [(1, 1_000), (2, 9)].map(row).into();
     let (task, policy) = (TaskRegistry::<AnyJson>::new(Echo).method("buy", Reseller), MinerPolicy::by("buy"));
     let source = Source::methods(&task.into(), &policy).expect("a method");
     let (server, chain) = (Server::new(key(0), NETUID, address, policy, source), world.seen_by(&key(0)));
@@ -312,8 +312,9 @@ async fn neither_a_permit_with_little_stake_nor_a_moved_epoch_makes_a_miner_buy(
         answered
     };
     tokio::select! {
-        () = miner::serve(&chain, listener, &server) => panic!("it serves forever"),
-        answered = asking => assert_eq!(answered, [0, 11, 0], "a quota of ten, and one answer after a tempo"),
+        () = miner::serve(&chain, listener, &server) => panic!("the server stopped"),
+        // Validator 1 gets its quota of ten answers, and one more answer after the quota is renewed.
+        answered = asking => assert_eq!(answered, [0, 11, 0]),
     }
 }
 
@@ -335,7 +336,7 @@ async fn neurons_that_publish_the_address_of_a_competitor_do_not_take_its_connec
     query.is_dev = true;
     let question = Question::new(AnyJson::NAME, NETUID, "42", CONNECTION_TIME);
     tokio::select! {
-        () = protocol::serve(&listener, CONNECTION_TIME, answer) => panic!("it serves forever"),
+        () = protocol::serve(&listener, CONNECTION_TIME, answer) => panic!("the server stopped"),
         all = query.send_all::<View>(question, miners, None) => assert!(all.iter().all(|one| one.result.is_ok())),
     }
     assert!((2..=16).contains(&most.get()), "{most:?}");
@@ -358,8 +359,8 @@ async fn a_miner_cannot_compute_the_seed_of_a_round() {
         (TaskRegistry::<AnyJson>::new(Echo).into(), Query::new(key(0), NETUID, CONNECTION_TIME));
     let validator = ValidatorLoop::new(&chain, task, query, Policy::honest(), watch::Sender::default());
     tokio::select! {
-        () = protocol::serve(&listener, CONNECTION_TIME, note) => panic!("it serves forever"),
-        () = validator.run() => panic!("it runs forever"),
+        () = protocol::serve(&listener, CONNECTION_TIME, note) => panic!("the server stopped"),
+        () = validator.run() => panic!("the validator stopped"),
         seed = received.recv() => assert_ne!(seed, Some(public)),
     }
 }

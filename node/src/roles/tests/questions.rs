@@ -30,7 +30,7 @@ const TIMEOUT: Duration = Duration::from_secs(20);
 
 fn server(key: &Keypair, address: SocketAddr, policy: &str) -> Server {
     let policy = policy.parse().expect("a policy");
-    let source = Source::methods(&AnyTask::tour(), &policy).expect("its methods");
+    let source = Source::methods(&AnyTask::tour(), &policy).expect("the task has these methods");
     Server::new(key.clone(), NETUID, address, policy, source)
 }
 
@@ -56,7 +56,7 @@ async fn with_miners(
         miner::serve(&world.seen_by(&key(uid)), listener, &server).await;
     });
     tokio::select! {
-        _ = join_all(miners) => panic!("miners serve forever"),
+        _ = join_all(miners) => panic!("the miners stopped"),
         () = async {
             for _ in Method::ALL {
                 let (_, call) = called.recv().await.expect("every miner publishes its address");
@@ -99,7 +99,7 @@ async fn better_methods_get_higher_weights() {
             (weights(call), shown.borrow().clone())
         };
         let (weights, page) = tokio::select! {
-            () = validator.run() => panic!("a validator works forever"),
+            () = validator.run() => panic!("the validator stopped"),
             done = drive => done,
         };
         assert!(weights[..5].is_sorted_by(|worse, better| worse.1 < better.1), "{weights:?}");
@@ -115,24 +115,24 @@ async fn better_methods_get_higher_weights() {
 #[tokio::test]
 async fn weights_are_encrypted_where_the_subnet_uses_commit_reveal() {
     with_miners(async |world, key, called| {
-        *world.reveal_period.lock().expect("held for one line") = Some(2);
+        *world.reveal_period.lock().expect("a lock") = Some(2);
         let view = world.seen_by(key);
         let (page, _shown) = watch::channel(String::new());
         let query = Query::new(key.clone(), NETUID, TIMEOUT);
         let validator = ValidatorLoop::new(&view, AnyTask::tour(), query, Policy::honest(), page);
         let (_, call) = tokio::select! {
-            () = validator.run() => panic!("a validator works forever"),
+            () = validator.run() => panic!("the validator stopped"),
             call = called.recv() => call.expect("the first weights come at once"),
         };
         let Call::CommitTimelockedWeights { netuid: NETUID, mechanism: 0, commit, round, version: 4 } = call
         else {
-            panic!("not sealed: {call:?}")
+            panic!("the weights are not encrypted: {call:?}")
         };
         // The next epoch is in block 20. The weights are revealed one epoch later, in block 40.
         assert_eq!(round, 40);
         let open = |height| LocalBeacon { genesis: GENESIS, height }.open(round, &commit);
         assert_eq!(open(39), Opened::NotYet);
-        let Opened::Bytes(bytes) = open(40) else { panic!("it opens") };
+        let Opened::Bytes(bytes) = open(40) else { panic!("the commit cannot be decrypted") };
         let payload = WeightsPayload::decode(&bytes).expect("weights");
         assert_eq!((payload.hotkey, payload.version_key), (Some(key.account().0), VERSION));
         assert_eq!(payload.uids, [1, 2, 3, 4, 5, 6]);
@@ -148,11 +148,11 @@ async fn a_copier_sets_the_weights_of_others() {
         let query = Query::new(key.clone(), NETUID, TIMEOUT);
         let validator =
             ValidatorLoop::new(&view, AnyTask::tour(), query, Policy::reporting(WeightSource::Copied), page);
-        *world.rows.lock().expect("held for one line") =
+        *world.rows.lock().expect("a lock") =
             vec![PublishedWeights { uid: 6, stake: 9, weights: vec![(1, 5), (2, 10)] }];
         let (_, call) = tokio::select! {
-            () = validator.run() => panic!("a validator works forever"),
-            call = called.recv() => call.expect("it copies at once"),
+            () = validator.run() => panic!("the validator stopped"),
+            call = called.recv() => call.expect("the copier sets weights at once"),
         };
         assert_eq!(weights(call), [(1, 32_767), (2, 65_535)]);
     })
@@ -162,13 +162,13 @@ async fn a_copier_sets_the_weights_of_others() {
 #[tokio::test]
 async fn on_a_public_network_only_global_addresses_are_asked() {
     with_miners(async |world, key, _called| {
-        *world.is_public.lock().expect("held for one line") = true;
+        *world.is_public.lock().expect("a lock") = true;
         let view = world.seen_by(key);
         let (page, mut shown) = watch::channel(String::new());
         let query = Query::new(key.clone(), NETUID, TIMEOUT);
         let validator = ValidatorLoop::new(&view, AnyTask::tour(), query, Policy::honest(), page);
         tokio::select! {
-            () = validator.run() => panic!("a validator works forever"),
+            () = validator.run() => panic!("the validator stopped"),
             changed = shown.changed() => changed.expect("a page"),
         }
         let page: serde_json::Value = serde_json::from_str(&shown.borrow()).expect("JSON");
@@ -196,7 +196,7 @@ fn check_page(page: &str) {
     assert_ne!(page["miners"][5]["why"], "no answer", "the page says what is wrong: {page}");
 }
 
-/// A miner on a subnet with a validator and a neuron without permit.
+/// A subnet with three neurons: a running miner, a validator, and an ordinary neuron that has no validator permit.
 struct Bench {
     server: Arc<Server>,
     world: Arc<World>,
@@ -226,7 +226,7 @@ impl Bench {
         let serving = miner::serve(&view, listener, &server);
         let bench = Bench { server: Arc::clone(&server), world, address, miner, validator, ordinary };
         tokio::select! {
-            () = serving => panic!("a miner serves forever"),
+            () = serving => panic!("the miner stopped"),
             () = async {
                 let (who, call) = called.recv().await.expect("the miner publishes its address");
                 assert_eq!(who, bench.miner.account());
@@ -271,7 +271,7 @@ fn question(challenge: &Challenge) -> Vec<u8> {
 }
 
 fn refusal((status, body): (u16, Value)) -> (u16, String) {
-    assert!(body["message"].is_string(), "every refusal has a sentence: {body}");
+    assert!(body["message"].is_string(), "every refusal has a message: {body}");
     (status, body["error"].as_str().unwrap_or_default().into())
 }
 
@@ -346,7 +346,7 @@ async fn senders_without_permit_get_403_and_too_frequent_ones_429() {
 
         bench.world.subnet().height += 1;
         bench.server.update(&bench.world.subnet().clone());
-        assert_eq!(bench.ask(&bench.validator, bench.question()).await.0, 200, "a new block, a new share");
+        assert_eq!(bench.ask(&bench.validator, bench.question()).await.0, 200, "each block resets the limit");
     })
     .await;
 }
@@ -382,7 +382,7 @@ async fn health_is_public_and_other_paths_do_not_exist() {
         assert_eq!((status, &health["task"], &health["method"]), (200, &json!("tour"), &json!("two-opt")));
         assert_eq!((&health["netuid"], &health["height"]), (&json!(1), &json!(1)));
         assert_eq!(refusal(get("/weights").await), (404, "not_found".into()));
-        assert_eq!(get(FORWARD).await.0, 405, "challenges come with POST");
+        assert_eq!(get(FORWARD).await.0, 405, "challenges must be sent with POST");
     })
     .await;
 }

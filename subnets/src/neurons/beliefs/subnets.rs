@@ -2,15 +2,16 @@
 //! probability. Most miners use a classic machine learning method in integer arithmetic. Some miners buy answers from
 //! other miners instead. `subnets/data/README.md` describes the data of these subnets.
 //!
-//! | subnet | methods: share of right answers / skill |
+//! | subnet | methods, each with its accuracy / skill |
 //! |---|---|
 //! | `text` | `frequency` .15 / 0, `left` .36 / .22, `sides` .53 / .41 |
 //! | `hear` | `centroid` .79 / 0, `perceptron` .93 / .68, `nearest` .98 / .87 |
 //! | `see` | `centroid` .89 / 0, `perceptron` .96 / .60, `nearest` .98 / .84 |
 //! | `health` | `centroid` .94 / 0, `perceptron` .98 / .53, `nearest` .97 / .42 |
 //!
-//! The *baseline* is the first method of a subnet. The *skill* of a method is `1 - loss / baseline_loss`, where the
-//! loss measures the error of the method's beliefs. A test checks the table.
+//! The *accuracy* is the fraction of correct answers. The *baseline* is the first method of a subnet. The *skill* of a
+//! method is `1 - loss / baseline_loss`, where the loss measures the error of the method's beliefs. A test checks the
+//! table.
 
 use super::{Belief, Beliefs, Example, GAP, Judge, MAX_QUESTIONS, Model, Question, WHOLE, words};
 use crate::{
@@ -43,7 +44,7 @@ const MAX_LINE_BYTES: usize = 900;
 /// A built-in subnet.
 #[derive(Debug)]
 pub struct BuiltIn {
-    /// The name that a subnet must have to get this task.
+    /// A subnet with this name runs this task.
     pub name: &'static str,
     /// The question that the subnet answers, as it is shown to people and to language models.
     pub question: &'static str,
@@ -99,8 +100,8 @@ pub const BUILT_IN: &[BuiltIn] = &[
 
 impl AnyTask {
     /// Returns the task of the subnet with this name: a [`BuiltIn`] task if the name matches one, otherwise `tour`. If
-    /// `questions` is given, it replaces the test set of a built-in subnet. Any other subnet then asks for
-    /// [beliefs](super) about these questions instead of running `tour`.
+    /// `questions` is given, it replaces the test set of a built-in subnet. A subnet that is not built in runs the task
+    /// [`beliefs`](super) on the given questions, instead of `tour`.
     ///
     /// # Errors
     /// The questions are invalid.
@@ -156,7 +157,7 @@ impl BuiltIn {
         let test_set = questions.map_or(Ok(public), |questions| self.read(questions))?;
         let count = if matches!(self.data, Data::Sentences) { TEXT_QUESTIONS } else { MAX_QUESTIONS };
         let mut task = TaskRegistry::<Beliefs>::new(Judge::new(test_set, &models[0], count)?);
-        // The first method of a registry is its default.
+        // The first method added to a registry becomes its default, so the default (`methods[2]`) is added first.
         if let Data::Pairs = self.data {
             task = task.method("mixture", Reseller(vec!["see", "hear"]));
         }
@@ -190,8 +191,9 @@ impl BuiltIn {
 
     fn read(&self, questions: &str) -> Result<Vec<Example>, Error> {
         if let Data::Sentences = self.data {
-            // The seed chooses the wrong options, so a miner that knew the seed could recognize them. The seed is
-            // therefore derived from the questions, which miners do not have.
+            // Each question offers one right option and several wrong ones, and the seed determines the wrong ones. A
+            // miner that knew the seed could rule them out. So the seed is derived from the question file, which miners
+            // do not have.
             let seed = questions.bytes().fold(0, |seed, byte| SplitMix64(seed ^ u64::from(byte)).next());
             return Ok(gaps(lines(&questions.to_lowercase())?, &bigrams(), seed));
         }
@@ -201,12 +203,12 @@ impl BuiltIn {
         let are_known = examples.iter().all(|example| options.contains(&example.truth));
         are_known
             .then_some(examples)
-            .ok_or_else(|| Error::expected("only labels that the subnet's data file has"))
+            .ok_or_else(|| Error::expected("each label to be one of the subnet's labels"))
     }
 }
 
 /// The task of a subnet that is not built in and has its own questions. Each line of `questions` is the right answer, a
-/// space, and the input. The baseline knows only how frequent each answer is. The task has no methods.
+/// space, and the input. The baseline knows only how frequent each answer is. The task has no built-in miner methods.
 fn custom(questions: &str) -> Result<AnyTask, Error> {
     let test_set = examples(questions, &[])?;
     let prior = Belief::new(test_set.iter().map(|example| (example.truth.as_str(), 1)));
@@ -228,7 +230,7 @@ fn examples(text: &str, options: &[String]) -> Result<Vec<Example>, Error> {
         Some(Example { question, truth: truth.to_owned() })
     };
     let examples: Option<_> = lines(text)?.map(example).collect();
-    examples.ok_or_else(|| Error::expected("the right answer, a space and the input in each line"))
+    examples.ok_or_else(|| Error::expected("lines of the form `ANSWER INPUT`"))
 }
 
 fn labels(file: &str) -> Vec<String> {
@@ -243,7 +245,7 @@ fn halves(file: &str) -> (Vec<Example>, Vec<Example>) {
     (training, test)
 }
 
-/// Gives each picture of the test set a random sound of the same digit.
+/// Pairs each picture in the test set with a random recording of the same digit.
 fn pairs() -> Vec<Example> {
     let (mut pictures, sounds, mut numbers) = (halves(SEE).1, halves(HEAR).1, SplitMix64(0));
     for Example { question, truth } in &mut pictures {
@@ -258,8 +260,8 @@ fn bigrams() -> Arc<Bigrams> {
 }
 
 /// Makes a question for each common word inside the sentences, by replacing the word with a gap. The wrong options are
-/// taken from random positions in the built-in text. They are thus about as frequent as right answers, so a word's
-/// frequency does not reveal the answer.
+/// taken from random positions in the built-in text. This makes them about as common as the right word, so a miner
+/// cannot find the answer just by picking the most common option.
 fn gaps<'s>(sentences: impl Iterator<Item = &'s str>, counts: &Bigrams, seed: u64) -> Vec<Example> {
     const OPTIONS: usize = 8;
     let is_common = |word: &str| counts.count(word) >= 3;
@@ -349,7 +351,7 @@ impl TrainingSet {
     /// weights over all training steps.
     fn perceptron(&self) -> Model {
         const PASSES: usize = 10;
-        /// The measurements, and a constant for the bias.
+        /// The measurements, followed by a constant input for the bias weight.
         fn features(input: &[i32]) -> impl Iterator<Item = i64> {
             input.iter().chain(&[MAX_LEVEL]).map(|value| i64::from(*value))
         }
@@ -396,8 +398,8 @@ impl TrainingSet {
 
 /// The squared Euclidean distance, plus 1 so that it is never 0 as a divisor.
 fn distance(left: &[i32], right: &[i32]) -> u64 {
-    // Values are below 2^8 and a sample has fewer than 2^7 values, so nothing wraps. The wrapping operations only avoid
-    // overflow checks, which would prevent SIMD.
+    // Values are below 2^8 and a sample has fewer than 2^7 values, so nothing wraps. Wrapping operations are used only
+    // because overflow checks would prevent SIMD.
     let squares = left.iter().zip(right).map(|(left, right)| left.wrapping_sub(*right).wrapping_pow(2));
     squares.fold(1, i32::wrapping_add).unsigned_abs().into()
 }
@@ -434,8 +436,8 @@ impl Bigrams {
     /// A model that fills the gap. For each candidate word, `weight` receives three counts: how often the word occurs
     /// at all, how often it follows the word left of the gap, and how often it precedes the word right of the gap.
     fn model(self: &Arc<Self>, weight: fn(u64, u64, u64) -> u64) -> Model {
-        /// The factor by which a pair's count outweighs a single word's count. It is large, so that single words matter
-        /// only if no pair is known.
+        /// The count of a word pair is multiplied by this factor and added to the count of the single word. The factor
+        /// is large, so the single word's count matters only if the pair never occurs.
         const PAIR: u64 = 256;
         let counts = Arc::clone(self);
         Model::new(move |question| {

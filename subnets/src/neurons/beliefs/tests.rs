@@ -10,7 +10,7 @@ fn subnet(name: &str) -> &'static BuiltIn {
     BuiltIn::named(name).expect("a built-in subnet")
 }
 
-/// The share of right answers, and the mean loss.
+/// Returns the fraction of correct answers and the mean loss.
 fn measure(test_set: &[Example], mut answer: impl FnMut(&Question) -> Belief) -> (f64, f64) {
     let (mut right, mut loss) = (0, 0);
     for Example { question, truth } in test_set {

@@ -44,10 +44,10 @@ fn wrong_answers_get_no_score_and_a_reason() {
     let challenge = Challenge::draw(1, 5);
     let table: [(Option<Answer>, &str); 5] = [
         (None, "no answer"),
-        (Some(vec![]), "0 stops instead of 5"),
-        (Some(vec![0, 1, 2, 3, 4, 0]), "6 stops instead of 5"),
-        (Some(vec![0, 1, 2, 3, 3]), "point 3 twice"),
-        (Some(vec![0, 1, 2, 3, 5]), "no point 5"),
+        (Some(vec![]), "the tour has 0 points instead of 5"),
+        (Some(vec![0, 1, 2, 3, 4, 0]), "the tour has 6 points instead of 5"),
+        (Some(vec![0, 1, 2, 3, 3]), "point 3 is visited twice"),
+        (Some(vec![0, 1, 2, 3, 5]), "point 5 does not exist"),
     ];
     let answers: Vec<_> = table.iter().map(|(answer, _)| answer.clone()).collect();
     for (verdict, (answer, why)) in Judge.score(&challenge, &answers).iter().zip(&table) {
@@ -63,7 +63,7 @@ fn a_miner_that_beats_the_reference_sets_the_standard() {
     let verdicts = judge(&challenge, length * 2, &[Some(tour)]);
     assert_eq!(verdicts[0].score, Score::MAX);
     let alone = judge(&challenge, length, &[Some(Method::Sweep.tour(&challenge))]);
-    assert!(alone[0].score < Score::MAX, "without competitors, the reference counts");
+    assert!(alone[0].score < Score::MAX, "a lone miner is compared with the validator's own tour");
 }
 
 #[test]
@@ -101,7 +101,7 @@ fn long_answers_are_rejected() {
 #[test]
 fn longer_tours_earn_clearly_less() {
     let table = [
-        (1_000, 65_535), // the best one
+        (1_000, 65_535), // the best tour gets the full score
         (1_010, 60_516), // 1 % longer
         (1_050, 44_352), // 5 % longer: two thirds
         (1_100, 30_569), // 10 % longer: less than half

@@ -1,4 +1,5 @@
-//! The behavior of a validator, block by block, with a trivial task in which each answer is used directly as its score.
+//! Tests of a validator's behavior, block by block. They use a trivial task: each answer is a number, and that number
+//! is its score.
 
 use super::*;
 use crate::neurons::task::SerdeTask;
@@ -115,7 +116,7 @@ fn five_rounds_and_one_set_of_weights_per_epoch() {
     let mut bench = Bench::new();
     bench.run_to(60);
     assert_eq!(bench.asked, [1, 5, 9, 13, 17, 21, 25, 29, 33, 37, 41, 45, 49, 53, 57]);
-    assert_eq!(bench.set_heights(), [1, 15, 35, 55], "the first at once, then before each epoch");
+    assert_eq!(bench.set_heights(), [1, 15, 35, 55], "weights are set at once, then before each epoch");
     assert_eq!(bench.set[1].1, [(1, 1_000), (2, 2_000)]);
 }
 
@@ -127,7 +128,7 @@ fn after_a_return_to_an_earlier_height_everything_goes_on() {
     (bench.asked, bench.set) = Default::default();
     bench.run_to(100);
     assert_eq!(bench.asked, [41, 45, 49, 53, 57, 61, 65, 69, 73, 77, 81, 85, 89, 93, 97]);
-    assert_eq!(bench.set_heights(), [61, 75, 95], "one epoch late, with weights since the return");
+    assert_eq!(bench.set_heights(), [61, 75, 95], "the delay of one epoch starts anew after the revert");
     assert_eq!(bench.set[0].1, [(1, 1_000), (2, 2_000)]);
 }
 
@@ -166,7 +167,7 @@ fn an_open_round_delays_the_next_one() {
     let mut bench = Bench::new();
     assert_eq!(bench.block().len(), 1);
     for _ in 0..30 {
-        assert_eq!(bench.block(), [], "still waiting for round 1");
+        assert_eq!(bench.block(), [], "round 1 is still open");
     }
     bench.step(ValidatorEvent::Answered { round: 7, answers: vec![] });
     assert_eq!(bench.block(), [], "the answers of an unknown round are ignored");
@@ -229,7 +230,7 @@ fn only_one_transaction_with_weights_is_on_its_way() {
     let out = bench.step(ValidatorEvent::Answered { round: 2, answers: bench.answers.clone() });
     assert_eq!(out, [], "the first weights have not settled");
     let out = bench.step(ValidatorEvent::WeightsSettled { accepted: false });
-    assert_eq!(out, [], "rejected: a pause first");
+    assert_eq!(out, [], "the validator pauses before it resends rejected weights");
 }
 
 #[test]
@@ -246,10 +247,7 @@ fn a_uid_with_a_new_owner_has_no_history() {
     bench.view.neurons[2] = neuron(2, 6, true);
     bench.block();
     bench.step(ValidatorEvent::Answered { round: 2, answers: vec![Some(5)] });
-    assert!(
-        bench.role.ratings().get(2).is_none(),
-        "an answer of the old owner does not count for the new one"
-    );
+    assert!(bench.role.ratings().get(2).is_none(), "the old owner's answer does not count for the new owner");
 }
 
 #[test]
@@ -264,13 +262,13 @@ fn a_lazy_validator_asks_once_in_several_tempos_and_repeats_its_weights() {
 fn a_late_validator_sets_the_weights_of_an_earlier_epoch() {
     let mut bench = Bench::of("late:1");
     bench.run_to(20);
-    assert!(bench.set.is_empty(), "there is no epoch before the first");
+    assert!(bench.set.is_empty(), "in the first epoch there are no earlier weights to set");
     bench.answers = vec![Some(9_000), Some(0)];
     bench.run_to(40);
     assert_eq!(bench.set, [(21, vec![(1, 1_000), (2, 2_000)]), (35, vec![(1, 1_000), (2, 2_000)])]);
     bench.run_to(60);
     assert_eq!(bench.set.last().map(|(height, _)| *height), Some(55));
-    assert!(bench.set[2].1[0].1 > 4_000, "the change of epoch 2 counts now: {:?}", bench.set[2]);
+    assert!(bench.set[2].1[0].1 > 4_000, "the weights now reflect the new answers: {:?}", bench.set[2]);
 }
 
 #[test]
@@ -318,7 +316,7 @@ fn the_average_is_a_mean_first_and_moves_later() {
     assert_eq!(
         after(&[[u16::MAX; 9].as_slice(), &[0; 200]].concat()),
         0,
-        "a dead miner comes down to nothing"
+        "the score of a miner that stops answering falls to 0"
     );
 }
 
@@ -355,8 +353,8 @@ fn each_policy_sets_its_weights() {
     let table: [(&str, &[(Uid, u16)]); 7] = [
         ("honest", &[(2, 100), (3, 300)]),
         ("noisy", &[(2, 200), (3, 0)]),
-        // Weighted by stake, miner 2 gets 1 * 1 + 3 * 1/2 and miner 3 gets 3 * 1/2. The copier's own row does not
-        // count.
+        // Validator 7 (stake 1) gives all its weight to miner 2. Validator 8 (stake 3) gives half to each miner. So
+        // miner 2 gets 1 + 1.5 and miner 3 gets 1.5. The copier ignores its own weights.
         ("copier", &[(2, 65_535), (3, 39_320)]),
         ("cabal:3,9", &[(2, 0), (3, 65_535)]),
         ("cabal:1", &[(1, 65_535), (2, 0), (3, 0)]),

@@ -48,7 +48,8 @@ fn side(name: &str) -> Outcome<Side> {
     }
 }
 
-/// Returns a pool and the side of a trade. The case records only the reserve that the trade pays into.
+/// Returns a pool and the side of a trade. The case records only the reserve of the input token, so the other reserve
+/// is set to zero.
 fn half_pool(item: &Fields<'_>) -> Outcome<(Pool, Side)> {
     let (side, reserve) = (side(&item.get::<String>("kind")?)?, item.get("reserve_in")?);
     let pool = match side {

@@ -1,15 +1,16 @@
 //! Replays block sequences (*runs*) that were recorded from subtensor, and compares the results with this chain.
 //!
 //! A run starts from an empty network. In each of its blocks, in this order:
-//! 1. the block step (the chain's `on_initialize`) runs, except in block 0. An epoch's outcome is taken from the
-//!    recording; only the epoch's height and the alpha that it distributes are compared;
+//! 1. the block step (the chain's `on_initialize`) runs, except in block 0. Epochs are not recomputed: their outcome is
+//!    taken from the recording. Only each epoch's height and total alpha are compared;
 //! 2. the users' calls are executed through `dispatch`, and each result is compared. If the recording tool wrote to the
 //!    state directly, [`taonet_chain::conformance`] repeats that write;
 //! 3. the state is compared, if the run recorded it for this block;
 //! 4. the invariants of economics.md section 5 are checked. If a subnet's pool was written directly, the TAO and alpha
-//!    totals of that subnet are exempt.
+//!    totals of that subnet are not checked.
 //!
-//! One block is one case. A run stops at the first block that differs, because later blocks would only repeat it.
+//! One block is one case. A run stops at the first block that differs, because the difference would carry over into all
+//! later blocks.
 
 use crate::{
     Case, Cases, Outcome,
@@ -98,13 +99,13 @@ pub(super) fn run(cases: &mut Cases<'_>, root: &Map<String, Value>) -> Outcome {
 struct History {
     /// How often each netuid was created.
     created: BTreeMap<u16, u64>,
-    /// The subnets whose reserves were written directly. The account of such a subnet does not hold the TAO that the
-    /// reserve claims.
+    /// The subnets whose reserves were written directly. A direct write moves no TAO, so the balance of such a subnet's
+    /// account does not match its reserve.
     unbacked: BTreeSet<u16>,
 }
 
 impl History {
-    /// Executes a block on `state` and compares everything that was recorded of it.
+    /// Executes a block on `state`, and compares the results with the recording.
     fn block(&mut self, case: &mut Case, state: &mut Overlay<'_>, number: u64, step: &Step) -> Outcome {
         let block = BlockContext {
             number,
@@ -186,8 +187,9 @@ impl History {
         Ok(())
     }
 
-    /// Whether a violation is expected in a run. Direct writes cause some. Also, the public network gives no shares for
-    /// a deposit into an empty share pool that still has a denominator, so stakes may sum to less than the pool.
+    /// Whether a violation is expected in a run. Direct writes to a pool break the TAO and alpha totals of its subnet.
+    /// Stakes may also sum to less than the value of their share pool. This happens after a deposit into a pool with
+    /// zero value but a non-zero denominator, because subtensor gives no shares for such a deposit.
     fn is_expected(&self, violation: &Error) -> bool {
         match violation {
             Error::Backing { netuid, .. } | Error::AlphaOut { netuid, .. } => self.unbacked.contains(netuid),
@@ -355,7 +357,7 @@ fn set(op: &Fields<'_>) -> Outcome<Vec<Write>> {
         "burn" => read!(op, Write::Burn { netuid, price: "value" }),
         "child_edge" => read!(value()?, Write::ChildLink { parent, child, proportion; netuid = netuid()? }),
         "childkey_take" => read!(value()?, Write::ChildkeyTake { hotkey, take; netuid = netuid()? }),
-        // The two rates of liquid alpha are two parameters here.
+        // Subtensor stores the low and the high rate of liquid alpha as a pair. This chain has two parameters.
         "alpha_values" => {
             let rates = Fields::new(op.value("value"), &["low", "high"], false)?;
             let low = param(op, "alpha_low", rates.value("low"))?;
@@ -368,7 +370,8 @@ fn set(op: &Fields<'_>) -> Outcome<Vec<Write>> {
 fn param(op: &Fields<'_>, name: &str, written: &Value) -> Outcome<Write> {
     let param = find_param(name).ok_or_else(|| format!("the parameter {name:?} is not known"))?;
     let netuid = if param.scope == Scope::Network { None } else { Some(op.get("netuid")?) };
-    // A value is a number, a flag, or a string with either. `recycle_withheld` is written as "recycle" or "burn".
+    // A value is a number or a boolean, and may be written as a string. `recycle_withheld` is written as "recycle" or
+    // "burn".
     let value = match written {
         Value::Bool(flag) => Some(i128::from(*flag)),
         Value::Number(number) => number.as_i128(),
@@ -427,8 +430,8 @@ const TABLES: &[(&str, usize, Rows)] = &[
 /// The tables in which a row with the value 0 is equivalent to a missing row.
 const ZERO_IS_NONE: [&str; 2] = ["balances", "hotkey_totals"];
 
-/// Compares a recorded state with the state of the chain. A recorded table is a complete list of rows whose first
-/// columns are the key. The report names each missing, additional or different row by its key.
+/// Compares a recorded state with the state of the chain. A recorded table lists all of its rows, and the first columns
+/// of a row are its key. The report names each missing, additional or different row by its key.
 fn compare_state(case: &mut Case, state: &dyn StateRead, expected: &Value, place: &str) -> Outcome {
     for (name, expected) in expected.as_object().ok_or("a state is an object of tables")? {
         let place = format!("{place}.{name}");
@@ -588,7 +591,7 @@ mod tests {
         }
         for (alias, name) in ALIASES {
             assert_eq!(find_param(alias).map(|found| found.name), Some(*name), "{alias}");
-            assert!(Param::by_name(alias).is_none(), "{alias} is a name of its own");
+            assert!(Param::by_name(alias).is_none(), "the alias {alias} is also the name of a parameter");
         }
         assert_eq!(find_param("burn_increase_mult_bits").map(|found| found.name), Some("burn_increase_mult"));
     }

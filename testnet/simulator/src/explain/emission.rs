@@ -1,13 +1,14 @@
 //! Where the TAO and the alpha of a block went, subnet by subnet (emission.md sections 4 to 6).
 //!
 //! Rules:
-//! 1. Minted TAO has four destinations, whose amounts add up to the minted amount. It becomes pool liquidity, buys
-//!    alpha, stays on a subnet's account because the pool refused it, or is destroyed.
+//! 1. Minted TAO is split into four parts, which add up to the minted amount. One part becomes pool liquidity, and one
+//!    part buys alpha. The third part stays on a subnet's account if the pool refuses that purchase. The rest is
+//!    destroyed.
 //! 2. A subnet's new alpha is set aside for its owner, its miners, its validators and the stakers on root. In some
 //!    blocks, root's part is recycled instead. The rounding remainder counts as issued, but nobody gets it.
 //! 3. Each block also claims root dividends for some randomly drawn coldkeys. These dividends were set aside in earlier
-//!    blocks, so they are not part of this block's emission. They are listed because the same per-block code (the
-//!    *block step*) pays them.
+//!    blocks, so they are not part of this block's emission. They are listed here because the *block step* pays both
+//!    them and the emission. The block step is the chain's `on_initialize`.
 
 use super::{BlockTrace, Names, long_decimal, short, trace::adds_up, wide_decimal};
 use crate::HarnessError;
@@ -37,7 +38,7 @@ pub struct Emission {
     pub tao_in: u64,
     /// TAO that bought alpha.
     pub spent: u64,
-    /// TAO that stayed on the accounts of subnets whose pools refused it.
+    /// TAO that stayed on the accounts of subnets, because their pools refused the purchase of alpha.
     pub refused: u64,
     /// TAO that was destroyed.
     pub destroyed: u64,
@@ -45,7 +46,7 @@ pub struct Emission {
     pub share_rule: &'static str,
     /// A description of the rule that limits how much alpha is added to a pool along with the TAO.
     pub injection_rule: &'static str,
-    /// The sum of all moving prices. Stakers on root get dividends only if it is above 1.
+    /// The sum of all moving prices. Stakers on root get dividends only if this sum is above 1.
     pub price_sum: f64,
     /// Whether root dividends were kept for stakers on root; otherwise they were recycled.
     pub root_sells: bool,
@@ -104,7 +105,7 @@ pub struct SubnetEmission {
     pub moving_price: f64,
     /// The price in the subnet's pool, in TAO for one alpha.
     pub price: f64,
-    /// The subnet's part of the sum of all moving prices.
+    /// The subnet's moving price, divided by the sum of all moving prices.
     pub price_share: f64,
     /// The fraction of the miners' incentive that the last epoch withheld from the owner's own miners.
     pub miner_burned: f64,
@@ -114,7 +115,7 @@ pub struct SubnetEmission {
     pub enabled: bool,
     /// The TAO that the subnet was offered, in rao, not rounded to a whole number.
     pub offered: f64,
-    /// The root proportion: the part of the subnet's stake weight that is TAO on root.
+    /// The root proportion: the fraction of the subnet's stake weight that comes from TAO staked on root.
     pub root_proportion: f64,
     /// The offered TAO, converted to alpha at the current price.
     pub wanted_alpha: f64,
@@ -126,13 +127,13 @@ pub struct SubnetEmission {
     pub alpha_in: u64,
     /// TAO that bought alpha.
     pub spent: u64,
-    /// The alpha that this TAO bought.
+    /// The alpha that was bought with `spent`.
     pub bought: u64,
     /// TAO that stayed on the subnet's account because the pool refused the trade.
     pub refused: u64,
     /// The alpha that this block emitted for the subnet's participants.
     pub alpha_out: u64,
-    /// The recipients of this alpha.
+    /// How `alpha_out` is divided among its recipients.
     pub set_aside: SetAside,
 }
 
@@ -170,7 +171,9 @@ pub fn emission(trace: &BlockTrace, state: &dyn StateRead) -> Result<Emission, H
         add(event, &mut emission, &mut subnets);
     }
     emission.share_rule = match rules.0 {
-        ShareRule::PriceAndMiners => "moving price, less what the owner's own keys mined",
+        ShareRule::PriceAndMiners => {
+            "moving price, reduced by the fraction of incentive withheld from the owner"
+        }
         ShareRule::Price => "moving price alone (February to autumn 2025)",
         ShareRule::Flow(_) => "net flow of TAO (winter 2025/26)",
     };
@@ -230,7 +233,7 @@ pub fn halving(state: &dyn StateRead, height: u64) -> Result<Halving, HarnessErr
     Ok(Halving { issuance, threshold, blocks, now, after })
 }
 
-/// Adds one action of the block step.
+/// Records one event of the block step in `emission` and `subnets`.
 fn add(event: &StepEvent, emission: &mut Emission, subnets: &mut BTreeMap<u16, SubnetEmission>) {
     match event {
         StepEvent::Minted(tao) => emission.minted = tao.units(),

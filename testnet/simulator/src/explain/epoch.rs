@@ -79,7 +79,7 @@ pub struct Rules {
     /// The bond formula: 1 for the original formula, and 2 for Yuma 3. In Yuma 3, bonds follow weights regardless of
     /// stake.
     pub bond_formula: u8,
-    /// The weight of this epoch in the moving average of a bond.
+    /// The rate of the bonds' moving average: the fraction of each new bond that comes from this epoch.
     pub bond_rate: f64,
     /// Whether liquid alpha gives each pair of neurons its own bond rate.
     pub liquid: bool,
@@ -129,7 +129,7 @@ pub struct Neuron {
     /// The sum of `vote * clipped` over all validators, where `clipped` is the validator's clipped weight for this
     /// neuron.
     pub rank: f64,
-    /// The part of the neuron's weights that the consensus supports.
+    /// The sum of the neuron's weights after they are clipped to the consensus.
     pub validator_trust: f64,
     /// The neuron's share of the miners' alpha.
     pub incentive: f64,
@@ -154,7 +154,7 @@ pub struct Neuron {
 }
 
 impl Neuron {
-    /// This validator's weight for the neuron `uid`; all zeros if it has set none.
+    /// This validator's weight for the neuron `uid`. If there is no such weight, all fields of the result are zero.
     pub fn weight_for(&self, uid: usize) -> Weight {
         self.weights.iter().find(|weight| weight.uid == uid).copied().unwrap_or_default()
     }
@@ -195,9 +195,9 @@ pub struct ChildDividends {
     pub uid: Option<usize>,
     /// The child key's name.
     pub name: String,
-    /// The names of the parent keys, which lend stake to the child key, each with its part of the dividends.
+    /// The name of each parent key, and its part of the dividends. A parent key lends stake to the child key.
     pub parents: Vec<(String, u64)>,
-    /// The part that the child key keeps for its own stake and as its childkey take.
+    /// The part that the child key keeps: the dividends for its own stake, plus its childkey take.
     pub kept: u64,
     /// The part that was recycled, as set by the parameter `ck_burn` (child key burn).
     pub recycled: u64,
@@ -271,7 +271,7 @@ pub struct Sums {
     pub withheld: u64,
     /// The validators' takes, including takes of root dividends.
     pub takes: u64,
-    /// The dividends of stakers of alpha, including the validators' own stake.
+    /// The dividends for staked alpha, including the alpha that validators have staked themselves.
     pub stakers: u64,
     /// The dividends that stakers on root can claim.
     pub root: u64,
@@ -279,8 +279,8 @@ pub struct Sums {
     pub unearned: u64,
     /// The remainder of rounding.
     pub dust: u64,
-    /// Alpha that was recycled when hotkeys of different owners shared dividends. This amount is not part of the alpha
-    /// that was set aside for the epoch.
+    /// Alpha that was recycled when a child key shared dividends with a parent key of another owner. This amount is not
+    /// part of the alpha that was set aside for the epoch.
     pub recycled_beside: u64,
 }
 

@@ -15,7 +15,8 @@ use taonet_chain::{
     state::{Overlay, StateRead},
 };
 
-/// The *families* of calls. Each family is a source file of the chain, given by its title and the names of its errors.
+/// The *families* of calls. A family consists of the calls in one source file of the chain. Each entry holds the file's
+/// title and the names of the errors that the file mentions.
 const FAMILIES: &[(&str, &[&str])] = include!(concat!(env!("OUT_DIR"), "/families.rs"));
 
 /// An explained error.
@@ -65,12 +66,11 @@ fn explained(error: CallError) -> Explained {
 /// The longest wait that [`advice`] can detect, in blocks.
 const LONGEST_WAIT: u64 = 1 << 32;
 
-/// Tells `origin` what to do about its failed call: how long to wait, or which values are allowed. `state` is the state
-/// after block `height`.
+/// Returns advice for a call of `origin` that failed: how long to wait, or which values are allowed. `state` is the
+/// state after block `height`.
 ///
-/// To find out how long to wait, this function tries the call at later block numbers. It therefore does not need to
-/// duplicate the rate limit rules. In the returned text, each parameter name is followed by the parameter's current
-/// value.
+/// To find out how long to wait, this function tries the call at later block numbers. This avoids a second copy of the
+/// chain's rate limit rules. In the returned text, each parameter name is followed by the parameter's current value.
 pub fn advice(
     state: &dyn StateRead,
     height: u64,
@@ -85,10 +85,10 @@ pub fn advice(
         FailedCall { state, next: height.saturating_add(1), origin, call, error, netuid: netuid(call) };
     let text = failure.wait().or_else(|| failure.range()).unwrap_or_else(|| match (error, call) {
         (CallError::AmountTooLow, Call::RemoveStake { .. } | Call::RemoveStakeLimit { .. }) => {
-            "Sell alpha that is worth min_stake, or the whole stake with --all.".into()
+            "Sell alpha that is worth at least min_stake, or sell the whole stake with --all.".into()
         }
         (CallError::SlippageTooHigh, Call::MoveStake { .. } | Call::TransferStake { .. }) => {
-            "Use a lower --limit-price or --min-received. --dry-run without them shows what arrives now."
+            "Use a lower --limit-price or --min-received. To see the current result, use --dry-run without them."
                 .into()
         }
         (
@@ -318,6 +318,6 @@ mod tests {
     fn most_errors_have_a_call_that_raises_them() {
         let orphans = CallError::ALL.iter().map(|&error| explained(error));
         let orphans: Vec<&str> = orphans.filter(|e| e.raised_by.is_empty()).map(|e| e.name).collect();
-        assert!(orphans.len() * 4 < CallError::ALL.len(), "the sources are not read well: {orphans:?}");
+        assert!(orphans.len() * 4 < CallError::ALL.len(), "the build script found no call for {orphans:?}");
     }
 }

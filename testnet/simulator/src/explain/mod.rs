@@ -2,11 +2,11 @@
 //! does no I/O.
 //!
 //! Rules:
-//! 1. An explanation does not reimplement the chain's rules. The chain's own code executes a block again on the state
-//!    before it, and reports each step ([`trace()`]). Epochs also run again, and report their intermediate results.
-//! 2. All results are compared with what the chain has: receipts, events, and every state entry that the block changed.
-//!    If a result differs, the caller gets an error instead of an explanation.
-//! 3. The parts of an amount add up to that amount exactly. The remainder of rounding has its own line.
+//! 1. An explanation does not reimplement the chain's rules. The chain's own code executes a block again on the parent
+//!    block's state, and reports each step ([`trace()`]). Epochs also run again, and report their intermediate results.
+//! 2. All results are compared with what the chain has stored: receipts, events, and every state entry that the block
+//!    changed. If a result differs, the caller gets an error instead of an explanation.
+//! 3. The parts of an amount add up to that amount exactly. The rounding remainder is listed as a separate part.
 //! 4. In the data, amounts are integers in base units, and ratios are floating-point numbers.
 //!
 //! Reading order: [`mod@trace`] re-executes a block. [`emission`], [`epoch`] and [`price`] collect what happened, and
@@ -141,7 +141,7 @@ mod tests {
 
     impl Seen {
         fn trace(&self) -> BlockTrace {
-            trace(&self.chain.network, &self.before, &self.chain.state, &self.record).expect("it agrees")
+            trace(&self.chain.network, &self.before, &self.chain.state, &self.record).expect("replay agrees")
         }
 
         fn epoch(&self) -> Epoch {
@@ -190,8 +190,9 @@ mod tests {
         run_on(dev_chain(), until, look)
     }
 
-    /// Like `run`, but without automatic claims of root dividends. The block hash decides which coldkeys claim, so any
-    /// change to the state layout would change the snapshots.
+    /// Like `run`, but without automatic claims of root dividends. The block hash decides which coldkeys claim, and it
+    /// depends on the state root. With automatic claims, any change to the state layout would therefore change the
+    /// snapshots.
     fn run_without_draws(until: u64) -> Seen {
         let mut genesis = Genesis::dev(DevOptions::default());
         genesis.params.insert("num_root_claims".to_owned(), 0.into());
@@ -217,7 +218,7 @@ mod tests {
         let genesis = dev_chain().state;
         let end = run(60, |seen| {
             let trace = seen.trace();
-            let explained = emission(&trace, &seen.before).expect("it adds up");
+            let explained = emission(&trace, &seen.before).expect("the parts add up");
             assert_eq!(
                 explained.tao_in + explained.spent + explained.refused + explained.destroyed,
                 explained.minted
@@ -227,7 +228,7 @@ mod tests {
             assert_eq!(
                 root_stake(&seen.chain.state) - root_stake(&seen.before),
                 sold_for,
-                "all that root gained"
+                "the stake on root grows by exactly the proceeds of the claims"
             );
             claimed += sold_for;
             let told_by_screen = screen::emission(&explained, false).contains("Root dividends claimed");
@@ -241,7 +242,7 @@ mod tests {
             }
         });
         assert_eq!(epochs, 3);
-        assert!(claimed > 0, "root dividends were claimed by lot");
+        assert!(claimed > 0, "some root dividends were claimed automatically");
         let supply = |state: &MemoryState| taonet_chain::ledger::issuance::issuance(state).total.units();
         assert_eq!(supply(&end.chain.state) - supply(&genesis), minted);
     }
@@ -262,7 +263,8 @@ mod tests {
         subnets::state_of(state, subnets::ROOT).map_or(0, |root| root.pool.tao.units())
     }
 
-    /// Checks that the alpha that the epoch reports as paid really exists, as stake or as claimable root dividends.
+    /// Checks the reported payments against the state. All paid alpha must exist as stake or as claimable root
+    /// dividends.
     fn balances_agree(seen: &Seen, explained: &Epoch) {
         // A user may have bought alpha in the same block. That stake does not come from the epoch, so it is subtracted.
         let traded = seen.record.events.iter().find_map(|event| match event {
@@ -337,7 +339,7 @@ mod tests {
     #[test]
     fn the_explanation_of_an_emission_is_stable() {
         let seen = run_without_draws(21);
-        let explained: Emission = emission(&seen.trace(), &seen.before).expect("it adds up");
+        let explained: Emission = emission(&seen.trace(), &seen.before).expect("the parts add up");
         let [subnet] = explained.subnets.as_slice() else { panic!("one subnet emits: {explained:?}") };
         assert_eq!((subnet.netuid, subnet.share), (DEV_NETUID, 1.0));
         assert!(subnet.alpha_in > 0 && subnet.spent > 0);
@@ -360,7 +362,7 @@ mod tests {
         let mut after_step = seen.chain.clone();
         after_step.produce(Vec::new());
         let told_then = price(&after_step.state, height + 1, DEV_NETUID, Order::Buy(amount.units()), None);
-        let trade = told_then.expect("a subnet").trade.expect("it works");
+        let trade = told_then.expect("a subnet").trade.expect("the trade succeeds");
         let (_, outcome) = seen.chain.produce(vec![transaction]);
         let staked = outcome.events.iter().find_map(|event| match event {
             taonet_chain::Event::StakeAdded { alpha_out, fee, .. } => Some((alpha_out.units(), fee.units())),
@@ -384,7 +386,7 @@ mod tests {
         assert!(screen::price(&sale).contains("refused"));
         let order = Order::Buy(1_000_000_000_000);
         let limited = price(&state, 0, DEV_NETUID, order, Some(1_300_000_000)).expect("a subnet");
-        let trade = limited.trade.expect("part of it works");
+        let trade = limited.trade.expect("the order is partly filled");
         assert!(trade.left > 0 && trade.price_after <= 1.3 + 1e-9, "{trade:?}");
         assert_eq!(limited.most, Some(trade.paid_in + trade.fee));
         let root = price(&state, 0, 0, Order::Buy(5), None).expect("root");
@@ -402,7 +404,7 @@ mod tests {
     fn an_explanation_that_disagrees_with_the_chain_is_an_error() {
         let seen = run(20, |_| {});
         let again = |before: &MemoryState, after: &MemoryState, record: &Record| {
-            trace(&seen.chain.network, before, after, record).expect_err("something is wrong")
+            trace(&seen.chain.network, before, after, record).expect_err("the replay finds a mismatch")
         };
         let (before, after, record) = (&seen.before, &seen.chain.state, &seen.record);
         let mut fewer = record.clone();
@@ -427,7 +429,7 @@ mod tests {
         let mut chain = dev_chain();
         let mut state = Overlay::new(&chain.state);
         let mechanisms = Write::Param { netuid: Some(DEV_NETUID), param: ParamId(43), value: 2 };
-        write(&mut state, mechanisms).expect("two are allowed");
+        write(&mut state, mechanisms).expect("two mechanisms are allowed");
         let link = (u64::MAX / 2, account("//val-a"));
         children::set(&mut state, DEV_NETUID, &account("//val-b"), vec![link]);
         let changes = state.into_changes();
@@ -461,15 +463,16 @@ mod tests {
         let seen = block_20(chain);
         let trace = seen.trace();
         let of = |mechanism| epoch(&trace, &seen.before, DEV_NETUID, mechanism, &Names::dev());
-        let (first, second) = (of(0).expect("an epoch ran"), of(1).expect("it has two"));
+        let (first, second) = (of(0).expect("an epoch ran"), of(1).expect("mechanism 1 exists"));
         assert_eq!(of(2), Err(HarnessError::NoMechanism(DEV_NETUID, 2)));
         balances_agree(&seen, &first);
         assert_eq!((&first.payments, &first.sums), (&second.payments, &second.sums));
         assert_eq!(first.mechanisms.iter().sum::<u64>(), first.pending.total() - first.pending.owner);
         assert_eq!((first.neurons[7].incentive, second.neurons[7].incentive), (0.0, 1.0));
-        assert!(first.neurons[7].mined > 0, "the second mechanism pays it");
-        assert!(first.neurons[0].stake > first.neurons[1].stake, "val-a votes with what val-b lends it");
-        let val_b = first.earned.iter().find(|earned| earned.name == "val-b").expect("it lends stake");
+        assert!(first.neurons[7].mined > 0, "the second mechanism pays miner 7");
+        assert!(first.neurons[0].stake > first.neurons[1].stake, "val-a's stake includes val-b's loan");
+        let val_b =
+            first.earned.iter().find(|earned| earned.name == "val-b").expect("val-b earns as a parent");
         assert!(val_b.dividend > val_b.before_sharing, "{val_b:?}");
         let text = screen::epoch(&first, true);
         assert!(text.contains("mechanism 0 of 2") && text.contains("α to val-b"), "{text}");
@@ -493,12 +496,12 @@ mod tests {
         assert!(
             idle.because.contains("mechanism") && idle.amount.abs_diff(explained.pending.miners / 2) < 10_000
         );
-        // All stake on root is with a miner, so no validator has stake there.
+        // All TAO on root is staked with a miner's hotkey, so no validator has root stake.
         let mut genesis = Genesis::dev(DevOptions::default());
         for stake in &mut genesis.root.stakes {
             stake.hotkey = account(DEV_MINERS[0].0);
         }
-        let explained = first_epoch(MemoryChain::new(&genesis).expect("it builds"));
+        let explained = first_epoch(MemoryChain::new(&genesis).expect("the genesis is valid"));
         let [root] = explained.unearned.as_slice() else { panic!("{:?}", explained.unearned) };
         assert!(root.because.contains("root") && root.amount == explained.pending.root && root.amount > 0);
         let text = screen::epoch(&explained, false);

@@ -1,8 +1,9 @@
-//! Explains which neuron and which subnet will be deregistered next, and why earlier ones were deregistered
+//! Explains which neuron and which subnet will be deregistered next, and why earlier deregistrations happened
 //! (registration.md sections 4, 6 and 9).
 //!
-//! The order is found by running the chain's own selection repeatedly. Each run leaves out the candidates that were
-//! already chosen. New registrations and later epochs can change the order, so only the first place is certain.
+//! The order is found by repeatedly calling the function with which the chain chooses what to remove. Each call leaves
+//! out the candidates that were already chosen. New registrations and later epochs can change the order, so only the
+//! first place is certain.
 
 use super::Names;
 use serde::Serialize;
@@ -86,8 +87,8 @@ pub struct Removed {
     pub hotkey: Option<AccountId>,
     /// The score at the time of the removal. See [`Candidate::score`].
     pub score: u64,
-    /// The name of the neuron, or of the subnet's owner, that took over the slot. `None` if the subnet's UIDs were
-    /// trimmed, or if governance dissolved the subnet.
+    /// Who took over the slot: the name of the new neuron, or the name of the new subnet's owner. `None` if the
+    /// subnet's UIDs were trimmed, or if governance dissolved the subnet.
     pub replaced_by: Option<String>,
 }
 
@@ -127,8 +128,8 @@ fn order_of_neurons(state: &dyn StateRead, now: u64, netuid: u16, names: &Names)
         min_non_immune: rules.min_non_immune_uids.into(),
     };
     if all.len() < rules.max_allowed_uids.into() {
-        // Pruning starts only when the subnet is full. The number of immune neurons at that time is unknown, so this
-        // limit is ignored.
+        // Pruning starts only when the subnet is full. The number of immune neurons at that time is unknown, so
+        // `min_non_immune_uids` is ignored.
         rule.min_non_immune = 0;
     }
     if netuid == ROOT {
@@ -186,7 +187,8 @@ fn order_of_subnets(state: &dyn StateRead, now: u64) -> Ranking {
 }
 
 fn removed(of: u16, events: &[(u64, Event)], names: &Names) -> Vec<Removed> {
-    // A pruned subnet emits `NetworkPruned` and later `NetworkRemoved`. This set keeps it from being listed twice.
+    // A pruned subnet emits `NetworkPruned` and later `NetworkRemoved`. This set remembers the pruned subnets, so that
+    // they are not listed twice.
     let mut pruned = std::collections::BTreeSet::new();
     let one = |(block, event): &(u64, Event)| {
         let (number, name, hotkey, score, by) = match event.clone() {

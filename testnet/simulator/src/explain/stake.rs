@@ -1,5 +1,4 @@
-//! Explains the stake of a coldkey: what the coldkey paid, what a sale would yield, and where the gain or loss comes
-//! from.
+//! Explains the stake of a coldkey: what the coldkey paid, what a sale would yield, and the causes of the gain or loss.
 //!
 //! Rules:
 //! 1. The chain does not store what a coldkey paid, so the explanation adds up the events that the node keeps. Stake
@@ -43,7 +42,8 @@ const NAMED_TRADES: usize = 3;
 pub struct Stake {
     /// The name of the coldkey.
     pub name: String,
-    /// Whether the node still has all trades of the coldkey. If not, alpha from older trades counts as a reward.
+    /// Whether the node still has all trades of the coldkey. If old events were pruned, the alpha from the pruned
+    /// trades counts as a reward.
     pub complete: bool,
     /// The subnets on which the coldkey has or had stake.
     pub subnets: Vec<Position>,
@@ -75,11 +75,11 @@ pub struct Position {
     pub sale_as_last: u64,
     /// `sale + received - paid`.
     pub gain: i64,
-    /// Alpha that the coldkey did not buy: emission, and payments of customers.
+    /// Alpha that the coldkey did not buy: emission, and payments from customers.
     pub rewards_alpha: i64,
     /// The value of `rewards_alpha` at the current price.
     pub from_rewards: i64,
-    /// The gain from the difference between the prices of the coldkey's trades and the current price.
+    /// The gain or loss from price changes since the coldkey's trades.
     pub from_price: i64,
     /// The loss from alpha that the coldkey burned or recycled.
     pub from_destroyed: i64,

@@ -17,14 +17,14 @@ const VISIBLE: f64 = 0.001;
 pub struct Story {
     /// The miner that earned most.
     pub uid: usize,
-    /// For each step: the panel of the live page that shows its numbers, its title, and its paragraphs.
+    /// Each step as `(panel, title, paragraphs)`. The panel is the part of the live page that shows the step's numbers.
     pub steps: [(&'static str, &'static str, Vec<String>); 5],
     /// The possible answers to the question, each with the feedback that the reader gets.
     pub answers: [(&'static str, &'static str); 3],
 }
 
 const ANSWERS: [(&str, &str); 3] = [
-    ("It has more stake.", "✘ Stake gives a validator its vote. A miner needs none."),
+    ("It has more stake.", "✘ Stake gives a validator its vote. A miner needs no stake."),
     ("Validators with enough stake rated it higher.", "✔ Yes. This rule is called Yuma consensus."),
     ("The chain checked its answers.", "✘ The chain sees only the weights of validators."),
 ];
@@ -84,8 +84,8 @@ pub fn story(epoch: &Epoch) -> Option<Story> {
     Some(Story { uid: best.uid, steps, answers: ANSWERS })
 }
 
-/// The best miner, and a miner that earned less. If possible, the second miner is the weakest one with an incentive
-/// above 1 %.
+/// Chooses two miners to compare: the best miner, and a miner that earned less. If possible, the second miner is the
+/// one with the lowest incentive above 1 %.
 fn compared_miners(epoch: &Epoch) -> Option<(&Neuron, &Neuron)> {
     let is_miner = |one: &&Neuron| (one.support > 0.0 || !one.rates_anybody()) && !epoch.is_withheld(one.uid);
     let mut miners: Vec<_> = epoch.neurons.iter().filter(is_miner).collect();
@@ -95,15 +95,17 @@ fn compared_miners(epoch: &Epoch) -> Option<(&Neuron, &Neuron)> {
     Some((best, miners.iter().rfind(|miner| miner.incentive > 0.01).or(miners.first())?))
 }
 
-/// The paragraphs about clipping: the rule, and the weight that was clipped most as an example.
+/// The two paragraphs about clipping. The first states the rule. The second gives an example: the most heavily clipped
+/// weight.
 fn clipping(epoch: &Epoch, voters: &[&Neuron]) -> Option<Vec<String>> {
     let cells = voters.iter().flat_map(|voter| voter.weights.iter().map(|cell| (&voter.name, cell)));
     let (from, cell) =
         cells.max_by(|(_, a), (_, b)| (a.weight - a.clipped).total_cmp(&(b.weight - b.clipped)))?;
     let to = &epoch.neurons.get(cell.uid)?.name;
     let rule = format!(
-        "A miner’s consensus is the highest weight that validators with at least {} of the vote give or exceed. \
-         Anything above it is clipped: it does not count. So a minority cannot overpay a friend.",
+        "A miner’s consensus is the highest weight that at least {} of the vote supports. A validator supports \
+         every weight up to the one it gave. Any weight above the consensus is clipped: the excess does not count. \
+         So a minority cannot overpay a friend.",
         percent(epoch.rules.kappa)
     );
     let example = match cell.weight - cell.clipped < VISIBLE {

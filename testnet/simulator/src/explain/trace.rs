@@ -1,9 +1,9 @@
 //! Re-executes a committed block, and compares the result with what the chain has stored.
 //!
 //! Rules:
-//! 1. Receipts and events must equal the recorded receipts and events, in the same order.
+//! 1. The execution must produce the recorded receipts and events, in the same order.
 //! 2. Every state entry that the block changes must match the chain's state after the block.
-//! 3. The input of each epoch is kept, so that the epoch can run again with a trace.
+//! 3. The input of each epoch is kept, so that a caller can run the epoch again and inspect its intermediate results.
 
 use crate::HarnessError;
 use std::cell::RefCell;
@@ -69,7 +69,7 @@ pub struct BlockTrace {
 /// Executes a block on the state `before`, and compares the result with `record` and with the state `after`.
 ///
 /// # Errors
-/// The first difference.
+/// Returns the first mismatch with the stored receipts, events or state.
 pub fn trace(
     network: &Network,
     before: &dyn StateRead,

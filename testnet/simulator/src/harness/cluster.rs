@@ -1,9 +1,10 @@
-//! [`Cluster`]: the same network as in [`Sim`](super::Sim), run by many nodes over simulated links in virtual time.
+//! [`Cluster`] runs a test network as many nodes over simulated links, in virtual time. [`Sim`](super::Sim) runs the
+//! same network as a single chain.
 //!
 //! Rules:
 //! 1. Every node is a replica with its own mempool and store ([`crate::sim`]), and the nodes run the consensus
-//!    protocol. Nodes are called `n0`, `n1` and so on: first the authorities, then observers, then twins. A twin is a
-//!    second node with the key of an authority.
+//!    protocol. Nodes are called `n0`, `n1` and so on. The authorities get the lowest numbers, followed by the
+//!    observers (nodes that do not vote) and the twins. A twin is a second node with the key of an authority.
 //! 2. Each participant (a validator, miner or trader) uses one node. The participant sees the blocks of that node and
 //!    submits its transactions there. Participants are assigned to the authorities round-robin, unless
 //!    [`ClusterBuilder::node_of`] assigns a node. While its node is down, a participant does nothing.
@@ -132,8 +133,8 @@ impl Cluster {
         Ok(true)
     }
 
-    /// Passes a node's last block to the participants that use the node, along with the results of their calls. Then
-    /// submits their new calls.
+    /// Shows a node's last block to the participants at that node, and tells them the results of their earlier calls.
+    /// Then submits their new calls.
     fn act(&mut self, node: usize) -> Result<(), HarnessError> {
         let Some(replica) = self.world.replica(node) else { return Ok(()) };
         let (height, state) = (replica.head().height, replica.store());
@@ -258,7 +259,7 @@ impl Cluster {
         Ok(self.world.height(self.index(node)?))
     }
 
-    /// The state root after a block; `None` if no node has committed it or it is no longer kept.
+    /// The state root after a block; `None` if no node has committed the block, or if the block is no longer kept.
     pub fn root_at(&self, height: u64) -> Option<Hash> {
         self.history.get(height).map(|record| record.block.header.state_root)
     }
@@ -398,7 +399,7 @@ impl Cluster {
     }
 }
 
-/// A link without settings becomes [`Link::CALM`], a fast local network.
+/// Returns `link`, or [`Link::CALM`] (a fast local network) if `link` has only default values.
 pub(crate) fn or_calm(link: Link) -> Link {
     if link == Link::default() { Link::CALM } else { link }
 }

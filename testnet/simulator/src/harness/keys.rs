@@ -9,7 +9,8 @@
 //! 4. `n0`, `n1` and so on are the nodes, unless a participant has that name. A node has a single key, which serves as
 //!    its consensus key, its hotkey and its coldkey.
 //! 5. A neuron that runs a program written with the official Bittensor SDK gets an sr25519 hotkey, derived from the
-//!    same URI. Such programs run only on networks of real processes, where the genesis contains that key.
+//!    same URI. Such programs run only on networks of real processes. The genesis of these networks contains the
+//!    sr25519 key.
 
 use super::HarnessError;
 use taonet_chain::{
@@ -20,7 +21,7 @@ use taonet_subnets::amount::Tao;
 /// The maximum length of a name.
 const MAX_NAME: usize = 64;
 
-/// The number of blocks for which a transaction is valid. The command line uses the same number.
+/// The number of blocks for which a transaction is valid. The `taonet` command uses the same number.
 pub(super) const VALIDITY_BLOCKS: u64 = 512;
 
 /// The participant whose coldkey is the sudo key of every network under test.
@@ -31,7 +32,7 @@ pub(crate) const SUDO: &str = "Alice";
 pub enum KeyName {
     /// Holds money and owns hotkeys.
     Cold,
-    /// Works on a subnet.
+    /// Identifies a miner or validator on a subnet.
     Hot,
 }
 

@@ -9,13 +9,13 @@
 //! How to use it:
 //! 1. Describe a network, step by step with [`Sim::builder`], or as plain data with [`NetworkSpec`], which can be read
 //!    from a TOML file. Participants have names, and the keys follow from the names ([`keys`]).
-//! 2. Miners and validators work on a built-in task or on a task of yours: a [`TaskRegistry`] holds the code with which
-//!    validators score answers (the judge) and the ways in which miners answer (the methods). A policy such as `late:1`
-//!    or `two-opt+offline:100..200` changes the behavior of a participant; [`taonet_subnets::neurons::policy`] lists
-//!    all policies.
-//! 3. Make blocks and look at the result with [`Sim::run_epochs`], [`Sim::metagraph`], [`Sim::explain_epoch`]. Act with
-//!    [`Sim::submit`], [`Sim::set_param`] and [`Sim::set_network_param`]. Go back with [`Sim::checkpoint`] and
-//!    [`Sim::revert`]. A [`Cluster`] offers these queries and calls at each of its nodes, but has no checkpoints.
+//! 2. Miners and validators work on a built-in task or on your own task. A [`TaskRegistry`] holds the code of a task:
+//!    the *judge*, which scores answers for validators, and the *methods*, which compute answers for miners. A policy
+//!    such as `late:1` or `two-opt+offline:100..200` changes the behavior of a participant;
+//!    [`taonet_subnets::neurons::policy`] lists all policies.
+//! 3. Make blocks and look at the result with [`Sim::run_epochs`], [`Sim::metagraph`], [`Sim::explain_epoch`]. Send
+//!    calls with [`Sim::submit`], [`Sim::set_param`] and [`Sim::set_network_param`]. Go back with [`Sim::checkpoint`]
+//!    and [`Sim::revert`]. A [`Cluster`] offers these queries and calls at each of its nodes, but has no checkpoints.
 //! 4. The same description and seed always give the same blocks. A `Cluster` without faults makes the same blocks as a
 //!    `Sim`.
 //!
@@ -89,7 +89,7 @@ impl Validator<Quality> for Quality {
     }
 }
 
-/// A miner that always answers this quality.
+/// A miner that always answers with the same number.
 #[derive(Clone)]
 struct ConstantMiner(u16);
 

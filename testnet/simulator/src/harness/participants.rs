@@ -1,20 +1,21 @@
 //! The participants of a network: validators, miners and traders with their keys.
 //!
 //! Rules:
-//! 1. After each block, a participant's state machine gets the same view of the chain as in a real process. The code
-//!    that turns its actions into calls is also the same as in a real process ([`taonet_chain::roles`]).
+//! 1. After each block, a participant's state machine gets the same view of the chain as in a real process. Real
+//!    processes also use the same code to turn the state machine's actions into calls ([`taonet_chain::roles`]).
 //! 2. A validator asks the miners and gets their answers within the same block. An answer is missing if the miner is
-//!    offline or exceeds the subnet's timeout. Like real miners, simulated miners answer only validators with a permit.
+//!    offline or exceeds the subnet's timeout. Like real miners, simulated miners respond only to validators that have
+//!    a permit.
 //! 3. The answers do not depend on the order in which participants see a block, even if their nodes get the block at
-//!    different times. To ensure this, a miner counts each validator's questions separately. It also answers according
-//!    to the last block that the asking validator has seen. The only exception is a miner that buys answers from other
-//!    miners and learns from them.
+//!    different times. To ensure this, a miner counts each validator's questions separately. The miner also bases its
+//!    answer on the last block that the asking validator has seen. The order matters only for a miner that buys answers
+//!    from other miners and learns from these answers.
 //! 4. Each random value is a hash of the participant, the network and the height.
 //!
 //! Customers pay miners through the real payment channels, with signed vouchers ([`taonet_chain::roles::payments`]).
-//! Unlike in a real process, a question takes no time here, so a customer cannot pause until its deposit into a channel
-//! is confirmed. A validator therefore funds its channels before the rounds in which it pays. A miner that buys answers
-//! gets no answer until its channel is funded.
+//! A real customer can wait until its deposit into a channel is confirmed. A simulated customer cannot wait, because a
+//! question is asked and answered within one block. A validator therefore funds its channels before the rounds in which
+//! it pays. A miner that buys answers gets no answer until its channel is funded.
 
 use super::{
     HarnessError,
@@ -47,7 +48,7 @@ use taonet_subnets::{
     },
 };
 
-/// The first port that miners publish. Nothing listens there: questions do not leave the process.
+/// The first port that miners publish. No socket is opened, because questions never leave the process.
 const FIRST_PORT: u16 = 9_000;
 
 /// A participant that sends calls. A neuron is identified by its netuid and its index in the [`SubnetSpec`]. A trader
@@ -215,7 +216,8 @@ impl Participants {
         if let Actor::Validator(netuid, at) = actor
             && let Some(neurons) = self.subnets.get_mut(usize::from(netuid) - 1)
         {
-            // The list of actions can be dropped, because a validator requests nothing new before the next block.
+            // The list of actions is discarded, because a validator takes no further action until it sees the next
+            // block.
             neurons.validators[at].role.step(ValidatorEvent::WeightsSettled { accepted }, &mut Vec::new());
         }
     }
@@ -279,7 +281,7 @@ impl Miner {
         payers.filter_map(collect).collect()
     }
 
-    /// The call that registers the miner, if the miner joins after the block at `height`.
+    /// The call that registers the miner, if `height` is the block at which the miner is set to join.
     fn registration(&self, netuid: u16, height: u64) -> Option<(Keypair, Call)> {
         let (payer, hotkey, _) = self.joins.as_ref().filter(|(.., block)| *block == height)?;
         Some((payer.clone(), Call::BurnedRegister { netuid, hotkey: *hotkey }))
@@ -313,8 +315,8 @@ struct Market<'a> {
     view: BlockView<'a>,
     /// Collects the calls of neurons, including deposits into payment channels.
     requests: &'a mut Vec<Request>,
-    /// The miners that are buying answers from other miners at this moment. A miner sells nothing while it is buying,
-    /// which prevents cycles of purchases.
+    /// The miners that are currently buying answers from other miners. A miner sells nothing while it is buying, which
+    /// prevents cycles of purchases.
     buying: Vec<AccountId>,
 }
 
@@ -399,7 +401,7 @@ impl Market<'_> {
         Some((self.subnets[index].validators[at].key.clone(), call))
     }
 
-    /// The answer of a miner to a validator, if it comes in time.
+    /// Asks the miner `uid` the question of `round`. Returns `None` if the miner does not answer in time.
     fn ask(&mut self, round: &QuestionRound<'_>, uid: Uid) -> Option<String> {
         let QuestionRound { netuid, subnet, validator, challenge, .. } = *round;
         let Neuron { hotkey, incentive, .. } = *subnet.neurons.get(usize::from(uid))?;
@@ -497,7 +499,7 @@ pub struct RemoteChain {
 }
 
 impl RemoteChain {
-    /// Builds the network that `setup` describes.
+    /// Derives the genesis, the names and the keys from `setup`.
     ///
     /// # Errors
     /// The description is invalid.

@@ -2,9 +2,9 @@
 //! network.
 //!
 //! Rules:
-//! 1. Each block is built exactly as the next authority would build it from the mempool, one slot after its parent. The
-//!    chain's own code executes the block, but there is no voting. A [`Cluster`](super::Cluster) with the same
-//!    description runs the full consensus and makes the same blocks.
+//! 1. Each block is built from the mempool, exactly as the next proposer would build it. Its timestamp is one slot
+//!    after its parent's timestamp. The chain's own code executes the block, but there is no voting. A
+//!    [`Cluster`](super::Cluster) with the same description runs the full consensus and makes the same blocks.
 //! 2. The participants (validators, miners and traders) see each new block. Their calls wait in the mempool for the
 //!    next block.
 //! 3. A checkpoint holds everything on which later blocks depend: state, clock, mempool, nonces and participants. A
@@ -27,7 +27,7 @@ use taonet_subnets::{
     neurons::registry::AnyTask,
 };
 
-/// The most blocks that [`Sim::until`] makes.
+/// The maximum number of blocks that [`Sim::until`] makes.
 const MAX_BLOCKS: u64 = 10_000;
 
 /// A network that runs inside the test's process. Clones are independent of each other.
@@ -385,7 +385,7 @@ impl Builder {
         self
     }
 
-    /// Adds a subnet. The following steps apply to it.
+    /// Adds a subnet. Later builder calls apply to this subnet.
     pub fn subnet(mut self, subnet: SubnetSpec) -> Builder {
         self.setup.subnets.push(subnet);
         self
@@ -396,7 +396,8 @@ impl Builder {
         self.last_subnet("an owner", |subnet| owner.clone_into(&mut subnet.owner))
     }
 
-    /// Sets the task of the last subnet, a [`TaskRegistry`](super::TaskRegistry). The default is the built-in task.
+    /// Sets the task of the last subnet. `task` is usually a [`TaskRegistry`](super::TaskRegistry). The default is the
+    /// built-in task.
     pub fn work(mut self, task: impl Into<AnyTask>) -> Builder {
         if let Some(subnet) = self.setup.subnets.last() {
             self.tasks.insert(subnet.name.clone(), task.into());
@@ -412,8 +413,8 @@ impl Builder {
         })
     }
 
-    /// Adds a miner to the last subnet. `policy` begins with the name of the method that the miner answers with, as in
-    /// `two-opt+slow:900`.
+    /// Adds a miner to the last subnet. `policy` begins with the name of the miner's method, which is the algorithm
+    /// that computes its answers. In `two-opt+slow:900`, the method is `two-opt`.
     pub fn miner(mut self, name: &str, policy: &str) -> Builder {
         let Some(policy) = self.policy(policy) else { return self };
         self.last_subnet("a miner", |subnet| {

@@ -4,8 +4,8 @@
 //! Rules:
 //! 1. A description includes its seed, so it gives the same genesis, keys and blocks everywhere.
 //! 2. Participants have names, and their keys are derived from the names ([`super::keys`]).
-//! 3. Omitted fields get the defaults of a development network. By default, subnets trade and emit from the first block
-//!    on.
+//! 3. Omitted fields get the defaults of a development network. By default, trading and emission start in the first
+//!    block on every subnet.
 //!
 //! [`crate::scenario::read_setup`] reads a description from a network file. Policies are strings;
 //! [`taonet_subnets::neurons::policy`] lists them.
@@ -57,15 +57,16 @@ pub const SDK_SLOT_MS: u64 = 1_000;
 /// The tempo of [`Preset::Sdk`]. Programs that use the official SDK set weights every hundred blocks.
 pub const SDK_TEMPO: u16 = 100;
 
-/// A network under test. It has the keys of a network file.
+/// The description of a network under test. Its fields correspond to the top-level entries of a network file (TOML).
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct NetworkSpec {
-    /// The seed. With another seed, validators ask other questions.
+    /// The seed of all random choices, such as the questions that validators ask.
     pub seed: u64,
     /// The nodes, their links, and the parameters of the chain.
     pub network: NetworkSettings,
-    /// Funded accounts, in addition to those of neurons and to the development accounts such as Alice.
+    /// Additional funded accounts. Neurons and the development accounts such as Alice are funded without being listed
+    /// here.
     #[serde(rename = "account")]
     pub accounts: Vec<AccountSpec>,
     /// The subnets; the first has netuid 1, the next 2, and so on.
@@ -87,7 +88,8 @@ pub struct NetworkSettings {
     pub params: ParamTexts,
     /// Parameters with which all subnets start, by name.
     pub new_subnet: ParamTexts,
-    /// The faults of all links. A cluster has them from the start; processes get them only in a scenario.
+    /// The delay, loss and other faults of every link between nodes. A simulated cluster always applies them. A network
+    /// of real processes applies them only when it runs a scenario.
     pub link: Link,
 }
 
@@ -122,7 +124,8 @@ pub struct TradeSpec {
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct SubnetSpec {
-    /// The subnet's name, which chooses its built-in task: `text`, `hear`, `see`, `health`, `see-hear`, or else `tour`.
+    /// The subnet's name. The names `text`, `hear`, `see`, `health` and `see-hear` select the built-in task of that
+    /// name. Any other name selects the task `tour`.
     pub name: String,
     /// The questions that validators ask instead of the built-in test set. Each line is one question.
     pub questions: Option<String>,
@@ -137,10 +140,10 @@ pub struct SubnetSpec {
     /// The alpha in the subnet's pool. The price is TAO divided by alpha.
     #[serde(default = "default_alpha", with = "as_text")]
     pub alpha: Alpha,
-    /// How many shares of a share pool stand for one base unit of stake. A large number imitates pools whose shares
+    /// The number of shares that a staker gets for each base unit of stake. A large number imitates pools whose shares
     /// have been inflated by rounding.
     pub shares_per_unit: Option<u64>,
-    /// Whether the subnet trades and emits from block 1 on.
+    /// Whether trading and emission on the subnet start in block 1.
     #[serde(default = "default_started")]
     pub started: bool,
     /// The subnet's parameters, by name.
@@ -152,7 +155,7 @@ pub struct SubnetSpec {
     /// The subnet's validators. They get the lowest UIDs.
     #[serde(default)]
     pub validators: Vec<ValidatorSpec>,
-    /// The subnet's miners, which have the next uids.
+    /// The subnet's miners. Their UIDs follow the UIDs of the validators.
     #[serde(default)]
     pub miners: Vec<MinerSpec>,
 }
@@ -193,7 +196,7 @@ pub struct MinerSpec {
     /// The participant whose coldkey owns the hotkey; by default the participant with the neuron's name. To create
     /// sybils, give several miners the same coldkey.
     pub coldkey: Option<String>,
-    /// The miner's method, and how the miner deviates from the standard behavior.
+    /// The algorithm with which the miner answers (its *method*), and any deviations from the standard behavior.
     #[serde(default, with = "as_text")]
     pub policy: MinerPolicy,
     /// The block after which the miner pays for its registration. By default the miner is registered in the genesis.
@@ -386,8 +389,8 @@ impl MinerSpec {
 impl NetworkSpec {
     /// The genesis of this network.
     ///
-    /// 1. Neurons get their UIDs in order: first validators, with permits, then miners. The coldkey of a validator has
-    ///    staked the amount `stake` on the subnet, and the amount `root` on root.
+    /// 1. Neurons get their UIDs in order: first validators, with permits, then miners. A validator's coldkey starts
+    ///    with [`ValidatorSpec::stake`] staked on the subnet, and [`ValidatorSpec::root`] staked on the root subnet.
     /// 2. Every participant has some TAO. A participant that is also listed as an account has the balance given there.
     /// 3. The seed is part of the network's name, and block 0 has a fixed time.
     /// 4. Every neuron also gets a funded account for buying answers, but only if purchases can occur. That is the case

@@ -28,7 +28,8 @@ fn setup() -> NetworkSpec {
 
 #[test]
 fn neurons_have_the_order_of_the_description() {
-    let chain = MemoryChain::new(&setup().genesis().expect("it makes sense")).expect("it builds");
+    let chain =
+        MemoryChain::new(&setup().genesis().expect("the setup is valid")).expect("the genesis builds");
     let neurons = query::metagraph(&chain.state, 1).expect("subnet 1");
     let hotkeys: Vec<AccountId> = neurons.iter().map(|neuron| neuron.hotkey).collect();
     let names = ["val-a", "m1", "mallory-1", "mallory-2"];
@@ -43,7 +44,7 @@ fn neurons_have_the_order_of_the_description() {
 
 #[test]
 fn another_seed_is_another_network() {
-    let hash = |seed| NetworkSpec { seed, ..setup() }.genesis().expect("it makes sense").hash();
+    let hash = |seed| NetworkSpec { seed, ..setup() }.genesis().expect("the setup is valid").hash();
     assert_eq!(hash(7), hash(7));
     assert_ne!(hash(7), hash(8));
 }
@@ -63,7 +64,7 @@ fn invalid_descriptions_are_refused() {
     let refused = |change: Change| {
         let mut setup = setup();
         change(&mut setup);
-        setup.genesis().expect_err("it makes no sense").to_string()
+        setup.genesis().expect_err("the description is invalid").to_string()
     };
     let table: [(Change, &str); 5] = [
         (|setup| setup.network.authorities = 0, "0 authorities cannot make blocks; use 1 to 128"),
@@ -94,8 +95,8 @@ fn honest() -> Builder {
 
 fn after(epochs: u64, builder: Builder) -> Metagraph {
     let mut sim = builder.build().unwrap_or_else(|error| panic!("{error}"));
-    sim.run_epochs(epochs).expect("it runs epochs");
-    sim.check_invariants().expect("sound");
+    sim.run_epochs(epochs).expect("the epochs run");
+    sim.check_invariants().expect("the invariants hold");
     sim.metagraph("s").expect("the subnet")
 }
 
@@ -116,9 +117,9 @@ fn honest_validators_pay_by_quality() {
 #[test]
 fn slow_and_silent_miners_earn_less() {
     let neurons = after(3, honest().miner("slow", "good+slow:900").miner("some", "good+skips:2"));
-    assert!(near(neurons["slow"].incentive, 0.0), "later than validators wait: {neurons}");
+    assert!(near(neurons["slow"].incentive, 0.0), "`slow` answers after the timeout: {neurons}");
     assert!(neurons["some"].incentive > 0.1, "{neurons}");
-    assert!(neurons["some"].incentive < 0.7 * neurons["good"].incentive, "every second answer: {neurons}");
+    assert!(neurons["some"].incentive < 0.7 * neurons["good"].incentive, "`some` skips answers: {neurons}");
 }
 
 #[test]
@@ -156,8 +157,11 @@ fn copying_pays_with_open_weights_and_not_with_sealed_ones() {
         neurons["copier"].dividends / neurons["honest"].dividends
     };
     let (open, sealed) = (race(false), race(true));
-    assert!(open > 0.85, "with open weights copying costs next to nothing: {open}");
-    assert!(sealed < open - 0.1, "with sealed ones it copies the past: {sealed} against {open}");
+    assert!(
+        open > 0.85,
+        "with public weights, the copier earns almost as much as an honest validator: {open}"
+    );
+    assert!(sealed < open - 0.1, "the copier earns less with commit-reveal ({sealed}) than without ({open})");
 }
 
 #[test]
@@ -167,8 +171,8 @@ fn a_cabal_is_clipped_below_kappa_and_not_above_it() {
         after(4, builder)["crony"].incentive
     };
     let (small, large) = (with(8_000), with(40_000));
-    assert!(small < 0.02, "8 of 19 thousand are not a majority: {small}");
-    assert!(large > 0.5, "40 of 51 thousand are a majority: {large}");
+    assert!(small < 0.02, "a cabal with 42 % of the stake is clipped: {small}");
+    assert!(large > 0.5, "a cabal with 78 % of the stake decides the consensus: {large}");
 }
 
 #[test]
@@ -180,8 +184,8 @@ fn a_validator_that_votes_for_itself_earns_nothing() {
 #[test]
 fn a_lazy_validator_repeats_old_weights() {
     let neurons = after(5, honest().validator("lazy", 5_000, "lazy:20").miner("new", "bad+drift:5=good"));
-    assert!(neurons["lazy"].trust < 0.8 * neurons["b"].trust, "its scores are from block 1: {neurons}");
-    assert!(neurons["lazy"].info.last_update + 10 > neurons.height, "but it sets weights every epoch");
+    assert!(neurons["lazy"].trust < 0.8 * neurons["b"].trust, "`lazy` has stale scores: {neurons}");
+    assert!(neurons["lazy"].info.last_update + 10 > neurons.height, "`lazy` still sets weights every epoch");
 }
 
 #[test]
@@ -203,8 +207,8 @@ fn incentive_of_the_owner_is_withheld() {
     let burned = |policy: &str| {
         let mut setup = subnet().validator("a", 9_000, policy).miner("boss", "bad").miner("m", "good");
         setup = setup.owned_by("boss");
-        let mut sim = setup.build().expect("it makes sense");
-        sim.run_epochs(2).expect("it runs epochs");
+        let mut sim = setup.build().expect("the setup is valid");
+        sim.run_epochs(2).expect("the epochs run");
         subnets::state_of(sim.state(), 1)
             .map_or(0.0, |subnet| subnet.miner_burned.to_bits() as f64 / 2f64.powi(32))
     };
@@ -215,7 +219,7 @@ fn incentive_of_the_owner_is_withheld() {
 fn each_sybil_earns_what_its_method_is_worth() {
     let neurons = after(3, honest().sybils("mallory", 3, "fair"));
     let together: f64 = (1..=3).map(|number| neurons[format!("mallory-{number}").as_str()].incentive).sum();
-    assert!(near(together, 0.5), "three scores of 30 in a total of 180: {neurons}");
+    assert!(near(together, 0.5), "the three sybils together have half of the total score: {neurons}");
 }
 
 fn tour_network() -> Builder {
@@ -236,12 +240,12 @@ fn built(builder: Builder) -> Sim {
 #[test]
 fn better_methods_earn_more_and_everything_adds_up() {
     let mut sim = built(tour_network());
-    sim.run_epochs(3).expect("epochs");
+    sim.run_epochs(3).expect("the epochs run");
     let neurons = sim.metagraph("tour").expect("the subnet");
     assert!(neurons["best"].incentive > neurons["fair"].incentive, "{neurons}");
     assert!(neurons["fair"].incentive > 5.0 * neurons["poor"].incentive, "{neurons}");
     assert!(neurons["val-a"].dividends > neurons["val-b"].dividends, "{neurons}");
-    sim.check_invariants().expect("sound");
+    sim.check_invariants().expect("the invariants hold");
     let text = sim.explain_epoch("tour").expect("an epoch ran");
     assert!(text.contains("val-a") && text.contains("best"), "{text}");
 }
@@ -249,7 +253,7 @@ fn better_methods_earn_more_and_everything_adds_up() {
 #[test]
 fn sealed_weights_count_as_well() {
     let mut sim = built(tour_network().param("commit_reveal_enabled", true).param("reveal_period", 1));
-    sim.run_epochs(4).expect("epochs");
+    sim.run_epochs(4).expect("the epochs run");
     let neurons = sim.metagraph("tour").expect("the subnet");
     assert!(neurons["best"].incentive > neurons["poor"].incentive, "{neurons}");
     let committed = |(_, event): &(u64, &Event)| matches!(event, Event::TimelockedWeightsCommitted { .. });
@@ -260,27 +264,31 @@ fn sealed_weights_count_as_well() {
 fn calls_are_signed_and_executed() {
     let mut sim = built(tour_network().account("dora", 50));
     let to = sim.account("val-a").expect("a name");
-    let done = sim.submit("dora", Call::Transfer { to, amount: Tao::whole(20) }).expect("it works");
+    let done = sim.submit("dora", Call::Transfer { to, amount: Tao::whole(20) }).expect("the call succeeds");
     assert_eq!((done.height, done.receipt.result), (1, Ok(())));
     assert_eq!(sim.balance("val-a").expect("a name"), Tao::whole(1_020));
-    let error = sim.submit("dora", Call::Transfer { to, amount: Tao::whole(90) }).expect_err("too much");
+    let error = sim
+        .submit("dora", Call::Transfer { to, amount: Tao::whole(90) })
+        .expect_err("the balance is too low");
     let HarnessError::Failed { height: 2, error: CallError::InsufficientBalance, .. } = error else {
         panic!("{error}")
     };
-    let nobody = sim.submit("no one", Call::Transfer { to, amount: Tao::whole(1) }).expect_err("no name");
+    let nobody =
+        sim.submit("no one", Call::Transfer { to, amount: Tao::whole(1) }).expect_err("invalid name");
     assert_eq!(
         nobody.to_string(),
         "invalid name `no one`: use 1 to 64 letters, digits, dashes and underscores"
     );
-    let rejected =
-        sim.submit("stranger", Call::Transfer { to, amount: Tao::whole(1) }).expect_err("no money");
+    let rejected = sim
+        .submit("stranger", Call::Transfer { to, amount: Tao::whole(1) })
+        .expect_err("no balance for the fee");
     assert!(matches!(rejected, HarnessError::Refused { .. }), "{rejected}");
 }
 
 #[test]
 fn parameters_are_set_by_name() {
     let mut sim = built(tour_network());
-    sim.set_param("tour", "tempo", 5).expect("it has one");
+    sim.set_param("tour", "tempo", 5).expect("the parameter exists");
     assert_eq!(query::subnet(sim.state(), 1).map(|subnet| subnet.epochs.tempo), Some(5));
     for (subnet, name, value, says) in [
         ("tour", "tempoo", "5", "invalid value 5 for the parameter tempoo"),
@@ -299,7 +307,7 @@ fn a_whale_moves_the_price_and_pays_for_it() {
     sim.run_blocks(6);
     assert!(sim.pool("tour").expect("a pool").price > 1.5 * before);
     sim.run_blocks(3);
-    assert!(sim.stake("whale", "tour", "val-a").expect("names").is_zero());
+    assert!(sim.stake("whale", "tour", "val-a").expect("the names are known").is_zero());
     let left = sim.balance("whale").expect("a name");
     assert!(left < Tao::whole(3_000) && left > Tao::whole(2_900), "the round trip costs fees: {left}");
 }
@@ -326,17 +334,18 @@ fn errors_of_the_steps_are_returned_by_build() {
 
 #[test]
 fn an_epoch_is_explained_with_the_names_of_the_test() {
-    // A task whose answers do not depend on block hashes, so that the table changes only when the economy does.
+    // The answers of this task do not depend on block hashes. The snapshot therefore changes only when the economic
+    // rules change.
     let builder = Sim::builder().subnet(SubnetSpec::named("tour").tempo(10)).work(quality());
     let builder = builder.validator("val-a", 6_000, "honest").validator("val-b", 4_000, "late:1");
     let mut sim =
         built(builder.miner("best", "good").miner("fair", "fair+drift:15=bad").miner("poor", "bad"));
-    let none = sim.explain_epoch("tour").expect_err("none ran").to_string();
+    let none = sim.explain_epoch("tour").expect_err("no epoch has run").to_string();
     assert!(none.contains("no epoch of tour has run yet"), "{none}");
-    sim.run_epochs(2).expect("epochs");
+    sim.run_epochs(2).expect("the epochs run");
     sim.run_blocks(7);
     insta::assert_snapshot!(sim.metagraph("tour").expect("the subnet"));
-    assert_eq!(sim.epoch("tour").expect("it is kept").index, 2);
+    assert_eq!(sim.epoch("tour").expect("the epoch's block is still stored").index, 2);
 }
 
 /// A summary of a simulation's state, for comparing two runs.
@@ -359,14 +368,14 @@ proptest! {
         let mut sim = built(quick.seed(seed).trader("whale", 500, "tour", "whale:100@12..20"));
         sim.run_blocks(before);
         let to = sim.account("val-b").expect("a name");
-        sim.send("val-a", Call::Transfer { to, amount: Tao::whole(3) }).expect("it waits");
+        sim.send("val-a", Call::Transfer { to, amount: Tao::whole(3) }).expect("the call is accepted");
         let here = sim.checkpoint("here");
         let replay = |sim: &mut Sim| {
             let path: Vec<_> = (0..after).map(|_| { sim.run_blocks(1); fingerprint(sim) }).collect();
             (path, sim.balances())
         };
         let first = replay(&mut sim);
-        sim.send("val-a", Call::Transfer { to, amount: Tao::whole(5) }).expect("it waits");
+        sim.send("val-a", Call::Transfer { to, amount: Tao::whole(5) }).expect("the call is accepted");
         sim.run_blocks(astray);
         for _ in 0..2 {
             sim.revert(&here).expect("the same network");
@@ -381,7 +390,7 @@ fn a_checkpoint_of_another_network_is_refused() {
     let error = built(tour_network()).revert(&other).expect_err("another seed");
     assert_eq!(
         error.to_string(),
-        "the checkpoint `other` belongs to another network; use one of this network"
+        "the checkpoint `other` belongs to another network; use a checkpoint of this network"
     );
 }
 
@@ -409,14 +418,14 @@ fn same_description_same_blocks_on_sim_and_cluster() {
     // The first run is long enough for two epochs, commit-reveal weights, an offline period and a trade. The second run
     // is shorter and uses slower links.
     for (link, blocks) in [(Link::CALM, 24), (Link::delay(20, 20), 12)] {
-        let mut sim = network().build().expect("it makes sense");
+        let mut sim = network().build().expect("the setup is valid");
         let mut net = cluster(network().cluster().link_default(link).observers(1));
         let transfer = |to| Call::Transfer { to, amount: Tao::whole(7) };
         let to = sim.account("val-b").expect("a name");
         for height in 1..=blocks {
             if height == 11 {
-                sim.send("val-a", transfer(to)).expect("it waits");
-                net.send("n2", "val-a", transfer(to)).expect("it waits");
+                sim.send("val-a", transfer(to)).expect("the call is accepted");
+                net.send("n2", "val-a", transfer(to)).expect("the call is accepted");
             }
             sim.run_blocks(1);
             net.run_blocks(1).expect("nothing goes wrong");
@@ -429,33 +438,33 @@ fn same_description_same_blocks_on_sim_and_cluster() {
 #[test]
 fn a_minority_decides_nothing_and_catches_up() {
     let mut net = cluster(network().authorities(5).cluster().link_default(Link::delay(40, 10)));
-    net.run_blocks(5).expect("it runs");
-    let cut = net.partition(&[&["n0"], &["n1", "n2", "n3", "n4"]]).expect("nodes");
-    net.run_virtual(5_000).expect("nothing forbidden happens");
+    net.run_blocks(5).expect("the cluster makes blocks");
+    let cut = net.partition(&[&["n0"], &["n1", "n2", "n3", "n4"]]).expect("the nodes exist");
+    net.run_virtual(5_000).expect("no node violates the protocol");
     assert!(net.finalized("n0").expect("a node") <= cut.finalized_at_cut());
     assert!(net.finalized("n3").expect("a node") > cut.finalized_at_cut() + 5);
     assert!(!net.converged());
-    net.heal().expect("it heals");
+    net.heal().expect("the partition heals");
     net.until(Cluster::converged).expect("everybody catches up");
-    net.view("n0").and_then(|view| view.check_invariants()).expect("sound");
+    net.view("n0").and_then(|view| view.check_invariants()).expect("the invariants hold");
 }
 
 #[test]
 fn participants_are_silent_while_their_node_is_down() {
     let mut net = cluster(network().cluster().node_of("val-a", "n3"));
-    net.run_blocks(12).expect("it runs");
+    net.run_blocks(12).expect("the cluster makes blocks");
     let updated = |net: &Cluster| {
-        let view = net.view("n0").expect("it is up");
+        let view = net.view("n0").expect("the node is up");
         view.metagraph("tour").expect("the subnet")["val-a"].info.last_update
     };
     let before = updated(&net);
     assert!(before > 0);
-    net.crash("n3").expect("it is up");
-    net.run_blocks(12).expect("three of four go on");
-    assert_eq!(updated(&net), before, "its validator is silent");
+    net.crash("n3").expect("the node is up");
+    net.run_blocks(12).expect("three of four nodes keep making blocks");
+    assert_eq!(updated(&net), before, "val-a sets no weights while its node is down");
     assert!(net.send("n3", "val-a", Call::DisputeColdkeySwap).is_err());
-    net.restart("n3").expect("it is down");
-    net.until(|net| updated(net) > before).expect("it sets weights again");
+    net.restart("n3").expect("the node is down");
+    net.until(|net| updated(net) > before).expect("val-a sets weights again");
     let error = net.crash("n9").expect_err("no such node").to_string();
     assert!(error.starts_with("node `n9` is not part of this network"), "{error}");
 }
@@ -464,9 +473,10 @@ fn participants_are_silent_while_their_node_is_down() {
 fn a_byzantine_node_is_tolerated_and_reported() {
     let mut net = cluster(network().cluster());
     net.byzantine("n2", Box::new(Equivocator)).expect("a node");
-    net.run_blocks(6).expect("three of four are enough");
+    net.run_blocks(6).expect("three honest nodes of four keep making blocks");
     let to = net.view("n0").and_then(|view| view.account("val-b")).expect("a name");
-    let done = net.submit("n1", "val-a", Call::Transfer { to, amount: Tao::whole(1) }).expect("it works");
+    let done =
+        net.submit("n1", "val-a", Call::Transfer { to, amount: Tao::whole(1) }).expect("the call succeeds");
     assert!(done.height > 6);
     let honest: Vec<bool> = net.reports().iter().map(|report| report.honest).collect();
     assert_eq!(honest, [true, true, false, true]);
@@ -475,10 +485,10 @@ fn a_byzantine_node_is_tolerated_and_reported() {
 #[test]
 fn an_epoch_is_explained_at_any_node_as_on_one_chain() {
     let mut net = cluster(network().cluster());
-    let error = net.explain_epoch("n1", "tour").expect_err("none has run").to_string();
+    let error = net.explain_epoch("n1", "tour").expect_err("no epoch has run").to_string();
     assert!(error.contains("no epoch of tour has run yet"), "{error}");
-    net.run_blocks(13).expect("they agree");
-    let mut alone = network().build().expect("it makes sense");
+    net.run_blocks(13).expect("the cluster makes blocks");
+    let mut alone = network().build().expect("the setup is valid");
     alone.run_blocks(13);
     let told = alone.explain_epoch("tour").expect("an epoch has run");
     for node in ["n0", "n3"] {
@@ -502,7 +512,7 @@ fn incentive_follows_skill_on_every_built_in_subnet() {
         let net = net.validator("val-a", 6_000, "pays:8").validator("val-b", 5_000, "pays:8");
         let mut net =
             methods.iter().fold(net, |net, method| net.miner(method, method)).build().expect("a network");
-        net.run_epochs(4).expect("epochs");
+        net.run_epochs(4).expect("the epochs run");
         let neurons = net.metagraph(subnet).expect("a subnet");
         let [baseline, good, best] = methods.map(|method| neurons[method].incentive);
         assert!(baseline == 0.0 && good.min(best) > 0.15 && (best > good || subnet == "health"), "{neurons}");
@@ -510,7 +520,7 @@ fn incentive_follows_skill_on_every_built_in_subnet() {
             let hotkey = net.account(&format!("{miner}.hot")).expect("a miner");
             !taonet_chain::ledger::channels::revenue(net.state(), &hotkey, 1).is_zero()
         };
-        assert_eq!(methods.map(is_paid), [false, true, true], "validators pay no useless miner");
+        assert_eq!(methods.map(is_paid), [false, true, true], "validators do not pay the baseline miner");
         net.check_invariants().expect("payments conserve TAO");
     }
 }

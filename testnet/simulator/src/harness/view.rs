@@ -1,7 +1,7 @@
 //! [`View`]: reads the state of a network after a block, with names in place of keys and netuids. The numbers come from
 //! [`taonet_chain::query`]; the view also gives them as floating-point numbers, which are easier to compare in tests.
 //!
-//! The harness keeps the last [`KEPT`] blocks, but only the current state. To get the state after an earlier block, it
+//! The harness keeps the last [`KEPT`] blocks. It keeps no past states. To get the state after an earlier block, it
 //! starts from the current state and undoes the changes of all later blocks.
 
 use super::{
@@ -162,7 +162,7 @@ pub struct NeuronView {
     pub incentive: f64,
     /// The neuron's share of the validators' emission.
     pub dividends: f64,
-    /// The validator trust: the part of the neuron's weights that the consensus supports.
+    /// The validator trust: the sum of the neuron's weights after they are clipped to the consensus.
     pub trust: f64,
     /// The alpha that the last epoch emitted to the neuron.
     pub emission: f64,

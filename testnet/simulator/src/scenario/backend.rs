@@ -21,7 +21,7 @@ use taonet_subnets::amount::{Alpha, Tao};
 
 /// The error message for a scenario that needs nodes or links, but runs on the single chain of a [`Sim`].
 pub(super) const NO_NETWORK: &str =
-    "the backend `sim` has no nodes or links that could fail; run it with `--on cluster`";
+    "the backend `sim` has no nodes or links that could fail; run the scenario with `--on cluster`";
 
 /// A network that a scenario runs on.
 ///
@@ -34,7 +34,7 @@ pub trait Backend {
     /// The description of the network.
     fn setup(&self) -> &NetworkSpec;
 
-    /// Makes, or waits for, one more block.
+    /// Produces the next block, or waits until the network has produced it.
     fn advance(&mut self) -> Result<(), HarnessError>;
 
     /// Sends a call on behalf of a participant.
@@ -43,7 +43,7 @@ pub trait Backend {
     /// Applies an action that changes nodes or links.
     fn fault(&mut self, action: &Action) -> Result<(), HarnessError>;
 
-    /// The network after the last block.
+    /// A view of the network's state after the last block.
     fn view(&self) -> Result<View<'_>, HarnessError>;
 
     /// The events of the last block.
@@ -94,18 +94,18 @@ pub struct SimBackend {
 }
 
 impl SimBackend {
-    /// The network of a scenario, with the built-in tasks.
+    /// Builds the network of a scenario, with the built-in tasks.
     ///
     /// # Errors
-    /// If the scenario needs a network of nodes, or describes an invalid one.
+    /// If the scenario needs nodes or links, or if it describes an invalid network.
     pub fn new(scenario: &Scenario) -> Result<SimBackend, HarnessError> {
         SimBackend::start(scenario, None)
     }
 
-    /// The network of a scenario, in which every subnet works on `task` instead of its built-in task.
+    /// Builds the network of a scenario. Every subnet works on `task` instead of its built-in task.
     ///
     /// # Errors
-    /// As [`SimBackend::new`].
+    /// The same as for [`SimBackend::new`].
     pub fn with_task(scenario: &Scenario, task: impl Into<AnyTask>) -> Result<SimBackend, HarnessError> {
         SimBackend::start(scenario, Some(task.into()))
     }
@@ -180,7 +180,7 @@ pub struct ClusterBackend {
 }
 
 impl ClusterBackend {
-    /// The network of a scenario.
+    /// Builds the network of a scenario.
     ///
     /// # Errors
     /// If the scenario describes an invalid network.
@@ -275,7 +275,8 @@ impl Backend for ClusterBackend {
     }
 }
 
-/// `Request::LockOnRoot` stakes this much more than it locks, because a share pool rounds a stake down.
+/// The extra amount that `Request::LockOnRoot` stakes. The chain rounds a new stake down, so without this margin the
+/// stake could be smaller than the amount to lock.
 const ROUNDING: Tao = Tao::new(1_000);
 
 /// The name of a sender, its call, and its tip.
@@ -296,7 +297,7 @@ impl<'a> CallBuilder<'a> {
         CallBuilder { setup, names: Names::of(setup) }
     }
 
-    /// The calls of an action. A fault has no calls.
+    /// The calls that carry out an action. The list is empty for an action that changes nodes or links.
     pub(super) fn of_action(&self, action: &Action) -> Result<Vec<Submission>, String> {
         let mut calls = Vec::new();
         let mut add = |sender: &str, call| calls.push((sender.to_owned(), call, Tao::ZERO));

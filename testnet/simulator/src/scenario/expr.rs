@@ -8,11 +8,11 @@
 //! Rules:
 //! 1. Values are numbers, quoted strings and booleans. A fact is read at the time of the evaluation.
 //! 2. Precedence, lowest first: `||`, `&&`, `!`, comparisons (`<` `<=` `>` `>=` `==` `!=`, which do not chain), `+`
-//!    `-`, `*` `/`, unary `-`. `min`, `max` and `abs` are functions of numbers.
+//!    `-`, `*` `/`, unary `-`. `min`, `max` and `abs` are built-in numeric functions.
 //! 3. Both sides of `&&` and `||` are always evaluated, so that a failed assertion can report the values of all its
 //!    facts.
 //! 4. A division by zero is an error.
-//! 5. Every error has its position in the text.
+//! 5. Every error reports its position in the assertion's text.
 //!
 //! Numbers are floating-point. To check the invariants of the ledger exactly, use the fact `supply_conserved()`.
 
@@ -36,7 +36,7 @@ pub enum Expr {
     Binary { operator: Binary, sides: Box<[Expr; 2]>, at: usize },
 }
 
-/// The call of a fact or of a function.
+/// A call to a fact, or to `min`, `max` or `abs`.
 #[allow(missing_docs)]
 #[derive(Clone, Debug, PartialEq)]
 pub struct Call {
@@ -130,8 +130,8 @@ impl Expr {
         }
     }
 
-    /// Evaluates the facts in this expression and adds them to `seen`, for plots. Leaves out facts that no plot shows,
-    /// and facts that have no value now.
+    /// Evaluates the facts in this expression and adds them to `seen`, for plots. Skips `supply_conserved`, `height`
+    /// and `at_block`, which are not plotted. Also skips facts that currently have no value.
     pub(super) fn observe(&self, facts: &dyn Facts, seen: &mut Vec<(String, Value)>) {
         let _ = self.each_call(&mut |call| {
             if !["supply_conserved", "height", "at_block"].contains(&call.name.as_str()) {
@@ -195,7 +195,7 @@ pub trait Facts {
     /// The value of a fact.
     ///
     /// # Errors
-    /// Why the fact has no value.
+    /// A message that says why the fact has no value.
     fn fact(&self, name: &str, arguments: &[Value]) -> Result<Value, String>;
 }
 
@@ -225,7 +225,7 @@ impl Call {
     }
 }
 
-/// The names of functions of numbers.
+/// The names of the built-in numeric functions.
 pub(super) const FUNCTIONS: [&str; 3] = ["abs", "min", "max"];
 
 fn function(name: &str, arguments: &[Value]) -> Option<Value> {
@@ -267,7 +267,7 @@ impl Binary {
 /// The first syntax error.
 pub fn parse(text: &str) -> Result<Expr, HarnessError> {
     if text.len() > MAX_LENGTH {
-        let sentence = format!("an assertion has at most {MAX_LENGTH} characters: split it");
+        let sentence = format!("the assertion is longer than {MAX_LENGTH} bytes: split it");
         return Err(error_at(MAX_LENGTH, sentence));
     }
     let mut parser = Parser { tokens: tokens(text)?, next: 0, end: text.len(), depth: 0 };
@@ -275,7 +275,7 @@ pub fn parse(text: &str) -> Result<Expr, HarnessError> {
     if parser.peek().is_some() { Err(parser.error("expected an operator")) } else { Ok(expr) }
 }
 
-/// The tokens of a text, each with its first byte: numbers, quoted strings, names and symbols.
+/// Splits a text into tokens: numbers, quoted strings, names and symbols. Returns each token with its byte offset.
 fn tokens(text: &str) -> Result<Vec<(usize, &str)>, HarnessError> {
     let in_word = |letter: char| letter.is_ascii_alphanumeric() || letter == '.' || letter == '_';
     let (mut found, mut at) = (Vec::new(), 0);
@@ -292,7 +292,7 @@ fn tokens(text: &str) -> Result<Vec<(usize, &str)>, HarnessError> {
             _ => signs.into_iter().find(|sign| rest.starts_with(sign)).map(str::len).ok_or_else(|| {
                 let hint = match first {
                     '=' => ": to compare, write `==`",
-                    '&' | '|' => ": write it twice",
+                    '&' | '|' => ": the logical operators are `&&` and `||`",
                     _ => "",
                 };
                 error_at(at, format!("unexpected `{first}`{hint}"))
@@ -313,7 +313,8 @@ const LEVELS: [&[Binary]; 5] = [
     &[Binary::Times, Binary::Over],
 ];
 
-/// The index of the comparisons in [`LEVELS`]. `!` binds just below this level, so `!a < b` means `!(a < b)`.
+/// The index of the comparisons in [`LEVELS`]. `!` has a lower precedence than the comparisons, so `!a < b` means `!(a
+/// < b)`.
 const COMPARISONS: usize = 2;
 
 struct Parser<'t> {
@@ -407,7 +408,7 @@ impl<'t> Parser<'t> {
     fn call(&mut self, at: usize, name: &str) -> Result<Expr, HarnessError> {
         if !self.take("(") {
             let sentence =
-                format!("`{name}` is a fact: write `{name}(…)`, or quote the name of a participant");
+                format!("unexpected `{name}`: write `{name}(…)` for a fact, or `'{name}'` for a name");
             return Err(error_at(at, sentence));
         }
         let mut arguments = Vec::new();
@@ -495,8 +496,8 @@ mod tests {
             ("1 < 2 3", "6: expected an operator"),
             ("1 < 2 < 3", "6: comparisons do not chain: write `a < b && b < c`"),
             ("1 = 1", "2: unexpected `=`: to compare, write `==`"),
-            ("calm() & calm()", "7: unexpected `&`: write it twice"),
-            ("pay(ann) > 1", "4: `ann` is a fact: write `ann(…)`, or quote the name of a participant"),
+            ("calm() & calm()", "7: unexpected `&`: the logical operators are `&&` and `||`"),
+            ("pay(ann) > 1", "4: unexpected `ann`: write `ann(…)` for a fact, or `'ann'` for a name"),
             ("pay('ann", "4: unclosed quote"),
             ("1.2.3 > 1", "0: invalid number `1.2.3`"),
             ("pay('eve') > 1", "0: unknown fact `pay`"),
@@ -514,8 +515,8 @@ mod tests {
 
     #[test]
     fn a_failure_comes_with_every_fact_that_it_rests_on() {
-        let expr = parse("pay('ann') < pay('bob') && pay('ann') > 0").expect("it can be read");
-        let account = expr.check(&FixedFacts).expect("all is known");
+        let expr = parse("pay('ann') < pay('bob') && pay('ann') > 0").expect("the assertion is valid");
+        let account = expr.check(&FixedFacts).expect("all facts exist");
         let facts: Vec<String> =
             account.facts.iter().map(|(fact, value)| format!("{fact} = {value}")).collect();
         assert!(!account.holds);
@@ -524,7 +525,7 @@ mod tests {
 
     #[test]
     fn names_can_be_checked_before_anything_runs() {
-        let expr = parse("max(pay('ann'), 1) > 0 || !calm()").expect("it can be read");
+        let expr = parse("max(pay('ann'), 1) > 0 || !calm()").expect("the assertion is valid");
         let mut names = Vec::new();
         let all = expr.each_call(&mut |call| {
             names.push(call.name.clone());
@@ -538,7 +539,7 @@ mod tests {
         let deep = format!("{}1{} > 0", "(".repeat(200), ")".repeat(200));
         assert_eq!(holds(&deep), Err("33: more than 32 levels of nesting".to_owned()));
         let long = format!("{} > 0", "1+".repeat(600));
-        assert_eq!(holds(&long), Err("1000: an assertion has at most 1000 characters: split it".to_owned()));
+        assert_eq!(holds(&long), Err("1000: the assertion is longer than 1000 bytes: split it".to_owned()));
     }
 
     proptest! {

@@ -41,14 +41,14 @@ pub(super) enum Kind {
     Number,
 }
 
-/// A fact: its name, and how it is read.
+/// The name of a fact, and the way to read its value.
 pub(super) struct Fact(pub(super) &'static str, Read);
 
 enum Read {
     Network(fn(&Current<'_>) -> Option<f64>),
-    /// A truth value or a text.
+    /// A boolean or a string that is read from the chain's state.
     State(fn(&View<'_>) -> Value),
-    /// A value of a proposal. The function gets `None` if the proposal does not exist.
+    /// A fact about a proposal. The function gets `None` if the proposal does not exist.
     Proposal(fn(Option<Proposal>) -> Value),
     Voice,
     AtBlock,
@@ -70,7 +70,7 @@ const FACTS: &[Fact] = &[
     Fact("consensus", Read::Neuron(|neuron, _| share_of_u16(neuron.consensus))),
     Fact("validator_trust", Read::Neuron(|neuron, _| share_of_u16(neuron.validator_trust))),
     // `emission` is the alpha that the last epoch paid to the neuron. `stake` is the neuron's staked alpha, and
-    // `stake_share` is its share of all staked alpha.
+    // `stake_share` is the neuron's share of the alpha that is staked to all neurons of the subnet.
     Fact("emission", Read::Neuron(|neuron, _| whole(neuron.emission.units()))),
     Fact("stake", Read::Neuron(|neuron, _| whole(neuron.alpha_stake.units()))),
     Fact("stake_share", Read::Neuron(stake_share)),
@@ -83,7 +83,8 @@ const FACTS: &[Fact] = &[
     Fact("conviction", Read::Hotkey(conviction)),
     Fact("registered", Read::NeuronIs(|_| true)),
     Fact("permit", Read::NeuronIs(|neuron| neuron.validator_permit)),
-    // `balance` is the free TAO of a coldkey. `wealth` adds the value of its stake at the current prices.
+    // `balance` is the free TAO of a coldkey. `wealth` is that balance plus the value of the coldkey's stake at the
+    // current prices.
     Fact("balance", Read::Account(balance)),
     Fact("wealth", Read::Account(|state, coldkey| balance(state, coldkey) + stake_value(state, coldkey))),
     Fact("price", Read::Subnet(|subnet| whole(subnet.pool.price.rao))),
@@ -103,7 +104,7 @@ const FACTS: &[Fact] = &[
             Some(whole(block_emission(issuance::issuance(current.view.state()).total).units()))
         }),
     ),
-    // Whether all invariants of the ledger hold, to the last unit.
+    // Whether all invariants of the ledger hold exactly.
     Fact("supply_conserved", Read::State(|view| Value::Truth(violations(view.state()).is_empty()))),
     Fact("height", Read::Network(|current| Some(current.view.height() as f64))),
     Fact("at_block", Read::AtBlock),
@@ -165,8 +166,8 @@ impl Fact {
         }
     }
 
-    /// The kinds of the arguments if the fact is called with `given` arguments; `None` if that number is wrong. A
-    /// leading subnet may be omitted.
+    /// The kind of each argument in a call with `given` arguments. Returns `None` if the fact does not take that many
+    /// arguments. If the first argument is a subnet, a call may omit it.
     pub(super) fn arguments(&self, given: usize) -> Option<&'static [Kind]> {
         let all = self.all_arguments();
         match all.len().checked_sub(given)? {

@@ -20,8 +20,8 @@
 //! ```
 //!
 //! Rules:
-//! 1. Omitted values get the defaults of a development network. By default, subnets trade and emit from the first block
-//!    on.
+//! 1. Omitted values get the defaults of a development network. By default, trading and emission are enabled in every
+//!    subnet from the first block.
 //! 2. An unknown key or name is an error, also inside an assertion. The error gives the position and the most similar
 //!    known name ([`mod@super::read`]).
 //! 3. Nodes are called `n0`, `n1`, …; the authorities come first.
@@ -86,7 +86,7 @@ pub struct Scenario {
     /// The contents of the report.
     #[serde(default)]
     pub report: ReportSettings,
-    /// The change that must make the scenario fail.
+    /// An edit to this file. With that edit, the scenario must fail.
     #[serde(default)]
     pub fails_if: Option<Change>,
 }
@@ -98,7 +98,7 @@ pub enum BackendKind {
     /// One chain in this process. This backend is the fastest, but has no links or nodes that could fail.
     #[default]
     Sim,
-    /// One replica per node over a simulated network.
+    /// Several consensus nodes in this process, connected by a simulated network.
     Cluster,
     /// Real node processes.
     Processes,
@@ -112,7 +112,7 @@ pub struct Duration {
     pub until: Until,
 }
 
-/// The end of a scenario.
+/// When a scenario ends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Until {
@@ -145,7 +145,7 @@ pub enum Action {
     Crash(String),
     /// A crashed node starts again.
     Start(String),
-    /// The link between two nodes changes in both directions.
+    /// The link between two nodes gets new settings, in both directions.
     #[allow(missing_docs)]
     Link { from: String, to: String, link: Link },
     /// The sudo account sets a parameter of a subnet or of the network.
@@ -160,17 +160,17 @@ pub enum Action {
     },
     /// The sudo account dissolves a subnet.
     Dissolve(String),
-    /// Each of these nodes stakes the given TAO to itself on root, and becomes a candidate in the election of
-    /// authorities.
+    /// Each of these nodes stakes the given TAO to its own key on the root subnet. The node then becomes a candidate in
+    /// the election of authorities.
     #[serde(deserialize_with = "amounts", alias = "stand")]
     JoinAuthorities(BTreeMap<String, Tao>),
-    /// The sudo account switches to authorities elected by stake, from the next era on.
+    /// The sudo account changes the consensus mode. From the next era on, authorities are elected by stake.
     StakeMode,
     /// These participants claim their root dividends from the first subnet.
     Claim(Vec<String>),
     /// A validator removes its own stake from root.
     LeaveRoot(String),
-    /// A neuron of the first subnet lends all its stake weight to another neuron, as its child key.
+    /// A neuron of the first subnet makes another neuron its child key, and lends all its stake weight to that child.
     #[allow(missing_docs)]
     SetChild { parent: String, child: String },
     /// A neuron lowers its delegate take to 0.
@@ -181,8 +181,8 @@ pub enum Action {
     TransferStake(AlphaAction),
     /// Participants send calls. If the mempool refuses a call, the run ends with an error.
     Send(Requests),
-    /// Like `Send`, but the run continues if the mempool refuses a call. Scenarios use this for the calls of a thief,
-    /// for example.
+    /// Like `Send`, but the run continues if the mempool refuses a call. For example, a scenario uses `Try` for calls
+    /// that are signed with a stolen key.
     Try(Requests),
 }
 
@@ -230,7 +230,7 @@ pub enum When {
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct ReportSettings {
-    /// Names of plots; empty for all.
+    /// The names of the plots to show. If the list is empty, all plots are shown.
     pub plots: Vec<Spanned<String>>,
 }
 
@@ -248,7 +248,7 @@ pub struct Change {
     pub about: String,
 }
 
-/// Deserializes a table of TAO amounts by name. Each amount is written as a whole number or a string.
+/// Deserializes a table that maps names to TAO amounts. Each amount is written as a whole number or a string.
 fn amounts<'de, D: Deserializer<'de>>(from: D) -> Result<BTreeMap<String, Tao>, D::Error> {
     let read = |(name, text): (String, taonet_chain::genesis::ParamText)| {
         Ok((name, text.0.parse().map_err(de::Error::custom)?))
@@ -313,7 +313,7 @@ impl fmt::Display for BackendKind {
     }
 }
 
-/// The requests of each sender, in the order in which it sends them.
+/// Maps the name of each sender to its requests, in sending order.
 pub type Requests = BTreeMap<String, Vec<Request>>;
 
 /// A call that a participant sends, in the notation of scenario files. The book's chapter on scenarios describes each
@@ -357,7 +357,7 @@ pub enum Request {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 pub struct Amount(#[serde(with = "as_text")] pub(super) Tao);
 
-/// A valid scenario.
+/// A scenario that has passed validation.
 #[derive(Clone, Debug)]
 pub struct Checked {
     /// The scenario.

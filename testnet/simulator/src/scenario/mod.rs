@@ -1,4 +1,4 @@
-//! Scenarios: a network, events, and expected results, in one file.
+//! A scenario is a file that describes a network, events, and expected results.
 //!
 //! Reading order: [`file`](mod@file) defines the format, and [`mod@read`] reads and validates a file. [`expr`] and
 //! `facts` define the language of assertions. [`mod@run`] runs a scenario on a [`backend`]. [`record`] collects the
@@ -125,7 +125,7 @@ about = "Then both work alike."
 
     #[test]
     fn a_scenario_is_parsed_into_its_parts() {
-        let checked = read(GOOD).expect("it is good");
+        let checked = read(GOOD).expect("the file is valid");
         let scenario = &checked.scenario;
         let setup = scenario.setup();
         assert_eq!((setup.network.authorities, setup.seed, setup.subnets.len()), (3, 7, 1));
@@ -141,7 +141,7 @@ about = "Then both work alike."
     fn transferred_stake_goes_to_the_owner_of_the_receiver() {
         let transfer = r#"{ transfer-stake = { from = "val-a", to = "poor", alpha = "1" } }"#;
         let text = GOOD.replace(r#""heal""#, transfer).replace(r#""sweep""#, r#""sweep", coldkey = "good""#);
-        let scenario = read(&text).expect("a scenario").scenario;
+        let scenario = read(&text).expect("the file is valid").scenario;
         let calls =
             CallBuilder::new(&scenario.setup()).of_action(&scenario.actions[1].action).expect("a call");
         let [(_, Call::TransferStake { destination_coldkey, .. }, _)] = &calls[..] else {
@@ -161,8 +161,8 @@ about = "Then both work alike."
 
     #[test]
     fn the_change_that_must_make_it_fail_is_applied() {
-        let checked = read(GOOD).expect("it is good");
-        let broken = broken(&checked).expect("it names one").expect("it is a scenario");
+        let checked = read(GOOD).expect("the file is valid");
+        let broken = broken(&checked).expect("the file has `fails_if`").expect("the change is valid");
         assert_eq!(broken.scenario.setup().subnets[0].miners[1].policy.to_string(), "two-opt");
         let table = [
             ("subnet.0.miners.1.policy", "subnet.9.miners.1.policy"),
@@ -179,7 +179,7 @@ about = "Then both work alike."
         assert!(matches!(error.in_file(), (38, 6, _)), "{error}");
         let once =
             GOOD.replace("miners.1.policy\"", "miners.1.policy\" # goes").replace("to = \"two-opt\"\n", "");
-        read(&once).expect("what is removed need not be there once more");
+        read(&once).expect("a change without `to` is valid: it removes the value");
     }
 
     #[test]
@@ -217,7 +217,7 @@ about = "Then both work alike."
         refused(GOOD, &table);
     }
 
-    /// A scenario of 60 blocks with everything that can be set.
+    /// A scenario of 60 blocks that also sets the slot length, a network parameter and a subnet parameter.
     fn full() -> String {
         GOOD.replace("authorities = 3", "authorities = 3\nslot_ms = 250\nparams = { era_length = 5 }")
             .replace("{ epochs = 3 }", "{ blocks = 60 }")
@@ -229,7 +229,7 @@ about = "Then both work alike."
     #[test]
     fn a_parameter_that_does_not_exist_or_takes_no_such_value_is_refused() {
         let full = full();
-        read(&full).expect("it is good");
+        read(&full).expect("the file is valid");
         let table = [
             ("era_length = 5", "era_lenght = 5", "line 9, column 12: there is no parameter", "`era_length`?"),
             ("era_length = 5", "kappa = 5", "line 9, column 12: `kappa` is a parameter of subnets", ""),
@@ -301,7 +301,7 @@ about = "Then both work alike."
     fn errors_in_a_description_have_a_position() {
         const SETUP: &str = "[network]\nauthorities = 1\n[[subnet]]\nname = \"mine\"\ntempo = 20\n\
                              miners = [{ name = \"good\", policy = \"or-opt\" }]\n";
-        read_setup(SETUP).expect("it is good");
+        read_setup(SETUP).expect("the file is valid");
         assert_eq!(read_setup(GOOD), read(GOOD).map(|checked| checked.scenario.setup()));
         let table = [
             ("tempo", "tmepo", "line 5, column 1: unknown field", "`tempo`?"),
@@ -349,7 +349,7 @@ do = { crash = "n0" }
 "#;
 
     fn error(on: BackendKind, text: &str) -> Option<(usize, String)> {
-        let mut checked = read(text).expect("a scenario");
+        let mut checked = read(text).expect("the file is valid");
         checked.scenario.on = on;
         check_backend(&checked).err().map(|error| error.in_file()).map(|(line, _, sentence)| (line, sentence))
     }
@@ -358,14 +358,19 @@ do = { crash = "n0" }
     fn parts_that_a_backend_cannot_run_are_refused_with_their_line() {
         let without =
             |line: &str| FILE.lines().filter(|one| !one.contains(line)).collect::<Vec<_>>().join("\n") + "\n";
-        let calm = FILE.split("[[at]]").next().expect("the part before");
+        let calm = FILE.split("[[at]]").next().expect("the text before the first action");
         let misspelled = calm
             .replace("magic", "oropt")
             .replace("  { name = \"c\", command = \"python miner.py\" },\n", "");
         let table: [(BackendKind, &str, usize, &str); 7] = [
-            (BackendKind::Sim, FILE, 22, "links that could fail; run it with `--on cluster`"),
-            (BackendKind::Sim, calm, 6, "links that could fail; run it with `--on cluster`"),
-            (BackendKind::Cluster, FILE, 17, "`c` is a program of your own; run it with `--on processes`"),
+            (BackendKind::Sim, FILE, 22, "links that could fail; run the scenario with `--on cluster`"),
+            (BackendKind::Sim, calm, 6, "links that could fail; run the scenario with `--on cluster`"),
+            (
+                BackendKind::Cluster,
+                FILE,
+                17,
+                "`c` is a custom program; run the scenario with `--on processes`",
+            ),
             (BackendKind::Cluster, &misspelled, 16, "there is no method `oropt`; did you mean `or-opt`?"),
             (BackendKind::Processes, FILE, 16, "use `command`"),
             (
@@ -381,7 +386,7 @@ do = { crash = "n0" }
                 Some((found, sentence)) => {
                     assert!(found == line && sentence.contains(says), "{on}: line {found}: {sentence}");
                 }
-                None => assert_eq!(line, 0, "{on} runs it"),
+                None => assert_eq!(line, 0, "the backend {on} should have refused the scenario"),
             }
         }
     }
@@ -404,8 +409,8 @@ do = { crash = "n0" }
         LIBRARY.iter().map(|(name, text)| {
             let checked = read(text).unwrap_or_else(|error| panic!("{name}: {error}"));
             assert_eq!(checked.scenario.name.get_ref(), name);
-            let broken = broken(&checked).unwrap_or_else(|| panic!("{name}: names no change that breaks it"));
-            let broken = broken.unwrap_or_else(|error| panic!("{name}, broken: {error}"));
+            let broken = broken(&checked).unwrap_or_else(|| panic!("{name} has no `fails_if` table"));
+            let broken = broken.unwrap_or_else(|error| panic!("{name} with its `fails_if` change: {error}"));
             (checked, broken)
         })
     }
@@ -416,12 +421,12 @@ do = { crash = "n0" }
         for (checked, broken) in library() {
             let (report, name) = (ran(&checked), checked.scenario.name.get_ref());
             if !report.held() {
-                wrong.push_str(&format!("{name} does not hold:\n{}", failures(&report)));
+                wrong.push_str(&format!("assertions of {name} failed:\n{}", failures(&report)));
             }
             let marks = &report.recording.marks;
             assert!(marks.iter().all(|mark| !mark.text.contains("not recorded")), "{name}: {marks:?}");
             if ran(&broken).held() {
-                wrong.push_str(&format!("{name} holds in spite of its change\n"));
+                wrong.push_str(&format!("{name} still passes with its `fails_if` change\n"));
             }
         }
         assert!(wrong.is_empty(), "{wrong}");
@@ -429,7 +434,7 @@ do = { crash = "n0" }
 
     #[test]
     fn without_faults_a_scenario_has_the_same_root_on_one_chain_and_on_a_cluster() {
-        let (mut checked, _) = library().next().expect("there is one");
+        let (mut checked, _) = library().next().expect("the library is not empty");
         let alone = ran(&checked);
         checked.scenario.on = BackendKind::Cluster;
         let together = ran(&checked);
@@ -443,14 +448,14 @@ do = { crash = "n0" }
                     [[subnet]]\nname = \"tour\"\ntempo = 5\nowner = \"bob\"\n\
                     [[at]]\nblock = 99\ndo = { dissolve = \"tour\" }\n\
                     [[assert]]\nwhen = \"block 98\"\nexpr = \"supply_conserved()\"\n";
-        let report = ran(&read(text).expect("only its run shows how long an epoch takes"));
+        let report = ran(&read(text).expect("the file is valid"));
         assert!(!report.held());
         let ended = format!("because the run ended at block {}", report.height);
         let shown = report.to_string();
         assert!(shown.contains(&format!("never checked, {ended}: supply_conserved()")), "{shown}");
         assert!(shown.contains(&format!("never applied, {ended}: the action after block 99")), "{shown}");
         let fails = text.replace("[[assert]]", "[[assert]]\nexpr = \"height() == 0\"\n[[assert]]");
-        let report = ran(&read(&fails).expect("as good as the other"));
+        let report = ran(&read(&fails).expect("the file is valid"));
         assert!(!report.held() && report.findings.iter().any(|finding| finding.missed.is_none()), "{report}");
     }
 
@@ -505,7 +510,7 @@ do = { crash = "n0" }
     #[test]
     fn tables_hold_every_number_and_no_formula() {
         let tables = csv(&recording());
-        let text = |name: &str| &tables.iter().find(|table| table.0 == name).expect("it is there").1;
+        let text = |name: &str| &tables.iter().find(|table| table.0 == name).expect("the table exists").1;
         assert_eq!(
             text("price.csv"),
             "netuid,subnet,block,price_tao,emission_tao\n1,echo,20,0.020000000,1.000000000\n\

@@ -10,7 +10,7 @@
 //! |---|---|
 //! | sim | faults of links and nodes, link settings, neurons that are programs |
 //! | cluster | neurons that are programs |
-//! | processes | link settings out of range, more than 32 nodes |
+//! | processes | link settings that are out of range, more than 32 nodes |
 
 use super::{
     backend::{CallBuilder, NO_NETWORK},
@@ -33,7 +33,7 @@ use taonet_chain::{
 use taonet_subnets::neurons::{WeightSource, registry::AnyTask};
 use toml::{Table, Value};
 
-/// The largest number of blocks of a run. The public network makes this many blocks in a day.
+/// The maximum length of a run, in blocks. The public network makes this many blocks in a day.
 pub const MAX_BLOCKS: u64 = 7_200;
 
 /// The largest number of nodes that may run as processes. `taonet up` has the same limit.
@@ -42,15 +42,15 @@ const MAX_PROCESSES: u16 = 32;
 /// The longest slot, in milliseconds: an hour.
 const MAX_SLOT_MS: u64 = 3_600_000;
 
-/// The hint that is shown if a miner names a method that the built-in task lacks.
+/// The hint to show if the built-in task does not have a miner's method.
 const OR_COMMAND: &str = "; use `command` to run a program of your own";
 
 /// The names of all plots, separated by spaces.
 const PLOTS: &str = "miners earnings weights alpha_price validators bonds payments subnets dividends validator_trust \
     incentive consensus emission_by_uid height lag";
 
-/// Takes an error that arose after the `fails_if` change was applied, and reports it at the `fails_if` entry of the
-/// original `text`. The author never sees the changed text, so a position in that text would not help.
+/// Moves the position of `error` to the `fails_if` entry in `text`. `fails_if` describes an edit to the scenario, and
+/// `error` was found in the edited copy. The author never sees that copy, so a position in it would not help.
 pub fn of_change(text: &str, error: &HarnessError) -> HarnessError {
     let (_, _, sentence) = error.in_file();
     let sentence = format!("this change makes the scenario invalid: {sentence}");
@@ -60,7 +60,7 @@ pub fn of_change(text: &str, error: &HarnessError) -> HarnessError {
 /// Reads a scenario.
 ///
 /// # Errors
-/// The first error in the scenario, or in the change that must make it fail.
+/// The first error in the scenario or in its `fails_if` change (an edit that must make the scenario fail).
 pub fn read(text: &str) -> Result<Checked, HarnessError> {
     let checked = read_unchanged(text)?;
     broken(&checked).transpose()?;
@@ -78,14 +78,15 @@ fn read_unchanged(text: &str) -> Result<Checked, HarnessError> {
     Ok(Checked { scenario, expressions, text: text.to_owned() })
 }
 
-/// Reads the network of a network file or a scenario, and checks that real processes can run it.
+/// Reads the description of a network from a network file or a scenario file. Also checks that the network can run as
+/// real processes.
 ///
 /// # Errors
 /// The first error in the file.
 pub fn read_setup(text: &str) -> Result<NetworkSpec, HarnessError> {
     let setup = network_file(text)?;
     if setup.network.link != Link::default() {
-        let sentence = "only a scenario sets links; on a running network, use `taonet net link`";
+        let sentence = "only a scenario can configure links; on a running network, use `taonet net link`";
         return Err(HarnessError::at_value(text, "network.link", sentence));
     }
     located(text, check_methods(&setup, OR_COMMAND).and_then(|()| check_nodes(&setup, "")))?;
@@ -124,11 +125,11 @@ pub fn network_tables(text: &str) -> Result<String, HarnessError> {
 /// scenario's lines keep their numbers.
 ///
 /// # Errors
-/// The scenario also describes a network itself.
+/// If the scenario has network tables of its own.
 pub fn with_network(text: &str, tables: &str) -> Result<String, HarnessError> {
     let own: Table = parse(text)?;
     if let Some(key) = NETWORK_TABLES.into_iter().find(|key| own.contains_key(*key)) {
-        let sentence = format!("`setup` names the network; move `{key}` into that file");
+        let sentence = format!("`setup` names a network file; move `{key}` into that file");
         return Err(HarnessError::at_value(text, key, sentence));
     }
     let (before, after) = text.split_at(position(text, "setup").0);
@@ -220,8 +221,8 @@ fn located<T>(text: &str, result: Valid<T>) -> Result<T, HarnessError> {
         let byte = match at {
             At::Value(path) => position(text, &path).1,
             At::Key(path) => position(text, &path).0,
-            // An escape sequence earlier in the string makes the reported column too small. That is rare enough to
-            // accept.
+            // If the string has an escape sequence before the error, the reported column is too small. This case is
+            // rare, so it is not handled.
             At::Byte(path, byte) => position(text, &path).1 + 1 + byte,
             At::Name(name) => text.rfind(&format!("\"{name}\"")).unwrap_or(0),
         };
@@ -349,7 +350,7 @@ fn check_param(
     let Some(param) = Param::by_name(name) else {
         let right = nearest(name, Param::all().filter(|param| fits(param)).map(|param| param.name));
         let hint = right.map(|right| format!("did you mean `{right}`?"));
-        let hint = hint.unwrap_or_else(|| "`taonet hparams list` shows all".to_owned());
+        let hint = hint.unwrap_or_else(|| "`taonet hparams list` shows all parameters".to_owned());
         return Err(Invalid(name_at, format!("there is no parameter `{name}`; {hint}")));
     };
     if !fits(param) {
@@ -389,7 +390,8 @@ fn check_references(setup: &NetworkSpec) -> Valid {
     Ok(())
 }
 
-/// Checks that each built-in miner uses only methods that its subnet's task has. `hint` is appended to the error.
+/// Checks that the methods of each built-in miner exist in the task of the miner's subnet. `hint` is appended to the
+/// error.
 fn check_methods(setup: &NetworkSpec, hint: &str) -> Valid {
     for (subnet_index, subnet) in setup.subnets.iter().enumerate() {
         if subnet.questions.is_some() {
@@ -408,7 +410,7 @@ fn check_methods(setup: &NetworkSpec, hint: &str) -> Valid {
     Ok(())
 }
 
-/// Checks that the nodes are few enough to run as processes. `hint` is appended to the error.
+/// Checks that the network has at most [`MAX_PROCESSES`] nodes. `hint` is appended to the error.
 fn check_nodes(setup: &NetworkSpec, hint: &str) -> Valid {
     if setup.network.authorities <= MAX_PROCESSES {
         return Ok(());
@@ -449,7 +451,7 @@ fn check_duration(scenario: &Scenario, setup: &NetworkSpec) -> Valid {
 /// changes a tempo or dissolves that subnet.
 fn check_epochs(scenario: &Scenario, setup: &NetworkSpec, epochs: u64) -> Valid {
     let Some(first) = scenario.subnets.first() else {
-        return invalid("time.until", "epochs need a subnet, and there is none; add one or use `blocks`");
+        return invalid("time.until", "`epochs` needs a subnet; add a subnet, or use `blocks`");
     };
     let changes_tempo = scenario.actions.iter().any(|scheduled| match &scheduled.action {
         Action::SetParam { name, .. } => name == "tempo",
@@ -487,16 +489,16 @@ fn check_set_param(action: &Action, path: &str) -> Valid {
     Ok(())
 }
 
-/// Checks that the backend of a scenario can run it.
+/// Checks that the chosen backend can run the scenario.
 ///
 /// # Errors
-/// The error names the first part that the backend cannot run, and a backend that could.
+/// The error points to the first unsupported part of the scenario, and suggests a backend that supports it.
 pub fn check_backend(checked: &Checked) -> Result<(), HarnessError> {
     let (scenario, setup) = (&checked.scenario, checked.scenario.setup());
     let valid = match scenario.on {
         BackendKind::Sim => check_no_faults(scenario).and_then(|()| check_no_programs(&setup)),
         BackendKind::Cluster => check_no_programs(&setup),
-        BackendKind::Processes => check_nodes(&setup, "; run it with `--on cluster`"),
+        BackendKind::Processes => check_nodes(&setup, "; run the scenario with `--on cluster`"),
     };
     let hint = if scenario.on == BackendKind::Processes { OR_COMMAND } else { "" };
     located(&checked.text, valid.and_then(|()| check_methods(&setup, hint)))
@@ -515,7 +517,7 @@ fn check_no_programs(setup: &NetworkSpec) -> Valid {
         let miners = subnet.miners.iter().map(|one| (&one.name, &one.command)).enumerate();
         let mut neurons = validators.map(|one| ("validators", one)).chain(miners.map(|one| ("miners", one)));
         if let Some((role, (at, (name, _)))) = neurons.find(|(_, (_, (_, command)))| command.is_some()) {
-            let sentence = format!("`{name}` is a program of your own; run it with `--on processes`");
+            let sentence = format!("`{name}` is a custom program; run the scenario with `--on processes`");
             return invalid(format!("subnet.{index}.{role}.{at}.command"), sentence);
         }
     }

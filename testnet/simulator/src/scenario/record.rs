@@ -2,7 +2,8 @@
 //! a plot. The web page of a running network uses the same types for epochs and marks.
 //!
 //! Rules:
-//! 1. The numbers of an epoch come from its explanation ([`Epoch`]). Amounts are in whole TAO and alpha.
+//! 1. The numbers of an epoch come from [`Epoch`], which explains how the chain computed them. Amounts are in TAO and
+//!    alpha, not in rao.
 //! 2. Memory use is bounded. When a series is full, it drops every second point and halves its sampling rate.
 
 use super::file::{Action, AlphaAction};
@@ -19,34 +20,35 @@ use serde::{Serialize, Serializer};
 use std::collections::BTreeMap;
 use taonet_chain::{AccountId, Event, ledger::governance::HOLDERS, params::Param, query::SubnetInfo};
 
-/// The largest number of points of a series. This is enough, because plots are only a few hundred pixels wide.
+/// The maximum number of points in a series. This is enough, because plots are only a few hundred pixels wide.
 pub const MAX_POINTS: usize = 2_000;
 
-/// The largest number of recorded epochs of a subnet; the oldest are dropped.
+/// The maximum number of recorded epochs per subnet. Beyond this limit, the oldest epochs are dropped.
 pub const MAX_EPOCHS: usize = 500;
 
-/// The largest number of marks; later ones are dropped.
+/// The maximum number of marks. Beyond this limit, new marks are dropped.
 const MAX_MARKS: usize = 1_000;
 
 /// A report explains only this many of a subnet's last epochs.
 const MAX_EXPLAINED_EPOCHS: usize = 30;
 
-/// The size limit for a subnet's explanation texts, in bytes. It applies separately to the texts about epochs and
-/// neurons, and to the texts about weights, bonds and payments.
+/// The size limit for a subnet's explanation texts, in bytes. The limit applies to two groups separately. One group has
+/// the texts about epochs and neurons, and the other has the texts about weights, bonds and payments.
 const MAX_EXPLAINED_BYTES: usize = 150_000;
 
-/// The smallest trade that gets a mark, in rao. Every payment to a miner causes a tiny trade, which should not be
-/// marked.
+/// The smallest trade that gets a mark, in rao. This threshold hides the tiny trade that every payment to a miner
+/// causes.
 const SMALLEST_TRADE: u64 = 100_000_000;
 
-/// The numbers of a run.
+/// The recorded data of a run.
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct Recording {
     /// The subnets by netuid.
     pub subnets: BTreeMap<u16, SubnetRecord>,
     /// The nodes by name.
     pub nodes: BTreeMap<String, NodeSeries>,
-    /// The values that the assertions refer to (*facts*), by name and block. True is 1, and false is 0.
+    /// One series for each *fact*, which is a value that an assertion reads from the network. Booleans are recorded as
+    /// 1 and 0.
     pub facts: Vec<(String, Series)>,
     /// What happened, in order.
     pub marks: Vec<Mark>,
@@ -78,7 +80,7 @@ pub struct Faults {
     stopped: Vec<String>,
 }
 
-/// The role of a neuron and its method of answering. The chain records neither.
+/// A neuron's role, and the method that it uses to answer. The chain does not record this information.
 #[derive(Clone, Debug, Serialize)]
 pub struct Participant {
     /// `validator` or `miner`.
@@ -87,7 +89,7 @@ pub struct Participant {
     pub method: Option<String>,
 }
 
-/// The progress of a node, by seconds since the start of the run.
+/// The progress of a node over time. Times are in seconds since the start of the run.
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct NodeSeries {
     /// The node's last block.
@@ -103,9 +105,9 @@ pub struct SubnetRecord {
     pub name: String,
     /// The price of the subnet's alpha in TAO, by block.
     pub price: Series,
-    /// The new TAO that the subnet got, by block.
+    /// The TAO that was emitted to the subnet in each block.
     pub emission: Series,
-    /// The last block at whose end the subnet still existed.
+    /// The last block after which the subnet still existed.
     pub last_block: u64,
     /// The subnet's epochs, oldest first.
     pub epochs: Vec<EpochRecord>,
@@ -114,7 +116,8 @@ pub struct SubnetRecord {
     pub explanations: Vec<Epoch>,
 }
 
-/// An epoch. Shares come from the subnet's first mechanism, and amounts are the sums over all mechanisms.
+/// The results of an epoch. Fractions, such as weights and incentives, come from the subnet's first mechanism. Amounts
+/// of alpha are summed over all mechanisms.
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct EpochRecord {
     /// The block in which the epoch ran.
@@ -136,7 +139,7 @@ pub struct EpochRecord {
     pub story: Option<Story>,
 }
 
-/// The results of an epoch for a neuron. Amounts are in alpha, all other numbers from 0 to 1.
+/// The results of an epoch for a neuron. Amounts are in alpha. All other floats range from 0 to 1.
 #[allow(missing_docs)]
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct NeuronRecord {
@@ -156,13 +159,13 @@ pub struct NeuronRecord {
     pub withheld: bool,
 }
 
-/// Points in ascending order.
+/// The points of a plotted line, from left to right.
 #[derive(Clone, Debug, Default, Serialize)]
 #[serde(transparent)]
 pub struct Series {
     /// Horizontal position and value of each point.
     pub points: Vec<(f64, f64)>,
-    /// If this is `n`, the series keeps every `n`-th new point; 0 means that it keeps all points.
+    /// The sampling interval. For example, 4 means that every fourth new point is kept. With 0, all points are kept.
     #[serde(skip)]
     every: usize,
     /// The number of points pushed since the last stored point.
@@ -231,7 +234,8 @@ impl Recording {
         self.add_marks([Mark { block, netuid: None, kind: "event", text, command: None }]);
     }
 
-    /// Adds a mark for each neuron that, by its policy, goes offline, comes back or changes its method at `block`.
+    /// Adds a mark for each neuron that goes offline, comes back or changes its method at `block`. These changes are
+    /// scheduled in the neurons' policies.
     pub(super) fn policies(&mut self, block: u64, setup: &NetworkSpec) {
         let blocks = [block.saturating_sub(1), block];
         let presence = |name: &str, [was_offline, is_offline]: [bool; 2]| {
@@ -280,8 +284,8 @@ fn serialize_texts<S: Serializer>(epochs: &[Epoch], serializer: S) -> Result<S::
     texts(epochs).serialize(serializer)
 }
 
-/// The newest texts of `taonet explain`, by block and topic. The texts about the last epoch and its neurons are
-/// included even if they exceed the size limit.
+/// The output of `taonet explain` for the latest epochs, by block and topic. The texts about the last epoch and its
+/// neurons are included even if they exceed the size limit.
 fn texts(epochs: &[Epoch]) -> BTreeMap<u64, BTreeMap<String, String>> {
     let (mut all, mut general_bytes, mut part_bytes) = (BTreeMap::new(), 0, 0);
     let fits = |bytes: &mut usize, text: &str| {
@@ -316,7 +320,9 @@ fn texts(epochs: &[Epoch]) -> BTreeMap<u64, BTreeMap<String, String>> {
 fn describe(action: &Action) -> Option<String> {
     Some(match action {
         Action::SetParam { .. } | Action::Dissolve(_) | Action::Send(_) => return None,
-        Action::Try(all) => format!("calls are tried by {}", Vec::from_iter(all.keys().cloned()).join(", ")),
+        Action::Try(all) => {
+            format!("calls are attempted by {}", Vec::from_iter(all.keys().cloned()).join(", "))
+        }
         Action::Partition(groups) => {
             let sides: Vec<String> = groups.iter().map(|group| group.join(",")).collect();
             format!("links are cut: {}", sides.join(" / "))
@@ -326,8 +332,8 @@ fn describe(action: &Action) -> Option<String> {
         Action::Start(node) => format!("{node} starts"),
         Action::Link { from, to, .. } => format!("the link from {from} to {to} changes"),
         Action::JoinAuthorities(_) => "nodes become candidates".to_owned(),
-        Action::StakeMode => "sudo asks for elections by stake".to_owned(),
-        Action::Claim(all) => format!("root claims: {}", all.join(", ")),
+        Action::StakeMode => "sudo enables elections by stake".to_owned(),
+        Action::Claim(all) => format!("root dividends are claimed by {}", all.join(", ")),
         Action::LeaveRoot(who) => format!("{who} leaves root"),
         Action::SetChild { parent, child } => format!("{parent} makes {child} its child"),
         Action::WaiveTake(who) => format!("{who} waives its take"),
@@ -416,8 +422,8 @@ fn of_governance(event: &Event, name_of: &dyn Fn(&AccountId) -> String) -> Optio
         Event::ProposalEnded { proposal, status, .. } => format!("proposal {proposal}: {}", status.name()),
         Event::SafeModeEntered { until, .. } => format!("safe mode until block {until}"),
         Event::SafeModeLeft { .. } => "safe mode ends".to_owned(),
-        Event::ColdkeySwapAnnounced { who, .. } => format!("a swap of {} is announced", name_of(who)),
-        Event::ColdkeySwapped { old_coldkey, .. } => format!("{} is swapped", name_of(old_coldkey)),
+        Event::ColdkeySwapAnnounced { who, .. } => format!("{} announces a coldkey swap", name_of(who)),
+        Event::ColdkeySwapped { old_coldkey, .. } => format!("coldkey {} is swapped", name_of(old_coldkey)),
         Event::GuardSet { coldkey, .. } => format!("{} sets its guard", name_of(coldkey)),
         Event::ColdkeyFrozen { coldkey, .. } => format!("{} is frozen", name_of(coldkey)),
         _ => return None,
@@ -490,9 +496,9 @@ mod tests {
     }
 
     fn recorded(name: &str) -> Recording {
-        let checked = read(bundled(name).expect("a bundled scenario")).expect("it is valid");
-        let mut backend = start(&checked).expect("it starts");
-        run(&checked, &mut *backend, &mut |_| ()).expect("it runs").recording
+        let checked = read(bundled(name).expect("a bundled scenario")).expect("the scenario is valid");
+        let mut backend = start(&checked).expect("the backend starts");
+        run(&checked, &mut *backend, &mut |_| ()).expect("the scenario runs").recording
     }
 
     #[test]

@@ -88,8 +88,8 @@ fn styled() -> String {
 }
 
 /// A page that links to `NAME/report.html` for each run. Each run is a name, a description and a result. The result is
-/// `Ok` with whether the assertions held, or `Err` with the reason why the scenario could not run. Successful runs are
-/// listed last.
+/// `Ok(true)` if all assertions held, `Ok(false)` if one failed, and `Err(reason)` if the scenario could not run.
+/// Successful runs are listed last.
 pub fn index(mut runs: Vec<(&str, &str, Result<bool, &String>)>) -> String {
     runs.sort_by_key(|run| run.2 == Ok(true));
     let (held, all) = (runs.iter().filter(|run| run.2 == Ok(true)).count(), runs.len());
@@ -169,7 +169,7 @@ pub fn csv(recording: &Recording) -> Vec<(&'static str, String)> {
     ]
 }
 
-/// A text as one CSV cell, escaped so that a spreadsheet does not run it as a formula.
+/// Formats `text` as a CSV cell. The text is escaped so that a spreadsheet does not run it as a formula.
 fn cell(text: &str) -> String {
     let guarded = if text.starts_with(['=', '+', '-', '@']) { format!("'{text}") } else { text.to_owned() };
     if guarded.contains([',', '"', '\n', '\r']) {
@@ -179,7 +179,7 @@ fn cell(text: &str) -> String {
     }
 }
 
-/// A test case in JUnit's sense.
+/// A JUnit test case.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Case {
     /// The scenario file.

@@ -1,8 +1,8 @@
-//! Runs a scenario block by block: records it, checks its assertions, and applies its actions.
+//! Runs a scenario block by block.
 //!
 //! Rules:
-//! 1. After each block, in this order: the state is recorded; the assertions for this block are checked; the actions
-//!    for this block are applied.
+//! 1. After each block, the runner first records the state. Then it checks the assertions for this block, and finally
+//!    it applies the actions for this block.
 //! 2. If an assertion fails after a block, the run ends there. If the run reaches its regular end, all final assertions
 //!    are checked, even if some of them fail.
 //! 3. An assertion or action that is scheduled after the run's last block counts as a failure. Such failures are not
@@ -39,7 +39,7 @@ pub struct CheckResult {
     pub block: u64,
     /// The values that the last check read from the network (*facts*), such as `stake('val')`.
     pub facts: Vec<(String, String)>,
-    /// If the run ended before the assertion was due, a sentence that says so.
+    /// A message for the report if the run ended before the assertion was due.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub missed: Option<String>,
 }
@@ -66,13 +66,13 @@ pub struct Report {
     pub root: Hash,
     /// The results of all assertions in the order of the file, followed by actions that were never applied.
     pub findings: Vec<CheckResult>,
-    /// The numbers of the run.
+    /// The recorded data for plots and tables.
     #[serde(skip)]
     pub recording: Recording,
     /// The latest events, newest last.
     #[serde(skip)]
     pub trace: Vec<String>,
-    /// The logs of processes by name, if an assertion failed.
+    /// The name and the log of each process. The list is empty unless an assertion failed.
     #[serde(skip)]
     pub logs: Vec<(String, String)>,
 }
@@ -271,7 +271,8 @@ fn check_one(
     Ok(evaluation.holds)
 }
 
-/// Checks that no two scenarios have the same name. Result files are named after the scenario, so they would collide.
+/// Checks that no two scenarios have the same name. Result files are named after their scenario, so scenarios with the
+/// same name would overwrite each other's files.
 ///
 /// # Errors
 /// A name that is used twice.
@@ -282,7 +283,7 @@ pub fn distinct<'a>(names: impl IntoIterator<Item = &'a str>) -> Result<(), Stri
     })
 }
 
-/// Starts the network of a scenario in this process, on the backend that it names.
+/// Starts the network of a scenario in this process, on the backend that `scenario.on` selects.
 ///
 /// # Errors
 /// If the backend cannot run the scenario, or the network does not start.

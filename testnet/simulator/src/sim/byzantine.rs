@@ -29,7 +29,7 @@ pub trait MessageFilter: fmt::Debug + Send {
     fn observe(&mut self, _message: &Message) {}
 }
 
-/// The key, the network and the randomness with which a filter makes messages.
+/// What a filter needs to create messages.
 #[derive(Debug)]
 pub struct Context<'a> {
     /// The key of the node. A filter can sign any message, but only with this key.
@@ -56,10 +56,10 @@ impl Context<'_> {
     }
 }
 
-/// The number of behaviors.
+/// The number of Byzantine behaviors that [`by_number`] can return.
 pub const BEHAVIORS: u64 = 5;
 
-/// The filter with this number; `None` unless `number` is below [`BEHAVIORS`].
+/// The filter with this number. Returns `None` if `number >= BEHAVIORS`.
 pub fn by_number(number: u64) -> Option<Box<dyn MessageFilter>> {
     Some(match number {
         0 => Box::new(Equivocator),
@@ -94,8 +94,8 @@ impl MessageFilter for Equivocator {
     }
 }
 
-/// Withholds messages. Votes go only to peers with an even index, and each proposal goes to a single peer. Statuses and
-/// requests are all sent, and half of the other messages are dropped.
+/// Withholds messages. Votes go only to peers with an even index, and each proposal goes to a single peer. Status
+/// messages and requests are always sent. Any other message is dropped with a probability of 50%.
 #[derive(Debug)]
 pub struct Withholder;
 
@@ -187,8 +187,8 @@ impl MessageFilter for Replayer {
     }
 }
 
-/// Deceives nodes that are catching up. It claims a greater height than it has. It answers their requests with forged
-/// blocks and snapshots, or not at all.
+/// Deceives nodes that are catching up. The forger overstates its height. It answers requests with forged blocks and
+/// snapshots, or does not answer at all.
 #[derive(Debug)]
 pub struct SyncForger;
 
@@ -285,8 +285,8 @@ fn forge_set_changes(mut set_changes: Vec<AuthoritySetChange>, context: &mut Con
     Some(Message::AuthoritySetChanges(set_changes))
 }
 
-/// Forges an answer with chunks. Returns whether the answer claims that its last chunk is unfinished, or `None` if the
-/// node sends no answer.
+/// Tampers with a response that contains snapshot chunks. Returns the `unfinished` flag for the forged response, or
+/// `None` to send no response.
 fn forge_chunks(chunks: &mut Vec<Chunk>, context: &mut Context<'_>) -> Option<bool> {
     match (context.random.below(6), chunks.last_mut()) {
         (0, Some(last)) => last.entries.iter_mut().for_each(|(_, value)| value.push(1)),

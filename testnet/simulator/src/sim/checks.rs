@@ -1,7 +1,7 @@
 //! The checks that every simulation must pass:
 //!
 //! - [`Agreement`]: nodes decide one block per height, in order, each with a valid certificate.
-//! - [`Validity`]: blocks contain only transactions that clients submitted, once each, and are well-formed.
+//! - [`Validity`]: blocks are well-formed and contain only submitted transactions. No transaction appears twice.
 //! - [`Accountability`]: honest nodes report only Byzantine peers, and never sign conflicting messages.
 //! - [`Conservation`]: the invariants of the ledger hold after every height.
 //!
@@ -53,7 +53,8 @@ pub enum Violation {
     Slow { height: u64, from: u32, to: u32, latest: u32 },
     /// Replaying a node's log gives a different state than the node has.
     Replay { node: usize },
-    /// A storm ended with this failure. The trace has the last events, one line each; the command repeats the storm.
+    /// A storm (a simulation with random faults) ended with `failure`. `trace` has one line for each of the last
+    /// events, and `command` repeats the storm.
     Storm { seed: u64, nodes: u16, failure: Box<Violation>, trace: Vec<String>, command: String },
 }
 
@@ -61,7 +62,7 @@ impl fmt::Display for Violation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Violation::Disagreement { height, node, first, second } => {
-                write!(f, "node {node} decided block {second} at height {height}, others decided {first}")
+                write!(f, "node {node} decided block {second} at height {height}, but others decided {first}")
             }
             Violation::Order { node, expected, found } => {
                 write!(f, "node {node} decided height {found} instead of {expected}")
@@ -78,12 +79,12 @@ impl fmt::Display for Violation {
                 write!(f, "honest node {node} contradicted itself at height {height}, round {round}")
             }
             Violation::NotDurable { node } => {
-                write!(f, "node {node} sent a signature before it synced its log")
+                write!(f, "node {node} sent a signed message before it synced its write-ahead log")
             }
             Violation::Halted { node, height, reason } => {
                 write!(f, "node {node} cannot execute the decided block {height}: {reason}")
             }
-            Violation::Ledger { height, broken } => write!(f, "after block {height} {broken}"),
+            Violation::Ledger { height, broken } => write!(f, "after block {height}, {broken}"),
             Violation::Open { node } => write!(f, "the store of node {node} is damaged after a crash"),
             Violation::Stuck { height, round } => write!(f, "no progress at height {height}, round {round}"),
             Violation::Slow { height, from, to, latest } => write!(
@@ -91,7 +92,9 @@ impl fmt::Display for Violation {
                 "height {height} was in round {from} when the faults ended, and was decided in round {to} \
                  instead of round {latest} or earlier"
             ),
-            Violation::Replay { node } => write!(f, "replaying the log of node {node} gives another state"),
+            Violation::Replay { node } => {
+                write!(f, "replaying the log of node {node} gives a different state")
+            }
             Violation::Storm { seed, nodes, failure, trace, command } => {
                 writeln!(f, "seed {seed}, {nodes} nodes: {failure}\n{COLUMNS}")?;
                 trace.iter().try_for_each(|line| writeln!(f, "{line}"))?;
@@ -128,7 +131,7 @@ impl Checks {
         }
     }
 
-    /// Checks a block that `node` committed; `head` describes the chain after it.
+    /// Checks a block that `node` committed; `head` describes the chain after that block.
     pub(super) fn decided(
         &mut self,
         node: usize,
@@ -187,7 +190,7 @@ impl Agreement {
         Ok(Some(std::mem::replace(&mut self.head, head)))
     }
 
-    /// Whether another node has decided this height already; an error if it decided another block.
+    /// Whether some node has already decided this height. Returns an error if the decided block is not `id`.
     fn is_decided(&self, node: usize, height: u64, id: BlockId) -> Result<bool, Violation> {
         match self.decided.get(&height) {
             Some(&first) if first != id => Err(Violation::Disagreement { height, node, first, second: id }),
@@ -206,7 +209,7 @@ impl Agreement {
     }
 }
 
-/// Blocks contain only transactions that clients submitted, once each, and are well-formed.
+/// Blocks are well-formed and contain only submitted transactions. No transaction appears twice.
 #[derive(Clone, Debug)]
 pub struct Validity {
     network: Network,
@@ -224,22 +227,22 @@ impl Validity {
             parent.timestamp_ms == 0 || header.timestamp_ms >= parent.timestamp_ms + self.timing.slot_ms;
         let message = Message::Blocks(vec![committed.clone()]);
         let checks = [
-            (header.parent == parent.id, "it has another parent"),
+            (header.parent == parent.id, "its parent is not the previous block"),
             (parent.authorities.power(&header.proposer) > 0, "its author is not an authority"),
             (
                 header.beacon == round_secret(&self.network.genesis, header.height),
-                "it has the beacon of another height",
+                "its beacon is wrong for its height",
             ),
             (is_due, "its timestamp is before its slot"),
-            (header.transactions_root == list_root(&ids), "its header names other transactions"),
+            (header.transactions_root == list_root(&ids), "its transactions root does not match"),
             (
                 Message::decode(&message.encode()).as_ref() == Ok(&message),
-                "its encoding decodes to another block",
+                "it changes when it is encoded and decoded",
             ),
-            (ids.iter().all(|id| self.submitted.contains(id)), "nobody submitted one of its transactions"),
+            (ids.iter().all(|id| self.submitted.contains(id)), "one of its transactions was never submitted"),
             (
                 ids.into_iter().all(|id| self.included.insert(id)),
-                "an earlier block has one of its transactions",
+                "one of its transactions was already included",
             ),
         ];
         match checks.into_iter().find(|(holds, _)| !holds) {
@@ -252,14 +255,14 @@ impl Validity {
 /// The number of past heights for which votes and proposals are remembered.
 const HEIGHTS: u64 = 16;
 
-/// The largest number of pieces of evidence that are kept.
+/// [`Accountability`] keeps at most this many pieces of evidence.
 const MAX_EVIDENCE: usize = 64;
 
 /// Honest nodes report only Byzantine peers, and never sign conflicting messages.
 ///
 /// Every vote and proposal is recorded when it is sent, even if it never arrives. A key contradicts itself if it signs
-/// two different messages of one kind for the same height and round. An honest node never contradicts itself, even
-/// after crashes; contradictions of Byzantine nodes are kept as evidence.
+/// two different messages of one kind for the same height and round. An honest node must never contradict itself, even
+/// after a crash. If a Byzantine node contradicts itself, the two messages are kept as evidence.
 #[derive(Clone, Debug, Default)]
 pub struct Accountability {
     /// The accounts of Byzantine nodes and of nodes with a twin (a second node with the same key).
@@ -271,7 +274,7 @@ pub struct Accountability {
 }
 
 impl Accountability {
-    /// Contradictions of Byzantine nodes, oldest first.
+    /// Evidence that Byzantine nodes signed conflicting messages, oldest first.
     pub fn evidence(&self) -> &[Evidence] {
         &self.evidence
     }
@@ -328,7 +331,7 @@ impl Accountability {
 
 /// The invariants of the ledger ([`taonet_chain::ledger::invariants`]) hold after the genesis and after every height.
 ///
-/// The check reads the ledger once per height, at the first node that reaches the height. If that node decides several
+/// For each height, the check reads the ledger of the first node that reaches that height. If that node decides several
 /// heights in one step, the check sees only the last of them.
 #[derive(Clone, Debug, Default)]
 pub struct Conservation {

@@ -31,7 +31,8 @@ use taonet_consensus::{
 /// The number of gossip messages that a node remembers. This is enough for a few heights.
 const GOSSIP_MEMORY: usize = 2_048;
 
-/// The nodes, links and genesis of a simulated network. Start with [`Options::calm`] and change what differs.
+/// The nodes, links and genesis of a simulated network. Start with [`Options::calm`], then adjust the options with the
+/// builder methods.
 ///
 /// Nodes are numbered: first the authorities of the genesis, then observers, then twins.
 #[derive(Clone, Debug)]
@@ -42,7 +43,7 @@ pub struct Options {
     pub observers: u16,
     /// The authorities that have a twin, which is a second node that follows the protocol with the same key.
     pub twins: Vec<usize>,
-    /// The links between all nodes.
+    /// The settings of every link between two nodes.
     pub link: Link,
     /// Whether nodes forward the messages that they accept. Otherwise each node gets a message only from its
     /// author.
@@ -80,7 +81,7 @@ impl Options {
         Options { observers, ..self }
     }
 
-    /// Sets the links between all nodes.
+    /// Sets the latency, loss and other settings of every link.
     pub fn link(self, link: Link) -> Options {
         Options { link, ..self }
     }
@@ -109,7 +110,7 @@ impl Options {
         self
     }
 
-    /// Leaves this node down until it is started.
+    /// Keeps this node down until [`World::start`](super::World::start) is called for it.
     pub fn late(mut self, node: usize) -> Options {
         self.late.push(node);
         self
@@ -137,8 +138,8 @@ pub(super) struct Node {
     pub(super) key: Keypair,
     pub(super) id: AccountId,
     pub(super) state: State,
-    /// Whether the node's key is known to have signed nothing so far. This becomes false when the node starts for the
-    /// first time, or when it loses its disk.
+    /// Whether the node's key is known to have signed nothing so far. The flag becomes false when the node starts for
+    /// the first time, or when it loses its disk.
     pub(super) never_signed: bool,
     /// The number of restarts. Timers from before a restart are not delivered.
     pub(super) restarts: u32,
@@ -149,7 +150,7 @@ pub(super) struct Node {
     pub(super) filter: Option<Box<dyn MessageFilter>>,
     /// Whether the node runs with the key of another node.
     pub(super) is_twin: bool,
-    /// Why the node refused transactions of its clients, oldest first.
+    /// The reason for each client transaction that the node refused, oldest first.
     pub(super) refused: Vec<taonet_consensus::Error>,
     /// The node's misbehavior, as reported by honest peers.
     pub(super) misbehavior: BTreeSet<Misbehavior>,
@@ -196,8 +197,8 @@ impl Node {
         }
     }
 
-    /// Remembers a gossip message, and returns whether it is new. When the memory is full, the oldest message is
-    /// forgotten.
+    /// Remembers a gossip message, and returns whether it is new. If the node already remembers [`GOSSIP_MEMORY`]
+    /// messages, it forgets the oldest.
     pub(super) fn sees(&mut self, gossip: u64) -> bool {
         if self.seen.len() >= GOSSIP_MEMORY {
             self.seen.pop_first();
@@ -233,11 +234,12 @@ fn key(uri: &str) -> Keypair {
     Keypair::from_uri(uri).unwrap_or_else(|_| Keypair::from_seed([0; 32]))
 }
 
-/// The planned failure of a disk. The plan is stored in the `Node` and shared with its [`Disk`]. So a failure can be
-/// planned while the node is down, and happens after the node starts.
+/// The planned failure of a disk. The plan is stored in the `Node` and shared with its [`Disk`]. The `Node` outlives a
+/// crash, so a failure can be planned while the node is down. That failure happens after the next start.
 #[derive(Clone, Debug, Default)]
 pub(super) struct CrashPoint {
-    /// Counts down the writes until the disk fails: 1 means that the next write fails, and 0 that no write fails.
+    /// Counts down the writes until the disk fails. 1 means that the next write fails. 0 means that no failure is
+    /// planned.
     call: Arc<AtomicU64>,
     survive: Arc<AtomicU64>,
 }
@@ -287,8 +289,8 @@ impl Disk {
         self.remains.is_some()
     }
 
-    /// Cuts the power, unless the disk has already failed. The oldest `survive` unsynced operations remain. Returns the
-    /// content that is left and the number of lost operations.
+    /// Simulates a power loss, unless the disk has already failed. The oldest `survive` unsynced operations remain.
+    /// Returns the content that is left and the number of lost operations.
     pub(super) fn lose_power(self, survive: u64) -> (MemoryStore, u64) {
         self.remains.map_or_else(|| lose_power(self.memory, survive), |(remains, lost)| (*remains, lost))
     }

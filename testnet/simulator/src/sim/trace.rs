@@ -13,7 +13,7 @@ pub(super) const LINES: usize = 60;
 /// The titles of the columns of a [`Line`].
 pub const COLUMNS: &str = "    SECONDS  NODE HEAD  EVENT      DETAIL";
 
-/// An event of a run. Its text has the columns of [`COLUMNS`].
+/// An event of a run. It is displayed as one table row under the header [`COLUMNS`].
 #[derive(Clone, Debug)]
 pub struct Line {
     pub(super) at: Time,
@@ -80,12 +80,12 @@ fn received(from: usize, message: &Message) -> (&'static str, String) {
             (kind, format!("height {} round {} {value} from {from}", vote.height, vote.round))
         }
         Message::Votes(votes) => ("votes", count(votes.len())),
-        Message::Fetch(height) => ("fetch", format!("blocks from height {height}, for {from}")),
+        Message::Fetch(height) => ("fetch", format!("node {from} requests blocks from height {height} on")),
         Message::Blocks(blocks) => ("blocks", count(blocks.len())),
         Message::Snapshot(manifest) => ("snapshot", format!("of height {} from {from}", manifest.height())),
         Message::Chunks { height, .. } => ("snapshot", format!("of height {height} from {from}")),
         Message::AuthoritySetChanges(changes) => {
-            ("changes", format!("{} of the authorities from {from}", changes.len()))
+            ("changes", format!("{} authority set changes from {from}", changes.len()))
         }
         _ => ("message", count(1)),
     }

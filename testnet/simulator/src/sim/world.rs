@@ -42,7 +42,7 @@ enum Event {
     },
 }
 
-/// A message in transit. A gossip message has a unique number, which nodes use to recognize duplicates.
+/// A message in transit. A gossip message has a unique number, so that nodes can recognize duplicates.
 #[derive(Clone, Debug)]
 struct Packet {
     message: Arc<Message>,
@@ -168,8 +168,8 @@ impl World {
         self.step(node, Incoming::Wake(timer)).map(drop)
     }
 
-    /// Passes an input to a node and carries out the node's actions, unless its disk failed. Returns `true` if the
-    /// input was a message and the node accepted it. The node may then forward the message.
+    /// Passes an input to a node and carries out the node's actions. If the node's disk fails during the step, crashes
+    /// the node instead. Returns `true` if the input was a message and the node accepted it.
     fn step(&mut self, node: usize, incoming: Incoming) -> Result<bool, Violation> {
         let now = self.nodes[node].clock(self.now);
         let State::Up(replica) = &mut self.nodes[node].state else { return Ok(false) };
@@ -289,7 +289,7 @@ impl World {
         self.checks.agreement.highest()
     }
 
-    /// The checks, with what they have recorded.
+    /// The safety checks, including the data that they have recorded.
     pub fn checks(&self) -> &Checks {
         &self.checks
     }
@@ -304,7 +304,7 @@ impl World {
         self.nodes[node].lost
     }
 
-    /// Why a node refused transactions of its clients, oldest first.
+    /// The reason for each client transaction that a node refused, oldest first.
     pub fn refused(&self, node: usize) -> &[taonet_consensus::Error] {
         &self.nodes[node].refused
     }
@@ -367,11 +367,12 @@ impl World {
 
 fn empty_store(options: &Options) -> MemoryStore {
     let built = options.genesis.build();
-    let (head, changes) = built.unwrap_or_else(|error| unreachable!("a preset builds: {error}"));
+    let (head, changes) =
+        built.unwrap_or_else(|error| unreachable!("the simulation's genesis is invalid: {error}"));
     MemoryStore::new(head, &changes, options.history)
 }
 
-/// The actions of nodes.
+/// Methods that carry out the actions of nodes.
 impl World {
     /// Carries out the actions of a node after one step. `height` is the node's height before that step.
     fn apply(&mut self, node: usize, mut height: u64, out: Vec<Outgoing>) -> Result<(), Violation> {
@@ -466,7 +467,7 @@ impl World {
         Ok(())
     }
 
-    /// Forwards a gossip message that `node` accepted to all nodes that have not seen it.
+    /// Forwards a gossip message from `node` to all nodes that have not seen it yet.
     fn forward(&mut self, node: usize, from: usize, packet: &Packet) -> Result<(), Violation> {
         for receiver in (0..self.nodes.len()).filter(|receiver| *receiver != from) {
             if !packet.gossip.is_some_and(|gossip| self.nodes[receiver].seen.contains(&gossip)) {
@@ -504,7 +505,7 @@ impl World {
     }
 }
 
-/// Nodes that start and crash.
+/// Methods that start and crash nodes.
 impl World {
     /// Stops a node as if it lost power. Its newest unsynced store operations may be lost. The number of surviving
     /// operations is random, unless the crash was planned with [`World::crash_at_call`].

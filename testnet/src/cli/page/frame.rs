@@ -27,17 +27,17 @@ pub(super) const HELP: &str = "\
 i            who earns, and why: one epoch in five steps
 1 to 8, Tab  choose a view
 [ ]          show the previous or the next subnet
-, . l        show the previous or the next epoch; return to the live one
+, . l        show the previous or the next epoch; l returns to the live view
 arrows       choose a row or a cell; scroll
-Enter        explain the selection; in Nodes: kill, restart, cut or heal it
+Enter        explain the selection; in Nodes: toggle the selected node or link
 x, w         explain the whole epoch, or the scores behind the weights
 g            show the guard of a coldkey
 q            quit
 
 On development networks:
 Space        pause or resume blocks
-n, e         mine a block, or up to the next epoch
-c, b         save a checkpoint, or go back to one
+n, e         mine one block, or mine until the next epoch
+c, b         save a checkpoint, or go back to a checkpoint
 p, h         cut the network in two, or heal all links
 t, T         buy or sell alpha
 s            set a parameter
@@ -53,7 +53,7 @@ pub(super) struct View {
     pub(super) tab: usize,
     /// The selected column of a matrix, and the selected row. The row number counts only the rows that have a command.
     pub(super) cursor: (usize, usize),
-    /// A text that temporarily replaces the tab, and its scroll position as `(column, row)`.
+    /// A text that temporarily replaces the tab, together with the text's scroll position as `(column, row)`.
     pub(super) pager: Option<(String, (usize, usize))>,
     /// The current step of the story, and the user's answer to the quiz in the last step.
     pub(super) step: Option<(usize, Option<usize>)>,
@@ -264,7 +264,7 @@ pub(super) const TABS: [Tab; 8] = [
 /// The width of a name and of a matrix cell, in characters.
 const COLUMN: usize = 12;
 
-/// The network, and the recent past of one subnet.
+/// The current state of the network, and the recent history of one subnet.
 #[derive(Clone, Debug, Default, Serialize)]
 pub(super) struct Overview {
     pub(super) network: Network,
@@ -367,7 +367,7 @@ fn header(seen: &Overview) -> Vec<Line> {
         vec![heading(format!("taonet {id}   block {block}   nodes {lights}   links {open}/{all}"))];
     if let Some(Subnet { netuid, name, price, next_epoch, .. }) = seen.subnet() {
         let next = match next_epoch.map(|next| next.saturating_sub(*height)) {
-            _ if seen.chosen.is_some() => "not live (l returns)".to_owned(),
+            _ if seen.chosen.is_some() => "not live (press l to return)".to_owned(),
             None => "no next epoch".to_owned(),
             Some(left) if *production == "interval" && problem.is_none() => {
                 format!("next in {} s", left.saturating_mul(*slot_ms).div_ceil(1_000))
@@ -415,7 +415,7 @@ fn neurons(seen: &Overview) -> Vec<Line> {
 fn matrix(seen: &Overview, column: usize, of_bonds: bool) -> Vec<Line> {
     let (topic, legend) = match of_bonds {
         true => ("bond", "Each validator's share of the bonds with a miner."),
-        false => ("weight", "How validators rate miners. 0.50>0.20: clipped to 0.20."),
+        false => ("weight", "How validators rate miners. 0.50>0.20 means 0.50 was clipped to 0.20."),
     };
     let cells = seen.past().last().into_iter().flat_map(|epoch| &epoch.cells);
     let cells: BTreeMap<_, _> = cells
@@ -501,7 +501,7 @@ fn governance(seen: &Overview) -> Vec<Line> {
     let mut lines = vec![
         row("governance list", cell("governed by") + if *holders_govern { "the holders" } else { "one key" }),
         row("safe-mode show", cell("safe mode") + safe_mode_until.map_or("off", |_| "on")),
-        plain(cell("guards") + "g shows the guard of a coldkey"),
+        plain(cell("guards") + "press g to show the guard of a coldkey"),
         plain(""),
         heading("PROPOSAL    STATUS           AYES(τ)     NAYS(τ)  CALLS"),
     ];

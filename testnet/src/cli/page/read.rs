@@ -41,7 +41,7 @@ const MAX_MARKS: usize = 20;
 /// The price is read at every height that is a multiple of this number, and before and after each mark.
 const PRICE_STEP: u64 = 20;
 
-/// A running network of this computer.
+/// A network that is running on this computer.
 pub(super) struct Live {
     record: Mutex<Record>,
     is_dev: OnceLock<bool>,
@@ -123,7 +123,7 @@ struct Block {
     epoch: bool,
 }
 
-/// A node that answers.
+/// A connection to a node that has answered, together with its answers.
 struct Reached {
     client: BlockingClient,
     status: proto::Status,
@@ -247,8 +247,8 @@ impl Live {
     }
 }
 
-/// Reduces the marks to [`MAX_MARKS`]. Drops the marks of contract calls first, so that they do not displace trades and
-/// events. If too many remain, drops the oldest marks.
+/// Reduces the marks to [`MAX_MARKS`]. Drops the marks of contract calls first, so that trades and other events are
+/// kept. If too many remain, drops the oldest marks.
 fn shorten(marks: &mut Vec<Mark>) {
     let surplus = marks.len().saturating_sub(MAX_MARKS);
     let calls = marks.extract_if(.., |mark| mark.kind == "call").take(surplus).count();

@@ -1,8 +1,8 @@
 //! `taonet top`: the live page in a terminal.
 //!
 //! Rules:
-//! 1. Reading keys, polling the nodes and running commands happen on separate threads, so a node that hangs never
-//!    blocks the keyboard.
+//! 1. Separate threads read the keyboard, poll the nodes and run commands. A hanging node therefore never blocks
+//!    keyboard input.
 //! 2. Some keys trigger a command that is destructive or needs a value. Such a key only writes its command into the
 //!    prompt, and the user confirms with Enter.
 //! 3. Without a terminal, or with `--json`, the command prints the current state once and exits.
@@ -70,7 +70,7 @@ impl Top {
         if let Some(netuid) = self.netuid.filter(|netuid| *netuid != view.seen.netuid) {
             return Err(CliError::new(
                 format!("there is no subnet {netuid}"),
-                "`taonet subnets list` shows them.",
+                "`taonet subnets list` shows all subnets.",
             ));
         }
         if global.json || !io::stdin().is_terminal() || !io::stdout().is_terminal() {
@@ -92,7 +92,8 @@ fn poll(live: &Live, seen: &mut Overview) -> Result<(), ApiError> {
         *seen = Overview { netuid, network: seen.network.clone(), ..Overview::default() };
     }
     if is_far && before.height > 0 {
-        // The height has jumped, so `taonet dev warp` is probably running. Reading blocks now would slow it down.
+        // The height has jumped, so `taonet dev warp` is probably running. Reading blocks now would slow that command
+        // down.
         return Ok(());
     }
     let from = seen.prices.last().map_or(0, |(block, _)| *block).max(height.saturating_sub(MAX_BLOCKS)) + 1;
@@ -316,9 +317,10 @@ mod tests {
 
     #[test]
     fn a_past_epoch_and_its_story_stay_while_new_epochs_come() {
-        let checked = scenario::read(bundled("clipping").expect("bundled")).expect("it is valid");
-        let mut backend = start(&checked).expect("it starts");
-        let recording = scenario::run(&checked, &mut *backend, &mut |_| ()).expect("it runs").recording;
+        let checked = scenario::read(bundled("clipping").expect("a bundled scenario")).expect("a valid file");
+        let mut backend = start(&checked).expect("the backend starts");
+        let recording =
+            scenario::run(&checked, &mut *backend, &mut |_| ()).expect("the scenario runs").recording;
         let mut view = view();
         let newer = view.seen.clone();
         view.seen.epochs.clone_from(&recording.subnets[&1].epochs);

@@ -29,7 +29,7 @@ pub(in crate::cli) fn stakes(stakes: &[proto::Stake]) -> String {
         .address("HOTKEY", |stake| &stake.hotkey)
         .number("STAKE(α)", |stake| amount(stake.alpha))
         .number("IF SOLD NOW(τ)", |stake| amount(stake.proceeds));
-    format!("{table}What was paid, and what changed it: taonet explain stake ACCOUNT\n")
+    format!("{table}For the cost and history of these stakes: taonet explain stake ACCOUNT\n")
 }
 
 pub(in crate::cli) fn coldkey(coldkey: &proto::Coldkey) -> String {
@@ -46,7 +46,7 @@ pub(in crate::cli) fn coldkey(coldkey: &proto::Coldkey) -> String {
     lines = super::governance::with_guard(lines, coldkey);
     if let Some(swap) = &coldkey.swap {
         let state = match (swap.disputed, swap.executable_at > coldkey.height + 1) {
-            (true, _) => "disputed or frozen: only the sudo account can end it".into(),
+            (true, _) => "disputed or frozen: only the sudo account can resolve this".into(),
             (_, true) => format!("possible from block {}", grouped(swap.executable_at)),
             (_, false) => "possible now".into(),
         };
@@ -73,13 +73,13 @@ fn claim_type(claim_type: &str, keep: &[u32]) -> String {
 pub(in crate::cli) fn hotkey(hotkey: &proto::Hotkey) -> String {
     let owner = if hotkey.owner.is_empty() { "nobody" } else { &hotkey.owner };
     let take = match hotkey.take {
-        Some(take) => format!("its owner keeps {} of its dividends", share(take)),
-        None => format!("its owner keeps {} of its dividends (the default)", share(DEFAULT_TAKE.into())),
+        Some(take) => format!("the owner keeps {} of the dividends", share(take)),
+        None => format!("the owner keeps {} of the dividends (the default)", share(DEFAULT_TAKE.into())),
     };
     let new = if hotkey.lends_to_new_subnets {
-        "if it is on root, it lends its stake weight to their owners"
+        "once on root, this hotkey lends its stake weight to the owners of new subnets"
     } else {
-        "it lends nothing to their owners"
+        "this hotkey lends no stake weight to the owners of new subnets"
     };
     let mut lines = Fields::default()
         .add("hotkey", &hotkey.hotkey)
@@ -89,7 +89,7 @@ pub(in crate::cli) fn hotkey(hotkey: &proto::Hotkey) -> String {
     if !hotkey.owner.is_empty() && hotkey.subnets.iter().all(|subnet| subnet.uid.is_none()) {
         lines = lines.add_wrapped(
             "no UID",
-            &format!("if it had one: taonet explain removal {}", names::of(&hotkey.hotkey)),
+            &format!("to see whether it lost a UID: taonet explain removal {}", names::of(&hotkey.hotkey)),
         );
     }
     hotkey.subnets.iter().fold(lines.0, |text, subnet| format!("{text}\n{}", on_subnet(subnet)))

@@ -70,8 +70,8 @@ pub(super) fn with_addresses(events: &[proto::Event]) -> Vec<proto::Event> {
 }
 
 /// Adds hotkeys to events that identify neurons only by UID. Does nothing if the output is JSON. `height` is the block
-/// of the events, or `None` for a dry run. A UID is skipped if its hotkey changed in that block. All UIDs are skipped
-/// if the node no longer has the block's state.
+/// of the events, or `None` for a dry run. A UID gets no hotkey if its hotkey changed in that block. No hotkeys are
+/// added if the node no longer has the block's state.
 pub(in crate::cli) async fn add_hotkeys(
     client: &Client,
     output: Output,
@@ -124,7 +124,7 @@ fn token_transfer(log: &Map<String, Value>) -> Option<String> {
     let units = u128::from_str_radix(log.get("data")?.as_str()?.strip_prefix("0x")?, 16).ok()?;
     let (from, to) = (from.as_str()?.get(24..)?, to.as_str()?.get(24..)?);
     let is_transfer = *kind == keccak(b"Transfer(address,address,uint256)").to_string();
-    is_transfer.then(|| format!("reports {units} units of its token from 0x{from} to 0x{to}"))
+    is_transfer.then(|| format!("reports a transfer of {units} token units from 0x{from} to 0x{to}"))
 }
 
 /// The token symbol of a field, if the field is an amount.
@@ -212,6 +212,6 @@ mod tests {
                 amounts += usize::from(expected.is_some());
             }
         }
-        assert!(amounts > 25, "the table is read");
+        assert!(amounts > 25, "too few amounts were found in events.md");
     }
 }

@@ -16,8 +16,10 @@ fn later(block: u64, height: u64) -> String {
 pub(in crate::cli) fn governance(answer: &proto::Governance) -> String {
     let mut lines = with_governance(Fields::default(), answer);
     if let Some(block) = answer.next_count {
-        lines = lines
-            .add("offered to", format!("the holders; voice is counted in {}", later(block, answer.height)));
+        lines = lines.add(
+            "offered to",
+            format!("the holders; their voice (voting power) is counted in {}", later(block, answer.height)),
+        );
     } else if let Some(successor) = &answer.successor {
         lines = lines.add("offered to", successor);
     }
@@ -63,7 +65,12 @@ pub(in crate::cli) fn safe_mode(answer: &proto::Governance) -> String {
     let lines = with_governance(lines, answer);
     match answer.guardian.is_some() && answer.next_safe_mode > answer.height + 1 {
         true => {
-            lines.add("", format!("can enter it again in {}", later(answer.next_safe_mode, answer.height))).0
+            lines
+                .add(
+                    "",
+                    format!("can start safe mode again in {}", later(answer.next_safe_mode, answer.height)),
+                )
+                .0
         }
         false => lines.0,
     }
@@ -73,8 +80,8 @@ pub(in crate::cli) fn proposal(answer: &proto::Proposal) -> String {
     let one = answer.summary.clone().unwrap_or_default();
     let (count, now) = (later(one.ends_at, answer.height), if one.passing { "passes" } else { "fails" });
     let status = match one.status.as_str() {
-        "voting" => format!("voting: it {now} now; the first count is in {count}"),
-        "waiting" => format!("waiting: it {now} now; the last count is in {count}"),
+        "voting" => format!("voting: it currently {now}; the first vote count is in {count}"),
+        "waiting" => format!("waiting: it currently {now}; the final vote count is in {count}"),
         ended => format!("{ended} in block {}", grouped(one.ends_at)),
     };
     let veto = if one.vetoed { ", raised by a veto" } else { "" };
@@ -140,7 +147,7 @@ pub(in crate::cli) fn guard(coldkey: &proto::Coldkey) -> String {
     let lines = with_guard(Fields::default().add("coldkey", &coldkey.coldkey), coldkey);
     let lines = if coldkey.guard.is_none() { lines.add("guard", "none") } else { lines };
     match &coldkey.swap {
-        Some(swap) if swap.disputed => lines.add("frozen", "until governance resets or swaps it").0,
+        Some(swap) if swap.disputed => lines.add("frozen", "until governance resets or swaps the coldkey").0,
         Some(swap) => {
             lines.add("swap", format!("announced for {}", later(swap.executable_at, coldkey.height))).0
         }
@@ -155,7 +162,7 @@ pub(super) fn with_guard(lines: Fields, coldkey: &proto::Coldkey) -> Fields {
     let limit =
         |terms: &proto::GuardTerms| terms.daily.map_or("none".into(), |tao| format!("{} τ", exact(tao)));
     let terms = guard.terms.clone().unwrap_or_default();
-    let left = guard.allowance.map(|left| format!("; {} τ can still leave", exact(left)));
+    let left = guard.allowance.map(|left| format!("; {} τ can still be spent", exact(left)));
     let lines = lines
         .add("daily limit", limit(&terms) + &left.unwrap_or_default())
         .add("rescuer", terms.rescuer.as_deref().unwrap_or("none"));
@@ -163,7 +170,10 @@ pub(super) fn with_guard(lines: Fields, coldkey: &proto::Coldkey) -> Fields {
     lines
         .add(
             "looser from",
-            format!("{}; if you did not ask for it, freeze the coldkey", later(from, coldkey.height)),
+            format!(
+                "{}; if you did not request this change, freeze the coldkey",
+                later(from, coldkey.height)
+            ),
         )
         .add("  daily limit", limit(pending))
         .add("  rescuer", pending.rescuer.as_deref().unwrap_or("none"))

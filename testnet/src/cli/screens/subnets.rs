@@ -32,9 +32,9 @@ pub(in crate::cli) fn subnets(answer: &proto::Subnets) -> String {
     format!("{table}{}", note.unwrap_or_default())
 }
 
-/// Whether a subnet's moving price is below half of its current price. Such a subnet gets little TAO emission, because
-/// emission follows the moving price. The moving price is capped at 1 TAO, so this check applies the same cap to the
-/// current price.
+/// Whether a subnet's moving price is below half of its current price. Such a subnet gets little TAO, because its share
+/// of the emission depends on the moving price. The moving price is capped at 1 TAO, so this check applies the same cap
+/// to the current price.
 fn gets_little_tao(subnet: &proto::Subnet) -> bool {
     let pool = pool(subnet);
     subnet.emits && subnet.emission_enabled && pool.moving_price < pool.price.min(1_000_000_000) / 2
@@ -88,7 +88,7 @@ fn epochs(subnet: &proto::Subnet) -> String {
         }
         None => "none scheduled".into(),
     };
-    format!("{} run, tempo {}, {next}, which has {pending} α to pay so far", subnet.epochs, subnet.tempo)
+    format!("{} run, tempo {}, {next}; {pending} α is waiting to be paid", subnet.epochs, subnet.tempo)
 }
 
 /// Lists the reasons why a subnet does not emit. Each reason includes the command that fixes the problem.
@@ -125,8 +125,9 @@ pub(in crate::cli) fn metagraph(metagraph: &proto::Metagraph) -> String {
         .number("EMISSION(α)", |neuron| compact(neuron.emission))
         .number("UPDATED", |neuron| height.saturating_sub(neuron.last_update))
         .address("AXON", |neuron| neuron.axon.as_ref().map(axon).unwrap_or_default());
-    let note = "INCENTIVE is a weighted mean over the mechanisms. EMISSION is less than the real pay, because it \
-                applies each share twice, as the public network does. See `taonet explain epoch` for the real pay.";
+    let note = "INCENTIVE is a weighted mean over the mechanisms. EMISSION is less than the real pay, because each \
+                mechanism's share is applied twice, as on the public network. `taonet explain epoch` shows \
+                the real pay.";
     let note = (split.len() > 1).then(|| wrap(&format!("{} mechanisms: ", split.len()), 14, note));
     format!("{table}{}", note.unwrap_or_default())
 }
@@ -153,7 +154,7 @@ pub(in crate::cli) fn weights((weights, neurons): &(proto::Weights, Vec<proto::N
         )
     };
     match weights.rows.is_empty() {
-        true => "no weights; `taonet weights commits` shows those that are still hidden".into(),
+        true => "no weights; `taonet weights commits` lists weights that are not revealed yet".into(),
         false => weights.rows.iter().map(line).collect(),
     }
 }
@@ -166,7 +167,7 @@ pub(in crate::cli) fn rating(scores: &[(String, MinerScore)], uid: u16) -> Optio
     let last = of(uid).max_by(|a, b| a.last_score.total_cmp(&b.last_score))?;
     let (own, best) = (mean(uid), scores.iter().map(|(_, miner)| mean(miner.uid)).fold(0.0, f64::max));
     let rank = match own {
-        _ if own < best => format!(", and the best miner's is {best:.4}"),
+        _ if own < best => format!(", and the best miner's score is {best:.4}"),
         0.0 => String::new(),
         _ => ", the best of all miners".to_owned(),
     };
@@ -177,7 +178,7 @@ pub(in crate::cli) fn rating(scores: &[(String, MinerScore)], uid: u16) -> Optio
         0.0 => format!(" Its last round scored 0: {}.", printable(&last.why)),
         _ => String::new(),
     };
-    Some(format!("Its score with the validators is {own:.4}{rank}.{cause}"))
+    Some(format!("Its average score from the validators is {own:.4}{rank}.{cause}"))
 }
 
 /// Formats the scores of miners as a table. Each score comes with the name of its validator.
@@ -199,7 +200,7 @@ pub(in crate::cli) fn scores(scores: &[(String, MinerScore)]) -> String {
         ""
     };
     format!(
-        "{table}SCORE is an average over the rounds; an honest validator's weights follow it.\n{baseline}"
+        "{table}SCORE is an average over the rounds; an honest validator bases its weights on this score.\n{baseline}"
     )
 }
 
@@ -218,7 +219,7 @@ pub(in crate::cli) fn parameters(answer: &proto::Parameters) -> String {
     };
     let set_by = match (&one.owner_min, &one.owner_max) {
         (Some(min), Some(max)) if (min, max) != (&one.min, &one.max) => {
-            format!("{}, from {min} to {max}; root", one.who)
+            format!("{}, from {min} to {max}; root, in the full range", one.who)
         }
         _ => one.who.clone(),
     };

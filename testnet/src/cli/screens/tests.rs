@@ -78,7 +78,7 @@ fn a_subnet_with_its_metagraph() {
     alpha out     12,345,678.0000 α are outside the pool, mostly as stake
     last block    the chain added 0.0000 τ and 0.0000 α to the pool, bought alpha for 0.0000 τ,
                   and emitted 0.0000 α for miners, validators and the owner
-    epochs        7 run, tempo 20, next at block 160 (in 17), which has 0.0000 α to pay so far
+    epochs        7 run, tempo 20, next at block 160 (in 17); 0.0000 α is waiting to be paid
     registration  0.1000 τ
     neurons       2 of 256
 
@@ -158,7 +158,7 @@ fn an_account_with_stakes() {
 
     NETUID HOTKEY                                           STAKE(α) IF SOLD NOW(τ)
          1 5GoNkf6WdbxCFnPdAnYYQyCjAKPJgLNxXwPjwTh6DGg6gN3E   5.0000         0.1050
-    What was paid, and what changed it: taonet explain stake ACCOUNT
+    For the cost and history of these stakes: taonet explain stake ACCOUNT
     ");
 }
 
@@ -264,7 +264,7 @@ fn a_swap_shows_when_it_is_possible() {
     };
     assert!(screen(101, false).contains("possible from block 101"));
     assert!(screen(100, false).contains("possible now"));
-    assert!(screen(100, true).contains("only the sudo account can end it"));
+    assert!(screen(100, true).contains("only the sudo account can resolve this"));
 }
 
 #[test]
@@ -295,8 +295,8 @@ fn a_hotkey_with_children_and_parents() {
     insta::assert_snapshot!(text, @r#"
     hotkey        5GoNkf6WdbxCFnPdAnYYQyCjAKPJgLNxXwPjwTh6DGg6gN3E
     owned by      5FA9nQDVg267DEd8m1ZypXLBnvN7SFxYwV7ndqSYGiN9TTpu
-    take          its owner keeps 0.1800 of its dividends
-    new subnets   if it is on root, it lends its stake weight to their owners
+    take          the owner keeps 0.1800 of the dividends
+    new subnets   once on root, this hotkey lends its stake weight to the owners of new subnets
 
     subnet        1, UID 3, 1,500.0000 α staked
     childkey take 0.0900
@@ -440,10 +440,10 @@ fn a_rating_compares_a_miner_with_the_best_and_says_why_it_scored_nothing() {
     });
     for (uid, end) in [
         (1, "no better than those of the subnet's simplest method."),
-        (2, "is 0.1000, and the best miner's is 0.3000. Its last round scored 0: no answer in time."),
+        (2, "is 0.1000, and the best miner's score is 0.3000. Its last round scored 0: no answer in time."),
         (3, "is 0.3000, the best of all miners."),
     ] {
-        let text = rating(&scores, uid).expect("it was asked");
+        let text = rating(&scores, uid).expect("the miner has a score");
         assert!(text.ends_with(end), "{text}");
     }
     assert_eq!(rating(&scores, 4), None);

@@ -1,5 +1,5 @@
-//! Transactions that publish data about an account, swap keys, or use payment channels. The specification
-//! peripherals.md describes key swaps.
+//! Transactions that publish data about an account, swap keys, or use payment channels. Key swaps are specified in
+//! `peripherals.md`.
 
 use super::arguments::Subnet;
 use crate::cli::{
@@ -193,7 +193,7 @@ pub(super) fn swaps() -> Vec<ChainCommand> {
         .about("Replace the signer by the announced coldkey")
         .also("wallet swap-coldkey execute"),
         tx("dispute-coldkey-swap", |(), _| Ok(Call::DisputeColdkeySwap))
-            .about("Dispute a coldkey swap you did not announce; this freezes the signer")
+            .about("Dispute a coldkey swap you did not announce; this freezes the signer's account")
             .also("wallet swap-coldkey dispute"),
         tx("clear-coldkey-swap|clear-coldkey-swap-announcement", |(), _| {
             Ok(Call::ClearColdkeySwapAnnouncement)

@@ -52,7 +52,7 @@ pub(super) fn commands() -> Vec<ChainCommand> {
         .about("Replace the list of authorities; the sudo account signs")
         .also("authorities set"),
         tx("set-consensus-mode", |SetMode { mode }, _| Ok(Call::SetConsensusMode { mode }))
-            .about("Choose authorities by a list or by stake; the sudo account signs")
+            .about("Set whether authorities are appointed or elected by stake; the sudo account signs")
             .also("authorities set-mode|set-consensus-mode"),
         tx("dev-fund", |Fund { account: to, amount }, _| {
             Ok(Call::DevFund { account: account(&to)?, amount })
@@ -151,7 +151,7 @@ struct Fund {
 struct DevSetParam {
     #[command(flatten)]
     setting: SetParam,
-    /// The value, if the command is written as `SUBNET NAME VALUE` or `network NAME VALUE`
+    /// The third argument, if the command is written as `SUBNET NAME VALUE` or `network NAME VALUE`
     #[arg(hide = true, allow_negative_numbers = true, conflicts_with = "netuid")]
     third: Option<String>,
 }
@@ -203,8 +203,8 @@ pub(super) async fn inner_plan(
     command.plan(session, matches, account).await
 }
 
-/// Parses the command line of a transaction that is wrapped in `propose` or `impersonate`. Refuses signing options such
-/// as `--key`, because they belong to the outer command.
+/// Parses the command line of a transaction that is wrapped in `propose` or `impersonate`. Signing options such as
+/// `--key` are refused, because they belong to the outer command.
 pub(super) fn inner_line(commands: &[ChainCommand], words: &[String]) -> Result<clap::ArgMatches, ApiError> {
     let line = commands::add_to(clap::Command::new("taonet"), commands);
     let words = ["taonet", "tx"].into_iter().chain(words.iter().map(String::as_str));
@@ -307,7 +307,7 @@ async fn propose(session: &Session, proposal: Propose, _: AccountId) -> Result<P
     calls.extend(proposal.note.map(|note| Call::Remark { bytes: note.into() }));
     let calls = calls.into_iter().map(Inner::new).collect::<Option<_>>().ok_or_else(|| {
         let sentence = "a proposal cannot contain a development call or another proposal";
-        ApiError::invalid(sentence, "Propose a call of governance, such as `set-param`.")
+        ApiError::invalid(sentence, "Propose a governance call, such as `set-param`.")
     })?;
     Ok(Call::Propose { calls }.into())
 }
@@ -319,7 +319,7 @@ struct Vote {
     /// A vote for or against the proposal
     #[arg(value_name = "VOTE")]
     side: Choice,
-    /// Vote with the stake that is locked to this hotkey, instead of with the signer's own lock
+    /// Vote with the stake that is locked to this hotkey, instead of the signer's own locked stake
     #[arg(long, short = 'H', value_name = "ACCOUNT")]
     hotkey: Option<String>,
 }

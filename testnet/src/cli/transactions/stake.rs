@@ -404,7 +404,7 @@ pub(super) fn delegation() -> Vec<ChainCommand> {
         tx("set-auto-stake|set-coldkey-auto-stake-hotkey", |AutoStake { subnet, hotkey }, _| {
             Ok(Call::SetColdkeyAutoStakeHotkey { netuid: subnet.netuid(), hotkey: account(&hotkey)? })
         })
-        .about("Choose the hotkey to which the signer's miners stake their earnings")
+        .about("Choose the hotkey to which the earnings of the signer's miners are staked")
         .also("stake set-auto"),
         tx("claim-root", |of: ClaimRoot, _| {
             Ok(Call::ClaimRoot { subnets: of.netuids.into_iter().collect() })
@@ -455,7 +455,7 @@ struct Children {
 fn set_children(to: Children, signer: AccountId) -> Result<Call, ApiError> {
     let (children, proportions) = (to.children.len(), to.proportions.len());
     if children != proportions {
-        let sentence = format!("{children} children and {proportions} proportions");
+        let sentence = format!("got {children} children but {proportions} proportions");
         return Err(ApiError::invalid(sentence, "Give one proportion for each child."));
     }
     let pairs = to.children.iter().zip(&to.proportions);
@@ -520,7 +520,7 @@ fn set_claim_type(to: ClaimType, _: AccountId) -> Result<Call, ApiError> {
         (ClaimChoice::Keep, []) => RootClaimType::Keep,
         (ClaimChoice::Keep, _) => RootClaimType::KeepSubnets { subnets: to.netuids.into_iter().collect() },
         (ClaimChoice::Swap, _) => {
-            let hint = "Name the subnets where they are kept: `keep --netuids 1,2`.";
+            let hint = "To keep the dividends of some subnets, use `keep --netuids 1,2`.";
             return Err(ApiError::invalid("`swap` sells the dividends of all subnets", hint));
         }
     };

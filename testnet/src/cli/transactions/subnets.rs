@@ -1,9 +1,9 @@
 //! Transactions that create and manage subnets, and register neurons (registration.md).
 //!
-//! To register by proof of work (registration.md section 5), all cores search for a nonce whose hash, called the
-//! *seal*, meets the difficulty:
+//! To register by proof of work (registration.md section 5), all cores search for a nonce whose hash meets the
+//! difficulty. That hash is called the *seal*.
 //! 1. The chain accepts only solutions for its latest blocks, so all threads switch to each new block immediately.
-//!    Switching loses no work, because every nonce has the same chance.
+//!    Switching loses no work, because every nonce has the same chance of being a solution.
 //! 2. A node knows the final hash of a block only once the next block is decided. So the command waits for the next
 //!    block before it submits a solution.
 
@@ -88,8 +88,8 @@ pub(super) fn administration() -> Vec<ChainCommand> {
             .also("subnets trigger-epoch"),
         tx("set-mechanism-count", |MechanismCount { subnet, count }, _| {
             let param = Param::by_name("mechanism_count").map(|param| param.id);
-            let param =
-                param.ok_or_else(|| ApiError::invalid("no parameter mechanism_count", "Update taonet."))?;
+            let param = param
+                .ok_or_else(|| ApiError::invalid("unknown parameter `mechanism_count`", "Update taonet."))?;
             Ok(Call::SetParam { netuid: Some(subnet.netuid()), param, value: count.into() })
         })
         .about("Set the number of a subnet's mechanisms; its owner signs")
@@ -97,7 +97,7 @@ pub(super) fn administration() -> Vec<ChainCommand> {
         tx(
             "set-mechanism-split|set-mechanism-emission-split",
             |MechanismSplit { subnet, parts, even }, _| {
-                let hint = "Give at least one mechanism a part above 0, or use --even.";
+                let hint = "Set at least one value of --parts above 0, or use --even.";
                 let split =
                     || divide(&parts, WHOLE).ok_or_else(|| ApiError::invalid("all parts are 0", hint));
                 let split = if even { None } else { Some(split()?) };
@@ -212,7 +212,7 @@ struct MechanismSplit {
     #[arg(long, visible_alias = "split", value_name = "PART")]
     #[arg(value_delimiter = ',', required_unless_present = "even")]
     parts: Vec<Fraction>,
-    /// Equal parts for all mechanisms
+    /// Give all mechanisms equal shares
     #[arg(long, conflicts_with = "parts")]
     even: bool,
 }
@@ -277,7 +277,7 @@ async fn register_pow(
     let netuid = on.subnet.netuid();
     let disabled = |sentence: &str, command: &str| {
         let hint = format!(
-            "Register for a price (`taonet subnets register`), or let the sudo account run `taonet hparams set \
+            "Pay to register (`taonet subnets register`), or let the sudo account run `taonet hparams set \
              {command}`."
         );
         Err(ApiError::new(Code::Disabled, "WorkDoesNotPay", sentence, &hint))
@@ -437,7 +437,7 @@ async fn solve(
 fn progress(tried: u64, elapsed: Duration, difficulty: u64, threads: usize, head: u64) -> String {
     let rate = tried as f64 / elapsed.as_secs_f64().max(1e-3);
     let expected = match rate > 0.0 {
-        true => format!("about {:.0} s are expected", difficulty as f64 / rate),
+        true => format!("expected time {:.0} s", difficulty as f64 / rate),
         false => "starting".into(),
     };
     format!("block {head}: {:.2} million hashes a second on {threads} threads, {expected}", rate / 1e6)
@@ -455,12 +455,12 @@ mod tests {
     #[test]
     fn all_threads_find_solutions_and_turn_to_new_blocks() {
         let mut solver = Solver::start(puzzle(1, 1_000), 0, 3);
-        let found = solver.solutions.blocking_recv().expect("one in a thousand");
+        let found = solver.solutions.blocking_recv().expect("a solution");
         assert_eq!(found.block_number, 1);
         assert!(meets(&found.seal, 1_000) && puzzle(1, 0).work.seal(found.nonce) == found.seal);
         solver.turn_to(puzzle(2, 1_000));
         let mut solutions = std::iter::from_fn(|| solver.solutions.blocking_recv());
-        let found = solutions.find(|found| found.block_number == 2).expect("they turned to block 2");
+        let found = solutions.find(|found| found.block_number == 2).expect("a solution for block 2");
         assert!(puzzle(2, 0).work.seal(found.nonce) == found.seal);
     }
 
@@ -475,7 +475,7 @@ mod tests {
     #[test]
     fn progress_shows_speed_and_expected_time() {
         let text = progress(2_000_000, Duration::from_secs(2), 10_000_000, 2, 77);
-        assert_eq!(text, "block 77: 1.00 million hashes a second on 2 threads, about 10 s are expected");
+        assert_eq!(text, "block 77: 1.00 million hashes a second on 2 threads, expected time 10 s");
         assert!(progress(0, Duration::ZERO, 1, 1, 7).ends_with("starting"));
     }
 }

@@ -320,11 +320,11 @@ fn development_calls() {
     let amount = tao("1.5");
     become_calls([("dev-fund //Bob 1.5", Call::DevFund { account: account("//Bob"), amount })]);
     let Ok(Call::DevSetParam { netuid: Some(1), value: 20, .. }) = call("dev-set-param 1 tempo 20") else {
-        panic!("a parameter of a subnet")
+        panic!("expected a call that sets a subnet parameter")
     };
     assert_eq!(call("dev-set-param tempo 20 -u 1"), call("dev-set-param 1 tempo 20"));
     let Ok(Call::DevSetParam { netuid: None, .. }) = call("dev-set-param network tx-rate-limit 3") else {
-        panic!("a parameter of the network")
+        panic!("expected a call that sets a network parameter")
     };
 }
 
@@ -340,7 +340,7 @@ fn the_transaction_of_another_account_is_read_like_any_other() {
     assert_eq!(inner("set_param tempo 20 -u 1"), Ok(Some("set-param".into())));
     let unknown = inner("fly").expect_err("no such transaction");
     assert!(unknown.sentence.contains("fly") && unknown.remedy.contains("taonet tx"), "{unknown:?}");
-    assert!(inner("transfer --to //Eve").is_err(), "without an amount");
+    assert!(inner("transfer --to //Eve").is_err(), "a transfer needs an amount");
     for option in ["--dry-run", "--no-wait", "--tip 1", "--key //Eve", "-k //Eve"] {
         let misplaced = inner(&format!("transfer --to //Eve --amount 1 {option}"));
         assert!(misplaced.expect_err(option).remedy.contains("before the `--`"), "{option}");
@@ -350,8 +350,8 @@ fn the_transaction_of_another_account_is_read_like_any_other() {
 #[test]
 fn invalid_arguments_are_errors() {
     for (words, error) in [
-        ("set-weights 1 --uids 0,1 --weights .5", "2 UIDs and 1 weights"),
-        ("set-children 1 --children //a,//b --proportions 1", "2 children and 1 proportions"),
+        ("set-weights 1 --uids 0,1 --weights .5", "got 2 UIDs but 1 weights"),
+        ("set-children 1 --children //a,//b --proportions 1", "got 2 children but 1 proportions"),
         ("set-mechanism-split 1 --parts 0,0", "all parts are 0"),
         ("set-root-claim-type swap --netuids 1", "`swap` sells the dividends of all subnets"),
         ("set-param tempo 20", "`tempo` belongs to a subnet"),
@@ -378,7 +378,7 @@ fn scores_are_scaled_to_the_best_one() {
         let Ok(Call::SetWeights { values, .. }) =
             call(&format!("set-weights 1 --uids 0,1,2 --weights {weights}"))
         else {
-            panic!("weights")
+            panic!("expected a `SetWeights` call")
         };
         assert_eq!(values, expected);
     }
@@ -430,7 +430,7 @@ fn a_commit_is_revealed_from_its_file_or_from_arguments() {
     let reveal: RevealArgs = arguments(&format!("reveal-weights {}", words(1)));
     assert_eq!(reveal.secret(signer()), Some(Ok(secret.clone())));
     assert_ne!(commit(0).expect("a secret").hash, secret.hash, "the mechanism is part of the hash");
-    assert!(commit(200).is_err(), "no subnet has so many");
+    assert!(commit(200).is_err(), "no subnet can have mechanism 200");
     let reveal = taonet_chain::Reveal {
         uids: vec![0, 3],
         values: vec![65_535, 32_768],
@@ -449,7 +449,7 @@ fn a_salt_is_random() {
     };
     assert_eq!(salt([1; 32]), [257; 8]);
     assert_ne!(salt([1; 32]), salt([2; 32]));
-    assert!(arguments::<RevealArgs>("reveal-weights 1").secret(signer()).is_none(), "the commit that is due");
+    assert!(arguments::<RevealArgs>("reveal-weights 1").secret(signer()).is_none());
 }
 
 #[test]
@@ -461,7 +461,7 @@ fn only_commits_of_the_current_epoch_are_due() {
     assert_eq!(due(&at(7, by_hash.clone())), Ok(vec![Hash([2; 32]), Hash([3; 32])]));
     let early = due(&at(4, by_hash.clone())).expect_err("too early");
     assert_eq!(early.sentence, "the next commit can be revealed in epoch 5; the current epoch is 4");
-    assert_eq!(due(&at(90, by_hash)).expect_err("all are expired").name, "ExpiredWeightCommit");
+    assert_eq!(due(&at(90, by_hash)).expect_err("all commits have expired").name, "ExpiredWeightCommit");
 }
 
 #[test]
@@ -477,7 +477,7 @@ fn timelocked_weights_open_at_their_round_and_not_before() {
         assert_eq!(round, opens_at);
         let open = |height| LocalBeacon { genesis, height }.open(round, &commit);
         assert_eq!(open(opens_at - 1), Opened::NotYet);
-        let Opened::Bytes(bytes) = open(opens_at) else { panic!("it does not open") };
+        let Opened::Bytes(bytes) = open(opens_at) else { panic!("the commit is still locked") };
         let payload = WeightsPayload {
             hotkey: Some(signer().0),
             uids: vec![0, 3],

@@ -10,8 +10,8 @@
 //! The chain checks committed weights only when they are revealed, and by then it is too late to correct them. The
 //! commands therefore follow these rules:
 //! 4. Weights are checked before they are committed.
-//! 5. `weights reveal` reveals the newest commit that is due and valid, and the chain then drops the older commits.
-//!    Invalid commits are skipped.
+//! 5. The command `weights reveal` skips invalid commits, and reveals the newest valid commit that is due. The chain
+//!    then drops the older commits.
 //! 6. If a subnet requires commit-reveal, `weights set` commits the weights with a time lock, as the official SDK does.
 
 use super::arguments::Subnet;
@@ -149,7 +149,7 @@ impl Weights {
     fn values(&self) -> Result<Vec<u16>, ApiError> {
         let (uids, weights) = (self.uids.len(), self.weights.len());
         if uids != weights {
-            let sentence = format!("{uids} UIDs and {weights} weights");
+            let sentence = format!("got {uids} UIDs but {weights} weights");
             return Err(ApiError::invalid(sentence, "Give one weight for each UID."));
         }
         let best = self.weights.iter().copied().fold(f64::MIN_POSITIVE, f64::max);
@@ -182,7 +182,7 @@ impl Secret {
     pub(super) fn new(weights: &Weights, signer: AccountId, salt: Vec<u16>) -> Result<Secret, ApiError> {
         let (netuid, mechanism) = (weights.subnet.netuid(), weights.mechanism.unwrap_or_default());
         let storage_index = storage_index(mechanism, netuid).ok_or_else(|| {
-            let hint = "See them with `taonet subnets mechanisms show NETUID`.";
+            let hint = "List the mechanisms with `taonet subnets mechanisms show NETUID`.";
             ApiError::invalid(format!("subnet {netuid} cannot have a mechanism {mechanism}"), hint)
         })?;
         let (uids, values, version_key) = (weights.uids()?, weights.values()?, weights.version_key);
@@ -286,7 +286,7 @@ pub(super) struct RevealArgs {
     /// The mechanism, if the subnet has several
     #[arg(long, visible_alias = "mechid", alias = "mecid", default_value_t = 0)]
     mechanism: u8,
-    /// The scored UIDs, if the commit was made on another computer [default: the stored UIDs of the due commit]
+    /// The committed UIDs; needed only if the commit was made on another computer [default: the stored UIDs]
     #[arg(long, value_delimiter = ',', requires_all = ["weights", "salt"])]
     uids: Vec<String>,
     /// A score for each UID, as committed
@@ -324,7 +324,7 @@ async fn reveal(session: &Session, mut args: RevealArgs, signer: AccountId) -> R
     if !revealed.is_empty() {
         session
             .output
-            .note(format!("revealing the newest valid commit, which replaces {} older", revealed.len()));
+            .note(format!("revealing the newest valid commit; older commits dropped: {}", revealed.len()));
     }
     revealed.push(file);
     Ok(PlannedCall { revealed, ..secret.into_call().into() })
@@ -363,8 +363,8 @@ fn stored(commits: &proto::Commits) -> Result<Vec<(Secret, PathBuf)>, ApiError> 
     let found = due(commits)?.into_iter().filter_map(|hash| Secret::find(&hash).transpose());
     let found: Vec<_> = found.collect::<Result<_, ApiError>>()?;
     if found.is_empty() {
-        let hint = "Pass them as committed: --uids, --weights, --salt and --version-key.";
-        let sentence = "the committed weights are not stored here";
+        let hint = "Pass the committed values with --uids, --weights, --salt and --version-key.";
+        let sentence = "the committed weights are not stored on this computer";
         return Err(ApiError::new(Code::NotFound, "UnknownSecret", sentence, hint));
     }
     Ok(found)
@@ -410,7 +410,7 @@ pub(super) fn due(commits: &proto::Commits) -> Result<Vec<Hash>, ApiError> {
 pub(super) struct Timelocked {
     #[command(flatten)]
     weights: Weights,
-    /// The height from which the weights can be decrypted [default: the block of the epoch in which they take effect]
+    /// The height from which the weights can be decrypted [default: the height at which they take effect]
     #[arg(long, value_name = "HEIGHT")]
     round: Option<u64>,
 }
@@ -454,6 +454,6 @@ async fn commit_timelocked(
     let opens = args.round.unwrap_or(0).max(round);
     session
         .output
-        .note(format!("subnet {netuid} hides weights: the chain will reveal these in block {opens}"));
+        .note(format!("subnet {netuid} uses commit-reveal: the weights will be revealed in block {opens}"));
     Ok(args.encrypt(signer, &genesis, round, &keys::entropy()?)?.into())
 }

@@ -3,10 +3,10 @@
 //!
 //! Rules:
 //! 1. The epoch runs again on its recorded input, with a trace. The result must equal what the chain paid.
-//! 2. All alpha that was set aside for the epoch is paid, withheld, unearned for a known reason, or lost to rounding.
-//!    Rounding may lose one unit for each neuron and each payment, plus about a millionth of the total. A larger
-//!    difference is an error.
-//! 3. The trace of the epoch shows which weights counted. This file only finds out why the others did not count.
+//! 2. All alpha that was set aside for the epoch must be accounted for. Each unit is either paid, withheld, left
+//!    unearned for a known reason, or lost to rounding. Rounding may lose one unit for each neuron and each payment,
+//!    plus about a millionth of the total. A larger difference is an error.
+//! 3. The trace of the epoch shows which weights counted. This file only finds out why the other weights did not count.
 //! 4. Committed weights that have not been revealed are not part of the epoch's input. The explanation mentions them in
 //!    the validator's `notes`.
 
@@ -38,8 +38,8 @@ use taonet_subnets::{
     },
 };
 
-/// The minimum share of the stake at which a neuron without weights is still described as a validator. The neuron must
-/// also have a permit and no axon.
+/// A neuron without weights is described as a validator if it has a permit, no axon, and at least this share of the
+/// stake.
 const VALIDATOR_STAKE: f64 = 0.1;
 
 /// Explains one mechanism of the epoch that a subnet ran in a block. `before` is the state before that block.
@@ -111,7 +111,7 @@ fn run_again(ran: &EpochRun) -> Result<Combined, HarnessError> {
     }
 }
 
-/// Adds one action of the block step, if it belongs to the epoch.
+/// Records an event of the block step (the chain's `on_initialize`) in `epoch`. Events of other subnets are ignored.
 fn add_step_event(event: &StepEvent, epoch: &mut Epoch, ran: &EpochRun, names: &Names) {
     let uid = |hotkey: &AccountId| ran.earnings.iter().position(|earned| earned.hotkey == *hotkey);
     match event {
@@ -234,7 +234,7 @@ fn neurons(ran: &EpochRun, ballots: &[Ballot], output: &Output, steps: &Steps, n
     ran.subnet.neurons.iter().enumerate().map(neuron).collect()
 }
 
-/// The weights of a validator, followed by its bonds with neurons to which it gave no weight.
+/// One entry for each weight of a validator, followed by one entry for each bond that has no matching weight.
 fn weights(steps: &Steps, validator: usize) -> Vec<Weight> {
     let weights = steps.row(Step::WeightsNorm, validator);
     let bonds = steps.row(Step::BondsEmaNorm, validator);
@@ -256,8 +256,8 @@ fn weights(steps: &Steps, validator: usize) -> Vec<Weight> {
     .collect()
 }
 
-/// Finds what nobody earned, and what was left by rounding. `idle` is the alpha of mechanisms in which no miner earned
-/// anything.
+/// Fills in the alpha that nobody earned, and the rounding remainder (`dust`). `idle` is the alpha of mechanisms in
+/// which no miner earned anything.
 fn add_unpaid(epoch: &mut Epoch, idle: u64) -> Result<(), HarnessError> {
     epoch.unearned = unearned(epoch, idle);
     epoch.sums.unearned = epoch.unearned.iter().map(|unearned| unearned.amount).sum();
@@ -289,9 +289,9 @@ fn unearned(epoch: &Epoch, idle: u64) -> Vec<Unearned> {
     let nobody = |paid: fn(&EarnedBy) -> f64| epoch.earned.iter().all(|earned| paid(earned) == 0.0);
     let parts = [
         (epoch.sums.owner == 0, owner, "the subnet has no owner with a hotkey"),
-        (true, for_miners.saturating_sub(mined).min(idle), "no miner earned anything in a mechanism"),
-        (nobody(|earned| earned.for_alpha), for_validators, "no validator earned anything for alpha"),
-        (nobody(|earned| earned.for_root), root, "no validator that earned anything has stake on root"),
+        (true, for_miners.saturating_sub(mined).min(idle), "in one mechanism, no miner earned anything"),
+        (nobody(|earned| earned.for_alpha), for_validators, "no validator earned dividends on alpha stake"),
+        (nobody(|earned| earned.for_root), root, "the validators that earned dividends have no root stake"),
     ];
     let missing = parts.into_iter().filter(|(is_missing, amount, _)| *is_missing && *amount > 0);
     missing.map(|(_, amount, because)| Unearned { amount, because }).collect()
@@ -357,7 +357,7 @@ fn add_reasons(epoch: &mut Epoch, ran: &EpochRun, trace: &BlockTrace, before: &d
             notes.push(match (ballot.weights.is_empty(), ballot.last_update > voter.registered_at) {
                 (true, false) => "never set weights".into(),
                 (true, true) => {
-                    format!("its weights of block {} were empty or not revealed", ballot.last_update)
+                    format!("its weights from block {} were empty or not revealed", ballot.last_update)
                 }
                 (false, _) => "all its weights are 0".into(),
             });
@@ -378,14 +378,15 @@ fn ignored(epoch: &Epoch, voter: &Neuron, ballot: &Ballot) -> Vec<Ignored> {
         let Neuron { uid, registered_at, name, .. } = epoch.neurons.get(usize::from(uid))?;
         let is_older = ballot.last_update <= *registered_at;
         let counted = voter.vote > 0.0 && voter.weight_for(*uid).weight > 0.0;
-        // The chain sets weights to 0 when their target is replaced. So a zero is reported only if its target
-        // registered after the weights were set. Any other zero was the validator's own choice.
+        // The chain sets weights to 0 when their target is replaced. A zero weight is therefore reported as ignored if
+        // its target registered after the weights were set. Any other zero was the validator's own choice, and is not
+        // reported.
         if counted || value == 0 && !is_older {
             return None;
         }
         let registered = format!("{name} registered in block {registered_at}");
         let because = no_vote(epoch, voter).unwrap_or_else(|| match ballot.oldest_commit {
-            _ if *uid == voter.uid => "a weight for oneself does not count".into(),
+            _ if *uid == voter.uid => "a validator's weight for itself does not count".into(),
             Some(commit) if !is_older => {
                 format!("its commit of block {commit} is still hidden, and {registered}")
             }
@@ -396,8 +397,8 @@ fn ignored(epoch: &Epoch, voter: &Neuron, ballot: &Ballot) -> Vec<Ignored> {
     ballot.weights.iter().filter_map(one).collect()
 }
 
-/// Describes each weight commit of a hotkey that did not take effect: it is still hidden, has expired, or was dropped.
-/// Only commits that were open before the epoch's block are considered.
+/// Describes the hotkey's weight commits that did not take effect. Such a commit is still hidden, has expired, or was
+/// dropped. Only commits that were open before the epoch's block are considered.
 fn commit_notes(
     commits: &CommitsInfo,
     hotkey: AccountId,
@@ -485,6 +486,6 @@ fn why_no_incentive(epoch: &Epoch, neuron: &Neuron, serves: bool) -> String {
     } else if serves {
         "the validators gave it no weight".into()
     } else {
-        "the validators gave it no weight, and it has published no address at which they could ask it".into()
+        "the validators gave it no weight, and it has not published an axon address".into()
     }
 }

@@ -8,8 +8,8 @@ use std::cmp::Reverse;
 /// Weights and shares below this value are not shown.
 pub(super) const VISIBLE: f64 = 0.000_05;
 
-/// In the text about a neuron, a validator with less than this share of the voting stake is listed only if it has set
-/// weights.
+/// The share of the voting stake above which a validator is always listed in the text about a neuron. Smaller
+/// validators are listed only if they have set weights.
 const NOTABLE: f64 = 0.01;
 
 /// The maximum number of rows in the table of payments.
@@ -22,7 +22,7 @@ pub fn epoch(epoch: &Epoch, formulas: bool) -> String {
     stake(&mut page, epoch);
     rows(&mut page, " 2 weights", epoch, |weight| weight.weight);
     not_counted(&mut page, epoch, epoch.neurons.iter(), None);
-    page.formula("each validator's row without itself and without replaced neurons, as shares of 1");
+    page.formula("self-weights and weights for replaced neurons are dropped; each row sums to 1");
     consensus(&mut page, epoch);
     incentive(&mut page, epoch);
     bonds(&mut page, epoch);
@@ -40,7 +40,7 @@ pub(super) fn header(page: &mut Page, epoch: &Epoch) {
         let (count, part) =
             (mechanisms.len(), exact(mechanisms.get(*mechanism).copied().unwrap_or_default()));
         page.line(&format!(
-            "Weights and shares are those of mechanism {mechanism} of {count} (--mechanism), which pays {part} α"
+            "Weights and shares are shown for mechanism {mechanism} of {count} (--mechanism), which pays {part} α"
         ));
     }
 }
@@ -89,10 +89,10 @@ fn stake(page: &mut Page, epoch: &Epoch) {
     let rules = &epoch.rules;
     page.formula(&format!("stake = α + {:.4} × τ on root, as a share of the total", rules.tao_weight));
     let (seats, cutoff) = (rules.seats, rules.activity_cutoff);
-    page.formula(&format!("votes: one of {seats} permits, and weights set in the last {cutoff} blocks"));
+    page.formula(&format!("a voter needs one of {seats} permits, and weights at most {cutoff} blocks old"));
 }
 
-/// Adds a line for each voter, with a number for each neuron that it rates.
+/// Adds a line for each voting validator. The line shows `value` for each of the validator's weights.
 fn rows(page: &mut Page, label: &str, epoch: &Epoch, value: impl Fn(&Weight) -> f64) {
     let row = |voter: &Neuron| {
         let mut cells: Vec<(usize, f64)> = voter.weights.iter().map(|one| (one.uid, value(one))).collect();
@@ -171,8 +171,8 @@ fn shared(shared: &ChildDividends) -> String {
     let recycled = (shared.recycled > 0).then(|| format!("; ck_burn recycles {} α", exact(shared.recycled)));
     let (name, kept, recycled) = (&shared.name, exact(shared.kept), recycled.unwrap_or_default());
     format!(
-        "{name} votes with lent stake, so it passes on dividends of {}; it keeps {kept} α for its own stake and its \
-         childkey take{recycled}",
+        "{name} votes with lent stake, so it passes on dividends: {}; it keeps {kept} α (the dividends for its own \
+         stake, plus its childkey take){recycled}",
         parents.join(", ")
     )
 }
@@ -203,7 +203,7 @@ fn consensus(page: &mut Page, epoch: &Epoch) {
         format!("{} lost {} → vtrust {}", voter.name, share(lost(voter)), share(voter.validator_trust))
     });
     page.list_or(" 4 clipped", clipped, "nobody: every weight is supported");
-    page.formula("weight above the consensus is cut off; vtrust = what is left of a row");
+    page.formula("weights are clipped to the consensus; vtrust = sum of a validator's clipped weights");
 }
 
 fn incentive(page: &mut Page, epoch: &Epoch) {
@@ -217,14 +217,14 @@ fn incentive(page: &mut Page, epoch: &Epoch) {
 fn bonds(page: &mut Page, epoch: &Epoch) {
     let rules = &epoch.rules;
     let rate = match rules.liquid {
-        true => "a rate of its own for each pair (liquid)".to_owned(),
-        false => format!("{} of each bond is new", share(rules.bond_rate)),
+        true => "each with its own rate (liquid alpha)".to_owned(),
+        false => format!("moving average rate {}", share(rules.bond_rate)),
     };
     let kind = if rules.bond_formula == 2 { "absolute" } else { "relative" };
-    step!(page, " 6 bonds", "{kind} bonds, {rate}; below, each validator's share of a neuron's bonds:");
+    step!(page, " 6 bonds", "{kind} bonds, {rate}; each validator's share of a neuron's bonds:");
     rows(page, "", epoch, |weight| weight.bond);
     let penalty = percent(rules.bond_penalty);
-    page.formula(&format!("bond = rate × weight (clipped by {penalty}) + (1 − rate) × old bond"));
+    page.formula(&format!("bond = rate × (weight − {penalty} of its clipped part) + (1 − rate) × old bond"));
     let earning = epoch.neurons.iter().filter(|neuron| neuron.dividends > 0.0);
     let entries = earning.map(|neuron| entry(neuron, neuron.dividends));
     page.list_or(
@@ -269,8 +269,8 @@ fn paid(page: &mut Page, epoch: &Epoch) {
         step!(page, "", "in addition, sharing dividends recycled {} α", exact(sums.recycled_beside));
     }
     page.formula(
-        "a validator keeps its take; the rest raises all stake with it, root's part can be claimed by root's \
-         stakers",
+        "a validator keeps its take. The rest is added to its stakers' alpha, except for root's part, which \
+         stakers on root can claim",
     );
     page.line("");
 }
@@ -351,8 +351,8 @@ pub fn neuron(epoch: &Epoch, uid: usize, formulas: bool) -> Option<String> {
 fn stake_of(page: &mut Page, epoch: &Epoch, neuron: &Neuron) {
     let (alpha, tao) = (exact(neuron.alpha_stake), exact(neuron.tao_stake));
     let (stake, part) = (exact(neuron.stake), percent(neuron.stake_share));
-    step!(page, " 1 stake", "{alpha} α here and {tao} τ on root weigh {stake} α: {part} of all");
-    page.formula(&format!("{:.4} × τ on root is added to the α", epoch.rules.tao_weight));
+    step!(page, " 1 stake", "{alpha} α here and {tao} τ on root count as {stake} α: {part} of all stake");
+    page.formula(&format!("stake = α + {:.4} × τ on root", epoch.rules.tao_weight));
     let votes = match no_vote(epoch, neuron) {
         Some(because) => format!("as a validator it does not vote: {because}"),
         None => format!("it has {} of the voting stake", percent(neuron.vote)),
@@ -365,8 +365,8 @@ fn stake_of(page: &mut Page, epoch: &Epoch, neuron: &Neuron) {
     step!(page, "", "{votes}{next}");
 }
 
-/// Shows how a miner's consensus is derived. Lists the weights that the miner received, highest first, each with the
-/// stake that supports it.
+/// Shows how a miner's consensus is derived. Lists the weights that the miner received, highest first. Each row also
+/// shows the stake that supports the weight.
 pub(super) fn as_miner(page: &mut Page, label: &str, epoch: &Epoch, neuron: &Neuron) {
     let voters = voters(epoch).filter(|voter| voter.vote >= NOTABLE || voter.rates_anybody());
     let mut voters: Vec<(&Neuron, Weight)> =
@@ -377,7 +377,7 @@ pub(super) fn as_miner(page: &mut Page, label: &str, epoch: &Epoch, neuron: &Neu
             0 | 1 => String::new(),
             _ => format!("in mechanism {} (others: --mechanism N) ", epoch.mechanism),
         };
-        step!(page, label, "{place}it has no weight that counts, so its incentive is 0");
+        step!(page, label, "{place}it received no weight that counts, so its incentive is 0");
         return;
     }
     page.step(label, "the weights that it received, the highest first:");
@@ -438,10 +438,10 @@ fn as_validator(page: &mut Page, epoch: &Epoch, neuron: &Neuron) {
     page.table(INDENT, titles, &rows);
     page.more(INDENT, weights.len(), 24);
     not_counted(page, epoch, [neuron].into_iter(), None);
-    step!(page, "", "vtrust {}: what the consensus leaves of its row", share(neuron.validator_trust));
+    step!(page, "", "vtrust {}: the sum of its clipped weights", share(neuron.validator_trust));
     let earned = share(weights.iter().map(|weight| weight.bond * incentive(weight)).sum());
     let stake = if epoch.rules.bond_formula == 2 { " × its stake" } else { "" };
     let dividends = share(neuron.dividends);
     step!(page, "", "dividends {dividends}: its bonds earn {earned}{stake}, as a share of the total");
-    page.formula("bond = its part of all bonds in a neuron, after this epoch");
+    page.formula("bond = this validator's share of all bonds with a neuron, after this epoch");
 }

@@ -2,7 +2,7 @@
 //! that produce it.
 //!
 //! Rules:
-//! 1. No line is wider than [`WIDTH`] columns. Long lists continue on the next line, and very long ones are cut.
+//! 1. No line is wider than [`WIDTH`] columns. Long lists continue on the next line, and very long lists are truncated.
 //! 2. These functions only format. The other modules of `explain` compute the numbers.
 
 use super::{
@@ -150,9 +150,9 @@ fn exact(units: u64) -> String {
 }
 
 /// Why a young subnet gets little TAO, and what to do about it.
-pub const SLOW_MOVING_PRICE: &str = "TAO follows the moving price, which starts at 0 and approaches the price over \
-    weeks. To speed that up: taonet dev set-param subnet_moving_alpha 0.1; taonet dev set-param ema_price_halving 10 \
-    -u SUBNET";
+pub const SLOW_MOVING_PRICE: &str = "a subnet's share of the TAO depends on its moving price, which starts at 0 and \
+    takes weeks to reach the pool's price. To speed that up: taonet dev set-param subnet_moving_alpha 0.1; \
+    taonet dev set-param ema_price_halving 10 -u SUBNET";
 
 /// A share between 0 and 1: `0.5000`.
 fn share(value: f64) -> String {
@@ -183,10 +183,10 @@ pub fn emission(emission: &Emission, formulas: bool) -> String {
     step!(page, " became", "{} τ liquidity in pools", exact(emission.tao_in));
     step!(page, "", "{} τ that bought alpha for the chain", exact(emission.spent));
     if emission.refused > 0 {
-        step!(page, "", "{} τ on accounts of subnets whose pool refused it", exact(emission.refused));
+        step!(page, "", "{} τ kept on subnet accounts: a pool refused the trade", exact(emission.refused));
     }
     let destroyed = exact(emission.destroyed);
-    step!(page, "", "{destroyed} τ destroyed: what rounding left over and nobody could take");
+    step!(page, "", "{destroyed} τ destroyed: the remainder that went to no subnet");
     let verdict = if emission.root_sells {
         "above 1, so stakers on root get dividends"
     } else {
@@ -195,7 +195,7 @@ pub fn emission(emission: &Emission, formulas: bool) -> String {
     step!(page, " root", "the moving prices sum to {:.6}, {verdict}", emission.price_sum);
     page.line("");
     page.line(&format!("1 Shares of the TAO: {}", emission.share_rule));
-    if emission.share_rule.starts_with("moving price, less") {
+    if emission.share_rule.starts_with("moving price, reduced") {
         page.formula("share = moving price × (1 − withheld), normalized; TAO = share × minted");
     }
     let row = |subnet: &SubnetEmission| {
@@ -256,7 +256,7 @@ fn of_subnet(page: &mut Page, subnet: &SubnetEmission, rule: &str) {
     step!(
         page,
         " 2 liquidity",
-        "to keep the price at {:.6} τ, this TAO needs {:.9} α beside it in the pool. The chain may add {:.9} α{}",
+        "to keep the price at {:.6} τ, the subnet's TAO must be paired with {:.9} α. The chain may add {:.9} α{}",
         subnet.price,
         subnet.wanted_alpha / 1e9,
         subnet.alpha_allowed / 1e9,
@@ -266,13 +266,13 @@ fn of_subnet(page: &mut Page, subnet: &SubnetEmission, rule: &str) {
             ", so all the TAO becomes liquidity"
         },
     );
-    step!(page, "", "({rule}; that proportion is {})", percent(subnet.root_proportion));
-    page.formula("alpha = its TAO / price, up to the limit; τ = alpha × price");
+    step!(page, "", "({rule}; the root proportion is {})", percent(subnet.root_proportion));
+    page.formula("added α = min(the subnet's τ / price, limit); added τ = added α × price");
     step!(page, "", "{} τ and {} α into the pool", exact(subnet.tao_in), exact(subnet.alpha_in));
     step!(page, " 3 bought", "{} α for {} τ, kept by the chain", exact(subnet.bought), exact(subnet.spent));
     let alpha_out = exact(subnet.alpha_out);
     step!(page, " 4 alpha", "{alpha_out} α for its participants, which the next epoch pays:");
-    page.formula("owner's cut first; half of the rest to miners; root's part out of the other half");
+    page.formula("after the owner's cut, miners get one half; validators and root share the other");
     let aside = subnet.set_aside;
     let parts = [
         ("owner", aside.owner),
@@ -339,7 +339,7 @@ fn outcome(page: &mut Page, price: &Price, trade: &Trade, give: &str, get: &str)
             " 6 out",
             "{out} {get}; the old price would give {at_old_price} {get}, so {lost} is lost to slippage"
         );
-        page.step("", "because each bit of the trade moves the price for the next bit");
+        page.step("", "slippage arises because the trade itself moves the price");
     }
     let change = if price.price > 0.0 { (trade.price_after / price.price - 1.0) * 100.0 } else { 0.0 };
     let reserves = format!("{} τ and {} α", exact(trade.tao_after), exact(trade.alpha_after));
@@ -348,6 +348,6 @@ fn outcome(page: &mut Page, price: &Price, trade: &Trade, give: &str, get: &str)
     step!(page, label, "{:.9} τ for 1 α on average, fee included", trade.average);
     if trade.left > 0 {
         let left = exact(trade.left);
-        step!(page, " 9 left", "{left} {give} are not taken: the price reaches the limit first");
+        step!(page, " 9 left", "{left} {give} are not traded: the price reaches the limit first");
     }
 }

@@ -20,7 +20,7 @@ pub struct PaymentKind {
     pub word: &'static str,
     /// The name in a table.
     pub title: &'static str,
-    /// Reads the total of this kind from the sums of an epoch.
+    /// Returns the total that an epoch paid for this kind of payment.
     pub sum: fn(&Sums) -> u64,
     /// A payment is of this kind if its [`Paid::reason`] starts with this text.
     reason: &'static str,
@@ -41,7 +41,7 @@ pub const PAYMENT_KINDS: [PaymentKind; 7] = [
         title: "Validators’ takes",
         sum: |sums| sums.takes,
         reason: "take",
-        rule: "each validator keeps its take of its dividends; its stakers get the rest",
+        rule: "each validator keeps a fraction of its dividends, called its take; its stakers get the rest",
     },
     PaymentKind {
         word: "stakers",
@@ -110,7 +110,7 @@ pub fn weight(epoch: &Epoch, validator: &Neuron, miner: &Neuron, formulas: bool)
     let answer = match counts {
         false => format!("{from} gave {to} no weight that counts."),
         true if cell.weight - cell.clipped < VISIBLE => {
-            format!("{from} gave {weight} to {to}. All of it counts: enough stake gave as much.")
+            format!("{from} gave {weight} to {to}. All of it counts: enough stake supports this weight.")
         }
         true => format!(
             "{from} gave {weight} to {to}. Only {clipped} counts: the validators that gave more have too little stake."
@@ -125,7 +125,7 @@ pub fn weight(epoch: &Epoch, validator: &Neuron, miner: &Neuron, formulas: bool)
             " 1 weight",
             "{weight} of all weights of {from}; its last update was in block {block}"
         ),
-        None => step!(page, " 1 weight", "the stake of {from} votes for a weight of 0"),
+        None => step!(page, " 1 weight", "{from} set no weight for {to}, which counts as 0"),
     }
     not_counted(&mut page, epoch, [validator].into_iter(), Some(miner.uid));
     as_miner(&mut page, " 2 the miner", epoch, miner);
@@ -140,7 +140,7 @@ pub fn weight(epoch: &Epoch, validator: &Neuron, miner: &Neuron, formulas: bool)
         .map(share);
         step!(page, " 3 clipped", "{clipped} is the lower of weight {weight} and consensus {consensus}");
         step!(page, " 4 effect", "{to} has rank {rank}; this weight adds {clipped} × stake {vote} = {added}");
-        step!(page, "", "{from} has vtrust {trust}; this weight costs it {lost}");
+        step!(page, "", "{from} has vtrust {trust}; clipping this weight lowered the vtrust by {lost}");
     }
     page.finish()
 }
@@ -166,10 +166,10 @@ pub fn bond(epoch: &Epoch, validator: &Neuron, miner: &Neuron, formulas: bool) -
     let [weight, clipped, target, rate, old, new] =
         [cell.weight, cell.clipped, cell.bond_target, cell.bond_rate, cell.bond_before, moved(&cell)]
             .map(share);
-    step!(page, " 1 weight", "{from} gave {weight} to {to}, and the consensus leaves {clipped}");
+    step!(page, " 1 weight", "{from} gave {weight} to {to}, which is {clipped} after clipping");
     not_counted(&mut page, epoch, [validator].into_iter(), Some(miner.uid));
     let by_stake =
-        if epoch.rules.bond_formula == 2 { "" } else { ", times the stake, as a share of all validators" };
+        if epoch.rules.bond_formula == 2 { "" } else { ", times stake, normalized over all validators" };
     let (penalty, lost) = (percent(epoch.rules.bond_penalty), share(cell.weight - cell.clipped));
     step!(
         page,
@@ -238,7 +238,7 @@ mod tests {
         let mut formulas = std::collections::BTreeSet::new();
         for param in ["yuma3_enabled = false", "bonds_penalty = 30000", "liquid_alpha_enabled = true"] {
             let text = bundled("late-mover")
-                .expect("bundled")
+                .expect("the scenario is bundled")
                 .replace("tempo = 20", &format!("tempo = 20\nparams.{param}"));
             let checked = read(&text).expect("it is valid");
             let mut backend = start(&checked).expect("it starts");
@@ -248,7 +248,7 @@ mod tests {
                 for cell in epoch.neurons.iter().flat_map(|validator| &validator.weights) {
                     let all: f64 =
                         epoch.neurons.iter().map(|holder| moved(&holder.weight_for(cell.uid))).sum();
-                    assert!((moved(cell) - cell.bond * all).abs() < 1e-6, "{param}: {cell:?} of {all}");
+                    assert!((moved(cell) - cell.bond * all).abs() < 1e-6, "{param}: {cell:?}, sum {all}");
                 }
                 let listed = PAYMENT_KINDS
                     .map(|kind| kind.payments(epoch).iter().map(|paid| paid.amount).sum::<u64>());

@@ -19,7 +19,7 @@ pub fn stake(stake: &Stake, blocks: (u64, u64)) -> String {
     if stake.subnets.is_empty() {
         page.step(
             " holds",
-            "nothing. `taonet stake add` buys a subnet's alpha with TAO; its price can fall.",
+            "nothing. `taonet stake add` buys a subnet's alpha with TAO; the price of alpha can fall.",
         );
     }
     for one in &stake.subnets {
@@ -30,7 +30,7 @@ pub fn stake(stake: &Stake, blocks: (u64, u64)) -> String {
         let (when, paid) = (grouped(*block), amount(*paid));
         step!(page, " dissolved", "subnet {netuid} in block {when}, where it had paid {paid} τ");
         let command = format!("taonet wallet balance {name} --block {block}");
-        step!(page, "", "holders got their part of its pool in TAO: {command}");
+        step!(page, "", "the TAO in its pool was divided among the holders: {command}");
     }
     page.finish()
 }
@@ -93,7 +93,7 @@ fn position(page: &mut Page, one: &Position, known_from: Option<u64>) {
     }
     if !one.trades.is_empty() {
         let (bought, sold) = (amount(one.others_bought), amount(one.others_sold));
-        page.step(" price", "purchases raise it, also one's own; sales lower it");
+        page.step(" price", "every purchase raises the price, and every sale lowers it");
         step!(page, "", "since the first trade, others bought for {bought} τ and sold for {sold} τ");
         one.largest.iter().for_each(|one| page.step("", &trade(one)));
         page.step(
@@ -106,7 +106,7 @@ fn position(page: &mut Page, one: &Position, known_from: Option<u64>) {
         step!(
             page,
             " risk",
-            "alpha can lose its value: if all other stakers sold first, it would bring {last} τ"
+            "alpha can lose its value: if all other stakers sold first, this stake would sell for {last} τ"
         );
     }
 }
@@ -185,7 +185,7 @@ fn neuron_standing(removal: &Removal, hotkey: AccountId, name: &str) -> String {
     let immunity = match one.immunity_left {
         0 => "it is not immune".to_owned(),
         _ if free == 0 && place == 1 && one.protected_by.is_none() => {
-            "its immunity does not help, because too few others can be replaced".to_owned()
+            "its immunity does not help, because the subnet has too few non-immune neurons".to_owned()
         }
         blocks => format!("its immunity ends in {} blocks", grouped(blocks)),
     };
@@ -200,7 +200,7 @@ fn removed(one: &Removed, netuid: u16) -> String {
             "{name} lost UID {number} to {by} in block {block}: the subnet was full, and its {own} was the lowest of \
              all unprotected neurons"
         ),
-        (Some(_), None) => format!("{name} lost UID {number} by a trim in block {block}, with its {own}"),
+        (Some(_), None) => format!("{name} lost UID {number} by a trim in block {block}; it had {own}"),
         (None, Some(by)) => format!(
             "subnet {number} ({name}) was removed when {by} created a subnet in block {block}: \
              its moving price of {score} τ was the lowest of all subnets without immunity"
@@ -249,7 +249,7 @@ pub fn halving(halving: &Halving) -> String {
     page.line("The next halving: a block mints half as much TAO");
     let (issuance, threshold, blocks) = (amount(*issuance), amount(*threshold), grouped(*blocks));
     step!(page, " when", "once {threshold} τ exist, in about {blocks} blocks; now {issuance} τ exist");
-    page.step(" effect", "the next block, executed as it is and as if the halving had come:");
+    page.step(" effect", "the emission of the next block, without and with the halving:");
     let alpha =
         |emission: &Emission, part: fn(&SubnetEmission) -> u64| emission.subnets.iter().map(part).sum();
     let row = |name: &str, value: &dyn Fn(&Emission) -> u64| {
@@ -268,8 +268,8 @@ pub fn halving(halving: &Halving) -> String {
     page.table(INDENT, ["ALL SUBNETS", "NOW", "AFTER"], &rows);
     page.step(
         " so",
-        "everybody is paid as much alpha as before: each subnet's alpha has halvings of its own. Balances and prices \
-         do not jump, but less new TAO enters the pools, so sales lower the prices more over time.",
+        "everybody is paid as much alpha as before: each subnet's alpha has its own halving schedule. Balances and \
+         prices do not jump. But less new TAO enters the pools, so over time sales lower the prices more.",
     );
     page.finish()
 }

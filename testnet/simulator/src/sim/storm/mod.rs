@@ -12,8 +12,9 @@
 //!    quorum must still decide blocks.
 //! 5. In authority mode, governance appoints the authorities and sometimes replaces them. In stake mode, the
 //!    authorities are elected by stake once per era. Eras are short and stakes change constantly, so the authorities
-//!    keep changing. Byzantine nodes are jailed, lose stake, are released and are elected again. A storm in stake mode
-//!    may begin with an authority that starts late while other nodes fail.
+//!    keep changing. A Byzantine node can be jailed and lose stake, and can later be released and elected again. A
+//!    storm in stake mode may begin with an extra test: one authority starts late, and some other nodes crash at that
+//!    moment.
 
 mod run;
 
@@ -42,7 +43,7 @@ pub struct Storm {
     pub duration_ms: Time,
     /// The timing of the network.
     pub timing: Timing,
-    /// How authorities are chosen at first.
+    /// How authorities are chosen at the start of the storm.
     pub consensus: ConsensusMode,
     /// The number of trace lines that are kept.
     pub trace: usize,
@@ -121,12 +122,12 @@ pub struct Report {
     pub eras: u64,
     /// Snapshots that nodes restored.
     pub snapshots: u64,
-    /// Pieces of evidence in blocks, all against Byzantine authorities.
+    /// The pieces of evidence against Byzantine authorities that were included in blocks.
     pub punished: u64,
-    /// The number of times that only a quorum stayed connected and had to decide.
+    /// The number of recoveries in which only a quorum of nodes was connected.
     #[serde(alias = "cores")]
     pub quorum_recoveries: u64,
-    /// The largest number of rounds that a recovery took.
+    /// The largest number of rounds that the network needed to decide after a period of faults.
     pub rounds: u32,
     /// The longest recovery, in milliseconds.
     pub recovery_ms: Time,
@@ -162,7 +163,7 @@ impl Report {
     }
 }
 
-/// A node's clock is wrong by at most `max_drift_ms` divided by this number.
+/// A node's clock is off by at most `max_drift_ms / SKEW_PART`.
 const SKEW_PART: Time = 10;
 
 /// The shortest and the longest era in stake mode, in blocks.
@@ -171,7 +172,7 @@ const ERAS: (u64, u64) = (3, 12);
 /// Some storms keep only this many blocks, so that a node that was down for a while needs a snapshot.
 const SHORT_HISTORY: u64 = 4;
 
-/// The randomly chosen nodes of a storm. A node is identified by its number in the [`World`].
+/// The randomly chosen configuration of a storm's nodes. A node is identified by its number in the [`World`].
 #[derive(Clone, Debug, Default)]
 struct Plan {
     /// The number of authorities at genesis.
@@ -246,7 +247,8 @@ impl Plan {
         (self.may_leave, self.late) = (may_leave, late);
     }
 
-    /// Makes some authorities Byzantine, or gives them a twin. Together they have less than a third of the power.
+    /// Picks some authorities that together have less than a third of the power. Each of them becomes Byzantine or gets
+    /// a twin.
     fn draw_byzantine(&mut self, random: &mut Random) {
         let total: u64 = self.powers.iter().sum();
         for _ in 0..random.below(u64::from(self.authorities)) / 2 {
@@ -294,8 +296,8 @@ const LOAD_VALIDITY: u64 = 20;
 /// The clients of a storm, and the hotkeys that they stake to. The clients submit random transactions: transfers,
 /// stakes, and sometimes invalid transactions.
 ///
-/// A client reads its nonce from the node that it submits to. If that node is behind, the client uses a nonce twice,
-/// and may replace its own transaction by paying a higher tip. The simulation's checks must still pass.
+/// A client reads its nonce from the node that it submits to. If that node is behind, the client reuses a nonce. The
+/// new transaction may then replace the earlier one if it has a higher tip. The simulation's checks must still pass.
 #[derive(Debug)]
 struct Load {
     clients: Vec<Keypair>,
@@ -350,7 +352,7 @@ pub fn replace_authorities(
     }
 }
 
-/// Submits a call to a node, with the client's next nonce in that node's ledger. The transaction is valid for
+/// Submits a call to a node. The client's nonce is read from that node's ledger. The transaction is valid for
 /// `validity` heights. Does nothing if the node is down.
 pub fn submit(
     world: &mut World,

@@ -1,16 +1,21 @@
 //! Runs a storm, which is a simulation with random faults. A storm injects crashes, lost disks, partitions, one-way
 //! cuts, bad links, and calls that change the authorities. It then checks that the network makes progress.
 //!
-//! Safety requires that Byzantine nodes have less than a third of the power in every authority set, whichever of the
-//! submitted calls are executed. When authorities are elected by stake (*stake mode*), three rules ensure this.
-//! Byzantine stake never grows. No honest stake falls below its genesis amount. At most one genesis authority withdraws
-//! its candidacy. A call might be computed from an outdated ledger, but it carries the sender's nonce from that same
-//! ledger. So if the sender has changed its stake since then, the call is rejected.
+//! Safety requires that Byzantine nodes have less than a third of the power in every authority set. This must hold no
+//! matter which of the submitted calls are executed. When authorities are elected by stake (*stake mode*), the storm
+//! follows three rules:
+//! 1. The stake of a Byzantine node never grows.
+//! 2. The stake of an honest node never falls below its genesis amount.
+//! 3. At most one genesis authority withdraws its candidacy.
 //!
-//! Liveness is required of honest nodes that are connected, have their disks, and hold more than two thirds of the
-//! power. These nodes first get [`GRACE_ROUNDS`] rounds to catch up. Then each of them gets one turn as proposer, and
-//! the current height must be decided within those turns. A fixed number of rounds would not work: locked nodes may
-//! accept only the proposal of the node with the latest lock, so they must wait for its turn.
+//! The storm may compute a call from an outdated ledger, but such a call cannot break these rules. If the sender has
+//! changed its stake in the meantime, the call's nonce is outdated too, and the chain rejects the call.
+//!
+//! A group of honest nodes must make progress if its members are connected, have not lost their disks, and together
+//! hold more than two thirds of the power. These nodes first get [`GRACE_ROUNDS`] rounds to catch up. Then each of them
+//! gets one turn as proposer, and the current height must be decided within those turns. A fixed number of rounds would
+//! not work. Nodes that are locked on a block may reject all proposals until the node with the most recent lock becomes
+//! the proposer.
 
 use super::{Load, Plan, Report, Storm, replace_authorities, submit};
 use crate::sim::{
@@ -37,10 +42,11 @@ use taonet_subnets::amount::{Alpha, Tao};
 /// The length of a period of faults, in slots.
 const FAULTY_SLOTS: Time = 16;
 
-/// The maximum number of store writes before a planned crash happens. This corresponds to a few heights.
+/// The maximum number of store writes before a planned crash happens. A node makes this many writes within a few
+/// heights.
 const MAX_CALL: u64 = 24;
 
-/// The exclusive upper bound on the number of unsynced operations that survive a planned crash.
+/// Fewer than this many unsynced operations survive a planned crash.
 const MAX_SURVIVING: u64 = 4;
 
 impl Storm {
@@ -161,8 +167,8 @@ struct Faults {
     side: BTreeSet<usize>,
     /// Links that are cut in one direction, as `(from, to)`, in addition to the partition.
     one_way: BTreeSet<(usize, usize)>,
-    /// Pairs of nodes that are disconnected from each other. The first node of each pair shares its key with another
-    /// node.
+    /// Pairs of nodes that are disconnected from each other. The first node of each pair has a twin, which is another
+    /// node with the same key.
     hidden_twins: BTreeSet<(usize, usize)>,
     /// Nodes that lost their disk and do not vote yet.
     wiped: BTreeSet<usize>,
@@ -279,8 +285,8 @@ fn may_wipe(run: &mut Run, node: usize) -> bool {
     world.height(node) > 0 && world.is_honest(node) && power * 3 < authorities.total()
 }
 
-/// The number of heights for which a call that changes the authorities is valid. It is small, so that no such call is
-/// executed after the faults have ended.
+/// The number of heights for which a call that changes the authorities is valid. The number is small, so that these
+/// calls expire instead of being executed after the faults have ended.
 const VALIDITY: u64 = 2;
 
 /// The smallest number of authorities that tolerates one Byzantine authority.
@@ -292,7 +298,7 @@ const STAKE_PER_POWER: u64 = 10_000;
 /// The free balance of every node, in whole TAO.
 const BALANCE: u64 = 100_000;
 
-/// The part of a double signer's stake that is burned: an eighth, in 65,535ths.
+/// The fraction of a double signer's stake that is burned: 8,192 / 65,535, or about an eighth.
 const BURN_SHARE: u64 = 8_192;
 
 /// Sometimes submits a call that changes the authorities.
@@ -306,9 +312,9 @@ fn change_authorities(run: &mut Run) -> Result<(), Violation> {
     }
 }
 
-/// Submits a governance call that replaces the authorities with a random set. The new set leaves out the authority that
-/// would be the first proposer at the earliest height of the change. Does nothing if the set would be too small, or if
-/// Byzantine nodes would have a third of its power.
+/// Submits a governance call that replaces the authorities with a random set. The new set leaves out one particular
+/// authority: the first proposer of the earliest height at which the change can take effect. Does nothing if the set
+/// would be too small, or if Byzantine nodes would have a third of its power.
 fn replace(run: &mut Run) -> Result<(), Violation> {
     let Run { world, plan, random, report, .. } = run;
     let node = random.below(world.len() as u64) as usize;
@@ -421,7 +427,7 @@ fn next_set(ledger: &dyn StateRead) -> AuthoritySet {
     }
 }
 
-/// The number of rounds after the faults that do not count, because some nodes may still be catching up.
+/// The number of extra rounds that nodes get to catch up after the faults have ended.
 const GRACE_ROUNDS: u32 = 2;
 
 /// The number of heights that must be decided: the current height and the next.
@@ -483,8 +489,8 @@ fn start(world: &mut World, node: usize) -> Result<(), Violation> {
     if world.is_up(node) { Ok(()) } else { world.start(node) }
 }
 
-/// Adds random honest authorities that can vote to `quorum`, until the group is a quorum in both the current and the
-/// next era.
+/// Extends `quorum` with random authorities until they have enough power in both the current and the next era. Picks
+/// only honest authorities that are able to vote.
 fn draw_quorum(
     world: &World,
     mut quorum: Vec<usize>,
@@ -572,7 +578,7 @@ fn highest_round(world: &World, nodes: &[usize], height: u64) -> u32 {
     agreements(world, nodes, height).map(Agreement::round).max().unwrap_or(0)
 }
 
-/// The state machines of those nodes that are working on `height`.
+/// The consensus state machines of all `nodes` that are currently working on `height`.
 fn agreements<'w>(world: &'w World, nodes: &[usize], height: u64) -> impl Iterator<Item = &'w Agreement> {
     let replicas = nodes.iter().filter_map(|node| world.replica(*node));
     replicas.map(Replica::agreement).filter(move |agreement| agreement.height() == height)

@@ -10,14 +10,14 @@ use std::{
 };
 use taonet_consensus::{Incoming, Link, LinkStatus, Time};
 
-/// A message that is held back for reordering waits for up to this many times the link's longest delay.
+/// The maximum extra delay of a reordered message, as a multiple of `latency_ms + jitter_ms`.
 const MAX_HOLD: Time = 10;
 
 impl World {
     /// Schedules a crash of a node at a future write to its store. `call` says which write fails: 1 is the next write,
-    /// 2 is the write after that, and so on. A `call` of 0 cancels the scheduled crash, and so does any other crash of
-    /// the node. If the node is down, writes are counted from its next start. `survive` is the number of unsynced
-    /// operations that still reach the disk, oldest first.
+    /// 2 is the write after that, and so on. The scheduled crash is canceled if `call` is 0, or if the node crashes
+    /// earlier for another reason. If the node is down, writes are counted from its next start. `survive` is the number
+    /// of unsynced operations that still reach the disk, oldest first.
     pub fn crash_at_call(&mut self, node: usize, call: u64, survive: u64) {
         self.nodes[node].crash_point.set(call, survive);
     }
@@ -123,7 +123,8 @@ impl Links {
         Links { common, own: BTreeMap::new(), cut: BTreeSet::new() }
     }
 
-    /// The arrival times of a message that is sent at `now`. A lost message has none, and a duplicated message has two.
+    /// The arrival times of a message that is sent at `now`. The list is empty if the message is lost, and has two
+    /// entries if the message is duplicated.
     pub(super) fn arrivals(&self, from: usize, to: usize, now: Time, random: &mut Random) -> Vec<Time> {
         let link = self.own.get(&(from, to)).unwrap_or(&self.common);
         if link.status != LinkStatus::Open || draw_loss(link, random) {
@@ -139,8 +140,9 @@ impl Links {
     }
 }
 
-/// Whether a message is lost. The last two digits of the number weigh most, so that a whole percentage gives the same
-/// result as [`Random::chance`].
+/// Decides at random whether a message is lost. The last two digits of the six-digit random number are moved to the
+/// front: 123456 becomes 561234. If the loss rate is a whole percentage, only these two digits matter, and the result
+/// is the same as with [`Random::chance`].
 fn draw_loss(link: &Link, random: &mut Random) -> bool {
     let number = random.below(1_000_000);
     number % 100 * 10_000 + number / 100 < u64::from(link.loss_ppm)
