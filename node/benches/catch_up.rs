@@ -1,5 +1,5 @@
 //! Measures how fast a node catches up. A replica receives 10,000 empty blocks from a peer, once with a store in memory
-//! and once with RocksDB. It verifies the certificates, executes the blocks and compares the state roots.
+//! and once with RocksDB. The replica verifies the certificates, executes the blocks and compares the state roots.
 
 use criterion::{BatchSize, BenchmarkId, Criterion, Throughput, criterion_group, criterion_main};
 use std::hint::black_box;
@@ -47,7 +47,7 @@ fn decided(genesis: &Genesis, authorities: u16) -> Vec<CommittedBlock> {
     (0..BLOCKS).map(|_| decide()).collect()
 }
 
-/// Opens a replica on `store`, and answers its requests like a peer that has all `blocks`, until it has caught up.
+/// Opens a replica on `store`. Acts as a peer that has all `blocks`, and answers until the replica has caught up.
 fn catch_up<S: Store>(genesis: &Genesis, store: S, blocks: &[CommittedBlock]) -> Replica<S> {
     let network = Network { genesis: genesis.hash(), branch: 0 };
     let (key, timing) = (Keypair::from_seed([7; 32]), genesis.timing());

@@ -1,6 +1,8 @@
-//! Measures what the largest network costs on RocksDB: the time to build, commit and sync a block, and the memory of
-//! the store and the state tree. The network has 1,028 subnets, unless an argument gives another number. The bench
-//! `scale` of the chain crate builds the same blocks in memory.
+//! Measures the cost of running the largest network on RocksDB: the time to build, commit and sync a block, and the
+//! memory of the store and the state tree. The network has 1,028 subnets, unless an argument gives another number. The
+//! bench `scale` of the chain crate builds the same blocks in memory.
+//!
+//! Finally, a whole node starts on this database and decides two more blocks.
 
 /// A network as large as the limits allow.
 #[path = "../../chain/benches/world/mod.rs"]
@@ -14,16 +16,25 @@ use taonet_chain::{
     state::{Changes, tree::Tree},
 };
 use taonet_consensus::Store;
-use taonet_node::store::{History, RocksStore};
+use taonet_node::{
+    Config, NodeFile, config,
+    store::{History, RocksStore},
+};
 use world::World;
 
 /// The maximum number of epochs per block. With fewer, the 1,028 subnets could not all run an epoch within a tempo of
 /// 360 blocks.
 const EPOCHS_PER_BLOCK: u8 = 3;
 
+/// The last block before the second round of epochs.
+const LAST_HEIGHT: u64 = 719;
+
 /// The environment variable that tells a child process in which folder to create the database. The database is created
 /// in a child process, so that the memory used for creating it is not measured.
 const CREATE: &str = "TAONET_BENCH_CREATE";
+
+/// The environment variable that tells a child process in which folder to run a node.
+const RUN_NODE: &str = "TAONET_BENCH_NODE";
 
 /// A chain on disk whose blocks are built directly, without consensus.
 struct Disk {
@@ -52,7 +63,7 @@ impl Disk {
         build(&self.network, &head, &self.store, &self.tree, draft)
     }
 
-    /// Builds a block, adds the state changes `more` to its outcome, and stores the block as a node does.
+    /// Builds a block, adds `more` to the state changes in its outcome, and stores the block as a node does.
     fn produce(&mut self, more: Changes) {
         let (mut block, mut outcome) = self.build();
         if !more.is_empty() {
@@ -96,6 +107,28 @@ fn memory() -> String {
     format!("{} MiB", status.lines().find_map(kib).expect("resident memory") >> 10)
 }
 
+/// Writes the files that a node needs in addition to its database.
+fn write_node_files(world: World, dir: &Path) {
+    let mut settings = NodeFile { name: "n0".into(), trust_empty: true, ..NodeFile::default() };
+    settings.p2p.listen = vec!["127.0.0.1:0".into()];
+    settings.rpc.address = ([127, 0, 0, 1], 0).into();
+    fs::write(dir.join(config::FILE_NAME), settings.to_toml()).expect("settings");
+    fs::write(dir.join("genesis.toml"), world.genesis().to_toml()).expect("a genesis file");
+    config::save_key(&dir.join("key"), &world::authority()).expect("a key file");
+}
+
+/// Starts a node, and prints the time of its start and its memory after two blocks.
+#[tokio::main]
+async fn run_node(dir: &Path) {
+    let start = Instant::now();
+    let node = taonet_node::spawn(Config::load(dir).expect("a node's folder")).await.expect("it starts");
+    let time = start.elapsed();
+    let mut heads = node.client().expect("a client").heads(None).await.expect("the node answers");
+    while heads.message().await.expect("the node runs").expect("a block").height < LAST_HEIGHT + 2 {}
+    println!("| a whole node: its start, and its memory after two blocks | {time:.1?} | | {} |", memory());
+    node.stop().await.expect("it stops");
+}
+
 fn main() {
     let subnets = env::args().find_map(|argument| argument.parse().ok()).unwrap_or(1_028);
     let world = World { subnets, epochs_per_block: EPOCHS_PER_BLOCK };
@@ -103,15 +136,26 @@ fn main() {
         let mut disk = Disk::open(world, dir.as_ref());
         return disk.produce(world.weights(&disk.store));
     }
+    if let Some(dir) = env::var_os(RUN_NODE) {
+        return run_node(dir.as_ref());
+    }
     eprintln!("building {subnets} subnets");
     let dir = tempfile::tempdir().expect("a temporary folder");
-    let mut create = Command::new(env::current_exe().expect("this program"));
-    assert!(create.arg(subnets.to_string()).env(CREATE, dir.path()).status().expect("it starts").success());
+    let run_child = |variable| {
+        let mut child = Command::new(env::current_exe().expect("this program"));
+        assert!(
+            child.arg(subnets.to_string()).env(variable, dir.path()).status().expect("it starts").success()
+        );
+    };
+    run_child(CREATE);
     let start = Instant::now();
     let mut disk = Disk::open(world, dir.path());
     println!("| start | {:.1?} | | {} |", start.elapsed(), memory());
     disk.grow("quiet", 359);
     // From block 360 on, every block runs the maximum number of epochs, until each subnet has had one.
     disk.grow("three epochs, and root claims", 360 + u64::from(subnets / u16::from(EPOCHS_PER_BLOCK)));
-    disk.grow("root claims", 719);
+    disk.grow("root claims", LAST_HEIGHT);
+    drop(disk);
+    write_node_files(world, dir.path());
+    run_child(RUN_NODE);
 }

@@ -8,7 +8,7 @@
 //! 3. The network is the same in every run.
 
 use taonet_chain::{
-    AccountId, BlockContext, Call, Domain, Genesis, Hash, MainnetOptions, dispatch,
+    AccountId, BlockContext, Call, Domain, Genesis, Hash, Keypair, MainnetOptions, dispatch,
     genesis::{GenesisNeuron, GenesisRootStake, GenesisStake, GenesisSubnet, ParamText},
     memory::MemoryChain,
     state::{Changes, Overlay, StateRead, tree::Tree},
@@ -31,12 +31,17 @@ pub struct World {
     pub epochs_per_block: u8,
 }
 
-/// An account without a known private key. The benchmark needs no keys, because it signs nothing.
+/// An account without a known private key. The benchmarks sign no transactions, so they need no such keys.
 pub fn account(kind: u8, group: u16, index: u32) -> AccountId {
     let mut bytes = [kind; 32];
     bytes[..2].copy_from_slice(&group.to_be_bytes());
     bytes[2..6].copy_from_slice(&index.to_be_bytes());
     AccountId(Hash::of(Domain::STATE_KEY, &bytes).0)
+}
+
+/// The key of the network's only authority.
+pub fn authority() -> Keypair {
+    Keypair::from_seed([b'a'; 32])
 }
 
 /// The hotkey of a validator. Each validator uses the same hotkey on all subnets.
@@ -64,7 +69,7 @@ impl World {
         let mut genesis = Genesis::mainnet(MainnetOptions {
             id: "bench".to_owned(),
             sudo: account(b's', 0, 0),
-            authorities: vec![account(b'a', 0, 0)],
+            authorities: vec![authority().account()],
             accounts: (0..ROOT_STAKERS).map(|index| (root_staker(index), Tao::whole(10))).collect(),
         });
         let texts = |values: &[(&str, i128)]| {
