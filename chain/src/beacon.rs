@@ -12,7 +12,7 @@
 //!    the nonce is zero.
 //!
 //! Deviation: the round secrets are derived from the genesis hash, which is public. So anybody can decrypt sealed bytes
-//! early. This beacon reproduces when the public network reveals weights, but it does not keep them secret.
+//! early. This beacon imitates the timing of the public network's reveals, but it does not keep the weights secret.
 
 use crate::crypto::{Domain, Hash};
 use chacha20poly1305::{ChaCha20Poly1305, KeyInit, aead::Aead};

@@ -331,7 +331,7 @@ calls! {
     /// Lets the sudo account set how authorities are chosen from the next era on.
     143 set_consensus_mode SetConsensusMode { mode: ConsensusMode } costs 200, Governing;
 
-    // Development networks. Their numbers start at `FIRST_DEVELOPMENT_CALL`.
+    // Calls for development networks. The numbers of these calls start at `FIRST_DEVELOPMENT_CALL`.
 
     /// Mints TAO for an account.
     150 dev_fund DevFund { account: AccountId, amount: Tao } costs 100, Development;

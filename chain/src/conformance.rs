@@ -62,7 +62,7 @@ pub fn write(state: &mut Overlay<'_>, write: Write) -> Result<(), String> {
             if issuance::mint(state, amount) == amount && accounts::deposit(state, &account, amount).is_ok() {
                 return Ok(());
             }
-            Err(format!("{amount} TAO is more than can be issued, or less than an account may hold"))
+            Err(format!("{amount} TAO is more than can be issued, or less than the minimum balance"))
         }),
         Write::Param { netuid: None, param, value } => {
             let mut network = params::network(state);
@@ -159,7 +159,7 @@ mod tests {
         let nobody = account("//nobody");
         let table = [
             (Write::Fund { account: nobody, amount: Tao::new(MAX_SUPPLY) }, "more than can be issued"),
-            (Write::Fund { account: nobody, amount: Tao::new(499) }, "less than an account may hold"),
+            (Write::Fund { account: nobody, amount: Tao::new(499) }, "less than the minimum balance"),
             (Write::Param { netuid: Some(9), param: id("tempo"), value: 1 }, "no subnet 9"),
             (Write::Param { netuid: None, param: id("tempo"), value: 1 }, "in this scope"),
             (Write::Param { netuid: Some(1), param: id("subnet_limit"), value: 1 }, "in this scope"),

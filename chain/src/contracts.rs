@@ -4,12 +4,13 @@
 //! Rules:
 //! 1. Each Ethereum [`Address`] maps to an ordinary account. One RAO is 10^9 wei. Transferred amounts are rounded down
 //!    to whole RAO, and the receiving contract sees the rounded amount.
-//! 2. Contracts move TAO and stake only through [`dispatch`](crate::dispatch). So daily spending limits (guards) and
-//!    freezes also apply to contracts. While the network is paused (safe mode), no Ethereum transaction enters a block.
+//! 2. Contracts move TAO and stake only through [`dispatch`](crate::dispatch). So contracts are also subject to guards
+//!    (daily spending limits) and to freezes. While the network is paused (safe mode), no Ethereum transaction enters a
+//!    block.
 //! 3. Native calls are priced in units of cost, and one unit equals [`GAS_PER_COST`] gas. A unit of cost has a constant
 //!    price, so the base price of gas is constant too. Gas counts towards the block's cost limit. A transaction's gas
-//!    limit must fit into the block, and the sender pays for it in advance. Unused gas is refunded to the sender, and
-//!    does not count towards the block's limit.
+//!    limit must fit into the block, and the sender pays for all of that gas in advance. Unused gas is refunded to the
+//!    sender, and does not count towards the block's limit.
 //! 4. A failed transaction only pays its fee, raises the nonce, and emits the event that says why it failed.
 //! 5. The Ethereum hash of a transaction does not cover the sender field that this chain adds. So blocks and mempools
 //!    identify transactions by [`Transaction::id`] instead.

@@ -154,18 +154,18 @@ call_errors! {
         "The receiver's balance would be below the existential deposit of 500 rao."
         "Pay at least 500 rao to an account that does not exist yet.";
     203 AmountTooLow InvalidArgument "The amount is zero, below the minimum stake plus fee, or worth too little."
-        "Use a larger amount; see min_stake. A smaller stake can be sold only as a whole.";
+        "Use a larger amount; see min_stake. A stake below min_stake can be sold only as a whole.";
     204 NotEnoughStakeToWithdraw InsufficientBalance "The stake is smaller than the amount."
         "Use at most the stake you hold with this hotkey on this subnet.";
     205 InsufficientLiquidity InsufficientLiquidity
-        "The pool cannot fill this order. The amount may exceed 1,000 times the reserve, or be too small."
+        "The pool cannot fill this order. The amount is probably too small, or above 1,000 times the reserve."
         "Use another amount; look at the reserves of the subnet's pool.";
     206 SlippageTooHigh InsufficientLiquidity "The whole order cannot be filled within the limit price."
         "Allow a partial fill, use a smaller amount, or loosen the limit.";
     207 SubtokenDisabled SubtokenDisabled "The subnet has not been started, so its token cannot be traded."
         "Wait until the subnet's owner calls start_call.";
     208 TransferDisallowed Disabled "Stake of this subnet cannot be given to others."
-        "Ask the subnet's owner to set transfers_enabled, or move the stake under your own coldkey.";
+        "Ask the subnet's owner to set transfers_enabled, or move the stake without changing its coldkey.";
     209 SameNetuid InvalidArgument "Origin and destination have the same coldkey, hotkey and subnet."
         "Name another destination.";
     210 CannotBurnOrRecycleOnRootSubnet InvalidArgument "Root has no alpha that could be burned or recycled."
@@ -279,14 +279,14 @@ call_errors! {
         "Immune neurons would hold 80% or more of the remaining slots."
         "Keep more slots, or wait until more neurons leave their immunity period.";
     512 LockCostHasRisen Expired
-        "Another subnet was created after this transaction was signed, which raised the lock cost."
+        "The lock cost has risen since this transaction was signed, because another subnet was created."
         "Look up the lock cost and sign again.";
 
     // Parameters.
     600 SubnetDoesNotExist SubnetNotExists "There is no such subnet."
         "List the subnets and check the number.";
     601 TempoOutOfBounds InvalidArgument
-        "The tempo is out of range: the owner may set 360 to 50,400 blocks, the sudo account 0 to 65,535."
+        "The tempo must be from 360 to 50,400 blocks for the owner, and from 0 to 65,535 for the sudo account."
         "Choose a tempo in the signer's range.";
     602 ActivityCutoffFactorMilliOutOfBounds InvalidArgument "The activity cutoff factor is out of its range."
         "Choose a value from 1,000 to 50,000.";
@@ -407,15 +407,15 @@ call_errors! {
         "The coldkey is about to be swapped: it can do nothing else, and nobody can give it stake."
         "Make the swap, take the announcement back, or dispute it if it is not yours.";
     823 ColdkeySwapDisputed NotAuthorized "This coldkey is frozen or its swap is disputed, so it can make no call."
-        "Ask governance to reset or swap it.";
+        "Ask governance to reset or swap the coldkey.";
     824 TipTooHigh LimitExceeded "The tip is too high for safe mode, or for a coldkey that has announced a swap."
-        "In safe mode, tip at most 1 TAO in total. During a swap, tip at most the fee (1 TAO to swap or freeze).";
+        "Safe mode allows 1 TAO of tips in total. During a swap, tip at most the fee; a swap or freeze may tip 1 TAO.";
 
     // Authorities. This group and the next four are not on the public network.
     900 InvalidAuthorities InvalidArgument "The list of authorities is empty, repeats an account or is too long."
         "Send one to 128 different accounts.";
     901 AlreadyCandidate AlreadyExists "The hotkey already stands for election."
-        "Nothing to do: the next election counts its root stake.";
+        "Nothing to do: the next election counts the hotkey's root stake.";
     902 NotCandidate NotFound "The hotkey does not stand for election."
         "Look up the candidates with `taonet authorities list`.";
     903 NotEnoughAuthorityStake InsufficientBalance "The hotkey has too little stake on root to be an authority."
@@ -448,9 +448,9 @@ call_errors! {
         "Wait for the block that `taonet channel show` names, then close the channel again.";
 
     // Governance by holders.
-    940 GovernanceNotOffered NotAuthorized "Governance is not offered to this account."
-        "Let governance run `taonet governance hand-over` first.";
-    941 HoldersDoNotGovern Disabled "A key governs this network, not the holders."
+    940 GovernanceNotOffered NotAuthorized "The role of governance was not offered to this account."
+        "Ask the account that now governs to run `taonet governance hand-over` first.";
+    941 HoldersDoNotGovern Disabled "This network is governed by a key, not by the holders."
         "Let that key run `taonet governance hand-over holders`.";
     942 TooLittleVoice Disabled "The total conviction on root is below the quorum, 2 % of the root stake."
         "Lock more stake on root and let it mature; see `taonet governance list`.";
@@ -469,12 +469,13 @@ call_errors! {
     949 NotProposer NotAuthorized "Another coldkey made this proposal."
         "Sign with that coldkey, or vote against the proposal.";
     950 NotGuardian NotAuthorized "The signer is not the guardian, or its term has ended."
-        "See who governs and who is the guardian with `taonet governance list`.";
+        "Run `taonet governance list` to see who governs and who is the guardian.";
 
     // Safe mode and guards.
     960 SafeMode Disabled "The network is in safe mode, which does not allow this call."
         "Wait until it ends; see `taonet safe-mode show`.";
-    961 SafeModeTooSoon TooEarly "The guardian must wait for as long as the last safe mode lasted."
+    961 SafeModeTooSoon TooEarly
+        "The guardian cannot enter safe mode again yet. The wait is as long as the last safe mode."
         "Wait for the block that `taonet safe-mode show` names, or let governance enter safe mode.";
     962 NotInSafeMode NotFound "The network is not in safe mode."
         "Nothing to do.";

@@ -126,7 +126,7 @@ pub(crate) fn as_hex<S: Serializer>(bytes: &[u8], serializer: S) -> Result<S::Ok
     serializer.collect_str(&format_args!("0x{}", hex::encode(bytes)))
 }
 
-/// Decodes the bytes that a wallet sent into the nonce, the message and the signature.
+/// Decodes a raw transaction from a wallet. Returns the nonce, the message and the signature.
 pub(crate) fn decode(bytes: &[u8]) -> Result<(u64, Message, Signature), Error> {
     let (kind, list) = match bytes {
         [1, list @ ..] => (AccessList, list),

@@ -236,7 +236,7 @@ pub enum Event {
     EraStarted { era: u64, first_block: u64, mode: ConsensusMode, authorities: u16, hash: Hash } = 144,
     /// Too few accounts qualified as authorities, so the authority set and the consensus mode stay the same.
     ElectionFailed { mode: ConsensusMode, candidates: u16, needed: u16 } = 145,
-    /// The only authority signed conflicting messages. It is not jailed, because without it there would be no blocks.
+    /// An authority signed conflicting messages, but was not jailed because no other authority is left to make blocks.
     LastAuthoritySpared { authority: AccountId, height: u64, burned: Tao } = 146,
     /// TAO was minted for an account of a development network.
     Funded { account: AccountId, amount: Tao } = 150,
@@ -418,7 +418,8 @@ mod tests {
             Some((name, fields)) => (name, fields.trim_end_matches('}').to_owned()),
             None => (variant.split('(').next().expect("a name"), fields_of_struct(variant)),
         };
-        // Fields are split at ", ". The comma inside a tuple type must not split a field, so its space is removed.
+        // Fields are split at ", ". The comma inside a tuple type must not split a field, so the space after that comma
+        // is removed.
         let fields = fields.replace("(u64, ", "(u64,").trim().trim_end_matches(',').to_owned();
         let fields = fields.split(", ").map(|field| format!("`{}`", field.trim().replace("(u64,", "(u64, ")));
         (number, name.to_owned(), fields.collect(), doc.to_owned())

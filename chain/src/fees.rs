@@ -2,10 +2,10 @@
 //!
 //! Rules:
 //! 1. A fee is paid in TAO to the author of the block, and is not refunded if the call fails.
-//! 2. If the signer has too little TAO, a stake can pay the fee instead. This requires a call that removes alpha from
-//!    exactly one stake, such as `remove_stake`. The chain sells enough of that stake to cover the fee, and the author
-//!    gets the TAO. The pool charges no trading fee for this sale. Locked or slashable stake cannot pay. A tip is
-//!    always paid in TAO.
+//! 2. If the signer has too little TAO, a stake can pay the fee instead. The call must remove alpha from exactly one
+//!    stake, as `remove_stake` does. The chain sells enough of that stake to cover the fee, and the author gets the
+//!    TAO. The pool charges no trading fee for this sale. Locked or slashable stake cannot pay. A tip is always paid in
+//!    TAO.
 //! 3. The fee is converted to alpha at the current price. If the result rounds down to 0, the whole stake is sold. If
 //!    the result is larger than the stake, the stake cannot pay.
 //! 4. Some calls cost extra for the state entries that they touch. This cost is added to the fee. The call fails if

@@ -158,7 +158,7 @@ error::errors! {
         Claimants { listed: u64, indexed: usize, entries: usize }
             "the claimant count is {listed}, but the list has {entries} entries and the index has {indexed}";
         Authority { authority: AccountId }
-            "{authority} is in the authority set although jailed, or its term of office does not match that set";
+            "the authority set and the open terms of office disagree about {authority}, or it is a jailed authority";
         Proposal { number: u32 } "proposal {number} does not match the list of proposals or the stored votes";
         Handover "the state of the governance handover is inconsistent";
         Leftover { table: &'static str, netuid: u16 }

@@ -199,9 +199,10 @@ pub fn rows(state: &dyn StateRead, netuid: u16) -> Vec<PublishedWeights> {
         .collect()
 }
 
-/// Returns the calls that keep a validator active by resubmitting its current weights after block `height`. There is
-/// one call for each mechanism whose last update is at least half of the activity cutoff old. There is no call if the
-/// validator is already inactive, because its weights no longer count. Weights for replaced neurons are left out.
+/// Returns the calls that keep a validator active by resubmitting its current weights after block `height`. A mechanism
+/// gets one call if at least half of the activity cutoff has passed since the validator's last update there. There is
+/// no call if the validator is already inactive, because its weights no longer count. Weights for replaced neurons are
+/// left out.
 pub fn repeated_weights(state: &dyn StateRead, height: u64, hotkey: &AccountId) -> Vec<Call> {
     let mut calls = Vec::new();
     for (netuid, uid) in neurons::registrations(state, hotkey) {

@@ -74,7 +74,7 @@ pub(crate) type Setup = fn(&mut Overlay<'_>);
 /// A test case of `check_errors`: its name, the change of the state, the signer, the call, and the expected error.
 pub(crate) type Row = (&'static str, Setup, &'static str, Call, CallError);
 
-/// Checks that the call of each row fails in block `number` with the expected error, and changes nothing.
+/// Checks that the call of each row fails in block `number` with the expected error, and that the call changes nothing.
 pub(crate) fn check_errors(number: u64, rows: Vec<Row>) {
     let base = dev_state();
     for (name, setup, signer, failing, error) in rows {

@@ -92,7 +92,7 @@ impl Extrinsic {
 pub struct Transaction {
     /// The signed part.
     pub body: Body,
-    /// The proof that the signer signed it.
+    /// Proves that the signer signed `body`.
     pub proof: Proof,
 }
 

@@ -3,8 +3,8 @@
 //! Rules:
 //! 1. The map (`docs/book/map.md`) lists every call, and every function that the specification names. The map's links
 //!    to the code are correct.
-//! 2. The command outputs in the chapter on explanations match the test snapshots. The example entry in the chapter on
-//!    hyperparameters exists in the parameter registry.
+//! 2. In the chapter on explanations, the output of each command matches a test snapshot. The example entry in the
+//!    chapter on hyperparameters exists in the parameter registry.
 //! 3. Every chapter with an example has the standard sections (`SECTIONS`), and every page is listed in the summary.
 //! 4. The page on errors lists exactly the errors that the code defines.
 

@@ -193,8 +193,8 @@ struct Ledger {
 
 impl StateRead for Ledger {
     fn get(&self, key: &[u8]) -> Option<Vec<u8>> {
-        // Before a call, the EVM reads the target's nonce to see whether the target exists. Watching these reads
-        // detects calls to precompiles that we do not implement.
+        // Before a call, the EVM reads the target's nonce to see whether the target exists. So a read of a nonce
+        // reveals when the EVM calls a precompile that we do not implement.
         if key[0] == NONCES && missing_precompiles().any(|one| key[1..] == one.account().0) {
             self.saw_missing_precompile.set(true);
         }

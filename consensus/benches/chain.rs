@@ -1,4 +1,4 @@
-//! How fast a chain of empty blocks grows in memory. This measures all work, including signatures, except for the
+//! How fast in-memory nodes make empty blocks. This measures all work, including signatures, except for the
 //! network and the disk.
 //!
 //! `cargo bench -p taonet-consensus`

@@ -11,8 +11,9 @@
 //!    catches up with all of them. Let `h` be the highest reported height. At least one of these authorities is honest
 //!    and took part in the last decision before the data was lost. So the node cannot have voted above `h + 1`, and it
 //!    may vote again from `h + 2` on.
-//! 3. A report counts only if its sender is an authority at the node's own height. While the node is behind, that set
-//!    may be outdated and its reports prove nothing. This is why the node must catch up first.
+//! 3. A report counts only if its sender is an authority at the node's own height. While the node is behind, its
+//!    authority set may be outdated, so reports from these authorities prove nothing. This is why the node must catch
+//!    up first.
 //! 4. If a node's key has never signed anything, the operator can set [`Config::trust_empty`](crate::Config). The node
 //!    then votes at once. The nodes of a new network also start with this option.
 //! 5. An authority that is a quorum by itself votes at once, because it cannot learn from the others what it signed.

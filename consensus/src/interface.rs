@@ -62,7 +62,7 @@ pub enum Incoming {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[allow(missing_docs)]
 pub enum Timer {
-    /// The last step left some work unfinished.
+    /// The last call of `Replica::step` left some work unfinished.
     Work,
     /// A height may start.
     Start { height: u64 },

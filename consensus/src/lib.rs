@@ -1,6 +1,6 @@
 //! The *replica*: a deterministic state machine that reaches consensus on blocks and synchronizes with other nodes.
 //!
-//! **One height.** A height starts one slot (the block interval) after the last block ([`timing`]). The height's
+//! **One height.** One slot (the block interval) after the last block, the next height starts ([`timing`]). The
 //! proposer builds a block from the [`mempool`], signs it and sends it to all nodes. The other authorities execute the
 //! block and *prevote* for it if their result matches the header. If the block gets more than two thirds of the
 //! prevotes, the authorities lock on the block and send a *precommit*. More than two thirds of the precommits decide
@@ -9,9 +9,9 @@
 //! algorithm, following the Tendermint paper clause by clause.
 //!
 //! **Synchronization.** Gossip never retransmits a lost message. Peers therefore report their progress to each other,
-//! and send whatever the other side lacks. They send the proposal and the votes of the current height, or decided
-//! blocks with their certificates. If a node is too far behind to catch up block by block, it gets a [`snapshot`] of
-//! the state, verified against a certified header.
+//! and send whatever the other side lacks. They send either the proposal and the votes of the current height, or the
+//! decided blocks with their certificates. If a node is too far behind to catch up block by block, it gets a
+//! [`snapshot`] of the state, verified against a certified header.
 //!
 //! **Crashes.** Every input of a height is appended to a write-ahead log before it is handled. The log is synced to
 //! disk before the node sends any signed message (`replica/wal.rs`). A restarted node replays its log and repeats its

@@ -22,7 +22,7 @@
 //! 9. A *freeze* is a transaction that freezes its signer's account, for example after the key was stolen. A freeze
 //!    replaces all waiting transactions of that account, so a thief cannot block the freeze by filling the account's
 //!    queue. Only another freeze can replace a freeze. The new freeze must be valid for at least as long, and needs a
-//!    higher tip (rule 5). An equal tip is enough if only the old freeze has an expiry height.
+//!    higher tip (rule 5). An equal tip is enough if the old freeze has an expiry height and the new one has none.
 //! 10. A tip is paid only if the transaction enters a block, so an attacker could offer high tips that are never paid.
 //!     To prevent this, an account ranks below the others, regardless of tips, if one of its transactions is unlikely
 //!     to enter a block. Two kinds of transactions count as unlikely. The first kind needs more than a third of a

@@ -55,9 +55,9 @@ pub struct Status {
     pub step: Step,
     /// Whether the node has a proposal of that round.
     pub proposal: bool,
-    /// The prevotes of that round that the node has: bit `i` is set if the node has the prevote of authority `i`.
+    /// Which prevotes the node has for that round: bit `i` is set if the node has the prevote of authority `i`.
     pub prevotes: u128,
-    /// The precommits of that round that the node has, in the same form.
+    /// Which precommits the node has for that round, in the same form.
     pub precommits: u128,
 }
 
@@ -75,7 +75,7 @@ pub enum Message {
     Status(Status),
     /// The response to a status: the votes that the sender of the status lacks.
     Votes(Vec<Vote>),
-    /// Requests decided blocks from this height on.
+    /// Asks for the decided blocks from this height on.
     Fetch(u64),
     /// The response to `Fetch`: consecutive blocks with their certificates.
     Blocks(Vec<CommittedBlock>),
@@ -122,7 +122,7 @@ impl Message {
         if message.within_limits() { Ok(message) } else { Err(Error::TooMany) }
     }
 
-    /// The memory that the decoded calls in this message need, in addition to their encoded size.
+    /// How much memory this message's calls need after decoding, in addition to their encoded size.
     pub fn extra_memory(&self) -> usize {
         let of_one = |transaction: &Transaction| transaction.body.call.extra_memory();
         match self {

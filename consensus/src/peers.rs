@@ -45,7 +45,7 @@ const MAX_BURST_BYTES: i64 = 4 * MAX_RESPONSE_BYTES as i64;
 /// allowance by reconnecting.
 const MAX_FIRST_BYTES: i64 = MAX_RESPONSE_BYTES as i64;
 
-/// Once an authority has failed this many times, a node stops waiting for its blocks and accepts a stranger's snapshot.
+/// After this many failures of an authority, a node stops waiting for that authority and accepts a stranger's snapshot.
 const AUTHORITY_ATTEMPTS: u32 = 3;
 
 /// Each request counts as at least this many bytes against the rate limit, even if the response is empty.
@@ -336,7 +336,7 @@ mod tests {
     fn strangers_with_ever_new_keys_do_not_keep_authorities_from_being_asked() {
         let authorities = AuthoritySet::equal([node(0)]);
         let mut all = peers(&[9]);
-        // The authority failed once. Before each request, a new stranger connects whose key is next in sort order.
+        // The authority failed once. Before each request, a new stranger connects with the next key in sort order.
         all.failed(&node(0));
         let asked: Vec<_> = (1..9)
             .map(|stranger| {

@@ -3,7 +3,7 @@
 //! Rules:
 //! 1. A node that no longer has a requested block responds with a [`SnapshotManifest`]. The manifest contains the
 //!    certified header of a later block, the authorities of the next height, and the hashes of all state chunks.
-//! 2. The receiver ignores the snapshot if a more reliable peer is likely to have the block. The receiver first
+//! 2. The receiver ignores the snapshot if a more reliable peer is likely to have the block. Otherwise it first
 //!    verifies the changes of authorities ([`AuthoritySetChange`]) up to the offered header. This verification starts
 //!    at the receiver's own head, or at a block that the operator trusts. The receiver also checks that the chunk
 //!    hashes yield the header's state root. Then it requests the chunks and verifies each chunk against its hash.
@@ -61,7 +61,7 @@ const ENTRY_MEMORY: usize = 80;
 pub struct SnapshotManifest {
     /// The header, its certificate, and the authorities of the next height.
     pub change: AuthoritySetChange,
-    /// The hashes of all chunks of the state after the block with that header.
+    /// The hashes of all state chunks. The chunks hold the state after the header's block.
     pub chunks: Vec<Hash>,
 }
 

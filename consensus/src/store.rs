@@ -100,7 +100,8 @@ pub trait Store: StateRead {
     /// The changes that revert the block at a height, if they are still kept.
     fn undo(&self, height: u64) -> Option<Changes>;
 
-    /// At most `limit` changes of authorities from a height on. The first block of the chain counts as a change.
+    /// Returns the changes of authorities, starting at height `from`. The list has at most `limit` entries. The first
+    /// block of the chain counts as a change.
     fn authority_set_changes(&self, from: u64, limit: usize) -> Vec<AuthoritySetChange>;
 
     /// The last change of authorities up to a height.

@@ -13,9 +13,10 @@
 //!    The paper assumes that all correct processes see the same messages, which does not hold here if an authority
 //!    votes twice. A node could then lock on a value because of prevotes that the other nodes did not count. Without
 //!    the attached polka, that node and the others would reject each other's proposals forever.
-//! 2. *Memory is bounded.* Messages are kept from [`ROUNDS_BEHIND`] rounds back to [`ROUNDS_AHEAD`] rounds ahead, with
-//!    at most two proposals per round. For rounds further ahead, only the latest vote of each authority is kept (for
-//!    L55). If a node turns out to need a dropped message, it recovers through synchronization with its peers.
+//! 2. *Memory is bounded.* The node keeps the messages of the current round, the previous [`ROUNDS_BEHIND`] rounds and
+//!    the next [`ROUNDS_AHEAD`] rounds, with at most two proposals per round. For rounds further ahead, only the latest
+//!    vote of each authority is kept (for L55). If a node turns out to need a dropped message, it recovers through
+//!    synchronization with its peers.
 //! 3. *A timestamp in the future does not make a block invalid.* The node does not prevote for such a block (L22). It
 //!    can still lock on the block and decide it, if more than two thirds have accepted the block.
 //! 4. *A certificate has the same effect as the precommits that it contains* (L49). This is how a node decides the

@@ -88,7 +88,7 @@ requests! {
     /// The block with a hash.
     block_with_hash(hash: &Hash) -> proto::Block
         = chain.get_block(GetBlockRequest { block: Some(BlockId::Hash(hash.to_string())) });
-    /// Streams past and new blocks from a height on. Without a height, the stream begins with the next block.
+    /// Streams all blocks from a height on, both old and new. Without a height, the stream begins with the next block.
     blocks(from_height: Option<u64>) -> Streaming<proto::Block>
         = chain.watch_blocks(proto::WatchBlocksRequest { from_height });
     /// Like [`Client::blocks`], but streams only heights and hashes.

@@ -294,7 +294,8 @@ impl NodeFile {
 /// Reads a genesis file.
 pub fn load_genesis(file: &Path) -> Result<Genesis, Error> {
     let remedy = "copy the network's genesis file there, or correct its path in node.toml";
-    // Do not use `files::read` here: a genesis that copies the state of another network can exceed its size limit.
+    // Do not use `files::read` here. That function limits the file size, and a genesis that copies the state of another
+    // network can exceed the limit.
     let text = fs::read_to_string(file).map_err(|error| unreadable(file, error, remedy))?;
     Genesis::from_toml(&text).map_err(|error| match error {
         taonet_chain::Error::Genesis { line, field, sentence, remedy } => {

@@ -36,7 +36,7 @@ use tokio_rustls::{
 const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
 
 tokio::task_local! {
-    /// The address whose share the current request counts against; `None` for loopback.
+    /// The current request counts against the share of this address; `None` for loopback.
     pub(crate) static CLIENT: Option<IpAddr>;
 }
 

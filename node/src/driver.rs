@@ -10,7 +10,7 @@
 //!    [`MAX_WAITING_REQUESTS`] limits the requests.
 //! 3. After each step, all actions of the replica have been carried out, and the metrics are up to date. As an
 //!    exception, three kinds of work are batched until the driver is idle: broadcasts of new transactions, verdicts on
-//!    gossiped transactions (accept, ignore or reject), and block writes that need no `fsync`. Under load, new
+//!    gossiped transactions (accept, ignore or reject), and writes of blocks that need no `fsync`. Under load, new
 //!    transactions wait up to [`BATCH_DELAY`] longer.
 //! 4. After a store error or a violated consensus invariant, the thread unwinds to [`spawn`], and the replica is not
 //!    used again. The driver also stops if it cannot execute a decided block.
@@ -361,7 +361,7 @@ impl Driver {
                 Outgoing::WakeAt { at, timer } => self.timers.add(at, timer),
                 Outgoing::Committed(committed) => self.record_block(&committed),
                 Outgoing::Restored(Head { height, id, .. }) => {
-                    tracing::info!(height, %id, "restored the state after this block from a snapshot");
+                    tracing::info!(height, %id, "restored the state from a snapshot of this block");
                 }
                 Outgoing::Refused { reason, .. } => rejection = Some(reason),
                 Outgoing::InvalidProposal { proposer, reason } => {

@@ -79,7 +79,7 @@ pub enum Error {
     /// The operating system refused an operation of the database.
     #[error("cannot use the database in {}: {detail}", dir.display())]
     Storage { dir: PathBuf, detail: String },
-    /// The address of a node, the token or the certificates are unusable.
+    /// The node's address, the token or a certificate is unusable.
     #[error("{0}")]
     Access(ApiError),
     /// The system does not let the process listen on an address.
@@ -145,8 +145,8 @@ impl Error {
                 "check that the directory exists, is writable and is on a healthy disk, then start again"
             }
             Error::Listen { .. } => {
-                "stop the process that uses the address, or choose another one ([rpc] address in node.toml, --listen \
-                 or --scores); port 0 takes a free port"
+                "stop the process that uses the address, or choose another address ([rpc] address in node.toml, \
+                 --listen or --scores); port 0 takes a free port"
             }
             Error::Peers(_) => {
                 "choose other [p2p] listen addresses in node.toml, or stop the process that uses them"

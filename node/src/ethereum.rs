@@ -4,8 +4,8 @@
 //! 1. Every block is final, so `latest`, `safe`, `finalized` and `pending` all name the last block. The one exception
 //!    is a request for the `pending` nonce, which also counts the transactions in the mempool.
 //! 2. A request costs the client nothing, but a contract call can take as long as executing a whole block. So contract
-//!    calls run one at a time, as *slow reads* ([`StateReader::read_slow`]). Log searches and requests for receipts
-//!    with many logs are slow reads too.
+//!    calls run one at a time, as *slow reads* ([`StateReader::read_slow`]). Searching the logs is a slow read too, and
+//!    so is reading a receipt with many logs.
 //! 3. There are no filters and no subscriptions; tools fall back to polling for logs.
 //! 4. A block has the same height and hash as in the gRPC API, and lists only its Ethereum transactions. The Merkle
 //!    roots and the `miner` field of a block are zero.

@@ -3,8 +3,8 @@
 //! Rules:
 //! 1. A file is read only if it is a regular file and not too long. Reading a pipe could block forever.
 //! 2. A folder is accepted only if it is not a symbolic link and belongs to this user.
-//! 3. A file is replaced atomically: the new contents go into a temporary file in the same folder, which is then
-//!    renamed. Only its owner can read the new file.
+//! 3. A file is replaced atomically: the new contents go into a temporary file in the same folder, and that file is
+//!    then renamed. Only its owner can read the new file.
 
 use rustix::{fs::OFlags, process::geteuid};
 use std::{

@@ -1,4 +1,4 @@
-//! The messages of JSON-RPC: requests with their parameters, responses, errors and notifications.
+//! The messages of JSON-RPC: requests (with their parameters), responses, errors and notifications.
 
 use crate::{Error, api_error::ApiError};
 use serde_json::{Value, json};

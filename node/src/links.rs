@@ -1,4 +1,4 @@
-//! `links.toml`: simulated faults on a node's links to its peers, for development networks. The node loads them at
+//! `links.toml`: simulated faults on a node's links to its peers, for development networks. The node loads the file at
 //! startup.
 //!
 //! ```toml

@@ -4,9 +4,9 @@
 //! 1. Authorities are always accepted, because the chain stops without them.
 //! 2. All other peers, called *strangers*, share [`Limits::connections`]. One IP address may use only a fraction of
 //!    these connections ([`PART_PER_ADDRESS`]). The loopback address is exempt, because all nodes of a test network
-//!    share it. When all connections are in use, the node finds the address with the most connections. If that address
-//!    has at least two more than the newcomer's address, its newest connection is evicted to make room. Without
-//!    eviction, a few computers could lock out all new nodes.
+//!    share it. When all connections are in use, the node finds the address with the most connections. The newest
+//!    connection of this busiest address is evicted to make room, provided that the address has at least two more
+//!    connections than the newcomer's address. Without eviction, a few computers could lock out all new nodes.
 //! 3. While the process uses too much memory ([`Limits::memory_bytes`]), only authorities are accepted. At one and a
 //!    half times that limit, the connections of all strangers are closed. Closing them frees their buffers; libp2p
 //!    itself does not limit the total size of these buffers.

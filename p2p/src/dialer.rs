@@ -74,7 +74,7 @@ impl Dialer {
         true
     }
 
-    /// Returns the next dial that is due. The caller reports its result.
+    /// Returns the next dial that is due. The caller must report the dial's result.
     pub(crate) fn due(&mut self, now: Instant, is_connected: impl Fn(&PeerId) -> bool) -> Option<DialOpts> {
         for target in &mut self.targets {
             let State::Waiting(at) = target.state else { continue };

@@ -93,7 +93,7 @@ impl Gossip {
     /// field `key` as padding. Gossip would forward the padding, and the next node would refuse the frame.
     fn is_well_formed(&self, message: &RawMessage) -> bool {
         // In anonymous mode, the library itself refuses a source, sequence number or signature, but not a key. The data
-        // may be one byte longer than a message, because it begins with a tag.
+        // may be one byte longer than `GOSSIP_BYTES`, because it begins with a one-byte tag.
         message.key.is_none()
             && message.data.len() <= GOSSIP_BYTES + 1
             && self.topics.contains(&message.topic)

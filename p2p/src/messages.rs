@@ -9,8 +9,8 @@
 //! 3. An announced message is fetched from the peer that announced it. That peer should have the body, because a node
 //!    forwards an announcement only after it has fetched and accepted the body. A missing body earns a small penalty
 //!    ([`MISSING_BODY_COST`]); a timeout or a wrong body is a violation.
-//! 4. The node caches a body for other peers only if the node created the body or its replica (the consensus state
-//!    machine) accepted the body. So a peer cannot push a proposal out of the cache with invalid messages. Each peer
+//! 4. The node caches a body for other peers only if the node created the body, or if its replica (the consensus state
+//!    machine) accepted the body. So a peer cannot use invalid messages to push a proposal out of the cache. Each peer
 //!    can fetch a body only once.
 
 use crate::{

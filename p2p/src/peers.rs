@@ -132,7 +132,7 @@ impl Peers {
         record.violations >= VIOLATIONS
     }
 
-    /// Counts useless messages. If the count exceeds the limit, resets it and returns `true`.
+    /// Counts useless messages. If the count exceeds the limit, resets the count and returns `true`.
     pub(crate) fn add_useless(&mut self, id: &PeerId, messages: u32, now: Instant) -> bool {
         let limit = self.useless;
         let Some(record) = self.record(id) else { return false };
@@ -361,7 +361,7 @@ mod tests {
         assert_eq!(
             send(8 * (USELESS_MESSAGES + 1), now + Duration::from_secs(1)),
             8,
-            "each time the limit is exceeded counts as one violation"
+            "one violation is counted each time the limit is exceeded"
         );
         assert_eq!(send(USELESS_MESSAGES, now + Duration::from_secs(9)), 0, "a new burst is allowed");
     }

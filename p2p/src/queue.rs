@@ -7,8 +7,8 @@
 //!    sync message. Otherwise a peer that keeps requesting blocks could starve all transactions.
 //! 2. The agreement lane drops nothing. While it is full, the swarm loop does not poll the network, which makes the
 //!    sending peers wait.
-//! 3. When the other two lanes are full, they drop new messages, and the loop counts the drops. The node requests
-//!    dropped blocks again, and the sender of a dropped transaction can send it again.
+//! 3. When the other two lanes are full, they drop new messages, and the loop counts the drops. If blocks are dropped,
+//!    the node asks for them again, and the sender of a dropped transaction can send it again.
 //! 4. A full lane still accepts messages from a peer that is within its *share*. If `n` peers have messages in the
 //!    lane, each share is `limit / n`. So one peer cannot shut out the others by flooding the lane. In the worst case,
 //!    peers arrive one by one and each fills its share. The lane then exceeds its limit by `limit * (1/2 + 1/3 + …)`,
@@ -37,8 +37,8 @@ pub enum Event {
     Connected(NodeId),
     /// A node disconnected.
     Disconnected(NodeId),
-    /// A message arrived from a peer. With gossip, the peer may only have forwarded it. The message is decoded, but not
-    /// verified. A gossiped message has an `id`, and the node must pass this id back when it reports whether the
+    /// A message arrived from a peer. With gossip, that peer is not necessarily the author. The message is decoded, but
+    /// not verified. A gossiped message has an `id`, and the node must pass this id back when it reports whether the
     /// message is valid.
     Received { from: NodeId, message: Message, id: Option<GossipId> },
     /// A peer of another network was refused. `network` is the name that the peer reported, escaped and shortened.

@@ -12,8 +12,9 @@
 //!    bytes are still sent.
 //! 4. A mute link sends nothing. If a stream is dropped while the link is mute, its delayed bytes are lost.
 //! 5. On a link without faults, a connection fails if one of its streams stays blocked for
-//!    [`Limits::unread_time`](crate::Limits). Each completed flush resets this timeout, and gossip flushes after each
-//!    message. Without this timeout, a peer that stops reading would block gossip's full send queue forever.
+//!    [`Limits::unread_time`](crate::Limits). Each completed flush resets this timeout, and the gossip protocol flushes
+//!    its stream after each message. Without this timeout, a peer that stops reading would block gossip's full send
+//!    queue forever.
 //! 6. Closing a connection takes at most [`CLOSE_TIME`].
 
 use crate::{FaultControl, NodeFaults, address::node_id, config::CLOSE_TIME, faults::Delays};

@@ -177,7 +177,7 @@ impl SwarmLoop {
                 },
                 event = self.swarm.select_next_some(), if has_room => self.on_swarm_event(event),
                 () = self.events.drained() => {}
-                // When the link faults change, a link may work again. So the dialer retries immediately.
+                // After a change to the injected faults, a link may work again. So the dialer retries immediately.
                 Ok(()) = self.links.changed() => self.dialer.retry_now(Instant::now()),
                 () = sleep_until(deadline.unwrap_or_else(Instant::now)), if deadline.is_some() => {}
             }

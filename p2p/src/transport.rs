@@ -1,14 +1,14 @@
 //! The transport: TCP, encrypted with noise, multiplexed with yamux, with link faults and rate limits.
 //!
 //! This module replaces libp2p's TCP transport, for two reasons. libp2p's transport watches the network interfaces,
-//! which adds ten dependencies. It also enables port reuse to dial from the listening port, so two processes could bind
-//! the same port without noticing.
+//! which adds ten dependencies. It also turns on port reuse, in order to dial from the listening port. With port reuse,
+//! two processes could bind the same port without noticing.
 //!
 //! Rules for handshakes:
 //! 1. A handshake that takes longer than [`HANDSHAKE_TIME`] fails.
 //! 2. At most [`HANDSHAKES`] incoming handshakes are in progress. At that limit, the node finds the IP address with the
-//!    most handshakes, and aborts that address's oldest handshake. So if an attacker opens many idle connections, they
-//!    mostly evict each other. An honest handshake finishes long before it becomes the oldest.
+//!    most handshakes, and aborts that address's oldest handshake. So an attacker's many idle connections mostly evict
+//!    each other. An honest handshake finishes long before it becomes the oldest.
 //!
 //! A *stranger* is a peer that dialed this node and is not an authority. The [`Throttle`] limits how fast the node
 //! reads from strangers, by these rules:
@@ -243,7 +243,7 @@ async fn unless<T>(
     }
 }
 
-/// The IP address that a connection counts against in the per-address limits. For IPv6 this is the /64 prefix, because
+/// The IP address of a connection, as used for the per-address limits. For IPv6 this is the /64 prefix, because
 /// one host usually owns a whole /64 network.
 pub(crate) fn origin(address: &Multiaddr) -> Option<IpAddr> {
     match address.iter().next()? {
@@ -279,7 +279,7 @@ impl Incoming {
 pub(crate) struct Throttle {
     turn_time: Duration,
     longest_pause: Duration,
-    /// A virtual clock that each turn advances by `turn_time`. If this clock is more than [`BURST_TIME`] ahead of real
+    /// A virtual clock. Each turn adds `turn_time` to it. If this clock is more than [`BURST_TIME`] ahead of real
     /// time when a turn ends, the connection pauses until the lead has shrunk to `BURST_TIME`.
     busy_until: Mutex<Instant>,
     authorities: Mutex<HashSet<PeerId>>,

@@ -4,7 +4,7 @@
 //! For a small subnet, the baseline is the naive implementation that the tests use as their oracle. That implementation
 //! is too slow for large subnets, so their baseline is an epoch of the small subnet (256 neurons).
 
-/// Measures times and counts instructions.
+/// Helpers that measure running time and count instructions.
 pub mod measure;
 
 use std::hint::black_box;

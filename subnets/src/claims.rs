@@ -58,15 +58,15 @@ fn earned(rate: I96F32, root_stake: Tao) -> I96F32 {
     rate.mul(I96F32::from_int(root_stake.units()))
 }
 
-/// Selects the coldkeys whose dividends a block claims automatically. Returns at most `k` indices below `n`, derived
-/// from the hash of the parent block. `k` is the chain parameter `NumRootClaims`.
+/// Selects the coldkeys whose dividends are claimed automatically in a block. Returns at most `k` indices below `n`,
+/// derived from the hash of the parent block. `k` is the chain parameter `NumRootClaims`.
 ///
 /// The hash is split into four `u64` words, which are used cyclically. Each index is `(previous + word) % n`. At the
 /// start, `previous` is the first word.
 ///
 /// As in subtensor, the addition saturates. The first addition adds the first word to itself, so it saturates for half
-/// of all hashes. All these hashes select the same first index. [`fair_claim_indices`] selects every index with the
-/// same probability.
+/// of all hashes. Whenever it saturates, the same first index is selected. [`fair_claim_indices`] selects every index
+/// with the same probability.
 pub fn auto_claim_indices(parent_hash: &[u8; 32], k: u64, n: u64) -> BTreeSet<u64> {
     let first = parent_hash.first_chunk().map_or(0, |word| u64::from_be_bytes(*word));
     select(parent_hash, k, n, first)

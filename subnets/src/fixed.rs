@@ -209,7 +209,7 @@ fixed_point! {
 }
 
 fixed_point! {
-    /// 128 bits, signed, 32 fraction bits. Used for shares of an emission and moving prices.
+    /// 128 bits, signed, 32 fraction bits. Used for moving prices and for shares of an emission.
     I96F32, i128, 32, multiply_signed, divide_signed
 }
 
@@ -251,7 +251,7 @@ fn divide_i64(a: i64, b: i64, fraction: u32) -> Option<i64> {
     i64::try_from(quotient).ok()
 }
 
-/// Product of signed 128-bit raw integers over a 256-bit intermediate.
+/// Product of signed 128-bit raw integers, computed with a 256-bit intermediate.
 const fn multiply_signed(a: i128, b: i128, fraction: u32) -> i128 {
     let (low, high) = product(a.unsigned_abs(), b.unsigned_abs());
     let negative = (a < 0) != (b < 0);
@@ -267,13 +267,13 @@ const fn multiply_signed(a: i128, b: i128, fraction: u32) -> i128 {
     }
 }
 
-/// Product of unsigned 128-bit raw integers over a 256-bit intermediate.
+/// Product of unsigned 128-bit raw integers, computed with a 256-bit intermediate.
 const fn multiply_unsigned(a: u128, b: u128, fraction: u32) -> u128 {
     let (low, high) = product(a, b);
     if high >> fraction != 0 { u128::MAX } else { shifted_right(low, high, fraction) }
 }
 
-/// `a * b` as `(low, high)` halves of 256 bits: schoolbook multiplication in base 2^64.
+/// The 256-bit product `a * b`, split into halves `(low, high)`. Uses schoolbook multiplication in base 2^64.
 const fn product(a: u128, b: u128) -> (u128, u128) {
     const MASK: u128 = u64::MAX as u128;
     let (a1, a0, b1, b0) = (a >> 64, a & MASK, b >> 64, b & MASK);
@@ -296,13 +296,13 @@ const fn with_sign(magnitude: u128, negative: bool) -> Option<i128> {
     if magnitude == 0 || (signed < 0) == negative { Some(signed) } else { None }
 }
 
-/// Quotient of signed 128-bit raw integers over an intermediate of up to 192 bits.
+/// Quotient of signed 128-bit raw integers, computed with an intermediate of up to 192 bits.
 fn divide_signed(a: i128, b: i128, fraction: u32) -> Option<i128> {
     let magnitude = divide_unsigned(a.unsigned_abs(), b.unsigned_abs(), fraction)?;
     with_sign(magnitude, (a < 0) != (b < 0))
 }
 
-/// Quotient of unsigned 128-bit raw integers over an intermediate of up to 192 bits.
+/// Quotient of unsigned 128-bit raw integers, computed with an intermediate of up to 192 bits.
 fn divide_unsigned(a: u128, b: u128, fraction: u32) -> Option<u128> {
     let whole = a.checked_div(b)?;
     if whole >> (128 - fraction) != 0 {

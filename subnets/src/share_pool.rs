@@ -60,9 +60,9 @@ impl SharePool {
     /// from the pool's value by this amount.
     ///
     /// The tolerance has two parts. First, each staker's value is rounded down, which loses up to one unit per staker.
-    /// Second, deposits and withdrawals round the denominator `D`, so `D` drifts away from the sum of the shares. One
-    /// rounding changes even the largest `D` by at most 10^-4. The total drift is therefore assumed to stay below 1,
-    /// which corresponds to a value of `V / D`.
+    /// Second, deposits and withdrawals round the denominator `D`, so `D` drifts away from the sum of the shares. Even
+    /// for the largest `D`, the error of one rounding is at most 10^-4. The total drift is therefore assumed to stay
+    /// below 1, which corresponds to a value of `V / D`.
     pub fn rounding(&self, stakers: usize) -> Alpha {
         let stakers = Alpha::new(u64::try_from(stakers).unwrap_or(u64::MAX));
         let one_share = self.uncapped_value_of(SafeFloat::from_u64(1)).saturating_add(Alpha::new(1));

@@ -21,8 +21,8 @@
 //!
 //! The labels E1 to E9 are steps of yuma.md. The `oracle` module implements these steps literally, and the tests check
 //! that both implementations agree. This module is faster for four reasons. It reuses one sparse matrix for the weights
-//! and the bonds. It processes a large subnet in ranges of columns. It finds medians with histograms. It replaces
-//! repeated divisions by the same number with multiplications.
+//! and the bonds. It processes a large subnet in ranges of columns. It finds medians with histograms. It uses
+//! multiplications instead of repeated divisions by the same number.
 
 mod bonds;
 pub mod consensus;
@@ -77,7 +77,7 @@ pub fn epoch(subnet: &Subnet, ballots: &[Ballot], block: u64, emission: u64) -> 
     epoch_in_parts(subnet, ballots, block, emission, WEIGHTS_PER_PART, &mut ())
 }
 
-/// [`epoch`], which also passes every intermediate result to `trace`.
+/// Like [`epoch`], but also passes every intermediate result to `trace`.
 pub fn epoch_traced(
     subnet: &Subnet,
     ballots: &[Ballot],
@@ -158,8 +158,8 @@ fn epoch_in_parts(
     }
 }
 
-/// Reports the normalized weights, the consensus and the clipped weights to `trace`. The epoch itself does not need the
-/// matrix of clipped weights, so it is built only for tracing.
+/// Reports the normalized weights, the consensus and the clipped weights to `trace`. The matrix of clipped weights is
+/// built only for tracing, because the epoch itself does not need that matrix.
 fn trace_consensus(weights: &Rows, kappa: I32F32, consensus: &[I32F32], trace: &mut dyn Trace) {
     trace.rows(Step::WeightsNorm, weights);
     trace.scalar(Step::Kappa, kappa);

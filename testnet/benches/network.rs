@@ -130,7 +130,7 @@ async fn contracts(network: &Network, names: &[String]) -> Result<(), ApiError> 
     Ok(())
 }
 
-/// Prints a row about the blocks that contain these transactions, or about the next blocks if there are none. The row
+/// Prints a row about the blocks that contain `transactions`, or about the next blocks if the slice is empty. The row
 /// shows two durations, both starting at a block's timestamp. The first ends at the next block's timestamp. The second
 /// ends when a client learns that the block is final.
 async fn time_blocks(client: &Client, name: &str, transactions: &[Transaction]) -> Result<(), ApiError> {
@@ -165,7 +165,7 @@ fn transfers(name: &str, network: &Network) {
     // Each node checks every signature, on one core.
     let allowed = checks * (cores() as f64 / NODES).min(1.0);
     println!(
-        "| transfers through {name} | {:.0} % of what signature checks of {:.0} µs allow | {rate:.0} a second, 99 % \
+        "| transfers through {name} | {:.0} % of the maximum at {:.0} µs per signature | {rate:.0} a second, 99 % \
          final in {wait:.0} ms |",
         100.0 * rate / allowed,
         1e6 / checks

@@ -27,7 +27,7 @@ pub fn program() -> String {
     below.unwrap_or(here).display().to_string()
 }
 
-/// Colors the process states in a table, if stdout is a terminal.
+/// Adds color to the state of each process in a table, if stdout is a terminal.
 pub fn with_colored_states(table: &str) -> String {
     let colors = [("running", 32), ("paused", 33), ("silent", 33), ("stopped", 31), ("killed", 31)];
     let colors = colors.into_iter().filter(|_| stdout().is_terminal() && wants_color());

@@ -3,8 +3,8 @@
 //! Rules:
 //! 1. The creator pays the *lock cost* into the subnet's account. The subnet's pool starts with this TAO, at the median
 //!    alpha price of all subnets.
-//! 2. When the limit of subnets is reached, the subnet with the lowest moving price is dissolved, and the new subnet
-//!    gets its netuid. Subnets in their immunity period are exempt.
+//! 2. When the limit of subnets is reached, the subnet with the lowest moving price is dissolved, and its netuid goes
+//!    to the new subnet. Subnets in their immunity period are exempt.
 //! 3. The creator owns the subnet. The hotkey named in the call gets UID 0 and becomes the owner hotkey. Root
 //!    validators make that hotkey their child, which gives it their stake weight.
 //! 4. Each creation doubles the lock cost. The call fails if another subnet was created after the call was signed

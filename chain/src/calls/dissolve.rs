@@ -250,7 +250,7 @@ fn refund_lock(state: &mut Overlay<'_>, netuid: u16) {
     pay(state, netuid, &owner, subnet.locked.saturating_sub(Tao::new(worth)).min(spendable));
 }
 
-/// Destroys the balance of the subnet's account above the existential deposit.
+/// Destroys all TAO in the subnet's account, except for the existential deposit.
 fn recycle_rest(state: &mut Overlay<'_>, netuid: u16) {
     let account = subnet_account(netuid);
     let rest = accounts::spendable(state, &account);

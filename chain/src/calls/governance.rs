@@ -27,7 +27,7 @@ use crate::{
 /// The upper limit on a subnet's `max_allowed_uids * mechanism_count`. It bounds the work of an epoch.
 pub const MAX_UIDS: u16 = 256;
 
-/// The lowest allowed value of `alpha_low` and `alpha_high`: 0.025, in 65,535ths.
+/// The lowest allowed value of `alpha_low` and `alpha_high`, in 65,535ths. It equals 0.025.
 const MIN_ALPHA: u16 = 1_638;
 
 /// The account that sets a parameter.
@@ -47,8 +47,15 @@ impl Setter<'_> {
         }
     }
 
-    /// Checks that the parameter can be set after the genesis.
-    fn check_open(self, param: &Param) -> Result<(), CallError> {
+    /// Checks that this setter may change `param`. If `param` belongs to a subnet, `owner` is that subnet's owner.
+    fn ensure_may_set(
+        self,
+        state: &Overlay<'_>,
+        param: &Param,
+        owner: Option<AccountId>,
+    ) -> Result<(), CallError> {
+        let owns = matches!(self, Setter::Account(account) if owner == Some(*account));
+        ensure(self.is_sudo(state) || owns && matches!(param.who, Who::Owner(..)), CallError::BadOrigin)?;
         match (param.who, self) {
             (Who::Constant, _) | (Who::Fixed, Setter::Account(_)) => Err(CallError::CallDisabled),
             _ => Ok(()),
@@ -106,8 +113,7 @@ fn set_network(
     param: &Param,
     value: i128,
 ) -> Result<(), CallError> {
-    ensure(setter.is_sudo(state), CallError::BadOrigin)?;
-    setter.check_open(param)?;
+    setter.ensure_may_set(state, param, None)?;
     let mut network = params::network(state);
     ensure(param.allows(value) && network.set(param.id, value), param.error)?;
     params::put_network(state, &network);
@@ -122,10 +128,8 @@ fn set_subnet(
     (param, value): (&Param, i128),
 ) -> Result<(), CallError> {
     let subnet = subnets::subnet(state, netuid).ok_or(CallError::SubnetDoesNotExist)?;
+    setter.ensure_may_set(state, param, subnet.owner)?;
     let is_root = setter.is_sudo(state);
-    let owns = matches!(setter, Setter::Account(account) if subnet.owner == Some(*account));
-    ensure(is_root || owns && matches!(param.who, Who::Owner(..)), CallError::BadOrigin)?;
-    setter.check_open(param)?;
     let mut values = params::subnet(state, netuid);
     let is_in_range = if is_root { param.allows(value) } else { param.allows_owner(value) };
     let is_valid = is_in_range && values.set(param.id, value);

@@ -10,7 +10,7 @@
 //!    a tighter limit (`MAX_GIVEN_ON_ROOT`).
 //! 3. `increase_take` raises a hotkey's take, and `decrease_take` lowers it. If the hotkey has no take yet, either call
 //!    can set it. After any change, the owner must wait before it can raise the take. The wait gives nominators time to
-//!    leave. Childkey takes have such a wait too.
+//!    leave. Raising a childkey take requires a similar wait.
 //! 4. When a subnet is created, root validators make its owner hotkey their child, and lend it all of their stake
 //!    weight. A validator can opt out.
 //!
@@ -204,7 +204,7 @@ pub(super) fn set_auto_parent_delegation(
     Ok(vec![Event::AutoParentDelegationEnabledSet { hotkey: *hotkey, enabled }])
 }
 
-/// Makes the root validators parents of a new subnet's owner hotkey, as if each validator's coldkey had called
+/// Makes each root validator a parent of a new subnet's owner hotkey, as if each validator's coldkey had called
 /// `set_children`. Requests that fail are skipped.
 pub(super) fn lend_to_new_subnet(
     state: &mut Overlay<'_>,

@@ -38,7 +38,7 @@ pub(crate) use protection::check_restrictions;
 pub use protection::max_fee;
 pub use stake::least_stake;
 pub use weights::{COMMIT_REVEAL_VERSION, MAX_SEALED_BYTES, check_revealed};
-pub(crate) use weights::{Submission, set_checked_weights};
+pub(crate) use weights::{Submission, check_and_store_weights};
 
 /// The imports that all files in this folder share.
 mod prelude {

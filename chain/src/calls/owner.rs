@@ -8,7 +8,7 @@
 //!    of the remaining UIDs. The remaining neurons are renumbered from 0, and keep their order.
 //! 3. The owner can trigger an early epoch. It runs `admin_freeze_window` blocks later, so that participants have
 //!    notice. Until then the subnet's parameters are frozen. Early epochs are forbidden on subnets with commit-reveal,
-//!    because they would make commits expire.
+//!    because an early epoch would make commits expire.
 //! 4. The *split* lists each mechanism's share of the subnet's emission. The shares must sum to 65,535.
 
 use super::{

@@ -5,8 +5,8 @@
 //! transactions.
 //!
 //! Rules for a handover:
-//! 1. The current governing account names a successor. It keeps its role until the successor accepts. If the successor
-//!    is a key, it accepts by calling `accept_governance`. If the offer goes to the holders, they take over
+//! 1. The current governing account names a successor, but keeps governing until the successor accepts. If the
+//!    successor is a key, it accepts by calling `accept_governance`. If the offer goes to the holders, they take over
 //!    automatically once their total voice is high enough. The total is checked at the time of the offer, and then
 //!    every `era_length` blocks.
 //! 2. When the holders take over, the guardian's term of office restarts. If there is no guardian, the key that

@@ -15,9 +15,9 @@
 //!    also count against the allowance. If a thief made these calls, the rightful owner could not undo them.
 //! 4. A transaction cannot enter a block if its fee and tip are above the allowance. Calls that freeze the coldkey or
 //!    dispute its swap are exempt. Otherwise a thief could block these calls by using up the allowance.
-//! 5. A coldkey can be frozen by itself or by its *rescuer*, a second key that the guard names. A frozen coldkey can
-//!    make no calls until governance resets it. The state represents a freeze as a disputed coldkey swap. Freezing also
-//!    removes the rescuer, so that the rescuer cannot freeze the coldkey again after the reset.
+//! 5. A coldkey can freeze itself. It can also be frozen by its *rescuer*, a second key that is named in the guard. A
+//!    frozen coldkey can make no calls until governance resets it. The state represents a freeze as a disputed coldkey
+//!    swap. Freezing also removes the rescuer, so that the rescuer cannot freeze the coldkey again after the reset.
 //! 6. A call is *urgent* if it freezes its own signer, or executes the signer's announced swap. An urgent call can
 //!    always tip up to [`MAX_URGENT_TIP`], even if a thief has used up the limits of rules 1 and 4.
 

@@ -9,11 +9,11 @@
 //!    interval is limited.
 //! 3. Root accepts any hotkey while it has free slots. Once root is full, a new hotkey replaces the member with the
 //!    least root stake, and must have more root stake than that member. Root members normally lend their stake weight
-//!    to the owner hotkeys of new subnets. If a third party registers the hotkey, this lending is off until the
-//!    hotkey's owner turns it on.
+//!    to the owner hotkeys of new subnets. If a member was registered by a third party, its lending is off until the
+//!    member's owner turns it on.
 //! 4. Proof of work requires the network parameter `pow_registration`. The subnet must also use the `interval` rule,
 //!    because only that rule adjusts the difficulty. The hotkey signs the call, and the call names the coldkey that
-//!    will own the hotkey. The call has no fee, because the hotkey may have no TAO.
+//!    will own the hotkey. The call has no fee, because the hotkey might not have any TAO.
 
 use super::prelude::*;
 use crate::{

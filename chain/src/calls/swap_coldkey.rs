@@ -15,7 +15,7 @@
 //!    finally the balance. A successor that is already in use keeps its settings. The old coldkey's guard (its daily
 //!    spending limit) is removed, and does not pass to the successor.
 //! 4. The swap must fit into one block, and the announcement checks this. From then on nobody can transfer stake to the
-//!    coldkey, because additional stakes could make the swap too large.
+//!    old coldkey, because additional stakes could make the swap too large.
 //! 5. If a coldkey is stolen, its owner can still sign with it to dispute the thief's announcement. Then nothing moves
 //!    until governance resets the coldkey. Governance can also swap directly.
 //! 6. A coldkey is *frozen* after a dispute (rule 5) or after `freeze_coldkey`. When governance swaps a frozen coldkey,
@@ -59,8 +59,8 @@ fn count_hotkey(state: &dyn StateRead, old: &AccountId, hotkey: &AccountId, mete
     meter.add(PER_WATERMARK, rates.iter().filter(has_watermark));
 }
 
-/// Splits a coldkey's hotkeys into two lists. This swap moves the stakes of the hotkeys in the first list. The stakes
-/// of the other hotkeys stay (rule 6).
+/// Splits a coldkey's hotkeys into two lists. The stakes with the hotkeys in the first list move to the successor. The
+/// other stakes stay (rule 6).
 fn split_hotkeys(state: &dyn StateRead, old: &AccountId) -> (Vec<AccountId>, Vec<AccountId>) {
     let (is_frozen, half) = (swaps::is_frozen(state, old), params::settings(state).limits.block_cost / 2);
     let mut meter = CostMeter::new(half);
@@ -211,7 +211,7 @@ fn move_stakes(state: &mut Overlay<'_>, old: &AccountId, new: &AccountId) -> boo
     staying.is_empty()
 }
 
-/// Disputes the announced swap of `origin`, which freezes `origin` (rule 5).
+/// Disputes the announced swap of `origin`. The dispute freezes `origin` (rule 5).
 pub(super) fn dispute(state: &mut Overlay<'_>, now: u64, origin: &AccountId) -> CallResult {
     let pending = pending(state, origin)?;
     set_disputed(state, now, origin, pending);

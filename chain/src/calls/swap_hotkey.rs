@@ -1,14 +1,14 @@
 //! Swapping a hotkey (peripherals.md section 3).
 //!
 //! Rules:
-//! 1. The new hotkey takes over the old hotkey's slot (UID). It also gets the published addresses, weight commits,
-//!    child and parent links, takes, locks and stake. If the old hotkey was a subnet's owner hotkey or a miner's
-//!    auto-stake hotkey, the new hotkey takes over that role.
+//! 1. The new hotkey takes over the old hotkey's slot (UID). It also gets the published addresses, the weight commits,
+//!    the child and parent links, the takes, the locks and the stake. If the old hotkey was a subnet's owner hotkey or
+//!    a miner's auto-stake hotkey, the new hotkey takes over that role.
 //! 2. On root, the new hotkey also gets the unclaimed root dividends. The swap fails if the new hotkey already has root
 //!    dividends. If root stake moves, the old hotkey stops being a candidate for authority. The candidacy does not
 //!    move, because the candidate's node still signs with the old key. If the old hotkey is jailed, the new hotkey is
 //!    jailed too. The swap fails if it would move stake that can still be slashed.
-//! 3. In a swap on all subnets, the old hotkey's owner and delegate take also move to the new hotkey.
+//! 3. In a swap on all subnets, the new hotkey also inherits the old hotkey's delegate take and owner.
 //! 4. With `keep_stake`, stake and dividends stay with the old hotkey. The old hotkey then keeps its owner, because
 //!    nobody can unstake from a hotkey without an owner.
 //! 5. A swap never raises the take that the stakers pay.
@@ -18,7 +18,7 @@
 //!    netuids. The rest stay with the old hotkey.
 //! 7. Each staker has a bounded list of the hotkeys that it stakes to. Swaps must not fill that list. In a swap on all
 //!    subnets, the new hotkey replaces the old hotkey in that list. A swap on one subnet adds the new hotkey to the
-//!    list. If a staker's list is already at least half full, its stake stays with the old hotkey instead.
+//!    list. If a staker's list is already at least half full, that staker's stake stays with the old hotkey instead.
 
 use super::{CostMeter, FEW_HOTKEYS, prelude::*};
 use crate::call::HOTKEY_SWAP_COST;
@@ -35,8 +35,8 @@ const PER_WATERMARK: u64 = 11;
 /// The cost of moving a lock and updating the index of locks by hotkey.
 const PER_LOCK: u64 = 20;
 
-/// The cost of moving a lock on root. Locks on root give voting power. Open governance proposals still count the old
-/// lock, so a copy of it must be saved first.
+/// The cost of moving a lock on root. Locks on root give voting power. Governance proposals that are open still count
+/// the old lock, so a copy of that lock must be saved first.
 const PER_ROOT_LOCK: u64 = 50;
 
 /// The cost of checking, for one neuron, whether its auto-stake hotkey is the swapped hotkey.
@@ -70,8 +70,8 @@ impl Swap<'_> {
     }
 }
 
-/// What stays with the old hotkey (rule 6). `locks` is the first netuid from which locks no longer move. `links` is the
-/// first netuid from which links to parents and children no longer move. `None` means that nothing stays.
+/// What stays with the old hotkey (rule 6). Locks stay on all subnets whose netuid is at least `locks`. Links to
+/// parents and children stay on all subnets whose netuid is at least `links`. `None` means that nothing stays.
 #[derive(Clone, Copy, Default)]
 struct Staying {
     locks: Option<u16>,
@@ -248,8 +248,8 @@ fn swap_on(
         neurons::rename(state, netuid, old, new);
     } else {
         // Both hotkeys have a slot on root, and each keeps its slot. When a stranger registers a hotkey on root, that
-        // hotkey does not lend its stake weight to new subnets. `check` accepts a registered new hotkey only in that
-        // state. The owner now uses the hotkey, so lending is turned on.
+        // hotkey does not lend its stake weight to new subnets. `check` accepts a registered new hotkey only if this
+        // lending is off. The owner now uses the hotkey, so lending is turned on.
         children::set_lends_to_new_subnets(state, new, true);
     }
     identities::rename(state, netuid, old, new);

@@ -117,7 +117,7 @@ fn amounts_at_the_edge() {
     assert!(call(&mut state, 1, "//nobody", &pay("//new", 0)).is_ok());
     assert!(call(&mut state, 1, "//Bob", &pay("//Bob", 7)).is_ok());
     assert_eq!(accounts::balance(&state, &account("//Bob")), all);
-    // First transfer the existential deposit. Then transfer all but 499 RAO. That remainder is below the deposit, so it
+    // Bob first sends the existential deposit, and then all but 499 RAO. That remainder is below the deposit, so it
     // is destroyed with the account.
     assert!(call(&mut state, 1, "//Bob", &pay("//new", 500)).is_ok());
     let issued = issuance::issuance(&state).total;

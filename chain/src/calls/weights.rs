@@ -59,11 +59,11 @@ pub(super) fn set_weights(
     let is_subnet = netuid != ROOT && subnets::exists(state, netuid);
     let is_hidden = is_subnet && params::subnet(state, netuid).commit_reveal_enabled;
     ensure(!is_hidden, CallError::CommitRevealEnabled)?;
-    set_checked_weights(state, now, origin, mechanism, submission)
+    check_and_store_weights(state, now, origin, mechanism, submission)
 }
 
 /// Checks and stores weights. They come either from `set_weights` or from a reveal.
-pub(crate) fn set_checked_weights(
+pub(crate) fn check_and_store_weights(
     state: &mut Overlay<'_>,
     now: u64,
     hotkey: &AccountId,
@@ -137,7 +137,7 @@ fn has_waited(state: &dyn StateRead, mechanism: Mechanism, uid: u16, now: u64) -
     params::has_waited(last, now, params::subnet(state, mechanism.netuid).weights_set_rate_limit)
 }
 
-/// Commits the hotkey `origin` to weights by their hash.
+/// Stores a hash of weights as a commit of the hotkey `origin`.
 pub(super) fn commit(
     state: &mut Overlay<'_>,
     now: u64,
@@ -163,12 +163,12 @@ const MAX_TIMELOCKED: usize = 256 * MAX_OPEN_COMMITS;
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Sealed<'s> {
     pub(super) bytes: &'s [u8],
-    /// The round of the timelock beacon from which the commit can be decrypted.
+    /// The commit can be decrypted once the timelock beacon reaches this round.
     pub(super) round: u64,
     pub(super) version: u16,
 }
 
-/// Commits the hotkey `origin` to encrypted weights.
+/// Stores encrypted weights as a commit of the hotkey `origin`.
 pub(super) fn commit_timelocked(
     state: &mut Overlay<'_>,
     now: u64,
@@ -230,7 +230,7 @@ pub(super) fn reveal(
     queue.check_time(position)?;
     queue.open.drain(..=position);
     commits::put_by_hash(state, index, origin, &queue.open);
-    let mut events = set_checked_weights(state, now, origin, mechanism, submission(reveal))?;
+    let mut events = check_and_store_weights(state, now, origin, mechanism, submission(reveal))?;
     events.push(Event::WeightsRevealed { hotkey: *origin, netuid, mechanism: number, hash });
     Ok(events)
 }
@@ -257,7 +257,7 @@ pub(super) fn batch_reveal(
     let mut events = Vec::new();
     for (reveal, hash) in reveals.iter().zip(&hashes) {
         queue.open.remove(queue.position(hash)?);
-        events.extend(set_checked_weights(state, now, origin, mechanism, submission(reveal))?);
+        events.extend(check_and_store_weights(state, now, origin, mechanism, submission(reveal))?);
     }
     commits::put_by_hash(state, index, origin, &queue.open);
     events.push(Event::WeightsBatchRevealed { hotkey: *origin, netuid, hashes });

@@ -1,8 +1,8 @@
 //! Runs a message in the engine (the crate `evm`), and counts its gas.
 //!
 //! Rules:
-//! 1. An instruction costs the same gas as on Ethereum. Some instructions take longer on this chain than that gas pays
-//!    for, so they have a surcharge ([`extra_gas`]).
+//! 1. An instruction costs the same gas as on Ethereum. For some instructions this price is too low for their running
+//!    time on this chain, so they have a surcharge ([`extra_gas`]).
 //! 2. Clearing storage refunds no gas, because it does not reduce the block's execution time.
 //! 3. Each byte of a message, and each byte of its logs, costs at least as much as a byte of a native transaction.
 //! 4. Frames are on the heap, so no contract can overflow the stack of a node.
@@ -40,7 +40,7 @@ static CANCUN: Config = Config::cancun();
 /// Ethereum's gas for a byte of stored code.
 const GAS_PER_CODE_BYTE: u64 = 200;
 
-/// How much more gas a new word of storage costs than a changed word.
+/// The extra gas for storing a new word, compared with changing an existing word.
 const GAS_PER_NEW_WORD: u64 = 17_100;
 
 /// The size of an encoded transaction without its Ethereum message.
@@ -117,7 +117,7 @@ impl StateRead for Cached<'_> {
     }
 }
 
-/// Runs a message without a fee. Blocks pass the `rules` of their network, and Ethereum's state tests pass custom
+/// Runs a message without a fee. In a block, `rules` are those of the network. Ethereum's state tests supply their own
 /// `rules`.
 pub fn run_with_rules(
     state: &mut Overlay<'_>,
@@ -206,8 +206,8 @@ where
 {
     let end = |frame: I::Interpreter, result| {
         // After a fatal error, the engine would abort all calling frames too. A callee can cause a fatal error on
-        // purpose, by creating code of an impossible length. To keep it from aborting its callers, a fatal error is
-        // treated as running out of gas.
+        // purpose, by creating code of an impossible length. To keep a callee from aborting its callers, a fatal error
+        // is treated as running out of gas.
         let result =
             if let Err(ExitError::Fatal(_)) = result { Err(ExitException::OutOfGas.into()) } else { result };
         let (state, retval) = frame.deconstruct();

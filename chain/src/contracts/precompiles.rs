@@ -6,8 +6,8 @@
 //! 1. A function that changes the ledger dispatches a native [`Call`], with its direct caller as the origin. It rejects
 //!    `STATICCALL`, which must not change state. It also rejects `DELEGATECALL`, which would let a contract act in the
 //!    name of its own caller.
-//! 2. Such a function first charges gas for the native call and for the state entries that the call touches. A function
-//!    that only reads charges gas for each read, and stops reading when the gas runs out.
+//! 2. Such a function first charges gas for the native call and for the state entries that the call touches. A
+//!    read-only function charges gas for each read, and stops reading when the gas runs out.
 //! 3. An error of the ledger becomes a revert, whose text is the error's name, message and remedy.
 //! 4. Ethereum and the public network have precompiles that this chain does not implement. Calling such a precompile
 //!    reverts. Succeeding with empty output would be dangerous: a contract that calls a missing proof verifier could

@@ -183,7 +183,7 @@ fn bytes_count_towards_the_cost_like_work() {
     };
     let size = signed(&chain, "//Eve", junk.clone()).size() as u64;
     let filled = fee(junk).saturating_mul(limits.block_bytes / size);
-    assert!(filled.units() > full_block.units() * 9 / 10, "the fees total only {filled} TAO");
+    assert!(filled.units() > full_block.units() * 9 / 10, "the sum of the fees is only {filled} TAO");
     assert_eq!(fee(serve(vec![7; 65])), Tao::ZERO);
     assert!(fee(serve(vec![7; 32_000])) > Tao::new(1_000_000), "an oversized certificate pays a fee");
 }

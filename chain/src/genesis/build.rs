@@ -119,7 +119,8 @@ impl Genesis {
         authorities::init(state, self.consensus, listed).map_err(|few| {
             let sentence =
                 format!("only {} authorities can be elected; {} are needed", few.found, few.needed);
-            let remedy = "Stake authority_min_stake with each authority in [root], or lower min_authorities.";
+            let remedy =
+                "In [root], stake authority_min_stake with each authority, or lower min_authorities.";
             Error::genesis("authorities", sentence, remedy)
         })
     }
@@ -196,7 +197,7 @@ impl GenesisSubnet {
             return Err(Error::genesis(format!("{field}.netuid"), sentence, remedy));
         }
         if self.tao.is_zero() || self.alpha.is_zero() {
-            let remedy = "Give the pool TAO and alpha; their ratio is the price.";
+            let remedy = "Put both TAO and alpha into the pool; their ratio is the price.";
             return Err(Error::genesis(format!("{field}.tao"), "an empty pool has no price", remedy));
         }
         let mut values = params::new_subnet(state);
@@ -399,7 +400,7 @@ mod tests {
         for (index, hash) in hashes.iter().enumerate() {
             assert!(!hashes[..index].contains(hash), "{index}");
         }
-        // Unset optional fields must not change the hash, so the encoding must end with `subnets`.
+        // Optional fields that are not set must not change the hash, so the encoding must end with `subnets`.
         let bytes = borsh::to_vec(&dev()).expect("encoding cannot fail");
         assert!(bytes.ends_with(&borsh::to_vec(&dev().subnets).expect("encoding cannot fail")));
     }

@@ -279,9 +279,9 @@ pub struct Continued {
 }
 
 impl Genesis {
-    /// A development network that continues another one. Each development account gets some TAO, including the accounts
-    /// of the official SDK. The rest of the other network's issuance goes to the burn account. Both networks then have
-    /// the same issuance, and therefore the same block emission.
+    /// A development network that continues another one. All development accounts, including those of the official SDK,
+    /// get some TAO. The rest of the other network's issuance goes to the burn account. Both networks then have the
+    /// same issuance, and therefore the same block emission.
     pub fn continuing(id: String, other: Continued) -> Genesis {
         let mut genesis = Genesis::dev(DevOptions { id, ..DevOptions::default() });
         genesis.height = other.height;

@@ -138,10 +138,10 @@ impl Genesis {
     /// Deviations:
     /// - New subnets get TAO emission without approval by governance. Subtensor did the same when the tests were
     ///   written.
-    /// - A new subnet can be started only four blocks after its creation. The tests create and start a subnet, register
-    ///   a neuron, add stake, and then expect that the first epoch has run. On subtensor, finality is slower, so these
-    ///   steps take enough blocks to reach the epoch. Here the steps take fewer blocks, and the four extra blocks make
-    ///   up the difference.
+    /// - A new subnet cannot be started until four blocks after its creation. The tests create and start a subnet,
+    ///   register a neuron, add stake, and then expect that the first epoch has run. On subtensor, finality is slower,
+    ///   so these steps take enough blocks to reach the epoch. Here the steps take fewer blocks, and the four extra
+    ///   blocks make up the difference.
     /// - The price of a registration falls more slowly, because the tests expect to pay nearly the initial price.
     pub fn localnet(id: String, authorities: u16) -> Genesis {
         let account = |(index, uri): (usize, &&str)| GenesisAccount {

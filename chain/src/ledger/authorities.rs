@@ -243,7 +243,7 @@ pub(crate) fn swap_hotkey(state: &mut Overlay<'_>, old: &AccountId, new: &Accoun
 }
 
 /// Runs in every block, and updates the lowest stake of each candidate. In the last block of an era, it also chooses
-/// the next authorities. It then removes the terms and punishments that are more than `evidence_window` blocks old.
+/// the next authorities, and removes the terms and punishments that are more than `evidence_window` blocks old.
 pub(crate) fn end_era(state: &mut Overlay<'_>, number: u64, evidence_window: u64) -> Vec<Event> {
     update_least_stakes(state, false);
     let era = era(state);

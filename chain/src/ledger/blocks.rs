@@ -1,4 +1,4 @@
-//! The hashes of recent blocks: proofs of work and the signatures of extrinsics refer to these hashes.
+//! The hashes of recent blocks. Proofs of work and the signatures of extrinsics refer to these hashes.
 //!
 //! The state after a block cannot contain that block's hash. So each block stores the hash of its parent.
 

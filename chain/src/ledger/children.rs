@@ -1,4 +1,4 @@
-//! Child keys: hotkeys that lend stake weight to other hotkeys on a subnet (staking.md section 8).
+//! Child keys: hotkeys that borrow stake weight from other hotkeys on a subnet (staking.md section 8).
 //!
 //! Rules:
 //! 1. A hotkey lends fractions of its stake weight to at most five children. The fractions sum to at most 1. A hotkey
@@ -181,8 +181,8 @@ pub(crate) fn request(
     Ok(Some(Event::SetChildrenScheduled { hotkey: *hotkey, netuid, block: cool_down, children }))
 }
 
-/// Grants each request on a subnet whose cool-down ended before block `now`. A request that is no longer valid is
-/// dropped.
+/// For subnet `netuid`, grants the requests whose cool-down ended before block `now`. A request that is no longer valid
+/// is dropped.
 pub(crate) fn grant_requests(state: &mut Overlay<'_>, netuid: u16, now: u64) -> Vec<Event> {
     let is_started = params::subnet(state, netuid).subtoken_enabled;
     let due: Vec<_> = requests(state, netuid).filter(|(_, one)| one.cool_down < now || !is_started).collect();

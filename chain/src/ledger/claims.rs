@@ -125,7 +125,7 @@ pub(crate) fn has_watermark(
     ROOT_CLAIMED.contains(state, &(netuid, *hotkey, *coldkey))
 }
 
-/// The watermark of a stake: the part of the root dividends of a subnet that the coldkey cannot claim.
+/// The watermark of a stake: the part of a subnet's root dividends that the coldkey cannot claim.
 pub fn claimed(state: &dyn StateRead, netuid: u16, hotkey: &AccountId, coldkey: &AccountId) -> i128 {
     ROOT_CLAIMED.read(state, &(netuid, *hotkey, *coldkey))
 }

@@ -21,7 +21,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use taonet_subnets::yuma::submission::{CommitTime, oldest_open_commit};
 
 tables! {
-    HASH_COMMITS: Table<(u16, AccountId), Vec<HashCommit>> = 62, "Weights committed by hash, by index and hotkey.";
+    HASH_COMMITS: Table<(u16, AccountId), Vec<HashCommit>> = 62, "Hash commits, by index and hotkey.";
     TIMELOCKED: Table<(u16, u64), Vec<Timelocked>> = 63, "Timelocked commits, by index and epoch.";
     SEALED: Table<(u16, u64, u32), Vec<u8>> = 64, "The sealed bytes of each timelocked commit.";
     WAITING: Table<(), BTreeSet<(u16, u64)>> = 65, "The indices and epochs that have timelocked commits.";
@@ -60,7 +60,7 @@ pub struct Timelocked {
     number: u32,
 }
 
-/// The number of the subnet's epoch for commits and reveals that are made in `block`.
+/// The epoch number that a commit or reveal belongs to, if it is made on this subnet in `block`.
 pub fn now_epoch(state: &dyn StateRead, netuid: u16, block: u64) -> u64 {
     let clock = subnets::state_of(state, netuid).unwrap_or_default().clock;
     clock.counters(params::subnet(state, netuid).tempo).epoch_of_transactions(block)

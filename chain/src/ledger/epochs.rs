@@ -174,8 +174,8 @@ pub fn emission(state: &dyn StateRead, netuid: u16) -> Vec<u64> {
     EMISSION.read(state, &netuid)
 }
 
-/// Reads the input for an epoch in the next block. Returns the subnet's data, and a list of ballots for each mechanism.
-/// A *ballot* holds the weights and bonds of one neuron.
+/// Reads the input for an epoch that runs in the next block. Returns the subnet's data, and a list of ballots for each
+/// mechanism. A *ballot* holds the weights and bonds of one neuron.
 pub fn epoch_input(state: &dyn StateRead, netuid: u16) -> (yuma::Subnet, Vec<Vec<Ballot>>) {
     let permits = PERMITS.read(state, &netuid);
     let all = neurons::neurons(state, netuid);

@@ -4,7 +4,7 @@
 //! 1. Exactly one account governs. It is either an ordinary key or the special account [`HOLDERS`]. `HOLDERS`
 //!    represents the token holders, and acts only through accepted proposals.
 //! 2. The *guardian* is a key that can veto proposals and enter *safe mode*, an emergency pause of all calls that move
-//!    funds. The guardian's term and safe mode each have a stored end block, and expire automatically in that block.
+//!    funds. Safe mode and the guardian's term each have a stored end block, and expire automatically in that block.
 
 use crate::{
     crypto::AccountId,
@@ -16,7 +16,7 @@ use taonet_subnets::amount::Tao;
 tables! {
     GOVERNANCE: Table<(), Governance> = 140, "Who governs, and the guardian.";
     SAFE_MODE: Table<(), SafeMode> = 141, "The current or the last safe mode.";
-    SAFE_MODE_TIPS: Table<AccountId, (u64, Tao)> = 148, "A safe mode's first block, and an account's tips in it.";
+    SAFE_MODE_TIPS: Table<AccountId, (u64, Tao)> = 148, "A safe mode's start, and an account's tips since then.";
 }
 
 /// The account of all holders. Its bytes are neither an ed25519 nor an sr25519 public key, so no signature is valid.

@@ -6,10 +6,10 @@
 //! 3. A subnet's `alpha_out` is the alpha outside its pool. It covers all alpha that the subnet owes:
 //!    `alpha_out >= staked + pending + unclaimed + protocol_alpha`. There is one exception. If the parameter `ck_burn`
 //!    is above 0, some alpha is paid to stakers and is also subtracted from `alpha_out` (see `step/payout.rs`).
-//! 4. A hotkey's stakers own shares of its *share pool*. The sum of their stakes equals the value of this pool, except
-//!    for rounding. The sum can be a few base units too high after nearly all stakers have left a large pool. The sum
-//!    can also be lower, because stakers who leave may abandon a small part of their value in the pool (see
-//!    `share_pool.rs`).
+//! 4. Each hotkey has a *share pool*, in which its stakers hold shares. The sum of their stakes equals the value of
+//!    this pool, except for rounding. The sum can be a few base units too high after nearly all stakers have left a
+//!    large pool. The sum can also be lower, because stakers who leave may abandon a small part of their value in the
+//!    pool (see `share_pool.rs`).
 //! 5. The UIDs of a subnet have no gaps, and the index from hotkeys to UIDs matches them. Every result vector of an
 //!    epoch has one entry per UID.
 //! 6. An account holds at least the existential deposit.

@@ -103,7 +103,7 @@ fn difference(lock: Lock, other: &Lock) -> Lock {
     Lock { mass, conviction, ..lock }
 }
 
-/// The lock of a coldkey on a subnet as of its last change, with its hotkey.
+/// Returns a coldkey's lock on a subnet, and the lock's hotkey. The lock has the values of its last change.
 pub fn lock(state: &dyn StateRead, netuid: u16, coldkey: &AccountId) -> Option<(AccountId, Lock)> {
     LOCKS.get(state, &(netuid, *coldkey)).map(|held| (held.hotkey, held.lock))
 }
@@ -337,7 +337,7 @@ pub(crate) fn check_swap(
 
 /// Moves all locks of a swapped coldkey to the new coldkey. Each lock keeps its mode (decaying or perpetual). If both
 /// coldkeys have a lock on a subnet, the two locks are merged. The merged lock takes its hotkey and its mode from the
-/// larger lock. This prevents an attacker from dictating the hotkey and the mode by giving the new coldkey a tiny lock.
+/// larger lock. So an attacker who gives the new coldkey a tiny lock cannot dictate the hotkey and the mode.
 pub(crate) fn swap_coldkey(
     state: &mut Overlay<'_>,
     old: &AccountId,

@@ -39,7 +39,7 @@ pub(crate) const SPLIT: ParamId = ParamId(903);
 pub struct Settings {
     /// The genesis hash.
     pub genesis: Hash,
-    /// Whether this is a development network, which allows development calls and axons with loopback addresses.
+    /// Whether this is a development network, which allows development calls and lets axons use loopback addresses.
     pub dev: bool,
     /// The minimum time between two blocks, in milliseconds.
     pub slot_ms: u64,
@@ -65,7 +65,7 @@ pub struct Limits {
     /// The maximum number of bytes of transactions in a block.
     pub block_bytes: u64,
     /// The maximum total cost of the calls in a block ([`crate::call`]). Some calls have an extra cost for each state
-    /// entry that they move (see `calls/entries.rs`). The extra cost of the last call may take a block over this limit.
+    /// entry that they move (see `calls/entries.rs`). A block may exceed this limit by the extra cost of its last call.
     pub block_cost: u64,
     /// The fee for one unit of cost.
     #[serde(serialize_with = "decimal")]
@@ -127,9 +127,9 @@ pub fn new_subnet(state: &dyn StateRead) -> SubnetParams {
     NEW_SUBNET.get(state, &()).unwrap_or_else(SubnetParams::fresh)
 }
 
-/// Whether `origin` is barred from changing a subnet's parameters because the next epoch is near. Governance proposals
-/// of the token holders are exempt, because they have been public for days. Without the exemption, a subnet's owner
-/// could make a proposal fail by scheduling an epoch right after the proposal's execution.
+/// Whether `origin` is barred from changing a subnet's parameters because the next epoch is near. The token holders'
+/// governance proposals are exempt, because such a proposal has been public for days. Without the exemption, a subnet's
+/// owner could make a proposal fail by scheduling an epoch right after the proposal's execution.
 pub(crate) fn is_frozen(state: &dyn StateRead, origin: &AccountId, netuid: u16, now: u64) -> bool {
     let clock = subnets::state_of(state, netuid).unwrap_or_default().clock;
     let window = u64::from(network(state).admin_freeze_window);

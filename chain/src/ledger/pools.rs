@@ -1,4 +1,4 @@
-//! Trades with a subnet's pool, and their bookkeeping (pools.md section 8, staking.md sections 3 and 4).
+//! Executes trades with a subnet's pool and does their bookkeeping (pools.md section 8, staking.md sections 3 and 4).
 //!
 //! Rules:
 //! 1. `alpha_out` is the alpha outside the pool. A buy adds the bought alpha to `alpha_out`. The buyer's whole payment,

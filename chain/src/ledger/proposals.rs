@@ -3,7 +3,7 @@
 //! Rules:
 //! 1. The *holders* are the coldkeys that have locked stake on root. A lock gains *conviction* over time. A holder's
 //!    voting power, called its *voice*, is the conviction of its lock when the proposal is opened. Later changes of the
-//!    lock do not affect that proposal. So a holder cannot vote, pass its lock to another coldkey, and vote again.
+//!    lock do not affect that proposal. So a holder cannot vote twice by passing its lock to another coldkey.
 //! 2. Each lock names a hotkey, which is the holder's *delegate*. The delegate votes with the holder's voice, unless
 //!    the holder casts its own vote.
 //! 3. Opening a proposal stores only the largest delegates, each with its total voice. A holder's own lock is stored

@@ -82,9 +82,9 @@ pub(crate) fn choose_slot(state: &dyn StateRead, netuid: u16, now: u64) -> Resul
     place.ok_or(CallError::NoNeuronIdAvailable)
 }
 
-/// Returns the two inputs for choosing which neuron to prune (replace). The first lists the emission and the
-/// registration block of each neuron. The second lists the UIDs of the subnet owner's protected neurons, which are
-/// never pruned.
+/// Returns the two inputs for choosing which neuron to prune (replace). The first input holds the emission and the
+/// registration block of each neuron. The second input holds the UIDs of the subnet owner's protected neurons, which
+/// are never pruned.
 pub fn pruning_scores(state: &dyn StateRead, netuid: u16) -> (Vec<NeuronSlot>, Vec<u16>) {
     let all = neurons::neurons(state, netuid);
     let subnet = subnets::subnet(state, netuid).unwrap_or_default();

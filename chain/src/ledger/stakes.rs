@@ -6,8 +6,8 @@
 //!    hotkey (for example, for stake or for a neuron).
 //! 2. Each hotkey has a *share pool* on each subnet, and a stake is a share in that pool. Dividends raise the value of
 //!    the pool, while the shares stay the same.
-//! 3. Zero shares and empty pools are not stored.
-//! 4. An attempt to withdraw more than a stake is worth does nothing, so callers must check the amount first.
+//! 3. A share of 0 is not stored, and neither is an empty pool.
+//! 4. A withdrawal does nothing if it exceeds the value of the stake, so callers must check the amount first.
 //! 5. A hotkey's owner keeps a part of the hotkey's dividends, called the *take*. If no take is stored, the default
 //!    take applies, even if `max_delegate_take` is lower than the default.
 //! 6. Each coldkey has a *list of hotkeys*: the hotkeys that it owns or has staked to. Unstaking, claims and swaps read
@@ -443,8 +443,8 @@ pub(crate) fn move_stakes(
 }
 
 /// If `old` has a lower take than `new`, gives that take to `new`. Otherwise a hotkey swap could suddenly raise the
-/// take that the moved stakers pay. For the rate limit on take changes, `new` gets the later of the two hotkeys' change
-/// times.
+/// take that the moved stakers pay. The rate limit for changing the take then counts from the most recent change by
+/// either hotkey.
 pub(crate) fn keep_take(state: &mut Overlay<'_>, old: &AccountId, new: &AccountId) {
     let taken = |hotkey| take(state, hotkey).unwrap_or(DEFAULT_TAKE);
     let (lower, clock) = (taken(old), take_set_at(state, old).max(take_set_at(state, new)));

@@ -126,8 +126,8 @@ pub(crate) fn restart_delay(state: &mut Overlay<'_>, coldkey: &AccountId, now: u
     }
 }
 
-/// Removes the first `most` records of hotkey swaps on a subnet that is being dissolved. Returns whether more may be
-/// left.
+/// Removes records of hotkey swaps from a subnet that is being dissolved. `most` limits the number of removed records.
+/// Returns whether more may be left.
 pub(crate) fn forget_some(state: &mut Overlay<'_>, netuid: u16, most: usize) -> bool {
     SUBNET_SWAP_CLOCKS.clear_some(state, &netuid, most)
 }

@@ -162,7 +162,7 @@ params! {
     30 subtoken_enabled bool = false / false, 0..=1 Flag Subnet Root, Frozen Free, ValueNotInBounds
         "Whether the subnet's token can be traded; set by the start call.";
     31 ema_price_halving u64 = 201_600 / 201_600, 0..=18_446_744_073_709_551_615 Blocks Subnet Root, Open Free,
-        ValueNotInBounds "The moving price adapts faster as a subnet ages. At this age it has half its final speed.";
+        ValueNotInBounds "The moving price adapts faster as a subnet ages. At this age, the speed is half its maximum.";
     32 fee_rate u16 = 33 / 33, 0..=10_000 Part16 Subnet Root, Open Free, FeeRateTooHigh
         "The fee of a trade in the subnet's pool.";
     33 max_registrations_per_block u16 = 1 / 1, 0..=65_535 Count Subnet Root, Frozen Free, ValueNotInBounds
@@ -174,7 +174,7 @@ params! {
     36 activity_cutoff u16 = 5_000 / 5_000, 360..=65_535 Blocks Subnet Owner(360, 65_535), Frozen Setting,
         ValueNotInBounds "The predecessor of activity_cutoff_factor. It has no effect and is kept for tools.";
     37 bonds_reset_enabled bool = false / false, 0..=1 Flag Subnet Owner(0, 1), Frozen Setting, ValueNotInBounds
-        "Whether a miner can clear all validators' bonds to it by publishing a ResetBonds commitment.";
+        "Whether a miner can publish a ResetBonds commitment, which clears all bonds to that miner.";
     38 reveal_period u64 = 1 / 1, 1..=100 Epochs Subnet Owner(1, 100), Frozen Setting, ValueNotInBounds
         "Epochs between the commitment of weights and their reveal.";
     39 transfers_enabled bool = true / true, 0..=1 Flag Subnet Owner(0, 1), Frozen Setting, ValueNotInBounds

@@ -187,7 +187,7 @@ pub struct HotkeySubnetInfo {
     pub uid: Option<u16>,
     /// The total stake with the hotkey on this subnet.
     pub stake: Alpha,
-    /// The hotkey's commission as a child. It applies to the dividends from stake weight that parents have lent.
+    /// The hotkey's commission on the dividends that it earns with stake weight lent by its parents.
     pub childkey_take: u16,
     /// The hotkeys to which it lends stake weight, each with the lent proportion (`u64::MAX` means 100 %).
     pub children: Vec<Link>,

@@ -159,7 +159,7 @@ pub struct ParamInfo {
     pub name: &'static str,
     /// The type it is stored as.
     pub kind: &'static str,
-    /// The unit of its integer.
+    /// The unit of its stored integer value.
     pub unit: Unit,
     /// Its current value.
     pub value: String,

@@ -116,7 +116,7 @@ pub struct PoolInfo {
 /// The epochs of a subnet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub struct EpochInfo {
-    /// Blocks between two epochs; 0 disables epochs.
+    /// The number of blocks between two epochs; 0 disables epochs.
     pub tempo: u16,
     /// The index of the last epoch.
     pub index: u64,
@@ -250,7 +250,7 @@ pub struct NeuronInfo {
     pub incentive: u16,
     /// Its share of the validators' emission.
     pub dividends: u16,
-    /// Its emission in the last epoch, before any deductions. Takes are deducted later, and the subnet owner's own
+    /// Its emission in the last epoch, before any deductions. Any take is deducted later, and the subnet owner's own
     /// miners do not receive their incentive.
     pub emission: Alpha,
     /// The block in which its weights were last set.
@@ -300,7 +300,7 @@ pub(crate) fn at<T: Copy + Default>(vector: &[T], uid: u16) -> T {
     vector.get(usize::from(uid)).copied().unwrap_or_default()
 }
 
-/// The weights that each neuron of a subnet set in the first mechanism, by UID.
+/// The weights that each neuron has set in the first mechanism of a subnet, by UID.
 pub fn weights(state: &dyn StateRead, netuid: u16) -> Option<Vec<Vec<(u16, u16)>>> {
     mechanism_weights(state, Mechanism { netuid, number: 0 })
 }
@@ -361,9 +361,9 @@ pub struct CommitInfo {
     pub hotkey: AccountId,
     /// The hash of the weights and their salt.
     pub hash: Hash,
-    /// The epoch in which it was made.
+    /// The epoch in which the commit was made.
     pub epoch: u64,
-    /// The block in which it was made.
+    /// The block in which the commit was made.
     pub block: u64,
 }
 
@@ -372,11 +372,11 @@ pub struct CommitInfo {
 pub struct TimelockedInfo {
     /// The validator.
     pub hotkey: AccountId,
-    /// The epoch in which it was made.
+    /// The epoch in which the commit was made.
     pub epoch: u64,
-    /// The block in which it was made.
+    /// The block in which the commit was made.
     pub block: u64,
-    /// The first height at which it can be decrypted.
+    /// The first height at which the commit can be decrypted.
     pub round: u64,
 }
 

@@ -50,8 +50,9 @@ pub fn customer_key(hotkey: &Keypair) -> Keypair {
     Keypair::from_seed(Hash::of_value(Domain::SEED, &("customer", hotkey.seed())).0)
 }
 
-/// The maximum price per answer when a miner buys `orders` answers from other miners in order to answer one question.
-/// `paid` is what the customer paid for that question, or `None` if a validator asked the question.
+/// The maximum price that a miner pays for each answer that it buys from other miners. `orders` is the number of
+/// answers that it buys for one question. `paid` is what the customer paid for that question, or `None` if a validator
+/// asked the question.
 pub fn order_budget(paid: Option<Tao>, orders: usize) -> Tao {
     paid.map_or(Tao::MAX, |paid| Tao::new(paid.units() / orders.max(1) as u64))
 }
@@ -130,8 +131,8 @@ impl Seller {
         Seller { price: price.unwrap_or(DEFAULT_PRICE), tempo, vouchers: BTreeMap::new() }
     }
 
-    /// Returns the price of an answer and the payer's last voucher. The price is always high enough to cover the fee
-    /// for collecting the payment.
+    /// Returns the price of an answer, together with the payer's last voucher. The price is always high enough to cover
+    /// the fee for collecting the payment.
     pub fn offer(&self, view: &ChannelView) -> (Tao, Option<Voucher>) {
         let last = self.vouchers.get(&view.channel.payer).map(|(voucher, _)| *voucher);
         (self.price.max(view.minimum()), last.filter(|last| last.branch == view.branch))

@@ -2,8 +2,8 @@
 //! all blocks.
 //!
 //! Rules:
-//! 1. A chunk is a subtree of the [state tree](super::tree) that covers 64 adjacent buckets. The chunk's hash is the
-//!    root of that subtree.
+//! 1. A chunk is a subtree of the [state tree](super::tree). Each chunk covers 64 adjacent buckets. The chunk's hash is
+//!    the root of that subtree.
 //! 2. The state root can be computed from the hashes of all chunks. A node first checks these hashes against a
 //!    certified header. It can then verify each chunk separately, and knows which peer sent a wrong chunk.
 

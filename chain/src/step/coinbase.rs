@@ -105,7 +105,7 @@ fn injection_rule(network: &NetworkParams) -> InjectionRule {
     }
 }
 
-/// Updates the flow averages of each emitting subnet with the TAO flows since the last block, and resets the flows.
+/// For each emitting subnet, folds the flows of TAO since the last block into the averages, and resets the flows.
 /// Only the share rule `flow` needs this. Under the other rules, the flows are never reset.
 fn average_flows(live: &mut [LoadedSubnet], network: &NetworkParams) {
     for LoadedSubnet { subnet, .. } in live.iter_mut().filter(|live| live.is_eligible()) {

@@ -4,7 +4,7 @@
 //! Rules for epochs:
 //! 1. Subnets are checked in ascending order. At most `max_epochs_per_block` epochs run in a block; the other epochs
 //!    are deferred to the next block. A subnet skips its epoch if one hotkey holds two of its UIDs.
-//! 2. The pending alpha of all these epochs is taken out of the subnets' state before any epoch pays out.
+//! 2. The pending alpha of all subnets that run an epoch is taken out of their state before any epoch pays out.
 //! 3. A subnet that is older than a year may get a new owner at each epoch. Hotkeys gain *conviction* from locked
 //!    stake. The owner can change once the total conviction reaches a tenth of the subnet's `alpha_out`. The hotkey
 //!    with the most conviction then becomes the owner hotkey, and its coldkey becomes the owner. In a tie, the hotkey
@@ -23,7 +23,7 @@ use super::LoadedSubnet;
 use crate::{
     beacon::{LocalBeacon, Opened},
     block::BlockContext,
-    calls::{Submission, set_checked_weights},
+    calls::{Submission, check_and_store_weights},
     event::Event,
     ledger::{
         commits::{self, Timelocked},
@@ -225,7 +225,7 @@ fn set_opened(
     }
     let submission =
         Submission { uids: &payload.uids, values: &payload.values, version_key: payload.version_key };
-    let set = state.attempt(|state| set_checked_weights(state, now, &hotkey, mechanism, submission));
+    let set = state.attempt(|state| check_and_store_weights(state, now, &hotkey, mechanism, submission));
     let mut events = set.ok()?;
     let Mechanism { netuid, number } = mechanism;
     events.push(Event::TimelockedWeightsRevealed { netuid, mechanism: number, hotkey });

@@ -4,8 +4,8 @@
 //! 1. The owner gets the owner's cut, as stake with the owner's hotkey.
 //! 2. A miner's coldkey gets the incentive as stake with the miner's hotkey, or with another hotkey that the coldkey
 //!    chose. The subnet owner's own hotkeys get no incentive: their incentive is recycled or burned.
-//! 3. Validators get their take (commission) as stake. The rest of the dividend raises the value of every stake with
-//!    the validator. If the validator has no stakers, the rest goes to whoever stakes with the validator next (matches
+//! 3. Validators get their take (commission) as stake. The validator's stakers share the rest of the dividend: their
+//!    stakes grow. If the validator has no stakers, the rest goes to whoever stakes with the validator next (matches
 //!    subtensor). If `payout_rule` is `fair`, the owner of a validator without stakers gets the rest instead.
 //! 4. Validators also get their take of the root dividends. Those who stake with the validator on the root subnet can
 //!    claim the rest.
@@ -185,8 +185,8 @@ fn dividends(
     by_hotkey.into_keys().zip(split).collect()
 }
 
-/// Pays the owner's cut. If `owner_cut_auto_lock` is on, the cut is locked. The cut is then added to the owner's
-/// existing lock, or to a new lock for the owner hotkey.
+/// Pays the owner's cut. If `owner_cut_auto_lock` is on, also adds the cut to the owner's lock. If the owner has no
+/// lock yet, a new one is created for the owner hotkey.
 fn pay_owner(
     state: &mut Overlay<'_>,
     netuid: u16,

@@ -32,8 +32,8 @@ use taonet_subnets::{
     pool::Pool,
 };
 
-/// A transaction that sets a validator's weights. All validators prefer miners with low UIDs, with slightly different
-/// values.
+/// A transaction that sets a validator's weights. All validators prefer miners with low UIDs, but each validator uses
+/// slightly different values.
 fn weights(chain: &MemoryChain, validator: usize) -> Transaction {
     let values = (0..5).map(|miner| 1_000 * (5 - miner) + 10 * validator as u16).collect();
     let call = Call::SetWeights { netuid: DEV_NETUID, uids: (3..8).collect(), values, version_key: 0 };

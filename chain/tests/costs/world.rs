@@ -79,8 +79,8 @@ pub(crate) fn prepared(crowded: &MemoryState, row: &Row) -> MemoryState {
     state
 }
 
-/// A dev network with the maximum number of subnets, each with root dividends. Subnet 1 has no free slot, and the lists
-/// that calls read are full or nearly full.
+/// A dev network with the maximum number of subnets, each with root dividends. Subnet 1 has no free slot, and every
+/// list that a call reads is full or nearly full.
 pub(crate) fn crowded() -> MemoryState {
     let mut state = MemoryChain::new(&genesis()).expect("it builds").state;
     // A second validator from which //Ferdie earns root dividends.
@@ -113,7 +113,7 @@ pub(crate) fn crowded() -> MemoryState {
     state
 }
 
-/// Gives each governance delegate one decaying and one perpetual lock on root. A higher index locks a larger amount.
+/// Gives each governance delegate one decaying and one perpetual lock on root. The amounts grow with the index.
 fn lock_on_root(state: &mut MemoryState) {
     for index in 0..2 * MAX_DELEGATES {
         let (coldkey, hotkey, tao) = (stranger(b'v', index), stranger(b'd', index / 2), 100 + index as u64);

@@ -377,7 +377,7 @@ fn the_bytes_of_input_and_logs_cost_as_much_as_other_bytes() {
     assert!(result.is_ok() && gas >= 60_000 / 4 * GAS_PER_COST, "{result:?} with {gas} gas");
 }
 
-/// A state that counts cost units like a database: 8 per read, and 1 per kilobyte or scanned entry.
+/// A state that adds up what its reads would cost in a database: 8 units per read, and 1 per kilobyte or scanned entry.
 struct Counted<'a>(&'a dyn StateRead, Cell<u64>);
 
 impl StateRead for Counted<'_> {

@@ -4,7 +4,7 @@
 //! 1. A case depends only on its seed. A test runs the seeds 0, 1, 2 and so on. If a case fails, the test prints the
 //!    seed and the command that reproduces the failure.
 //! 2. `TAONET_FUZZ_TIMES=n` multiplies the number of cases (`make fuzz`). `TAONET_FUZZ_SEED=s` makes `s` the first
-//!    seed. Together with `TAONET_FUZZ_TIMES=0`, only that seed runs.
+//!    seed. If you also set `TAONET_FUZZ_TIMES=0`, only that seed runs.
 //! 3. The tests of all crates include this file, so that they all mutate inputs in the same way.
 
 #[allow(unreachable_pub, reason = "it is public in the simulator")]
@@ -23,7 +23,7 @@ const DAMAGES: u64 = 4;
 /// The longest run of bytes that is inserted, removed or repeated at once.
 const RUN: u64 = 48;
 
-/// Runs `quick` cases, multiplied by `TAONET_FUZZ_TIMES`.
+/// Runs `case` once per seed. The number of seeds is `quick` times `TAONET_FUZZ_TIMES`.
 pub(crate) fn fuzz(quick: u64, mut case: impl FnMut(&mut Random)) {
     let first = setting("TAONET_FUZZ_SEED").unwrap_or(0);
     let cases = quick.saturating_mul(setting("TAONET_FUZZ_TIMES").unwrap_or(1)).max(1);

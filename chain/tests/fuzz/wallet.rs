@@ -66,7 +66,7 @@ pub(crate) fn input(signature: &str, words: &[[u8; 32]]) -> Vec<u8> {
     [&keccak(signature.as_bytes()).0[..4], &words.concat()].concat()
 }
 
-/// Programs that use all their gas: name, code and input.
+/// Programs that use all their gas. Each entry is `(name, code, input)`.
 pub(crate) fn worst_contracts() -> Vec<(String, Vec<u8>, Vec<u8>)> {
     // The common prologue. It stops unless the caller is the transaction's sender. It then copies the input to memory
     // and pushes three large numbers onto the stack.

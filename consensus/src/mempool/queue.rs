@@ -98,8 +98,8 @@ impl Rank {
     }
 
     /// Whether this account's last transaction should be evicted for a new transaction. `other` is the rank that the
-    /// new transaction's account would have. With equal tips, the eviction must leave this account with at least as
-    /// many transactions as the other account.
+    /// new transaction's account would have. If the tips and flags are equal, the transaction is evicted only if this
+    /// account has more transactions than the other account would have.
     pub(super) fn gives_way_to(&self, other: &Rank) -> bool {
         let value =
             |rank: &Rank| (rank.is_gapless, rank.is_protected, rank.will_pay, rank.tip_per_kib, rank.count);

@@ -312,8 +312,8 @@ fn a_full_pool_evicts_the_lowest_rank() {
             (4, 0, 5),
             Some((0, 2)),
         ),
-        ("zero tips count as equal", [(0, 0, 0), (0, 1, 0), (0, 2, 0), (0, 3, 0)], (4, 0, 0), Some((0, 3))),
-        ("no eviction for an equal queue", [(0, 0, 5), (0, 1, 5), (1, 0, 5), (2, 0, 5)], (1, 1, 5), None),
+        ("tips of 0 are equal too", [(0, 0, 0), (0, 1, 0), (0, 2, 0), (0, 3, 0)], (4, 0, 0), Some((0, 3))),
+        ("equally long queues: no eviction", [(0, 0, 5), (0, 1, 5), (1, 0, 5), (2, 0, 5)], (1, 1, 5), None),
         ("an account cannot evict itself", [(0, 0, 5), (0, 1, 5), (1, 0, 9), (2, 0, 9)], (0, 2, 9), None),
         (
             "a high tip after a low tip does not prevent eviction",
@@ -498,7 +498,7 @@ fn a_node_that_never_proposes_drops_invalid_transactions_and_repeats_valid_ones(
     for (account, nonce) in [(0, 1), (0, 2), (0, 3), (1, 0)] {
         pool.insert(&chain.state, 1, transfer(&genesis, account, nonce, 9_000)).expect("there is room");
     }
-    // The first account gives away the TAO that it promised as tips.
+    // The first account gives away all its TAO, so it can no longer pay the tips that it promised.
     let all = Call::TransferAll { to: AccountId([7; 32]), keep_alive: false };
     let (block, _) = chain.produce(vec![signed(&genesis, "//Alice", 0, all)]);
     pool.settle(&block.transactions, 2);
@@ -551,7 +551,7 @@ proptest! {
         }
     }
 
-    /// An account's first transaction stays if its tip is at least as high as those of the others.
+    /// An account's first transaction stays if its tip is at least as high as the tips of all other accounts.
     #[test]
     fn many_accounts_cannot_evict_a_first_transaction(
         crowd in prop::collection::vec((1usize..4, 0u64..6, 0u64..3), 1..60),

@@ -24,11 +24,11 @@ pub(super) struct CurrentHeight {
     pub(super) agreement: Agreement,
     /// The blocks that the agreement refers to.
     pub(super) blocks: BTreeMap<BlockId, Candidate>,
-    /// Proposals that arrived before this height and are not handled yet.
+    /// Proposals that arrived before this node entered this height, and are not handled yet.
     pub(super) early_proposals: VecDeque<ProposedBlock>,
     /// Each authority's latest verified vote for a round that is far ahead of ours. These votes are logged only once
-    /// authorities with more than a third of the power have reached the same round. They are not forwarded by gossip on
-    /// arrival. Without this rule, a single authority could fill every node's disk with votes.
+    /// authorities with more than a third of the power have reached the same round. The votes are not gossiped when
+    /// they arrive. Without this rule, a single authority could fill every node's disk with votes.
     pub(super) future_votes: BTreeMap<AuthorityId, (Vote, Time)>,
     /// When the previous block was committed at this node.
     pub(super) entered: Time,
@@ -235,8 +235,8 @@ impl<S: Store> Replica<S> {
         let (guard, log) = self.next_guard(&head);
         let block = CommittedBlock { block, certificate };
         self.chain.store.commit(&block, &outcome, &log);
-        // A series of received or mined blocks is synced only once, at the end. Blocks lost in a crash can be requested
-        // or mined again.
+        // A series of received or mined blocks is synced to disk only once, at the end. Blocks lost in a crash can be
+        // requested or mined again.
         self.must_sync |= self.received.is_none() && !self.mining;
         self.chain.tree.apply(outcome.delta);
         let committed = Arc::new(Committed {

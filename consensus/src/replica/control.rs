@@ -85,8 +85,8 @@ impl<S: Store> Replica<S> {
         }
     }
 
-    /// Mines one block (rule 3) in a step of its own. Call [`Replica::finish_mining`] after the last block of a series.
-    /// On an error nothing has changed.
+    /// Mines one block (rule 3). This method is called directly, not through [`Replica::step`]. Call
+    /// [`Replica::finish_mining`] after the last block of a series. On an error nothing has changed.
     pub fn mine(&mut self, wall: Time, keys: &[DevKey], out: &mut Vec<Outgoing>) -> Result<(), Error> {
         self.check_mining(keys)?;
         self.advance_clock(wall);

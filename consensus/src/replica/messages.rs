@@ -20,7 +20,7 @@ use crate::{
 use std::collections::{BTreeMap, BTreeSet};
 use taonet_chain::{AuthorityId, InvalidTransaction, Transaction, Vote, VoteKind};
 
-/// The last round of the next height whose messages are kept.
+/// Messages for the next height are kept only up to this round.
 const MAX_EARLY_ROUND: u32 = 1;
 
 /// Messages for the next height.
@@ -207,7 +207,7 @@ impl<S: Store> Replica<S> {
         Acceptance::Ignore
     }
 
-    /// Hands the messages that arrived early to the height that has just begun.
+    /// Processes the messages that arrived before the current height began.
     pub(super) fn use_early_messages(&mut self) {
         let NextHeight { votes, proposals } = std::mem::take(&mut self.next);
         let agreement = &self.current.agreement;

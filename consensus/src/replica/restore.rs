@@ -203,7 +203,7 @@ impl<S: Store> Replica<S> {
         self.continue_restore(from)
     }
 
-    /// Handles the server's response with changes of authorities or chunks.
+    /// Handles a response from the server, which contains either chunks or changes of authorities.
     pub(super) fn on_restore_response(&mut self, from: NodeId, response: Message) -> Acceptance {
         let Some(restore) = &mut self.restore else { return Acceptance::Ignore };
         let bytes = borsh::object_length(&response).unwrap_or_default();

@@ -164,8 +164,8 @@ impl<S: Store> Replica<S> {
             self.request_blocks();
             return Acceptance::Reject(Misbehavior::Block);
         }
-        // As a shortcut, only the last certificate may be checked. The other certificates are then stored unchecked, so
-        // the shortcut is allowed only for blocks mined on development networks.
+        // As a shortcut, this node may skip all certificates but the last. The skipped certificates are stored
+        // unchecked, so the shortcut is allowed only for blocks mined on development networks.
         let are_mined = self.is_held() && self.chain.head.authorities.power(&from) > 0;
         let is_proven = are_mined && self.last_proves_all(&blocks);
         self.received = Some(ReceivedBlocks { from, blocks: blocks.into_iter(), is_proven });
@@ -255,8 +255,8 @@ pub(super) fn status_of(network: Network, agreement: &Agreement) -> Status {
     }
 }
 
-/// The votes that a peer at our height lacks for its round. If our round is later, also includes all our votes of that
-/// round.
+/// The votes that a peer at our height lacks for its round. If we are in a later round, the result also includes all
+/// votes that we have for our own round.
 pub(super) fn missing_votes(agreement: &Agreement, status: &Status) -> Vec<Vote> {
     let mut missing = Vec::new();
     for (kind, known) in [(VoteKind::Prevote, status.prevotes), (VoteKind::Precommit, status.precommits)] {

@@ -464,7 +464,7 @@ fn nothing_is_sent_before_the_start() {
     assert_eq!(node.when(prevote(1, 5, None)), []);
     let out = node.when(Input::Start);
     assert_eq!(out.first(), Some(&schedule(0, Step::Propose)));
-    assert_eq!(node.agreement.round(), 5, "the votes from before the start count now: {out:?}");
+    assert_eq!(node.agreement.round(), 5, "the early votes are counted after the start: {out:?}");
 }
 
 #[test]

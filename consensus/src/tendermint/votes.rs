@@ -3,8 +3,9 @@
 //! Rules:
 //! 1. Only the first prevote and the first precommit of an authority in a round are counted.
 //! 2. A second, different vote is not counted. It is returned once, as evidence of a double vote.
-//! 3. Messages are kept from [`ROUNDS_BEHIND`] rounds back to [`ROUNDS_AHEAD`] rounds ahead. Each round holds at most
-//!    [`PROPOSALS_PER_ROUND`] proposals, and one prevote and one precommit per authority. This bounds the memory use.
+//! 3. Messages are kept for the current round, [`ROUNDS_BEHIND`] past rounds and [`ROUNDS_AHEAD`] future rounds. Each
+//!    round holds at most [`PROPOSALS_PER_ROUND`] proposals, and one prevote and one precommit per authority. This
+//!    bounds the memory use.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::collections::{BTreeMap, BTreeSet};

@@ -91,7 +91,8 @@ fn crash_everywhere(authorities: u16, node: usize, again: u64) -> Result<(u64, u
 #[test]
 fn a_lone_authority_survives_a_crash_at_every_call() -> Result<(), Violation> {
     let (calls, tail) = crash_everywhere(1, 0, 0)?;
-    // The four store calls log the start, log the built block, commit the block, and sync before messages are sent.
+    // The node makes four store calls. It logs the start, logs the built block, commits the block, and syncs before it
+    // sends messages.
     assert_eq!((calls, tail), (4, 3));
     Ok(())
 }
@@ -363,7 +364,7 @@ fn run_to(world: &mut World, height: u64) -> Result<(), Violation> {
     Ok(())
 }
 
-/// The authorities of the height after node 0's head.
+/// The authorities that will decide the next block, according to node 0.
 fn deciders(world: &World) -> Vec<AccountId> {
     authorities(world.ledger(0).expect("a ledger")).iter().map(|one| one.id).collect()
 }

@@ -345,7 +345,7 @@ fn a_node_with_only_a_byzantine_peer_accepts_only_certified_blocks() -> Result<(
     world.cut(0, 2)?;
     world.cut(2, 0)?;
     world.start(2)?;
-    // Node 2 may make little progress here. The simulator checks that every block it accepts is the decided block.
+    // Node 2 may make little progress here. The simulator checks that the node accepts only decided blocks.
     world.run_for(30_000)?;
     world.heal()?;
     assert!(world.run_until(120_000, |world| world.height(2) >= FAR)?, "{}", world.height(2));

@@ -1,8 +1,8 @@
 //! Compares our Tendermint state machine with an independent implementation: the driver of Malachite
 //! (`arc-malachitebft-core-driver`).
 //!
-//! Both get the same random inputs. These are valid and invalid proposals (with and without a valid round), votes and
-//! double votes up to eight rounds ahead, and timeouts. Both must produce the same votes, proposals and decisions, in
+//! Both get the same random inputs: proposals (valid or invalid, with or without a valid round), votes (including
+//! double votes) up to eight rounds ahead, and timeouts. Both must produce the same votes, proposals and decisions, in
 //! the same order.
 //!
 //! The comparison ignores two intended differences. Malachite starts a prevote timer even when it precommits nil at

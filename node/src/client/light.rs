@@ -30,7 +30,7 @@ fn unverified(error: Error) -> ApiError {
     ApiError::new(Code::PolicyViolation, "NotBelieved", sentence, remedy)
 }
 
-/// The error `TakenBack`: either the network was reverted to a checkpoint after the trusted block, or the node is
+/// The error `TakenBack`: either the network has been reverted since the trusted block was made, or the node is
 /// dishonest.
 fn reverted(branch: u32) -> ApiError {
     let sentence = format!(
@@ -155,8 +155,8 @@ impl LightClient {
         }
     }
 
-    /// Fetches the authority set changes from the height `from` on, and applies the changes below the height `end`.
-    /// Returns `true` if at least one change was new.
+    /// Fetches the changes of the authority set, starting at the height `from`. Applies those whose height is less than
+    /// `end`. Returns `true` if at least one change was new.
     async fn fetch_changes(&mut self, from: u64, end: u64) -> Result<bool, ApiError> {
         let mut learned = false;
         for bytes in self.client.authority_set_changes(from).await?.changes {

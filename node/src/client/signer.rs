@@ -1,15 +1,15 @@
 //! Signs transactions with one key and submits them.
 //!
-//! The signer asks the node for each nonce. The node returns the first nonce after the sender's transactions in the
-//! mempool. So a client can submit many transactions without waiting for blocks. If the mempool drops a transaction,
-//! its nonce is used again.
+//! The signer asks the node for each nonce. The node returns the next unused nonce, taking into account the sender's
+//! transactions in the mempool. So a client can submit many transactions without waiting for blocks. If the mempool
+//! drops a transaction, its nonce is used again.
 //!
 //! There is one exception. The owner of a stolen coldkey can freeze the coldkey, or dispute its swap. For these calls
 //! the signer takes the nonce from the state and ignores the mempool. If the thief has left a transaction with the same
 //! nonce in the mempool, the owner's call replaces it.
 //!
-//! Freezes, disputes, votes and vetoes never expire, because they may wait a long time for inclusion while the chain is
-//! in safe mode.
+//! A freeze, a dispute, a vote or a veto never expires, because it may wait a long time for inclusion while the chain
+//! is in safe mode.
 
 use super::{Client, other_version};
 use crate::{api_error::ApiError, proto};

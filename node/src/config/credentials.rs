@@ -72,7 +72,7 @@ fn key_of_wallet(text: &str) -> Option<SigningKey> {
     ed25519.into_iter().chain(sr25519).find(|key| key.account().0[..] == public)
 }
 
-/// Writes the seed of `key` into a new file that only its owner can read. It never replaces a file.
+/// Writes the seed of `key` into a new file that only its owner can read. Fails if the file already exists.
 pub fn save_key(file: &Path, key: &Keypair) -> io::Result<()> {
     let mut file = File::options().write(true).create_new(true).mode(0o600).open(file)?;
     file.write_all(format!("{}\n", hex::encode(key.seed())).as_bytes())
@@ -108,12 +108,13 @@ pub(crate) fn take_never_signed(dir: &Path) -> io::Result<bool> {
 pub(crate) struct ApiCredentials {
     /// The token that clients must send.
     pub(crate) token: Option<String>,
-    /// Accepts TLS connections; without it connections are unencrypted.
+    /// Accepts TLS connections; if this is `None`, connections are unencrypted.
     pub(crate) tls: Option<TlsAcceptor>,
 }
 
 impl Config {
-    /// Reads the files under `[rpc]`, and refuses an unencrypted address beyond loopback (rule 1 of [`super`]).
+    /// Reads the files named in the table `[rpc]`. Refuses to serve unencrypted connections on a non-loopback address
+    /// (rule 1 of [`super`]).
     pub(crate) fn api_credentials(&self) -> Result<ApiCredentials, Error> {
         let rpc = &self.settings.rpc;
         let api = rpc.tls.is_none().then_some(("API", rpc.address));
@@ -122,7 +123,7 @@ impl Config {
         if let Some((name, address)) = api.into_iter().chain(substrate).find(is_open) {
             let sentence =
                 format!("the {name} would be unencrypted on {address}, which is not a loopback address");
-            let remedy = "set a certificate with tls under [rpc] (for the API only); or listen on 127.0.0.1 behind an \
+            let remedy = "set tls under [rpc] to a certificate (for the API only); or listen on 127.0.0.1 behind an \
                           SSH tunnel or a TLS proxy; or allow unencrypted connections with insecure = true";
             return Err(Error::config(&self.dir.join(FILE_NAME), sentence, remedy));
         }

@@ -15,7 +15,7 @@ use taonet_consensus::{Time, Timer};
 /// The node logs a warning if its clock is ahead of the computer's clock by more than this. The usual corrections by
 /// time servers are smaller.
 const LOGGED_DIFFERENCE: Duration = Duration::from_secs(2);
-/// The driver's loop wakes up at least this often, because the computer's clock may have been changed while it slept.
+/// The driver's loop wakes up at least this often, because the computer's clock may be changed while the loop sleeps.
 const LONGEST_PAUSE_MS: Time = 1_000;
 
 /// The clock of a node.

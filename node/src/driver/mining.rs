@@ -40,7 +40,7 @@ const REPEAT_INTERVAL: u64 = 25;
 const LEAD_BLOCKS: u64 = DEFAULT_HISTORY * BLOCKS_PER_UNDO / 2;
 
 /// An authority counts as stopped after this time without progress. Peers report their height in periodic heartbeats.
-/// With every built-in block timing, this time is longer than two heartbeat intervals.
+/// `STALL_TIME` is longer than two heartbeat intervals in every built-in `Timing`.
 const STALL_TIME: Duration = Duration::from_secs(5);
 
 /// The number of development keys for authorities. Each key is derived from the index of its authority.

@@ -1,14 +1,14 @@
-//! A customer buys answers from miners. `taonet ask` and the gateway are customers. Validators that pay for answers and
-//! miners that buy from other miners use this module too.
+//! A customer buys answers from miners. `taonet ask` and the gateway are customers. Validators also use this module to
+//! pay for answers, and miners use it to buy from other miners.
 //!
 //! Rules:
 //! 1. The customer asks the miners with the highest incentive. If a miner does not answer, the customer asks the next
 //!    miner. It tries at most [`SPARE_MINERS`] extra miners.
 //! 2. The customer pays through a payment channel. If the channel has too little TAO, the customer makes a deposit and
 //!    waits until the deposit is in a block.
-//! 3. A payment is a *voucher*: the signed total that the miner may collect from the channel. The customer signs one
-//!    voucher per miner and question, even if the miner refuses that voucher. So a missing answer costs at most the
-//!    price of one question.
+//! 3. A payment is a *voucher*: the signed total that the miner may collect from the channel. For each question, the
+//!    customer gives a miner only one voucher. If the miner refuses it, the customer does not sign another. So a
+//!    missing answer costs at most the price of one question.
 //! 4. The customer accepts an answer only if the miner has signed it.
 
 use super::{

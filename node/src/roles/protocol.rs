@@ -85,7 +85,7 @@ pub(super) struct Question {
     /// The validator's round; 0 for a customer.
     #[serde(default)]
     pub(super) round: u64,
-    /// How long the sender waits, so that a slow miner can send a partial answer in time.
+    /// How long the sender waits. A slow miner can use this value to send a partial answer in time.
     pub(super) timeout_ms: Option<u64>,
     /// The account of a customer.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -175,7 +175,7 @@ pub(super) struct Payment {
     pub(super) height: u64,
 }
 
-/// A miner's signature over a voucher and the reply that the voucher paid for.
+/// A miner's signature that covers both a voucher and the reply that the voucher paid for.
 #[derive(Serialize, Deserialize)]
 pub(super) struct Receipt {
     pub(super) signature: Signature,

@@ -1,16 +1,16 @@
 //! `taonet validator`: asks all miners, scores their answers, and sets weights.
 //!
-//! The [`ValidatorLoop`] feeds blocks, answers and call results into the pure state machine [`ValidatorRole`], and
-//! carries out the resulting actions. It sends questions over HTTP and weights over gRPC. If the subnet uses
-//! commit-reveal, the weights are encrypted. The page `/scores` shows the score of each miner and the reason for it, as
-//! JSON.
+//! The [`ValidatorLoop`] feeds each block, each answer and the result of each call into the pure state machine
+//! [`ValidatorRole`], and carries out the resulting actions. It sends questions over HTTP and weights over gRPC. If the
+//! subnet uses commit-reveal, the weights are encrypted. The page `/scores` shows the score of each miner and the
+//! reason for it, as JSON.
 //!
 //! With the policy `pays:N`, the validator buys the answers in some rounds, like a customer. A purchase can fail just
 //! because other customers keep the miner busy. So after a failed purchase the validator asks again with an ordinary
 //! signed request.
 //!
-//! A miner that never answers has zero incentive. The validator does not pay miners with zero incentive, so that they
-//! cannot collect payments for nothing.
+//! A miner that never answers has zero incentive. The validator does not pay miners whose incentive is zero, so that
+//! they cannot collect payments for nothing.
 
 use super::{
     chain::{Chain, Head, HeadFollower, Neuron, RoleArgs, Rules, Subnet, invalid, name, open, subnet_name},

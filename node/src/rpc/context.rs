@@ -4,8 +4,7 @@
 //! Some reads can be slow: running a contract, dry-running an expensive call, previewing a proposal, and searching
 //! logs. Rules for these *slow reads*:
 //! 1. The API runs at most two reads at a time. Only one of them may be slow, so that other requests still get through.
-//! 2. Each IP address has at most one slow read in the queue. So a read waits behind at most one read from each other
-//!    address.
+//! 2. Each IP address has at most one slow read in the queue. So a read waits behind at most one read per address.
 //! 3. If a read takes at least [`LONG_READ`], the next slow read from the same address is delayed by the duration of
 //!    that read. This gives other clients their turn.
 //! 4. Loopback addresses are exempt from the limits per address, as in [`crate::connections`].
@@ -86,7 +85,7 @@ pub(super) struct Service {
     pub(super) context: Arc<Context>,
     pub(super) reader: Arc<StateReader>,
     pub(super) history: Arc<History>,
-    /// Limits how many slots in the driver's queue `submit_transactions` may occupy.
+    /// Limits how many transactions from `submit_transactions` may wait in the driver's queue.
     pub(super) batch_room: Arc<Semaphore>,
 }
 
@@ -239,7 +238,7 @@ impl StateReader {
     /// Ends all reads. When this returns, the API no longer uses the database.
     pub(crate) async fn close(&self) {
         locked(&self.reader).take();
-        // Acquiring all permits waits for the running reads to finish.
+        // Wait for the running reads to finish, by acquiring all permits.
         let _all = self.running.acquire_many(CONCURRENT_READS as u32).await;
     }
 

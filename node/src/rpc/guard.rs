@@ -7,9 +7,9 @@
 //!    and JSON. A page can send these content types only with the server's permission (CORS), and the node never gives
 //!    that permission. Wallets still work, because browser extensions do not need the permission.
 //! 3. An attacker can bypass CORS by pointing the page's own host name to this computer (DNS rebinding). Therefore a
-//!    node on loopback without a token or TLS checks the `Host` header. The host must be an IP address or `localhost`,
-//!    which rules out the attacker's domain. In addition, every node without a token refuses requests whose `Origin` is
-//!    another site.
+//!    node checks the `Host` header if it listens on loopback and has neither a token nor TLS. The host must be an IP
+//!    address or `localhost`, which rules out the attacker's domain. In addition, every node without a token refuses
+//!    requests whose `Origin` is another site.
 
 use crate::api_error::ApiError;
 use axum::{
@@ -72,7 +72,7 @@ impl Guard {
     fn check(self, request: &Request) -> Result<(), (StatusCode, ApiError)> {
         let header = request.headers().get(AUTHORIZATION).and_then(|value| value.to_str().ok());
         if !self.accepts_token(header) {
-            let sentence = "this node answers only requests with its token";
+            let sentence = "this node answers only requests that carry its token";
             let remedy =
                 "Pass the node's token with --token, in TAONET_TOKEN, or as `Authorization: Bearer ...`.";
             let error = ApiError::new(Code::NotAuthorized, "TokenNeeded", sentence, remedy);
@@ -103,7 +103,8 @@ impl Guard {
     }
 
     /// Checks the first request of a WebSocket connection. CORS does not apply to WebSockets, so the `Origin` header
-    /// must be absent or name this computer. Tools that cannot send a header write the token into the path of the URL.
+    /// must either be absent or refer to this computer. Tools that cannot send a header write the token into the path
+    /// of the URL.
     pub(crate) fn check_upgrade<T>(self, request: &http::Request<T>) -> Result<(), ApiError> {
         let header = request.headers().get(AUTHORIZATION).and_then(|value| value.to_str().ok());
         let in_path = format!("{SCHEME}{}", request.uri().path().trim_start_matches('/'));

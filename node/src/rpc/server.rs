@@ -2,7 +2,7 @@
 //!
 //! Rules:
 //! 1. A connection is *idle* while it has no request in progress, even if the client sends other data. The server
-//!    closes it after [`IDLE_TIME`]. An idle connection is closed earlier if the server needs room for a new connection
+//!    closes an idle connection after [`IDLE_TIME`], or earlier if room is needed for a new connection
 //!    ([`crate::connections`]). Clients reconnect with their next request.
 //! 2. A connection whose client does not read its answers is closed.
 //! 3. HTTP/2 pings detect clients that disappeared, so that their streams end.
@@ -84,7 +84,7 @@ const ANSWER_TIME: Duration = Duration::from_secs(30);
 const PING_INTERVAL: Duration = Duration::from_secs(20);
 /// How long the answer to a ping may take.
 const PING_TIMEOUT: Duration = Duration::from_secs(10);
-/// How long requests in progress may take when the node stops. Streams end immediately.
+/// When the node stops, requests in progress have this much time to finish. Streams end immediately.
 const SHUTDOWN_GRACE: Duration = Duration::from_millis(300);
 
 /// The HTTP/2 flow-control windows of a stream and of a connection. A stream has room for the longest request, and a
@@ -161,7 +161,7 @@ struct Server {
 }
 
 impl Server {
-    /// Serves a connection after the TLS handshake, if the server uses TLS.
+    /// Serves a connection. If the server uses TLS, the handshake comes first.
     async fn handle(&self, stream: TcpStream, connection: &Arc<Connection>) -> io::Result<()> {
         let Some(tls) = &self.tls else {
             self.serve_http(self.router.clone(), stream, connection).await;

@@ -1,4 +1,4 @@
-//! Named checkpoints of a development network, to which its nodes can revert.
+//! Named checkpoints of a development network. The network's nodes can revert to these checkpoints.
 //!
 //! | file         | content                                                                        |
 //! |--------------|--------------------------------------------------------------------------------|

@@ -3,9 +3,9 @@
 //!
 //! Rules:
 //! 1. All values in a read belong to the same block height, because they come from one snapshot.
-//! 2. The queries of the crate `chain` read through [`StateRead`], whose methods cannot return errors. If a [`View`]
-//!    cannot read a value, it reports the value as missing and remembers the error. [`Reader::read`] then discards the
-//!    result and returns that error. So a faulty disk never causes a wrong answer.
+//! 2. Each query in the crate `chain` reads the state through [`StateRead`], whose methods cannot return errors. If a
+//!    [`View`] cannot read a value, it reports the value as missing and remembers the error. [`Reader::read`] then
+//!    discards the result and returns that error. So a faulty disk never causes a wrong answer.
 
 use super::columns::{Column, Database, Location, Pruned, Results, meta, within};
 use crate::Error;

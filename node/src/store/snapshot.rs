@@ -1,16 +1,16 @@
 //! Stores one snapshot beside the state, for nodes that join the network (see [`taonet_consensus::snapshot`]).
 //!
 //! Rules:
-//! 1. An entry is stored under the number of its chunk followed by its state key, so each chunk is a contiguous range
-//!    of the column. The chunk number alone is also used as a key. This key is the chunk's *mark*, and it exists only
-//!    if the chunk is complete.
+//! 1. An entry is stored under a key with two parts: the chunk number, then the entry's state key. So each chunk is a
+//!    contiguous range of the column. The chunk number alone is also used as a key. This key is the chunk's *mark*, and
+//!    it exists only if the chunk is complete.
 //! 2. The manifest in the column `meta` describes the snapshot. When a node takes a snapshot, it writes the manifest
 //!    last, so that an interrupted snapshot does not count. When a node downloads a snapshot, it writes the manifest
 //!    first, and the marks record the progress. Each mark is written in one batch with its chunk.
 //! 3. A separate thread takes the snapshot, because copying a large state takes minutes and consensus must go on
-//!    meanwhile. The thread copies the state as it is when [`StateCopy::start`] returns. The copy bypasses RocksDB's
-//!    write-ahead log, because consensus waits whenever that log is synced to disk, and more data would make the wait
-//!    longer. Instead, the copy is flushed to disk before the manifest is written.
+//!    meanwhile. The thread reads from a fixed view of the state, which is created before [`StateCopy::start`] returns.
+//!    The copy bypasses RocksDB's write-ahead log, because consensus waits whenever that log is synced to disk, and
+//!    more data would make the wait longer. Instead, the copy is flushed to disk before the manifest is written.
 //! 4. Installing a snapshot takes one batch, which writes the state, the head, the consensus log and the changes of the
 //!    authority set. The batch also deletes all stored blocks.
 

@@ -372,7 +372,7 @@ async fn announcing_missing_bodies_gets_the_sender_banned() {
     // An honest peer's cache may have dropped the body, so a missing body only raises the peer's count of useless
     // messages. This test limits that count to 1, so each missing body becomes a violation.
     let (mut victim, honest, mut hostile) = scene_with(Limits { useless: 1, ..Limits::default() }).await;
-    // Fetches per peer are limited, so let each fetch fail before announcing the next message.
+    // The number of fetches per peer is limited, so let each fetch fail before announcing the next message.
     for n in 0..VIOLATIONS {
         let announcement = Announcement { hash: Hash([n as u8; 32]), bytes: GOSSIP_BYTES as u32 + 1 };
         hostile.publish(announcement.payload());

@@ -42,7 +42,7 @@ pub struct Dividends {
     pub root: U96F32,
 }
 
-/// Divides two amounts among `hotkeys`: `validator` rewards alpha stake, and `root` rewards root stake (rule 3).
+/// Divides two amounts among `hotkeys`: `validator` is paid for alpha stake, and `root` for root stake (rule 3).
 pub fn split_by_stake(
     validator: Alpha,
     root: Alpha,

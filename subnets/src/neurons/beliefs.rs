@@ -71,7 +71,7 @@ pub fn words(text: &str) -> impl Iterator<Item = &str> {
     parts.map(|word| word.trim_matches('\'')).filter(|word| !word.is_empty())
 }
 
-/// Guesses with shares that sum to [`WHOLE`]. A belief without guesses means "no answer".
+/// A set of guesses, whose shares sum to [`WHOLE`]. A belief without guesses means "no answer".
 ///
 /// In JSON, a belief is an object that maps guesses to non-negative numbers. Only the ratios of these numbers matter.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -157,7 +157,8 @@ impl TryFrom<BTreeMap<String, Number>> for Belief {
     }
 }
 
-/// A JSON number such as `97`, `0.97` or `1e-7` in billionths, rounded down; `None` if it is negative or too large.
+/// Converts a JSON number such as `97`, `0.97` or `1e-7` to billionths, rounding down. Returns `None` if the number is
+/// negative or too large.
 fn billionths(number: &Number) -> Option<u64> {
     let text = number.to_string();
     let (mantissa, exponent) = text.split_once('e').unwrap_or((&text, "0"));

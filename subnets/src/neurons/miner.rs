@@ -13,7 +13,7 @@ use super::Uid;
 use crate::Error;
 use std::{collections::BTreeMap, net::SocketAddr};
 
-/// Blocks between two attempts to publish an address.
+/// The minimum number of blocks between two attempts to publish an address.
 const SERVE_INTERVAL: u64 = 10;
 
 /// The maximum number of requests per block that a miner answers for one caller. A validator needs only one request;

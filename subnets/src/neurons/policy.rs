@@ -2,7 +2,7 @@
 //!
 //! | role | syntax | behavior |
 //! |---|---|---|
-//! | validator | `honest` | uses each miner's average score as its weight |
+//! | validator | `honest` | weights each miner by the miner's average score |
 //! | | `noisy` | uses the scores of the last round instead of averages |
 //! | | `lazy:3` | queries miners only every third tempo, and repeats its weights in between |
 //! | | `late:1` | sets the weights that it computed one epoch ago |
@@ -24,8 +24,8 @@
 //! 1. Parts are combined with `+`: `late:1+withhold:20+offline:300..340`. Each part except `drift` may occur only once.
 //!    A validator has at most one of `honest`, `noisy`, `copier`, `cabal` and `self`.
 //! 2. A policy is plain data without randomness, so simulations and real processes can use the same policies.
-//! 3. A *cabal* is a group of neurons that favor each other. The type parameter `K` identifies its members: it is a
-//!    name in a written policy, and a hotkey at run time.
+//! 3. A *cabal* is a group of neurons that favor each other. The type parameter `K` identifies a member of the cabal.
+//!    `K` is a name in a written policy, and a hotkey at run time.
 
 use std::{collections::BTreeSet, fmt, ops::Range, str::FromStr};
 
@@ -124,7 +124,7 @@ impl<K> Policy<K> {
         self.offline.as_ref().is_some_and(|blocks| blocks.contains(&height))
     }
 
-    /// Converts each member of a cabal with the function `key`, such as from a name to a hotkey. Stops at the first
+    /// Applies `key` to each member of a cabal, for example to turn names into hotkeys. Stops at the first
     /// error.
     pub fn try_map<L: Ord, E>(self, key: impl Fn(K) -> Result<L, E>) -> Result<Policy<L>, E> {
         let report = match self.report {
@@ -211,7 +211,7 @@ pub struct TraderPolicy {
     pub rao: u64,
     /// The block after which the trader buys.
     pub buys_at: u64,
-    /// The block after which the trader sells everything, if any.
+    /// The block after which the trader sells everything; `None` if the trader never sells.
     pub sells_at: Option<u64>,
 }
 

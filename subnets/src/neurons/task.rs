@@ -7,7 +7,7 @@
 //!    [`Verdict`]. [`crate::neurons::validator`] turns verdicts into weights, in the same way for every task.
 //!
 //! The same traits are used in a single-process simulation and in real processes that communicate over HTTP.
-//! Implementations must be deterministic only if they are used in a simulation.
+//! A simulation needs deterministic implementations, but real processes do not.
 //!
 //! This example is a whole subnet whose task is to find square roots:
 //!
@@ -154,7 +154,7 @@ impl<T: SerdeTask> Task for T {
     }
 }
 
-/// Answers challenges.
+/// A miner's method of answering challenges.
 pub trait Miner<T: Task> {
     /// The miner's answer to `challenge`.
     fn forward(&mut self, challenge: &T::Challenge) -> T::Answer;
@@ -171,7 +171,7 @@ pub trait Miner<T: Task> {
     }
 }
 
-/// An order to buy the answer to a challenge from one of the best miners of a subnet.
+/// An order to buy an answer from one of the best miners of a subnet.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Order {
     /// The name of the subnet.

@@ -31,8 +31,8 @@ use crate::Error;
 use serde_json::json;
 use std::cmp::{Ordering, Reverse};
 
-/// The number of points of a validator's challenge. With 60 points one round shows clearly which method is better, and
-/// the best method answers within a few milliseconds.
+/// The number of points of a validator's challenge. With 60 points, a single round clearly shows which method is
+/// better, and the best method answers within a few milliseconds.
 pub const POINTS: usize = 60;
 
 /// The minimum number of points of a challenge. With three points, every order has the same length.
@@ -201,7 +201,7 @@ fn score(best: u64, length: u64) -> Score {
     Score(u16::try_from(square(square(square(ratio)))).unwrap_or(u16::MAX))
 }
 
-/// The number of nearest-neighbor tours that `or-opt` uses as starting points, in addition to the greedy tour. A higher
+/// The number of nearest-neighbor tours that `or-opt` tries to improve, in addition to the greedy tour. A higher
 /// number barely improves the result.
 const STARTS: usize = 8;
 

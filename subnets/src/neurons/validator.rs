@@ -1,4 +1,4 @@
-//! A validator: when it asks miners, how their scores become weights, and when it sets them.
+//! A validator: when it asks miners, how their scores become weights, and when it sets those weights.
 //!
 //! Rules:
 //! 1. In a round, a validator sends the same challenge to every miner with an address. There are five rounds per tempo.
@@ -75,7 +75,7 @@ pub struct ValidatorView {
     pub weights_from: u64,
     /// All neurons of the subnet, by ascending UID.
     pub neurons: Vec<Neuron>,
-    /// The UID of the subnet's owner, if it is registered.
+    /// The UID of the subnet's owner, if the owner is registered.
     pub owner: Option<Uid>,
     /// The weights of all validators. They are filled in only for a policy that [needs them](Policy::reads_others).
     pub others: Vec<PublishedWeights>,
@@ -92,8 +92,8 @@ impl ValidatorView {
         (self.tempo / 5).clamp(1, LONGEST_PAUSE)
     }
 
-    /// The first height at which weights for the next epoch are set. Copying validators wait longer, so that they can
-    /// read the new weights of the others.
+    /// The first height at which weights for the next epoch are set. A validator that copies weights waits longer, so
+    /// that it can read the new weights of the others.
     fn window(&self, policy: &Policy) -> u64 {
         let lead = (self.tempo / 4).clamp(2, LONGEST_LEAD);
         self.next_epoch.saturating_sub(if policy.reads_others() { lead / 2 } else { lead })

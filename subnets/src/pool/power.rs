@@ -133,11 +133,11 @@ fn multiply<const BITS: usize, const LIMBS: usize>(
 
 /// A bound on the error of [`exp_negative`] when its argument comes from [`ln_ratio`], in units of the last place.
 ///
-/// At 1,120 fraction bits, the logarithm sums fewer than 2^8 terms, each with an error of at most 4 units, and adds
-/// `ln 2` at most 128 times. So its error is less than 2^18. After the multiplication by an exponent of at most 99, the
-/// error is less than 2^25, and the exponential does not amplify this error. The exponential's own series has an error
-/// below 2^9. Each of at most 14 squarings doubles that error and adds one, which gives less than 2^24. The bound of
-/// 2^32 thus leaves a wide margin.
+/// At 1,120 fraction bits, the series of the logarithm has fewer than 2^8 terms, each with an error of at most 4 units.
+/// `ln 2` is added at most 128 times. So the logarithm's error is less than 2^18. After the multiplication by an
+/// exponent of at most 99, the error is less than 2^25, and the exponential does not amplify this error. The
+/// exponential's own series has an error below 2^9. Each of at most 14 squarings doubles that error and adds one, which
+/// gives less than 2^24. The bound of 2^32 thus leaves a wide margin.
 fn error_bound<const BITS: usize, const LIMBS: usize>() -> Uint<BITS, LIMBS> {
     Uint::ONE << 32
 }

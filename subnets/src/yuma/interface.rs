@@ -88,7 +88,7 @@ impl Subnet {
     }
 }
 
-/// The state of a neuron that all mechanisms of a subnet share.
+/// The part of a neuron's state that is the same in all mechanisms of a subnet.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Neuron {
     /// Alpha on this subnet after inheritance between parent and child keys, in RAO.
@@ -116,8 +116,8 @@ pub struct Ballot {
 
 /// Everything that an epoch stores or pays; one element per UID.
 ///
-/// Proportions are in 65,535ths, truncated. Three of subtensor's outputs have no field here: rank equals `incentive`,
-/// and trust and the pruning score are not computed.
+/// Proportions are in 65,535ths, truncated. Three of subtensor's outputs have no field here. Rank equals `incentive`.
+/// Trust and the pruning score are not computed.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Output {
     /// Whether the neuron has set weights recently enough to vote.

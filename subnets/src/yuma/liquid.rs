@@ -18,7 +18,7 @@ pub struct LiquidAlpha {
     low: I32F32,
     /// `alpha_high - alpha_low`, at least 0.
     range: I32F32,
-    /// The factor of the distance in the exponent: `-alpha_sigmoid_steepness / 100`.
+    /// In the exponent, the distance is multiplied by this factor: `-alpha_sigmoid_steepness / 100`.
     slope: I32F32,
     /// The precomputed rate for a distance of 0. That distance is very common.
     at_zero: I32F32,
@@ -72,8 +72,8 @@ impl LiquidAlpha {
         }
     }
 
-    /// Replaces each of at most [`BATCH`] distances by its rate. The divisions have a loop of their own, so that the
-    /// other loops can use vector instructions.
+    /// Replaces each distance by its rate. `values` holds at most [`BATCH`] distances. The divisions have a loop of
+    /// their own, so that the other loops can use vector instructions.
     fn compute_rates(&self, values: &mut [I32F32]) {
         let Self { slope, low, range, .. } = *self;
         map(values, move |distance| exponent(slope, distance));

@@ -314,7 +314,7 @@ impl SparseRow {
         }
     }
 
-    /// Drops the entries whose value is not `wanted`, and clears the gaps.
+    /// Drops the entries whose value is not `wanted`, and sets the values at all empty positions to 0.
     pub(super) fn retain(&mut self, wanted: impl Fn(I32F32) -> bool) {
         let is_kept = |all, &uid: &u16, &value: &I32F32| all & (uid != GAP) & wanted(value);
         if fold(&self.uids, &self.values, true, is_kept) {

@@ -1,9 +1,9 @@
-//! A literal, unoptimized implementation of an epoch as yuma.md defines it. It uses dense matrices and plain divisions,
-//! sorts to find medians, and computes one exponential for each validator-miner pair.
+//! A literal, unoptimized implementation of an epoch as yuma.md defines it. It uses dense matrices and plain divisions.
+//! It finds medians by sorting, and computes one exponential for each validator-miner pair.
 //!
 //! This is the test oracle and the baseline of the benchmark. It shares only the input types, the output types and the
-//! fixed-point operations with [`super::epoch`]. The code follows yuma.md line by line, and labels such as E1 name the
-//! steps there. A row must not contain a UID twice.
+//! fixed-point operations with [`super::epoch`]. The code follows yuma.md line by line. A label such as E1 refers to a
+//! step of that document. A row must not contain a UID twice.
 
 use ndarray::{Array1, Array2};
 

@@ -15,7 +15,7 @@ const MAX_BLOCKS_WITHOUT_STEP: u64 = 50_400;
 /// The epoch counters of one subnet.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Counters {
-    /// Blocks between two epochs; 0 means never.
+    /// The number of blocks between two epochs; 0 disables epochs.
     pub tempo: u16,
     /// Block of the last epoch that ran or was skipped.
     pub last_epoch_block: u64,
@@ -98,7 +98,7 @@ impl Counters {
         self.last_epoch_block = block;
     }
 
-    /// Blocks until the next automatic epoch; `None` if there will be none.
+    /// The number of blocks until the next automatic epoch; `None` if there will be none.
     pub fn blocks_until_epoch(&self, block: u64) -> Option<u64> {
         (self.tempo != 0)
             .then(|| self.last_epoch_block.saturating_add(u64::from(self.tempo)).saturating_sub(block))

@@ -33,7 +33,8 @@ fn weigher(tao_weight: u64) -> impl Fn(u64, u64) -> I64F64 {
     move |alpha, tao| I64F64::from_int(alpha).add(I64F64::from_int(tao).mul(weight))
 }
 
-/// Divides each total by the sum of all totals, floored to 32 fraction bits (step 5). All shares are 0 if the sum is 0.
+/// Divides each total by the sum of all totals, and floors the quotient to 32 fraction bits (step 5). All shares are 0
+/// if the sum is 0.
 ///
 /// A share below 2^-32 becomes 0 and counts as no stake.
 pub fn shares(totals: &[I64F64]) -> Vec<I32F32> {

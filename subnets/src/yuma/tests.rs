@@ -97,7 +97,7 @@ proptest! {
         prop_assert_eq!(product(a, b), a.mul(b));
     }
 
-    /// The input mixes close scores, which share a bin of the histogram, with outliers, which make the bins wider.
+    /// The input contains both similar scores, which share a bin of the histogram, and outliers, which widen the bins.
     #[test]
     fn the_median_of_a_histogram_is_that_of_the_sorted_column(
         votes in vec((prop_oneof![0i64..3, 1_000i64..1_100, 0i64..=1 << 32], 1i64..1 << 24), 1..100),

@@ -5,8 +5,8 @@
 //! matter. Some lists hold sequences of operations; each step of a sequence counts as one case. Top-level fields with a
 //! string value are comments.
 //!
-//! A file with a top-level list `steps` records whole blocks. These blocks are replayed on the chain's own code; see
-//! [`run`].
+//! If a file has a top-level list named `steps`, the file is a recording of whole blocks. These blocks are replayed on
+//! the chain's own code; see [`run`].
 
 mod pool;
 mod run;

@@ -127,8 +127,8 @@ impl Cases<'_> {
     }
 
     /// Runs one recorded `item` as a case: `rule` reads its inputs from the item's fields and returns named results.
-    /// Each result is compared with the item's field of the same name. `columns` names the fields of an item that is an
-    /// array.
+    /// Each result is compared with the item's field of the same name. If the item is an array, `columns` gives the
+    /// names of its fields.
     fn item(
         &mut self,
         name: &str,
@@ -146,7 +146,7 @@ impl Cases<'_> {
         });
     }
 
-    /// Notes in the report that some cases of the file were skipped, and why.
+    /// Tells the report that some cases of the file were skipped, and why.
     fn skip(&mut self, reason: &str) {
         self.report.skipped.push(format!("{}: {reason}", self.file));
     }
@@ -437,7 +437,7 @@ mod tests {
                 "\"riddle\" is not known",
             ),
             (json!({ "op": "set", "param": "tempo", "value": 1, "netuid": 7 }), "there is no subnet 7"),
-            (json!({ "op": "fund", "coldkey": 1, "amount": 1 }), "less than an account may hold"),
+            (json!({ "op": "fund", "coldkey": 1, "amount": 1 }), "less than the minimum balance"),
             (json!({ "op": "fund", "coldkey": 1, "amount": "much" }), "amount is \"much\""),
             (json!({ "op": "observe_state", "state": { "riddles": [] } }), "\"riddles\" is not known"),
         ];

@@ -268,8 +268,8 @@ impl Network {
         }
     }
 
-    /// Applies the changes that a file lists before an epoch. A change sets a parameter, a whole state field, or one
-    /// UID's entry in a state field.
+    /// Applies the changes that a file lists before an epoch. Each change overwrites a parameter, a whole state field,
+    /// or one UID's entry in a state field.
     fn set(&mut self, changes: &Value) -> Outcome {
         for (field, change) in changes.as_object().ok_or("the changes of a step are not an object")? {
             if field == "params" {

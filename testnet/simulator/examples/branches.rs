@@ -36,7 +36,7 @@ fn main() -> Result<(), HarnessError> {
     let base = net.checkpoint("after the first epoch");
 
     println!(
-        "| the cabal buys for | of all stake | {} |",
+        "| the cabal spends | its share of all stake | {} |",
         KAPPAS.map(|(_, text)| format!("kappa {text}")).join(" | ")
     );
     println!("|---:|---:|{}", "---:|".repeat(KAPPAS.len()));

@@ -253,11 +253,11 @@ fn split(whole: u64, parts: usize, random: &mut Random) -> Vec<u64> {
 pub fn text(answer: &Answer, color: bool) -> String {
     let Question { cabals, agreements, trials, epochs, validators, seed, .. } = &answer.question;
     let mut text = format!(
-        "What an honest majority keeps of the emission against a cabal that rates itself\n\
+        "How much emission an honest majority keeps when a cabal rates only itself\n\
          {trials} trials of {epochs} epochs, {validators} validators and {validators} miners (half of each in the \
          cabal), seed {seed}\n\
          Rows: the weight that honest validators give to honest miners. Columns: the cabal's part of the\n\
-         stake. Cells: the honest side's percentage of the emission; * if at least its share of the stake.\n"
+         stake. Cells: the honest side's emission in percent; * means at least its share of the stake.\n"
     );
     // Writing to a string cannot fail.
     for map in &answer.maps {
@@ -315,7 +315,7 @@ pub fn svg(answer: &Answer) -> String {
         "<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"{width}\" height=\"{}\" \
          font-family=\"sans-serif\" font-size=\"12\">\n\
          <rect width=\"100%\" height=\"100%\" fill=\"#fff\"/>\n\
-         <text x=\"12\" y=\"24\" font-size=\"15\">What an honest majority keeps of the emission, percent \
+         <text x=\"12\" y=\"24\" font-size=\"15\">How much emission an honest majority keeps, in percent \
          (seed {seed}, {trials} trials, {epochs} epochs)</text>\n",
         40 + height * answer.maps.len()
     );

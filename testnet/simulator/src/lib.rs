@@ -94,7 +94,7 @@ pub enum HarnessError {
     Cluster(#[from] sim::Violation),
 
     // Scenarios.
-    /// A scenario file is invalid. Lines and columns count from 1, columns in characters.
+    /// A scenario file is invalid. Lines and columns start at 1. Columns are counted in characters.
     #[error("line {line}, column {column}: {sentence}")]
     Scenario { line: usize, column: usize, sentence: String },
     /// An assertion is invalid. `at` is the byte offset of the error in the assertion's text.

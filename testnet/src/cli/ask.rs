@@ -254,8 +254,8 @@ fn round_trip(purchase: &Purchase, challenge: &Challenge) -> Option<(u64, Vec<u1
 
 impl Effect {
     /// Estimates how much alpha the payments will buy. If `wait_from` is set, also watches the blocks after that height
-    /// until the miners have collected the payments. The real amount then replaces the estimate. Stops waiting after `2
-    /// * tempo` blocks.
+    /// until the miners have collected the payments. The real amount then replaces the estimate. Stops waiting after
+    /// two tempos.
     async fn measure(
         &mut self,
         client: &Client,

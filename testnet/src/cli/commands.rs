@@ -36,7 +36,7 @@ const GROUPS: [(&str, &str); 18] = [
     ("channel", "Payment channels from customers to miners: show, collect, close"),
     ("hparams|hp|sudo", "Show and set the parameters of a subnet or of the network"),
     ("governance|gov", "Show who governs the network; make proposals and vote on them"),
-    ("guard", "Protect a coldkey against theft with a daily limit and a rescuer who can freeze it"),
+    ("guard", "Protect a coldkey against theft: set a daily limit, and a rescuer who can freeze the key"),
     ("safe-mode", "Stop all movement of value for a limited time"),
     ("query|q", "Query a node"),
     ("tx", "Sign and send any transaction"),
@@ -265,7 +265,7 @@ pub(super) fn add_to(mut line: Command, commands: &[ChainCommand]) -> Command {
 }
 
 /// Adds `command` below `parent`. `name` is a path such as `stake child|children`: the last word gives the command's
-/// name and aliases, and the words before it name the groups.
+/// name and aliases, and the earlier words are the names of the groups.
 fn insert(parent: Command, name: &str, command: &Command) -> Command {
     if let Some((group, name)) = name.split_once(' ') {
         let enter = |child: Command| match child.get_name() == group {

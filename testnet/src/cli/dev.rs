@@ -383,7 +383,7 @@ impl Goal {
                     let whole = minted / RAO_PER_TAO;
                     screen.line(format!(
                         "the next halving is {blocks} blocks away, but it depends only on how much TAO exists:\n\
-                         minted {whole} τ for {HOLDER}, so it comes in {LAST} blocks; --no-mint skips this"
+                         minted {whole} τ for {HOLDER}, so the halving is in {LAST} blocks; --no-mint mints nothing"
                     ));
                     return Ok(Goal { blocks: LAST, minted });
                 }

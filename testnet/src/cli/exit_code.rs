@@ -12,6 +12,11 @@ pub(super) const EXIT_USAGE: u8 = 2;
 /// The exit code after Ctrl-C: 128 plus the number of the signal, as in shells.
 pub(super) const EXIT_INTERRUPTED: u8 = 130;
 
+/// The exit code of a command that has printed its result: 1 if that result is a failure, otherwise 0.
+pub(super) fn failure_if(has_failed: bool) -> ExitCode {
+    ExitCode::from(u8::from(has_failed))
+}
+
 /// The result of a command: its exit code, or an error.
 pub(super) type Outcome = Result<ExitCode, CliError>;
 

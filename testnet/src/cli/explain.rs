@@ -58,7 +58,7 @@ enum Topic {
         #[command(flatten)]
         epoch: OneEpoch,
     },
-    /// How much of a validator's weight for a miner counted in the last epoch, and why
+    /// A validator's weight for a miner: how much of it counted in the last epoch, and why
     Weight(Pair),
     /// How the last epoch changed a validator's bond with a miner, and what the bond earned
     Bond(Pair),
@@ -73,7 +73,7 @@ enum Topic {
     },
     /// How the built-in validators on this computer score the miners, and why
     Scores(Neurons),
-    /// What a stake cost, what it would sell for, and which events changed it
+    /// What was paid for a stake, what it would sell for, and which events changed it
     Stake {
         /// A coldkey, or one of its hotkeys [default: the neuron that runs this program, or //Alice]
         account: Option<String>,
@@ -90,7 +90,7 @@ enum Topic {
     Halving,
     /// What a trade would do to a pool
     Price(OneTrade),
-    /// What a transaction and its contract calls changed, or why the transaction failed
+    /// The effects of a transaction (including calls to contracts), or why it failed
     Transaction {
         /// The id of the transaction, or its Ethereum hash
         #[arg(value_parser = |text: &str| Hash::from_hex(text).ok_or("a hash has 64 hex digits"))]

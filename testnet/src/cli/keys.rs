@@ -48,7 +48,7 @@ pub(super) fn folder() -> PathBuf {
     Home::find().path().join("keys")
 }
 
-/// Stores the key in `from` under `name`. If `from` is `None`, stores a new random key.
+/// Saves a key under `name`. The key is `from`, or a new random key if `from` is `None`.
 pub(super) fn create(name: &str, from: Option<Keypair>) -> Result<NamedKey, ApiError> {
     if !is_name(name) {
         return Err(ApiError::invalid(format!("invalid name `{name}`"), "Use letters, digits, `-` and `_`."));

@@ -8,7 +8,7 @@
 
 use super::{
     lookup::find,
-    ui::{CliError, Outcome, Output, system},
+    ui::{CliError, Outcome, Output, failure_if, system},
 };
 use crate::{
     load::{self, Arrival, Length, Load as Engine, Mix, Plan, Round, Target},
@@ -16,7 +16,6 @@ use crate::{
 };
 use clap::Args;
 use serde_json::json;
-use std::process::ExitCode;
 use taonet_consensus::mempool::MAX_PER_ACCOUNT;
 use taonet_node::{ApiError, cli::Global, proto::Production};
 
@@ -75,7 +74,7 @@ impl Load {
             let flood = self.flood.map_or_else(String::new, |_| format!("\n  {on_time}"));
             format!("{}, {round}{flood}", self.mix)
         });
-        Ok(ExitCode::from(u8::from(self.flood.is_some() && !on_time)))
+        Ok(failure_if(self.flood.is_some() && !on_time))
     }
 
     async fn send(&self, target: Target, screen: &mut Screen) -> load::Outcome<Round> {

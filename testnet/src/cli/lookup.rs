@@ -133,7 +133,7 @@ pub(super) struct Source {
 
 impl Source {
     pub(super) fn invalid(&self, error: &HarnessError) -> CliError {
-        let hint = "Correct this line of the file and run it again.";
+        let hint = "Correct this line of the file and try again.";
         CliError::usage(format!("{}: {error}", self.name), hint)
     }
 

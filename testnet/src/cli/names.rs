@@ -1,7 +1,7 @@
 //! Resolves the names of keys, accounts, neurons and subnets. Command arguments and command output use the same names.
 //!
 //! A key can be given as a secret URI (`//Alice`, `//Alice//hot`), a seed of 64 hex digits, a file with a seed, or a
-//! name. The name can belong to a key from `taonet wallet create`, a neuron (`m5`), or a development account (`alice`).
+//! name. The name can belong to a neuron (`m5`), a development account (`alice`), or a key from `taonet wallet create`.
 //! Transactions can also be signed with a key file from a wallet of the Bittensor SDK. An account can be given in any
 //! of these forms, or as an SS58 address.
 //!
@@ -83,7 +83,8 @@ pub(super) fn use_network(global: &Global) -> bool {
 
 /// Records that the command uses a name that is safe only on a development network.
 fn distrust(reason: &str, remedy: &str) {
-    UNTRUSTED.get_or_init(|| ApiError::invalid(format!("not a development network, and {reason}"), remedy));
+    let sentence = format!("this is not a development network, and {reason}");
+    UNTRUSTED.get_or_init(|| ApiError::invalid(sentence, remedy));
 }
 
 /// Fails if the command has used an unsafe name (rule 5), unless `status` comes from a development network.
@@ -142,7 +143,7 @@ fn typed_uris() -> Vec<(String, String)> {
     uris.map(|uri| (uri.to_owned(), uri.to_owned())).collect()
 }
 
-/// Stores the plain URIs of this command line with the network, so that later commands can show them as names.
+/// Adds the plain URIs of this command line to the network's names, so that later commands can show them as names.
 pub(super) fn remember() {
     let mut typed = typed_uris();
     typed.retain(|(name, _)| {

@@ -4,8 +4,8 @@
 //! 1. The commands find a running network through its `network.json`.
 //! 2. A command returns only after its fault has taken effect. Every command says whether the nodes can still make
 //!    blocks.
-//! 3. `heal` waits until all running nodes agree on a new block. If blocks are made only on request, no new block may
-//!    come, so `heal` waits for agreement on the latest block.
+//! 3. `heal` waits until all running nodes agree on a new block. If blocks are made only on request, there might be
+//!    no new block, so `heal` waits for agreement on the latest block.
 //!
 //! Rules for `kill`, `pause`, `resume` and `restart`:
 //! 4. Before it changes anything, the command checks that the action is possible for every named process.

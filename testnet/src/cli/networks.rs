@@ -2,7 +2,7 @@
 
 use super::{
     lookup::{find, find_only},
-    ui::{CliError, Outcome, Output, Table, block_on, grouped, prefix, reader_gone},
+    ui::{CliError, Outcome, Output, Table, block_on, failure_if, grouped, prefix, reader_gone},
 };
 use crate::network::{
     links::Quorum,
@@ -136,7 +136,7 @@ pub(super) fn accounts_heading(record: &Record) -> &'static str {
     if record.preset == Preset::Localnet.name() {
         return "Accounts (sr25519, as in btcli and the SDK; development only, never reuse)";
     }
-    "Accounts (ed25519, development only, never reuse; btcli and the SDK show the sr25519 addresses)"
+    "Accounts (ed25519, development only, never reuse; btcli and the SDK use sr25519, so their addresses differ)"
 }
 
 impl Accounts {
@@ -213,7 +213,7 @@ impl Status {
                 safe_mode.map(|until| super::screens::safe_mode_notice(until) + "\n").unwrap_or_default();
             format!("network {id}   genesis {genesis}…{sdk}\n{notice}{tables}{why_no_blocks}")
         });
-        Ok(ExitCode::from(u8::from(!is_healthy)))
+        Ok(failure_if(!is_healthy))
     }
 }
 

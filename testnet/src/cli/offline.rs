@@ -5,7 +5,7 @@ use super::{
     keys::{self, NamedKey},
     names,
     sim::{Partial, Shard},
-    ui::{CliError, Outcome, Output, Table},
+    ui::{CliError, Outcome, Output, Table, failure_if},
 };
 use crate::{
     init::{self, Dependency, Name},
@@ -31,7 +31,7 @@ pub(super) struct Init {
     /// Write the subnet in Python instead of Rust
     #[arg(long, conflicts_with_all = ["path", "git"])]
     python: bool,
-    /// Depend on this checkout of taonet [default: the checkout that contains this program or the current folder]
+    /// Depend on this checkout of taonet [default: the one that contains either this program or the current folder]
     #[arg(long, value_name = "CHECKOUT", conflicts_with = "git")]
     path: Option<PathBuf>,
     /// Use taonet from a git repository
@@ -140,7 +140,7 @@ impl Conformance {
         let failures: Vec<_> = failures.collect();
         let value = json!({ "passed": report.passed, "failures": failures, "skipped": report.skipped });
         output.result(&value, || report.to_string());
-        Ok(ExitCode::from(u8::from(!report.failures.is_empty())))
+        Ok(failure_if(!report.failures.is_empty()))
     }
 }
 

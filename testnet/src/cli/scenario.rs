@@ -7,7 +7,7 @@
 
 use super::{
     lookup::{Source, cannot_read},
-    ui::{CliError, EXIT_USAGE, Outcome, Output},
+    ui::{CliError, EXIT_USAGE, Outcome, Output, failure_if},
 };
 use crate::{
     network::backend,
@@ -70,7 +70,7 @@ pub(super) struct Run {
     /// Override the seed of the scenario file
     #[arg(long)]
     seed: Option<u64>,
-    /// Apply the change in each scenario's `fails_if` table, which must make the scenario fail
+    /// Change each scenario as its `fails_if` table describes; the changed scenario must fail
     #[arg(long)]
     broken: bool,
     /// Write a JUnit report for continuous integration to this file
@@ -222,7 +222,7 @@ impl Run {
             |one: &Finished| one.result.as_ref().is_ok_and(|report| report.held() != self.broken);
         Ok(match all.iter().any(|one| one.result.is_err()) {
             true => ExitCode::from(EXIT_USAGE),
-            false => ExitCode::from(u8::from(!all.iter().all(as_expected))),
+            false => failure_if(!all.iter().all(as_expected)),
         })
     }
 

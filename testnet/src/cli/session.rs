@@ -80,7 +80,7 @@ pub(super) struct Signing {
     wait: bool,
 }
 
-/// A call that is ready to be signed, with any secrets that the call creates or reveals. A *secret* is the weights and
+/// A call that is ready to be signed, and any secrets that the call creates or reveals. A *secret* is the weights and
 /// the salt of a commit in commit-reveal.
 #[derive(Debug)]
 pub(super) struct PlannedCall {
@@ -267,10 +267,7 @@ impl Session {
         let events = forecast.as_ref().map(|forecast| forecast.events.as_slice());
         if matches!((call, events), (Call::UnstakeAll { .. }, Ok([]))) && status.mempool == 0 {
             let hint = "Name the hotkey with -H; `taonet stake list ACCOUNT` shows the stakes.";
-            return Err(ApiError::not_found(
-                "the signer has no stake with this hotkey that can be sold",
-                hint,
-            ));
+            return Err(ApiError::not_found("the signer has no sellable stake with this hotkey", hint));
         }
         let loses_much = self.warn_of_price_impact(events.unwrap_or_default()).await?;
         if signing.dry_run {

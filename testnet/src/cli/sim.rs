@@ -4,7 +4,7 @@
 //! The exit code is 1 if a storm fails one of its checks. The error then contains the command that reproduces the
 //! storm.
 
-use super::ui::{CliError, Outcome, Output};
+use super::ui::{CliError, Outcome, Output, failure_if};
 use crate::screen::Screen;
 use clap::{Args, Subcommand};
 use serde::{Deserialize, Serialize};
@@ -152,7 +152,7 @@ impl Storms {
             print(&report?, seconds, output);
             return Ok(ExitCode::SUCCESS);
         };
-        let code = ExitCode::from(u8::from(report.is_err()));
+        let code = failure_if(report.is_err());
         let result = match report {
             Ok(report) => Partial::Storms { report, seconds },
             Err(CliError { error, .. }) => Partial::Failed { sentence: error.sentence, remedy: error.remedy },

@@ -7,7 +7,7 @@
 //! 3. Every error comes with a hint.
 //! 4. No line is wider than [`WIDTH`] columns, unless it contains a word or a table cell that cannot be shortened.
 
-pub(super) use super::exit_code::{CliError, EXIT_INTERRUPTED, EXIT_USAGE, Outcome, system};
+pub(super) use super::exit_code::{CliError, EXIT_INTERRUPTED, EXIT_USAGE, Outcome, failure_if, system};
 pub(super) use taonet_node::error::wrap;
 pub(super) use taonet_simulator::explain::{amount, grouped};
 

@@ -8,7 +8,7 @@
 use super::{
     lookup::Source,
     networks::{account_line, accounts_heading, substrate},
-    ui::{CliError, Outcome, Output, Signals, block_on},
+    ui::{CliError, Outcome, Output, Signals, block_on, failure_if},
     watch,
 };
 use crate::{
@@ -47,8 +47,8 @@ pub(super) struct Up {
     /// The genesis to start from
     #[arg(long, value_enum, default_value_t = plan::Preset::Dev)]
     preset: plan::Preset,
-    /// The built-in subnets to start [default: text,hear,see]. The default is `tour` with --bare, or if --run names
-    /// only neurons of `tour`
+    /// The built-in subnets to start [default: text,hear,see]. If --bare is set, or --run lists only neurons of `tour`,
+    /// the default is `tour`
     #[arg(long, value_name = "NAMES", value_delimiter = ',', conflicts_with_all = ["preset", "setup", "fork"])]
     #[arg(value_parser = PossibleValuesParser::new(BUILT_IN.iter().map(|subnet| subnet.name).chain([TOUR])))]
     subnets: Vec<String>,
@@ -147,7 +147,7 @@ impl Up {
                 signal = signals.next() => signal,
             };
             screen.line(format!("{signal}: all processes stopped, nothing left behind"));
-            Ok(ExitCode::from(u8::from(self.until_epoch.is_some())))
+            Ok(failure_if(self.until_epoch.is_some()))
         })
     }
 
@@ -345,7 +345,7 @@ fn print_report(report: &epochs::Report, output: Output) -> ExitCode {
         );
         let _ = write!(io::stderr(), "{}", CliError::new(problem, &hint));
     }
-    ExitCode::from(u8::from(!report.problems.is_empty()))
+    failure_if(!report.problems.is_empty())
 }
 
 #[derive(Debug, Args)]
@@ -375,7 +375,7 @@ async fn read(url: &str, netuid: u16, screen: &mut Screen) -> Result<Genesis, Cl
     Ok(genesis)
 }
 
-/// Reads the subnet to fork from a node or from a file.
+/// Reads the subnet that will be forked. `source` is a node's URL or a file.
 async fn open(source: &str, netuid: Option<u16>, screen: &mut Screen) -> Result<Fork, CliError> {
     let genesis = match (source.contains("://"), netuid) {
         (true, Some(netuid)) => read(source, netuid, screen).await?,

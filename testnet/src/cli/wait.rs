@@ -4,7 +4,8 @@
 //! 1. The command never mines blocks.
 //! 2. The command fails immediately if the neuron that it waits for has ended. When waiting for an epoch, the command
 //!    fails if any neuron has ended, unless `taonet kill` ended that neuron. However, if a neuron's program started the
-//!    command, waiting for an epoch checks no neurons. A neuron that is being restarted does not count as ended.
+//!    command, no neurons are checked during the wait for an epoch. A neuron that is being restarted does not count as
+//!    ended.
 //! 3. After `--timeout` seconds the command fails with the error `Timeout`.
 //! 4. If `--rpc` names a node that has not started yet, the command waits for the node. This wait counts toward
 //!    `--timeout`.

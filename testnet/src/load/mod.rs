@@ -8,14 +8,14 @@
 //!    account to send several transactions, the account sends them in one request.
 //! 2. Each account sends one kind of transaction; the [`Mix`] divides the accounts among the kinds.
 //! 3. All transactions are signed before the measurement.
-//! 4. A transaction has *arrived* when the first node's block stream delivers its block. By then the block is decided,
-//!    executed and stored. The time from a transaction's submission to its arrival is its *wait*.
+//! 4. A transaction has *arrived* when the block that contains it comes from the first node's block stream. By then the
+//!    block is decided, executed and stored. The time from a transaction's submission to its arrival is its *wait*.
 //! 5. The first blocks are a warm-up, and only the blocks after them are measured. After the measurement, the accounts
 //!    stop sending, and all transactions that are still in flight must arrive.
 //! 6. If a node refuses a transaction, the transaction is submitted again after the next block. Refusals are counted by
 //!    error name.
-//! 7. To measure the computer's speed, this module times signature checks. That timing is repeated after each block,
-//!    because the speed of a shared computer changes from second to second.
+//! 7. To estimate the computer's speed, this module measures how long a signature check takes. It measures again after
+//!    each block, because the speed of a shared computer changes from second to second.
 
 mod mix;
 mod round;
@@ -286,7 +286,7 @@ impl Load {
     }
 }
 
-/// How many signatures of transfers one core checks per second. The function measures `checks` separate checks and
+/// How many transfer signatures one core can verify per second. The function repeats the measurement `checks` times and
 /// takes the median, so that interruptions by other programs do not distort the result.
 pub fn verifications(checks: usize) -> f64 {
     let key = Keypair::from_seed([1; 32]);

@@ -1,8 +1,8 @@
 //! The backend that runs a scenario on real nodes and neurons.
 //!
 //! Rules:
-//! 1. The nodes make blocks only on request ([`Production::Manual`]). The backend lets them start one height at a time,
-//!    and they run normal consensus for that height. As a result, each action of the scenario happens at the same
+//! 1. The nodes make blocks only on request ([`Production::Manual`]). The backend lets the nodes start one height at a
+//!    time, and they run normal consensus for that height. As a result, each action of the scenario happens at the same
 //!    height as on the simulated backends. Timeouts, votes and links are real.
 //! 2. Assertions read the state of the first node that finalized the block. The backend downloads that node's whole
 //!    state, and checks it against the state root of the block.
@@ -94,7 +94,7 @@ pub struct ProcessBackend {
     chain: RemoteChain,
     network: Running,
     runtime: Runtime,
-    /// The link faults at the start of the scenario. The action `heal` restores these faults.
+    /// The faults that the links have at the start of the scenario. The action `heal` restores these faults.
     initial_links: Faults,
     links: Faults,
     head: Head,

@@ -239,7 +239,7 @@ pub fn ended(record: &Record) -> impl Iterator<Item = &NeuronRecord> {
 /// Fails if a neuron has ended and is not being restarted.
 pub fn none_ended(record: &mut Record, counts: impl Fn(&NeuronRecord) -> bool) -> Result<(), ApiError> {
     // Check the process first, and `is_restarting` second. A restart sets that flag before the old process ends, and
-    // clears the flag once the new process runs. In the opposite order, a restart that begins between the two checks
+    // clears the flag once the new process runs. If the two checks were swapped, a restart that begins between them
     // would look like a crash.
     let gone: Vec<_> = ended(record).filter(|one| counts(one) && !one.is_restarting()).cloned().collect();
     if !gone.is_empty() {

@@ -57,9 +57,9 @@ const NO_BLOCKS: [u8; 10] = *b"no blocks\n";
 /// How long a host may take to answer. This is also the pause before all hosts are asked again.
 const ATTEMPT_TIME: Duration = Duration::from_secs(1);
 
-/// Converts a network file to options. The file must mark each program that uses the official SDK with `sdk = true`.
-/// The mark is needed because such a program gets sr25519 keys instead of ed25519 keys. Every computer must be able to
-/// derive all keys from the file alone (rule 1).
+/// Converts a network file to options. If a program uses the official SDK, the file must mark the program with
+/// `sdk = true`. The mark is needed because such a program gets sr25519 keys instead of ed25519 keys. Every computer
+/// must be able to derive all keys from the file alone (rule 1).
 ///
 /// # Errors
 /// Fails if real processes cannot run the network, or if a program imports the official SDK without `sdk = true`.

@@ -3,7 +3,7 @@
 //! Rules:
 //! 1. A network description ([`NetworkSpec`]) gives each neuron its name, keys, subnet and policy.
 //! 2. A neuron may be a user's own *custom program*, which may use the official SDK ([`super::sdk`]). Only a scenario
-//!    can run trading accounts, or miners that join later. Outside a scenario, such descriptions are refused.
+//!    can run trading accounts, or miners that join later. Outside a scenario, a description with either is refused.
 //! 3. Each neuron has a folder with its key (mode 0600) and its log. If neurons on two subnets have the same name, the
 //!    netuid is appended to each name.
 //! 4. A custom program runs in a shell under a wrapper process (`taonet wrap`), in its own process group. If the
@@ -16,8 +16,8 @@
 //! Rules for the development preset:
 //! 1. The subnet `tour` has the validators `val-a` to `val-c`, and the miners `m1` to `m5`.
 //! 2. Every other subnet has two validators, named `val-` plus the next unused letter. Such a subnet also has one miner
-//!    for each of its first three mining methods, such as `see-1` to `see-3`. In every eighth round, the validators pay
-//!    for their queries as customers do.
+//!    for each of its first three mining methods. The miners are named after the subnet, for example `see-1` to
+//!    `see-3`. In every eighth round, the validators pay for their queries as customers do.
 //! 3. The hotkey of the neuron `NAME` has the URI `//NAME`. Its coldkey is a development account.
 
 use super::{

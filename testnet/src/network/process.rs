@@ -5,8 +5,8 @@
 //!    which stays bound to one process even if the PID is reused.
 //! 2. A PID in a file is not trusted. A process belongs to a network only if it has one of the network's files open for
 //!    writing ([`Writers`]). These files are the logs, the databases and the [`OwnerLock`].
-//! 3. The supervisor is the process that started the network. Every other process has its own process group, so Ctrl-C
-//!    reaches only the supervisor, which then stops the others in order.
+//! 3. The supervisor is the process that started the network. Each of the other processes has its own process group, so
+//!    Ctrl-C reaches only the supervisor, which then stops the others in order.
 //! 4. If the supervisor runs in the foreground, the other processes end when the supervisor exits or is killed. The
 //!    supervisor holds a file lock ([`OwnerLock`]), and each process ends when this lock is released
 //!    ([`follow_supervisor`]).
@@ -233,8 +233,8 @@ impl OwnerLock {
     }
 }
 
-/// If the current process has a supervisor, makes the process end when the supervisor ends. A paused process ends when
-/// it is resumed.
+/// If the current process has a supervisor, makes the process end when the supervisor ends. If the process is paused at
+/// that time, it ends as soon as it is resumed.
 pub fn follow_supervisor() {
     let Some(lock) = env::var_os(SUPERVISOR_VARIABLE) else { return };
     let Ok(lock) = File::open(lock) else {

@@ -109,9 +109,9 @@ impl NodeRecord {
     /// because an operator may have added a token or a certificate since the network was planned. If that file cannot
     /// be read, returns `self.rpc` without credentials.
     ///
-    /// A malicious configuration could name any secret file as the token file, and the client would send its contents
-    /// to the configured address. To prevent that leak, the configuration is used only if the address belongs to this
-    /// computer.
+    /// A malicious configuration could name any secret file as the token file, and the client would send that file's
+    /// contents to the configured address. To prevent that leak, the configuration is used only if the address belongs
+    /// to this computer.
     pub fn api_access(&self) -> (String, Access) {
         let is_here = |file: &NodeFile| UdpSocket::bind((file.rpc.address.ip(), 0)).is_ok();
         let settings = NodeFile::load(&self.dir.join(FILE_NAME)).ok().filter(is_here);
@@ -255,8 +255,9 @@ impl Record {
         files::check_own_folder(dir)?;
         let text = files::read_own(&dir.join(FILE))?;
         let mut record: Record = serde_json::from_str(&text).map_err(invalid)?;
-        // Keep only the PIDs of ended processes. A running process that the file names could be unrelated to the
-        // network (rule 2). `find_processes` gets the network's running processes from the operating system instead.
+        // Keep only the PIDs of ended processes. If a PID in the file is still in use, its process could be unrelated
+        // to the network (rule 2). `find_processes` gets the network's running processes from the operating system
+        // instead.
         let ended = |process: &Process| !process.is_running();
         record.dir = dir.canonicalize()?;
         // Use the folder's name as the id, because the file in a copied folder still has the id of the original.

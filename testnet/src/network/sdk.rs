@@ -8,8 +8,8 @@
 //! 2. A neuron normally has ed25519 keys. A program that uses the SDK gets sr25519 keys instead, derived from the same
 //!    URIs. The reason is that `Axon` and `Dendrite` accept only sr25519, and older SDK releases support no other key
 //!    type. In both cases, the genesis registers the keys that the neuron actually uses.
-//! 3. The network description can declare `sdk = true` for a program. If the setting is absent, the program is assumed
-//!    to use the SDK if its command names a Python file that imports `bittensor`.
+//! 3. The network description can declare `sdk = true` for a program. Without this setting, a program is assumed to
+//!    use the SDK if its command names a Python file that imports `bittensor`.
 //! 4. The SDK derives an sr25519 key from `//Alice`, whereas `taonet` derives an ed25519 key. These keys have different
 //!    accounts, and the genesis gives both accounts the same balance. The other development URIs are treated in the
 //!    same way.

@@ -1,4 +1,4 @@
-//! Tests records, processes, plans, links and block production without a running network.
+//! Tests of records, processes, plans, links and block production. They need no running network.
 
 use super::{
     links::{Change, Faults, Quorum},
@@ -141,7 +141,7 @@ fn a_reused_process_id_is_not_signalled() {
     assert!(process.kill());
 }
 
-/// Creates a network's folder that contains `record` and an empty folder for the node `n0`.
+/// Creates the folder of a network. It contains `record` and an empty subfolder for the node `n0`.
 fn folder(record: &Record) -> TempDir {
     let folder = tempfile::tempdir().expect("a folder");
     fs::create_dir(folder.path().join("n0")).expect("a folder");

@@ -16,7 +16,7 @@
 //! In scenarios and with `--with-neurons`, each block waits for the neurons, so that the neurons take part in every
 //! epoch. A *custom* neuron is a user's own program.
 //!
-//! 6. A block waits up to one slot for every running validator to submit a transaction.
+//! 6. A block waits until every running validator has submitted a transaction, but for at most one slot.
 //! 7. The last block before an epoch waits until every custom validator has submitted weights for that epoch. A
 //!    scenario waits only for a validator's first weights. Later weights might never arrive, because the scenario may
 //!    cut links.
@@ -100,8 +100,8 @@ impl Productions {
         self.0.iter().any(|(_, production)| *production != Production::Interval)
     }
 
-    /// Returns a line for the user that names the production mode and the command that changes the mode. Returns `None`
-    /// if blocks come automatically.
+    /// Returns a line that tells the user the production mode and how to change it. Returns `None` if blocks come
+    /// automatically.
     pub fn sentence(&self) -> Option<String> {
         let how = match self.common() {
             _ if !self.is_held() => return None,

@@ -1,4 +1,4 @@
-//! Tests that the command line answers the common questions of users. Each test puts a real node into a confusing
+//! The command line must answer the common questions of users. Each test puts a real node into a confusing
 //! situation, and checks that the output explains that situation.
 
 use crate::home::{Home, TAONET, number};
@@ -98,11 +98,11 @@ fn silent_stake_is_blamed_only_while_it_counts() {
     let reasons = ["val-a: never set weights", "val-b → val-b left out: a validator's weight for itself"];
     net.says(
         "explain epoch",
-        &["73.76 % of the voting stake rates nobody", "no miner can earn", reasons[0], reasons[1]],
+        &["voting stake without valid weights: 73.76 %", "no miner can earn", reasons[0], reasons[1]],
     );
     net.says(
         "explain neuron m1",
-        &["m1 mined nothing: only 26.24 % of the voting stake rates it", reasons[0]],
+        &["m1 mined nothing: it is rated by only 26.24 % of the voting stake", reasons[0]],
     );
 
     net.set("activity_cutoff_factor 1000");
@@ -239,7 +239,7 @@ fn a_stake_shows_what_a_sale_brings_and_what_changed_it() {
     );
     net.says(
         "explain stake m1",
-        &["Stake of //Two", "block 0: //Two received 1,000.0000 α, then worth 1,250.0000 τ"],
+        &["Stake of //Two", "block 0: //Two received 1,000.0000 α, worth 1,250.0000 τ at that time"],
     );
     net.says("explain price --sell 10", &["8 you get"]);
 
@@ -291,7 +291,7 @@ fn the_next_to_be_removed_is_removed_and_learns_why() {
     net.says("explain removal val-b", &["val-b is removed next", "its immunity does not help"]);
     net.all_vote("--uids m1,m2,m3,m4,m5 --weights 3,1,2,4,5");
     net.epoch();
-    net.says("explain removal m3", &["m3 is number 2 in the order", "next m2, with the next registration"]);
+    net.says("explain removal m3", &["m3 is number 2 in the order", "a registration would remove m2"]);
     net.says(
         "subnets register -u 1 -k //Bob -H //x1",
         &["m2 lost UID 4 on subnet 1 to //x1; its score was 0.54"],
@@ -307,10 +307,10 @@ fn the_next_to_be_removed_is_removed_and_learns_why() {
     }
     net.run("stake add -u young -k //Dave -H val-a --amount 1");
     net.run("dev set-param subnet_limit 2; dev set-param network_immunity_period 0");
-    net.says("explain removal", &["next young, with the next registration"]);
+    net.says("explain removal", &["a registration would remove young"]);
     net.run("subnets create -k //Bob -H //b --name tour");
     net.says("explain removal -u 2", &["subnet 2 (young) was removed when //Bob created a subnet"]);
-    net.says("explain stake //Dave", &["dissolved subnet 2 in block", "where it had paid 1.0000 τ"]);
+    net.says("explain stake //Dave", &["dissolved subnet 2 in block", "where //Dave had paid 1.0000 τ"]);
     net.refuses("subnets show -u tour", &["several subnets have this name"]);
 }
 

@@ -70,8 +70,8 @@ fn runs(pid: &str) -> bool {
     stat.rsplit_once(')').is_some_and(|(_, rest)| !rest.trim_start().starts_with('Z'))
 }
 
-/// A command with which a custom miner publishes its axon. The command needs no flags, because the environment names
-/// the node and the neuron's key.
+/// A command with which a custom miner publishes its axon. The command needs no flags, because it reads the node's
+/// address and the neuron's key from the environment.
 const SERVES: &str = "taonet --quiet axon set 1 --ip 127.0.0.1 --port 9 >/dev/null";
 
 #[test]

@@ -1,5 +1,5 @@
-//! Checks the workspace's dependencies offline: their licences, banned and duplicate packages, and which crate uses
-//! them.
+//! Checks the workspace's dependencies offline. The checks cover licences, banned packages, duplicate packages, and
+//! which crate uses which dependency.
 //!
 //! Rules:
 //! 1. Every package has a licence that is listed in [`LICENCES`].

@@ -1,5 +1,5 @@
 //! Tests real nodes that are killed, paused, restarted, disconnected or partitioned, or that have slow and lossy links.
-//! Most tests inject fixed faults, and one test injects a random sequence of faults.
+//! Most tests inject a fixed sequence of faults, and one test injects a random sequence.
 //!
 //! After the faults, the tests make the same three checks as the simulator. The nodes must agree on the block and the
 //! state root at every height. No block may contain evidence of a double vote. The network must keep making blocks. The

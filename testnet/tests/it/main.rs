@@ -13,8 +13,8 @@ mod tidy;
 mod time;
 mod whole_network;
 
-// Compile the template files of `taonet init`. They refer to `my_subnet::registry` and `crate::task`, so provide these
-// names here.
+// Compile the template files of `taonet init`. They refer to `my_subnet::registry` and `crate::task`, so this crate
+// must provide these names.
 extern crate self as my_subnet;
 use skeleton::{registry, task};
 #[rustfmt::skip]

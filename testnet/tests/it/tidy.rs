@@ -215,7 +215,7 @@ const MARKS: (&str, &str) = ("<!-- limits -->\n", "<!-- end of limits -->\n");
 /// The title of each table in the chapter, and the source folder whose limits the table lists.
 const TABLES: [(&str, &str); 4] = [
     ("What may be in a block, a transaction and the state", "chain/src"),
-    ("What a replica keeps of what others say", "consensus/src"),
+    ("Which messages from other nodes a replica keeps", "consensus/src"),
     ("What a node takes from its peers", "p2p/src"),
     ("What a node, a miner and a validator take from clients", "node/src"),
 ];

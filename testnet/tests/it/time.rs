@@ -24,7 +24,7 @@ fn last(home: &Home) -> (u64, String) {
     (height, hash)
 }
 
-/// Mines and returns the result.
+/// Mines `blocks` blocks, and returns the command's output.
 fn mine(home: &Home, blocks: u64) -> Value {
     let mined = home.json(&["--json", "dev", "mine", &blocks.to_string()]);
     assert_eq!(number(&mined, "blocks"), blocks);
@@ -167,7 +167,7 @@ fn a_warp_until_the_halving_ends_with_the_block_that_emits_half() {
     let home = Home::new();
     home.up(&["--bare", "--blocks", "instant", "--nodes", "1"]);
     let economy = |field: &str| number(&home.json(&["--json", "query", "economy"]), field);
-    // Mint just enough TAO that ten more blocks bring the issuance to half of the maximum supply.
+    // Mint TAO, so that the issuance will reach half of the maximum supply after ten more blocks.
     let missing = 10_500_000_000_000_000 - economy("issuance") - 10 * economy("block_emission");
     let missing = format!("{}.{:09}", missing / 1_000_000_000, missing % 1_000_000_000);
     home.json(&["--json", "dev", "fund", "//Zed", &missing]);

@@ -7,7 +7,7 @@
 //!
 //! The load tests check that all transactions end up in blocks.
 //!
-//! The soak test checks that memory and disk use stay flat, and that an archive node keeps every block. Two pruning
+//! The soak test checks that memory and disk usage stay flat, and that an archive node keeps every block. Two pruning
 //! nodes and one archive node make blocks as fast as they can, with an epoch every 20 blocks. `make soak` runs the test
 //! for 100,000 blocks with the default history length, and prints the samples. The normal test suite uses fewer blocks
 //! and a shorter history.

@@ -11,7 +11,7 @@ use crate::{
 };
 use proptest::prelude::*;
 
-/// The channel from //Charlie to the miner //m1, which //Two owns.
+/// The channel from //Charlie to the miner //m1. The owner of that miner is //Two.
 fn channel() -> Channel {
     Channel { payer: account("//Charlie"), payee: account("//m1"), netuid: 1 }
 }

@@ -123,8 +123,8 @@ fn a_dissolved_subnet_leaves_only_the_inheritance() {
 
 #[test]
 fn an_owner_from_before_open_registration_gets_its_lock_back() {
-    // `opened` is the block in which registration opened, and `emitted` is the emission of the last epoch. The value of
-    // `lost` alpha is deducted from the refund. `None` means that there is no refund.
+    // `opened` is the block in which registration opened, and `emitted` is the emission of the last epoch. `lost` is an
+    // amount of alpha, whose worth in TAO is deducted from the refund. If `lost` is `None`, there is no refund.
     for (opened, emitted, lost) in
         [(0, 0, None), (5, 0, None), (6, 0, Some(0)), (6, 65_535_000, Some(11_796_000))]
     {
@@ -199,7 +199,7 @@ pub(super) fn stranger(number: usize) -> AccountId {
     AccountId(std::array::from_fn(|at| bytes[at % 8] ^ 0x55))
 }
 
-/// A dev chain on which the given number of accounts staked to //val-b on subnet 1.
+/// A dev chain on which `count` accounts have staked to //val-b on subnet 1.
 fn with_stakers(count: usize) -> MemoryChain {
     let mut genesis = Genesis::dev(DevOptions::default());
     let stake = |number| GenesisStake {

@@ -79,7 +79,8 @@ fn reads(state: &MemoryState, work: impl FnOnce(&dyn StateRead)) -> usize {
     counted.1.get()
 }
 
-/// Gives each coldkey stake with `hotkeys` hotkeys. Each hotkey has a root dividend rate on 100 subnets.
+/// Creates as many hotkeys as `hotkeys` says, and stakes to all of them for each coldkey. Each hotkey has a root
+/// dividend rate on 100 subnets.
 fn with_dividends(state: &mut Overlay<'_>, hotkeys: usize, coldkeys: &[&str]) {
     let coldkeys: Vec<AccountId> = coldkeys.iter().map(|uri| account(uri)).collect();
     for hotkey in (0..hotkeys).map(stranger) {

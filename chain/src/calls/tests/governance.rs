@@ -210,7 +210,7 @@ fn the_rate_limit_binds_the_owner_alone() {
     call(&mut state, 45, "//Eve", &set(Some(1), "max_burn", 200_000_000)).expect("works");
 }
 
-/// Governance, the owner of subnet 1, and somebody else.
+/// The three signers: the sudo account, the owner of subnet 1, and a stranger.
 const SUDO: &str = "//Alice";
 const OWNER: &str = "//Eve";
 const STRANGER: &str = "//Bob";
@@ -220,7 +220,7 @@ const NOW: u64 = 5;
 const TEMPO: u64 = 20;
 
 /// Values that are in range, but conflict with the other settings of the test subnet. That subnet has 8 neurons, 256
-/// slots, bond rates from 45,875 to 58,982, and childkey takes up to 11,796.
+/// slots, bond rates from 45,875 to 58,982, and a maximum childkey take of 11,796.
 const ALONE: [(&str, i128); 6] = [
     ("max_allowed_uids", 1),
     ("min_allowed_uids", 256),

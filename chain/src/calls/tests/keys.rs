@@ -1,4 +1,4 @@
-//! Takes, owners of hotkeys, and child keys.
+//! Tests of a hotkey's take, of hotkey ownership, and of child keys.
 
 use super::*;
 use crate::ledger::stakes::MAX_HOTKEYS;

@@ -457,8 +457,8 @@ fn accounts_without_root_stake_crowd_the_list_only_where_payouts_are_exact() {
         with_network(&mut state, |network| network.payout_rule = rule);
         call(&mut state, 1, "//Eve", &choose).expect("the call succeeds");
         assert_eq!(claims::claimants(&state), before + more);
-        // The block now selects //Eve for an automatic claim. With `fair` payouts that removes her from the list,
-        // because she has no root stake. With `exact` payouts she stays.
+        // The block now selects //Eve for an automatic claim. With `fair` payouts, the claim removes her from the list,
+        // because she has no root stake. With `exact` payouts, she stays.
         claims::enter(&mut state, &account("//Eve"));
         with_network(&mut state, |network| network.num_root_claims = 50);
         step(&mut state, &BlockContext { parent_hash: Hash([7; 32]), ..block(1) });

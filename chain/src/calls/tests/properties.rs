@@ -127,7 +127,7 @@ fn check_events(events: &[Event]) {
     }
 }
 
-/// Checks the state proof of each key, whether the key is present or absent. Also checks that the proof fails for a
+/// Checks the state proof of each key, including keys that have no value. Also checks that the proof fails for a
 /// wrong value and for a wrong root.
 fn check_proofs(chain: &MemoryChain, keys: impl Iterator<Item = Vec<u8>>) {
     for raw in keys {
@@ -356,7 +356,7 @@ fn check_commits(state: &dyn StateRead) {
     for &(index, epoch) in &waiting {
         assert!(existing.contains(&index), "a commit belongs to the removed mechanism {index}");
         let all = commits::timelocked(state, index, epoch);
-        assert!(!all.is_empty(), "the index of pending lists names an empty list");
+        assert!(!all.is_empty(), "an empty list is recorded as pending");
         listed += all.len();
         for commit in &all {
             assert!(!commits::sealed(state, index, epoch, commit).is_empty());

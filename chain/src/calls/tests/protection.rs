@@ -40,7 +40,7 @@ fn with_tip(chain: &MemoryChain, signer: &str, call: Call, tip: Tao) -> Transact
 }
 
 /// Sends a transaction in the next block, and returns its result. Checks that the block includes the transaction
-/// exactly if the mempool admits it.
+/// if and only if the mempool admits it.
 fn send(chain: &mut MemoryChain, signer: &str, call: Call, tip: Tao) -> Result<(), InvalidTransaction> {
     let transaction = with_tip(chain, signer, call, tip);
     let admitted = admit(&chain.state, chain.head.height + 1, &transaction);
@@ -274,8 +274,8 @@ fn wealth(state: &dyn StateRead, then: &dyn StateRead) -> Tao {
 }
 
 /// Signs random calls of every kind with the key of `OWNER`, and executes each call in its own block on top of `base`.
-/// Most of the calls would succeed on an unprotected chain. `check` gets the call and two versions of the chain: one
-/// whose new block is empty, and one whose new block was offered the call.
+/// Most of the calls would succeed on an unprotected chain. `check` gets the call and two versions of the chain. In
+/// the first, the new block is empty. In the second, the new block contains the call, unless the call was refused.
 fn with_every_call(base: &MemoryChain, mut check: impl FnMut(&Call, &MemoryChain, &MemoryChain)) {
     let (mut idle, mut rng) = (base.clone(), Rng::new(7));
     idle.produce(Vec::new());

@@ -484,7 +484,7 @@ fn automatic_stakes_of_miners_follow_a_swapped_hotkey() {
     }
     call(&mut state, 50, "//Ferdie", &hotkey("//val-b", "//new", None)).expect("works");
     assert_eq!(stakes::auto_stake(&state, &account("//Three"), 1), Some(new));
-    assert_eq!(stakes::auto_stake(&state, &account("//idle"), 1), None, "nobody owns the old hotkey");
+    assert_eq!(stakes::auto_stake(&state, &account("//idle"), 1), None, "the old hotkey has no owner");
 }
 
 #[test]

@@ -144,7 +144,8 @@ fn stake_gives_power_after_a_whole_era() {
     run_to(&mut chain, 10);
     assert!(chain.head.authorities.power(&account("//Bob")) > Tao::whole(29_000).units());
     assert_eq!(ids(&chain.head.authorities)[0], account("//Bob"));
-    // The election counts the lowest stake during the era. So stake that was removed for even one block does not count.
+    // The election uses the lowest stake that a candidate had during the era. So stake that was removed for even one
+    // block does not count.
     let amount = Alpha::whole(20_000);
     let unstake = Call::RemoveStake { hotkey: account("//Bob"), netuid: ROOT, amount };
     make(&mut chain, &[("//Bob", unstake)]);

@@ -8,8 +8,8 @@
 //!    root stake, and the *watermark* is the part that this staker cannot claim. Selling dividends costs no fee, and
 //!    the TAO is added to the root stake. The staker's watermarks on all subnets are then raised, so that the new stake
 //!    gets no earlier dividends.
-//! 4. If one sale or payment fails, the whole claim is reverted. A subnet's owner can abuse this to block the claims
-//!    from all subnets. With a very low threshold, the claim tries to sell a tiny amount, and that sale fails. If
+//! 4. If one sale or payment fails, the whole claim is reverted. A subnet's owner can abuse this to make a claim fail
+//!    on all subnets. With a very low threshold, the claim tries to sell a tiny amount, and that sale fails. If
 //!    `payout_rule` is `fair`, only the failing sale is postponed, and the rest of the claim succeeds.
 //! 5. In each block, the chain automatically claims the dividends of a few coldkeys. An automatic claim can read only a
 //!    limited number of state entries, and skips the remaining hotkeys when it reaches this limit. The coldkey can

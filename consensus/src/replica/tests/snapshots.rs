@@ -80,7 +80,7 @@ fn a_peer_with_the_blocks_is_preferred() {
     assert!(net.nodes[3].store().block(1).is_some(), "the node synced block by block");
 }
 
-/// A node at block 0 whose peers 1 and 2 report height 131, and the parts of the snapshot at height 100.
+/// A node at block 0, together with the parts of the snapshot at height 100. Peers 1 and 2 report height 131.
 struct Joining {
     node: TestReplica,
     chain: Chain,
@@ -408,7 +408,7 @@ fn a_snapshot_before_the_trusted_block_is_of_no_use() {
     assert_eq!(joining.node.replica.store().snapshot(), None);
 }
 
-/// The height of the snapshot that a node with the store of `chain` offers to a peer that asks for block 1.
+/// Opens a node on the store of `chain` and asks it for block 1. Returns the height of the snapshot that it offers.
 fn offered_by(chain: &mut Chain) -> u64 {
     let asker = NodeId::default();
     let store = chain.store.clone();

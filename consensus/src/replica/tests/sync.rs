@@ -215,7 +215,7 @@ fn changing_chain() -> (Chain, Vec<CommittedBlock>) {
     (chain, blocks)
 }
 
-/// Finds a request for blocks in these outputs. Returns its peer and its first height.
+/// Searches these outputs for a `Fetch` request. Returns the peer that is asked and the first requested height.
 fn asked(out: &[Outgoing]) -> Option<(NodeId, u64)> {
     out.iter().find_map(|outgoing| match outgoing {
         Outgoing::Send { to, message: Message::Fetch(height) } => Some((*to, *height)),

@@ -68,8 +68,8 @@ const MAX_VALIDATORS: usize = 16;
 /// The maximum number of customers' questions that are answered concurrently, each on its own thread.
 const MAX_CUSTOMERS: usize = 8;
 /// The maximum number of payment channels that are read from the node at once. Anybody can cause such a read without
-/// paying. Reads beyond the limit wait instead of failing, so that a flood of unpaid requests cannot make paid requests
-/// fail.
+/// paying. At the limit, a further read waits instead of failing, so that a flood of unpaid requests cannot make paid
+/// requests fail.
 const MAX_READS: usize = 16;
 /// How long a miner waits for the block with a customer's deposit, if the miner's node is behind the customer's node.
 const CATCH_UP_TIME: Duration = Duration::from_secs(2);
@@ -220,7 +220,7 @@ impl Server {
         }
     }
 
-    /// Authenticates a validator's request, and counts the request for the rate limit and the policy.
+    /// Authenticates a validator's request, and updates the counters that the rate limit and the policy use.
     fn admit(&self, request: &HttpRequest) -> Result<AccountId, ErrorReply> {
         let target = request.uri().path_and_query().map_or("/", |target| target.as_str());
         let signed = Request { method: request.method().as_str(), target, body: request.body() };

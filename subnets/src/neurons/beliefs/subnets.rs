@@ -100,7 +100,7 @@ pub const BUILT_IN: &[BuiltIn] = &[
 
 impl AnyTask {
     /// Returns the task of the subnet with this name: a [`BuiltIn`] task if the name matches one, otherwise `tour`. If
-    /// `questions` is given, it replaces the test set of a built-in subnet. A subnet that is not built in runs the task
+    /// `questions` is given, it replaces the test set of a built-in subnet. Any other subnet then runs the task
     /// [`beliefs`](super) on the given questions, instead of `tour`.
     ///
     /// # Errors
@@ -330,7 +330,7 @@ impl TrainingSet {
 
     /// Nearest centroid: compares the input with the mean of each label's samples.
     fn centroid(&self) -> Model {
-        // Means have four fraction bits.
+        // Each mean is stored with four fraction bits.
         const SCALE: i32 = 16;
         let mut means = vec![vec![0; self.width]; self.labels.len()];
         for (label, mean) in means.iter_mut().enumerate() {
@@ -471,8 +471,8 @@ fn beliefs(answer: Option<&String>) -> Vec<Belief> {
     answer.and_then(|json| Beliefs::read_answer(json).ok()).unwrap_or_default()
 }
 
-/// A miner without a model. It splits each question into [parts](Question::part), one for each listed subnet. It buys a
-/// belief about each part from that subnet and multiplies the beliefs.
+/// A miner without a model. It splits each question into [parts](Question::part), one for each listed subnet. From each
+/// subnet it buys a belief about that subnet's part, and then it multiplies the beliefs.
 #[derive(Clone)]
 struct Reseller(Vec<&'static str>);
 

@@ -320,8 +320,8 @@ fn the_average_is_a_mean_first_and_moves_later() {
     );
 }
 
-/// The weights that a validator with `policy` sets. The validator has UID 0 and the subnet owner has UID 1. Miners 2
-/// and 3 have the average scores 100 and 300, and the latest scores 200 and 0.
+/// The weights that a validator sets when it follows `policy`. The validator has UID 0 and the subnet owner has UID 1.
+/// Miners 2 and 3 have the average scores 100 and 300, and the latest scores 200 and 0.
 fn weights_of(policy: &Policy) -> Vec<(Uid, u16)> {
     let neuron = |uid: Uid| Neuron { uid, hotkey: [uid as u8; 32], registered_at: 0, serves: uid > 1 };
     let row = |uid, stake, weights| PublishedWeights { uid, stake, weights };

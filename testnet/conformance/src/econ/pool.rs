@@ -1,5 +1,5 @@
-//! Checks the vectors of two kinds of pools. Swap pools are specified in pools.md, and their price limits in staking.md
-//! sections 3 to 5. Share pools and their decimal arithmetic are specified in staking.md section 2.
+//! Checks the vectors of two kinds of pools. Swap pools are specified in pools.md, and their price limits are specified
+//! in staking.md sections 3 to 5. Share pools and their decimal arithmetic are specified in staking.md section 2.
 
 use crate::{
     Cases, Outcome,
@@ -48,8 +48,8 @@ fn side(name: &str) -> Outcome<Side> {
     }
 }
 
-/// Returns a pool and the side of a trade. The case records only the reserve of the input token, so the other reserve
-/// is set to zero.
+/// Returns a pool and the side of a trade. The test case contains only the reserve of the input token, so the other
+/// reserve is set to zero.
 fn half_pool(item: &Fields<'_>) -> Outcome<(Pool, Side)> {
     let (side, reserve) = (side(&item.get::<String>("kind")?)?, item.get("reserve_in")?);
     let pool = match side {

@@ -431,7 +431,7 @@ const TABLES: &[(&str, usize, Rows)] = &[
 const ZERO_IS_NONE: [&str; 2] = ["balances", "hotkey_totals"];
 
 /// Compares a recorded state with the state of the chain. A recorded table lists all of its rows, and the first columns
-/// of a row are its key. The report names each missing, additional or different row by its key.
+/// of a row are its key. Each missing, additional or different row is reported with its key.
 fn compare_state(case: &mut Case, state: &dyn StateRead, expected: &Value, place: &str) -> Outcome {
     for (name, expected) in expected.as_object().ok_or("a state is an object of tables")? {
         let place = format!("{place}.{name}");

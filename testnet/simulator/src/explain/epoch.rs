@@ -83,7 +83,7 @@ pub struct Rules {
     pub bond_rate: f64,
     /// Whether liquid alpha gives each pair of neurons its own bond rate.
     pub liquid: bool,
-    /// How strongly weights above the consensus reduce a validator's bonds.
+    /// How much a validator's bonds are reduced when its weights are above the consensus.
     pub bond_penalty: f64,
     /// The number of blocks after which a validator without new weights is inactive.
     pub activity_cutoff: u64,
@@ -122,7 +122,7 @@ pub struct Neuron {
     pub last_update: u64,
     /// The neuron's weights and bonds.
     pub weights: Vec<Weight>,
-    /// The highest weight for the neuron that enough stake supports.
+    /// The neuron's consensus weight: the highest weight that enough stake supports.
     pub consensus: f64,
     /// The share of the voting stake that gives the neuron any weight.
     pub support: f64,
@@ -216,7 +216,7 @@ pub struct Weight {
     pub bond_before: f64,
     /// The value towards which the epoch moved the bond.
     pub bond_target: f64,
-    /// The fraction of the distance to the target by which the bond moved.
+    /// How far the bond moved, as a fraction of its distance to the target.
     pub bond_rate: f64,
     /// The validator's share of all bonds with this neuron, after the epoch.
     pub bond: f64,

@@ -1,4 +1,4 @@
-//! Explains errors of calls: the cause, what to do about it, and the calls that raise it.
+//! Explains the error of a call: what caused the error, what to do about it, and which calls can raise it.
 //!
 //! Cause and remedy come from [`CallError`]. The build script scans the chain's source code to find the calls that
 //! raise each error.
@@ -66,7 +66,7 @@ fn explained(error: CallError) -> Explained {
 /// The longest wait that [`advice`] can detect, in blocks.
 const LONGEST_WAIT: u64 = 1 << 32;
 
-/// Returns advice for a call of `origin` that failed: how long to wait, or which values are allowed. `state` is the
+/// Returns advice for a failed call that `origin` made: how long to wait, or which values are allowed. `state` is the
 /// state after block `height`.
 ///
 /// To find out how long to wait, this function tries the call at later block numbers. This avoids a second copy of the
@@ -144,7 +144,7 @@ struct FailedCall<'f> {
     netuid: Option<u16>,
 }
 
-/// The parameter that a word names. Names without an underscore are skipped, because they are also ordinary words.
+/// Looks up `word` as a parameter name. Names without an underscore are skipped, because they are also ordinary words.
 fn parameter(word: &str) -> Option<&'static Param> {
     Param::by_name(word.trim_end_matches([',', '.', ';', ':'])).filter(|param| param.name.contains('_'))
 }
@@ -272,15 +272,15 @@ impl FailedCall<'_> {
         let count = neurons::count(self.state, self.netuid?);
         Some(match param {
             ParamId::max_allowed_uids => format!(
-                "Use at least min_allowed_uids and the number of neurons ({count}), and at most {MAX_UIDS} divided by \
-                 mechanism_count."
+                "The value must not be below min_allowed_uids or below the number of neurons ({count}). The maximum \
+                 is {MAX_UIDS} divided by mechanism_count."
             ),
             ParamId::mechanism_count => format!(
                 "All mechanisms together have at most {MAX_UIDS} UIDs: first lower max_allowed_uids to {}.",
                 i128::from(MAX_UIDS) / value.max(1)
             ),
             ParamId::min_allowed_uids => {
-                format!("Use less than max_allowed_uids and the number of neurons ({count}).")
+                format!("Use a value below both max_allowed_uids and the number of neurons ({count}).")
             }
             ParamId::max_allowed_validators => "Use at most max_allowed_uids.".into(),
             ParamId::alpha_low => "Use at most alpha_high; liquid_alpha_enabled must be true.".into(),

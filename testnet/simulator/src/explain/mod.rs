@@ -190,9 +190,9 @@ mod tests {
         run_on(dev_chain(), until, look)
     }
 
-    /// Like `run`, but without automatic claims of root dividends. The block hash decides which coldkeys claim, and it
-    /// depends on the state root. With automatic claims, any change to the state layout would therefore change the
-    /// snapshots.
+    /// Like `run`, but without automatic claims of root dividends. The coldkeys for these claims are drawn with the
+    /// block hash, which depends on the state root. With automatic claims, any change to the state layout would
+    /// therefore change the snapshots.
     fn run_without_draws(until: u64) -> Seen {
         let mut genesis = Genesis::dev(DevOptions::default());
         genesis.params.insert("num_root_claims".to_owned(), 0.into());

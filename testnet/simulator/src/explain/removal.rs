@@ -63,7 +63,7 @@ pub struct Candidate {
     pub name: String,
     /// The hotkey of a neuron.
     pub hotkey: Option<AccountId>,
-    /// The value that decides the order. For a neuron this is its last emission, or its stake on the root subnet. For a
+    /// The value that decides the order. For a neuron this is its last emission (on root, its stake instead). For a
     /// subnet it is the moving price.
     pub score: u64,
     /// The block in which the candidate registered.
@@ -92,7 +92,7 @@ pub struct Removed {
     pub replaced_by: Option<String>,
 }
 
-/// Ranks the neurons and subnets for removal in the block after `height`, and lists the past removals in `events`.
+/// Ranks the neurons and subnets for removal in the block after `height`, and reads the past removals from `events`.
 pub fn removal(
     state: &dyn StateRead,
     height: u64,

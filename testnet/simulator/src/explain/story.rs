@@ -38,8 +38,8 @@ pub fn story(epoch: &Epoch) -> Option<Story> {
     let judge = voters.iter().find(|voter| voter.weight_for(best.uid).weight > 0.0)?;
     let given = |miner: &Neuron| format!("{:.3} to {}", judge.weight_for(miner.uid).weight, miner.name);
     let rated = vec![
-        "Miners answer questions. Validators test them, and publish a rating for each, called a weight. An honest \
-         validator gives more weight for better answers. The chain sees only the weights, and pays at regular \
+        "Miners answer questions. Validators test each miner, and publish a rating for it, called a weight. An \
+         honest validator gives more weight for better answers. The chain sees only the weights, and pays at regular \
          intervals, called epochs."
             .to_owned(),
         format!("In epoch {}, the validator {} gave {} and {}.", epoch.index, judge.name, given(best), given(other)),
@@ -67,8 +67,8 @@ pub fn story(epoch: &Epoch) -> Option<Story> {
     let [all, first, second] = [epoch.sums.miners, best.mined, other.mined].map(amount);
     let paid = vec![
         format!(
-            "The subnet pays in new tokens of its own, called alpha (α). Miners divide {all}\u{a0}α by their shares: \
-             {} gets {first}\u{a0}α, and {} gets {second}\u{a0}α. Validators, stakers and the subnet’s owner \
+            "The subnet pays in new tokens of its own, called alpha (α). Miners split {all}\u{a0}α according to their \
+             shares: {} gets {first}\u{a0}α, and {} gets {second}\u{a0}α. Validators, stakers and the subnet’s owner \
              are paid too.",
             best.name, other.name
         ),
@@ -78,7 +78,7 @@ pub fn story(epoch: &Epoch) -> Option<Story> {
         ("weights", "Validators rate the miners", rated),
         ("validators", "Stake decides whose rating counts", staked),
         ("weights", "Weights above the consensus are clipped", clipping(epoch, &voters)?),
-        ("miners", "What counts becomes each miner’s share", vec![sum, rank(best), rank(other)]),
+        ("miners", "Clipped weights decide each miner’s share", vec![sum, rank(best), rank(other)]),
         ("payments", "The epoch pays", paid),
     ];
     Some(Story { uid: best.uid, steps, answers: ANSWERS })

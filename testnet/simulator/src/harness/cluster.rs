@@ -313,7 +313,8 @@ impl Cluster {
     /// Explains the payments of the last epoch of a subnet, as `taonet explain epoch` would at a node.
     ///
     /// # Errors
-    /// The node or the subnet does not exist, the node is down, no epoch has run, or its block is no longer kept.
+    /// The node or the subnet does not exist, the node is down, no epoch has run, or the last epoch's block is no
+    /// longer kept.
     pub fn explain_epoch(&self, node: &str, subnet: &str) -> Result<String, HarnessError> {
         Ok(screen::epoch(&self.epoch(node, subnet)?, false))
     }
@@ -321,7 +322,8 @@ impl Cluster {
     /// The explanation of [`Cluster::explain_epoch`] as data.
     ///
     /// # Errors
-    /// The node or the subnet does not exist, the node is down, no epoch has run, or its block is no longer kept.
+    /// The node or the subnet does not exist, the node is down, no epoch has run, or the last epoch's block is no
+    /// longer kept.
     pub fn epoch(&self, node: &str, subnet: &str) -> Result<Epoch, HarnessError> {
         self.history.last_epoch(&self.view(node)?, subnet)
     }

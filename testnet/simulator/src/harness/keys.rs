@@ -9,8 +9,8 @@
 //! 4. `n0`, `n1` and so on are the nodes, unless a participant has that name. A node has a single key, which serves as
 //!    its consensus key, its hotkey and its coldkey.
 //! 5. A neuron that runs a program written with the official Bittensor SDK gets an sr25519 hotkey, derived from the
-//!    same URI. Such programs run only on networks of real processes. The genesis of these networks contains the
-//!    sr25519 key.
+//!    hotkey's URI in rule 1. Such programs run only on networks of real processes. The genesis of these networks
+//!    contains the sr25519 key.
 
 use super::HarnessError;
 use taonet_chain::{

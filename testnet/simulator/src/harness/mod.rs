@@ -66,7 +66,7 @@ pub use taonet_subnets::neurons::registry::{AnyTask, TaskRegistry};
 pub use view::{Done, Metagraph, NeuronView, Pool, View};
 
 /// A task that needs no work, for studies of incentives. A miner answers with a number from 0 to 65,535, and validators
-/// use that number as its score.
+/// use that number as the miner's score.
 #[derive(Clone)]
 pub struct Quality;
 

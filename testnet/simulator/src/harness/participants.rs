@@ -425,7 +425,8 @@ impl Market<'_> {
         answer
     }
 
-    /// The miner with this hotkey and the timeout of its subnet; `None` if the miner is offline or does not exist.
+    /// Finds a miner by its hotkey. Returns the miner and its subnet's timeout, or `None` if the miner is offline or
+    /// does not exist.
     fn miner(&mut self, netuid: u16, hotkey: AccountId) -> Option<(&mut Miner, u64)> {
         let neurons = &mut self.subnets[usize::from(netuid) - 1];
         let miner = &mut neurons.miners[*neurons.positions.get(&hotkey)?];

@@ -300,7 +300,7 @@ impl SubnetSpec {
         self
     }
 
-    /// Sets the whole TAO and the whole alpha in the pool.
+    /// Sets the pool's reserves of TAO and alpha, in whole tokens.
     pub fn pool(mut self, tao: u64, alpha: u64) -> SubnetSpec {
         (self.tao, self.alpha) = (Tao::whole(tao), Alpha::whole(alpha));
         self
@@ -324,7 +324,7 @@ impl SubnetSpec {
         self
     }
 
-    /// Adds `count` miners with the coldkey of `name` and the same policy: `name-1`, `name-2`, …
+    /// Adds `count` miners, called `name-1`, `name-2` and so on. They share one policy and the coldkey of `name`.
     pub fn sybils(mut self, name: &str, count: u16, policy: &MinerPolicy) -> SubnetSpec {
         self.miners.extend((1..=count).map(|number| MinerSpec {
             coldkey: Some(name.to_owned()),

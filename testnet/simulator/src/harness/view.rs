@@ -150,13 +150,13 @@ pub struct Metagraph {
 /// A neuron. Ratios are between 0 and 1; `info` has the exact numbers.
 #[derive(Clone, Debug, PartialEq)]
 pub struct NeuronView {
-    /// The neuron's name, or its shortened address if it is not in the description.
+    /// The neuron's name. A neuron that is not in the network's description is shown as a shortened address.
     pub name: String,
     /// The neuron's UID.
     pub uid: u16,
     /// The neuron's stake weight, in whole alpha.
     pub stake: f64,
-    /// The highest weight for this neuron that enough stake supports.
+    /// This neuron's consensus weight: the highest weight that enough stake supports.
     pub consensus: f64,
     /// The neuron's share of the miners' emission.
     pub incentive: f64,

@@ -282,8 +282,7 @@ const ROUNDING: Tao = Tao::new(1_000);
 /// The name of a sender, its call, and its tip.
 type Submission = (String, Call, Tao);
 
-/// Converts actions to calls, and replaces the names in an action with keys. An error describes the first invalid name
-/// or value.
+/// Converts actions to calls, and resolves each name to a key. An error describes the first invalid name or value.
 ///
 /// Two names are special. `sudo` is the network's initial governance key. `holders` stands for governance by a vote of
 /// token holders.

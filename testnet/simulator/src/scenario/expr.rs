@@ -313,8 +313,8 @@ const LEVELS: [&[Binary]; 5] = [
     &[Binary::Times, Binary::Over],
 ];
 
-/// The index of the comparisons in [`LEVELS`]. `!` has a lower precedence than the comparisons, so `!a < b` means `!(a
-/// < b)`.
+/// The index of the comparisons in [`LEVELS`]. `!` has a lower precedence than the comparisons, so `!a < b` means
+/// `!(a < b)`.
 const COMPARISONS: usize = 2;
 
 struct Parser<'t> {

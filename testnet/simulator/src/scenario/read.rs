@@ -42,7 +42,7 @@ const MAX_PROCESSES: u16 = 32;
 /// The longest slot, in milliseconds: an hour.
 const MAX_SLOT_MS: u64 = 3_600_000;
 
-/// The hint to show if the built-in task does not have a miner's method.
+/// The hint to show if a miner uses a method that the built-in task does not offer.
 const OR_COMMAND: &str = "; use `command` to run a program of your own";
 
 /// The names of all plots, separated by spaces.
@@ -368,7 +368,7 @@ fn check_param(
     Err(Invalid(value_at, format!("invalid value `{value}` for the parameter `{name}`; use {min} to {max}")))
 }
 
-/// Checks that trades and policies name only subnets and participants that exist.
+/// Checks that every subnet or participant named in a trade or a policy exists.
 fn check_references(setup: &NetworkSpec) -> Valid {
     let (names, participants) = (Names::of(setup), setup.participants());
     let participant = |name: &String| known("neuron or account", name, participants.iter().copied());

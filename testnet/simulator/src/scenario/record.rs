@@ -107,7 +107,7 @@ pub struct SubnetRecord {
     pub price: Series,
     /// The TAO that was emitted to the subnet in each block.
     pub emission: Series,
-    /// The last block after which the subnet still existed.
+    /// The height of the last block in which the subnet was recorded.
     pub last_block: u64,
     /// The subnet's epochs, oldest first.
     pub epochs: Vec<EpochRecord>,
@@ -316,7 +316,7 @@ fn texts(epochs: &[Epoch]) -> BTreeMap<u64, BTreeMap<String, String>> {
     all
 }
 
-/// Describes an action in a few words; `None` if the action causes an event of the chain, which gets its own mark.
+/// Describes an action in a few words; `None` if the action causes a chain event, because that event gets its own mark.
 fn describe(action: &Action) -> Option<String> {
     Some(match action {
         Action::SetParam { .. } | Action::Dissolve(_) | Action::Send(_) => return None,

@@ -189,7 +189,7 @@ impl<'a> Run<'a> {
         Ok(())
     }
 
-    /// Checks the assertions that are due after the last block. Returns whether all of them held.
+    /// Checks the assertions that are due at the current height. Returns whether all of them held.
     fn check_block(&mut self, backend: &dyn Backend) -> Result<bool, HarnessError> {
         let view = backend.view()?;
         let height = view.height();

@@ -1,6 +1,6 @@
 //! Byzantine nodes: authorities that break the protocol on purpose.
 //!
-//! A Byzantine node runs an honest replica, and a [`MessageFilter`] changes what it sends: each peer may get a
+//! A Byzantine node runs an honest replica, and a [`MessageFilter`] changes what the replica sends: each peer may get a
 //! different message, several messages, or no message. The honest replica keeps track of the current height and round.
 //! The changed messages are therefore current too, and other nodes do not discard them as stale.
 

@@ -279,7 +279,7 @@ impl Accountability {
         &self.evidence
     }
 
-    /// The number of pieces of evidence that decided blocks contain.
+    /// The number of pieces of evidence in all decided blocks.
     pub fn punished(&self) -> u64 {
         self.punished
     }

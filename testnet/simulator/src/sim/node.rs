@@ -150,7 +150,7 @@ pub(super) struct Node {
     pub(super) filter: Option<Box<dyn MessageFilter>>,
     /// Whether the node runs with the key of another node.
     pub(super) is_twin: bool,
-    /// The reason for each client transaction that the node refused, oldest first.
+    /// The errors with which the node refused client transactions, oldest first.
     pub(super) refused: Vec<taonet_consensus::Error>,
     /// The node's misbehavior, as reported by honest peers.
     pub(super) misbehavior: BTreeSet<Misbehavior>,

@@ -1,8 +1,8 @@
 //! A simulated network: a clock, a queue of events, nodes, and the links between them.
 //!
-//! This file advances the time, passes events to nodes, carries out their actions, and answers queries about them.
-//! `world/faults.rs` injects faults into nodes and links. Methods that run a node return a [`Violation`] if a check
-//! fails.
+//! This file advances the time, passes events to nodes, carries out the nodes' actions, and answers queries about the
+//! nodes. `world/faults.rs` injects faults into nodes and links. Methods that run a node return a [`Violation`] if a
+//! check fails.
 
 mod faults;
 
@@ -168,8 +168,8 @@ impl World {
         self.step(node, Incoming::Wake(timer)).map(drop)
     }
 
-    /// Passes an input to a node and carries out the node's actions. If the node's disk fails during the step, crashes
-    /// the node instead. Returns `true` if the input was a message and the node accepted it.
+    /// Passes an input to a node and carries out the node's actions. If the node's disk fails during the step, the node
+    /// crashes instead. Returns `true` if the input was a message and the node accepted it.
     fn step(&mut self, node: usize, incoming: Incoming) -> Result<bool, Violation> {
         let now = self.nodes[node].clock(self.now);
         let State::Up(replica) = &mut self.nodes[node].state else { return Ok(false) };
@@ -304,7 +304,7 @@ impl World {
         self.nodes[node].lost
     }
 
-    /// The reason for each client transaction that a node refused, oldest first.
+    /// Why a node refused transactions from clients: one error for each transaction, oldest first.
     pub fn refused(&self, node: usize) -> &[taonet_consensus::Error] {
         &self.nodes[node].refused
     }

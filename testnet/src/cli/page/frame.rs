@@ -414,7 +414,7 @@ fn neurons(seen: &Overview) -> Vec<Line> {
 
 fn matrix(seen: &Overview, column: usize, of_bonds: bool) -> Vec<Line> {
     let (topic, legend) = match of_bonds {
-        true => ("bond", "Each validator's share of the bonds with a miner."),
+        true => ("bond", "Each validator's share of all bonds to a miner."),
         false => ("weight", "How validators rate miners. 0.50>0.20 means 0.50 was clipped to 0.20."),
     };
     let cells = seen.past().last().into_iter().flat_map(|epoch| &epoch.cells);

@@ -5,7 +5,7 @@
 //!    keyboard input.
 //! 2. Some keys trigger a command that is destructive or needs a value. Such a key only writes its command into the
 //!    prompt, and the user confirms with Enter.
-//! 3. Without a terminal, or with `--json`, the command prints the current state once and exits.
+//! 3. Without a terminal, or with `--json`, `taonet top` prints the current state once and exits.
 
 use super::{
     commands,

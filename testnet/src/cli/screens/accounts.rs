@@ -38,7 +38,7 @@ pub(in crate::cli) fn coldkey(coldkey: &proto::Coldkey) -> String {
         .add("dividends", claim_type(&coldkey.claim_type, &coldkey.keep_netuids));
     for stake in &coldkey.auto_stakes {
         lines = lines
-            .add("miners stake", format_args!("to {} on subnet {}", names::of(&stake.hotkey), stake.netuid));
+            .add("auto-stake", format_args!("to {} on subnet {}", names::of(&stake.hotkey), stake.netuid));
     }
     if coldkey.accepts_locked_alpha {
         lines = lines.add("locked alpha", "accepted from others");
@@ -65,7 +65,7 @@ fn claim_type(claim_type: &str, keep: &[u32]) -> String {
     let netuids: Vec<String> = keep.iter().map(u32::to_string).collect();
     match (claim_type, keep) {
         ("keep", []) => "kept as stake".into(),
-        ("keep", _) => format!("kept as stake on {}, sold elsewhere", netuids.join(", ")),
+        ("keep", _) => format!("kept as stake on subnets {}; sold on all others", netuids.join(", ")),
         _ => "sold, and staked on root".into(),
     }
 }
@@ -77,7 +77,7 @@ pub(in crate::cli) fn hotkey(hotkey: &proto::Hotkey) -> String {
         None => format!("the owner keeps {} of the dividends (the default)", share(DEFAULT_TAKE.into())),
     };
     let new = if hotkey.lends_to_new_subnets {
-        "once on root, this hotkey lends its stake weight to the owners of new subnets"
+        "if it is on root, this hotkey lends its stake weight to the owners of new subnets"
     } else {
         "this hotkey lends no stake weight to the owners of new subnets"
     };

@@ -70,7 +70,7 @@ pub(super) fn with_addresses(events: &[proto::Event]) -> Vec<proto::Event> {
 }
 
 /// Adds hotkeys to events that identify neurons only by UID. Does nothing if the output is JSON. `height` is the block
-/// of the events, or `None` for a dry run. A UID gets no hotkey if its hotkey changed in that block. No hotkeys are
+/// of the events, or `None` for a dry run. A UID is skipped if its hotkey changed in that block. No hotkeys are
 /// added if the node no longer has the block's state.
 pub(in crate::cli) async fn add_hotkeys(
     client: &Client,

@@ -169,7 +169,7 @@ pub(super) fn with_guard(lines: Fields, coldkey: &proto::Coldkey) -> Fields {
     let Some((pending, from)) = guard.pending.as_ref().zip(guard.pending_from) else { return lines };
     lines
         .add(
-            "looser from",
+            "loosened in",
             format!(
                 "{}; if you did not request this change, freeze the coldkey",
                 later(from, coldkey.height)

@@ -125,8 +125,9 @@ pub(super) fn economy(economy: &proto::Economy) -> String {
 
 pub(super) fn channel(channel: &proto::Channel) -> String {
     let (account, balance, collected) = (&channel.account, exact(channel.balance), exact(channel.collected));
-    let closing =
-        channel.closes_at.map(|block| format!("\nclosing    the payer can withdraw from block {block} on"));
+    let closing = channel
+        .closes_at
+        .map(|block| format!("\nclosing    the payer can withdraw in block {block} or later"));
     format!(
         "account    {account}\nbalance    {balance} τ\ncollected  {collected} τ{}",
         closing.unwrap_or_default()
@@ -136,7 +137,7 @@ pub(super) fn channel(channel: &proto::Channel) -> String {
 pub(super) fn authorities(answer: &proto::Authorities) -> String {
     let mode = match answer.mode == answer.next_mode {
         true => answer.mode.clone(),
-        false => format!("{}; {} from the next era on", answer.mode, answer.next_mode),
+        false => format!("{} (changes to {} in the next era)", answer.mode, answer.next_mode),
     };
     let (last, left) = (grouped(answer.last_block), answer.last_block.saturating_sub(answer.height));
     let lines = Fields::default()

@@ -197,7 +197,7 @@ fn authorities_candidates_and_jailed_accounts() {
     });
     narrow(&text);
     for line in [
-        "authority; stake from the next era on",
+        "authority (changes to stake in the next era)",
         "3, from block 1,201",
         "in block 1,240 (in 6)",
         "66.6 %",
@@ -243,8 +243,8 @@ fn a_coldkey_with_all_its_settings() {
     narrow(&text);
     insta::assert_snapshot!(text, @r#"
     coldkey       5FA9nQDVg267DEd8m1ZypXLBnvN7SFxYwV7ndqSYGiN9TTpu
-    dividends     kept as stake on 1, 3, sold elsewhere
-    miners stake  to 5GoNkf6WdbxCFnPdAnYYQyCjAKPJgLNxXwPjwTh6DGg6gN3E on subnet 1
+    dividends     kept as stake on subnets 1, 3; sold on all others
+    auto-stake    to 5GoNkf6WdbxCFnPdAnYYQyCjAKPJgLNxXwPjwTh6DGg6gN3E on subnet 1
     locked alpha  accepted from others
     swap          possible from block 36,100
                   to abababababababababababababababababababababababababababababababab
@@ -296,7 +296,7 @@ fn a_hotkey_with_children_and_parents() {
     hotkey        5GoNkf6WdbxCFnPdAnYYQyCjAKPJgLNxXwPjwTh6DGg6gN3E
     owned by      5FA9nQDVg267DEd8m1ZypXLBnvN7SFxYwV7ndqSYGiN9TTpu
     take          the owner keeps 0.1800 of the dividends
-    new subnets   once on root, this hotkey lends its stake weight to the owners of new subnets
+    new subnets   if it is on root, this hotkey lends its stake weight to the owners of new subnets
 
     subnet        1, UID 3, 1,500.0000 α staked
     childkey take 0.0900

@@ -84,7 +84,8 @@ struct SetParam {
 fn set_param(name: &str, value: &str, netuid: Option<u16>) -> Result<Call, ApiError> {
     let name = name.replace('-', "_");
     let param = Param::by_name(&name).ok_or_else(|| {
-        ApiError::invalid(format!("unknown parameter `{name}`"), "List them with `taonet hparams list`.")
+        let hint = "List the parameters with `taonet hparams list`.";
+        ApiError::invalid(format!("unknown parameter `{name}`"), hint)
     })?;
     match (param.scope, netuid) {
         (Scope::Network, Some(_)) => {
@@ -203,8 +204,8 @@ pub(super) async fn inner_plan(
     command.plan(session, matches, account).await
 }
 
-/// Parses the command line of a transaction that is wrapped in `propose` or `impersonate`. Signing options such as
-/// `--key` are refused, because they belong to the outer command.
+/// Parses the command line of a transaction that is wrapped in `propose` or `impersonate`. Refuses options for signing,
+/// such as `--key`, because they belong to the outer command.
 pub(super) fn inner_line(commands: &[ChainCommand], words: &[String]) -> Result<clap::ArgMatches, ApiError> {
     let line = commands::add_to(clap::Command::new("taonet"), commands);
     let words = ["taonet", "tx"].into_iter().chain(words.iter().map(String::as_str));

@@ -109,7 +109,7 @@ pub(super) fn moves() -> Vec<ChainCommand> {
             let (hotkey, limit) = (hotkey.or(signer)?, limit.map(Tao::units));
             Ok(Call::AddStakeBurn { hotkey, netuid, amount, limit })
         })
-        .about("Buy alpha with TAO and burn it")
+        .about("Buy alpha with TAO and burn the alpha")
         .also("stake buy-burn|stake-burn|add-burn"),
         tx("recycle-alpha", |Stake { netuid, hotkey, amount }, signer| {
             Ok(Call::RecycleAlpha { hotkey: hotkey.or(signer)?, amount, netuid })
@@ -144,7 +144,7 @@ struct Limit {
     /// The worst acceptable price, in TAO per alpha
     #[arg(long = "limit-price", alias = "limit", value_name = "TAO")]
     price: Option<Tao>,
-    /// Execute the part of the order that fits the limit instead of failing
+    /// Instead of failing, execute the part of the order that fits the limit
     #[arg(long, visible_alias = "allow-partial-stake", alias = "partial", requires = "price")]
     allow_partial: bool,
 }
@@ -292,7 +292,7 @@ struct SwapStake {
     /// The lowest acceptable rate, in destination alpha per origin alpha
     #[arg(long = "limit-price", alias = "limit", value_name = "RATIO")]
     limit: Option<Tao>,
-    /// Execute the part of the order that fits the limit instead of failing
+    /// Instead of failing, execute the part of the order that fits the limit
     #[arg(long, alias = "partial", requires = "limit")]
     allow_partial: bool,
 }

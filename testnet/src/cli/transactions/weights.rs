@@ -240,7 +240,7 @@ fn file(hash: &Hash) -> PathBuf {
 pub(super) struct Commit {
     #[command(flatten)]
     weights: Weights,
-    /// The salt of the hash, separated by commas [default: random numbers]
+    /// The salt of the hash, as comma-separated numbers [default: random numbers]
     #[arg(long, value_delimiter = ',', value_name = "NUMBER")]
     salt: Vec<u16>,
 }
@@ -292,7 +292,7 @@ pub(super) struct RevealArgs {
     /// A score for each UID, as committed
     #[arg(long, value_delimiter = ',', requires = "uids", value_parser = score)]
     weights: Vec<f64>,
-    /// The salt of the hash, separated by commas
+    /// The salt of the hash, as comma-separated numbers
     #[arg(long, value_delimiter = ',', requires = "uids", value_name = "NUMBER")]
     salt: Vec<u16>,
     /// The version of the validator's rules, as committed

@@ -447,7 +447,8 @@ fn summary(epoch: &Epoch, neuron: &Neuron, serves: bool) -> String {
     } else if neuron.mined > 0 {
         let better = epoch.neurons.iter().filter(|other| other.mined > neuron.mined).count();
         let part = percent(ratio(neuron.mined, epoch.neurons.iter().map(|other| other.mined).sum()));
-        sentences.push(format!("{name} mined {mined} α: {part} of the miners' pay, place {}.", better + 1));
+        let place = better + 1;
+        sentences.push(format!("{name} mined {mined} α: {part} of the miners' pay. It is in place {place}."));
     } else if serves || neuron.support > 0.0 || !is_validator {
         sentences.push(format!("{name} mined nothing: {}.", why_no_incentive(epoch, neuron, serves)));
     }
@@ -476,13 +477,13 @@ fn why_no_incentive(epoch: &Epoch, neuron: &Neuron, serves: bool) -> String {
         "its share of this mechanism's alpha is less than one unit".into()
     } else if neuron.support > 0.0 {
         let (support, kappa) = (percent(neuron.support), percent(epoch.rules.kappa));
-        format!("only {support} of the voting stake rates it, and κ = {kappa} is needed")
+        format!("it is rated by only {support} of the voting stake, and κ = {kappa} is needed")
     } else if let Some((voter, weight)) = ignored.max_by_key(|(voter, _)| voter.stake) {
         format!("the weights for it did not count ({}: {})", voter.name, weight.because)
     } else if epoch.neurons.iter().all(|other| other.support == 0.0) {
         "no validator had weights that count".into()
     } else if epoch.neurons.iter().all(is_new) {
-        format!("no validator has set weights since it registered in block {}", neuron.registered_at)
+        format!("it registered in block {}, and no validator has set weights since", neuron.registered_at)
     } else if serves {
         "the validators gave it no weight".into()
     } else {

@@ -8,7 +8,7 @@ use std::cmp::Reverse;
 /// Weights and shares below this value are not shown.
 pub(super) const VISIBLE: f64 = 0.000_05;
 
-/// The share of the voting stake above which a validator is always listed in the text about a neuron. Smaller
+/// The text about a neuron lists every validator that has at least this share of the voting stake. Smaller
 /// validators are listed only if they have set weights.
 const NOTABLE: f64 = 0.01;
 
@@ -54,7 +54,7 @@ fn footer(page: &mut Page, epoch: &Epoch) {
     ));
     let unearned = if epoch.sums.unearned > 0 { " + unearned" } else { "" };
     page.line(&format!(
-        "  paid + withheld{unearned} + dust = {} α = all set aside. More: --uid NAME, --formulas, --json",
+        "  paid + withheld{unearned} + dust = {} α, the total to pay. More: --uid NAME, --formulas, --json",
         exact(epoch.pending.total())
     ));
 }
@@ -78,7 +78,7 @@ fn stake(page: &mut Page, epoch: &Epoch) {
     let silent = silent.fold(0.0, |sum, neuron| sum + neuron.stake_share);
     let voters = voters(epoch).filter(|voter| voter.rates_anybody()).count();
     let unused = percent(epoch.silent_stake);
-    step!(page, "", "validators whose weights count: {voters}; {unused} of the voting stake rates nobody");
+    step!(page, "", "validators whose weights count: {voters}; voting stake without valid weights: {unused}");
     if epoch.silent_stake > 1.0 - epoch.rules.kappa {
         let kappa = percent(epoch.rules.kappa);
         step!(page, "", "← so no miner can earn: a weight needs κ = {kappa} of the voting stake behind it");
@@ -89,7 +89,9 @@ fn stake(page: &mut Page, epoch: &Epoch) {
     let rules = &epoch.rules;
     page.formula(&format!("stake = α + {:.4} × τ on root, as a share of the total", rules.tao_weight));
     let (seats, cutoff) = (rules.seats, rules.activity_cutoff);
-    page.formula(&format!("a voter needs one of {seats} permits, and weights at most {cutoff} blocks old"));
+    page.formula(&format!(
+        "a voter needs one of {seats} permits, and weights that are at most {cutoff} blocks old"
+    ));
 }
 
 /// Adds a line for each voting validator. The line shows `value` for each of the validator's weights.
@@ -266,7 +268,12 @@ fn paid(page: &mut Page, epoch: &Epoch) {
     }
     epoch.shared.iter().take(MAX_ENTRIES).for_each(|one| step!(page, "", "← {}", shared(one)));
     if sums.recycled_beside > 0 {
-        step!(page, "", "in addition, sharing dividends recycled {} α", exact(sums.recycled_beside));
+        step!(
+            page,
+            "",
+            "in addition, {} α was recycled when dividends were shared",
+            exact(sums.recycled_beside)
+        );
     }
     page.formula(
         "a validator keeps its take. The rest is added to its stakers' alpha, except for root's part, which \

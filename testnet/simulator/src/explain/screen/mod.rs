@@ -220,7 +220,7 @@ pub fn emission(emission: &Emission, formulas: bool) -> String {
     claims(&mut page, emission);
     page.line("");
     page.line(&format!(
-        "✔ every part adds up, and {} state entries that the block changed match the chain's",
+        "✔ every part adds up, and {} changed state entries match the chain's state",
         grouped(emission.entries_checked as u64)
     ));
     page.finish()

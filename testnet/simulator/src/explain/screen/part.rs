@@ -56,8 +56,8 @@ pub const PAYMENT_KINDS: [PaymentKind; 7] = [
         title: "Stakers on root",
         sum: |sums| sums.root,
         reason: "root",
-        rule: "TAO on root adds to a validator's vote, so it earns dividends too. The validator keeps its take, and \
-               its stakers on root can claim the rest",
+        rule: "TAO on root adds to a validator's vote, so this TAO earns dividends too. The validator keeps its \
+               take, and its stakers on root can claim the rest",
     },
     PaymentKind {
         word: "owner",
@@ -65,7 +65,7 @@ pub const PAYMENT_KINDS: [PaymentKind; 7] = [
         sum: |sums| sums.owner,
         reason: "owner",
         rule: "if owner_cut_enabled is set, the subnet's owner gets subnet_owner_cut of this alpha, whatever the \
-               weights are; it becomes stake with the owner's hotkey",
+               weights are; the cut becomes stake with the owner's hotkey",
     },
     PaymentKind {
         word: "withheld",
@@ -159,8 +159,10 @@ pub fn bond(epoch: &Epoch, validator: &Neuron, miner: &Neuron, formulas: bool) -
     let holds = format!("{from} holds {} of the bonds with {to}", percent(cell.bond));
     let answer = match (cell.bond > 0.0, earns(&cell) * validator.dividends > 0.0) {
         (false, _) => format!("{from} has no bond with {to}: a bond grows only from a weight that counts."),
-        (true, false) => format!("{holds}, which earn it nothing now."),
-        (true, true) => format!("{holds}, which earn {} of its dividends.", percent(earns(&cell) / all_earn)),
+        (true, false) => format!("{holds}. This share earns nothing now."),
+        (true, true) => {
+            format!("{holds}. This share earns {} of {from}'s dividends.", percent(earns(&cell) / all_earn))
+        }
     };
     let mut page = begin(epoch, formulas, &answer);
     let [weight, clipped, target, rate, old, new] =

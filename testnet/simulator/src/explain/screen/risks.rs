@@ -28,7 +28,7 @@ pub fn stake(stake: &Stake, blocks: (u64, u64)) -> String {
     }
     for (netuid, block, paid) in &stake.dissolved {
         let (when, paid) = (grouped(*block), amount(*paid));
-        step!(page, " dissolved", "subnet {netuid} in block {when}, where it had paid {paid} τ");
+        step!(page, " dissolved", "subnet {netuid} in block {when}, where {name} had paid {paid} τ");
         let command = format!("taonet wallet balance {name} --block {block}");
         step!(page, "", "the TAO in its pool was divided among the holders: {command}");
     }
@@ -46,8 +46,8 @@ fn trade(trade: &StakeChange) -> String {
     let what = match trade.kind {
         Kind::Bought => format!("bought {alpha} α for {tao} τ, at {price:.4} τ"),
         Kind::Sold => format!("sold {alpha} α for {tao} τ, at {price:.4} τ"),
-        Kind::Received => format!("received {alpha} α, then worth {tao} τ"),
-        Kind::Gave => format!("gave away {alpha} α, then worth {tao} τ"),
+        Kind::Received => format!("received {alpha} α, worth {tao} τ at that time"),
+        Kind::Gave => format!("gave away {alpha} α, worth {tao} τ at that time"),
         Kind::Destroyed => format!("destroyed {alpha} α"),
     };
     format!("block {}: {} {what}", grouped(trade.block), trade.name)
@@ -64,7 +64,7 @@ fn position(page: &mut Page, one: &Position, known_from: Option<u64>) {
         if one.received > 0 { format!(", and got {} τ back", amount(one.received)) } else { String::new() };
     let since = known_from.map(|block| format!(" since block {}; older blocks are pruned", grouped(block)));
     step!(page, " paid", "{} τ{back}{}", amount(one.paid), since.unwrap_or_default());
-    let older = if known_from.is_some() { ", and all older stake" } else { "" };
+    let older = if known_from.is_some() { ", plus any stake from pruned blocks" } else { "" };
     if one.netuid == ROOT {
         step!(page, " result", "{} τ from claimed root dividends{older}", signed(one.gain));
         page.step(" risk", "none from prices: stake on root stays TAO");
@@ -217,7 +217,7 @@ fn order(page: &mut Page, order: &Ranking, [number, score]: [&str; 2], rule: &st
                 "none: only {taken} of {slots} slots are taken. With today's numbers, the order would be:"
             )
         }
-        Some(first) => format!("{}, with the next registration: all {slots} slots are taken", first.name),
+        Some(first) => format!("a registration would remove {}: all {slots} slots are taken", first.name),
         None => format!("none: all {slots} slots are taken and protected, so a registration fails"),
     };
     page.step(" rule", rule);

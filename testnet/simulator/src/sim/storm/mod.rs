@@ -122,12 +122,12 @@ pub struct Report {
     pub eras: u64,
     /// Snapshots that nodes restored.
     pub snapshots: u64,
-    /// The pieces of evidence against Byzantine authorities that were included in blocks.
+    /// The number of times that a block included a piece of evidence against a Byzantine authority.
     pub punished: u64,
     /// The number of recoveries in which only a quorum of nodes was connected.
     #[serde(alias = "cores")]
     pub quorum_recoveries: u64,
-    /// The largest number of rounds that the network needed to decide after a period of faults.
+    /// The largest number of rounds that it took to decide a block after a period of faults.
     pub rounds: u32,
     /// The longest recovery, in milliseconds.
     pub recovery_ms: Time,
@@ -296,8 +296,8 @@ const LOAD_VALIDITY: u64 = 20;
 /// The clients of a storm, and the hotkeys that they stake to. The clients submit random transactions: transfers,
 /// stakes, and sometimes invalid transactions.
 ///
-/// A client reads its nonce from the node that it submits to. If that node is behind, the client reuses a nonce. The
-/// new transaction may then replace the earlier one if it has a higher tip. The simulation's checks must still pass.
+/// A client reads its nonce from the node that it submits to. If that node is behind, the client reuses a nonce. If the
+/// new transaction has a higher tip, it may replace the earlier one. The simulation's checks must still pass.
 #[derive(Debug)]
 struct Load {
     clients: Vec<Keypair>,

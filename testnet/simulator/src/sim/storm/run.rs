@@ -368,8 +368,8 @@ fn elect_by_stake(genesis: &mut Genesis, plan: &Plan) {
     genesis.params.extend(params.map(|(name, value)| (name.to_owned(), ParamText::from(value))));
 }
 
-/// Submits a call that changes a node's stake or candidacy. Occasionally submits a governance call that switches the
-/// consensus mode instead.
+/// Submits a call that changes a node's stake or candidacy. Occasionally it instead submits a governance call that
+/// switches the consensus mode.
 fn change_stakes(run: &mut Run) -> Result<(), Violation> {
     let Run { world, plan, random, report, .. } = run;
     let through = random.below(world.len() as u64) as usize;
