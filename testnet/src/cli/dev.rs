@@ -256,7 +256,7 @@ async fn mine(
         };
         let mined_s = started.elapsed().as_secs_f64();
         let show = |last: u64| {
-            screen.long_progress(&format!(" block {}: the slowest node is at block {last}", mined.height))
+            screen.long_progress(&format!(" block {}: the slowest node is at block {last}", mined.height));
         };
         time_control.wait_for_all(mined.height, TimeControl::time_limit(mined.blocks), show).await?;
         Ok((mined, goal.minted, mined_s, started.elapsed().as_secs_f64()))
