@@ -4,14 +4,14 @@
 //! 1. The format is version 4: `length | 0x84 | 0x00 account | scheme signature | era | nonce | tip | call`, with
 //!    compact integers for length, nonce and tip. The scheme is ed25519 or sr25519.
 //! 2. The signature covers `call | era | nonce | tip | spec version | transaction version | genesis hash | hash of the
-//!    block of birth`, or the BLAKE2b-256 hash of these bytes if they are more than 256. Nodes check it from the bytes
-//!    that the signer sent.
+//!    block of birth`. If these are more than 256 bytes, the signature covers their BLAKE2b-256 hash instead. Nodes
+//!    check the signature against the bytes that the signer sent.
 //! 3. The *era* of an extrinsic is the range of blocks in which it is valid. Its first block is the *block of birth*.
 //!    The extrinsic contains the height of that block only modulo the era's length. So the node that accepts an
 //!    extrinsic adds the full height and the hash of that block, and every block checks both against the last 256
 //!    blocks. This keeps anybody from moving an expired extrinsic to a later era.
-//! 4. With sr25519 anybody can sign for the account of 32 zero bytes. So that account cannot be a signer, and neither
-//!    can the other accounts without a key.
+//! 4. With sr25519 anybody can sign for the account of 32 zero bytes. So that account cannot be a signer. The same
+//!    holds for the other accounts that have no key.
 //! 5. The fee depends on the decoded call. An extrinsic is rejected if its encoded call has more bytes than that fee
 //!    pays for.
 //!
@@ -32,8 +32,8 @@ use calls::RuntimeCall;
 use parity_scale_codec::{Compact, Decode, DecodeLimit, Encode};
 use types::MultiSignature;
 
-/// The version of the calls that extrinsics can make, and of everything else in the metadata. Tools cache the metadata
-/// by this version, so it must change whenever the metadata changes.
+/// The version of the metadata, which includes the calls that extrinsics can make. Tools cache the metadata by this
+/// version, so the version must change whenever the metadata changes.
 pub const SPEC_VERSION: u32 = 4;
 
 /// The version of the format that signatures cover.
@@ -51,7 +51,7 @@ const ENCRYPTED: [u8; 2] = [30, 1];
 /// How deeply calls can be nested. The deepest valid case is a batch inside `Sudo.sudo`.
 const MAX_DEPTH: u32 = 4;
 
-/// Signed bytes longer than this are hashed.
+/// If the bytes to sign are longer than this, the signature covers their hash.
 const MAX_SIGNED_BYTES: usize = 256;
 
 /// An extrinsic, together with the values that its signature covers but its bytes do not contain.
@@ -220,8 +220,8 @@ mod tests {
     use parity_scale_codec::{Compact, Encode};
     use taonet_subnets::amount::Tao;
 
-    /// Made by SDK 10.5 with the sr25519 key //Alice, or with her hotkey, for a network with another metadata: the
-    /// extrinsic, the genesis hash, and the hash of the block of birth.
+    /// Each line has an extrinsic, the genesis hash, and the hash of the block of birth. SDK 10.5 signed them with the
+    /// sr25519 key //Alice or with her hotkey, for a network with other metadata.
     const SIGNED_BY_SDK: &str = include_str!("extrinsic/signed-by-sdk.txt");
 
     #[test]
@@ -256,7 +256,7 @@ mod tests {
         assert!(count >= 6, "{count}");
     }
 
-    /// An extrinsic as a tool makes it, signed with ed25519 at `birth`, for the era with this period; 0 for none.
+    /// Signs an extrinsic with ed25519 at height `birth`, as a tool does. With a `period` of 0 it never expires.
     fn extrinsic(chain: &MemoryChain, signer: &str, call: &[u8], birth: u64, period: u64) -> Extrinsic {
         let key = key(signer);
         let nonce = accounts::nonce(&chain.state, &key.account()) as u32;
@@ -280,7 +280,7 @@ mod tests {
         Extrinsic { genesis, spec_version: SPEC_VERSION, birth, birth_hash, bytes }
     }
 
-    /// An encoded call, by the numbers that its pallet and it have on the public network.
+    /// An encoded call, whose pallet and call have these numbers on the public network.
     fn call(numbers: [u8; 2], arguments: impl Encode) -> Vec<u8> {
         (numbers, arguments).encode()
     }

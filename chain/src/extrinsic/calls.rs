@@ -5,7 +5,7 @@
 //!    the metadata that tools read both follow from this table.
 //! 2. The number and the arguments of a call never change their meaning, because signed extrinsics contain them. New
 //!    calls get new numbers.
-//! 3. `Sudo.sudo` makes a call of governance. It is translated into its inner call, because each call of governance
+//! 3. `Sudo.sudo` wraps a call of governance. The decoder returns only the inner call, because each call of governance
 //!    checks its own signer.
 
 use super::types::{
@@ -23,7 +23,7 @@ use scale_info::{Type, TypeInfo, meta_type};
 use std::collections::BTreeSet;
 use taonet_subnets::amount::{Alpha, Tao};
 
-/// Types that `btcli` knows by name: it converts the values that its users write to them.
+/// `btcli` knows these types by name, and converts its users' input to them.
 type TaoBalance = u64;
 type U64F64 = FixedU128;
 type MechId = u8;
@@ -52,6 +52,7 @@ macro_rules! pallets {
         impl TypeInfo for RuntimeCall {
             type Identity = Self;
 
+            #[inline]
             fn type_info() -> Type {
                 enum_type(module_path!(), "RuntimeCall", &[$(
                     ($index, stringify!($pallet), &[(None, meta_type::<$pallet>, Some(stringify!($pallet)))])
@@ -66,6 +67,7 @@ macro_rules! pallets {
             impl TypeInfo for $pallet {
                 type Identity = Self;
 
+                #[inline]
                 fn type_info() -> Type {
                     enum_type(module_path!(), stringify!($pallet), &[$((
                         $number,
@@ -442,9 +444,9 @@ fn text(bytes: Vec<u8>) -> Result<String, DecodeError> {
     String::from_utf8(bytes).map_err(|_| NotText)
 }
 
-/// Translates `System.set_storage`. Only a subnet's moving price and its owner can be written, and only on development
-/// networks. The tests of the public network's tools write these values directly, because that network has no call for
-/// them.
+/// Translates `System.set_storage`. The call works only on development networks, and writes only the moving price or
+/// the owner of a subnet. The tests of the official tools need it, because the public network has no other call that
+/// sets these values.
 fn stored(items: &[(Vec<u8>, Vec<u8>)]) -> Result<Call, DecodeError> {
     let call = |(key, value): &(Vec<u8>, Vec<u8>)| {
         let (item, netuid) = key.strip_prefix(&SUBTENSOR_MODULE)?.split_first_chunk::<16>()?;
@@ -468,7 +470,7 @@ fn stored(items: &[(Vec<u8>, Vec<u8>)]) -> Result<Call, DecodeError> {
     }
 }
 
-/// The first parts of the keys under which the public network stores these items: 128-bit xxHash of their names.
+/// The 128-bit xxHashes of these names. The public network's storage keys begin with the hashes of pallet and item.
 const SUBTENSOR_MODULE: [u8; 16] = 0x658f_aa38_5070_e074_c85b_f6b5_68cf_0555_u128.to_be_bytes();
 const SUBNET_MOVING_PRICE: [u8; 16] = 0x1abf_1b0f_4fd1_4f7b_72ee_50f9_d91d_5915_u128.to_be_bytes();
 const SUBNET_OWNER: [u8; 16] = 0x36e3_e821_52c8_7582_6739_5fe5_24fb_bd16_u128.to_be_bytes();

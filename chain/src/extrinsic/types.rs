@@ -2,6 +2,9 @@
 //!
 //! Tools find these types in the metadata by their path, and treat them specially: an `AccountId32` is shown as an
 //! address, and the variant of a `Data` is chosen by the length of its bytes.
+//!
+//! The functions that describe types are `#[inline]`. So they compile only in the crate that writes the metadata, which
+//! needs no optimizations.
 
 use crate::{
     call::{Field, RootClaimType},
@@ -34,6 +37,7 @@ macro_rules! thirty_two_bytes {
         impl TypeInfo for $type {
             type Identity = Self;
 
+            #[inline]
             fn type_info() -> Type {
                 struct_type($module, $name, &[(None, meta_type::<[u8; 32]>, Some("[u8; 32]"))])
             }
@@ -46,10 +50,11 @@ thirty_two_bytes! {
     Hash = "primitive_types"::"H256";
 }
 
-/// A field in the metadata: its name, its type, and the name of the type. Large types are declared as tables of such
-/// fields, which compile much faster than the code that `derive(TypeInfo)` writes.
+/// A field in the metadata: its name, its type, and the name of the type. Types are declared as tables of such fields,
+/// which compile much faster than the code that `derive(TypeInfo)` writes.
 pub type FieldInfo = (Option<&'static str>, fn() -> MetaType, Option<&'static str>);
 
+#[inline]
 fn fields(table: &[FieldInfo]) -> Vec<scale_info::Field> {
     let field = |&(name, kind, type_name): &FieldInfo| {
         // Tools expect the type name `u64`, even if the number has the compact encoding.
@@ -60,11 +65,13 @@ fn fields(table: &[FieldInfo]) -> Vec<scale_info::Field> {
 }
 
 /// The type of a struct.
+#[inline]
 pub fn struct_type(module: &'static str, name: &'static str, table: &[FieldInfo]) -> Type {
     Type::new(Path::new(name, module), [], TypeDefComposite::new(fields(table)), Vec::new())
 }
 
 /// The type of an enum. Each variant has a number, a name and fields.
+#[inline]
 pub fn enum_type(
     module: &'static str,
     name: &'static str,
@@ -91,6 +98,7 @@ pub enum MultiAddress {
 impl TypeInfo for MultiAddress {
     type Identity = Self;
 
+    #[inline]
     fn type_info() -> Type {
         let parameter = |name, kind| TypeParameter::new(name, Some(kind));
         Type::builder()
@@ -104,34 +112,84 @@ impl TypeInfo for MultiAddress {
 }
 
 /// A signature with its scheme.
-#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode, TypeInfo)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
 #[allow(missing_docs)]
 pub enum MultiSignature {
     Ed25519([u8; 64]),
     Sr25519([u8; 64]),
 }
 
-/// A signed fixed-point number, given as its raw bits.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Encode, Decode, TypeInfo)]
-#[allow(missing_docs)]
-pub struct FixedI128 {
-    pub bits: i128,
+impl TypeInfo for MultiSignature {
+    type Identity = Self;
+
+    #[inline]
+    fn type_info() -> Type {
+        let bytes: &[FieldInfo] = &[(None, meta_type::<[u8; 64]>, Some("[u8; 64]"))];
+        enum_type(module_path!(), "MultiSignature", &[(0, "Ed25519", bytes), (1, "Sr25519", bytes)])
+    }
 }
 
-/// An unsigned fixed-point number, given as its raw bits.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Encode, Decode, TypeInfo)]
-#[allow(missing_docs)]
-pub struct FixedU128 {
-    pub bits: u128,
+/// Declares structs with their encoding and their type.
+macro_rules! structs {
+    ($($(#[$meta:meta])* $name:ident { $($field:ident: $type:ty),* $(,)? })*) => {$(
+        $(#[$meta])*
+        #[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
+        #[allow(missing_docs)]
+        pub struct $name {
+            $(pub $field: $type),*
+        }
+
+        impl TypeInfo for $name {
+            type Identity = Self;
+
+            #[inline]
+            fn type_info() -> Type {
+                struct_type(module_path!(), stringify!($name), &[
+                    $((Some(stringify!($field)), meta_type::<$type>, Some(stringify!($type)))),*
+                ])
+            }
+        }
+    )*};
+}
+
+structs! {
+    /// A signed fixed-point number, given as its raw bits.
+    #[derive(Copy)]
+    FixedI128 { bits: i128 }
+
+    /// An unsigned fixed-point number, given as its raw bits.
+    #[derive(Copy)]
+    FixedU128 { bits: u128 }
+
+    /// The identity of a subnet; see [`SubnetIdentity`](crate::call::SubnetIdentity).
+    #[derive(Default)]
+    SubnetIdentityV3 {
+        subnet_name: Vec<u8>, github_repo: Vec<u8>, subnet_contact: Vec<u8>, subnet_url: Vec<u8>, discord: Vec<u8>,
+        description: Vec<u8>, logo_url: Vec<u8>, additional: Vec<u8>,
+    }
+
+    /// The fields of a commitment.
+    CommitmentInfo { fields: BoundedVec<Data> }
 }
 
 /// What happens to root dividends; see [`RootClaimType`].
-#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode, TypeInfo)]
+#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
 #[allow(missing_docs)]
 pub enum RootClaimTypeEnum {
     Swap,
     Keep,
     KeepSubnets { subnets: BTreeSet<u16> },
+}
+
+impl TypeInfo for RootClaimTypeEnum {
+    type Identity = Self;
+
+    #[inline]
+    fn type_info() -> Type {
+        let subnets: &[FieldInfo] = &[(Some("subnets"), meta_type::<BTreeSet<u16>>, Some("BTreeSet<u16>"))];
+        let variants = [(0, "Swap", &[][..]), (1, "Keep", &[]), (2, "KeepSubnets", subnets)];
+        enum_type(module_path!(), "RootClaimTypeEnum", &variants)
+    }
 }
 
 impl From<RootClaimTypeEnum> for RootClaimType {
@@ -154,35 +212,15 @@ impl From<RootClaimType> for RootClaimTypeEnum {
     }
 }
 
-/// The identity of a subnet; see [`SubnetIdentity`](crate::call::SubnetIdentity).
-#[derive(Clone, Debug, Default, PartialEq, Eq, Encode, Decode, TypeInfo)]
-#[allow(missing_docs)]
-pub struct SubnetIdentityV3 {
-    pub subnet_name: Vec<u8>,
-    pub github_repo: Vec<u8>,
-    pub subnet_contact: Vec<u8>,
-    pub subnet_url: Vec<u8>,
-    pub discord: Vec<u8>,
-    pub description: Vec<u8>,
-    pub logo_url: Vec<u8>,
-    pub additional: Vec<u8>,
-}
-
-/// The fields of a commitment.
-#[derive(Clone, Debug, PartialEq, Eq, Encode, Decode, TypeInfo)]
-#[allow(missing_docs)]
-pub struct CommitmentInfo {
-    pub fields: BoundedVec<Data>,
-}
-
-/// A list of limited length. In the metadata it is a struct with one unnamed field, so tools wrap the list in a second
-/// list.
+/// A list of limited length. The metadata describes it as a struct with one unnamed field, so tools wrap the list in a
+/// second list.
 #[derive(Clone, Debug, PartialEq, Eq, Encode, Decode)]
 pub struct BoundedVec<T>(pub Vec<T>);
 
 impl<T: TypeInfo + 'static> TypeInfo for BoundedVec<T> {
     type Identity = Self;
 
+    #[inline]
     fn type_info() -> Type {
         Type::builder()
             .path(Path::new("BoundedVec", "bounded_collections::bounded_vec"))
@@ -202,7 +240,7 @@ pub enum Data {
     ResetBondsFlag,
 }
 
-/// The most bytes that a `Raw…` variant has.
+/// The maximum length of a `Raw…` variant, in bytes.
 const MAX_RAW: usize = 128;
 
 /// The numbers of the variants after `Raw128`.
@@ -258,12 +296,13 @@ struct Array<const N: usize>;
 impl<const N: usize> TypeInfo for Array<N> {
     type Identity = [u8; N];
 
+    #[inline]
     fn type_info() -> Type {
         array_type(N)
     }
 }
 
-#[inline(never)]
+#[inline]
 fn array_type(length: usize) -> Type {
     TypeDefArray::new(u32::try_from(length).unwrap_or(u32::MAX), meta_type::<u8>()).into()
 }
@@ -283,6 +322,7 @@ macro_rules! data_type {
 impl TypeInfo for Data {
     type Identity = Self;
 
+    #[inline]
     fn type_info() -> Type {
         data_type!(
             0 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20 21 22 23 24 25 26 27 28 29 30 31 32 33 34 35 36 37 38
