@@ -195,12 +195,12 @@ fn without_detail(status: &Status) -> ApiError {
 }
 
 /// Shortens and escapes a client's text, so that an error can quote it.
-pub(crate) fn quoted(text: &str) -> String {
+pub fn quoted(text: &str) -> String {
     escaped(text, MAX_QUOTED)
 }
 
 /// The first characters of an untrusted text, without control characters that a terminal or a log would interpret.
-pub(crate) fn escaped(text: &str, length: usize) -> String {
+pub fn escaped(text: &str, length: usize) -> String {
     let start: String = text.chars().take(length).flat_map(char::escape_debug).collect();
     if text.chars().nth(length).is_some() { format!("{start}…") } else { start }
 }

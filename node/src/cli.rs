@@ -4,7 +4,9 @@ use crate::{
     client::Access,
     config::{Config, TrustedBlock},
     error::{Error, exit_code},
-    node, telemetry,
+    node,
+    substrate::Runtime,
+    telemetry,
 };
 use clap::Args;
 use std::{path::PathBuf, process::ExitCode};
@@ -92,12 +94,12 @@ pub struct NodeCommand {
 }
 
 impl NodeCommand {
-    /// Runs the node until SIGTERM, SIGINT or a failure.
-    pub fn run(self) -> ExitCode {
-        exit_code(self.run_node())
+    /// Runs the node until SIGTERM, SIGINT or a failure. `substrate` answers at the Substrate endpoint.
+    pub fn run(self, substrate: &'static dyn Runtime) -> ExitCode {
+        exit_code(self.run_node(substrate))
     }
 
-    fn run_node(self) -> Result<(), Error> {
+    fn run_node(self, substrate: &'static dyn Runtime) -> Result<(), Error> {
         let mut config = Config::load(&self.dir)?;
         config.settings.check_invariants |= self.check_invariants;
         config.settings.rpc.insecure |= self.insecure;
@@ -109,6 +111,6 @@ impl NodeCommand {
             .enable_all()
             .build();
         let runtime = runtime.map_err(|source| Error::System { doing: "start the runtime", source })?;
-        runtime.block_on(async { node::run(config, node::stop_signal()?).await })
+        runtime.block_on(async { node::run(config, substrate, node::stop_signal()?).await })
     }
 }

@@ -12,6 +12,7 @@
 
 use crate::error::Error;
 use axum::body::Bytes;
+use futures::future::BoxFuture;
 use hyper::Uri;
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -50,12 +51,12 @@ pub(crate) async fn listen(address: SocketAddr) -> Result<(TcpListener, SocketAd
 }
 
 /// Accepts connections forever, and serves each until it ends or a new connection replaces it. The task of each
-/// connection is added to `open`.
-pub(crate) async fn accept<F: Future<Output = ()> + Send + 'static>(
+/// connection is added to `open`. `serve` returns a box, so that this function compiles once for all servers.
+pub(crate) async fn accept(
     listener: &TcpListener,
     limiter: &Arc<ConnectionLimiter>,
     open: &mut JoinSet<()>,
-    serve: impl Fn(TcpStream, Arc<Connection>) -> F,
+    serve: &(dyn Fn(TcpStream, Arc<Connection>) -> BoxFuture<'static, ()> + Sync),
 ) {
     loop {
         let accepted = tokio::select! {
@@ -86,12 +87,12 @@ pub(crate) async fn accept<F: Future<Output = ()> + Send + 'static>(
 }
 
 /// A plain or an encrypted connection to a server.
-pub(crate) trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
+pub trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
 
 impl<S: AsyncRead + AsyncWrite + Send + Unpin> Stream for S {}
 
 /// Connects to the server of a URL. With TLS, the server needs a certificate from a public certificate authority.
-pub(crate) async fn connect(url: &Uri, with_tls: bool) -> io::Result<Box<dyn Stream>> {
+pub async fn connect(url: &Uri, with_tls: bool) -> io::Result<Box<dyn Stream>> {
     let host = url.host().unwrap_or_default().trim_matches(['[', ']']);
     let plain = TcpStream::connect((host, url.port_u16().unwrap_or(if with_tls { 443 } else { 80 }))).await?;
     if !with_tls {

@@ -115,7 +115,7 @@ impl Params<'_> {
 }
 
 /// Bytes as text: `0x` and hex digits.
-pub(crate) fn hex_text(bytes: &[u8]) -> String {
+pub fn hex_text(bytes: &[u8]) -> String {
     format!("0x{}", hex::encode(bytes))
 }
 

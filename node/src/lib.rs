@@ -24,12 +24,12 @@ pub mod node;
 pub mod page;
 pub mod roles;
 pub mod store;
+pub mod substrate;
 pub mod telemetry;
 
 mod connections;
 mod driver;
 mod rpc;
-mod substrate;
 
 /// The messages of the API. `proto/generate` generates them from `proto/taonet/v1`.
 pub mod proto {
@@ -61,5 +61,4 @@ pub use client::{Client, Signer};
 pub use config::{Config, NodeFile};
 pub use error::Error;
 pub use node::{Handle, run, spawn};
-pub use substrate::fork_subnet;
 pub use telemetry::Progress;

@@ -10,9 +10,10 @@ use crate::{
     ethereum, links,
     rpc::{self, Context, Guard, History, StateReader},
     store::{Checkpoints, Reader, Revert, RocksStore},
-    substrate,
+    substrate::{self, Runtime},
     telemetry::{Metrics, Progress},
 };
+use futures::future::OptionFuture;
 use prometheus_client::registry::Registry;
 use std::{net::SocketAddr, pin::pin, sync::Arc};
 use taonet_chain::{Network, Transaction};
@@ -38,17 +39,23 @@ pub struct Handle {
     server: JoinHandle<()>,
 }
 
-/// Starts a node. When this returns, its database is open, and it listens to peers and clients.
+/// Starts a node. When this returns, its database is open, and it listens to peers and clients. The node has no
+/// Substrate endpoint, because only [`run`] takes a runtime for it.
 pub async fn spawn(config: Config) -> Result<Handle, Error> {
-    start(config, Vec::new()).await
+    start(config, None, Vec::new()).await
 }
 
 /// Runs a node until `stop` resolves. When a developer reverts the network to a checkpoint, the node restarts from it.
-pub async fn run(config: Config, stop: impl Future<Output = ()>) -> Result<(), Error> {
+/// `runtime` computes the answers of the Substrate endpoint.
+pub async fn run(
+    config: Config,
+    runtime: &'static dyn Runtime,
+    stop: impl Future<Output = ()>,
+) -> Result<(), Error> {
     let mut stop = pin!(stop);
     let mut mempool = Vec::new();
     loop {
-        let mut node = start(config.clone(), mempool).await?;
+        let mut node = start(config.clone(), Some(runtime), mempool).await?;
         let revert = tokio::select! {
             () = &mut stop => {
                 tracing::info!("stopping");
@@ -75,14 +82,15 @@ pub(crate) fn stop_signal() -> Result<impl Future<Output = ()>, Error> {
     })
 }
 
-async fn start(mut config: Config, mempool: Vec<Transaction>) -> Result<Handle, Error> {
+async fn start(
+    mut config: Config,
+    runtime: Option<&'static dyn Runtime>,
+    mempool: Vec<Transaction>,
+) -> Result<Handle, Error> {
     let credentials = config.api_credentials()?;
     let (listener, address) = listen(config.settings.rpc.address).await?;
     config.settings.rpc.address = address;
-    let substrate = match config.settings.rpc.substrate {
-        Some(address) => Some(listen(address).await?.0),
-        None => None,
-    };
+    let substrate = listen_for_sdk(config.settings.rpc.substrate, runtime).await?;
     let access = config.settings.api_access(&config.dir)?;
     let mut store = RocksStore::open(&config.database(), &config.genesis, config.history())?;
     store.keep_free(config.settings.storage.free_mib)?;
@@ -145,33 +153,36 @@ async fn start(mut config: Config, mempool: Vec<Transaction>) -> Result<Handle, 
     Ok(Handle { address, access, peer_addresses, stop, ended, reverts, server })
 }
 
+/// Opens the port of the Substrate endpoint, if the node has an address and a runtime for it.
+async fn listen_for_sdk(
+    address: Option<SocketAddr>,
+    runtime: Option<&'static dyn Runtime>,
+) -> Result<Option<(TcpListener, &'static dyn Runtime)>, Error> {
+    let Some((address, runtime)) = address.zip(runtime) else { return Ok(None) };
+    Ok(Some((listen(address).await?.0, runtime)))
+}
+
 /// Serves the API and the Substrate endpoint until the driver has ended. When this returns, neither server uses the
 /// database any more.
 async fn serve(
     api: TcpListener,
-    substrate: Option<TcpListener>,
+    substrate: Option<(TcpListener, &'static dyn Runtime)>,
     context: Arc<Context>,
     reader: Reader,
     credentials: ApiCredentials,
 ) {
     let (reader, history) = (Arc::new(StateReader::new(reader)), Arc::<History>::default());
     let token = credentials.token.as_deref();
-    let endpoint = substrate::Endpoint {
-        context: Arc::clone(&context),
-        reader: Arc::clone(&reader),
-        history: Arc::clone(&history),
-        guard: Guard::new(token, substrate.as_ref().is_some_and(rpc::is_local) && token.is_none()),
-    };
+    let substrate = substrate.map(|(listener, runtime)| {
+        let guard = Guard::new(token, rpc::is_local(&listener) && token.is_none());
+        let (context, reader, history) = (Arc::clone(&context), Arc::clone(&reader), Arc::clone(&history));
+        substrate::serve(listener, Arc::new(substrate::Endpoint { runtime, context, reader, history, guard }))
+    });
     let ethereum =
         Arc::new(ethereum::Endpoint::new(Arc::clone(&context), Arc::clone(&reader), Arc::clone(&history)));
-    let substrate = async {
-        if let Some(listener) = substrate {
-            substrate::serve(listener, Arc::new(endpoint)).await;
-        }
-    };
     let api =
         rpc::serve(api, context, Arc::clone(&reader), history, credentials, |body| ethereum.serve(body));
-    tokio::join!(api, substrate);
+    tokio::join!(api, OptionFuture::from(substrate));
     reader.close().await;
 }
 

@@ -257,10 +257,10 @@ async fn receive(listener: &TcpListener, time: Duration, jobs: mpsc::Sender<Job>
         unread_bytes: usize::MAX,
         unread_bytes_per_address: usize::MAX,
     });
-    accept(listener, &limiter, &mut JoinSet::new(), |stream, connection| {
+    accept(listener, &limiter, &mut JoinSet::new(), &|stream, connection| {
         let jobs = jobs.clone();
         let service = service_fn(move |request| submit(request, Arc::clone(&connection), jobs.clone()));
-        async move {
+        Box::pin(async move {
             let mut http = server::conn::http1::Builder::new();
             http.timer(TokioTimer::new()).header_read_timeout(HEADER_TIME);
             http.max_buf_size(MAX_HEADER_BYTES).keep_alive(false);
@@ -268,7 +268,7 @@ async fn receive(listener: &TcpListener, time: Duration, jobs: mpsc::Sender<Job>
             {
                 tracing::debug!("a connection failed: {error}");
             }
-        }
+        })
     })
     .await;
 }

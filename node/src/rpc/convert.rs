@@ -139,7 +139,7 @@ fn to_json(value: &impl serde::Serialize) -> String {
 macro_rules! arguments {
     ($($call:ident { $($field:ident $(. $convert:ident)? $(as $name:literal)?),* } $(= $object:expr)?;)*) => {
         /// The arguments of a call as a JSON object.
-        pub(crate) fn arguments(call: &Call) -> Value {
+        pub fn arguments(call: &Call) -> Value {
             match call {
                 $(Call::$call { $($field),* } => {
                     arguments!(@object $({$object})? $([$field $(. $convert)? ; $($name)? $field])*)

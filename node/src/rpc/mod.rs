@@ -21,7 +21,8 @@ mod state;
 
 pub(crate) use blocks::StoredBlock;
 pub(crate) use context::{AddressQueues, Context, StateReader};
-pub(crate) use convert::{HEIGHT_HEADER, arguments};
+pub(crate) use convert::HEIGHT_HEADER;
+pub use convert::arguments;
 pub(crate) use guard::{Guard, SCHEME};
 pub(crate) use history::History;
 

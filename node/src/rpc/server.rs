@@ -20,7 +20,7 @@ use axum::{
     http::{Response, StatusCode},
     routing::any,
 };
-use futures::{StreamExt, stream};
+use futures::{StreamExt, future::BoxFuture, stream};
 use hyper::{
     body::{Body as HttpBody, Frame, Incoming, SizeHint},
     service::service_fn,
@@ -130,16 +130,17 @@ pub(super) async fn serve(
     let (stop_all, stopping) = watch::channel(());
     let server = Server { tls, router, timeouts: TIMEOUTS, stopping };
     let mut open = JoinSet::new();
+    let serve = |stream, connection: Arc<Connection>| -> BoxFuture<'static, ()> {
+        let server = server.clone();
+        Box::pin(async move {
+            if let Err(error) = server.handle(stream, &connection).await {
+                tracing::debug!("a TLS handshake failed: {error}");
+            }
+        })
+    };
     tokio::select! {
         () = stop => {}
-        () = accept(&listener, &limiter, &mut open, |stream, connection| {
-            let server = server.clone();
-            async move {
-                if let Err(error) = server.handle(stream, &connection).await {
-                    tracing::debug!("a TLS handshake failed: {error}");
-                }
-            }
-        }) => {}
+        () = accept(&listener, &limiter, &mut open, &serve) => {}
     }
     drop((stop_all, listener));
     // Dropping the set closes the remaining connections.

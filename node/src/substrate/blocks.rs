@@ -1,10 +1,6 @@
 //! Blocks as the tools of the public network read them.
 
-use super::{
-    BlockState,
-    events::{self, EventRecord, Signed},
-};
-pub(super) use crate::json_rpc::hex_text;
+use super::{BlockState, hex_text};
 use crate::{
     api_error::ApiError,
     rpc::{Context, History, StoredBlock},
@@ -12,13 +8,7 @@ use crate::{
 };
 use parity_scale_codec::{Compact, Encode};
 use serde_json::{Value, json};
-use taonet_chain::{
-    AccountId, Event, Extrinsic, Hash, Receipt, Transaction, block::Header, extrinsic::blake2_256,
-    ledger::governance::governance,
-};
-
-/// The number of the pallet for calls of governance.
-const SUDO: u8 = 12;
+use taonet_chain::{Hash, Transaction, block::Header};
 
 /// The height of the block with a hash; without a hash, the height of the last block. Returns `None` if this node has
 /// no such block.
@@ -90,7 +80,7 @@ fn unsigned(call: &impl Encode) -> Vec<u8> {
     (4u8, call).encode().encode()
 }
 
-/// The extrinsic that a client signed, or, for a transaction in another format, a `System.remark` with its bytes.
+/// The extrinsic that a client signed. A transaction in another format becomes a `System.remark` with its bytes.
 pub(super) fn extrinsic(transaction: &Transaction) -> Vec<u8> {
     match transaction.extrinsic() {
         Some(extrinsic) => extrinsic.bytes.clone(),
@@ -118,37 +108,13 @@ pub(super) fn with_state<T>(
         },
     };
     let failure = std::cell::Cell::new(None);
-    let events =
-        || match if is_new { Ok(Vec::new()) } else { events_of(view, height, governance(&state).account) } {
-            Ok(events) => events,
-            Err(error) => {
-                failure.set(Some(error));
-                Vec::new()
-            }
-        };
+    let executed = || {
+        let stored = (!is_new).then(|| StoredBlock::read(view, height))?;
+        let stored = stored.map_err(|error| failure.set(Some(error))).ok()?;
+        Some((stored.committed.block.transactions, stored.results))
+    };
     let slot_ms = context.genesis.timing().slot_ms;
-    let answer = read(&BlockState { state: &state, height, hash, timestamp_ms, slot_ms, events: &events });
+    let answer =
+        read(&BlockState { state: &state, height, hash, timestamp_ms, slot_ms, executed: &executed });
     failure.take().map_or(Ok(answer), Err)
-}
-
-/// The events of a block. `last_sudo` is the account that governs after this block.
-fn events_of(view: &View<'_>, height: u64, last_sudo: AccountId) -> Result<Vec<EventRecord>, ApiError> {
-    let StoredBlock { committed, results } = StoredBlock::read(view, height)?;
-    let sudo = |receipt: &Receipt| {
-        let former = results.events.iter().skip(receipt.first_event as usize).find_map(|event| match event {
-            Event::GovernanceChanged { from, .. } => Some(*from),
-            _ => None,
-        });
-        former.unwrap_or(last_sudo)
-    };
-    let signed = |(transaction, receipt): (&Transaction, &Receipt)| Signed {
-        who: transaction.body.signer,
-        tip: transaction.body.tip.units(),
-        is_sudo: transaction.extrinsic().and_then(Extrinsic::pallet) == Some(SUDO)
-            && transaction.body.signer == sudo(receipt),
-        encrypted: transaction.extrinsic().and_then(Extrinsic::encrypted).map(|bytes| blake2_256(&bytes)),
-    };
-    let signed: Vec<Signed> =
-        committed.block.transactions.iter().zip(&results.receipts).map(signed).collect();
-    Ok(events::records(&results.events, &results.receipts, &signed))
 }

@@ -1,10 +1,9 @@
 //! The JSON-RPC methods of the Substrate endpoint, except subscriptions.
 
 use super::{
-    Endpoint, apis,
-    blocks::{self, hex_text},
+    BlockState, Endpoint, Runtime, blocks, hex_text,
     json_rpc::{Answer, Params, RpcError},
-    metadata, shield, storage,
+    shield,
 };
 use crate::{api_error::ApiError, driver::Request, rpc::MAX_ANSWER_BYTES, store::View};
 use futures::{TryFutureExt, future::BoxFuture};
@@ -88,9 +87,9 @@ impl Endpoint {
             }
             "state_getRuntimeVersion" => Ok(runtime_version()),
             "state_getMetadata" => {
-                // Encoding this long answer must not block the threads of the runtime, which also carry votes.
-                let slot_ms = genesis.timing().slot_ms;
-                self.read(move |_| Ok(hex_text(&metadata::metadata(14, slot_ms).unwrap_or_default()).into()))
+                // Encoding this long answer must not block tokio's threads, which also carry votes.
+                let (runtime, slot_ms) = (self.runtime, genesis.timing().slot_ms);
+                self.read(move |_| Ok(hex_text(&runtime.metadata(14, slot_ms).unwrap_or_default()).into()))
                     .await
             }
             "account_nextIndex" | "system_accountNextIndex" => {
@@ -125,21 +124,24 @@ impl Endpoint {
                 self.read(|view| Ok(hex_text(&view.head()?.id.0).into())).await
             }
             "chain_getBlockHash" => {
-                let height = match params.optional(0) {
-                    None => return self.read(|view| Ok(hex_text(&view.head()?.id.0).into())).await,
-                    Some(number) => number_of(number)?,
+                let height = params.optional(0).map(number_of).transpose()?;
+                let read = move |view: &View<'_>| {
+                    let hash = match height {
+                        Some(height) => blocks::hash(view, &endpoint.context, height)?,
+                        None => Some(view.head()?.id),
+                    };
+                    Ok(hash.map(|hash| hex_text(&hash.0)).into())
                 };
-                let hash = move |view: &View<'_>| blocks::hash(view, &endpoint.context, height);
-                Ok(self.read(hash).await?.map(|hash| hex_text(&hash.0)).into())
+                self.read(read).await
             }
             "chain_getHeader" | "chain_getBlock" => {
                 let hash = params.block(0)?;
                 let get = if method == "chain_getBlock" { blocks::block } else { blocks::header };
                 let read = move |view: &View<'_>| match blocks::height(view, &endpoint.context, hash)? {
-                    Some(height) => get(view, &endpoint.context, height),
-                    None => Ok(None),
+                    Some(height) => Ok(get(view, &endpoint.context, height)?.into()),
+                    None => Ok(Value::Null),
                 };
-                Ok(self.read(read).await?.into())
+                self.read(read).await
             }
             _ => Err(RpcError::unknown(method)),
         }
@@ -147,48 +149,49 @@ impl Endpoint {
 
     /// Reads the state after the block that a parameter names.
     async fn state(self: &Arc<Self>, method: &str, params: &Params<'_>) -> Answer {
-        match method {
+        let runtime = self.runtime;
+        let texts = |keys: Vec<Vec<u8>>| keys.iter().map(|key| hex_text(key)).collect();
+        let answer = match method {
             "state_call" => {
-                let (name, arguments, block) =
-                    (params.text(0)?.to_owned(), params.bytes(1)?, params.block(2)?);
-                let call = move |at: &super::BlockState<'_>| apis::call(at, &name, &arguments);
-                Ok(hex_text(&self.at(block, call).await??).into())
+                let (name, arguments) = (params.text(0)?.to_owned(), params.bytes(1)?);
+                self.at(
+                    params.block(2)?,
+                    move |at| Ok(hex_text(&runtime.call(at, &name, &arguments)?).into()),
+                )
             }
             "state_getStorage" | "state_getStorageAt" | "state_getStorageHash" | "state_getStorageSize" => {
-                let (key, block) = (params.bytes(0)?, params.block(1)?);
-                let value = self.at(block, move |at| storage::value(at, &key)).await?;
-                Ok(match (method, value) {
-                    (_, None) => Value::Null,
-                    ("state_getStorageSize", Some(value)) => value.len().into(),
-                    ("state_getStorageHash", Some(value)) => {
-                        hex_text(&extrinsic::blake2_256(&value).0).into()
-                    }
-                    (_, Some(value)) => hex_text(&value).into(),
-                })
+                let show: fn(Vec<u8>) -> Value = match method {
+                    "state_getStorageSize" => |value| value.len().into(),
+                    "state_getStorageHash" => |value| hex_text(&extrinsic::blake2_256(&value).0).into(),
+                    _ => |value| hex_text(&value).into(),
+                };
+                let key = params.bytes(0)?;
+                self.at(params.block(1)?, move |at| Ok(runtime.value(at, &key).map_or(Value::Null, show)))
             }
             "state_getKeys" => {
-                let (prefix, block) = (params.bytes(0)?, params.block(1)?);
-                let keys = self.at(block, move |at| storage::keys(at, &prefix, None, MAX_KEYS + 1)).await?;
-                if keys.len() > MAX_KEYS {
-                    return Err(RpcError::params("there are too many keys; use state_getKeysPaged"));
-                }
-                Ok(keys.iter().map(|key| hex_text(key)).collect::<Vec<_>>().into())
+                let prefix = params.bytes(0)?;
+                self.at(params.block(1)?, move |at| {
+                    let keys = runtime.keys(at, &prefix, None, MAX_KEYS + 1);
+                    if keys.len() > MAX_KEYS {
+                        return Err(RpcError::params("there are too many keys; use state_getKeysPaged"));
+                    }
+                    Ok(texts(keys))
+                })
             }
             "state_getKeysPaged" => {
                 let (prefix, block) = (params.bytes(0)?, params.block(3)?);
                 let count = usize::try_from(number_of(params.optional(1).unwrap_or(&Value::Null))?);
                 let count = count.unwrap_or(MAX_PAGE).min(MAX_PAGE);
                 let after = params.optional(2).map(|_| params.bytes(2)).transpose()?;
-                let keys =
-                    move |at: &super::BlockState<'_>| storage::keys(at, &prefix, after.as_deref(), count);
-                Ok(self.at(block, keys).await?.iter().map(|key| hex_text(key)).collect::<Vec<_>>().into())
+                self.at(block, move |at| Ok(texts(runtime.keys(at, &prefix, after.as_deref(), count))))
             }
             "state_queryStorageAt" => {
-                let (keys, block) = (params.keys(0)?, params.block(1)?);
-                Ok(vec![self.at(block, move |at| changes(at, &keys)).await??].into())
+                let keys = params.keys(0)?;
+                self.at(params.block(1)?, move |at| Ok(vec![changes(runtime, at, &keys)?].into()))
             }
-            _ => Err(RpcError::unknown(method)),
-        }
+            _ => return Err(RpcError::unknown(method)),
+        };
+        answer.await?
     }
 
     /// Runs `read` on a snapshot of the database. The read may wait for its turn, but is never refused. The number of
@@ -206,9 +209,10 @@ impl Endpoint {
     pub(super) fn at<T: Send + 'static>(
         self: &Arc<Self>,
         block: Option<Hash>,
-        read: impl FnOnce(&super::BlockState<'_>) -> T + Send + 'static,
+        read: impl FnOnce(&BlockState<'_>) -> T + Send + 'static,
     ) -> BoxFuture<'_, Answer<T>> {
         let endpoint = Arc::clone(self);
+        let read: Box<dyn FnOnce(&BlockState<'_>) -> T + Send> = Box::new(read);
         let read = move |view: &View<'_>| {
             let height = blocks::height(view, &endpoint.context, block)?.ok_or_else(|| {
                 let remedy = "Ask for a newer block. After a revert, connect again.";
@@ -219,7 +223,7 @@ impl Endpoint {
         self.read(read)
     }
 
-    /// Puts an extrinsic into the mempool, followed by the encrypted extrinsic inside it, if there is one.
+    /// Puts an extrinsic into the mempool. If it contains an encrypted extrinsic, that one is added next.
     pub(super) async fn submit(self: &Arc<Self>, bytes: Vec<u8>) -> Answer<Transaction> {
         let outer = self.transaction(bytes).await?;
         let inner = match outer.extrinsic().and_then(Extrinsic::encrypted) {
@@ -286,10 +290,10 @@ impl Endpoint {
 }
 
 /// The values of keys after a block. Each key is read once, and reading ends as soon as the answer is too long.
-pub(super) fn changes(at: &super::BlockState<'_>, keys: &[Vec<u8>]) -> Answer {
+pub(super) fn changes(runtime: &dyn Runtime, at: &BlockState<'_>, keys: &[Vec<u8>]) -> Answer {
     let (mut known, mut changes, mut digits) = (BTreeMap::new(), Vec::new(), 0);
     for key in keys {
-        let value = known.entry(key.clone()).or_insert_with(|| storage::value(at, key));
+        let value = known.entry(key.clone()).or_insert_with(|| runtime.value(at, key));
         digits += 2 * value.as_ref().map_or(0, Vec::len);
         if digits > MAX_ANSWER_BYTES {
             return Err(RpcError::too_long());
@@ -323,12 +327,43 @@ fn number_of(value: &Value) -> Answer<u64> {
 mod tests {
     use super::*;
     use crate::rpc::{Guard, without_driver};
+    use taonet_chain::{DevOptions, Genesis, memory::MemoryChain};
+
+    /// A runtime in which every key has a value of 1,000 bytes.
+    struct Filled;
+
+    impl Runtime for Filled {
+        fn metadata(&self, _: u32, _: u64) -> Option<Vec<u8>> {
+            None
+        }
+
+        fn call(&self, _: &BlockState<'_>, _: &str, _: &[u8]) -> Result<Vec<u8>, ApiError> {
+            Ok(Vec::new())
+        }
+
+        fn value(&self, _: &BlockState<'_>, _: &[u8]) -> Option<Vec<u8>> {
+            Some(vec![7; 1_000])
+        }
+
+        fn keys(&self, _: &BlockState<'_>, _: &[u8], _: Option<&[u8]>, _: usize) -> Vec<Vec<u8>> {
+            Vec::new()
+        }
+    }
+
+    #[test]
+    fn reading_ends_when_the_values_are_too_long_for_an_answer() {
+        let chain = MemoryChain::new(&Genesis::dev(DevOptions::default())).expect("the preset builds");
+        let (state, hash) = (&chain.state, chain.head.id);
+        let at = BlockState { state, height: 0, hash, timestamp_ms: 0, slot_ms: 250, executed: &|| None };
+        let keys = vec![vec![1]; 15_000];
+        assert!(changes(&Filled, &at, &keys[..100]).is_ok() && changes(&Filled, &at, &keys).is_err());
+    }
 
     #[tokio::test]
     async fn the_metadata_needs_a_reader_like_other_long_answers() {
         let (_folder, context, reader) = without_driver();
-        let endpoint =
-            Arc::new(Endpoint { context, reader, history: Arc::default(), guard: Guard::new(None, true) });
+        let (history, guard) = (Arc::default(), Guard::new(None, true));
+        let endpoint = Arc::new(Endpoint { runtime: &Filled, context, reader, history, guard });
         assert!(endpoint.answer("state_getMetadata", Params(&[])).await.is_ok());
         endpoint.reader.close().await;
         assert!(endpoint.answer("state_getMetadata", Params(&[])).await.is_err());

@@ -2,56 +2,79 @@
 //! network.
 //!
 //! Rules:
-//! 1. Tools learn everything from the [`metadata`]: the calls that they can sign ([`taonet_chain::extrinsic`]), the
-//!    [`storage`] that they can read, the runtime [`apis`], and the [`events`]. Names are the public network's.
+//! 1. The endpoint handles connections, blocks and subscriptions. A [`Runtime`] translates the state into the public
+//!    network's form. The crate `taonet-runtime` implements it.
 //! 2. Tools read the chain's own state, after any of the recent blocks. A block is final when it is decided.
-//! 3. Every resource that a client can use is limited: connections, messages, subscriptions, and the time that it may
-//!    take to read an answer. Reads share the limits of the gRPC API ([`crate::rpc`]).
-//!
-//! The client side is [`fork`]: it reads a subnet from the Substrate endpoint of taonet or of the public network.
+//! 3. Every resource that a client can use is limited: connections, messages, subscriptions, and the time that the
+//!    client may take to read an answer. Reads share the limits of the gRPC API.
 //!
 //! Deviation: a transaction in this network's own format is shown as the extrinsic `System.remark` with its bytes.
 
-mod apis;
 mod blocks;
-mod events;
-mod fork;
-mod metadata;
 mod methods;
 mod server;
 mod shield;
-mod storage;
 
 use crate::{
+    api_error::ApiError,
     json_rpc,
     rpc::{Context, Guard, History, StateReader},
+    store::Results,
 };
-use events::EventRecord;
 use std::sync::Arc;
-use taonet_chain::{Hash, state::StateRead};
+use taonet_chain::{Hash, Transaction, state::StateRead};
 
-pub use fork::fork_subnet;
+pub use crate::{
+    connections::{Stream, connect},
+    json_rpc::hex_text,
+    rpc::arguments,
+};
 pub(crate) use server::serve;
+pub use shield::public_key;
 
 /// The parts of the node that the endpoint uses.
 pub(crate) struct Endpoint {
+    pub(crate) runtime: &'static dyn Runtime,
     pub(crate) context: Arc<Context>,
     pub(crate) reader: Arc<StateReader>,
     pub(crate) history: Arc<History>,
     pub(crate) guard: Guard,
 }
 
+/// Computes the answers that need the public network's types. All bytes are encoded as on that network.
+pub trait Runtime: Sync {
+    /// The metadata of a network with this time between blocks; `None` if there is no such version.
+    fn metadata(&self, version: u32, slot_ms: u64) -> Option<Vec<u8>>;
+
+    /// Calls a method of a runtime API, such as `SubnetInfoRuntimeApi_get_metagraph`.
+    fn call(&self, at: &BlockState<'_>, method: &str, arguments: &[u8]) -> Result<Vec<u8>, ApiError>;
+
+    /// The value of a storage key; `None` if there is none.
+    fn value(&self, at: &BlockState<'_>, key: &[u8]) -> Option<Vec<u8>>;
+
+    /// The first `limit` storage keys that begin with `prefix` and are above `after`, ascending.
+    fn keys(&self, at: &BlockState<'_>, prefix: &[u8], after: Option<&[u8]>, limit: usize) -> Vec<Vec<u8>>;
+}
+
 /// The state after a block.
-struct BlockState<'a> {
-    state: &'a dyn StateRead,
+pub struct BlockState<'a> {
+    /// The chain's own state.
+    pub state: &'a dyn StateRead,
     /// The height of the block.
-    height: u64,
-    /// Its hash; for height 0 the genesis hash.
-    hash: Hash,
-    /// Its time, in milliseconds since the Unix epoch.
-    timestamp_ms: u64,
+    pub height: u64,
+    /// The hash of the block; for height 0 the genesis hash.
+    pub hash: Hash,
+    /// The time of the block, in milliseconds since the Unix epoch.
+    pub timestamp_ms: u64,
     /// The minimum time between two blocks, in milliseconds.
-    slot_ms: u64,
-    /// Reads the events of the block, which are not in the state.
-    events: &'a dyn Fn() -> Vec<EventRecord>,
+    pub slot_ms: u64,
+    /// Reads the transactions of the block and their results, which are not in the state. The genesis has neither.
+    pub executed: &'a dyn Fn() -> Option<(Vec<Transaction>, Results)>,
+}
+
+impl BlockState<'_> {
+    /// The height of the next block.
+    pub fn next_height(&self) -> u64 {
+        self.height.saturating_add(1)
+    }
 }

@@ -3,19 +3,17 @@
 //! Rules:
 //! 1. A connection has one task. The task answers one message at a time, and reads the next message only when the
 //!    client has received the answer. So a client that does not read occupies the memory of only one answer, and its
-//!    connection is closed after a while. While clients have left too many answers unread, a request whose answer is
-//!    long gets an error instead.
+//!    connection is closed after a while. If clients have left too many answers unread, the node sends an error
+//!    instead of each long answer.
 //! 2. A subscription remembers the next height, not a queue of blocks. Every block is reported once and in order.
 //! 3. An extrinsic is watched until it is in a block or has left the mempool.
 //! 4. When all connections are taken, a new connection replaces the connection that has been silent longest and has no
 //!    subscriptions.
 
 use super::{
-    BlockState, Endpoint,
-    blocks::{self, hex_text},
+    BlockState, Endpoint, blocks, hex_text,
     json_rpc::{Answer, Params, RpcError, notification, parse, response},
     methods::{changes, runtime_version},
-    storage,
 };
 use crate::{
     api_error::ApiError,
@@ -24,9 +22,9 @@ use crate::{
     rpc::MAX_ANSWER_BYTES,
     store::View,
 };
-use futures::{SinkExt, StreamExt};
+use futures::{FutureExt, SinkExt, StreamExt};
 use serde_json::{Value, json};
-use std::{collections::BTreeMap, ops::Range, sync::Arc, time::Duration};
+use std::{ops::Range, sync::Arc, time::Duration};
 use taonet_chain::{Hash, extrinsic::blake2_256};
 use tokio::{
     net::{TcpListener, TcpStream},
@@ -84,11 +82,11 @@ const LIMITS: Limits = Limits {
 pub(crate) async fn serve(listener: TcpListener, endpoint: Arc<Endpoint>) {
     let (limiter, mut open) = (ConnectionLimiter::new(LIMITS), JoinSet::new());
     let mut progress = endpoint.context.progress.clone();
+    let serve =
+        |stream, connection| handle(Arc::clone(&endpoint), Arc::clone(&limiter), stream, connection).boxed();
     tokio::select! {
         () = async { while progress.changed().await.is_ok() {} } => {}
-        () = accept(&listener, &limiter, &mut open, |stream, connection| {
-            handle(Arc::clone(&endpoint), Arc::clone(&limiter), stream, connection)
-        }) => {}
+        () = accept(&listener, &limiter, &mut open, &serve) => {}
     }
     // Dropping the set closes all connections.
 }
@@ -128,8 +126,9 @@ struct Session {
     limiter: Arc<ConnectionLimiter>,
     connection: Arc<Connection>,
     socket: WebSocketStream<TcpStream>,
-    subscriptions: BTreeMap<u64, Subscription>,
-    /// The number of the next subscription.
+    /// In the order of their ids.
+    subscriptions: Vec<Subscription>,
+    /// The id of the next subscription.
     next: u64,
     /// The headers that were reported last, and their heights. They are cached for the connection's other
     /// subscriptions.
@@ -138,6 +137,7 @@ struct Session {
 
 /// The subscription of a client, with the height of the next block to report.
 struct Subscription {
+    id: u64,
     next: u64,
     topic: Topic,
 }
@@ -146,7 +146,7 @@ struct Subscription {
 enum Topic {
     /// The headers of new blocks, with the name of the notification.
     Heads(&'static str),
-    /// The values of these keys when they change, with the hashes of the values that were reported last.
+    /// Changes of the values of these keys. Each key comes with the hash of the value that was reported last.
     Storage(Vec<(Vec<u8>, Option<Hash>)>),
     /// The outcome of the transaction with this id: the block that includes it, or that it was dropped.
     Extrinsic(Hash),
@@ -176,7 +176,7 @@ impl Session {
                 changed = progress.changed() => changed.map_err(|_| "the node stops".to_owned())?,
             }
             let height = progress.borrow_and_update().height;
-            while self.subscriptions.values().any(|subscription| subscription.next <= height) {
+            while self.subscriptions.iter().any(|subscription| subscription.next <= height) {
                 self.report(height).await?;
             }
         }
@@ -195,7 +195,7 @@ impl Session {
                 parts.push(if parts.is_empty() { "[" } else { "," }.into());
                 tokio::task::yield_now().await;
             }
-            // After a refusal the other requests are not executed, but each gets an answer.
+            // After a refusal, the remaining requests are not executed. Each gets the same error.
             let part = match refusal.take() {
                 Some(error) => Err(error),
                 None => {
@@ -211,7 +211,7 @@ impl Session {
         self.send(parts).await
     }
 
-    /// Counts a part of a message as unread until it is sent. `total` is the length of the message including this part.
+    /// Counts a part of a message as unread until the part is sent. `total` is the length of all parts so far.
     fn count(&self, part: Bytes, total: usize) -> Answer<Bytes> {
         let busy = || ApiError::busy("unread answers").into();
         match total {
@@ -254,7 +254,8 @@ impl Session {
             "chain_subscribeFinalizedHeads" => self.subscribe(Topic::Heads("chain_finalizedHead")),
             _ if method.contains("_unsubscribe") || method == "author_unwatchExtrinsic" => {
                 let id = params.text(0).ok().and_then(|text| text.parse().ok());
-                Ok(id.and_then(|id: u64| self.subscriptions.remove(&id)).is_some().into())
+                let index = self.subscriptions.iter().position(|one| Some(one.id) == id);
+                Ok(index.map(|index| self.subscriptions.remove(index)).is_some().into())
             }
             _ => self.endpoint.answer(method, params).await,
         }
@@ -269,7 +270,7 @@ impl Session {
     fn subscribe_storage(&mut self, params: &Params<'_>) -> Answer {
         let keys = params.keys(0)?;
         let count = |one: &Subscription| if let Topic::Storage(keys) = &one.topic { keys.len() } else { 0 };
-        let watched = keys.len() + self.subscriptions.values().map(count).sum::<usize>();
+        let watched = keys.len() + self.subscriptions.iter().map(count).sum::<usize>();
         if watched > MAX_WATCHED_KEYS || keys.iter().any(|key| key.len() > MAX_KEY_BYTES) {
             let message =
                 format!("a connection watches at most {MAX_WATCHED_KEYS} keys of {MAX_KEY_BYTES} bytes");
@@ -288,7 +289,7 @@ impl Session {
         self.check_room()?;
         let id = self.next;
         self.next = id.saturating_add(1);
-        self.subscriptions.insert(id, Subscription { next, topic });
+        self.subscriptions.push(Subscription { id, next, topic });
         Ok(id.to_string().into())
     }
 
@@ -301,12 +302,14 @@ impl Session {
 
     /// Reports blocks up to `height` to the subscriptions that have not seen them, at most [`MAX_REPORTED`] at a time.
     async fn report(&mut self, height: u64) -> Result<(), Ended> {
-        let late: Vec<u64> =
-            self.subscriptions.iter().filter(|(_, one)| one.next <= height).map(|(id, _)| *id).collect();
-        for id in late {
-            let Some(Subscription { next, topic }) = self.subscriptions.remove(&id) else { continue };
+        for subscription in std::mem::take(&mut self.subscriptions) {
+            if subscription.next > height {
+                self.subscriptions.push(subscription);
+                continue;
+            }
+            let id = subscription.id;
             let reported =
-                self.news(next, height, topic).await.map_err(|error| error.to_json().to_string())?;
+                self.news(subscription, height).await.map_err(|error| error.to_json().to_string())?;
             for result in reported.results {
                 let text = notification(reported.method, id, result);
                 let bytes = text.len();
@@ -314,16 +317,17 @@ impl Session {
                 self.send(vec![text]).await?;
             }
             if let Some(subscription) = reported.rest {
-                self.subscriptions.insert(id, subscription);
+                self.subscriptions.push(subscription);
             }
         }
         Ok(())
     }
 
-    /// The notifications of one subscription for the blocks from `next` to `height`.
-    async fn news(&mut self, next: u64, height: u64, topic: Topic) -> Answer<Notifications> {
+    /// The notifications of one subscription for the blocks up to `height`.
+    async fn news(&mut self, subscription: Subscription, height: u64) -> Answer<Notifications> {
+        let Subscription { id, next, topic } = subscription;
         let after = height.saturating_add(1);
-        let rest = |next, topic| Some(Subscription { next, topic });
+        let rest = |next, topic| Some(Subscription { id, next, topic });
         match topic {
             Topic::Version => {
                 let results = vec![runtime_version()];
@@ -347,13 +351,14 @@ impl Session {
                 Ok(Notifications { method, results: self.headers.1.clone(), rest: rest(end, topic) })
             }
             Topic::Storage(mut known) => {
+                let runtime = self.endpoint.runtime;
                 let read = move |at: &BlockState<'_>| {
                     let mut changed = Vec::new();
                     for (key, last) in &mut known {
-                        let hash = storage::value(at, key).map_or(Hash::ZERO, |value| blake2_256(&value));
+                        let hash = runtime.value(at, key).map_or(Hash::ZERO, |value| blake2_256(&value));
                         changed.extend((last.replace(hash) != Some(hash)).then(|| key.clone()));
                     }
-                    ((!changed.is_empty()).then(|| changes(at, &changed)), known)
+                    ((!changed.is_empty()).then(|| changes(runtime, at, &changed)), known)
                 };
                 let (result, now) = self.endpoint.at(None, read).await?;
                 let results = Vec::from_iter(result.transpose()?);

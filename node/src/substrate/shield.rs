@@ -30,7 +30,7 @@ static KEYS: LazyLock<Option<(Vec<u8>, DecapsKey)>> = LazyLock::new(|| {
 const HEAD_BYTES: usize = 18;
 
 /// The key with which clients encrypt: ML-KEM-768.
-pub(super) fn public_key() -> Option<Vec<u8>> {
+pub fn public_key() -> Option<Vec<u8>> {
     KEYS.as_ref().map(|(public, _)| public.clone())
 }
 

@@ -181,7 +181,7 @@ fn run_network_command(matches: &ArgMatches, global: &Global) -> Outcome {
         Command::Validator(mut validator) => names::for_role(&mut validator.role, global)
             .map(|()| run_validator(validator, &global.access, None)),
         Command::Wrap { folder, command } => Ok(wrap(&folder, &command)),
-        Command::Node(node) => Ok(node.run()),
+        Command::Node(node) => Ok(node.run(&taonet_runtime::Subtensor)),
     }
 }
 

@@ -34,7 +34,8 @@ use taonet_chain::{
     ethereum::{DEV_CHAIN_ID, DEV_KEYS},
     genesis::DEV_NETUID,
 };
-use taonet_node::{fork_subnet, proto::Production};
+use taonet_node::proto::Production;
+use taonet_runtime::fork_subnet;
 use taonet_simulator::harness::setup::{SDK_SLOT_MS, SDK_TEMPO};
 use taonet_subnets::neurons::beliefs::subnets::{BUILT_IN, BuiltIn};
 
@@ -362,10 +363,8 @@ impl ForkCommand {
 }
 
 async fn read(url: &str, netuid: u16, screen: &mut Screen) -> Result<Genesis, CliError> {
-    let genesis = fork_subnet(url, netuid, |values| {
-        screen.status(&format!(" reading subnet {netuid}: {values} values"));
-    });
-    let genesis = genesis.await?;
+    let progress = &mut |values| screen.status(&format!(" reading subnet {netuid}: {values} values"));
+    let genesis = fork_subnet(url, netuid, progress).await?;
     screen.done("fork", format!("subnet {netuid} after block {}", genesis.height));
     Ok(genesis)
 }

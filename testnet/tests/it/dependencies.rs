@@ -47,8 +47,8 @@ const USERS: [(&str, &[&str]); 12] = [
     ("evm", &["taonet-chain"]),
     ("secp256k1", &["taonet-chain"]),
     ("schnorrkel", &["taonet-chain"]),
-    ("frame-metadata", &["taonet-node"]),
-    ("tokio-tungstenite", &["taonet-node"]),
+    ("frame-metadata", &["taonet-runtime"]),
+    ("tokio-tungstenite", &["taonet-node", "taonet-runtime"]),
     ("clap", &["taonet-node", "taonet-testnet"]),
 ];
 

@@ -205,11 +205,12 @@ const PAGE: &str = "docs/book/limits.md";
 const MARKS: (&str, &str) = ("<!-- limits -->\n", "<!-- end of limits -->\n");
 
 /// The tables of the chapter, and the sources whose bounds each lists.
-const TABLES: [(&str, &str); 4] = [
+const TABLES: [(&str, &str); 5] = [
     ("What may be in a block, a transaction and the state", "chain/src"),
     ("What a replica keeps of what others say", "consensus/src"),
     ("What a node takes from its peers", "p2p/src"),
     ("What a node, a miner and a validator take from clients", "node/src"),
+    ("What the runtime takes from clients, and a fork from another network", "node/runtime/src"),
 ];
 
 /// The bounds whose names do not begin with `MAX_`.

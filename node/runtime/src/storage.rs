@@ -8,7 +8,7 @@
 //! 3. Where there is no value, clients use the default of the metadata. So items of features that this network does not
 //!    have are declared without values.
 //! 4. Keys are listed in the order of their raw bytes, which differs from their order in the state. So to build a page,
-//!    the node lists and sorts the first parts of all keys. It lists the further parts only for the keys on that page.
+//!    the node lists and sorts the first parts of all keys. The node lists further parts only for the keys on the page.
 
 mod items;
 mod types;
@@ -49,7 +49,7 @@ pub(super) fn raw_key(pallet: &str, name: &str, mut parts: &[u8]) -> Vec<u8> {
     raw
 }
 
-/// Reads the value of a key; both are encoded.
+/// Reads the value of a key. The key and the value are encoded.
 type Reader = dyn Fn(&BlockState<'_>, &[u8]) -> Option<Vec<u8>> + Send + Sync;
 
 /// A storage item.
@@ -62,7 +62,7 @@ struct Item {
 }
 
 impl Item {
-    /// An item of a pallet. Without a default it is optional.
+    /// Creates an item of a pallet. An item without a default is optional.
     fn new<K: Decode + TypeInfo + 'static, V: Encode + TypeInfo + 'static>(
         pallet: &'static str,
         name: &'static str,
@@ -215,20 +215,17 @@ impl Page<'_> {
 #[cfg(test)]
 mod tests {
     use super::{ITEMS, keys, value};
-    use crate::substrate::{
-        BlockState,
-        events::{Signed, records},
-        methods::changes,
-    };
+    use crate::BlockState;
     use parity_scale_codec::{Decode, Encode};
     use taonet_chain::{
-        AccountId, AxonInfo, Body, Call, DevOptions, Genesis, Hash, Keypair, Outcome, Transaction,
+        AccountId, AxonInfo, Body, Call, DevOptions, Genesis, Hash, Keypair, Transaction,
         call::{Field, Identity, SubnetIdentity},
         calls::COMMIT_REVEAL_VERSION,
         ledger::accounts,
         memory::MemoryChain,
         params::ParamId,
     };
+    use taonet_node::store::Results;
     use taonet_subnets::amount::{Alpha, Tao};
 
     /// Some calls that fill maps, each with its signer.
@@ -278,7 +275,7 @@ mod tests {
     }
 
     /// Makes a call in a block of its own.
-    fn make(chain: &mut MemoryChain, signer: &str, call: Call) -> Outcome {
+    fn make(chain: &mut MemoryChain, signer: &str, call: Call) -> (Vec<Transaction>, Results) {
         let key = Keypair::from_uri(signer).expect("a URI");
         let body = Body {
             signer: key.account(),
@@ -289,7 +286,8 @@ mod tests {
             tip: Tao::ZERO,
             call,
         };
-        chain.produce(vec![Transaction::sign(&key, body)]).1
+        let (block, outcome) = chain.produce(vec![Transaction::sign(&key, body)]);
+        (block.transactions, Results { receipts: outcome.receipts, events: outcome.events })
     }
 
     /// Calls `test` with the state of a development network after some blocks. The call in the last block fails.
@@ -300,20 +298,19 @@ mod tests {
         }
         for (signer, call) in calls() {
             let name = call.name();
-            let outcome = make(&mut chain, signer, call);
-            assert_eq!(outcome.receipts.first().map(|receipt| receipt.result), Some(Ok(())), "{name}");
+            let (_, results) = make(&mut chain, signer, call);
+            assert_eq!(results.receipts.first().map(|receipt| receipt.result), Some(Ok(())), "{name}");
         }
         let too_much =
             Call::LockStake { hotkey: account("//val-a"), netuid: 1, amount: Alpha::whole(1_000_000) };
         let last = make(&mut chain, "//Alice", too_much);
-        let signed = [Signed { who: account("//Alice"), tip: 0, is_sudo: false, encrypted: None }];
         test(&BlockState {
             state: &chain.state,
             height: chain.head.height,
             hash: chain.head.id,
             timestamp_ms: 1_000,
             slot_ms: 250,
-            events: &|| records(&last.events, &last.receipts, &signed),
+            executed: &|| Some(last.clone()),
         });
     }
 
@@ -420,14 +417,5 @@ mod tests {
             let of_subnet = keys(at, &raw_key("SubtensorModule", "Uids", &[netuid]), None, 100);
             assert_eq!(of_subnet.len(), 8);
         });
-    }
-
-    #[test]
-    fn reading_ends_when_the_values_are_too_long_for_an_answer() {
-        let chain = MemoryChain::new(&Genesis::dev(DevOptions::default())).expect("the preset builds");
-        let (state, hash) = (&chain.state, chain.head.id);
-        let at = BlockState { state, height: 0, hash, timestamp_ms: 0, slot_ms: 250, events: &Vec::new };
-        let keys = vec![super::raw_key("MevShield", "NextKey", &[]); 15_000];
-        assert!(changes(&at, &keys[..100]).is_ok() && changes(&at, &keys).is_err());
     }
 }

@@ -10,13 +10,13 @@
 //!   consensus, which no rule reads.
 //! - `pow_registration_allowed` shows the setting of the whole network, although only some subnets accept registration
 //!   by proof of work.
-//! - The next epoch of root is the next multiple of its tempo. The public network names a block that has passed, so
-//!   tools that wait for that block, as the official tests do, would not wait at all.
+//! - The next epoch of root is the next multiple of its tempo. The public network names a past block instead. The
+//!   official tests wait for the named block, so with a past block they would not wait at all.
 
 use super::types::{
     AxonInfo, ChainIdentityV2, FixedI64, source, structure, structures, subnet_identity, values,
 };
-use crate::substrate::BlockState;
+use crate::BlockState;
 use parity_scale_codec::{Compact, Encode};
 use scale_info::TypeInfo;
 use std::collections::BTreeMap;
@@ -35,7 +35,7 @@ use taonet_chain::{
 };
 use taonet_subnets::{emission::dividends::split_take, fixed::U96F32};
 
-/// The names of subnets 2 to 24 on the public network, which uses these built-in names for subnets without an identity.
+/// The public network gives these names to subnets 2 to 24 if they have no identity.
 const PUBLIC_NAMES: &str = "omron templar targon kaito infinite subvortex ptn pretrain sturdy dippy horde dataverse \
     palaidn deval bitads 3gen cortex inference bitagent any-any meta social omega";
 
@@ -274,7 +274,7 @@ macro_rules! metagraphs {
         }
 
         structure! {
-            /// Some values of a subnet, chosen by their place in this list.
+            /// Some values of a subnet. A client chooses them by their position in this structure.
             SelectiveMetagraph {
                 netuid: of_subnet::netuid,
                 $($field: Option<of_subnet::$field>,)*

@@ -5,7 +5,7 @@
 //! Deviations:
 //! - The chain does not record the block in which a coldkey swap was disputed. `ColdkeySwapDisputes` shows the first
 //!   block in which the swap is possible instead.
-//! - The last reset of a hotkey's bonds is known only while the commitment that requested it is still the current one.
+//! - A commitment can reset a hotkey's bonds. The block of that reset is known only until the hotkey's next commitment.
 //! - Timelocked weights are encrypted for the beacon of this chain, whose rounds are heights.
 //! - The pallet `Taonet` is an addition. Like the gRPC API, it shows the guardian and the guards as they will be in the
 //!   next block.
@@ -18,7 +18,10 @@ use super::{
         TimelockedCommit, block_number, subnet_identity, timelocked_commit,
     },
 };
-use crate::substrate::{BlockState, events::EventRecord, shield::public_key};
+use crate::{
+    BlockState,
+    events::{self, EventRecord},
+};
 use frame_metadata::v15::StorageHasher::{Blake2_128Concat as B, Identity as I, Twox64Concat as T};
 use parity_scale_codec::{DecodeAll, Error};
 use std::collections::BTreeMap;
@@ -41,6 +44,7 @@ use taonet_chain::{
     params::{NetworkParams, SubnetParams},
     state::table::Key,
 };
+use taonet_node::substrate::public_key;
 use taonet_subnets::{
     amount::Alpha,
     pool::{Mechanism, QuoteWeight},
@@ -70,7 +74,7 @@ items! {
     System {
         Account[B all_of(keys::BALANCES)] = Some(AccountInfo::default()), account;
         Number[] = Some(0), |at, ()| Some(block_number(at.height));
-        Events[] = Some(Vec::<EventRecord>::new()), |at, ()| Some((at.events)());
+        Events[] = Some(Vec::<EventRecord>::new()), |at, ()| Some(events::of_block(at));
     }
     Timestamp {
         Now[] = Some(0), |at, ()| Some(at.timestamp_ms);
@@ -176,7 +180,7 @@ items! {
         SubnetEpochConsensus[I none::<u16>] = Some(EpochConsensus::Yuma), no_value::<u16, EpochConsensus>;
         CollateralLockShare[I none::<u16>] = Some(0), no_value::<u16, u16>;
 
-        // Parameters of subnets with other keys or types than most.
+        // Parameters of subnets that do not fit the table `parameters!` below.
         AlphaValues[I netuids] = Some((SubnetParams::DEFAULT.alpha_low, SubnetParams::DEFAULT.alpha_high)),
             of_params(|params| (params.alpha_low, params.alpha_high));
         BurnIncreaseMult[I netuids] = Some(FixedU128 { bits: SubnetParams::DEFAULT.burn_increase_mult }),
@@ -319,7 +323,7 @@ macro_rules! parameters {
         $items:ident $table:ident: $params:ident[$($hasher:ident $list:expr)?], $read:ident,
         $($field:ident $name:ident),*
     ) => {
-        pub(in crate::substrate) const $table: &[(&str, Setter<$params>)] = &[$(
+        pub(crate) const $table: &[(&str, Setter<$params>)] = &[$(
             (stringify!($name), |params, value| {
                 params.$field = DecodeAll::decode_all(&mut &*value)?;
                 Ok(())

@@ -6,7 +6,7 @@ use super::{
     subnets::Subnet,
     types::{AxonInfo, PrometheusInfo, source, structure, structures, values},
 };
-use crate::substrate::BlockState;
+use crate::BlockState;
 use parity_scale_codec::Compact;
 use taonet_chain::{
     AccountId,

@@ -1,7 +1,6 @@
 //! Values of the storage, with the names and the order that their fields have on the public network. The values of the
 //! pallet `Taonet` use the names of the gRPC API.
 
-use crate::{rpc::arguments, substrate::BlockState};
 use parity_scale_codec::Encode;
 use scale_info::TypeInfo;
 use taonet_chain::{
@@ -16,6 +15,7 @@ use taonet_chain::{
         proposals,
     },
 };
+use taonet_node::substrate::{BlockState, arguments};
 use taonet_subnets::{amount::Tao, locks::Lock};
 
 /// An account. On this network no pallet holds references to an account, so `consumers` and `sufficients` are 0.
@@ -157,7 +157,7 @@ impl From<Lock> for LockState {
     }
 }
 
-/// A commitment. Nobody pays a deposit for it here.
+/// A commitment. On this network its deposit is always 0.
 #[derive(Encode, TypeInfo)]
 pub(super) struct Registration {
     deposit: u64,
@@ -188,7 +188,7 @@ pub(super) fn timelocked_commit(
     (hotkey, block, BoundedVec(sealed), round)
 }
 
-/// How the epochs of a subnet work. There is only one way here.
+/// The algorithm of a subnet's epochs. This network has only one.
 #[derive(Encode, TypeInfo)]
 pub(super) enum EpochConsensus {
     Yuma,

@@ -11,9 +11,17 @@
 use parity_scale_codec::Encode;
 use scale_info::{Path, Type, TypeInfo, build::Variants, meta_type};
 use taonet_chain::{
-    AccountId, CallError, Event, Hash, Receipt,
-    extrinsic::types::{RootClaimTypeEnum, enum_type},
+    AccountId, CallError, Event, Extrinsic, Hash, Receipt, Transaction,
+    extrinsic::{
+        blake2_256,
+        types::{RootClaimTypeEnum, enum_type},
+    },
+    ledger::governance::governance,
 };
+use taonet_node::substrate::BlockState;
+
+/// The number of the pallet for calls of governance.
+const SUDO: u8 = 12;
 
 /// The number of the pallet to which all errors belong.
 pub(super) const SUBTENSOR_MODULE: u8 = 7;
@@ -102,7 +110,7 @@ pub(super) enum MevShieldEvent {
     EncryptedSubmitted { id: Hash, who: AccountId },
 }
 
-/// What the execution of an extrinsic took. On this network, the fee is not computed from these values.
+/// The cost of an extrinsic. On this network, the fee is not computed from these values.
 #[derive(Encode, TypeInfo)]
 pub(super) struct DispatchInfo {
     weight: Weight,
@@ -150,7 +158,7 @@ impl From<CallError> for DispatchError {
     }
 }
 
-/// The errors as variants of an enum, with their sentences; only for the metadata.
+/// Describes the errors in the metadata, as variants of an enum with their sentences.
 pub(super) struct Errors;
 
 impl TypeInfo for Errors {
@@ -269,18 +277,41 @@ fn public(event: &Event) -> Option<RuntimeEvent> {
     })
 }
 
-/// An extrinsic in a block: who signed it, its tip, whether it is a call of governance, and the hash of the encrypted
-/// extrinsic that it contains.
-pub(super) struct Signed {
-    pub(super) who: AccountId,
-    pub(super) tip: u64,
-    pub(super) is_sudo: bool,
-    pub(super) encrypted: Option<Hash>,
+/// What the events need to know about an extrinsic in a block.
+struct Signed {
+    who: AccountId,
+    tip: u64,
+    /// Whether the governing account signed it, as a call of `Sudo`.
+    is_sudo: bool,
+    /// The hash of the encrypted extrinsic that it contains.
+    encrypted: Option<Hash>,
+}
+
+/// The events of a block.
+pub(super) fn of_block(at: &BlockState<'_>) -> Vec<EventRecord> {
+    let Some((transactions, results)) = (at.executed)() else { return Vec::new() };
+    let last_sudo = governance(at.state).account;
+    let sudo = |receipt: &Receipt| {
+        let former = results.events.iter().skip(receipt.first_event as usize).find_map(|event| match event {
+            Event::GovernanceChanged { from, .. } => Some(*from),
+            _ => None,
+        });
+        former.unwrap_or(last_sudo)
+    };
+    let signed = |(transaction, receipt): (&Transaction, &Receipt)| Signed {
+        who: transaction.body.signer,
+        tip: transaction.body.tip.units(),
+        is_sudo: transaction.extrinsic().and_then(Extrinsic::pallet) == Some(SUDO)
+            && transaction.body.signer == sudo(receipt),
+        encrypted: transaction.extrinsic().and_then(Extrinsic::encrypted).map(|bytes| blake2_256(&bytes)),
+    };
+    let signed: Vec<Signed> = transactions.iter().zip(&results.receipts).map(signed).collect();
+    records(&results.events, &results.receipts, &signed)
 }
 
 /// The event records of a block. `all` begins with the events of the block step. Extrinsic 0 sets the time, so the
 /// transactions are numbered from 1.
-pub(super) fn records(all: &[Event], receipts: &[Receipt], signed: &[Signed]) -> Vec<EventRecord> {
+fn records(all: &[Event], receipts: &[Receipt], signed: &[Signed]) -> Vec<EventRecord> {
     let info = || DispatchInfo {
         weight: Weight { ref_time: 0, proof_size: 0 },
         class: DispatchClass::Normal,

@@ -1,6 +1,6 @@
 //! Types that the runtime APIs share, and how their structures are defined.
 
-use crate::substrate::metadata::UncheckedExtrinsic;
+use crate::metadata::UncheckedExtrinsic;
 use parity_scale_codec::{Decode, Encode, Error, Input};
 use scale_info::{Type, TypeInfo};
 use taonet_chain::{
@@ -32,7 +32,7 @@ macro_rules! structure {
     ($(#[$meta:meta])* $name:ident { $($field:ident: $type:ty),* $(,)? }) => {
         $(#[$meta])*
         #[derive(parity_scale_codec::Encode)]
-        pub(in crate::substrate) struct $name {
+        pub(crate) struct $name {
             $(pub(super) $field: $type),*
         }
 
@@ -48,8 +48,8 @@ macro_rules! structure {
     };
 }
 
-/// Defines structures of [`values`]. A field gets the value that has the field's name, or the value that is named after
-/// `=`.
+/// Defines structures of [`values`]. By default a field gets the value of the same name. `field = name` chooses another
+/// value.
 macro_rules! structures {
     ($types:ident: $thing:ident; $(
         $(#[$doc:meta])* $name:ident { $($field:ident $(= $source:ident)?),* $(,)? }
@@ -134,7 +134,7 @@ impl From<Identity> for ChainIdentityV2 {
 }
 
 /// The identity of a subnet.
-pub(in crate::substrate) fn subnet_identity(identity: SubnetIdentity) -> SubnetIdentityV3 {
+pub(crate) fn subnet_identity(identity: SubnetIdentity) -> SubnetIdentityV3 {
     in_bytes!(SubnetIdentityV3 from identity:
         subnet_name, github_repo, subnet_contact, subnet_url, discord, description, logo_url, additional)
 }

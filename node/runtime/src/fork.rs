@@ -4,21 +4,16 @@
 //! Rules:
 //! 1. Two RPC methods are enough: one returns the last finalized block, and the other returns values of its state. Keys
 //!    and types are those that [`super::storage`] declares.
-//! 2. The [`conversion`] is a pure function of the known values. It records the keys of the values that it lacks. These
-//!    values are fetched, and the conversion runs again until nothing is missing. So there are few requests, and the
-//!    code needs no separate list of keys.
-//! 3. The number of values, the size of an answer and the time for it are limited.
+//! 2. The [`conversion`] is a pure function of the known values. It records the keys of the values that it lacks. The
+//!    fork fetches these and converts again, until no value is missing. So there are few requests, and the code
+//!    needs no separate list of keys.
+//! 3. The fork limits the number of values, the size of each answer, and the time that it waits for an answer.
 //! 4. `wss://` accepts only servers with a certificate from a public certificate authority.
 
 mod conversion;
 
 use super::storage;
-use crate::{
-    api_error::{ApiError, escaped},
-    connections::{Stream, connect},
-    substrate::blocks::hex_text,
-};
-use futures::{SinkExt, StreamExt};
+use futures::{SinkExt, StreamExt, future::LocalBoxFuture};
 use parity_scale_codec::{Decode, DecodeAll, Encode};
 use serde_json::{Value, json};
 use std::{
@@ -28,6 +23,10 @@ use std::{
     time::Duration,
 };
 use taonet_chain::{Code, Genesis};
+use taonet_node::{
+    api_error::{ApiError, escaped},
+    substrate::{Stream, connect, hex_text},
+};
 use tokio::time::timeout;
 use tokio_tungstenite::{
     WebSocketStream, client_async_with_config,
@@ -47,11 +46,16 @@ const MAX_BYTES: usize = 32 << 20;
 ///
 /// # Errors
 /// The node cannot be reached or read, or has no such subnet.
-pub async fn fork_subnet(
-    url: &str,
+pub fn fork_subnet<'a>(
+    url: &'a str,
     netuid: u16,
-    mut progress: impl FnMut(usize),
-) -> Result<Genesis, ApiError> {
+    progress: &'a mut dyn FnMut(usize),
+) -> LocalBoxFuture<'a, Result<Genesis, ApiError>> {
+    // Without the box, the future would compile in the caller's crate, with optimizations that it does not need.
+    Box::pin(read_subnet(url, netuid, progress))
+}
+
+async fn read_subnet(url: &str, netuid: u16, progress: &mut dyn FnMut(usize)) -> Result<Genesis, ApiError> {
     let mut node = Connection::open(url).await?;
     let block = node.call("chain_getFinalizedHead", json!([])).await?;
     let (mut known, mut bytes) = (Known::default(), 0usize);
@@ -91,7 +95,7 @@ fn unreadable(name: &str) -> ApiError {
     ApiError::new(Code::Unknown, "OtherForm", sentence, remedy)
 }
 
-/// Values of a chain's state by their raw keys, as far as they are known.
+/// The values of a chain's state that have been fetched, by their raw keys.
 #[derive(Default)]
 struct Known {
     values: BTreeMap<Vec<u8>, Option<Vec<u8>>>,
@@ -228,7 +232,7 @@ async fn open(url: &str) -> Result<WebSocketStream<Box<dyn Stream>>, String> {
 #[cfg(test)]
 mod tests {
     use super::{Known, checked, conversion};
-    use crate::substrate::{BlockState, storage};
+    use crate::{BlockState, storage};
     use parity_scale_codec::Encode;
     use taonet_chain::{
         AccountId, Body, Call, DevOptions, Genesis, Keypair, Transaction,
@@ -289,7 +293,7 @@ mod tests {
     /// Reads the values for a fork as a client does.
     fn values(chain: &MemoryChain) -> Known {
         let (height, hash, state) = (chain.head.height, chain.head.id, &chain.state);
-        let at = BlockState { state, height, hash, timestamp_ms: 0, slot_ms: 250, events: &Vec::new };
+        let at = BlockState { state, height, hash, timestamp_ms: 0, slot_ms: 250, executed: &|| None };
         let mut known = Known::default();
         for _ in 0..10 {
             drop(conversion::genesis(&known, NETUID));

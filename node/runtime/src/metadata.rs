@@ -182,8 +182,13 @@ fn with_short_paths(registry: Registry) -> PortableRegistry {
         if let [own, .., name] = path.as_slice()
             && own.starts_with("taonet_")
         {
-            // SDK 11 finds the outcome of a call only if this type has its public path.
-            let own = if *name == "EventRecord" { "frame_system" } else { own };
+            let own = match (*own, *name) {
+                // SDK 11 finds the outcome of a call only if this type has its public path.
+                (_, "EventRecord") => "frame_system",
+                // The metadata of this spec version lists the types of this crate under the node's name.
+                ("taonet_runtime", _) => "taonet_node",
+                (own, _) => own,
+            };
             *path = vec![own, name];
         }
     }

@@ -1,21 +1,21 @@
 //! Builds a genesis from the storage values of another chain.
 //!
 //! Rules:
-//! 1. The forked subnet keeps its neurons with weights, bonds and results, the child keys that concern them, its market
-//!    and its parameters. Block heights continue from the original, so that the subnet's next epoch runs at the same
-//!    height.
+//! 1. The forked subnet keeps its market, its parameters and its neurons. The neurons keep their weights, bonds,
+//!    results and child keys. Block heights continue from the original, so that the subnet's next epoch runs at the
+//!    same height.
 //! 2. The other subnets are copied as markets without neurons and epochs. So their prices and their shares of the
 //!    emission stay the same.
 //! 3. All stake of a hotkey becomes one stake of its owner. The root stake of all other hotkeys goes to the burn
-//!    account, so it still counts on root but nobody can use it.
+//!    account. That stake still counts on root, but nobody can use it.
 //!
 //! The fork does not copy the addresses of miners, open commits, locks, commitments, unclaimed root dividends, and
 //! weights of a second mechanism.
 
 use super::{Known, unreadable};
 use crate::{
-    api_error::ApiError,
-    substrate::storage::{NETWORK_PARAMS, SUBNET_PARAMS},
+    ApiError,
+    storage::{NETWORK_PARAMS, SUBNET_PARAMS},
 };
 use std::collections::BTreeSet;
 use taonet_chain::{

@@ -11,7 +11,7 @@
 //! keys.
 
 use super::{subnets::Subnet, types::structure};
-use crate::{api_error::ApiError, substrate::BlockState};
+use crate::{ApiError, BlockState};
 use parity_scale_codec::Compact;
 use std::collections::{BTreeMap, BTreeSet};
 use taonet_chain::{
@@ -76,7 +76,7 @@ structure! {
     }
 }
 
-/// The coldkeys of a request, each once.
+/// Removes duplicates from the coldkeys of a request.
 pub(super) fn distinct(mut coldkeys: Vec<AccountId>) -> Result<Vec<AccountId>, ApiError> {
     if coldkeys.len() > MAX_COLDKEYS {
         let sentence = format!("the call asks for more than {MAX_COLDKEYS} coldkeys");
@@ -139,7 +139,7 @@ fn info(
     }
 }
 
-/// The stake and the lock of a coldkey on each of these subnets where it has stake or a lock.
+/// The stake and the lock of a coldkey on each of these subnets. Subnets with neither are left out.
 pub(super) fn availability(
     at: &BlockState<'_>,
     coldkey: &AccountId,
@@ -192,10 +192,10 @@ pub(super) fn delegates(at: &BlockState<'_>) -> Vec<DelegateInfo> {
     stakes::takes(at.state).into_iter().filter_map(|(hotkey, _)| delegate(at, &hotkey)).collect()
 }
 
-/// A delegate, and the subnet and the amount of a stake with it.
-pub(in crate::substrate) type Delegated = (DelegateInfo, (Compact<u16>, Compact<u64>));
+/// A stake with a delegate: the delegate, the netuid and the amount.
+pub(crate) type Delegated = (DelegateInfo, (Compact<u16>, Compact<u64>));
 
-/// The delegates with which a coldkey has staked, once for each subnet, with the subnet and the stake.
+/// The stakes of a coldkey with delegates: one entry for each delegate and subnet.
 pub(super) fn delegated(at: &BlockState<'_>, coldkey: &AccountId) -> Vec<Delegated> {
     let mut all = Vec::new();
     for hotkey in stakes::staking_hotkeys(at.state, coldkey) {

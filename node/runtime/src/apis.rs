@@ -18,7 +18,6 @@ use super::{
     events::{DispatchClass, Weight},
     metadata::metadata,
 };
-use crate::api_error::{ApiError, quoted};
 use frame_metadata::v15::{RuntimeApiMetadata, RuntimeApiMethodMetadata, RuntimeApiMethodParamMetadata};
 use neurons::{NeuronInfo, NeuronInfoLite};
 use parity_scale_codec::{DecodeAll, Encode};
@@ -36,6 +35,7 @@ use taonet_chain::{
     ledger::{accounts, params, stakes as stake, subnets as ledger},
     query,
 };
+use taonet_node::api_error::{ApiError, quoted};
 use types::{ExtrinsicBytes, OpaqueMetadata, RuntimeVersion, structure};
 
 /// The version of metadata without runtime APIs, for old tools.
@@ -181,13 +181,6 @@ structure! {
     RuntimeDispatchInfo { weight: Weight, class: DispatchClass, partial_fee: u64 }
 }
 
-impl BlockState<'_> {
-    /// The height of the next block.
-    pub(super) fn next_height(&self) -> u64 {
-        self.height.saturating_add(1)
-    }
-}
-
 fn wrong_arguments(method: &str, expected: &[&str]) -> ApiError {
     let sentence = format!("the arguments of {method} are not ({})", expected.join(", "));
     ApiError::invalid(sentence, "Encode them with SCALE, as the metadata says, and nothing else.")
@@ -249,7 +242,7 @@ fn all_mechanisms(at: &BlockState<'_>) -> Vec<Option<Metagraph>> {
 #[cfg(test)]
 mod tests {
     use super::{call, runtime_apis, stakes, subnets::Subnet, types::ExtrinsicBytes};
-    use crate::{ApiError, substrate::BlockState};
+    use crate::{ApiError, BlockState};
     use frame_metadata::v15::RuntimeApiMethodMetadata;
     use parity_scale_codec::{Compact, Decode, Encode};
     use scale_info::{PortableRegistry, Registry, TypeDef, TypeDefPrimitive, meta_type};
@@ -296,7 +289,7 @@ mod tests {
             hash: chain.head.id,
             timestamp_ms: 0,
             slot_ms: 250,
-            events: &Vec::new,
+            executed: &|| None,
         })
     }
 

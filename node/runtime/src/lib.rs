@@ -1,0 +1,44 @@
+//! The chain as the tools of the public network see it. Substrate calls this part of a node its *runtime*.
+//!
+//! Tools learn everything from the `metadata`: the calls that they can sign ([`taonet_chain::extrinsic`]), the
+//! `storage` that they can read, the runtime `apis`, and the `events`. Names are the public network's. The node's
+//! endpoint ([`taonet_node::substrate`]) receives the requests, and [`Subtensor`] computes the answers.
+//!
+//! The client side is [`fork_subnet`]: it reads a subnet from a node of taonet or of the public network.
+//!
+//! This crate compiles without optimizations. The node must not depend on it, because the compiler would then use this
+//! crate's slow copies of generic functions in the node too.
+
+mod apis;
+mod events;
+mod fork;
+mod metadata;
+mod storage;
+
+use taonet_node::{
+    ApiError,
+    substrate::{BlockState, Runtime},
+};
+
+pub use fork::fork_subnet;
+
+/// The runtime that imitates Subtensor, the runtime of the public network.
+pub struct Subtensor;
+
+impl Runtime for Subtensor {
+    fn metadata(&self, version: u32, slot_ms: u64) -> Option<Vec<u8>> {
+        metadata::metadata(version, slot_ms)
+    }
+
+    fn call(&self, at: &BlockState<'_>, method: &str, arguments: &[u8]) -> Result<Vec<u8>, ApiError> {
+        apis::call(at, method, arguments)
+    }
+
+    fn value(&self, at: &BlockState<'_>, key: &[u8]) -> Option<Vec<u8>> {
+        storage::value(at, key)
+    }
+
+    fn keys(&self, at: &BlockState<'_>, prefix: &[u8], after: Option<&[u8]>, limit: usize) -> Vec<Vec<u8>> {
+        storage::keys(at, prefix, after, limit)
+    }
+}
