@@ -30,7 +30,7 @@ pub struct ParamId(pub u16);
 
 /// The accounts that can set a parameter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Who {
+pub enum WhoMaySet {
     /// The subnet's owner can set values in the range `(min, max)`. Governance can set the parameter too.
     Owner(i128, i128),
     /// Only governance (the sudo account) can set the parameter.
@@ -101,7 +101,7 @@ pub struct Param {
     /// The maximum value.
     pub max: i128,
     /// The accounts that can set it.
-    pub who: Who,
+    pub who: WhoMaySet,
     /// Whether it is frozen before an epoch.
     pub window: Window,
     /// How often the owner can change it.
@@ -135,7 +135,7 @@ impl Param {
 
     /// Whether `value` is in the owner's range; false if the owner cannot set the parameter.
     pub const fn allows_owner(&self, value: i128) -> bool {
-        matches!(self.who, Who::Owner(min, max) if min <= value && value <= max) && self.allows(value)
+        matches!(self.who, WhoMaySet::Owner(min, max) if min <= value && value <= max) && self.allows(value)
     }
 
     /// A value as text.
@@ -410,7 +410,7 @@ mod tests {
                 _ => (SubnetParams::default().get(param.id), SubnetParams::fresh().get(param.id)),
             };
             assert_eq!((default, new), (Some(param.default), Some(param.new)), "{param}");
-            if let Who::Owner(min, max) = param.who {
+            if let WhoMaySet::Owner(min, max) = param.who {
                 assert!(param.allows(min) && param.allows(max), "{param}");
             }
         }
@@ -523,9 +523,9 @@ mod tests {
         let span = |min, max| format!("{} … {}", param.show(min), param.show(max));
         match (param.unit, param.who) {
             (Unit::Flag, _) => "true, false".to_owned(),
-            (_, Who::Constant) => param.show(param.min),
+            (_, WhoMaySet::Constant) => param.show(param.min),
             _ if is_whole_type(param) => "any".to_owned(),
-            (_, Who::Owner(min, max)) if (min, max) != (param.min, param.max) => {
+            (_, WhoMaySet::Owner(min, max)) if (min, max) != (param.min, param.max) => {
                 format!("{}; owner {}", span(param.min, param.max), span(min, max))
             }
             _ => span(param.min, param.max),
@@ -542,7 +542,7 @@ mod tests {
         ];
         let whole = types.into_iter().find(|(kind, _)| *kind == param.kind).map(|(_, max)| (0, max));
         let owner = match param.who {
-            Who::Owner(min, max) => (min, max),
+            WhoMaySet::Owner(min, max) => (min, max),
             _ => (param.min, param.max),
         };
         whole == Some((param.min, param.max)) && whole == Some(owner)
@@ -550,10 +550,10 @@ mod tests {
 
     fn who(param: &Param) -> String {
         let who = match param.who {
-            Who::Owner(..) => "owner, root",
-            Who::Root => "root",
-            Who::Fixed => return "genesis".to_owned(),
-            Who::Constant => return "nobody".to_owned(),
+            WhoMaySet::Owner(..) => "owner, root",
+            WhoMaySet::Root => "root",
+            WhoMaySet::Fixed => return "genesis".to_owned(),
+            WhoMaySet::Constant => return "nobody".to_owned(),
         };
         let window = match param.window {
             Window::Open => "",

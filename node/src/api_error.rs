@@ -201,13 +201,13 @@ fn without_detail(status: &Status) -> ApiError {
 }
 
 /// Shortens and escapes a client's text, so that an error can quote it.
-pub(crate) fn quoted(text: &str) -> String {
+pub fn quoted(text: &str) -> String {
     escaped(text, MAX_QUOTED)
 }
 
 /// The first `length` characters of an untrusted text. Control characters are escaped, so that they cannot affect a
 /// terminal or a log.
-pub(crate) fn escaped(text: &str, length: usize) -> String {
+pub fn escaped(text: &str, length: usize) -> String {
     let start: String = text.chars().take(length).flat_map(char::escape_debug).collect();
     if text.chars().nth(length).is_some() { format!("{start}…") } else { start }
 }

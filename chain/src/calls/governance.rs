@@ -6,7 +6,7 @@
 //!    freeze never applies to proposals that the token holders have accepted. Rate limits apply only to subnet owners.
 //! 2. Setting the tempo restarts the count of blocks to the next epoch. Changing the number of mechanisms gives all
 //!    mechanisms equal shares of the emission. Raising the minimum nomination unstakes all nominations below it.
-//! 3. On development networks anybody can set any parameter except the built-in constants (`Who::Constant`), at any
+//! 3. On development networks anybody can set any parameter except the built-in constants (`WhoMaySet::Constant`), at any
 //!    time, to any value in its range.
 //!
 //! Rules for authorities:
@@ -21,7 +21,7 @@ use super::{owner::begin_change, prelude::*, stake::clear_all_small};
 use crate::{
     authority::{Authority, AuthoritySet, ConsensusMode},
     ledger::params::{check_owner_rate, is_frozen, set_owner_clock},
-    params::{Param, ParamId, Rate, Scope, Setting, SubnetParams, Who, Window},
+    params::{Param, ParamId, Rate, Scope, Setting, SubnetParams, WhoMaySet, Window},
 };
 
 /// The upper limit on a subnet's `max_allowed_uids * mechanism_count`. It bounds the work of an epoch.
@@ -55,9 +55,12 @@ impl Setter<'_> {
         owner: Option<AccountId>,
     ) -> Result<(), CallError> {
         let owns = matches!(self, Setter::Account(account) if owner == Some(*account));
-        ensure(self.is_sudo(state) || owns && matches!(param.who, Who::Owner(..)), CallError::BadOrigin)?;
+        ensure(
+            self.is_sudo(state) || owns && matches!(param.who, WhoMaySet::Owner(..)),
+            CallError::BadOrigin,
+        )?;
         match (param.who, self) {
-            (Who::Constant, _) | (Who::Fixed, Setter::Account(_)) => Err(CallError::CallDisabled),
+            (WhoMaySet::Constant, _) | (WhoMaySet::Fixed, Setter::Account(_)) => Err(CallError::CallDisabled),
             _ => Ok(()),
         }
     }

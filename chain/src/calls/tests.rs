@@ -35,7 +35,7 @@ use crate::{
         subnets::{self, ROOT},
     },
     memory::MemoryChain,
-    params::{NetworkParams, Param, ParamId, Scope, Setting, SubnetParams, Who},
+    params::{NetworkParams, Param, ParamId, Scope, Setting, SubnetParams, WhoMaySet},
     state::{MemoryState, Overlay, StateRead},
     step::step,
     testing::{Row, account, block, body, call, chain, check_errors, dev_state, key, prefix, signed},
@@ -317,7 +317,7 @@ fn anybody_sets_every_parameter_that_is_not_built_in_at_any_time() {
         for _ in 0..2 {
             let result = call(&mut state, 19, NOBODY, &dev_set(netuid, param.name, value));
             let expected = match param.who {
-                Who::Constant => Err(CallError::CallDisabled),
+                WhoMaySet::Constant => Err(CallError::CallDisabled),
                 _ => Ok(Event::ParamSet { netuid, setting: Setting { param: param.id, value } }),
             };
             assert_eq!(result.map(|events| events[0].clone()), expected, "{param}");

@@ -24,7 +24,7 @@ use crate::{
         pools, registration, stakes,
         subnets::{self, Creation, ROOT, Subnet},
     },
-    params::{NetworkParams, Param, SubnetParams, Who},
+    params::{NetworkParams, Param, SubnetParams, WhoMaySet},
     state::{Changes, MemoryState, Overlay, StateRead, tree::Tree},
 };
 use taonet_subnets::{
@@ -317,7 +317,8 @@ fn set_params(
             let remedy = "`taonet hparams list` shows the names.";
             return Err(Error::genesis(field, "there is no such parameter", remedy));
         };
-        let value = param.parse(text).filter(|value| param.who != Who::Constant && param.allows(*value));
+        let value =
+            param.parse(text).filter(|value| param.who != WhoMaySet::Constant && param.allows(*value));
         if !value.is_some_and(|value| set(param, value)) {
             let remedy = "Use a value within the allowed range. Put network parameters under [params].";
             return Err(Error::genesis(field, format!("invalid value {text}"), remedy));

@@ -25,7 +25,7 @@ use crate::{
         stakes,
         subnets::{self, Clock, Pending, Subnet},
     },
-    params::{NetworkParams, Param, ParamId, Unit, Who},
+    params::{NetworkParams, Param, ParamId, Unit, WhoMaySet},
     state::Overlay,
 };
 use borsh::BorshSerialize;
@@ -327,5 +327,5 @@ pub fn changed(
         let text = ParamText(shown.unwrap_or_else(|| value.to_string()));
         (usual(param.id) != Some(value)).then(|| (param.name.to_owned(), text))
     };
-    Param::all().filter(|param| param.who != Who::Constant).filter_map(text).collect()
+    Param::all().filter(|param| param.who != WhoMaySet::Constant).filter_map(text).collect()
 }

@@ -1,12 +1,12 @@
 //! The table of all parameters. An entry starts with `number name type = default / value_in_a_new_subnet, range`. Next
-//! come the [`Unit`], the [`Scope`], [`Who`] can set the parameter, the freeze [`Window`] before an epoch, and the
+//! come the [`Unit`], the [`Scope`], [`WhoMaySet`] can set the parameter, the freeze [`Window`] before an epoch, and the
 //! [`Rate`] limit for the owner. The entry ends with the error for an out-of-range value, and a description.
 
 use super::{
     MECHANISMS_RATE, Param, ParamId,
     Rate::{self, Blocks, Free, Setting, Tempos},
     Scope, Unit,
-    Who::{self, Constant, Fixed, Owner, Root},
+    WhoMaySet::{self, Constant, Fixed, Owner, Root},
     Window::{self, Frozen, FrozenOwner, Open},
 };
 use crate::error::CallError;
@@ -78,7 +78,7 @@ macro_rules! params {
             new: $new as i128,
             min: $min,
             max: $max,
-            who: $who as Who,
+            who: $who as WhoMaySet,
             window: $window as Window,
             rate: $rate as Rate,
             error: CallError::$error,

@@ -16,7 +16,7 @@ use crate::{
         stakes::{self, STAKE_SHARES_PREFIX, ShareKey},
         subnets::{self, ROOT},
     },
-    params::{Param, Rate, Scope, Unit, Who, Window},
+    params::{Param, Rate, Scope, Unit, WhoMaySet, Window},
     state::{Overlay, StateRead, table::Key},
 };
 use serde::Serialize;
@@ -198,10 +198,10 @@ pub fn parameters(state: &dyn StateRead, netuid: Option<u16>) -> Option<Vec<Para
 
 fn param_info(param: &Param, value: i128) -> ParamInfo {
     let (who, owner_range) = match param.who {
-        Who::Owner(min, max) => ("owner", Some((param.show(min), param.show(max)))),
-        Who::Root => ("root", None),
-        Who::Fixed => ("fixed", None),
-        Who::Constant => ("constant", None),
+        WhoMaySet::Owner(min, max) => ("owner", Some((param.show(min), param.show(max)))),
+        WhoMaySet::Root => ("root", None),
+        WhoMaySet::Fixed => ("fixed", None),
+        WhoMaySet::Constant => ("constant", None),
     };
     ParamInfo {
         id: param.id.0,

@@ -213,11 +213,12 @@ const PAGE: &str = "docs/book/limits.md";
 const MARKS: (&str, &str) = ("<!-- limits -->\n", "<!-- end of limits -->\n");
 
 /// The title of each table in the chapter, and the source folder whose limits the table lists.
-const TABLES: [(&str, &str); 4] = [
+const TABLES: [(&str, &str); 5] = [
     ("What may be in a block, a transaction and the state", "chain/src"),
     ("Which messages from other nodes a replica keeps", "consensus/src"),
     ("What a node takes from its peers", "p2p/src"),
     ("What a node, a miner and a validator take from clients", "node/src"),
+    ("What the runtime takes from clients, and a fork from another network", "node/runtime/src"),
 ];
 
 /// Constants that the chapter lists as limits although their names do not begin with `MAX_`.

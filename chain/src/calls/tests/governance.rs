@@ -168,7 +168,7 @@ fn the_tempo_is_checked_before_the_freeze_window_and_the_rate_limit() {
 #[test]
 fn governance_can_set_every_parameter_but_the_fixed_ones() {
     let base = dev_state();
-    for param in Param::all().filter(|param| !matches!(param.who, Who::Fixed | Who::Constant)) {
+    for param in Param::all().filter(|param| !matches!(param.who, WhoMaySet::Fixed | WhoMaySet::Constant)) {
         let mut state = Overlay::new(&base);
         let netuid = (param.scope != Scope::Network).then_some(1);
         call(&mut state, 5, "//Alice", &set(Some(1), "liquid_alpha_enabled", 1)).expect("works");
@@ -302,9 +302,9 @@ fn each_signer_can_set_the_parameters_of_its_range() {
     let base = prepared();
     for param in Param::all() {
         let ranges: &[(&str, Option<(i128, i128)>)] = match param.who {
-            Who::Owner(min, max) => &[(SUDO, Some((param.min, param.max))), (OWNER, Some((min, max)))],
-            Who::Root => &[(SUDO, Some((param.min, param.max))), (OWNER, None)],
-            Who::Fixed | Who::Constant => &[(OWNER, None)],
+            WhoMaySet::Owner(min, max) => &[(SUDO, Some((param.min, param.max))), (OWNER, Some((min, max)))],
+            WhoMaySet::Root => &[(SUDO, Some((param.min, param.max))), (OWNER, None)],
+            WhoMaySet::Fixed | WhoMaySet::Constant => &[(OWNER, None)],
         };
         for &(signer, range) in ranges {
             let Some((min, max)) = range else { continue };
@@ -322,7 +322,7 @@ fn each_signer_can_set_the_parameters_of_its_range() {
 #[test]
 fn fixed_parameters_cannot_be_set() {
     let base = prepared();
-    for param in Param::all().filter(|param| matches!(param.who, Who::Fixed | Who::Constant)) {
+    for param in Param::all().filter(|param| matches!(param.who, WhoMaySet::Fixed | WhoMaySet::Constant)) {
         let result = set_param(&mut Overlay::new(&base), NOW, SUDO, param, param.default);
         assert_eq!(result, Err(CallError::CallDisabled), "{param}");
     }
@@ -358,8 +358,8 @@ fn check_frozen(freeze: impl Fn(&mut Overlay<'_>)) {
     let base = prepared();
     for param in of_subnets() {
         let bound: &[(&str, bool)] = match (param.who, param.window) {
-            (Who::Fixed | Who::Constant, _) => &[],
-            (Who::Root, window) => &[(SUDO, window == Window::Frozen)],
+            (WhoMaySet::Fixed | WhoMaySet::Constant, _) => &[],
+            (WhoMaySet::Root, window) => &[(SUDO, window == Window::Frozen)],
             (_, window) => &[(SUDO, window == Window::Frozen), (OWNER, window != Window::Open)],
         };
         for &(signer, is_bound) in bound {
@@ -401,7 +401,7 @@ fn the_freeze_window_starts_at_its_length_before_the_epoch() {
 #[test]
 fn only_the_owner_cannot_set_a_parameter_twice_in_a_row() {
     let base = prepared();
-    for param in of_subnets().filter(|param| matches!(param.who, Who::Owner(..))) {
+    for param in of_subnets().filter(|param| matches!(param.who, WhoMaySet::Owner(..))) {
         let wait = match param.rate {
             Rate::Free => 0,
             Rate::Setting => 2 * TEMPO,

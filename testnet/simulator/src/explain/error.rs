@@ -10,7 +10,7 @@ use taonet_chain::{
     calls::MAX_UIDS,
     dispatch,
     ledger::{governance::governance, neurons, params, subnets::ROOT},
-    params::{Param, ParamId, Rate, Unit, Who},
+    params::{Param, ParamId, Rate, Unit, WhoMaySet},
     query,
     state::{Overlay, StateRead},
 };
@@ -259,7 +259,7 @@ impl FailedCall<'_> {
             matches!(self.call, Call::SetParam { .. }) && governance(self.state).account != *self.origin;
         let range = |min, max| format!("from {} to {}", param.show(min), param.show(max));
         match param.who {
-            Who::Owner(min, max) if is_owner && !param.allows_owner(value) => {
+            WhoMaySet::Owner(min, max) if is_owner && !param.allows_owner(value) => {
                 Some(format!("Use a value {}, the range for a subnet's owner.", range(min, max)))
             }
             _ if !param.allows(value) => Some(format!("Use a value {}.", range(param.min, param.max))),

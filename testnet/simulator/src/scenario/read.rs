@@ -28,7 +28,7 @@ use crate::{
 use serde::de::DeserializeOwned;
 use taonet_chain::{
     genesis::{ParamText, ParamTexts},
-    params::{Param, Scope, Who},
+    params::{Param, Scope, WhoMaySet},
 };
 use taonet_subnets::neurons::{WeightSource, registry::AnyTask};
 use toml::{Table, Value};
@@ -358,7 +358,7 @@ fn check_param(
         let sentence = format!("`{name}` is a parameter of {is}, so it cannot be set for {is_not}");
         return Err(Invalid(name_at, sentence));
     }
-    if param.who == Who::Constant {
+    if param.who == WhoMaySet::Constant {
         return Err(Invalid(name_at, format!("`{name}` is a constant and cannot be set")));
     }
     if param.parse(value).is_some_and(|number| param.allows(number)) {
@@ -480,7 +480,7 @@ fn tempo(setup: &NetworkSpec) -> Option<u64> {
 fn check_set_param(action: &Action, path: &str) -> Valid {
     let Action::SetParam { subnet, name, value } = action else { return Ok(()) };
     let at = |field| At::Value(format!("{path}.{field}"));
-    if check_param(name, value, subnet.is_none(), at("name"), at("value"))?.who == Who::Fixed {
+    if check_param(name, value, subnet.is_none(), at("name"), at("value"))?.who == WhoMaySet::Fixed {
         return Err(Invalid(
             at("name"),
             format!("`{name}` is fixed when a network starts: set it under `params`"),

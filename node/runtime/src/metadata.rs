@@ -42,7 +42,7 @@ use taonet_chain::{
         calls,
         types::{MultiAddress, MultiSignature, one_field},
     },
-    params::{NetworkParams, Param, ParamId, SubnetParams, Who},
+    params::{NetworkParams, Param, ParamId, SubnetParams, WhoMaySet},
 };
 
 /// The version of the extrinsics that clients sign.
@@ -182,8 +182,13 @@ fn with_short_paths(registry: Registry) -> PortableRegistry {
         if let [own, .., name] = path.as_slice()
             && own.starts_with("taonet_")
         {
-            // SDK 11 finds the outcome of a call only if this type has its public path.
-            let own = if *name == "EventRecord" { "frame_system" } else { own };
+            let own = match (*own, *name) {
+                // SDK 11 finds the outcome of a call only if this type has its public path.
+                (_, "EventRecord") => "frame_system",
+                // The metadata of this spec version lists the types of this crate under the node's name.
+                ("taonet_runtime", _) => "taonet_node",
+                (own, _) => own,
+            };
             *path = vec![own, name];
         }
     }
@@ -269,7 +274,7 @@ fn constant<T: Encode + TypeInfo + 'static>(name: &'static str, value: T) -> Pal
 /// The range in which the owner of a subnet can set a parameter.
 fn owner_range<T: TryFrom<i128> + Default>(id: ParamId) -> (T, T) {
     match Param::by_id(id).map(|param| param.who) {
-        Some(Who::Owner(min, max)) => {
+        Some(WhoMaySet::Owner(min, max)) => {
             (T::try_from(min).unwrap_or_default(), T::try_from(max).unwrap_or_default())
         }
         _ => Default::default(),
