@@ -6,7 +6,7 @@
 //!    freeze never applies to proposals that the token holders have accepted. Rate limits apply only to subnet owners.
 //! 2. Setting the tempo restarts the count of blocks to the next epoch. Changing the number of mechanisms gives all
 //!    mechanisms equal shares of the emission. Raising the minimum nomination unstakes all nominations below it.
-//! 3. On development networks anybody can set any parameter except the built-in constants (`WhoMaySet::Constant`), at any
+//! 3. On development networks anybody can set any parameter except the built-in constants, at any
 //!    time, to any value in its range.
 //!
 //! Rules for authorities:

@@ -1,5 +1,5 @@
 //! The table of all parameters. An entry starts with `number name type = default / value_in_a_new_subnet, range`. Next
-//! come the [`Unit`], the [`Scope`], [`WhoMaySet`] can set the parameter, the freeze [`Window`] before an epoch, and the
+//! come the [`Unit`], the [`Scope`], the rights ([`WhoMaySet`]), the freeze [`Window`] before an epoch, and the
 //! [`Rate`] limit for the owner. The entry ends with the error for an out-of-range value, and a description.
 
 use super::{
