@@ -8,10 +8,10 @@
 //!    check the signature against the bytes that the signer sent.
 //! 3. The *era* of an extrinsic is the range of blocks in which it is valid. Its first block is the *block of birth*.
 //!    The extrinsic contains the height of that block only modulo the era's length. So the node that accepts an
-//!    extrinsic adds the full height and the hash of that block, and every block checks both against the last 256
-//!    blocks. This keeps anybody from moving an expired extrinsic to a later era.
-//! 4. With sr25519 anybody can sign for the account of 32 zero bytes. So that account cannot be a signer. The same
-//!    holds for the other accounts that have no key.
+//!    extrinsic attaches the full height and the hash of the block of birth. When a block is executed, both are checked
+//!    against the last 256 blocks. This keeps anybody from moving an expired extrinsic to a later era.
+//! 4. With sr25519 anybody can sign for the account of 32 zero bytes. So that account cannot be a signer. The other
+//!    accounts that have no key cannot be signers either.
 //! 5. The fee depends on the decoded call. An extrinsic is rejected if its encoded call has more bytes than that fee
 //!    pays for.
 //!
@@ -221,8 +221,8 @@ mod tests {
     use parity_scale_codec::{Compact, Encode};
     use taonet_subnets::amount::Tao;
 
-    /// Each line has an extrinsic, the genesis hash, and the hash of the block of birth. SDK 10.5 signed them with the
-    /// sr25519 key //Alice or with her hotkey, for a network with other metadata.
+    /// Each line has an extrinsic, the genesis hash, and the hash of the block of birth. SDK 10.5 signed these
+    /// extrinsics with Alice's sr25519 key or with her hotkey, for a network whose metadata differs from today's.
     const SIGNED_BY_SDK: &str = include_str!("extrinsic/signed-by-sdk.txt");
 
     #[test]
@@ -281,7 +281,7 @@ mod tests {
         Extrinsic { genesis, spec_version: SPEC_VERSION, birth, birth_hash, bytes }
     }
 
-    /// An encoded call, whose pallet and call have these numbers on the public network.
+    /// Encodes a call. `numbers` are the pallet index and the call index on the public network.
     fn call(numbers: [u8; 2], arguments: impl Encode) -> Vec<u8> {
         (numbers, arguments).encode()
     }
@@ -334,7 +334,7 @@ mod tests {
         assert_eq!(execute(&mut chain, signed.clone()), Err(InvalidTransaction::Expired(6)));
         let moved = Extrinsic { birth: 7, ..signed.clone() };
         let moved = Transaction::from_extrinsic(moved).expect("its era fits");
-        // The state does not have the hash of block 7 yet, but no block takes the transaction.
+        // The state does not have the hash of block 7 yet. Even so, the next block leaves the transaction out.
         let (block, _) = chain.build(chain.draft(vec![moved.clone()]));
         assert!(block.transactions.is_empty());
         chain.produce(Vec::new());
@@ -444,7 +444,7 @@ mod tests {
             assert_eq!(key.account().to_string(), address);
             assert_eq!(key.account(), Sr25519Keypair::from_seed(key.seed()).account());
         }
-        // As the wallet of the SDK stores it.
+        // The secret key has the form in which the SDK's wallet stores it.
         let secret = Sr25519Keypair::from_uri("//Alice").expect("a URI").secret();
         assert_eq!(hex::encode(&secret[..16]), "33a6f3093f158a7109f679410bef1a0c");
         assert_ne!(Keypair::from_uri("//Alice").expect("a URI").account(), AccountId::default());

@@ -117,7 +117,7 @@ fn write_node_files(world: World, dir: &Path) {
     config::save_key(&dir.join("key"), &world::authority()).expect("a key file");
 }
 
-/// Starts a node, and prints the time of its start and its memory after two blocks.
+/// Starts a node. Prints how long it takes to start, and how much memory it uses after two blocks.
 #[tokio::main]
 async fn run_node(dir: &Path) {
     let start = Instant::now();

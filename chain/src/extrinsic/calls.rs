@@ -470,7 +470,8 @@ fn stored(items: &[(Vec<u8>, Vec<u8>)]) -> Result<Call, Error> {
     }
 }
 
-/// The 128-bit xxHashes of these names. The public network's storage keys begin with the hashes of pallet and item.
+/// The 128-bit xxHashes of `SubtensorModule`, `SubnetMovingPrice` and `SubnetOwner`. A storage key of the public
+/// network begins with the hashes of its pallet's name and its item's name.
 const SUBTENSOR_MODULE: [u8; 16] = 0x658f_aa38_5070_e074_c85b_f6b5_68cf_0555_u128.to_be_bytes();
 const SUBNET_MOVING_PRICE: [u8; 16] = 0x1abf_1b0f_4fd1_4f7b_72ee_50f9_d91d_5915_u128.to_be_bytes();
 const SUBNET_OWNER: [u8; 16] = 0x36e3_e821_52c8_7582_6739_5fe5_24fb_bd16_u128.to_be_bytes();

@@ -3,8 +3,8 @@
 //! Tools find these types in the metadata by their path, and treat them specially: an `AccountId32` is shown as an
 //! address, and the variant of a `Data` is chosen by the length of its bytes.
 //!
-//! The functions that describe types are `#[inline]`. So they compile only in the crate that writes the metadata, which
-//! needs no optimizations.
+//! The functions that describe types are `#[inline]`. So they are compiled only in the crate that writes the metadata.
+//! That crate is built without optimizations.
 
 use crate::{
     call::{Field, RootClaimType},
@@ -19,7 +19,7 @@ use scale_info::{
 };
 use std::collections::BTreeSet;
 
-/// Implements the encoding and the type of a struct around 32 bytes.
+/// Implements `Encode`, `Decode` and `TypeInfo` for a struct that wraps 32 bytes.
 macro_rules! thirty_two_bytes {
     ($($type:ident = $module:literal :: $name:literal;)*) => {$(
         impl Encode for $type {
@@ -284,7 +284,7 @@ impl Decode for Data {
             }
             RESET_BONDS => Ok(Data::ResetBondsFlag),
             BIG_RAW => Decode::decode(input).map(Data::Raw),
-            _ => Err("a field of a commitment that is neither bytes nor a BLAKE2 hash".into()),
+            _ => Err("a commitment has a field that is neither bytes nor a BLAKE2 hash".into()),
         }
     }
 }

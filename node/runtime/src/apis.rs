@@ -1,4 +1,4 @@
-//! The runtime APIs: the queries about the state that the public network's runtime offers.
+//! The runtime APIs: the methods with which clients query the state, as on the public network.
 //!
 //! Rules:
 //! 1. One entry of the table defines a method: its name, the names and types of its arguments, the type of its result,
@@ -58,7 +58,7 @@ macro_rules! apis {
                 return Ok(result.encode());
             })*)*
             let sentence = format!("there is no runtime API {}", quoted(method));
-            Err(ApiError::not_found(sentence, "Connect again to read the current metadata, which lists all of them."))
+            Err(ApiError::not_found(sentence, "Connect again to read the current metadata, which lists all APIs."))
         }
 
         const APIS: &[(&str, &[Method])] = &[$((stringify!($api), &[$(
@@ -182,8 +182,8 @@ structure! {
 }
 
 fn wrong_arguments(method: &str, expected: &[&str]) -> ApiError {
-    let sentence = format!("the arguments of {method} are not ({})", expected.join(", "));
-    ApiError::invalid(sentence, "Encode them with SCALE, as the metadata says, and nothing else.")
+    let sentence = format!("the arguments do not match {method}({})", expected.join(", "));
+    ApiError::invalid(sentence, "Encode them with SCALE as the metadata says, with no extra bytes.")
 }
 
 fn runtime_version() -> RuntimeVersion {
@@ -293,7 +293,7 @@ mod tests {
         })
     }
 
-    /// A transfer with a signature of zeros, as tools send it to learn its fee.
+    /// A transfer whose signature is all zeros. Tools send such an extrinsic to learn the fee.
     fn transfer() -> Vec<u8> {
         let dest = MultiAddress::Id(key("//Bob").account());
         let call = ([5u8, 3], dest, Compact(1_000u64));
@@ -301,7 +301,7 @@ mod tests {
         (head, (0u8, Compact(0u32), Compact(7u64)), call).encode().encode()
     }
 
-    /// Arguments for a method, by their types.
+    /// Encoded example arguments for a method. Each example is chosen by the type of the argument.
     fn arguments(method: &RuntimeApiMethodMetadata, netuid: u16) -> Vec<u8> {
         let coldkey = key("//Two").account();
         let examples = [
@@ -319,7 +319,7 @@ mod tests {
         method.inputs.iter().flat_map(|input| example(input.ty)).collect()
     }
 
-    /// Decodes a value of a type; panics if the bytes do not match it.
+    /// Decodes a value of the type `ty`; panics if the bytes do not match that type.
     fn read(types: &PortableRegistry, ty: u32, input: &mut &[u8]) {
         match &types.resolve(ty).expect("registered").type_def {
             TypeDef::Composite(composite) => {
@@ -349,7 +349,7 @@ mod tests {
                 };
                 *input = input.get(size..).expect("a number");
             }
-            TypeDef::BitSequence(_) => panic!("no value has bits"),
+            TypeDef::BitSequence(_) => panic!("no type contains a bit sequence"),
         }
     }
 
@@ -396,7 +396,7 @@ mod tests {
             let next_of_root = |height| Subnet::read(&BlockState { height, ..*at }, 0)?.next_epoch();
             assert_eq!([1, 99, 100, 250].map(next_of_root), [100, 100, 200, 300].map(Some));
             assert!(subnet.dividends_of(0) > 0 && subnet.dividends_of(0) < neurons[0].emission.units());
-            assert!(neurons[3].emission.units() > 0 && subnet.dividends_of(3) == 0, "a miner has none");
+            assert!(neurons[3].emission.units() > 0 && subnet.dividends_of(3) == 0, "no miner has dividends");
 
             let metagraph = ask("SubnetInfoRuntimeApi_get_metagraph", &1u16.encode());
             let (is_some, netuid, name) =
@@ -404,7 +404,7 @@ mod tests {
             let name: Vec<u8> = name.into_iter().map(|letter| letter.0).collect();
             assert_eq!((is_some, netuid.0, &name[..]), (true, 1, &b"tour"[..]));
 
-            // Place 62: nothing but the incentives.
+            // Index 62 selects only the incentives.
             let chosen =
                 ask("SubnetInfoRuntimeApi_get_selective_mechagraph", &(1u16, 0u8, vec![62u16]).encode());
             let incentives: Vec<Compact<u16>> =
@@ -413,7 +413,7 @@ mod tests {
                 [(true, Compact(1u16)).encode(), vec![0; 61], Some(incentives).encode(), vec![0; 11]]
                     .concat();
             assert_eq!(chosen, expected);
-            // Place 73: the commitments, each with 14 bytes before its text.
+            // Index 73 selects the commitments. Each commitment has 14 bytes before its text.
             let chosen = ask("SubnetInfoRuntimeApi_get_selective_metagraph", &(1u16, vec![73u16]).encode());
             assert!(chosen.ends_with(&b"hello".map(|letter| Compact(letter).encode()).concat()));
 

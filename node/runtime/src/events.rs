@@ -158,7 +158,7 @@ impl From<CallError> for DispatchError {
     }
 }
 
-/// Describes the errors in the metadata, as variants of an enum with their sentences.
+/// Describes the errors for the metadata. Each error is an enum variant, whose docs are its sentence and its remedy.
 pub(super) struct Errors;
 
 impl TypeInfo for Errors {
@@ -281,7 +281,7 @@ fn public(event: &Event) -> Option<RuntimeEvent> {
 struct Signed {
     who: AccountId,
     tip: u64,
-    /// Whether the governing account signed it, as a call of `Sudo`.
+    /// Whether the extrinsic is a call of `Sudo` and the governing account signed it.
     is_sudo: bool,
     /// The hash of the encrypted extrinsic that it contains.
     encrypted: Option<Hash>,

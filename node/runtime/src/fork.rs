@@ -51,7 +51,7 @@ pub fn fork_subnet<'a>(
     netuid: u16,
     progress: &'a mut dyn FnMut(usize),
 ) -> LocalBoxFuture<'a, Result<Genesis, ApiError>> {
-    // Without the box, the future would compile in the caller's crate, with optimizations that it does not need.
+    // Without the box, the future would be compiled in the caller's crate, with needless optimizations.
     Box::pin(read_subnet(url, netuid, progress))
 }
 
@@ -90,8 +90,8 @@ fn checked(genesis: Genesis) -> Result<Genesis, ApiError> {
 }
 
 fn unreadable(name: &str) -> ApiError {
-    let sentence = format!("the value {name} of that network has another form than expected");
-    let remedy = "That network is older or newer than this program; update it, or fork a network like it.";
+    let sentence = format!("that network's value {name} has an unexpected format");
+    let remedy = "That network is older or newer than taonet; update taonet, or fork a compatible network.";
     ApiError::new(Code::Unknown, "OtherForm", sentence, remedy)
 }
 
@@ -157,7 +157,7 @@ fn unreachable(url: &str, reason: impl Display) -> ApiError {
 impl Connection {
     async fn open(url: &str) -> Result<Connection, ApiError> {
         let opened = timeout(CONNECT_TIME, open(url)).await;
-        let socket = opened.unwrap_or_else(|_| Err(format!("it takes longer than {CONNECT_TIME:?}")));
+        let socket = opened.unwrap_or_else(|_| Err(format!("no connection within {CONNECT_TIME:?}")));
         let socket = socket.map_err(|reason| unreachable(url, reason))?;
         Ok(Connection { url: url.to_owned(), socket, last: 0 })
     }
@@ -165,7 +165,7 @@ impl Connection {
     /// Calls a method and returns its result.
     async fn call(&mut self, method: &str, params: Value) -> Result<Value, ApiError> {
         let answered = timeout(ANSWER_TIME, self.answer(method, params)).await;
-        let answer = answered.unwrap_or_else(|_| Err(format!("it takes longer than {ANSWER_TIME:?}")));
+        let answer = answered.unwrap_or_else(|_| Err(format!("no answer within {ANSWER_TIME:?}")));
         let mut answer = answer.map_err(|reason| unreachable(&self.url, reason))?;
         match answer.get("error") {
             None => Ok(answer["result"].take()),
@@ -260,7 +260,7 @@ mod tests {
         assert_eq!(outcome.receipts.first().map(|receipt| receipt.result), Some(Ok(())), "{name}");
     }
 
-    /// A network with two subnets after two epochs, and five blocks before the end of the third.
+    /// A network with two subnets. Two epochs have run, and the third is due in five blocks.
     fn original() -> MemoryChain {
         let mut genesis = Genesis::dev(DevOptions::default());
         // The hash of a block decides who claims root dividends, and the blocks of a fork have other hashes.
@@ -304,7 +304,7 @@ mod tests {
             }
             known.values.extend(missing.into_iter().map(|key| (key.clone(), storage::value(&at, &key))));
         }
-        panic!("values are always missing");
+        panic!("values are still missing after ten rounds");
     }
 
     /// The inputs and results of the subnet's epochs and of its pool.

@@ -95,8 +95,8 @@ enum RuntimeError {
     SubtensorModule(Errors),
 }
 
-/// The encoded metadata in version 14 or 15 for a network with this time between blocks. Each result is computed once
-/// and then cached.
+/// The encoded metadata in version 14 or 15. `slot_ms` is the network's time between blocks. Each result is computed
+/// once and then cached.
 pub(super) fn metadata(version: u32, slot_ms: u64) -> Option<Vec<u8>> {
     static KNOWN: Mutex<BTreeMap<(u32, u64), Vec<u8>>> = Mutex::new(BTreeMap::new());
     let compute: fn(u64) -> RuntimeMetadataPrefixed = match version {
@@ -183,7 +183,7 @@ fn with_short_paths(registry: Registry) -> PortableRegistry {
             && own.starts_with("taonet_")
         {
             let own = match (*own, *name) {
-                // SDK 11 finds the outcome of a call only if this type has its public path.
+                // SDK 11 finds the outcome of a call only if this type has the same path as on the public network.
                 (_, "EventRecord") => "frame_system",
                 // The metadata of this spec version lists the types of this crate under the node's name.
                 ("taonet_runtime", _) => "taonet_node",
@@ -195,8 +195,8 @@ fn with_short_paths(registry: Registry) -> PortableRegistry {
     registry
 }
 
-/// The signed extensions, in order. Each has a name, the type that the extrinsic contains, and the type that is only
-/// part of the signed payload.
+/// The signed extensions, in order. Each has a name, the type that the extrinsic contains, and the type that is signed
+/// but not sent.
 fn extensions() -> [(&'static str, MetaType, MetaType); 6] {
     [
         ("CheckSpecVersion", meta_type::<()>(), meta_type::<u32>()),

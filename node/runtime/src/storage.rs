@@ -5,8 +5,8 @@
 //!    the metadata, its value and the list of its keys are generated from that declaration.
 //! 2. A raw key starts with the 128-bit xxHashes of the pallet and of the item. Then come the parts of the map key,
 //!    each as its hash followed by the part itself.
-//! 3. Where there is no value, clients use the default of the metadata. So items of features that this network does not
-//!    have are declared without values.
+//! 3. Where there is no value, clients use the default that the metadata gives. So items of features that this network
+//!    does not have are declared without values.
 //! 4. Keys are listed in the order of their raw bytes, which differs from their order in the state. So to build a page,
 //!    the node lists and sorts the first parts of all keys. The node lists further parts only for the keys on the page.
 
@@ -23,7 +23,7 @@ use twox_hash::XxHash64;
 
 pub(super) use items::{NETWORK_PARAMS, SUBNET_PARAMS};
 
-/// The number of bytes of a raw key before the parts of the key.
+/// The length of a raw key's prefix, which consists of the hashes of the pallet and of the item.
 const PREFIX_BYTES: usize = 32;
 
 /// All items, indexed by the first [`PREFIX_BYTES`] bytes of their raw keys.
@@ -142,7 +142,7 @@ impl Part {
         [&hash, plain].concat()
     }
 
-    /// Takes the part with its hash off the front of a raw key.
+    /// Removes this part and its hash from the front of a raw key, and returns the part.
     fn read(&self, raw: &mut &[u8]) -> Option<Vec<u8>> {
         let hash_bytes = match self.hasher {
             StorageHasher::Blake2_128Concat => 16,
@@ -188,7 +188,7 @@ struct Page<'a> {
 }
 
 impl Page<'_> {
-    /// Adds the keys of an item that begin with `raw`. `raw` holds the first parts of a key, and `plain` holds them
+    /// Adds each key of `item` that begins with `raw`. `raw` holds the first parts of a key, and `plain` holds them
     /// without hashes. `parts` are the remaining parts.
     fn add(&mut self, item: &Item, raw: &[u8], plain: &[u8], parts: &[Part]) {
         let is_wanted = raw.starts_with(self.prefix) || self.prefix.starts_with(raw);

@@ -10,8 +10,8 @@ use parity_scale_codec::{Compact, Encode};
 use serde_json::{Value, json};
 use taonet_chain::{Hash, Transaction, block::Header};
 
-/// The height of the block with a hash; without a hash, the height of the last block. Returns `None` if this node has
-/// no such block.
+/// The height of the block that has this hash, or of the last block if no hash is given. Returns `None` if this node
+/// has no such block.
 pub(super) fn height(
     view: &View<'_>,
     context: &Context,
@@ -60,7 +60,7 @@ fn header_json(number: u64, parent: Hash, state_root: Hash, extrinsics_root: Has
     })
 }
 
-/// The block at a height with its extrinsics; `None` if this node has no such block.
+/// The header and the extrinsics of the block at a height; `None` if this node has no such block.
 pub(super) fn block(view: &View<'_>, context: &Context, height: u64) -> Result<Option<Value>, ApiError> {
     let Some(header) = header(view, context, height)? else { return Ok(None) };
     let extrinsics: Vec<String> = match view.block(height)? {

@@ -4,9 +4,9 @@
 //! Rules:
 //! 1. The endpoint handles connections, blocks and subscriptions. A [`Runtime`] translates the state into the public
 //!    network's form. The crate `taonet-runtime` implements it.
-//! 2. Tools read the chain's own state, after any of the recent blocks. A block is final when it is decided.
+//! 2. Tools can read the chain's own state as of any recent block. A block is final when it is decided.
 //! 3. Every resource that a client can use is limited: connections, messages, subscriptions, and the time that the
-//!    client may take to read an answer. Reads share the limits of the gRPC API.
+//!    client may take to read an answer. The endpoint and the gRPC API share the same limits on reads.
 //!
 //! Deviation: a transaction in this network's own format is shown as the extrinsic `System.remark` with its bytes.
 
@@ -43,7 +43,7 @@ pub(crate) struct Endpoint {
 
 /// Computes the answers that need the public network's types. All bytes are encoded as on that network.
 pub trait Runtime: Sync {
-    /// The metadata of a network with this time between blocks; `None` if there is no such version.
+    /// The metadata in this version; `None` if there is no such version. `slot_ms` is the time between blocks.
     fn metadata(&self, version: u32, slot_ms: u64) -> Option<Vec<u8>>;
 
     /// Calls a method of a runtime API, such as `SubnetInfoRuntimeApi_get_metagraph`.

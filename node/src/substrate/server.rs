@@ -48,13 +48,13 @@ use tokio_tungstenite::{
 
 /// Open connections: enough for a few hundred neurons and their tools.
 const MAX_CONNECTIONS: usize = 512;
-/// Connections from one address other than this computer.
+/// The maximum number of connections from one address. Connections from this computer are exempt.
 const MAX_CONNECTIONS_PER_ADDRESS: usize = 32;
 /// The maximum length of a message: enough for a few thousand storage keys.
 const MAX_MESSAGE_BYTES: usize = 1 << 20;
 /// The maximum number of JSON values in a message. A parsed value takes up to a hundred times the bytes of its text.
 const MAX_VALUES: usize = 16_384;
-/// The maximum length of one frame of an answer. A connection keeps a buffer as long as its longest frame.
+/// The maximum length of one frame of an answer. A connection's buffer grows to the size of its longest frame.
 const MAX_FRAME_BYTES: usize = 64 << 10;
 /// The maximum number of subscriptions of a connection.
 const MAX_SUBSCRIPTIONS: usize = 1_024;
@@ -148,7 +148,7 @@ enum Topic {
     Heads(&'static str),
     /// Changes of the values of these keys. Each key comes with the hash of the value that was reported last.
     Storage(Vec<(Vec<u8>, Option<Hash>)>),
-    /// The outcome of the transaction with this id: the block that includes it, or that it was dropped.
+    /// The outcome of the transaction with this id: either a block includes it, or it is dropped.
     Extrinsic(Hash),
     /// The version of the metadata, which never changes while the node runs.
     Version,
@@ -272,8 +272,9 @@ impl Session {
         let count = |one: &Subscription| if let Topic::Storage(keys) = &one.topic { keys.len() } else { 0 };
         let watched = keys.len() + self.subscriptions.iter().map(count).sum::<usize>();
         if watched > MAX_WATCHED_KEYS || keys.iter().any(|key| key.len() > MAX_KEY_BYTES) {
-            let message =
-                format!("a connection watches at most {MAX_WATCHED_KEYS} keys of {MAX_KEY_BYTES} bytes");
+            let message = format!(
+                "a connection may watch at most {MAX_WATCHED_KEYS} keys of up to {MAX_KEY_BYTES} bytes"
+            );
             return Err(RpcError::params(message));
         }
         self.subscribe_from(0, Topic::Storage(keys.into_iter().map(|key| (key, None)).collect()))

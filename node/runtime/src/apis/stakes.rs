@@ -1,14 +1,14 @@
 //! The runtime APIs about stakes, delegates, locks and trades.
 //!
 //! Rules:
-//! 1. Locks and the costs of trades and subnets are computed for the next block, because a client's transaction runs
-//!    there at the earliest.
+//! 1. Locks, trade costs and subnet costs are computed for the next block, because that is the earliest block in which
+//!    a client's transaction can run.
 //! 2. A delegate is a hotkey with a take. Its return is computed from its last emission on each subnet, with alpha
 //!    counted as TAO.
 //!
-//! Deviation: as on the public network, the emission of a stake is the total for all stakes with its hotkey. But here
-//! that total is derived from the neuron's last emission. So it is 0 for a hotkey that only lends its stake to child
-//! keys.
+//! Deviation: as on the public network, a stake's `emission` field holds the total for all stakes on the same hotkey.
+//! But here that total is derived from the neuron's last emission. So the total is 0 for a hotkey that only lends its
+//! stake to child keys.
 
 use super::{subnets::Subnet, types::structure};
 use crate::{ApiError, BlockState};
@@ -111,7 +111,7 @@ pub(super) fn of_coldkey(at: &BlockState<'_>, coldkey: &AccountId) -> Vec<StakeI
     by_subnet(at.state, coldkey).into_iter().flat_map(on).collect()
 }
 
-/// The stake of a coldkey with a hotkey. If there is no such stake, its amount is 0.
+/// The stake that a coldkey has on a hotkey. If there is no such stake, its amount is 0.
 pub(super) fn one(at: &BlockState<'_>, hotkey: AccountId, coldkey: AccountId, netuid: u16) -> StakeInfo {
     let alpha = stakes::stake(at.state, netuid, &hotkey, &coldkey);
     info(at, Subnet::read(at, netuid).as_ref(), netuid, (hotkey, coldkey), alpha)
@@ -170,7 +170,7 @@ pub(super) fn conviction(at: &BlockState<'_>, hotkey: &AccountId, netuid: u16) -
     FixedU128 { bits: all.get(hotkey).map_or(0, |conviction| conviction.to_bits()) }
 }
 
-/// The hotkey with the highest conviction on a subnet, if any has some.
+/// The hotkey with the highest conviction on a subnet; `None` if no hotkey has any conviction.
 pub(super) fn most_convicted(at: &BlockState<'_>, netuid: u16) -> Option<AccountId> {
     let all = locks::convictions(at.state, netuid, at.next_height()).into_iter();
     let some = all.filter(|(_, conviction)| *conviction > U64F64::ZERO);
@@ -195,7 +195,7 @@ pub(super) fn delegates(at: &BlockState<'_>) -> Vec<DelegateInfo> {
 /// A stake with a delegate: the delegate, the netuid and the amount.
 pub(crate) type Delegated = (DelegateInfo, (Compact<u16>, Compact<u64>));
 
-/// The stakes of a coldkey with delegates: one entry for each delegate and subnet.
+/// The stakes that a coldkey has on delegates: one entry for each delegate and subnet.
 pub(super) fn delegated(at: &BlockState<'_>, coldkey: &AccountId) -> Vec<Delegated> {
     let mut all = Vec::new();
     for hotkey in stakes::staking_hotkeys(at.state, coldkey) {

@@ -6,8 +6,8 @@
 //! 2. The stake of a neuron includes what its parents lend to it, and excludes what it lends to its children.
 //!
 //! Deviations:
-//! - Rank, trust, pruning score, and the emission of a subnet as one number are 0: they are remnants of an earlier
-//!   consensus, which no rule reads.
+//! - Rank, trust, pruning score, and the emission of a subnet as one number are 0. They are remnants of an earlier
+//!   consensus, and no rule reads them.
 //! - `pow_registration_allowed` shows the setting of the whole network, although only some subnets accept registration
 //!   by proof of work.
 //! - The next epoch of root is the next multiple of its tempo. The public network names a past block instead. The
@@ -125,7 +125,7 @@ impl<'a> Subnet<'a> {
         neurons::axon(self.state, self.netuid, hotkey).map(AxonInfo::from).unwrap_or_default()
     }
 
-    /// One row for each subnet of the network, with its last emission to each hotkey of this subnet.
+    /// What the hotkeys of this subnet last earned on every subnet: one row per subnet, one column per hotkey.
     fn last_emissions(&self) -> Vec<Vec<Compact<u64>>> {
         let on = |netuid| {
             let hotkeys = neurons::neurons(self.state, netuid).into_iter().map(|neuron| neuron.hotkey);
@@ -135,7 +135,7 @@ impl<'a> Subnet<'a> {
         subnets::netuids(self.state).into_iter().map(on).collect()
     }
 
-    /// The neurons with a permit and enough stake, by rising stake.
+    /// The neurons with a permit and enough stake, sorted from the lowest stake to the highest.
     fn by_stake(&self) -> Vec<Compact<u16>> {
         let threshold = params::network(self.state).stake_threshold;
         let stake = |hotkey| children::stake_weight(self.state, self.netuid, hotkey);
@@ -354,7 +354,7 @@ structures! { of_subnet: Subnet;
         alpha_low, liquid_alpha_enabled,
     }
 
-    /// The hyperparameters of a subnet, with newer ones.
+    /// The hyperparameters of a subnet, including those that version 2 added.
     SubnetHyperparamsV2 {
         rho, kappa, immunity_period, min_allowed_weights, max_weights_limit, tempo, min_difficulty, max_difficulty,
         weights_version, weights_rate_limit, adjustment_interval, activity_cutoff, registration_allowed,

@@ -6,10 +6,11 @@
 //!    same height.
 //! 2. The other subnets are copied as markets without neurons and epochs. So their prices and their shares of the
 //!    emission stay the same.
-//! 3. All stake of a hotkey becomes one stake of its owner. The root stake of all other hotkeys goes to the burn
-//!    account. That stake still counts on root, but nobody can use it.
+//! 3. For each neuron and each parent of a neuron, all stakes on its hotkey are merged and given to the hotkey's owner.
+//!    The root stake of all other hotkeys goes to the burn account. That stake still counts on root, but nobody can use
+//!    it.
 //!
-//! The fork does not copy the addresses of miners, open commits, locks, commitments, unclaimed root dividends, and
+//! The fork does not copy miners' addresses, unrevealed commits, locks, commitments, unclaimed root dividends, or the
 //! weights of a second mechanism.
 
 use super::{Known, unreadable};
@@ -158,7 +159,7 @@ fn add_neurons(chain: &Known, subnet: &mut GenesisSubnet) -> Result<Vec<(Account
     let netuid = subnet.netuid;
     let count: u16 = chain.get("SubnetworkN", &netuid);
     if count > MAX_NEURONS {
-        let sentence = format!("subnet {netuid} has {count} neurons, and here it can have {MAX_NEURONS}");
+        let sentence = format!("subnet {netuid} has {count} neurons, but taonet allows only {MAX_NEURONS}");
         return Err(ApiError::invalid(sentence, "Name another one with --netuid."));
     }
     let hotkeys: Vec<AccountId> = (0..count).map(|uid| chain.get("Keys", &(netuid, uid))).collect();
@@ -238,7 +239,7 @@ fn neurons(chain: &Known, netuid: u16, keys: &[(AccountId, AccountId)]) -> Vec<G
     (0..).zip(keys).map(neuron).collect()
 }
 
-/// The child links in which the parent or the child is a neuron. The parents of a neuron keep their order.
+/// All parent-child pairs in which the parent or the child is a neuron. The parents of a neuron keep their order.
 fn children(chain: &Known, netuid: u16, hotkeys: &[AccountId]) -> Result<Vec<GenesisChild>, ApiError> {
     let link = |parent: AccountId, child: AccountId, proportion| GenesisChild {
         parent,

@@ -3,10 +3,10 @@
 //! lists the values of that part.
 //!
 //! Deviations:
-//! - The chain does not record the block in which a coldkey swap was disputed. `ColdkeySwapDisputes` shows the first
-//!   block in which the swap is possible instead.
+//! - The chain does not record the block in which a coldkey swap was disputed. Instead, `ColdkeySwapDisputes` shows the
+//!   first block in which the swap is possible.
 //! - A commitment can reset a hotkey's bonds. The block of that reset is known only until the hotkey's next commitment.
-//! - Timelocked weights are encrypted for the beacon of this chain, whose rounds are heights.
+//! - Timelocked weights are encrypted for this chain's own beacon. The rounds of that beacon are block heights.
 //! - The pallet `Taonet` is an addition. Like the gRPC API, it shows the guardian and the guards as they will be in the
 //!   next block.
 
@@ -317,7 +317,7 @@ items! {
 type Setter<P> = fn(&mut P, &[u8]) -> Result<(), Error>;
 
 /// Declares parameters by their public names. Their types and defaults come from the chain's table of parameters. A
-/// fork uses the same table to read the parameters of another network.
+/// fork uses these declarations to read the parameters of another network.
 macro_rules! parameters {
     (
         $items:ident $table:ident: $params:ident[$($hasher:ident $list:expr)?], $read:ident,
