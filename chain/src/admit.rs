@@ -16,7 +16,7 @@ use crate::{
     calls, contracts,
     error::{CallError, Code, errors},
     extrinsic::Extrinsic,
-    fees::{alpha_due, cost_of_entries, fee, fee_in_tao, with_entries},
+    fees::{cost_of_entries, fee, fee_in_tao, stake_that_can_pay, with_entries},
     ledger::{accounts, blocks, params, swaps},
     state::StateRead,
     transaction::{Body, MAX_TRANSACTION_BYTES, Transaction},
@@ -227,7 +227,8 @@ pub fn check_execution(state: &dyn StateRead, height: u64, body: &Body) -> Resul
         needed = with_entries(state, body, needed, cost_of_entries(state, &block, body));
     }
     let balance = accounts::balance(state, &body.signer);
-    if balance < needed && alpha_due(state, height, body, needed.saturating_sub(body.tip)).is_none() {
+    if balance < needed && stake_that_can_pay(state, height, body, needed.saturating_sub(body.tip)).is_none()
+    {
         return Err(InvalidTransaction::CannotPayFee { needed, balance });
     }
     if must_succeed(state, body) && body.nonce == accounts::nonce(state, &body.signer) {

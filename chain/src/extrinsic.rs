@@ -406,7 +406,7 @@ mod tests {
         assert_eq!(cost(keep_subnets(15_000)), Err(Error::PaddedCall));
     }
 
-    /// The key and the value that the SDK's own tests write.
+    /// This test writes the same storage key and value as the SDK's own tests.
     #[test]
     fn the_moving_price_can_be_written_as_the_tests_of_the_sdk_do() {
         let mut chain = chain();

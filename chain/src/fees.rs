@@ -130,7 +130,7 @@ pub(crate) fn pay(
         guards::spend(state, &body.signer, needed, block.number);
         return Ok((needed, None));
     }
-    let due = alpha_due(state, block.number, body, needed.saturating_sub(body.tip));
+    let due = stake_that_can_pay(state, block.number, body, needed.saturating_sub(body.tip));
     let (position, alpha) = due.ok_or(balance)?;
     guards::spend(state, &body.signer, counted_by_guard(state, body, position.netuid, alpha), block.number);
     accounts::withdraw(state, &body.signer, body.tip).map_err(|_| balance)?;
@@ -152,7 +152,7 @@ fn author(block: &BlockContext) -> AccountId {
 
 /// Finds the stake that can pay the fee `needed`. Returns that stake and the amount of alpha to sell, or `None` if no
 /// stake can pay.
-pub(crate) fn alpha_due(
+pub(crate) fn stake_that_can_pay(
     state: &dyn StateRead,
     now: u64,
     body: &Body,

@@ -10,7 +10,7 @@
 //!    late does not shift the schedule. The same genesis and transactions therefore produce the same timestamps and
 //!    blocks, in simulations as in real networks.
 //! 3. A node does not prevote for a block whose timestamp is later than `now + max_drift_ms`. (The ledger's rules
-//!    reject a block whose timestamp is earlier than its slot.)
+//!    reject a block whose timestamp is earlier than the parent's timestamp plus one slot.)
 //! 4. The timeout of a step grows with each round, up to a limit, so that slow messages eventually arrive in time.
 
 use crate::tendermint::Step;

@@ -122,15 +122,15 @@ impl Delays {
     }
 
     /// Returns the time at which to send `bytes` bytes that were written at `now`.
-    pub(crate) fn due(&mut self, now: Instant, link: &Link, bytes: usize) -> Instant {
+    pub(crate) fn send_time(&mut self, now: Instant, link: &Link, bytes: usize) -> Instant {
         let packets = bytes.div_ceil(PACKET_BYTES).max(1);
-        let delay = (0..packets).map(|_| self.packet(link)).max().unwrap_or_default();
+        let delay = (0..packets).map(|_| self.packet_delay(link)).max().unwrap_or_default();
         let due = (now + delay).max(self.last.unwrap_or(now));
         self.last = Some(due);
         due
     }
 
-    fn packet(&mut self, link: &Link) -> Duration {
+    fn packet_delay(&mut self, link: &Link) -> Duration {
         let [latency, jitter] = [link.latency_ms, link.jitter_ms].map(Duration::from_millis);
         let varied =
             Duration::from_micros(self.below(link.jitter_ms.saturating_mul(2_000).saturating_add(1)));
@@ -194,19 +194,19 @@ mod tests {
         let start = Instant::now();
         let (mut fresh, mut last) = (Vec::new(), start);
         for seed in 0..200 {
-            fresh.push(Delays::new(seed).due(start, &link, 1) - start);
+            fresh.push(Delays::new(seed).send_time(start, &link, 1) - start);
         }
         assert!(fresh.iter().all(|delay| (ms(30)..=ms(50)).contains(delay)), "{fresh:?}");
         assert!(fresh.iter().any(|delay| *delay < ms(35)) && fresh.iter().any(|delay| *delay > ms(45)));
         let mut delays = Delays::new(1);
         for _ in 0..200 {
-            let due = delays.due(start, &link, 1);
+            let due = delays.send_time(start, &link, 1);
             assert!(due >= last && due <= start + ms(50));
             last = due;
         }
         // With jitter above the latency, the delay must not become negative.
         let link = Link::delay(1, 30);
-        assert!((0..200).all(|seed| Delays::new(seed).due(start, &link, 1) >= start));
+        assert!((0..200).all(|seed| Delays::new(seed).send_time(start, &link, 1) >= start));
     }
 
     #[test]
@@ -215,15 +215,16 @@ mod tests {
         let start = Instant::now();
         let mut seen = [0u32; 5];
         for seed in 0..1_000 {
-            let late = Delays::new(seed).due(start, &link, 1_400) - start - ms(5);
+            let late = Delays::new(seed).send_time(start, &link, 1_400) - start - ms(5);
             let retries = [ms(0), ms(200), ms(600), ms(1_400), ms(3_000)];
             seen[retries.iter().position(|retry| *retry == late).expect("a sum of retransmissions")] += 1;
         }
         // Each attempt to send a packet fails with a probability of one half.
         assert!((400..600).contains(&seen[0]) && (170..330).contains(&seen[1]) && seen[4] > 0, "{seen:?}");
         let few = Link { loss_ppm: 10_000, ..Link::default() };
-        let late =
-            |bytes| (0..1_000).filter(|&seed| Delays::new(seed).due(start, &few, bytes) > start).count();
+        let late = |bytes| {
+            (0..1_000).filter(|&seed| Delays::new(seed).send_time(start, &few, bytes) > start).count()
+        };
         assert!(late(1_400) < 30, "a single packet is late about 1 % of the time");
         assert!(late(140_000) > 500, "a write of 100 packets usually loses at least one");
     }
@@ -234,7 +235,7 @@ mod tests {
         let start = Instant::now();
         let draws = |seed| {
             let mut delays = Delays::new(seed);
-            (0..50).map(|n| delays.due(start, &link, n * 100)).collect::<Vec<_>>()
+            (0..50).map(|n| delays.send_time(start, &link, n * 100)).collect::<Vec<_>>()
         };
         assert_eq!(draws(7), draws(7));
         assert_ne!(draws(7), draws(8));

@@ -372,7 +372,7 @@ impl AsyncWrite for ShapedStream {
             drop(pipe);
             return self.watch(written, cx);
         }
-        let due = |bytes| lock(&self.state.delays).due(Instant::now(), &link, bytes);
+        let due = |bytes| lock(&self.state.delays).send_time(Instant::now(), &link, bytes);
         let written = pipe.delay(buf, due, cx);
         let begins = was_empty && !pipe.is_empty();
         drop(pipe);

@@ -17,7 +17,7 @@
 //!
 //! Deviation: the calls check that the subnet exists before they check the signer's rights.
 
-use super::{owner::begin_change, prelude::*, stake::clear_all_small};
+use super::{owner::authorize_change, prelude::*, stake::clear_all_small};
 use crate::{
     authority::{Authority, AuthoritySet, ConsensusMode},
     ledger::params::{check_owner_rate, is_frozen, set_owner_clock},
@@ -99,7 +99,7 @@ pub(super) fn set_alpha_values(
     netuid: u16,
     (low, high): (u16, u16),
 ) -> CallResult {
-    begin_change(state, now, origin, netuid, (ParamId::alpha_high, Rate::Setting))?;
+    authorize_change(state, now, origin, netuid, (ParamId::alpha_high, Rate::Setting))?;
     let mut values = params::subnet(state, netuid);
     ensure(values.liquid_alpha_enabled, CallError::LiquidAlphaDisabled)?;
     ensure(high >= MIN_ALPHA, CallError::AlphaHighTooLow)?;

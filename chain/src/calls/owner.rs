@@ -104,7 +104,7 @@ pub(super) fn set_owner_hotkey(
 
 /// Checks that `origin` may change a setting of a subnet in block `now`. If `origin` is the owner, this also checks and
 /// restarts the rate limit of the parameter `clock`.
-pub(super) fn begin_change(
+pub(super) fn authorize_change(
     state: &mut Overlay<'_>,
     now: u64,
     origin: &AccountId,
@@ -127,7 +127,7 @@ pub(super) fn trim(
     max_n: u16,
 ) -> CallResult {
     let rate = Rate::Blocks(params::network(state).trim_rate_limit);
-    begin_change(state, now, origin, netuid, (TRIM, rate))?;
+    authorize_change(state, now, origin, netuid, (TRIM, rate))?;
     let mut values = params::subnet(state, netuid);
     let allowed = values.min_allowed_uids..=values.max_allowed_uids;
     ensure(allowed.contains(&max_n), CallError::InvalidValue)?;
@@ -193,7 +193,7 @@ pub(super) fn set_split(
     split: Option<&[u16]>,
 ) -> CallResult {
     ensure(netuid != ROOT, CallError::SubnetDoesNotExist)?;
-    begin_change(state, now, origin, netuid, (SPLIT, MECHANISMS_RATE))?;
+    authorize_change(state, now, origin, netuid, (SPLIT, MECHANISMS_RATE))?;
     let count = params::subnet(state, netuid).mechanism_count;
     ensure(split.is_none_or(|split| is_valid_split(split, count)), CallError::InvalidValue)?;
     epochs::set_split(state, netuid, split);

@@ -50,8 +50,8 @@ pub struct Agenda {
     pub open: BTreeMap<u32, u64>,
     /// The ended proposals that are still stored, oldest first.
     pub ended: Vec<u32>,
-    /// The next block in which the holders' total voice is counted. This is `Some` only while the role of governance is
-    /// offered to the holders.
+    /// The next block in which the holders' total voice is counted. This is `Some` only while an offer to hand
+    /// governance over to the holders is pending.
     pub next_count: Option<u64>,
 }
 

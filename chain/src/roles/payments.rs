@@ -115,9 +115,10 @@ impl ChannelView {
 #[derive(Clone, Debug)]
 pub struct Seller {
     price: Tao,
-    /// The shortest tempo that the miner has seen. The miner collects at least once every `tempo` blocks. Closing a
-    /// channel takes two tempos, and a payer may have started closing while the tempo was at its shortest. The initial
-    /// value is the default tempo, because the chain uses the default after a subnet is dissolved.
+    /// The shortest tempo that the miner has seen. The miner collects at least once every `tempo` blocks, so that it is
+    /// paid before a channel closes. Closing takes two tempos. The current tempo would not be a safe interval, because
+    /// a payer may have started closing when the tempo was shorter. The initial value is the default tempo, because the
+    /// chain uses the default after a subnet is dissolved.
     tempo: u64,
     /// The last voucher of each payer, with the height of the last attempt to collect. Before the first attempt, the
     /// height of the payer's first purchase is stored instead.

@@ -116,7 +116,7 @@ pub(crate) fn worst_contracts() -> Vec<(String, Vec<u8>, Vec<u8>)> {
         add(&name, &call(precompile, "5a"), input(signature, &words));
         add(&format!("{name} with too little gas"), &call(precompile, "610500"), input(signature, &words));
     }
-    // Unpredictable instructions are the slowest to scan for jump destinations.
+    // The scan for jump destinations is slowest when the code is a random sequence of instructions.
     let filler: Vec<u8> = (0..750)
         .flat_map(|seed| keccak(&word(seed)).0)
         .map(|byte| [0x5b, 0x60, 1][usize::from(byte % 3)])

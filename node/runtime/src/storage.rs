@@ -7,8 +7,9 @@
 //!    each as its hash followed by the part itself.
 //! 3. Where there is no value, clients use the default that the metadata gives. So items of features that this network
 //!    does not have are declared without values.
-//! 4. Keys are listed in the order of their raw bytes, which differs from their order in the state. So to build a page,
-//!    the node lists and sorts the first parts of all keys. The node lists further parts only for the keys on the page.
+//! 4. Keys are listed in the order of their raw bytes, which differs from their order in the state. So to build one
+//!    page of a listing, the node collects and sorts all values of the map key's first part. It looks up the remaining
+//!    parts only for the keys on that page.
 
 mod items;
 mod types;

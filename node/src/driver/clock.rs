@@ -20,7 +20,7 @@ const LONGEST_PAUSE_MS: Time = 1_000;
 
 /// The clock of a node.
 pub(super) struct Clock {
-    /// The time since the Unix epoch that this clock last returned. `at` is the instant of that call.
+    /// The time that this clock last returned, measured from the Unix epoch. `at` is the instant of that call.
     shown: Duration,
     at: Instant,
     /// Whether this clock was far ahead of the computer's clock at the last reading. If so, the warning has already

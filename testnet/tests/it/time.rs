@@ -108,7 +108,7 @@ fn a_revert_reunites_nodes_that_diverged() {
     assert!(standing(&home).iter().all(|node| number(node, "branch") == 2));
     mine(&home, 2);
 
-    // A checkpoint's name can be reused if only some nodes have that checkpoint.
+    // If a checkpoint is missing on some nodes, its name can be reused.
     fs::remove_dir_all(kept("b")).expect("removed");
     home.json(&["--json", "dev", "checkpoint", "b"]);
     refused(&home, &["dev", "checkpoint", "b"], "already");

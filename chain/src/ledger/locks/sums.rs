@@ -7,9 +7,9 @@
 //! 2. A sum changes with time in the same way as a single lock that has the same mass (locked alpha) and conviction.
 //! 3. *Rolling* a lock or a sum updates it to the current block. By default, this module reproduces a flaw of
 //!    subtensor. When a rolled lock has decayed, its decrease is subtracted from the sum, but the sum itself is not
-//!    rolled. The sum's `last_update` is still set to the current block. So the sum misses the conviction of the
-//!    elapsed blocks, and the decay of the other locks. The parameter `exact_lock_sums` fixes this flaw. Sums on root
-//!    are always exact, because they count as votes.
+//!    rolled. The sum's `last_update` is still set to the current block. So two changes since the previous update never
+//!    reach the sum: the conviction that its locks gained, and the decay of its other locks. The parameter
+//!    `exact_lock_sums` fixes this flaw. Sums on root are always exact, because they count as votes.
 
 use super::{
     Class, HOTKEY_LOCKS, LOCK_ORDER, OWNER_LOCKS, class, difference, empty, is_empty, owner_hotkey, sum,

@@ -17,7 +17,7 @@ pub struct Epoch {
     pub name: String,
     /// The number of the epoch, starting at 1.
     pub index: u64,
-    /// The block after the previous epoch. This epoch pays the alpha that was emitted from that block on.
+    /// The block after the previous epoch. It is the first block whose emission this epoch pays out.
     pub since: u64,
     /// The alpha that was set aside for the epoch.
     pub pending: PendingAlpha,
