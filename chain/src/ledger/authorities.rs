@@ -37,7 +37,6 @@
 //!     block.
 //! 12. An authority is jailed after it misses `max_missed_slots` of its slots in a row. There is one condition: the
 //!     remaining authorities must keep more than two thirds of the era's initial voting power.
-//!
 //!     The condition is needed because a missed slot does not prove that the proposer was offline. Attackers with a
 //!     third of the power can reject honest blocks, and so get the honest proposers jailed. But at least 2/3 of the
 //!     power always remains, and a quorum is 2/3 of what remains. To become a quorum, attackers therefore need

@@ -294,7 +294,7 @@ mod tests {
             hex::encode(Sha256::digest(bytes))[..16].to_owned()
         });
         let help = "the metadata has changed: raise SPEC_VERSION in chain/src/extrinsic.rs and pin the new hash here";
-        assert_eq!(hash.join(" "), "d36ec03fd26102b9 f29d5c1d1c9fc950", "{help}");
+        assert_eq!(hash.join(" "), "b114a2254a796249 a144de7b5652226d", "{help}");
         assert_eq!(metadata(16, 250), None);
     }
 }

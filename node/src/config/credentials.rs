@@ -41,7 +41,7 @@ pub fn load_key(file: &Path) -> Result<Keypair, Error> {
     match load_signing_key(file)? {
         SigningKey::Ed25519(key) => Ok(*key),
         SigningKey::Sr25519(_) => {
-            let sentence = "this is an sr25519 key of the official SDK; taonet can use such a key only to sign transactions";
+            let sentence = "this sr25519 key of the official SDK can be used only to sign transactions";
             Err(Error::config(file, sentence, "use another key; `taonet wallet create` makes one"))
         }
     }

@@ -191,7 +191,7 @@ fn a_reveal_opens_the_newest_valid_commit() {
 fn mechanisms_child_keys_and_withheld_alpha_show_where_it_went() {
     let net = Net::new();
     net.refuses("subnets mechanisms set -u 1 --count 2", &["lower max_allowed_uids (256) to 128"]);
-    net.refuses("dev set-param max_allowed_uids 8 -u 1", &["at least min_allowed_uids (64)"]);
+    net.refuses("dev set-param max_allowed_uids 8 -u 1", &["below min_allowed_uids (64)"]);
     net.set("max_allowed_uids 128; mechanism_count 2");
     net.run("dev set-param pending_childkey_cooldown 0");
     net.says("stake child set -u 1 -k //Ferdie -H val-b --children m1 --proportions .5", &["[0.5000, m1]"]);
@@ -251,7 +251,7 @@ fn a_stake_shows_what_a_sale_brings_and_what_changed_it() {
     let sold = net.json("stake remove -u 1 -k pat -H val-a --all");
     assert_eq!(sold["events"][0]["fields"]["tao_out"], before["sale"]);
     assert_eq!(net.json("explain stake pat")["subnets"][0]["gain"], before["gain"]);
-    net.refuses("stake unstake-all -k pat -H val-a", &["no stake"]);
+    net.refuses("stake unstake-all -k pat -H val-a", &["no sellable stake"]);
 }
 
 #[test]
@@ -297,7 +297,7 @@ fn the_next_to_be_removed_is_removed_and_learns_why() {
         &["m2 lost UID 4 on subnet 1 to //x1; its score was 0.54"],
     );
     net.says("query hotkey m2", &["taonet explain removal m2"]);
-    net.says("explain removal m2", &["m2 lost UID 4 to //x1 in block 21", "next m3", "21 14 blocks"]);
+    net.says("explain removal m2", &["m2 lost UID 4 to //x1 in block 21", "would remove m3", "21 14 blocks"]);
     net.run("subnets trim -u 1 --max-n 7");
     net.says("explain removal m3", &["m3 lost UID 5 by a trim"]);
 

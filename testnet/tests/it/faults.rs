@@ -291,7 +291,7 @@ fn commands_inject_and_remove_faults() {
     let again = home.taonet(&["net", "kill", "n9"]);
     assert_eq!(again.status.code(), Some(1));
     let talk = String::from_utf8_lossy(&again.stderr).into_owned();
-    assert!(talk.contains("has no node n9") && talk.contains("n0 n1 n2 n3 all"), "{talk}");
+    assert!(talk.contains("has no node n9") && talk.contains("`all`, or one of: n0 n1 n2 n3"), "{talk}");
     let too_much = home.taonet(&["net", "link", "n0", "n1", "--latency", "2s"]);
     assert_eq!(too_much.status.code(), Some(1));
     assert_eq!(home.taonet(&["net", "link", "n0", "n1", "--latency", "2"]).status.code(), Some(2));

@@ -303,7 +303,7 @@ mod tests {
         let [error] = by_number.as_slice() else { panic!("{by_number:?}") };
         assert_eq!((error.name, error.code.as_str()), ("NotEnoughBalanceToStake", "insufficient_balance"));
         assert!(
-            error.raised_by.contains(&"Staking, unstaking, and burning and recycling stake"),
+            error.raised_by.contains(&"Adding, removing, burning and recycling stake"),
             "{:?}",
             error.raised_by
         );
