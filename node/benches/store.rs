@@ -10,7 +10,7 @@ pub mod world;
 
 use std::{env, fs, path::Path, process::Command, time::Instant};
 use taonet_chain::{
-    Block, Certificate, CommittedBlock, Draft, Network, Outcome,
+    Block, Certificate, CommittedBlock, Draft, Genesis, Keypair, Network, Outcome,
     beacon::round_secret,
     build, next_head,
     state::{Changes, tree::Tree},
@@ -36,6 +36,15 @@ const CREATE: &str = "TAONET_BENCH_CREATE";
 /// The environment variable that tells a child process in which folder to run a node.
 const RUN_NODE: &str = "TAONET_BENCH_NODE";
 
+const AUTHORITY_SEED: [u8; 32] = [b'a'; 32];
+
+/// The genesis of `world`, with an authority whose key is known.
+fn genesis_of(world: World) -> Genesis {
+    let mut genesis = world.genesis();
+    genesis.authorities[0].account = Keypair::from_seed(AUTHORITY_SEED).account();
+    genesis
+}
+
 /// A chain on disk whose blocks are built directly, without consensus.
 struct Disk {
     network: Network,
@@ -45,7 +54,7 @@ struct Disk {
 
 impl Disk {
     fn open(world: World, dir: &Path) -> Disk {
-        let genesis = world.genesis();
+        let genesis = genesis_of(world);
         let network = Network { genesis: genesis.hash(), branch: 0 };
         let store = RocksStore::open(&dir.join("db"), &genesis, History::Blocks(1_000)).expect("a database");
         drop(genesis);
@@ -113,19 +122,22 @@ fn write_node_files(world: World, dir: &Path) {
     settings.p2p.listen = vec!["127.0.0.1:0".into()];
     settings.rpc.address = ([127, 0, 0, 1], 0).into();
     fs::write(dir.join(config::FILE_NAME), settings.to_toml()).expect("settings");
-    fs::write(dir.join("genesis.toml"), world.genesis().to_toml()).expect("a genesis file");
-    config::save_key(&dir.join("key"), &world::authority()).expect("a key file");
+    fs::write(dir.join("genesis.toml"), genesis_of(world).to_toml()).expect("a genesis file");
+    config::save_key(&dir.join("key"), &Keypair::from_seed(AUTHORITY_SEED)).expect("a key file");
 }
 
-/// Starts a node. Prints how long it takes to start, and how much memory it uses after two blocks.
+/// Starts a node, and prints the time of each step and the memory after it.
 #[tokio::main]
 async fn run_node(dir: &Path) {
     let start = Instant::now();
-    let node = taonet_node::spawn(Config::load(dir).expect("a node's folder")).await.expect("it starts");
+    let config = Config::load(dir).expect("a node's folder");
+    println!("| a whole node reads its genesis file | {:.1?} | | {} |", start.elapsed(), memory());
+    let start = Instant::now();
+    let node = taonet_node::spawn(config).await.expect("it starts");
     let time = start.elapsed();
     let mut heads = node.client().expect("a client").heads(None).await.expect("the node answers");
     while heads.message().await.expect("the node runs").expect("a block").height < LAST_HEIGHT + 2 {}
-    println!("| a whole node: its start, and its memory after two blocks | {time:.1?} | | {} |", memory());
+    println!("| it starts, and then decides two blocks | {time:.1?} | | {} |", memory());
     node.stop().await.expect("it stops");
 }
 

@@ -8,7 +8,7 @@
 //! 3. The network is the same in every run.
 
 use taonet_chain::{
-    AccountId, BlockContext, Call, Domain, Genesis, Hash, Keypair, MainnetOptions, dispatch,
+    AccountId, BlockContext, Call, Domain, Genesis, Hash, MainnetOptions, dispatch,
     genesis::{GenesisNeuron, GenesisRootStake, GenesisStake, GenesisSubnet, ParamText},
     memory::MemoryChain,
     state::{Changes, Overlay, StateRead, tree::Tree},
@@ -39,11 +39,6 @@ pub fn account(kind: u8, group: u16, index: u32) -> AccountId {
     AccountId(Hash::of(Domain::STATE_KEY, &bytes).0)
 }
 
-/// The key of the network's only authority.
-pub fn authority() -> Keypair {
-    Keypair::from_seed([b'a'; 32])
-}
-
 /// The hotkey of a validator. Each validator uses the same hotkey on all subnets.
 pub fn validator(index: u32) -> AccountId {
     account(b'v', 0, index)
@@ -69,7 +64,7 @@ impl World {
         let mut genesis = Genesis::mainnet(MainnetOptions {
             id: "bench".to_owned(),
             sudo: account(b's', 0, 0),
-            authorities: vec![authority().account()],
+            authorities: vec![account(b'a', 0, 0)],
             accounts: (0..ROOT_STAKERS).map(|index| (root_staker(index), Tao::whole(10))).collect(),
         });
         let texts = |values: &[(&str, i128)]| {
