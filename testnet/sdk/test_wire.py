@@ -35,10 +35,10 @@ def unsigned(call):
 def test_broken_extrinsics_are_refused(ask):
     batch = bytes([11, 0, 4])
     wrong = {
-        "0x": "cut off",
-        "0x84": "cut off",
+        "0x": "truncated",
+        "0x84": "truncated",
         "0xzz": "hex digits",
-        "0x" + "00" * 200_000: "at most",
+        "0x" + "00" * 200_000: "limit of 32768 bytes",
         unsigned(b"\xff\xff"): "cannot be decoded",
         unsigned(batch * 10_000): "cannot be decoded",
         unsigned(bytes([5, 3, 0, *BOB.public_key, 4])): "signature",
@@ -53,7 +53,7 @@ def test_broken_messages_are_refused(ask, localnet):
     for message, code in [("{", -32700), ("[" * 100_000, -32700), ("[]", -32600), ("7", -32600), ('{"id": 1}', -32601)]:
         ask.socket.send(message)
         assert json.loads(ask.socket.recv())["error"]["code"] == code, message[:20]
-    assert "at most 16384 values" in str(ask("system_name", *[{"": 0}] * 50_000))
+    assert "more than 16384 values" in str(ask("system_name", *[{"": 0}] * 50_000))
     with pytest.raises(ConnectionClosedError):
         ask.socket.send("x" * (2 << 20))
         ask.socket.recv()
