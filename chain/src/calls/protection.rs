@@ -81,8 +81,8 @@ fn is_urgent(state: &dyn StateRead, body: &Body) -> bool {
     body.tip <= MAX_URGENT_TIP && (is_swap || swaps::freezes_signer(state, &body.signer, &body.call))
 }
 
-/// The highest fee that the guard of the signer allows. There is no limit for urgent calls, or while the signer has an
-/// announced swap.
+/// The highest fee that the signer's guard allows. The fee is unlimited if the call is urgent, or if the signer has
+/// announced a swap.
 ///
 /// A thief cannot drain the coldkey by repeating these exempt calls. After one freeze, the coldkey can make no more
 /// calls. During a swap, only a few calls are allowed, and they enter a block only if they succeed.

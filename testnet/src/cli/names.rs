@@ -14,7 +14,7 @@
 //! 3. An argument that accepts a netuid or a UID also accepts the name of the subnet or the neuron.
 //! 4. A command loads the names of its network on first use. If a long-running command finds an account without a name,
 //!    it reloads the names, at most once a second.
-//! 5. Some names are unsafe: names of subnets (an owner can choose any name), of development keys (their secrets are
+//! 5. Untrusted names are those of subnets (an owner can choose any name), of development keys (their secrets are
 //!    public), and of accounts in a network's files. A command that uses such a name refuses to sign, except on a
 //!    development network.
 //! 6. If this computer has no `network.json` for the network, the names come from the network file that `TAONET_SETUP`
@@ -61,7 +61,7 @@ static GLOBAL: OnceLock<Global> = OnceLock::new();
 static KNOWN: Mutex<(Vec<&Named>, Option<Instant>)> = Mutex::new((Vec::new(), None));
 /// Set if a subnet name was parsed before the network was known. That name still has to be resolved.
 static UNRESOLVED: AtomicBool = AtomicBool::new(false);
-/// Set when the command first uses an unsafe name (rule 5). Holds the error to report if the network is not a
+/// Set when the command first uses an untrusted name (rule 5). Holds the error to report if the network is not a
 /// development network.
 static UNTRUSTED: OnceLock<ApiError> = OnceLock::new();
 
@@ -87,7 +87,7 @@ fn distrust(reason: &str, remedy: &str) {
     UNTRUSTED.get_or_init(|| ApiError::invalid(sentence, remedy));
 }
 
-/// Fails if the command has used an unsafe name (rule 5), unless `status` comes from a development network.
+/// Fails if the command has used an untrusted name (rule 5), unless `status` comes from a development network.
 pub(super) fn require_trusted(status: &Status) -> Result<(), ApiError> {
     UNTRUSTED.get().filter(|_| !status.dev).cloned().map_or(Ok(()), Err)
 }
