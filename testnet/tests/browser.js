@@ -22,6 +22,8 @@ const json = line => JSON.parse(taonet(`--json ${line}`));
 const execute = line => [`${line} --no-wait`, 'dev mine 1'].forEach(command => taonet(command));
 /** How long the page stays open in virtual time. */
 const HOURS = Number(process.env.HOURS ?? 2);
+/** A test fails if a condition takes longer than this. */
+const TIMEOUT_MS = 60_000;
 const HOSTILE = '</script><img src=x>';
 
 let browser, page, url, ethereum, network;
@@ -55,16 +57,26 @@ async function goToCell(panel, row, column) {
   for (const key of keys) await page.keyboard.press(key);
 }
 
-/** Waits until the plot of a panel has a pixel in one of the page's colours, or until it has none. */
-const paints = (panel, name, expected = true) => page.waitForFunction(([panel, name, expected]) => {
-  const canvas = document.querySelector(`#panel-${panel} canvas`);
-  const copy = new OffscreenCanvas(canvas.width + 1, canvas.height).getContext('2d');
-  copy.drawImage(canvas, 1, 0);
-  copy.fillStyle = getComputedStyle(canvas).getPropertyValue(`--${name}`);
-  copy.fillRect(0, 0, 1, 1);
-  const pixels = new Uint32Array(copy.getImageData(0, 0, canvas.width + 1, canvas.height).data.buffer);
-  return pixels.includes(pixels[0], 1) === expected;
-}, [panel, name, expected]);
+/**
+ * Waits until the plot of a panel has a pixel in one of the page's colours, or until it has none.
+ * `page.waitForFunction` cannot do this: from its second check on, the page's security policy forbids its `eval`.
+ */
+const paints = (panel, name, expected = true) => page.evaluate(async ([panel, name, expected, timeout]) => {
+  const hasColour = () => {
+    const canvas = document.querySelector(`#panel-${panel} canvas`);
+    const copy = new OffscreenCanvas(canvas.width + 1, canvas.height).getContext('2d');
+    copy.drawImage(canvas, 1, 0);
+    copy.fillStyle = getComputedStyle(canvas).getPropertyValue(`--${name}`);
+    copy.fillRect(0, 0, 1, 1);
+    const pixels = new Uint32Array(copy.getImageData(0, 0, canvas.width + 1, canvas.height).data.buffer);
+    return pixels.includes(pixels[0], 1);
+  };
+  const deadline = AbortSignal.timeout(timeout);
+  while (hasColour() !== expected) {
+    deadline.throwIfAborted();
+    await new Promise(requestAnimationFrame);
+  }
+}, [panel, name, expected, TIMEOUT_MS]);
 
 /** The bonds of the validators of subnet 1 by miner, from the storage `SubtensorModule.Bonds`. */
 async function storedBonds(validators) {
@@ -113,7 +125,7 @@ describe('the page', () => {
     taonet('dev warp --epochs 2');
     browser = await chromium.launch({ executablePath: process.env.CHROMIUM, args: ['--disable-gpu'] });
     page = await browser.newPage({ reducedMotion: 'reduce' });
-    page.setDefaultTimeout(60_000);
+    page.setDefaultTimeout(TIMEOUT_MS);
     page.on('pageerror', error => errors.push(error));
     await page.goto(url);
   });
@@ -246,8 +258,7 @@ describe('the page', () => {
     await press('Mine a block');
     assert.equal(json('query status').height, height + 1);
     await paints('alpha_price', 'good', false);
-    await press('Buy');
-    await paints('alpha_price', 'good');
+    await Promise.all([paints('alpha_price', 'good'), press('Buy')]);
     await press('Sell');
     await paints('alpha_price', 'bad');
     await page.fill('#value', '40000');
