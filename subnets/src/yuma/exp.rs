@@ -5,7 +5,7 @@
 
 use std::hint::select_unpredictable;
 
-use multiversion::multiversion;
+use multiversion::{multiversion, target::target_cfg_f};
 
 use super::matrix::{fold, zip};
 use crate::fixed::I32F32;
@@ -28,54 +28,77 @@ const LAST_TERM: u64 = 31;
 /// assert_eq!(exp(I32F32::from_int(5)).to_bits(), 637_429_664_624);
 /// ```
 pub fn exp(x: I32F32) -> I32F32 {
-    let mut numbers = [x];
-    replace_by_exps(&mut numbers);
-    numbers[0]
+    let mut series = Series::ZERO;
+    series.compute(&[x]);
+    I32F32::from_bits(exp_from_series(x, series.sums[0], reciprocal) as i64)
 }
 
-/// Replaces each of at most [`BATCH`] numbers by its [`exp`].
-pub(super) fn replace_by_exps(numbers: &mut [I32F32]) {
-    let mut sums = Batch([0; BATCH]);
-    series(numbers, &mut sums);
-    for (x, &sum) in numbers.iter_mut().zip(&sums.0) {
-        let sum = if *x == I32F32::ONE { E } else { sum };
-        *x = I32F32::from_bits(select_unpredictable(*x < I32F32::ZERO, reciprocal(sum), sum) as i64);
+/// Replaces each of at most [`BATCH`] numbers `x` by `1 / (1 + exp(x))`.
+#[multiversion(targets("x86_64+avx512cd+avx512dq+avx512vl"))]
+pub(super) fn replace_by_sigmoids(numbers: &mut [I32F32]) {
+    // Newton's method is faster than a division only with AVX-512.
+    let invert =
+        |x| if target_cfg_f!(target_feature = "avx512dq") { reciprocal_by_newton(x) } else { reciprocal(x) };
+    let mut series = Series::ZERO;
+    series.compute(numbers);
+    for (value, &x) in series.sums.iter_mut().zip(&*numbers) {
+        *value = exp_from_series(x, *value, invert);
     }
+    for (x, &exp) in numbers.iter_mut().zip(&series.sums) {
+        *x = I32F32::from_bits(invert(exp.wrapping_add(ONE)) as i64);
+    }
+}
+
+/// [`exp`] as a raw integer, from the `sum` of the series of `x`. `invert` must equal [`reciprocal`].
+#[inline]
+fn exp_from_series(x: I32F32, sum: u64, invert: impl Fn(u64) -> u64) -> u64 {
+    let sum = if x == I32F32::ONE { E } else { sum };
+    select_unpredictable(x < I32F32::ZERO, invert(sum), sum)
 }
 
 /// The maximum number of exponentials in one batch. An index into a batch fits into a byte.
 pub(super) const BATCH: usize = 256;
 
-/// A batch of numbers. It is aligned so that no vector load crosses a cache line.
-#[derive(Clone)]
-#[repr(align(64))]
-struct Batch([u64; BATCH]);
-
-/// Writes `1 + a + a^2 / 2! + ...` to `sums` for each number, where `a` is the number's absolute value. Each pass of
-/// the loop adds the next term to all the sums.
+/// The series of a batch of numbers.
 ///
-/// Term `i` is `floor(floor(previous_term * a) / i)`. This step has three implementations with the same result, but the
-/// faster two work only for small values. Each pass chooses the implementation by the largest term, which belongs to
-/// the largest `a`. The loop stops when the largest term is 0.
-fn series(numbers: &[I32F32], sums: &mut Batch) {
-    let mut magnitudes = Batch([0; BATCH]);
-    zip(&mut magnitudes.0, numbers, |a, x| *a = x.to_bits().clamp(-LIMIT, LIMIT).unsigned_abs());
-    let (mut terms, all) = (magnitudes.clone(), &magnitudes.0[..numbers.len().next_multiple_of(8)]);
-    zip(&mut sums.0, all, |sum, a| *sum = a.wrapping_add(ONE));
-    let largest = fold(all, all, 0, |largest, &a, _| a.max(largest));
-    let mut largest_term = largest;
-    for i in 2..=LAST_TERM {
-        let (dividend, divisor) = (times(largest_term, largest), SmallDivisor::new(i));
-        let (terms, sums) = (&mut terms.0, &mut sums.0);
-        largest_term = dividend / i;
-        if largest_term == 0 {
-            break;
-        } else if dividend < 1 << 31 {
-            add_terms(terms, sums, all, move |term, a| divisor.of_31_bits(term.wrapping_mul(a) >> 32));
-        } else if dividend < 1 << 47 {
-            add_terms(terms, sums, all, move |term, a| divisor.of_47_bits(times_in_halves(term, a)));
-        } else {
-            add_terms(terms, sums, all, move |term, a| times(term, a) / i);
+/// The layout is fixed for speed. No vector load crosses a cache line, and the arrays have fixed distances. With three
+/// separate arrays, one process in ten computed the series at half the speed, probably because of 4K aliasing.
+#[repr(C, align(64))]
+struct Series {
+    magnitudes: [u64; BATCH],
+    terms: [u64; BATCH],
+    sums: [u64; BATCH],
+}
+
+impl Series {
+    const ZERO: Self = Self { magnitudes: [0; BATCH], terms: [0; BATCH], sums: [0; BATCH] };
+
+    /// Writes `1 + a + a^2 / 2! + ...` to `sums` for each number, where `a` is the number's absolute value. Each pass
+    /// of the loop adds the next term to all the sums.
+    ///
+    /// Term `i` is `floor(floor(previous_term * a) / i)`. This step has three implementations with the same result,
+    /// but the faster two work only for small values. Each pass chooses the implementation by the largest term, which
+    /// belongs to the largest `a`. The loop stops when the largest term is 0.
+    fn compute(&mut self, numbers: &[I32F32]) {
+        let Self { magnitudes, terms, sums } = self;
+        zip(magnitudes, numbers, |a, x| *a = x.to_bits().clamp(-LIMIT, LIMIT).unsigned_abs());
+        let all = &magnitudes[..numbers.len().next_multiple_of(8)];
+        terms[..all.len()].copy_from_slice(all);
+        zip(sums, all, |sum, a| *sum = a.wrapping_add(ONE));
+        let largest = fold(all, all, 0, |largest, &a, _| a.max(largest));
+        let mut largest_term = largest;
+        for i in 2..=LAST_TERM {
+            let (dividend, divisor) = (times(largest_term, largest), SmallDivisor::new(i));
+            largest_term = dividend / i;
+            if largest_term == 0 {
+                break;
+            } else if dividend < 1 << 31 {
+                add_terms(terms, sums, all, move |term, a| divisor.of_31_bits(term.wrapping_mul(a) >> 32));
+            } else if dividend < 1 << 47 {
+                add_terms(terms, sums, all, move |term, a| divisor.of_product(term, a));
+            } else {
+                add_terms(terms, sums, all, move |term, a| times(term, a) / i);
+            }
         }
     }
 }
@@ -93,13 +116,6 @@ fn add_terms(terms: &mut [u64], sums: &mut [u64], all: &[u64], step: impl Fn(u64
 #[inline]
 fn times(term: u64, a: u64) -> u64 {
     ((u128::from(term) * u128::from(a)) >> 32) as u64
-}
-
-/// Equals [`times`] if `term` and the result are below 2^47. It avoids the 128-bit product, which vector instructions
-/// cannot compute.
-#[inline]
-fn times_in_halves(term: u64, a: u64) -> u64 {
-    term.wrapping_mul(low(a >> 16)).wrapping_add(term.wrapping_mul(a & 0xffff) >> 16) >> 16
 }
 
 /// The low 32 bits. Vector instructions multiply 32-bit numbers faster than 64-bit numbers.
@@ -133,12 +149,15 @@ impl SmallDivisor {
         (low(n) * u64::from(self.inverse)).wrapping_shr(self.shift)
     }
 
-    /// Equals `n / i` for `n < 2^47`. With `high = n / 2^26`, the result is `high * quotient + rest / i`, where
-    /// `rest = n - high * multiple` fits into 31 bits.
+    /// Equals `n / i` for `n = times(term, a)` below 2^47. It avoids the 128-bit product, which vector instructions
+    /// cannot compute.
+    ///
+    /// `high` is `n / 2^26` or 1 less. So `rest = n - high * multiple` fits into 31 bits, and the low 32 bits of `n`
+    /// are enough to compute it. The result is `high * quotient + rest / i`.
     #[inline]
-    fn of_47_bits(self, n: u64) -> u64 {
-        let high = low(n >> 26);
-        let rest = n.wrapping_sub(high * u64::from(self.multiple));
+    fn of_product(self, term: u64, a: u64) -> u64 {
+        let high = (low(term >> 16) * low(a >> 6)) >> 36;
+        let rest = (term.wrapping_mul(a) >> 32).wrapping_sub(high * u64::from(self.multiple));
         (high * u64::from(self.quotient)).wrapping_add(self.of_31_bits(rest))
     }
 }
@@ -147,8 +166,28 @@ impl SmallDivisor {
 ///
 /// 2^64 / x and (2^64 - 1) / x differ in their integer part only if x divides 2^64.
 #[inline]
-pub(super) fn reciprocal(x: u64) -> u64 {
+fn reciprocal(x: u64) -> u64 {
     u64::MAX / x + u64::from(x.is_power_of_two())
+}
+
+/// Equals [`reciprocal`] for `2^32 <= x < 2^61`, without a division, which vector instructions cannot compute.
+///
+/// The first estimate is a power of two, and is too low by at most one half. Each step squares this relative error, and
+/// no step makes the estimate too high. The last step measures the error again, which removes the rounding errors of
+/// the other steps. The estimate is then too low by at most 3, and the remainder shows by how much.
+#[inline]
+fn reciprocal_by_newton(x: u64) -> u64 {
+    let error_of = |estimate: u64| !estimate.wrapping_mul(x) >> 32;
+    let improve = |estimate: u64, error: u64| estimate.wrapping_add((low(estimate) * error) >> 32);
+    let mut estimate = 1u64.wrapping_shl(x.leading_zeros());
+    let mut error = error_of(estimate);
+    for _ in 0..4 {
+        (estimate, error) = (improve(estimate, error), (error * error) >> 32);
+    }
+    estimate = improve(estimate, error_of(estimate));
+    let remainder = estimate.wrapping_mul(x).wrapping_neg();
+    let missing: u64 = [1, 2, 3].map(|k| u64::from(remainder >= x.wrapping_mul(k))).iter().sum();
+    estimate.wrapping_add(missing)
 }
 
 #[cfg(test)]
@@ -162,27 +201,49 @@ mod tests {
 
         #[test]
         fn equals_the_series_as_written(raw in -(21i64 << 32)..(21i64 << 32), shift in 0u32..40) {
+            let x = I32F32::from_bits(raw >> shift);
+            prop_assert_eq!(exp(x), literal(x));
+
+            // In a batch, the largest number chooses the implementation for all.
             let mut numbers = [raw, raw >> shift, -raw, raw ^ 1].map(I32F32::from_bits).repeat(11);
-            let expected = Vec::from_iter(numbers.iter().copied().map(literal));
-            replace_by_exps(&mut numbers);
-            prop_assert_eq!(numbers, expected);
+            let (exps, mut series) = (Vec::from_iter(numbers.iter().copied().map(literal)), Series::ZERO);
+            series.compute(&numbers);
+            for ((&x, &sum), exp) in numbers.iter().zip(&series.sums).zip(&exps) {
+                prop_assert_eq!(exp_from_series(x, sum, reciprocal), exp.to_bits() as u64);
+            }
+            replace_by_sigmoids(&mut numbers);
+            let sigmoids = exps.iter().map(|&exp| I32F32::ONE.saturating_div(I32F32::ONE.add(exp)));
+            prop_assert_eq!(numbers, Vec::from_iter(sigmoids));
         }
 
         #[test]
-        fn multiplication_replaces_division(n in 0u64..1 << 47, below_the_limit in 1u64..100, i in 2u64..32) {
-            for n in [n, (1 << 47) - below_the_limit] {
-                prop_assert_eq!(SmallDivisor::new(i).of_47_bits(n), n / i);
-                prop_assert_eq!(SmallDivisor::new(i).of_31_bits(n % (1 << 31)), n % (1 << 31) / i);
-            }
+        fn multiplication_replaces_division(
+            n in prop_oneof![0u64..1 << 47, (1u64 << 47) - 100..1 << 47, 0u64..1 << 32],
+            a in ONE / 2..=LIMIT as u64,
+            i in 2u64..32,
+        ) {
+            let term = ((u128::from(n) << 32) / u128::from(a)) as u64;
+            prop_assert_eq!(SmallDivisor::new(i).of_product(term, a), times(term, a) / i);
+            prop_assert_eq!(SmallDivisor::new(i).of_31_bits(n % (1 << 31)), n % (1 << 31) / i);
         }
 
         #[test]
-        fn the_reciprocal_is_a_division_of_one(x in 3i64..i64::MAX, shift in 0u32..62) {
-            for x in [x, (x >> shift).max(3), 1 << shift.max(2)] {
-                let expected = I32F32::ONE.saturating_div(I32F32::from_bits(x));
-                prop_assert_eq!(reciprocal(x as u64), expected.to_bits() as u64);
-            }
+        fn both_reciprocals_are_a_division_of_one(x in 1i64 << 60..1 << 61, shift in 0u32..=28) {
+            assert_reciprocal(x >> shift);
         }
+    }
+
+    fn assert_reciprocal(raw: i64) {
+        let expected = I32F32::ONE.saturating_div(I32F32::from_bits(raw)).to_bits() as u64;
+        assert_eq!([reciprocal(raw as u64), reciprocal_by_newton(raw as u64)], [expected; 2], "{raw}");
+    }
+
+    /// The first estimate is worst just above a power of two. Rounding matters most where the result is small.
+    #[test]
+    fn reciprocals_near_powers_of_two_and_near_whole_results() {
+        let powers = (32..=61).flat_map(|bits| (-5_000..50_000).map(move |k| (1i64 << bits) + k));
+        let whole = (9..100_000).flat_map(|result| [-1, 0, 1].map(|k| (u64::MAX / result) as i64 + k));
+        powers.chain(whole).filter(|x| (1 << 32..1 << 61).contains(x)).for_each(assert_reciprocal);
     }
 
     #[test]

@@ -4,7 +4,7 @@
 //! The rate is a sigmoid between `alpha_low` and `alpha_high`. A growing bond has a high rate if the validator's weight
 //! is far above the consensus. A falling bond has a high rate if the weight is far below the bond.
 
-use super::exp::{BATCH, exp, reciprocal, replace_by_exps};
+use super::exp::{BATCH, exp, replace_by_sigmoids};
 use super::matrix::{Entries, all, map, plus, product, proportion_from_u16, zip3};
 use super::{Params, Rows};
 use crate::fixed::I32F32;
@@ -72,15 +72,11 @@ impl LiquidAlpha {
         }
     }
 
-    /// Replaces each distance by its rate. `values` holds at most [`BATCH`] distances. The divisions have a loop of
-    /// their own, so that the other loops can use vector instructions.
+    /// Replaces each distance by its rate. `values` holds at most [`BATCH`] distances.
     fn compute_rates(&self, values: &mut [I32F32]) {
         let Self { slope, low, range, .. } = *self;
         map(values, move |distance| exponent(slope, distance));
-        replace_by_exps(values);
-        for value in values.iter_mut() {
-            *value = I32F32::from_bits(reciprocal(plus(I32F32::ONE, *value).to_bits() as u64) as i64);
-        }
+        replace_by_sigmoids(values);
         map(values, move |sigmoid| plus(low, product(sigmoid, range)));
     }
 
