@@ -32,6 +32,10 @@ use calls::RuntimeCall;
 use parity_scale_codec::{Compact, Decode, DecodeLimit, Encode};
 use types::MultiSignature;
 
+// As in Substrate's `sp-runtime`, other crates get the SCALE libraries from here, and so in the version of these types.
+pub use parity_scale_codec as codec;
+pub use scale_info;
+
 /// The version of the metadata, which includes the calls that extrinsics can make. Tools cache the metadata by this
 /// version, so the version must change whenever the metadata changes.
 pub const SPEC_VERSION: u32 = 5;
@@ -44,8 +48,12 @@ pub const MAX_ERA: u64 = 256;
 
 /// The first byte after the length: signed, version 4.
 const SIGNED: u8 = 0x84;
+/// The same byte of an extrinsic without a signature.
+const UNSIGNED: u8 = 0x04;
 
-/// The first bytes of a call of `MevShield.submit_encrypted`.
+// The first bytes of `System.remark`, `Timestamp.set` and `MevShield.submit_encrypted`: the numbers of pallet and call.
+const REMARK: [u8; 2] = [0, 0];
+const TIMESTAMP_SET: [u8; 2] = [2, 0];
 const ENCRYPTED: [u8; 2] = [30, 1];
 
 /// How deeply calls can be nested. The deepest valid case is a batch inside `Sudo.sudo`.
@@ -196,6 +204,17 @@ impl Extrinsic {
     pub fn hash(&self) -> Hash {
         blake2_256(&self.bytes)
     }
+}
+
+/// The extrinsic `Timestamp.set`, which tools expect at the start of every block. The time is in milliseconds since the
+/// Unix epoch.
+pub fn unsigned_timestamp(timestamp_ms: u64) -> Vec<u8> {
+    (UNSIGNED, TIMESTAMP_SET, Compact(timestamp_ms)).encode().encode()
+}
+
+/// The extrinsic `System.remark` with these bytes and without a signature.
+pub fn unsigned_remark(bytes: &[u8]) -> Vec<u8> {
+    (UNSIGNED, REMARK, bytes).encode().encode()
 }
 
 /// BLAKE2b-256, the hash of the public network.

@@ -207,7 +207,7 @@ pub fn quoted(text: &str) -> String {
 
 /// The first `length` characters of an untrusted text. Control characters are escaped, so that they cannot affect a
 /// terminal or a log.
-pub fn escaped(text: &str, length: usize) -> String {
+pub(crate) fn escaped(text: &str, length: usize) -> String {
     let start: String = text.chars().take(length).flat_map(char::escape_debug).collect();
     if text.chars().nth(length).is_some() { format!("{start}…") } else { start }
 }

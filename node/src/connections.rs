@@ -87,12 +87,12 @@ pub(crate) async fn accept(
 }
 
 /// A plain or an encrypted connection to a server.
-pub trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
+pub(crate) trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
 
 impl<S: AsyncRead + AsyncWrite + Send + Unpin> Stream for S {}
 
 /// Connects to the server of a URL. With TLS, the server needs a certificate from a public certificate authority.
-pub async fn connect(url: &Uri, with_tls: bool) -> io::Result<Box<dyn Stream>> {
+pub(crate) async fn connect(url: &Uri, with_tls: bool) -> io::Result<Box<dyn Stream>> {
     let host = url.host().unwrap_or_default().trim_matches(['[', ']']);
     let plain = TcpStream::connect((host, url.port_u16().unwrap_or(if with_tls { 443 } else { 80 }))).await?;
     if !with_tls {

@@ -117,7 +117,7 @@ impl Params<'_> {
 }
 
 /// Bytes as text: `0x` and hex digits.
-pub fn hex_text(bytes: &[u8]) -> String {
+pub(crate) fn hex_text(bytes: &[u8]) -> String {
     format!("0x{}", hex::encode(bytes))
 }
 

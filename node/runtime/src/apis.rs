@@ -20,8 +20,6 @@ use super::{
 };
 use frame_metadata::v15::{RuntimeApiMetadata, RuntimeApiMethodMetadata, RuntimeApiMethodParamMetadata};
 use neurons::{NeuronInfo, NeuronInfoLite};
-use parity_scale_codec::{DecodeAll, Encode};
-use scale_info::{MetaType, meta_type};
 use stakes::{DelegateInfo, Delegated, LockState, SimSwapResult, StakeAvailability, StakeInfo, SubnetPrice};
 use std::collections::BTreeMap;
 use subnets::{
@@ -30,7 +28,12 @@ use subnets::{
 };
 use taonet_chain::{
     AccountId, BlockContext, Extrinsic, extrinsic,
-    extrinsic::{SPEC_VERSION, TRANSACTION_VERSION, types::FixedU128},
+    extrinsic::{
+        SPEC_VERSION, TRANSACTION_VERSION,
+        codec::{DecodeAll, Encode},
+        scale_info::{MetaType, meta_type},
+        types::FixedU128,
+    },
     fees,
     ledger::{accounts, params, stakes as stake, subnets as ledger},
     query,
@@ -244,12 +247,14 @@ mod tests {
     use super::{call, runtime_apis, stakes, subnets::Subnet, types::ExtrinsicBytes};
     use crate::{ApiError, BlockState};
     use frame_metadata::v15::RuntimeApiMethodMetadata;
-    use parity_scale_codec::{Compact, Decode, Encode};
-    use scale_info::{PortableRegistry, Registry, TypeDef, TypeDefPrimitive, meta_type};
     use taonet_chain::{
         AccountId, Body, Call, DevOptions, Genesis, Keypair, Transaction,
         call::Field,
-        extrinsic::types::{MultiAddress, MultiSignature},
+        extrinsic::{
+            codec::{Compact, Decode, Encode},
+            scale_info::{PortableRegistry, Registry, TypeDef, TypeDefPrimitive, meta_type},
+            types::{MultiAddress, MultiSignature},
+        },
         ledger::params,
         memory::MemoryChain,
         query,

@@ -8,12 +8,12 @@
 //! 4. `Sudo.sudo` always succeeds if the governing account signed it. The event `Sudid` has the outcome of the inner
 //!    call.
 
-use parity_scale_codec::Encode;
-use scale_info::{Path, Type, TypeInfo, build::Variants, meta_type};
 use taonet_chain::{
     AccountId, CallError, Event, Extrinsic, Hash, Receipt, Transaction,
     extrinsic::{
         blake2_256,
+        codec::{self, Encode},
+        scale_info::{self, Path, Type, TypeInfo, build::Variants, meta_type},
         types::{RootClaimTypeEnum, enum_type},
     },
     ledger::governance::governance,
@@ -28,6 +28,8 @@ pub(super) const SUBTENSOR_MODULE: u8 = 7;
 
 /// An event with its place in the block.
 #[derive(Encode, TypeInfo)]
+#[codec(crate = codec)]
+#[scale_info(crate = scale_info)]
 pub(super) struct EventRecord {
     phase: Phase,
     event: RuntimeEvent,
@@ -36,6 +38,8 @@ pub(super) struct EventRecord {
 
 /// When an event happened.
 #[derive(Clone, Copy, Encode, TypeInfo)]
+#[codec(crate = codec)]
+#[scale_info(crate = scale_info)]
 pub(super) enum Phase {
     /// During the extrinsic with this index.
     ApplyExtrinsic(u32),
@@ -46,6 +50,8 @@ pub(super) enum Phase {
 
 /// An event with its pallet.
 #[derive(Encode, TypeInfo)]
+#[codec(crate = codec)]
+#[scale_info(crate = scale_info)]
 pub(super) enum RuntimeEvent {
     #[codec(index = 0)]
     System(SystemEvent),
@@ -67,23 +73,31 @@ pub(super) enum RuntimeEvent {
 
 /// The outcome of an extrinsic.
 #[derive(Encode, TypeInfo)]
+#[codec(crate = codec)]
+#[scale_info(crate = scale_info)]
 pub(super) enum SystemEvent {
     ExtrinsicSuccess { dispatch_info: DispatchInfo },
     ExtrinsicFailed { dispatch_error: DispatchError, dispatch_info: DispatchInfo },
 }
 
 #[derive(Encode, TypeInfo)]
+#[codec(crate = codec)]
+#[scale_info(crate = scale_info)]
 pub(super) enum BalancesEvent {
     #[codec(index = 2)]
     Transfer { from: AccountId, to: AccountId, amount: u64 },
 }
 
 #[derive(Encode, TypeInfo)]
+#[codec(crate = codec)]
+#[scale_info(crate = scale_info)]
 pub(super) enum TransactionPaymentEvent {
     TransactionFeePaid { who: AccountId, actual_fee: u64, tip: u64 },
 }
 
 #[derive(Encode, TypeInfo)]
+#[codec(crate = codec)]
+#[scale_info(crate = scale_info)]
 pub(super) enum UtilityEvent {
     BatchInterrupted {
         index: u32,
@@ -96,22 +110,30 @@ pub(super) enum UtilityEvent {
 }
 
 #[derive(Encode, TypeInfo)]
+#[codec(crate = codec)]
+#[scale_info(crate = scale_info)]
 pub(super) enum SudoEvent {
     Sudid { sudo_result: Result<(), DispatchError> },
 }
 
 #[derive(Encode, TypeInfo)]
+#[codec(crate = codec)]
+#[scale_info(crate = scale_info)]
 pub(super) enum CommitmentsEvent {
     Commitment { netuid: u16, who: AccountId },
 }
 
 #[derive(Encode, TypeInfo)]
+#[codec(crate = codec)]
+#[scale_info(crate = scale_info)]
 pub(super) enum MevShieldEvent {
     EncryptedSubmitted { id: Hash, who: AccountId },
 }
 
 /// The cost of an extrinsic. On this network, the fee is not computed from these values.
 #[derive(Encode, TypeInfo)]
+#[codec(crate = codec)]
+#[scale_info(crate = scale_info)]
 pub(super) struct DispatchInfo {
     weight: Weight,
     class: DispatchClass,
@@ -120,6 +142,8 @@ pub(super) struct DispatchInfo {
 
 /// The work of a call.
 #[derive(Encode, TypeInfo)]
+#[codec(crate = codec)]
+#[scale_info(crate = scale_info)]
 pub(super) struct Weight {
     #[codec(compact)]
     pub(super) ref_time: u64,
@@ -128,23 +152,31 @@ pub(super) struct Weight {
 }
 
 #[derive(Encode, TypeInfo)]
+#[codec(crate = codec)]
+#[scale_info(crate = scale_info)]
 pub(super) enum DispatchClass {
     Normal,
 }
 
 #[derive(Encode, TypeInfo)]
+#[codec(crate = codec)]
+#[scale_info(crate = scale_info)]
 pub(super) enum Pays {
     Yes,
 }
 
 /// Why a call failed.
 #[derive(Encode, TypeInfo)]
+#[codec(crate = codec)]
+#[scale_info(crate = scale_info)]
 pub(super) enum DispatchError {
     #[codec(index = 3)]
     Module(ModuleError),
 }
 
 #[derive(Encode, TypeInfo)]
+#[codec(crate = codec)]
+#[scale_info(crate = scale_info)]
 pub(super) struct ModuleError {
     index: u8,
     error: [u8; 4],
@@ -178,6 +210,7 @@ macro_rules! subtensor_events {
     ($($number:literal $event:ident { $($field:ident $(. $convert:ident)?),* } => $name:ident($($type:ty),*);)*) => {
         /// The events of subnets, neurons, weights and stake.
         #[derive(Encode)]
+        #[codec(crate = codec)]
         pub(super) enum SubtensorEvent {
             $(#[codec(index = $number)] $name($($type),*)),*
         }

@@ -27,11 +27,6 @@ use frame_metadata::{
         PalletStorageMetadata, RuntimeMetadataV15, SignedExtensionMetadata,
     },
 };
-use parity_scale_codec::{Compact, Encode};
-use scale_info::{
-    IntoPortable, MetaType, Path, PortableRegistry, Registry, Type, TypeInfo, TypeParameter, build::Variants,
-    form::PortableForm, meta_type,
-};
 use std::{
     collections::BTreeMap,
     sync::{LazyLock, Mutex, PoisonError},
@@ -40,6 +35,11 @@ use taonet_chain::{
     AccountId, Hash,
     extrinsic::{
         calls,
+        codec::{Compact, Encode},
+        scale_info::{
+            self, IntoPortable, MetaType, Path, PortableRegistry, Registry, Type, TypeInfo, TypeParameter,
+            build::Variants, form::PortableForm, meta_type,
+        },
         types::{MultiAddress, MultiSignature, one_field},
     },
     params::{NetworkParams, Param, ParamId, SubnetParams, WhoMaySet},
@@ -89,6 +89,7 @@ impl TypeInfo for Era {
 
 /// The errors of all pallets.
 #[derive(TypeInfo)]
+#[scale_info(crate = scale_info)]
 #[allow(dead_code)]
 enum RuntimeError {
     #[codec(index = 7)]

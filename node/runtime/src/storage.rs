@@ -17,9 +17,11 @@ mod types;
 use super::BlockState;
 use blake2::{Blake2b, Digest, digest::consts::U16};
 use frame_metadata::v15::{StorageEntryMetadata, StorageEntryModifier, StorageEntryType, StorageHasher};
-use parity_scale_codec::{Decode, DecodeAll, Encode};
-use scale_info::{MetaType, TypeInfo, meta_type};
 use std::{collections::BTreeMap, sync::LazyLock};
+use taonet_chain::extrinsic::{
+    codec::{Decode, DecodeAll, Encode},
+    scale_info::{MetaType, TypeInfo, meta_type},
+};
 use twox_hash::XxHash64;
 
 pub(super) use items::{NETWORK_PARAMS, SUBNET_PARAMS};
@@ -217,11 +219,11 @@ impl Page<'_> {
 mod tests {
     use super::{ITEMS, keys, value};
     use crate::BlockState;
-    use parity_scale_codec::{Decode, Encode};
     use taonet_chain::{
         AccountId, AxonInfo, Body, Call, DevOptions, Genesis, Hash, Keypair, Transaction,
         call::{Field, Identity, SubnetIdentity},
         calls::COMMIT_REVEAL_VERSION,
+        extrinsic::codec::{Decode, Encode},
         ledger::accounts,
         memory::MemoryChain,
         params::ParamId,

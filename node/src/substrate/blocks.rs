@@ -6,9 +6,12 @@ use crate::{
     rpc::{Context, History, StoredBlock},
     store::View,
 };
-use parity_scale_codec::{Compact, Encode};
 use serde_json::{Value, json};
-use taonet_chain::{Hash, Transaction, block::Header};
+use taonet_chain::{
+    Hash, Transaction,
+    block::Header,
+    extrinsic::{unsigned_remark, unsigned_timestamp},
+};
 
 /// The height of the block that has this hash, or of the last block if no hash is given. Returns `None` if this node
 /// has no such block.
@@ -65,7 +68,7 @@ pub(super) fn block(view: &View<'_>, context: &Context, height: u64) -> Result<O
     let Some(header) = header(view, context, height)? else { return Ok(None) };
     let extrinsics: Vec<String> = match view.block(height)? {
         Some(committed) => {
-            let time = unsigned(&(2u8, 0u8, Compact(committed.block.header.timestamp_ms)));
+            let time = unsigned_timestamp(committed.block.header.timestamp_ms);
             let others = committed.block.transactions.iter().map(extrinsic);
             std::iter::once(time).chain(others).map(|bytes| hex_text(&bytes)).collect()
         }
@@ -75,17 +78,12 @@ pub(super) fn block(view: &View<'_>, context: &Context, height: u64) -> Result<O
     Ok(Some(json!({ "block": block, "justifications": null })))
 }
 
-/// An extrinsic without a signature. `call` begins with the numbers of pallet and call.
-fn unsigned(call: &impl Encode) -> Vec<u8> {
-    (4u8, call).encode().encode()
-}
-
 /// The extrinsic that a client signed. A transaction in another format becomes a `System.remark` with its bytes.
 pub(super) fn extrinsic(transaction: &Transaction) -> Vec<u8> {
     match transaction.extrinsic() {
         Some(extrinsic) => extrinsic.bytes.clone(),
         // Writing into a vector cannot fail.
-        None => unsigned(&(0u8, 0u8, borsh::to_vec(transaction).unwrap_or_default())),
+        None => unsigned_remark(&borsh::to_vec(transaction).unwrap_or_default()),
     }
 }
 

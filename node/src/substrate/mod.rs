@@ -11,24 +11,22 @@
 //! Deviation: a transaction in this network's own format is shown as the extrinsic `System.remark` with its bytes.
 
 mod blocks;
+mod client;
 mod methods;
 mod server;
 mod shield;
 
 use crate::{
     api_error::ApiError,
-    json_rpc,
+    json_rpc::{self, hex_text},
     rpc::{Context, Guard, History, StateReader},
     store::Results,
 };
 use std::sync::Arc;
 use taonet_chain::{Hash, Transaction, state::StateRead};
 
-pub use crate::{
-    connections::{Stream, connect},
-    json_rpc::hex_text,
-    rpc::arguments,
-};
+pub use crate::rpc::arguments;
+pub use client::Client;
 pub(crate) use server::serve;
 pub use shield::public_key;
 

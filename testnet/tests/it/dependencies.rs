@@ -38,7 +38,7 @@ const LICENCES: [&str; 15] = [
 const BANNED: [&str; 4] = ["openssl-sys", "native-tls", "bindgen-cli", "protobuf-src"];
 
 /// Heavy dependencies and the crates that may use them directly.
-const USERS: [(&str, &[&str]); 12] = [
+const USERS: [(&str, &[&str]); 17] = [
     ("libp2p", &["taonet-p2p"]),
     ("rocksdb", &["taonet-node"]),
     ("tonic", &["taonet-node"]),
@@ -48,8 +48,13 @@ const USERS: [(&str, &[&str]); 12] = [
     ("evm", &["taonet-chain"]),
     ("secp256k1", &["taonet-chain"]),
     ("schnorrkel", &["taonet-chain"]),
+    ("parity-scale-codec", &["taonet-chain"]),
+    ("scale-info", &["taonet-chain"]),
     ("frame-metadata", &["taonet-runtime"]),
-    ("tokio-tungstenite", &["taonet-node", "taonet-runtime"]),
+    ("twox-hash", &["taonet-runtime"]),
+    ("tokio-tungstenite", &["taonet-node"]),
+    ("webpki-roots", &["taonet-node"]),
+    ("fips203", &["taonet-node"]),
     ("clap", &["taonet-node", "taonet-testnet"]),
 ];
 

@@ -7,9 +7,9 @@ use super::{
     types::{AxonInfo, PrometheusInfo, source, structure, structures, values},
 };
 use crate::BlockState;
-use parity_scale_codec::Compact;
 use taonet_chain::{
     AccountId,
+    extrinsic::codec::Compact,
     ledger::{epochs, neurons, stakes},
 };
 

@@ -12,11 +12,10 @@
 
 use super::{subnets::Subnet, types::structure};
 use crate::{ApiError, BlockState};
-use parity_scale_codec::Compact;
 use std::collections::{BTreeMap, BTreeSet};
 use taonet_chain::{
     AccountId,
-    extrinsic::types::FixedU128,
+    extrinsic::{codec::Compact, types::FixedU128},
     ledger::{epochs, locks, neurons, params, stakes, subnets},
     query::Price,
     state::StateRead,

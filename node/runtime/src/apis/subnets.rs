@@ -17,12 +17,14 @@ use super::types::{
     AxonInfo, ChainIdentityV2, FixedI64, source, structure, structures, subnet_identity, values,
 };
 use crate::BlockState;
-use parity_scale_codec::{Compact, Encode};
-use scale_info::TypeInfo;
 use std::collections::BTreeMap;
 use taonet_chain::{
     AccountId,
-    extrinsic::types::{BoundedVec, CommitmentInfo, Data, FixedI128, FixedU128, SubnetIdentityV3},
+    extrinsic::{
+        codec::{self, Compact, Encode},
+        scale_info::{self, TypeInfo},
+        types::{BoundedVec, CommitmentInfo, Data, FixedI128, FixedU128, SubnetIdentityV3},
+    },
     ledger::{
         children,
         epochs::{self, Mechanism, Vectors},
@@ -367,6 +369,8 @@ structures! { of_subnet: Subnet;
 
 /// A hyperparameter with its name.
 #[derive(Encode, TypeInfo)]
+#[codec(crate = codec)]
+#[scale_info(crate = scale_info)]
 pub(super) struct HyperparamEntry {
     pub(super) name: Vec<u8>,
     pub(super) value: HyperparamValue,
@@ -374,6 +378,8 @@ pub(super) struct HyperparamEntry {
 
 /// The value of a hyperparameter.
 #[derive(Encode, TypeInfo)]
+#[codec(crate = codec)]
+#[scale_info(crate = scale_info)]
 pub(super) enum HyperparamValue {
     Bool(bool),
     U16(Compact<u16>),

@@ -1,11 +1,13 @@
 //! Types that the runtime APIs share, and how their structures are defined.
 
 use crate::metadata::UncheckedExtrinsic;
-use parity_scale_codec::{Decode, Encode, Error, Input};
-use scale_info::{Type, TypeInfo};
 use taonet_chain::{
     call::{Identity, SubnetIdentity},
-    extrinsic::types::SubnetIdentityV3,
+    extrinsic::{
+        codec::{self, Decode, Encode, Error, Input},
+        scale_info::{self, Type, TypeInfo},
+        types::SubnetIdentityV3,
+    },
     ledger::neurons,
 };
 
@@ -31,17 +33,18 @@ macro_rules! values {
 macro_rules! structure {
     ($(#[$meta:meta])* $name:ident { $($field:ident: $type:ty),* $(,)? }) => {
         $(#[$meta])*
-        #[derive(parity_scale_codec::Encode)]
+        #[derive(taonet_chain::extrinsic::codec::Encode)]
+        #[codec(crate = taonet_chain::extrinsic::codec)]
         pub(crate) struct $name {
             $(pub(super) $field: $type),*
         }
 
-        impl scale_info::TypeInfo for $name {
+        impl taonet_chain::extrinsic::scale_info::TypeInfo for $name {
             type Identity = Self;
 
-            fn type_info() -> scale_info::Type {
+            fn type_info() -> taonet_chain::extrinsic::scale_info::Type {
                 taonet_chain::extrinsic::types::struct_type("pallet_subtensor::rpc_info", stringify!($name), &[
-                    $((Some(stringify!($field)), scale_info::meta_type::<$type>, None)),*
+                    $((Some(stringify!($field)), taonet_chain::extrinsic::scale_info::meta_type::<$type>, None)),*
                 ])
             }
         }
@@ -153,6 +156,8 @@ impl From<i16> for FixedI64 {
 
 /// An encoded metadata.
 #[derive(Encode, TypeInfo)]
+#[codec(crate = codec)]
+#[scale_info(crate = scale_info)]
 pub(super) struct OpaqueMetadata(pub(super) Vec<u8>);
 
 structure! {

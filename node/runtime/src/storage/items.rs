@@ -23,13 +23,15 @@ use crate::{
     events::{self, EventRecord},
 };
 use frame_metadata::v15::StorageHasher::{Blake2_128Concat as B, Identity as I, Twox64Concat as T};
-use parity_scale_codec::{DecodeAll, Error};
 use std::collections::BTreeMap;
 use taonet_chain::{
     AccountId,
     call::Field,
     calls::COMMIT_REVEAL_VERSION,
-    extrinsic::types::{BoundedVec, FixedI128, FixedU128, RootClaimTypeEnum::Swap},
+    extrinsic::{
+        codec::{DecodeAll, Error},
+        types::{BoundedVec, FixedI128, FixedU128, RootClaimTypeEnum::Swap},
+    },
     ledger::{
         Keys, accounts, children, claims, commits,
         epochs::{self, Vectors},

@@ -1,12 +1,14 @@
 //! Values of the storage, with the names and the order that their fields have on the public network. The values of the
 //! pallet `Taonet` use the names of the gRPC API.
 
-use parity_scale_codec::Encode;
-use scale_info::TypeInfo;
 use taonet_chain::{
     AccountId, Call,
     call::{Identity, SubnetIdentity},
-    extrinsic::types::{BoundedVec, CommitmentInfo, Data, FixedU128, SubnetIdentityV3},
+    extrinsic::{
+        codec::{self, Encode},
+        scale_info::{self, TypeInfo},
+        types::{BoundedVec, CommitmentInfo, Data, FixedU128, SubnetIdentityV3},
+    },
     ledger::{
         governance::{self, HOLDERS},
         guards::{self, GuardTerms},
@@ -20,6 +22,8 @@ use taonet_subnets::{amount::Tao, locks::Lock};
 
 /// An account. On this network no pallet holds references to an account, so `consumers` and `sufficients` are 0.
 #[derive(Default, Encode, TypeInfo)]
+#[codec(crate = codec)]
+#[scale_info(crate = scale_info)]
 pub(super) struct AccountInfo {
     nonce: u32,
     consumers: u32,
@@ -29,6 +33,8 @@ pub(super) struct AccountInfo {
 }
 
 #[derive(Default, Encode, TypeInfo)]
+#[codec(crate = codec)]
+#[scale_info(crate = scale_info)]
 struct AccountData {
     free: u64,
     reserved: u64,
@@ -48,6 +54,8 @@ impl AccountInfo {
 }
 
 #[derive(Encode, TypeInfo)]
+#[codec(crate = codec)]
+#[scale_info(crate = scale_info)]
 pub(super) struct AxonInfo {
     block: u64,
     version: u32,
@@ -75,6 +83,8 @@ impl From<Axon> for AxonInfo {
 }
 
 #[derive(Encode, TypeInfo)]
+#[codec(crate = codec)]
+#[scale_info(crate = scale_info)]
 pub(super) struct PrometheusInfo {
     block: u64,
     version: u32,
@@ -90,6 +100,8 @@ impl From<Prometheus> for PrometheusInfo {
 }
 
 #[derive(Encode, TypeInfo)]
+#[codec(crate = codec)]
+#[scale_info(crate = scale_info)]
 pub(super) struct NeuronCertificate {
     public_key: BoundedVec<u8>,
     algorithm: u8,
@@ -103,6 +115,8 @@ impl From<Certificate> for NeuronCertificate {
 }
 
 #[derive(Encode, TypeInfo)]
+#[codec(crate = codec)]
+#[scale_info(crate = scale_info)]
 pub(super) struct ChainIdentityV2 {
     name: Vec<u8>,
     url: Vec<u8>,
@@ -141,6 +155,8 @@ pub(super) fn subnet_identity(identity: SubnetIdentity) -> SubnetIdentityV3 {
 }
 
 #[derive(Encode, TypeInfo)]
+#[codec(crate = codec)]
+#[scale_info(crate = scale_info)]
 pub(super) struct LockState {
     locked_mass: u64,
     conviction: FixedU128,
@@ -159,6 +175,8 @@ impl From<Lock> for LockState {
 
 /// A commitment. On this network its deposit is always 0.
 #[derive(Encode, TypeInfo)]
+#[codec(crate = codec)]
+#[scale_info(crate = scale_info)]
 pub(super) struct Registration {
     deposit: u64,
     block: u32,
@@ -190,12 +208,16 @@ pub(super) fn timelocked_commit(
 
 /// The algorithm of a subnet's epochs. This network has only one.
 #[derive(Encode, TypeInfo)]
+#[codec(crate = codec)]
+#[scale_info(crate = scale_info)]
 pub(super) enum EpochConsensus {
     Yuma,
 }
 
 /// What happens to incentive that is withheld from the owner's miners.
 #[derive(Encode, TypeInfo)]
+#[codec(crate = codec)]
+#[scale_info(crate = scale_info)]
 pub(super) enum RecycleOrBurnEnum {
     Burn,
     Recycle,
@@ -203,6 +225,8 @@ pub(super) enum RecycleOrBurnEnum {
 
 /// The weight of TAO in a pool, in units of 10^-18.
 #[derive(Encode, TypeInfo)]
+#[codec(crate = codec)]
+#[scale_info(crate = scale_info)]
 pub(super) struct Balancer {
     pub(super) quote: u64,
 }
@@ -213,6 +237,8 @@ pub(super) fn block_number(height: u64) -> u32 {
 }
 
 #[derive(Encode, TypeInfo)]
+#[codec(crate = codec)]
+#[scale_info(crate = scale_info)]
 pub(super) struct GovernanceInfo {
     account: AccountId,
     holders_govern: bool,
@@ -230,6 +256,8 @@ impl GovernanceInfo {
 }
 
 #[derive(Encode, TypeInfo)]
+#[codec(crate = codec)]
+#[scale_info(crate = scale_info)]
 pub(super) struct ProposalInfo {
     proposer: AccountId,
     deposit: u64,
@@ -272,6 +300,8 @@ impl ProposalInfo {
 }
 
 #[derive(Encode, TypeInfo)]
+#[codec(crate = codec)]
+#[scale_info(crate = scale_info)]
 pub(super) struct GuardInfo {
     terms: GuardTermsInfo,
     allowance: Option<u64>,
@@ -280,6 +310,8 @@ pub(super) struct GuardInfo {
 }
 
 #[derive(Encode, TypeInfo)]
+#[codec(crate = codec)]
+#[scale_info(crate = scale_info)]
 struct GuardTermsInfo {
     daily: Option<u64>,
     rescuer: Option<AccountId>,
