@@ -162,7 +162,8 @@ fn proportion(subnet: &SubnetState, root_tao: Tao, weight: U96F32) -> U96F32 {
 /// Updates the prices of registrations (registration.md sections 3, 3.1 and 6). A price halves every `burn_half_life`
 /// blocks. If the subnet's `registration_rule` is `interval`, the price is adjusted once per interval instead.
 fn lower_prices(state: &mut Overlay<'_>, live: &mut [LoadedSubnet], block: u64) {
-    // Cache the decay factors: each takes a microsecond to compute, and most subnets have the same half-life.
+    // The new price equals `rule.decayed`. The decay factors are cached, because each takes a microsecond to compute,
+    // and most subnets have the same half-life.
     let mut factors = BTreeMap::new();
     for LoadedSubnet { netuid, params, subnet } in live {
         subnet.registrations.this_block = 0;

@@ -249,10 +249,14 @@ impl StateRead for Overlay<'_> {
 mod tests {
     use super::{
         Changes, MemoryState, Overlay, StateRead,
-        tree::{CHUNK, DEPTH, MAX_PROOF_ENTRIES, Tree, bucket_of, inner, leaf, place},
+        tree::{CHUNK, DEPTH, MAX_PROOF_ENTRIES, Tree, bucket_of, hashed, inner, leaf, place},
     };
+    use crate::Hash;
     use proptest::prelude::*;
-    use std::collections::BTreeSet;
+    use std::{
+        collections::{BTreeMap, BTreeSet},
+        sync::LazyLock,
+    };
 
     fn changes() -> impl Strategy<Value = Changes> {
         let key = prop::collection::vec(0u8..4, 1..4);
@@ -263,6 +267,30 @@ mod tests {
         let mut state = MemoryState::default();
         all.iter().for_each(|changes| state.apply(changes));
         state
+    }
+
+    /// Changes of keys in the first eight buckets, so that many keys share a bucket.
+    fn colliding_changes() -> impl Strategy<Value = Changes> {
+        static KEYS: LazyLock<Vec<Vec<u8>>> = LazyLock::new(|| {
+            let all = (0u32..).map(|number| number.to_le_bytes().to_vec());
+            all.filter(|key| bucket_of(&hashed(key, None).0) < 8).take(24).collect()
+        });
+        let value = prop::option::of(prop::collection::vec(any::<u8>(), 0..2));
+        prop::collection::btree_map(prop::sample::select(&KEYS[..]), value, 0..24)
+    }
+
+    /// The root by rules 1 to 3 of the tree, computed with maps. A node that is missing from a map is zero.
+    fn root_by_definition(state: &MemoryState) -> Hash {
+        let mut buckets = BTreeMap::<usize, BTreeSet<(Hash, Hash)>>::new();
+        for (key, value) in state.scan(&[]).map(|(key, value)| hashed(&key, Some(&value))) {
+            buckets.entry(bucket_of(&key)).or_default().extend(value.map(|value| (key, value)));
+        }
+        let leaves = buckets.into_iter().map(|(index, entries)| (index, leaf(&Vec::from_iter(entries))));
+        let root = (0..DEPTH).fold(BTreeMap::from_iter(leaves), |level, _| {
+            let node = |index| level.get(&index).unwrap_or(&Hash::ZERO);
+            level.keys().map(|index| (index / 2, inner(node(index & !1), node(index | 1)))).collect()
+        });
+        root.get(&0).copied().unwrap_or(Hash::ZERO)
     }
 
     proptest! {
@@ -319,15 +347,18 @@ mod tests {
         }
 
         #[test]
-        fn the_root_does_not_depend_on_the_order_of_writes(first in changes(), second in changes()) {
+        fn the_root_equals_its_definition_after_any_writes(
+            blocks in prop::collection::vec(prop_oneof![changes(), colliding_changes()], 1..5),
+        ) {
             let mut stepwise = Tree::default();
-            for changes in [&first, &second] {
+            for changes in &blocks {
                 let delta = stepwise.preview(changes);
                 let root = stepwise.root_with(&delta);
                 stepwise.apply(delta);
                 prop_assert_eq!(stepwise.root(), root);
             }
-            prop_assert_eq!(stepwise.root(), Tree::of(&state_of(&[first, second])).root());
+            let state = state_of(&blocks);
+            prop_assert_eq!([stepwise.root(), Tree::of(&state).root()], [root_by_definition(&state); 2]);
         }
 
         #[test]

@@ -206,7 +206,7 @@ pub(super) fn place(index: usize) -> usize {
     chunk * CHUNK + (1 << levels) + index % (1 << levels)
 }
 
-fn hashed(key: &[u8], value: Option<&[u8]>) -> Update {
+pub(super) fn hashed(key: &[u8], value: Option<&[u8]>) -> Update {
     (Hash::of(Domain::STATE_KEY, key), value.map(|value| Hash::of(Domain::STATE_VALUE, value)))
 }
 

@@ -11,7 +11,9 @@ use crate::{
         DEV_MINERS, DEV_NETUID, DEV_NOMINATOR, DEV_VALIDATORS, GenesisNeuron, GenesisSubnet, ParamText,
     },
     ledger::{
-        accounts, children, claims, epochs, params, stakes,
+        accounts, children, claims, epochs, params,
+        registration::burn_rule,
+        stakes,
         subnets::{self, ROOT, Subnet, SubnetState},
     },
     memory::MemoryChain,
@@ -22,6 +24,7 @@ use crate::{
     testing::{account, block, call, chain, dev_state, signed},
     violations,
 };
+use proptest::prelude::*;
 use std::{
     cell::RefCell,
     collections::{BTreeMap, BTreeSet},
@@ -502,5 +505,33 @@ fn automatic_claims_read_a_bounded_number_of_dividends() {
         // Each coldkey may overshoot its limit, because a claim never stops in the middle of a hotkey's dividends.
         assert!((most * 9 / 10..=most + 5 * 100).contains(&claimed), "{claimed} claims, {count} coldkeys");
         assert_eq!(events.len(), drawn.min(5));
+    }
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig::with_cases(20))]
+
+    #[test]
+    fn each_registration_price_falls_by_its_own_half_life(
+        half_lives in prop::collection::vec(prop_oneof![1u32..4, 1u32..=36_100], 2..8),
+    ) {
+        let mut genesis = Genesis::dev(DevOptions::default());
+        let first = genesis.subnets.remove(0);
+        for (netuid, half_life) in (1..).zip(half_lives) {
+            let mut subnet = GenesisSubnet { netuid, ..first.clone() };
+            subnet.params.insert("burn_half_life".to_owned(), ParamText::from(half_life));
+            genesis.subnets.push(subnet);
+        }
+        let mut chain = MemoryChain::new(&genesis).expect("the genesis builds");
+        let price = |state: &MemoryState, netuid| subnets::state_of(state, netuid).expect("a subnet").burn;
+        for block in 1..=3 {
+            let before = chain.state.clone();
+            chain.produce(Vec::new());
+            for &GenesisSubnet { netuid, .. } in &genesis.subnets {
+                let expected = burn_rule(&params::subnet(&before, netuid)).decayed(price(&before, netuid), block);
+                prop_assert_eq!(price(&chain.state, netuid), expected);
+                prop_assert_eq!(expected < price(&before, netuid), block > 1);
+            }
+        }
     }
 }

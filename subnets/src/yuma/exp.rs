@@ -61,8 +61,8 @@ pub(super) const BATCH: usize = 256;
 
 /// The series of a batch of numbers.
 ///
-/// The layout is fixed for speed. No vector load crosses a cache line, and the arrays have fixed distances. With three
-/// separate arrays, one process in ten computed the series at half the speed, probably because of 4K aliasing.
+/// The layout is fixed for speed: no vector load crosses a cache line, and the arrays are adjacent. When the arrays
+/// were separate variables, one process in ten computed the series at half the speed.
 #[repr(C, align(64))]
 struct Series {
     magnitudes: [u64; BATCH],
@@ -149,11 +149,11 @@ impl SmallDivisor {
         (low(n) * u64::from(self.inverse)).wrapping_shr(self.shift)
     }
 
-    /// Equals `n / i` for `n = times(term, a)` below 2^47. It avoids the 128-bit product, which vector instructions
-    /// cannot compute.
+    /// Equals `n / i` for `n = times(term, a)`, if `n < 2^47`, `term < 2^48` and `a <= LIMIT`. It avoids the 128-bit
+    /// product, which vector instructions cannot compute.
     ///
-    /// `high` is `n / 2^26` or 1 less. So `rest = n - high * multiple` fits into 31 bits, and the low 32 bits of `n`
-    /// are enough to compute it. The result is `high * quotient + rest / i`.
+    /// `high` is `n / 2^26` or 1 less. So `rest = n - high * multiple` fits into 31 bits, and the result is
+    /// `high * quotient + rest / i`. The code computes only the low 32 bits of `rest` correctly, and uses no others.
     #[inline]
     fn of_product(self, term: u64, a: u64) -> u64 {
         let high = (low(term >> 16) * low(a >> 6)) >> 36;
@@ -172,7 +172,7 @@ fn reciprocal(x: u64) -> u64 {
 
 /// Equals [`reciprocal`] for `2^32 <= x < 2^61`, without a division, which vector instructions cannot compute.
 ///
-/// The first estimate is a power of two, and is too low by at most one half. Each step squares this relative error, and
+/// The first estimate is a power of two, and is at least half of the result. Each step squares the relative error, and
 /// no step makes the estimate too high. The last step measures the error again, which removes the rounding errors of
 /// the other steps. The estimate is then too low by at most 3, and the remainder shows by how much.
 #[inline]
@@ -219,6 +219,7 @@ mod tests {
         #[test]
         fn multiplication_replaces_division(
             n in prop_oneof![0u64..1 << 47, (1u64 << 47) - 100..1 << 47, 0u64..1 << 32],
+            // A smaller `a` would make `term` too large.
             a in ONE / 2..=LIMIT as u64,
             i in 2u64..32,
         ) {

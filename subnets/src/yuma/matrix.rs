@@ -137,8 +137,8 @@ impl<'a, T: Copy> Entries<'a, T> {
         Self { pairs, offset: 0, is_ascending }
     }
 
-    /// The entries whose UIDs are in `uids`. The start of the range becomes column 0. `self` must be a whole row in
-    /// ascending order.
+    /// The entries whose UIDs are in `uids`, as a filter would find them. The start of the range becomes column 0.
+    /// `self` must be a whole row in ascending order.
     pub(super) fn within(self, uids: &Range<usize>) -> Self {
         let span = self.span().unwrap_or_default();
         let gaps = span.len() - self.pairs.len();
