@@ -98,8 +98,7 @@ error::errors! {
         NestedBatch "a batch cannot contain another batch or a development call";
         UnequalLists "the lists of revealed weights have different lengths";
         NotText "a text field is not valid UTF-8";
-        PublicBeacon "weights that are sealed to the public randomness beacon cannot be opened here; switch \
-            commit_reveal_weights_enabled off, or commit by hash";
+        PublicBeacon "weights that are sealed to the public randomness beacon cannot be opened here";
         EthereumType "only the transaction types 0, 1 and 2 are supported; blobs and delegations are not";
         Rlp "the transaction is not in canonical RLP, or has no chain id (EIP-155)";
         EthereumSignature "the signature of the transaction is invalid";

@@ -2,11 +2,24 @@
 
 use crate::{Error, api_error::ApiError};
 use serde_json::{Value, json};
-use taonet_chain::Hash;
+use taonet_chain::{CallError, Hash};
 use tokio_tungstenite::tungstenite::Bytes;
 
 /// The maximum number of requests in a batch.
 const MAX_BATCH: usize = 1_024;
+
+/// The public network's message for a refused transaction.
+const REFUSED: &str = "Invalid Transaction";
+
+/// The public network's numbers of the refusals for which version 10 of the Bittensor SDK raises a typed exception.
+const CUSTOM_ERRORS: [(CallError, u8); 6] = [
+    (CallError::SubnetNotExists, 3),
+    (CallError::HotKeyAccountNotExists, 4),
+    (CallError::TxRateLimitExceeded, 6),
+    (CallError::NonAssociatedColdKey, 25),
+    (CallError::DelegateTakeTooLow, 26),
+    (CallError::DelegateTakeTooHigh, 27),
+];
 
 /// A JSON-RPC error object.
 #[derive(Clone, Debug)]
@@ -41,7 +54,7 @@ impl RpcError {
     }
 
     /// The error for a transaction that is refused before it reaches a block. The reason goes into `data`, because
-    /// clients display that field.
+    /// clients display that field. If `data` must hold one of the [`CUSTOM_ERRORS`], the reason goes into `message`.
     pub(crate) fn refused(error: &ApiError) -> RpcError {
         // This is the wording of the public Bittensor network. When version 11 of the Bittensor SDK sees it, the SDK
         // signs again with the next nonce.
@@ -49,8 +62,12 @@ impl RpcError {
         // The signature covers a recent block hash. If a development network was reverted to a checkpoint, the client
         // may still use the hash of a discarded block, which makes the signature invalid.
         let revert = if error.name == "BadSignature" { " After a revert, connect again." } else { "" };
-        let data = Some(format!("{public}{}{revert}", describe(error)));
-        RpcError { code: 1010, message: "Invalid Transaction".to_owned(), data }
+        let reason = format!("{public}{}{revert}", describe(error));
+        match CUSTOM_ERRORS.iter().find(|(custom, _)| custom.name() == error.name) {
+            Some((_, number)) => RpcError::new(1010, format!("{REFUSED}: {reason}"))
+                .with_data(format!("Custom error: {number}")),
+            None => RpcError::new(1010, REFUSED).with_data(reason),
+        }
     }
 
     pub(crate) fn to_json(&self) -> Value {
@@ -154,6 +171,11 @@ pub(crate) fn response(request: &Value, answer: Answer) -> Bytes {
             if request["method"] == "state_getStorageAt" {
                 response["result"] = "error".into();
             }
+            // For this method, the same versions show only `message`. For a watched extrinsic, they show both fields.
+            if request["method"] == "author_submitExtrinsic" && error.message == REFUSED {
+                response["error"]["message"] =
+                    format!("{REFUSED}: {}", error.data.unwrap_or_default()).into();
+            }
         }
     }
     response.to_string().into()
@@ -162,4 +184,31 @@ pub(crate) fn response(request: &Value, answer: Answer) -> Bytes {
 pub(crate) fn notification(method: &str, subscription: u64, result: Value) -> Bytes {
     let params = json!({ "subscription": subscription.to_string(), "result": result });
     json!({ "jsonrpc": "2.0", "method": method, "params": params }).to_string().into()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_refusal_has_its_reason_where_the_sdk_shows_it() {
+        let (plain, custom) = (ApiError::invalid("no", "Stop."), ApiError::from(CallError::SubnetNotExists));
+        let with_reason = format!("Invalid Transaction: {}", describe(&custom));
+        let table = [
+            ("author_submitAndWatchExtrinsic", &plain, "Invalid Transaction", "InvalidRequest: no. Stop."),
+            (
+                "author_submitExtrinsic",
+                &plain,
+                "Invalid Transaction: InvalidRequest: no. Stop.",
+                "InvalidRequest: no. Stop.",
+            ),
+            ("author_submitAndWatchExtrinsic", &custom, &with_reason, "Custom error: 3"),
+            ("author_submitExtrinsic", &custom, &with_reason, "Custom error: 3"),
+        ];
+        for (method, error, message, data) in table {
+            let sent = response(&json!({ "method": method }), Err(RpcError::refused(error)));
+            let sent: Value = serde_json::from_slice(&sent).expect("JSON");
+            assert_eq!(sent["error"], json!({ "code": 1010, "message": message, "data": data }), "{method}");
+        }
+    }
 }

@@ -247,7 +247,12 @@ impl Endpoint {
     /// The transaction of an extrinsic that was signed at or shortly before the last block.
     async fn transaction(self: &Arc<Self>, bytes: Vec<u8>) -> Answer<Transaction> {
         let invalid = |error: taonet_chain::Error| {
-            let remedy = "Look at the calls in the metadata of this network.";
+            let remedy = match error {
+                taonet_chain::Error::PublicBeacon => {
+                    "Commit by hash, or run: taonet dev set-param NETUID commit_reveal_enabled 0"
+                }
+                _ => "Look at the calls in the metadata of this network.",
+            };
             RpcError::refused(&ApiError::invalid(error, remedy))
         };
         let era = extrinsic::era(&bytes).map_err(invalid)?;
