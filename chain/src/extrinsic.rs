@@ -32,7 +32,7 @@ use calls::RuntimeCall;
 use parity_scale_codec::{Compact, Decode, DecodeLimit, Encode};
 use types::MultiSignature;
 
-// As in Substrate's `sp-runtime`, other crates get the SCALE libraries from here, and so in the version of these types.
+// As in Substrate's `sp-runtime`, other crates get the SCALE libraries from here. So all crates use the same versions.
 pub use parity_scale_codec as codec;
 pub use scale_info;
 
@@ -48,7 +48,7 @@ pub const MAX_ERA: u64 = 256;
 
 /// The first byte after the length: signed, version 4.
 const SIGNED: u8 = 0x84;
-/// The same byte of an extrinsic without a signature.
+/// The first byte after the length: unsigned, version 4.
 const UNSIGNED: u8 = 0x04;
 
 // The first bytes of `System.remark`, `Timestamp.set` and `MevShield.submit_encrypted`: the numbers of pallet and call.
@@ -232,8 +232,13 @@ mod tests {
         AccountId, BatchMode, Call, Error, Hash, InvalidTransaction, Keypair, Receipt, Sr25519Keypair,
         Transaction,
         admit::admit,
-        ledger::{accounts, blocks, governance::HOLDERS, subnets},
+        ledger::{
+            accounts, blocks,
+            governance::{DEPOSITS, HOLDERS},
+            subnets,
+        },
         memory::MemoryChain,
+        params::ParamId,
         testing::{account, chain, key},
     };
     use blake2::{Blake2b, Digest, digest::consts::U32};
@@ -364,7 +369,7 @@ mod tests {
     #[test]
     fn nobody_signs_for_accounts_without_a_key() {
         let chain = chain();
-        for keyless in [accounts::BURN_ACCOUNT, accounts::subnet_account(1), HOLDERS] {
+        for keyless in [accounts::BURN_ACCOUNT, accounts::subnet_account(1), HOLDERS, DEPOSITS] {
             let mut forged = extrinsic(&chain, "//Alice", &transfer("//Bob", 1_000), 0, 0);
             // The account begins after the length (two bytes), the version and the form of the address.
             forged.bytes[4..36].copy_from_slice(&keyless.0);
@@ -396,11 +401,28 @@ mod tests {
     fn calls_mean_the_same_here() {
         let chain = chain();
         let of = |call: Vec<u8>| extrinsic(&chain, "//Alice", &call, 0, 0).decode().expect("a call").call;
-        let expected = Call::SetParam { netuid: Some(1), param: crate::params::ParamId::tempo, value: 33 };
-        assert_eq!(of(sudo(call([19, 30], (1u16, 33u16)))), expected);
-        let pay = transfer("//Bob", 7);
-        let batch = batch_all(&[pay.clone(), pay]);
-        assert!(matches!(of(batch), Call::Batch { calls, mode: BatchMode::All } if calls.len() == 2));
+        let bob = account("//Bob");
+        // The storage key of `SubtensorModule.SubnetOwner` for subnet 1.
+        let owner =
+            hex::decode("658faa385070e074c85bf6b568cf055536e3e82152c8758267395fe524fbbd160100").expect("hex");
+        let set = |netuid, param, value| Call::SetParam { netuid, param, value };
+        let table = [
+            (sudo(call([19, 30], (1u16, 33u16))), set(Some(1), ParamId::tempo, 33)),
+            (sudo(call([18, 2], 200u32)), set(None, ParamId::commitment_space, 200)),
+            (call([19, 51], (1u16, 2u16, 3u16)), Call::SetAlphaValues { netuid: 1, low: 2, high: 3 }),
+            (call([5, 4], (MultiAddress::Id(bob), true)), Call::TransferAll { to: bob, keep_alive: true }),
+            (
+                sudo(call([0, 4], vec![(owner, bob.0.to_vec())])),
+                Call::DevSetSubnetOwner { netuid: 1, owner: bob },
+            ),
+        ];
+        for (public, expected) in table {
+            assert_eq!(of(public), expected);
+        }
+        for (index, expected) in [(0, BatchMode::Stop), (2, BatchMode::All), (4, BatchMode::Force)] {
+            let batch = [call([11, index], Compact(2u32)), transfer("//Bob", 7).repeat(2)].concat();
+            assert!(matches!(of(batch), Call::Batch { calls, mode } if calls.len() == 2 && mode == expected));
+        }
     }
 
     #[test]

@@ -1,5 +1,7 @@
 """What subnets use of the SDK, release 11: one client, and a class for each transaction."""
 
+from hashlib import blake2b
+from struct import pack
 from types import SimpleNamespace
 
 import bittensor as bt
@@ -79,9 +81,19 @@ def test_stake_moves(client, netuid):
     assert stake.amount > 0.4
 
 
-def test_weights(client, netuid):
+def test_weights_openly_and_by_hash(client, netuid, localnet):
     client.execute(bt.SetWeights(netuid=netuid, weights={1: 0.25, 2: 0.75}), ALICE).raise_for_failure()
     assert client.weights.weights(netuid) == {0: {1: 0.25, 2: 0.75}}
+    sudo(client, bt.calls.AdminUtils.sudo_set_commit_reveal_weights_enabled(netuid=netuid, enabled=True))
+    # bt.CommitWeights needs the public beacon, so the test hashes hotkey, subnet, UIDs, weights, salt and version.
+    lists = b"".join(pack("<B2H", 2 << 2, *pair) for pair in [(1, 2), (65535, 21845), (7, 8)])
+    digest = blake2b(bytes(ALICE.hotkey.public_key) + pack("<H", netuid) + lists + bytes(8), digest_size=32)
+    commit = bt.calls.SubtensorModule.commit_weights(netuid=netuid, commit_hash="0x" + digest.hexdigest())
+    localnet.taonet(f"dev warp --epochs 1 -u {netuid}")
+    client.submit_call(commit, ALICE, signer="hotkey").raise_for_failure()
+    localnet.taonet(f"dev warp --epochs 1 -u {netuid}")
+    client.execute(bt.RevealWeights(netuid, uids=[1, 2], weights=[0.75, 0.25], salt=[7, 8]), ALICE).raise_for_failure()
+    assert client.weights.weights(netuid) == {0: {1: 0.75, 2: 0.25}}
 
 
 def test_identity_axon_and_children(client, netuid):

@@ -68,6 +68,18 @@ def test_balances_and_blocks(here):
     assert subtensor.get_block_hash(block) != subtensor.get_block_hash(block + 1)
 
 
+def test_the_signer_pays_the_tip(here):
+    substrate, eve = here.subtensor.substrate, Keypair.create_from_uri("//Eve")
+    remark, costs = call(here, "System", "remark", remark="0x00"), []
+    for tip in (0, 10**6):
+        before = here.subtensor.get_balance(eve.ss58_address)
+        receipt = substrate.submit_extrinsic(substrate.create_signed_extrinsic(remark, eve, tip=tip), True)
+        costs.append((before - here.subtensor.get_balance(eve.ss58_address)).rao)
+        events = {one["event"]["event_id"]: one["event"]["attributes"] for one in receipt.triggered_events}
+        assert (events["TransactionFeePaid"]["actual_fee"], events["TransactionFeePaid"]["tip"]) == (costs[-1], tip)
+    assert costs[1] - costs[0] == 10**6
+
+
 def test_the_metagraph_knows_everybody(here):
     metagraph = here.subtensor.metagraph(here.netuid)
     metagraph.sync(subtensor=here.subtensor)
@@ -117,12 +129,23 @@ def test_weights_openly_and_by_hash(here, localnet):
     set_parameter(here, "commit_reveal_weights_enabled", netuid=netuid, enabled=False)
 
 
+def test_timelocked_weights_are_refused_with_the_reason(here):
+    netuid = here.subtensor.get_total_subnets()
+    # A new subnet has commit-reveal on.
+    succeeds(here.subtensor.register_subnet(here.alice))
+    set_parameter(here, "weights_set_rate_limit", netuid=netuid, weights_set_rate_limit=0)
+    outcome = here.subtensor.set_weights(here.alice, netuid=netuid, uids=[0], weights=[1.0])
+    assert not outcome[0] and "randomness beacon" in outcome[1], outcome
+
+
 def test_identity_axon_and_children(here):
     subtensor, netuid, bob = here.subtensor, here.netuid, here.bob
     texts = dict.fromkeys(["github_repo", "subnet_contact", "subnet_url", "discord", "description", "additional"], "x")
     identity = SubnetIdentity(subnet_name="mine", logo_url="", **texts)
+    block, old = subtensor.block, subtensor.subnet(netuid).subnet_name
     succeeds(subtensor.set_subnet_identity(here.alice, netuid=netuid, subnet_identity=identity))
-    assert subtensor.subnet(netuid).subnet_name == "mine"
+    # `subnet` calls a runtime API, which answers for past blocks too.
+    assert subtensor.subnet(netuid).subnet_name == "mine" != old == subtensor.subnet(netuid, block=block).subnet_name
     axon = bt.Axon(bob, port=8091, ip="127.0.0.1", external_ip="127.0.0.1", external_port=8091)
     succeeds(subtensor.serve_axon(netuid, axon))
     assert subtensor.metagraph(netuid).axons[1].ip_str() == "/ipv4/127.0.0.1:8091"

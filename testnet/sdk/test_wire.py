@@ -32,7 +32,13 @@ def unsigned(call):
     return "0x" + ((len(body) << 2 | mode).to_bytes(size, "little") + body).hex()
 
 
-def test_broken_extrinsics_are_refused(ask):
+def memory(network):
+    """The resident memory of the node, in MiB."""
+    return network.taonet("status")["nodes"][0]["rss_bytes"] >> 20
+
+
+def test_broken_extrinsics_are_refused(ask, localnet):
+    before = memory(localnet)
     batch = bytes([11, 0, 4])
     wrong = {
         "0x": "truncated",
@@ -47,6 +53,10 @@ def test_broken_extrinsics_are_refused(ask):
         for method in ("author_submitExtrinsic", "author_submitAndWatchExtrinsic"):
             answer = str(ask(method, extrinsic))
             assert reason in answer, (extrinsic[:300], answer)
+    # A node that kept these 200 extrinsics would grow by 38 MiB or more.
+    for number in range(200):
+        assert "limit" in str(ask("author_submitAndWatchExtrinsic", f"0x{number:0400000x}"))
+    assert memory(localnet) - before < 32
 
 
 def test_broken_messages_are_refused(ask, localnet):
@@ -121,6 +131,7 @@ def test_an_extrinsic_counts_once(ask, localnet):
 
 def test_a_thousand_subscriptions(start):
     network = start("--bare", "--nodes", "1", "--blocks", "manual")
+    before = memory(network)
     with connect(network.url, max_queue=None) as socket:
         def receive(count):
             return [json.loads(socket.recv()) for _ in range(count)]
@@ -132,3 +143,16 @@ def test_a_thousand_subscriptions(start):
         assert "at most 1024 subscriptions" in refused["error"]["message"]
         network.taonet("dev mine 1")
         assert len({news["params"]["subscription"] for news in receive(1024)}) == 1024
+        assert memory(network) - before < 32
+
+
+def test_a_subscriber_misses_no_block(ask, localnet):
+    def number():
+        return int(json.loads(ask.socket.recv())["params"]["result"]["number"], 16)
+
+    ask("chain_subscribeNewHeads")
+    newest = number()
+    # That is more than the 64 blocks that the node reports in one go.
+    localnet.taonet("dev mine 200")
+    for expected in range(newest + 1, newest + 201):
+        assert number() == expected

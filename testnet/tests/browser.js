@@ -59,7 +59,7 @@ async function goToCell(panel, row, column) {
 
 /**
  * Waits until the plot of a panel has a pixel in one of the page's colours, or until it has none.
- * `page.waitForFunction` cannot do this: from its second check on, the page's security policy forbids its `eval`.
+ * `page.waitForFunction` cannot do this: it polls with `eval`, which the page's security policy forbids.
  */
 const paints = (panel, name, expected = true) => page.evaluate(async ([panel, name, expected, timeout]) => {
   const hasColour = () => {

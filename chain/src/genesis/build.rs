@@ -452,7 +452,10 @@ mod tests {
         let alice: AccountId =
             "5GrwvaEF5zXb26Fz9rcQpDWS57CtERHpNehXCPcNoHGKutQY".parse().expect("an address");
         assert_eq!(crate::query::network(&chain.state, 0).sudo, alice);
-        assert_eq!(accounts::balance(&chain.state, &alice), Tao::whole(1_000_000));
+        for (uri, tao) in [("//Alice", 1_000_000), ("//Charlie", 1_000_000), ("//Dave", 2_000)] {
+            let account = crate::Sr25519Keypair::from_uri(uri).expect("a URI").account();
+            assert_eq!(accounts::balance(&chain.state, &account), Tao::whole(tao), "{uri}");
+        }
         let [root, apex] = &query::subnets(&chain.state)[..] else { panic!("expected two subnets") };
         assert_eq!((root.owner, root.neurons, root.max_neurons), (Some(alice), 0, 64));
         assert_eq!((apex.name.as_str(), apex.symbol.as_str(), apex.epochs.tempo), ("apex", "α", 100));

@@ -133,7 +133,8 @@ impl Genesis {
     }
 
     /// A development network for the tests of the official SDK and of btcli. Those tests were written for subtensor's
-    /// local test network with fast blocks, so this preset has that network's accounts, parameters and subnets.
+    /// local test network with fast blocks, so this preset has that network's accounts, parameters and subnets. As
+    /// there, Alice, Bob and Charlie have 1,000,000 TAO each, and the other accounts have 2,000.
     ///
     /// Deviations:
     /// - New subnets get TAO emission without approval by governance. Subtensor did the same when the tests were

@@ -67,7 +67,8 @@ pub(super) struct Up {
     #[arg(long, value_name = "MODE", default_value_t)]
     consensus: ConsensusMode,
     /// When blocks are made: manual (by `taonet dev`), instant (for each transaction), an interval such as 12s, or sdk.
-    /// `sdk` means one block per second and tempo 100, which suits programs that use the official SDK [default: 250ms]
+    /// `sdk` means one block per second and tempo 100, which suits programs that use the official SDK. A forked
+    /// subnet keeps its own tempo [default: 250ms]
     #[arg(long, value_name = "WHEN", value_parser = Pace::parse)]
     blocks: Option<Pace>,
     /// Start nodes only, without miners and validators
@@ -423,6 +424,7 @@ mod tests {
             |words: &[&str]| up(words).options(None).map(|one| (one.nodes, one.slot_ms, one.tempo)).ok();
         assert_eq!(pace(&["--blocks", "sdk"]), Some((4, Some(1_000), Some(100))));
         assert_eq!(pace(&["--preset", "localnet", "--blocks", "12s"]), Some((2, Some(12_000), None)));
+        assert_eq!(up(&[]).sdk_port, 9944, "the SDK looks for a local network there");
     }
 
     #[test]

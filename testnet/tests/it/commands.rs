@@ -287,6 +287,8 @@ fn the_next_epoch_of_a_forked_subnet_pays_the_same() {
     let (now, earned) = standing(&home, &fork);
     assert!((height..height + 50).contains(&now), "blocks {now} and {height} should be in the same epoch");
     assert_eq!(earned, first);
+    let direct = home.up(&["--fork", endpoint, "--netuid", "1", "--nodes", "1", "--blocks", "manual"]);
+    assert_eq!(standing(&home, &direct).1, first, "a fork needs no file");
 
     on(&home, &original, "dev warp --epochs 1");
     on(&home, &fork, "dev warp --epochs 1");
@@ -294,6 +296,15 @@ fn the_next_epoch_of_a_forked_subnet_pays_the_same() {
     assert_eq!(standing(&home, &fork), (height, second.clone()));
     assert_ne!(second, first);
     assert!(second[4][0] > 0, "{second:?}");
+}
+
+#[test]
+fn a_localnet_prints_its_endpoint_and_the_line_that_the_tests_of_the_sdk_wait_for() {
+    let home = Home::new();
+    let up = home.taonet(&["up", "--detach", "--preset", "localnet", "--nodes", "1"]);
+    let talk = String::from_utf8_lossy(&up.stderr);
+    assert!(up.stdout.starts_with(b"Imported #1\n"), "{up:?}");
+    assert!(talk.contains(" SDK      ws://127.0.0.1:"), "{talk}");
 }
 
 fn run(home: &Home, line: &str) -> Value {

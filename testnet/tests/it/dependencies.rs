@@ -4,7 +4,7 @@
 //! Rules:
 //! 1. Every package has a licence that is listed in [`LICENCES`].
 //! 2. No package in [`BANNED`] is built. Each of these packages would add a C library or a second TLS stack.
-//! 3. A heavy dependency may be used directly only by the crates that [`USERS`] lists for it. The crates in [`PURE`]
+//! 3. A heavy dependency may be declared only by the crates that [`USERS`] lists for it. The crates in [`PURE`]
 //!    must not depend on any package in [`SHELL_ONLY`], even indirectly.
 //! 4. The simulator depends on no workspace crate except the crates in [`PURE`].
 //! 5. Each package is built in one version, except those in [`DUPLICATES`].
@@ -37,7 +37,7 @@ const LICENCES: [&str; 15] = [
 
 const BANNED: [&str; 4] = ["openssl-sys", "native-tls", "bindgen-cli", "protobuf-src"];
 
-/// Heavy dependencies and the crates that may use them directly.
+/// Heavy dependencies and the crates that may declare them.
 const USERS: [(&str, &[&str]); 17] = [
     ("libp2p", &["taonet-p2p"]),
     ("rocksdb", &["taonet-node"]),

@@ -333,6 +333,12 @@ fn a_node_that_asks_for_a_token_stays_part_of_its_network() {
     let talk = String::from_utf8_lossy(&refused.stderr);
     assert!(refused.status.code() == Some(1) && talk.contains("--token"), "{talk}");
     assert!(ask(&["--token", "0123456789abcdef"]).status.success());
+    let fork = |path: &str| {
+        home.taonet(&["fork", &format!("{}{path}", text(&network["nodes"][0], "substrate")), "-u", "1"])
+    };
+    let (refused, accepted) = (fork(""), fork("/0123456789abcdef"));
+    assert!(String::from_utf8_lossy(&refused.stderr).contains("403 Forbidden"), "{refused:?}");
+    assert!(accepted.status.success(), "{accepted:?}");
     // A command that can read the node's folder finds the token there.
     let status = home.json(&["--json", "status"]);
     assert_eq!(state(&status, 0), "running", "{status}");

@@ -624,6 +624,13 @@ fn errors_of_commitments() {
             ),
             ("a long field", |_| {}, "//m1", commit(vec![raw(513)]), CallError::SpaceLimitExceeded),
             (
+                "little space",
+                |state| with_network(state, |params| params.commitment_space = 200),
+                "//m1",
+                commit(vec![raw(201)]),
+                CallError::SpaceLimitExceeded,
+            ),
+            (
                 "too many bytes in one epoch",
                 |state| {
                     for _ in 0..2 {

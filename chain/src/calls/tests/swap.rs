@@ -18,6 +18,12 @@ pub(super) fn swap_to(new: &str) -> Call {
     Call::SwapColdkeyAnnounced { new_coldkey: account(new) }
 }
 
+#[test]
+fn the_hash_of_a_coldkey_is_blake2b_256() {
+    let expected = "17cdc7bca3f2a0bda60c6de5b96f82a36239b44bde397a3862d529ba8b3d7c62";
+    assert_eq!(hex::encode(coldkey_hash(&AccountId([7; 32])).0), expected);
+}
+
 /// Stores an announced swap from //Alice to //fresh, which is possible from block 100 on.
 fn announced(state: &mut Overlay<'_>) {
     let pending = Announcement {

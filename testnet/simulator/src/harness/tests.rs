@@ -2,7 +2,7 @@
 
 use super::{
     AccountSpec, Builder, Cluster, ClusterBuilder, HarnessError, Metagraph, MinerSpec, NetworkSettings,
-    NetworkSpec, Preset, Sim, SubnetSpec, ValidatorSpec,
+    NetworkSpec, Sim, SubnetSpec, ValidatorSpec,
     keys::{cold, hot},
     quality,
 };
@@ -50,11 +50,14 @@ fn another_seed_is_another_network() {
 }
 
 #[test]
-fn every_preset_builds() {
-    for preset in [Preset::Dev, Preset::Mainnet] {
-        let network = NetworkSettings { preset, ..NetworkSettings::default() };
-        let genesis = NetworkSpec { network, ..setup() }.genesis();
-        assert!(genesis.is_ok_and(|genesis| genesis.dev), "{preset:?}");
+fn every_preset_builds_with_its_slot_and_tempo() {
+    for (preset, slot_ms, tempo) in [("dev", 250, 20), ("sdk", 1_000, 100), ("mainnet", 12_000, 360)] {
+        let network: NetworkSettings = toml::from_str(&format!("preset = '{preset}'")).expect("a preset");
+        let spec = NetworkSpec { network, subnets: vec![SubnetSpec::named("s")], ..setup() };
+        let genesis = spec.genesis().expect("the setup is valid");
+        let chain = MemoryChain::new(&genesis).expect("the genesis builds");
+        let subnet = query::subnet(&chain.state, 1).expect("subnet 1");
+        assert_eq!((genesis.dev, genesis.timing.slot_ms, subnet.epochs.tempo), (true, slot_ms, tempo));
     }
 }
 
