@@ -1,5 +1,5 @@
 //! Measures one epoch of a full subnet with random weights and bonds. In a dense subnet, every validator sets a weight
-//! for every miner; in a sparse subnet, each validator sets a weight for one miner in sixteen.
+//! for every miner. The other subnets have a random share of these weights.
 //!
 //! For a small subnet, the baseline is the naive implementation that the tests use as their oracle. That implementation
 //! is too slow for large subnets, so their baseline is an epoch of the small subnet (256 neurons).
@@ -28,15 +28,14 @@ impl Numbers {
         mixed ^ (mixed >> 31)
     }
 
-    /// A row of random weights or bonds. Each miner is included with probability 1 / `fill`.
-    fn row(&mut self, (uids, validators): (u16, u16), fill: u16) -> Row {
-        let chosen =
-            (validators..uids).filter(|_| self.next().is_multiple_of(fill.into())).collect::<Vec<_>>();
+    /// A row of random weights or bonds. Each miner is included with a probability of `percent`.
+    fn row(&mut self, (uids, validators): (u16, u16), percent: u64) -> Row {
+        let chosen = (validators..uids).filter(|_| self.next() % 100 < percent).collect::<Vec<_>>();
         chosen.into_iter().map(|uid| (uid, self.next() as u16)).collect()
     }
 }
 
-fn subnet((uids, validators): (u16, u16), fill: u16, params: Params) -> (Subnet, Vec<Ballot>) {
+fn subnet((uids, validators): (u16, u16), percent: u64, params: Params) -> (Subnet, Vec<Ballot>) {
     let mut numbers = Numbers(1);
     let mut neurons = Vec::new();
     let mut ballots = Vec::new();
@@ -50,7 +49,7 @@ fn subnet((uids, validators): (u16, u16), fill: u16, params: Params) -> (Subnet,
             validator_permit: votes,
         });
         let row =
-            |numbers: &mut Numbers| if votes { numbers.row((uids, validators), fill) } else { Row::new() };
+            |numbers: &mut Numbers| if votes { numbers.row((uids, validators), percent) } else { Row::new() };
         let (weights, bonds) = (row(&mut numbers), row(&mut numbers));
         ballots.push(Ballot { last_update: BLOCK - 100, oldest_commit: None, weights, bonds });
     }
@@ -75,23 +74,21 @@ fn main() {
         ("liquid alpha", Params { yuma3: true, liquid_alpha: true, bonds_penalty: 0, ..Params::default() }),
     ];
     for (formula, params) in &formulas {
-        let small = subnet(SMALL, 1, params.clone());
+        let small = subnet(SMALL, 100, params.clone());
         let naive = || oracle::epoch(black_box(&small.0), black_box(&small.1), BLOCK, EMISSION);
         assert_eq!(run(&small), naive());
         let ratio = |ratio: f64| format!("{:.0} times as fast as the naive epoch", ratio.recip());
         measure::row(&format!("epoch of 256 uids, {formula}"), || run(&small), naive, ratio);
     }
-    for (filling, fill) in [("dense", 1), ("sparse", 16)] {
-        for (formula, params) in &formulas {
-            let (small, large) = (subnet(SMALL, 1, params.clone()), subnet(LARGE, fill, params.clone()));
-            let more = weights(&large) / weights(&small);
-            let ratio = |ratio: f64| format!("{:.1} times as long per weight as with 256 uids", ratio / more);
-            measure::row(
-                &format!("epoch of 4,096 uids, {filling}, {formula}"),
-                || run(&large),
-                || run(&small),
-                ratio,
-            );
-        }
+    let mut cases = Vec::from_iter(formulas.iter().map(|formula| ("dense".to_owned(), 100, formula)));
+    cases.extend(
+        [90, 50, 25, 6].map(|percent| (format!("{percent} % of the weights"), percent, &formulas[0])),
+    );
+    for (filling, percent, (formula, params)) in cases {
+        let (small, large) = (subnet(SMALL, 100, params.clone()), subnet(LARGE, percent, params.clone()));
+        let more = weights(&large) / weights(&small);
+        let ratio = |ratio: f64| format!("{:.1} times as long per weight as with 256 uids", ratio / more);
+        let name = format!("epoch of 4,096 uids, {filling}, {formula}");
+        measure::row(&name, || run(&large), || run(&small), ratio);
     }
 }

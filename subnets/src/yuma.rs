@@ -101,15 +101,15 @@ fn epoch_in_parts(
     let missing = Ballot::default();
     let ballots: Vec<_> = (0..subnet.neurons.len()).map(|uid| ballots.get(uid).unwrap_or(&missing)).collect();
     let voters = Voters::new(subnet, &ballots, block, trace);
-    let validators = Validators::new(subnet, &ballots, &voters, block, trace);
-    let parts = validators.parts(weights_per_part);
+    let validators = Validators::new(subnet, &ballots, &voters, block, weights_per_part, trace);
+    let parts = &validators.parts;
 
     let kappa = proportion_from_u16(subnet.params.kappa);
     let (mut consensus, mut incentive, mut weights) = (Vec::new(), Vec::new(), Rows::default());
     let mut trust = vec![I32F32::ZERO; validators.active_stake.len()];
-    for part in &parts {
+    for part in parts {
         validators.load_weights(part, &mut weights);
-        let medians = consensus::consensus(&weights, &validators.active_stake, part.len(), kappa);
+        let medians = consensus::consensus(&weights, &validators.active_stake, part.columns.len(), kappa);
         weights.add_row_sums(&mut trust, &medians, I32F32::min);
         incentive.extend(consensus::ranks(&weights, &medians, &validators.active_stake));
         consensus.extend(medians);
@@ -124,14 +124,14 @@ fn epoch_in_parts(
     let penalty = proportion_from_u16(subnet.params.bonds_penalty);
     trace.scalar(Step::BondsPenalty, penalty);
     let mut bonds = Bonds::new(&subnet.params, &validators, &consensus, &incentive);
-    for part in &parts {
+    for part in parts {
         // If there is only one part, `weights` still holds that part's weights from the first loop.
         if parts.len() > 1 {
             validators.load_weights(part, &mut weights);
         }
-        consensus::penalize(&mut weights, &consensus[part.clone()], penalty);
+        consensus::penalize(&mut weights, &consensus[part.columns.clone()], penalty);
         trace.rows(Step::WeightsForBonds, &weights);
-        bonds.add(&mut weights, &validators.old_bonds(part), part.clone(), trace);
+        bonds.add(&mut weights, &validators.old_bonds(part), part.columns.clone(), trace);
     }
     let (bonds, dividends) = bonds.finish(trace);
     let (mut bonds, dividends) = (validators.by_uid(bonds), validators.by_uid(dividends));

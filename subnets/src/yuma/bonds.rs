@@ -42,7 +42,7 @@ impl<'a> Bonds<'a> {
         let rate = I32F32::ONE.sub(I64F64::from_ratio(params.bonds_moving_average, 1_000_000).convert());
         let is_liquid = params.liquid_alpha && consensus.iter().any(|&weight| weight != I32F32::ZERO);
         let liquid = is_liquid.then(|| LiquidAlpha::new(params));
-        let stored = validators.weight_counts().map(Row::with_capacity).collect();
+        let stored = validators.most_bonds().map(Row::with_capacity).collect();
         let values = vec![I32F32::ZERO; validators.active_stake.len()];
         Self { params, validators, consensus, incentive, rate, liquid, stored, values }
     }
@@ -87,14 +87,14 @@ impl<'a> Bonds<'a> {
         if trace.is_enabled() {
             trace.rows(Step::BondsPrevRaw, &matrix(old, I32F32::from_int));
             let mut previous = matrix(old, raw);
-            previous.normalize_columns(columns);
+            previous.scale_columns(columns, plus);
             trace.rows(Step::BondsPrev, &previous);
         }
         for (row, &stake) in bonds.0.iter_mut().zip(&self.validators.active_stake) {
             map(&mut row.values, move |weight| product(weight, stake));
         }
         trace.rows(Step::BondsDelta, bonds);
-        bonds.normalize_columns(columns);
+        bonds.scale_columns(columns, plus);
         trace.rows(Step::BondsDeltaNorm, bonds);
 
         let old_sums = column_sums(old, columns);
@@ -103,8 +103,7 @@ impl<'a> Bonds<'a> {
             row.divide(&old_sums);
         });
         self.value(bonds, &range, trace);
-        let maxima = bonds.fold_columns(columns, I32F32::max);
-        bonds.0.iter_mut().for_each(|row| row.divide(&maxima));
+        bonds.scale_columns(columns, I32F32::max);
         self.store(bonds, &range);
     }
 
@@ -132,7 +131,13 @@ impl<'a> Bonds<'a> {
 
     /// Divides each bond by the sum of its column. Then adds each bond, times its miner's incentive, to `self.values`.
     fn value(&mut self, bonds: &mut Rows, range: &Range<usize>, trace: &mut dyn Trace) {
-        bonds.normalize_columns(range.len());
+        if self.rate >= I32F32::ZERO {
+            bonds.scale_columns(range.len(), plus);
+        } else {
+            // With a negative rate, a bond can exceed 1.
+            let sums = bonds.fold_columns(range.len(), I32F32::add);
+            bonds.0.iter_mut().for_each(|row| row.update(&sums, |bond, &sum| bond.div(sum)));
+        }
         trace.rows(Step::BondsEmaNorm, bonds);
         bonds.add_row_sums(&mut self.values, &self.incentive[range.clone()], product);
     }
@@ -164,12 +169,7 @@ fn average(new: &mut Rows, old: &[Entries<'_>], rate: I32F32, load: impl Fn(&mut
 /// The raw sum of each column.
 fn column_sums(old: &[Entries<'_>], columns: usize) -> Vec<Divisor> {
     let mut sums = vec![I32F32::ZERO; columns];
-    for row in old {
-        for (uid, bond) in row.iter() {
-            let sum = &mut sums[usize::from(uid)];
-            *sum = plus(*sum, raw(bond));
-        }
-    }
+    old.iter().for_each(|row| row.add_to(&mut sums, |sum, bond| *sum = plus(*sum, raw(bond))));
     sums.into_iter().map(Divisor::new).collect()
 }
 

@@ -1,5 +1,7 @@
 //! The consensus weight of each miner, the clipping of weights, and the ranks (yuma.md section 6, steps E6 to E9).
 
+use std::hint::select_unpredictable;
+
 use super::Rows;
 use super::matrix::{Entries, SparseRow, normalize, product, sum};
 use crate::fixed::I32F32;
@@ -79,9 +81,12 @@ pub fn consensus(weights: &Rows, active_stake: &[I32F32], columns: usize, kappa:
     let mut votes = Vec::with_capacity(4 * columns);
     let mut bins: Vec<_> =
         histograms.iter().map(|histogram| histogram.median_bin(needed, &mut votes)).collect();
+    // A list of only the bounds is faster to search than the list of bins.
+    let bounds = Vec::from_iter(bins.iter().map(|bin| (bin.low, bin.width)));
+    let is_inside =
+        |score: I32F32, &(low, width): &(i64, u64)| (score.to_bits().wrapping_sub(low) as u64) < width;
     for &(row, stake) in &rows {
-        let votes = &mut votes[..];
-        row.add_to(&mut bins, move |bin, score| bin.add((score, stake), votes));
+        row.find(&bounds, is_inside, |j, score| bins[j].add((score, stake), &mut votes));
     }
     bins.into_iter().map(|bin| bin.median(&mut votes)).collect()
 }
@@ -110,7 +115,7 @@ const COUNT_BITS: u32 = 24;
 /// A score with the stake behind it.
 type Vote = (I32F32, u64);
 
-const BINS: usize = 32;
+const BINS: usize = 64;
 
 /// The stake on the positive scores of a column, in bins of equal width.
 struct Histogram {
@@ -128,11 +133,10 @@ impl Histogram {
 
     #[inline]
     fn add(&mut self, score: I32F32, stake: u64) {
-        // A score of 0 is below the range, and wraps to a number beyond all bins.
-        let bin = (score.to_bits().max(0).wrapping_sub(self.range.min) as u64).wrapping_shr(self.shift);
-        if let Some(sum) = usize::try_from(bin).ok().and_then(|bin| self.stakes.get_mut(bin)) {
-            *sum = sum.wrapping_add(stake);
-        }
+        // A score of 0 adds 0 to an arbitrary bin. A branch would be mispredicted in rows with gaps.
+        let offset = score.to_bits().wrapping_sub(self.range.min);
+        let sum = &mut self.stakes[offset.wrapping_shr(self.shift) as usize % BINS];
+        *sum = sum.wrapping_add(select_unpredictable(score > I32F32::ZERO, stake, 0));
     }
 
     /// The bin in which the stake, summed from the highest bin down, reaches `needed`. Appends an empty place to
@@ -164,9 +168,7 @@ struct MedianBin {
 impl MedianBin {
     #[inline]
     fn add(&mut self, vote: Vote, votes: &mut [Vote]) {
-        if (vote.0.to_bits().wrapping_sub(self.low) as u64) < self.width
-            && let Some(place) = votes.get_mut(self.places.end)
-        {
+        if let Some(place) = votes.get_mut(self.places.end) {
             *place = vote;
             self.places.end += 1;
         }

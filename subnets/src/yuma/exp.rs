@@ -7,7 +7,6 @@ use std::hint::select_unpredictable;
 
 use multiversion::{multiversion, target::target_cfg_f};
 
-use super::matrix::{fold, zip};
 use crate::fixed::I32F32;
 
 /// 1 as a raw integer.
@@ -28,25 +27,19 @@ const LAST_TERM: u64 = 31;
 /// assert_eq!(exp(I32F32::from_int(5)).to_bits(), 637_429_664_624);
 /// ```
 pub fn exp(x: I32F32) -> I32F32 {
-    let mut series = Series::ZERO;
-    series.compute(&[x]);
-    I32F32::from_bits(exp_from_series(x, series.sums[0], reciprocal) as i64)
+    let a = magnitude(x);
+    let (mut term, mut sum) = (a, ONE + a);
+    for i in 2..=LAST_TERM {
+        term = times(term, a) / i;
+        sum += term;
+    }
+    I32F32::from_bits(exp_from_series(x, sum, reciprocal) as i64)
 }
 
-/// Replaces each of at most [`BATCH`] numbers `x` by `1 / (1 + exp(x))`.
-#[multiversion(targets("x86_64+avx512cd+avx512dq+avx512vl"))]
-pub(super) fn replace_by_sigmoids(numbers: &mut [I32F32]) {
-    // Newton's method is faster than a division only with AVX-512.
-    let invert =
-        |x| if target_cfg_f!(target_feature = "avx512dq") { reciprocal_by_newton(x) } else { reciprocal(x) };
-    let mut series = Series::ZERO;
-    series.compute(numbers);
-    for (value, &x) in series.sums.iter_mut().zip(&*numbers) {
-        *value = exp_from_series(x, *value, invert);
-    }
-    for (x, &exp) in numbers.iter_mut().zip(&series.sums) {
-        *x = I32F32::from_bits(invert(exp.wrapping_add(ONE)) as i64);
-    }
+/// The absolute value of `x`, at most [`LIMIT`].
+#[inline]
+fn magnitude(x: I32F32) -> u64 {
+    x.to_bits().clamp(-LIMIT, LIMIT).unsigned_abs()
 }
 
 /// [`exp`] as a raw integer, from the `sum` of the series of `x`. `invert` must equal [`reciprocal`].
@@ -56,59 +49,107 @@ fn exp_from_series(x: I32F32, sum: u64, invert: impl Fn(u64) -> u64) -> u64 {
     select_unpredictable(x < I32F32::ZERO, invert(sum), sum)
 }
 
-/// The maximum number of exponentials in one batch. An index into a batch fits into a byte.
-pub(super) const BATCH: usize = 256;
+/// The number of series that are computed side by side. AVX-512 can keep them in its registers.
+const LANES: usize = 64;
 
-/// The series of a batch of numbers.
+/// The steps of the series, prepared for many numbers up to a given size.
 ///
-/// The layout is fixed for speed: no vector load crosses a cache line, and the arrays are adjacent. When the arrays
-/// were separate variables, one process in ten computed the series at half the speed.
-#[repr(C, align(64))]
-struct Series {
-    magnitudes: [u64; BATCH],
-    terms: [u64; BATCH],
-    sums: [u64; BATCH],
+/// Term `i` is `floor(floor(previous_term * a) / i)`. This step has three implementations with the same result, but the
+/// faster two work only for small dividends. The largest `a` has the largest dividends, so it chooses the
+/// implementation for all numbers. The steps end where its terms become 0.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Series {
+    /// The first steps, up to the last one with a dividend of more than 47 bits. There are none if `a` is at most 10.
+    huge: Vec<SmallDivisor>,
+    /// The next steps, up to the last one with a dividend of more than 31 bits.
+    large: Vec<SmallDivisor>,
+    small: Vec<SmallDivisor>,
 }
 
 impl Series {
-    const ZERO: Self = Self { magnitudes: [0; BATCH], terms: [0; BATCH], sums: [0; BATCH] };
-
-    /// Writes `1 + a + a^2 / 2! + ...` to `sums` for each number, where `a` is the number's absolute value. Each pass
-    /// of the loop adds the next term to all the sums.
-    ///
-    /// Term `i` is `floor(floor(previous_term * a) / i)`. This step has three implementations with the same result,
-    /// but the faster two work only for small values. Each pass chooses the implementation by the largest term, which
-    /// belongs to the largest `a`. The loop stops when the largest term is 0.
-    fn compute(&mut self, numbers: &[I32F32]) {
-        let Self { magnitudes, terms, sums } = self;
-        zip(magnitudes, numbers, |a, x| *a = x.to_bits().clamp(-LIMIT, LIMIT).unsigned_abs());
-        let all = &magnitudes[..numbers.len().next_multiple_of(8)];
-        terms[..all.len()].copy_from_slice(all);
-        zip(sums, all, |sum, a| *sum = a.wrapping_add(ONE));
-        let largest = fold(all, all, 0, |largest, &a, _| a.max(largest));
-        let mut largest_term = largest;
+    /// The steps for all numbers from `-largest` to `largest`.
+    pub(super) fn up_to(largest: I32F32) -> Self {
+        let a = magnitude(largest);
+        let (mut term, mut series) = (a, Self::default());
         for i in 2..=LAST_TERM {
-            let (dividend, divisor) = (times(largest_term, largest), SmallDivisor::new(i));
-            largest_term = dividend / i;
-            if largest_term == 0 {
+            let dividend = times(term, a);
+            term = dividend / i;
+            if term == 0 {
                 break;
-            } else if dividend < 1 << 31 {
-                add_terms(terms, sums, all, move |term, a| divisor.of_31_bits(term.wrapping_mul(a) >> 32));
-            } else if dividend < 1 << 47 {
-                add_terms(terms, sums, all, move |term, a| divisor.of_product(term, a));
-            } else {
-                add_terms(terms, sums, all, move |term, a| times(term, a) / i);
             }
+            series.small.push(SmallDivisor::new(i));
+            if dividend >= 1 << 31 {
+                series.large.append(&mut series.small);
+            }
+            if dividend >= 1 << 47 {
+                series.huge.append(&mut series.large);
+            }
+        }
+        series
+    }
+
+    /// Replaces each value by `after(1 / (1 + exp(before(value))))`. The results of `before` must be within the range
+    /// that the series was prepared for.
+    pub(super) fn replace_by_sigmoids(
+        &self,
+        values: &mut [I32F32],
+        before: impl Fn(I32F32) -> I32F32,
+        after: impl Fn(I32F32) -> I32F32,
+    ) {
+        let (batches, rest) = values.as_chunks_mut();
+        sigmoids(self, batches, &before, &after);
+        if let Some(&padding) = rest.first() {
+            let mut batch = [padding; LANES];
+            batch[..rest.len()].copy_from_slice(rest);
+            sigmoids(self, std::slice::from_mut(&mut batch), &before, &after);
+            rest.copy_from_slice(&batch[..rest.len()]);
         }
     }
 }
 
-/// Replaces each term by the next term, `step(term, a)`, and adds the new term to its sum. `all` holds the values `a`.
-#[multiversion(targets("x86_64+avx512bw+avx512dq+avx512vl", "x86_64+avx2"))]
-fn add_terms(terms: &mut [u64], sums: &mut [u64], all: &[u64], step: impl Fn(u64, u64) -> u64) {
-    for ((term, sum), &a) in terms.iter_mut().zip(sums).zip(all) {
-        *term = step(*term, a);
-        *sum = sum.wrapping_add(*term);
+/// [`Series::replace_by_sigmoids`] for whole batches. The compiler turns each loop over `k` into vector instructions.
+#[multiversion(targets("x86_64+avx512cd+avx512dq+avx512vl", "x86_64+avx2"))]
+fn sigmoids(
+    series: &Series,
+    batches: &mut [[I32F32; LANES]],
+    before: &impl Fn(I32F32) -> I32F32,
+    after: &impl Fn(I32F32) -> I32F32,
+) {
+    // Newton's method is faster than a division only with AVX-512.
+    let invert =
+        |x| if target_cfg_f!(target_feature = "avx512dq") { reciprocal_by_newton(x) } else { reciprocal(x) };
+    for values in batches {
+        let (mut a, mut sums) = ([0; LANES], [0; LANES]);
+        for k in 0..LANES {
+            values[k] = before(values[k]);
+            a[k] = magnitude(values[k]);
+            sums[k] = a[k].wrapping_add(ONE);
+        }
+        let mut terms = a;
+        for i in (2..).take(series.huge.len()) {
+            for k in 0..LANES {
+                terms[k] = times(terms[k], a[k]) / i;
+                sums[k] = sums[k].wrapping_add(terms[k]);
+            }
+        }
+        for i in &series.large {
+            for k in 0..LANES {
+                terms[k] = i.of_product(terms[k], a[k]);
+                sums[k] = sums[k].wrapping_add(terms[k]);
+            }
+        }
+        for i in &series.small {
+            for k in 0..LANES {
+                terms[k] = i.of_31_bits(terms[k].wrapping_mul(a[k]) >> 32);
+                sums[k] = sums[k].wrapping_add(terms[k]);
+            }
+        }
+        for k in 0..LANES {
+            sums[k] = exp_from_series(values[k], sums[k], invert);
+        }
+        for k in 0..LANES {
+            values[k] = after(I32F32::from_bits(invert(sums[k].wrapping_add(ONE)) as i64));
+        }
     }
 }
 
@@ -125,7 +166,7 @@ fn low(x: u64) -> u64 {
 }
 
 /// A divisor `i` from 2 to 31, prepared so that a division needs only multiplications of 32 bits.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Debug)]
 struct SmallDivisor {
     /// `ceil(2^shift / i)`, where `2^(shift - 31)` is the smallest power of two that is at least `i`.
     inverse: u32,
@@ -185,9 +226,13 @@ fn reciprocal_by_newton(x: u64) -> u64 {
         (estimate, error) = (improve(estimate, error), (error * error) >> 32);
     }
     estimate = improve(estimate, error_of(estimate));
-    let remainder = estimate.wrapping_mul(x).wrapping_neg();
-    let missing: u64 = [1, 2, 3].map(|k| u64::from(remainder >= x.wrapping_mul(k))).iter().sum();
-    estimate.wrapping_add(missing)
+    let mut remainder = estimate.wrapping_mul(x).wrapping_neg();
+    for (missing, product) in [(2, x << 1), (1, x)] {
+        if remainder >= product {
+            (estimate, remainder) = (estimate.wrapping_add(missing), remainder - product);
+        }
+    }
+    estimate
 }
 
 #[cfg(test)]
@@ -204,16 +249,12 @@ mod tests {
             let x = I32F32::from_bits(raw >> shift);
             prop_assert_eq!(exp(x), literal(x));
 
-            // In a batch, the largest number chooses the implementation for all.
-            let mut numbers = [raw, raw >> shift, -raw, raw ^ 1].map(I32F32::from_bits).repeat(11);
-            let (exps, mut series) = (Vec::from_iter(numbers.iter().copied().map(literal)), Series::ZERO);
-            series.compute(&numbers);
-            for ((&x, &sum), exp) in numbers.iter().zip(&series.sums).zip(&exps) {
-                prop_assert_eq!(exp_from_series(x, sum, reciprocal), exp.to_bits() as u64);
-            }
-            replace_by_sigmoids(&mut numbers);
-            let sigmoids = exps.iter().map(|&exp| I32F32::ONE.saturating_div(I32F32::ONE.add(exp)));
-            prop_assert_eq!(numbers, Vec::from_iter(sigmoids));
+            // The numbers fill more than one batch, and the largest chooses the implementation for all.
+            let largest = raw >> (shift % 8);
+            let mut numbers = [largest, x.to_bits() >> 7, -largest, largest / 2].map(I32F32::from_bits).repeat(17);
+            let sigmoids = Vec::from_iter(numbers.iter().map(|&x| I32F32::ONE.saturating_div(I32F32::ONE.add(literal(x)))));
+            Series::up_to(numbers[0]).replace_by_sigmoids(&mut numbers, |x| x, |sigmoid| sigmoid);
+            prop_assert_eq!(numbers, sigmoids);
         }
 
         #[test]

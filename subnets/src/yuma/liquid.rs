@@ -4,13 +4,16 @@
 //! The rate is a sigmoid between `alpha_low` and `alpha_high`. A growing bond has a high rate if the validator's weight
 //! is far above the consensus. A falling bond has a high rate if the weight is far below the bond.
 
-use super::exp::{BATCH, exp, replace_by_sigmoids};
-use super::matrix::{Entries, all, map, plus, product, proportion_from_u16, zip3};
+use super::exp::{Series, exp};
+use super::matrix::{Entries, all, plus, product, proportion_from_u16, zip3};
 use super::{Params, Rows};
 use crate::fixed::I32F32;
 
 /// The middle of the sigmoid.
 const HALF: I32F32 = I32F32::from_bits(1 << 31);
+
+/// Distances are searched for zeros in batches of this size. An index into a batch fits into a byte.
+const BATCH: usize = 256;
 
 /// The sigmoid of a subnet.
 #[derive(Clone, Debug)]
@@ -22,17 +25,21 @@ pub struct LiquidAlpha {
     slope: I32F32,
     /// The precomputed rate for a distance of 0. That distance is very common.
     at_zero: I32F32,
+    series: Series,
 }
 
 impl LiquidAlpha {
     /// The sigmoid for the parameters `alpha_low`, `alpha_high` and `alpha_sigmoid_steepness`.
     pub fn new(params: &Params) -> Self {
         let low = proportion_from_u16(params.alpha_low);
+        let slope = I32F32::from_int(params.alpha_sigmoid_steepness).saturating_div(I32F32::from_int(-100));
         let sigmoid = Self {
             low,
             range: proportion_from_u16(params.alpha_high).sub(low).max(I32F32::ZERO),
-            slope: I32F32::from_int(params.alpha_sigmoid_steepness).saturating_div(I32F32::from_int(-100)),
+            slope,
             at_zero: low,
+            // The exponent is largest at the distances 0 and 1. Flooring enlarges the one that is negative.
+            series: Series::up_to(exponent(slope, I32F32::ZERO).min(exponent(slope, I32F32::ONE))),
         };
         Self { at_zero: sigmoid.rate(I32F32::ZERO), ..sigmoid }
     }
@@ -72,12 +79,14 @@ impl LiquidAlpha {
         }
     }
 
-    /// Replaces each distance by its rate. `values` holds at most [`BATCH`] distances.
+    /// Replaces each distance by its rate.
     fn compute_rates(&self, values: &mut [I32F32]) {
         let Self { slope, low, range, .. } = *self;
-        map(values, move |distance| exponent(slope, distance));
-        replace_by_sigmoids(values);
-        map(values, move |sigmoid| plus(low, product(sigmoid, range)));
+        self.series.replace_by_sigmoids(
+            values,
+            move |distance| exponent(slope, distance),
+            move |sigmoid| plus(low, product(sigmoid, range)),
+        );
     }
 
     /// On entry, `bonds` holds the weights. On return, it holds the new bonds. Each weight is averaged with its `old`
@@ -154,8 +163,8 @@ mod tests {
     proptest! {
         #[test]
         fn rates_in_a_batch_equal_single_rates(
-            raw in prop::collection::vec(prop_oneof![Just(0), 0i64..=1 << 32], 0..600),
-            steepness: i16,
+            raw in prop::collection::vec(prop_oneof![Just(0), Just(1 << 32), 0i64..=1 << 32], 0..600),
+            steepness in prop_oneof![any::<i16>(), -2_500i16..2_500],
         ) {
             let liquid = sigmoid(steepness);
             let mut values: Vec<I32F32> = raw.into_iter().map(I32F32::from_bits).collect();

@@ -22,6 +22,8 @@ struct MaskedRow<'a> {
     is_ascending: bool,
     /// The sum of the raw values.
     sum: I32F32,
+    /// The position in `pairs` at which each part after the first begins.
+    cuts: Vec<usize>,
 }
 
 impl<'a> MaskedRow<'a> {
@@ -31,15 +33,40 @@ impl<'a> MaskedRow<'a> {
             (i32::from(uid), is_ascending & (previous < i32::from(uid)), plus(sum, raw(value)))
         };
         let (_, is_ascending, sum) = fold(&pairs, &pairs, (-1, true, I32F32::ZERO), step);
-        Self { pairs, is_ascending, sum }
+        Self { pairs, is_ascending, sum, cuts: Vec::new() }
     }
 
-    /// The entries in the columns of `part`. An unsorted row is returned whole, because an epoch with an unsorted row
-    /// is never cut into parts.
-    fn entries(&self, part: &Range<usize>) -> Entries<'_> {
-        let all = Entries::known(&self.pairs, self.is_ascending);
-        if self.is_ascending { all.within(part) } else { all }
+    /// Finds the beginning of each part. Call this while the row is still in the processor's cache.
+    fn cut(mut self, parts: &[Part]) -> Self {
+        let position =
+            |part: &Part| self.pairs.partition_point(|pair| usize::from(pair.0) < part.columns.start);
+        self.cuts = parts[1..].iter().map(position).collect();
+        self
     }
+
+    /// The entries in the columns of `part`.
+    fn entries(&self, part: &Part) -> Entries<'_> {
+        if !self.is_ascending {
+            return Entries::new(&self.pairs);
+        }
+        let start = part.number.checked_sub(1).map_or(0, |before| self.cuts[before]);
+        let end = self.cuts.get(part.number).copied().unwrap_or(self.pairs.len());
+        Entries::ascending(&self.pairs[start..end], part.columns.start as u16)
+    }
+}
+
+/// A range of columns that is computed together.
+pub(super) struct Part {
+    number: usize,
+    pub(super) columns: Range<usize>,
+}
+
+/// Cuts `columns` into about `count` parts; there is always at least one.
+fn parts(columns: usize, count: usize) -> Vec<Part> {
+    // The vectorized loops are fastest if the width is a power of two.
+    let width = if count > 1 { 1 << (columns / count).max(1).ilog2() } else { columns.max(1) };
+    let part = |(number, start)| Part { number, columns: start..columns.min(start + width) };
+    (0..columns.max(1)).step_by(width).enumerate().map(part).collect()
 }
 
 /// The neurons that have a row in the matrices of an epoch. These are the neurons with a permit or with bonds. A traced
@@ -53,6 +80,7 @@ pub(super) struct Validators<'a> {
     bonds: Vec<MaskedRow<'a>>,
     /// The number of neurons.
     columns: usize,
+    pub(super) parts: Vec<Part>,
 }
 
 impl<'a> Validators<'a> {
@@ -61,6 +89,7 @@ impl<'a> Validators<'a> {
         ballots: &[&'a Ballot],
         voters: &Voters,
         block: u64,
+        weights_per_part: usize,
         trace: &mut dyn Trace,
     ) -> Self {
         let (registrations, is_traced) = (Registrations::new(subnet), trace.is_enabled());
@@ -68,8 +97,10 @@ impl<'a> Validators<'a> {
             0 => block.saturating_sub(u64::from(subnet.params.tempo)),
             last => last.saturating_add(1),
         };
-        let (mut validators, mut unscaled) =
-            (Self { columns: ballots.len(), ..Self::default() }, Rows::default());
+        let (columns, weights) = (ballots.len(), ballots.iter().map(|ballot| ballot.weights.len()));
+        let count = weights.sum::<usize>().div_ceil(weights_per_part);
+        let mut validators = Self { columns, parts: parts(columns, count), ..Self::default() };
+        let mut unscaled = Rows::default();
         for (uid, ballot) in ballots.iter().enumerate() {
             if !voters.permit[uid] && ballot.bonds.is_empty() && !is_traced {
                 continue;
@@ -87,42 +118,40 @@ impl<'a> Validators<'a> {
             }
             validators.uids.push(uid);
             validators.active_stake.push(voters.active_stake[uid]);
-            validators.weights.push(weights);
+            validators.weights.push(weights.cut(&validators.parts));
             let bonds = registrations.before(last_epoch, MaskedRow::new(&ballot.bonds), None);
-            validators.bonds.push(bonds);
+            validators.bonds.push(bonds.cut(&validators.parts));
+        }
+        // Only ascending rows can be cut.
+        if !validators.weights.iter().chain(&validators.bonds).all(|row| row.is_ascending) {
+            validators.parts = parts(columns, 1);
+            validators.weights.iter_mut().chain(&mut validators.bonds).for_each(|row| row.cuts.clear());
         }
         trace.rows(Step::WeightsMasked, &unscaled);
         validators
     }
 
-    /// The number of weights of each validator.
-    pub(super) fn weight_counts(&self) -> impl Iterator<Item = usize> {
-        self.weights.iter().map(|row| row.pairs.len())
-    }
-
-    /// Cuts the columns into parts with about `weights_per_part` weights. Only ascending rows can be cut.
-    pub(super) fn parts(&self, weights_per_part: usize) -> Vec<Range<usize>> {
-        let count = self.weight_counts().sum::<usize>().div_ceil(weights_per_part);
-        let mut rows = self.weights.iter().chain(&self.bonds);
-        let is_cut = count > 1 && rows.all(|row| row.is_ascending);
-        // The vectorized loops are fastest if the width is a power of two.
-        let width = if is_cut { 1 << (self.columns / count).max(1).ilog2() } else { self.columns.max(1) };
-        (0..self.columns.max(1)).step_by(width).map(|start| start..self.columns.min(start + width)).collect()
+    /// For each validator, the most bonds that it can have after the epoch.
+    pub(super) fn most_bonds(&self) -> impl Iterator<Item = usize> {
+        let rows = self.weights.iter().zip(&self.bonds);
+        rows.map(|(weights, bonds)| self.columns.min(weights.pairs.len() + bonds.pairs.len()))
     }
 
     /// Loads the normalized weights in the columns of `part` into `rows`. Each weight is divided by the sum of its
     /// whole row (E5.5).
-    pub(super) fn load_weights(&self, part: &Range<usize>, rows: &mut Rows) {
+    pub(super) fn load_weights(&self, part: &Part, rows: &mut Rows) {
         rows.0.resize_with(self.weights.len(), SparseRow::default);
-        for ((row, entries), weights) in rows.0.iter_mut().zip(cut(&self.weights, part)).zip(&self.weights) {
+        for ((row, entries), weights) in
+            rows.0.iter_mut().zip(prefetched(&self.weights, part)).zip(&self.weights)
+        {
             let sum = Divisor::new(weights.sum);
             row.load(entries, move |weight| sum.share(raw(weight)));
         }
     }
 
     /// The old bonds of each validator in the columns of a part.
-    pub(super) fn old_bonds(&self, part: &Range<usize>) -> Vec<Entries<'_>> {
-        cut(&self.bonds, part)
+    pub(super) fn old_bonds(&self, part: &Part) -> Vec<Entries<'_>> {
+        prefetched(&self.bonds, part)
     }
 
     /// Expands a list with one value per validator into a list indexed by UID. All other neurons get the default value.
@@ -134,7 +163,7 @@ impl<'a> Validators<'a> {
 }
 
 /// Returns the entries of each row in the columns of `part`, and loads them into the processor's cache.
-fn cut<'a>(rows: &'a [MaskedRow<'_>], part: &Range<usize>) -> Vec<Entries<'a>> {
+fn prefetched<'a>(rows: &'a [MaskedRow<'_>], part: &Part) -> Vec<Entries<'a>> {
     let entries: Vec<_> = rows.iter().map(|row| row.entries(part)).collect();
     entries.iter().for_each(|row| row.prefetch());
     entries

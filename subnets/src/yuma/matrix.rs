@@ -4,7 +4,7 @@
 //! [`zip`], [`zip3`] and [`fold`]. These loops use the processor's widest vector instructions, and compute the same
 //! integers on every processor.
 
-use std::ops::Range;
+use std::{borrow::Cow, iter::repeat_n, ops::Range};
 
 use multiversion::multiversion;
 
@@ -126,33 +126,15 @@ pub(super) struct Entries<'a, T = u16> {
     pub(super) is_ascending: bool,
 }
 
-impl<'a, T: Copy> Entries<'a, T> {
+impl<'a, T: Copy + Default> Entries<'a, T> {
     pub(super) fn new(pairs: &'a [(u16, T)]) -> Self {
         let is_ascending = pairs.len() < 2 || fold(pairs, &pairs[1..], true, |all, a, b| all & (a.0 < b.0));
-        Self::known(pairs, is_ascending)
-    }
-
-    /// [`Entries::new`] for a caller that already knows whether the UIDs ascend.
-    pub(super) fn known(pairs: &'a [(u16, T)], is_ascending: bool) -> Self {
         Self { pairs, offset: 0, is_ascending }
     }
 
-    /// The entries whose UIDs are in `uids`, as a filter would find them. The start of the range becomes column 0.
-    /// `self` must be a whole row in ascending order.
-    pub(super) fn within(self, uids: &Range<usize>) -> Self {
-        let span = self.span().unwrap_or_default();
-        let gaps = span.len() - self.pairs.len();
-        // Without gaps, a UID is at the position `uid - span.start`. Each gap can move it one position to the front.
-        let position = |uid: usize| {
-            let latest = uid.clamp(span.start, span.end) - span.start;
-            let (earliest, latest) = (latest.saturating_sub(gaps), latest.min(self.pairs.len()));
-            earliest + self.pairs[earliest..latest].partition_point(|pair| usize::from(pair.0) < uid)
-        };
-        Self {
-            pairs: &self.pairs[position(uids.start)..position(uids.end)],
-            offset: uids.start as u16,
-            ..self
-        }
+    /// Entries whose UIDs are known to ascend, and to be at least `offset`. That UID becomes column 0.
+    pub(super) fn ascending(pairs: &'a [(u16, T)], offset: u16) -> Self {
+        Self { pairs, offset, is_ascending: true }
     }
 
     /// Loads the entries into the cache by reading one entry of each cache line. The processor can overlap these reads,
@@ -164,6 +146,29 @@ impl<'a, T: Copy> Entries<'a, T> {
     /// The columns with their values.
     pub(super) fn iter(self) -> impl Iterator<Item = (u16, T)> {
         self.pairs.iter().map(move |&(uid, value)| (uid.wrapping_sub(self.offset), value))
+    }
+
+    /// Calls `rule(&mut columns[uid], value)` for each entry.
+    pub(super) fn add_to<C>(self, columns: &mut [C], rule: impl Fn(&mut C, T)) {
+        match self.span().filter(|span| span.len() == self.pairs.len()) {
+            Some(span) => zip(&mut columns[span], self.pairs, move |column, pair| rule(column, pair.1)),
+            None => self.iter().for_each(|(uid, value)| rule(&mut columns[usize::from(uid)], value)),
+        }
+    }
+
+    /// One pair for each of `columns`. Where there is no entry, the pair has the column [`GAP`] and the value 0.
+    fn spread(self, columns: Range<usize>) -> Cow<'a, [(u16, T)]> {
+        if self.pairs.len() == columns.len() && self.span().as_ref() == Some(&columns) {
+            return self.pairs.into();
+        }
+        let mut spread = vec![(GAP.wrapping_add(self.offset), T::default()); columns.len()];
+        let first = columns.start + usize::from(self.offset);
+        for pair in self.pairs {
+            if let Some(slot) = spread.get_mut(usize::from(pair.0).wrapping_sub(first)) {
+                *slot = *pair;
+            }
+        }
+        spread.into()
     }
 
     /// The columns from the first entry to the last. `None` if there is no entry, or if the UIDs do not ascend.
@@ -196,32 +201,22 @@ pub(super) struct SparseRow {
 
 impl SparseRow {
     /// A row of these entries. `scale` converts their values.
-    pub(super) fn new<T: Copy>(entries: Entries<'_, T>, scale: impl Fn(T) -> I32F32) -> Self {
+    pub(super) fn new<T: Copy + Default>(entries: Entries<'_, T>, scale: impl Fn(T) -> I32F32) -> Self {
         let mut row = Self::default();
         row.load(entries, scale);
         row
     }
 
     /// Replaces the entries, and reuses the memory of the old ones.
-    pub(super) fn load<T: Copy>(&mut self, entries: Entries<'_, T>, scale: impl Fn(T) -> I32F32) {
+    pub(super) fn load<T: Copy + Default>(&mut self, entries: Entries<'_, T>, scale: impl Fn(T) -> I32F32) {
         let Entries { pairs, offset, .. } = entries;
         let dense = entries.span().filter(|span| span.len() <= MAX_POSITIONS_PER_ENTRY * pairs.len());
-        let Self { uids, values, start } = self;
-        let length = dense.as_ref().map_or(pairs.len(), Range::len);
-        *start = dense.map(|span| span.start);
-        uids.resize(length, GAP);
-        values.resize(length, I32F32::ZERO);
-        if let Some(start) = start.filter(|_| length > pairs.len()) {
-            uids.fill(GAP);
-            values.fill(I32F32::ZERO);
-            for (uid, value) in entries.iter() {
-                let position = usize::from(uid) - start;
-                (uids[position], values[position]) = (uid, scale(value));
-            }
-        } else {
-            zip(uids, pairs, move |uid, pair| *uid = pair.0.wrapping_sub(offset));
-            zip(values, pairs, move |value, pair| *value = scale(pair.1));
-        }
+        self.start = dense.as_ref().map(|span| span.start);
+        let pairs = dense.map_or(pairs.into(), |span| entries.spread(span));
+        self.uids.resize(pairs.len(), GAP);
+        self.values.resize(pairs.len(), I32F32::ZERO);
+        zip(&mut self.uids, &pairs, move |uid, pair| *uid = pair.0.wrapping_sub(offset));
+        zip(&mut self.values, &pairs, move |value, pair| *value = scale(pair.1));
     }
 
     /// The columns of a dense row.
@@ -246,7 +241,14 @@ impl SparseRow {
             (uid.saturating_add(first), proportion_to_u16(value))
         });
         if !all(&self.uids, |&uid| uid != GAP) {
-            stored.extract_if(before.., |entry| entry.0 == GAP).for_each(drop);
+            // Equals `retain`, without a branch for each entry.
+            let (new, mut count) = (&mut stored[before..], 0usize);
+            for position in 0..new.len() {
+                let pair = new[position];
+                new[count] = pair;
+                count = count.wrapping_add(usize::from(pair.0 != GAP));
+            }
+            stored.truncate(before + count);
         }
     }
 
@@ -279,6 +281,33 @@ impl SparseRow {
         }
     }
 
+    /// Calls `found(uid, value)` for each entry that passes `test(value, columns[uid])`. Equals a filter, but tests 64
+    /// positions of a dense row at a time. An empty position must fail the test.
+    pub(super) fn find<T>(
+        &self,
+        columns: &[T],
+        test: impl Fn(I32F32, &T) -> bool + Copy,
+        mut found: impl FnMut(usize, I32F32),
+    ) {
+        let Some(start) = self.start else {
+            let entries = self.entries().map(|(uid, value)| (usize::from(uid), value));
+            return entries
+                .filter(|&(j, value)| test(value, &columns[j]))
+                .for_each(|(j, value)| found(j, value));
+        };
+        for (values, first) in self.values.chunks(64).zip((start..).step_by(64)) {
+            let mark = move |(bits, k): (u64, u64), &value: &I32F32, column: &T| {
+                (bits | u64::from(test(value, column)) << (k % 64), k.wrapping_add(1))
+            };
+            let (mut bits, _) = fold(values, &columns[first..], (0, 0), mark);
+            while bits != 0 {
+                let k = bits.trailing_zeros() as usize;
+                found(first + k, values[k]);
+                bits &= bits - 1;
+            }
+        }
+    }
+
     /// Adds `rule(value, columns[uid])` to `sums[uid]` for each entry.
     pub(super) fn add_to_sums(
         &self,
@@ -305,13 +334,9 @@ impl SparseRow {
         entries.fold(I32F32::ZERO, |sum, (value, &uid)| add(sum, value, &columns[usize::from(uid)]))
     }
 
-    /// Divides every value by the divisor of its column. No value may exceed its divisor. No value may be negative.
+    /// Divides every value by the divisor of its column. Each value must be a proportion, and at most its divisor.
     pub(super) fn divide(&mut self, divisors: &[Divisor]) {
-        if all(&self.values, |&value| value <= I32F32::ONE) {
-            self.update(divisors, |value, divisor| divisor.share(value));
-        } else {
-            self.update(divisors, |value, divisor| value.div(divisor.plain));
-        }
+        self.update(divisors, |value, divisor| divisor.share(value));
     }
 
     /// Drops the entries whose value is not `wanted`, and sets the values at all empty positions to 0.
@@ -334,47 +359,46 @@ impl SparseRow {
     /// Sorts the entries, and adds an entry with the value 0 for each UID of `stored` that this row lacks. The method
     /// may also add zero entries for other UIDs.
     pub(super) fn include(&mut self, stored: Entries<'_>) {
-        let covers = |own: &Range<usize>| {
-            stored.pairs.is_empty()
-                || stored.span().is_some_and(|span| own.start <= span.start && span.end <= own.end)
-        };
-        if let Some(own) = self.span().filter(covers) {
-            self.uids.iter_mut().enumerate().for_each(|(k, uid)| *uid = own.start.wrapping_add(k) as u16);
+        let added = if stored.pairs.is_empty() { self.span() } else { stored.span() };
+        if let Some((own, added)) = self.span().zip(added)
+            && let both = (own.start.min(added.start)..own.end.max(added.end))
+            && both.len() <= own.len() + MAX_POSITIONS_PER_ENTRY * stored.pairs.len()
+        {
+            if both != own {
+                self.values.splice(..0, repeat_n(I32F32::ZERO, own.start - both.start));
+                self.values.resize(both.len(), I32F32::ZERO);
+            }
+            self.start = Some(both.start);
+            self.uids.clear();
+            self.uids.extend(both.map(|uid| uid as u16));
         } else if !(stored.is_ascending && self.has_positions_of(stored)) {
             let mut entries = Vec::with_capacity(self.uids.len() + stored.pairs.len());
             entries.extend(self.entries().chain(stored.iter().map(|(uid, _)| (uid, I32F32::ZERO))));
             entries.sort_by_key(|&(uid, _)| uid);
             entries.dedup_by_key(|&mut (uid, _)| uid);
-            *self = Self::new(Entries::known(&entries, true), |value| value);
+            *self = Self::new(Entries::ascending(&entries, 0), |value| value);
         }
     }
 
     /// Looks up each UID of this row in `stored`, converts the stored value with `scale`, and writes the result into
     /// this row. A UID that is missing from `stored` gets the value 0.
     pub(super) fn look_up(&mut self, stored: Entries<'_>, scale: impl Fn(u16) -> I32F32) {
-        if self.has_positions_of(stored) {
-            return zip(&mut self.values, stored.pairs, move |value, pair| *value = scale(pair.1));
-        }
-        let end = fold(&self.uids, &self.uids, 0, |end, uid, _| uid.wrapping_add(1).max(end));
-        let mut by_uid = vec![0; self.span().map_or(end.into(), |span| span.end)];
-        for (uid, value) in stored.iter() {
-            if let Some(slot) = by_uid.get_mut(usize::from(uid)) {
-                *slot = value;
+        let pairs = match self.span() {
+            Some(span) => stored.spread(span),
+            None if self.has_positions_of(stored) => stored.pairs.into(),
+            None => {
+                let end = fold(&self.uids, &self.uids, 0, |end, uid, _| uid.wrapping_add(1).max(end));
+                return self.update(&stored.spread(0..end.into()), move |_, pair| scale(pair.1));
             }
-        }
-        self.update(&by_uid, move |_, &value| scale(value));
+        };
+        zip(&mut self.values, &pairs, move |value, pair| *value = scale(pair.1));
     }
 
     /// Whether this row and `stored` have the same columns at the same positions.
     fn has_positions_of(&self, stored: Entries<'_>) -> bool {
         let is_same =
             move |all, &uid: &u16, pair: &(u16, u16)| all & (uid == pair.0.wrapping_sub(stored.offset));
-        self.uids.len() == stored.pairs.len()
-            && if self.is_dense() {
-                self.span() == stored.span()
-            } else {
-                fold(&self.uids, stored.pairs, true, is_same)
-            }
+        self.uids.len() == stored.pairs.len() && fold(&self.uids, stored.pairs, true, is_same)
     }
 }
 
@@ -404,18 +428,19 @@ impl Rows {
         &self,
         columns: usize,
         rule: impl Fn(I32F32, I32F32) -> I32F32 + Copy,
-    ) -> Vec<Divisor> {
+    ) -> Vec<I32F32> {
         let mut results = vec![I32F32::ZERO; columns];
         for row in &self.0 {
             row.add_to(&mut results, move |result, value| *result = rule(*result, value));
         }
-        results.into_iter().map(Divisor::new).collect()
+        results
     }
 
-    /// Divides each entry by the sum of its column. No entry may be negative.
-    pub(super) fn normalize_columns(&mut self, columns: usize) {
-        let sums = self.fold_columns(columns, saturating_sum);
-        self.0.iter_mut().for_each(|row| row.divide(&sums));
+    /// Divides each entry by the sum or the maximum of its column: `rule` is [`plus`] or `max`. All entries must be
+    /// proportions.
+    pub(super) fn scale_columns(&mut self, columns: usize, rule: impl Fn(I32F32, I32F32) -> I32F32 + Copy) {
+        let divisors = Vec::from_iter(self.fold_columns(columns, rule).into_iter().map(Divisor::new));
+        self.0.iter_mut().for_each(|row| row.divide(&divisors));
     }
 
     /// For each entry in row `i` and column `j`, adds `rule(entry, columns[j])` to `sums[i]`.
@@ -427,12 +452,6 @@ impl Rows {
     ) {
         sums.iter_mut().zip(&self.0).for_each(|(sum, row)| *sum = plus(*sum, row.sum(columns, rule)));
     }
-}
-
-/// [`I32F32::add`] without a branch.
-#[inline]
-fn saturating_sum(a: I32F32, b: I32F32) -> I32F32 {
-    I32F32::from_bits(a.to_bits().saturating_add(b.to_bits()))
 }
 
 /// A prepared divisor: each division costs two multiplications.
@@ -455,12 +474,12 @@ impl Divisor {
         Self { plain, reciprocal: u64::MAX / plain.to_bits() as u64 }
     }
 
-    /// Equals `part.div(divisor)` for `0 <= part <= min(divisor, 1)`.
+    /// Equals `part.div(divisor)` for `0 <= part <= min(divisor, 1)` and a divisor below 2^30.
     #[inline]
     pub(super) fn share(&self, part: I32F32) -> I32F32 {
         let (part, divisor) = (part.to_bits() as u64, self.plain.to_bits() as u64);
         let estimate = part.wrapping_mul(self.reciprocal) >> 32;
         let remainder = (part << 32).wrapping_sub(estimate.wrapping_mul(divisor));
-        I32F32::from_bits(estimate.wrapping_add(u64::from(remainder >= divisor)) as i64)
+        I32F32::from_bits(estimate.wrapping_add(u64::from(remainder as i64 >= divisor as i64)) as i64)
     }
 }

@@ -9,7 +9,7 @@ use proptest::{
 
 use super::*;
 use crate::yuma::{
-    matrix::{Divisor, Entries, product},
+    matrix::{Divisor, product},
     stake::is_active,
 };
 
@@ -26,7 +26,10 @@ proptest! {
     /// The rows are long, to exercise the SIMD loops. They are also sorted, because only sorted rows can be cut into
     /// ranges of columns.
     #[test]
-    fn an_epoch_in_parts_equals_its_definition(mut case in legal_with(0..70), weights_per_part in 20usize..400) {
+    fn an_epoch_in_parts_equals_its_definition(
+        mut case in legal_with(0..70),
+        weights_per_part in prop_oneof![4 => 20usize..400, 1 => Just(usize::MAX)],
+    ) {
         for ballot in &mut case.ballots {
             ballot.weights.sort_unstable();
             ballot.bonds.sort_unstable();
@@ -115,22 +118,21 @@ proptest! {
         prop_assert_eq!(consensus::consensus(&weights, &raw, 1, kappa), [scores[at.unwrap_or(scores.len() - 1)]]);
     }
 
+    /// A row with a value in most columns is dense, and is searched 64 positions at a time.
     #[test]
-    fn a_range_of_columns_has_the_entries_that_a_filter_finds(
-        is_set in vec(prop::bool::weighted(0.8), 0..40),
-        first in 0u16..20,
-        start in 0u16..70,
-        width in 0u16..70,
-    ) {
-        let row: Row = (first..).zip(is_set).filter(|&(_, is_set)| is_set).map(|(uid, _)| (uid, !uid)).collect();
-        let within = Entries::new(&row).within(&(start.into()..usize::from(start + width)));
-        let filtered = row.iter().filter(|(uid, _)| (start..start + width).contains(uid));
-        prop_assert!(within.iter().eq(filtered.map(|&(uid, value)| (uid - start, value))));
+    fn find_equals_a_filter(values in vec(0i64..8, 0..200), least in 1i64..8, first in 0u16..20) {
+        let entries = (first..).zip(values).filter(|&(_, raw)| raw >= least);
+        let mut rows = Rows::default();
+        rows.push(entries.map(|(uid, raw)| (uid, I32F32::from_bits(raw))));
+        let limits = Vec::from_iter((0..220).map(|uid| I32F32::from_bits(uid % 7)));
+        let mut found = Vec::new();
+        rows.0[0].find(&limits, |value, &limit| value > limit, |uid, value| found.push((uid, value)));
+        prop_assert_eq!(found, Vec::from_iter(rows.pairs(0).filter(|&(uid, value)| value > limits[uid])));
     }
 
     #[test]
     fn a_prepared_divisor_divides_like_div(divisor in any_i64(), part in proportion()) {
-        let divisor = I32F32::from_bits(divisor.saturating_abs());
+        let divisor = I32F32::from_bits(divisor.saturating_abs() >> 1);
         let most = divisor.min(I32F32::ONE).to_bits();
         for raw in [part.min(most), part % (most + 1), most, (most - 1).max(0)] {
             let part = I32F32::from_bits(raw);
@@ -334,6 +336,15 @@ fn zero_scores_weigh_as_much_as_the_minority_allows() {
     assert_eq!(consensus::consensus(&weights, &[half, half], 1, half), [I32F32::ONE]);
     let more = half.add(I32F32::from_bits(1));
     assert_eq!(consensus::consensus(&weights, &[half, half], 1, more), [I32F32::ZERO]);
+}
+
+#[test]
+fn a_negative_score_counts_as_zero() {
+    let mut weights = Rows::default();
+    for raw in [i64::MIN, -2, -1] {
+        weights.push([(0, I32F32::from_bits(raw))]);
+    }
+    assert_eq!(consensus::consensus(&weights, &[I32F32::ONE; 3], 1, I32F32::ZERO), [I32F32::ZERO]);
 }
 
 #[test]
