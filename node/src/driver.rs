@@ -63,7 +63,7 @@ const BUSY_MEMPOOL: usize = 256;
 
 /// How long a node under load collects new transactions before it broadcasts them. It broadcasts earlier once it has
 /// `MAX_BATCH / 2` transactions. Batching saves work, because each gossip message costs the network as much CPU time as
-/// several signature checks.
+/// several signature checks. The node sends the same transactions in the same order, only later.
 const BATCH_DELAY: Duration = Duration::from_millis(25);
 
 /// A client request that only the driver can handle. The answer goes to `reply`.
@@ -396,10 +396,9 @@ impl Driver {
     }
 
     async fn send_batch(&mut self) {
-        let may_wait = self.replica.mempool().len() >= BUSY_MEMPOOL
-            && self.transactions.len() < MAX_BATCH / 2
-            && Instant::now() < self.batch_due;
-        let transactions = if may_wait { Vec::new() } else { mem::take(&mut self.transactions) };
+        let is_due = Instant::now() >= self.batch_due;
+        let waits = batch_may_wait(self.replica.mempool().len(), self.transactions.len(), is_due);
+        let transactions = if waits { Vec::new() } else { mem::take(&mut self.transactions) };
         let verdicts = mem::take(&mut self.verdicts);
         if !transactions.is_empty() || !verdicts.is_empty() {
             self.command(Command::Batch { transactions, verdicts }).await;
@@ -463,6 +462,11 @@ impl Driver {
     }
 }
 
+/// Whether the broadcast of `batched` new transactions may wait (see [`BATCH_DELAY`]).
+fn batch_may_wait(in_mempool: usize, batched: usize, is_due: bool) -> bool {
+    in_mempool >= BUSY_MEMPOOL && batched < MAX_BATCH / 2 && !is_due
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -497,5 +501,17 @@ mod tests {
         let error = || Error::storage("db".as_ref(), "gone");
         let caught = panic::catch_unwind(|| -> () { crate::store::fatal(error()) }).expect_err("unwinds");
         assert_eq!(panic_error(caught).to_string(), error().to_string());
+    }
+
+    #[test]
+    fn only_a_small_batch_under_load_waits_and_only_until_it_is_due() {
+        for (name, in_mempool, batched, is_due, waits) in [
+            ("under load", BUSY_MEMPOOL, MAX_BATCH / 2 - 1, false, true),
+            ("no load", BUSY_MEMPOOL - 1, 1, false, false),
+            ("large", BUSY_MEMPOOL, MAX_BATCH / 2, false, false),
+            ("due", BUSY_MEMPOOL, 1, true, false),
+        ] {
+            assert_eq!(batch_may_wait(in_mempool, batched, is_due), waits, "{name}");
+        }
     }
 }

@@ -94,7 +94,8 @@ pub(super) fn run(
     }
 }
 
-/// The state before a message, with a cache of short values (rule 5).
+/// The state before a message, with a cache of short values (rule 5). A read equals a read of `state`. The cache
+/// needs no invalidation: `state` cannot change while it is borrowed, and all writes go to an overlay above the cache.
 struct Cached<'a> {
     state: &'a dyn StateRead,
     values: RefCell<BTreeMap<Vec<u8>, Option<Vec<u8>>>>,
@@ -322,4 +323,27 @@ fn prepare(machine: &mut Machine<'_>, rules: &Rules, opcode: Opcode) -> Result<(
         _ => {}
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Cached, SHORT_VALUE};
+    use crate::state::{MemoryState, Overlay, StateRead};
+    use std::cell::RefCell;
+
+    #[test]
+    fn cached_reads_equal_plain_reads_after_writes_and_reverts() {
+        for old in [None, Some(vec![]), Some(vec![1; SHORT_VALUE]), Some(vec![1; SHORT_VALUE + 1])] {
+            let mut base = MemoryState::default();
+            base.set(b"key", old.as_ref());
+            let cached = Cached { state: &base, values: RefCell::default() };
+            let mut state = Overlay::new(&cached);
+            assert_eq!((state.get(b"key"), state.get(b"other")), (old.clone(), None));
+            let mark = state.begin();
+            state.put(b"key".to_vec(), vec![2]);
+            assert_eq!(state.get(b"key"), Some(vec![2]));
+            state.end(mark, false);
+            assert_eq!(state.get(b"key"), old);
+        }
+    }
 }

@@ -26,7 +26,7 @@ pub trait StateRead {
     /// The value of a key.
     fn get(&self, key: &[u8]) -> Option<Vec<u8>>;
 
-    /// Like [`get`](StateRead::get), but avoids a copy if the value is in memory.
+    /// Equals [`get`](StateRead::get), but avoids a copy if the value is in memory.
     fn get_ref(&self, key: &[u8]) -> Option<Cow<'_, [u8]>> {
         self.get(key).map(Cow::Owned)
     }
@@ -53,7 +53,8 @@ impl MemoryState {
         }
     }
 
-    /// Sets or removes a key, and returns the length of its previous value.
+    /// Sets or removes a key, and returns the length of its previous value. A value of the same length is
+    /// overwritten in place, which equals an insert.
     pub fn set(&mut self, key: &[u8], value: Option<&Vec<u8>>) -> Option<usize> {
         match (value, self.0.get_mut(key)) {
             (Some(value), Some(old)) if old.len() == value.len() => {
@@ -362,6 +363,19 @@ mod tests {
         }
 
         #[test]
+        fn a_copy_of_a_tree_keeps_its_root_and_proofs(before in colliding_changes(), after in colliding_changes()) {
+            let state = state_of(&[before]);
+            let mut tree = Tree::of(&state);
+            let copy = tree.clone();
+            tree.apply(tree.preview(&after));
+            let root = root_by_definition(&state);
+            prop_assert_eq!(copy.root(), root);
+            for key in after.keys() {
+                prop_assert!(copy.prove(key).verify(&root, key, state.get(key).as_deref()));
+            }
+        }
+
+        #[test]
         fn proofs_show_presence_and_absence_and_nothing_else(
             content in changes(),
             key in prop::collection::vec(0u8..4, 1..4),
@@ -376,11 +390,20 @@ mod tests {
         }
 
         #[test]
-        fn undo_restores_the_state(before in changes(), after in changes()) {
+        fn writes_equal_those_of_a_map_and_undo_restores_the_state(before in changes(), after in changes()) {
             let mut state = state_of(&[before]);
             let original = state.clone();
             let undo = state.undo_of(&after);
-            state.apply(&after);
+            let mut plain = original.0.clone();
+            for (key, value) in &after {
+                let old = match value {
+                    Some(value) => plain.insert(key.clone(), value.clone()),
+                    None => plain.remove(key),
+                };
+                prop_assert_eq!(state.set(key, value.as_ref()), old.map(|old| old.len()));
+                prop_assert_eq!(state.get_ref(key).map(Vec::from), state.get(key));
+            }
+            prop_assert_eq!(&state.0, &plain);
             state.apply(&undo);
             prop_assert_eq!(state, original);
         }

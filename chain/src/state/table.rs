@@ -15,7 +15,8 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use std::marker::PhantomData;
 use taonet_subnets::yuma::mechanisms::netuid_of;
 
-/// The encoded form of a key. It is on the stack, because most keys are needed only for one read.
+/// The encoded form of a key. It is on the stack, because most keys are needed only for one read. A longer key
+/// moves to the heap. Its bytes equal those of a `Vec` in both cases.
 pub type RawKey = smallvec::SmallVec<[u8; 96]>;
 
 /// A key whose encoded form sorts like the key itself.
@@ -306,3 +307,21 @@ macro_rules! tables {
     };
 }
 pub(crate) use tables;
+
+#[cfg(test)]
+mod tests {
+    use super::raw_key;
+    use crate::Hash;
+
+    #[test]
+    fn keys_at_and_beyond_the_stack_size_keep_their_bytes() {
+        let (a, b) = (Hash([1; 32]), Hash([1; 32]));
+        // These fields have 31 bytes.
+        let rest = ((2u64, 3u64, 4u64), (5u32, 6u16, 7u8));
+        let numbers = [2u64, 3, 4].map(u64::to_be_bytes);
+        let plain = [&[9u8][..], &[1; 64], numbers.as_flattened(), &[0, 0, 0, 5, 0, 6, 7, 8]].concat();
+        let (full, longer) = (raw_key(9, &(a, b, rest)), raw_key(9, &((a, b, rest), 8u8)));
+        assert_eq!((full.as_slice(), full.spilled()), (&plain[..96], false));
+        assert_eq!((longer.as_slice(), longer.spilled()), (&plain[..], true));
+    }
+}

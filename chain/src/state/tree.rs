@@ -102,6 +102,7 @@ impl Tree {
         let mut delta = Delta::default();
         delta.nodes.reserve((updates.len() * (DEPTH + 1)).min(2 * BUCKETS));
         // The first bits of a key's hash select the bucket, so sorting by hash has grouped the updates by bucket.
+        // Equals collecting the updates in a map from bucket to updates.
         for updates in updates.chunk_by(|a, b| bucket_of(&a.0) == bucket_of(&b.0)) {
             let bucket = updates.first().map_or(0, |(key, _)| bucket_of(key));
             let entries = self.updated(bucket, updates);
@@ -109,7 +110,8 @@ impl Tree {
             delta.buckets.push((bucket, entries));
         }
         // The list of changed nodes serves as a queue, ordered level by level and ascending within a level. The loop
-        // takes one node at a time, or two if they are siblings, and appends their parent.
+        // takes one node at a time, or two if they are siblings, and appends their parent. Equals computing every
+        // level in full by rule 3, because a node without a changed child keeps its hash.
         let mut next = 0;
         while let Some(&(index @ 2.., node)) = delta.nodes.get(next) {
             let changed = delta.nodes.get(next + 1).filter(|(other, _)| *other == index ^ 1);
@@ -156,7 +158,8 @@ impl Tree {
         self.nodes.get(place(index)).copied().unwrap_or_default()
     }
 
-    /// The entries of a bucket after applying `updates`, which must be sorted by key hash.
+    /// The entries of a bucket after applying `updates`, which must be sorted by key hash. Equals inserting and
+    /// removing each key in a sorted map of the entries.
     fn updated(&self, bucket: usize, updates: &[Update]) -> Bucket {
         let mut present: &[Entry] = self.buckets.get(bucket).map_or(&[], |entries| entries);
         let mut entries = Vec::with_capacity(present.len() + updates.len());
@@ -242,6 +245,7 @@ type Group<T> = Arc<[Chunk<T>]>;
 
 /// A copy-on-write vector. The elements are stored in chunks of 32, and the chunks in groups of 64. Cloning the vector
 /// copies one pointer per group. A write copies the affected chunk and its group, if a clone still shares them.
+/// Reads, writes and clones equal those of a `Vec`.
 #[derive(Clone, Debug)]
 struct CowVec<T> {
     groups: Vec<Group<T>>,

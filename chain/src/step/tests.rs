@@ -109,6 +109,25 @@ fn a_quiet_block_touches_the_same_entries_however_many_neurons_there_are() {
 }
 
 #[test]
+fn a_quiet_block_changes_every_entry_that_it_writes_except_two() {
+    let base = chain().state;
+    let stepped = || {
+        let mut state = Overlay::new(&base);
+        step(&mut state, &block(1));
+        state
+    };
+    let (mut unchanged, changes) = (stepped().into_writes(), stepped().into_changes());
+    // The step stores all subnets, although root gets no emission.
+    let mut root = Overlay::new(&base);
+    subnets::put_state(&mut root, ROOT, &SubnetState::default());
+    let root = root.into_writes();
+    unchanged.retain(|key, _| !changes.contains_key(key) && !root.contains_key(key));
+    // The scan for claimants removes its cursor (table 86), although the cursor is absent.
+    unchanged.remove(&[86u8][..]);
+    assert!(!changes.is_empty() && unchanged.is_empty(), "{unchanged:?}");
+}
+
+#[test]
 fn everybody_is_paid() {
     let mut chain = chain();
     let stake = |chain: &MemoryChain, hotkey: &str, coldkey: &str| {

@@ -48,7 +48,7 @@ struct PastState {
     changes: Arc<Changes>,
 }
 
-/// A cache of the most recently read past states.
+/// A cache of the most recently read past states. A cached or extended state equals the state that rule 1 computes.
 #[derive(Default)]
 pub(crate) struct History {
     /// The most recently read state is at the end.
@@ -242,7 +242,8 @@ pub(super) fn authority_set_changes(
 mod tests {
     use super::*;
     use crate::store::{self, RocksStore};
-    use taonet_chain::{DevOptions, Genesis};
+    use taonet_chain::{Certificate, CommittedBlock, DevOptions, Genesis, memory::MemoryChain};
+    use taonet_consensus::Store;
 
     #[test]
     fn a_long_merge_excludes_only_other_long_ones() {
@@ -261,5 +262,36 @@ mod tests {
         assert_eq!(merge(5, 2 * MAX_BACK), Ok(()), "the state is cached, so it needs no merge");
         drop(running);
         assert_eq!(merge(0, MAX_BACK + 1), Err(not_kept(0)));
+    }
+
+    #[test]
+    fn an_extended_past_state_equals_one_computed_afresh() {
+        let folder = tempfile::tempdir().expect("a folder");
+        let genesis = Genesis::dev(DevOptions::default());
+        let mut store =
+            RocksStore::open(&folder.path().join("db"), &genesis, store::History::Archive).expect("a store");
+        let mut chain = MemoryChain::new(&genesis).expect("a chain");
+        let (history, mut states) = (History::default(), vec![chain.state.clone()]);
+        // Each pair is the last block and the height to read. The cached states grow forwards, backwards and both ways.
+        for (last, height) in [(4, 3), (6, 3), (6, 1), (8, 0), (8, 2), (8, 2)] {
+            while chain.head.height < last {
+                let (block, mut outcome) = chain.build(chain.draft(Vec::new()));
+                // Each block also adds a key that no other block changes.
+                outcome.changes.insert(vec![250, states.len() as u8], Some(vec![1]));
+                chain.commit(&block, &outcome);
+                let (height, value) = (block.header.height, block.id());
+                let certificate = Certificate { height, round: 0, value, signatures: Vec::new() };
+                store.commit(&CommittedBlock { block, certificate }, &outcome, &[]);
+                states.push(chain.state.clone());
+            }
+            for history in [&history, &History::default()] {
+                let is_same = store.reader().read(|view| {
+                    let past = history.state(view, height)?;
+                    let entries: Vec<_> = past.scan(&[]).collect();
+                    Ok::<_, ApiError>(states[height as usize].scan(&[]).eq(entries))
+                });
+                assert_eq!(is_same, Ok(true), "block {height} of {last}");
+            }
+        }
     }
 }

@@ -5,6 +5,7 @@
 //! 1. A table is loaded when it is first used, and is cached either completely or not at all. So the cache can also
 //!    answer scans, and can tell that a key does not exist.
 //! 2. A table that grows beyond [`MAX_CACHED_TABLE_BYTES`] is read from the database until the node restarts.
+//! 3. A read from the cache equals a read from the database after all committed blocks are written.
 
 use std::cell::OnceCell;
 use taonet_chain::state::{MemoryState, chunks::Entry};

@@ -15,7 +15,8 @@
 //! 5. Only two threads write: the driver thread, and the thread that copies the state for snapshot sync ([`snapshot`]).
 //! 6. After [`RocksStore::group_commits`], consecutive blocks share a batch. A state key that several of these blocks
 //!    change is written only once. The store writes the batch before any operation that needs the database to be up to
-//!    date. Until the batch is written, readers do not see its blocks, and a crash loses them.
+//!    date. Until the batch is written, readers do not see its blocks, and a crash loses them. Afterwards, the
+//!    database reads as if each block had been written on its own.
 //!
 //! An *undo record* holds the old values of the keys that a block changed. The store keeps the undo records of the last
 //! [`DEFAULT_HISTORY`] blocks. It keeps the blocks and their results [`BLOCKS_PER_UNDO`] times as long, so that lagging
@@ -272,7 +273,7 @@ impl RocksStore {
             let hashes = contracts::hash(transaction).into_iter().chain([receipt.transaction]);
             locations.extend(hashes.map(|hash| (hash, position)));
         }
-        // RocksDB inserts keys faster in ascending order.
+        // RocksDB inserts keys faster in ascending order. The order does not change the result.
         locations.sort_unstable();
         let index = self.database.column(Column::Index)?;
         for (hash, position) in locations {

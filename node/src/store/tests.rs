@@ -96,12 +96,12 @@ fn grouped_blocks_and_cached_tables_read_like_the_state_in_memory() {
     let mut store = fixture.open();
     let reader = store.reader();
     store.group_commits();
-    let mut most_unwritten = 0;
+    let (mut most_unwritten, mut undos) = (0, Vec::new());
     // Table 250 becomes too large for the cache during this loop.
     for n in 0..40u8 {
         let (block, mut outcome) = fixture.chain.build(fixture.chain.draft(vec![fixture.transfer()]));
         outcome.changes.extend([(vec![250, n / 3], None), (vec![250, n], Some(vec![n; 60_000]))]);
-        let undo = fixture.chain.state.undo_of(&outcome.changes);
+        undos.push(fixture.chain.state.undo_of(&outcome.changes));
         fixture.chain.commit(&block, &outcome);
         let height = block.header.height;
         let certificate = Certificate { height, round: 0, value: block.id(), signatures: Vec::new() };
@@ -112,7 +112,7 @@ fn grouped_blocks_and_cached_tables_read_like_the_state_in_memory() {
         most_unwritten = most_unwritten.max(height - store.written_height());
         if n % 8 == 7 {
             assert!(store.scan(&[250]).eq(fixture.chain.state.scan(&[250])));
-            assert!(store.undo(height) == Some(undo));
+            assert!((1..).zip(&undos).all(|(height, undo)| store.undo(height).as_ref() == Some(undo)));
         }
     }
     assert!(most_unwritten == 8 && store.cached(&[250]).is_none());
