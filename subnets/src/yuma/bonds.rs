@@ -169,7 +169,12 @@ fn average(new: &mut Rows, old: &[Entries<'_>], rate: I32F32, load: impl Fn(&mut
 /// The raw sum of each column.
 fn column_sums(old: &[Entries<'_>], columns: usize) -> Vec<Divisor> {
     let mut sums = vec![I32F32::ZERO; columns];
-    old.iter().for_each(|row| row.add_to(&mut sums, |sum, bond| *sum = plus(*sum, raw(bond))));
+    for row in old {
+        for (uid, bond) in row.iter() {
+            let sum = &mut sums[usize::from(uid)];
+            *sum = plus(*sum, raw(bond));
+        }
+    }
     sums.into_iter().map(Divisor::new).collect()
 }
 

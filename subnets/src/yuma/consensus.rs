@@ -133,7 +133,7 @@ impl Histogram {
 
     #[inline]
     fn add(&mut self, score: I32F32, stake: u64) {
-        // A score of 0 adds 0 to an arbitrary bin. A branch would be mispredicted in rows with gaps.
+        // Equals skipping a score of 0, without a branch: such a score adds 0 to an arbitrary bin.
         let offset = score.to_bits().wrapping_sub(self.range.min);
         let sum = &mut self.stakes[offset.wrapping_shr(self.shift) as usize % BINS];
         *sum = sum.wrapping_add(select_unpredictable(score > I32F32::ZERO, stake, 0));

@@ -56,7 +56,7 @@ const LANES: usize = 64;
 ///
 /// Term `i` is `floor(floor(previous_term * a) / i)`. This step has three implementations with the same result, but the
 /// faster two work only for small dividends. The largest `a` has the largest dividends, so it chooses the
-/// implementation for all numbers. The steps end where its terms become 0.
+/// implementation for all numbers. The series ends at the first term that is 0 for the largest `a`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Series {
     /// The first steps, up to the last one with a dividend of more than 47 bits. There are none if `a` is at most 10.
@@ -67,7 +67,7 @@ pub(super) struct Series {
 }
 
 impl Series {
-    /// The steps for all numbers from `-largest` to `largest`.
+    /// The steps for all numbers whose absolute value is at most that of `largest`.
     pub(super) fn up_to(largest: I32F32) -> Self {
         let a = magnitude(largest);
         let (mut term, mut series) = (a, Self::default());
@@ -252,7 +252,8 @@ mod tests {
             // The numbers fill more than one batch, and the largest chooses the implementation for all.
             let largest = raw >> (shift % 8);
             let mut numbers = [largest, x.to_bits() >> 7, -largest, largest / 2].map(I32F32::from_bits).repeat(17);
-            let sigmoids = Vec::from_iter(numbers.iter().map(|&x| I32F32::ONE.saturating_div(I32F32::ONE.add(literal(x)))));
+            let sigmoid = |x| I32F32::ONE.saturating_div(I32F32::ONE.add(literal(x)));
+            let sigmoids = Vec::from_iter(numbers.iter().copied().map(sigmoid));
             Series::up_to(numbers[0]).replace_by_sigmoids(&mut numbers, |x| x, |sigmoid| sigmoid);
             prop_assert_eq!(numbers, sigmoids);
         }

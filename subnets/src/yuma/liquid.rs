@@ -5,15 +5,12 @@
 //! is far above the consensus. A falling bond has a high rate if the weight is far below the bond.
 
 use super::exp::{Series, exp};
-use super::matrix::{Entries, all, plus, product, proportion_from_u16, zip3};
+use super::matrix::{Entries, plus, product, proportion_from_u16, zip3};
 use super::{Params, Rows};
 use crate::fixed::I32F32;
 
 /// The middle of the sigmoid.
 const HALF: I32F32 = I32F32::from_bits(1 << 31);
-
-/// Distances are searched for zeros in batches of this size. An index into a batch fits into a byte.
-const BATCH: usize = 256;
 
 /// The sigmoid of a subnet.
 #[derive(Clone, Debug)]
@@ -23,8 +20,6 @@ pub struct LiquidAlpha {
     range: I32F32,
     /// In the exponent, the distance is multiplied by this factor: `-alpha_sigmoid_steepness / 100`.
     slope: I32F32,
-    /// The precomputed rate for a distance of 0. That distance is very common.
-    at_zero: I32F32,
     series: Series,
 }
 
@@ -33,15 +28,13 @@ impl LiquidAlpha {
     pub fn new(params: &Params) -> Self {
         let low = proportion_from_u16(params.alpha_low);
         let slope = I32F32::from_int(params.alpha_sigmoid_steepness).saturating_div(I32F32::from_int(-100));
-        let sigmoid = Self {
+        Self {
             low,
             range: proportion_from_u16(params.alpha_high).sub(low).max(I32F32::ZERO),
             slope,
-            at_zero: low,
-            // The exponent is largest at the distances 0 and 1. Flooring enlarges the one that is negative.
+            // The exponent is farthest from 0 at the distances 0 and 1. Flooring moves the negative one farther.
             series: Series::up_to(exponent(slope, I32F32::ZERO).min(exponent(slope, I32F32::ONE))),
-        };
-        Self { at_zero: sigmoid.rate(I32F32::ZERO), ..sigmoid }
+        }
     }
 
     /// The distance that determines the rate, clamped to 0 ..= 1. It is `weight - consensus` if the bond grows
@@ -58,32 +51,11 @@ impl LiquidAlpha {
         self.low.add(I32F32::ONE.saturating_div(I32F32::ONE.add(exponential)).mul(self.range))
     }
 
-    /// Replaces every distance by its [`LiquidAlpha::rate`]. A distance of 0 gets the precomputed rate.
+    /// Replaces every distance by its [`LiquidAlpha::rate`].
     fn replace_by_rates(&self, distances: &mut [I32F32]) {
-        for distances in distances.chunks_mut(BATCH) {
-            if all(distances, |&distance| distance != I32F32::ZERO) {
-                self.compute_rates(distances);
-                continue;
-            }
-            // Lists the distances that are not 0, without a branch. The `%` lets the compiler omit bounds checks.
-            let (mut values, mut positions, mut count) = ([I32F32::ZERO; BATCH], [0; BATCH], 0);
-            for (position, &distance) in distances.iter().enumerate() {
-                (values[count % BATCH], positions[count % BATCH]) = (distance, position as u8);
-                count = count.wrapping_add(usize::from(distance != I32F32::ZERO));
-            }
-            distances.fill(self.at_zero);
-            self.compute_rates(&mut values[..count]);
-            for (&rate, &position) in values[..count].iter().zip(&positions) {
-                distances[usize::from(position)] = rate;
-            }
-        }
-    }
-
-    /// Replaces each distance by its rate.
-    fn compute_rates(&self, values: &mut [I32F32]) {
         let Self { slope, low, range, .. } = *self;
         self.series.replace_by_sigmoids(
-            values,
+            distances,
             move |distance| exponent(slope, distance),
             move |sigmoid| plus(low, product(sigmoid, range)),
         );

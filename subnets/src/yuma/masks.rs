@@ -44,7 +44,7 @@ impl<'a> MaskedRow<'a> {
         self
     }
 
-    /// The entries in the columns of `part`.
+    /// The entries in the columns of `part`. An unsorted row is returned whole, because its epoch has only one part.
     fn entries(&self, part: &Part) -> Entries<'_> {
         if !self.is_ascending {
             return Entries::new(&self.pairs);
@@ -97,8 +97,10 @@ impl<'a> Validators<'a> {
             0 => block.saturating_sub(u64::from(subnet.params.tempo)),
             last => last.saturating_add(1),
         };
-        let (columns, weights) = (ballots.len(), ballots.iter().map(|ballot| ballot.weights.len()));
-        let count = weights.sum::<usize>().div_ceil(weights_per_part);
+        let columns = ballots.len();
+        let permitted = ballots.iter().zip(&voters.permit).filter(|(_, permit)| **permit);
+        let weights: usize = permitted.map(|(ballot, _)| ballot.weights.len().min(columns)).sum();
+        let count = weights.div_ceil(weights_per_part);
         let mut validators = Self { columns, parts: parts(columns, count), ..Self::default() };
         let mut unscaled = Rows::default();
         for (uid, ballot) in ballots.iter().enumerate() {
@@ -162,7 +164,8 @@ impl<'a> Validators<'a> {
     }
 }
 
-/// Returns the entries of each row in the columns of `part`, and loads them into the processor's cache.
+/// Returns the entries of each row in the columns of `part`, and loads them into the processor's cache. Loading them
+/// changes only the speed.
 fn prefetched<'a>(rows: &'a [MaskedRow<'_>], part: &Part) -> Vec<Entries<'a>> {
     let entries: Vec<_> = rows.iter().map(|row| row.entries(part)).collect();
     entries.iter().for_each(|row| row.prefetch());
@@ -182,7 +185,8 @@ impl Registrations {
         Self { latest: by_uid.iter().copied().max().unwrap_or(0), by_uid }
     }
 
-    /// Keeps the entries for neurons that registered before `block`. Also drops the entry for the UID in `except`.
+    /// Keeps the entries for neurons that registered before `block`. Also drops the entry for the UID in `except`. A
+    /// sorted row that loses no entry is usually returned without a copy.
     fn before<'a>(&self, block: u64, row: MaskedRow<'a>, except: Option<u16>) -> MaskedRow<'a> {
         let end = u16::try_from(self.by_uid.len()).unwrap_or(u16::MAX);
         let except = except.unwrap_or(end);

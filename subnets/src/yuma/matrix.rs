@@ -111,11 +111,6 @@ pub(super) fn fold<A, B, T>(left: &[A], right: &[B], mut result: T, rule: impl F
     result
 }
 
-/// Whether all items pass `test`. The loop has no early exit, so that the compiler can vectorize it.
-pub(super) fn all<A>(items: &[A], test: impl Fn(&A) -> bool) -> bool {
-    items.is_empty() || fold(items, items, true, move |all, item, _| all & test(item))
-}
-
 /// Pairs of UID and value, as a [`SparseRow`] reads them: a whole stored row, or a range of its columns.
 #[derive(Clone, Copy)]
 pub(super) struct Entries<'a, T = u16> {
@@ -146,14 +141,6 @@ impl<'a, T: Copy + Default> Entries<'a, T> {
     /// The columns with their values.
     pub(super) fn iter(self) -> impl Iterator<Item = (u16, T)> {
         self.pairs.iter().map(move |&(uid, value)| (uid.wrapping_sub(self.offset), value))
-    }
-
-    /// Calls `rule(&mut columns[uid], value)` for each entry.
-    pub(super) fn add_to<C>(self, columns: &mut [C], rule: impl Fn(&mut C, T)) {
-        match self.span().filter(|span| span.len() == self.pairs.len()) {
-            Some(span) => zip(&mut columns[span], self.pairs, move |column, pair| rule(column, pair.1)),
-            None => self.iter().for_each(|(uid, value)| rule(&mut columns[usize::from(uid)], value)),
-        }
     }
 
     /// One pair for each of `columns`. Where there is no entry, the pair has the column [`GAP`] and the value 0.
@@ -240,7 +227,7 @@ impl SparseRow {
         zip3(&mut stored[before..], &self.uids, &self.values, move |_, uid, value| {
             (uid.saturating_add(first), proportion_to_u16(value))
         });
-        if !all(&self.uids, |&uid| uid != GAP) {
+        if fold(&self.uids, &self.uids, false, |has_gap, &uid, _| has_gap | (uid == GAP)) {
             // Equals `retain`, without a branch for each entry.
             let (new, mut count) = (&mut stored[before..], 0usize);
             for position in 0..new.len() {
