@@ -10,8 +10,7 @@
 //!    [`MAX_WAITING_REQUESTS`] limits the requests.
 //! 3. After each step, all actions of the replica have been carried out, and the metrics are up to date. As an
 //!    exception, three kinds of work are batched until the driver is idle: broadcasts of new transactions, verdicts on
-//!    gossiped transactions (accept, ignore or reject), and writes of blocks that need no `fsync`. Under load, new
-//!    transactions wait up to [`BATCH_DELAY`] longer.
+//!    gossiped transactions (accept, ignore or reject), and writes of blocks that need no `fsync`.
 //! 4. After a store error or a violated consensus invariant, the thread unwinds to [`spawn`], and the replica is not
 //!    used again. The driver also stops if it cannot execute a decided block.
 //! 5. If `check_invariants` is set, the invariants of the economy are checked on the committed state when the node
@@ -57,14 +56,6 @@ pub(crate) const MAX_WAITING_REQUESTS: usize = 256;
 /// The maximum number of transactions and verdicts in one batch for the network. Checking this many transactions takes
 /// a few milliseconds.
 const MAX_BATCH: usize = 128;
-
-/// With this many transactions in its mempool, a node is under load.
-const BUSY_MEMPOOL: usize = 256;
-
-/// How long a node under load collects new transactions before it broadcasts them. It broadcasts earlier once it has
-/// `MAX_BATCH / 2` transactions. Batching saves work, because each gossip message costs the network as much CPU time as
-/// several signature checks. The node sends the same transactions in the same order, only later.
-const BATCH_DELAY: Duration = Duration::from_millis(25);
 
 /// A client request that only the driver can handle. The answer goes to `reply`.
 pub(crate) enum Request {
@@ -165,7 +156,6 @@ async fn run(parts: Parts) -> Result<(), Error> {
         mining: None,
         transactions: Vec::new(),
         verdicts: Vec::new(),
-        batch_due: Instant::now(),
     };
     driver.check_invariants()?;
     driver.warn_of_missing_log();
@@ -212,8 +202,6 @@ struct Driver {
     /// The contents of the next [`Command::Batch`].
     transactions: Vec<Transaction>,
     verdicts: Vec<(NodeId, Option<GossipId>, Acceptance)>,
-    /// The deadline for sending `transactions` under load.
-    batch_due: Instant,
 }
 
 impl Driver {
@@ -246,10 +234,7 @@ impl Driver {
             }
             self.send_batch().await;
             self.flush();
-            let mut pause = self.timers.pause(self.clock.now());
-            if !self.transactions.is_empty() {
-                pause = pause.min(self.batch_due.saturating_duration_since(Instant::now()));
-            }
+            let pause = self.timers.pause(self.clock.now());
             tokio::select! {
                 _ = &mut *stop => return Ok(()),
                 event = self.network.events.recv() => match event {
@@ -351,9 +336,6 @@ impl Driver {
         for outgoing in out {
             match outgoing {
                 Outgoing::Broadcast(Message::Transaction(new)) if matches!(origin, Origin::Client(_)) => {
-                    if self.transactions.is_empty() {
-                        self.batch_due = Instant::now() + BATCH_DELAY;
-                    }
                     self.transactions.push(new);
                 }
                 Outgoing::Broadcast(message) => self.command(Command::Broadcast(message)).await,
@@ -396,9 +378,7 @@ impl Driver {
     }
 
     async fn send_batch(&mut self) {
-        let is_due = Instant::now() >= self.batch_due;
-        let waits = batch_may_wait(self.replica.mempool().len(), self.transactions.len(), is_due);
-        let transactions = if waits { Vec::new() } else { mem::take(&mut self.transactions) };
+        let transactions = mem::take(&mut self.transactions);
         let verdicts = mem::take(&mut self.verdicts);
         if !transactions.is_empty() || !verdicts.is_empty() {
             self.command(Command::Batch { transactions, verdicts }).await;
@@ -462,11 +442,6 @@ impl Driver {
     }
 }
 
-/// Whether the broadcast of `batched` new transactions may wait (see [`BATCH_DELAY`]).
-fn batch_may_wait(in_mempool: usize, batched: usize, is_due: bool) -> bool {
-    in_mempool >= BUSY_MEMPOOL && batched < MAX_BATCH / 2 && !is_due
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -501,17 +476,5 @@ mod tests {
         let error = || Error::storage("db".as_ref(), "gone");
         let caught = panic::catch_unwind(|| -> () { crate::store::fatal(error()) }).expect_err("unwinds");
         assert_eq!(panic_error(caught).to_string(), error().to_string());
-    }
-
-    #[test]
-    fn only_a_small_batch_under_load_waits_and_only_until_it_is_due() {
-        for (name, in_mempool, batched, is_due, waits) in [
-            ("under load", BUSY_MEMPOOL, MAX_BATCH / 2 - 1, false, true),
-            ("no load", BUSY_MEMPOOL - 1, 1, false, false),
-            ("large", BUSY_MEMPOOL, MAX_BATCH / 2, false, false),
-            ("due", BUSY_MEMPOOL, 1, true, false),
-        ] {
-            assert_eq!(batch_may_wait(in_mempool, batched, is_due), waits, "{name}");
-        }
     }
 }

@@ -53,17 +53,13 @@ impl MemoryState {
         }
     }
 
-    /// Sets or removes a key, and returns the length of its previous value. A value of the same length is
-    /// overwritten in place, which equals an insert.
+    /// Sets or removes a key, and returns the length of its previous value.
     pub fn set(&mut self, key: &[u8], value: Option<&Vec<u8>>) -> Option<usize> {
-        match (value, self.0.get_mut(key)) {
-            (Some(value), Some(old)) if old.len() == value.len() => {
-                old.copy_from_slice(value);
-                Some(old.len())
-            }
-            (Some(value), _) => self.0.insert(key.to_vec(), value.clone()).map(|old| old.len()),
-            (None, _) => self.0.remove(key).map(|old| old.len()),
-        }
+        let old = match value {
+            Some(value) => self.0.insert(key.to_vec(), value.clone()),
+            None => self.0.remove(key),
+        };
+        old.map(|old| old.len())
     }
 
     /// The changes that undo `changes`: the present value of each of their keys.
@@ -250,7 +246,7 @@ impl StateRead for Overlay<'_> {
 mod tests {
     use super::{
         Changes, MemoryState, Overlay, StateRead,
-        tree::{CHUNK, DEPTH, MAX_PROOF_ENTRIES, Tree, bucket_of, hashed, inner, leaf, place},
+        tree::{DEPTH, MAX_PROOF_ENTRIES, Tree, bucket_of, hashed, inner, leaf},
     };
     use crate::Hash;
     use proptest::prelude::*;
@@ -390,20 +386,14 @@ mod tests {
         }
 
         #[test]
-        fn writes_equal_those_of_a_map_and_undo_restores_the_state(before in changes(), after in changes()) {
+        fn undo_restores_the_state(before in changes(), after in changes()) {
             let mut state = state_of(&[before]);
             let original = state.clone();
             let undo = state.undo_of(&after);
-            let mut plain = original.0.clone();
+            state.apply(&after);
             for (key, value) in &after {
-                let old = match value {
-                    Some(value) => plain.insert(key.clone(), value.clone()),
-                    None => plain.remove(key),
-                };
-                prop_assert_eq!(state.set(key, value.as_ref()), old.map(|old| old.len()));
-                prop_assert_eq!(state.get_ref(key).map(Vec::from), state.get(key));
+                prop_assert_eq!([state.get_ref(key).map(Vec::from), state.get(key)], [value.clone(), value.clone()]);
             }
-            prop_assert_eq!(&state.0, &plain);
             state.apply(&undo);
             prop_assert_eq!(state, original);
         }
@@ -419,18 +409,6 @@ mod tests {
         let mut short = tree.prove(b"a");
         short.siblings.pop();
         assert!(!short.verify(&tree.root(), b"a", Some(b"1")));
-    }
-
-    #[test]
-    fn every_node_has_its_own_place_and_every_path_is_in_four_chunks() {
-        let leaves = 1 << DEPTH;
-        let places: BTreeSet<usize> = (1..2 * leaves).map(place).collect();
-        assert_eq!(places.len(), 2 * leaves - 1);
-        assert_eq!(places.last(), Some(&place(2 * leaves - 1)));
-        for leaf in leaves..2 * leaves {
-            let chunks: BTreeSet<usize> = (0..=DEPTH).map(|level| place(leaf >> level) / CHUNK).collect();
-            assert_eq!(chunks.len(), 4, "{leaf}");
-        }
     }
 
     #[test]

@@ -15,8 +15,8 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use std::marker::PhantomData;
 use taonet_subnets::yuma::mechanisms::netuid_of;
 
-/// The encoded form of a key. It is on the stack, because most keys are needed only for one read. A longer key
-/// moves to the heap. Its bytes equal those of a `Vec` in both cases.
+/// The encoded form of a key. It is on the stack, because most keys are needed only for one read. A key of more
+/// than 96 bytes moves to the heap. Its bytes equal those of a `Vec` in both cases.
 pub type RawKey = smallvec::SmallVec<[u8; 96]>;
 
 /// A key whose encoded form sorts like the key itself.

@@ -38,8 +38,7 @@ type Bucket = Arc<[Entry]>;
 /// The commitment to one state. Copies are cheap and independent.
 #[derive(Clone, Debug)]
 pub struct Tree {
-    /// The nodes of the binary tree. [`place`] gives the position of node `i`. The nodes with `i >= BUCKETS` are the
-    /// leaves.
+    /// Node `i` of the binary tree is at index `i`. The nodes from `BUCKETS` on are the leaves.
     nodes: CowVec<Hash>,
     buckets: CowVec<Bucket>,
 }
@@ -63,7 +62,7 @@ pub struct Proof {
 impl Default for Tree {
     fn default() -> Tree {
         Tree {
-            nodes: CowVec::filled(place(2 * BUCKETS - 1) + 1, Hash::ZERO),
+            nodes: CowVec::filled(2 * BUCKETS, Hash::ZERO),
             buckets: CowVec::filled(BUCKETS, Bucket::default()),
         }
     }
@@ -98,7 +97,7 @@ impl Tree {
     }
 
     fn delta(&self, mut updates: Vec<Update>) -> Delta {
-        updates.sort_unstable_by(|(a, _), (b, _)| prefix_of(a).cmp(&prefix_of(b)).then_with(|| a.cmp(b)));
+        updates.sort_unstable();
         let mut delta = Delta::default();
         delta.nodes.reserve((updates.len() * (DEPTH + 1)).min(2 * BUCKETS));
         // The first bits of a key's hash select the bucket, so sorting by hash has grouped the updates by bucket.
@@ -132,7 +131,7 @@ impl Tree {
     /// Applies `delta`, which must come from [`Tree::preview`] of this same tree.
     pub fn apply(&mut self, delta: Delta) {
         for (index, node) in delta.nodes {
-            self.nodes.set(place(index), node);
+            self.nodes.set(index, node);
         }
         for (index, bucket) in delta.buckets {
             self.buckets.set(index, bucket);
@@ -155,7 +154,7 @@ impl Tree {
     }
 
     pub(super) fn node(&self, index: usize) -> Hash {
-        self.nodes.get(place(index)).copied().unwrap_or_default()
+        self.nodes.get(index).copied().unwrap_or_default()
     }
 
     /// The entries of a bucket after applying `updates`, which must be sorted by key hash. Equals inserting and
@@ -196,30 +195,12 @@ impl Proof {
     }
 }
 
-/// The position of node `index` in the vector of nodes; `index` must be at least 1. The nodes at depths 0, 4, 8 and 12
-/// are *top* nodes. The four levels below a top node are stored together in one chunk of the vector. A path from the
-/// root to a leaf therefore touches four chunks, instead of thirteen in a level-by-level layout.
-pub(super) fn place(index: usize) -> usize {
-    let depth = index.ilog2();
-    let levels = if depth == 0 { 0 } else { (depth - 1) % 4 + 1 };
-    let (top, first) = (index >> levels, 1 << (depth - levels));
-    // Each top node has one chunk. `first` is the index of the first node at the depth of `top`. The number of top
-    // nodes at smaller depths is `1 + 16 + 256 + .. = (first - 1) / 15`.
-    let chunk = (first - 1) / 15 + (top - first);
-    chunk * CHUNK + (1 << levels) + index % (1 << levels)
-}
-
 pub(super) fn hashed(key: &[u8], value: Option<&[u8]>) -> Update {
     (Hash::of(Domain::STATE_KEY, key), value.map(|value| Hash::of(Domain::STATE_VALUE, value)))
 }
 
-/// The first bytes of a hash as a number, which is faster to compare.
-fn prefix_of(key: &Hash) -> u32 {
-    u32::from_be_bytes([key.0[0], key.0[1], key.0[2], key.0[3]])
-}
-
 pub(super) fn bucket_of(key: &Hash) -> usize {
-    (prefix_of(key) >> (32 - DEPTH)) as usize
+    usize::from(u16::from_be_bytes([key.0[0], key.0[1]]) >> (16 - DEPTH))
 }
 
 pub(super) fn leaf(entries: &[Entry]) -> Hash {
@@ -235,7 +216,7 @@ pub(super) fn inner(left: &Hash, right: &Hash) -> Hash {
 }
 
 /// The number of elements in one chunk of a [`CowVec`].
-pub(super) const CHUNK: usize = 32;
+const CHUNK: usize = 32;
 
 /// The number of chunks in one group of a [`CowVec`].
 const GROUP: usize = 64;

@@ -266,18 +266,13 @@ impl RocksStore {
                 AuthoritySetChange { certified: committed.into(), authorities: outcome.authorities.clone() };
             batch.put_cf(self.database.column(Column::SetChanges)?, key, encode(&set_change));
         }
-        let mut locations = Vec::new();
+        let index = self.database.column(Column::Index)?;
         for (position, (receipt, transaction)) in
             (0u32..).zip(outcome.receipts.iter().zip(&committed.block.transactions))
         {
-            let hashes = contracts::hash(transaction).into_iter().chain([receipt.transaction]);
-            locations.extend(hashes.map(|hash| (hash, position)));
-        }
-        // RocksDB inserts keys faster in ascending order. The order does not change the result.
-        locations.sort_unstable();
-        let index = self.database.column(Column::Index)?;
-        for (hash, position) in locations {
-            batch.put_cf(index, hash.0, encode(&Location { height, position }));
+            for hash in contracts::hash(transaction).into_iter().chain([receipt.transaction]) {
+                batch.put_cf(index, hash.0, encode(&Location { height, position }));
+            }
         }
         Ok(())
     }
