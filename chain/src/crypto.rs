@@ -181,8 +181,7 @@ impl AccountId {
     /// Whether this account signed exactly `bytes`, without a domain. Use this only for externally defined formats,
     /// such as signed HTTP requests.
     pub fn verify_raw(&self, bytes: &[u8], signature: &Signature) -> bool {
-        let signature = ed25519_dalek::Signature::from_bytes(&signature.0);
-        VerifyingKey::from_bytes(&self.0).is_ok_and(|key| key.verify_strict(bytes, &signature).is_ok())
+        Verifier::default().verify(self, bytes, signature)
     }
 
     /// Whether this account signed `bytes` with sr25519, as Bittensor wallets do.
@@ -193,6 +192,24 @@ impl AccountId {
             key.verify_simple(SR25519_CONTEXT, bytes, &signature).is_ok()
         };
         key.ok().zip(signature.ok()).is_some_and(holds)
+    }
+}
+
+/// Checks ed25519 signatures, and remembers the public key of the last signer. Decompressing a key takes a tenth of a
+/// check, and the transactions of one account often arrive together. Each result equals that of a new verifier.
+#[derive(Clone, Debug, Default)]
+pub struct Verifier {
+    last: Option<VerifyingKey>,
+}
+
+impl Verifier {
+    /// Whether `signer` signed exactly `bytes`.
+    pub(crate) fn verify(&mut self, signer: &AccountId, bytes: &[u8], signature: &Signature) -> bool {
+        if self.last.is_none_or(|key| *key.as_bytes() != signer.0) {
+            self.last = VerifyingKey::from_bytes(&signer.0).ok();
+        }
+        let signature = ed25519_dalek::Signature::from_bytes(&signature.0);
+        self.last.is_some_and(|key| key.verify_strict(bytes, &signature).is_ok())
     }
 }
 
@@ -387,8 +404,8 @@ impl<'de> Deserialize<'de> for AccountId {
 
 #[cfg(test)]
 mod tests {
-    use super::MAX_ADDRESS_CHARS;
-    use crate::{AccountId, Error};
+    use super::{MAX_ADDRESS_CHARS, Verifier};
+    use crate::{AccountId, Domain, Error, Hash, Keypair};
     use proptest::prelude::*;
 
     #[test]
@@ -416,6 +433,21 @@ mod tests {
     }
 
     proptest! {
+        /// Account 2 is not a point of the curve, so it cannot be decompressed.
+        #[test]
+        fn a_verifier_accepts_only_the_signer_whatever_it_checked_before(
+            checks in prop::collection::vec((0..3usize, 0..2usize), 0..8),
+        ) {
+            let keys = [1, 2].map(|byte| Keypair::from_seed([byte; 32]));
+            let accounts = [keys[0].account(), keys[1].account(), AccountId([2; 32])];
+            prop_assert!(super::VerifyingKey::from_bytes(&accounts[2].0).is_err());
+            let (mut verifier, hash) = (Verifier::default(), Hash::of(Domain::VOTE, b"yes"));
+            for (claimed, signer) in checks {
+                let signature = keys[signer].sign(Domain::VOTE, b"yes");
+                prop_assert_eq!(verifier.verify(&accounts[claimed], &hash.0, &signature), claimed == signer);
+            }
+        }
+
         #[test]
         fn addresses_round_trip(bytes: [u8; 32]) {
             let account = AccountId(bytes);

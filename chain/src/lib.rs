@@ -56,7 +56,7 @@ pub use authority::{Authority, AuthorityId, AuthoritySet, ConsensusMode};
 pub use block::{Block, BlockContext, CommittedBlock, Head, Header, Receipt};
 pub use call::{AxonInfo, BatchMode, Call, Inner, PrometheusInfo, Reveal, RootClaimType};
 pub use calls::dispatch;
-pub use crypto::{AccountId, Domain, Hash, Keypair, Signature, Sr25519Keypair, WalletKey};
+pub use crypto::{AccountId, Domain, Hash, Keypair, Signature, Sr25519Keypair, Verifier, WalletKey};
 pub use error::{CallError, Code};
 pub use event::Event;
 pub use execute::{Draft, Outcome, Replay, build, execute, execute_with, next_head, replay};

@@ -16,7 +16,7 @@
 use crate::{
     Error,
     call::Call,
-    crypto::{AccountId, Domain, Hash, Keypair, Signature, WalletKey},
+    crypto::{AccountId, Domain, Hash, Keypair, Signature, Verifier, WalletKey},
     ethereum::{self, Message},
     extrinsic::{Extrinsic, Parts},
     ledger::accounts::{BURN_ACCOUNT, is_keyless},
@@ -178,20 +178,22 @@ impl Transaction {
 
     /// Whether the signature is the signer's.
     pub fn verify(&self) -> bool {
+        self.verify_with(&mut Verifier::default())
+    }
+
+    /// Equals [`Transaction::verify`], and is faster if `verifier` last checked a transaction of the same signer.
+    pub fn verify_with(&self, verifier: &mut Verifier) -> bool {
         if let Some((message, signature)) = self.ethereum() {
             let Body { genesis, nonce, tip, .. } = self.body;
             return self.body == Body::ethereum(genesis, nonce, tip, message.clone())
                 && ethereum::verify(nonce, message, signature);
         }
+        let (signer, hash) = (&self.body.signer, || Hash::of(Domain::TRANSACTION_BODY, &encode(&self.body)));
         match &self.proof {
             Proof::Signature(signature) if signature.is_sr25519() => {
-                let (signer, hash) =
-                    (self.body.signer, Hash::of(Domain::TRANSACTION_BODY, &encode(&self.body)));
-                !is_keyless(&signer) && signer.verify_sr25519(&hash.0, signature)
+                !is_keyless(signer) && signer.verify_sr25519(&hash().0, signature)
             }
-            Proof::Signature(signature) => {
-                self.body.signer.verify(Domain::TRANSACTION_BODY, &encode(&self.body), signature)
-            }
+            Proof::Signature(signature) => verifier.verify(signer, &hash().0, signature),
             Proof::Extrinsic(extrinsic) => extrinsic.verify(),
         }
     }

@@ -42,7 +42,7 @@ use std::{
     collections::{BTreeMap, BTreeSet, BinaryHeap},
 };
 use taonet_chain::{
-    AccountId, Hash, InvalidTransaction, MAX_TRANSACTION_BYTES, Transaction, admit_verified,
+    AccountId, Hash, InvalidTransaction, MAX_TRANSACTION_BYTES, Transaction, Verifier, admit_verified,
     calls::can_have_entries,
     check_body, check_execution,
     execute::Waiting,
@@ -88,6 +88,7 @@ pub struct Mempool {
     bytes: usize,
     /// No waiting transaction expires before this height.
     first_expiry: u64,
+    verifier: Verifier,
 }
 
 impl Default for Mempool {
@@ -100,6 +101,7 @@ impl Default for Mempool {
             ranks: BTreeSet::new(),
             bytes: 0,
             first_expiry: u64::MAX,
+            verifier: Verifier::default(),
         }
     }
 }
@@ -196,7 +198,7 @@ impl Mempool {
         if others.is_empty() {
             self.check_room(state, &entry)?;
         }
-        if !is_checked(&entry.id) && !entry.transaction.verify() {
+        if !is_checked(&entry.id) && !entry.transaction.verify_with(&mut self.verifier) {
             return Err(Error::Invalid(InvalidTransaction::BadSignature));
         }
         check_execution(state, height, &entry.transaction.body).map_err(Error::Invalid)?;
