@@ -37,6 +37,12 @@ fn root_stake_change(chain: &MemoryChain) {
     black_box(chain.tree.root_with(&chain.tree.preview(&state.into_changes())));
 }
 
+fn root_at_start(chain: &MemoryChain) {
+    let name = format!("state root of {} entries at start", chain.state.len());
+    let (root, copy) = (|| Tree::of(&chain.state).root(), || chain.state.clone());
+    measure::row(&name, root, copy, |ratio| format!("{ratio:.1} copies of the state"));
+}
+
 fn grow(chain: &mut MemoryChain, height: u64) {
     while chain.head.height < height {
         chain.produce(Vec::new());
@@ -56,9 +62,7 @@ fn main() {
     let mut chain = World { subnets, epochs_per_block: EPOCHS_PER_BLOCK }.build();
     grow(&mut chain, 10);
     row("quiet", &chain, block);
-    let name = format!("state root of {} entries at start", chain.state.len());
-    let (root, copy) = (|| Tree::of(&chain.state).root(), || chain.state.clone());
-    measure::row(&name, root, copy, |ratio| format!("{ratio:.1} copies of the state"));
+    root_at_start(&chain);
     // All subnets were created at genesis, so their first epochs are all due in block 360. From then on, every block
     // runs the maximum number of epochs.
     grow(&mut chain, 359);
@@ -67,4 +71,5 @@ fn main() {
     // Each block picks five coldkeys at random, and claims their root dividends on all subnets.
     row("root claims", &chain, block);
     row("root claims and a new root stake", &chain, root_stake_change);
+    root_at_start(&chain);
 }

@@ -1,7 +1,6 @@
-//! Benchmarks a whole network through the command line. The network has four nodes and the subnet `tour`, all as real
-//! processes.
+//! Benchmarks whole networks of four nodes through the command line. All nodes and neurons are real processes.
 //!
-//! The benchmark takes about four minutes and prints rows for the result table of `make bench`. Costs are given as
+//! The benchmark takes about five minutes and prints rows for the result table of `make bench`. Costs are given as
 //! multiples of the time of one signature check, which `taonet load` measures. The load generator runs on the same
 //! computer as the nodes.
 //!
@@ -93,7 +92,8 @@ fn main() {
     }
     transfers("four nodes", &Network::up("up -d --bare"));
     transfers("four nodes beside the neurons of `tour`", &Network::up("up -d --subnets tour"));
-    a_day(&Network::up("up -d --subnets tour"));
+    a_day("`tour`", &Network::up("up -d --subnets tour"));
+    a_day("the default subnets", &Network::up("up -d"));
 }
 
 async fn contracts(network: &Network, names: &[String]) -> Result<(), ApiError> {
@@ -172,11 +172,11 @@ fn transfers(name: &str, network: &Network) {
     );
 }
 
-fn a_day(network: &Network) {
+fn a_day(subnets: &str, network: &Network) {
     let (blocks, fresh) = (f64::from(DAY / PARTS), network.memory());
     let (mut rates, mut costs, mut memory) = (Vec::new(), Vec::new(), Vec::new());
     for part in 1..=PARTS {
-        eprintln!("mining a day: part {part} of {PARTS}");
+        eprintln!("mining a day with {subnets}: part {part} of {PARTS}");
         let (checks, start) = (verifications(2_500), Instant::now());
         network.run(&format!("dev warp --blocks {blocks}"));
         let rate = blocks / start.elapsed().as_secs_f64();
@@ -189,11 +189,13 @@ fn a_day(network: &Network) {
         assert!(!log.contains("from a snapshot"), "{} did not execute every block", node["name"]);
     }
     let (rate, cost) = (Spread::of(rates).median, Spread::of(costs).median);
-    println!("| a mined block on four nodes | {cost:.1} signature checks | {rate:.0} a second |");
+    println!(
+        "| a mined block on four nodes, with {subnets} | {cost:.1} signature checks | {rate:.0} a second |"
+    );
     let (noon, night) = (memory[memory.len() / 2 - 1], memory[memory.len() - 1]);
     let slope = (night - noon) * 1_048_576.0 / f64::from(DAY / 2);
     println!(
-        "| memory of a node, new and after the blocks of a day | {slope:+.0} bytes a block in the second half | \
-         {fresh:.0} and {night:.0} MiB |"
+        "| memory of a node with {subnets}, new and after the blocks of a day | {slope:+.0} bytes a block in the \
+         second half | {fresh:.0} and {night:.0} MiB |"
     );
 }
