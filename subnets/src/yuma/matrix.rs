@@ -180,6 +180,8 @@ const MAX_POSITIONS_PER_ENTRY: usize = 3;
 /// The methods below also apply their `rule` closure to the empty positions, so the closure must map 0 to 0.
 #[derive(Clone, Debug, Default)]
 pub(super) struct SparseRow {
+    /// The UID at each position. A dense row without gaps leaves this empty, which equals listing `start`, `start + 1`
+    /// and so on.
     uids: Vec<u16>,
     pub(super) values: Vec<I32F32>,
     /// The first UID of a dense row.
@@ -199,8 +201,9 @@ impl SparseRow {
         let Entries { pairs, offset, .. } = entries;
         let dense = entries.span().filter(|span| span.len() <= MAX_POSITIONS_PER_ENTRY * pairs.len());
         self.start = dense.as_ref().map(|span| span.start);
+        let is_full = dense.as_ref().is_some_and(|span| span.len() == pairs.len());
         let pairs = dense.map_or(pairs.into(), |span| entries.spread(span));
-        self.uids.resize(pairs.len(), GAP);
+        self.uids.resize(if is_full { 0 } else { pairs.len() }, GAP);
         self.values.resize(pairs.len(), I32F32::ZERO);
         zip(&mut self.uids, &pairs, move |uid, pair| *uid = pair.0.wrapping_sub(offset));
         zip(&mut self.values, &pairs, move |value, pair| *value = scale(pair.1));
@@ -208,7 +211,7 @@ impl SparseRow {
 
     /// The columns of a dense row.
     fn span(&self) -> Option<Range<usize>> {
-        self.start.map(|start| start..start + self.uids.len())
+        self.start.map(|start| start..start + self.values.len())
     }
 
     pub(super) fn is_dense(&self) -> bool {
@@ -217,13 +220,21 @@ impl SparseRow {
 
     /// The UIDs with their values.
     pub(super) fn entries(&self) -> impl Iterator<Item = (u16, I32F32)> + '_ {
-        self.uids.iter().copied().zip(self.values.iter().copied()).filter(|&(uid, _)| uid != GAP)
+        let first = self.start.unwrap_or(0);
+        let uid = move |position| self.uids.get(position).copied().unwrap_or((first + position) as u16);
+        (0..).map(uid).zip(self.values.iter().copied()).filter(|&(uid, _)| uid != GAP)
     }
 
     /// Appends the entries to `stored` as proportions. Column 0 has the UID `first`.
     pub(super) fn store(&self, first: u16, stored: &mut Row) {
         let before = stored.len();
-        stored.resize(before + self.uids.len(), (0, 0));
+        stored.resize(before + self.values.len(), (0, 0));
+        if let Some(start) = self.start.filter(|_| self.uids.is_empty()) {
+            let mut uid = first + start as u16;
+            return zip(&mut stored[before..], &self.values, move |pair, &value| {
+                (*pair, uid) = ((uid, proportion_to_u16(value)), uid.wrapping_add(1));
+            });
+        }
         zip3(&mut stored[before..], &self.uids, &self.values, move |_, uid, value| {
             (uid.saturating_add(first), proportion_to_u16(value))
         });
@@ -328,11 +339,14 @@ impl SparseRow {
 
     /// Drops the entries whose value is not `wanted`, and sets the values at all empty positions to 0.
     pub(super) fn retain(&mut self, wanted: impl Fn(I32F32) -> bool) {
-        let is_kept = |all, &uid: &u16, &value: &I32F32| all & (uid != GAP) & wanted(value);
-        if fold(&self.uids, &self.values, true, is_kept) {
+        let has_gaps = self.is_dense() && !self.uids.is_empty();
+        if !has_gaps && fold(&self.values, &self.values, true, |all, &value, _| all & wanted(value)) {
             return;
         }
-        if self.is_dense() {
+        if let Some(span) = self.span() {
+            if !has_gaps {
+                self.uids.extend(span.map(|uid| uid as u16));
+            }
             let keep = move |uid: &mut u16, &value: &I32F32| *uid = if wanted(value) { *uid } else { GAP };
             zip(&mut self.uids, &self.values, keep);
             let clear =
@@ -357,7 +371,6 @@ impl SparseRow {
             }
             self.start = Some(both.start);
             self.uids.clear();
-            self.uids.extend(both.map(|uid| uid as u16));
         } else if !(stored.is_ascending && self.has_positions_of(stored)) {
             let mut entries = Vec::with_capacity(self.uids.len() + stored.pairs.len());
             entries.extend(self.entries().chain(stored.iter().map(|(uid, _)| (uid, I32F32::ZERO))));
