@@ -42,7 +42,7 @@ impl<'a> Bonds<'a> {
         let rate = I32F32::ONE.sub(I64F64::from_ratio(params.bonds_moving_average, 1_000_000).convert());
         let is_liquid = params.liquid_alpha && consensus.iter().any(|&weight| weight != I32F32::ZERO);
         let liquid = is_liquid.then(|| LiquidAlpha::new(params));
-        let stored = validators.most_bonds().map(Row::with_capacity).collect();
+        let stored = validators.max_bonds().map(Row::with_capacity).collect();
         let values = vec![I32F32::ZERO; validators.active_stake.len()];
         Self { params, validators, consensus, incentive, rate, liquid, stored, values }
     }

@@ -54,9 +54,10 @@ const LANES: usize = 64;
 
 /// The steps of the series, prepared for many numbers up to a given size.
 ///
-/// Term `i` is `floor(floor(previous_term * a) / i)`. This step has three implementations with the same result, but the
-/// faster two work only for small dividends. The largest `a` has the largest dividends, so it chooses the
-/// implementation for all numbers. The series ends at the first term that is 0 for the largest `a`.
+/// Term `i` is `floor(floor(previous_term * a) / i)`, where `a` is a number's absolute value. This step has three
+/// implementations with the same result, but the faster two work only for small dividends. The largest `a` has the
+/// largest dividends, so it chooses the implementation for all numbers. The series ends at the first term that is 0 for
+/// the largest `a`.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Series {
     /// The first steps, up to the last one with a dividend of more than 47 bits. There are none if `a` is at most 10.
@@ -107,7 +108,7 @@ impl Series {
     }
 }
 
-/// [`Series::replace_by_sigmoids`] for whole batches. The compiler turns each loop over `k` into vector instructions.
+/// [`Series::replace_by_sigmoids`] for whole batches. The compiler vectorizes the loops that have no division.
 #[multiversion(targets("x86_64+avx512cd+avx512dq+avx512vl", "x86_64+avx2"))]
 fn sigmoids(
     series: &Series,

@@ -133,8 +133,8 @@ impl<'a> Validators<'a> {
         validators
     }
 
-    /// For each validator, the most bonds that it can have after the epoch.
-    pub(super) fn most_bonds(&self) -> impl Iterator<Item = usize> {
+    /// For each validator, an upper bound on the number of its new bonds.
+    pub(super) fn max_bonds(&self) -> impl Iterator<Item = usize> {
         let rows = self.weights.iter().zip(&self.bonds);
         rows.map(|(weights, bonds)| self.columns.min(weights.pairs.len() + bonds.pairs.len()))
     }

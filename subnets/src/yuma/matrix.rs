@@ -143,7 +143,8 @@ impl<'a, T: Copy + Default> Entries<'a, T> {
         self.pairs.iter().map(move |&(uid, value)| (uid.wrapping_sub(self.offset), value))
     }
 
-    /// One pair for each of `columns`. Where there is no entry, the pair has the column [`GAP`] and the value 0.
+    /// Returns one pair for each column in `columns`. A column without an entry gets a placeholder with the value 0.
+    /// Subtracting `offset` from the placeholder's UID gives [`GAP`].
     fn spread(self, columns: Range<usize>) -> Cow<'a, [(u16, T)]> {
         if self.pairs.len() == columns.len() && self.span().as_ref() == Some(&columns) {
             return self.pairs.into();
