@@ -57,8 +57,20 @@ fn subnet((uids, validators): (u16, u16), percent: u64, params: Params) -> (Subn
     (Subnet { params, owner_uid: None, last_step_block: BLOCK - 360, neurons }, ballots)
 }
 
-fn run((subnet, ballots): &(Subnet, Vec<Ballot>)) -> Output {
-    epoch(black_box(subnet), black_box(ballots), BLOCK, EMISSION)
+/// A function that runs the same epoch at every call. The epoch replaces the bonds, so each call first copies the
+/// original bonds back. That copy is part of the measured time.
+fn repeated(
+    epoch: fn(&Subnet, &mut [Ballot], u64, u64) -> Output,
+    (subnet, original): &(Subnet, Vec<Ballot>),
+) -> impl FnMut() -> Output {
+    let mut ballots = original.clone();
+    move || {
+        ballots
+            .iter_mut()
+            .zip(original)
+            .for_each(|(ballot, original)| ballot.bonds.clone_from(&original.bonds));
+        epoch(black_box(subnet), black_box(&mut ballots), BLOCK, EMISSION)
+    }
 }
 
 fn weights((_, ballots): &(Subnet, Vec<Ballot>)) -> f64 {
@@ -75,10 +87,12 @@ fn main() {
     ];
     for (formula, params) in &formulas {
         let small = subnet(SMALL, 100, params.clone());
-        let naive = || oracle::epoch(black_box(&small.0), black_box(&small.1), BLOCK, EMISSION);
-        assert_eq!(run(&small), naive());
+        let (mut fast, mut naive) = (small.1.clone(), small.1.clone());
+        let output = epoch(&small.0, &mut fast, BLOCK, EMISSION);
+        assert_eq!((output, fast), (oracle::epoch(&small.0, &mut naive, BLOCK, EMISSION), naive));
+        let (fast, naive) = (repeated(epoch, &small), repeated(oracle::epoch, &small));
         let ratio = |ratio: f64| format!("{:.0} times as fast as the naive epoch", ratio.recip());
-        measure::row(&format!("epoch of 256 uids, {formula}"), || run(&small), naive, ratio);
+        measure::row(&format!("epoch of 256 uids, {formula}"), fast, naive, ratio);
     }
     let mut cases = Vec::from_iter(formulas.iter().map(|formula| ("dense".to_owned(), 100, formula)));
     cases.extend(
@@ -89,6 +103,6 @@ fn main() {
         let more = weights(&large) / weights(&small);
         let ratio = |ratio: f64| format!("{:.1} times as long per weight as with 256 uids", ratio / more);
         let name = format!("epoch of 4,096 uids, {filling}, {formula}");
-        measure::row(&name, || run(&large), || run(&small), ratio);
+        measure::row(&name, repeated(epoch, &large), repeated(epoch, &small), ratio);
     }
 }

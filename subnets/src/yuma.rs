@@ -20,9 +20,9 @@
 //! [`mechanisms`] runs one epoch for each mechanism of a subnet, and [`submission`] prepares weights for storage.
 //!
 //! The labels E1 to E9 are steps of yuma.md. The `oracle` module implements these steps literally, and the tests check
-//! that both implementations agree. This module is faster for four reasons. It reuses one sparse matrix for the weights
-//! and the bonds. It processes a large subnet in ranges of columns. It finds medians with histograms. It uses
-//! multiplications instead of repeated divisions by the same number.
+//! that both implementations agree. This module is faster for five reasons. It reuses one sparse matrix for the weights
+//! and the bonds. It overwrites the old bonds with the new ones. It processes a large subnet in ranges of columns. It
+//! finds medians with histograms. It uses multiplications instead of repeated divisions by the same number.
 
 mod bonds;
 pub mod consensus;
@@ -56,8 +56,10 @@ const WEIGHTS_PER_PART: usize = 1 << 15;
 
 /// Runs one epoch of one mechanism in `block`, distributing `emission` RAO.
 ///
-/// `ballots` holds each neuron's weights and bonds, indexed by UID. Missing ballots count as empty, and surplus ballots
-/// are ignored. The function accepts any input. The caller stores the [`Output`] and sets `last_step_block` to `block`.
+/// `ballots` holds each neuron's weights and bonds, indexed by UID. The epoch replaces the bonds by the new ones, which
+/// are empty for a neuron without a permit after this epoch. Missing ballots count as empty, and surplus ballots are
+/// ignored. The function accepts any input. The caller stores the bonds and the [`Output`], and sets `last_step_block`
+/// to `block`.
 ///
 /// ```
 /// use taonet_subnets::yuma::{Ballot, Neuron, Params, Subnet, epoch};
@@ -67,20 +69,21 @@ const WEIGHTS_PER_PART: usize = 1 << 15;
 /// let params = Params { commit_reveal: false, ..Params::default() };
 /// let subnet = Subnet { params, neurons: vec![validator, miner.clone(), miner], ..Subnet::default() };
 /// // The weight of the first miner is three times that of the second.
-/// let ballot = Ballot { last_update: 100, weights: vec![(1, 60_000), (2, 20_000)], ..Ballot::default() };
+/// let mut ballots = [Ballot { last_update: 100, weights: vec![(1, 60_000), (2, 20_000)], ..Ballot::default() }];
 ///
-/// let output = epoch(&subnet, &[ballot], 360, 1_000_000);
+/// let output = epoch(&subnet, &mut ballots, 360, 1_000_000);
 /// assert_eq!(output.server_emission, [0, 375_000, 125_000]);
 /// assert_eq!(output.validator_emission, [500_000, 0, 0]);
+/// assert_eq!(ballots[0].bonds, [(1, 65_535), (2, 65_535)]);
 /// ```
-pub fn epoch(subnet: &Subnet, ballots: &[Ballot], block: u64, emission: u64) -> Output {
+pub fn epoch(subnet: &Subnet, ballots: &mut [Ballot], block: u64, emission: u64) -> Output {
     epoch_in_parts(subnet, ballots, block, emission, WEIGHTS_PER_PART, &mut ())
 }
 
 /// Like [`epoch`], but also passes every intermediate result to `trace`.
 pub fn epoch_traced(
     subnet: &Subnet,
-    ballots: &[Ballot],
+    ballots: &mut [Ballot],
     block: u64,
     emission: u64,
     trace: &mut dyn Trace,
@@ -92,16 +95,16 @@ pub fn epoch_traced(
 /// single part.
 fn epoch_in_parts(
     subnet: &Subnet,
-    ballots: &[Ballot],
+    ballots: &mut [Ballot],
     block: u64,
     emission: u64,
     weights_per_part: usize,
     trace: &mut dyn Trace,
 ) -> Output {
-    let missing = Ballot::default();
-    let ballots: Vec<_> = (0..subnet.neurons.len()).map(|uid| ballots.get(uid).unwrap_or(&missing)).collect();
+    let mut missing = vec![Ballot::default(); subnet.neurons.len().saturating_sub(ballots.len())];
+    let mut ballots: Vec<_> = ballots.iter_mut().chain(&mut missing).take(subnet.neurons.len()).collect();
     let voters = Voters::new(subnet, &ballots, block, trace);
-    let validators = Validators::new(subnet, &ballots, &voters, block, weights_per_part, trace);
+    let (validators, stored) = Validators::new(subnet, &mut ballots, &voters, block, weights_per_part, trace);
     let parts = &validators.parts;
 
     let kappa = proportion_from_u16(subnet.params.kappa);
@@ -123,7 +126,7 @@ fn epoch_in_parts(
 
     let penalty = proportion_from_u16(subnet.params.bonds_penalty);
     trace.scalar(Step::BondsPenalty, penalty);
-    let mut bonds = Bonds::new(&subnet.params, &validators, &consensus, &incentive);
+    let mut bonds = Bonds::new(&subnet.params, stored, &validators.active_stake, &consensus, &incentive);
     for part in parts {
         // If there is only one part, `weights` still holds that part's weights from the first loop.
         if parts.len() > 1 {
@@ -131,12 +134,14 @@ fn epoch_in_parts(
         }
         consensus::penalize(&mut weights, &consensus[part.columns.clone()], penalty);
         trace.rows(Step::WeightsForBonds, &weights);
-        bonds.add(&mut weights, &validators.old_bonds(part), part.columns.clone(), trace);
+        bonds.add(&mut weights, part, trace);
     }
     let (bonds, dividends) = bonds.finish(trace);
-    let (mut bonds, dividends) = (validators.by_uid(bonds), validators.by_uid(dividends));
+    let dividends = validators.by_uid(dividends);
     // Only validators that have a permit after this epoch keep their bonds.
-    bonds.iter_mut().zip(&voters.new_permit).filter(|(_, permit)| !**permit).for_each(|(row, _)| row.clear());
+    for (uid, row) in validators.into_uids().zip(bonds).filter(|&(uid, _)| voters.new_permit[uid]) {
+        ballots[uid].bonds = row;
+    }
     trace.vector(Step::Dividends, &dividends);
 
     let shares = shares(&incentive, &dividends, &voters, trace);
@@ -148,7 +153,6 @@ fn epoch_in_parts(
         incentive: proportions(&incentive),
         dividends: proportions(&dividends),
         validator_trust: proportions(&validator_trust),
-        bonds,
         active: voters.active,
         stake: voters.stake_raw,
         validator_permit: voters.new_permit,

@@ -70,12 +70,14 @@ impl Trace for Notes {
     }
 }
 
-fn run(yuma3: bool, liquid_alpha: bool) -> (Output, Notes) {
-    let (subnet, ballots) = example(yuma3, liquid_alpha);
-    let mut notes = Notes::default();
-    let output = epoch_traced(&subnet, &ballots, BLOCK, EMISSION, &mut notes);
-    assert_eq!(output, epoch(&subnet, &ballots, BLOCK, EMISSION), "tracing does not change the output");
-    (output, notes)
+/// The output, the intermediate results and the new bonds.
+fn run(yuma3: bool, liquid_alpha: bool) -> (Output, Notes, Vec<Row>) {
+    let (subnet, mut ballots) = example(yuma3, liquid_alpha);
+    let (mut notes, mut untraced) = (Notes::default(), ballots.clone());
+    let output = epoch_traced(&subnet, &mut ballots, BLOCK, EMISSION, &mut notes);
+    assert_eq!(output, epoch(&subnet, &mut untraced, BLOCK, EMISSION), "tracing does not change the output");
+    assert_eq!(ballots, untraced, "tracing does not change the bonds");
+    (output, notes, ballots.into_iter().map(|ballot| ballot.bonds).collect())
 }
 
 fn check_what_all_rules_share(output: &Output, notes: &Notes) {
@@ -132,18 +134,18 @@ fn every_rule_pays_and_stores_what_the_text_says() {
         },
     ];
     for Expected { yuma3, liquid_alpha, dividends, validator_emission, bonds } in cases {
-        let (output, notes) = run(yuma3, liquid_alpha);
+        let (output, notes, new_bonds) = run(yuma3, liquid_alpha);
         check_what_all_rules_share(&output, &notes);
         assert_eq!(output.dividends[..2], dividends);
         assert_eq!(output.validator_emission[..2], validator_emission);
         let expected: Vec<Row> = bonds.iter().map(|row| row.to_vec()).chain(vec![Row::new(); 3]).collect();
-        assert_eq!(output.bonds, expected);
+        assert_eq!(new_bonds, expected);
     }
 }
 
 #[test]
 fn relative_bonds_step_by_step() {
-    let (_, notes) = run(false, false);
+    let (_, notes, _) = run(false, false);
     assert_eq!(notes.rows[&Step::BondsPrev][0], [(2, 2_946_257_201), (3, 1_004_259_612)]);
     assert_eq!(notes.rows[&Step::BondsDelta][0], [(2, 1_717_978_179), (3, 859_002_197), (4, 0)]);
     assert_eq!(notes.rows[&Step::BondsDeltaNorm][1], [(2, 920_361_837), (3, 1_717_986_917)]);
@@ -153,7 +155,7 @@ fn relative_bonds_step_by_step() {
 
 #[test]
 fn absolute_bonds_step_by_step() {
-    let (_, notes) = run(true, false);
+    let (_, notes, _) = run(true, false);
     assert_eq!(notes.rows[&Step::BondsPrev][0], [(2, 4_294_967_296), (3, 1_310_740_000)]);
     assert_eq!(notes.rows[&Step::BondsEma][1], [(2, 1_886_635_770), (3, 4_008_637_599), (4, 3_865_470_566)]);
     assert_eq!(notes.rows[&Step::BondsEmaNorm][0], [(2, 2_953_057_091), (3, 1_065_658_052)]);
@@ -162,7 +164,7 @@ fn absolute_bonds_step_by_step() {
 
 #[test]
 fn liquid_rates_step_by_step() {
-    let (_, notes) = run(true, true);
+    let (_, notes, _) = run(true, true);
     assert_eq!(notes.rows[&Step::Alphas][0], [(2, 3_142_981_289), (3, 3_012_258_989), (4, 3_012_258_989)]);
     assert_eq!(notes.rows[&Step::Alphas][1], [(2, 3_041_820_676), (3, 3_729_031_919)]);
     assert_eq!(notes.rows[&Step::BondsEma][0], [(2, 3_247_296_208), (3, 1_395_554_025)]);

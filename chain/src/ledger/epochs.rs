@@ -1,8 +1,8 @@
 //! Weights, bonds, and the results of epochs (yuma.md sections 3, 8 and 11).
 //!
 //! Rules:
-//! 1. The pure function [`yuma::mechanisms::epochs`] computes an epoch for all mechanisms of a subnet. This file reads
-//!    that function's input from the state, and stores the output.
+//! 1. The function [`yuma::mechanisms::epochs`] computes an epoch for all mechanisms of a subnet, and updates the
+//!    bonds in its input. This file reads the input from the state, and stores the bonds and the output.
 //! 2. Each row of weights or bonds, and each vector of results, is stored as one value. Some data exists once per
 //!    subnet, and is keyed by netuid. Other data exists once per mechanism, and is keyed by the mechanism's *index*.
 //!    For a subnet's first mechanism, the index equals the netuid.
@@ -254,15 +254,17 @@ pub(crate) fn yuma_params(state: &dyn StateRead, netuid: u16) -> yuma::Params {
 /// Runs the epochs of all mechanisms of a subnet in `block`, distributes `emission`, and stores the results. Returns
 /// the earnings of all mechanisms together.
 pub fn run(state: &mut Overlay<'_>, netuid: u16, block: u64, emission: Alpha) -> Vec<Earnings> {
-    let (subnet, ballots) = epoch_input(state, netuid);
+    let (subnet, mut ballots) = epoch_input(state, netuid);
     let split = split(state, netuid);
-    let combined = mechanisms::epochs(&subnet, &ballots, split.as_deref(), block, emission.units());
-    for ((index, ballots), (bonds, incentive)) in
-        indices(state, netuid).zip(&ballots).zip(combined.bonds.iter().zip(&combined.incentive))
+    let bonds = |ballots: &Vec<Ballot>| ballots.iter().map(|ballot| ballot.bonds.clone()).collect();
+    let old_bonds: Vec<Vec<Row>> = ballots.iter().map(bonds).collect();
+    let combined = mechanisms::epochs(&subnet, &mut ballots, split.as_deref(), block, emission.units());
+    for ((index, incentive), (old_bonds, ballots)) in
+        indices(state, netuid).zip(&combined.incentive).zip(old_bonds.iter().zip(&ballots))
     {
-        for (uid, (before, row)) in (0..).zip(ballots.iter().zip(bonds)) {
-            if before.bonds != *row {
-                BONDS.put_or_remove(state, &(index, uid), row);
+        for (uid, (old, ballot)) in (0..).zip(old_bonds.iter().zip(ballots)) {
+            if *old != ballot.bonds {
+                BONDS.put_or_remove(state, &(index, uid), &ballot.bonds);
             }
         }
         INCENTIVE.put(state, &index, incentive);

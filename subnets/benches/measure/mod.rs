@@ -28,17 +28,22 @@ pub fn callgrind() -> Option<String> {
 }
 
 /// Prints a row. The closure `ratio` receives `work time / yardstick time` and formats it as text.
-pub fn row<A, B>(name: &str, work: impl Fn() -> A, yardstick: impl Fn() -> B, ratio: impl Fn(f64) -> String) {
+pub fn row<A, B>(
+    name: &str,
+    mut work: impl FnMut() -> A,
+    mut yardstick: impl FnMut() -> B,
+    ratio: impl Fn(f64) -> String,
+) {
     if let Some(file) = callgrind() {
         return println!("| {name} | {} instructions |", instructions(&file, work));
     }
-    let rounds = [(); ROUNDS].map(|()| (seconds(&work), seconds(&yardstick)));
+    let rounds = [(); ROUNDS].map(|()| (seconds(&mut work), seconds(&mut yardstick)));
     let milliseconds = median(rounds.map(|(work, _)| work)) * 1e3;
     let ratio = ratio(median(rounds.map(|(work, yardstick)| work / yardstick)));
     println!("| {name} | {ratio} | {milliseconds:.*} ms |", if milliseconds < 10.0 { 2 } else { 0 });
 }
 
-fn seconds<T>(work: impl Fn() -> T) -> f64 {
+fn seconds<T>(mut work: impl FnMut() -> T) -> f64 {
     let (start, mut runs) = (Instant::now(), 0.0);
     while runs == 0.0 || start.elapsed().as_secs_f64() < ROUND_SECONDS {
         black_box(work());
@@ -55,7 +60,7 @@ fn median(mut values: [f64; ROUNDS]) -> f64 {
 /// Counts the instructions of `work`. Callgrind is configured to write its counts to a numbered file at each call of
 /// `getppid`. `parent_id` calls `getppid`, so its two calls mark the start and the end of the measurement. A libc
 /// function is used as the marker, because callgrind can find it even in a binary without symbols.
-fn instructions<T>(file: &str, work: impl Fn() -> T) -> String {
+fn instructions<T>(file: &str, work: impl FnOnce() -> T) -> String {
     static FILES: AtomicU32 = AtomicU32::new(2);
     black_box(parent_id());
     black_box(work());

@@ -3,10 +3,8 @@
 //! A validator's bond to a miner is a moving average of its weight for the miner. A validator that recognizes a good
 //! miner early therefore earns more than one that copies the weight later.
 
-use std::ops::Range;
-
 use super::liquid::LiquidAlpha;
-use super::masks::Validators;
+use super::masks::{Part, StoredBonds};
 use super::matrix::{
     Divisor, Entries, SparseRow, map, normalize, plus, product, proportion_from_u16, raw, zip,
 };
@@ -16,7 +14,8 @@ use crate::fixed::{I32F32, I64F64};
 /// Computes the new bonds and the dividends, one range of columns at a time.
 pub(super) struct Bonds<'a> {
     params: &'a Params,
-    validators: &'a Validators<'a>,
+    /// The active stake of each validator (the vector S of yuma.md).
+    stakes: &'a [I32F32],
     /// The consensus weight of each miner (the vector C of yuma.md).
     consensus: &'a [I32F32],
     /// The incentive of each miner (the vector I of yuma.md).
@@ -25,8 +24,8 @@ pub(super) struct Bonds<'a> {
     rate: I32F32,
     /// The sigmoid that gives each bond its own rate, if liquid alpha applies.
     liquid: Option<LiquidAlpha>,
-    /// By validator: the bonds to store. A bond that is too small for a u16 is stored as an explicit 0.
-    stored: Vec<Row>,
+    /// The old and the new bonds. A bond that is too small for a u16 is stored as an explicit 0.
+    stored: StoredBonds,
     /// By validator: the value of its bonds. This is the sum of `share * incentive` over all miners, where `share` is
     /// the validator's fraction of all bonds to that miner.
     values: Vec<I32F32>,
@@ -35,62 +34,50 @@ pub(super) struct Bonds<'a> {
 impl<'a> Bonds<'a> {
     pub(super) fn new(
         params: &'a Params,
-        validators: &'a Validators<'a>,
+        stored: StoredBonds,
+        stakes: &'a [I32F32],
         consensus: &'a [I32F32],
         incentive: &'a [I32F32],
     ) -> Self {
         let rate = I32F32::ONE.sub(I64F64::from_ratio(params.bonds_moving_average, 1_000_000).convert());
         let is_liquid = params.liquid_alpha && consensus.iter().any(|&weight| weight != I32F32::ZERO);
         let liquid = is_liquid.then(|| LiquidAlpha::new(params));
-        let stored = validators.max_bonds().map(Row::with_capacity).collect();
-        let values = vec![I32F32::ZERO; validators.active_stake.len()];
-        Self { params, validators, consensus, incentive, rate, liquid, stored, values }
+        let values = vec![I32F32::ZERO; stakes.len()];
+        Self { params, stakes, consensus, incentive, rate, liquid, stored, values }
     }
 
-    /// Computes the new bonds for a `range` of columns, from the `weights` and the `old` bonds in these columns.
-    pub(super) fn add(
-        &mut self,
-        weights: &mut Rows,
-        old: &[Entries<'_>],
-        range: Range<usize>,
-        trace: &mut dyn Trace,
-    ) {
+    /// Computes the new bonds in the columns of `part`, from the `weights` in these columns.
+    pub(super) fn add(&mut self, weights: &mut Rows, part: &Part, trace: &mut dyn Trace) {
         trace.scalar(Step::BondsAlpha, self.rate);
         if self.params.yuma3 {
-            self.absolute(weights, old, range, trace);
+            self.absolute(weights, part, trace);
         } else {
-            self.relative(weights, old, range, trace);
+            self.relative(weights, part, trace);
         }
     }
 
     /// Returns the bonds to store and each validator's share of the dividends.
-    pub(super) fn finish(self, trace: &mut dyn Trace) -> (Vec<Row>, Vec<I32F32>) {
+    pub(super) fn finish(self, trace: &mut dyn Trace) -> (impl Iterator<Item = Row> + use<>, Vec<I32F32>) {
         let mut dividends = self.values;
         if self.params.yuma3 {
             trace.vector(Step::BondsTimesIncentive, &dividends);
-            zip(&mut dividends, &self.validators.active_stake, |value, &stake| *value = value.mul(stake));
+            zip(&mut dividends, self.stakes, |value, &stake| *value = value.mul(stake));
         }
         normalize(&mut dividends);
-        (self.stored, dividends)
+        (self.stored.into_rows(), dividends)
     }
 
     /// Relative bonds (7.2). The bonds to a miner sum to 1, and each bond follows the validator's `weight * stake`. For
     /// storage, the bonds to a miner are scaled so that the largest is 1.
-    fn relative(
-        &mut self,
-        bonds: &mut Rows,
-        old: &[Entries<'_>],
-        range: Range<usize>,
-        trace: &mut dyn Trace,
-    ) {
-        let columns = range.len();
+    fn relative(&mut self, bonds: &mut Rows, part: &Part, trace: &mut dyn Trace) {
+        let (old, columns) = (&self.stored.old(part), part.columns.len());
         if trace.is_enabled() {
             trace.rows(Step::BondsPrevRaw, &matrix(old, I32F32::from_int));
             let mut previous = matrix(old, raw);
             previous.scale_columns(columns, plus);
             trace.rows(Step::BondsPrev, &previous);
         }
-        for (row, &stake) in bonds.0.iter_mut().zip(&self.validators.active_stake) {
+        for (row, &stake) in bonds.0.iter_mut().zip(self.stakes) {
             map(&mut row.values, move |weight| product(weight, stake));
         }
         trace.rows(Step::BondsDelta, bonds);
@@ -102,48 +89,39 @@ impl<'a> Bonds<'a> {
             row.look_up(stored, raw);
             row.divide(&old_sums);
         });
-        self.value(bonds, &range, trace);
+        self.value(bonds, part, trace);
         bonds.scale_columns(columns, I32F32::max);
-        self.store(bonds, &range);
+        self.stored.replace(part, bonds);
     }
 
     /// Absolute bonds (7.3): bonds follow the weights, and only the dividends depend on the stake.
-    fn absolute(
-        &mut self,
-        bonds: &mut Rows,
-        old: &[Entries<'_>],
-        range: Range<usize>,
-        trace: &mut dyn Trace,
-    ) {
+    fn absolute(&mut self, bonds: &mut Rows, part: &Part, trace: &mut dyn Trace) {
+        let old = &self.stored.old(part);
         if trace.is_enabled() {
             trace.rows(Step::BondsPrev, &matrix(old, proportion_from_u16));
         }
         if let Some(liquid) = &self.liquid {
-            let rates = liquid.average(bonds, old, &self.consensus[range.clone()], trace.is_enabled());
+            let rates = liquid.average(bonds, old, &self.consensus[part.columns.clone()], trace.is_enabled());
             trace.rows(Step::Alphas, &rates);
         } else {
             average(bonds, old, self.rate, |row, stored| row.look_up(stored, proportion_from_u16));
         }
         trace.rows(Step::BondsEma, bonds);
-        self.store(bonds, &range);
-        self.value(bonds, &range, trace);
+        self.stored.replace(part, bonds);
+        self.value(bonds, part, trace);
     }
 
     /// Divides each bond by the sum of its column. Then adds each bond, times its miner's incentive, to `self.values`.
-    fn value(&mut self, bonds: &mut Rows, range: &Range<usize>, trace: &mut dyn Trace) {
+    fn value(&mut self, bonds: &mut Rows, part: &Part, trace: &mut dyn Trace) {
         if self.rate >= I32F32::ZERO {
-            bonds.scale_columns(range.len(), plus);
+            bonds.scale_columns(part.columns.len(), plus);
         } else {
             // With a negative rate, a bond can exceed 1.
-            let sums = bonds.fold_columns(range.len(), I32F32::add);
+            let sums = bonds.fold_columns(part.columns.len(), I32F32::add);
             bonds.0.iter_mut().for_each(|row| row.update(&sums, |bond, &sum| bond.div(sum)));
         }
         trace.rows(Step::BondsEmaNorm, bonds);
-        bonds.add_row_sums(&mut self.values, &self.incentive[range.clone()], product);
-    }
-
-    fn store(&mut self, bonds: &Rows, range: &Range<usize>) {
-        bonds.0.iter().zip(&mut self.stored).for_each(|(row, stored)| row.store(range.start as u16, stored));
+        bonds.add_row_sums(&mut self.values, &self.incentive[part.columns.clone()], product);
     }
 }
 

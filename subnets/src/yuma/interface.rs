@@ -110,11 +110,11 @@ pub struct Ballot {
     pub oldest_commit: Option<u64>,
     /// The weights.
     pub weights: Row,
-    /// The bonds stored by the previous epoch.
+    /// The bonds. An epoch reads them, and overwrites them with the new bonds.
     pub bonds: Row,
 }
 
-/// Everything that an epoch stores or pays; one element per UID.
+/// Everything that an epoch stores or pays, except the bonds; one element per UID.
 ///
 /// Proportions are in 65,535ths, truncated. Three of subtensor's outputs have no field here. Rank equals `incentive`.
 /// Trust and the pruning score are not computed.
@@ -142,8 +142,6 @@ pub struct Output {
     pub server_emission: Vec<u64>,
     /// The payment for dividends, in RAO.
     pub validator_emission: Vec<u64>,
-    /// The bonds to store; empty without a permit.
-    pub bonds: Vec<Row>,
 }
 
 /// Declares the steps with their names in traces and golden vectors.

@@ -7,12 +7,13 @@
 //! 3. A large subnet is computed in *parts*. A part is a range of columns that fits into the processor's cache. Parts
 //!    can be computed one at a time, because the only operation across columns is a sum, which can be accumulated part
 //!    by part.
+//! 4. Part by part, the new bonds overwrite the old bonds in memory.
 
-use std::{borrow::Cow, ops::Range};
+use std::{borrow::Cow, iter::repeat_n, mem::take, ops::Range};
 
 use super::matrix::{Divisor, Entries, SparseRow, fold, plus, raw};
 use super::stake::Voters;
-use super::{Ballot, Rows, Step, Subnet, Trace};
+use super::{Ballot, Row, Rows, Step, Subnet, Trace};
 use crate::fixed::I32F32;
 
 /// A stored row, reduced to the entries that count. Most rows keep all their entries, and are borrowed instead of
@@ -44,14 +45,60 @@ impl<'a> MaskedRow<'a> {
         self
     }
 
+    /// The position in `pairs` after the entries of `part`.
+    fn end(&self, part: &Part) -> usize {
+        self.cuts.get(part.number).copied().unwrap_or(self.pairs.len())
+    }
+
     /// The entries in the columns of `part`. An unsorted row is returned whole, because its epoch has only one part.
     fn entries(&self, part: &Part) -> Entries<'_> {
         if !self.is_ascending {
             return Entries::new(&self.pairs);
         }
         let start = part.number.checked_sub(1).map_or(0, |before| self.cuts[before]);
-        let end = self.cuts.get(part.number).copied().unwrap_or(self.pairs.len());
-        Entries::ascending(&self.pairs[start..end], part.columns.start as u16)
+        Entries::ascending(&self.pairs[start..self.end(part)], part.columns.start as u16)
+    }
+}
+
+/// The stored bonds of the validators. Each row holds the new bonds of the finished parts, then unused entries, then
+/// the old bonds of the remaining parts. The result equals that of storing the new bonds in new rows, but new memory
+/// would cause page faults.
+pub(super) struct StoredBonds {
+    rows: Vec<MaskedRow<'static>>,
+    /// The number of new bonds in each row.
+    counts: Vec<usize>,
+}
+
+impl StoredBonds {
+    /// The old bonds of each validator in the columns of `part`.
+    pub(super) fn old(&self, part: &Part) -> Vec<Entries<'_>> {
+        prefetched(&self.rows, part)
+    }
+
+    /// Stores the `new` bonds of `part`. Afterwards, the old bonds of this part are lost.
+    pub(super) fn replace(&mut self, part: &Part, new: &Rows) {
+        let mut pairs = Row::new();
+        for ((row, count), new) in self.rows.iter_mut().zip(&mut self.counts).zip(&new.0) {
+            new.store(part.columns.start as u16, &mut pairs);
+            let (end, unread) = (*count + pairs.len(), row.end(part));
+            if end > unread {
+                // The new bonds would overwrite unread old bonds, so those are shifted toward the end. Inserting `end`
+                // entries at least doubles the space for new bonds, so shifts are rare.
+                row.pairs.to_mut().splice(unread..unread, repeat_n((0, 0), end));
+                row.cuts.iter_mut().for_each(|cut| *cut += end);
+            }
+            row.pairs.to_mut()[*count..end].copy_from_slice(&pairs);
+            *count = end;
+        }
+    }
+
+    /// The new bonds of each validator.
+    pub(super) fn into_rows(self) -> impl Iterator<Item = Row> {
+        self.rows.into_iter().zip(self.counts).map(|(row, count)| {
+            let mut row = row.pairs.into_owned();
+            row.truncate(count);
+            row
+        })
     }
 }
 
@@ -77,21 +124,21 @@ pub(super) struct Validators<'a> {
     /// The active stake of each validator (the vector S of yuma.md).
     pub(super) active_stake: Vec<I32F32>,
     weights: Vec<MaskedRow<'a>>,
-    bonds: Vec<MaskedRow<'a>>,
     /// The number of neurons.
     columns: usize,
     pub(super) parts: Vec<Part>,
 }
 
 impl<'a> Validators<'a> {
+    /// Borrows the weights of `ballots`, and moves their bonds out. Every ballot is left without bonds.
     pub(super) fn new(
         subnet: &Subnet,
-        ballots: &[&'a Ballot],
+        ballots: &'a mut [&mut Ballot],
         voters: &Voters,
         block: u64,
         weights_per_part: usize,
         trace: &mut dyn Trace,
-    ) -> Self {
+    ) -> (Self, StoredBonds) {
         let (registrations, is_traced) = (Registrations::new(subnet), trace.is_enabled());
         let last_epoch = match subnet.last_step_block {
             0 => block.saturating_sub(u64::from(subnet.params.tempo)),
@@ -102,8 +149,8 @@ impl<'a> Validators<'a> {
         let weights: usize = permitted.map(|(ballot, _)| ballot.weights.len().min(columns)).sum();
         let count = weights.div_ceil(weights_per_part);
         let mut validators = Self { columns, parts: parts(columns, count), ..Self::default() };
-        let mut unscaled = Rows::default();
-        for (uid, ballot) in ballots.iter().enumerate() {
+        let (mut unscaled, mut rows) = (Rows::default(), Vec::new());
+        for (uid, ballot) in ballots.iter_mut().enumerate() {
             if !voters.permit[uid] && ballot.bonds.is_empty() && !is_traced {
                 continue;
             }
@@ -121,22 +168,17 @@ impl<'a> Validators<'a> {
             validators.uids.push(uid);
             validators.active_stake.push(voters.active_stake[uid]);
             validators.weights.push(weights.cut(&validators.parts));
-            let bonds = registrations.before(last_epoch, MaskedRow::new(&ballot.bonds), None);
-            validators.bonds.push(bonds.cut(&validators.parts));
+            let bonds = registrations.before(last_epoch, MaskedRow::new(take(&mut ballot.bonds)), None);
+            rows.push(bonds.cut(&validators.parts));
         }
         // Only ascending rows can be cut.
-        if !validators.weights.iter().chain(&validators.bonds).all(|row| row.is_ascending) {
+        if !validators.weights.iter().chain(&rows).all(|row| row.is_ascending) {
             validators.parts = parts(columns, 1);
-            validators.weights.iter_mut().chain(&mut validators.bonds).for_each(|row| row.cuts.clear());
+            validators.weights.iter_mut().for_each(|row| row.cuts.clear());
+            rows.iter_mut().for_each(|row| row.cuts.clear());
         }
         trace.rows(Step::WeightsMasked, &unscaled);
-        validators
-    }
-
-    /// For each validator, an upper bound on the number of its new bonds.
-    pub(super) fn max_bonds(&self) -> impl Iterator<Item = usize> {
-        let rows = self.weights.iter().zip(&self.bonds);
-        rows.map(|(weights, bonds)| self.columns.min(weights.pairs.len() + bonds.pairs.len()))
+        (validators, StoredBonds { counts: vec![0; rows.len()], rows })
     }
 
     /// Loads the normalized weights in the columns of `part` into `rows`. Each weight is divided by the sum of its
@@ -151,14 +193,14 @@ impl<'a> Validators<'a> {
         }
     }
 
-    /// The old bonds of each validator in the columns of a part.
-    pub(super) fn old_bonds(&self, part: &Part) -> Vec<Entries<'_>> {
-        prefetched(&self.bonds, part)
+    /// The UID of each validator. Ends the borrow of the ballots.
+    pub(super) fn into_uids(self) -> impl Iterator<Item = usize> + use<> {
+        self.uids.into_iter()
     }
 
-    /// Expands a list with one value per validator into a list indexed by UID. All other neurons get the default value.
-    pub(super) fn by_uid<T: Clone + Default>(&self, values: Vec<T>) -> Vec<T> {
-        let mut by_uid = vec![T::default(); self.columns];
+    /// Expands a list with one value per validator into a list indexed by UID. All other neurons get 0.
+    pub(super) fn by_uid(&self, values: Vec<I32F32>) -> Vec<I32F32> {
+        let mut by_uid = vec![I32F32::ZERO; self.columns];
         self.uids.iter().zip(values).for_each(|(&uid, value)| by_uid[uid] = value);
         by_uid
     }

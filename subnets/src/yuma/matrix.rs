@@ -226,28 +226,27 @@ impl SparseRow {
         (0..).map(uid).zip(self.values.iter().copied()).filter(|&(uid, _)| uid != GAP)
     }
 
-    /// Appends the entries to `stored` as proportions. Column 0 has the UID `first`.
+    /// Overwrites `stored` with the entries as proportions. Column 0 has the UID `first`.
     pub(super) fn store(&self, first: u16, stored: &mut Row) {
-        let before = stored.len();
-        stored.resize(before + self.values.len(), (0, 0));
+        stored.resize(self.values.len(), (0, 0));
         if let Some(start) = self.start.filter(|_| self.uids.is_empty()) {
             let mut uid = first + start as u16;
-            return zip(&mut stored[before..], &self.values, move |pair, &value| {
+            return zip(stored, &self.values, move |pair, &value| {
                 (*pair, uid) = ((uid, proportion_to_u16(value)), uid.wrapping_add(1));
             });
         }
-        zip3(&mut stored[before..], &self.uids, &self.values, move |_, uid, value| {
+        zip3(stored, &self.uids, &self.values, move |_, uid, value| {
             (uid.saturating_add(first), proportion_to_u16(value))
         });
         if fold(&self.uids, &self.uids, false, |has_gap, &uid, _| has_gap | (uid == GAP)) {
             // Equals `retain`, without a branch for each entry.
-            let (new, mut count) = (&mut stored[before..], 0usize);
-            for position in 0..new.len() {
-                let pair = new[position];
-                new[count] = pair;
+            let (pairs, mut count) = (&mut stored[..], 0usize);
+            for position in 0..pairs.len() {
+                let pair = pairs[position];
+                pairs[count] = pair;
                 count = count.wrapping_add(usize::from(pair.0 != GAP));
             }
-            stored.truncate(before + count);
+            stored.truncate(count);
         }
     }
 

@@ -1,7 +1,7 @@
 //! Several mechanisms in one subnet (yuma.md section 9). The mechanisms share the subnet's neurons. Each mechanism runs
 //! its own epoch, and the results are added up into one payment.
 
-use super::{Ballot, Output, Row, Subnet, epoch};
+use super::{Ballot, Output, Subnet, epoch};
 use crate::fixed::U64F64;
 
 /// The maximum number of mechanisms for which a [`storage_index`] fits into a `u16`. A network may set a lower limit.
@@ -56,19 +56,18 @@ pub struct Combined {
     pub parts: Vec<u64>,
     /// The incentive of each mechanism, by UID.
     pub incentive: Vec<Vec<u16>>,
-    /// The bonds of each mechanism, by UID.
-    pub bonds: Vec<Vec<Row>>,
-    /// The totals over all mechanisms; `incentive` and `bonds` are empty here.
+    /// The totals over all mechanisms; `incentive` is empty here.
     pub total: Output,
 }
 
-/// Runs the epochs of all mechanisms of a subnet, with one set of ballots each, and adds up their results.
+/// Runs the epochs of all mechanisms of a subnet, with one set of ballots each, and adds up their results. Each epoch
+/// replaces the bonds in its ballots. Mechanisms after the 16th are ignored.
 ///
 /// If there is only one mechanism, the totals equal its outputs. All mechanisms use the same permits and the same
 /// `last_step_block`.
 pub fn epochs(
     subnet: &Subnet,
-    mechanisms: &[Vec<Ballot>],
+    mechanisms: &mut [Vec<Ballot>],
     split: Option<&[u16]>,
     block: u64,
     emission: u64,
@@ -76,14 +75,13 @@ pub fn epochs(
     let count = mechanisms.len().min(usize::from(MAX_MECHANISMS));
     let parts = split_emission(emission, count as u8, split);
     let mut combined = Combined::default();
-    for (m, (ballots, &part)) in mechanisms.iter().zip(&parts).enumerate() {
+    for (m, (ballots, &part)) in mechanisms.iter_mut().zip(&parts).enumerate() {
         let weight = match (emission, m) {
             (0, 0) => U64F64::ONE,
             _ => U64F64::from_ratio(part, emission),
         };
         let mut output = epoch(subnet, ballots, block, part);
         combined.incentive.push(std::mem::take(&mut output.incentive));
-        combined.bonds.push(std::mem::take(&mut output.bonds));
         accumulate(&mut combined.total, &output, weight);
     }
     combined.parts = parts;
@@ -156,6 +154,6 @@ mod tests {
     #[test]
     fn without_mechanisms_nothing_is_split() {
         assert!(split_emission(100, 0, None).is_empty());
-        assert_eq!(epochs(&Subnet::default(), &[], None, 1, 100), Combined::default());
+        assert_eq!(epochs(&Subnet::default(), &mut [], None, 1, 100), Combined::default());
     }
 }

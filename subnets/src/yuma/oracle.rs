@@ -128,11 +128,11 @@ pub fn exp(x: I32F32) -> I32F32 {
     if x < ZERO { ONE.saturating_div(total) } else { total }
 }
 
-/// One epoch of one mechanism: what [`super::epoch`] must return.
-pub fn epoch(subnet: &Subnet, ballots: &[Ballot], block: u64, emission: u64) -> Output {
+/// One epoch of one mechanism: what [`super::epoch`] must return, and the bonds that it must leave in `given`.
+pub fn epoch(subnet: &Subnet, given: &mut [Ballot], block: u64, emission: u64) -> Output {
     let (params, neurons) = (&subnet.params, &subnet.neurons);
     let n = neurons.len();
-    let mut ballots = ballots.to_vec();
+    let mut ballots = given.to_vec();
     ballots.resize(n, Ballot::default());
     let owner = |uid: usize| subnet.owner_uid.map(usize::from) == Some(uid);
 
@@ -181,6 +181,9 @@ pub fn epoch(subnet: &Subnet, ballots: &[Ballot], block: u64, emission: u64) -> 
     let pay = |share: &I32F32| share.convert::<I96F32>().mul(I96F32::from_int(emission)).to_u64();
     let stored =
         |i: usize| bonds.columns(i).into_iter().map(|j| (j as u16, prop16(bonds.get(i, j)))).collect();
+    for (i, ballot) in given.iter_mut().enumerate().take(n) {
+        ballot.bonds = if new_permit[i] { stored(i) } else { Row::new() };
+    }
     Output {
         stake_weight: stake.iter().copied().map(prop16).collect(),
         consensus: consensus.iter().copied().map(prop16).collect(),
@@ -190,7 +193,6 @@ pub fn epoch(subnet: &Subnet, ballots: &[Ballot], block: u64, emission: u64) -> 
         emission: combined.iter().map(pay).collect(),
         server_emission: server.iter().map(pay).collect(),
         validator_emission: validator.iter().map(pay).collect(),
-        bonds: (0..n).map(|i| if new_permit[i] { stored(i) } else { Row::new() }).collect(),
         active,
         stake: stake_raw,
         validator_permit: new_permit,

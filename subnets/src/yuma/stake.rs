@@ -59,7 +59,7 @@ pub(super) struct Voters {
 }
 
 impl Voters {
-    pub(super) fn new(subnet: &Subnet, ballots: &[&Ballot], block: u64, trace: &mut dyn Trace) -> Self {
+    pub(super) fn new(subnet: &Subnet, ballots: &[&mut Ballot], block: u64, trace: &mut dyn Trace) -> Self {
         let Subnet { params, neurons, .. } = subnet;
         let cutoff = activity_cutoff(params);
         let active: Vec<bool> =

@@ -18,9 +18,7 @@ proptest! {
 
     #[test]
     fn epoch_equals_its_definition(case in legal()) {
-        let fast = epoch(&case.subnet, &case.ballots, case.block, case.emission);
-        let naive = oracle::epoch(&case.subnet, &case.ballots, case.block, case.emission);
-        prop_assert_eq!(fast, naive);
+        prop_assert_eq!(case.run(epoch), case.run(oracle::epoch));
     }
 
     /// The rows are long, to exercise the SIMD loops. They are also sorted, because only sorted rows can be cut into
@@ -34,42 +32,35 @@ proptest! {
             ballot.weights.sort_unstable();
             ballot.bonds.sort_unstable();
         }
-        let fast = epoch_in_parts(&case.subnet, &case.ballots, case.block, case.emission, weights_per_part, &mut ());
-        prop_assert_eq!(fast, oracle::epoch(&case.subnet, &case.ballots, case.block, case.emission));
+        prop_assert_eq!(case.run_in_parts(weights_per_part), case.run(oracle::epoch));
     }
 
     #[test]
     fn unsorted_rows_are_not_cut_into_parts(case in legal()) {
-        let fast = epoch_in_parts(&case.subnet, &case.ballots, case.block, case.emission, 2, &mut ());
-        prop_assert_eq!(fast, oracle::epoch(&case.subnet, &case.ballots, case.block, case.emission));
+        prop_assert_eq!(case.run_in_parts(2), case.run(oracle::epoch));
     }
 
     #[test]
-    fn every_input_is_valid(case in anything()) {
+    fn every_input_is_valid(case in anything(), weights_per_part in 1usize..100) {
         let n = case.subnet.neurons.len();
-        let output = epoch(&case.subnet, &case.ballots, case.block, case.emission);
-        prop_assert_eq!(output.active.len(), n);
-        prop_assert_eq!(output.bonds.len(), n);
-        let ballots = [case.ballots, vec![]];
-        let combined = mechanisms::epochs(&case.subnet, &ballots, None, case.block, case.emission);
+        prop_assert_eq!(case.run(epoch).0.active.len(), n);
+        prop_assert_eq!(case.run_in_parts(weights_per_part), case.run(epoch));
+        let mut ballots = [case.ballots, vec![]];
+        let combined = mechanisms::epochs(&case.subnet, &mut ballots, None, case.block, case.emission);
         prop_assert_eq!(combined.total.emission.len(), n);
     }
 
     #[test]
     fn one_mechanism_changes_nothing(case in legal()) {
-        let alone = epoch(&case.subnet, &case.ballots, case.block, case.emission);
-        let combined = mechanisms::epochs(&case.subnet, &[case.ballots], None, case.block, case.emission);
-        let total = Output {
-            incentive: combined.incentive[0].clone(),
-            bonds: combined.bonds[0].clone(),
-            ..combined.total
-        };
-        prop_assert_eq!(total, alone);
+        let mut mechanisms = [case.ballots.clone()];
+        let combined = mechanisms::epochs(&case.subnet, &mut mechanisms, None, case.block, case.emission);
+        let total = Output { incentive: combined.incentive[0].clone(), ..combined.total };
+        prop_assert_eq!((total, mechanisms.concat()), case.run(epoch));
     }
 
     #[test]
     fn never_pays_more_than_the_emission(case in legal()) {
-        let output = epoch(&case.subnet, &case.ballots, case.block, case.emission);
+        let (output, _) = case.run(epoch);
         let paid = |part: &[u64]| part.iter().map(|&rao| u128::from(rao)).sum::<u128>();
         prop_assert!(paid(&output.emission) <= u128::from(case.emission));
         prop_assert!(
@@ -153,6 +144,20 @@ struct Case {
     ballots: Vec<Ballot>,
     block: u64,
     emission: u64,
+}
+
+impl Case {
+    /// The output of `epoch`, and the ballots that it leaves.
+    fn run(&self, epoch: impl Fn(&Subnet, &mut [Ballot], u64, u64) -> Output) -> (Output, Vec<Ballot>) {
+        let mut ballots = self.ballots.clone();
+        (epoch(&self.subnet, &mut ballots, self.block, self.emission), ballots)
+    }
+
+    fn run_in_parts(&self, weights_per_part: usize) -> (Output, Vec<Ballot>) {
+        self.run(|subnet, ballots, block, emission| {
+            epoch_in_parts(subnet, ballots, block, emission, weights_per_part, &mut ())
+        })
+    }
 }
 
 const BLOCK: u64 = 1_000_000;
@@ -306,7 +311,14 @@ fn subnet(stakes: &[u64], miners: usize) -> (Subnet, Vec<Ballot>) {
 }
 
 fn run(subnet: &Subnet, ballots: &[Ballot]) -> Output {
-    epoch(subnet, ballots, 10_000, 1_000_000)
+    epoch(subnet, &mut ballots.to_vec(), 10_000, 1_000_000)
+}
+
+/// The bonds after the epoch of [`run`].
+fn new_bonds(subnet: &Subnet, ballots: &[Ballot]) -> Vec<Row> {
+    let mut ballots = ballots.to_vec();
+    epoch(subnet, &mut ballots, 10_000, 1_000_000);
+    ballots.into_iter().map(|ballot| ballot.bonds).collect()
 }
 
 #[test]
@@ -387,7 +399,7 @@ fn total_disagreement_pays_active_stake_and_lets_bonds_decay() {
         assert_eq!(output.consensus, [0; 6]);
         assert_eq!(output.validator_trust, [0; 6]);
         assert_eq!(output.validator_emission[..3], [333_333; 3]);
-        assert_eq!(output.bonds[0], [(3, 35_999)], "the bond decays to 0.9 * 40,000, minus rounding");
+        assert_eq!(new_bonds(&subnet, &ballots)[0], [(3, 35_999)], "0.9 * 40,000, minus rounding");
     }
 }
 
@@ -453,10 +465,10 @@ fn weights_and_bonds_to_a_uid_outside_the_subnet_count_for_nothing() {
         ballots[0].weights = vec![(2, 300), (3, 700)];
         ballots[0].bonds = vec![(2, 9_000)];
         ballots[1].weights = vec![(3, 1)];
-        let expected = run(&subnet, &ballots);
+        let expected = (run(&subnet, &ballots), new_bonds(&subnet, &ballots));
         ballots[0].weights = vec![(4, 65_535), (2, 300), (65_535, 9), (3, 700)];
         ballots[0].bonds = vec![(4, 1), (2, 9_000), (65_535, 65_535)];
-        assert_eq!(run(&subnet, &ballots), expected);
+        assert_eq!((run(&subnet, &ballots), new_bonds(&subnet, &ballots)), expected);
     }
 }
 
@@ -486,7 +498,7 @@ fn bonds_to_a_neuron_registered_since_the_last_step_are_forgotten() {
         subnet.last_step_block = last_step_block;
         subnet.neurons[1].registered_at = registered_at;
         ballots[0].bonds = vec![(1, 65_535)];
-        assert_eq!(!run(&subnet, &ballots).bonds[0].is_empty(), kept, "{last_step_block} {registered_at}");
+        assert_eq!(!new_bonds(&subnet, &ballots)[0].is_empty(), kept, "{last_step_block} {registered_at}");
     }
 }
 
@@ -529,9 +541,8 @@ fn a_bond_whose_weight_the_consensus_drops_is_lost_with_liquid_alpha() {
     ballots[0].weights = vec![(2, 65_535)];
     ballots[1].weights = vec![(2, 30_000), (3, 30_000)];
     ballots[1].bonds = vec![(3, 65_535)];
-    let output = run(&subnet, &ballots);
-    assert_eq!(output.consensus[3], 0);
-    assert!(output.bonds[1].iter().all(|&(uid, _)| uid == 2), "{:?}", output.bonds[1]);
+    assert_eq!(run(&subnet, &ballots).consensus[3], 0);
+    assert!(matches!(new_bonds(&subnet, &ballots)[1][..], [(2, _)]));
 }
 
 #[test]
@@ -541,11 +552,11 @@ fn a_tiny_bond_is_stored_as_an_explicit_zero() {
     subnet.params.bonds_moving_average = 1;
     ballots[0].bonds = vec![(1, 65_535)];
     ballots[0].weights = vec![(2, 65_535)];
-    assert_eq!(run(&subnet, &ballots).bonds[0], [(1, 0), (2, 65_534)]);
+    assert_eq!(new_bonds(&subnet, &ballots)[0], [(1, 0), (2, 65_534)]);
 }
 
 #[test]
 fn the_largest_emission_fits() {
-    let (subnet, ballots) = subnet(&[1_000], 0);
-    assert_eq!(epoch(&subnet, &ballots, 10_000, u64::MAX).emission, [u64::MAX]);
+    let (subnet, mut ballots) = subnet(&[1_000], 0);
+    assert_eq!(epoch(&subnet, &mut ballots, 10_000, u64::MAX).emission, [u64::MAX]);
 }

@@ -243,12 +243,13 @@ impl Network {
         let recorded = Fields::new(step, &[], false)?;
         let (params, state) = (Value::Object(self.params.clone()), Value::Object(self.state.clone()));
         let state = Fields::new(&state, &[], false)?;
-        let (subnet, ballots) = (subnet(&Fields::new(&params, &[], false)?, &state)?, ballots(&state)?);
+        let (subnet, mut ballots) = (subnet(&Fields::new(&params, &[], false)?, &state)?, ballots(&state)?);
+        same_length(subnet.neurons.len(), &[ballots.len()])?;
 
         let block = recorded.get("block")?;
         let mut recorder = Recorder::default();
-        let output = epoch_traced(&subnet, &ballots, block, recorded.get("emission")?, &mut recorder);
-        let bonds = flat(&output.bonds);
+        let output = epoch_traced(&subnet, &mut ballots, block, recorded.get("emission")?, &mut recorder);
+        let bonds = flat_bonds(&ballots);
         self.state.insert("bonds".into(), bonds.clone());
         self.state.insert("validator_permit".into(), bits(&output.validator_permit).write());
         self.state.insert("last_step_block".into(), json!(block));
@@ -258,7 +259,7 @@ impl Network {
             return Err("a step has no digest of the bonds".into());
         }
         let mut results = outputs(&output);
-        results.extend([("bonds", bonds), ("bonds_digest", json!(digest(&output.bonds)))]);
+        results.extend([("bonds", bonds), ("bonds_digest", json!(digest(&ballots)))]);
         for (field, expected) in expect.iter().filter(|(field, _)| *field != "trace") {
             case.equal(field, expected, find(&results, field)?);
         }
@@ -362,8 +363,9 @@ fn row(flat: &[u16]) -> Outcome<Row> {
     Ok(pairs.iter().map(|&[uid, value]| (uid, value)).collect())
 }
 
-fn flat(rows: &[Row]) -> Value {
-    rows.iter().map(|row| row.iter().flat_map(|&(uid, value)| [uid, value]).collect::<Value>()).collect()
+fn flat_bonds(ballots: &[Ballot]) -> Value {
+    let flat = |ballot: &Ballot| ballot.bonds.iter().flat_map(|&(uid, bond)| [uid, bond]).collect::<Value>();
+    ballots.iter().map(flat).collect()
 }
 
 /// Converts flags to 0 and 1, the form that the vector files use.
@@ -393,10 +395,10 @@ fn find<'r>(results: &'r Results, field: &str) -> Outcome<&'r Value> {
 }
 
 /// A checksum of the bonds: their count, their sum, and the sum of `(row + 1) * (uid + 1) * bond` modulo 2^64.
-fn digest(bonds: &[Row]) -> [u64; 3] {
+fn digest(ballots: &[Ballot]) -> [u64; 3] {
     let mut digest = [0u64; 3];
-    for (i, row) in (1..).zip(bonds) {
-        for &(uid, bond) in row {
+    for (i, ballot) in (1..).zip(ballots) {
+        for &(uid, bond) in &ballot.bonds {
             let bond = u64::from(bond);
             let position = (u64::from(uid) + 1).wrapping_mul(i);
             digest = [digest[0] + 1, digest[1] + bond, digest[2].wrapping_add(position.wrapping_mul(bond))];
@@ -463,12 +465,14 @@ fn pick(expected: &Value, got: &Value) -> Outcome<Value> {
 /// Checks one epoch of a subnet that has several mechanisms.
 fn mechanisms(item: &Fields<'_>) -> Outcome<Results> {
     let subnet = item.object("params", |params| item.object("state", |state| subnet(params, state)))?;
-    let mechanisms = item.list("mechanisms", ballots)?;
+    let mut mechanisms = item.list("mechanisms", ballots)?;
+    same_length(subnet.neurons.len(), &Vec::from_iter(mechanisms.iter().map(Vec::len)))?;
     let split: Option<Vec<u16>> = item.get("split")?;
-    let combined = epochs(&subnet, &mechanisms, split.as_deref(), item.get("block")?, item.get("emission")?);
+    let combined =
+        epochs(&subnet, &mut mechanisms, split.as_deref(), item.get("block")?, item.get("emission")?);
     let netuid = item.get("netuid")?;
-    let stored = (0..).zip(combined.incentive.iter().zip(&combined.bonds)).map(|(m, (incentive, bonds))| {
-        json!({ "storage_index": storage_index(m, netuid), "incentive": incentive, "bonds": flat(bonds) })
+    let stored = (0..).zip(combined.incentive.iter().zip(&mechanisms)).map(|(m, (incentive, ballots))| {
+        json!({ "storage_index": storage_index(m, netuid), "incentive": incentive, "bonds": flat_bonds(ballots) })
     });
     let mut results = outputs(&combined.total);
     results.extend([("parts", combined.parts.write()), ("per_mechanism", stored.collect())]);

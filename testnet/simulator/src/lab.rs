@@ -189,15 +189,12 @@ fn trial(question: &Question, cell: Cell, index: usize) -> u64 {
     let mut ballots = ballots(cell, side, &mut random);
     let mut kept = 0;
     for number in 1..=question.epochs.max(1) {
-        let output = epoch(&subnet, &ballots, u64::from(number) * u64::from(TEMPO), EMISSION);
+        let output = epoch(&subnet, &mut ballots, u64::from(number) * u64::from(TEMPO), EMISSION);
         let sum = |sides: &[usize]| -> u128 {
             let uids = sides.iter().flat_map(|first| first * side..(first + 1) * side);
             uids.map(|uid| u128::from(output.emission[uid])).sum()
         };
         kept = (sum(&[0, 2]) * 1_000_000).checked_div(sum(&[0, 1, 2, 3])).unwrap_or(0) as u64;
-        for (ballot, bonds) in ballots.iter_mut().zip(output.bonds) {
-            ballot.bonds = bonds;
-        }
     }
     kept
 }

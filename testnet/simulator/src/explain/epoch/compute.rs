@@ -58,7 +58,8 @@ pub fn epoch(
     let ballots = ran.ballots.get(mechanism).ok_or(HarnessError::NoMechanism(netuid, mechanism))?;
     let Combined { parts: mechanisms, incentive, .. } = run_again(ran)?;
     let mut steps = Steps::default();
-    let output = yuma::epoch_traced(&ran.subnet, ballots, ran.block, at(&mechanisms, mechanism), &mut steps);
+    let emission = at(&mechanisms, mechanism);
+    let output = yuma::epoch_traced(&ran.subnet, &mut ballots.clone(), ran.block, emission, &mut steps);
     // The alpha of mechanisms in which no miner earned anything.
     let idle =
         incentive.iter().zip(&mechanisms).filter(|(incentive, _)| incentive.iter().all(|one| *one == 0));
@@ -86,7 +87,7 @@ pub fn epoch(
     trace.step_events.iter().for_each(|event| add_step_event(event, &mut epoch, ran, names));
     add_unpaid(&mut epoch, idle)?;
     for (ballots, part) in ran.ballots.iter().zip(&epoch.mechanisms) {
-        let mined = yuma::epoch(&ran.subnet, ballots, ran.block, *part).server_emission;
+        let mined = yuma::epoch(&ran.subnet, &mut ballots.clone(), ran.block, *part).server_emission;
         epoch.neurons.iter_mut().zip(mined).for_each(|(neuron, mined)| neuron.mined_by_mechanism.push(mined));
     }
     for (neuron, earned) in epoch.neurons.iter_mut().zip(&ran.earnings) {
@@ -100,7 +101,7 @@ pub fn epoch(
 /// Runs an epoch on its recorded input, and compares the result with what the chain paid.
 fn run_again(ran: &EpochRun) -> Result<Combined, HarnessError> {
     let split = ran.split.as_deref();
-    let combined = mechanisms::epochs(&ran.subnet, &ran.ballots, split, ran.block, ran.emission);
+    let combined = mechanisms::epochs(&ran.subnet, &mut ran.ballots.clone(), split, ran.block, ran.emission);
     let paid = combined.total.server_emission.iter().zip(&combined.total.validator_emission);
     let differs = paid.zip(&ran.earnings).position(|((&server, &validator), earned)| {
         (server, validator) != (earned.incentive.units(), earned.dividend)
