@@ -11,7 +11,7 @@ use crate::{
 use clap::Args;
 use std::{path::PathBuf, process::ExitCode};
 
-/// The number of tokio worker threads, which serve peers and clients. The consensus loop runs on a separate thread.
+/// The number of tokio worker threads, which serve clients. The driver and the network each have their own thread.
 const WORKERS: usize = 2;
 
 /// The number of threads for blocking work: two concurrent database reads, and DNS lookups.

@@ -54,8 +54,8 @@ use tokio::{
 pub(crate) const MAX_WAITING_REQUESTS: usize = 256;
 
 /// The maximum number of transactions and verdicts in one batch for the network. Checking this many transactions takes
-/// a few milliseconds.
-const MAX_BATCH: usize = 128;
+/// about 20 ms. Most entries are verdicts, so a smaller batch would not fill a gossip message with new transactions.
+const MAX_BATCH: usize = 384;
 
 /// A client request that only the driver can handle. The answer goes to `reply`.
 pub(crate) enum Request {

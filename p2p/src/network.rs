@@ -1,4 +1,7 @@
 //! Starts a network from its configuration, and returns the channels for its commands and events.
+//!
+//! The network runs on a thread of its own. Its tasks therefore never wait behind the tasks of clients, and they wake
+//! each other without waking another thread.
 
 use crate::{
     Address, Error, Events, FaultControl, Limits, NodeFaults,
@@ -15,12 +18,12 @@ use crate::{
 };
 use libp2p::{Swarm, swarm};
 use prometheus_client::registry::Registry;
-use std::{collections::HashMap, sync::Arc};
+use std::{collections::HashMap, io, sync::Arc, thread};
 use taonet_chain::Keypair;
 use taonet_consensus::NodeId;
 use tokio::{
-    sync::{mpsc, watch},
-    task::JoinHandle,
+    runtime,
+    sync::{mpsc, oneshot, watch},
 };
 
 /// The configuration for [`spawn`].
@@ -52,8 +55,8 @@ pub struct Network {
     pub listening: Vec<Address>,
     /// The link faults, which can be changed at any time.
     pub links: FaultControl,
-    /// The task of the swarm loop. It ends when the network has stopped and its ports are free.
-    pub task: JoinHandle<()>,
+    /// The sender is dropped when the network has stopped and its ports are free.
+    pub(crate) ended: oneshot::Receiver<()>,
 }
 
 impl Network {
@@ -61,17 +64,44 @@ impl Network {
     pub async fn stop(self) {
         drop(self.commands);
         drop(self.events);
-        // If the task panicked, the panic is already in the log.
-        let _ = self.task.await;
+        // If the thread panicked, the panic is already in the log.
+        let _ = self.ended.await;
     }
 }
 
 /// Starts a network: listens on the addresses of `config` and begins to dial its peers. Peers that cannot be reached
 /// are not an error; they are dialed again.
 pub async fn spawn(config: Config, registry: &mut Registry) -> Result<Network, Error> {
+    let (metrics, (started, network)) = (Metrics::new(registry), oneshot::channel());
+    let failed = |error: io::Error| Error::Setup(format!("its thread cannot start: {error}"));
+    let body = move || {
+        // `_ending` must outlive `runtime`, because dropping the runtime closes the connections.
+        let (_ending, ended) = oneshot::channel();
+        let runtime = match runtime::Builder::new_current_thread().enable_all().build() {
+            Ok(runtime) => runtime,
+            Err(error) => return drop(started.send(Err(failed(error)))),
+        };
+        match runtime.block_on(start(config, metrics, ended)) {
+            Ok((network, swarm_loop)) => {
+                // If the caller is gone, `network` is dropped, and the loop ends at once.
+                drop(started.send(Ok(network)));
+                runtime.block_on(swarm_loop.run());
+            }
+            Err(error) => drop(started.send(Err(error))),
+        }
+    };
+    thread::Builder::new().name("network".into()).spawn(body).map_err(failed)?;
+    network.await.map_err(|_| Error::Setup("its thread panicked".into()))?
+}
+
+/// Builds the swarm and listens. The caller must run the returned loop on the same runtime.
+async fn start(
+    config: Config,
+    metrics: Metrics,
+    ended: oneshot::Receiver<()>,
+) -> Result<(Network, SwarmLoop), Error> {
     let key = keypair(&config.key)?;
     let names = Names::of(&config.network)?;
-    let metrics = Metrics::new(registry);
     let links = FaultControl::new(config.link_faults)?;
     let behaviour = Behaviour::new(&key, &names, &config.limits)?;
     let swarm_config = swarm::Config::with_tokio_executor().with_idle_connection_timeout(IDLE_TIME);
@@ -97,6 +127,5 @@ pub async fn spawn(config: Config, registry: &mut Registry) -> Result<Network, E
     };
     let listening = swarm_loop.listen(&config.listen).await?;
     config.peers.into_iter().for_each(|address| swarm_loop.add_target(address));
-    let task = tokio::spawn(swarm_loop.run());
-    Ok(Network { commands, events, peers, listening, links, task })
+    Ok((Network { commands, events, peers, listening, links, ended }, swarm_loop))
 }

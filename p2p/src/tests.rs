@@ -345,8 +345,16 @@ async fn a_peer_can_be_added_later() {
 async fn dropping_the_events_ends_the_network() {
     let node = start(config(1)).await;
     drop(node.network.events);
-    within(node.network.task).await.unwrap();
+    within(node.network.ended).await.unwrap_err();
     assert!(node.network.commands.is_closed());
+}
+
+#[tokio::test]
+async fn the_network_runs_while_the_thread_of_its_owner_is_blocked() {
+    let one = start(Config { listen: vec![Address::tcp(any_port())], ..config(1) }).await;
+    let mut two = start(Config { peers: vec![one.address()], ..config(2) }).await;
+    let wait = move || tokio::runtime::Runtime::new().unwrap().block_on(two.await_peers(1));
+    std::thread::spawn(wait).join().unwrap();
 }
 
 /// Nodes that all know each other.

@@ -86,7 +86,7 @@ impl Endpoint {
             }
             "state_getRuntimeVersion" => Ok(runtime_version()),
             "state_getMetadata" => {
-                // Encoding this long answer must not block tokio's threads, which also carry votes.
+                // Encoding this long answer must not block tokio's threads, which serve all clients.
                 let (runtime, slot_ms) = (self.runtime, genesis.timing().slot_ms);
                 self.read(move |_| Ok(hex_text(&runtime.metadata(14, slot_ms).unwrap_or_default()).into()))
                     .await
