@@ -4,8 +4,8 @@
 //! Rules:
 //! 1. The accounts are spread over all nodes. Each account keeps a fixed number of transactions in flight (the
 //!    *depth*). Whenever one of these transactions is included in a block, the account submits a new one. The load
-//!    therefore adapts to the speed of the network. [`Plan::rate`] can set an additional limit. If the depth allows an
-//!    account to send several transactions, the account sends them in one request.
+//!    therefore adapts to the speed of the network. [`Plan::rate`] can set an additional limit. The accounts of a
+//!    node share their requests (`requests.rs`).
 //! 2. Each account sends one kind of transaction; the [`Mix`] divides the accounts among the kinds.
 //! 3. All transactions are signed before the measurement.
 //! 4. A transaction has *arrived* when the block that contains it comes from the first node's block stream. By then the
@@ -18,6 +18,7 @@
 //!    each block, because the speed of a shared computer changes from second to second.
 
 mod mix;
+mod requests;
 mod round;
 
 pub use mix::{Kind, Mix};
@@ -25,6 +26,7 @@ pub use round::{Arrival, Length, Outcome, Plan, Round, Spread, cores, load};
 
 use crate::network::record::{NodeRecord, Record};
 use mix::sign;
+use requests::Submitter;
 use round::Work;
 use std::{
     collections::{BTreeMap, HashMap},
@@ -202,9 +204,10 @@ impl Load {
         if let Some(rate) = plan.rate {
             senders.spawn(Arc::clone(&in_flight).tick(rate));
         }
+        let nodes = Vec::from_iter(self.clients.iter().cloned().map(Submitter::to));
         for (index, transactions) in signed.into_iter().enumerate() {
-            let client = self.clients[index % self.clients.len()].clone();
-            senders.spawn(Arc::clone(&in_flight).send(index, client, transactions));
+            let node = nodes[index % nodes.len()].clone();
+            senders.spawn(Arc::clone(&in_flight).send(index, node, transactions));
         }
         let (mut arrivals, mut warm_up_work) = (Vec::new(), None);
         let (warm_up, mut arrived, mut idle) = (plan.length.warm_up(), 0, 0);
@@ -349,7 +352,7 @@ impl InFlight {
     }
 
     /// Submits the transactions of an account in order, until [`close`](InFlight::close).
-    async fn send(self: Arc<InFlight>, account: usize, client: Client, transactions: Vec<Transaction>) {
+    async fn send(self: Arc<InFlight>, account: usize, node: Submitter, transactions: Vec<Transaction>) {
         let mut rest = transactions.into_iter();
         while rest.len() > 0 {
             let Ok(permit) = self.room[account].acquire().await else { return };
@@ -367,11 +370,8 @@ impl InFlight {
             let now = Instant::now();
             self.log().sent.extend(batch.iter().map(|one| (one.id(), (account, now))));
             loop {
-                let reply = client.submit_all(&batch).await;
-                let mut errors = (0..).map(|position| match &reply {
-                    Ok(reply) => reply.refused.get(&position).map(|error| error.name.clone()),
-                    Err(error) => Some(error.name.clone()),
-                });
+                let Some(errors) = node.submit(batch.clone()).await else { return };
+                let mut errors = errors.into_iter();
                 let count = |name| *self.log().refused.entry(name).or_default() += 1;
                 batch.retain(|_| errors.next().flatten().map(count).is_some());
                 if batch.is_empty() {
