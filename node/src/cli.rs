@@ -14,7 +14,7 @@ use std::{path::PathBuf, process::ExitCode};
 /// The number of tokio worker threads, which serve clients. The driver and the network each have their own thread.
 const WORKERS: usize = 2;
 
-/// The number of threads for blocking work: two concurrent database reads, and DNS lookups.
+/// The number of threads for blocking work, such as database reads.
 ///
 /// The allocator may keep a separate arena for each thread. With tokio's default of 512 threads, a burst of requests
 /// could therefore allocate much memory that is never returned to the system.

@@ -26,6 +26,9 @@ use tokio::{
     sync::{mpsc, oneshot, watch},
 };
 
+/// The number of threads that resolve the host names of peers. Further lookups wait.
+const DNS_THREADS: usize = 2;
+
 /// The configuration for [`spawn`].
 #[derive(Clone, Debug)]
 pub struct Config {
@@ -75,9 +78,11 @@ pub async fn spawn(config: Config, registry: &mut Registry) -> Result<Network, E
     let (metrics, (started, network)) = (Metrics::new(registry), oneshot::channel());
     let failed = |error: io::Error| Error::Setup(format!("its thread cannot start: {error}"));
     let body = move || {
-        // `_ending` must outlive `runtime`, because dropping the runtime closes the connections.
+        // `_ending` must outlive `runtime`, because the connections close when the runtime shuts down.
         let (_ending, ended) = oneshot::channel();
-        let runtime = match runtime::Builder::new_current_thread().enable_all().build() {
+        let runtime =
+            runtime::Builder::new_current_thread().max_blocking_threads(DNS_THREADS).enable_all().build();
+        let runtime = match runtime {
             Ok(runtime) => runtime,
             Err(error) => return drop(started.send(Err(failed(error)))),
         };
@@ -89,6 +94,8 @@ pub async fn spawn(config: Config, registry: &mut Registry) -> Result<Network, E
             }
             Err(error) => drop(started.send(Err(error))),
         }
+        // Do not wait for a slow DNS lookup.
+        runtime.shutdown_background();
     };
     thread::Builder::new().name("network".into()).spawn(body).map_err(failed)?;
     network.await.map_err(|_| Error::Setup("its thread panicked".into()))?
