@@ -7,8 +7,8 @@
 //! 3. The remaining TAO buys alpha of the subnet. This alpha is staked to the payee, and belongs to the coldkey that
 //!    owns the payee. If the purchase would exceed the limit price, the coldkey gets the TAO instead. This fallback
 //!    ensures that a front-runner cannot make the call fail by moving the price.
-//! 4. If the payee is no longer a neuron of the subnet, the TAO goes to the payee's own account, not to its coldkey.
-//!    After a hotkey swap, a stranger can become the coldkey of the old hotkey.
+//! 4. If the payee is no longer a neuron of the subnet, the payee itself gets the TAO. Its coldkey gets nothing,
+//!    because a stranger can become the coldkey of an old hotkey after a hotkey swap.
 //! 5. The payer closes a channel with two calls. The first starts a notice period of two tempos, in which the payee can
 //!    still collect. The second call returns the remaining TAO to the payer. Nobody can collect during safe mode (the
 //!    network's emergency pause), so the notice period restarts when safe mode ends.
