@@ -12,7 +12,7 @@ CARGO := cargo
 ARGS ?=
 
 .PHONY: up test test-page test-sdk test-contracts storm scenarios mutations setup build fmt lint bench instructions load fuzz soak help
-.PHONY: wheel test-python image test-image test-hosts test-cluster test-neuron lint-workflows
+.PHONY: wheel test-python image test-image test-hosts test-cluster test-neuron lint-workflows lint-scripts
 
 up: build
 	@$(TARGET)/release/taonet up $(ARGS)
@@ -75,6 +75,10 @@ test-neuron: build
 # This repository's workflows, and those that `taonet init` writes. It needs actionlint, which uses shellcheck.
 lint-workflows:
 	@actionlint .github/workflows/*.yml testnet/skeleton/ci.yml testnet/python/skeleton/ci.yml
+
+# ruff, mypy and ESLint. It needs Python and Node.js.
+lint-scripts:
+	@sh scripts/lint.sh
 
 setup:
 	@sh scripts/setup.sh

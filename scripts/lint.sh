@@ -1,0 +1,49 @@
+#!/bin/sh
+# Checks Python with ruff, Python source (not its tests) with mypy, and JavaScript with ESLint.
+#
+# The files of version 0.1.0 are exempt: scripts/lint/exempt.txt lists them. The tools are installed from PyPI and npm,
+# once for this user.
+set -eu
+cd "$(dirname "$0")/.."
+
+say() { printf 'lint: %s\n' "$*" >&2; }
+die() { say "$1"; say "what to do: $2"; exit 1; }
+
+cache="${XDG_CACHE_HOME:-$HOME/.cache}/taonet/lint"
+from_pypi="ruff==0.17.8 mypy==1.15.0"
+from_npm="eslint@9.39.1 @eslint/js@9.39.1 globals@16.5.0"
+
+if [ "$(cat "$cache/packages" 2>/dev/null)" != "$from_pypi $from_npm" ]; then
+    say "installing the tools into $cache, once"
+    command -v npm >/dev/null && python3 -m venv --clear "$cache" >/dev/null 2>&1 ||
+        die "Node.js or Python's venv is missing" "install them (Debian: apt-get install npm python3-venv)"
+    # shellcheck disable=SC2086 # lists of packages
+    "$cache/bin/pip" install --quiet --disable-pip-version-check --retries 3 --timeout 60 $from_pypi &&
+        npm install --silent --ignore-scripts --no-audit --no-fund --prefix "$cache" $from_npm ||
+        die "npm or PyPI did not deliver the packages" "check the network and run this again"
+    printf '%s' "$from_pypi $from_npm" > "$cache/packages"
+fi
+
+# The files that match the patterns $1… and are not exempt, including those that are not committed yet.
+files() {
+    git ls-files --cached --others --exclude-standard -- "$@" | grep -vxFf scripts/lint/exempt.txt |
+        while read -r file; do [ ! -f "$file" ] || echo "$file"; done
+}
+git rev-parse --git-dir >/dev/null 2>&1 || die "this folder is no git repository" "run this in a clone"
+python=$(files '*.py')
+source=$(echo "$python" | grep -vE '(^|/)(tests/|test_[^/]*$|conftest\.py$)' || true)
+javascript=$(files '*.js' '*.mjs' '*.cjs')
+
+failed=""
+# shellcheck disable=SC2086 # a list of files
+[ -z "$python" ] || "$cache/bin/ruff" check --quiet --no-cache --config scripts/lint/ruff.toml $python || failed=ruff
+# One file at a time, because scripts in different folders may have the same name.
+for file in $source; do
+    "$cache/bin/mypy" --strict --ignore-missing-imports --follow-imports=silent --no-error-summary \
+        --cache-dir "$cache/mypy" "$file" || failed=mypy
+done
+# shellcheck disable=SC2086 # a list of files
+[ -z "$javascript" ] || NODE_PATH="$cache/node_modules" "$cache/node_modules/.bin/eslint" --max-warnings 0 \
+    --config scripts/lint/eslint.config.js $javascript || failed=eslint
+[ -z "$failed" ] || die "some files have findings" "correct the lines above"
+say "passed: Python files $(echo "$python" | wc -w), JavaScript files $(echo "$javascript" | wc -w)"
