@@ -18,6 +18,7 @@ use super::{
     events::{DispatchClass, Weight},
     metadata::metadata,
 };
+use blake2::{Blake2b, Digest, digest::consts::U8};
 use frame_metadata::v15::{RuntimeApiMetadata, RuntimeApiMethodMetadata, RuntimeApiMethodParamMetadata};
 use neurons::{NeuronInfo, NeuronInfoLite};
 use stakes::{DelegateInfo, Delegated, LockState, SimSwapResult, StakeAvailability, StakeInfo, SubnetPrice};
@@ -189,6 +190,16 @@ fn wrong_arguments(method: &str, expected: &[&str]) -> ApiError {
     ApiError::invalid(sentence, "Encode them with SCALE as the metadata says, with no extra bytes.")
 }
 
+/// The version of an API on the public network. polkadot.js chooses the types of some methods by it.
+fn api_version(name: &str) -> u32 {
+    match name {
+        "Core" => 5,
+        "TransactionPaymentApi" => 4,
+        "Metadata" | "SubnetInfoRuntimeApi" => 2,
+        _ => 1,
+    }
+}
+
 fn runtime_version() -> RuntimeVersion {
     RuntimeVersion {
         spec_name: "node-subtensor".to_owned(),
@@ -196,7 +207,7 @@ fn runtime_version() -> RuntimeVersion {
         authoring_version: 1,
         spec_version: SPEC_VERSION,
         impl_version: 1,
-        apis: Vec::new(),
+        apis: APIS.iter().map(|(name, _)| (Blake2b::<U8>::digest(name).into(), api_version(name))).collect(),
         transaction_version: TRANSACTION_VERSION,
         system_version: 1,
     }

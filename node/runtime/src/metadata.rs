@@ -37,8 +37,8 @@ use taonet_chain::{
         calls,
         codec::{Compact, Encode},
         scale_info::{
-            self, IntoPortable, MetaType, Path, PortableRegistry, Registry, Type, TypeInfo, TypeParameter,
-            build::Variants, form::PortableForm, meta_type,
+            self, IntoPortable, MetaType, Path, PortableRegistry, Registry, Type, TypeDef, TypeInfo,
+            TypeParameter, build::Variants, form::PortableForm, meta_type,
         },
         types::{MultiAddress, MultiSignature, one_field},
     },
@@ -191,6 +191,11 @@ fn with_short_paths(registry: Registry) -> PortableRegistry {
                 (own, _) => own,
             };
             *path = vec![own, name];
+            // polkadot.js takes the type of events from the first type parameter.
+            if let ("frame_system", TypeDef::Composite(record)) = (own, &registered.ty.type_def) {
+                let parameter = |name, ty| TypeParameter::new_portable(name, Some(ty));
+                registered.ty.type_params = vec![parameter("E", record.fields[1].ty)];
+            }
         }
     }
     registry
@@ -295,7 +300,7 @@ mod tests {
             hex::encode(Sha256::digest(bytes))[..16].to_owned()
         });
         let help = "the metadata has changed: raise SPEC_VERSION in chain/src/extrinsic.rs and pin the new hash here";
-        assert_eq!(hash.join(" "), "b114a2254a796249 a144de7b5652226d", "{help}");
+        assert_eq!(hash.join(" "), "bc7e66933cf6dad4 b3e2fe75a2cc8115", "{help}");
         assert_eq!(metadata(16, 250), None);
     }
 }
