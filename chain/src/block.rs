@@ -13,6 +13,7 @@ use crate::{
     crypto::{AccountId, Domain, Hash},
     error::CallError,
     event::Event,
+    extrinsic::header::marked,
     transaction::Transaction,
     vote::{BlockId, Certificate, Evidence},
 };
@@ -51,9 +52,13 @@ pub struct Header {
 }
 
 impl Header {
-    /// The id of the block with this header.
+    /// The id of the block with this header. A network may choose [Substrate's form](crate::extrinsic::header).
     pub fn id(&self) -> BlockId {
-        Hash::of_value(Domain::HEADER, self)
+        if self.has_substrate_hash() {
+            self.to_substrate().hash()
+        } else {
+            Hash::of_value(Domain::HEADER, self)
+        }
     }
 }
 
@@ -83,7 +88,8 @@ impl Block {
     /// The ids of the transactions, if the block [is whole](Block::is_whole).
     pub(crate) fn checked_ids(&self) -> Option<Vec<Hash>> {
         let ids: Vec<Hash> = self.transactions.iter().map(Transaction::id).collect();
-        let roots = (list_root(&ids), evidence_root(&self.evidence));
+        let evidence = marked(evidence_root(&self.evidence), self.header.has_substrate_hash());
+        let roots = (list_root(&ids), evidence);
         (roots == (self.header.transactions_root, self.header.evidence_root)).then_some(ids)
     }
 }

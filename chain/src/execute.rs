@@ -26,7 +26,9 @@ use crate::{
     block::{Block, BlockContext, Head, Header, Receipt, evidence_root, list_root, transactions_root},
     crypto::Hash,
     event::Event,
+    extrinsic::header::marked,
     ledger::{
+        blocks,
         epochs::EpochFunction,
         params::{Settings, settings},
     },
@@ -141,7 +143,7 @@ pub fn build_from(
         state_root: outcome.root,
         transactions_root: transactions_root(&transactions),
         receipts_root: receipts_root(&outcome),
-        evidence_root: evidence_root(&evidence),
+        evidence_root: marked(evidence_root(&evidence), blocks::has_substrate_hashes(state)),
         authorities: head.authorities.hash(),
         next_authorities: outcome.authorities.hash(),
         beacon: draft.beacon,
@@ -180,7 +182,8 @@ pub fn execute_with(
     let header = &block.header;
     let mut run = Run::start(network, state, context(head, header.proposer), header.timestamp_ms);
     check_header(network, head, &run.settings, header)?;
-    let ids = block.checked_ids().ok_or(Error::BlockLists)?;
+    let has_right_form = header.has_substrate_hash() == blocks::has_substrate_hashes(state);
+    let ids = block.checked_ids().filter(|_| has_right_form).ok_or(Error::BlockLists)?;
     run.all_evidence(&block.evidence)?;
     run.step();
     run.all_transactions(&block.transactions, &ids, is_checked)?;

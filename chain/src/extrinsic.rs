@@ -9,7 +9,8 @@
 //! 3. The *era* of an extrinsic is the range of blocks in which it is valid. Its first block is the *block of birth*.
 //!    The extrinsic contains the height of that block only modulo the era's length. So the node that accepts an
 //!    extrinsic attaches the full height and the hash of the block of birth. When a block is executed, both are checked
-//!    against the last 256 blocks. This keeps anybody from moving an expired extrinsic to a later era.
+//!    against the last 256 blocks. This keeps anybody from moving an expired extrinsic to a later era. An extrinsic
+//!    with a longer era expires after those 256 blocks, as it does in Substrate when the hash is forgotten.
 //! 4. With sr25519 anybody can sign for the account of 32 zero bytes. So that account cannot be a signer. The other
 //!    accounts that have no key cannot be signers either.
 //! 5. The fee depends on the decoded call. An extrinsic is rejected if its encoded call has more bytes than that fee
@@ -18,6 +19,7 @@
 //! Deviation: the only signed extensions are those in rule 2.
 
 pub mod calls;
+pub mod header;
 pub mod types;
 
 use crate::{
@@ -43,7 +45,7 @@ pub const SPEC_VERSION: u32 = 5;
 /// The version of the format that signatures cover.
 pub const TRANSACTION_VERSION: u32 = 1;
 
-/// The longest era in blocks, which is the number of block hashes that the state keeps.
+/// The longest life of a mortal extrinsic in blocks, which is the number of block hashes that the state keeps.
 pub const MAX_ERA: u64 = 256;
 
 /// The first byte after the length: signed, version 4.
@@ -96,13 +98,10 @@ impl Era {
         }
         let second = u8::decode(input).map_err(|_| Error::ExtrinsicFormat)?;
         let bits = u16::from_le_bytes([first, second]);
-        // Substrate encodes the phase differently for periods above 4,096 blocks, but such eras are refused.
-        let (period, phase) = (2u64 << (bits & 15), u64::from(bits >> 4));
-        if (4..=MAX_ERA).contains(&period) && phase < period {
-            Ok(Some(Era { period, phase }))
-        } else {
-            Err(Error::Era(MAX_ERA))
-        }
+        let period = 2u64 << (bits & 15);
+        // The phase has twelve bits, so it counts in larger steps if the period is above 4,096 blocks.
+        let phase = u64::from(bits >> 4).saturating_mul((period >> 12).max(1));
+        if period >= 4 && phase < period { Ok(Some(Era { period, phase })) } else { Err(Error::Era(MAX_ERA)) }
     }
 
     /// The height of the block of birth of an extrinsic that was signed at or shortly before height `now`.
@@ -168,7 +167,7 @@ impl Extrinsic {
     pub(crate) fn valid_until(&self, era: Option<Era>) -> Result<u64, Error> {
         match era {
             Some(Era { period, phase }) if self.birth % period == phase => {
-                Ok(self.birth.saturating_add(period - 1))
+                Ok(self.birth.saturating_add(period.min(MAX_ERA) - 1))
             }
             None if self.birth == 0 && self.birth_hash == self.genesis => Ok(u64::MAX),
             _ => Err(Error::Era(MAX_ERA)),
@@ -471,7 +470,16 @@ mod tests {
         let of = |period| era(&extrinsic(&chain, "//Alice", &transfer("//Bob", 1), 0, period).bytes);
         assert_eq!(of(0), Ok(None));
         assert_eq!(of(256), Ok(Some(Era { period: 256, phase: 0 })));
-        assert_eq!(of(512), Err(Error::Era(MAX_ERA)));
+        assert_eq!(Era::read(&mut &[0x10, 0][..]), Err(Error::Era(MAX_ERA)), "a period of 2");
+        assert_eq!(Era::read(&mut &[0x4e, 0x9c][..]), Ok(Some(Era { period: 32_768, phase: 20_000 })));
+    }
+
+    #[test]
+    fn a_long_era_lasts_as_long_as_its_first_block_is_known() {
+        let mut chain = chain();
+        let signed = extrinsic(&chain, "//Alice", &transfer("//Bob", 1_000), 0, 2_048);
+        assert_eq!(signed.decode().map(|body| body.valid_until), Ok(MAX_ERA - 1));
+        assert_eq!(execute(&mut chain, signed).expect("valid").result, Ok(()));
     }
 
     #[test]

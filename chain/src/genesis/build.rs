@@ -15,8 +15,9 @@ use crate::{
     block::Head,
     calls::{create_subnet, free_symbol},
     crypto::AccountId,
+    extrinsic::header::SETTING,
     ledger::{
-        accounts, authorities, claims, contracts,
+        accounts, authorities, blocks, claims, contracts,
         epochs::{self, Mechanism},
         governance::{Governance, put_governance},
         issuance, neurons,
@@ -139,7 +140,19 @@ impl Genesis {
 
     fn add_params(&self, state: &mut Overlay<'_>) -> Result<(), Error> {
         let mut network = NetworkParams::fresh();
-        set_params("params", &self.params, |param, value| network.set(param.id, value))?;
+        let mut texts = self.params.clone();
+        match texts.remove(SETTING).as_ref().map(|text| text.0.as_str()) {
+            Some("true") => blocks::init_substrate_hashes(state),
+            Some("false") | None => {}
+            Some(_) => {
+                return Err(Error::genesis(
+                    format!("params.{SETTING}"),
+                    "it is no flag",
+                    "write true or false",
+                ));
+            }
+        }
+        set_params("params", &texts, |param, value| network.set(param.id, value))?;
         params::put_network(state, &network);
         let mut new = SubnetParams::fresh();
         set_params("new_subnet", &self.new_subnet, |param, value| new.set(param.id, value))?;

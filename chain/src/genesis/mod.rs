@@ -18,6 +18,7 @@ use crate::{
     Error,
     authority::{Authority, ConsensusMode},
     crypto::{AccountId, Domain, Hash},
+    extrinsic::header::{self, SubstrateHeader},
     ledger::params::{Limits, decimal},
 };
 use borsh::BorshSerialize;
@@ -60,7 +61,7 @@ pub struct Genesis {
     /// candidates in the first election, and need stake on root. A candidate that no coldkey owns becomes its own
     /// owner.
     pub authorities: Vec<GenesisAuthority>,
-    /// Parameters of the network that differ from the defaults.
+    /// Parameters of the network that differ from the defaults, and the setting [`header::SETTING`].
     #[serde(default)]
     pub params: ParamTexts,
     /// Parameters of new subnets that differ from the defaults.
@@ -317,8 +318,22 @@ impl Genesis {
 
     /// The genesis hash, which identifies the network.
     pub fn hash(&self) -> Hash {
+        let header = self.substrate_header();
+        if self.has_substrate_hashes() { header.hash() } else { header.state_root }
+    }
+
+    /// Whether the ids of blocks are [in Substrate's form](crate::extrinsic::header).
+    pub fn has_substrate_hashes(&self) -> bool {
+        self.params.get(header::SETTING).is_some_and(|text| text.0 == "true")
+    }
+
+    /// The header that the tools of the public network read for the genesis. The state contains the genesis hash, so
+    /// the hash of this file stands in for the root of the state.
+    pub fn substrate_header(&self) -> SubstrateHeader {
         let hash = Hash::of_value(Domain::GENESIS, self);
-        self.history().map_or(hash, |history| Hash::of_value(Domain::GENESIS, &(hash, history)))
+        let state_root =
+            self.history().map_or(hash, |history| Hash::of_value(Domain::GENESIS, &(hash, history)));
+        SubstrateHeader { parent: Hash::ZERO, number: self.height, state_root, extrinsics_root: Hash::ZERO }
     }
 
     /// The name of the network.

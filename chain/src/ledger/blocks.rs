@@ -9,6 +9,7 @@ use crate::{
 
 tables! {
     RECENT_BLOCKS: Table<u8, Hash> = 24, "The hashes of the last 256 blocks, keyed by `height % 256`.";
+    SUBSTRATE_HASHES: Table<(), bool> = 26, "Present if the genesis chose block hashes in Substrate's form.";
 }
 
 /// The number of recent block hashes that the state stores.
@@ -25,6 +26,15 @@ pub(crate) fn remember_parent(state: &mut Overlay<'_>, now: u64, parent: &Hash) 
     if let Some(number) = now.checked_sub(1) {
         RECENT_BLOCKS.put(state, &place(number), parent);
     }
+}
+
+/// Whether the ids of this network's blocks are [in Substrate's form](crate::extrinsic::header).
+pub fn has_substrate_hashes(state: &dyn StateRead) -> bool {
+    SUBSTRATE_HASHES.get(state, &()).is_some()
+}
+
+pub(crate) fn init_substrate_hashes(state: &mut Overlay<'_>) {
+    SUBSTRATE_HASHES.put(state, &(), &true);
 }
 
 const fn place(number: u64) -> u8 {

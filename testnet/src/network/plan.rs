@@ -229,7 +229,9 @@ pub fn id_from(entropy: [u8; 4]) -> String {
 pub(super) fn make(home: &Home, id: &str, options: &Options) -> io::Result<Record> {
     options.check().map_err(invalid)?;
     let neurons = options.neurons().map_err(invalid)?;
-    let genesis = genesis(id, options, &neurons)?;
+    let mut genesis = genesis(id, options, &neurons)?;
+    // This is not part of `genesis`, because a network on several computers finds its stored chain by the genesis hash.
+    genesis.params.entry(taonet_chain::extrinsic::header::SETTING.to_owned()).or_insert(true.into());
     let dir = home.create(id)?;
     let record = write(&dir, id, &genesis, neurons, options);
     record.and_then(|record| record.add_names(names(options)).map(|()| record)).inspect_err(|_| {

@@ -317,7 +317,10 @@ fn check_network(setup: &NetworkSpec) -> Valid {
     if let Some(slot_ms) = setup.network.slot_ms.filter(|slot_ms| !(1..=MAX_SLOT_MS).contains(slot_ms)) {
         return invalid("network.slot_ms", format!("invalid slot of {slot_ms} ms; use 1 to {MAX_SLOT_MS}"));
     }
-    check_params("network.params", &setup.network.params, true)?;
+    let mut params = setup.network.params.clone();
+    // The genesis checks this setting, which is no parameter.
+    params.remove(taonet_chain::extrinsic::header::SETTING);
+    check_params("network.params", &params, true)?;
     check_params("network.new_subnet", &setup.network.new_subnet, false)?;
     for (index, subnet) in setup.subnets.iter().enumerate() {
         check_params(&format!("subnet.{index}.params"), &subnet.params, false)?;
