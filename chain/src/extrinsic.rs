@@ -40,7 +40,7 @@ pub use scale_info;
 
 /// The version of the metadata, which includes the calls that extrinsics can make. Tools cache the metadata by this
 /// version, so the version must change whenever the metadata changes.
-pub const SPEC_VERSION: u32 = 5;
+pub const SPEC_VERSION: u32 = 6;
 
 /// The version of the format that signatures cover.
 pub const TRANSACTION_VERSION: u32 = 1;
