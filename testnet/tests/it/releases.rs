@@ -1,0 +1,287 @@
+//! What the released programs stored opens in this one, with the values that they reported.
+//!
+//! `releases/make.py` describes the fixtures, and `releases/story.txt` lists the commands that made them.
+
+use crate::home::{Home, number, text};
+use serde_json::{Value, json};
+use std::{
+    collections::BTreeMap,
+    fs,
+    io::{Read, Write},
+    net::{TcpListener, TcpStream},
+    path::{Path, PathBuf},
+    process::Command,
+};
+use taonet_chain::memory::MemoryChain;
+use taonet_consensus::Store;
+use taonet_node::{Config, store::RocksStore};
+
+/// The release with database format 2.
+pub(crate) const FIRST: &str = "6c52541";
+
+fn folder(release: &str) -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/releases").join(release)
+}
+
+/// The names of all releases that have fixtures.
+fn releases() -> Vec<String> {
+    let entries = fs::read_dir(folder("")).expect("the fixtures").flatten();
+    let found = entries.filter(|entry| entry.path().join("stored.tar.xz").exists());
+    let names: Vec<String> = found.map(|entry| entry.file_name().to_string_lossy().into_owned()).collect();
+    assert!(!names.is_empty());
+    names
+}
+
+/// The unpacked fixtures of a release.
+pub(crate) struct Stored {
+    pub(crate) home: Home,
+    /// The folder of the kept network.
+    pub(crate) network: PathBuf,
+    reported: Value,
+}
+
+impl Stored {
+    pub(crate) fn of(release: &str) -> Stored {
+        let home = Home::new();
+        let mut tar = Command::new("tar");
+        tar.args(["--no-same-owner", "-mxf"]).arg(folder(release).join("stored.tar.xz"));
+        assert!(tar.current_dir(home.0.path()).status().expect("tar runs").success(), "tar needs xz");
+        let mut network = PathBuf::new();
+        for entry in fs::read_dir(home.0.path().join("home")).expect("a home").flatten() {
+            let to = home.0.path().join(entry.file_name());
+            fs::rename(entry.path(), &to).expect("moved");
+            if to.join("network.json").exists() {
+                network = to;
+            }
+        }
+        let reported = fs::read(home.0.path().join("reported.json")).expect("the answers");
+        Stored { home, network, reported: serde_json::from_slice(&reported).expect("JSON") }
+    }
+
+    /// Replaces the ports of the kept network by free ones.
+    pub(crate) fn with_free_ports(self) -> Stored {
+        let mut ports = BTreeMap::new();
+        for file in ["network.json", "n0/node.toml", "n1/node.toml"].map(|file| self.network.join(file)) {
+            let mut content = fs::read_to_string(&file).expect("a file");
+            for before in ["127.0.0.1:", "/tcp/"] {
+                let mut parts = content.split(before);
+                let first = parts.next().unwrap_or_default().to_owned();
+                content = parts.fold(first, |done, part| {
+                    let (old, rest) =
+                        part.split_at(part.find(|one: char| !one.is_ascii_digit()).unwrap_or(0));
+                    let free = || TcpListener::bind("127.0.0.1:0").expect("a port");
+                    let new = ports.entry(old.to_owned()).or_insert_with(free).local_addr().expect("bound");
+                    format!("{done}{before}{}{rest}", new.port())
+                });
+            }
+            fs::write(file, content).expect("written");
+        }
+        self
+    }
+
+    pub(crate) fn run(&self, line: &str) -> Value {
+        let words: Vec<&str> = ["--json", "--yes"].into_iter().chain(line.split(' ')).collect();
+        let output = self.home.taonet(&words);
+        let [out, talk] = [&output.stdout, &output.stderr].map(|bytes| String::from_utf8_lossy(bytes));
+        assert!(output.status.success(), "taonet {line}\n{out}\n{talk}");
+        let lines = || out.lines().map(|line| serde_json::from_str::<Value>(line).expect("JSON")).collect();
+        serde_json::from_str(&out).unwrap_or_else(|_| lines())
+    }
+
+    /// The commands of a part of `reported.json`, each with the answer of the release.
+    fn answers(&self, part: &str) -> impl Iterator<Item = (&Value, &Value)> {
+        self.reported[part].as_array().expect("a list").iter().map(|pair| (&pair[0], &pair[1]))
+    }
+
+    /// Asks what the release was asked, with `more` words. Each answer must contain the release's.
+    pub(crate) fn compare(&self, part: &str, more: &str) {
+        let mut found = Vec::new();
+        assert!(self.answers(part).next().is_some(), "nothing was recorded for {part}");
+        for (line, old) in self.answers(part) {
+            let line = line.as_str().expect("a command");
+            differences(line, old, &self.run(&format!("{line}{more}")), &mut found);
+        }
+        assert!(found.is_empty(), "{} answers differ:\n{}", found.len(), found.join("\n"));
+    }
+
+    /// The height at which the network was kept.
+    pub(crate) fn height(&self) -> u64 {
+        let blocks = self.answers("kept").filter(|(line, _)| line.to_string().contains("query block"));
+        blocks.map(|(_, block)| number(block, "height")).max().expect("a block")
+    }
+
+    /// Makes a transfer, and returns the height of the chain.
+    pub(crate) fn pay(&self) -> u64 {
+        self.run("tx transfer --to //New --amount 1");
+        number(&self.run("query status"), "height")
+    }
+
+    /// Waits until both nodes have the block at `height`, and checks that it is the same.
+    pub(crate) fn agree_on(&self, height: u64) {
+        let blocks =
+            [0, 1].map(|node| self.run(&format!("query block {height} --wait --rpc {}", self.rpc(node))));
+        assert_eq!(text(&blocks[0], "hash"), text(&blocks[1], "hash"));
+    }
+
+    pub(crate) fn rpc(&self, node: usize) -> String {
+        let record = fs::read(self.network.join("network.json")).expect("the record");
+        text(&serde_json::from_slice::<Value>(&record).expect("JSON")["nodes"][node], "rpc").to_owned()
+    }
+
+    fn ethereum(&self, request: &Value) -> Value {
+        let (method, params) = request.as_array().and_then(|all| all.split_first()).expect("a request");
+        let body = json!({ "jsonrpc": "2.0", "id": 1, "method": method, "params": params }).to_string();
+        let address = self.rpc(0).replace("http://", "");
+        let (mut socket, mut answer) = (TcpStream::connect(&address).expect("connected"), String::new());
+        let head =
+            format!("Host: {address}\r\nContent-Type: application/json\r\nContent-Length: {}", body.len());
+        write!(socket, "POST / HTTP/1.0\r\n{head}\r\n\r\n{body}").expect("sent");
+        socket.read_to_string(&mut answer).expect("an answer");
+        let (_, body) = answer.split_once("\r\n\r\n").expect("a body");
+        serde_json::from_str::<Value>(body).expect("JSON")["result"].take()
+    }
+}
+
+/// Finds what `new` lacks of `old`. It may have more fields, and lists of parameters may have more entries.
+fn differences(at: &str, old: &Value, new: &Value, found: &mut Vec<String>) {
+    match (old, new) {
+        (Value::Object(old), Value::Object(_)) => {
+            // The path of a key file depends on the home.
+            for (key, old) in old.iter().filter(|(key, _)| *key != "file") {
+                differences(&format!("{at} .{key}"), old, &new[key], found);
+            }
+        }
+        (Value::Array(old), Value::Array(new)) if at.contains("hyperparameters") => {
+            for old in old {
+                let new = new.iter().find(|new| new["name"] == old["name"]).unwrap_or(&Value::Null);
+                differences(&format!("{at} {}", old["name"]), &old["value"], &new["value"], found);
+            }
+        }
+        (Value::Array(old), Value::Array(new)) if old.len() == new.len() => {
+            for (index, (old, new)) in old.iter().zip(new).enumerate() {
+                differences(&format!("{at} [{index}]"), old, new, found);
+            }
+        }
+        _ if old == new => {}
+        _ => found.push(format!("{at}: was {old}, is {new}").chars().take(300).collect()),
+    }
+}
+
+#[test]
+fn a_kept_network_has_its_values_and_goes_on() {
+    for release in releases() {
+        let stored = Stored::of(&release).with_free_ports();
+        for node in ["n0", "n1"] {
+            let file = stored.network.join(node).join("node.toml");
+            let settings = fs::read_to_string(&file).expect("settings");
+            fs::write(file, settings.replace("check_invariants = false", "check_invariants = true"))
+                .expect("written");
+        }
+        stored.run("net restart all");
+        stored.agree_on(stored.height());
+        stored.compare("kept", "");
+        let saved = number(&stored.run("dev checkpoints")[0], "height");
+        stored.compare("checkpoint", &format!(" --block {saved}"));
+        for (request, old) in stored.answers("ethereum") {
+            let mut found = Vec::new();
+            differences(&request.to_string(), old, &stored.ethereum(request), &mut found);
+            assert_eq!(found, [""; 0]);
+        }
+        finish_what_was_begun(&stored);
+        stored.run("dev revert before");
+        stored.compare("checkpoint", "");
+        stored.agree_on(stored.pay());
+        neurons_work(&stored);
+    }
+}
+
+/// Uses the key file, the announced swap and the commits that the release left.
+fn finish_what_was_begun(stored: &Stored) {
+    stored.run("tx transfer --to saved --amount 2");
+    stored.run("tx transfer --to //New --amount 1 --key saved");
+    stored.run("tx swap-coldkey-announced //Successor --key //Leaving");
+    stored.run("dev warp --epochs 1 --netuid 2");
+    stored.run("tx reveal-weights --netuid 2 --uids 1,2 --weights 1,4 --salt 7,8 --key //second");
+    let height = number(&stored.run("dev mine 25"), "height");
+    stored.agree_on(height);
+    let events =
+        stored.run(&format!("query events --from {} --to {height}", stored.height() + 1)).to_string();
+    assert!(events.contains("TimelockedWeightsRevealed"), "{events}");
+    stored.run("explain epoch --netuid 2");
+}
+
+fn neurons_work(stored: &Stored) {
+    stored.run("dev blocks interval");
+    stored.run("restart val-a m1 m2");
+    stored.run("wait weights val-a");
+}
+
+/// `taonet explain` and nodes that catch up execute stored blocks again. Format 2 is exempt: its rules are gone.
+#[test]
+fn stored_blocks_execute_to_their_headers() {
+    for release in releases().iter().filter(|release| *release != FIRST) {
+        let stored = Stored::of(release);
+        let config = Config::load(&stored.network.join("n0")).expect("node.toml, the key and the genesis");
+        let store =
+            RocksStore::open(&config.database(), &config.genesis, config.history()).expect("it opens");
+        let mut chain = MemoryChain::new(&config.genesis).expect("block 0");
+        for committed in store.blocks_from(1) {
+            let height = committed.block.header.height;
+            let outcome =
+                chain.apply(&committed.block).unwrap_or_else(|error| panic!("block {height}: {error}"));
+            let results = store.reader().read(|view| view.results(height)).expect("read").expect("kept");
+            assert_eq!((outcome.receipts, outcome.events), (results.receipts, results.events));
+        }
+        assert_eq!((chain.head.height, chain.head), (stored.height(), store.head()));
+    }
+}
+
+#[test]
+fn a_network_file_gives_the_same_parameters_and_keys() {
+    for release in releases() {
+        let mut stored = Stored::of(&release);
+        fs::remove_dir_all(&stored.network).expect("removed");
+        stored.home.up(&["--setup", &folder(&release).join("network.toml").to_string_lossy()]);
+        // The network was running, so the height and most of the metagraph are uncertain.
+        for index in [0, 1] {
+            stored.reported["setup"][index][1].as_object_mut().expect("an object").remove("height");
+        }
+        let metagraph = &mut stored.reported["setup"][2][1];
+        let keys =
+            |one: &Value| json!({ "uid": one["uid"], "hotkey": one["hotkey"], "coldkey": one["coldkey"] });
+        let neurons: Vec<Value> =
+            metagraph["neurons"].as_array().expect("neurons").iter().map(keys).collect();
+        *metagraph = json!({ "neurons": neurons });
+        stored.compare("setup", "");
+        stored.run("wait weights judge");
+    }
+}
+
+#[test]
+fn a_fork_starts_with_the_same_subnet() {
+    for release in releases().iter().filter(|release| *release != FIRST) {
+        let stored = Stored::of(release);
+        fs::remove_dir_all(&stored.network).expect("removed");
+        let file = stored.home.0.path().join("fork.toml");
+        stored.home.up(&["--fork", &file.to_string_lossy(), "--nodes", "1", "--bare", "--blocks", "manual"]);
+        let height = &stored.reported["fork"][2][1]["subnet"]["height"];
+        stored.run("dev mine 5");
+        stored.compare("fork", &format!(" --block {height}"));
+    }
+}
+
+#[test]
+fn a_scenario_has_the_same_findings() {
+    for release in releases() {
+        let stored = Stored::of(&release);
+        let new = stored.run(&format!("scenario run {}", stored.home.0.path().join("story.toml").display()));
+        let (_, old) = stored.answers("scenario").next().expect("a run");
+        assert_eq!(
+            (&new[0]["held"], &new[0]["report"]["findings"]),
+            (&json!(true), &old[0]["report"]["findings"])
+        );
+        if release != FIRST {
+            assert_eq!(new[0]["report"]["root"], old[0]["report"]["root"]);
+        }
+    }
+}
