@@ -22,13 +22,15 @@
 mod abi;
 mod backend;
 mod machine;
+mod overrides;
 mod precompiles;
 #[cfg(test)]
 mod tests;
 
 pub use crate::ethereum::{Address, Message, TransactionType, sign};
 pub use backend::{Rules, code};
-pub use machine::run_with_rules;
+pub use machine::{least_gas, run_with_rules};
+pub use overrides::{Overridden, Override};
 
 use crate::{
     Body, CallError, Error, Event, Hash, InvalidTransaction, Proof, Transaction,

@@ -51,7 +51,7 @@ const ENVELOPE_BYTES: u64 = 161;
 const SHORT_VALUE: usize = 512;
 
 /// The gas that a message uses even if no code runs.
-pub(super) fn least_gas(message: &Message) -> u64 {
+pub fn least_gas(message: &Message) -> u64 {
     let bytes = borsh::object_length(message).unwrap_or_default() as u64 + ENVELOPE_BYTES;
     intrinsic_gas(message).max(bytes / BYTES_PER_COST * GAS_PER_COST)
 }

@@ -94,6 +94,17 @@ pub(crate) fn count_transaction(state: &mut Overlay<'_>, account: &AccountId) {
     NONCES.put(state, account, &next);
 }
 
+/// Sets a balance and a nonce for a simulation. No block may call this, because it does not conserve TAO.
+pub(crate) fn pretend(
+    state: &mut Overlay<'_>,
+    account: &AccountId,
+    balance: Option<Tao>,
+    nonce: Option<u64>,
+) {
+    balance.inspect(|balance| BALANCES.put_or_remove(state, account, balance));
+    nonce.inspect(|nonce| NONCES.put_or_remove(state, account, nonce));
+}
+
 /// Removes the nonce of a destroyed contract. A contract has no key and never signed a transaction, so there is nothing
 /// to replay.
 pub(crate) fn forget_contract(state: &mut Overlay<'_>, account: &AccountId) {

@@ -64,6 +64,8 @@ pub(crate) struct ControlStatus {
     /// The height that consensus is working on. If the next height has not started, this is the height of the last
     /// block.
     pub(crate) started: u64,
+    /// The greatest height that a peer has reported.
+    pub(crate) highest: u64,
 }
 
 impl Driver {
@@ -73,7 +75,8 @@ impl Driver {
         let agreement = self.replica.agreement();
         let head = self.replica.head().clone();
         let started = if agreement.step() == Step::Waiting { head.height } else { agreement.height() };
-        ControlStatus { control, clock_ms: control.clock(now), head, started }
+        let highest = self.replica.peer_heights().map(|(_, height)| height).max().unwrap_or(0);
+        ControlStatus { control, clock_ms: control.clock(now), head, started, highest }
     }
 
     pub(super) fn start_mining(

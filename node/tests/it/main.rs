@@ -1,6 +1,10 @@
 //! Tests of a node as its users see it: with a real database, real gRPC and real ports, in one process.
 
 mod api;
+mod ethereum;
+#[allow(dead_code, reason = "these tests need only a part of it")]
+#[path = "../../../chain/tests/fuzz/engine.rs"]
+mod fuzzing;
 mod light;
 mod starting;
 mod transactions;
