@@ -3,10 +3,12 @@
 use crate::{
     AccountId, BlockContext, Body, Call, CallError, DevOptions, Event, Genesis, Keypair, Transaction,
     dispatch,
+    extrinsic::{Extrinsic, TRANSACTION_VERSION, blake2_256},
     ledger::{accounts, tables},
     memory::MemoryChain,
     state::{MemoryState, Overlay},
 };
+use parity_scale_codec::{Compact, Encode};
 use taonet_subnets::amount::Tao;
 
 pub(crate) fn key(uri: &str) -> Keypair {
@@ -51,6 +53,19 @@ pub(crate) fn body(chain: &MemoryChain, signer: &str, call: Call) -> Body {
 /// The next transaction of a signer.
 pub(crate) fn signed(chain: &MemoryChain, signer: &str, call: Call) -> Transaction {
     Transaction::sign(&key(signer), body(chain, signer, call))
+}
+
+/// The next transaction of a signer, as an extrinsic that never expires. `call` is in the public network's encoding.
+pub(crate) fn extrinsic(chain: &MemoryChain, signer: &str, spec_version: u32, call: &[u8]) -> Transaction {
+    let (key, genesis) = (key(signer), chain.genesis());
+    let extensions = (0u8, Compact(accounts::nonce(&chain.state, &key.account())), Compact(0u64)).encode();
+    let signed =
+        [call, &extensions, &(spec_version, TRANSACTION_VERSION, genesis, genesis).encode()].concat();
+    let signed = if signed.len() > 256 { blake2_256(&signed).0.to_vec() } else { signed };
+    let head = ([0x84u8, 0], key.account(), 0u8, key.sign_raw(&signed).0).encode();
+    let bytes = [&head, &extensions, call].concat().encode();
+    Transaction::from_extrinsic(Extrinsic { genesis, spec_version, birth: 0, birth_hash: genesis, bytes })
+        .expect("a call of this network")
 }
 
 /// The context of a block whose author is `//Bob`.

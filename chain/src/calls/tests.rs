@@ -15,6 +15,7 @@ mod keys;
 mod locking;
 mod neuron;
 mod owner;
+mod pinned;
 mod properties;
 mod proposals;
 mod protection;
