@@ -1,23 +1,22 @@
 //! Admission: the checks that a transaction must pass to enter the mempool or a block (peripherals.md section 5).
 //!
 //! Rules:
-//! 1. Only this module checks a transaction's size, network, range of valid heights, nonce, signature and fee.
+//! 1. Only this module checks a transaction's size, network, range of valid heights, nonce, signature and fee. The
+//!    extensions add their checks in [`hooks`] and in `calls/extensions/restrictions.rs`.
 //! 2. The mempool accepts a nonce that is up to [`MAX_NONCE_AHEAD`] above the signer's next nonce. A block executes
 //!    only the transaction with the next nonce.
 //! 3. A call without a fee is admitted only if it would succeed. Otherwise anybody could fill blocks with failing calls
-//!    for free. The same check applies to every call of a coldkey that has announced a coldkey swap. Such a key may be
-//!    stolen, and the thief could otherwise drain its balance through the fees of failing calls.
+//!    for free. The same check applies to every call of a signer for whom an extension demands it.
 //! 4. A transaction that would not even fit into an empty block is rejected. Otherwise it would occupy the mempool
 //!    without ever paying a fee.
 
 use crate::{
-    block::{BlockContext, Head},
-    call::Call,
-    calls, contracts,
+    block::BlockContext,
+    calls::{self, restrictions},
     error::{CallError, Code, errors},
-    extrinsic::Extrinsic,
     fees::{cost_of_entries, fee, fee_in_tao, stake_that_can_pay, with_entries},
-    ledger::{accounts, blocks, params, swaps},
+    hooks,
+    ledger::{accounts, params},
     state::StateRead,
     transaction::{Body, MAX_TRANSACTION_BYTES, Transaction},
 };
@@ -129,38 +128,8 @@ pub fn check_body(
     height: u64,
     transaction: &Transaction,
 ) -> Result<(), InvalidTransaction> {
-    // An extrinsic's signature covers the hash of a recent block, its birth block. The state does not yet contain the
-    // hash of the newest block. If that block is the birth block, the check must wait until block execution.
-    if transaction.extrinsic().is_some_and(|extrinsic| extrinsic.birth.saturating_add(1) < height) {
-        check_birth(state, height, transaction)?;
-    }
+    hooks::check_admission(state, height, transaction)?;
     check(state, height, &transaction.body, MAX_NONCE_AHEAD).map(drop)
-}
-
-/// Checks that the birth block of an extrinsic is part of this chain. Extrinsics that never expire are exempt.
-pub(crate) fn check_birth(
-    state: &dyn StateRead,
-    height: u64,
-    transaction: &Transaction,
-) -> Result<(), InvalidTransaction> {
-    let Some(extrinsic) = transaction.extrinsic() else { return Ok(()) };
-    let is_known = blocks::recent(state, extrinsic.birth, height) == Some(extrinsic.birth_hash);
-    let is_expired = height > transaction.body.valid_until;
-    // `check` rejects an expired extrinsic with a clearer error.
-    if is_known || is_expired || transaction.body.valid_until == u64::MAX {
-        Ok(())
-    } else {
-        Err(InvalidTransaction::UnknownBlock)
-    }
-}
-
-impl Extrinsic {
-    /// Whether the extrinsic's birth block conflicts with `head`: it is newer, or it has the same height but another
-    /// hash. A mempool needs this check in addition to [`admit`], which knows only the hashes of the blocks before
-    /// `head`.
-    pub fn contradicts(&self, head: &Head) -> bool {
-        self.birth > head.height || self.birth == head.height && self.birth_hash != head.id
-    }
 }
 
 /// Runs the cheap checks on a transaction's body, and returns the fee. The nonce may be up to `max_ahead` above the
@@ -175,14 +144,7 @@ pub(crate) fn check(
     if body.genesis != settings.genesis {
         return Err(InvalidTransaction::WrongNetwork);
     }
-    if let Call::Ethereum { message } = &body.call {
-        // An Ethereum signature does not cover `body.tip`. To prevent tampering, the tip must equal the amount that is
-        // computed from the signed gas price.
-        if body.tip != message.tip(&settings.limits) {
-            return Err(InvalidTransaction::BadSignature);
-        }
-        contracts::check(state, message).map_err(InvalidTransaction::Call)?;
-    }
+    hooks::check_body(state, &settings, body)?;
     let shares = if body.call.is_free() { 2 } else { 1 };
     if body.cost() > settings.limits.block_cost / shares {
         return Err(InvalidTransaction::Call(CallError::TooMuchForABlock));
@@ -205,7 +167,7 @@ pub(crate) fn check(
         return Err(InvalidTransaction::CannotPayFee { needed, balance });
     }
     calls::check_development(state, &body.call)
-        .and_then(|()| calls::check_restrictions(state, height, body, needed))
+        .and_then(|()| restrictions::check_transaction(state, height, body, needed))
         .map_err(InvalidTransaction::Call)?;
     Ok(needed)
 }
@@ -239,5 +201,5 @@ pub fn check_execution(state: &dyn StateRead, height: u64, body: &Body) -> Resul
 
 /// Whether the call must succeed to enter a block.
 pub(crate) fn must_succeed(state: &dyn StateRead, body: &Body) -> bool {
-    body.call.is_free() || swaps::announcement(state, &body.signer).is_some()
+    body.call.is_free() || restrictions::must_succeed(state, &body.signer)
 }

@@ -501,6 +501,12 @@ call_errors! {
         "Compare the call with the precompiles in the book's page on contracts.";
     987 IndirectPrecompileCall NotAuthorized "A delegated or static call cannot change the ledger."
         "Call the precompile with an ordinary call.";
+
+    // Calls inside calls.
+    990 RequireSudo NotAuthorized "Only the sudo key can sign Sudo.sudo."
+        "Sign with the sudo key; the storage item Sudo.Key names it.";
+    991 CallFiltered InvalidArgument "A batch cannot directly contain another batch."
+        "Put all the calls into one batch.";
 }
 
 impl CallError {

@@ -286,6 +286,16 @@ pub enum Event {
         #[serde(serialize_with = "as_hex")]
         data: Vec<u8>,
     } = 182,
+
+    // Only extrinsics emit these events.
+    /// The sudo key made a call as root. `error` says why that call failed, if it did.
+    Sudid { error: Option<CallError> } = 190,
+    /// A call of an extrinsic's batch succeeded.
+    ItemCompleted = 191,
+    /// All calls of an extrinsic's batch succeeded.
+    BatchCompleted = 192,
+    /// An extrinsic's batch made all its calls, and some of them failed.
+    BatchCompletedWithErrors = 193,
 }
 
 /// The phase of a proposal, or how it ended.
@@ -395,7 +405,10 @@ mod tests {
         let (_, variants) = source.split_once("pub enum Event {\n").expect("the source declares `Event`");
         let (variants, _) = variants.split_once("\n}\n").expect("the enum has a closing brace");
         let (mut events, mut doc, mut code) = (Vec::new(), Vec::new(), String::new());
-        for line in variants.lines().map(str::trim).filter(|line| !line.starts_with("#[") && !line.is_empty())
+        for line in variants
+            .lines()
+            .map(str::trim)
+            .filter(|line| !line.starts_with("#[") && !line.starts_with("// ") && !line.is_empty())
         {
             if let Some(sentence) = line.strip_prefix("/// ") {
                 doc.push(sentence);
@@ -416,6 +429,9 @@ mod tests {
         let (variant, _) = code.trim().rsplit_once(" = ").expect("a number");
         let (name, fields) = match variant.split_once(" {") {
             Some((name, fields)) => (name, fields.trim_end_matches('}').to_owned()),
+            None if !variant.contains('(') => {
+                return (number, variant.to_owned(), Vec::new(), doc.to_owned());
+            }
             None => (variant.split('(').next().expect("a name"), fields_of_struct(variant)),
         };
         // Fields are split at ", ". The comma inside a tuple type must not split a field, so the space after that comma

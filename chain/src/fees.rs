@@ -10,22 +10,17 @@
 //!    the result is larger than the stake, the stake cannot pay.
 //! 4. Some calls cost extra for the state entries that they touch. This cost is added to the fee. The call fails if
 //!    neither the signer's balance nor a stake can pay the extra cost.
-//!
-//!    An announced coldkey swap is an exception: its fee is capped at the signer's balance. One reason is that the
-//!    signer has already paid for the announcement. The other reason is that the mempool must predict whether the swap
-//!    will succeed. The mempool does not count the swap's entries, so their cost must not make the swap fail.
-//! 5. A signer can have a *guard*, a daily spending limit. Fees count against that limit, whether they are paid in TAO
-//!    or in alpha. A fee cannot exceed what is left of the limit.
+//! 5. Extensions can price their own calls, limit the fees of a signer, and count what it has paid
+//!    (`calls/extensions/restrictions.rs`).
 
 use crate::{
     block::BlockContext,
-    call::Call,
-    calls,
+    calls::{self, restrictions},
     crypto::AccountId,
     error::CallError,
     event::Event,
     ledger::{
-        accounts, authorities, guards, locks,
+        accounts, authorities, locks,
         params::{self, Limits, Settings},
         pools::{self, Position},
         stakes, subnets,
@@ -39,10 +34,10 @@ use taonet_subnets::{
     pool::DEFAULT_SELL_LIMIT,
 };
 
-/// The fee of a transaction, tip included. For an Ethereum transaction, this assumes that all of its gas is used.
+/// The fee of a transaction, tip included.
 pub fn fee(settings: &Settings, body: &Body) -> Tao {
-    if let Call::Ethereum { message } = &body.call {
-        return message.gas_price(&settings.limits).saturating_mul(message.gas_limit);
+    if let Some(fee) = restrictions::own_fee(&settings.limits, &body.call) {
+        return fee;
     }
     let price = if body.call.is_free() { Tao::ZERO } else { settings.limits.fee_per_cost };
     price.saturating_mul(body.cost()).saturating_add(body.tip)
@@ -77,8 +72,8 @@ pub struct EntryCost {
 }
 
 /// Counts the extra cost of the state entries that a call touches ([`calls`]). Counting stops with an error when the
-/// cost exceeds one of three limits: the block's cost limit, the signer's balance after the base fee, or the signer's
-/// daily spending limit.
+/// cost exceeds one of three limits: the block's cost limit, the signer's balance after the base fee, or the highest
+/// fee that the signer may pay.
 pub fn cost_of_entries(state: &dyn StateRead, block: &BlockContext, body: &Body) -> EntryCost {
     if !calls::can_have_entries(&body.call) {
         return EntryCost { units: 0, error: None };
@@ -87,19 +82,18 @@ pub fn cost_of_entries(state: &dyn StateRead, block: &BlockContext, body: &Body)
     let Limits { block_cost, fee_per_cost, .. } = settings.limits;
     let room = block_cost.saturating_sub(body.cost());
     let left = accounts::balance(state, &body.signer).saturating_sub(fee(&settings, body));
-    let is_swap = matches!(body.call, Call::SwapColdkeyAnnounced { .. });
     let payable = match left.units().checked_div(fee_per_cost.units()) {
-        Some(units) if body.call.stake_taken().is_none() && !is_swap => units,
+        Some(units) if body.call.stake_taken().is_none() && !restrictions::may_underpay(&body.call) => units,
         _ => u64::MAX,
     };
-    let allowed = calls::max_fee(state, block.number, body).saturating_sub(fee(&settings, body));
+    let allowed = restrictions::max_fee(state, block.number, body).saturating_sub(fee(&settings, body));
     let allowed = allowed.units().checked_div(fee_per_cost.units()).unwrap_or(u64::MAX);
     let counted =
         calls::count_entries(state, block, &body.signer, &body.call, room.min(payable).min(allowed));
     match counted.map_err(|units| units.min(allowed)) {
         Ok(units) => EntryCost { units, error: None },
         Err(units) if allowed < room.min(payable) => {
-            EntryCost { units, error: Some(CallError::GuardLimitExceeded) }
+            EntryCost { units, error: Some(restrictions::FEE_NOT_ALLOWED) }
         }
         Err(units) if payable < room => EntryCost { units, error: Some(CallError::InsufficientBalance) },
         Err(units) => EntryCost { units, error: Some(CallError::TooMuchForABlock) },
@@ -127,23 +121,19 @@ pub(crate) fn pay(
     let balance = accounts::balance(state, &body.signer);
     if accounts::withdraw(state, &body.signer, needed).is_ok() {
         accounts::pay_fee(state, block.author, needed);
-        guards::spend(state, &body.signer, needed, block.number);
+        restrictions::count_fee(state, block.number, body, needed);
         return Ok((needed, None));
     }
     let due = stake_that_can_pay(state, block.number, body, needed.saturating_sub(body.tip));
     let (position, alpha) = due.ok_or(balance)?;
-    guards::spend(state, &body.signer, counted_by_guard(state, body, position.netuid, alpha), block.number);
+    let worth = restrictions::worth_of_fee(state, body, position.netuid, alpha);
+    restrictions::count_fee(state, block.number, body, worth);
     accounts::withdraw(state, &body.signer, body.tip).map_err(|_| balance)?;
     accounts::pay_fee(state, block.author, body.tip);
     let tao = pools::sell_stake_for(state, block, position, alpha, author(block)).map_err(|_| balance)?;
     let Position { coldkey: who, netuid, .. } = position;
     let paid = tao.saturating_add(body.tip);
     Ok((paid, Some(Event::TransactionFeePaidWithAlpha { who, netuid, alpha, tao })))
-}
-
-/// The amount that counts against the signer's guard when a stake pays the fee: the value of `alpha`, plus the tip.
-fn counted_by_guard(state: &dyn StateRead, body: &Body, netuid: u16, alpha: Alpha) -> Tao {
-    guards::worth(state, &body.signer, [(netuid, alpha)]).saturating_add(body.tip)
 }
 
 fn author(block: &BlockContext) -> AccountId {
@@ -175,7 +165,8 @@ pub(crate) fn stake_that_can_pay(
         alpha => Some(Alpha::new(alpha)).filter(|alpha| *alpha <= most)?,
     };
     let sale = pool.quote_sell(alpha, DEFAULT_SELL_LIMIT, 0).ok()?;
-    let is_allowed = counted_by_guard(state, body, netuid, alpha) <= calls::max_fee(state, now, body);
+    let is_allowed =
+        restrictions::worth_of_fee(state, body, netuid, alpha) <= restrictions::max_fee(state, now, body);
     (is_allowed && !sale.paid_out.is_zero()).then_some((Position { coldkey, hotkey: *hotkey, netuid }, alpha))
 }
 

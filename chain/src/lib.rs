@@ -12,8 +12,11 @@
 //! 4. [`Receipt`]s and [`Event`]s report the results, and [`query`] reads the state. The header contains the root of
 //!    the state tree and the hash of the receipts.
 //!
-//! The modules form layers. From the bottom up, these are: the basic types, [`state`], [`ledger`], [`calls`] and
-//! [`step`], [`contracts`], [`fees`], [`admit`], [`execute`](mod@execute). A module uses only layers below its own.
+//! The modules form layers. From the bottom up, these are: the basic types, [`state`], [`ledger`], [`calls`],
+//! [`contracts`], [`hooks`], [`step`] and [`fees`], [`admit`], [`execute`](mod@execute). A module uses only layers
+//! below its own. [`contracts`], [`ethereum`], [`extrinsic`] and the two folders named `extensions` are optional
+//! features, which a first reader can skip.
+//!
 //! There is no I/O and no clock: the same block on the same state gives the same root on every machine.
 
 #![cfg_attr(
@@ -37,6 +40,7 @@ pub mod execute;
 pub mod extrinsic;
 pub mod fees;
 pub mod genesis;
+pub mod hooks;
 pub mod keys;
 pub mod ledger;
 pub mod light;

@@ -13,8 +13,7 @@
 //!    block.
 //! 7. On subnets whose epoch was due, requested changes of child keys take effect if their cool-down is over.
 //! 8. The parent block's hash selects a few coldkeys, and their root dividends are claimed.
-//! 9. If a governance proposal reaches the end of its voting phase or its waiting phase, its votes are counted. If the
-//!    proposal has enough votes at the end of the waiting phase, its calls are executed.
+//! 9. The extensions do their work ([`hooks`]).
 
 mod coinbase;
 mod epochs;
@@ -25,9 +24,10 @@ pub use observer::{Payment, StepEvent, StepObserver};
 
 use crate::{
     block::BlockContext,
-    calls::{continue_dissolution, end_phases},
+    calls::continue_dissolution,
     crypto::{AccountId, Hash},
     event::Event,
+    hooks,
     ledger::{
         blocks, children, claims,
         epochs::{self as ledger_epochs, EpochFunction},
@@ -122,7 +122,7 @@ pub fn step_observed(
         events.extend(children::grant_requests(state, netuid, block.number));
     }
     events.extend(claim_automatically(state, &block.parent_hash, network.num_root_claims, observer));
-    events.extend(end_phases(state, block));
+    events.extend(hooks::end_step(state, block));
     events
 }
 

@@ -1,6 +1,6 @@
 //! Transactions that wait for a block.
 //!
-//! Rules:
+//! Rules (a first reader needs 1 to 5; the others defend against attacks):
 //! 1. Every waiting transaction has passed [`taonet_chain::admit_verified`] and has a valid signature.
 //! 2. A block gets each account's transactions in nonce order, up to the first gap. Transactions with a higher tip per
 //!    byte go first. If tips are equal, accounts take turns: the block takes one transaction from each account, then a
@@ -19,15 +19,15 @@
 //! 8. Tips are ignored on free calls, such as a neuron's call to set weights. A full pool therefore *protects* one
 //!    small free call per neuron from eviction, however high the other tips are. Once a protected call has missed two
 //!    blocks, it goes ahead of all transactions with tips. Among such calls, the oldest goes first.
-//! 9. A *freeze* is a transaction that freezes its signer's account, for example after the key was stolen. A freeze
-//!    replaces all waiting transactions of that account, so a thief cannot block the freeze by filling the account's
-//!    queue. Only another freeze can replace a freeze. The new freeze must be valid for at least as long, and needs a
-//!    higher tip (rule 5). An equal tip is enough if the old freeze has an expiry height and the new one has none.
+//! 9. An extension can let a transaction *preempt* the others of its signer ([`hooks::preempts`]). It replaces all
+//!    waiting transactions of that account. Only another preempting transaction can replace it. The new one must be
+//!    valid for at least as long, and needs a higher tip (rule 5). An equal tip is enough if the old one has an expiry
+//!    height and the new one has none.
 //! 10. A tip is paid only if the transaction enters a block, so an attacker could offer high tips that are never paid.
 //!     To prevent this, an account ranks below the others, regardless of tips, if one of its transactions is unlikely
 //!     to enter a block. Two kinds of transactions count as unlikely. The first kind needs more than a third of a
-//!     block's cost limit or execution gas. The second kind expires soon after it arrives; this kind also cannot
-//!     replace a waiting transaction.
+//!     block's cost limit, or of its budget for extensions. The second kind expires soon after it arrives; this kind
+//!     also cannot replace a waiting transaction.
 //! 11. The cost of some calls depends on how many state entries they touch ([`can_have_entries`]). The pool drops such
 //!     a call if the block builder has room for the call but refuses it. Without this rule, an attacker could make the
 //!     builder refuse the call in every block, by placing another transaction before it. The call would then stay in
@@ -46,8 +46,8 @@ use taonet_chain::{
     calls::can_have_entries,
     check_body, check_execution,
     execute::Waiting,
-    fees,
-    ledger::{accounts, neurons, params::settings, swaps},
+    fees, hooks,
+    ledger::{accounts, neurons, params::settings},
     state::StateRead,
 };
 use taonet_subnets::amount::Tao;
@@ -182,18 +182,18 @@ impl Mempool {
         if !lasts && replaced.is_some() {
             return Err(Error::AccountFull);
         }
-        let is_freezing = lasts && freezes(state, &entry);
-        self.check_account(state, &entry, is_freezing)?;
-        let (settings, gas) =
-            (settings(state), entry.transaction.ethereum().map_or(0, |(one, _)| one.gas_limit));
-        entry.will_pay =
-            lasts && body.cost() <= settings.limits.block_cost / 3 && gas <= settings.execution_gas() / 3;
+        let is_preempting = lasts && preempts(state, &entry);
+        self.check_account(state, &entry, is_preempting)?;
+        let settings = settings(state);
+        entry.will_pay = lasts
+            && body.cost() <= settings.limits.block_cost / 3
+            && !hooks::is_heavy(&settings, &entry.transaction);
         entry.is_protected = body.call.is_free()
             && body.cost() <= MAX_PROTECTED_COST
             && entry.size <= MAX_PROTECTED_BYTES
             && !neurons::registrations(state, &body.signer).is_empty();
         entry.arrived = height;
-        let others = self.accounts.get(&entry.account()).filter(|_| is_freezing);
+        let others = self.accounts.get(&entry.account()).filter(|_| is_preempting);
         let others: Vec<u64> = others.into_iter().flat_map(|queue| queue.entries.keys().copied()).collect();
         if others.is_empty() {
             self.check_room(state, &entry)?;
@@ -316,15 +316,13 @@ impl Mempool {
 
     /// Checks that the account's queue can take this transaction, and that the account can pay for all its waiting
     /// transactions.
-    fn check_account(&self, state: &dyn StateRead, entry: &Entry, is_freezing: bool) -> Result<(), Error> {
+    fn check_account(&self, state: &dyn StateRead, entry: &Entry, is_preempting: bool) -> Result<(), Error> {
         let Some(queue) = self.accounts.get(&entry.account()) else { return Ok(()) };
         let has_place = match queue.entries.get(&entry.nonce()) {
-            Some(replaced)
-                if freezes(state, replaced) && !(is_freezing && entry.is_better_freeze(replaced)) =>
-            {
+            Some(replaced) if preempts(state, replaced) && !(is_preempting && entry.outranks(replaced)) => {
                 false
             }
-            _ if is_freezing => return Ok(()),
+            _ if is_preempting => return Ok(()),
             Some(replaced) => entry.outbids(replaced),
             None => queue.entries.len() < MAX_PER_ACCOUNT,
         };
@@ -393,11 +391,10 @@ impl Mempool {
     }
 }
 
-/// Whether a transaction would freeze its signer's account in the next block (rule 9).
-fn freezes(state: &dyn StateRead, entry: &Entry) -> bool {
+/// Whether a transaction preempts the others of its signer, and could be in the next block (rule 9).
+fn preempts(state: &dyn StateRead, entry: &Entry) -> bool {
     let body = &entry.transaction.body;
-    swaps::freezes_signer(state, &body.signer, &body.call)
-        && body.nonce == accounts::nonce(state, &body.signer)
+    hooks::preempts(state, body) && body.nonce == accounts::nonce(state, &body.signer)
 }
 
 /// The transactions for one block, best first. The block builder requests transactions one by one until the block is

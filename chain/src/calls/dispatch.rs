@@ -1,15 +1,17 @@
 //! Routes each call to the function that executes it.
 
 use super::{
-    channels, count_entries, create, dissolve,
+    count_entries, create, dissolve,
+    extensions::{
+        channels, proposals, protection, restrictions, swap_coldkey,
+        swap_hotkey::{self, Swap},
+    },
     governance::{self, Setter},
     keys, locking, owner,
     prelude::*,
-    proposals, protection, register, serve,
+    register, serve,
     stake::{self, Limit},
     stake_moves::{self, Kind, Move},
-    swap_coldkey,
-    swap_hotkey::{self, Swap},
     weights::{self, Submission},
 };
 use crate::{
@@ -29,9 +31,11 @@ pub fn dispatch(
     call: &Call,
 ) -> CallResult {
     check_development(state, call)?;
-    protection::check_call(state, block.number, origin, call)?;
+    restrictions::check_call(state, block.number, origin, call)?;
     keys::check_room(state, origin, call)?;
-    protection::within_guard(state, block.number, (origin, call), |state| execute(state, block, origin, call))
+    restrictions::within_limits(state, block.number, (origin, call), |state| {
+        execute(state, block, origin, call)
+    })
 }
 
 /// Checks that a development call is made on a development network.

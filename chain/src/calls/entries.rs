@@ -14,10 +14,12 @@ use super::{
     CostMeter, FEW_HOTKEYS,
     create::{self, Number},
     dissolve,
+    extensions::{
+        swap_coldkey,
+        swap_hotkey::{self, Swap},
+    },
     locking::MAX_CLAIMED_SUBNETS,
     prelude::*,
-    swap_coldkey,
-    swap_hotkey::{self, Swap},
 };
 use crate::{ledger::governance::HOLDERS, params::ParamId, transaction::Body};
 use std::collections::BTreeSet;

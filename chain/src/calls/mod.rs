@@ -4,26 +4,21 @@
 //! 1. Calls enter through [`dispatch`], after the checks of signature, nonce and fee. A failed call changes nothing.
 //! 2. The checks of a call run in the same order as on the public network, so that a call fails with the same error.
 
-mod channels;
 mod create;
 mod dispatch;
 mod dissolve;
 mod entries;
+mod extensions;
 mod governance;
 mod keys;
 mod locking;
 mod owner;
-mod proposals;
-mod protection;
 mod register;
 mod serve;
 mod stake;
 mod stake_moves;
-mod swap_coldkey;
-mod swap_hotkey;
 mod weights;
 
-pub(crate) use channels::collection_fee;
 pub use create::lock_cost;
 pub(crate) use create::{check_price_signed, create_subnet, free_symbol};
 pub use dispatch::dispatch;
@@ -32,10 +27,13 @@ pub(crate) use dissolve::continue_dissolution;
 pub use dissolve::subnet_slots;
 pub(crate) use entries::cost_of_fee_check;
 pub use entries::{can_have_entries, can_have_many_entries, count_entries};
+pub use extensions::restrictions::max_fee;
+pub(crate) use extensions::{
+    channels::collection_fee,
+    proposals::{enact, end_phases},
+    restrictions,
+};
 pub use governance::MAX_UIDS;
-pub(crate) use proposals::{enact, end_phases};
-pub(crate) use protection::check_restrictions;
-pub use protection::max_fee;
 pub use stake::least_stake;
 pub use weights::{COMMIT_REVEAL_VERSION, MAX_SEALED_BYTES, check_revealed};
 pub(crate) use weights::{Submission, check_and_store_weights};

@@ -12,26 +12,24 @@
 //!    these transactions can no longer pay. Checking and rejecting them takes time and earns no fee. So each check is
 //!    assigned a cost ([`calls::cost_of_fee_check`]), and the total is capped at `block_cost`. Once the cap is reached,
 //!    the proposer skips every transaction whose fee might have to come from a stake.
-//! 5. A block has a budget of gas for executing contracts. An Ethereum transaction fits only if the remaining budget
-//!    covers the most gas that the transaction could use.
+//! 5. An extension that runs transactions itself can have a further limit, its [`Budget`].
 
 use super::{MAX_EVIDENCE, Outcome, Replay, Waiting};
 use crate::{
     Error, admit,
     admit::InvalidTransaction,
     block::{BlockContext, Receipt},
-    calls,
-    contracts::{self, Environment},
+    calls::{self, restrictions},
     crypto::Hash,
     error::CallError,
     event::Event,
     fees,
+    hooks::{self, Budget},
     ledger::{
         accounts, authorities,
         epochs::EpochFunction,
-        governance, params,
+        params,
         params::{Limits, Settings},
-        swaps,
     },
     state::{Overlay, StateRead, tree::Tree},
     step::{self, StepObserver},
@@ -70,8 +68,7 @@ impl<'a> Run<'a> {
             limits: settings.limits,
             all: Used::default(),
             free: Used::default(),
-            execution_gas: settings.execution_gas(),
-            executed: 0,
+            budget: Budget::new(&settings),
         };
         Run {
             network,
@@ -205,15 +202,12 @@ impl<'a> Run<'a> {
         room: BlockSpace,
     ) -> Result<(), InvalidTransaction> {
         let body = &transaction.body;
-        admit::check_birth(&self.state, self.block.number, transaction)?;
+        hooks::check_transaction(&self.state, self.block.number, transaction)?;
         let fee = admit::check(&self.state, self.block.number, body, 0)?;
-        if let Some(((message, _), hash)) = transaction.ethereum().zip(contracts::hash(transaction)) {
-            let environment = Environment { block: self.block, timestamp_ms: self.timestamp_ms };
-            let (execution, fee, cost) =
-                contracts::transact(&mut self.state, environment, (body, message, hash), fee)?;
-            self.room.all = self.room.all.with(transaction.size() as u64, cost);
-            self.room.executed = self.room.executed.saturating_add(execution.execution_gas);
-            self.record(id, execution.result, fee, execution.events);
+        let now = (self.block, self.timestamp_ms);
+        if let Some(ran) = hooks::run(&mut self.state, now, &mut self.room.budget, transaction, fee)? {
+            self.room.all = self.room.all.with(transaction.size() as u64, ran.cost);
+            self.record(id, ran.result, ran.fee, ran.events);
             return Ok(());
         }
         let entries = fees::cost_of_entries(&self.state, &self.block, body);
@@ -223,7 +217,6 @@ impl<'a> Run<'a> {
             accounts::count_transaction(state, &body.signer);
             let (paid, of_fee) = fees::pay(state, &block, body, needed)
                 .map_err(|balance| InvalidTransaction::CannotPayFee { needed, balance })?;
-            governance::count_tip(state, &body.signer, body.tip, block.number);
             let result = match entries.error {
                 Some(error) => Err(error),
                 None => calls::check_price_signed(state, body)
@@ -234,9 +227,8 @@ impl<'a> Run<'a> {
                     return Err(InvalidTransaction::Call(error));
                 }
                 // Normally a failed `must_succeed` call is left out of the block. But here the node has already counted
-                // the call's state entries, so the call is included and the signer pays for that work. Only an
-                // announced coldkey swap reaches this case.
-                Err(_) if must_succeed => swaps::restart_delay(state, &body.signer, block.number),
+                // the call's state entries, so the call is included and the signer pays for that work.
+                Err(_) if must_succeed => restrictions::count_failure(state, block.number, &body.signer),
                 _ => {}
             }
             Ok((paid, of_fee, result))
@@ -271,9 +263,7 @@ struct BlockSpace {
     limits: Limits,
     all: Used,
     free: Used,
-    execution_gas: u64,
-    /// The part of `execution_gas` that has been used so far.
-    executed: u64,
+    budget: Budget,
 }
 
 #[derive(Clone, Copy, Debug, Default)]
@@ -303,9 +293,8 @@ impl BlockSpace {
             true => self.free.with(size as u64, cost),
             false => self.free,
         };
-        let gas = transaction.ethereum().map_or(0, |(message, _)| message.gas_limit.min(self.execution_gas));
         let fits = size <= MAX_TRANSACTION_BYTES
-            && self.executed.saturating_add(gas) <= self.execution_gas
+            && self.budget.covers(transaction)
             && all.fits(&self.limits, 1)
             && free.fits(&self.limits, 2);
         fits.then_some(BlockSpace { all, free, ..*self })

@@ -13,14 +13,12 @@
 pub mod accounts;
 pub mod authorities;
 pub mod blocks;
-pub mod channels;
 pub mod children;
 pub mod claims;
 pub mod commits;
-pub mod contracts;
 pub mod epochs;
+mod extensions;
 pub mod governance;
-pub mod guards;
 pub mod identities;
 pub mod invariants;
 pub mod issuance;
@@ -28,13 +26,12 @@ pub mod locks;
 pub mod neurons;
 pub mod params;
 pub mod pools;
-pub mod proposals;
 pub mod registration;
 pub mod stakes;
 pub mod subnets;
-pub mod swaps;
 
 pub use crate::state::table::Keys;
+pub use extensions::{channels, contracts, guards, proposals, swaps};
 
 use crate::state::table::TableInfo;
 

@@ -296,11 +296,12 @@ macro_rules! tables {
     ($($name:ident: Table<$key:ty, $value:ty> = $prefix:literal, $doc:literal $(, $counted:ident)?;)*) => {
         use $crate::state::table::{Keys, Table, TableInfo};
 
-        $(#[doc = $doc] pub(super) const $name: Table<$key, $value> = Table::new($prefix);)*
+        $(#[doc = $doc] pub(in crate::ledger) const $name: Table<$key, $value> = Table::new($prefix);)*
 
-        pub(super) const TABLES: &[TableInfo] = &[$($name.info(stringify!($name), tables!(@is $($counted)?))),*];
+        pub(in crate::ledger) const TABLES: &[TableInfo] =
+            &[$($name.info(stringify!($name), tables!(@is $($counted)?))),*];
 
-        pub(super) mod keys {
+        pub(in crate::ledger) mod keys {
             use super::*;
             $(#[doc = $doc] pub const $name: Keys<$key> = super::$name.keys();)*
         }

@@ -37,9 +37,8 @@ impl Entry {
         self.transaction.body.nonce
     }
 
-    /// Whether `self` may replace `old`, given that both transactions freeze their signer's account (rule 9 of the
-    /// mempool).
-    pub(super) fn is_better_freeze(&self, old: &Entry) -> bool {
+    /// Whether `self` may replace `old`, given that both are preempting transactions (rule 9 of the mempool).
+    pub(super) fn outranks(&self, old: &Entry) -> bool {
         let (new, waiting) = (&self.transaction.body, &old.transaction.body);
         if new.valid_until == u64::MAX && waiting.valid_until < u64::MAX {
             return new.tip >= waiting.tip;

@@ -7,6 +7,7 @@ use taonet_chain::{
     call::{AxonInfo, Field, Identity},
     contracts::{self, Message},
     genesis::{DevOptions, Genesis, GenesisAccount, GenesisStake},
+    ledger::swaps,
     memory::MemoryChain,
     state::MemoryState,
 };

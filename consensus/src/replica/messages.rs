@@ -18,7 +18,7 @@ use crate::{
     timing::{self, Time},
 };
 use std::collections::{BTreeMap, BTreeSet};
-use taonet_chain::{AuthorityId, InvalidTransaction, Transaction, Vote, VoteKind};
+use taonet_chain::{AuthorityId, InvalidTransaction, Transaction, Vote, VoteKind, hooks};
 
 /// Messages for the next height are kept only up to this round.
 const MAX_EARLY_ROUND: u32 = 1;
@@ -60,7 +60,7 @@ impl<S: Store> Replica<S> {
     fn add_to_mempool(&mut self, transaction: Transaction) -> Result<(), Error> {
         // Reject a transaction that no block can include. It could evict other transactions by offering a tip that it
         // would never pay.
-        if transaction.extrinsic().is_some_and(|extrinsic| extrinsic.contradicts(&self.chain.head)) {
+        if hooks::contradicts(&self.chain.head, &transaction) {
             return Err(Error::Invalid(InvalidTransaction::UnknownBlock));
         }
         let height = self.height();

@@ -13,7 +13,7 @@
 //!    still collect. The second call returns the remaining TAO to the payer. Nobody can collect during safe mode (the
 //!    network's emergency pause), so the notice period restarts when safe mode ends.
 
-use super::{prelude::*, stake::market};
+use crate::calls::{prelude::*, stake::market};
 use crate::{
     call::{COLLECT_COST, Voucher},
     ledger::channels::Channel,
@@ -25,7 +25,7 @@ pub(crate) fn collection_fee(state: &dyn StateRead) -> Tao {
 }
 
 /// Collects a voucher. `limit` is the highest price, in RAO per whole alpha.
-pub(super) fn collect(
+pub(in crate::calls) fn collect(
     state: &mut Overlay<'_>,
     block: &BlockContext,
     channel: Channel,
@@ -70,7 +70,7 @@ fn buy_alpha(
 }
 
 /// Starts the notice period of a channel. If that period is already over, refunds the channel's TAO to the payer.
-pub(super) fn close(state: &mut Overlay<'_>, now: u64, channel: Channel) -> CallResult {
+pub(in crate::calls) fn close(state: &mut Overlay<'_>, now: u64, channel: Channel) -> CallResult {
     let Channel { payer, payee, netuid } = channel;
     let ((collected, closes_at), refund) =
         (channel.read(state), accounts::balance(state, &channel.account()));

@@ -24,7 +24,8 @@
 //!    of a block's cost limit, only the oldest stakes move. The coldkey keeps the other stakes and stays frozen, and
 //!    governance can repeat the swap.
 
-use super::{CostMeter, prelude::*, swap_hotkey::pay};
+use super::swap_hotkey::pay;
+use crate::calls::{CostMeter, prelude::*};
 use crate::ledger::{
     governance::HOLDERS,
     guards, proposals,
@@ -40,7 +41,7 @@ const PER_SHARE: u64 = 20;
 const PER_WATERMARK: u64 = 10;
 
 /// Adds the cost of moving a coldkey's stakes to `meter`.
-pub(super) fn count(state: &dyn StateRead, old: &AccountId, meter: &mut CostMeter) {
+pub(in crate::calls) fn count(state: &dyn StateRead, old: &AccountId, meter: &mut CostMeter) {
     for hotkey in split_hotkeys(state, old).0 {
         if meter.is_over() {
             break;
@@ -74,7 +75,12 @@ fn split_hotkeys(state: &dyn StateRead, old: &AccountId) -> (Vec<AccountId>, Vec
 }
 
 /// Announces that the coldkey with this hash will replace `origin`.
-pub(super) fn announce(state: &mut Overlay<'_>, now: u64, origin: &AccountId, hash: Hash) -> CallResult {
+pub(in crate::calls) fn announce(
+    state: &mut Overlay<'_>,
+    now: u64,
+    origin: &AccountId,
+    hash: Hash,
+) -> CallResult {
     let network = params::network(state);
     let mut events = Vec::new();
     match swaps::announcement(state, origin) {
@@ -105,7 +111,7 @@ fn pending(state: &dyn StateRead, origin: &AccountId) -> Result<Announcement, Ca
 }
 
 /// Accepts the swap that `old` has announced, if `origin` is its successor.
-pub(super) fn accept(state: &mut Overlay<'_>, origin: &AccountId, old: &AccountId) -> CallResult {
+pub(in crate::calls) fn accept(state: &mut Overlay<'_>, origin: &AccountId, old: &AccountId) -> CallResult {
     let pending = pending(state, old)?;
     ensure(coldkey_hash(origin) == pending.new_coldkey_hash, CallError::AnnouncedColdkeyHashDoesNotMatch)?;
     swaps::set_announcement(state, old, Some(&Announcement { accepted: true, ..pending }));
@@ -113,7 +119,7 @@ pub(super) fn accept(state: &mut Overlay<'_>, origin: &AccountId, old: &AccountI
 }
 
 /// Checks that `origin` can be replaced by `new` now.
-pub(super) fn check_announced(
+pub(in crate::calls) fn check_announced(
     state: &dyn StateRead,
     now: u64,
     origin: &AccountId,
@@ -127,7 +133,7 @@ pub(super) fn check_announced(
 }
 
 /// Replaces `origin` by the coldkey that it announced.
-pub(super) fn swap_announced(
+pub(in crate::calls) fn swap_announced(
     state: &mut Overlay<'_>,
     now: u64,
     origin: &AccountId,
@@ -138,7 +144,7 @@ pub(super) fn swap_announced(
 }
 
 /// Replaces a coldkey without the delay and without `key_swap_cost`. Only governance can call this.
-pub(super) fn swap_by_root(
+pub(in crate::calls) fn swap_by_root(
     state: &mut Overlay<'_>,
     now: u64,
     origin: &AccountId,
@@ -212,7 +218,7 @@ fn move_stakes(state: &mut Overlay<'_>, old: &AccountId, new: &AccountId) -> boo
 }
 
 /// Disputes the announced swap of `origin`. The dispute freezes `origin` (rule 5).
-pub(super) fn dispute(state: &mut Overlay<'_>, now: u64, origin: &AccountId) -> CallResult {
+pub(in crate::calls) fn dispute(state: &mut Overlay<'_>, now: u64, origin: &AccountId) -> CallResult {
     let pending = pending(state, origin)?;
     set_disputed(state, now, origin, pending);
     Ok(vec![Event::ColdkeySwapDisputed { coldkey: *origin }])
@@ -221,21 +227,30 @@ pub(super) fn dispute(state: &mut Overlay<'_>, now: u64, origin: &AccountId) -> 
 /// Freezes a coldkey, and undoes what a thief may have done with it. The coldkey loses its votes and its rescuer (a
 /// second key that can freeze it). Any pending increase of its spending limit is cancelled. The owner could not make
 /// these changes afterwards, because a frozen coldkey cannot make calls.
-pub(super) fn set_disputed(state: &mut Overlay<'_>, now: u64, coldkey: &AccountId, pending: Announcement) {
+pub(in crate::calls) fn set_disputed(
+    state: &mut Overlay<'_>,
+    now: u64,
+    coldkey: &AccountId,
+    pending: Announcement,
+) {
     swaps::set_announcement(state, coldkey, Some(&Announcement { disputed: true, ..pending }));
     proposals::take_back_votes(state, coldkey);
     guards::keep_only_limit(state, coldkey, now);
 }
 
 /// Withdraws the announcement of `origin`.
-pub(super) fn clear(state: &mut Overlay<'_>, now: u64, origin: &AccountId) -> CallResult {
+pub(in crate::calls) fn clear(state: &mut Overlay<'_>, now: u64, origin: &AccountId) -> CallResult {
     check_replaceable(state, &pending(state, origin)?, now)?;
     swaps::set_announcement(state, origin, None);
     Ok(vec![Event::ColdkeySwapCleared { who: *origin }])
 }
 
 /// Removes the announcement of a coldkey, even a disputed announcement. Only governance can call this.
-pub(super) fn reset(state: &mut Overlay<'_>, origin: &AccountId, coldkey: &AccountId) -> CallResult {
+pub(in crate::calls) fn reset(
+    state: &mut Overlay<'_>,
+    origin: &AccountId,
+    coldkey: &AccountId,
+) -> CallResult {
     ensure_sudo(state, origin)?;
     swaps::set_announcement(state, coldkey, None);
     Ok(vec![Event::ColdkeySwapReset { who: *coldkey }])

@@ -27,7 +27,7 @@
 //! 7. A veto ends a proposal. There is one exception: if the proposal only replaces the guardian, a veto merely raises
 //!    its quorum.
 
-use super::{count_entries, dispatch, prelude::*};
+use crate::calls::{count_entries, dispatch, prelude::*};
 use crate::{
     call::Inner,
     event::ProposalStatus,
@@ -41,7 +41,12 @@ use crate::{
 const MAX_PROPOSED_CALLS: usize = 16;
 
 /// Offers governance to another account. If `to` is `origin` itself, the pending offer is withdrawn.
-pub(super) fn hand_over(state: &mut Overlay<'_>, now: u64, origin: &AccountId, to: &AccountId) -> CallResult {
+pub(in crate::calls) fn hand_over(
+    state: &mut Overlay<'_>,
+    now: u64,
+    origin: &AccountId,
+    to: &AccountId,
+) -> CallResult {
     ensure_sudo(state, origin)?;
     let successor = Some(*to).filter(|to| to != origin);
     put_governance(state, &Governance { successor, ..governance(state) });
@@ -54,7 +59,7 @@ pub(super) fn hand_over(state: &mut Overlay<'_>, now: u64, origin: &AccountId, t
 }
 
 /// Makes `origin` the governing account, if it is the named successor.
-pub(super) fn accept_governance(state: &mut Overlay<'_>, origin: &AccountId) -> CallResult {
+pub(in crate::calls) fn accept_governance(state: &mut Overlay<'_>, origin: &AccountId) -> CallResult {
     ensure(governance(state).successor == Some(*origin), CallError::GovernanceNotOffered)?;
     Ok(vec![install(state, origin)])
 }
@@ -79,7 +84,7 @@ fn count_voice(state: &mut Overlay<'_>, now: u64) -> Vec<Event> {
 }
 
 /// Replaces or removes the guardian.
-pub(super) fn set_guardian(
+pub(in crate::calls) fn set_guardian(
     state: &mut Overlay<'_>,
     now: u64,
     origin: &AccountId,
@@ -96,7 +101,12 @@ fn appoint(state: &mut Overlay<'_>, now: u64, guardian: Option<AccountId>) -> Ev
 }
 
 /// Opens a proposal to execute `calls`.
-pub(super) fn propose(state: &mut Overlay<'_>, now: u64, origin: &AccountId, calls: &[Inner]) -> CallResult {
+pub(in crate::calls) fn propose(
+    state: &mut Overlay<'_>,
+    now: u64,
+    origin: &AccountId,
+    calls: &[Inner],
+) -> CallResult {
     ensure(governance(state).account == HOLDERS, CallError::HoldersDoNotGovern)?;
     ensure((1..=MAX_PROPOSED_CALLS).contains(&calls.len()), CallError::InvalidProposal)?;
     let mut events = Vec::from_iter(make_room(state, now, origin)?);
@@ -147,7 +157,12 @@ fn open_proposal(state: &dyn StateRead, number: u32) -> Result<Proposal, CallErr
 }
 
 /// Votes with the root stake that `origin` has locked.
-pub(super) fn vote(state: &mut Overlay<'_>, origin: &AccountId, number: u32, aye: bool) -> CallResult {
+pub(in crate::calls) fn vote(
+    state: &mut Overlay<'_>,
+    origin: &AccountId,
+    number: u32,
+    aye: bool,
+) -> CallResult {
     let proposal = open_proposal(state, number)?;
     let voice = proposals::vote(state, (number, proposal), origin, aye)?;
     Ok(vec![Event::Voted { proposal: number, voter: *origin, aye, voice }])
@@ -158,7 +173,7 @@ pub(super) fn vote(state: &mut Overlay<'_>, origin: &AccountId, number: u32, aye
 /// A hotkey is easier to steal than a coldkey, so the hotkey cannot overrule a vote that its owner has cast. If the
 /// owner is frozen because of a suspected theft, the hotkey cannot vote at all. The thief may have replaced the owner's
 /// hotkey with their own.
-pub(super) fn vote_as_hotkey(
+pub(in crate::calls) fn vote_as_hotkey(
     state: &mut Overlay<'_>,
     (origin, hotkey): (&AccountId, &AccountId),
     number: u32,
@@ -179,14 +194,24 @@ pub(super) fn vote_as_hotkey(
 }
 
 /// Ends a proposal of `origin`.
-pub(super) fn withdraw(state: &mut Overlay<'_>, now: u64, origin: &AccountId, number: u32) -> CallResult {
+pub(in crate::calls) fn withdraw(
+    state: &mut Overlay<'_>,
+    now: u64,
+    origin: &AccountId,
+    number: u32,
+) -> CallResult {
     let proposal = open_proposal(state, number)?;
     ensure(proposal.proposer == *origin, CallError::NotProposer)?;
     Ok(vec![end(state, now, (number, proposal), ProposalStatus::Withdrawn)])
 }
 
 /// Ends a proposal, or raises its quorum if it only replaces the guardian (rule 7).
-pub(super) fn veto(state: &mut Overlay<'_>, now: u64, origin: &AccountId, number: u32) -> CallResult {
+pub(in crate::calls) fn veto(
+    state: &mut Overlay<'_>,
+    now: u64,
+    origin: &AccountId,
+    number: u32,
+) -> CallResult {
     ensure(governance(state).guardian_at(now) == Some(*origin), CallError::NotGuardian)?;
     let mut proposal = open_proposal(state, number)?;
     let mut calls = proposals::calls(state, number);

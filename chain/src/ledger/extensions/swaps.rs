@@ -121,7 +121,7 @@ pub(crate) fn set_announcement(state: &mut Overlay<'_>, coldkey: &AccountId, pen
 /// Restarts the delay of an announced swap that has failed (rule 4).
 pub(crate) fn restart_delay(state: &mut Overlay<'_>, coldkey: &AccountId, now: u64) {
     if let Some(pending) = announcement(state, coldkey) {
-        let executable_at = now.saturating_add(super::params::network(state).coldkey_swap_delay);
+        let executable_at = now.saturating_add(crate::ledger::params::network(state).coldkey_swap_delay);
         COLDKEY_SWAPS.put(state, coldkey, &Announcement { executable_at, ..pending });
     }
 }

@@ -20,8 +20,8 @@
 //!    subnets, the new hotkey replaces the old hotkey in that list. A swap on one subnet adds the new hotkey to the
 //!    list. If a staker's list is already at least half full, that staker's stake stays with the old hotkey instead.
 
-use super::{CostMeter, FEW_HOTKEYS, prelude::*};
 use crate::call::HOTKEY_SWAP_COST;
+use crate::calls::{CostMeter, FEW_HOTKEYS, prelude::*};
 use std::collections::BTreeSet;
 
 /// The cost of moving one stake. The move updates the staker's share, the index of all shares, and the staker's list of
@@ -55,13 +55,13 @@ const PER_PARENT: u64 = 10;
 const MAX_LOCKS_WITHOUT_STAKE: usize = 1_000;
 
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Swap<'a> {
-    pub(super) old: &'a AccountId,
-    pub(super) new: &'a AccountId,
+pub(in crate::calls) struct Swap<'a> {
+    pub(in crate::calls) old: &'a AccountId,
+    pub(in crate::calls) new: &'a AccountId,
     /// The subnet to swap on. `None` means all subnets, including root.
-    pub(super) netuid: Option<u16>,
+    pub(in crate::calls) netuid: Option<u16>,
     /// Whether stake and dividends stay with the old hotkey.
-    pub(super) keep_stake: bool,
+    pub(in crate::calls) keep_stake: bool,
 }
 
 impl Swap<'_> {
@@ -79,7 +79,7 @@ struct Staying {
 }
 
 /// Charges `meter` for the state entries that a swap moves. Charges nothing if the swap would fail.
-pub(super) fn count(
+pub(in crate::calls) fn count(
     state: &dyn StateRead,
     now: u64,
     origin: &AccountId,
@@ -154,7 +154,7 @@ fn count_stakers(
 }
 
 /// Swaps a hotkey of `origin`.
-pub(super) fn swap_hotkey(
+pub(in crate::calls) fn swap_hotkey(
     state: &mut Overlay<'_>,
     now: u64,
     origin: &AccountId,
@@ -191,7 +191,7 @@ pub(super) fn swap_hotkey(
 }
 
 /// Withdraws `cost` from the coldkey and destroys the TAO. Fails with `error` if the balance is too low.
-pub(super) fn pay(
+pub(in crate::calls) fn pay(
     state: &mut Overlay<'_>,
     coldkey: &AccountId,
     cost: Tao,

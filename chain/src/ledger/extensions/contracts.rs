@@ -1,6 +1,6 @@
-//! The code and the storage of contracts. Their balances and nonces are stored in [`accounts`](super::accounts).
+//! The code and the storage of contracts. Their balances and nonces are in [`accounts`](crate::ledger::accounts).
 
-use super::params;
+use crate::ledger::params;
 use crate::{
     crypto::Hash,
     ethereum::{Address, DEV_CHAIN_ID, keccak},

@@ -16,7 +16,7 @@
 //!    The recorded price is the highest price seen at any change of the guard's settings. A thief could crash the
 //!    current price to move more alpha within the limit, but cannot quickly lower the other two prices.
 
-use super::{
+use crate::ledger::{
     accounts, params,
     stakes::{self, STAKE_SHARES_PREFIX, ShareKey},
     subnets::{self, ROOT},

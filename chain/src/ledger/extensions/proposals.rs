@@ -12,7 +12,7 @@
 //! 4. Ending a proposal does not touch the stored locks and votes. A holder's outdated records are removed the next
 //!    time that something is stored for that holder.
 
-use super::{locks, stakes, subnets::ROOT};
+use crate::ledger::{locks, stakes, subnets::ROOT};
 use crate::{
     call::Inner,
     crypto::AccountId,
@@ -99,7 +99,7 @@ pub struct Delegate {
 
 /// The lock or the vote of a coldkey for one proposal.
 #[derive(Clone, Copy, Debug, BorshSerialize, BorshDeserialize)]
-pub(super) enum Voter {
+pub(in crate::ledger) enum Voter {
     WithoutLock,
     Locked {
         hotkey: AccountId,
@@ -199,7 +199,7 @@ pub fn delegates(state: &dyn StateRead, now: u64) -> Vec<Delegate> {
 
 /// The voice that the holders need to take over governance: a tenth of the stake on root.
 pub fn needed_voice(state: &dyn StateRead) -> Tao {
-    let staked = super::subnets::state_of(state, ROOT).unwrap_or_default().pool.tao;
+    let staked = crate::ledger::subnets::state_of(state, ROOT).unwrap_or_default().pool.tao;
     Tao::new(staked.units().div_ceil(10).max(1))
 }
 
@@ -274,7 +274,7 @@ fn voters(state: &dyn StateRead, coldkey: &AccountId) -> BTreeMap<u32, Voter> {
 }
 
 /// Stores the root lock of a coldkey for the open proposals; call this before the lock changes.
-pub(super) fn remember_lock(state: &mut Overlay<'_>, coldkey: &AccountId) {
+pub(in crate::ledger) fn remember_lock(state: &mut Overlay<'_>, coldkey: &AccountId) {
     let voters = voters(state, coldkey);
     if !voters.is_empty() {
         VOTERS.put(state, coldkey, &voters);

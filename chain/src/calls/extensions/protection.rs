@@ -21,8 +21,9 @@
 //! 6. A call is *urgent* if it freezes its own signer, or executes the signer's announced swap. An urgent call can
 //!    always tip up to [`MAX_URGENT_TIP`], even if a thief has used up the limits of rules 1 and 4.
 
-use super::{prelude::*, swap_coldkey::set_disputed};
+use super::swap_coldkey::set_disputed;
 use crate::{
+    calls::prelude::*,
     ledger::{
         governance::{SafeMode, governance, put_safe_mode, safe_mode, tips},
         guards::{self, GuardTerms},
@@ -39,43 +40,30 @@ const MIN_DAILY: Tao = Tao::whole(1);
 /// freeze or an announced swap). It equals the fees of eight full blocks.
 const MAX_URGENT_TIP: Tao = Tao::whole(1);
 
-/// Checks that `origin` may make this call now. Safe mode and an announced coldkey swap both restrict the allowed
-/// calls.
-pub(super) fn check_call(
+/// Checks that safe mode is off, or allows this call (rule 1).
+pub(super) fn check_safe_mode(
     state: &dyn StateRead,
     now: u64,
     origin: &AccountId,
     call: &Call,
 ) -> Result<(), CallError> {
-    swaps::check_not_announced(state, origin, call)?;
     let is_allowed = !safe_mode(state).is_on(now) || call.is_safe(ensure_sudo(state, origin).is_ok());
     ensure(is_allowed, CallError::SafeMode)
 }
 
-/// Checks a transaction against three sources of restrictions: an announced coldkey swap, safe mode, and the signer's
-/// guard. `fee` includes the tip.
-pub(crate) fn check_restrictions(
-    state: &dyn StateRead,
-    now: u64,
-    body: &Body,
-    fee: Tao,
-) -> Result<(), CallError> {
-    check_call(state, now, &body.signer, &body.call)?;
-    if is_urgent(state, body) {
-        return Ok(());
-    }
-    swaps::check_tip(state, &body.signer, fee.saturating_sub(body.tip), body.tip)?;
+/// Checks the limit on the tips during safe mode (rule 1).
+pub(super) fn check_tip(state: &dyn StateRead, now: u64, body: &Body) -> Result<(), CallError> {
     if !body.tip.is_zero()
         && let Some(earlier) = tips(state, &body.signer, now)
         && ensure_sudo(state, &body.signer).is_err()
     {
         ensure(earlier.saturating_add(body.tip) <= MAX_URGENT_TIP, CallError::TipTooHigh)?;
     }
-    ensure(fee.is_zero() || fee <= max_fee(state, now, body), CallError::GuardLimitExceeded)
+    Ok(())
 }
 
 /// Whether the transaction freezes its signer or makes the signer's announced swap, with a small enough tip (rule 6).
-fn is_urgent(state: &dyn StateRead, body: &Body) -> bool {
+pub(super) fn is_urgent(state: &dyn StateRead, body: &Body) -> bool {
     let is_swap = matches!(body.call, Call::SwapColdkeyAnnounced { .. })
         && swaps::announcement(state, &body.signer).is_some();
     body.tip <= MAX_URGENT_TIP && (is_swap || swaps::freezes_signer(state, &body.signer, &body.call))
@@ -86,7 +74,7 @@ fn is_urgent(state: &dyn StateRead, body: &Body) -> bool {
 ///
 /// A thief cannot drain the coldkey by repeating these exempt calls. After one freeze, the coldkey can make no more
 /// calls. During a swap, only a few calls are allowed, and they enter a block only if they succeed.
-pub fn max_fee(state: &dyn StateRead, now: u64, body: &Body) -> Tao {
+pub(super) fn max_fee(state: &dyn StateRead, now: u64, body: &Body) -> Tao {
     let Some(allowance) = guards::guard(state, &body.signer, now).allowance() else { return Tao::MAX };
     let is_exempt = is_urgent(state, body) || swaps::announcement(state, &body.signer).is_some();
     if is_exempt { Tao::MAX } else { allowance }
@@ -125,7 +113,7 @@ pub(super) fn within_guard(
 }
 
 /// Sets, changes or removes the guard of `origin`.
-pub(super) fn set_guard(
+pub(in crate::calls) fn set_guard(
     state: &mut Overlay<'_>,
     now: u64,
     origin: &AccountId,
@@ -138,7 +126,7 @@ pub(super) fn set_guard(
 }
 
 /// Freezes a coldkey (rule 5).
-pub(super) fn freeze(
+pub(in crate::calls) fn freeze(
     state: &mut Overlay<'_>,
     now: u64,
     origin: &AccountId,
@@ -154,7 +142,7 @@ pub(super) fn freeze(
 }
 
 /// Enters or extends safe mode.
-pub(super) fn enter_safe_mode(state: &mut Overlay<'_>, now: u64, origin: &AccountId) -> CallResult {
+pub(in crate::calls) fn enter_safe_mode(state: &mut Overlay<'_>, now: u64, origin: &AccountId) -> CallResult {
     if ensure_sudo(state, origin).is_err() {
         ensure(governance(state).guardian_at(now) == Some(*origin), CallError::NotGuardian)?;
         ensure(now >= safe_mode(state).next_for_guardian(), CallError::SafeModeTooSoon)?;
@@ -165,7 +153,7 @@ pub(super) fn enter_safe_mode(state: &mut Overlay<'_>, now: u64, origin: &Accoun
 }
 
 /// Ends safe mode early.
-pub(super) fn leave_safe_mode(state: &mut Overlay<'_>, now: u64, origin: &AccountId) -> CallResult {
+pub(in crate::calls) fn leave_safe_mode(state: &mut Overlay<'_>, now: u64, origin: &AccountId) -> CallResult {
     ensure_sudo(state, origin)?;
     let current = safe_mode(state);
     ensure(current.is_on(now), CallError::NotInSafeMode)?;

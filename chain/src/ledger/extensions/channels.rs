@@ -7,7 +7,7 @@
 //! 3. The payee receives the voucher's total minus the total that it has already collected. The collected total is
 //!    never reset, even if the channel is closed or its subnet is dissolved. So a voucher pays only once.
 
-use super::{governance::safe_mode, params};
+use crate::ledger::{governance::safe_mode, params};
 use crate::{
     call::Voucher,
     crypto::{AccountId, Domain, Hash},

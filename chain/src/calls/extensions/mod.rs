@@ -1,0 +1,11 @@
+//! The calls of the extensions. The minimal chain works without them, so a first reader can skip this folder.
+//!
+//! `dispatch` routes calls to these files. Whatever else an extension demands of a signer is listed in
+//! [`restrictions`].
+
+pub(super) mod channels;
+pub(super) mod proposals;
+pub(super) mod protection;
+pub(crate) mod restrictions;
+pub(super) mod swap_coldkey;
+pub(super) mod swap_hotkey;

@@ -1,0 +1,94 @@
+//! What the extensions forbid a signer, and what they count.
+//!
+//! Admission, fees, execution and `dispatch` ask their questions here. Each function asks the extensions in a fixed
+//! order. A new restriction on a signer is one more line in one of these functions. On a chain whose extensions nobody
+//! has used, every check passes and nothing is counted.
+
+use super::protection;
+use crate::{
+    calls::prelude::*,
+    ledger::{governance, guards, params::Limits},
+    transaction::Body,
+};
+
+/// The error for a fee above [`max_fee`].
+pub(crate) const FEE_NOT_ALLOWED: CallError = CallError::GuardLimitExceeded;
+
+/// Checks that `origin` may make this call now. An announced coldkey swap and safe mode both restrict the calls.
+pub(in crate::calls) fn check_call(
+    state: &dyn StateRead,
+    now: u64,
+    origin: &AccountId,
+    call: &Call,
+) -> Result<(), CallError> {
+    swaps::check_not_announced(state, origin, call)?;
+    protection::check_safe_mode(state, now, origin, call)
+}
+
+/// Checks the call, the tip and the fee of a transaction. `fee` includes the tip.
+pub(crate) fn check_transaction(
+    state: &dyn StateRead,
+    now: u64,
+    body: &Body,
+    fee: Tao,
+) -> Result<(), CallError> {
+    check_call(state, now, &body.signer, &body.call)?;
+    if protection::is_urgent(state, body) {
+        return Ok(());
+    }
+    swaps::check_tip(state, &body.signer, fee.saturating_sub(body.tip), body.tip)?;
+    protection::check_tip(state, now, body)?;
+    ensure(fee.is_zero() || fee <= max_fee(state, now, body), FEE_NOT_ALLOWED)
+}
+
+/// Executes a call atomically. Fails if the call moves more than the guard of `origin` allows.
+pub(in crate::calls) fn within_limits(
+    state: &mut Overlay<'_>,
+    now: u64,
+    (origin, call): (&AccountId, &Call),
+    execute: impl FnOnce(&mut Overlay<'_>) -> CallResult,
+) -> CallResult {
+    protection::within_guard(state, now, (origin, call), execute)
+}
+
+/// The highest fee that the signer may pay, tip included. Only a guard, a daily spending limit, lowers it.
+pub fn max_fee(state: &dyn StateRead, now: u64, body: &Body) -> Tao {
+    protection::max_fee(state, now, body)
+}
+
+/// The fee of a call that an extension prices itself. An Ethereum transaction pays for all of its gas in advance.
+pub(crate) fn own_fee(limits: &Limits, call: &Call) -> Option<Tao> {
+    let Call::Ethereum { message } = call else { return None };
+    Some(message.gas_price(limits).saturating_mul(message.gas_limit))
+}
+
+/// Whether the call runs even if its signer cannot pay for all of its entries. The fee is then the signer's balance.
+///
+/// This is true of an announced coldkey swap. The signer has already paid for the announcement. And the mempool must
+/// predict whether the swap will succeed, but does not count its entries, so their cost must not make the swap fail.
+pub(crate) const fn may_underpay(call: &Call) -> bool {
+    matches!(call, Call::SwapColdkeyAnnounced { .. })
+}
+
+/// What a fee of `alpha` counts for against [`max_fee`], tip included.
+pub(crate) fn worth_of_fee(state: &dyn StateRead, body: &Body, netuid: u16, alpha: Alpha) -> Tao {
+    guards::worth(state, &body.signer, [(netuid, alpha)]).saturating_add(body.tip)
+}
+
+/// Counts a paid fee against the signer's guard, and its tip against the limit of safe mode. `worth` includes the tip.
+pub(crate) fn count_fee(state: &mut Overlay<'_>, now: u64, body: &Body, worth: Tao) {
+    guards::spend(state, &body.signer, worth, now);
+    governance::count_tip(state, &body.signer, body.tip, now);
+}
+
+/// Whether the calls of `signer` enter a block only if they succeed. This is true of a coldkey that has announced a
+/// swap. Such a key may be stolen, and the thief could otherwise drain its balance through the fees of failing calls.
+pub(crate) fn must_succeed(state: &dyn StateRead, signer: &AccountId) -> bool {
+    swaps::announcement(state, signer).is_some()
+}
+
+/// Notes that a call which had to succeed has failed, and entered the block all the same. The delay of the signer's
+/// announced swap restarts, so that a thief cannot keep repeating the call.
+pub(crate) fn count_failure(state: &mut Overlay<'_>, now: u64, signer: &AccountId) {
+    swaps::restart_delay(state, signer, now);
+}

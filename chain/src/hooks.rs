@@ -1,0 +1,159 @@
+//! What the extensions add to admission, to the mempool, to the execution of a block, and to the block step.
+//!
+//! The minimal chain calls these functions, and names no extension itself. The order of the checks is fixed, and no
+//! extension can be compiled out, because every node must compute the same state. What the extensions forbid a signer
+//! is in `calls/extensions/restrictions.rs`.
+
+use crate::{
+    admit::InvalidTransaction,
+    block::{BlockContext, Head},
+    call::Call,
+    calls,
+    contracts::{self, Environment},
+    error::CallError,
+    event::Event,
+    extrinsic::Extrinsic,
+    ledger::{blocks, params::Settings, swaps},
+    state::{Overlay, StateRead},
+    transaction::{Body, Transaction},
+};
+use taonet_subnets::amount::Tao;
+
+/// Checks a transaction that is about to be executed in the block at `height`.
+pub(crate) fn check_transaction(
+    state: &dyn StateRead,
+    height: u64,
+    transaction: &Transaction,
+) -> Result<(), InvalidTransaction> {
+    check_birth(state, height, transaction)
+}
+
+/// The part of `check_transaction` that can run before the block at `height` has begun.
+pub(crate) fn check_admission(
+    state: &dyn StateRead,
+    height: u64,
+    transaction: &Transaction,
+) -> Result<(), InvalidTransaction> {
+    // An extrinsic's signature covers the hash of a recent block, its birth block. The state does not yet contain the
+    // hash of the newest block. If that block is the birth block, the check must wait until block execution.
+    if transaction.extrinsic().is_some_and(|extrinsic| extrinsic.birth.saturating_add(1) < height) {
+        check_birth(state, height, transaction)?;
+    }
+    Ok(())
+}
+
+/// Whether no block after `head` can include the transaction, for a reason that the state does not show yet.
+pub fn contradicts(head: &Head, transaction: &Transaction) -> bool {
+    transaction.extrinsic().is_some_and(|extrinsic| extrinsic.contradicts(head))
+}
+
+/// Checks that the birth block of an extrinsic is part of this chain. Extrinsics that never expire are exempt.
+fn check_birth(
+    state: &dyn StateRead,
+    height: u64,
+    transaction: &Transaction,
+) -> Result<(), InvalidTransaction> {
+    let Some(extrinsic) = transaction.extrinsic() else { return Ok(()) };
+    let is_known = blocks::recent(state, extrinsic.birth, height) == Some(extrinsic.birth_hash);
+    let is_expired = height > transaction.body.valid_until;
+    // Admission rejects an expired extrinsic with a clearer error.
+    if is_known || is_expired || transaction.body.valid_until == u64::MAX {
+        Ok(())
+    } else {
+        Err(InvalidTransaction::UnknownBlock)
+    }
+}
+
+impl Extrinsic {
+    /// Whether the extrinsic's birth block conflicts with `head`: it is newer, or it has the same height but another
+    /// hash. A mempool needs this check in addition to [`admit`](crate::admit()), which knows only the hashes of
+    /// the blocks before `head`.
+    pub fn contradicts(&self, head: &Head) -> bool {
+        self.birth > head.height || self.birth == head.height && self.birth_hash != head.id
+    }
+}
+
+/// Checks a transaction's body, for the mempool and again for a block.
+pub(crate) fn check_body(
+    state: &dyn StateRead,
+    settings: &Settings,
+    body: &Body,
+) -> Result<(), InvalidTransaction> {
+    if let Call::Ethereum { message } = &body.call {
+        // An Ethereum signature does not cover `body.tip`. To prevent tampering, the tip must equal the amount that is
+        // computed from the signed gas price.
+        if body.tip != message.tip(&settings.limits) {
+            return Err(InvalidTransaction::BadSignature);
+        }
+        contracts::check(state, message).map_err(InvalidTransaction::Call)?;
+    }
+    Ok(())
+}
+
+/// Whether a transaction may replace all waiting transactions of its signer. This is true of a call that freezes its
+/// signer, for example after the key was stolen. So a thief cannot block the freeze by filling the account's queue.
+pub fn preempts(state: &dyn StateRead, body: &Body) -> bool {
+    swaps::freezes_signer(state, &body.signer, &body.call)
+}
+
+/// Whether a transaction may need more than a third of a block's budget for extensions.
+pub fn is_heavy(settings: &Settings, transaction: &Transaction) -> bool {
+    gas_limit(transaction) > settings.execution_gas() / 3
+}
+
+fn gas_limit(transaction: &Transaction) -> u64 {
+    transaction.ethereum().map_or(0, |(message, _)| message.gas_limit)
+}
+
+/// What the extensions may spend in one block: the gas for executing contracts.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Budget {
+    gas: u64,
+    used: u64,
+}
+
+impl Budget {
+    pub(crate) fn new(settings: &Settings) -> Budget {
+        Budget { gas: settings.execution_gas(), used: 0 }
+    }
+
+    /// Whether the rest of the budget covers the most that the transaction could use.
+    pub(crate) fn covers(&self, transaction: &Transaction) -> bool {
+        self.used.saturating_add(gas_limit(transaction).min(self.gas)) <= self.gas
+    }
+}
+
+/// The result of a transaction that an extension has run.
+pub(crate) struct Ran {
+    pub(crate) result: Result<(), CallError>,
+    pub(crate) events: Vec<Event>,
+    /// What the signer has paid.
+    pub(crate) fee: Tao,
+    /// The units of cost that the transaction has used.
+    pub(crate) cost: u64,
+}
+
+/// Runs an admitted transaction whole, with its nonce and its fee, if it belongs to an extension. Ethereum transactions
+/// do. Returns `None` for all others.
+pub(crate) fn run(
+    state: &mut Overlay<'_>,
+    (block, timestamp_ms): (BlockContext, u64),
+    budget: &mut Budget,
+    transaction: &Transaction,
+    prepaid: Tao,
+) -> Result<Option<Ran>, InvalidTransaction> {
+    let Some(((message, _), hash)) = transaction.ethereum().zip(contracts::hash(transaction)) else {
+        return Ok(None);
+    };
+    let environment = Environment { block, timestamp_ms };
+    let (execution, fee, cost) =
+        contracts::transact(state, environment, (&transaction.body, message, hash), prepaid)?;
+    budget.used = budget.used.saturating_add(execution.execution_gas);
+    Ok(Some(Ran { result: execution.result, events: execution.events, fee, cost }))
+}
+
+/// The end of the block step. If a governance proposal reaches the end of its voting phase or its waiting phase, its
+/// votes are counted. If it has enough votes at the end of the waiting phase, its calls are executed.
+pub(crate) fn end_step(state: &mut Overlay<'_>, block: &BlockContext) -> Vec<Event> {
+    calls::end_phases(state, block)
+}

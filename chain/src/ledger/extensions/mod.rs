@@ -1,0 +1,7 @@
+//! The tables of the extensions. The minimal chain works without them, so a first reader can skip this folder.
+
+pub mod channels;
+pub mod contracts;
+pub mod guards;
+pub mod proposals;
+pub mod swaps;
