@@ -26,9 +26,8 @@ use crate::{
     block::{Block, BlockContext, Head, Header, Receipt, evidence_root, list_root, transactions_root},
     crypto::Hash,
     event::Event,
-    extrinsic::header::marked,
+    hooks,
     ledger::{
-        blocks,
         epochs::EpochFunction,
         params::{Settings, settings},
     },
@@ -143,7 +142,7 @@ pub fn build_from(
         state_root: outcome.root,
         transactions_root: transactions_root(&transactions),
         receipts_root: receipts_root(&outcome),
-        evidence_root: marked(evidence_root(&evidence), blocks::has_substrate_hashes(state)),
+        evidence_root: hooks::mark_header(state, evidence_root(&evidence)),
         authorities: head.authorities.hash(),
         next_authorities: outcome.authorities.hash(),
         beacon: draft.beacon,
@@ -182,8 +181,8 @@ pub fn execute_with(
     let header = &block.header;
     let mut run = Run::start(network, state, context(head, header.proposer), header.timestamp_ms);
     check_header(network, head, &run.settings, header)?;
-    let has_right_form = header.has_substrate_hash() == blocks::has_substrate_hashes(state);
-    let ids = block.checked_ids().filter(|_| has_right_form).ok_or(Error::BlockLists)?;
+    let ids =
+        block.checked_ids().filter(|_| hooks::has_right_mark(state, header)).ok_or(Error::BlockLists)?;
     run.all_evidence(&block.evidence)?;
     run.step();
     run.all_transactions(&block.transactions, &ids, is_checked)?;

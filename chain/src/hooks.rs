@@ -6,13 +6,14 @@
 
 use crate::{
     admit::InvalidTransaction,
-    block::{BlockContext, Head},
+    block::{BlockContext, Head, Header},
     call::Call,
     calls,
     contracts::{self, Environment},
+    crypto::Hash,
     error::CallError,
     event::Event,
-    extrinsic::Extrinsic,
+    extrinsic::{Extrinsic, header::marked},
     ledger::{blocks, params::Settings, swaps},
     state::{Overlay, StateRead},
     transaction::{Body, Transaction},
@@ -150,6 +151,16 @@ pub(crate) fn run(
         contracts::transact(state, environment, (&transaction.body, message, hash), prepaid)?;
     budget.used = budget.used.saturating_add(execution.execution_gas);
     Ok(Some(Ran { result: execution.result, events: execution.events, fee, cost }))
+}
+
+/// The root of the evidence as a header stores it. Its mark says whether the block's id is in Substrate's form.
+pub(crate) fn mark_header(state: &dyn StateRead, evidence_root: Hash) -> Hash {
+    marked(evidence_root, blocks::has_substrate_hashes(state))
+}
+
+/// Whether a header has the mark that [`mark_header`] gives it.
+pub(crate) fn has_right_mark(state: &dyn StateRead, header: &Header) -> bool {
+    header.has_substrate_hash() == blocks::has_substrate_hashes(state)
 }
 
 /// The end of the block step. If a governance proposal reaches the end of its voting phase or its waiting phase, its
