@@ -5,11 +5,11 @@ use crate::{
     config::{Config, TrustedBlock},
     error::{Error, exit_code},
     node,
-    substrate::Runtime,
+    substrate::{Options, Runtime},
     telemetry,
 };
 use clap::Args;
-use std::{path::PathBuf, process::ExitCode};
+use std::{net::SocketAddr, path::PathBuf, process::ExitCode};
 
 /// The number of tokio worker threads, which serve clients. The driver and the network each have their own thread.
 const WORKERS: usize = 2;
@@ -92,6 +92,12 @@ pub struct NodeCommand {
     /// Trusted block (checkpoint) for snapshot sync
     #[arg(long, value_name = "HEIGHT:HASH")]
     trust: Option<TrustedBlock>,
+    /// Serve the Substrate endpoint on this address too; may be repeated
+    #[arg(long, value_name = "ADDRESS")]
+    substrate: Vec<SocketAddr>,
+    /// Let pages of all sites use the Substrate endpoint, under any host name
+    #[arg(long, value_name = "ORIGINS", value_parser = ["all"])]
+    rpc_cors: Option<String>,
 }
 
 impl NodeCommand {
@@ -112,6 +118,11 @@ impl NodeCommand {
             .enable_all()
             .build();
         let runtime = runtime.map_err(|source| Error::System { doing: "start the runtime", source })?;
-        runtime.block_on(async { node::run(config, substrate, node::stop_signal()?).await })
+        let options = Options {
+            runtime: substrate,
+            addresses: self.substrate,
+            allows_all_origins: self.rpc_cors.is_some(),
+        };
+        runtime.block_on(async { node::run_with(config, &options, node::stop_signal()?).await })
     }
 }

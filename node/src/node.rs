@@ -10,7 +10,7 @@ use crate::{
     ethereum, links,
     rpc::{self, Context, Guard, History, StateReader},
     store::{Checkpoints, Reader, Revert, RocksStore},
-    substrate::{self, Runtime},
+    substrate::{self, Options, Runtime},
     telemetry::{Metrics, Progress},
 };
 use futures::future::OptionFuture;
@@ -37,12 +37,14 @@ pub struct Handle {
     /// Requests of a developer to revert to a checkpoint.
     reverts: mpsc::Receiver<Revert>,
     server: JoinHandle<()>,
+    /// The addresses of the Substrate endpoint.
+    pub(crate) substrate: Vec<SocketAddr>,
 }
 
 /// Starts a node. When this function returns, the database is open and the node accepts connections from peers and
 /// clients. This node has no Substrate endpoint; use [`run`] to get one.
 pub async fn spawn(config: Config) -> Result<Handle, Error> {
-    start(config, None, Vec::new()).await
+    start(config, None, Vec::new(), Arc::default()).await
 }
 
 /// Runs a node until `stop` resolves. When a developer reverts the network to a checkpoint, the node restarts from that
@@ -52,10 +54,20 @@ pub async fn run(
     runtime: &'static dyn Runtime,
     stop: impl Future<Output = ()>,
 ) -> Result<(), Error> {
+    run_with(config, &Options { runtime, addresses: Vec::new(), allows_all_origins: false }, stop).await
+}
+
+/// Like [`run`], with options for the Substrate endpoint.
+pub(crate) async fn run_with(
+    config: Config,
+    options: &Options,
+    stop: impl Future<Output = ()>,
+) -> Result<(), Error> {
     let mut stop = pin!(stop);
-    let mut mempool = Vec::new();
+    let (mut mempool, filters) = (Vec::new(), Arc::default());
     loop {
-        let mut node = start(config.clone(), Some(runtime), mempool).await?;
+        let mut node = start(config.clone(), Some(options), mempool, Arc::clone(&filters)).await?;
+        node.substrate.iter().for_each(|address| tracing::info!("the Substrate endpoint is on {address}"));
         let revert = tokio::select! {
             () = &mut stop => {
                 tracing::info!("stopping");
@@ -82,21 +94,18 @@ pub(crate) fn stop_signal() -> Result<impl Future<Output = ()>, Error> {
     })
 }
 
-async fn start(
+pub(crate) async fn start(
     mut config: Config,
-    runtime: Option<&'static dyn Runtime>,
+    options: Option<&Options>,
     mempool: Vec<Transaction>,
+    filters: Arc<ethereum::Filters>,
 ) -> Result<Handle, Error> {
-    let credentials = config.api_credentials()?;
-    let (listener, address) = listen(config.settings.rpc.address).await?;
+    let ports = Ports::open(&config, options).await?;
+    let (address, substrate) = (ports.address, ports.substrate_addresses());
     config.settings.rpc.address = address;
-    let substrate = listen_for_sdk(config.settings.rpc.substrate, runtime).await?;
     let access = config.settings.api_access(&config.dir)?;
-    let mut store = RocksStore::open(&config.database(), &config.genesis, config.history())?;
-    store.keep_free(config.settings.storage.free_mib)?;
-    if config.settings.held && config.genesis.is_dev() && store.head().height == config.genesis.height {
-        store.keep_control(&Control { production: Production::Manual { horizon: 0 }, ..store.control() });
-    }
+    let store = open_store(&config)?;
+    filters.restart(store.head().height);
     let network = Network { genesis: config.genesis.hash(), branch: store.branch()? };
     let mut registry = Registry::default();
     let peers = join_peers(&config, network, &mut registry).await?;
@@ -149,37 +158,75 @@ async fn start(
         return Err(end_reason(&mut ended).await);
     }
     tracing::info!("node {} serves clients on {address}", context.name);
-    let server = tokio::spawn(serve(listener, substrate, context, reader, credentials));
-    Ok(Handle { address, access, peer_addresses, stop, ended, reverts, server })
+    let server = tokio::spawn(serve(ports, context, reader, filters, peer_addresses.clone()));
+    Ok(Handle { address, access, peer_addresses, stop, ended, reverts, server, substrate })
 }
 
-/// Opens the port of the Substrate endpoint, if the node has an address and a runtime for it.
-async fn listen_for_sdk(
-    address: Option<SocketAddr>,
+fn open_store(config: &Config) -> Result<RocksStore, Error> {
+    let mut store = RocksStore::open(&config.database(), &config.genesis, config.history())?;
+    store.keep_free(config.settings.storage.free_mib)?;
+    if config.settings.held && config.genesis.is_dev() && store.head().height == config.genesis.height {
+        store.keep_control(&Control { production: Production::Manual { horizon: 0 }, ..store.control() });
+    }
+    Ok(store)
+}
+
+/// The open ports for clients.
+struct Ports {
+    api: TcpListener,
+    /// The address of the API.
+    address: SocketAddr,
+    credentials: ApiCredentials,
+    substrate: Vec<(TcpListener, Guard)>,
+    /// Without a runtime, the Substrate endpoint has no ports.
     runtime: Option<&'static dyn Runtime>,
-) -> Result<Option<(TcpListener, &'static dyn Runtime)>, Error> {
-    let Some((address, runtime)) = address.zip(runtime) else { return Ok(None) };
-    Ok(Some((listen(address).await?.0, runtime)))
+}
+
+impl Ports {
+    async fn open(config: &Config, options: Option<&Options>) -> Result<Ports, Error> {
+        let credentials = config.api_credentials()?;
+        let (api, address) = listen(config.settings.rpc.address).await?;
+        let (token, mut substrate) = (credentials.token.as_deref(), Vec::new());
+        if let Some(options) = options {
+            for address in config.settings.rpc.substrate.iter().chain(&options.addresses) {
+                config.check_unencrypted("Substrate endpoint", *address)?;
+                let (listener, _) = listen(*address).await?;
+                let guard = Guard::new(token, rpc::is_local(&listener) && token.is_none());
+                substrate.push((listener, guard.allowing_all_origins(options.allows_all_origins)));
+            }
+        }
+        Ok(Ports { api, address, credentials, substrate, runtime: options.map(|options| options.runtime) })
+    }
+
+    fn substrate_addresses(&self) -> Vec<SocketAddr> {
+        self.substrate.iter().flat_map(|(listener, _)| listener.local_addr()).collect()
+    }
 }
 
 /// Serves the API and the Substrate endpoint until the driver has ended. When this returns, neither server uses the
 /// database any more.
 async fn serve(
-    api: TcpListener,
-    substrate: Option<(TcpListener, &'static dyn Runtime)>,
+    Ports { api, credentials, substrate, runtime, .. }: Ports,
     context: Arc<Context>,
     reader: Reader,
-    credentials: ApiCredentials,
+    filters: Arc<ethereum::Filters>,
+    peer_addresses: Vec<Address>,
 ) {
     let (reader, history) = (Arc::new(StateReader::new(reader)), Arc::<History>::default());
-    let token = credentials.token.as_deref();
-    let substrate = substrate.map(|(listener, runtime)| {
-        let guard = Guard::new(token, rpc::is_local(&listener) && token.is_none());
+    let ethereum = ethereum::Endpoint::new(Arc::clone(&context), Arc::clone(&reader), Arc::clone(&history));
+    let ethereum = Arc::new(ethereum.with_filters(filters));
+    let substrate = runtime.map(|runtime| {
         let (context, reader, history) = (Arc::clone(&context), Arc::clone(&reader), Arc::clone(&history));
-        substrate::serve(listener, Arc::new(substrate::Endpoint { runtime, context, reader, history, guard }))
+        let endpoint = substrate::Endpoint::new(
+            runtime,
+            context,
+            reader,
+            history,
+            Arc::clone(&ethereum),
+            peer_addresses,
+        );
+        substrate::serve(substrate, Arc::new(endpoint))
     });
-    let ethereum =
-        Arc::new(ethereum::Endpoint::new(Arc::clone(&context), Arc::clone(&reader), Arc::clone(&history)));
     let api =
         rpc::serve(api, context, Arc::clone(&reader), history, credentials, |body| ethereum.serve(body));
     tokio::join!(api, OptionFuture::from(substrate));

@@ -94,7 +94,7 @@ def test_unread_answers_have_one_limit_for_all_clients(ask, localnet):
 
 def test_watched_keys_have_one_limit_for_a_connection(ask):
     assert "at most 1024 keys" in str(ask("state_subscribeStorage", ["0x" + "00" * 1000]))
-    assert ask("state_subscribeStorage", ["0x00"] * 1024) == "1"
+    assert ask("state_subscribeStorage", ["0x00"] * 1024).startswith("0x")
     assert len(json.loads(ask.socket.recv())["params"]["result"]["changes"]) == 1024
     assert "at most 1024 keys" in str(ask("state_subscribeStorage", ["0x00"]))
 
@@ -105,16 +105,6 @@ def test_silent_clients_keep_nobody_out(localnet):
             socket = clients.enter_context(connect(localnet.url, ping_interval=None))
         socket.send('{"jsonrpc": "2.0", "id": 1, "method": "system_name"}')
         assert json.loads(socket.recv())["result"] == "taonet"
-
-
-def test_a_client_learns_that_its_extrinsic_left_the_mempool(ask, localnet):
-    substrate = bt.Subtensor(localnet.url).substrate
-    call, signer = substrate.compose_call("System", "remark", {"remark": "0x00"}), Keypair.create_from_uri("//Eve")
-    first, second = (substrate.create_signed_extrinsic(call, signer, nonce=5, tip=tip) for tip in (0, 10**6))
-    assert ask("author_submitAndWatchExtrinsic", first.data.to_hex()) == "1"
-    substrate.submit_extrinsic(second)
-    localnet.taonet("dev mine 1")
-    assert json.loads(ask.socket.recv())["params"]["result"] == "dropped"
 
 
 def test_an_extrinsic_counts_once(ask, localnet):
@@ -140,7 +130,7 @@ def test_a_thousand_subscriptions(start):
             socket.send('{"jsonrpc": "2.0", "id": 1, "method": "chain_subscribeNewHeads"}')
         # Each subscription begins with the newest block.
         (refused,) = [answer for answer in receive(1025 + 1024) if "error" in answer]
-        assert "at most 1024 subscriptions" in refused["error"]["message"]
+        assert "at most 1024 subscriptions" in refused["error"]["data"]
         network.taonet("dev mine 1")
         assert len({news["params"]["subscription"] for news in receive(1024)}) == 1024
         assert memory(network) - before < 32

@@ -117,18 +117,26 @@ impl Config {
     /// (rule 1 of [`super`]).
     pub(crate) fn api_credentials(&self) -> Result<ApiCredentials, Error> {
         let rpc = &self.settings.rpc;
-        let api = rpc.tls.is_none().then_some(("API", rpc.address));
-        let substrate = rpc.substrate.map(|address| ("Substrate endpoint", address));
-        let is_open = |(_, address): &(&str, SocketAddr)| !address.ip().is_loopback() && !rpc.insecure;
-        if let Some((name, address)) = api.into_iter().chain(substrate).find(is_open) {
-            let sentence =
-                format!("the {name} would be unencrypted on {address}, which is not a loopback address");
-            let remedy = "set tls under [rpc] to a certificate (for the API only); or listen on 127.0.0.1 behind an \
-                          SSH tunnel or a TLS proxy; or allow unencrypted connections with insecure = true";
-            return Err(Error::config(&self.dir.join(FILE_NAME), sentence, remedy));
+        if rpc.tls.is_none() {
+            self.check_unencrypted("API", rpc.address)?;
         }
+        rpc.substrate
+            .iter()
+            .try_for_each(|address| self.check_unencrypted("Substrate endpoint", *address))?;
         let tls = rpc.tls.as_ref().map(|tls| acceptor(&self.dir, tls)).transpose()?;
         Ok(ApiCredentials { token: self.settings.token(&self.dir)?, tls })
+    }
+
+    /// Checks that the server with this name may listen on an address without TLS.
+    pub(crate) fn check_unencrypted(&self, name: &str, address: SocketAddr) -> Result<(), Error> {
+        if address.ip().is_loopback() || self.settings.rpc.insecure {
+            return Ok(());
+        }
+        let sentence =
+            format!("the {name} would be unencrypted on {address}, which is not a loopback address");
+        let remedy = "set tls under [rpc] to a certificate (for the API only); or listen on 127.0.0.1 behind an \
+                      SSH tunnel or a TLS proxy; or allow unencrypted connections with insecure = true";
+        Err(Error::config(&self.dir.join(FILE_NAME), sentence, remedy))
     }
 }
 

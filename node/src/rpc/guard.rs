@@ -10,6 +10,7 @@
 //!    node checks the `Host` header if it listens on loopback and has neither a token nor TLS. The host must be an IP
 //!    address or `localhost`, which rules out the attacker's domain. In addition, every node without a token refuses
 //!    requests whose `Origin` is another site.
+//! 4. The Substrate endpoint refuses other sites even if it has a token, unless its operator allows all origins.
 
 use crate::api_error::ApiError;
 use axum::{
@@ -62,11 +63,17 @@ pub(crate) struct Guard {
     token: Option<Hash>,
     /// Whether the `Host` header must be an IP address or `localhost` (rule 3).
     is_open: bool,
+    /// Whether the Substrate endpoint skips the checks of origin and host (rule 4).
+    allows_all_origins: bool,
 }
 
 impl Guard {
     pub(crate) fn new(token: Option<&str>, is_open: bool) -> Guard {
-        Guard { token: token.map(hashed), is_open }
+        Guard { token: token.map(hashed), is_open, allows_all_origins: false }
+    }
+
+    pub(crate) fn allowing_all_origins(self, allows_all_origins: bool) -> Guard {
+        Guard { allows_all_origins, ..self }
     }
 
     fn check(self, request: &Request) -> Result<(), (StatusCode, ApiError)> {
@@ -94,18 +101,38 @@ impl Guard {
             let error = ApiError::new(Code::NotAuthorized, "ForeignName", sentence, remedy);
             return Err((StatusCode::FORBIDDEN, error));
         }
-        // A wallet has an origin such as `chrome-extension://...`.
-        let is_page = foreign_origin(request).is_some_and(|origin| !origin.contains("-extension://"));
-        if self.token.is_none() && is_page {
+        if self.token.is_none() && is_foreign_page(request) {
             return Err((StatusCode::FORBIDDEN, foreign_page()));
         }
         Ok(())
     }
 
     /// Checks the first request of a WebSocket connection. CORS does not apply to WebSockets, so the `Origin` header
-    /// must either be absent or refer to this computer. Tools that cannot send a header write the token into the path
-    /// of the URL.
+    /// must either be absent or refer to this computer.
     pub(crate) fn check_upgrade<T>(self, request: &http::Request<T>) -> Result<(), ApiError> {
+        self.check_token_or_path(request)?;
+        if foreign_origin(request).is_some() || self.is_open && !is_addressed_locally(request) {
+            return Err(foreign_page());
+        }
+        Ok(())
+    }
+
+    /// Checks a request to the Substrate endpoint. Unlike [`Guard::check_upgrade`], it lets wallets through.
+    pub(crate) fn check_json_rpc<T>(self, request: &http::Request<T>) -> Result<(), ApiError> {
+        self.check_token_or_path(request)?;
+        let is_foreign = is_foreign_page(request) || self.is_open && !is_addressed_locally(request);
+        if is_foreign && !self.allows_all_origins {
+            let error = foreign_page();
+            return Err(ApiError {
+                remedy: error.remedy + " Or start the node with --rpc-cors all.",
+                ..error
+            });
+        }
+        Ok(())
+    }
+
+    /// Tools that cannot send a header write the token into the path of the URL.
+    fn check_token_or_path<T>(self, request: &http::Request<T>) -> Result<(), ApiError> {
         let header = request.headers().get(AUTHORIZATION).and_then(|value| value.to_str().ok());
         let in_path = format!("{SCHEME}{}", request.uri().path().trim_start_matches('/'));
         if !self.accepts_token(header) && !self.accepts_token(Some(&in_path)) {
@@ -116,9 +143,6 @@ impl Guard {
                 "this node requires a token",
                 remedy,
             ));
-        }
-        if foreign_origin(request).is_some() || self.is_open && !is_addressed_locally(request) {
-            return Err(foreign_page());
         }
         Ok(())
     }
@@ -137,6 +161,11 @@ fn foreign_origin<T>(request: &http::Request<T>) -> Option<&str> {
     (!origin.parse().is_ok_and(is_local)).then_some(origin)
 }
 
+/// Whether a request comes from a page of another site. A wallet has an origin such as `chrome-extension://...`.
+fn is_foreign_page<T>(request: &http::Request<T>) -> bool {
+    foreign_origin(request).is_some_and(|origin| !origin.contains("-extension://"))
+}
+
 fn foreign_page() -> ApiError {
     let remedy = "Connect from a program, and write 127.0.0.1 or localhost in the address.";
     ApiError::new(Code::NotAuthorized, "ForeignName", "a page of another site cannot use this node", remedy)
@@ -147,7 +176,7 @@ fn hashed(token: &str) -> Hash {
 }
 
 /// Whether a request is a `POST` with JSON content. A page of another site cannot send such a request (rule 2).
-pub(super) fn is_json(request: &Request) -> bool {
+pub(crate) fn is_json(request: &Request) -> bool {
     let kind = request.headers().get(CONTENT_TYPE).and_then(|kind| kind.to_str().ok()).unwrap_or_default();
     request.method() == Method::POST
         && kind.split(';').next() == Some("application/json")

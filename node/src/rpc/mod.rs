@@ -24,8 +24,9 @@ pub(crate) use blocks::StoredBlock;
 pub(crate) use context::{AddressQueues, Context, StateReader};
 pub(crate) use convert::HEIGHT_HEADER;
 pub use convert::arguments;
-pub(crate) use guard::{Guard, SCHEME};
+pub(crate) use guard::{Guard, SCHEME, is_json};
 pub(crate) use history::History;
+pub(crate) use server::serve as serve_router;
 
 #[cfg(test)]
 mod fuzz;
@@ -70,11 +71,7 @@ pub(crate) async fn serve<F: Future<Output = Response> + Send + 'static>(
     let guard = Guard::new(token.as_deref(), is_local(&listener) && token.is_none() && tls.is_none());
     let limiter = Arc::clone(&reader.limiter);
     let root = any(move |request: Request| async move {
-        if guard::is_json(&request) {
-            json_rpc(request.into_body()).await
-        } else {
-            not_substrate().into_response()
-        }
+        if is_json(&request) { json_rpc(request.into_body()).await } else { not_substrate().into_response() }
     });
     let batch_room = Arc::new(Semaphore::new(driver::MAX_WAITING_REQUESTS / 2));
     let service = Service { context, reader, history, batch_room };

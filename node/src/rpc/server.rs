@@ -1,4 +1,4 @@
-//! The HTTP server of the API: TLS, deadlines, and closing unused connections.
+//! The HTTP server of the API and of the Substrate endpoint: TLS, deadlines, and closing unused connections.
 //!
 //! Rules:
 //! 1. A connection is *idle* while it has no request in progress, even if the client sends other data. The server
@@ -124,8 +124,8 @@ const TIMEOUTS: Timeouts = Timeouts {
     answer: ANSWER_TIME,
 };
 
-/// Serves `router` on `listener` until `stop` resolves.
-pub(super) async fn serve(
+/// Serves `router` on `listener` until `stop` resolves. Each request has its [`Connection`] as an extension.
+pub(crate) async fn serve(
     listener: TcpListener,
     tls: Option<TlsAcceptor>,
     router: Router,
@@ -200,7 +200,7 @@ impl Server {
         let service = service_fn(|request| {
             handle_request(router.clone(), Arc::clone(connection), self.timeouts, request)
         });
-        let mut served = pin!(http.serve_connection(TokioIo::new(stream), service));
+        let mut served = pin!(http.serve_connection_with_upgrades(TokioIo::new(stream), service));
         let mut stopping = self.stopping.clone();
         tokio::select! {
             _ = served.as_mut() => return,
@@ -231,7 +231,7 @@ async fn handle_request(
     mut router: Router,
     connection: Arc<Connection>,
     timeouts: Timeouts,
-    request: Request<Incoming>,
+    mut request: Request<Incoming>,
 ) -> Result<Response<CountedBody>, Infallible> {
     let protocol = Protocol::of(request.headers());
     let Some(permit) = connection.begin_request() else {
@@ -239,6 +239,7 @@ async fn handle_request(
         let response = protocol.reject(error, StatusCode::TOO_MANY_REQUESTS);
         return Ok(response.map(|body| CountedBody { body, connection, _permit: None }));
     };
+    request.extensions_mut().insert(Arc::clone(&connection));
     let may_wait = request.uri().path() == WAITING_METHOD;
     let answer = router.call(request.map(|body| with_deadline(Body::new(body), timeouts.request)));
     let answer = CLIENT.scope(connection.address, answer);

@@ -9,9 +9,11 @@ use crate::{
 use serde_json::{Value, json};
 use taonet_chain::{
     Hash, Transaction,
-    block::Header,
-    extrinsic::{unsigned_remark, unsigned_timestamp},
+    extrinsic::{header::SubstrateHeader, unsigned_remark, unsigned_timestamp},
 };
+
+/// The maximum number of blocks that are reported in one go. The client's requests wait during that time.
+pub(super) const MAX_REPORTED: u64 = 64;
 
 /// The height of the block that has this hash, or of the last block if no hash is given. Returns `None` if this node
 /// has no such block.
@@ -44,16 +46,12 @@ pub(super) fn hash(view: &View<'_>, context: &Context, height: u64) -> Result<Op
 /// The header of the block at a height; `None` if this node has no such block.
 pub(super) fn header(view: &View<'_>, context: &Context, height: u64) -> Result<Option<Value>, ApiError> {
     if height == context.genesis.height {
-        // The genesis has no header of its own.
-        return Ok(Some(header_json(height, Hash::ZERO, context.network.genesis, Hash::ZERO)));
+        return Ok(Some(header_json(context.genesis.substrate_header())));
     }
-    Ok(view.block(height)?.map(|committed| {
-        let Header { height, parent, state_root, transactions_root, .. } = committed.block.header;
-        header_json(height, parent, state_root, transactions_root)
-    }))
+    Ok(view.block(height)?.map(|committed| header_json(committed.block.header.to_substrate())))
 }
 
-fn header_json(number: u64, parent: Hash, state_root: Hash, extrinsics_root: Hash) -> Value {
+fn header_json(SubstrateHeader { parent, number, state_root, extrinsics_root }: SubstrateHeader) -> Value {
     json!({
         "parentHash": hex_text(&parent.0),
         "number": format!("{number:#x}"),

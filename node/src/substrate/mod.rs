@@ -1,5 +1,5 @@
-//! The Substrate endpoint: JSON-RPC over WebSocket, for the official SDK, `btcli` and other tools of the public
-//! network.
+//! The Substrate endpoint: JSON-RPC over WebSocket and HTTP, for the official SDK, `btcli` and other tools of the
+//! public network. As on that network's nodes, the same port also serves Ethereum's methods.
 //!
 //! Rules:
 //! 1. The endpoint handles connections, blocks and subscriptions. A [`Runtime`] translates the state into the public
@@ -10,33 +10,77 @@
 //!
 //! Deviation: a transaction in this network's own format is shown as the extrinsic `System.remark` with its bytes.
 
+mod author;
 mod blocks;
 mod client;
+mod errors;
 mod methods;
+mod params;
 mod server;
+mod session;
 mod shield;
+mod state;
+mod subscriptions;
+mod subtensor;
+#[cfg(test)]
+mod tests;
 
 use crate::{
     api_error::ApiError,
-    json_rpc::{self, hex_text},
-    rpc::{Context, Guard, History, StateReader},
+    connections::ConnectionLimiter,
+    ethereum,
+    json_rpc::hex_text,
+    rpc::{Context, History, StateReader},
     store::Results,
 };
-use std::sync::Arc;
+use std::{net::SocketAddr, sync::Arc};
 use taonet_chain::{Hash, Transaction, state::StateRead};
+use taonet_p2p::Address;
 
 pub use crate::rpc::arguments;
 pub use client::Client;
 pub(crate) use server::serve;
 pub use shield::public_key;
 
+/// What the command `taonet node` adds to the settings of the endpoint.
+pub(crate) struct Options {
+    pub(crate) runtime: &'static dyn Runtime,
+    /// Addresses besides the one in `node.toml`.
+    pub(crate) addresses: Vec<SocketAddr>,
+    /// Whether pages of all sites may use the endpoint, under any host name.
+    pub(crate) allows_all_origins: bool,
+}
+
 /// The parts of the node that the endpoint uses.
 pub(crate) struct Endpoint {
-    pub(crate) runtime: &'static dyn Runtime,
-    pub(crate) context: Arc<Context>,
-    pub(crate) reader: Arc<StateReader>,
-    pub(crate) history: Arc<History>,
-    pub(crate) guard: Guard,
+    runtime: &'static dyn Runtime,
+    context: Arc<Context>,
+    reader: Arc<StateReader>,
+    history: Arc<History>,
+    ethereum: Arc<ethereum::Endpoint>,
+    /// The addresses on which the node listens for peers.
+    listening: Vec<Address>,
+    limiter: Arc<ConnectionLimiter>,
+}
+
+impl Endpoint {
+    pub(crate) fn new(
+        runtime: &'static dyn Runtime,
+        context: Arc<Context>,
+        reader: Arc<StateReader>,
+        history: Arc<History>,
+        ethereum: Arc<ethereum::Endpoint>,
+        listening: Vec<Address>,
+    ) -> Endpoint {
+        let limiter = ConnectionLimiter::new(server::LIMITS);
+        Endpoint { runtime, context, reader, history, ethereum, listening, limiter }
+    }
+
+    /// Resolves when the driver has ended.
+    fn stopped(&self) -> impl Future<Output = ()> + use<> {
+        let mut progress = self.context.progress.clone();
+        async move { while progress.changed().await.is_ok() {} }
+    }
 }
 
 /// Computes the answers that need the public network's types. All bytes are encoded as on that network.

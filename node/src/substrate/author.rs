@@ -1,0 +1,169 @@
+//! Extrinsics on their way from a client into a block.
+//!
+//! Rules:
+//! 1. A watched extrinsic is reported as `ready` at once, or as `future` while an earlier nonce is missing. Then it is
+//!    `inBlock`. If it leaves the mempool instead, it is `usurped` by another with its nonce, `invalid` or `dropped`.
+//! 2. A duplicate is not an error, because SDK 10 sends an extrinsic again after it reconnects.
+
+use super::{Endpoint, blocks, errors::refused, hex_text, shield};
+use crate::{api_error::ApiError, driver::Request, json_rpc::Answer, store::View};
+use serde_json::{Value, json};
+use std::sync::Arc;
+use taonet_chain::{
+    AccountId, Extrinsic, Hash, Transaction,
+    extrinsic::{self, SPEC_VERSION, blake2_256},
+    ledger::accounts,
+};
+
+/// The maximum number of extrinsics in the answer of `author_pendingExtrinsics`, because consensus waits while they are
+/// copied.
+const MAX_PENDING: usize = 128;
+
+/// An extrinsic that a client watches.
+pub(super) struct Watched {
+    id: Hash,
+    signer: AccountId,
+    nonce: u64,
+    valid_until: u64,
+    /// What was last reported while it waited: `ready`, `future`, or nothing.
+    status: &'static str,
+}
+
+/// What has become of a watched extrinsic.
+pub(super) enum Outcome {
+    Waiting,
+    InBlock(Hash),
+    Gone,
+}
+
+impl Watched {
+    pub(super) fn new(transaction: &Transaction) -> Watched {
+        let (id, body) = (transaction.id(), &transaction.body);
+        Watched { id, signer: body.signer, nonce: body.nonce, valid_until: body.valid_until, status: "" }
+    }
+
+    fn becomes(&mut self, status: &'static str) -> Option<Value> {
+        (std::mem::replace(&mut self.status, status) != status).then(|| status.into())
+    }
+}
+
+impl Endpoint {
+    /// Puts an extrinsic into the mempool. If it contains an encrypted extrinsic, that one is added next.
+    pub(super) async fn submit(self: &Arc<Self>, bytes: Vec<u8>) -> Answer<Transaction> {
+        let outer = self.transaction(bytes).await?;
+        let inner = match outer.extrinsic().and_then(Extrinsic::encrypted) {
+            Some(encrypted) => {
+                let bytes = shield::decrypt(&encrypted).ok_or_else(|| {
+                    let sentence = "the extrinsic was not encrypted with the key of this node";
+                    let remedy =
+                        "Read MevShield.NextKey again, from the node to which you send the extrinsic.";
+                    refused(&ApiError::invalid(sentence, remedy))
+                })?;
+                Some(self.transaction(bytes).await?)
+            }
+            None => None,
+        };
+        self.add(&outer).await?;
+        if let Some(inner) = inner {
+            self.add(&inner).await?;
+        }
+        Ok(outer)
+    }
+
+    /// The transaction of an extrinsic that was signed at or shortly before the last block.
+    async fn transaction(self: &Arc<Self>, bytes: Vec<u8>) -> Answer<Transaction> {
+        let invalid = |error: taonet_chain::Error| {
+            let remedy = match error {
+                taonet_chain::Error::PublicBeacon => {
+                    "Commit by hash, or run: taonet dev set-param NETUID commit_reveal_enabled 0"
+                }
+                _ => "Look at the calls in the metadata of this network.",
+            };
+            refused(&ApiError::invalid(error, remedy))
+        };
+        let era = extrinsic::era(&bytes).map_err(invalid)?;
+        let endpoint = Arc::clone(self);
+        let birth = move |view: &View<'_>| {
+            let height = era.map_or(0, |era| era.birth(view.head().map_or(0, |head| head.height)));
+            Ok((height, blocks::hash(view, &endpoint.context, height)?))
+        };
+        let (birth, birth_hash) = self.read(birth).await?;
+        let extrinsic = Extrinsic {
+            genesis: self.context.network.genesis,
+            spec_version: SPEC_VERSION,
+            birth,
+            birth_hash: birth_hash.unwrap_or_default(),
+            bytes,
+        };
+        Transaction::from_extrinsic(extrinsic).map_err(invalid)
+    }
+
+    /// Puts a transaction into the mempool (rule 2).
+    async fn add(&self, transaction: &Transaction) -> Answer<()> {
+        let submitted = Box::new(transaction.clone());
+        match self.context.ask(|reply| Request::Submit { transaction: submitted, reply }).await? {
+            Ok(()) | Err(taonet_consensus::Error::Known) => Ok(()),
+            Err(error) if self.is_executed(transaction).await? => {
+                tracing::debug!("an executed extrinsic was sent again: {error}");
+                Ok(())
+            }
+            Err(error) => Err(refused(&error.into())),
+        }
+    }
+
+    async fn is_executed(&self, transaction: &Transaction) -> Answer<bool> {
+        let (id, signer, nonce) = (transaction.id(), transaction.body.signer, transaction.body.nonce);
+        self.read(move |view| Ok(accounts::nonce(view, &signer) > nonce && view.location_of(&id)?.is_some()))
+            .await
+    }
+
+    /// The first transactions in the mempool.
+    pub(super) async fn pending(&self) -> Answer<Vec<Transaction>> {
+        Ok(self.context.ask(|reply| Request::Mempool { limit: MAX_PENDING, reply }).await?)
+    }
+
+    /// The new notices about an extrinsic (rule 1). `since` is the first block that it has not been looked for in.
+    pub(super) async fn follow(&self, watched: &mut Watched, since: u64) -> Answer<(Vec<Value>, Outcome)> {
+        let Watched { id, signer, nonce, valid_until, status } = *watched;
+        let mut notices = Vec::new();
+        if status != "ready" {
+            let next = self.context.ask(|reply| Request::NextNonce { account: signer, reply }).await?;
+            notices.extend(watched.becomes(if nonce > next { "future" } else { "ready" }));
+        }
+        // The mempool is checked before the database, because a block is stored before its transactions leave the
+        // mempool.
+        if self.context.ask(|reply| Request::IsWaiting { id, reply }).await? {
+            return Ok((notices, Outcome::Waiting));
+        }
+        let block = self.read(move |view| {
+            let block = view.location_of(&id)?.map(|location| view.block(location.height)).transpose()?;
+            Ok(block.flatten().map(|committed| committed.block.id()))
+        });
+        if let Some(hash) = block.await? {
+            notices.extend(watched.becomes("ready"));
+            notices.push(json!({ "inBlock": hex_text(&hash.0) }));
+            return Ok((notices, Outcome::InBlock(hash)));
+        }
+        let waiting = self.pending().await?;
+        let last = self.read(move |view| {
+            let is_rival = |other: &Transaction| (other.body.signer, other.body.nonce) == (signer, nonce);
+            let (head, mut rival) = (view.head()?.height, waiting.into_iter().find(is_rival));
+            for height in (since..=head).take(blocks::MAX_REPORTED as usize) {
+                let executed = view.block(height)?.map(|committed| committed.block.transactions);
+                rival = executed.unwrap_or_default().into_iter().find(is_rival).or(rival);
+            }
+            Ok(match rival {
+                Some(rival) => json!({ "usurped": hex_text(&hash(&rival).0) }),
+                None if head >= valid_until || accounts::nonce(view, &signer) > nonce => "invalid".into(),
+                None => "dropped".into(),
+            })
+        });
+        notices.push(last.await?);
+        Ok((notices, Outcome::Gone))
+    }
+}
+
+/// The hash by which tools know a transaction.
+pub(super) fn hash(transaction: &Transaction) -> Hash {
+    blake2_256(&blocks::extrinsic(transaction))
+}
