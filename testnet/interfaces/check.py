@@ -1,0 +1,104 @@
+"""Checks that everything a release offered still holds, or records what a new release offers.
+
+The folder `released` has a folder for each release, with a file for each part of its interface. A file lists only what
+earlier releases did not have. A folder `changed` lists where the first two releases contradict each other, and
+what 0.1.0 removed for good. It is not checked.
+"""
+
+import argparse
+import os
+import sys
+from pathlib import Path
+
+import commands
+import facts
+import outputs
+import protobuf
+import python_api
+import rust_api
+from facts import Fact
+
+RELEASED = Path(__file__).resolve().with_name("released")
+ROOT = RELEASED.parents[2]
+PARTS = ["protobuf", "python", "commands", "outputs", "rust"]
+
+
+def recorded(part: str) -> set[Fact]:
+    return set().union(*(facts.read(path) for path in RELEASED.glob(f"*/{part}.txt")))
+
+
+def api(options: argparse.Namespace) -> rust_api.Api:
+    return rust_api.Api(options.rustdoc or rust_api.document(options.source))
+
+
+def offered(part: str, options: argparse.Namespace) -> set[Fact]:
+    """What to record about one part of the interface."""
+    if part == "commands":
+        return commands.facts(options.program, options.source)
+    if part == "outputs":
+        # What only one of two runs shows depends on timing.
+        return outputs.shortened(outputs.facts(options.program) & outputs.facts(options.program))
+    if part == "rust":
+        return api(options).facts(under_every_path=False)
+    return protobuf.facts(options.source) if part == "protobuf" else python_api.facts(options.source)
+
+
+def missing(part: str, promised: set[Fact], options: argparse.Namespace) -> set[Fact]:
+    if part == "commands":
+        return commands.missing(options.program, promised)
+    if part == "outputs":
+        return promised - outputs.facts(options.program)
+    if part == "rust":
+        return api(options).missing(promised)
+    return facts.lost(promised, offered(part, options))
+
+
+def record(part: str, options: argparse.Namespace) -> None:
+    path = RELEASED / options.record / f"{part}.txt"
+    if path.exists():
+        sys.exit(f"{path} exists, and the record of a release never changes; name a new version")
+    new = offered(part, options) - recorded(part)
+    path.parent.mkdir(parents=True, exist_ok=True)
+    if new:
+        path.write_text(facts.text(new), encoding="utf-8")
+    print(f"{part}: recorded {len(new)} new facts")
+
+
+def holds(part: str, options: argparse.Namespace) -> bool:
+    promised = recorded(part)
+    if not promised:
+        sys.exit(f"{RELEASED} has no record of `{part}`; restore the folder from git")
+    lost = missing(part, promised, options)
+    if lost:
+        print(f"{part}: a release offered this, and today's taonet does not:\n{facts.text(lost)}")
+    else:
+        print(f"{part}: all {len(promised)} released facts hold")
+    return not lost
+
+
+def main() -> None:
+    def absolute(path: str) -> Path:
+        return Path(path).resolve()
+
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("parts", nargs="*", metavar="PART", help=f"{', '.join(PARTS)} [default: all]")
+    parser.add_argument("--record", metavar="VERSION", help="record this release instead of checking")
+    program = ROOT / os.environ.get("CARGO_TARGET_DIR", "target") / "release/taonet"
+    parser.add_argument("--program", type=absolute, default=program, help="the program taonet [default: this build]")
+    parser.add_argument("--source", type=absolute, default=ROOT, help="its source [default: this checkout]")
+    parser.add_argument("--rustdoc", type=absolute, help="a folder with its rustdoc JSON [default: run rustdoc]")
+    options = parser.parse_args()
+    parts = options.parts or PARTS
+    if not set(parts) <= set(PARTS):
+        parser.error(f"the parts are {', '.join(PARTS)}")
+    if {"commands", "outputs"} & set(parts) and not options.program.is_file():
+        parser.error(f"{options.program} does not exist; run make build, or give --program")
+    if options.record:
+        for part in parts:
+            record(part, options)
+    elif not all([holds(part, options) for part in parts]):
+        sys.exit("Keep the old form working: docs/book/upgrade.md says where old forms live.")
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,100 @@
+"""What commands answer: the exit codes, the JSON fields with their types, some values, and the names of the metrics.
+
+The commands of `session.txt` run on a real network, in a temporary folder.
+"""
+
+import json
+import os
+import re
+import socket
+import subprocess
+import sys
+import tempfile
+import urllib.request
+from collections.abc import Iterator
+from contextlib import suppress
+from pathlib import Path
+from typing import Any
+
+from facts import Fact
+
+# A command that takes longer than this many seconds is taken to hang.
+TIMEOUT = 300
+SDK_PORT = 9944
+TYPES = {bool: "bool", int: "number", float: "number", str: "text", list: "list", dict: "object"}
+# The fields that differ from run to run, even in commands whose values are recorded.
+CHANGING = re.compile(r"\b(height|block|last_update|timestamp_ms)\b")
+
+
+def fields(path: str, value: Any, with_values: bool) -> Iterator[str]:
+    """The facts about a JSON value. Keys that are data, such as addresses and numbers, are written as `*`.
+
+    A sentence may be reworded, so its value is never recorded.
+    """
+    yield f"{path or '.'} exists"
+    if value is not None:
+        yield f"{path or '.'}: {TYPES[type(value)]}"
+    if isinstance(value, dict):
+        for key, inner in value.items():
+            name = key if re.fullmatch("[A-Za-z_]{1,40}[0-9]{0,2}", key) else "*"
+            yield from fields(f"{path}.{name}", inner, with_values)
+    elif isinstance(value, list):
+        for inner in value:
+            yield from fields(f"{path}[]", inner, with_values)
+    elif with_values and value is not None and " " not in str(value) and not CHANGING.search(path):
+        yield f"{path} = {json.dumps(value)}"
+
+
+def metrics(status: Any) -> Iterator[str]:
+    """The names and the types of taonet's own metrics."""
+    direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    with direct.open(f"{status['nodes'][0]['rpc']}/metrics", timeout=TIMEOUT) as page:
+        yield from re.findall(r"^# TYPE (taonet_.*)", page.read().decode(), re.MULTILINE)
+
+
+def session(program: Path, folder: str) -> Iterator[Fact]:
+    previous: Any = {}
+    for line in Path(__file__).with_name("session.txt").read_text("utf-8").splitlines():
+        if line == "metrics":
+            yield from ((line, name) for name in metrics(previous)) if "nodes" in previous else []
+        elif line and not line.startswith("#"):
+            command = line.lstrip("!= ")
+            words = [str(previous.get(word[1:-1])) if word[0] == "{" else word for word in command.split()]
+            done = run(program, folder, words)
+            if (done.returncode == 0) == line.startswith("!"):
+                print(f"`taonet {command}` exited with {done.returncode}: {done.stdout}{done.stderr}", file=sys.stderr)
+                continue
+            yield line, f"exits with {done.returncode}"
+            with suppress(json.JSONDecodeError):
+                previous = json.loads(done.stdout)
+                yield from ((line, fact) for fact in fields("", previous, line.startswith("=")))
+
+
+def run(program: Path, folder: str, words: list[str]) -> "subprocess.CompletedProcess[str]":
+    environment = {"PATH": os.environ["PATH"], "HOME": folder, "TAONET_HOME": f"{folder}/home"}
+    return subprocess.run(
+        [program, "--json", *words],
+        cwd=folder,
+        env=environment,
+        stdin=subprocess.DEVNULL,
+        capture_output=True,
+        text=True,
+        timeout=TIMEOUT,
+    )
+
+
+def facts(program: Path) -> set[Fact]:
+    with tempfile.TemporaryDirectory() as folder, socket.socket() as sdk:
+        # While this port is taken, a network chooses a free one, which no other network takes during a restart.
+        with suppress(OSError):
+            sdk.bind(("127.0.0.1", SDK_PORT))
+            sdk.listen()
+        try:
+            return set(session(program, folder))
+        finally:
+            run(program, folder, ["down"])
+
+
+def shortened(found: set[Fact]) -> set[Fact]:
+    """Leaves out that a field exists where its type says so."""
+    return found - {(subject, f"{fact.split(': ')[0]} exists") for subject, fact in found if ": " in fact}
