@@ -70,6 +70,11 @@ pub use store::{MemoryStore, Store, WalEntry};
 pub use tendermint::{Agreement, Step};
 pub use timing::{Control, Production, Time};
 
+#[doc(hidden)]
+mod old_names;
+#[doc(hidden)]
+pub use old_names::*;
+
 use std::fmt;
 use taonet_chain::{Code, Hash, InvalidTransaction};
 

@@ -248,7 +248,8 @@ pub struct Config {
 impl Config {
     /// Reads `dir/node.toml` and the files that it names.
     pub fn load(dir: &Path) -> Result<Config, Error> {
-        let settings = NodeFile::load(&dir.join(FILE_NAME))?;
+        let mut settings = NodeFile::load(&dir.join(FILE_NAME))?;
+        crate::old_names::quic_to_tcp(&mut settings.p2p, &dir.join(FILE_NAME));
         let genesis = load_genesis(&dir.join(&settings.genesis))?;
         let key = load_key(&dir.join(&settings.key))?;
         Ok(Config { dir: dir.into(), settings, genesis, key })

@@ -37,6 +37,9 @@ pub mod proto {
     #![allow(missing_docs, unreachable_pub, clippy::all)]
     include!("../proto/taonet.v1.rs");
 
+    #[doc(hidden)]
+    pub use {AuthoritySetChanges as Turns, ListAuthoritySetChangesRequest as ListTurnsRequest};
+
     /// The description of the API, which gRPC reflection serves.
     pub(crate) const DESCRIPTOR: &[u8] = include_bytes!("../proto/taonet.v1.bin");
 }
@@ -63,3 +66,8 @@ pub use config::{Config, NodeFile};
 pub use error::Error;
 pub use node::{Handle, run, spawn};
 pub use telemetry::Progress;
+
+#[doc(hidden)]
+mod old_names;
+#[doc(hidden)]
+pub use old_names::{Fault, fault};

@@ -46,7 +46,7 @@ struct LinksFile {
 #[serde(deny_unknown_fields)]
 struct LinkEntry {
     peer: String,
-    #[serde(default, with = "StatusText")]
+    #[serde(default, with = "StatusText", alias = "passage")]
     status: LinkStatus,
     #[serde(default)]
     latency_ms: u32,
@@ -80,6 +80,7 @@ pub fn load(dir: &Path, genesis: &Genesis) -> Result<NodeFaults, Error> {
         Error::config(&file, error.to_string(), "correct the file, or remove it to run without link faults")
     };
     let LinksFile { seed, link } = toml::from_str(&text).map_err(|error| invalid(&error))?;
+    crate::old_names::note_passage(&text, &file);
     let link_faults = link_faults(seed, link).map_err(|error| invalid(&error))?;
     FaultControl::new(link_faults.clone()).map_err(|error| invalid(&error))?;
     Ok(link_faults)

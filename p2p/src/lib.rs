@@ -57,6 +57,13 @@ pub use network::{Config, Network, spawn};
 pub use queue::{Event, Events, GossipId};
 pub use swarm_loop::Command;
 
+// The names that the first release had.
+#[doc(hidden)]
+pub use {
+    faults::{FaultControl as Links, NodeFaults as Conditions},
+    taonet_consensus::{Link, LinkStatus as Passage},
+};
+
 /// Why a network cannot start, an address is invalid, or a connection is refused.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 #[allow(missing_docs)]

@@ -11,6 +11,9 @@
 //!
 //! Amounts are rounded down when they are converted from fixed point to integers. The remainder is never minted.
 
+#[doc(hidden)]
+pub use crate::old_names::emission::*;
+
 pub mod dividends;
 
 use borsh::{BorshDeserialize, BorshSerialize};

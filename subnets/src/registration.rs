@@ -13,6 +13,9 @@
 //!
 //! [`historic`] has the earlier rules: prices that are adjusted once per interval, and proof of work.
 
+#[doc(hidden)]
+pub use crate::old_names::registration::*;
+
 pub mod historic;
 
 use std::cmp::Reverse;

@@ -24,6 +24,9 @@
 //! and the bonds. It overwrites the old bonds with the new ones. It processes a large subnet in ranges of columns. It
 //! finds medians with histograms. It uses multiplications instead of repeated divisions by the same number.
 
+#[doc(hidden)]
+pub use crate::old_names::yuma::*;
+
 mod bonds;
 pub mod consensus;
 pub mod exp;

@@ -7,8 +7,18 @@
 //!
 //! [`taonet_simulator`] runs networks in one process, and [`taonet_conformance`] checks the golden vectors.
 
+#[cfg(feature = "processes")]
 pub mod cli;
+#[cfg(feature = "processes")]
 pub mod init;
+#[cfg(feature = "processes")]
 pub mod load;
+#[cfg(feature = "processes")]
 pub mod network;
+#[cfg(feature = "processes")]
 pub mod screen;
+
+#[doc(hidden)]
+mod old_names;
+#[doc(hidden)]
+pub use old_names::*;

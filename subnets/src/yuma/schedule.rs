@@ -9,6 +9,9 @@
 //! netuids never get an epoch. For `n` subnets with the tempo `T`, the limit must be at least `ceil(n / T)`. The
 //! documentation of the test module derives this bound.
 
+#[doc(hidden)]
+pub use crate::old_names::schedule::*;
+
 /// After this many blocks without an epoch, an epoch is due regardless of the tempo.
 const MAX_BLOCKS_WITHOUT_STEP: u64 = 50_400;
 

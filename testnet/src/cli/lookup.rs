@@ -144,7 +144,8 @@ impl Source {
     fn of_file(file: &Path) -> Result<Source, CliError> {
         let text = taonet_node::files::read(file).map_err(|error| cannot_read(file, &error))?;
         let folder = file.parent().filter(|folder| folder != &Path::new("")).unwrap_or(Path::new("."));
-        Ok(Source { name: file.display().to_string(), text, folder: folder.into() })
+        let name = file.display().to_string();
+        Ok(Source { text: super::old_forms::file(&name, &text), name, folder: folder.into() })
     }
 
     pub(super) fn read(file: &Path) -> Result<Source, CliError> {

@@ -20,6 +20,7 @@ mod names;
 mod net;
 mod networks;
 mod offline;
+mod old_forms;
 mod page;
 mod queries;
 mod scenario;
@@ -132,8 +133,10 @@ enum Command {
 /// Parses the command line and runs the command.
 pub fn run() -> ExitCode {
     let commands = chain_commands();
-    let parse = || commands::add_to(Taonet::command(), &commands).get_matches();
+    let words = old_forms::arguments();
+    let parse = || old_forms::add_to(commands::add_to(Taonet::command(), &commands)).get_matches_from(&words);
     let matches = parse();
+    old_forms::note_flags(&matches);
     let global = Global::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     let matches = if names::use_network(&global) { parse() } else { matches };
     let outcome = match commands::typed(&commands, &matches) {

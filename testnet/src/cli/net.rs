@@ -343,14 +343,15 @@ fn as_json(
             "height": height, "peers": peers })
     };
     let link = |((from, to), link): ((usize, usize), Link)| {
-        json!({
+        let link = json!({
             "from": record.nodes.get(from).map(|node| &node.name),
             "to": record.nodes.get(to).map(|node| &node.name),
             "status": name(link.status),
             "latency_ms": link.latency_ms,
             "jitter_ms": link.jitter_ms,
             "loss_ppm": link.loss_ppm,
-        })
+        });
+        super::old_forms::with_keys(link, super::old_forms::LINK)
     };
     json!({
         "id": record.id,

@@ -3,7 +3,7 @@
 use super::{
     commands::{ChainCommand, local},
     keys::{self, NamedKey},
-    names,
+    names, old_forms,
     sim::{Partial, Shard},
     ui::{CliError, Outcome, Output, Table, failure_if},
 };
@@ -40,6 +40,8 @@ pub(super) struct Init {
     /// The commit or tag of the repository [default: the newest]
     #[arg(long, requires = "git")]
     rev: Option<String>,
+    #[arg(long, hide = true, conflicts_with_all = ["python", "git"])]
+    offline: bool,
 }
 
 impl Init {
@@ -49,13 +51,17 @@ impl Init {
             return self.python(output);
         }
         let (name, origin) = (self.name()?, self.origin()?);
-        let files = init::write(&self.folder, init::skeleton(&name, &origin))?;
+        let files = match &origin {
+            Dependency::Checkout(from) if self.offline => old_forms::init_offline(&self.folder, &name, from)?,
+            _ => init::write(&self.folder, init::skeleton(&name, &origin))?,
+        };
         if !init::prune_locks(&self.folder) {
             output.note(
                 "the first `cargo test` downloads packages and updates Cargo.lock; after that, you can use --locked",
             );
         }
         let (from, value) = match &origin {
+            _ if self.offline => ("copied into the crate".to_owned(), json!({ "vendored": true })),
             Dependency::Checkout(folder) => (format!("from {}", folder.display()), json!({ "path": folder })),
             Dependency::Git { url, rev } => {
                 let at = rev.as_ref().map_or(String::new(), |rev| format!(" at {rev}"));

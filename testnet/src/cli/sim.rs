@@ -4,7 +4,10 @@
 //! The exit code is 1 if a storm fails one of its checks. The error then contains the command that reproduces the
 //! storm.
 
-use super::ui::{CliError, Outcome, Output, failure_if};
+use super::{
+    old_forms,
+    ui::{CliError, Outcome, Output, failure_if},
+};
 use crate::screen::Screen;
 use clap::{Args, Subcommand};
 use serde::{Deserialize, Serialize};
@@ -224,7 +227,7 @@ pub(super) fn print(report: &Report, seconds: f64, output: Output) {
         "most_rounds_to_recover": report.rounds, "longest_recovery_ms": report.recovery_ms,
         "digest": format!("{:016x}", report.digest), "seconds": seconds, "times_real_time": speed,
     });
-    output.result(&value, || {
+    output.result(&old_forms::with_keys(value, old_forms::STORM), || {
         let Report { runs, blocks, crashes, crashes_at_calls, partitions, one_way, .. } = report;
         let Report { twins, byzantine, punished, set_changes, eras, rounds, digest, .. } = report;
         let recovery = report.recovery_ms as f64 / 1_000.0;

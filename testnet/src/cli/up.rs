@@ -8,6 +8,7 @@
 use super::{
     lookup::Source,
     networks::{account_line, accounts_heading, substrate},
+    old_forms,
     ui::{CliError, Outcome, Output, Signals, block_on, failure_if},
     watch,
 };
@@ -200,7 +201,7 @@ impl Up {
         screen.line(format!(" See it live: {}\n", screen.bold(&page)));
         let (height, hash) = (network.agreement.height, &network.agreement.hash);
         let value = json!({ "ready_s": ready_s, "height": height, "hash": hash, "page": page,
-            "ethereum": self.ethereum(&network.record), "network": network.record });
+            "ethereum": self.ethereum(&network.record), "network": old_forms::with_binary(json!(network.record)) });
         if output.json || self.detach {
             output.line(&value, || network.record.id.clone());
         }
@@ -339,7 +340,7 @@ impl Up {
 }
 
 fn print_report(report: &epochs::Report, output: Output) -> ExitCode {
-    output.line(report, || report.to_string());
+    output.line(&old_forms::with_keys(json!(report), old_forms::EPOCHS), || report.to_string());
     for problem in &report.problems {
         let hint = format!(
             "start the network with -d instead of --until-epoch, then run: {} explain epoch",

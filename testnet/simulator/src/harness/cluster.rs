@@ -80,6 +80,11 @@ pub struct NodeReport {
 }
 
 impl Cluster {
+    /// The simulated nodes and links.
+    pub fn world(&self) -> &World {
+        &self.world
+    }
+
     /// Advances the virtual time by a number of milliseconds.
     ///
     /// # Errors

@@ -53,6 +53,24 @@ pub struct Checkpoint {
     saved: SimState,
 }
 
+impl Checkpoint {
+    /// The name that was given to [`Sim::checkpoint`].
+    pub fn name(&self) -> &str {
+        &self.name
+    }
+
+    /// The height of the last block before the checkpoint.
+    pub fn height(&self) -> u64 {
+        self.saved.chain.head.height
+    }
+}
+
+impl std::fmt::Debug for Checkpoint {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "checkpoint `{}` at block {}", self.name, self.height())
+    }
+}
+
 impl Sim {
     /// Starts the description of a network.
     pub fn builder() -> Builder {
@@ -96,6 +114,11 @@ impl Sim {
     /// The description.
     pub fn setup(&self) -> &NetworkSpec {
         &self.directory.setup
+    }
+
+    /// The genesis of the network.
+    pub fn genesis(&self) -> &taonet_chain::Genesis {
+        &self.directory.genesis
     }
 
     /// Makes a number of blocks.

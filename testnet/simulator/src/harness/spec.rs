@@ -44,6 +44,7 @@ pub enum Preset {
     Dev,
     /// The settings of the public network: twelve seconds a block, rate limits, commit-reveal weights, tempo 360. The
     /// genesis still has the `dev` flag, so that miners may publish loopback addresses.
+    #[serde(alias = "realistic")]
     Mainnet,
     /// A development network that is slow enough for programs that use the official SDK ([`SDK_SLOT_MS`],
     /// [`SDK_TEMPO`]).
@@ -150,7 +151,7 @@ pub struct SubnetSpec {
     #[serde(default)]
     pub params: ParamTexts,
     /// How long validators wait for an answer, in milliseconds.
-    #[serde(default = "default_timeout")]
+    #[serde(default = "default_timeout", alias = "patience_ms")]
     pub timeout_ms: u64,
     /// The subnet's validators. They get the lowest UIDs.
     #[serde(default)]

@@ -23,6 +23,7 @@ use super::{
 };
 use crate::{
     harness::{HarnessError, NetworkSpec},
+    old_names::renew,
     sim::Link,
 };
 use serde::de::DeserializeOwned;
@@ -84,6 +85,7 @@ fn read_unchanged(text: &str) -> Result<Checked, HarnessError> {
 /// # Errors
 /// The first error in the file.
 pub fn read_setup(text: &str) -> Result<NetworkSpec, HarnessError> {
+    let text = &renew(text).0;
     let setup = network_file(text)?;
     if setup.network.link != Link::default() {
         let sentence = "only a scenario can configure links; on a running network, use `taonet net link`";
@@ -115,6 +117,7 @@ pub fn named_setup(text: &str) -> Option<String> {
 /// # Errors
 /// The first error in the file.
 pub fn network_tables(text: &str) -> Result<String, HarnessError> {
+    let text = &renew(text).0;
     network_file(text)?;
     let mut tables: Table = parse(text)?;
     tables.retain(|key, value| NETWORK_TABLES.contains(&key) && !value.as_array().is_some_and(Vec::is_empty));

@@ -125,7 +125,7 @@ pub struct Report {
     /// The number of times that a block included a piece of evidence against a Byzantine authority.
     pub punished: u64,
     /// The number of recoveries in which only a quorum of nodes was connected.
-    #[serde(alias = "cores")]
+    #[serde(alias = "cores", alias = "bare_quorums")]
     pub quorum_recoveries: u64,
     /// The largest number of rounds that it took to decide a block after a period of faults.
     pub rounds: u32,
