@@ -1,8 +1,9 @@
 #!/bin/sh
-# Tests with the official tools: the SDK (bittensor) in its releases 9, 10 and 11, and btcli.
+# Tests with the official tools: the SDK (bittensor) in its releases 9, 10 and 11, and btcli. And with other clients of
+# the public network: turbobt, substrate-interface, and from npm @polkadot/api and polkadot-api.
 #
 # Each is installed from PyPI into a Python environment of its own, once for this user. The program comes from
-# `make build`. With a name (9, 10, 11 or btcli), only the tests with that tool run.
+# `make build`. With a name from the loop below, such as 11 or javascript, only the tests with that tool run.
 set -eu
 cd "$(dirname "$0")/.."
 
@@ -42,7 +43,7 @@ home=$(mktemp -d)
 trap 'rm -rf "$home"' EXIT
 trap 'exit 130' INT TERM
 
-for tool in 9 10 11 btcli; do
+for tool in 9 10 11 btcli turbobt older javascript; do
     [ "${only:-$tool}" = "$tool" ] || continue
     case $tool in
     9)
@@ -52,7 +53,7 @@ for tool in 9 10 11 btcli; do
     10)
         install sdk-10 bittensor==10.5.0 async-substrate-interface==2.2.1 bittensor-wallet==4.1.1 cyscale==0.5.0 \
             websockets==17.4 pytest==8.3.5
-        run sdk-10 test_sdk_9_10.py test_wire.py ;;
+        run sdk-10 test_sdk_9_10.py test_wire.py test_port.py ;;
     11)
         install sdk-11 bittensor==11.3.0 bittensor-core==0.1.5 websockets==16.1.1 pytest==8.3.5
         run sdk-11 test_sdk_11.py ;;
@@ -60,5 +61,27 @@ for tool in 9 10 11 btcli; do
         install btcli bittensor-cli==9.23.2 async-substrate-interface==2.2.1 bittensor-wallet==4.1.0 cyscale==0.5.0 \
             websockets==17.4 pytest==8.3.5
         run btcli test_btcli.py ;;
+    turbobt)
+        install turbobt turbobt==1.3.2 bittensor==11.3.0 bittensor-core==0.1.5 bittensor-drand==1.0.1 \
+            scalecodec==1.2.12 websockets==14.2 pytest==8.3.5
+        run turbobt test_turbobt.py ;;
+    older)
+        install older turbobt==0.3.1 substrate-interface==1.8.1 bittensor==9.7.0 async-substrate-interface==1.2.0 \
+            bittensor-wallet==4.0.1 bittensor-drand==1.0.1 bt-decode==0.6.0 scalecodec==1.2.11 websockets==14.2 \
+            pytest==8.3.5
+        run older test_turbobt.py test_older_clients.py ;;
+    javascript)
+        install pytest pytest==8.3.5
+        export NODE_PACKAGES="$cache/javascript"
+        if ! cmp -s testnet/sdk/javascript/package-lock.json "$NODE_PACKAGES/installed"; then
+            say "installing the JavaScript clients into $NODE_PACKAGES, once"
+            command -v npm >/dev/null || die "Node.js is missing" "install it (Debian: apt-get install npm)"
+            mkdir -p "$NODE_PACKAGES"
+            cp testnet/sdk/javascript/package*.json "$NODE_PACKAGES"
+            npm ci --silent --ignore-scripts --no-audit --no-fund --prefix "$NODE_PACKAGES" ||
+                die "npm did not deliver the packages" "check the network and run this again"
+            cp "$NODE_PACKAGES/package-lock.json" "$NODE_PACKAGES/installed"
+        fi
+        run pytest test_javascript.py ;;
     esac
 done

@@ -1,0 +1,22 @@
+"""@polkadot/api and polkadot-api. The scripts in `javascript` do the work; their packages are in `NODE_PACKAGES`."""
+
+import os
+import subprocess
+from pathlib import Path
+
+import pytest
+
+
+@pytest.mark.parametrize("script", ["polkadot-js.mjs", "polkadot-api.mjs"])
+def test_a_client_reads_estimates_and_sends(start, script):
+    network = start("--preset", "localnet", "--nodes", "1", "--blocks", "instant")
+    # A module from stdin finds its imports in the working directory.
+    done = subprocess.run(
+        ["node", "--input-type=module"],
+        input=(Path(__file__).parent / "javascript" / script).read_text(),
+        cwd=os.environ["NODE_PACKAGES"],
+        env=os.environ | {"NODE_URL": network.url},
+        capture_output=True,
+        text=True,
+    )
+    assert done.returncode == 0, done.stdout + done.stderr

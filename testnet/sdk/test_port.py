@@ -1,0 +1,158 @@
+"""The port as a node of the public network has it: its methods, their parameters, notices and errors."""
+
+import json
+import re
+import urllib.request
+
+import bittensor as bt
+import pytest
+from async_substrate_interface.errors import StateDiscardedError
+from bittensor_wallet import Keypair
+from websockets.sync.client import connect
+
+ALICE, EVE = (Keypair.create_from_uri(name) for name in ("//Alice", "//Eve"))
+
+
+def message(method, params):
+    return json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": params})
+
+
+def post(network, method, params=()):
+    """Sends a request over HTTP, and returns the result or the error."""
+    url, body = network.url.replace("ws", "http"), message(method, params).encode()
+    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    with opener.open(urllib.request.Request(url, body, {"content-type": "application/json"})) as response:
+        answer = json.load(response)
+    return answer.get("error", answer.get("result"))
+
+
+def subscribe(socket, method, params):
+    """Starts a subscription, and returns a function that waits for its next notice."""
+    socket.send(message(method, params))
+    subscription = json.loads(socket.recv())["result"]
+    assert re.fullmatch("0x[0-9a-f]{32}", subscription)
+
+    def notice():
+        news = json.loads(socket.recv())["params"]
+        assert news["subscription"] == subscription
+        return news["result"]
+
+    return notice
+
+
+@pytest.fixture(scope="module")
+def manual(start):
+    network = start("--bare", "--nodes", "1", "--blocks", "manual")
+    network.taonet("dev mine 3")
+    return network
+
+
+@pytest.fixture(scope="module")
+def sign(manual):
+    substrate = bt.Subtensor(manual.url).substrate
+    call = substrate.compose_call("System", "remark", {"remark": "0x00"})
+    return lambda key, **options: substrate.create_signed_extrinsic(call, key, **options).data.to_hex()
+
+
+def test_subtensors_methods_return_what_their_runtime_apis_return(manual):
+    def call(name, arguments):
+        return bytes.fromhex(post(manual, "state_call", {"name": name, "bytes": arguments})[2:])
+
+    alice, info = bytes(ALICE.public_key), "SubnetInfoRuntimeApi_get_"
+    for method, params, name, arguments in [
+        ("subnetInfo_getMetagraph", [1], info + "metagraph", "0100"),
+        ("subnetInfo_getSelectiveMetagraph", [1, [69]], info + "selective_metagraph", "0100044500"),
+        ("subnetInfo_getSelectiveMechagraph", {"metagraphIndex": [2], "mecid": 0, "netuid": 1},
+         info + "selective_mechagraph", "010000040200"),
+        ("neuronInfo_getNeuronLite", {"netuid": 1, "uid": 2}, "NeuronInfoRuntimeApi_get_neuron_lite", "01000200"),
+        ("delegateInfo_getDelegated", [list(alice)], "DelegateInfoRuntimeApi_get_delegated", alice.hex()),
+        ("swap_simSwapTaoForAlpha", [1, 1 << 32], "SwapRuntimeApi_sim_swap_tao_for_alpha", "01000000000001000000"),
+    ]:
+        assert bytes(post(manual, method, params)) == call(name, arguments), method
+    price = int.from_bytes(call("SwapRuntimeApi_current_alpha_price", "0100"), "little")
+    assert post(manual, "swap_currentAlphaPrice", [1]) == price > 0
+    assert {"netuid": 1, "price": price} in post(manual, "swap_currentAlphaPriceAll")
+    assert post(manual, "swap_currentAlphaPrice", {"netuid": 1, "at": post(manual, "chain_getBlockHash", [0])}) != price
+
+
+def test_each_of_subtensors_methods_answers(manual, sign):
+    account = ALICE.ss58_address
+    values = {"metagraph_index": [1], "coldkey": account, "hotkey": account, "encoded_xt": sign(ALICE), "mecid": 0}
+    values |= dict.fromkeys(["delegate_account_vec", "delegatee_account_vec"], list(bytes(ALICE.public_key)))
+    own = [name for name in post(manual, "rpc_methods")["methods"] if re.match("[a-z]+Info|swap|payment|beta", name)]
+    assert len(own) >= 39
+    for method in own:
+        # The error for a wrong parameter names the right ones.
+        names = re.search(r"\((.*)at\)", post(manual, method, {"wrong": 1})["data"])[1].replace(",", "").split()
+        answer = post(manual, method, {name: values.get(name, 1) for name in names})
+        assert not (isinstance(answer, dict) and "code" in answer), (method, answer)
+    details = post(manual, "payment_queryFeeDetails", [sign(ALICE)])["inclusionFee"]
+    assert sum(details.values()) == int(post(manual, "payment_queryInfo", [sign(ALICE)])["partialFee"]) > 0
+
+
+def test_a_parameter_is_never_ignored(manual):
+    first, second = post(manual, "chain_getBlockHash", [[1, "0x2"]])
+    assert post(manual, "chain_getBlockHash", {"hash": 1}) == post(manual, "chain_getHead", [1]) == first != second
+    assert post(manual, "chain_getHeader", {"hash": second})["parentHash"] == first
+    for method, params, code in [
+        ("chain_getBlockHash", {"number": 1}, -32602),
+        ("chain_getBlockHash", [1, 2], -32602),
+        ("chain_getBlockHash", [-1], -32602),
+        ("chain_getFinalizedHead", [first], -32602),
+        ("state_getMetadata", ["0x12"], -32602),
+        ("state_getRuntimeVersion", ["0x" + "12" * 32], 4003),
+        ("state_getKeysPaged", ["0x", 1001], 4002),
+        ("state_call", ["Nothing_here", "0x"], 4003),
+        ("subnetInfo_getMetagraph", [65536], -32602),
+        ("state_getReadProof", [["0x00"]], -32601),
+    ]:
+        assert post(manual, method, params)["code"] == code, (method, params)
+
+
+def test_the_node_describes_itself(manual):
+    (address,) = post(manual, "system_localListenAddresses")
+    assert address.startswith("/ip4/127.0.0.1/tcp/") and post(manual, "system_localPeerId").startswith("12D3KooW")
+    assert post(manual, "system_nodeRoles") == ["Authority"] and post(manual, "system_peers") == []
+    assert post(manual, "system_syncState")["currentBlock"] == int(post(manual, "eth_blockNumber"), 16) >= 3
+
+
+def test_notices_come_in_substrates_order(manual, sign):
+    with connect(manual.url) as socket:
+        notice = subscribe(socket, "author_submitAndWatchExtrinsic", {"bytes": sign(ALICE, nonce=1)})
+        assert notice() == "future"
+        post(manual, "author_submitExtrinsic", {"extrinsic": sign(ALICE, nonce=0)})
+        manual.taonet("dev mine 1")
+        block = post(manual, "chain_getBlockHash")
+        assert [notice(), notice(), notice()] == ["ready", {"inBlock": block}, {"finalized": block}]
+
+        notice = subscribe(socket, "author_submitAndWatchExtrinsic", [sign(ALICE, nonce=2)])
+        assert notice() == "ready"
+        assert post(manual, "author_submitExtrinsic", [sign(ALICE, nonce=2)])["code"] == 1014
+        rival = post(manual, "author_submitExtrinsic", [sign(ALICE, nonce=2, tip=10**6)])
+        manual.taonet("dev mine 1")
+        assert notice() == {"usurped": rival}
+
+        notice = subscribe(socket, "author_submitAndWatchExtrinsic", [sign(EVE, nonce=1, era={"period": 16})])
+        assert notice() == "future"
+        manual.taonet("dev mine 40")
+        assert notice() == "invalid"
+    assert "Transaction is outdated" in post(manual, "author_submitExtrinsic", [sign(ALICE, nonce=0)])["data"]
+
+
+def test_storage_is_reported_for_every_block(manual):
+    key = bt.Subtensor(manual.url).substrate.create_storage_key("System", "Number").to_hex()
+    with connect(manual.url) as socket:
+        notice = subscribe(socket, "state_subscribeStorage", {"keys": [key]})
+        first = notice()
+        manual.taonet("dev mine 20")
+        reported = [first] + [notice() for _ in range(20)]
+    assert post(manual, "state_queryStorage", [[key], first["block"]]) == reported
+
+
+def test_the_sdk_recognizes_a_discarded_state(manual):
+    manual.taonet("dev mine 1500")
+    subtensor = bt.Subtensor(manual.url)
+    for read in (subtensor.neurons_lite, subtensor.tempo):
+        with pytest.raises(StateDiscardedError):
+            read(1, block=2)
+    assert "--archive" in post(manual, "state_getStorage", ["0x00", post(manual, "chain_getBlockHash", [2])])["data"]
