@@ -33,6 +33,11 @@ bench-page: build
 test-sdk: build
 	@sh scripts/test-sdk.sh $(ARGS)
 
+# Lists each item of the newest SDK's interface as served or left out; ARGS=--json, or ARGS=--page for the book.
+.PHONY: compare-sdk
+compare-sdk: build
+	@sh scripts/test-sdk.sh compare $(ARGS)
+
 # Runs the example contracts with Ethereum's tools; it needs Node.js, Python and the internet.
 .PHONY: test-contracts
 test-contracts: build

@@ -10,6 +10,7 @@ import json
 import os
 import re
 import signal
+import socket
 import subprocess
 import sys
 from pathlib import Path
@@ -102,3 +103,30 @@ def governed(start):
     ]:
         network.taonet(command)
     return network
+
+
+@pytest.fixture(scope="module")
+def lively(start):
+    """A network whose subnet 1 has neurons, weights, a commitment and two epochs behind it."""
+    network = start("--bare", "--nodes", "1", "--blocks", "instant")
+    for command in [
+        "weights set -k //val-a -u 1 --uids 3,4 --weights 1,3",
+        "weights set -k //val-b -u 1 --uids 3,4 --weights 1,3",
+        "axon commit -k //val-a -u 1 --data hello",
+        "dev warp --epochs 2 -u 1",
+    ]:
+        network.taonet(command)
+    network.neurons = network.taonet("query metagraph 1")["neurons"]
+    return network
+
+
+@pytest.fixture
+def only_this_computer(monkeypatch):
+    """Stops a tool in this process that would fall back to a public host."""
+    resolve = socket.getaddrinfo
+
+    def resolve_loopback(host, *rest, **named):
+        assert host == "127.0.0.1", f"the tool wants to reach {host}"
+        return resolve(host, *rest, **named)
+
+    monkeypatch.setattr(socket, "getaddrinfo", resolve_loopback)

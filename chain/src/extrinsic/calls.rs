@@ -7,17 +7,22 @@
 //!    calls get new numbers.
 //! 3. `Sudo.sudo` wraps a call of governance. The decoder returns only the inner call, because each call of governance
 //!    checks its own signer.
+//! 4. The public network's other calls are in the table of `not_modelled`, and are refused by name.
+
+mod arguments;
+mod not_modelled;
 
 use super::types::{
-    BoundedVec, CommitmentInfo, FixedI128, FixedU128, MultiAddress, RootClaimTypeEnum, SubnetIdentityV3,
-    enum_type,
+    BoundedVec, FixedI128, FixedU128, RootClaimTypeEnum, SubnetIdentityV3, enum_type,
+    public::RecycleOrBurnEnum,
 };
 use crate::{
     Error::{self, NotText, Unavailable},
-    call::{AxonInfo, BatchMode, Call, Field, Identity, Inner, PrometheusInfo, Reveal, SubnetIdentity},
+    call::{AxonInfo, BatchMode, Call, Identity, Inner, PrometheusInfo, Reveal, SubnetIdentity},
     crypto::{AccountId, Hash},
     params::ParamId,
 };
+use arguments::{Calls, CommitmentInfo, MultiAddress};
 use parity_scale_codec::{Compact, Decode, Input};
 use scale_info::{Type, TypeInfo, meta_type};
 use std::collections::BTreeSet;
@@ -45,7 +50,7 @@ macro_rules! pallets {
                     $(let $field: $type = read(input)?;)*
                     $native
                 })*)*
-                _ => return Err(Error::UndecodableCall),
+                other => return Err(not_modelled::name(other).map_or(Error::UndecodableCall, Unavailable)),
             })
         }
 
@@ -54,7 +59,7 @@ macro_rules! pallets {
 
             #[inline]
             fn type_info() -> Type {
-                enum_type(module_path!(), "RuntimeCall", &[$(
+                enum_type("node_subtensor_runtime", "RuntimeCall", &[$(
                     ($index, stringify!($pallet), &[(None, meta_type::<$pallet>, Some(stringify!($pallet)))])
                 ),*])
             }
@@ -62,6 +67,7 @@ macro_rules! pallets {
 
         $(
             $(#[$doc])*
+            #[allow(missing_docs)]
             pub struct $pallet;
 
             impl TypeInfo for $pallet {
@@ -69,11 +75,11 @@ macro_rules! pallets {
 
                 #[inline]
                 fn type_info() -> Type {
-                    enum_type(module_path!(), stringify!($pallet), &[$((
+                    not_modelled::add_to($index, enum_type(module_path!(), stringify!($pallet), &[$((
                         $number,
                         stringify!($call),
                         &[$((Some(stringify!($field)), meta_type::<$type>, Some(stringify!($type)))),*],
-                    )),*])
+                    )),*]))
                 }
             }
         )*
@@ -84,6 +90,11 @@ impl Decode for RuntimeCall {
     fn decode<I: Input>(input: &mut I) -> Result<RuntimeCall, parity_scale_codec::Error> {
         match read_call(input) {
             Err(Error::UndecodableCall) => Err("invalid call".into()),
+            Err(refusal) => {
+                // The arguments of a refused call may be unread. The rest of the extrinsic no longer matters.
+                while input.read_byte().is_ok() {}
+                Ok(RuntimeCall(Err(refusal)))
+            }
             call => Ok(RuntimeCall(call)),
         }
     }
@@ -110,11 +121,11 @@ pallets! {
     /// Transfers of TAO.
     5 Balances {
         0 transfer_allow_death { dest: MultiAddress, value: Compact<u64> }
-            => Call::Transfer { to: account(dest), amount: Tao::new(value.0) };
+            => Call::Transfer { to: dest.0?, amount: Tao::new(value.0) };
         3 transfer_keep_alive { dest: MultiAddress, value: Compact<u64> }
-            => Call::TransferKeepAlive { to: account(dest), amount: Tao::new(value.0) };
+            => Call::TransferKeepAlive { to: dest.0?, amount: Tao::new(value.0) };
         4 transfer_all { dest: MultiAddress, keep_alive: bool }
-            => Call::TransferAll { to: account(dest), keep_alive };
+            => Call::TransferAll { to: dest.0?, keep_alive };
     }
 
     /// Subnets, neurons, weights and stake.
@@ -283,9 +294,9 @@ pallets! {
 
     /// Several calls in one extrinsic.
     11 Utility {
-        0 batch { calls: Vec<RuntimeCall> } => batch(calls, BatchMode::Stop)?;
-        2 batch_all { calls: Vec<RuntimeCall> } => batch(calls, BatchMode::All)?;
-        4 force_batch { calls: Vec<RuntimeCall> } => batch(calls, BatchMode::Force)?;
+        0 batch { calls: Calls } => batch(calls, BatchMode::Stop)?;
+        2 batch_all { calls: Calls } => batch(calls, BatchMode::All)?;
+        4 force_batch { calls: Calls } => batch(calls, BatchMode::Force)?;
     }
 
     /// Calls of governance.
@@ -296,7 +307,7 @@ pallets! {
     /// Public commitments of hotkeys.
     18 Commitments {
         0 set_commitment { netuid: u16, info: Box<CommitmentInfo> }
-            => Call::SetCommitment { netuid, fields: info.fields.0.into_iter().map(Field::from).collect() };
+            => Call::SetCommitment { netuid, fields: info.0? };
         2 set_max_space { new_limit: u32 } => of_network(ParamId::commitment_space, new_limit);
     }
 
@@ -394,6 +405,8 @@ pallets! {
         78 sudo_trim_to_max_allowed_uids { netuid: u16, max_n: u16 } => Call::TrimSubnet { netuid, max_n };
         79 sudo_set_min_allowed_uids { netuid: u16, min_allowed_uids: u16 }
             => of_subnet(netuid, ParamId::min_allowed_uids, min_allowed_uids);
+        80 sudo_set_recycle_or_burn { netuid: u16, recycle_or_burn: RecycleOrBurnEnum }
+            => of_subnet(netuid, ParamId::recycle_withheld, matches!(recycle_or_burn, RecycleOrBurnEnum::Recycle));
         81 sudo_set_tao_flow_cutoff { flow_cutoff: FixedI128 } => of_network(ParamId::flow_cutoff, flow_cutoff.bits);
         82 sudo_set_tao_flow_normalization_exponent { exponent: U64F64 }
             => of_network(ParamId::flow_exponent, signed(exponent));
@@ -421,6 +434,8 @@ pallets! {
             => of_subnet(netuid, ParamId::owner_cut_auto_lock, enabled);
         96 sudo_set_max_epochs_per_block { max_epochs_per_block: u8 }
             => of_network(ParamId::max_epochs_per_block, max_epochs_per_block);
+        97 sudo_set_activity_cutoff_factor { netuid: u16, factor_milli: u32 }
+            => of_subnet(netuid, ParamId::activity_cutoff_factor, factor_milli);
     }
 
     /// A pause of all calls that move value.
@@ -429,15 +444,20 @@ pallets! {
         4 force_exit {} => Call::LeaveSafeMode;
     }
 
+    /// The pools of subnets.
+    28 Swap {
+        0 set_fee_rate { netuid: u16, rate: u16 } => of_subnet(netuid, ParamId::fee_rate, rate);
+    }
+
     /// Encrypted extrinsics. A node decrypts the extrinsic inside such a call, and accepts it as a separate
     /// transaction. The outer call does nothing.
     30 MevShield {
         1 submit_encrypted { ciphertext: BoundedVec<u8> } => Call::Remark { bytes: ciphertext.0 };
     }
-}
 
-fn account(MultiAddress::Id(account): MultiAddress) -> AccountId {
-    account
+    // No call of these pallets is modelled.
+    4 Grandpa {} 13 Multisig {} 14 Preimage {} 15 Scheduler {} 16 Proxy {} 21 Ethereum {} 22 EVM {} 25 BaseFee {}
+    26 Drand {} 27 Crowdloan {} 29 Contracts {} 32 LimitOrders {}
 }
 
 fn text(bytes: Vec<u8>) -> Result<String, Error> {
@@ -489,7 +509,7 @@ fn signed(value: FixedU128) -> i128 {
     i128::try_from(value.bits).unwrap_or(i128::MAX)
 }
 
-fn batch(calls: Vec<RuntimeCall>, mode: BatchMode) -> Result<Call, Error> {
+fn batch(Calls(calls): Calls, mode: BatchMode) -> Result<Call, Error> {
     let inner = |RuntimeCall(call)| Inner::new(call?).ok_or(Error::NestedBatch);
     Ok(Call::Batch { calls: calls.into_iter().map(inner).collect::<Result<_, _>>()?, mode })
 }

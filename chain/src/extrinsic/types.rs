@@ -6,14 +6,19 @@
 //! The functions that describe types are `#[inline]`. So they are compiled only in the crate that writes the metadata.
 //! That crate is built without optimizations.
 
+#[doc(hidden)]
+pub mod public;
+
 use crate::{
     call::{Field, RootClaimType},
     crypto::{AccountId, Hash},
+    field_infos,
 };
 use parity_scale_codec::{Compact, Decode, Encode, Error, Input, Output};
 use scale_info::{
-    MetaType, Path, Type, TypeDefArray, TypeDefComposite, TypeDefVariant, TypeInfo, TypeParameter, Variant,
-    build::{Fields, FieldsBuilder, UnnamedFields, Variants},
+    MetaType, Path, Type, TypeDef, TypeDefArray, TypeDefComposite, TypeDefVariant, TypeInfo, TypeParameter,
+    Variant,
+    build::{Fields, FieldsBuilder, UnnamedFields},
     form::MetaForm,
     meta_type,
 };
@@ -82,6 +87,24 @@ pub fn enum_type(
     Type::new(Path::new(name, module), [], TypeDefVariant::new(variants), Vec::new())
 }
 
+/// In the metadata, the documentation of every call, storage item, method and event that this network does not model.
+pub const NOT_MODELLED: &str = "Not modelled by taonet.";
+
+/// Adds variants to the type of an enum, and marks them as [`NOT_MODELLED`]. A variant that the enum has already stays
+/// as it is.
+#[inline]
+pub fn add_not_modelled(mut known: Type, table: &[(u8, &'static str, &[FieldInfo])]) -> Type {
+    if let TypeDef::Variant(TypeDefVariant { variants }) = &mut known.type_def {
+        for &(index, name, table) in table {
+            if variants.iter().all(|variant| variant.index != index) {
+                variants.push(Variant::new(name, fields(table), index, vec![NOT_MODELLED]));
+            }
+        }
+        variants.sort_by_key(|variant| variant.index);
+    }
+    known
+}
+
 /// The only field of a struct or variant, without a name.
 #[allow(clippy::redundant_closure_for_method_calls, reason = "the method exists in two forms")]
 pub fn one_field<T: TypeInfo + 'static>() -> FieldsBuilder<MetaForm, UnnamedFields> {
@@ -101,13 +124,18 @@ impl TypeInfo for MultiAddress {
     #[inline]
     fn type_info() -> Type {
         let parameter = |name, kind| TypeParameter::new(name, Some(kind));
-        Type::builder()
-            .path(Path::new("MultiAddress", "sp_runtime::multiaddress"))
-            .type_params([
-                parameter("AccountId", meta_type::<AccountId>()),
-                parameter("AccountIndex", meta_type::<()>()),
-            ])
-            .variant(Variants::new().variant("Id", |id| id.index(0).fields(one_field::<AccountId>())))
+        let variants: [(u8, &str, &[FieldInfo]); 5] = [
+            (0, "Id", field_infos!((AccountId))),
+            (1, "Index", field_infos!((Compact<()>))),
+            (2, "Raw", field_infos!((Vec<u8>))),
+            (3, "Address32", field_infos!(([u8; 32]))),
+            (4, "Address20", field_infos!(([u8; 20]))),
+        ];
+        let type_params = vec![
+            parameter("AccountId", meta_type::<AccountId>()),
+            parameter("AccountIndex", meta_type::<()>()),
+        ];
+        Type { type_params, ..enum_type("sp_runtime::multiaddress", "MultiAddress", &variants) }
     }
 }
 
@@ -125,7 +153,9 @@ impl TypeInfo for MultiSignature {
     #[inline]
     fn type_info() -> Type {
         let bytes: &[FieldInfo] = &[(None, meta_type::<[u8; 64]>, Some("[u8; 64]"))];
-        enum_type(module_path!(), "MultiSignature", &[(0, "Ed25519", bytes), (1, "Sr25519", bytes)])
+        let served =
+            enum_type("sp_runtime", "MultiSignature", &[(0, "Ed25519", bytes), (1, "Sr25519", bytes)]);
+        add_not_modelled(served, &[(2, "Ecdsa", field_infos!(([u8; 65])))])
     }
 }
 
@@ -238,6 +268,9 @@ pub enum Data {
     Raw(Vec<u8>),
     BlakeTwo256(Hash),
     ResetBondsFlag,
+    Sha256(Hash),
+    Keccak256(Hash),
+    ShaThree256(Hash),
 }
 
 /// The maximum length of a `Raw…` variant, in bytes.
@@ -245,9 +278,13 @@ const MAX_RAW: usize = 128;
 
 /// The numbers of the variants after `Raw128`.
 const BLAKE_TWO: u8 = 130;
+const SHA_TWO: u8 = 131;
+const KECCAK: u8 = 132;
+const SHA_THREE: u8 = 133;
 const TIMELOCKED: u8 = 134;
 const RESET_BONDS: u8 = 135;
 const BIG_RAW: u8 = 136;
+const NOT_REVEALED: u8 = 137;
 
 impl Encode for Data {
     fn encode_to<O: Output + ?Sized>(&self, output: &mut O) {
@@ -264,28 +301,39 @@ impl Encode for Data {
                 output.write(bytes);
             }
             Data::BlakeTwo256(hash) => (BLAKE_TWO, hash).encode_to(output),
+            Data::Sha256(hash) => (SHA_TWO, hash).encode_to(output),
+            Data::Keccak256(hash) => (KECCAK, hash).encode_to(output),
+            Data::ShaThree256(hash) => (SHA_THREE, hash).encode_to(output),
             Data::ResetBondsFlag => output.push_byte(RESET_BONDS),
         }
     }
 }
 
-impl Decode for Data {
-    fn decode<I: Input>(input: &mut I) -> Result<Data, Error> {
-        match input.read_byte()? {
-            0 => Ok(Data::None),
+impl Data {
+    /// Decodes a field; `None` for a timelocked one, which needs the public randomness beacon.
+    pub(super) fn read(input: &mut impl Input) -> Result<Option<Data>, Error> {
+        Ok(Some(match input.read_byte()? {
+            0 => Data::None,
             length @ 1..BLAKE_TWO => {
                 let mut bytes = vec![0; usize::from(length) - 1];
                 input.read(&mut bytes)?;
-                Ok(Data::Raw(bytes))
+                Data::Raw(bytes)
             }
-            BLAKE_TWO => Decode::decode(input).map(Data::BlakeTwo256),
-            TIMELOCKED => {
-                Err("a timelocked field needs the public randomness beacon, which is not here".into())
-            }
-            RESET_BONDS => Ok(Data::ResetBondsFlag),
-            BIG_RAW => Decode::decode(input).map(Data::Raw),
-            _ => Err("a commitment has a field that is neither bytes nor a BLAKE2 hash".into()),
-        }
+            BLAKE_TWO => Data::BlakeTwo256(Decode::decode(input)?),
+            SHA_TWO => Data::Sha256(Decode::decode(input)?),
+            KECCAK => Data::Keccak256(Decode::decode(input)?),
+            SHA_THREE => Data::ShaThree256(Decode::decode(input)?),
+            TIMELOCKED | NOT_REVEALED => return Ok(None),
+            RESET_BONDS => Data::ResetBondsFlag,
+            BIG_RAW => Data::Raw(Decode::decode(input)?),
+            _ => return Err("a commitment has a field of an unknown kind".into()),
+        }))
+    }
+}
+
+impl Decode for Data {
+    fn decode<I: Input>(input: &mut I) -> Result<Data, Error> {
+        Data::read(input)?.ok_or_else(|| "a timelocked field needs the public randomness beacon".into())
     }
 }
 
@@ -313,8 +361,11 @@ macro_rules! data_type {
             $(($length + 1, concat!("Raw", $length), &[(None, meta_type::<Array<$length>>, None)]),)*
             (0, "None", &[]),
             (BLAKE_TWO, "BlakeTwo256", &[(None, meta_type::<[u8; 32]>, None)]),
+            (SHA_TWO, "Sha256", &[(None, meta_type::<[u8; 32]>, None)]),
+            (KECCAK, "Keccak256", &[(None, meta_type::<[u8; 32]>, None)]),
+            (SHA_THREE, "ShaThree256", &[(None, meta_type::<[u8; 32]>, None)]),
             (RESET_BONDS, "ResetBondsFlag", &[]),
-            (BIG_RAW, "BigRaw", &[(None, meta_type::<Vec<u8>>, None)]),
+            (BIG_RAW, "BigRaw", &[(None, meta_type::<BoundedVec<u8>>, None)]),
         ])
     };
 }
@@ -324,11 +375,16 @@ impl TypeInfo for Data {
 
     #[inline]
     fn type_info() -> Type {
-        data_type!(
+        let served = data_type!(
             0 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20 21 22 23 24 25 26 27 28 29 30 31 32 33 34 35 36 37 38
             39 40 41 42 43 44 45 46 47 48 49 50 51 52 53 54 55 56 57 58 59 60 61 62 63 64 65 66 67 68 69 70 71 72 73 74
             75 76 77 78 79 80 81 82 83 84 85 86 87 88 89 90 91 92 93 94 95 96 97 98 99 100 101 102 103 104 105 106 107
             108 109 110 111 112 113 114 115 116 117 118 119 120 121 122 123 124 125 126 127 128
+        );
+        let sealed: &[FieldInfo] = field_infos!({ encrypted: BoundedVec<u8>, reveal_round: u64 });
+        add_not_modelled(
+            served,
+            &[(TIMELOCKED, "TimelockEncrypted", sealed), (NOT_REVEALED, "TimelockRevealFailed", sealed)],
         )
     }
 }
@@ -340,6 +396,9 @@ impl From<Data> for Field {
             Data::Raw(bytes) => Field::Raw(bytes),
             Data::BlakeTwo256(hash) => Field::Hash(hash),
             Data::ResetBondsFlag => Field::ResetBonds,
+            Data::Sha256(hash) => Field::Hash(hash),
+            Data::Keccak256(hash) => Field::Hash(hash),
+            Data::ShaThree256(hash) => Field::Hash(hash),
         }
     }
 }

@@ -23,13 +23,13 @@ tables! {
 
 /// The key in `OWNER_CLOCKS` for changes of the owner hotkey. This constant and the next three identify actions, not
 /// parameters. They have a `ParamId` because they are rate-limited in the same way as parameters.
-pub(crate) const OWNER_HOTKEY: ParamId = ParamId(900);
+pub const OWNER_HOTKEY: ParamId = ParamId(900);
 
 /// The key in `OWNER_CLOCKS` for trimming a subnet to fewer neurons.
 pub(crate) const TRIM: ParamId = ParamId(901);
 
 /// The key in `OWNER_CLOCKS` for epochs that the owner triggers.
-pub(crate) const TRIGGER: ParamId = ParamId(902);
+pub const TRIGGER: ParamId = ParamId(902);
 
 /// The key in `OWNER_CLOCKS` for changes of the emission split among mechanisms.
 pub(crate) const SPLIT: ParamId = ParamId(903);
@@ -159,6 +159,11 @@ pub(crate) fn check_owner_rate(
     };
     let last = OWNER_CLOCKS.read(state, &(netuid, clock.0));
     ensure(has_waited(last, now, interval), CallError::TxRateLimitExceeded)
+}
+
+/// The block in which the owner of a subnet last made the change that `clock` stands for; 0 if it never did.
+pub fn owner_clock(state: &dyn StateRead, netuid: u16, clock: ParamId) -> u64 {
+    OWNER_CLOCKS.read(state, &(netuid, clock.0))
 }
 
 /// Stores the settings of the genesis.

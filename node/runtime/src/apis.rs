@@ -5,8 +5,7 @@
 //!    and the function that computes the result. Both [`call`] and the metadata are generated from the table.
 //! 2. Names and types are the public network's, except that amounts and netuids are plain numbers.
 //! 3. For a subnet, neuron or key that does not exist, the result is `None`, an empty list, or 0.
-//!
-//! Deviations: there are no methods for features that this network does not have, such as proxies.
+//! 4. The methods of features that this network does not model answer as on a chain on which nobody has used them.
 
 mod neurons;
 mod stakes;
@@ -15,8 +14,19 @@ pub(super) mod types;
 
 use super::{
     BlockState,
-    events::{DispatchClass, Weight},
+    constants::weight,
+    errors,
+    events::{
+        EventRecord,
+        types::{DispatchClass, DispatchError},
+    },
     metadata::metadata,
+    not_modelled::types::{
+        BasketClaimPreview, BasketPosition, BasketSummary, BasketTradingStatus, BetaPosition, BetaPricing,
+        BetaPricingPage, ContractAccessError, ExecReturnValue, ProxyFilterInfo, ProxyTypeInfo,
+        StorageDeposit,
+    },
+    storage::readers::authorities,
 };
 use blake2::{Blake2b, Digest, digest::consts::U8};
 use frame_metadata::v15::{RuntimeApiMetadata, RuntimeApiMethodMetadata, RuntimeApiMethodParamMetadata};
@@ -32,11 +42,16 @@ use taonet_chain::{
     extrinsic::{
         SPEC_VERSION, TRANSACTION_VERSION,
         codec::{DecodeAll, Encode},
-        scale_info::{MetaType, meta_type},
-        types::FixedU128,
+        scale_info::{MetaType, TypeDef, TypeInfo, meta_type},
+        types::{
+            FixedU128, NOT_MODELLED,
+            public::{ProxyType, Public, Weight},
+        },
     },
     fees,
-    ledger::{accounts, params, stakes as stake, subnets as ledger},
+    ledger::{
+        accounts, issuance::issuance, neurons as registered, params, stakes as stake, subnets as ledger,
+    },
     query,
 };
 use taonet_node::api_error::{ApiError, quoted};
@@ -44,6 +59,12 @@ use types::{ExtrinsicBytes, OpaqueMetadata, RuntimeVersion, structure};
 
 /// The version of metadata without runtime APIs, for old tools.
 const OLD_METADATA: u32 = 14;
+
+/// A unit of cost is a microsecond, and a unit of weight is a picosecond.
+pub(super) const WEIGHT_PER_COST: u64 = 1_000_000;
+
+/// The APIs of features that this network does not model.
+const UNUSED: [&str; 3] = ["BetaBasketRuntimeApi", "ProxyFilterRuntimeApi", "ContractsApi"];
 
 macro_rules! apis {
     ($at:ident; $($api:ident {
@@ -83,7 +104,7 @@ pub(super) fn runtime_apis() -> Vec<RuntimeApiMetadata> {
     let api = |&(name, methods): &(&'static str, &[Method])| RuntimeApiMetadata {
         name,
         methods: methods.iter().map(method).collect(),
-        docs: Vec::new(),
+        docs: if UNUSED.contains(&name) { vec![NOT_MODELLED] } else { Vec::new() },
     };
     APIS.iter().map(api).collect()
 }
@@ -104,6 +125,18 @@ apis! { at;
     }
     TransactionPaymentApi {
         query_info(uxt: ExtrinsicBytes, len: u32) -> RuntimeDispatchInfo = dispatch_info(at, uxt.0)?;
+        query_fee_details(uxt: ExtrinsicBytes, len: u32) -> FeeDetails = {
+            let fee = dispatch_info(at, uxt.0)?.partial_fee;
+            let parts = InclusionFee { base_fee: 0, len_fee: 0, adjusted_weight_fee: fee };
+            FeeDetails { inclusion_fee: (fee > 0).then_some(parts), tip: 0 }
+        };
+        query_weight_to_fee(weight: Weight) -> u64 =
+            params::settings(at.state).limits.fee_per_cost.saturating_mul(weight.ref_time.0 / WEIGHT_PER_COST).units();
+        query_length_to_fee(length: u32) -> u64 = 0;
+    }
+    AuraApi {
+        slot_duration() -> u64 = at.slot_ms;
+        authorities() -> Vec<Public> = authorities(at).map(|(key, _)| key).collect();
     }
     NeuronInfoRuntimeApi {
         get_neurons(netuid: u16) -> Vec<NeuronInfo> = neurons::all(at, netuid);
@@ -138,6 +171,7 @@ apis! { at;
             ledger::exists(at.state, netuid).then(|| accounts::subnet_account(netuid));
         get_next_epoch_start_block(netuid: u16) -> Option<u64> =
             Subnet::read(at, netuid).and_then(|subnet| subnet.next_epoch());
+        get_block_emission() -> u64 = issuance(at.state).block_emission.units();
     }
     StakeInfoRuntimeApi {
         get_stake_info_for_coldkey(coldkey_account: AccountId) -> Vec<StakeInfo> =
@@ -156,6 +190,11 @@ apis! { at;
             stakes::distinct(coldkey_accounts)?.into_iter()
                 .map(|coldkey| (coldkey, stakes::availability(at, &coldkey, &chosen))).collect()
         };
+        get_stake_fee(
+            origin: Option<(AccountId, u16)>, origin_coldkey_account: AccountId,
+            destination: Option<(AccountId, u16)>, destination_coldkey_account: AccountId, amount: u64
+        ) -> u64 = destination.or(origin).filter(|_| origin != destination)
+            .map_or(0, |(_, netuid)| stakes::fee(at, netuid, amount));
         get_coldkey_lock(coldkey: AccountId, netuid: u16) -> Option<LockState> = stakes::lock(at, &coldkey, netuid);
         get_hotkey_conviction(hotkey: AccountId, netuid: u16) -> FixedU128 = stakes::conviction(at, &hotkey, netuid);
         get_most_convicted_hotkey_on_subnet(netuid: u16) -> Option<AccountId> = stakes::most_convicted(at, netuid);
@@ -178,11 +217,79 @@ apis! { at;
     SubnetRegistrationRuntimeApi {
         get_network_registration_cost() -> u64 = query::lock_cost(at.state, at.next_height()).units();
     }
+    BetaBasketRuntimeApi {
+        get_root_basket_owed(coldkey: AccountId) -> u64 = 0;
+        get_basket_payout(hotkey: AccountId, coldkey: AccountId) -> u64 = 0;
+        get_validator_basket_nav(hotkey: AccountId) -> u64 = 0;
+        get_validator_basket(hotkey: AccountId) -> Vec<(u16, u64, u64)> = Vec::new();
+        get_root_basket_total_nav() -> u64 = 0;
+        get_validator_basket_summary(hotkey: AccountId) -> BasketSummary = BasketSummary {
+            hotkey, nav_tao: 0, spot_nav_tao: 0, shares: 0, deposited_tao: 0, redeemed_tao: 0, holdings: Vec::new(),
+        };
+        get_all_validator_baskets() -> Vec<BasketSummary> = Vec::new();
+        get_root_basket_positions(coldkey: AccountId) -> Vec<(AccountId, u64, u64)> = Vec::new();
+        get_basket_position(hotkey: AccountId, coldkey: AccountId) -> Option<BasketPosition> = None;
+        get_root_basket_portfolio(coldkey: AccountId) -> Vec<BasketPosition> = Vec::new();
+        get_beta_pricing(hotkey: AccountId) -> Option<BetaPricing> = None;
+        get_all_beta_pricing(start_after: Option<AccountId>, limit: u32) -> BetaPricingPage =
+            BetaPricingPage { pricing: Vec::new(), next: None };
+        get_beta_index() -> (FixedU128, FixedU128) = (FixedU128 { bits: 1 << 64 }, FixedU128 { bits: 1 << 64 });
+        get_beta_position(hotkey: AccountId, coldkey: AccountId) -> Option<BetaPosition> = None;
+        get_beta_portfolio(coldkey: AccountId) -> Vec<BetaPosition> = Vec::new();
+        get_basket_trading_status(hotkey: AccountId) -> BasketTradingStatus = BasketTradingStatus {
+            enabled: false, frozen: false, refill_blocks: 7_200, tao_available: 0, budget_tao: 0,
+        };
+        get_basket_claim_preview(hotkey: AccountId, coldkey: AccountId) -> Option<BasketClaimPreview> = None;
+        get_root_basket_claim_previews(coldkey: AccountId) -> Vec<BasketClaimPreview> = Vec::new();
+    }
+    ProxyFilterRuntimeApi {
+        get_proxy_types() -> Vec<ProxyTypeInfo> = proxy_types();
+        // No proxy can call anything here. SDK 10 uses the second name.
+        get_proxy_filters(proxy_types: Option<Vec<u8>>) -> Vec<ProxyFilterInfo> = Vec::new();
+        get_proxy_filter(proxy_type: Option<u8>) -> Vec<ProxyFilterInfo> = Vec::new();
+    }
+    ContractsApi {
+        call(
+            origin: AccountId, dest: AccountId, value: u64, gas_limit: Option<Weight>,
+            storage_deposit_limit: Option<u64>, input_data: Vec<u8>
+        ) -> ContractResult = ContractResult {
+            gas_consumed: weight(0, 0), gas_required: weight(0, 0), storage_deposit: StorageDeposit::Charge(0),
+            debug_message: b"ink! contracts are not modelled".into(), events: None,
+            result: Err(errors::named("ContractNotFound").unwrap_or(DispatchError::Other)),
+        };
+        get_storage(address: AccountId, key: Vec<u8>) -> Result<Option<Vec<u8>>, ContractAccessError> =
+            Err(ContractAccessError::DoesntExist);
+    }
+}
+
+taonet_chain::public_types! {
+    "pallet_transaction_payment::types" struct RuntimeDispatchInfo {
+        weight: Weight, class: DispatchClass, partial_fee: u64
+    }
+    "pallet_transaction_payment::types" struct FeeDetails { inclusion_fee: Option<InclusionFee>, tip: u64 }
+    "pallet_transaction_payment::types" struct InclusionFee { base_fee: u64, len_fee: u64, adjusted_weight_fee: u64 }
 }
 
 structure! {
-    /// The work and the fee of an extrinsic.
-    RuntimeDispatchInfo { weight: Weight, class: DispatchClass, partial_fee: u64 }
+    /// The result of a trial call of an ink! contract.
+    ContractResult {
+        gas_consumed: Weight, gas_required: Weight, storage_deposit: StorageDeposit, debug_message: Vec<u8>,
+        result: Result<ExecReturnValue, DispatchError>, events: Option<Vec<EventRecord>>,
+    }
+}
+
+fn proxy_types() -> Vec<ProxyTypeInfo> {
+    let TypeDef::Variant(all) = ProxyType::type_info().type_def else { return Vec::new() };
+    let info = |index, name: &str| {
+        let deprecated = matches!(name, "Senate" | "Triumvirate" | "Governance" | "RootWeights");
+        ProxyTypeInfo { name: name.into(), index, deprecated }
+    };
+    all.variants.iter().map(|variant| info(variant.index, variant.name)).collect()
+}
+
+/// Estimates the alpha that the last epoch of a subnet gave to the stakers of a hotkey.
+pub(super) fn dividends(at: &BlockState<'_>, netuid: u16, hotkey: &AccountId) -> Option<u64> {
+    Some(Subnet::read(at, netuid)?.dividends_of(registered::uid(at.state, netuid, hotkey)?))
 }
 
 fn wrong_arguments(method: &str, expected: &[&str]) -> ApiError {
@@ -195,12 +302,12 @@ fn api_version(name: &str) -> u32 {
     match name {
         "Core" => 5,
         "TransactionPaymentApi" => 4,
-        "Metadata" | "SubnetInfoRuntimeApi" => 2,
+        "Metadata" | "SubnetInfoRuntimeApi" | "ContractsApi" => 2,
         _ => 1,
     }
 }
 
-fn runtime_version() -> RuntimeVersion {
+pub(super) fn runtime_version() -> RuntimeVersion {
     RuntimeVersion {
         spec_name: "node-subtensor".to_owned(),
         impl_name: "taonet".to_owned(),
@@ -226,9 +333,7 @@ fn dispatch_info(at: &BlockState<'_>, bytes: Vec<u8>) -> Result<RuntimeDispatchI
     let units = fees::cost_of_entries(at.state, &block, &body).units;
     let fee = fees::fee(&settings, &body).saturating_sub(body.tip);
     let fee = fee.saturating_add(settings.limits.fee_per_cost.saturating_mul(units));
-    // A unit of cost is a microsecond. A unit of weight is a picosecond.
-    let ref_time = body.cost().saturating_add(units).saturating_mul(1_000_000);
-    let weight = Weight { ref_time, proof_size: 0 };
+    let weight = weight(body.cost().saturating_add(units).saturating_mul(WEIGHT_PER_COST), 0);
     Ok(RuntimeDispatchInfo { weight, class: DispatchClass::Normal, partial_fee: fee.units() })
 }
 
@@ -254,257 +359,4 @@ fn all_mechanisms(at: &BlockState<'_>) -> Vec<Option<Metagraph>> {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::{call, runtime_apis, stakes, subnets::Subnet, types::ExtrinsicBytes};
-    use crate::{ApiError, BlockState};
-    use frame_metadata::v15::RuntimeApiMethodMetadata;
-    use taonet_chain::{
-        AccountId, Body, Call, DevOptions, Genesis, Keypair, Transaction,
-        call::Field,
-        extrinsic::{
-            codec::{Compact, Decode, Encode},
-            scale_info::{PortableRegistry, Registry, TypeDef, TypeDefPrimitive, meta_type},
-            types::{MultiAddress, MultiSignature},
-        },
-        ledger::params,
-        memory::MemoryChain,
-        query,
-    };
-    use taonet_subnets::amount::{Alpha, Tao};
-
-    fn key(uri: &str) -> Keypair {
-        Keypair::from_uri(uri).expect("a URI")
-    }
-
-    /// A dev chain after two epochs, with the weights of two validators.
-    fn chain() -> MemoryChain {
-        let mut chain = MemoryChain::new(&Genesis::dev(DevOptions::default())).expect("the preset builds");
-        let genesis = chain.genesis();
-        let signed = |signer: &str, call| {
-            let (signer, tip) = (key(signer), Tao::ZERO);
-            let account = signer.account();
-            let body =
-                Body { signer: account, nonce: 0, genesis, valid_from: 0, valid_until: 100, tip, call };
-            Transaction::sign(&signer, body)
-        };
-        let weights = || Call::SetWeights { netuid: 1, uids: vec![3, 4], values: vec![1, 3], version_key: 0 };
-        let commitment = Call::SetCommitment { netuid: 1, fields: vec![Field::Raw(b"hello".to_vec())] };
-        let calls = [("//val-a", weights()), ("//val-b", weights()), ("//m1", commitment)];
-        let (_, outcome) = chain.produce(calls.map(|(signer, call)| signed(signer, call)).into());
-        assert!(outcome.receipts.iter().all(|receipt| receipt.result.is_ok()), "{:?}", outcome.receipts);
-        while query::epoch_info(&chain.state, 1).expect("the dev subnet").ran < 2 {
-            chain.produce(Vec::new());
-        }
-        chain
-    }
-
-    fn with_state<T>(chain: &MemoryChain, test: impl FnOnce(&BlockState<'_>) -> T) -> T {
-        test(&BlockState {
-            state: &chain.state,
-            height: chain.head.height,
-            hash: chain.head.id,
-            timestamp_ms: 0,
-            slot_ms: 250,
-            executed: &|| None,
-        })
-    }
-
-    /// A transfer whose signature is all zeros. Tools send such an extrinsic to learn the fee.
-    fn transfer() -> Vec<u8> {
-        let dest = MultiAddress::Id(key("//Bob").account());
-        let call = ([5u8, 3], dest, Compact(1_000u64));
-        let head = (0x84u8, MultiAddress::Id(key("//Alice").account()), MultiSignature::Sr25519([0; 64]));
-        (head, (0u8, Compact(0u32), Compact(7u64)), call).encode().encode()
-    }
-
-    /// Encoded example arguments for a method. Each example is chosen by the type of the argument.
-    fn arguments(method: &RuntimeApiMethodMetadata, netuid: u16) -> Vec<u8> {
-        let coldkey = key("//Two").account();
-        let examples = [
-            (meta_type::<u8>(), 0u8.encode()),
-            (meta_type::<u16>(), netuid.encode()),
-            (meta_type::<u32>(), 15u32.encode()),
-            (meta_type::<u64>(), 1_000_000_000u64.encode()),
-            (meta_type::<AccountId>(), coldkey.encode()),
-            (meta_type::<Vec<AccountId>>(), vec![coldkey, coldkey].encode()),
-            (meta_type::<Vec<u16>>(), (0..80u16).collect::<Vec<_>>().encode()),
-            (meta_type::<Option<Vec<u16>>>(), None::<Vec<u16>>.encode()),
-            (meta_type::<ExtrinsicBytes>(), transfer()),
-        ];
-        let example = |ty| examples.iter().find(|(other, _)| *other == ty).expect("an example").1.clone();
-        method.inputs.iter().flat_map(|input| example(input.ty)).collect()
-    }
-
-    /// Decodes a value of the type `ty`; panics if the bytes do not match that type.
-    fn read(types: &PortableRegistry, ty: u32, input: &mut &[u8]) {
-        match &types.resolve(ty).expect("registered").type_def {
-            TypeDef::Composite(composite) => {
-                composite.fields.iter().for_each(|field| read(types, field.ty.id, input));
-            }
-            TypeDef::Variant(all) => {
-                let index = u8::decode(input).expect("an index");
-                let variant = all.variants.iter().find(|variant| variant.index == index).expect("a variant");
-                variant.fields.iter().for_each(|field| read(types, field.ty.id, input));
-            }
-            TypeDef::Sequence(list) => {
-                let Compact(length) = Compact::<u32>::decode(input).expect("a length");
-                (0..length).for_each(|_| read(types, list.type_param.id, input));
-            }
-            TypeDef::Array(array) => (0..array.len).for_each(|_| read(types, array.type_param.id, input)),
-            TypeDef::Tuple(tuple) => tuple.fields.iter().for_each(|field| read(types, field.id, input)),
-            TypeDef::Compact(_) => drop(Compact::<u128>::decode(input).expect("a compact integer")),
-            TypeDef::Primitive(TypeDefPrimitive::Str) => drop(String::decode(input).expect("text")),
-            TypeDef::Primitive(primitive) => {
-                let size = match primitive {
-                    TypeDefPrimitive::Bool | TypeDefPrimitive::U8 => 1,
-                    TypeDefPrimitive::U16 => 2,
-                    TypeDefPrimitive::U32 => 4,
-                    TypeDefPrimitive::U64 | TypeDefPrimitive::I64 => 8,
-                    TypeDefPrimitive::U128 | TypeDefPrimitive::I128 => 16,
-                    other => panic!("{other:?}"),
-                };
-                *input = input.get(size..).expect("a number");
-            }
-            TypeDef::BitSequence(_) => panic!("no type contains a bit sequence"),
-        }
-    }
-
-    #[test]
-    fn every_method_answers_in_the_type_that_the_metadata_names() {
-        let chain = chain();
-        let mut registry = Registry::new();
-        let methods: Vec<(String, RuntimeApiMethodMetadata, u32)> = runtime_apis()
-            .into_iter()
-            .flat_map(|api| {
-                api.methods.into_iter().map(move |method| (format!("{}_{}", api.name, method.name), method))
-            })
-            .map(|(name, method)| {
-                let output = registry.register_type(&method.output).id;
-                (name, method, output)
-            })
-            .collect();
-        let types = PortableRegistry::from(registry);
-        assert!(methods.len() > 40);
-        with_state(&chain, |at| {
-            for (name, method, output) in &methods {
-                for netuid in [0, 1, 9] {
-                    let arguments = arguments(method, netuid);
-                    let answer = call(at, name, &arguments).expect(name);
-                    let input = &mut &answer[..];
-                    read(&types, *output, input);
-                    assert!(input.is_empty(), "{name} on {netuid}: {} bytes are left", input.len());
-                    let longer = [&arguments[..], &[0]].concat();
-                    assert!(call(at, name, &longer).is_err(), "{name} with one byte more");
-                }
-            }
-        });
-    }
-
-    #[test]
-    fn answers_agree_with_queries() {
-        let chain = chain();
-        let info = query::subnet(&chain.state, 1).expect("the dev subnet");
-        let neurons = query::metagraph(&chain.state, 1).expect("the dev subnet");
-        with_state(&chain, |at| {
-            let ask = |method: &str, arguments: &[u8]| call(at, method, arguments).expect(method);
-            let subnet = Subnet::read(at, 1).expect("the dev subnet");
-            assert_eq!(subnet.next_epoch(), info.epochs.next_block);
-            let next_of_root = |height| Subnet::read(&BlockState { height, ..*at }, 0)?.next_epoch();
-            assert_eq!([1, 99, 100, 250].map(next_of_root), [100, 100, 200, 300].map(Some));
-            assert!(subnet.dividends_of(0) > 0 && subnet.dividends_of(0) < neurons[0].emission.units());
-            assert!(neurons[3].emission.units() > 0 && subnet.dividends_of(3) == 0, "no miner has dividends");
-
-            let metagraph = ask("SubnetInfoRuntimeApi_get_metagraph", &1u16.encode());
-            let (is_some, netuid, name) =
-                <(bool, Compact<u16>, Vec<Compact<u8>>)>::decode(&mut &metagraph[..]).expect("head");
-            let name: Vec<u8> = name.into_iter().map(|letter| letter.0).collect();
-            assert_eq!((is_some, netuid.0, &name[..]), (true, 1, &b"tour"[..]));
-
-            // Index 62 selects only the incentives.
-            let chosen =
-                ask("SubnetInfoRuntimeApi_get_selective_mechagraph", &(1u16, 0u8, vec![62u16]).encode());
-            let incentives: Vec<Compact<u16>> =
-                neurons.iter().map(|neuron| Compact(neuron.incentive)).collect();
-            let expected =
-                [(true, Compact(1u16)).encode(), vec![0; 61], Some(incentives).encode(), vec![0; 11]]
-                    .concat();
-            assert_eq!(chosen, expected);
-            // Index 73 selects the commitments. Each commitment has 14 bytes before its text.
-            let chosen = ask("SubnetInfoRuntimeApi_get_selective_metagraph", &(1u16, vec![73u16]).encode());
-            assert!(chosen.ends_with(&b"hello".map(|letter| Compact(letter).encode()).concat()));
-
-            let stake = stakes::one(at, key("//val-b").account(), key("//Two").account(), 1);
-            assert!(
-                stake.stake.0 >= Alpha::whole(1_000).units() && stake.is_registered && stake.emission.0 > 0
-            );
-            assert_eq!(stakes::price(at, 1), info.pool.price.rao);
-            assert_eq!(stakes::price(at, 0), 1_000_000_000);
-        });
-    }
-
-    #[test]
-    fn a_simulated_trade_is_what_the_pool_does() {
-        let chain = chain();
-        with_state(&chain, |at| {
-            let (fee, rest) = (503_547, 1_000_000_000 - 503_547);
-            let trade = stakes::buy(at, 1, 1_000_000_000).expect("a small trade");
-            assert_eq!((trade.tao_fee, trade.tao_amount), (fee, rest));
-            let back = stakes::sell(at, 1, 1_000_000_000).expect("a small trade");
-            assert_eq!((back.alpha_fee, back.alpha_amount), (fee, rest));
-            assert!(back.tao_amount > trade.alpha_amount, "alpha is worth more than TAO");
-            let on_root = stakes::sell(at, 0, 5).expect("root has no market");
-            assert_eq!((on_root.tao_amount, on_root.alpha_fee), (5, 0));
-            assert!(stakes::buy(at, 1, u64::MAX).is_none() && stakes::buy(at, 9, 1).is_none());
-        });
-    }
-
-    #[test]
-    fn the_fee_of_an_extrinsic_is_what_it_will_pay() {
-        let chain = chain();
-        let answer = with_state(&chain, |at| {
-            let bytes = transfer();
-            let arguments = [bytes.clone(), (bytes.len() as u32).encode()].concat();
-            call(at, "TransactionPaymentApi_query_info", &arguments).expect("a transfer")
-        });
-        let (_, _, fee) = <((Compact<u64>, Compact<u64>), u8, u64)>::decode(&mut &answer[..]).expect("info");
-        let settings = params::settings(&chain.state);
-        assert_eq!(fee, settings.limits.fee_per_cost.units() * 100, "without the tip");
-    }
-
-    #[test]
-    fn wrong_requests_are_errors_that_say_what_to_do() {
-        let chain = chain();
-        with_state(&chain, |at| {
-            let fails = |method: &str, arguments: &[u8]| -> ApiError {
-                call(at, method, arguments).expect_err(method)
-            };
-            assert_eq!(fails("Nothing_here", &[]).name, "NotFound");
-            let error = fails("NeuronInfoRuntimeApi_get_neuron", &[1]);
-            assert!(error.sentence.contains("(netuid: u16, uid: u16)"), "{error}");
-            let many = vec![AccountId::default(); 257].encode();
-            assert!(fails("StakeInfoRuntimeApi_get_stake_info_for_coldkeys", &many).sentence.contains("256"));
-
-            let mut seed = 1u64;
-            let mut random = || {
-                seed = seed.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
-                (seed >> 33) as usize
-            };
-            for api in runtime_apis() {
-                for method in &api.methods {
-                    let name = format!("{}_{}", api.name, method.name);
-                    for _ in 0..50 {
-                        let mut bytes = arguments(method, 1);
-                        bytes.push(0);
-                        for _ in 0..random() % 4 {
-                            let place = random() % bytes.len();
-                            bytes[place] = random() as u8;
-                        }
-                        bytes.truncate(bytes.len().saturating_sub(random() % 3));
-                        // Whatever the answer, nothing panics.
-                        let _ = call(at, &name, &bytes);
-                    }
-                }
-            }
-        });
-    }
-}
+mod tests;

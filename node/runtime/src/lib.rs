@@ -1,8 +1,9 @@
 //! The chain as the tools of the public network see it. Substrate calls this part of a node its *runtime*.
 //!
 //! Tools learn everything from the `metadata`: the calls that they can sign ([`taonet_chain::extrinsic`]), the
-//! `storage` that they can read, the runtime `apis`, and the `events`. Names are the public network's. The node's
-//! endpoint ([`taonet_node::substrate`]) receives the requests, and [`Subtensor`] computes the answers.
+//! `storage` that they can read, the runtime `apis`, the `events`, `errors` and `constants`. Names are the public
+//! network's, and what this network lacks is listed in `not_modelled`. The node's endpoint ([`taonet_node::substrate`])
+//! receives the requests, and [`Subtensor`] computes the answers.
 //!
 //! The client side is [`fork_subnet`]: it reads a subnet from a node of taonet or of the public network.
 //!
@@ -10,9 +11,12 @@
 //! crate's slow copies of generic functions in the node too.
 
 mod apis;
+mod constants;
+mod errors;
 mod events;
 mod fork;
 mod metadata;
+mod not_modelled;
 mod storage;
 
 use taonet_node::{

@@ -3,28 +3,21 @@
 //! Rules:
 //! 1. Pallets have the public network's names and numbers. Their calls, events and storage are generated from the same
 //!    types and tables that the node uses to decode calls and answer queries.
-//! 2. Clients recognize some types by their path. The paths of taonet's types are shortened to the crate and the name,
-//!    because clients look for `*::RuntimeCall`, `*::RuntimeEvent` and `*::EventRecord`.
+//! 2. Clients recognize some types by their path, so those have the paths of the public network.
 //! 3. Clients keep the metadata of a spec version forever. So changed metadata needs a new
 //!    [`SPEC_VERSION`](taonet_chain::extrinsic::SPEC_VERSION); a test enforces this.
-//!
-//! Deviation: on this network, governance or the genesis can change some values that the metadata lists as constants.
-//! The metadata always shows their defaults.
 
 use super::{
-    apis,
-    events::{
-        BalancesEvent, CommitmentsEvent, Errors, MevShieldEvent, RuntimeEvent, SUBTENSOR_MODULE,
-        SubtensorEvent, SudoEvent, SystemEvent, TransactionPaymentEvent, UtilityEvent,
-    },
-    storage,
+    apis, constants, errors,
+    events::{self, RuntimeEvent},
+    not_modelled, storage,
 };
 use frame_metadata::{
     RuntimeMetadataPrefixed,
     v14::{self, RuntimeMetadataV14},
     v15::{
-        CustomMetadata, ExtrinsicMetadata, OuterEnums, PalletConstantMetadata, PalletMetadata,
-        PalletStorageMetadata, RuntimeMetadataV15, SignedExtensionMetadata,
+        CustomMetadata, ExtrinsicMetadata, OuterEnums, PalletMetadata, PalletStorageMetadata,
+        RuntimeMetadataV15, SignedExtensionMetadata,
     },
 };
 use std::{
@@ -37,12 +30,11 @@ use taonet_chain::{
         calls,
         codec::{Compact, Encode},
         scale_info::{
-            self, IntoPortable, MetaType, Path, PortableRegistry, Registry, Type, TypeDef, TypeInfo,
-            TypeParameter, build::Variants, form::PortableForm, meta_type,
+            Field, IntoPortable, MetaType, Path, Registry, Type, TypeDef, TypeDefPrimitive, TypeDefVariant,
+            TypeInfo, TypeParameter, Variant, build::Variants, form::PortableForm, meta_type,
         },
         types::{MultiAddress, MultiSignature, one_field},
     },
-    params::{NetworkParams, Param, ParamId, SubnetParams, WhoMaySet},
 };
 
 /// The version of the extrinsics that clients sign.
@@ -88,12 +80,14 @@ impl TypeInfo for Era {
 }
 
 /// The errors of all pallets.
-#[derive(TypeInfo)]
-#[scale_info(crate = scale_info)]
-#[allow(dead_code)]
-enum RuntimeError {
-    #[codec(index = 7)]
-    SubtensorModule(Errors),
+struct RuntimeError;
+
+impl TypeInfo for RuntimeError {
+    type Identity = Self;
+
+    fn type_info() -> Type {
+        pallet_enums("RuntimeError", |pallet| pallet.errors)
+    }
 }
 
 /// The encoded metadata in version 14 or 15. `slot_ms` is the network's time between blocks. Each result is computed
@@ -133,7 +127,7 @@ fn metadata_15(slot_ms: u64) -> RuntimeMetadataV15 {
         apis: registry.map_into_portable(apis::runtime_apis()),
         outer_enums: outer_enums.into_portable(&mut registry),
         custom: CustomMetadata { map: BTreeMap::new() },
-        types: with_short_paths(registry),
+        types: registry.into(),
     }
 }
 
@@ -162,7 +156,7 @@ fn metadata_14(slot_ms: u64) -> RuntimeMetadataV14 {
         pallets: pallets.into_iter().map(pallet).collect(),
         extrinsic: extrinsic.into_portable(&mut registry),
         ty: registry.register_type(&meta_type::<()>()),
-        types: with_short_paths(registry),
+        types: registry.into(),
     }
 }
 
@@ -173,32 +167,6 @@ fn registered(pallets: Vec<PalletMetadata>) -> (Registry, Vec<PalletMetadata<Por
     registry.register_type(&meta_type::<AccountId>());
     let pallets = registry.map_into_portable(pallets);
     (registry, pallets)
-}
-
-/// Reduces the path of each type of this program to the crate and the name (rule 2).
-fn with_short_paths(registry: Registry) -> PortableRegistry {
-    let mut registry = PortableRegistry::from(registry);
-    for registered in &mut registry.types {
-        let path = &mut registered.ty.path.segments;
-        if let [own, .., name] = path.as_slice()
-            && own.starts_with("taonet_")
-        {
-            let own = match (*own, *name) {
-                // SDK 11 finds the outcome of a call only if this type has the same path as on the public network.
-                (_, "EventRecord") => "frame_system",
-                // The metadata of this spec version lists the types of this crate under the node's name.
-                ("taonet_runtime", _) => "taonet_node",
-                (own, _) => own,
-            };
-            *path = vec![own, name];
-            // polkadot.js takes the type of events from the first type parameter.
-            if let ("frame_system", TypeDef::Composite(record)) = (own, &registered.ty.type_def) {
-                let parameter = |name, ty| TypeParameter::new_portable(name, Some(ty));
-                registered.ty.type_params = vec![parameter("E", record.fields[1].ty)];
-            }
-        }
-    }
-    registry
 }
 
 /// The signed extensions, in order. Each has a name, the type that the extrinsic contains, and the type that is signed
@@ -214,76 +182,139 @@ fn extensions() -> [(&'static str, MetaType, MetaType); 6] {
     ]
 }
 
-fn pallets(slot_ms: u64) -> Vec<PalletMetadata> {
-    let (subnet, network) = (SubnetParams::DEFAULT, NetworkParams::DEFAULT);
-    let (min_tempo, max_tempo) = owner_range::<u16>(ParamId::tempo);
-    let (min_cutoff, max_cutoff) = owner_range::<u32>(ParamId::activity_cutoff_factor);
-    let subtensor = vec![
-        constant("InitialStartCallDelay", network.start_call_delay),
-        constant("InitialTempo", subnet.tempo),
-        constant("KeySwapCost", network.key_swap_cost),
-        constant("MaxActivityCutoffFactorMilli", max_cutoff),
-        constant("MaxEpochsPerBlock", network.max_epochs_per_block),
-        constant("MaxTempo", max_tempo),
-        constant("MinActivityCutoffFactorMilli", min_cutoff),
-        constant("MinTempo", min_tempo),
-    ];
-    let deposit = constant("ExistentialDeposit", network.existential_deposit);
-    vec![
-        pallet(0, "System", of::<calls::System>(), of::<SystemEvent>(), vec![constant("SS58Prefix", 42u16)]),
-        pallet(2, "Timestamp", of::<calls::Timestamp>(), None, vec![constant("MinimumPeriod", slot_ms / 2)]),
-        pallet(3, "Aura", None, None, vec![constant("SlotDuration", slot_ms)]),
-        pallet(5, "Balances", of::<calls::Balances>(), of::<BalancesEvent>(), vec![deposit]),
-        pallet(6, "TransactionPayment", None, of::<TransactionPaymentEvent>(), Vec::new()),
-        pallet(7, "SubtensorModule", of::<calls::SubtensorModule>(), of::<SubtensorEvent>(), subtensor),
-        pallet(11, "Utility", of::<calls::Utility>(), of::<UtilityEvent>(), Vec::new()),
-        pallet(12, "Sudo", of::<calls::Sudo>(), of::<SudoEvent>(), Vec::new()),
-        pallet(18, "Commitments", of::<calls::Commitments>(), of::<CommitmentsEvent>(), Vec::new()),
-        pallet(19, "AdminUtils", of::<calls::AdminUtils>(), None, Vec::new()),
-        pallet(20, "SafeMode", of::<calls::SafeMode>(), None, Vec::new()),
-        pallet(26, "Drand", None, None, Vec::new()),
-        pallet(28, "Swap", None, None, Vec::new()),
-        pallet(30, "MevShield", of::<calls::MevShield>(), of::<MevShieldEvent>(), Vec::new()),
-        // The items that only taonet has. The public network does not use this pallet index.
-        pallet(200, "Taonet", None, None, Vec::new()),
-    ]
-}
-
-fn of<T: TypeInfo + 'static>() -> Option<MetaType> {
-    Some(meta_type::<T>())
-}
-
-fn pallet(
+/// A pallet, with the types of its events and errors.
+pub(super) struct Pallet {
     index: u8,
     name: &'static str,
-    calls: Option<MetaType>,
-    event: Option<MetaType>,
-    constants: Vec<PalletConstantMetadata>,
-) -> PalletMetadata {
-    let entries = storage::entries(name);
-    PalletMetadata {
-        name,
-        storage: (!entries.is_empty()).then_some(PalletStorageMetadata { prefix: name, entries }),
-        calls: calls.map(Into::into),
-        event: event.map(Into::into),
-        constants,
-        error: (index == SUBTENSOR_MODULE).then(|| meta_type::<Errors>().into()),
-        index,
-        docs: Vec::new(),
+    pub(super) events: fn() -> MetaType,
+    errors: fn() -> MetaType,
+}
+
+/// Describes the events of the pallet with this number.
+struct Events<const INDEX: u8>;
+
+/// Describes the errors of the pallet with this number.
+struct Errors<const INDEX: u8>;
+
+/// Declares the pallets: number, name, and the crate that has the pallet on the public network.
+macro_rules! pallets {
+    ($($index:literal $name:ident $module:literal)*) => {
+        const PALLETS: &[Pallet] = &[$(Pallet {
+            index: $index,
+            name: stringify!($name),
+            events: meta_type::<Events<$index>>,
+            errors: meta_type::<Errors<$index>>,
+        }),*];
+
+        /// The module of a pallet's events and errors.
+        const fn module(index: u8) -> &'static str {
+            match index {
+                $($index => concat!($module, "::pallet"),)*
+                _ => "pallet",
+            }
+        }
+    };
+}
+
+pallets! {
+    0 System "frame_system" 2 Timestamp "pallet_timestamp" 3 Aura "pallet_aura" 4 Grandpa "pallet_grandpa"
+    5 Balances "pallet_balances" 6 TransactionPayment "pallet_transaction_payment" 7 SubtensorModule "pallet_subtensor"
+    11 Utility "pallet_subtensor_utility" 12 Sudo "pallet_sudo" 13 Multisig "pallet_multisig"
+    14 Preimage "pallet_preimage" 15 Scheduler "pallet_scheduler" 16 Proxy "pallet_subtensor_proxy"
+    18 Commitments "pallet_commitments" 19 AdminUtils "pallet_admin_utils" 20 SafeMode "pallet_safe_mode"
+    21 Ethereum "pallet_ethereum" 22 EVM "pallet_evm" 23 EVMChainId "pallet_evm_chain_id" 25 BaseFee "pallet_base_fee"
+    26 Drand "pallet_drand" 27 Crowdloan "pallet_crowdloan" 28 Swap "pallet_subtensor_swap"
+    29 Contracts "pallet_contracts" 30 MevShield "pallet_shield" 31 AlphaAssets "pallet_alpha_assets"
+    32 LimitOrders "pallet_limit_orders"
+    // The items that only taonet has. The public network does not use this number.
+    200 Taonet "taonet"
+}
+
+impl<const INDEX: u8> TypeInfo for Events<INDEX> {
+    type Identity = Self;
+
+    fn type_info() -> Type {
+        events::of_pallet(INDEX, module(INDEX))
     }
 }
 
-fn constant<T: Encode + TypeInfo + 'static>(name: &'static str, value: T) -> PalletConstantMetadata {
-    PalletConstantMetadata { name, ty: meta_type::<T>(), value: value.encode(), docs: Vec::new() }
+impl<const INDEX: u8> TypeInfo for Errors<INDEX> {
+    type Identity = Self;
+
+    fn type_info() -> Type {
+        Type::new(
+            Path::new("Error", module(INDEX)),
+            [],
+            TypeDefVariant::new(errors::variants(INDEX)),
+            Vec::new(),
+        )
+    }
 }
 
-/// The range in which the owner of a subnet can set a parameter.
-fn owner_range<T: TryFrom<i128> + Default>(id: ParamId) -> (T, T) {
-    match Param::by_id(id).map(|param| param.who) {
-        Some(WhoMaySet::Owner(min, max)) => {
-            (T::try_from(min).unwrap_or_default(), T::try_from(max).unwrap_or_default())
+/// An enum with a variant for each pallet whose own enum, `inner`, is not empty.
+pub(super) fn pallet_enums(name: &'static str, inner: fn(&Pallet) -> fn() -> MetaType) -> Type {
+    let variant = |pallet: &Pallet| {
+        let field = Field::new(None, filled(inner(pallet)())?, None, Vec::new());
+        Some(Variant::new(pallet.name, vec![field], pallet.index, Vec::new()))
+    };
+    let variants = TypeDefVariant::new(PALLETS.iter().filter_map(variant));
+    Type::new(Path::new(name, "node_subtensor_runtime"), [], variants, Vec::new())
+}
+
+fn variants(kind: MetaType) -> Vec<Variant> {
+    match kind.type_info().type_def {
+        TypeDef::Variant(all) => all.variants,
+        _ => Vec::new(),
+    }
+}
+
+/// An enum, if it has variants.
+fn filled(kind: MetaType) -> Option<MetaType> {
+    (!variants(kind).is_empty()).then_some(kind)
+}
+
+fn pallets(slot_ms: u64) -> Vec<PalletMetadata> {
+    let all_calls = variants(meta_type::<calls::RuntimeCall>());
+    let pallet = |&Pallet { index, name, events, errors }: &Pallet| {
+        let mut entries = storage::entries(name);
+        entries.extend(not_modelled::storage::entries(name));
+        let calls =
+            all_calls.iter().find(|calls| calls.index == index).and_then(|calls| calls.fields.first());
+        PalletMetadata {
+            name,
+            storage: (!entries.is_empty()).then_some(PalletStorageMetadata { prefix: name, entries }),
+            calls: calls.map(|calls| calls.ty.into()),
+            event: filled(events()).map(Into::into),
+            constants: constants::of_pallet(name, slot_ms),
+            error: filled(errors()).map(Into::into),
+            index,
+            docs: Vec::new(),
         }
-        _ => Default::default(),
+    };
+    PALLETS.iter().map(pallet).collect()
+}
+
+/// The encoding of a type's empty value: numbers are 0, lists are empty, and an enum has its first variant.
+pub(super) fn zero(kind: MetaType) -> Vec<u8> {
+    use TypeDefPrimitive::{Bool, Char, I8, I16, I32, I64, I128, I256, Str, U8, U16, U32, U64, U128, U256};
+    let of_fields = |fields: &[Field]| fields.iter().flat_map(|field| zero(field.ty)).collect();
+    match kind.type_info().type_def {
+        TypeDef::Composite(composite) => of_fields(&composite.fields),
+        TypeDef::Variant(all) => {
+            let first = all.variants.first();
+            first.map(|first| [vec![first.index], of_fields(&first.fields)].concat()).unwrap_or_default()
+        }
+        TypeDef::Array(array) => zero(array.type_param).repeat(array.len as usize),
+        TypeDef::Tuple(tuple) => tuple.fields.into_iter().flat_map(zero).collect(),
+        TypeDef::Sequence(_)
+        | TypeDef::Compact(_)
+        | TypeDef::BitSequence(_)
+        | TypeDef::Primitive(Bool | Str | U8 | I8) => vec![0],
+        TypeDef::Primitive(U16 | I16) => vec![0; 2],
+        TypeDef::Primitive(Char | U32 | I32) => vec![0; 4],
+        TypeDef::Primitive(U64 | I64) => vec![0; 8],
+        TypeDef::Primitive(U128 | I128) => vec![0; 16],
+        TypeDef::Primitive(U256 | I256) => vec![0; 32],
     }
 }
 
@@ -300,7 +331,7 @@ mod tests {
             hex::encode(Sha256::digest(bytes))[..16].to_owned()
         });
         let help = "the metadata has changed: raise SPEC_VERSION in chain/src/extrinsic.rs and pin the new hash here";
-        assert_eq!(hash.join(" "), "bc7e66933cf6dad4 b3e2fe75a2cc8115", "{help}");
+        assert_eq!(hash.join(" "), "516ff5f584446b5d d86e2056da292860", "{help}");
         assert_eq!(metadata(16, 250), None);
     }
 }

@@ -5,14 +5,15 @@
 //!    the metadata, its value and the list of its keys are generated from that declaration.
 //! 2. A raw key starts with the 128-bit xxHashes of the pallet and of the item. Then come the parts of the map key,
 //!    each as its hash followed by the part itself.
-//! 3. Where there is no value, clients use the default that the metadata gives. So items of features that this network
-//!    does not have are declared without values.
+//! 3. Where there is no value, clients use the default that the metadata gives. The items of features that this
+//!    network does not have are in [`not_modelled`](crate::not_modelled).
 //! 4. Keys are listed in the order of their raw bytes, which differs from their order in the state. So to build one
 //!    page of a listing, the node collects and sorts all values of the map key's first part. It looks up the remaining
 //!    parts only for the keys on that page.
 
 mod items;
-mod types;
+pub(super) mod readers;
+pub(super) mod types;
 
 use super::BlockState;
 use blake2::{Blake2b, Digest, digest::consts::U16};
@@ -20,7 +21,7 @@ use frame_metadata::v15::{StorageEntryMetadata, StorageEntryModifier, StorageEnt
 use std::{collections::BTreeMap, sync::LazyLock};
 use taonet_chain::extrinsic::{
     codec::{Decode, DecodeAll, Encode},
-    scale_info::{MetaType, TypeInfo, meta_type},
+    scale_info::{MetaType, TypeDef, TypeInfo, meta_type},
 };
 use twox_hash::XxHash64;
 
@@ -86,26 +87,35 @@ impl Item {
         pallet: &'static str,
         name: &'static str,
         parts: &[fn() -> Part],
-        (key, value): (MetaType, MetaType),
+        types: (MetaType, MetaType),
         default: Option<Vec<u8>>,
         read: Box<Reader>,
     ) -> Item {
         let parts: Vec<Part> = parts.iter().map(|part| part()).collect();
-        let hashers: Vec<StorageHasher> = parts.iter().map(|part| part.hasher.clone()).collect();
-        let entry = StorageEntryMetadata {
-            name,
-            modifier: match default {
-                Some(_) => StorageEntryModifier::Default,
-                None => StorageEntryModifier::Optional,
-            },
-            ty: match hashers.is_empty() {
-                true => StorageEntryType::Plain(value),
-                false => StorageEntryType::Map { hashers, key, value },
-            },
-            default: default.unwrap_or(vec![0]),
-            docs: Vec::new(),
-        };
-        Item { pallet, entry, parts, read }
+        let hashers = parts.iter().map(|part| part.hasher.clone()).collect();
+        Item { pallet, entry: entry(name, hashers, types, default), parts, read }
+    }
+}
+
+/// Describes an item for the metadata. An item without a default is optional.
+pub(super) fn entry(
+    name: &'static str,
+    hashers: Vec<StorageHasher>,
+    (key, value): (MetaType, MetaType),
+    default: Option<Vec<u8>>,
+) -> StorageEntryMetadata {
+    StorageEntryMetadata {
+        name,
+        modifier: match default {
+            Some(_) => StorageEntryModifier::Default,
+            None => StorageEntryModifier::Optional,
+        },
+        ty: match hashers.is_empty() {
+            true => StorageEntryType::Plain(value),
+            false => StorageEntryType::Map { hashers, key, value },
+        },
+        default: default.unwrap_or(vec![0]),
+        docs: Vec::new(),
     }
 }
 
@@ -115,14 +125,14 @@ type Lister = dyn Fn(&BlockState<'_>, &[u8]) -> Vec<Vec<u8>> + Send + Sync;
 /// A part of the keys of a map.
 struct Part {
     hasher: StorageHasher,
-    /// The length of the part in bytes, without its hash.
+    /// The length of the part in bytes, without its hash. It is 0 for an enum, which takes the rest of the key.
     bytes: usize,
     list: Box<Lister>,
 }
 
 impl Part {
     /// Creates a part. `list` takes the earlier parts of a key, and returns the values of this part.
-    fn new<K: Decode, P: Encode>(
+    fn new<K: Decode, P: Encode + TypeInfo>(
         hasher: StorageHasher,
         list: impl Fn(&BlockState<'_>, K) -> Vec<P> + Send + Sync + 'static,
     ) -> Part {
@@ -130,8 +140,9 @@ impl Part {
             let parts = K::decode(&mut before).map(|before| list(at, before));
             parts.unwrap_or_default().iter().map(Encode::encode).collect()
         };
-        // Every part is a number or an account, so its encoded size equals its size in memory.
-        Part { hasher, bytes: size_of::<P>(), list: Box::new(list) }
+        // Every other part is a number or some bytes, so its encoded size equals its size in memory.
+        let bytes = if matches!(P::type_info().type_def, TypeDef::Variant(_)) { 0 } else { size_of::<P>() };
+        Part { hasher, bytes, list: Box::new(list) }
     }
 
     /// Returns the hash of the part followed by the part itself, as in a raw key.
@@ -152,7 +163,8 @@ impl Part {
             StorageHasher::Twox64Concat => 8,
             _ => 0,
         };
-        let (part, rest) = raw.split_at_checked(hash_bytes + self.bytes)?;
+        let (part, rest) =
+            raw.split_at_checked(if self.bytes == 0 { raw.len() } else { hash_bytes + self.bytes })?;
         let plain = part.get(hash_bytes..)?;
         *raw = rest;
         (self.hashed(plain) == part).then(|| plain.to_vec())
@@ -206,7 +218,8 @@ impl Page<'_> {
             }
             return;
         };
-        let known = self.prefix.get(raw.len()..).and_then(|mut rest| part.read(&mut rest));
+        let known =
+            self.prefix.get(raw.len()..).filter(|_| part.bytes > 0).and_then(|mut rest| part.read(&mut rest));
         let all = known.map_or_else(|| (part.list)(self.at, plain), |one| vec![one]);
         let all: BTreeMap<Vec<u8>, Vec<u8>> = all.into_iter().map(|one| (part.hashed(&one), one)).collect();
         for (hashed, one) in all {
@@ -371,7 +384,7 @@ mod tests {
     fn every_item_answers_for_a_key_without_a_value() {
         with_state(|at| {
             for (prefix, item) in ITEMS.iter() {
-                let parts = item.parts.iter().flat_map(|part| part.hashed(&vec![0xFF; part.bytes]));
+                let parts = item.parts.iter().flat_map(|part| part.hashed(&vec![0xFF; part.bytes.max(1)]));
                 let key: Vec<u8> = prefix.iter().copied().chain(parts).collect();
                 let is_listed = keys(at, &key, None, 1) == [key.clone()];
                 assert!(

@@ -295,3 +295,9 @@ pub(super) fn weakest_subnet(at: &BlockState<'_>) -> Option<u16> {
     let live: Vec<SubnetSlot> = live.map(slot).collect();
     subnet_to_prune(&live, at.next_height(), params::network(at.state).network_immunity_period)
 }
+
+/// The fee of the subnet's pool for a trade of this amount.
+pub(super) fn fee(at: &BlockState<'_>, netuid: u16, amount: u64) -> u64 {
+    let rate = u128::from(params::subnet(at.state, netuid).fee_rate);
+    u64::try_from(u128::from(amount) * rate / u128::from(u16::MAX)).unwrap_or(amount)
+}

@@ -266,13 +266,19 @@ values! {
     emission_history: Vec<Vec<Compact<u64>>> = self.last_emissions();
     validators: Vec<Compact<u16>> = self.by_stake();
     commitments: Vec<(AccountId, Vec<Compact<u8>>)> = self.all_commitments();
+
+    // Null consensus and collateral are not modelled.
+    epoch_consensus: Compact<u16> = 0;
+    collateral_lock_share: Compact<u16> = 0;
+    collateral_drain_ratio: FixedU128 = FixedU128 { bits: 1 << 64 };
+    collateral: Vec<Compact<u64>> = self.each(|_| Compact(0));
 }
 
 macro_rules! metagraphs {
-    ($($field:ident)*; $($selected:ident)*) => {
+    ($($field:ident)*; $($selected:ident)*; $($zero:ident)*) => {
         structures! { of_subnet: Subnet;
             /// A subnet with its neurons.
-            Metagraph { netuid, $($field),* }
+            Metagraph { netuid, $($field,)* $($zero = collateral),* }
         }
 
         structure! {
@@ -280,7 +286,8 @@ macro_rules! metagraphs {
             SelectiveMetagraph {
                 netuid: of_subnet::netuid,
                 $($field: Option<of_subnet::$field>,)*
-                $($selected: Option<of_subnet::$selected>),*
+                $($selected: Option<of_subnet::$selected>,)*
+                $($zero: Option<of_subnet::collateral>),*
             }
         }
 
@@ -294,7 +301,8 @@ macro_rules! metagraphs {
                 SelectiveMetagraph {
                     netuid: Compact(subnet.netuid),
                     $($field: is_chosen().then(|| subnet.$field()),)*
-                    $($selected: is_chosen().then(|| subnet.$selected())),*
+                    $($selected: is_chosen().then(|| subnet.$selected()),)*
+                    $($zero: is_chosen().then(|| subnet.collateral())),*
                 }
             }
         }
@@ -312,7 +320,8 @@ metagraphs! {
     alpha_high alpha_low bonds_moving_avg hotkeys coldkeys identities axons active validator_permit pruning_score
     last_update emission dividends incentives consensus trust rank block_at_registration alpha_stake tao_stake
     total_stake tao_dividends_per_hotkey alpha_dividends_per_hotkey;
-    validators commitments
+    validators commitments;
+    collateral_locked collateral_min collateral_earned
 }
 
 structures! { of_subnet: Subnet;
@@ -385,11 +394,10 @@ pub(super) enum HyperparamValue {
     U16(Compact<u16>),
     U32(Compact<u32>),
     U64(Compact<u64>),
-    #[codec(index = 5)]
+    #[allow(dead_code, reason = "the public network has the variant, and no hyperparameter of that type")]
+    U128(Compact<u128>),
     TaoBalance(Compact<u64>),
-    #[codec(index = 6)]
     I32F32(FixedI64),
-    #[codec(index = 7)]
     U64F64(FixedU128),
 }
 
@@ -408,11 +416,12 @@ macro_rules! hyperparams {
 
 hyperparams! {
     U16: kappa immunity_period min_allowed_weights max_weights_limit tempo target_regs_per_interval burn_half_life
-        max_regs_per_block max_validators alpha_high alpha_low yuma_version min_childkey_take;
+        max_regs_per_block max_validators alpha_high alpha_low yuma_version min_childkey_take epoch_consensus
+        collateral_lock_share;
     U32: activity_cutoff_factor;
     U64: weights_version weights_rate_limit activity_cutoff bonds_moving_avg serving_rate_limit commit_reveal_period;
     TaoBalance: min_burn max_burn;
-    U64F64: burn_increase_mult;
+    U64F64: burn_increase_mult collateral_drain_ratio;
     I32F32: alpha_sigmoid_steepness;
     Bool: registration_allowed commit_reveal_weights_enabled liquid_alpha_enabled subnet_is_active transfers_enabled
         bonds_reset_enabled user_liquidity_enabled owner_cut_enabled owner_cut_auto_lock_enabled;

@@ -7,50 +7,56 @@
 //!   first block in which the swap is possible.
 //! - A commitment can reset a hotkey's bonds. The block of that reset is known only until the hotkey's next commitment.
 //! - Timelocked weights are encrypted for this chain's own beacon. The rounds of that beacon are block heights.
+//! - `AlphaDividendsPerSubnet` is an estimate. `AlphaBurned` is the alpha that nobody owns, rounding included.
 //! - The pallet `Taonet` is an addition. Like the gRPC API, it shows the guardian and the guards as they will be in the
 //!   next block.
 
 use super::{
     Item, Part,
+    readers::{
+        account, all_of, authorities, burned, contract_words, contracts_with, filled, first_of, hotkeys,
+        indices, last_adjustment, last_bonds_reset, last_emission, last_of, last_rate_limited, locked,
+        middle_of, netuids, neuron, no_value, of_network, of_params, of_state, of_subnet, of_vectors,
+        others_of, positive, rate_limit_keys, recent_blocks, recent_hash, safe_float, second_of, shares,
+        sqrt_price, timelocked_commits, uids, word,
+    },
     types::{
-        AccountInfo, AxonInfo, Balancer, ChainIdentityV2, EpochConsensus, GovernanceInfo, GuardInfo,
-        LockState, NeuronCertificate, PrometheusInfo, ProposalInfo, RecycleOrBurnEnum, Registration,
-        TimelockedCommit, block_number, subnet_identity, timelocked_commit,
+        AccountInfo, AxonInfo, Balancer, ChainIdentityV2, GovernanceInfo, GuardInfo, LockState,
+        NeuronCertificate, PrometheusInfo, ProposalInfo, Registration, SafeFloat, UsageTracker, block_number,
+        subnet_identity,
     },
 };
 use crate::{
-    BlockState,
+    apis,
     events::{self, EventRecord},
 };
 use frame_metadata::v15::StorageHasher::{Blake2_128Concat as B, Identity as I, Twox64Concat as T};
 use std::collections::BTreeMap;
 use taonet_chain::{
-    AccountId,
-    call::Field,
+    AccountId, Hash,
     calls::COMMIT_REVEAL_VERSION,
+    contracts::{self, Address},
     extrinsic::{
         codec::{DecodeAll, Error},
-        types::{BoundedVec, FixedI128, FixedU128, RootClaimTypeEnum::Swap},
+        types::{
+            BoundedVec, FixedI128, FixedU128,
+            RootClaimTypeEnum::Swap,
+            public::{H160, RecycleOrBurnEnum},
+        },
     },
     ledger::{
-        Keys, accounts, children, claims, commits,
-        epochs::{self, Vectors},
-        governance, identities,
+        self, children, claims, commits, epochs, governance, identities,
         issuance::issuance,
-        keys, locks,
-        neurons::{self, Neuron},
-        params, stakes,
-        subnets::{self, ROOT, Subnet, SubnetState},
+        keys, locks, neurons, params, stakes,
+        subnets::{self, ROOT},
         swaps,
     },
     params::{NetworkParams, SubnetParams},
-    state::table::Key,
 };
 use taonet_node::substrate::public_key;
 use taonet_subnets::{
     amount::Alpha,
     pool::{Mechanism, QuoteWeight},
-    yuma::mechanisms::netuid_of,
 };
 
 /// The account that means "no account".
@@ -74,9 +80,42 @@ macro_rules! items {
 
 items! {
     System {
-        Account[B all_of(keys::BALANCES)] = Some(AccountInfo::default()), account;
+        Account[B all_of(keys::BALANCES)] = Some(AccountInfo::new(0, 0)), account;
         Number[] = Some(0), |at, ()| Some(block_number(at.height));
-        Events[] = Some(Vec::<EventRecord>::new()), |at, ()| Some(events::of_block(at));
+        Events[] = Some(Vec::<EventRecord>::new()), |at, ()| Some(events::of_block(at, None));
+        BlockHash[T recent_blocks] = Some(Hash::ZERO), recent_hash;
+        ParentHash[] = Some(Hash::ZERO), |at, ()| recent_hash(at, block_number(at.height.checked_sub(1)?));
+    }
+    Aura {
+        Authorities[] = Some(BoundedVec(Vec::new())),
+            |at, ()| Some(BoundedVec(authorities(at).map(|(key, _)| key).collect()));
+        CurrentSlot[] = Some(0), |at, ()| at.timestamp_ms.checked_div(at.slot_ms);
+    }
+    Grandpa {
+        Authorities[] = Some(BoundedVec(Vec::new())), |at, ()| Some(BoundedVec(authorities(at).collect()));
+    }
+    TransactionPayment {
+        NextFeeMultiplier[] = Some(10u128.pow(18)), no_value::<(), u128>;
+    }
+    EVM {
+        AccountCodes[B contracts_with(keys::CODES)] = Some(Vec::new()),
+            |at, H160(address)| filled(contracts::code(at.state, Address(address)));
+        AccountStorages[B contracts_with(keys::CODES), B contract_words] = Some(Hash::ZERO),
+            |at, (H160(address), index)| {
+                Some(ledger::contracts::storage(at.state, Address(address), index)).filter(|word| *word != Hash::ZERO)
+            };
+        DisableWhitelistCheck[] = Some(false), |_, ()| Some(true);
+    }
+    EVMChainId {
+        ChainId[] = Some(0), |at, ()| ledger::contracts::chain_id(at.state);
+    }
+    BaseFee {
+        BaseFeePerGas[] = Some(word(0)),
+            |at, ()| Some(word(contracts::wei(params::settings(at.state).limits.gas_price())));
+    }
+    AlphaAssets {
+        TotalAlphaIssuance[T netuids] = Some(0), of_state(|subnet| subnet.alpha_issuance().units());
+        AlphaBurned[T netuids] = Some(0), burned;
     }
     Timestamp {
         Now[] = Some(0), |at, ()| Some(at.timestamp_ms);
@@ -115,7 +154,13 @@ items! {
     Commitments {
         CommitmentOf[I netuids, T second_of(keys::COMMITMENTS)] = None,
             |at, (netuid, hotkey)| identities::commitment(at.state, netuid, &hotkey).map(Registration::from);
-        RevealedCommitments[I none::<u16>, T hotkeys] = None, no_value::<(u16, AccountId), Vec<(Vec<u8>, u64)>>;
+        LastCommitment[I netuids, T second_of(keys::COMMITMENTS)] = None,
+            |at, (netuid, hotkey)| Some(block_number(identities::commitment(at.state, netuid, &hotkey)?.block));
+        UsedSpaceOf[I netuids, T second_of(keys::COMMITMENT_SPACE)] = None, |at, (netuid, hotkey)| {
+            let last_epoch = subnets::state_of(at.state, netuid)?.clock.epoch_index;
+            let used_space = positive(identities::used(at.state, netuid, &hotkey, last_epoch))?;
+            Some(UsageTracker { last_epoch, used_space })
+        };
         LastBondsReset[I netuids, T second_of(keys::COMMITMENTS)] = None, last_bonds_reset;
         MaxSpace[] = Some(NetworkParams::DEFAULT.commitment_space), of_network(|params| params.commitment_space);
     }
@@ -131,8 +176,15 @@ items! {
             of_network(|params| block_number(params.coldkey_swap_reannounce_delay));
         CommitRevealWeightsVersion[] = Some(COMMIT_REVEAL_VERSION), no_value::<(), u16>;
         DissolveCleanupQueue[] = Some(Vec::new()), |at, ()| Some(keys::DISSOLUTIONS.list(at.state, &()));
-        NetworkRegistrationQueue[] = Some(Vec::new()), no_value::<(), Vec<AccountId>>;
-        RootStakeUnlockInterval[] = Some(0), no_value::<(), u64>;
+        LastRateLimitedBlock[I rate_limit_keys] = Some(0), last_rate_limited;
+        TaoFlowCutoff[] = Some(FixedI128 { bits: 0 }), of_network(|params| FixedI128 { bits: params.flow_cutoff });
+        FlowNormExponent[] = Some(FixedU128 { bits: NetworkParams::DEFAULT.flow_exponent }),
+            of_network(|params| FixedU128 { bits: params.flow_exponent });
+        MaxMechanismCount[] = Some(2), no_value::<(), u8>;
+        MinActivityCutoff[] = Some(360), no_value::<(), u16>;
+        WeightsVersionKeyRateLimit[] = Some(5), no_value::<(), u64>;
+        NumStakingColdkeys[] = Some(0), |at, ()| Some(claims::claimants(at.state));
+        StakingColdkeysByIndex[I all_of(keys::CLAIMANTS)] = None, |at, index| claims::claimant(at.state, index);
         SubnetMovingAlpha[] = Some(FixedI128 { bits: NetworkParams::DEFAULT.subnet_moving_alpha as i128 }),
             of_network(|params| FixedI128 { bits: params.subnet_moving_alpha.into() });
 
@@ -140,7 +192,7 @@ items! {
         NetworksAdded[I netuids] = Some(false), of_subnet(|_| true);
         SubnetOwner[I netuids] = Some(NOBODY), of_subnet(|subnet| subnet.owner.unwrap_or(NOBODY));
         SubnetOwnerHotkey[I netuids] = Some(NOBODY), of_subnet(|subnet| subnet.owner_hotkey.unwrap_or(NOBODY));
-        TokenSymbol[I netuids] = Some(Vec::new()), of_subnet(|subnet| subnet.symbol.into_bytes());
+        TokenSymbol[I netuids] = Some("𝜏".into()), of_subnet(|subnet| subnet.symbol.into_bytes());
         NetworkRegisteredAt[I netuids] = Some(0), of_subnet(|subnet| subnet.registered_at);
         SubnetLocked[I netuids] = Some(0), of_subnet(|subnet| subnet.locked.units());
         SubnetIdentitiesV3[B netuids] = None,
@@ -169,7 +221,7 @@ items! {
             let flow = subnets::state_of(at.state, netuid).filter(|_| netuid != ROOT)?.flow_averages.user;
             Some((at.height, FixedI128 { bits: flow.to_bits() }))
         };
-        Burn[I netuids] = Some(0), of_state(|subnet| subnet.burn.units());
+        Burn[I netuids] = Some(SubnetParams::DEFAULT.initial_burn), of_state(|subnet| subnet.burn.units());
         RAORecycledForRegistration[I netuids] = Some(0), of_state(|subnet| subnet.totals.registrations_paid.units());
         RegistrationsThisBlock[I netuids] = Some(0), of_state(|subnet| subnet.registrations.this_block);
         RegistrationsThisInterval[I netuids] = Some(0), of_state(|subnet| subnet.registrations.this_interval);
@@ -179,8 +231,19 @@ items! {
         LastEpochBlock[I netuids] = Some(0), of_state(|subnet| subnet.clock.last_epoch_block);
         PendingEpochAt[I netuids] = Some(0), of_state(|subnet| subnet.clock.pending_epoch_at);
         SubnetEpochIndex[I netuids] = Some(0), of_state(|subnet| subnet.clock.epoch_index);
-        SubnetEpochConsensus[I none::<u16>] = Some(EpochConsensus::Yuma), no_value::<u16, EpochConsensus>;
-        CollateralLockShare[I none::<u16>] = Some(0), no_value::<u16, u16>;
+        RootProp[I netuids] = Some(FixedU128 { bits: 0 }),
+            of_state(|subnet| FixedU128 { bits: subnet.root_proportion.to_bits() });
+        SubnetExcessTao[I netuids] = Some(0), of_state(|subnet| subnet.last.excess.units());
+        SubnetRootSellTao[I netuids] = Some(0), of_state(|subnet| subnet.last.root_sold.units());
+        SubnetTaoFlow[I netuids] = Some(0), of_state(|subnet| subnet.user_flow);
+        SubnetProtocolFlow[I netuids] = Some(0), of_state(|subnet| subnet.protocol_flow);
+        SubnetEmaProtocolFlow[I netuids] = None, |at, netuid| {
+            let flow = subnets::state_of(at.state, netuid).filter(|_| netuid != ROOT)?.flow_averages.protocol;
+            Some((at.height, FixedI128 { bits: flow.to_bits() }))
+        };
+        POWRegistrationsThisInterval[I netuids] = Some(0), of_state(|subnet| subnet.registrations.works);
+        BurnRegistrationsThisInterval[I netuids] = Some(0),
+            of_state(|subnet| subnet.registrations.this_interval.saturating_sub(subnet.registrations.works));
 
         // Parameters of subnets that do not fit the table `parameters!` below.
         AlphaValues[I netuids] = Some((SubnetParams::DEFAULT.alpha_low, SubnetParams::DEFAULT.alpha_high)),
@@ -199,7 +262,8 @@ items! {
             false => RecycleOrBurnEnum::Burn,
         });
         RevealPeriodEpochs[T netuids] = Some(1), of_params(|params| params.reveal_period);
-        RootClaimableThreshold[B netuids] = Some(FixedI128 { bits: 0 }),
+        RootClaimableThreshold[B netuids] =
+            Some(FixedI128 { bits: i128::from(SubnetParams::DEFAULT.root_claim_threshold) << 32 }),
             of_params(|params| FixedI128 { bits: i128::from(params.root_claim_threshold) << 32 });
         Yuma3On[B netuids] = Some(false), of_params(|params| params.yuma3_enabled);
 
@@ -268,7 +332,16 @@ items! {
             let rates = filled(claims::rates(at.state, &hotkey))?.into_iter();
             Some(rates.map(|(netuid, rate)| (netuid, FixedI128 { bits: rate.to_bits() })).collect())
         };
-        RootAlphaDividendsPerSubnet[I none::<u16>, B hotkeys] = Some(0), no_value::<(u16, AccountId), u64>;
+        TotalHotkeySharesV2[B others_of(keys::STAKE_POOLS), I netuids] = Some(SafeFloat::ZERO),
+            |at, (hotkey, netuid)| safe_float(stakes::share_pool(at.state, netuid, &hotkey).denominator);
+        AlphaV2[B others_of(keys::STAKE_POOLS), B middle_of(keys::SHARE_ORDER), I last_of(keys::SHARE_ORDER)] =
+            Some(SafeFloat::ZERO),
+            |at, (hotkey, coldkey, netuid)| safe_float(stakes::share(at.state, netuid, &hotkey, &coldkey));
+        AlphaDividendsPerSubnet[I netuids, B hotkeys] = Some(0),
+            |at, (netuid, hotkey)| apis::dividends(at, netuid, &hotkey).and_then(positive);
+        LastHotkeyEmissionOnNetuid[B first_of(keys::UIDS), I second_of(keys::UIDS)] = Some(0), last_emission;
+        AutoParentDelegationEnabled[B all_of(keys::NO_AUTO_PARENT)] = Some(true),
+            |at, hotkey| (!children::lends_to_new_subnets(at.state, &hotkey)).then_some(false);
 
         // Coldkeys.
         OwnedHotkeys[B first_of(keys::OWNED)] = Some(Vec::new()),
@@ -277,6 +350,8 @@ items! {
             |at, coldkey| filled(stakes::staking_hotkeys(at.state, &coldkey));
         AutoStakeDestination[B first_of(keys::AUTO_STAKE), I second_of(keys::AUTO_STAKE)] = None,
             |at, (coldkey, netuid)| stakes::auto_stake(at.state, &coldkey, netuid);
+        LastHotkeySwapOnNetuid[I netuids, B second_of(keys::SUBNET_SWAP_CLOCKS)] = Some(0),
+            |at, (netuid, coldkey)| swaps::subnet_clock(at.state, netuid, &coldkey);
         IdentitiesV2[B all_of(keys::IDENTITIES)] = None,
             |at, coldkey| identities::identity(at.state, &coldkey).map(ChainIdentityV2::from);
         ColdkeySwapAnnouncements[T all_of(keys::COLDKEY_SWAPS)] = None, |at, coldkey| {
@@ -376,161 +451,4 @@ parameters! {
     stake_threshold StakeThreshold, start_call_delay StartCallDelay, subnet_limit SubnetLimit,
     subnet_owner_cut SubnetOwnerCut, tao_weight TaoWeight, tx_childkey_take_rate_limit TxChildkeyTakeRateLimit,
     tx_delegate_take_rate_limit TxDelegateTakeRateLimit, tx_rate_limit TxRateLimit, unlock_rate UnlockRate
-}
-
-/// All keys of a table.
-pub(super) fn all_of<A: Key>(table: Keys<A>) -> impl Fn(&BlockState<'_>, ()) -> Vec<A> {
-    move |at: &BlockState<'_>, ()| table.list(at.state, &())
-}
-
-/// The first fields of all keys.
-pub(super) fn first_of<A: Key, B: Key>(table: Keys<(A, B)>) -> impl Fn(&BlockState<'_>, ()) -> Vec<A> {
-    move |at: &BlockState<'_>, ()| table.list(at.state, &()).into_iter().map(|key| key.0).collect()
-}
-
-/// The second fields of all keys.
-pub(super) fn others_of<A: Key, B: Key>(table: Keys<(A, B)>) -> impl Fn(&BlockState<'_>, ()) -> Vec<B> {
-    move |at: &BlockState<'_>, ()| table.list(at.state, &()).into_iter().map(|key| key.1).collect()
-}
-
-/// Lists the second fields of the keys that have a given first field.
-pub(super) fn second_of<A: Key, B: Key>(table: Keys<(A, B)>) -> impl Fn(&BlockState<'_>, A) -> Vec<B> {
-    move |at: &BlockState<'_>, first| table.list(at.state, &first).into_iter().map(|key| key.1).collect()
-}
-
-/// Lists the second of three fields, for the keys that have a given first field.
-pub(super) fn middle_of<A: Key, B: Key, C: Key>(
-    table: Keys<(A, B, C)>,
-) -> impl Fn(&BlockState<'_>, A) -> Vec<B> {
-    move |at: &BlockState<'_>, first| table.list(at.state, &first).into_iter().map(|key| key.1).collect()
-}
-
-/// Lists the last of three fields, for the keys that start with two given fields.
-pub(super) fn last_of<A: Key, B: Key, C: Key>(
-    table: Keys<(A, B, C)>,
-) -> impl Fn(&BlockState<'_>, (A, B)) -> Vec<C> {
-    move |at: &BlockState<'_>, start| table.list(at.state, &start).into_iter().map(|key| key.2).collect()
-}
-
-/// All subnets.
-pub(super) fn netuids(at: &BlockState<'_>, (): ()) -> Vec<u16> {
-    subnets::netuids(at.state)
-}
-
-/// The indices of all mechanisms.
-pub(super) fn indices(at: &BlockState<'_>, (): ()) -> Vec<u16> {
-    netuids(at, ()).into_iter().flat_map(|netuid| epochs::indices(at.state, netuid)).collect()
-}
-
-/// The UIDs of a subnet or of one of its mechanisms.
-pub(super) fn uids(at: &BlockState<'_>, index: u16) -> Vec<u16> {
-    (0..).zip(neurons::neurons(at.state, netuid_of(index))).map(|(uid, _)| uid).collect()
-}
-
-/// The hotkeys that are registered on a subnet.
-pub(super) fn hotkeys(at: &BlockState<'_>, netuid: u16) -> Vec<AccountId> {
-    neurons::neurons(at.state, netuid).into_iter().map(|neuron| neuron.hotkey).collect()
-}
-
-/// The hotkey for which a coldkey locked stake on a subnet.
-pub(super) fn locked(at: &BlockState<'_>, (coldkey, netuid): (AccountId, u16)) -> Vec<AccountId> {
-    locks::lock(at.state, netuid, &coldkey).into_iter().map(|(hotkey, _)| hotkey).collect()
-}
-
-/// The keys of items that never have a value.
-pub(super) fn none<K>(_: &BlockState<'_>, (): ()) -> Vec<K> {
-    Vec::new()
-}
-
-/// Reads a value from the subnet's record, which rarely changes.
-pub(super) fn of_subnet<V>(read: fn(Subnet) -> V) -> impl Fn(&BlockState<'_>, u16) -> Option<V> {
-    move |at: &BlockState<'_>, netuid| subnets::subnet(at.state, netuid).map(read)
-}
-
-/// Reads a value from the subnet's state, which changes in every block.
-pub(super) fn of_state<V>(read: fn(&SubnetState) -> V) -> impl Fn(&BlockState<'_>, u16) -> Option<V> {
-    move |at: &BlockState<'_>, netuid| subnets::state_of(at.state, netuid).as_ref().map(read)
-}
-
-/// A parameter of a subnet.
-pub(super) fn of_params<V>(read: fn(&SubnetParams) -> V) -> impl Fn(&BlockState<'_>, u16) -> Option<V> {
-    move |at: &BlockState<'_>, netuid| {
-        subnets::exists(at.state, netuid).then(|| read(&params::subnet(at.state, netuid)))
-    }
-}
-
-/// A parameter of the network.
-pub(super) fn of_network<V>(read: fn(&NetworkParams) -> V) -> impl Fn(&BlockState<'_>, ()) -> Option<V> {
-    move |at: &BlockState<'_>, ()| Some(read(&params::network(at.state)))
-}
-
-/// A result of the last epoch of a subnet.
-pub(super) fn of_vectors<V>(read: fn(Vectors) -> V) -> impl Fn(&BlockState<'_>, u16) -> Option<V> {
-    move |at: &BlockState<'_>, netuid| {
-        subnets::exists(at.state, netuid).then(|| read(epochs::vectors(at.state, netuid)))
-    }
-}
-
-/// A list, if it is not empty.
-pub(super) fn filled<V>(list: Vec<V>) -> Option<Vec<V>> {
-    (!list.is_empty()).then_some(list)
-}
-
-/// A number, if it is not 0.
-pub(super) fn positive<N: Default + PartialOrd>(number: N) -> Option<N> {
-    (number > N::default()).then_some(number)
-}
-
-/// An amount as a fixed-point number, if it is not 0.
-pub(super) fn shares(amount: Alpha) -> Option<FixedU128> {
-    positive(u128::from(amount.units()) << 64).map(|bits| FixedU128 { bits })
-}
-
-/// The value of an item of a feature that this network does not have.
-pub(super) fn no_value<K, V>(_: &BlockState<'_>, _: K) -> Option<V> {
-    None
-}
-
-pub(super) fn account(at: &BlockState<'_>, account: AccountId) -> Option<AccountInfo> {
-    let (nonce, balance) = (accounts::nonce(at.state, &account), accounts::balance(at.state, &account));
-    (nonce > 0 || !balance.is_zero()).then(|| AccountInfo::new(nonce, balance))
-}
-
-pub(super) fn neuron(at: &BlockState<'_>, netuid: u16, uid: u16) -> Option<Neuron> {
-    neurons::neurons(at.state, netuid).get(usize::from(uid)).copied()
-}
-
-/// The square root of the price of alpha; `None` before the first trade.
-pub(super) fn sqrt_price(at: &BlockState<'_>, netuid: u16) -> Option<FixedU128> {
-    let pool = subnets::state_of(at.state, netuid)?.pool;
-    let bits = pool.initialised.then(|| pool.price().to_bits())?;
-    // This is the square root of `bits * 2^64`. For precision, `bits` is shifted left as far as possible before the
-    // root is taken, and the rest of the factor is applied afterwards.
-    let inside = (bits.leading_zeros() / 2).min(32);
-    Some(FixedU128 { bits: (bits << (2 * inside)).isqrt() << (32 - inside) })
-}
-
-/// The block in which the price of registrations was last adjusted; only for subnets that adjust the price at fixed
-/// intervals.
-pub(super) fn last_adjustment(at: &BlockState<'_>, netuid: u16) -> Option<u64> {
-    let params = params::subnet(at.state, netuid);
-    let since = at.height.checked_rem(params.adjustment_interval.into())?;
-    params.uses_intervals().then(|| at.height - since)
-}
-
-pub(super) fn last_bonds_reset(at: &BlockState<'_>, (netuid, hotkey): (u16, AccountId)) -> Option<u32> {
-    let commitment = identities::commitment(at.state, netuid, &hotkey)?;
-    commitment.fields.contains(&Field::ResetBonds).then(|| block_number(commitment.block))
-}
-
-pub(super) fn timelocked_commits(
-    at: &BlockState<'_>,
-    (index, epoch): (u16, u64),
-) -> Option<Vec<TimelockedCommit>> {
-    let all = commits::timelocked(at.state, index, epoch).into_iter();
-    let commit = |one: commits::Timelocked| {
-        let sealed = commits::sealed(at.state, index, epoch, &one);
-        timelocked_commit(one.hotkey, one.block, sealed, one.round)
-    };
-    filled(all.map(commit).collect())
 }

@@ -16,40 +16,44 @@ use taonet_chain::{
         neurons::{Axon, Certificate, Prometheus},
         proposals,
     },
+    public_types,
 };
 use taonet_node::substrate::{BlockState, arguments};
 use taonet_subnets::{amount::Tao, locks::Lock};
 
-/// An account. On this network no pallet holds references to an account, so `consumers` and `sufficients` are 0.
-#[derive(Default, Encode, TypeInfo)]
-#[codec(crate = codec)]
-#[scale_info(crate = scale_info)]
-pub(super) struct AccountInfo {
-    nonce: u32,
-    consumers: u32,
-    providers: u32,
-    sufficients: u32,
-    data: AccountData,
+public_types! {
+    "frame_system" struct AccountInfo {
+        nonce: u32, consumers: u32, providers: u32, sufficients: u32, data: AccountData
+    }
+    "pallet_balances::types" struct AccountData { free: u64, reserved: u64, frozen: u64, flags: u128 }
+    "share_pool" struct SafeFloat { mantissa: u128, exponent: i64 }
+    "pallet_commitments::types" struct UsageTracker { last_epoch: u64, used_space: u64 }
+    "pallet_subtensor" enum RateLimitKey {
+        SetSNOwnerHotkey(u16), OwnerHyperparamUpdate(u16, Hyperparameter), NetworkLastRegistered,
+        LastTxBlock(AccountId), LastTxBlockChildKeyTake(AccountId), LastTxBlockDelegateTake(AccountId),
+        AddStakeBurn(u16)
+    }
+    "pallet_subtensor::utils::rate_limiting" enum Hyperparameter {
+        Unknown, ServingRateLimit, MaxDifficulty, AdjustmentAlpha, MaxWeightLimit, ImmunityPeriod, MinAllowedWeights,
+        Kappa, Rho, ActivityCutoff, PowRegistrationAllowed, MinBurn, MaxBurn, BondsMovingAverage, BondsPenalty,
+        CommitRevealEnabled, LiquidAlphaEnabled, AlphaValues, WeightCommitInterval, TransferEnabled,
+        AlphaSigmoidSteepness, Yuma3Enabled, BondsResetEnabled, ImmuneNeuronLimit, RecycleOrBurn, MaxAllowedUids,
+        BurnHalfLife, BurnIncreaseMult, SubnetEmissionEnabled, MinChildkeyTake, ActivityCutoffFactorMilli, TriggerEpoch,
+        CollateralLockShare, CollateralDrainRatio, LiquidAlphaConsensusMode, EpochConsensus
+    }
 }
 
-#[derive(Default, Encode, TypeInfo)]
-#[codec(crate = codec)]
-#[scale_info(crate = scale_info)]
-struct AccountData {
-    free: u64,
-    reserved: u64,
-    frozen: u64,
-    flags: u128,
+impl SafeFloat {
+    pub(super) const ZERO: SafeFloat = SafeFloat { mantissa: 0, exponent: 0 };
 }
 
 impl AccountInfo {
-    pub(super) fn new(nonce: u64, balance: Tao) -> AccountInfo {
-        AccountInfo {
-            nonce: u32::try_from(nonce).unwrap_or(u32::MAX),
-            providers: u32::from(!balance.is_zero()),
-            data: AccountData { free: balance.units(), ..AccountData::default() },
-            ..AccountInfo::default()
-        }
+    /// No pallet holds references to an account here, and nothing is reserved. Every account of the public network has
+    /// the highest flag.
+    pub(super) fn new(nonce: u64, free: u64) -> AccountInfo {
+        let data = AccountData { free, reserved: 0, frozen: 0, flags: 1 << 127 };
+        let nonce = u32::try_from(nonce).unwrap_or(u32::MAX);
+        AccountInfo { nonce, consumers: 0, providers: u32::from(free > 0), sufficients: 0, data }
     }
 }
 
@@ -206,23 +210,6 @@ pub(super) fn timelocked_commit(
     (hotkey, block, BoundedVec(sealed), round)
 }
 
-/// The algorithm of a subnet's epochs. This network has only one.
-#[derive(Encode, TypeInfo)]
-#[codec(crate = codec)]
-#[scale_info(crate = scale_info)]
-pub(super) enum EpochConsensus {
-    Yuma,
-}
-
-/// What happens to incentive that is withheld from the owner's miners.
-#[derive(Encode, TypeInfo)]
-#[codec(crate = codec)]
-#[scale_info(crate = scale_info)]
-pub(super) enum RecycleOrBurnEnum {
-    Burn,
-    Recycle,
-}
-
 /// The weight of TAO in a pool, in units of 10^-18.
 #[derive(Encode, TypeInfo)]
 #[codec(crate = codec)]
@@ -232,7 +219,7 @@ pub(super) struct Balancer {
 }
 
 /// A height as the `u32` that the public network uses.
-pub(super) fn block_number(height: u64) -> u32 {
+pub(crate) fn block_number(height: u64) -> u32 {
     u32::try_from(height).unwrap_or(u32::MAX)
 }
 

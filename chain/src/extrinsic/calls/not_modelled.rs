@@ -1,0 +1,307 @@
+//! The calls of the public network that this network does not model.
+//!
+//! Rules:
+//! 1. The metadata lists these calls, so that a client can compose them. The decoder refuses them by name, and does not
+//!    read their arguments.
+//! 2. No block contains such a call. So its number and its arguments can follow the public network when they change.
+//! 3. To model a call, move its line to the table in [`calls`](super).
+
+use super::RuntimeCall;
+use crate::{
+    crypto::{AccountId, Hash},
+    extrinsic::types::{
+        BoundedVec, FieldInfo, FixedU128, MultiAddress, MultiSignature, add_not_modelled,
+        public::{
+            AdjustmentDirection, AuthorizationListItem, BeaconConfigurationPayload, ConsensusMode,
+            Determinism, EpochConsensus, H160, OriginCaller, PrecompileEnum, ProxyType, Public,
+            PulsesPayload, SignedOrder, Timepoint, TransactionV3, U256, VersionedOrder, Weight,
+        },
+    },
+    field_infos,
+};
+use parity_scale_codec::Compact;
+use scale_info::Type;
+
+macro_rules! not_modelled {
+    ($($index:literal $pallet:ident { $($number:literal $call:ident $fields:tt;)* })*) => {
+        /// The name of a call, from the numbers of its pallet and of the call itself.
+        pub(super) const fn name(numbers: [u8; 2]) -> Option<&'static str> {
+            match numbers {
+                $($([$index, $number] => Some(concat!(stringify!($pallet), ".", stringify!($call))),)*)*
+                _ => None,
+            }
+        }
+
+        /// Adds these calls to the type of a pallet's calls.
+        #[inline]
+        pub(super) fn add_to(pallet: u8, calls: Type) -> Type {
+            let table: &[(u8, &str, &[FieldInfo])] = match pallet {
+                $($index => &[$(($number, stringify!($call), field_infos!($fields))),*],)*
+                _ => &[],
+            };
+            add_not_modelled(calls, table)
+        }
+    };
+}
+
+not_modelled! {
+    0 System {
+        1 set_heap_pages { pages: u64 };
+        2 set_code { code: Vec<u8> };
+        3 set_code_without_checks { code: Vec<u8> };
+        5 kill_storage { keys: Vec<Vec<u8>> };
+        6 kill_prefix { prefix: Vec<u8>, subkeys: u32 };
+        7 remark_with_event { remark: Vec<u8> };
+        9 authorize_upgrade { code_hash: Hash };
+        10 authorize_upgrade_without_checks { code_hash: Hash };
+        11 apply_authorized_upgrade { code: Vec<u8> };
+    }
+    4 Grandpa {
+        2 note_stalled { delay: u32, best_finalized_block_number: u32 };
+    }
+    5 Balances {
+        2 force_transfer { source: MultiAddress, dest: MultiAddress, value: Compact<u64> };
+        5 force_unreserve { who: MultiAddress, amount: u64 };
+        6 upgrade_accounts { who: Vec<AccountId> };
+        8 force_set_balance { who: MultiAddress, new_free: Compact<u64> };
+        9 force_adjust_total_issuance { direction: AdjustmentDirection, delta: Compact<u64> };
+        10 burn { value: Compact<u64>, keep_alive: bool };
+    }
+    7 SubtensorModule {
+        6 register { netuid: u16, block_number: u64, nonce: u64, work: Vec<u8>, hotkey: AccountId, coldkey: AccountId };
+        61 dissolve_network { coldkey: AccountId, netuid: u16 };
+        73 schedule_swap_coldkey { new_coldkey: AccountId };
+        80 batch_set_weights {
+            netuids: Vec<Compact<u16>>, weights: Vec<Vec<(Compact<u16>, Compact<u16>)>>, version_keys: Vec<Compact<u64>>
+        };
+        93 associate_evm_key { netuid: u16, evm_key: H160, block_number: u64, signature: [u8; 65] };
+        100 batch_commit_weights { netuids: Vec<Compact<u16>>, commit_hashes: Vec<Hash> };
+        110 register_leased_network { emissions_share: u8, end_block: Option<u32> };
+        111 terminate_lease { lease_id: u32, hotkey: AccountId };
+        117 commit_crv3_mechanism_weights { netuid: u16, mecid: u8, commit: BoundedVec<u8>, reveal_round: u64 };
+        129 enable_voting_power_tracking { netuid: u16 };
+        130 disable_voting_power_tracking { netuid: u16 };
+        131 sudo_set_voting_power_ema_alpha { netuid: u16, alpha: u64 };
+        143 transfer_stake_and_hotkey {
+            destination_coldkey: AccountId, origin_hotkey: AccountId, destination_hotkey: AccountId, origin_netuid: u16,
+            destination_netuid: u16, alpha_amount: u64
+        };
+        144 add_collateral { netuid: u16, hotkey: AccountId, alpha: u64, limit_price: u64 };
+        145 set_min_collateral { netuid: u16, hotkey: AccountId, min_locked: u64 };
+        147 stake_into_basket { hotkey: AccountId, amount_staked: u64 };
+        148 claim_root_with_hotkey { hotkey: AccountId };
+        149 move_stake_limit {
+            origin_hotkey: AccountId, destination_hotkey: AccountId, origin_netuid: u16, destination_netuid: u16,
+            alpha_amount: u64, limit_price: u64, allow_partial: bool
+        };
+        150 swap_basket {
+            hotkey: AccountId, origin_netuid: u16, destination_netuid: u16, amount: u64, min_amount_out: u64
+        };
+        151 swap_basket_many { hotkey: AccountId, legs: BoundedVec<(u16, u16, u64, u64)> };
+        152 pow_register { netuid: u16, work_block: u64, nonce: u64, work: [u8; 32], hotkey: AccountId };
+    }
+    11 Utility {
+        1 as_derivative { index: u16, call: RuntimeCall };
+        3 dispatch_as { as_origin: OriginCaller, call: RuntimeCall };
+        5 with_weight { call: RuntimeCall, weight: Weight };
+        6 if_else { main: RuntimeCall, fallback: RuntimeCall };
+        7 dispatch_as_fallible { as_origin: OriginCaller, call: RuntimeCall };
+    }
+    12 Sudo {
+        1 sudo_unchecked_weight { call: RuntimeCall, weight: Weight };
+        2 set_key { new: MultiAddress };
+        3 sudo_as { who: MultiAddress, call: RuntimeCall };
+        4 remove_key {};
+    }
+    13 Multisig {
+        0 as_multi_threshold_1 { other_signatories: Vec<AccountId>, call: RuntimeCall };
+        1 as_multi {
+            threshold: u16, other_signatories: Vec<AccountId>, maybe_timepoint: Option<Timepoint>, call: RuntimeCall,
+            max_weight: Weight
+        };
+        2 approve_as_multi {
+            threshold: u16, other_signatories: Vec<AccountId>, maybe_timepoint: Option<Timepoint>, call_hash: [u8; 32],
+            max_weight: Weight
+        };
+        3 cancel_as_multi {
+            threshold: u16, other_signatories: Vec<AccountId>, timepoint: Timepoint, call_hash: [u8; 32]
+        };
+        4 poke_deposit { threshold: u16, other_signatories: Vec<AccountId>, call_hash: [u8; 32] };
+    }
+    14 Preimage {
+        0 note_preimage { bytes: Vec<u8> };
+        1 unnote_preimage { hash: Hash };
+        2 request_preimage { hash: Hash };
+        3 unrequest_preimage { hash: Hash };
+        4 ensure_updated { hashes: Vec<Hash> };
+    }
+    15 Scheduler {
+        0 schedule { when: u32, maybe_periodic: Option<(u32, u32)>, priority: u8, call: RuntimeCall };
+        1 cancel { when: u32, index: u32 };
+        2 schedule_named {
+            id: [u8; 32], when: u32, maybe_periodic: Option<(u32, u32)>, priority: u8, call: RuntimeCall
+        };
+        3 cancel_named { id: [u8; 32] };
+        4 schedule_after { after: u32, maybe_periodic: Option<(u32, u32)>, priority: u8, call: RuntimeCall };
+        5 schedule_named_after {
+            id: [u8; 32], after: u32, maybe_periodic: Option<(u32, u32)>, priority: u8, call: RuntimeCall
+        };
+        6 set_retry { task: (u32, u32), retries: u8, period: u32 };
+        7 set_retry_named { id: [u8; 32], retries: u8, period: u32 };
+        8 cancel_retry { task: (u32, u32) };
+        9 cancel_retry_named { id: [u8; 32] };
+    }
+    16 Proxy {
+        0 proxy { real: MultiAddress, force_proxy_type: Option<ProxyType>, call: RuntimeCall };
+        1 add_proxy { delegate: MultiAddress, proxy_type: ProxyType, delay: u32 };
+        2 remove_proxy { delegate: MultiAddress, proxy_type: ProxyType, delay: u32 };
+        3 remove_proxies {};
+        4 create_pure { proxy_type: ProxyType, delay: u32, index: u16 };
+        5 kill_pure {
+            spawner: MultiAddress, proxy_type: ProxyType, index: u16, height: Compact<u32>, ext_index: Compact<u32>
+        };
+        6 announce { real: MultiAddress, call_hash: Hash };
+        7 remove_announcement { real: MultiAddress, call_hash: Hash };
+        8 reject_announcement { delegate: MultiAddress, call_hash: Hash };
+        9 proxy_announced {
+            delegate: MultiAddress, real: MultiAddress, force_proxy_type: Option<ProxyType>, call: RuntimeCall
+        };
+        10 poke_deposit {};
+        11 set_real_pays_fee { delegate: MultiAddress, pays_fee: bool };
+    }
+    19 AdminUtils {
+        0 swap_authorities { new_authorities: BoundedVec<Public> };
+        1 sudo_set_default_take { default_take: u16 };
+        20 sudo_set_network_pow_registration_allowed { netuid: u16, registration_allowed: bool };
+        33 sudo_set_total_issuance { total_issuance: u64 };
+        39 sudo_set_rao_recycled { netuid: u16, rao_recycled: u64 };
+        55 sudo_set_dissolve_network_schedule_duration { duration: u32 };
+        58 sudo_set_evm_chain_id { chain_id: u64 };
+        59 schedule_grandpa_change { next_authorities: Vec<(Public, u64)>, in_blocks: u32, forced: Option<u32> };
+        62 sudo_toggle_evm_precompile { precompile_id: PrecompileEnum, enabled: bool };
+        71 sudo_set_commit_reveal_version { version: u16 };
+        88 sudo_set_max_mechanism_count { max_mechanism_count: u8 };
+        98 sudo_set_collateral_lock_share { netuid: u16, lock_share: u16 };
+        99 sudo_set_collateral_drain_ratio { netuid: u16, drain_ratio: FixedU128 };
+        100 sudo_set_emission_bar_quantile { quantile: FixedU128 };
+        101 sudo_set_emission_gate_exponent { exponent: FixedU128 };
+        102 sudo_set_emission_bar_rank { rank: u16 };
+        104 sudo_set_liquid_alpha_consensus_mode { netuid: u16, mode: ConsensusMode };
+        105 sudo_set_basket_concentration_cap { cap: u16 };
+        106 sudo_set_basket_trading_enabled { enabled: bool };
+        107 sudo_set_basket_trading_frozen { hotkey: AccountId, frozen: bool };
+        108 sudo_set_basket_daily_turnover_cap { cap: u16 };
+        109 sudo_set_basket_liquidity_cap { cap: u16 };
+        110 sudo_set_basket_claim_dust { row_cap_rao: u64, row_bps: u16, slice_rao: u64, forfeit_cap_rao: u64 };
+        111 sudo_set_epoch_consensus { netuid: u16, mode: EpochConsensus };
+        112 sudo_trim_null_uids_batch { netuid: u16, target: u16 };
+        113 sudo_set_basket_min_trade_tao { min_trade_rao: u64 };
+    }
+    20 SafeMode {
+        0 enter {};
+        2 extend {};
+        3 force_extend {};
+        5 force_slash_deposit { account: AccountId, block: u32 };
+        6 release_deposit { account: AccountId, block: u32 };
+        7 force_release_deposit { account: AccountId, block: u32 };
+    }
+    21 Ethereum {
+        0 transact { transaction: TransactionV3 };
+    }
+    22 EVM {
+        0 withdraw { address: H160, value: u64 };
+        1 call {
+            source: H160, target: H160, input: Vec<u8>, value: U256, gas_limit: u64, max_fee_per_gas: U256,
+            max_priority_fee_per_gas: Option<U256>, nonce: Option<U256>, access_list: Vec<(H160, Vec<Hash>)>,
+            authorization_list: Vec<AuthorizationListItem>
+        };
+        2 create {
+            source: H160, init: Vec<u8>, value: U256, gas_limit: u64, max_fee_per_gas: U256,
+            max_priority_fee_per_gas: Option<U256>, nonce: Option<U256>, access_list: Vec<(H160, Vec<Hash>)>,
+            authorization_list: Vec<AuthorizationListItem>
+        };
+        3 create2 {
+            source: H160, init: Vec<u8>, salt: Hash, value: U256, gas_limit: u64, max_fee_per_gas: U256,
+            max_priority_fee_per_gas: Option<U256>, nonce: Option<U256>, access_list: Vec<(H160, Vec<Hash>)>,
+            authorization_list: Vec<AuthorizationListItem>
+        };
+        4 set_whitelist { new: Vec<H160> };
+        5 disable_whitelist { disabled: bool };
+    }
+    25 BaseFee {
+        0 set_base_fee_per_gas { fee: U256 };
+        1 set_elasticity { elasticity: u32 };
+    }
+    26 Drand {
+        0 write_pulse { pulses_payload: PulsesPayload, signature: Option<MultiSignature> };
+        1 set_beacon_config { config_payload: BeaconConfigurationPayload, signature: Option<MultiSignature> };
+        2 set_oldest_stored_round { oldest_round: u64 };
+    }
+    27 Crowdloan {
+        0 create {
+            deposit: Compact<u64>, min_contribution: Compact<u64>, cap: Compact<u64>, end: Compact<u32>,
+            call: Option<RuntimeCall>, target_address: Option<AccountId>
+        };
+        1 contribute { crowdloan_id: Compact<u32>, amount: Compact<u64> };
+        2 withdraw { crowdloan_id: Compact<u32> };
+        3 finalize { crowdloan_id: Compact<u32> };
+        4 refund { crowdloan_id: Compact<u32> };
+        5 dissolve { crowdloan_id: Compact<u32> };
+        6 update_min_contribution { crowdloan_id: Compact<u32>, new_min_contribution: Compact<u64> };
+        7 update_end { crowdloan_id: Compact<u32>, new_end: Compact<u32> };
+        8 update_cap { crowdloan_id: Compact<u32>, new_cap: Compact<u64> };
+        9 set_max_contribution { crowdloan_id: Compact<u32>, new_max_contribution: Option<u64> };
+    }
+    28 Swap {
+        1 add_liquidity { hotkey: AccountId, netuid: u16, tick_low: i32, tick_high: i32, liquidity: u64 };
+        2 remove_liquidity { hotkey: AccountId, netuid: u16, position_id: u128 };
+        3 modify_position { hotkey: AccountId, netuid: u16, position_id: u128, liquidity_delta: i64 };
+        4 toggle_user_liquidity { netuid: u16, enable: bool };
+        5 disable_lp {};
+    }
+    29 Contracts {
+        0 call_old_weight {
+            dest: MultiAddress, value: Compact<u64>, gas_limit: Compact<u64>,
+            storage_deposit_limit: Option<Compact<u64>>, data: Vec<u8>
+        };
+        1 instantiate_with_code_old_weight {
+            value: Compact<u64>, gas_limit: Compact<u64>, storage_deposit_limit: Option<Compact<u64>>, code: Vec<u8>,
+            data: Vec<u8>, salt: Vec<u8>
+        };
+        2 instantiate_old_weight {
+            value: Compact<u64>, gas_limit: Compact<u64>, storage_deposit_limit: Option<Compact<u64>>, code_hash: Hash,
+            data: Vec<u8>, salt: Vec<u8>
+        };
+        3 upload_code { code: Vec<u8>, storage_deposit_limit: Option<Compact<u64>>, determinism: Determinism };
+        4 remove_code { code_hash: Hash };
+        5 set_code { dest: MultiAddress, code_hash: Hash };
+        6 call {
+            dest: MultiAddress, value: Compact<u64>, gas_limit: Weight, storage_deposit_limit: Option<Compact<u64>>,
+            data: Vec<u8>
+        };
+        7 instantiate_with_code {
+            value: Compact<u64>, gas_limit: Weight, storage_deposit_limit: Option<Compact<u64>>, code: Vec<u8>,
+            data: Vec<u8>, salt: Vec<u8>
+        };
+        8 instantiate {
+            value: Compact<u64>, gas_limit: Weight, storage_deposit_limit: Option<Compact<u64>>, code_hash: Hash,
+            data: Vec<u8>, salt: Vec<u8>
+        };
+        9 migrate { weight_limit: Weight };
+    }
+    30 MevShield {
+        0 announce_next_key { enc_key: Option<BoundedVec<u8>> };
+        2 store_encrypted { encrypted_call: BoundedVec<u8> };
+        3 set_max_pending_extrinsics_number { value: u32 };
+        4 set_on_initialize_weight { value: u64 };
+        5 set_stored_extrinsic_lifetime { value: u32 };
+        6 set_max_extrinsic_weight { value: u64 };
+    }
+    32 LimitOrders {
+        0 execute_orders { orders: BoundedVec<SignedOrder>, should_fail: bool };
+        1 execute_batched_orders { netuid: u16, orders: BoundedVec<SignedOrder> };
+        2 cancel_order { order: VersionedOrder };
+        3 set_pallet_status { enabled: bool };
+        4 prune_linked_output { order_id: Hash };
+    }
+}

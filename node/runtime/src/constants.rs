@@ -1,0 +1,175 @@
+//! The constants in the metadata. Where this network has no parameter for one, it has the public network's value.
+//!
+//! Deviation: on this network, governance or the genesis can change some of these values. The metadata always shows
+//! their defaults.
+
+use crate::{apis::runtime_version, storage::types::block_number};
+use frame_metadata::v15::PalletConstantMetadata;
+use taonet_chain::{
+    extrinsic::{
+        codec::{Compact, Encode},
+        scale_info::{TypeInfo, meta_type},
+        types::public::Weight,
+    },
+    ledger::blocks::KNOWN_BLOCKS,
+    params::{NetworkParams, Param, ParamId, SubnetParams, WhoMaySet},
+    public_types,
+};
+
+const SUBNET: SubnetParams = SubnetParams::DEFAULT;
+const NETWORK: NetworkParams = NetworkParams::DEFAULT;
+
+/// The time between blocks on the public network. Its local networks with faster blocks have shorter periods.
+const PUBLIC_SLOT_MS: u64 = 12_000;
+
+macro_rules! constants {
+    ($slot_ms:ident; $($pallet:ident { $($name:ident = $value:expr;)* })*) => {
+        /// The constants of a pallet. `slot_ms` is the network's time between blocks.
+        pub(crate) fn of_pallet(pallet: &str, $slot_ms: u64) -> Vec<PalletConstantMetadata> {
+            match pallet {
+                $(stringify!($pallet) => vec![$(constant(stringify!($name), &$value)),*],)*
+                _ => Vec::new(),
+            }
+        }
+    };
+}
+
+constants! { slot_ms;
+    System {
+        BlockWeights = block_weights();
+        BlockLength = BlockLength { max: Lengths { normal: 7_864_320, operational: 10 << 20, mandatory: 10 << 20 } };
+        BlockHashCount = block_number(KNOWN_BLOCKS);
+        DbWeight = RuntimeDbWeight { read: 25_000_000, write: 100_000_000 }; Version = runtime_version();
+        SS58Prefix = 42u16;
+    }
+    Timestamp { MinimumPeriod = slot_ms / 2; }
+    Aura { SlotDuration = slot_ms; }
+    Grandpa {
+        MaxAuthorities = u32::from(NETWORK.max_authorities); MaxNominators = 20u32; MaxSetIdSessionEntries = 0u64;
+    }
+    Balances {
+        ExistentialDeposit = NETWORK.existential_deposit; MaxLocks = 50u32; MaxReserves = 50u32; MaxFreezes = 50u32;
+    }
+    TransactionPayment { OperationalFeeMultiplier = 5u8; }
+    SubtensorModule {
+        InitialIssuance = 0u64; InitialMinAllowedWeights = SUBNET.min_allowed_weights; InitialEmissionValue = 0u16;
+        InitialTempo = SUBNET.tempo; InitialDifficulty = SUBNET.difficulty;
+        InitialMaxDifficulty = SUBNET.max_difficulty; InitialMinDifficulty = SUBNET.min_difficulty;
+        InitialRAORecycledForRegistration = 0u64; InitialBurn = SUBNET.initial_burn; InitialMaxBurn = SUBNET.max_burn;
+        InitialMinBurn = SUBNET.min_burn; InitialMinStake = NETWORK.min_stake; InitialMinTransfer = NETWORK.min_stake;
+        MinBurnUpperBound = 1_000_000_000_u64; MaxBurnLowerBound = 100_000_000_u64;
+        MinTempo = owner_range::<u16>(ParamId::tempo).0; MaxTempo = owner_range::<u16>(ParamId::tempo).1;
+        MinActivityCutoffFactorMilli = owner_range::<u32>(ParamId::activity_cutoff_factor).0;
+        MaxActivityCutoffFactorMilli = owner_range::<u32>(ParamId::activity_cutoff_factor).1;
+        InitialAdjustmentInterval = SUBNET.adjustment_interval; InitialBondsMovingAverage = SUBNET.bonds_moving_average;
+        InitialBondsPenalty = SUBNET.bonds_penalty; InitialBondsResetOn = SUBNET.bonds_reset_enabled;
+        InitialTargetRegistrationsPerInterval = SUBNET.target_registrations; InitialRho = SUBNET.rho;
+        InitialAlphaSigmoidSteepness = SUBNET.alpha_sigmoid_steepness; InitialKappa = SUBNET.kappa;
+        InitialMinAllowedUids = SUBNET.min_allowed_uids; InitialMaxAllowedUids = SUBNET.max_allowed_uids;
+        InitialValidatorPruneLen = SUBNET.validator_prune_len; InitialScalingLawPower = SUBNET.scaling_law_power;
+        InitialImmunityPeriod = SUBNET.immunity_period; InitialActivityCutoff = SUBNET.activity_cutoff;
+        InitialMaxRegistrationsPerBlock = SUBNET.max_registrations_per_block; InitialPruningScore = 65_535_u16;
+        InitialMaxAllowedValidators = SUBNET.max_allowed_validators;
+        InitialDefaultDelegateTake = NETWORK.max_delegate_take; InitialMinDelegateTake = NETWORK.min_delegate_take;
+        InitialDefaultChildKeyTake = 0u16; InitialMinChildKeyTake = NETWORK.childkey_take_min;
+        InitialMaxChildKeyTake = NETWORK.childkey_take_max; InitialWeightsVersionKey = SUBNET.weights_version_key;
+        InitialServingRateLimit = SUBNET.serving_rate_limit; InitialTxRateLimit = NETWORK.tx_rate_limit;
+        InitialTxDelegateTakeRateLimit = NETWORK.tx_delegate_take_rate_limit;
+        InitialTxChildKeyTakeRateLimit = NETWORK.tx_childkey_take_rate_limit;
+        InitialAdjustmentAlpha = SUBNET.adjustment_alpha;
+        InitialNetworkImmunityPeriod = NETWORK.network_immunity_period;
+        InitialNetworkMinLockCost = NETWORK.network_min_lock; InitialSubnetOwnerCut = NETWORK.subnet_owner_cut;
+        InitialNetworkLockReductionInterval = NETWORK.lock_reduction_interval;
+        InitialNetworkRateLimit = NETWORK.network_rate_limit; KeySwapCost = NETWORK.key_swap_cost;
+        AlphaHigh = SUBNET.alpha_high; AlphaLow = SUBNET.alpha_low; LiquidAlphaOn = SUBNET.liquid_alpha_enabled;
+        Yuma3On = SUBNET.yuma3_enabled; InitialColdkeySwapAnnouncementDelay = block_number(NETWORK.coldkey_swap_delay);
+        InitialColdkeySwapReannouncementDelay = block_number(NETWORK.coldkey_swap_reannounce_delay);
+        InitialDissolveNetworkScheduleDuration = 36_000_u32; InitialTaoWeight = NETWORK.tao_weight;
+        InitialEmaPriceHalvingPeriod = SUBNET.ema_price_halving; InitialStartCallDelay = NETWORK.start_call_delay;
+        KeySwapOnSubnetCost = NETWORK.key_swap_on_subnet_cost;
+        HotkeySwapOnSubnetInterval = NETWORK.hotkey_swap_interval; LeaseDividendsDistributionInterval = 100u32;
+        MaxImmuneUidsPercentage = 80u8; SubtensorPalletId = PalletId(*b"subtensr");
+        BurnAccountId = PalletId(*b"burntnsr"); InitialMaxEpochsPerBlock = NETWORK.max_epochs_per_block;
+        // SDK 10 uses this name.
+        MaxEpochsPerBlock = NETWORK.max_epochs_per_block;
+    }
+    Utility { batched_calls_limit = 10_922_u32; }
+    Multisig { DepositBase = 132_000_000_u64; DepositFactor = 32_000_000_u64; MaxSignatories = 100u32; }
+    Scheduler { MaximumWeight = weight(3_200_000_000_000, u64::MAX / 5 * 4); MaxScheduledPerBlock = 50u32; }
+    Proxy {
+        ProxyDepositBase = 60_000_000_u64; ProxyDepositFactor = 33_000_000_u64; MaxProxies = 20u32; MaxPending = 75u32;
+        AnnouncementDepositBase = 36_000_000_u64; AnnouncementDepositFactor = 68_000_000_u64;
+    }
+    Commitments { MaxFields = 3u32; InitialDeposit = 0u64; FieldDeposit = 0u64; }
+    SafeMode {
+        EnterDuration = block_number(NETWORK.safe_mode_duration); ExtendDuration = 0u32;
+        EnterDepositAmount = None::<u64>; ExtendDepositAmount = None::<u64>; ReleaseDelay = None::<u32>;
+    }
+    Drand { UnsignedPriority = 1_048_576_u64; HttpFetchTimeout = 1_000_u64; }
+    Crowdloan {
+        PalletId = PalletId(*b"bt/cloan"); MinimumDeposit = 10_000_000_000_u64;
+        AbsoluteMinimumContribution = 100_000_000_u64;
+        MinimumBlockDuration = if slot_ms < PUBLIC_SLOT_MS { 50u32 } else { 50_400 };
+        MaximumBlockDuration = if slot_ms < PUBLIC_SLOT_MS { 20_000u32 } else { 432_000 };
+        RefundContributorsLimit = 50u32; MaxContributors = 500u32;
+    }
+    Swap {
+        ProtocolId = PalletId(*b"ten/swap"); MaxFeeRate = 10_000_u16; MinimumLiquidity = 1_000_u64;
+        MinimumReserve = 1_000_000_u64;
+    }
+    Contracts {
+        DepositPerByte = 30u64; DefaultDepositLimit = 31_534_080_u64; DepositPerItem = 75u64;
+        CodeHashLockupDepositPercent = 300_000_000_u32; MaxCodeLen = 131_072_u32; MaxStorageKeyLen = 128u32;
+        MaxTransientStorageSize = 1_048_576_u32; MaxDelegateDependencies = 32u32; UnsafeUnstableInterface = false;
+        MaxDebugBufferLen = 2_097_152_u32; ApiVersion = 4u16;
+    }
+    LimitOrders { MaxOrdersPerBatch = 100u32; PalletId = PalletId(*b"bt/limit"); LinkedOutputTtl = 604_800_000_u64; }
+}
+
+public_types! {
+    "frame_support" struct PalletId([u8; 8])
+    "sp_weights" struct RuntimeDbWeight { read: u64, write: u64 }
+    "frame_system::limits" struct BlockLength { max: Lengths }
+    "frame_support::dispatch" struct Lengths { normal: u32, operational: u32, mandatory: u32 }
+    "frame_system::limits" struct BlockWeights { base_block: Weight, max_block: Weight, per_class: PerDispatchClass }
+    "frame_support::dispatch" struct PerDispatchClass {
+        normal: WeightsPerClass, operational: WeightsPerClass, mandatory: WeightsPerClass
+    }
+    "frame_system::limits" struct WeightsPerClass {
+        base_extrinsic: Weight, max_extrinsic: Option<Weight>, max_total: Option<Weight>, reserved: Option<Weight>
+    }
+}
+
+fn constant<T: Encode + TypeInfo + 'static>(name: &'static str, value: &T) -> PalletConstantMetadata {
+    PalletConstantMetadata { name, ty: meta_type::<T>(), value: value.encode(), docs: Vec::new() }
+}
+
+pub(crate) const fn weight(ref_time: u64, proof_size: u64) -> Weight {
+    Weight { ref_time: Compact(ref_time), proof_size: Compact(proof_size) }
+}
+
+fn block_weights() -> BlockWeights {
+    let class = |limits: Option<[(u64, u64); 3]>| {
+        let limit = |place: usize| limits.map(|limits| weight(limits[place].0, limits[place].1));
+        let base_extrinsic = weight(108_157_000, 0);
+        WeightsPerClass { base_extrinsic, max_extrinsic: limit(0), max_total: limit(1), reserved: limit(2) }
+    };
+    let (block, quarter) = ((4_000_000_000_000, u64::MAX), (1_000_000_000_000, 1 << 62));
+    let rest = (block.0 - quarter.0, block.1 - quarter.1);
+    let per_class = PerDispatchClass {
+        normal: class(Some([(2_599_891_843_000, 11_990_383_647_911_208_550), rest, (0, 0)])),
+        operational: class(Some([(3_599_891_843_000, 16_602_069_666_338_596_454), block, quarter])),
+        mandatory: class(None),
+    };
+    BlockWeights { base_block: weight(431_614_000, 0), max_block: weight(block.0, block.1), per_class }
+}
+
+/// The range in which the owner of a subnet can set a parameter.
+fn owner_range<T: TryFrom<i128> + Default>(id: ParamId) -> (T, T) {
+    match Param::by_id(id).map(|param| param.who) {
+        Some(WhoMaySet::Owner(min, max)) => {
+            (T::try_from(min).unwrap_or_default(), T::try_from(max).unwrap_or_default())
+        }
+        _ => Default::default(),
+    }
+}

@@ -1,0 +1,167 @@
+//! The errors of calls, as the tools of the public network read them.
+//!
+//! Rules:
+//! 1. An error has the pallet and the number that the error of the same name has on the public network. If several
+//!    pallets have that name, the first in the table counts.
+//! 2. The errors that only this network has belong to `SubtensorModule`. They follow its other errors without a
+//!    gap, because SDK 9 finds an error by its position.
+//! 3. In the metadata, the documentation of an error is its sentence and its remedy.
+
+use crate::events::types::{DispatchError, ModuleError, TokenError};
+use taonet_chain::{
+    CallError,
+    extrinsic::scale_info::{Variant, form::MetaForm},
+};
+
+const SUBTENSOR_MODULE: u8 = 7;
+
+/// The error of the public network with this name.
+pub(crate) fn named(name: &str) -> Option<DispatchError> {
+    match name {
+        "BadOrigin" => Some(DispatchError::BadOrigin),
+        "BelowMinimum" => Some(DispatchError::Token(TokenError::BelowMinimum)),
+        _ => ERRORS.iter().find_map(|&(pallet, names)| {
+            (0..).zip(names).find(|(_, other)| **other == name).map(|(number, _)| of_pallet(pallet, number))
+        }),
+    }
+}
+
+fn of_pallet(index: u8, number: u8) -> DispatchError {
+    DispatchError::Module(ModuleError { index, error: [number, 0, 0, 0] })
+}
+
+/// The errors that only this network has, with their numbers.
+fn own() -> impl Iterator<Item = (u8, &'static CallError)> {
+    let public = ERRORS.first().map_or(0, |(_, names)| names.len());
+    (0..=u8::MAX).skip(public).zip(CallError::ALL.iter().filter(|error| named(error.name()).is_none()))
+}
+
+impl From<CallError> for DispatchError {
+    fn from(error: CallError) -> DispatchError {
+        let own = || {
+            own().find(|(_, other)| **other == error).map(|(number, _)| of_pallet(SUBTENSOR_MODULE, number))
+        };
+        named(error.name()).or_else(own).unwrap_or(DispatchError::Other)
+    }
+}
+
+/// The errors of a pallet for the metadata.
+pub(crate) fn variants(pallet: u8) -> Vec<Variant<MetaForm>> {
+    let names =
+        ERRORS.iter().filter(|(index, _)| *index == pallet).flat_map(|(_, names)| names.iter().copied());
+    let own = own().filter(|_| pallet == SUBTENSOR_MODULE).map(|(number, error)| (number, error.name()));
+    let variant = |(number, name)| {
+        let error = CallError::ALL.iter().find(|error| error.name() == name);
+        let docs = error.map(|error| vec![error.sentence(), error.remedy()]);
+        Variant::new(name, Vec::new(), number, docs.unwrap_or_default())
+    };
+    (0..).zip(names).chain(own).map(variant).collect()
+}
+
+macro_rules! errors {
+    ($($index:literal $pallet:ident { $($name:ident)* })*) => {
+        /// The pallets with the names of their errors, which are numbered from 0. `SubtensorModule` is the first.
+        const ERRORS: &[(u8, &[&str])] = &[$(($index, &[$(stringify!($name)),*])),*];
+    };
+}
+
+errors! {
+    7 SubtensorModule {
+        RootNetworkDoesNotExist InvalidIpType InvalidIpAddress InvalidPort HotKeyNotRegisteredInSubNet
+        HotKeyAccountNotExists HotKeyNotRegisteredInNetwork NonAssociatedColdKey NotEnoughStake NotEnoughStakeToWithdraw
+        NotEnoughStakeToSetWeights NotEnoughStakeToSetChildkeys NotEnoughBalanceToStake BalanceWithdrawalError
+        ZeroBalanceAfterWithdrawn NeuronNoValidatorPermit WeightVecNotEqualSize DuplicateUids UidVecContainInvalidOne
+        WeightVecLengthIsLow TooManyRegistrationsThisBlock HotKeyAlreadyRegisteredInSubNet NewHotKeyIsSameWithOld
+        NewHotKeyNotCleanForRootSwap InvalidWorkBlock InvalidDifficulty InvalidSeal MaxWeightExceeded
+        HotKeyAlreadyDelegate SettingWeightsTooFast IncorrectWeightVersionKey ServingRateLimitExceeded
+        UidsLengthExceedUidsInSubNet NetworkTxRateLimitExceeded DelegateTxRateLimitExceeded HotKeySetTxRateLimitExceeded
+        StakingRateLimitExceeded SubNetRegistrationDisabled TooManyRegistrationsThisInterval
+        TransactorAccountShouldBeHotKey FaucetDisabled NotSubnetOwner RegistrationNotPermittedOnRootSubnet
+        StakeTooLowForRoot AllNetworksInImmunity NotEnoughBalanceToPaySwapHotKey NotRootSubnet
+        CanNotSetRootNetworkWeights NoNeuronIdAvailable DelegateTakeTooLow DelegateTakeTooHigh NoWeightsCommitFound
+        InvalidRevealCommitHashNotMatch CommitRevealEnabled CommitRevealDisabled LiquidAlphaDisabled AlphaHighTooLow
+        AlphaLowOutOfRange ColdKeyAlreadyAssociated NotEnoughBalanceToPaySwapColdKey InvalidChild DuplicateChild
+        ProportionOverflow TooManyChildren TxRateLimitExceeded ColdkeySwapAnnouncementNotFound ColdkeySwapTooEarly
+        ColdkeySwapReannouncedTooEarly AnnouncedColdkeyHashDoesNotMatch ColdkeySwapAlreadyDisputed NewColdKeyIsHotkey
+        InvalidChildkeyTake TxChildkeyTakeRateLimitExceeded InvalidIdentity MechanismDoesNotExist StakeUnavailable
+        SubnetNotExists TooManyUnrevealedCommits ExpiredWeightCommit RevealTooEarly InputLengthsUnequal
+        CommittingWeightsTooFast AmountTooLow InsufficientLiquidity SlippageTooHigh TransferDisallowed
+        ActivityCutoffTooLow CallDisabled FirstEmissionBlockNumberAlreadySet NeedWaitingMoreBlocksToStarCall
+        NotEnoughAlphaOutToRecycle CannotBurnOrRecycleOnRootSubnet UnableToRecoverPublicKey InvalidRecoveredPublicKey
+        SubtokenDisabled HotKeySwapOnSubnetIntervalNotPassed KeepStakeBlockedByCollateral SameNetuid
+        InsufficientTaoBalance InvalidLeaseBeneficiary LeaseCannotEndInThePast LeaseNetuidNotFound LeaseDoesNotExist
+        LeaseHasNoEndBlock LeaseHasNotEnded Overflow BeneficiaryDoesNotOwnHotkey ExpectedBeneficiaryOrigin
+        AdminActionProhibitedDuringWeightsWindow SymbolDoesNotExist SymbolAlreadyInUse IncorrectCommitRevealVersion
+        InvalidRevealRound RevealPeriodTooLarge RevealPeriodTooSmall InvalidValue SubnetLimitReached
+        CannotAffordLockCost EvmKeyAssociateRateLimitExceeded EvmKeyAssociationLimitExceeded
+        SameAutoStakeHotkeyAlreadySet UidMapCouldNotBeCleared TrimmingWouldExceedMaxImmunePercentage
+        ChildParentInconsistency InvalidRootClaimThreshold TooManyUIDsPerMechanism VotingPowerTrackingNotEnabled
+        InvalidVotingPowerEmaAlpha Deprecated SubnetBuybackRateLimitExceeded NetworkDissolveAlreadyQueued
+        AddStakeBurnRateLimitExceeded ColdkeySwapAnnounced ColdkeySwapDisputed ColdkeySwapClearTooEarly
+        DisabledTemporarily RegistrationPriceLimitExceeded LockHotkeyMismatch InsufficientStakeForLock NoExistingLock
+        ActiveLockExists CannotUseSystemAccount UnlockAmountTooHigh WaitingForDissolvedSubnetCleanup TempoOutOfBounds
+        ActivityCutoffFactorMilliOutOfBounds EpochTriggerAlreadyPending AutoEpochAlreadyImminent
+        DynamicTempoBlockedByCommitReveal AccountRejectsLockedAlpha LockIdOverFlow StartCallNotReady
+        InsufficientAlphaBalance ColdkeyCollateralIncomplete ColdkeyCollateralPositionsFull BasketHasNoWeights
+        RootStakeLocked BetaBasketSeedInProgress RootWeightSettingDisabled RootClaimTooHeavy RootWeightCapExceeded
+        BasketDepositPending InvalidBatchLength TooManyStakingHotkeys ColdkeySwapTooHeavy BasketConcentrationCapExceeded
+        BasketTradingDisabled BasketTradingFrozen BasketTurnoverBudgetExceeded BasketSameSubnet
+        BasketLiquidityCapExceeded BasketMinOutNotMet BasketSwapBatchEmpty CommitPayloadTooLarge CommitQueueFull
+    }
+    0 System {
+        InvalidSpecName SpecVersionNeedsToIncrease FailedToExtractRuntimeVersion NonDefaultComposite NonZeroRefCount
+        CallFiltered MultiBlockMigrationsOngoing NothingAuthorized Unauthorized
+    }
+    5 Balances {
+        VestingBalance LiquidityRestrictions InsufficientBalance ExistentialDeposit Expendability
+        ExistingVestingSchedule DeadAccount TooManyReserves TooManyHolds TooManyFreezes IssuanceDeactivated DeltaZero
+    }
+    11 Utility { TooManyCalls InvalidDerivedAccount }
+    12 Sudo { RequireSudo }
+    18 Commitments {
+        TooManyFieldsInCommitmentInfo AccountNotAllowedCommit SpaceLimitExceeded UnexpectedUnreserveLeftover
+        TimelockRevealFailedNotAllowed
+    }
+    19 AdminUtils {
+        SubnetDoesNotExist MaxValidatorsLargerThanMaxUIds MaxAllowedUIdsLessThanCurrentUIds BondsMovingAverageMaxReached
+        NegativeSigmoidSteepness ValueNotInBounds MinAllowedUidsGreaterThanCurrentUids
+        MinAllowedUidsGreaterThanMaxAllowedUids MaxAllowedUidsLessThanMinAllowedUids
+        MaxAllowedUidsGreaterThanDefaultMaxAllowedUids InvalidValue NotPermittedOnRootSubnet POWRegistrationDisabled
+        Deprecated CollateralLockShareTooHigh CollateralDrainRatioOutOfBounds GrandpaChangeDelayMustBeZero
+    }
+    20 SafeMode { Entered Exited NotConfigured NoDeposit AlreadyDeposited CannotReleaseYet CurrencyError }
+    28 Swap {
+        FeeRateTooHigh InsufficientInputAmount InsufficientLiquidity PriceLimitExceeded InsufficientBalance
+        InvalidTickRange InvalidLiquidityValue ReservesTooLow MechanismDoesNotExist SubtokenDisabled
+        ReservesOutOfBalance SwapInputTooLarge Deprecated
+    }
+    29 Contracts {
+        InvalidSchedule InvalidCallFlags OutOfGas OutputBufferTooSmall TransferFailed MaxCallDepthReached
+        ContractNotFound CodeTooLarge CodeNotFound CodeInfoNotFound OutOfBounds DecodingFailed ContractTrapped
+        ValueTooLarge TerminatedWhileReentrant InputForwarded RandomSubjectTooLong TooManyTopics NoChainExtension
+        XCMDecodeFailed DuplicateContract TerminatedInConstructor ReentranceDenied StateChangeDenied
+        StorageDepositNotEnoughFunds StorageDepositLimitExhausted CodeInUse ContractReverted CodeRejected
+        Indeterministic MigrationInProgress NoMigrationPerformed MaxDelegateDependenciesReached
+        DelegateDependencyNotFound DelegateDependencyAlreadyExists CannotAddSelfAsDelegateDependency
+        OutOfTransientStorage
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{DispatchError, variants};
+    use taonet_chain::CallError;
+
+    #[test]
+    fn a_client_finds_the_name_of_every_error() {
+        for error in CallError::ALL {
+            match DispatchError::from(*error) {
+                DispatchError::Module(module) => {
+                    let found = &variants(module.index)[usize::from(module.error[0])];
+                    assert_eq!((found.index, found.name), (module.error[0], error.name()));
+                }
+                _ => assert!(matches!(error, CallError::BadOrigin | CallError::BelowMinimum), "{error:?}"),
+            }
+        }
+    }
+}

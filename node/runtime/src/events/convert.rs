@@ -1,0 +1,159 @@
+//! Converts the events of this network to the public network's form.
+
+use super::{
+    table::Public,
+    types::{Log, SafeModeExit},
+};
+use crate::storage::types::block_number;
+use taonet_chain::{Event, extrinsic::types::public::H160, ledger::epochs::Mechanism};
+
+/// The event in the public network's form; `None` if the public network has no such event.
+pub(super) fn public(event: &Event) -> Option<Public> {
+    let parts = [of_calls, of_stake, of_subnets, unchanged];
+    parts.iter().find_map(|part| part(event.clone()))
+}
+
+/// Events name a mechanism by the index under which its weights are stored.
+fn index(netuid: u16, number: u8) -> u16 {
+    Mechanism { netuid, number }.index().unwrap_or(netuid)
+}
+
+fn of_calls(event: Event) -> Option<Public> {
+    Some(match event {
+        Event::Transfer { from, to, amount } => Public::Transfer { from, to, amount: amount.units() },
+        Event::BatchInterrupted { index, error } => Public::BatchInterrupted { index, error: error.into() },
+        Event::ItemFailed { error, .. } => Public::ItemFailed { error: error.into() },
+        Event::ItemCompleted => Public::ItemCompleted(),
+        Event::BatchCompleted => Public::BatchCompleted(),
+        Event::BatchCompletedWithErrors => Public::BatchCompletedWithErrors(),
+        Event::Sudid { error } => {
+            Public::Sudid { sudo_result: error.map_or(Ok(()), |error| Err(error.into())) }
+        }
+        Event::GovernanceChanged { from, to } => Public::KeyChanged { old: Some(from), new: to },
+        Event::SafeModeEntered { until, .. } => {
+            Public::Entered { until: block_number(until.saturating_sub(1)) }
+        }
+        Event::SafeModeLeft { .. } => Public::Exited { reason: SafeModeExit::Force },
+        Event::TransactionFeePaidWithAlpha { who, netuid, alpha, tao } => {
+            Public::TransactionFeePaidWithAlpha {
+                who,
+                netuid,
+                alpha_fee: alpha.units(),
+                tao_amount: tao.units(),
+            }
+        }
+        Event::ContractLog { address, topics, data } => {
+            Public::Log { log: Log { address: H160(address.0), topics, data } }
+        }
+        _ => return None,
+    })
+}
+
+fn of_stake(event: Event) -> Option<Public> {
+    Some(match event {
+        Event::StakeAdded { coldkey, hotkey, tao_in, alpha_out, netuid, fee } => {
+            Public::StakeAdded(coldkey, hotkey, tao_in.units(), alpha_out.units(), netuid, fee.units())
+        }
+        Event::StakeRemoved { coldkey, hotkey, tao_out, alpha_in, netuid, fee } => {
+            Public::StakeRemoved(coldkey, hotkey, tao_out.units(), alpha_in.units(), netuid, fee.units())
+        }
+        Event::StakeMoved {
+            coldkey,
+            origin_hotkey: from,
+            origin_netuid,
+            destination_hotkey: to,
+            destination_netuid,
+            tao,
+        } => Public::StakeMoved(coldkey, from, origin_netuid, to, destination_netuid, tao.units()),
+        Event::StakeTransferred {
+            origin_coldkey: from,
+            destination_coldkey: to,
+            hotkey,
+            origin_netuid,
+            destination_netuid,
+            tao,
+        } => Public::StakeTransferred(from, to, hotkey, origin_netuid, destination_netuid, tao.units()),
+        Event::StakeSwapped { coldkey, hotkey, origin_netuid, destination_netuid, tao } => {
+            Public::StakeSwapped(coldkey, hotkey, origin_netuid, destination_netuid, tao.units())
+        }
+        Event::AlphaRecycled { coldkey, hotkey, amount, netuid } => {
+            Public::AlphaRecycled(coldkey, hotkey, amount.units(), netuid)
+        }
+        Event::AlphaBurned { coldkey, hotkey, amount, netuid } => {
+            Public::AlphaBurned(coldkey, hotkey, amount.units(), netuid)
+        }
+        Event::AddStakeBurn { netuid, hotkey, amount, alpha } => {
+            Public::AddStakeBurn { netuid, hotkey, amount: amount.units(), alpha: alpha.units() }
+        }
+        Event::AutoStakeAdded { netuid, destination, hotkey, owner, incentive } => {
+            Public::AutoStakeAdded { netuid, destination, hotkey, owner, incentive: incentive.units() }
+        }
+        Event::RootClaimed { coldkey, tao, .. } => Public::RootClaimed { coldkey, tao: tao.units() },
+        Event::RootClaimTypeSet { coldkey, claim_type } => {
+            Public::RootClaimTypeSet { coldkey, root_claim_type: claim_type.into() }
+        }
+        Event::StakeLocked { coldkey, hotkey, netuid, amount } => {
+            Public::StakeLocked { coldkey, hotkey, netuid, amount: amount.units() }
+        }
+        _ => return None,
+    })
+}
+
+fn of_subnets(event: Event) -> Option<Public> {
+    Some(match event {
+        Event::SymbolUpdated { netuid, symbol } => Public::SymbolUpdated { netuid, symbol: symbol.into() },
+        Event::WeightsSet { netuid, mechanism, uid } => Public::WeightsSet(index(netuid, mechanism), uid),
+        Event::WeightsCommitted { hotkey, netuid, mechanism, hash } => {
+            Public::WeightsCommitted(hotkey, index(netuid, mechanism), hash)
+        }
+        Event::WeightsRevealed { hotkey, netuid, mechanism, hash } => {
+            Public::WeightsRevealed(hotkey, index(netuid, mechanism), hash)
+        }
+        Event::TimelockedWeightsCommitted { hotkey, netuid, mechanism, hash, round } => {
+            Public::TimelockedWeightsCommitted(hotkey, index(netuid, mechanism), hash, round)
+        }
+        Event::TimelockedWeightsRevealed { netuid, mechanism, hotkey } => {
+            Public::TimelockedWeightsRevealed(index(netuid, mechanism), hotkey)
+        }
+        Event::IncentiveAlphaEmittedToMiners { netuid, amounts } => {
+            let emissions = amounts.iter().map(|amount| amount.units()).collect();
+            Public::IncentiveAlphaEmittedToMiners { netuid, emissions }
+        }
+        Event::EpochDeferred { netuid, from, to } => {
+            Public::EpochDeferred { netuid, from_block: from, to_block: to }
+        }
+        _ => return None,
+    })
+}
+
+/// Converts the events that have the same name and fields on both networks. Brackets show whether the fields have
+/// names on the public network.
+macro_rules! same {
+    ($event:ident; $($tuple:ident($($unnamed:ident),*))*; $($record:ident { $($named:ident),* })*) => {
+        match $event {
+            $(Event::$tuple { $($unnamed),* } => Some(Public::$tuple($($unnamed),*)),)*
+            $(Event::$record { $($named),* } => Some(Public::$record { $($named),* }),)*
+            _ => None,
+        }
+    };
+}
+
+fn unchanged(event: Event) -> Option<Public> {
+    same! { event;
+        NetworkAdded(netuid, mechanism) NetworkRemoved(netuid) FirstEmissionBlockNumberSet(netuid, block)
+        SubnetIdentitySet(netuid) SubnetIdentityRemoved(netuid) SubnetOwnerHotkeySet(netuid, hotkey)
+        NeuronRegistered(netuid, uid, hotkey) AxonServed(netuid, hotkey) PrometheusServed(netuid, hotkey)
+        WeightsBatchRevealed(hotkey, netuid, hashes) TakeIncreased(coldkey, hotkey, take)
+        TakeDecreased(coldkey, hotkey, take) SetChildrenScheduled(hotkey, netuid, block, children)
+        SetChildren(hotkey, netuid, children) ChildKeyTakeSet(hotkey, take) ChainIdentitySet(coldkey);
+
+        AutoStakeDestinationSet { coldkey, netuid, hotkey } AutoParentDelegationEnabledSet { hotkey, enabled }
+        EpochSkipped { netuid, block } EpochTriggered { netuid, by, fires_at } Commitment { netuid, who }
+        LockMoved { coldkey, origin_hotkey, destination_hotkey, netuid }
+        PerpetualLockUpdated { coldkey, netuid, enabled } RejectLockedAlphaUpdated { coldkey, enabled }
+        SubnetOwnerChanged { netuid, old_coldkey, new_coldkey } HotkeySwapped { coldkey, old_hotkey, new_hotkey }
+        HotkeySwappedOnSubnet { coldkey, old_hotkey, new_hotkey, netuid } ColdkeySwapAnnounced { who, new_coldkey_hash }
+        ColdkeySwapped { old_coldkey, new_coldkey } ColdkeySwapDisputed { coldkey } ColdkeySwapReset { who }
+        ColdkeySwapCleared { who }
+    }
+}

@@ -1,0 +1,209 @@
+//! The storage items of the public network that never have a value here.
+//!
+//! Each line has the name of an item, the hashers and types of its keys, and the type of its value. Clients read the
+//! default, which is zero or empty unless the line gives another; `None` declares an optional item.
+
+use super::types::{
+    Announcement, BalanceLock, BetaBaselineOf, BetaIndexFundSampleOf, BetaIndexSnapshotOf, BetaIndexSweepOf,
+    CodeInfo, ContractInfo, CrowdloanInfo, DeletionQueueManager, DissolveCleanupStatus, FreezeAmount,
+    IdAmount, LinkedOutput, MinerCollateralState, Multisig, NetworkRegistrationInfo, OrderStatus,
+    PendingExtrinsic, ProxyDefinition, RequestStatus, ReserveData, RetryConfig, Scheduled, SubnetLease,
+};
+use crate::{events::types::DispatchError, metadata::zero, storage::entry};
+use frame_metadata::v15::{
+    StorageEntryMetadata,
+    StorageHasher::{self, Blake2_128Concat as B, Identity as I, Twox64Concat as T},
+};
+use std::collections::BTreeSet;
+use taonet_chain::{
+    AccountId, Hash,
+    extrinsic::{
+        codec::Encode,
+        scale_info::{MetaType, meta_type},
+        types::{
+            BoundedVec, FixedI128, FixedU128, NOT_MODELLED,
+            public::{ConsensusMode, EpochConsensus, H160, PrecompileEnum, Pulse},
+        },
+    },
+};
+
+/// The pallet and the name of an item, its hashers, the types of its key and its value, and its encoded default.
+type Item =
+    (&'static str, &'static str, &'static [StorageHasher], [fn() -> MetaType; 2], fn() -> Option<Vec<u8>>);
+
+/// The items of a pallet for the metadata.
+pub(crate) fn entries(pallet: &str) -> impl Iterator<Item = StorageEntryMetadata> {
+    ITEMS.iter().filter(move |item| item.0 == pallet).map(|&(_, name, hashers, [key, value], default)| {
+        let docs = vec![NOT_MODELLED];
+        StorageEntryMetadata { docs, ..entry(name, hashers.to_vec(), (key(), value()), default()) }
+    })
+}
+
+macro_rules! items {
+    (@default $type:ty) => { || Some(zero(meta_type::<$type>())) };
+    (@default $type:ty = $default:expr) => { || Option::<$type>::as_ref(&$default).map(Encode::encode) };
+    ($($pallet:ident { $($name:ident[$($hasher:ident $key:ty),*]: $type:ty $(= $default:expr)?;)* })*) => {
+        #[allow(unused_parens)]
+        const ITEMS: &[Item] = &[$($((
+            stringify!($pallet), stringify!($name), &[$($hasher),*], [meta_type::<($($key),*)>, meta_type::<$type>],
+            items!(@default $type $(= $default)?),
+        ),)*)*];
+    };
+}
+
+items! {
+    Balances {
+        InactiveIssuance[]: u64;
+        Locks[B AccountId]: BoundedVec<BalanceLock>;
+        Reserves[B AccountId]: BoundedVec<ReserveData>;
+        Holds[B AccountId]: BoundedVec<IdAmount>;
+        Freezes[B AccountId]: BoundedVec<FreezeAmount>;
+    }
+    SubtensorModule {
+        DissolveNetworkScheduleDuration[]: u32 = Some(36_000);
+        HotkeySuccessor[I u16, B AccountId]: AccountId = None;
+        HotkeyRoot[I u16, B AccountId]: AccountId = None;
+        ColdkeySuccessor[B AccountId]: AccountId = None;
+        ColdkeyRoot[B AccountId]: AccountId = None;
+        NextStakeJobId[]: u64;
+        ChildkeyThresholdChecks[B AccountId]: () = None;
+        ChildkeyThresholdSuspended[B AccountId]: () = None;
+        RootAlphaDividendsPerSubnet[I u16, B AccountId]: u64;
+        PendingBasketDeposits[B AccountId, I u16]: u64;
+        PendingBasketFlushCursor[]: Vec<u8> = None;
+        EmissionBarQuantile[]: FixedU128 = Some(FixedU128 { bits: 11_252_513_884_962_826_240 });
+        EmissionBarRank[]: u16 = Some(32);
+        EmissionGateExponent[]: FixedU128 = Some(FixedU128 { bits: 3 << 64 });
+        EmissionGateBar[]: FixedU128;
+        LargestLocked[I u16]: u64;
+        LiquidAlphaConsensusMode[I u16]: ConsensusMode = Some(ConsensusMode::Auto);
+        CurrentDissolveCleanupStatus[]: DissolveCleanupStatus = None;
+        NetworkRegistrationQueue[]: Vec<NetworkRegistrationInfo>;
+        NetworkRegistrationLockId[]: u32;
+        SubnetEpochConsensus[I u16]: EpochConsensus;
+        NullPruningTarget[I u16]: u16 = None;
+        SavedYumaMaxAllowedValidators[I u16]: u16 = None;
+        LastPowRegistrationBlock[B AccountId]: u64 = None;
+        VotingPower[I u16, B AccountId]: u64;
+        TotalVotingPower[I u16]: u64;
+        VotingPowerTrackingEnabled[I u16]: bool;
+        VotingPowerDisableAtBlock[I u16]: u64;
+        VotingPowerEmaAlpha[I u16]: u64 = Some(3_570_000_000_000_000);
+        LastTxBlock[I AccountId]: u64;
+        LastTxBlockChildKeyTake[I AccountId]: u64;
+        LastTxBlockDelegateTake[I AccountId]: u64;
+        CRV3WeightCommits[T u16, T u64]: Vec<(AccountId, BoundedVec<u8>, u64)>;
+        CRV3WeightCommitsV2[T u16, T u64]: Vec<(AccountId, u64, BoundedVec<u8>, u64)>;
+        RootStakeUnlockInterval[]: u64;
+        LastColdkeyHotkeyStakeBlock[T AccountId, T AccountId]: u64 = None;
+        BasketTradingEnabled[]: bool;
+        BasketTradingFrozen[B AccountId]: () = None;
+        BasketDailyTurnoverCap[]: u16 = Some(6_553);
+        BasketLiquidityCap[]: u16 = Some(6_553);
+        BasketTradeBucket[B AccountId]: (u64, u64) = None;
+        BasketConcentrationCap[]: u16 = Some(4_096);
+        BasketMinTradeTao[]: u64 = Some(500_000_000);
+        BasketClaimRowDustCapTao[]: u64 = Some(1_000_000_000);
+        BasketClaimRowDustBps[]: u16 = Some(10);
+        BasketClaimSliceDustTao[]: u64 = Some(100_000);
+        BasketClaimForfeitCapTao[]: u64 = Some(10_000_000);
+        BasketLiquidityUsed[B AccountId, I u16]: (u64, u64) = None;
+        BasketShares[B AccountId]: u64;
+        BasketRate[B AccountId]: FixedI128;
+        BetaBaseline[B AccountId]: BetaBaselineOf = None;
+        BasketTwr[B AccountId]: FixedU128 = Some(FixedU128 { bits: 1 << 64 });
+        BetaIndexSnapshot[]: BetaIndexSnapshotOf = None;
+        BetaIndexSweep[]: BetaIndexSweepOf = None;
+        BetaIndexFundSample[B AccountId]: BetaIndexFundSampleOf = None;
+        BasketClaimed[B AccountId, B AccountId]: i128;
+        BasketDepositedTao[B AccountId]: u64;
+        BasketRedeemedTao[B AccountId]: u64;
+        AssociatedEvmAddress[T u16, T u16]: (H160, u64) = None;
+        AssociatedUidsByEvmAddress[T u16, T H160]: BoundedVec<(u16, u64)>;
+        SubnetLeases[T u32]: SubnetLease = None;
+        SubnetLeaseShares[T u32, I AccountId]: FixedU128;
+        SubnetUidToLeaseId[T u16]: u32 = None;
+        NextSubnetLeaseId[]: u32;
+        AccumulatedLeaseDividends[T u32]: u64;
+        SubnetLeaseUnpaidDividends[T u32, I AccountId]: u64;
+        CollateralLockShare[I u16]: u16;
+        CollateralDrainRatio[I u16]: FixedU128 = Some(FixedU128 { bits: 1 << 64 });
+        MinerCollateral[I u16, B AccountId, B AccountId]: MinerCollateralState = None;
+        ColdkeyMinerCollateral[I u16, B AccountId]: u64;
+        ColdkeyCollateralHotkeys[I u16, B AccountId]: BoundedVec<AccountId>;
+    }
+    Multisig {
+        Multisigs[T AccountId, B [u8; 32]]: Multisig = None;
+    }
+    Preimage {
+        RequestStatusFor[I Hash]: RequestStatus = None;
+        PreimageFor[I (Hash, u32)]: BoundedVec<u8> = None;
+    }
+    Scheduler {
+        IncompleteSince[]: u32 = None;
+        Agenda[T u32]: BoundedVec<Option<Scheduled>>;
+        Retries[B (u32, u32)]: RetryConfig = None;
+        Lookup[T [u8; 32]]: (u32, u32) = None;
+    }
+    Proxy {
+        Proxies[T AccountId]: (BoundedVec<ProxyDefinition>, u64);
+        Announcements[T AccountId]: (BoundedVec<Announcement>, u64);
+        LastCallResult[T AccountId]: Result<(), DispatchError> = None;
+        RealPaysFeeConsentV1[T AccountId, T AccountId]: () = None;
+    }
+    Commitments {
+        TimelockedIndex[]: BTreeSet<(u16, AccountId)>;
+        RevealedCommitments[I u16, T AccountId]: Vec<(Vec<u8>, u64)> = None;
+    }
+    AdminUtils {
+        PrecompileEnable[B PrecompileEnum]: bool = Some(true);
+    }
+    SafeMode {
+        Deposits[T AccountId, T u32]: u64 = None;
+    }
+    EVM {
+        WhitelistedCreators[]: Vec<H160>;
+    }
+    Drand {
+        Pulses[B u64]: Pulse = None;
+        OldestStoredRound[]: u64;
+    }
+    Crowdloan {
+        Crowdloans[T u32]: CrowdloanInfo = None;
+        NextCrowdloanId[]: u32;
+        Contributions[T u32, I AccountId]: u64 = None;
+        MaxContributions[T u32]: u64 = None;
+        CurrentCrowdloanId[]: u32 = None;
+    }
+    Swap {
+        BalancerTaoReservoir[T u16]: u64;
+        BalancerAlphaReservoir[T u16]: u64;
+        ScrapReservoirAlpha[T u16]: u64;
+    }
+    Contracts {
+        PristineCode[I Hash]: BoundedVec<u8> = None;
+        CodeInfoOf[I Hash]: CodeInfo = None;
+        Nonce[]: u64;
+        ContractInfoOf[T AccountId]: ContractInfo = None;
+        DeletionQueue[T u32]: BoundedVec<u8> = None;
+        DeletionQueueCounter[]: DeletionQueueManager;
+        MigrationInProgress[]: BoundedVec<u8> = None;
+    }
+    MevShield {
+        PendingKey[]: BoundedVec<u8> = None;
+        PendingKeyExpiresAt[]: u32 = None;
+        NextKeyExpiresAt[]: u32 = None;
+        MaxPendingExtrinsicsLimit[]: u32 = Some(100);
+        ExtrinsicLifetime[]: u32 = Some(10);
+        OnInitializeWeight[]: u64 = Some(500_000_000_000);
+        MaxExtrinsicWeight[]: u64 = Some(50_000_000_000);
+        PendingExtrinsics[I u32]: PendingExtrinsic = None;
+        CounterForPendingExtrinsics[]: u32;
+        NextPendingExtrinsicIndex[]: u32;
+    }
+    LimitOrders {
+        Orders[B Hash]: OrderStatus = None;
+        LimitOrdersEnabled[]: bool;
+        LinkedOutputs[B Hash]: LinkedOutput = None;
+    }
+}

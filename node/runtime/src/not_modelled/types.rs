@@ -1,0 +1,154 @@
+//! The types of the storage items, events and methods that this network does not model.
+
+use std::collections::BTreeMap;
+use taonet_chain::{
+    AccountId, Hash,
+    extrinsic::{
+        codec::Compact,
+        types::{
+            BoundedVec, FixedI128, FixedU128, SubnetIdentityV3,
+            public::{Determinism, OriginCaller, ProxyType, Timepoint},
+        },
+    },
+    public_types,
+};
+
+public_types! {
+    // In the storage.
+    "pallet_balances::types" struct BalanceLock { id: [u8; 8], amount: u64, reasons: Reasons }
+    "pallet_balances::types" enum Reasons { Fee, Misc, All }
+    "pallet_balances::types" struct ReserveData { id: [u8; 8], amount: u64 }
+    "frame_support::traits::tokens::misc" struct IdAmount { id: RuntimeHoldReason, amount: u64 }
+    "frame_support::traits::tokens::misc" struct FreezeAmount { id: RuntimeFreezeReason, amount: u64 }
+    "node_subtensor_runtime" enum RuntimeFreezeReason {}
+    "node_subtensor_runtime" enum RuntimeHoldReason {
+        Preimage(PreimageHold) = 14, SafeMode(SafeModeHold) = 20, Contracts(ContractsHold) = 29
+    }
+    "pallet_preimage::pallet" enum PreimageHold { Preimage }
+    "pallet_safe_mode::pallet" enum SafeModeHold { EnterOrExtend }
+    "pallet_contracts::pallet" enum ContractsHold { CodeUploadDepositReserve, StorageDepositReserve }
+    "pallet_subtensor::subnets::dissolution" struct DissolveCleanupStatus {
+        netuid: u16, phase: DissolveCleanupPhase, last_key: Option<Vec<u8>>, subnet_total_alpha_value: Option<u128>,
+        subnet_distributed_tao: Option<u128>
+    }
+    "pallet_subtensor::subnets::dissolution" enum DissolveCleanupPhase {
+        SubnetRootDividendsRootClaimable, SubnetRootDividendsRootClaimed, AlphaInOutStakesGetTotalAlphaValue,
+        AlphaInOutStakesSettleStakes, AlphaInOutStakesAlpha, AlphaInOutStakesHotkeyTotals, AlphaInOutStakesLocks,
+        AlphaInOutStakesDecayingLocks, AlphaInOutStakes, ProtocolLiquidity, PurgeNetuid, NetworkIsNetworkMember,
+        NetworkParameters, NetworkMapParameters, NetworkUpdateWeightsOnRoot, NetworkChildkeyTake, NetworkChildkeys,
+        NetworkParentkeys, NetworkLastHotkeyEmissionOnNetuid, NetworkTotalHotkeyAlphaLastEpoch,
+        NetworkTransactionKeyLastBlock, NetworkLock, NetworkDecayingLock, SubnetBasketHoldingsToRoot,
+        NetworkPendingBasketDeposits, NetworkAlphaAssetCounters
+    }
+    "pallet_subtensor::subnets::subnet" struct NetworkRegistrationInfo {
+        coldkey: AccountId, hotkey: AccountId, mechid: u16, identity: Option<SubnetIdentityV3>, lock_amount: u64,
+        median_subnet_alpha_price: FixedU128, registration_block: u64, lock_id: u32
+    }
+    "pallet_subtensor::pallet" struct BetaBaselineOf {
+        price_divisor: FixedU128, rate0: FixedI128, tr_splice: FixedU128, first_block: u64
+    }
+    "pallet_subtensor::pallet" struct BetaIndexSnapshotOf { bag_level: FixedU128, stake_level: FixedU128, block: u64 }
+    "pallet_subtensor::pallet" struct BetaIndexSweepOf {
+        cursor: Vec<u8>, weight_sum: u128, rel_bag_sum: FixedU128, rel_stake_sum: FixedU128
+    }
+    "pallet_subtensor::pallet" struct BetaIndexFundSampleOf { nav: u64, display: FixedU128, stake: FixedU128 }
+    "pallet_subtensor::subnets::leasing" struct SubnetLease {
+        beneficiary: AccountId, coldkey: AccountId, hotkey: AccountId, emissions_share: u8, end_block: Option<u32>,
+        netuid: u16, cost: u64
+    }
+    "pallet_subtensor::pallet" struct MinerCollateralState {
+        locked: u64, drain_ratio: FixedU128, min_locked: u64, earned: u64
+    }
+    "pallet_multisig" struct Multisig {
+        when: Timepoint, deposit: u64, depositor: AccountId, approvals: BoundedVec<AccountId>
+    }
+    "pallet_preimage" enum RequestStatus {
+        Unrequested { ticket: (AccountId, u64), len: u32 },
+        Requested { maybe_ticket: Option<(AccountId, u64)>, count: u32, maybe_len: Option<u32> }
+    }
+    "pallet_scheduler" struct Scheduled {
+        maybe_id: Option<[u8; 32]>, priority: u8, call: Bounded, maybe_periodic: Option<(u32, u32)>,
+        origin: OriginCaller
+    }
+    "frame_support::traits::preimages" enum Bounded {
+        Legacy { hash: Hash }, Inline(BoundedVec<u8>), Lookup { hash: Hash, len: u32 }
+    }
+    "pallet_scheduler" struct RetryConfig { total_retries: u8, remaining: u8, period: u32 }
+    "pallet_subtensor_proxy" struct ProxyDefinition { delegate: AccountId, proxy_type: ProxyType, delay: u32 }
+    "pallet_subtensor_proxy" struct Announcement { real: AccountId, call_hash: Hash, height: u32 }
+    "pallet_crowdloan" struct CrowdloanInfo {
+        creator: AccountId, deposit: u64, min_contribution: u64, end: u32, cap: u64, funds_account: AccountId,
+        raised: u64, target_address: Option<AccountId>, call: Option<Bounded>, finalized: bool, contributors_count: u32
+    }
+    "pallet_contracts::wasm" struct CodeInfo {
+        owner: AccountId, deposit: Compact<u64>, refcount: Compact<u64>, determinism: Determinism, code_len: u32
+    }
+    "pallet_contracts::storage" struct ContractInfo {
+        trie_id: BoundedVec<u8>, code_hash: Hash, storage_bytes: u32, storage_items: u32, storage_byte_deposit: u64,
+        storage_item_deposit: u64, storage_base_deposit: u64, delegate_dependencies: BoundedBTreeMap
+    }
+    "bounded_collections::bounded_btree_map" struct BoundedBTreeMap(BTreeMap<Hash, u64>)
+    "pallet_contracts::storage" struct DeletionQueueManager { insert_counter: u32, delete_counter: u32 }
+    "pallet_shield::pallet" struct PendingExtrinsic {
+        who: AccountId, encrypted_call: BoundedVec<u8>, submitted_at: u32
+    }
+    "pallet_limit_orders" enum OrderStatus { Fulfilled, PartiallyFilled(u64), Cancelled }
+    "pallet_limit_orders::v2" struct LinkedOutput { signer: AccountId, asset: LinkedAsset, total: u64, expires_at: u64 }
+
+    // In events.
+    "frame_support::traits::tokens::misc" enum BalanceStatus { Free, Reserved }
+    "pallet_subtensor_proxy" enum DepositKind { Proxies, Announcements }
+    "pallet_commitments::types" enum RevealFailure {
+        SignatureDeserialize, CiphertextDeserialize, Decrypt, EmptyPlaintext, PulseExpired, RoundMismatch
+    }
+    "pallet_contracts" enum Origin { Root, Signed(AccountId) }
+    "pallet_limit_orders" enum OrderSide { Buy, Sell }
+    "pallet_limit_orders::v2" enum LinkedAsset { Tao, Alpha { netuid: u16, hotkey: AccountId } }
+
+    // In the answers of runtime APIs.
+    "pallet_subtensor::rpc_info::basket_info" struct BasketSummary {
+        hotkey: AccountId, nav_tao: u64, spot_nav_tao: u64, shares: u64, deposited_tao: u64, redeemed_tao: u64,
+        holdings: Vec<BasketHolding>
+    }
+    "pallet_subtensor::rpc_info::basket_info" struct BasketHolding {
+        netuid: u16, alpha: u64, spot_tao: u64, realizable_tao: u64
+    }
+    "pallet_subtensor::rpc_info::basket_info" struct BasketPosition {
+        hotkey: AccountId, beta: u64, beta_total: u64, nav_tao: u64, value_tao: u64, spot_value_tao: u64
+    }
+    "pallet_subtensor::rpc_info::basket_info" struct BetaPricing {
+        hotkey: AccountId, spot_price: FixedU128, display_price: FixedU128, stake_price: FixedU128,
+        staker_yield: FixedU128, staker_twr: FixedU128, bag_index: FixedU128, stake_index: FixedU128, first_block: u64,
+        provisional: bool, spot_nav_tao: u64, shares: u64, display_shares: FixedU128
+    }
+    "pallet_subtensor::rpc_info::basket_info" struct BetaPricingPage {
+        pricing: Vec<BetaPricing>, next: Option<AccountId>
+    }
+    "pallet_subtensor::rpc_info::basket_info" struct BetaPosition {
+        hotkey: AccountId, beta: u64, display_beta: FixedU128, display_price: FixedU128, value_tao: u64,
+        spot_value_tao: u64, provisional: bool
+    }
+    "pallet_subtensor::rpc_info::basket_info" struct BasketTradingStatus {
+        enabled: bool, frozen: bool, refill_blocks: u64, tao_available: u64, budget_tao: u64
+    }
+    "subtensor_runtime_common::proxy" struct ProxyTypeInfo { name: Vec<u8>, index: u8, deprecated: bool }
+    "subtensor_runtime_common::proxy" struct ProxyFilterInfo {
+        proxy_type: u8, name: Vec<u8>, deprecated: bool, filter_mode: FilterMode
+    }
+    "subtensor_runtime_common::proxy" enum FilterMode { AllowAll, Allow(Vec<CallInfo>) }
+    "subtensor_runtime_common::proxy" struct CallInfo {
+        pallet_name: Vec<u8>, pallet_index: u8, call_name: Vec<u8>, call_index: u8, constraint: Option<CallConstraint>
+    }
+    "subtensor_runtime_common::proxy" enum CallConstraint {
+        ParamLessThan { param_name: Vec<u8>, limit: u128 },
+        NestedCallMustBe { param_name: Vec<u8>, pallet_name: Vec<u8>, call_name: Vec<u8> }
+    }
+    "pallet_contracts::primitives" enum ContractAccessError { DoesntExist, KeyDecodingFailed, MigrationInProgress }
+    "pallet_subtensor::rpc_info::basket_info" struct BasketClaimPreview {
+        hotkey: AccountId, owed_shares: u64, accrued_tao: u64, redeemable_tao: u64, forfeited_tao_est: u64, rows: u32,
+        rows_to_sell: u32, dust_rows: u32, swept: u32, flushed_credits: u32
+    }
+    "pallet_contracts::primitives" enum StorageDeposit { Refund(u64), Charge(u64) }
+    "pallet_contracts::primitives" struct ExecReturnValue { flags: ReturnFlags, data: Vec<u8> }
+    "pallet_contracts_uapi::flags" struct ReturnFlags { bits: u32 }
+}

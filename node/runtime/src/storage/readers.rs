@@ -1,0 +1,289 @@
+//! The functions with which the table of [`items`](super::items) lists keys and reads values.
+
+use super::types::{
+    AccountInfo, Hyperparameter, RateLimitKey, SafeFloat, TimelockedCommit, block_number, timelocked_commit,
+};
+use crate::BlockState;
+use taonet_chain::{
+    AccountId, Hash,
+    call::Field,
+    contracts::Address,
+    extrinsic::types::{
+        FixedU128,
+        public::{H160, Public, U256},
+    },
+    ledger::{
+        self, Keys, accounts,
+        blocks::{self, KNOWN_BLOCKS},
+        claims, commits,
+        epochs::{self, Vectors},
+        identities, keys, locks,
+        neurons::{self, Neuron},
+        params, stakes,
+        subnets::{self, Subnet, SubnetState},
+        swaps,
+    },
+    params::{NetworkParams, ParamId, SubnetParams},
+    state::table::Key,
+};
+use taonet_subnets::{amount::Alpha, share_pool, yuma::mechanisms::netuid_of};
+
+/// All keys of a table.
+pub(super) fn all_of<A: Key>(table: Keys<A>) -> impl Fn(&BlockState<'_>, ()) -> Vec<A> {
+    move |at: &BlockState<'_>, ()| table.list(at.state, &())
+}
+
+/// The first fields of all keys.
+pub(super) fn first_of<A: Key, B: Key>(table: Keys<(A, B)>) -> impl Fn(&BlockState<'_>, ()) -> Vec<A> {
+    move |at: &BlockState<'_>, ()| table.list(at.state, &()).into_iter().map(|key| key.0).collect()
+}
+
+/// The second fields of all keys.
+pub(super) fn others_of<A: Key, B: Key>(table: Keys<(A, B)>) -> impl Fn(&BlockState<'_>, ()) -> Vec<B> {
+    move |at: &BlockState<'_>, ()| table.list(at.state, &()).into_iter().map(|key| key.1).collect()
+}
+
+/// Lists the second fields of the keys that have a given first field.
+pub(super) fn second_of<A: Key, B: Key>(table: Keys<(A, B)>) -> impl Fn(&BlockState<'_>, A) -> Vec<B> {
+    move |at: &BlockState<'_>, first| table.list(at.state, &first).into_iter().map(|key| key.1).collect()
+}
+
+/// Lists the second of three fields, for the keys that have a given first field.
+pub(super) fn middle_of<A: Key, B: Key, C: Key>(
+    table: Keys<(A, B, C)>,
+) -> impl Fn(&BlockState<'_>, A) -> Vec<B> {
+    move |at: &BlockState<'_>, first| table.list(at.state, &first).into_iter().map(|key| key.1).collect()
+}
+
+/// Lists the last of three fields, for the keys that start with two given fields.
+pub(super) fn last_of<A: Key, B: Key, C: Key>(
+    table: Keys<(A, B, C)>,
+) -> impl Fn(&BlockState<'_>, (A, B)) -> Vec<C> {
+    move |at: &BlockState<'_>, start| table.list(at.state, &start).into_iter().map(|key| key.2).collect()
+}
+
+/// All subnets.
+pub(super) fn netuids(at: &BlockState<'_>, (): ()) -> Vec<u16> {
+    subnets::netuids(at.state)
+}
+
+/// The indices of all mechanisms.
+pub(super) fn indices(at: &BlockState<'_>, (): ()) -> Vec<u16> {
+    netuids(at, ()).into_iter().flat_map(|netuid| epochs::indices(at.state, netuid)).collect()
+}
+
+/// The UIDs of a subnet or of one of its mechanisms.
+pub(super) fn uids(at: &BlockState<'_>, index: u16) -> Vec<u16> {
+    (0..).zip(neurons::neurons(at.state, netuid_of(index))).map(|(uid, _)| uid).collect()
+}
+
+/// The hotkeys that are registered on a subnet.
+pub(super) fn hotkeys(at: &BlockState<'_>, netuid: u16) -> Vec<AccountId> {
+    neurons::neurons(at.state, netuid).into_iter().map(|neuron| neuron.hotkey).collect()
+}
+
+/// The hotkey for which a coldkey locked stake on a subnet.
+pub(super) fn locked(at: &BlockState<'_>, (coldkey, netuid): (AccountId, u16)) -> Vec<AccountId> {
+    locks::lock(at.state, netuid, &coldkey).into_iter().map(|(hotkey, _)| hotkey).collect()
+}
+
+/// Reads a value from the subnet's record, which rarely changes.
+pub(super) fn of_subnet<V>(read: fn(Subnet) -> V) -> impl Fn(&BlockState<'_>, u16) -> Option<V> {
+    move |at: &BlockState<'_>, netuid| subnets::subnet(at.state, netuid).map(read)
+}
+
+/// Reads a value from the subnet's state, which changes in every block.
+pub(super) fn of_state<V>(read: fn(&SubnetState) -> V) -> impl Fn(&BlockState<'_>, u16) -> Option<V> {
+    move |at: &BlockState<'_>, netuid| subnets::state_of(at.state, netuid).as_ref().map(read)
+}
+
+/// A parameter of a subnet.
+pub(super) fn of_params<V>(read: fn(&SubnetParams) -> V) -> impl Fn(&BlockState<'_>, u16) -> Option<V> {
+    move |at: &BlockState<'_>, netuid| {
+        subnets::exists(at.state, netuid).then(|| read(&params::subnet(at.state, netuid)))
+    }
+}
+
+/// A parameter of the network.
+pub(super) fn of_network<V>(read: fn(&NetworkParams) -> V) -> impl Fn(&BlockState<'_>, ()) -> Option<V> {
+    move |at: &BlockState<'_>, ()| Some(read(&params::network(at.state)))
+}
+
+/// A result of the last epoch of a subnet.
+pub(super) fn of_vectors<V>(read: fn(Vectors) -> V) -> impl Fn(&BlockState<'_>, u16) -> Option<V> {
+    move |at: &BlockState<'_>, netuid| {
+        subnets::exists(at.state, netuid).then(|| read(epochs::vectors(at.state, netuid)))
+    }
+}
+
+/// A list, if it is not empty.
+pub(super) fn filled<V>(list: Vec<V>) -> Option<Vec<V>> {
+    (!list.is_empty()).then_some(list)
+}
+
+/// A number, if it is not 0.
+pub(super) fn positive<N: Default + PartialOrd>(number: N) -> Option<N> {
+    (number > N::default()).then_some(number)
+}
+
+/// An amount as a fixed-point number, if it is not 0.
+pub(super) fn shares(amount: Alpha) -> Option<FixedU128> {
+    positive(u128::from(amount.units()) << 64).map(|bits| FixedU128 { bits })
+}
+
+/// The value of an item that always has its default.
+pub(super) fn no_value<K, V>(_: &BlockState<'_>, _: K) -> Option<V> {
+    None
+}
+
+pub(super) fn account(at: &BlockState<'_>, account: AccountId) -> Option<AccountInfo> {
+    let (nonce, balance) = (accounts::nonce(at.state, &account), accounts::balance(at.state, &account));
+    (nonce > 0 || !balance.is_zero()).then(|| AccountInfo::new(nonce, balance.units()))
+}
+
+pub(super) fn neuron(at: &BlockState<'_>, netuid: u16, uid: u16) -> Option<Neuron> {
+    neurons::neurons(at.state, netuid).get(usize::from(uid)).copied()
+}
+
+/// The square root of the price of alpha; `None` before the first trade.
+pub(super) fn sqrt_price(at: &BlockState<'_>, netuid: u16) -> Option<FixedU128> {
+    let pool = subnets::state_of(at.state, netuid)?.pool;
+    let bits = pool.initialised.then(|| pool.price().to_bits())?;
+    // This is the square root of `bits * 2^64`. For precision, `bits` is shifted left as far as possible before the
+    // root is taken, and the rest of the factor is applied afterwards.
+    let inside = (bits.leading_zeros() / 2).min(32);
+    Some(FixedU128 { bits: (bits << (2 * inside)).isqrt() << (32 - inside) })
+}
+
+/// The block in which the price of registrations was last adjusted; only for subnets that adjust the price at fixed
+/// intervals.
+pub(super) fn last_adjustment(at: &BlockState<'_>, netuid: u16) -> Option<u64> {
+    let params = params::subnet(at.state, netuid);
+    let since = at.height.checked_rem(params.adjustment_interval.into())?;
+    params.uses_intervals().then(|| at.height - since)
+}
+
+pub(super) fn last_bonds_reset(at: &BlockState<'_>, (netuid, hotkey): (u16, AccountId)) -> Option<u32> {
+    let commitment = identities::commitment(at.state, netuid, &hotkey)?;
+    commitment.fields.contains(&Field::ResetBonds).then(|| block_number(commitment.block))
+}
+
+pub(super) fn timelocked_commits(
+    at: &BlockState<'_>,
+    (index, epoch): (u16, u64),
+) -> Option<Vec<TimelockedCommit>> {
+    let all = commits::timelocked(at.state, index, epoch).into_iter();
+    let commit = |one: commits::Timelocked| {
+        let sealed = commits::sealed(at.state, index, epoch, &one);
+        timelocked_commit(one.hotkey, one.block, sealed, one.round)
+    };
+    filled(all.map(commit).collect())
+}
+
+/// The genesis, and the blocks before this one whose hashes the state has.
+pub(super) fn recent_blocks(at: &BlockState<'_>, (): ()) -> Vec<u32> {
+    (at.height.saturating_sub(KNOWN_BLOCKS)..at.height).chain([0]).map(block_number).collect()
+}
+
+pub(super) fn recent_hash(at: &BlockState<'_>, number: u32) -> Option<Hash> {
+    match number {
+        0 => Some(params::settings(at.state).genesis),
+        _ => blocks::recent(at.state, number.into(), at.height),
+    }
+}
+
+/// The keys of the authorities, with their power.
+pub(crate) fn authorities(at: &BlockState<'_>) -> impl Iterator<Item = (Public, u64)> {
+    let set = ledger::authorities::authorities(at.state);
+    set.iter().map(|authority| (Public(authority.id.0), authority.power)).collect::<Vec<_>>().into_iter()
+}
+
+/// The addresses that are keys of a table.
+pub(super) fn contracts_with(table: Keys<Address>) -> impl Fn(&BlockState<'_>, ()) -> Vec<H160> {
+    move |at: &BlockState<'_>, ()| {
+        table.list(at.state, &()).into_iter().map(|address| H160(address.0)).collect()
+    }
+}
+
+/// The indices of a contract's storage words that are not 0.
+pub(super) fn contract_words(at: &BlockState<'_>, H160(address): H160) -> Vec<Hash> {
+    second_of(keys::CONTRACT_STORAGE)(at, Address(address))
+}
+
+/// A number of the EVM.
+pub(super) fn word(number: u128) -> U256 {
+    let half = |bits: u128| u64::try_from(bits & u128::from(u64::MAX)).unwrap_or_default();
+    U256([half(number), half(number >> 64), 0, 0])
+}
+
+/// The alpha outside the pool that is neither staked nor owed to anybody.
+pub(super) fn burned(at: &BlockState<'_>, netuid: u16) -> Option<u64> {
+    let subnet = subnets::state_of(at.state, netuid)?;
+    let staked = stakes::share_pools(at.state, netuid).into_iter().map(|(_, pool)| pool.value);
+    let pending = [subnet.pending.for_epoch(), subnet.pending.owner, claims::unclaimed(at.state, netuid)];
+    let out = subnet.alpha_out.saturating_add(subnet.totals.recycled_and_paid);
+    positive(staked.chain(pending).chain([subnet.protocol_alpha]).fold(out, Alpha::saturating_sub).units())
+}
+
+/// A share of a stake, if it is not 0.
+pub(super) fn safe_float(share: share_pool::SafeFloat) -> Option<SafeFloat> {
+    (!share.is_zero()).then(|| SafeFloat { mantissa: share.mantissa(), exponent: share.exponent() })
+}
+
+pub(super) fn last_emission(at: &BlockState<'_>, (hotkey, netuid): (AccountId, u16)) -> Option<u64> {
+    let uid = neurons::uid(at.state, netuid, &hotkey)?;
+    epochs::emission(at.state, netuid).get(usize::from(uid)).copied().and_then(positive)
+}
+
+macro_rules! owner_clocks {
+    ($($name:ident $param:ident),*) => {
+        /// The changes that an owner must wait between.
+        const LIMITED: &[fn() -> Hyperparameter] = &[$(|| Hyperparameter::$name,)* || Hyperparameter::TriggerEpoch];
+
+        /// The parameter whose clock records a change.
+        const fn clock_of(name: &Hyperparameter) -> Option<ParamId> {
+            match name {
+                $(Hyperparameter::$name => Some(ParamId::$param),)*
+                Hyperparameter::TriggerEpoch => Some(params::TRIGGER),
+                _ => None,
+            }
+        }
+    };
+}
+
+owner_clocks! {
+    ServingRateLimit serving_rate_limit, MaxDifficulty max_difficulty, AdjustmentAlpha adjustment_alpha,
+    ImmunityPeriod immunity_period, MinAllowedWeights min_allowed_weights, Kappa kappa, Rho rho,
+    ActivityCutoff activity_cutoff, MinBurn min_burn, MaxBurn max_burn, BondsMovingAverage bonds_moving_average,
+    BondsPenalty bonds_penalty, CommitRevealEnabled commit_reveal_enabled, LiquidAlphaEnabled liquid_alpha_enabled,
+    AlphaValues alpha_high, WeightCommitInterval reveal_period, TransferEnabled transfers_enabled,
+    AlphaSigmoidSteepness alpha_sigmoid_steepness, Yuma3Enabled yuma3_enabled, BondsResetEnabled bonds_reset_enabled,
+    ImmuneNeuronLimit immune_owner_uids_limit, RecycleOrBurn recycle_withheld, MaxAllowedUids max_allowed_uids,
+    BurnHalfLife burn_half_life, BurnIncreaseMult burn_increase_mult, MinChildkeyTake min_childkey_take,
+    ActivityCutoffFactorMilli activity_cutoff_factor
+}
+
+pub(super) fn rate_limit_keys(at: &BlockState<'_>, (): ()) -> Vec<RateLimitKey> {
+    let mut all = vec![RateLimitKey::NetworkLastRegistered];
+    all.extend(all_of(keys::HOTKEY_SWAP_CLOCKS)(at, ()).into_iter().map(RateLimitKey::LastTxBlock));
+    all.extend(all_of(keys::TAKE_SET_AT)(at, ()).into_iter().map(RateLimitKey::LastTxBlockDelegateTake));
+    for netuid in netuids(at, ()) {
+        all.extend(LIMITED.iter().map(|name| RateLimitKey::OwnerHyperparamUpdate(netuid, name())));
+        all.push(RateLimitKey::SetSNOwnerHotkey(netuid));
+    }
+    all
+}
+
+/// The block of the last action that counts for a rate limit.
+pub(super) fn last_rate_limited(at: &BlockState<'_>, key: RateLimitKey) -> Option<u64> {
+    positive(match key {
+        RateLimitKey::SetSNOwnerHotkey(netuid) => params::owner_clock(at.state, netuid, params::OWNER_HOTKEY),
+        RateLimitKey::OwnerHyperparamUpdate(netuid, name) => {
+            params::owner_clock(at.state, netuid, clock_of(&name)?)
+        }
+        RateLimitKey::NetworkLastRegistered => subnets::creation(at.state).last_block,
+        RateLimitKey::LastTxBlock(coldkey) => swaps::clock(at.state, &coldkey)?,
+        RateLimitKey::LastTxBlockDelegateTake(hotkey) => stakes::take_set_at(at.state, &hotkey),
+        RateLimitKey::LastTxBlockChildKeyTake(_) | RateLimitKey::AddStakeBurn(_) => return None,
+    })
+}

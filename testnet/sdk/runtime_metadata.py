@@ -1,0 +1,160 @@
+"""Reads the metadata of a Substrate runtime, version 15: its calls, storage items, constants, methods and events."""
+
+from __future__ import annotations
+
+import io
+from collections.abc import Callable
+from dataclasses import dataclass
+from functools import cache
+from typing import TypeVar
+
+T = TypeVar("T")
+PRIMITIVES = "bool char str u8 u16 u32 u64 u128 u256 i8 i16 i32 i64 i128 i256".split()
+NOT_MODELLED = "Not modelled by taonet."
+
+
+@dataclass(frozen=True)
+class Shape:
+    """A type without its own name: what it is, and its labelled parts."""
+
+    kind: str
+    parts: tuple[tuple[str, Shape], ...] = ()
+
+    def covers(self, other: Shape) -> bool:
+        """Whether both have the same fields and encoding. An enum may have further variants."""
+        own = [part for part in self.parts if self.kind != "enum" or part[0] in dict(other.parts)]
+        if (self.kind, sorted_if_enum(self.kind, own)) != (other.kind, sorted_if_enum(other.kind, list(other.parts))):
+            return False
+        theirs = dict(other.parts)
+        return all(shape.covers(theirs[label]) for label, shape in own)
+
+
+def sorted_if_enum(kind: str, parts: list[tuple[str, Shape]]) -> list[str]:
+    labels = [label for label, _ in parts]
+    return sorted(labels) if kind == "enum" else labels
+
+
+@dataclass(frozen=True)
+class Item:
+    """A call, storage item, constant, method or event."""
+
+    shape: Shape
+    is_modelled: bool
+    #: For a call or an event, the numbers of its pallet and of itself. For a storage item, its default.
+    encoded: bytes = b""
+
+
+Fields = list[tuple[str, int]]
+Variants = list[tuple[str, Fields, int, bool]]
+
+
+class Metadata:
+    """The items of a runtime, by their kind and their name."""
+
+    def __init__(self, encoded: bytes) -> None:
+        self.input = io.BytesIO(encoded[encoded.index(b"meta\x0f") + 5 :])
+        self.items: dict[tuple[str, str], Item] = {}
+        self.enums: dict[int, Variants] = {}
+        self.shape = cache(lambda number: self.types[number]())
+        self.types: list[Callable[[], Shape]] = self.many(self.read_type)
+        self.many(self.read_pallet)
+        self.byte()  # The format of extrinsics is skipped.
+        for _ in range(4):
+            self.number()
+        self.many(lambda: (self.text(), self.number(), self.number()))
+        self.number()
+        self.many(self.read_api)
+
+    def byte(self) -> int:
+        return self.input.read(1)[0]
+
+    def number(self) -> int:
+        first = self.byte()
+        if first & 3 == 3:
+            return int.from_bytes(self.input.read((first >> 2) + 4), "little")
+        return int.from_bytes(bytes([first]) + self.input.read([0, 1, 3][first & 3]), "little") >> 2
+
+    def blob(self) -> bytes:
+        return self.input.read(self.number())
+
+    def text(self) -> str:
+        return self.blob().decode()
+
+    def many(self, read: Callable[[], T]) -> list[T]:
+        return [read() for _ in range(self.number())]
+
+    def maybe(self, read: Callable[[], T]) -> T | None:
+        return read() if self.byte() else None
+
+    def docs(self) -> bool:
+        """Reads documentation, and returns whether its item is modelled."""
+        return NOT_MODELLED not in self.many(self.text)
+
+    def fields(self) -> Fields:
+        def field() -> tuple[str, int]:
+            return (self.maybe(self.text) or "", self.number(), self.maybe(self.text), self.docs())[:2]
+
+        return self.many(field)
+
+    def of(self, kind: str, fields: Fields) -> Shape:
+        parts = ((name or str(place), self.shape(inner)) for place, (name, inner) in enumerate(fields))
+        return Shape(kind, tuple(parts))
+
+    def read_type(self) -> Callable[[], Shape]:
+        """Types refer to later ones, so the shape is computed on demand."""
+        number, path = self.number(), self.many(self.text)
+        self.many(lambda: (self.text(), self.maybe(self.number)))
+        form, fields = self.byte(), []
+        kind = ["struct", "enum", "list", "array", "tuple", "primitive", "compact"][form]
+        if kind == "struct":
+            fields = self.fields()
+        elif kind == "enum":
+            self.enums[number] = self.many(lambda: (self.text(), self.fields(), self.byte(), self.docs()))
+        elif kind == "tuple":
+            fields = self.many(lambda: ("", self.number()))
+        elif kind == "primitive":
+            kind = PRIMITIVES[self.byte()]
+        else:
+            kind += self.input.read(4).hex() if kind == "array" else ""
+            fields = [("", self.number())]
+        self.docs()
+
+        def shape() -> Shape:
+            if path[-1:] in (["RuntimeCall"], ["RuntimeEvent"]):
+                return Shape(path[-1])
+            if kind == "enum":
+                variants = self.enums[number]
+                return Shape(kind, tuple((f"{at} {name}", self.of("", inner)) for name, inner, at, _ in variants))
+            # The public network wraps numbers in types such as `NetUid`, which tools unwrap.
+            is_wrapper = kind == "struct" and [name for name, _ in fields] == [""]
+            return self.shape(fields[0][1]) if is_wrapper else self.of(kind, fields)
+
+        return shape
+
+    def read_pallet(self) -> None:
+        pallet = self.text()
+        self.maybe(lambda: (self.text(), self.many(lambda: self.read_storage(pallet))))
+        enums = {"call": self.maybe(self.number), "event": self.maybe(self.number)}
+        for name, kind, _, _ in self.many(lambda: (self.text(), self.number(), self.blob(), self.docs())):
+            self.items["constant", f"{pallet}.{name}"] = Item(self.shape(kind), True)
+        _, index, _ = self.maybe(self.number), self.byte(), self.docs()
+        for what, enum in enums.items():
+            for name, fields, number, is_modelled in [] if enum is None else self.enums[enum]:
+                numbers = bytes([index, number])
+                self.items[what, f"{pallet}.{name}"] = Item(self.of(numbers.hex(), fields), is_modelled, numbers)
+
+    def read_storage(self, pallet: str) -> None:
+        name, modifier, is_map = self.text(), self.byte(), self.byte()
+        hashers = self.blob() if is_map else b""
+        fields = [("", self.number()) for _ in range(1 + is_map)]
+        default, is_modelled = self.blob(), self.docs()
+        shape = self.of(f"{modifier} {hashers!r}", fields)
+        self.items["storage", f"{pallet}.{name}"] = Item(shape, is_modelled, default)
+
+    def read_api(self) -> None:
+        def method() -> tuple[str, Fields, int, bool]:
+            return self.text(), self.many(lambda: (self.text(), self.number())), self.number(), self.docs()
+
+        api, methods, is_modelled = self.text(), self.many(method), self.docs()
+        for name, inputs, output, _ in methods:
+            self.items["method", f"{api}.{name}"] = Item(self.of("", [*inputs, ("", output)]), is_modelled)

@@ -1,0 +1,81 @@
+"""Nothing of the public network's interface is missing without a reason, and what is left out says so."""
+
+import json
+import subprocess
+import sys
+from dataclasses import replace
+
+import bittensor as bt
+import compare
+import pytest
+from runtime_metadata import Shape
+from test_sdk_11 import ALICE, BOB
+from websockets.sync.client import connect
+
+
+@pytest.fixture(scope="module")
+def ours(localnet):
+    return compare.metadata_of(localnet.url)
+
+
+@pytest.fixture(scope="module")
+def rows(ours):
+    return compare.compare(ours)
+
+
+def test_every_item_is_served_or_left_out_for_a_reason(rows):
+    assert [row for row in rows if row.status not in ("served", "left out")] == []
+    assert {row.kind for row in rows if row.status == "served"} == set(compare.KINDS)
+    assert {row.group for row in rows} == {None, *compare.GROUPS.sections()}
+
+
+def test_the_page_is_up_to_date(rows):
+    assert compare.PAGE.read_text() == compare.page_with(rows), "run make compare-sdk ARGS=--page"
+
+
+def test_a_missing_or_changed_item_is_noticed(localnet):
+    ours = compare.metadata_of(localnet.url)
+    del ours.items["storage", "SubtensorModule.Tempo"]
+    transfer = ours.items["event", "Balances.Transfer"]
+    fewer = Shape(transfer.shape.kind, transfer.shape.parts[:2])
+    ours.items["event", "Balances.Transfer"] = replace(transfer, shape=fewer)
+    found = {row.name: row.status for row in compare.compare(ours) if row.status not in ("served", "left out")}
+    assert found == {"SubtensorModule.Tempo": "unexplained", "Balances.Transfer": "differs"}
+
+
+def test_the_command_prints_json(localnet, rows):
+    command = [sys.executable, compare.__file__, "--network", localnet.url, "--json"]
+    printed = json.loads(subprocess.run(command, capture_output=True, check=True).stdout)
+    assert len(printed["items"]) == len(rows) and "Proxies" in printed["groups"]
+
+
+def test_every_call_that_is_not_modelled_is_refused_by_name(ours, localnet):
+    calls = {name: item for (kind, name), item in ours.items.items() if kind == "call" and not item.is_modelled}
+    assert len(calls) > 100
+    with connect(localnet.url) as socket:
+        for name, call in calls.items():
+            body = bytes([0x84, 0, *ALICE.coldkey.public_key, 1, *bytes(64), 0, 0, 0]) + call.encoded
+            extrinsic = "0x" + ((len(body) << 2 | 1).to_bytes(2, "little") + body).hex()
+            request = {"jsonrpc": "2.0", "id": 1, "method": "author_submitExtrinsic", "params": [extrinsic]}
+            socket.send(json.dumps(request))
+            answer = socket.recv()
+            assert f"{name} " in answer and "not modelled" in answer, answer
+
+
+def test_a_client_composes_such_a_call_and_reads_why_it_is_refused(localnet):
+    bob, calls = BOB.coldkey.ss58_address, bt.calls
+    with bt.Subtensor(localnet.url) as client:
+        proxy = client.compose(calls.Proxy.add_proxy(delegate=bob, proxy_type="Staking", delay=0))
+        remark = client.compose(calls.System.remark(remark="0x00"))
+        funding = client.compose(calls.Balances.force_set_balance(who=bob, new_free=10**9))
+        sealed = {"fields": [[{"TimelockEncrypted": {"encrypted": "0x0102", "reveal_round": 7}}]]}
+        for call, name in [
+            (calls.Utility.batch_all(calls=[remark, proxy, remark]), "Proxy.add_proxy"),
+            (calls.Sudo.sudo(call=funding), "Balances.force_set_balance"),
+            (calls.Proxy.proxy(real=bob, force_proxy_type=None, call=remark), "Proxy.proxy"),
+            (calls.Balances.transfer_keep_alive(dest={"Address20": "0x" + "11" * 20}, value=1), "MultiAddress"),
+            (calls.Commitments.set_commitment(netuid=1, info=sealed), "timelocked field"),
+        ]:
+            with pytest.raises(Exception, match=f"{name}.* not modelled"):
+                client.submit_call(call, ALICE).raise_for_failure()
+        client.submit_call(calls.System.remark(remark="0x00"), ALICE).raise_for_failure()

@@ -1,0 +1,65 @@
+"""Every named read of SDK 11. They come from its own catalog, so the reads of a new release are tried too."""
+
+import bittensor as bt
+import pytest
+from bittensor.reads.base import REGISTRY
+
+
+@pytest.fixture(scope="module")
+def client(lively):
+    with bt.Subtensor(lively.url) as client:
+        yield client
+
+
+@pytest.fixture(scope="module")
+def read(client, lively):
+    """Makes a read about the first validator of subnet 1."""
+    hotkey, coldkey = lively.neurons[0]["hotkey"], lively.neurons[0]["coldkey"]
+    values = dict(
+        netuid=1, netuids=[0, 1], mechid=0, uid=0, block=1, lite=True, amount_tao=1, amount_alpha=1, lease_id=0,
+        crowdloan_id=0, call_hash="0x" + "11" * 32, account_ss58=coldkey, coldkey_ss58=coldkey, coldkey_ss58s=[coldkey],
+        hotkey_ss58=hotkey, hotkey_ss58s=[hotkey],
+    )
+    return lambda name: client.read(name, **{parameter: values[parameter] for parameter in REGISTRY[name].params})
+
+
+@pytest.mark.parametrize("name", REGISTRY)
+def test_the_read_answers(read, name, only_this_computer):
+    read(name)
+
+
+def test_reads_show_the_state_of_the_chain(read, lively):
+    assert len(REGISTRY) > 100
+    validator = lively.neurons[0]
+    assert read("balance").rao == lively.taonet(f"wallet balance {validator['coldkey']}")["balance"] > 0
+    assert read("stake").rao > 0 and read("hotkey_owner") == validator["coldkey"]
+    assert read("metagraph")["hotkeys"] == [neuron["hotkey"] for neuron in lively.neurons]
+    assert read("weights")[0] == {3: 0.25, 4: 0.75}
+    assert read("subnet_hyperparameters")["tempo"] == 20 and "hello" in str(read("commitment"))
+
+
+def test_features_that_are_not_modelled_look_unused(read):
+    for name in ["leases", "crowdloans", "root_baskets", "root_basket_portfolio", "subnet_collateral"]:
+        assert read(name) == [], name
+    for name in ["lease", "crowdloan", "multisig", "associated_evm_key", "miner_collateral", "basket_position"]:
+        assert read(name) is None, name
+    assert read("root_basket_owed") == bt.tao(0) and read("proxies")["proxies"] == []
+    policy = read("collateral_policy")
+    assert (policy["lock_share"], policy["drain_ratio"]) == (0, 1)
+
+
+def test_storage_that_no_named_read_uses_shows_the_state(client, lively):
+    def query(pallet, name, *keys):
+        return client.query((pallet, name), list(keys))
+
+    hotkey, coldkey = lively.neurons[0]["hotkey"], lively.neurons[0]["coldkey"]
+    assert query("SubtensorModule", "LastHotkeyEmissionOnNetuid", hotkey, 1) == lively.neurons[0]["emission"] > 0
+    assert query("SubtensorModule", "AlphaV2", hotkey, coldkey, 1)["mantissa"] > 0
+    assert query("Commitments", "UsedSpaceOf", 1, hotkey) is None and query("Commitments", "LastCommitment", 1, hotkey)
+    assert query("System", "ParentHash") == query("System", "BlockHash", client.block - 1) != "0x" + "00" * 32
+    assert query("EVMChainId", "ChainId") == 1337 and len(query("Aura", "Authorities")) == 1
+    burned = query("AlphaAssets", "AlphaBurned", 1)
+    lively.taonet(f"stake burn -k //Alice -H {hotkey} -u 1 --amount 2")
+    assert query("AlphaAssets", "AlphaBurned", 1) - burned == pytest.approx(2 * 10**9, abs=100)
+    lively.taonet("subnets create -k //Bob -H //Bob//hot")
+    assert query("SubtensorModule", "LastRateLimitedBlock", "NetworkLastRegistered") == client.block
