@@ -12,7 +12,9 @@
 use crate::{
     crypto::AccountId,
     ledger::{
-        accounts, children,
+        accounts,
+        added_params::{self, Place},
+        children,
         epochs::{self, Earnings},
         issuance, params,
         subnets::{self, SubnetState},
@@ -66,14 +68,17 @@ pub fn write(state: &mut Overlay<'_>, write: Write) -> Result<(), String> {
         }),
         Write::Param { netuid: None, param, value } => {
             let mut network = params::network(state);
-            check_fits(param, network.get(param), network.set(param, value), value)?;
+            let is_set = network.set(param, value) || added_params::set(state, Place::Network, param, value);
+            check_fits(param, added_params::value(state, None, param), is_set, value)?;
             params::put_network(state, &network);
             Ok(())
         }
         Write::Param { netuid: Some(netuid), param, value } => {
             check_exists(state, netuid)?;
             let mut subnet = params::subnet(state, netuid);
-            check_fits(param, subnet.get(param), subnet.set(param, value), value)?;
+            let is_set =
+                subnet.set(param, value) || added_params::set(state, Place::Subnet(netuid), param, value);
+            check_fits(param, added_params::value(state, Some(netuid), param), is_set, value)?;
             params::put_subnet(state, netuid, &subnet);
             Ok(())
         }

@@ -12,6 +12,7 @@
 //! Deviation from subtensor: `alpha_low` and `alpha_high` are two separate parameters instead of one pair, so that
 //! every parameter is one number.
 
+pub mod rules;
 mod table;
 
 use crate::error::CallError;
@@ -19,7 +20,7 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use serde::{Serialize, Serializer, ser::SerializeStruct};
 use std::fmt;
 
-pub use table::{NetworkParams, SubnetParams};
+pub use table::{AddedNetworkParams, AddedSubnetParams, NetworkParams, SubnetParams};
 
 /// The netuid of the root network.
 pub const ROOT: u16 = 0;
@@ -115,7 +116,12 @@ pub struct Param {
 impl Param {
     /// All parameters, sorted by number. Subnet parameters come first.
     pub fn all() -> impl Iterator<Item = &'static Param> {
-        table::SUBNET.iter().chain(table::NETWORK)
+        [table::SUBNET, table::ADDED_SUBNET, table::NETWORK, table::ADDED_NETWORK].into_iter().flatten()
+    }
+
+    /// The parameters that are stored one by one: those of [`AddedSubnetParams`] and of [`AddedNetworkParams`].
+    pub(crate) fn added() -> impl Iterator<Item = &'static Param> {
+        table::ADDED_SUBNET.iter().chain(table::ADDED_NETWORK)
     }
 
     /// Finds a parameter by its number.
@@ -296,10 +302,10 @@ impl Unit {
     /// The names of the values; empty if a value is a number.
     pub const fn choices(self) -> &'static [&'static str] {
         match self {
-            Unit::ShareRule => &["price_and_miners", "price", "flow"],
-            Unit::InjectionRule => &["root_proportion", "block_emission", "alpha_emission"],
-            Unit::RegistrationRule => &["half_life", "interval"],
-            Unit::PayoutRule => &["exact", "fair"],
+            Unit::ShareRule => rules::Share::NAMES,
+            Unit::InjectionRule => rules::Injection::NAMES,
+            Unit::RegistrationRule => rules::Registration::NAMES,
+            Unit::PayoutRule => rules::Payout::NAMES,
             _ => &[],
         }
     }
@@ -375,220 +381,4 @@ fn from_decimal(text: &str, bits: u32) -> Option<i128> {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::Event;
-    use std::{collections::BTreeSet, fmt::Write};
-    use taonet_subnets::{claims, emission, locks, registration};
-
-    /// The markers that enclose the generated tables in the page.
-    const MARKS: (&str, &str) = ("<!-- registry -->\n", "<!-- end of registry -->\n");
-
-    /// The page of the book that holds the registry.
-    const PAGE: &str = include_str!("../../docs/book/parameters.md");
-
-    #[test]
-    fn numbers_and_names_are_used_once() {
-        let ids: BTreeSet<_> = Param::all().map(|param| param.id).collect();
-        let names: BTreeSet<_> = Param::all().map(|param| param.name).collect();
-        assert_eq!((ids.len(), names.len()), (Param::all().count(), Param::all().count()));
-        for param in Param::all() {
-            assert_eq!(Param::by_id(param.id).map(|found| found.name), Some(param.name));
-            assert_eq!(Param::by_name(param.name).map(|found| found.id), Some(param.id));
-            assert!(param.doc.ends_with('.'), "{param}");
-        }
-    }
-
-    #[test]
-    fn every_default_is_in_its_range_and_is_what_is_stored() {
-        for param in Param::all() {
-            assert!(param.allows(param.default) && param.allows(param.new), "{param}");
-            let (default, new) = match param.scope {
-                Scope::Network => {
-                    (NetworkParams::default().get(param.id), NetworkParams::fresh().get(param.id))
-                }
-                _ => (SubnetParams::default().get(param.id), SubnetParams::fresh().get(param.id)),
-            };
-            assert_eq!((default, new), (Some(param.default), Some(param.new)), "{param}");
-            if let WhoMaySet::Owner(min, max) = param.who {
-                assert!(param.allows(min) && param.allows(max), "{param}");
-            }
-        }
-    }
-
-    #[test]
-    fn every_bound_fits_the_stored_type_and_is_read_back() {
-        let (mut subnet, mut network) = (SubnetParams::default(), NetworkParams::default());
-        for param in Param::all() {
-            for value in [param.min, param.max] {
-                let set = match param.scope {
-                    Scope::Network => network.set(param.id, value) && network.get(param.id) == Some(value),
-                    _ => subnet.set(param.id, value) && subnet.get(param.id) == Some(value),
-                };
-                assert!(set, "{param} = {value}");
-            }
-            assert!(!param.allows(i128::MIN) && !param.allows(i128::MAX), "{param}");
-        }
-    }
-
-    #[test]
-    fn text_round_trips() {
-        for param in Param::all() {
-            for value in [param.default, param.min, param.max] {
-                let text = param.show(value);
-                let back = param.parse(&text).unwrap_or_else(|| panic!("{param} {text}"));
-                // A fixed-point number is shown with only twelve decimals, so the parsed value may differ slightly.
-                // Showing the parsed value must still give the same text.
-                assert!(
-                    back == value || text.contains('.') && back.abs_diff(value) < 1 << 25,
-                    "{param} {text}"
-                );
-                assert_eq!(param.show(back), text, "{param}");
-            }
-            assert_eq!(param.parse("many"), None);
-        }
-        let average = Param::by_name("subnet_moving_alpha").expect("a parameter");
-        assert_eq!(average.parse("0.000003"), Some(12_885));
-        assert_eq!(average.parse("12885"), Some(12_885));
-        assert_eq!(average.parse("0."), None);
-        let factor = Param::by_name("burn_increase_mult").expect("a parameter");
-        let shown = |text| factor.parse(text).map(|value| factor.show(value));
-        for text in ["0.255", "0.1", "1.26", "0.999999999999", "7.0"] {
-            assert_eq!(shown(text).as_deref(), Some(text), "the value must be rounded, not truncated");
-        }
-    }
-
-    #[test]
-    fn the_page_of_the_book_is_the_registry() {
-        let (_, rest) = PAGE.split_once(MARKS.0).expect("the page has the start marker");
-        let (printed, _) = rest.split_once(MARKS.1).expect("the page has the end marker");
-        let expected = table_markdown();
-        assert!(
-            printed == expected,
-            "docs/book/parameters.md is not up to date; put this text between its markers:\n{expected}"
-        );
-    }
-
-    #[test]
-    fn the_defaults_of_the_rules_are_those_of_the_registry() {
-        let (subnet, network) = (SubnetParams::DEFAULT, NetworkParams::DEFAULT);
-        let rule = taonet_subnets::registration::BurnRule::default();
-        assert_eq!(crate::ledger::registration::burn_rule(&subnet), rule);
-        assert_eq!(subnet.root_claim_threshold, claims::DEFAULT_CLAIM_THRESHOLD);
-        assert_eq!(network.network_min_lock, registration::MIN_LOCK.units());
-        assert_eq!(network.lock_reduction_interval, registration::LOCK_REDUCTION_INTERVAL);
-        assert_eq!(network.unlock_rate, locks::DEFAULT_TIME_CONSTANT);
-        assert_eq!(network.maturity_rate, locks::DEFAULT_TIME_CONSTANT);
-        assert_eq!(network.flow_smoothing, emission::FLOW_SMOOTHING);
-    }
-
-    /// Two tables in Markdown: the parameters of each subnet, and those of the whole network.
-    fn table_markdown() -> String {
-        let mut text = String::from("\n## Subnet parameters\n\n");
-        table(&mut text, |scope| scope != Scope::Network);
-        text.push_str("\n## Network parameters\n\n");
-        table(&mut text, |scope| scope == Scope::Network);
-        text.push('\n');
-        text
-    }
-
-    fn table(text: &mut String, wanted: impl Fn(Scope) -> bool) {
-        text.push_str("| number | name | type | default (new) | range | who | meaning |\n");
-        text.push_str("| --- | --- | --- | --- | --- | --- | --- |\n");
-        for param in Param::all().filter(|param| wanted(param.scope)) {
-            // Writing into a string cannot fail.
-            let _ = writeln!(
-                text,
-                "| {} | `{}` | {}, {} | {} | {} | {} | {}{} Error: `{}`. |",
-                param.id.0,
-                param.name,
-                param.kind,
-                param.unit.text(),
-                default(param),
-                range(param),
-                who(param),
-                param.doc,
-                if param.scope == Scope::UserSubnet { " Not on root." } else { "" },
-                param.error.name(),
-            );
-        }
-    }
-
-    fn default(param: &Param) -> String {
-        let default = param.show(param.default);
-        if param.new == param.default { default } else { format!("{default} ({})", param.show(param.new)) }
-    }
-
-    fn range(param: &Param) -> String {
-        let span = |min, max| format!("{} … {}", param.show(min), param.show(max));
-        match (param.unit, param.who) {
-            (Unit::Flag, _) => "true, false".to_owned(),
-            (_, WhoMaySet::Constant) => param.show(param.min),
-            _ if is_whole_type(param) => "any".to_owned(),
-            (_, WhoMaySet::Owner(min, max)) if (min, max) != (param.min, param.max) => {
-                format!("{}; owner {}", span(param.min, param.max), span(min, max))
-            }
-            _ => span(param.min, param.max),
-        }
-    }
-
-    /// Whether every value of the stored type is allowed, for governance and for the owner.
-    fn is_whole_type(param: &Param) -> bool {
-        let types = [
-            ("u8", u8::MAX.into()),
-            ("u16", u16::MAX.into()),
-            ("u32", u32::MAX.into()),
-            ("u64", u64::MAX.into()),
-        ];
-        let whole = types.into_iter().find(|(kind, _)| *kind == param.kind).map(|(_, max)| (0, max));
-        let owner = match param.who {
-            WhoMaySet::Owner(min, max) => (min, max),
-            _ => (param.min, param.max),
-        };
-        whole == Some((param.min, param.max)) && whole == Some(owner)
-    }
-
-    fn who(param: &Param) -> String {
-        let who = match param.who {
-            WhoMaySet::Owner(..) => "owner, root",
-            WhoMaySet::Root => "root",
-            WhoMaySet::Fixed => return "genesis".to_owned(),
-            WhoMaySet::Constant => return "nobody".to_owned(),
-        };
-        let window = match param.window {
-            Window::Open => "",
-            Window::Frozen => "; F",
-            Window::FrozenOwner => "; F for the owner",
-        };
-        let rate = match param.rate {
-            Rate::Free => String::new(),
-            Rate::Setting => "; R".to_owned(),
-            Rate::Tempos(tempos) => format!("; every {tempos} tempos"),
-            Rate::Blocks(blocks) => format!("; every {blocks} blocks"),
-        };
-        format!("{who}{window}{rate}")
-    }
-
-    #[test]
-    fn every_parameter_has_an_event_of_its_own() {
-        let names: BTreeSet<String> = Param::all().map(Param::event_name).collect();
-        assert_eq!(names.len(), Param::all().count());
-        for name in ["TempoSet", "MinBurnSet", "MaxBurnSet", "KappaSet", "ImmunityPeriodSet", "FeeRateSet"] {
-            assert!(names.contains(name), "{name}");
-        }
-        for (name, event) in OTHER_NAMES {
-            assert_eq!(Param::by_name(name).map(Param::event_name).as_deref(), Some(event));
-        }
-    }
-
-    #[test]
-    fn an_event_has_the_name_and_the_value_of_the_parameter() {
-        let param = Param::by_name("burn_increase_mult").expect("a parameter");
-        let setting = Setting { param: param.id, value: 3 << 63 };
-        let event = Event::ParamSet { netuid: Some(1), setting };
-        assert_eq!(event.public_name().as_deref(), Some("BurnIncreaseMultSet"));
-        let shown = serde_json::to_value(&event).expect("encoding cannot fail");
-        let fields = serde_json::json!({ "netuid": 1, "param": "burn_increase_mult", "value": "1.5" });
-        assert_eq!(shown, serde_json::json!({ "ParamSet": fields }));
-    }
-}
+mod tests;

@@ -226,8 +226,8 @@ fn claim_automatically(
     count: u64,
     observer: &mut dyn StepObserver,
 ) -> Vec<Event> {
-    let is_fair = params::network(state).pays_fairly();
-    let indices = if is_fair { fair_claim_indices } else { auto_claim_indices };
+    let payout = params::network(state).payout();
+    let indices = if payout.draws_claimants_evenly() { fair_claim_indices } else { auto_claim_indices };
     let indices = indices(&parent.0, count, claims::claimants(state));
     let drawn: Vec<AccountId> =
         indices.into_iter().filter_map(|index| claims::claimant(state, index)).collect();
@@ -244,7 +244,7 @@ fn claim_automatically(
             events.push(claims::Claimed::event(coldkey, &paid));
             observer.note(StepEvent::Claimed { coldkey, paid });
         }
-        if is_fair {
+        if payout.claimants_need_stake() {
             claims::leave_without_stake(state, &coldkey);
         }
     }

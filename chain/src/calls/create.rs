@@ -109,6 +109,7 @@ pub(super) fn register_network(
     let tao = cost.max(Tao::new(params::network(state).network_min_lock));
     let alpha = U64F64::from_int(tao.units()).div(median).to_u64();
     let values = params::new_subnet(state);
+    added_params::start_subnet(state, netuid);
     create_subnet(state, netuid, &subnet, &values, Pool::new(tao, Alpha::new(alpha)));
     issuance::stake(state, tao);
     registration::append(state, netuid, hotkey, now);

@@ -195,6 +195,7 @@ fn dissolve_now(state: &mut Overlay<'_>, netuid: u16) -> Vec<Event> {
     neurons::forget_subnet(state, netuid);
     epochs::forget_subnet(state, netuid);
     params::forget_subnet(state, netuid);
+    added_params::forget_subnet(state, netuid);
     swaps::forget_subnet(state, netuid);
     let had_identity = identities::forget_subnet(state, netuid);
     subnets::remove(state, netuid, &remains);
@@ -230,7 +231,7 @@ fn pay_holders(state: &mut Overlay<'_>, netuid: u16) {
 fn protocol_claim(state: &dyn StateRead, netuid: u16) -> Alpha {
     let subnet = subnets::state_of(state, netuid).unwrap_or_default();
     let is_of_genesis = subnets::subnet(state, netuid).is_none_or(|subnet| subnet.registered_at == 0);
-    match is_of_genesis && !params::network(state).pays_fairly() {
+    match is_of_genesis && !params::network(state).payout().pool_always_has_a_claim() {
         true => subnet.protocol_alpha,
         false => subnet.pool.alpha.saturating_add(subnet.protocol_alpha),
     }

@@ -179,7 +179,7 @@ fn count_claim(state: &dyn StateRead, origin: &AccountId, subnets: &BTreeSet<u16
     meter.add(2, hotkeys.iter().skip(FEW_HOTKEYS));
     let has_stake = |hotkey: &AccountId| !stakes::root_stake_of(state, hotkey, origin).is_zero();
     let (earning, others): (Vec<_>, Vec<_>) = hotkeys.into_iter().partition(has_stake);
-    if params::network(state).pays_fairly() {
+    if params::network(state).payout().owes_former_stakers() {
         count_dividends(state, others, meter);
     }
     for hotkey in earning.into_iter().skip(1) {

@@ -20,7 +20,7 @@
 use super::{owner::authorize_change, prelude::*, stake::clear_all_small};
 use crate::{
     authority::{Authority, AuthoritySet, ConsensusMode},
-    ledger::params::{check_owner_rate, is_frozen, set_owner_clock},
+    ledger::{added_params::Place, params::{check_owner_rate, is_frozen, set_owner_clock}},
     params::{Param, ParamId, Rate, Scope, Setting, SubnetParams, WhoMaySet, Window},
 };
 
@@ -118,7 +118,8 @@ fn set_network(
 ) -> Result<(), CallError> {
     setter.ensure_may_set(state, param, None)?;
     let mut network = params::network(state);
-    ensure(param.allows(value) && network.set(param.id, value), param.error)?;
+    let is_set = network.set(param.id, value) || added_params::set(state, Place::Network, param.id, value);
+    ensure(param.allows(value) && is_set, param.error)?;
     params::put_network(state, &network);
     Ok(())
 }
@@ -135,7 +136,7 @@ fn set_subnet(
     let is_root = setter.is_sudo(state);
     let mut values = params::subnet(state, netuid);
     let is_in_range = if is_root { param.allows(value) } else { param.allows_owner(value) };
-    let is_valid = is_in_range && values.set(param.id, value);
+    let is_valid = is_in_range && (values.set(param.id, value) || added_params::set(state, Place::Subnet(netuid), param.id, value));
     match setter {
         Setter::Account(origin) => check_limits(state, (netuid, now), (origin, is_root), param, is_valid)?,
         Setter::Developer => ensure(is_valid, param.error)?,

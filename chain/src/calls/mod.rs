@@ -48,7 +48,7 @@ mod prelude {
         error::{CallError, ensure},
         event::Event,
         ledger::{
-            accounts, authorities, children, claims, commits, epochs, identities, issuance, locks, neurons,
+            accounts, added_params, authorities, children, claims, commits, epochs, identities, issuance, locks, neurons,
             params,
             pools::{self, Position, Terms},
             registration::{self, check_hotkey},

@@ -31,7 +31,7 @@ use crate::{
     call::{Identity, SubnetIdentity},
     dispatch,
     ledger::{
-        accounts, blocks, children, claims, commits, epochs, identities, issuance, locks, neurons, params,
+        accounts, added_params, blocks, children, claims, commits, epochs, identities, issuance, locks, neurons, params,
         stakes,
         subnets::{self, ROOT},
     },

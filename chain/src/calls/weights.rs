@@ -183,7 +183,8 @@ pub(super) fn commit_timelocked(
     let all = commits::timelocked(state, index, epoch);
     let own = all.iter().filter(|one| one.hotkey == *origin).count();
     // The total needs its own limit: commits of deregistered hotkeys stay, so more than 256 hotkeys can have commits.
-    let has_room = own < MAX_OPEN_COMMITS && all.len() < MAX_TIMELOCKED;
+    let most = added_params::subnet(state, netuid).max_timelocked_commits;
+    let has_room = own < usize::from(most) && all.len() < MAX_TIMELOCKED;
     ensure(has_room, CallError::TooManyUnrevealedCommits)?;
     commits::push_timelocked(state, (index, epoch), origin, (now, round), bytes);
     epochs::set_last_update(state, index, uid, now);

@@ -17,7 +17,9 @@ use crate::{
     crypto::AccountId,
     extrinsic::header::SETTING,
     ledger::{
-        accounts, authorities, blocks, claims, contracts,
+        accounts,
+        added_params::{self, Place},
+        authorities, blocks, claims, contracts,
         epochs::{self, Mechanism},
         governance::{Governance, put_governance},
         issuance, neurons,
@@ -25,7 +27,7 @@ use crate::{
         pools, registration, stakes,
         subnets::{self, Creation, ROOT, Subnet},
     },
-    params::{NetworkParams, Param, SubnetParams, WhoMaySet},
+    params::{NetworkParams, Param, ParamId, SubnetParams, WhoMaySet},
     state::{Changes, MemoryState, Overlay, StateRead, tree::Tree},
 };
 use taonet_subnets::{
@@ -152,10 +154,12 @@ impl Genesis {
                 ));
             }
         }
-        set_params("params", &texts, |param, value| network.set(param.id, value))?;
+        set_params(state, (Place::Network, "params"), &texts, |id, value| network.set(id, value))?;
         params::put_network(state, &network);
         let mut new = SubnetParams::fresh();
-        set_params("new_subnet", &self.new_subnet, |param, value| new.set(param.id, value))?;
+        set_params(state, (Place::NewSubnet, "new_subnet"), &self.new_subnet, |id, value| {
+            new.set(id, value)
+        })?;
         params::put_new_subnet(state, &new);
         let last_lock = Tao::new(network.network_min_lock);
         subnets::set_creation(state, &Creation { last_block: 0, last_lock });
@@ -164,7 +168,8 @@ impl Genesis {
 
     fn add_subnets(&self, state: &mut Overlay<'_>) -> Result<(), Error> {
         let mut values = SubnetParams::ROOT;
-        set_params("root.params", &self.root.params, |param, value| values.set(param.id, value))?;
+        let place = (Place::Subnet(ROOT), "root.params");
+        set_params(state, place, &self.root.params, |id, value| values.set(id, value))?;
         let root = Subnet {
             name: "root".to_owned(),
             symbol: free_symbol(state, ROOT),
@@ -214,7 +219,9 @@ impl GenesisSubnet {
             return Err(Error::genesis(format!("{field}.tao"), "an empty pool has no price", remedy));
         }
         let mut values = params::new_subnet(state);
-        set_params(&format!("{field}.params"), &self.params, |param, value| values.set(param.id, value))?;
+        added_params::start_subnet(state, self.netuid);
+        let place = (Place::Subnet(self.netuid), &*format!("{field}.params"));
+        set_params(state, place, &self.params, |id, value| values.set(id, value))?;
         values.subtoken_enabled |= self.started;
         let subnet = Subnet {
             name: self.name.clone(),
@@ -318,11 +325,12 @@ fn set_owner(
     Ok(())
 }
 
-/// Sets parameters by name.
+/// Sets parameters by name. Added parameters go into the state, and the others to `set`.
 fn set_params(
-    field: &str,
+    state: &mut Overlay<'_>,
+    (place, field): (Place, &str),
     texts: &ParamTexts,
-    mut set: impl FnMut(&Param, i128) -> bool,
+    mut set: impl FnMut(ParamId, i128) -> bool,
 ) -> Result<(), Error> {
     for (name, ParamText(text)) in texts {
         let field = format!("{field}.{name}");
@@ -332,7 +340,9 @@ fn set_params(
         };
         let value =
             param.parse(text).filter(|value| param.who != WhoMaySet::Constant && param.allows(*value));
-        if !value.is_some_and(|value| set(param, value)) {
+        if !value
+            .is_some_and(|value| set(param.id, value) || added_params::set(state, place, param.id, value))
+        {
             let remedy = "Use a value within the allowed range. Put network parameters under [params].";
             return Err(Error::genesis(field, format!("invalid value {text}"), remedy));
         }

@@ -107,7 +107,8 @@ pub(crate) fn former_stakers(
     state: &dyn StateRead,
     hotkey: &AccountId,
 ) -> impl Iterator<Item = Option<AccountId>> {
-    let rates = if params::network(state).pays_fairly() { rates(state, hotkey) } else { Vec::new() };
+    let is_owed = params::network(state).payout().owes_former_stakers();
+    let rates = if is_owed { rates(state, hotkey) } else { Vec::new() };
     let watermarks =
         rates.into_iter().flat_map(move |(netuid, _)| ROOT_CLAIMED.iter_from(state, &(netuid, *hotkey)));
     watermarks.map(move |((.., coldkey), watermark)| {
@@ -138,7 +139,8 @@ pub(crate) fn credit(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId, a
     // For most neurons `amount` is 0. The root stake does not matter then, so it is not read.
     let root_stake = if amount.is_zero() { Tao::ZERO } else { root_stake(state, hotkey) };
     let most = Alpha::new(root_stake.units());
-    let credited = if amount > most && params::network(state).pays_fairly() { most } else { amount };
+    let is_capped = amount > most && params::network(state).payout().credits_up_to_root_stake();
+    let credited = if is_capped { most } else { amount };
     let rest = match claims::credit(rate, credited, root_stake) {
         Some(rate) => {
             ROOT_RATES.put(state, &(*hotkey, netuid), &rate);
@@ -201,7 +203,7 @@ pub(crate) fn root_stake_removed(
     coldkey: &AccountId,
     removed: Tao,
 ) {
-    let below_zero = params::network(state).pays_fairly();
+    let below_zero = params::network(state).payout().owes_former_stakers();
     adjust_watermarks(state, hotkey, coldkey, |claimed, rate| {
         claims::watermark_after_unstake(claimed, rate, removed, below_zero)
     });
@@ -259,7 +261,7 @@ pub(crate) fn enter(state: &mut Overlay<'_>, coldkey: &AccountId) {
 /// Adds a coldkey to the claimants after it has called `claim_root` or `set_root_claim_type`. If `payout_rule` is
 /// `fair`, the coldkey is added only if it has root stake.
 pub(crate) fn enter_by_call(state: &mut Overlay<'_>, coldkey: &AccountId) {
-    if !params::network(state).pays_fairly() || has_root_stake(state, coldkey) {
+    if !params::network(state).payout().claimants_need_stake() || has_root_stake(state, coldkey) {
         enter(state, coldkey);
     }
 }

@@ -11,6 +11,7 @@
 //!    balance of the subnet's account.
 
 pub mod accounts;
+pub mod added_params;
 pub mod authorities;
 pub mod blocks;
 pub mod children;
@@ -51,7 +52,7 @@ macro_rules! modules_with_tables {
 
 modules_with_tables! {
     params, issuance, accounts, blocks, registration, subnets, identities, swaps, neurons, epochs, commits, stakes,
-    claims, locks, children, channels, authorities, governance, proposals, guards, contracts
+    claims, locks, children, channels, authorities, governance, proposals, guards, contracts, added_params
 }
 
 #[cfg(test)]

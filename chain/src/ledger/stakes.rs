@@ -343,11 +343,11 @@ pub(crate) fn distribute(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountI
 /// whose value rounds down to 0 counts as one base unit of alpha per share. The second case does not apply if
 /// `payout_rule` is `fair`.
 pub(crate) fn final_claims(state: &dyn StateRead, netuid: u16) -> Vec<(AccountId, Alpha)> {
-    let (mut claims, is_fair) = (Vec::new(), params::network(state).pays_fairly());
+    let (mut claims, payout) = (Vec::new(), params::network(state).payout());
     for (hotkey, pool) in share_pools(state, netuid).into_iter().filter(|(_, pool)| !pool.value.is_zero()) {
         for ((.., coldkey), share) in STAKE_SHARES.iter_from(state, &(netuid, hotkey)) {
             let worth = match pool.value_of(share) {
-                Alpha::ZERO if !is_fair => Alpha::new(share.to_u64()),
+                Alpha::ZERO if payout.counts_worthless_shares() => Alpha::new(share.to_u64()),
                 worth => worth,
             };
             claims.push((coldkey, worth));

@@ -1,6 +1,11 @@
 //! The table of all parameters. An entry starts with `number name type = default / value_in_a_new_subnet, range`. Next
 //! come the [`Unit`], the [`Scope`], the rights ([`WhoMaySet`]), the freeze [`Window`] before an epoch, and the
 //! [`Rate`] limit for the owner. The entry ends with the error for an out-of-range value, and a description.
+//!
+//! [`SubnetParams`] and [`NetworkParams`] are stored field after field, so they can never get another line. A new
+//! parameter is a line in [`AddedSubnetParams`] or [`AddedNetworkParams`], at the end of this file. Such a parameter is
+//! stored only while it differs from its default. So it needs no migration, and changes no existing state root. For the
+//! same reason its two initial values must be equal, and must mean what the chain did before.
 
 use super::{
     MECHANISMS_RATE, Param, ParamId,
@@ -8,15 +13,16 @@ use super::{
     Scope, Unit,
     WhoMaySet::{self, Constant, Fixed, Owner, Root},
     Window::{self, Frozen, FrozenOwner, Open},
+    rules::{Injection, Payout, Registration, Share},
 };
 use crate::error::CallError;
 use borsh::{BorshDeserialize, BorshSerialize};
 
-/// Defines the stored struct, its defaults, the constants of [`ParamId`], and the entries of the registry.
+/// Defines a struct of parameters, its defaults, the constants of [`ParamId`], and the entries of the registry.
 macro_rules! params {
     (
         $(#[$doc:meta])* $name:ident $all:ident
-        $($id:literal $field:ident $kind:ty = $default:literal / $new:literal, $min:literal..=$max:literal
+        $($id:literal $field:ident $kind:ty = $default:literal / $new:literal, $min:literal..=$max:tt
           $unit:ident $scope:ident $who:expr, $window:ident $rate:expr, $error:ident $text:literal;)*
     ) => {
         $(#[$doc])*
@@ -51,6 +57,7 @@ macro_rules! params {
             /// Sets a parameter. Returns false if this struct has no such parameter, or if the value does not fit the
             /// parameter's type.
             #[must_use]
+            #[allow(unused_variables, unreachable_code)] // A struct may have no parameters.
             pub fn set(&mut self, id: ParamId, value: i128) -> bool {
                 match id.0 {
                     $($id => match Stored::from_common(value) {
@@ -209,7 +216,8 @@ params! {
         "A leftover from an earlier version of Yuma consensus. It has no effect.";
     52 max_weight_limit u16 = 65_535 / 65_535, 65_535..=65_535 Part16 Subnet Constant, Open Free, ValueNotInBounds
         "The maximum share of a validator's weights that one neuron can get; always 100 %.";
-    53 registration_rule u8 = 0 / 0, 0..=1 RegistrationRule UserSubnet Root, Open Free, ValueNotInBounds
+    53 registration_rule u8 = 0 / 0, 0..=(Registration::LAST) RegistrationRule UserSubnet Root, Open Free,
+        ValueNotInBounds
         "How the registration price adjusts: half_life, or interval (Bittensor's rule until January 2026).";
 }
 
@@ -314,13 +322,13 @@ params! {
         ValueNotInBounds "The first block in which users may create subnets.";
     1_042 commitment_space u32 = 3_100 / 3_100, 0..=4_294_967_295 Count Network Root, Open Free, ValueNotInBounds
         "The bytes of commitments that a hotkey can publish on a subnet in an epoch.";
-    1_050 share_rule u8 = 0 / 0, 0..=2 ShareRule Network Root, Open Free, ValueNotInBounds
+    1_050 share_rule u8 = 0 / 0, 0..=(Share::LAST) ShareRule Network Root, Open Free, ValueNotInBounds
         "How subnets share the TAO of a block: price_and_miners (current), price (2025) or flow (2025/26).";
-    1_051 injection_rule u8 = 0 / 0, 0..=2 InjectionRule Network Root, Open Free, ValueNotInBounds
+    1_051 injection_rule u8 = 0 / 0, 0..=(Injection::LAST) InjectionRule Network Root, Open Free, ValueNotInBounds
         "The cap on injected alpha: root_proportion (current), block_emission (2025) or alpha_emission (2025/26).";
     1_052 pow_registration bool = false / false, 0..=1 Flag Network Root, Open Free, ValueNotInBounds
         "Whether a proof of work can pay for a registration on subnets whose registration_rule is interval.";
-    1_053 payout_rule u8 = 0 / 0, 0..=1 PayoutRule Network Root, Open Free, ValueNotInBounds
+    1_053 payout_rule u8 = 0 / 0, 0..=(Payout::LAST) PayoutRule Network Root, Open Free, ValueNotInBounds
         "How dividends and dissolved subnets are paid out: exact (like subtensor) or fair (with its flaws fixed).";
     1_054 exact_lock_sums bool = false / false, 0..=1 Flag Network Root, Open Free, ValueNotInBounds
         "Whether lock totals are computed exactly. Subtensor's inexact totals let attackers manipulate conviction.";
@@ -352,6 +360,20 @@ params! {
         "The length of a day for the daily spending limits of coldkeys.";
 }
 
+params! {
+    /// The parameters of one subnet that were added after version 0.1.0.
+    #[non_exhaustive]
+    AddedSubnetParams ADDED_SUBNET
+    54 max_timelocked_commits u8 = 10 / 10, 1..=10 Count Subnet Root, Open Free, ValueNotInBounds
+        "How many timelocked commits of weights a hotkey can make per mechanism and epoch.";
+}
+
+params! {
+    /// The parameters of the whole network that were added after version 0.1.0.
+    #[non_exhaustive]
+    AddedNetworkParams ADDED_NETWORK
+}
+
 impl NetworkParams {
     /// The minimum value of a nomination, in RAO.
     pub fn min_nomination(&self) -> u64 {
@@ -360,16 +382,21 @@ impl NetworkParams {
     }
 
     /// Whether `payout_rule` is `fair`. That rule closes the known loopholes through which stakers lose dividends or
-    /// take the dividends of others.
+    /// take the dividends of others. The chain itself asks the questions of [`Payout`].
     pub const fn pays_fairly(&self) -> bool {
-        self.payout_rule == 1
+        matches!(self.payout(), Payout::Fair)
+    }
+
+    /// The rule that `payout_rule` selects.
+    pub const fn payout(&self) -> Payout {
+        Payout::from_number(self.payout_rule)
     }
 }
 
 impl SubnetParams {
     /// Whether the price of a registration is adjusted once per interval.
     pub const fn uses_intervals(&self) -> bool {
-        self.registration_rule == 1
+        Registration::from_number(self.registration_rule).uses_intervals()
     }
 
     /// The values of the root network at genesis.

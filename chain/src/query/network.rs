@@ -8,7 +8,7 @@ use crate::{
     crypto::{AccountId, Hash},
     error::CallError,
     event::Event,
-    ledger::{
+    ledger::{added_params, 
         accounts::{self, BALANCES_PREFIX},
         authorities::{self, JailTerm},
         governance::{governance, safe_mode},
@@ -184,15 +184,11 @@ pub struct ParamInfo {
 
 /// The parameters of a subnet, or the network's parameters if `netuid` is `None`.
 pub fn parameters(state: &dyn StateRead, netuid: Option<u16>) -> Option<Vec<ParamInfo>> {
-    let Some(netuid) = netuid else {
-        let values = params::network(state);
-        let info = |param: &Param| Some(param_info(param, values.get(param.id)?));
-        return Some(Param::all().filter_map(info).collect());
-    };
-    subnets::subnet(state, netuid)?;
-    let values = params::subnet(state, netuid);
-    let applies = |param: &&Param| netuid != ROOT || param.scope != Scope::UserSubnet;
-    let info = |param: &'static Param| Some(param_info(param, values.get(param.id)?));
+    if netuid.is_some_and(|netuid| !subnets::exists(state, netuid)) {
+        return None;
+    }
+    let applies = |param: &&Param| netuid != Some(ROOT) || param.scope != Scope::UserSubnet;
+    let info = |param: &'static Param| Some(param_info(param, added_params::value(state, netuid, param.id)?));
     Some(Param::all().filter(applies).filter_map(info).collect())
 }
 

@@ -27,7 +27,7 @@
 use super::{LoadedSubnet, StepEvent, StepObserver, proportion, root_tao};
 use crate::{
     ledger::{accounts, issuance, pools, subnets::signed},
-    params::NetworkParams,
+    params::{NetworkParams, rules::{Injection, Share}},
     state::Overlay,
 };
 use taonet_subnets::{
@@ -52,8 +52,9 @@ pub(super) fn run(
     let root_tao = root_tao(live);
     let weight = tao_weight(network.tao_weight);
     let (shares, rule) = (share_rule(network), injection_rule(network));
-    if matches!(shares, ShareRule::Flow(_)) {
-        average_flows(live, network);
+    match shares {
+        ShareRule::Flow(_) => average_flows(live, network),
+        ShareRule::Price | ShareRule::PriceAndMiners => {}
     }
     let candidates: Vec<Candidate> = live.iter().filter(|live| live.is_eligible()).map(candidate).collect();
     observer.note(StepEvent::Ruled { shares, injection: rule });
@@ -86,22 +87,22 @@ pub(super) fn run(
 }
 
 fn share_rule(network: &NetworkParams) -> ShareRule {
-    match network.share_rule {
-        1 => ShareRule::Price,
-        2 => ShareRule::Flow(FlowRule {
+    match Share::from_number(network.share_rule) {
+        Share::Price => ShareRule::Price,
+        Share::Flow => ShareRule::Flow(FlowRule {
             net: network.net_flow_enabled,
             cutoff: I64F64::from_bits(network.flow_cutoff),
             exponent: U64F64::from_bits(network.flow_exponent),
         }),
-        _ => ShareRule::PriceAndMiners,
+        Share::PriceAndMiners => ShareRule::PriceAndMiners,
     }
 }
 
 fn injection_rule(network: &NetworkParams) -> InjectionRule {
-    match network.injection_rule {
-        1 => InjectionRule::BlockEmission,
-        2 => InjectionRule::AlphaEmission,
-        _ => InjectionRule::RootProportion,
+    match Injection::from_number(network.injection_rule) {
+        Injection::BlockEmission => InjectionRule::BlockEmission,
+        Injection::AlphaEmission => InjectionRule::AlphaEmission,
+        Injection::RootProportion => InjectionRule::RootProportion,
     }
 }
 

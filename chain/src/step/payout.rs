@@ -274,7 +274,7 @@ fn pay_validators(
     for (hotkey, dividend) in dividends {
         let (mut take, mut rest) = without_take(state, hotkey, dividend.alpha);
         let has_stakers = rest.is_zero() || !stakes::share_pool(state, netuid, hotkey).denominator.is_zero();
-        if !has_stakers && params::network(state).pays_fairly() {
+        if !has_stakers && params::network(state).payout().pays_owner_without_stakers() {
             (take, rest) = (take.saturating_add(rest), Alpha::ZERO);
         }
         pay_take(state, netuid, hotkey, take);

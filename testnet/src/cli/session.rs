@@ -22,7 +22,9 @@ use std::{
     path::PathBuf,
     rc::Rc,
 };
-use taonet_chain::{AccountId, Call, CallError, Code, Hash, ledger::subnets::ROOT, state::StateRead};
+use taonet_chain::{
+    AccountId, Call, CallError, Code, Hash, ledger::subnets::ROOT, params::rules::Payout, state::StateRead,
+};
 use taonet_node::{
     ApiError, Client, Signer,
     cli::Global,
@@ -415,7 +417,7 @@ impl Session {
             Call::UnstakeAll { .. } => true,
             _ => false,
         };
-        if !leaves_root || self.parameter(None, "payout_rule").await? == "fair" {
+        if !leaves_root || self.payout().await?.is_some_and(Payout::owes_former_stakers) {
             return Ok(());
         }
         let stakes = self.client.account(signer).await?.stakes;
@@ -432,13 +434,19 @@ impl Session {
         Ok(())
     }
 
+    /// The network's `payout_rule`; `None` if this program does not know it.
+    async fn payout(&self) -> Result<Option<Payout>, ApiError> {
+        Ok(Payout::from_name(&self.parameter(None, "payout_rule").await?))
+    }
+
     /// Warns if a call dissolves a subnet while `payout_rule` is not `fair`. In that case the chain uses the public
     /// network's payout rule, which lets last-minute buyers take TAO from the subnet's other alpha holders.
     async fn warn_of_unfair_payout(&self, call: &Call) -> Result<(), ApiError> {
         let dissolves = |call: &Call| matches!(call, Call::DissolveNetwork { .. });
         let proposes =
             matches!(call, Call::Propose { calls } if calls.iter().any(|one| dissolves(one.call())));
-        if (dissolves(call) || proposes) && self.parameter(None, "payout_rule").await? != "fair" {
+        if (dissolves(call) || proposes) && self.payout().await?.is_some_and(Payout::counts_worthless_shares)
+        {
             self.output.note(
                 "warning: when a subnet is dissolved, last-minute buyers and owners of worthless stake can take TAO \
                  from the other alpha holders. To prevent that, first set `payout_rule` to `fair`",

@@ -80,12 +80,13 @@ fn listed(code: &str, lines: &mut Vec<String>) {
     // These structs are part of the hash of a forked genesis.
     let structs = lists("history").concat().into_iter().flat_map(|all| all.split_inclusive('}'));
     lines.extend(structs.map(|one| format!("struct {}", one.trim())));
-    // Each list of parameters is a struct, so it is one line.
-    for rows in lists("params") {
-        lines.push(format!(
-            "params {}",
-            rows.iter().map(|row| before(row, " = ")).collect::<Vec<_>>().join(", ")
-        ));
+    // A list of parameters is a struct, so it is one line. But added parameters are stored one by one.
+    for rows in lists("params").into_iter().filter(|rows| rows.iter().any(|row| row.contains(" = "))) {
+        let rows: Vec<String> = rows.iter().map(|row| before(row, " = ")).collect();
+        match rows.iter().any(|row| row.contains(" ADDED_")) {
+            true => lines.extend(rows.iter().map(|row| format!("added param {row}"))),
+            false => lines.push(format!("params {}", rows.join(", "))),
+        }
     }
 }
 

@@ -271,10 +271,7 @@ fn set_param(
 }
 
 fn stored(state: &Overlay<'_>, param: &Param) -> Option<i128> {
-    match param.scope {
-        Scope::Network => params::network(state).get(param.id),
-        _ => params::subnet(state, 1).get(param.id),
-    }
+    added_params::value(state, place(param), param.id)
 }
 
 /// Lets `signer` set `param` to `value`. The signer may choose values in `min..=max`. Checks the result, the stored

@@ -20,6 +20,7 @@
 
 use super::{ROOT_CLAIMED, RootClaimType, claim_type, claimed, rates};
 use crate::{
+    params::rules::Payout,
     crypto::AccountId,
     error::CallError,
     event::Event,
@@ -73,7 +74,7 @@ pub(crate) fn claim(
     room: &mut usize,
 ) -> Result<Vec<Claimed>, CallError> {
     state.attempt(|state| {
-        let (choice, is_fair) = (claim_type(state, coldkey), params::network(state).pays_fairly());
+        let (choice, payout) = (claim_type(state, coldkey), params::network(state).payout());
         let mut paid = Vec::new();
         for hotkey in stakes::staking_hotkeys(state, coldkey) {
             if *room == 0 {
@@ -83,10 +84,10 @@ pub(crate) fn claim(
             let root_stake = root_stake_of(state, &hotkey, coldkey);
             // Normally nothing is owed without root stake. But if `payout_rule` is `fair`, a coldkey can still claim
             // dividends after it has unstaked.
-            if !root_stake.is_zero() || is_fair {
+            if !root_stake.is_zero() || payout.owes_former_stakers() {
                 let claim = Claim::open(state, hotkey, *coldkey, root_stake);
                 *room = room.saturating_sub(claim.lines.len());
-                claim.run(state, (&choice, is_fair), only, &mut paid)?;
+                claim.run(state, (&choice, payout), only, &mut paid)?;
             }
         }
         Ok(paid)
@@ -123,7 +124,7 @@ impl Claim {
     fn run(
         mut self,
         state: &mut Overlay<'_>,
-        (choice, is_fair): (&RootClaimType, bool),
+        (choice, payout): (&RootClaimType, Payout),
         only: Option<&BTreeSet<u16>>,
         paid: &mut Vec<Claimed>,
     ) -> Result<(), CallError> {
@@ -134,7 +135,7 @@ impl Claim {
                 None
             } else {
                 match state.attempt(|state| self.swap(state, netuid, amount)) {
-                    Err(_) if is_fair => continue,
+                    Err(_) if payout.skips_failed_sales() => continue,
                     swapped => Some(swapped?),
                 }
             };

@@ -17,6 +17,7 @@ use std::collections::BTreeMap;
 use taonet_chain::{
     AccountId, BlockContext, Hash,
     ledger::{claims::Claimed, epochs, identities, issuance::issuance},
+    params::rules::Share,
     query,
     state::{Overlay, StateRead},
     step::{StepEvent, step_observed},
@@ -58,7 +59,20 @@ pub struct Emission {
     pub entries_checked: usize,
 }
 
+const fn describe(rule: Share) -> &'static str {
+    match rule {
+        Share::PriceAndMiners => "moving price, reduced by the fraction of incentive withheld from the owner",
+        Share::Price => "moving price alone (February to autumn 2025)",
+        Share::Flow => "net flow of TAO (winter 2025/26)",
+    }
+}
+
 impl Emission {
+    /// The rule that `share_rule` describes.
+    pub(super) fn share(&self) -> Option<Share> {
+        Share::ALL.iter().copied().find(|rule| describe(*rule) == self.share_rule)
+    }
+
     /// Replaces shortened addresses by names.
     pub fn named(mut self, names: &Names) -> Emission {
         for claim in &mut self.claims {
@@ -170,13 +184,11 @@ pub fn emission(trace: &BlockTrace, state: &dyn StateRead) -> Result<Emission, H
         }
         add(event, &mut emission, &mut subnets);
     }
-    emission.share_rule = match rules.0 {
-        ShareRule::PriceAndMiners => {
-            "moving price, reduced by the fraction of incentive withheld from the owner"
-        }
-        ShareRule::Price => "moving price alone (February to autumn 2025)",
-        ShareRule::Flow(_) => "net flow of TAO (winter 2025/26)",
-    };
+    emission.share_rule = describe(match rules.0 {
+        ShareRule::PriceAndMiners => Share::PriceAndMiners,
+        ShareRule::Price => Share::Price,
+        ShareRule::Flow(_) => Share::Flow,
+    });
     emission.injection_rule = match rules.1 {
         InjectionRule::RootProportion => "at most the root proportion of the alpha emission",
         InjectionRule::AlphaEmission => {

@@ -9,7 +9,7 @@ use taonet_chain::{
     AccountId, BlockContext, Call, CallError, Code, Hash,
     calls::MAX_UIDS,
     dispatch,
-    ledger::{governance::governance, neurons, params, subnets::ROOT},
+    ledger::{added_params, governance::governance, neurons, params, subnets::ROOT},
     params::{Param, ParamId, Rate, Unit, WhoMaySet},
     query,
     state::{Overlay, StateRead},
@@ -18,6 +18,9 @@ use taonet_chain::{
 /// The *families* of calls. A family consists of the calls in one source file of the chain. Each entry holds the file's
 /// title and the names of the errors that the file mentions.
 const FAMILIES: &[(&str, &[&str])] = include!(concat!(env!("OUT_DIR"), "/families.rs"));
+
+/// The family of the errors that the registry of parameters names.
+const SETTING: &str = "Setting a parameter to a value outside its range";
 
 /// An explained error.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -53,13 +56,14 @@ pub fn explain(word: &str) -> Vec<Explained> {
 
 fn explained(error: CallError) -> Explained {
     let raises = |(_, errors): &&(&str, &[&str])| errors.contains(&error.name());
+    let of_parameter = Param::all().any(|param| param.error == error).then_some(SETTING);
     Explained {
         number: error.number(),
         name: error.name(),
         code: error.code().to_string(),
         sentence: error.sentence(),
         remedy: error.remedy(),
-        raised_by: FAMILIES.iter().filter(raises).map(|(family, _)| *family).collect(),
+        raised_by: FAMILIES.iter().filter(raises).map(|(family, _)| *family).chain(of_parameter).collect(),
     }
 }
 
@@ -152,8 +156,8 @@ fn parameter(word: &str) -> Option<&'static Param> {
 impl FailedCall<'_> {
     fn with_value(&self, word: &str) -> String {
         let with_value = parameter(word).and_then(|param| {
-            let of_subnet = self.netuid.and_then(|netuid| params::subnet(self.state, netuid).get(param.id));
-            let value = of_subnet.or_else(|| params::network(self.state).get(param.id))?;
+            let value = |netuid| added_params::value(self.state, netuid, param.id);
+            let value = value(self.netuid).or_else(|| value(None))?;
             let shown = match param.unit {
                 Unit::Rao => format!("{value} rao = {} τ", value as f64 / 1e9),
                 Unit::Part16 => format!("{value} = {:.2} %", value as f64 / 655.35),
@@ -315,9 +319,16 @@ mod tests {
     }
 
     #[test]
-    fn most_errors_have_a_call_that_raises_them() {
+    fn every_error_has_a_call_that_raises_it() {
         let orphans = CallError::ALL.iter().map(|&error| explained(error));
         let orphans: Vec<&str> = orphans.filter(|e| e.raised_by.is_empty()).map(|e| e.name).collect();
-        assert!(orphans.len() * 4 < CallError::ALL.len(), "the build script found no call for {orphans:?}");
+        assert!(orphans.is_empty(), "the build script found no call for {orphans:?}");
+    }
+
+    #[test]
+    fn the_error_of_a_parameter_is_raised_by_setting_it() {
+        for param in Param::all() {
+            assert!(explained(param.error).raised_by.contains(&SETTING), "{param}");
+        }
     }
 }

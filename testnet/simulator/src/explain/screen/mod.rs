@@ -12,6 +12,7 @@ use super::{
     grouped, percent,
     price::{Price, Trade},
 };
+use taonet_chain::params::rules::Share;
 
 /// Adds a step to a page. Takes the page, a label, and the arguments of `format!`.
 macro_rules! step {
@@ -195,9 +196,14 @@ pub fn emission(emission: &Emission, formulas: bool) -> String {
     step!(page, " root", "the moving prices sum to {:.6}, {verdict}", emission.price_sum);
     page.line("");
     page.line(&format!("1 Shares of the TAO: {}", emission.share_rule));
-    if emission.share_rule.starts_with("moving price, reduced") {
-        page.formula("share = moving price × (1 − withheld), normalized; TAO = share × minted");
-    }
+    let follows_price = match emission.share() {
+        Some(Share::PriceAndMiners) => {
+            page.formula("share = moving price × (1 − withheld), normalized; TAO = share × minted");
+            true
+        }
+        Some(Share::Price) => true,
+        Some(Share::Flow) | None => false,
+    };
     let row = |subnet: &SubnetEmission| {
         [
             title(subnet),
@@ -213,7 +219,7 @@ pub fn emission(emission: &Emission, formulas: bool) -> String {
     let lags = |subnet: &&SubnetEmission| subnet.moving_price < subnet.price.min(1.0) / 2.0;
     let lagging: Vec<String> =
         emission.subnets.iter().filter(lags).map(|one| one.netuid.to_string()).collect();
-    if !lagging.is_empty() && emission.share_rule.starts_with("moving price") {
+    if !lagging.is_empty() && follows_price {
         step!(page, "", "← subnet {}: {SLOW_MOVING_PRICE}", lagging.join(", "));
     }
     emission.subnets.iter().for_each(|subnet| of_subnet(&mut page, subnet, emission.injection_rule));

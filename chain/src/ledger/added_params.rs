@@ -1,0 +1,99 @@
+//! The values of the parameters that were added after version 0.1.0.
+//!
+//! Rules:
+//! 1. Each value is an entry of its own, and exists only while it differs from the parameter's default. So a state that
+//!    was stored before a parameter existed stays valid, and keeps its root.
+//! 2. A new subnet starts with the values that the genesis gives to new subnets. A dissolved subnet leaves none behind.
+
+use super::params;
+use crate::{
+    params::{AddedNetworkParams, AddedSubnetParams, Param, ParamId, Scope},
+    state::{
+        Overlay, StateRead,
+        table::{Key, RawKey, tables},
+    },
+};
+
+tables! {
+    ADDED_NETWORK_PARAMS: Table<ParamId, i128> = 27, "The added parameters of the network.";
+    ADDED_SUBNET_PARAMS: Table<(u16, ParamId), i128> = 28, "The added parameters of each subnet.";
+    ADDED_NEW_SUBNET: Table<ParamId, i128> = 29, "The added parameters of new subnets.";
+}
+
+impl Key for ParamId {
+    fn encode(&self, out: &mut RawKey) {
+        self.0.encode(out);
+    }
+    fn decode(bytes: &mut &[u8]) -> Option<ParamId> {
+        u16::decode(bytes).map(ParamId)
+    }
+}
+
+/// Whose parameter is set.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Place {
+    Network,
+    Subnet(u16),
+    /// What subnets start with.
+    NewSubnet,
+}
+
+/// The added parameters of a subnet; the defaults if the subnet does not exist.
+pub fn subnet(state: &dyn StateRead, netuid: u16) -> AddedSubnetParams {
+    let mut values = AddedSubnetParams::DEFAULT;
+    for ((_, id), value) in ADDED_SUBNET_PARAMS.iter_from(state, &netuid) {
+        // Only values that fit are stored.
+        let _ = values.set(id, value);
+    }
+    values
+}
+
+/// The added parameters of the network.
+pub fn network(state: &dyn StateRead) -> AddedNetworkParams {
+    let mut values = AddedNetworkParams::DEFAULT;
+    for (id, value) in ADDED_NETWORK_PARAMS.iter(state) {
+        // Only values that fit are stored.
+        let _ = values.set(id, value);
+    }
+    values
+}
+
+/// The value of any parameter, added or not, of a subnet, or of the network if `netuid` is `None`. Returns `None` if
+/// the parameter does not belong there.
+pub fn value(state: &dyn StateRead, netuid: Option<u16>, id: ParamId) -> Option<i128> {
+    match netuid {
+        Some(netuid) => params::subnet(state, netuid).get(id).or_else(|| subnet(state, netuid).get(id)),
+        None => params::network(state).get(id).or_else(|| network(state).get(id)),
+    }
+}
+
+/// Sets an added parameter. Returns false, and changes nothing, if `place` has no added parameter `id`, or if the value
+/// is out of range.
+#[must_use]
+pub(crate) fn set(state: &mut Overlay<'_>, place: Place, id: ParamId, value: i128) -> bool {
+    let fits = |param: &&Param| {
+        param.id == id && param.allows(value) && (param.scope == Scope::Network) == (place == Place::Network)
+    };
+    let Some(param) = Param::added().find(fits) else { return false };
+    match (place, value == param.default) {
+        (Place::Network, true) => ADDED_NETWORK_PARAMS.remove(state, &id),
+        (Place::Network, false) => ADDED_NETWORK_PARAMS.put(state, &id, &value),
+        (Place::Subnet(netuid), true) => ADDED_SUBNET_PARAMS.remove(state, &(netuid, id)),
+        (Place::Subnet(netuid), false) => ADDED_SUBNET_PARAMS.put(state, &(netuid, id), &value),
+        (Place::NewSubnet, true) => ADDED_NEW_SUBNET.remove(state, &id),
+        (Place::NewSubnet, false) => ADDED_NEW_SUBNET.put(state, &id, &value),
+    }
+    true
+}
+
+/// Gives a new subnet its values (rule 2).
+pub(crate) fn start_subnet(state: &mut Overlay<'_>, netuid: u16) {
+    for (id, value) in Vec::from_iter(ADDED_NEW_SUBNET.iter(state)) {
+        ADDED_SUBNET_PARAMS.put(state, &(netuid, id), &value);
+    }
+}
+
+/// Removes the values of a dissolved subnet.
+pub(crate) fn forget_subnet(state: &mut Overlay<'_>, netuid: u16) {
+    ADDED_SUBNET_PARAMS.clear(state, &netuid);
+}
