@@ -5,7 +5,7 @@
 //! unchanged files are not rewritten, so only the first run needs a full build. Cargo downloads nothing, because taonet
 //! already uses all of the crate's dependencies.
 
-use crate::home::{Home, TAONET, has_python, number, text};
+use crate::home::{Home, TAONET, number, require_python, text};
 use serde_json::Value;
 use std::{
     collections::BTreeSet,
@@ -166,9 +166,7 @@ fn the_command_line_signs_for_a_program_with_the_keys_of_the_sdk() {
 
 #[test]
 fn the_miner_in_python_earns() {
-    if !has_python() {
-        return eprintln!("skipped: Python 3.9 or later is not installed");
-    }
+    require_python();
     let home = Home::new();
     let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("../examples/miner.py");
     let run = format!("m1=python3 -B {}", file.display());

@@ -82,6 +82,12 @@ pub(crate) fn nodes(network: &Value) -> Vec<Value> {
     network["nodes"].as_array().expect("nodes").clone()
 }
 
+/// Fails the test unless [`has_python`]. A test that cannot run must not pass.
+#[track_caller]
+pub(crate) fn require_python() {
+    assert!(has_python(), "this test runs Python programs: install Python 3.9 or later as python3");
+}
+
 /// Whether Python 3.9 or later is installed. The examples need that version.
 pub(crate) fn has_python() -> bool {
     let new_enough = "import sys; sys.exit(sys.version_info < (3, 9))";

@@ -12,7 +12,7 @@
 //!    other lines may come between them. The comparison ignores numbers, hashes, column widths and the network's name,
 //!    because these differ from run to run. `…` matches any text.
 
-use crate::home::{Home, TAONET, has_python, interrupt};
+use crate::home::{Home, TAONET, interrupt, require_python};
 use rustix::process::Signal;
 use std::{
     cell::RefCell,
@@ -198,9 +198,8 @@ impl Reader {
             if BUILDERS.iter().any(|builder| line.starts_with(builder)) {
                 continue;
             }
-            if line.contains("python3") && !has_python() {
-                eprintln!("skipped because python3 is not installed: {line}");
-                continue;
+            if line.contains("python3") {
+                require_python();
             }
             if is_endless(line) {
                 self.watches(line, &mut expected);
@@ -294,19 +293,16 @@ fn the_commands_of_the_questions_work() {
 
 #[test]
 fn the_commands_of_the_market_tutorial_work() {
-    let page = fs::read_to_string(root().join("docs/book/market.md")).expect("a page");
-    let (built_in, _) = page.split_once("## Your own subnet").expect("the section that needs Python");
-    let reader = Reader::new();
-    steps(if has_python() { &page } else { built_in }).iter().for_each(|step| reader.takes(step));
+    require_python();
+    Reader::new().reads("docs/book/market.md");
 }
 
 #[test]
 fn the_commands_of_the_other_tutorials_work() {
     Reader::new().reads("docs/book/tutorial-understand-an-epoch.md");
     Reader::new().reads("docs/book/tutorial-test-your-subnet.md");
-    if has_python() {
-        Reader::new().reads("docs/book/own-programs.md");
-    }
+    require_python();
+    Reader::new().reads("docs/book/own-programs.md");
 }
 
 #[test]
