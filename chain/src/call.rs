@@ -7,13 +7,18 @@
 //! 3. A unit of cost is about a microsecond of work. Fees and block limits are based on this unit. Some calls cost more
 //!    for each stored entry that they move ([`cost_of_entries`](crate::fees::cost_of_entries)).
 
+mod nesting;
+
+pub use nesting::{ActFor, Inner, InnerCalls, MAX_CALL_DEPTH};
+
 use crate::{
     authority::{Authority, ConsensusMode},
     crypto::{AccountId, Hash, Signature},
     ethereum::{GAS_PER_COST, Message},
     params::{ParamId, ROOT},
 };
-use borsh::{BorshDeserialize, BorshSerialize, de::EnumExt};
+use borsh::{BorshDeserialize, BorshSerialize};
+use nesting::Argument;
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeSet, io, ops::RangeInclusive};
 use taonet_subnets::amount::{Alpha, Tao};
@@ -63,6 +68,21 @@ macro_rules! calls {
                 let flags: &[Flag] = match self { $(Call::$call { .. } => &[$(Flag::$flag),*]),* };
                 flags.contains(&flag)
             }
+
+            /// Decodes the arguments of the call with this number. The call is inside `depth` other calls.
+            fn read(reader: &mut impl io::Read, number: u8, depth: usize) -> io::Result<Call> {
+                match number {
+                    $($number => Ok(Call::$call $({ $($field: Argument::read(reader, depth)?),* })?),)*
+                    _ => Err(io::Error::new(io::ErrorKind::InvalidData, "unknown call number")),
+                }
+            }
+        }
+
+        /// Invokes a macro with all calls, each written as `Variant { field, … }`. Code that treats every call alike
+        /// is generated in this way, so that the list exists once.
+        #[macro_export]
+        macro_rules! with_all_calls {
+            ($callback:ident) => { $callback! { $($call { $($($field),*)? })* } };
         }
     };
 }
@@ -365,28 +385,28 @@ fn with_calls(cost: u64, calls: &[Inner]) -> u64 {
 }
 
 impl Call {
+    /// One call of each kind, by number, for tools and tests that list the calls. Every argument is zero or empty.
+    pub fn one_of_each() -> impl Iterator<Item = Call> {
+        (0..=u8::MAX).filter_map(|number| Call::read(&mut io::repeat(0), number, 0).ok())
+    }
+
     /// Whether the call has no fee. Such a call can enter a block only if it succeeds.
     pub fn is_free(&self) -> bool {
         match self {
             // An oversized certificate is ignored, not rejected. Such a call pays a fee, so that nobody can fill blocks
             // for free.
             Call::ServeAxonTls { certificate, .. } => certificate.len() <= MAX_CERTIFICATE_BYTES,
-            Call::DevImpersonate { call, .. } => call.call().is_free(),
-            _ => self.has(Flag::Free),
+            _ => self.delegated().map_or(self.has(Flag::Free), |(_, call)| call.is_free()),
         }
     }
 
     /// The heap memory, in bytes, of the call's inner calls and commitment fields. Each of these items can encode to a
     /// single byte, but is much larger in memory. So queues such as the mempool add this number to the encoded size.
     pub fn extra_memory(&self) -> usize {
-        match self {
-            Call::Batch { calls, .. } | Call::Propose { calls } => {
-                calls.iter().map(|call| size_of::<(Inner, Call)>() + call.call().extra_memory()).sum()
-            }
-            Call::SetCommitment { fields, .. } => size_of_val(fields.as_slice()),
-            Call::DevImpersonate { call, .. } => call.call().extra_memory(),
-            _ => 0,
-        }
+        let inner = self.inner_calls().map_or(&[][..], |inner| inner.calls);
+        let of_inner = inner.iter().map(|call| size_of::<(Inner, Call)>() + call.call().extra_memory());
+        let fields = if let Call::SetCommitment { fields, .. } = self { fields.as_slice() } else { &[] };
+        of_inner.sum::<usize>() + size_of_val(fields)
     }
 
     /// Whether the call exists on development networks only.
@@ -406,10 +426,14 @@ impl Call {
 
     /// Whether the call is allowed in safe mode. `governs` is true if the signer is governance.
     pub(crate) fn is_safe(&self, governs: bool) -> bool {
-        match self {
-            Call::Batch { calls, .. } => calls.iter().all(|call| call.call().is_safe(governs)),
-            Call::SwapHotkeyV2 { keep_stake, .. } => *keep_stake,
-            _ => self.has(Flag::Safe) || self.is_development() || governs && self.is_governing(),
+        match (self, self.inner_calls()) {
+            _ if self.is_development() => true,
+            (_, Some(inner)) if inner.run_now => {
+                let governs = governs && inner.act_for == ActFor::Signer;
+                inner.calls.iter().all(|call| call.call().is_safe(governs))
+            }
+            (Call::SwapHotkeyV2 { keep_stake, .. }, _) => *keep_stake,
+            _ => self.has(Flag::Safe) || governs && self.is_governing(),
         }
     }
 
@@ -435,39 +459,6 @@ impl Call {
 
 /// All calls with this number or a higher number are development calls.
 pub(crate) const FIRST_DEVELOPMENT_CALL: u8 = 150;
-
-/// The call numbers of `Batch` and `Propose`.
-const WITH_CALLS: [u8; 2] = [3, 73];
-
-/// A call inside a batch, a proposal or a development call. The decoder rejects these three kinds of call as inner
-/// calls. So calls nest only one level deep, and no input can cause deep recursion.
-#[derive(Clone, Debug, PartialEq, Eq, BorshSerialize)]
-pub struct Inner(Box<Call>);
-
-impl Inner {
-    /// Wraps a call; `None` for a batch, a proposal and a development call.
-    pub fn new(call: Call) -> Option<Inner> {
-        let is_ordinary =
-            !call.is_development() && !matches!(call, Call::Batch { .. } | Call::Propose { .. });
-        is_ordinary.then(|| Inner(Box::new(call)))
-    }
-
-    /// The call.
-    pub const fn call(&self) -> &Call {
-        &self.0
-    }
-}
-
-impl BorshDeserialize for Inner {
-    fn deserialize_reader<R: io::Read>(reader: &mut R) -> io::Result<Inner> {
-        let number = u8::deserialize_reader(reader)?;
-        if number >= FIRST_DEVELOPMENT_CALL || WITH_CALLS.contains(&number) {
-            let error = "a batch, a proposal or a development call cannot be inside another call";
-            return Err(io::Error::new(io::ErrorKind::InvalidData, error));
-        }
-        Ok(Inner(Box::new(Call::deserialize_variant(reader, number)?)))
-    }
-}
 
 /// What happens when a call of a batch fails.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]

@@ -20,6 +20,7 @@
 
 pub mod calls;
 pub mod header;
+pub(crate) mod request;
 pub mod types;
 
 use crate::{
@@ -58,8 +59,8 @@ const REMARK: [u8; 2] = [0, 0];
 const TIMESTAMP_SET: [u8; 2] = [2, 0];
 const ENCRYPTED: [u8; 2] = [30, 1];
 
-/// How deeply calls can be nested. The deepest valid case is a batch inside `Sudo.sudo`.
-const MAX_DEPTH: u32 = 4;
+/// How deeply the calls of an extrinsic and their lists can be nested. Each batch and each `Sudo.sudo` is one level.
+const MAX_DEPTH: u32 = 8;
 
 /// If the bytes to sign are longer than this, the signature covers their hash.
 const MAX_SIGNED_BYTES: usize = 256;
@@ -391,7 +392,8 @@ mod tests {
         assert_eq!(of(call([2, 0], Compact(1u64))), Err(Error::Unavailable("Timestamp.set")));
         let deep = (0..200).fold(transfer("//Bob", 1), |call, _| sudo(call));
         assert_eq!(of(deep), Err(Error::UndecodableCall));
-        assert_eq!(of(batch_all(&[batch_all(&[])])), Err(Error::NestedBatch));
+        let batches = (0..5).fold(transfer("//Bob", 1), |call, _| batch_all(&[call]));
+        assert_eq!(of(batches), Err(Error::NestedBatch));
         let timelocked_weights = call([7, 113], (1u16, vec![1u8], 1u64, 4u16));
         assert_eq!(of(timelocked_weights), Err(Error::PublicBeacon));
     }

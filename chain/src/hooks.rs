@@ -8,7 +8,7 @@ use crate::{
     admit::InvalidTransaction,
     block::{BlockContext, Head, Header},
     call::Call,
-    calls,
+    calls::{self, origins},
     contracts::{self, Environment},
     crypto::Hash,
     error::CallError,
@@ -26,7 +26,8 @@ pub(crate) fn check_transaction(
     height: u64,
     transaction: &Transaction,
 ) -> Result<(), InvalidTransaction> {
-    check_birth(state, height, transaction)
+    check_birth(state, height, transaction)?;
+    check_sudo_key(state, transaction)
 }
 
 /// The part of `check_transaction` that can run before the block at `height` has begun.
@@ -39,6 +40,14 @@ pub(crate) fn check_admission(
     // hash of the newest block. If that block is the birth block, the check must wait until block execution.
     if transaction.extrinsic().is_some_and(|extrinsic| extrinsic.birth.saturating_add(1) < height) {
         check_birth(state, height, transaction)?;
+    }
+    check_sudo_key(state, transaction)
+}
+
+/// Checks that only the sudo key signs a `Sudo.sudo`.
+fn check_sudo_key(state: &dyn StateRead, transaction: &Transaction) -> Result<(), InvalidTransaction> {
+    if transaction.extrinsic().is_some_and(Extrinsic::is_sudo) {
+        origins::check_sudo_key(state, &transaction.body.signer).map_err(InvalidTransaction::Call)?;
     }
     Ok(())
 }
@@ -151,6 +160,19 @@ pub(crate) fn run(
         contracts::transact(state, environment, (&transaction.body, message, hash), prepaid)?;
     budget.used = budget.used.saturating_add(execution.execution_gas);
     Ok(Some(Ran { result: execution.result, events: execution.events, fee, cost }))
+}
+
+/// Executes the call of a transaction that has paid its fee. In an extrinsic, rights follow the origin.
+pub(crate) fn dispatch(
+    state: &mut Overlay<'_>,
+    block: &BlockContext,
+    transaction: &Transaction,
+) -> Result<Vec<Event>, CallError> {
+    let Body { signer, call, .. } = &transaction.body;
+    match transaction.extrinsic().and_then(Extrinsic::request) {
+        Some(request) => origins::dispatch(state, block, signer, &request),
+        None => calls::dispatch(state, block, signer, call),
+    }
 }
 
 /// The root of the evidence as a header stores it. Its mark says whether the block's id is in Substrate's form.

@@ -28,6 +28,7 @@ pub mod admit;
 pub mod authority;
 pub mod beacon;
 pub mod block;
+#[macro_use]
 pub mod call;
 pub mod calls;
 pub mod conformance;
@@ -98,8 +99,8 @@ error::errors! {
         UnusableSigner "nobody can sign for this account";
         Era(max: u64) "the extrinsic's era is longer than {max} blocks, or does not start at its birth block";
         UndecodableCall "the call of the extrinsic cannot be decoded; connect again to read the current metadata";
-        Unavailable(call: &'static str) "{call} cannot be called on this network";
-        NestedBatch "a batch cannot contain another batch or a development call";
+        Unavailable(call: &'static str) "{call} cannot be called on this network: it is not modelled";
+        NestedBatch "a batch contains a development call, or batches are nested too deeply";
         UnequalLists "the lists of revealed weights have different lengths";
         NotText "a text field is not valid UTF-8";
         PublicBeacon "weights that are sealed to the public randomness beacon cannot be opened here";

@@ -62,10 +62,7 @@ pub fn lock_cost(state: &dyn StateRead, now: u64) -> Tao {
 pub(crate) fn check_price_signed(state: &dyn StateRead, body: &Body) -> Result<(), CallError> {
     let is_creation =
         |call: &Call| matches!(call, Call::RegisterNetwork { .. } | Call::RegisterNetworkWithIdentity { .. });
-    let creates = match &body.call {
-        Call::Batch { calls, .. } => calls.iter().any(|call| is_creation(call.call())),
-        call => is_creation(call),
-    };
+    let creates = body.call.makes(&is_creation);
     let was_raised = creates && body.valid_from > 0 && subnets::creation(state).last_block > body.valid_from;
     ensure(!was_raised, CallError::LockCostHasRisen)
 }

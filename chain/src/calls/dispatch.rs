@@ -30,11 +30,21 @@ pub fn dispatch(
     origin: &AccountId,
     call: &Call,
 ) -> CallResult {
+    dispatch_as(state, block, Origin::key(origin), call)
+}
+
+/// Like [`dispatch`], for an origin that may use only some of its account's rights.
+pub(super) fn dispatch_as(
+    state: &mut Overlay<'_>,
+    block: &BlockContext,
+    caller: Origin<'_>,
+    call: &Call,
+) -> CallResult {
     check_development(state, call)?;
-    restrictions::check_call(state, block.number, origin, call)?;
-    keys::check_room(state, origin, call)?;
-    restrictions::within_limits(state, block.number, (origin, call), |state| {
-        execute(state, block, origin, call)
+    restrictions::check_call(state, block.number, caller, call)?;
+    keys::check_room(state, caller.account, call)?;
+    restrictions::within_limits(state, block.number, (caller, call), |state| {
+        execute(state, block, caller, call)
     })
 }
 
@@ -60,8 +70,8 @@ pub(crate) fn try_call(
     }
 }
 
-fn execute(state: &mut Overlay<'_>, block: &BlockContext, origin: &AccountId, call: &Call) -> CallResult {
-    let now = block.number;
+fn execute(state: &mut Overlay<'_>, block: &BlockContext, caller: Origin<'_>, call: &Call) -> CallResult {
+    let (now, origin) = (block.number, caller.account);
     let position =
         |hotkey: &AccountId, netuid: &u16| Position { coldkey: *origin, hotkey: *hotkey, netuid: *netuid };
     let mechanism = |netuid: &u16, number: &u8| Mechanism { netuid: *netuid, number: *number };
@@ -78,7 +88,7 @@ fn execute(state: &mut Overlay<'_>, block: &BlockContext, origin: &AccountId, ca
             let amount = all(state, origin);
             transfer(state, origin, to, amount)
         }
-        Call::Batch { calls, mode } => batch(state, block, origin, calls, *mode),
+        Call::Batch { calls, mode } => batch(state, block, caller, calls, *mode),
         Call::Remark { .. } => Ok(Vec::new()),
         // Top-level Ethereum transactions never reach this function: block execution passes them directly to
         // `contracts`. A message that arrives here is therefore nested in another call. It is rejected, because no
@@ -193,28 +203,28 @@ fn execute(state: &mut Overlay<'_>, block: &BlockContext, origin: &AccountId, ca
         Call::DisputeColdkeySwap => swap_coldkey::dispute(state, now, origin),
         Call::ClearColdkeySwapAnnouncement => swap_coldkey::clear(state, now, origin),
         Call::AcceptColdkeySwap { old_coldkey } => swap_coldkey::accept(state, origin, old_coldkey),
-        Call::ResetColdkeySwap { coldkey } => swap_coldkey::reset(state, origin, coldkey),
+        Call::ResetColdkeySwap { coldkey } => swap_coldkey::reset(state, caller, coldkey),
         Call::SwapColdkey { old_coldkey, new_coldkey } => {
-            swap_coldkey::swap_by_root(state, now, origin, old_coldkey, new_coldkey)
+            swap_coldkey::swap_by_root(state, now, caller, old_coldkey, new_coldkey)
         }
 
         Call::RegisterNetwork { hotkey } => create::register_network(state, now, origin, hotkey, None),
         Call::RegisterNetworkWithIdentity { hotkey, identity } => {
             create::register_network(state, now, origin, hotkey, identity.as_deref())
         }
-        Call::DissolveNetwork { netuid } => dissolve::dissolve_network(state, origin, *netuid),
+        Call::DissolveNetwork { netuid } => dissolve::dissolve_network(state, caller, *netuid),
         Call::StartCall { netuid } => owner::start_call(state, now, origin, *netuid),
         Call::SetSubnetIdentity { netuid, identity } => {
             owner::set_subnet_identity(state, origin, *netuid, identity)
         }
-        Call::UpdateSymbol { netuid, symbol } => owner::update_symbol(state, origin, *netuid, symbol),
+        Call::UpdateSymbol { netuid, symbol } => owner::update_symbol(state, caller, *netuid, symbol),
         Call::SetOwnerHotkey { netuid, hotkey } => {
-            owner::set_owner_hotkey(state, now, origin, *netuid, hotkey)
+            owner::set_owner_hotkey(state, now, caller, *netuid, hotkey)
         }
-        Call::TrimSubnet { netuid, max_n } => owner::trim(state, now, origin, *netuid, *max_n),
+        Call::TrimSubnet { netuid, max_n } => owner::trim(state, now, caller, *netuid, *max_n),
         Call::TriggerEpoch { netuid } => owner::trigger_epoch(state, now, origin, *netuid),
         Call::SetMechanismSplit { netuid, split } => {
-            owner::set_split(state, now, origin, *netuid, split.as_deref())
+            owner::set_split(state, now, caller, *netuid, split.as_deref())
         }
 
         Call::BurnedRegister { netuid, hotkey } => {
@@ -281,20 +291,20 @@ fn execute(state: &mut Overlay<'_>, block: &BlockContext, origin: &AccountId, ca
         }
 
         Call::SetParam { netuid, param, value } => {
-            governance::set_param(state, block, Setter::Account(origin), *netuid, (*param, *value))
+            governance::set_param(state, block, Setter::Account(caller), *netuid, (*param, *value))
         }
         Call::SetAlphaValues { netuid, low, high } => {
-            governance::set_alpha_values(state, now, origin, *netuid, (*low, *high))
+            governance::set_alpha_values(state, now, caller, *netuid, (*low, *high))
         }
-        Call::SetAuthorities { authorities } => governance::set_authorities(state, now, origin, authorities),
-        Call::SetConsensusMode { mode } => governance::set_consensus_mode(state, origin, *mode),
+        Call::SetAuthorities { authorities } => governance::set_authorities(state, now, caller, authorities),
+        Call::SetConsensusMode { mode } => governance::set_consensus_mode(state, caller, *mode),
         Call::JoinAuthorities { hotkey } => governance::join(state, now, origin, hotkey),
         Call::LeaveAuthorities { hotkey } => governance::leave(state, origin, hotkey),
         Call::UnjailAuthority { authority } => governance::unjail(state, now, origin, authority),
 
-        Call::HandOver { to } => proposals::hand_over(state, now, origin, to),
+        Call::HandOver { to } => proposals::hand_over(state, now, caller, to),
         Call::AcceptGovernance => proposals::accept_governance(state, origin),
-        Call::SetGuardian { guardian } => proposals::set_guardian(state, now, origin, *guardian),
+        Call::SetGuardian { guardian } => proposals::set_guardian(state, now, caller, *guardian),
         Call::Propose { calls } => proposals::propose(state, now, origin, calls),
         Call::Vote { proposal, aye } => proposals::vote(state, origin, *proposal, *aye),
         Call::VoteAsHotkey { proposal, hotkey, aye } => {
@@ -303,8 +313,8 @@ fn execute(state: &mut Overlay<'_>, block: &BlockContext, origin: &AccountId, ca
         Call::WithdrawProposal { proposal } => proposals::withdraw(state, now, origin, *proposal),
         Call::VetoProposal { proposal } => proposals::veto(state, now, origin, *proposal),
 
-        Call::EnterSafeMode => protection::enter_safe_mode(state, now, origin),
-        Call::LeaveSafeMode => protection::leave_safe_mode(state, now, origin),
+        Call::EnterSafeMode => protection::enter_safe_mode(state, now, caller),
+        Call::LeaveSafeMode => protection::leave_safe_mode(state, now, caller),
         Call::SetGuard { daily, rescuer } => protection::set_guard(state, now, origin, (*daily, *rescuer)),
         Call::FreezeColdkey { coldkey } => protection::freeze(state, now, origin, coldkey),
 
@@ -335,20 +345,30 @@ fn transfer(state: &mut Overlay<'_>, origin: &AccountId, to: &AccountId, amount:
     Ok(vec![Event::Transfer { from: *origin, to: *to, amount }])
 }
 
-/// Makes the calls of a batch. Some calls cost extra when they touch many state entries (see `entries.rs`). The fee of
-/// a batch does not include that extra cost, so such a call fails inside a batch.
+/// Makes one call of a batch. Some calls cost extra when they touch many state entries (see `entries.rs`). The fee of a
+/// batch does not include that extra cost, so such a call fails inside a batch.
+pub(super) fn batch_item(
+    state: &mut Overlay<'_>,
+    block: &BlockContext,
+    caller: Origin<'_>,
+    call: &Call,
+) -> CallResult {
+    ensure(count_entries(state, block, caller.account, call, 0) == Ok(0), CallError::TooMuchForABlock)?;
+    dispatch_as(state, block, caller, call)
+}
+
+/// Makes the calls of a batch. As on the public network, none of them may be a batch.
 fn batch(
     state: &mut Overlay<'_>,
     block: &BlockContext,
-    origin: &AccountId,
+    caller: Origin<'_>,
     calls: &[Inner],
     mode: BatchMode,
 ) -> CallResult {
+    ensure(!calls.iter().any(|call| matches!(call.call(), Call::Batch { .. })), CallError::CallFiltered)?;
     let mut events = Vec::new();
     for (index, call) in (0u32..).zip(calls) {
-        let is_paid = count_entries(state, block, origin, call.call(), 0) == Ok(0);
-        let result = ensure(is_paid, CallError::TooMuchForABlock);
-        match (result.and_then(|()| dispatch(state, block, origin, call.call())), mode) {
+        match (batch_item(state, block, caller, call.call()), mode) {
             (Ok(more), _) => events.extend(more),
             (Err(error), BatchMode::All) => return Err(error),
             (Err(error), BatchMode::Force) => events.push(Event::ItemFailed { index, error }),

@@ -53,7 +53,7 @@ const PER_HOLDER: u64 = 16;
 const PER_ENTRY: u64 = 5;
 
 /// Dissolves a subnet. Only governance can call this.
-pub(super) fn dissolve_network(state: &mut Overlay<'_>, origin: &AccountId, netuid: u16) -> CallResult {
+pub(super) fn dissolve_network(state: &mut Overlay<'_>, origin: Origin<'_>, netuid: u16) -> CallResult {
     ensure_sudo(state, origin)?;
     ensure(netuid != ROOT && subnets::exists(state, netuid), CallError::SubnetNotExists)?;
     Ok(dissolve(state, netuid))

@@ -54,8 +54,7 @@ pub fn can_have_many_entries(call: &Call) -> bool {
         | Call::ClaimRoot { .. }
         | Call::UnstakeAll { .. }
         | Call::UnstakeAllAlpha { .. } => true,
-        Call::DevImpersonate { call, .. } => can_have_many_entries(call.call()),
-        _ => false,
+        _ => call.delegated().is_some_and(|(_, call)| can_have_many_entries(call)),
     }
 }
 
@@ -67,9 +66,8 @@ pub fn can_have_entries(call: &Call) -> bool {
             | Call::LockStake { .. }
             | Call::AddStakeBurn { .. }
             | Call::SetParam { .. }
-            | Call::DevImpersonate { .. }
     );
-    has_few || call.stake_taken().is_some() || can_have_many_entries(call)
+    has_few || call.delegated().is_some() || call.stake_taken().is_some() || can_have_many_entries(call)
 }
 
 /// The cost of the entries that `call` moves or reads when `origin` makes it.
@@ -83,6 +81,9 @@ pub fn count_entries(
     call: &Call,
     most: u64,
 ) -> Result<u64, u64> {
+    if let Some((account, call)) = call.delegated() {
+        return count_entries(state, block, account, call, most);
+    }
     let now = block.number;
     let mut meter = CostMeter::new(most);
     match call {
@@ -105,7 +106,7 @@ pub fn count_entries(
         {
             swap_coldkey::count(state, origin, &mut meter);
         }
-        Call::SwapColdkey { old_coldkey, .. } if ensure_sudo(state, origin).is_ok() => {
+        Call::SwapColdkey { old_coldkey, .. } if ensure_sudo(state, Origin::key(origin)).is_ok() => {
             swap_coldkey::count(state, old_coldkey, &mut meter);
         }
         Call::RegisterNetwork { hotkey } | Call::RegisterNetworkWithIdentity { hotkey, .. } => {
@@ -113,7 +114,7 @@ pub fn count_entries(
                 dissolve::count(state, netuid, &mut meter);
             }
         }
-        Call::DissolveNetwork { netuid } if ensure_sudo(state, origin).is_ok() => {
+        Call::DissolveNetwork { netuid } if ensure_sudo(state, Origin::key(origin)).is_ok() => {
             dissolve::count(state, *netuid, &mut meter);
         }
         // Raising the minimum nomination sells every nomination below it, so any stake may be affected. If the change
@@ -128,9 +129,6 @@ pub fn count_entries(
         // With this call, a hotkey can remove its own owner. That is forbidden if the hotkey is a neuron or an owner
         // hotkey on any subnet, so the call reads all subnets.
         Call::TryAssociateHotkey { hotkey } if hotkey == origin => meter.add(1, subnets::netuids(state)),
-        Call::DevImpersonate { account, call } => {
-            return count_entries(state, block, account, call.call(), most);
-        }
         Call::LockStake { .. } | Call::AddStakeBurn { .. } => count_hotkeys(state, origin, call, &mut meter),
         call if call.stake_taken().is_some() => count_hotkeys(state, origin, call, &mut meter),
         _ => return Ok(0),

@@ -20,7 +20,10 @@
 use super::{owner::authorize_change, prelude::*, stake::clear_all_small};
 use crate::{
     authority::{Authority, AuthoritySet, ConsensusMode},
-    ledger::{added_params::Place, params::{check_owner_rate, is_frozen, set_owner_clock}},
+    ledger::{
+        added_params::Place,
+        params::{check_owner_rate, is_frozen, set_owner_clock},
+    },
     params::{Param, ParamId, Rate, Scope, Setting, SubnetParams, WhoMaySet, Window},
 };
 
@@ -34,7 +37,7 @@ const MIN_ALPHA: u16 = 1_638;
 #[derive(Clone, Copy)]
 pub(super) enum Setter<'a> {
     /// An ordinary account, whose rights are checked.
-    Account(&'a AccountId),
+    Account(Origin<'a>),
     /// A developer, who needs no rights and has no rate limits (rule 3).
     Developer,
 }
@@ -42,7 +45,7 @@ pub(super) enum Setter<'a> {
 impl Setter<'_> {
     fn is_sudo(self, state: &dyn StateRead) -> bool {
         match self {
-            Setter::Account(account) => ensure_sudo(state, account).is_ok(),
+            Setter::Account(origin) => ensure_sudo(state, origin).is_ok(),
             Setter::Developer => true,
         }
     }
@@ -54,7 +57,7 @@ impl Setter<'_> {
         param: &Param,
         owner: Option<AccountId>,
     ) -> Result<(), CallError> {
-        let owns = matches!(self, Setter::Account(account) if owner == Some(*account));
+        let owns = matches!(self, Setter::Account(origin) if owner == Some(*origin.account));
         ensure(
             self.is_sudo(state) || owns && matches!(param.who, WhoMaySet::Owner(..)),
             CallError::BadOrigin,
@@ -95,7 +98,7 @@ pub(super) fn set_param(
 pub(super) fn set_alpha_values(
     state: &mut Overlay<'_>,
     now: u64,
-    origin: &AccountId,
+    origin: Origin<'_>,
     netuid: u16,
     (low, high): (u16, u16),
 ) -> CallResult {
@@ -136,9 +139,12 @@ fn set_subnet(
     let is_root = setter.is_sudo(state);
     let mut values = params::subnet(state, netuid);
     let is_in_range = if is_root { param.allows(value) } else { param.allows_owner(value) };
-    let is_valid = is_in_range && (values.set(param.id, value) || added_params::set(state, Place::Subnet(netuid), param.id, value));
+    let is_valid = is_in_range
+        && (values.set(param.id, value) || added_params::set(state, Place::Subnet(netuid), param.id, value));
     match setter {
-        Setter::Account(origin) => check_limits(state, (netuid, now), (origin, is_root), param, is_valid)?,
+        Setter::Account(origin) => {
+            check_limits(state, (netuid, now), (origin.account, is_root), param, is_valid)?
+        }
         Setter::Developer => ensure(is_valid, param.error)?,
     }
     check_consistent(state, netuid, param, &values)?;
@@ -215,7 +221,7 @@ fn check_consistent(
 pub(super) fn set_authorities(
     state: &mut Overlay<'_>,
     now: u64,
-    origin: &AccountId,
+    origin: Origin<'_>,
     list: &[Authority],
 ) -> CallResult {
     ensure_sudo(state, origin)?;
@@ -228,7 +234,7 @@ pub(super) fn set_authorities(
 /// Sets how authorities are chosen from the next era on.
 pub(super) fn set_consensus_mode(
     state: &mut Overlay<'_>,
-    origin: &AccountId,
+    origin: Origin<'_>,
     mode: ConsensusMode,
 ) -> CallResult {
     ensure_sudo(state, origin)?;

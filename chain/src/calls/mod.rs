@@ -30,6 +30,7 @@ pub use entries::{can_have_entries, can_have_many_entries, count_entries};
 pub use extensions::restrictions::max_fee;
 pub(crate) use extensions::{
     channels::collection_fee,
+    origins,
     proposals::{enact, end_phases},
     restrictions,
 };
@@ -40,7 +41,7 @@ pub(crate) use weights::{Submission, check_and_store_weights};
 
 /// The imports that all files in this folder share.
 mod prelude {
-    pub(super) use super::{CallResult, Role, ensure_sudo, role_over};
+    pub(super) use super::{CallResult, Origin, Role, ensure_sudo, role_over};
     pub(super) use crate::{
         block::BlockContext,
         call::Call,
@@ -48,8 +49,8 @@ mod prelude {
         error::{CallError, ensure},
         event::Event,
         ledger::{
-            accounts, added_params, authorities, children, claims, commits, epochs, identities, issuance, locks, neurons,
-            params,
+            accounts, added_params, authorities, children, claims, commits, epochs, identities, issuance,
+            locks, neurons, params,
             pools::{self, Position, Terms},
             registration::{self, check_hotkey},
             stakes,
@@ -69,6 +70,21 @@ use prelude::*;
 /// The events of a call, or the error of the first check that fails.
 type CallResult = Result<Vec<Event>, CallError>;
 
+/// Who makes a call.
+#[derive(Clone, Copy, Debug)]
+struct Origin<'a> {
+    account: &'a AccountId,
+    /// Whether the account uses the rights of governance, if it has them.
+    may_govern: bool,
+}
+
+impl Origin<'_> {
+    /// The origin of a native transaction: the account with all its rights.
+    const fn key(account: &AccountId) -> Origin<'_> {
+        Origin { account, may_govern: true }
+    }
+}
+
 /// The role in which an account makes a call about a subnet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Role {
@@ -79,18 +95,19 @@ enum Role {
 }
 
 /// The role that `origin` has on a subnet. An account that is both owner and governance acts as governance.
-fn role_over(state: &dyn StateRead, origin: &AccountId, netuid: u16) -> Result<Role, CallError> {
+fn role_over(state: &dyn StateRead, origin: Origin<'_>, netuid: u16) -> Result<Role, CallError> {
     let subnet = subnets::subnet(state, netuid).ok_or(CallError::SubnetDoesNotExist)?;
     if ensure_sudo(state, origin).is_ok() {
         return Ok(Role::Root);
     }
-    ensure(subnet.owner == Some(*origin), CallError::BadOrigin)?;
+    ensure(subnet.owner == Some(*origin.account), CallError::BadOrigin)?;
     Ok(Role::Owner)
 }
 
 /// Checks that `origin` is governance (the sudo account).
-fn ensure_sudo(state: &dyn StateRead, origin: &AccountId) -> Result<(), CallError> {
-    ensure(crate::ledger::governance::governance(state).account == *origin, CallError::BadOrigin)
+fn ensure_sudo(state: &dyn StateRead, origin: Origin<'_>) -> Result<(), CallError> {
+    let governs = crate::ledger::governance::governance(state).account == *origin.account;
+    ensure(origin.may_govern && governs, CallError::BadOrigin)
 }
 
 /// How many of the signer's hotkeys a call can read at no extra cost (see `entries.rs`).

@@ -60,7 +60,7 @@ pub(super) fn set_subnet_identity(
 /// Changes the symbol of a subnet's token.
 pub(super) fn update_symbol(
     state: &mut Overlay<'_>,
-    origin: &AccountId,
+    origin: Origin<'_>,
     netuid: u16,
     symbol: &str,
 ) -> CallResult {
@@ -81,7 +81,7 @@ pub(super) fn update_symbol(
 pub(super) fn set_owner_hotkey(
     state: &mut Overlay<'_>,
     now: u64,
-    origin: &AccountId,
+    origin: Origin<'_>,
     netuid: u16,
     hotkey: &AccountId,
 ) -> CallResult {
@@ -107,7 +107,7 @@ pub(super) fn set_owner_hotkey(
 pub(super) fn authorize_change(
     state: &mut Overlay<'_>,
     now: u64,
-    origin: &AccountId,
+    origin: Origin<'_>,
     netuid: u16,
     (clock, rate): (ParamId, Rate),
 ) -> Result<(), CallError> {
@@ -115,14 +115,17 @@ pub(super) fn authorize_change(
         check_owner_rate(state, netuid, (clock, rate), now)?;
         set_owner_clock(state, netuid, clock, now);
     }
-    ensure(!is_frozen(state, origin, netuid, now), CallError::AdminActionProhibitedDuringWeightsWindow)
+    ensure(
+        !is_frozen(state, origin.account, netuid, now),
+        CallError::AdminActionProhibitedDuringWeightsWindow,
+    )
 }
 
 /// Trims a subnet to `max_n` slots.
 pub(super) fn trim(
     state: &mut Overlay<'_>,
     now: u64,
-    origin: &AccountId,
+    origin: Origin<'_>,
     netuid: u16,
     max_n: u16,
 ) -> CallResult {
@@ -188,7 +191,7 @@ pub(super) fn trigger_epoch(
 pub(super) fn set_split(
     state: &mut Overlay<'_>,
     now: u64,
-    origin: &AccountId,
+    origin: Origin<'_>,
     netuid: u16,
     split: Option<&[u16]>,
 ) -> CallResult {

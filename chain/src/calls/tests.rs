@@ -13,7 +13,9 @@ mod entries;
 mod governance;
 mod keys;
 mod locking;
+mod nesting;
 mod neuron;
+mod origins;
 mod owner;
 mod pinned;
 mod properties;
@@ -31,8 +33,8 @@ use crate::{
     call::{Identity, SubnetIdentity},
     dispatch,
     ledger::{
-        accounts, added_params, blocks, children, claims, commits, epochs, identities, issuance, locks, neurons, params,
-        stakes,
+        accounts, added_params, blocks, children, claims, commits, epochs, identities, issuance, locks,
+        neurons, params, stakes,
         subnets::{self, ROOT},
     },
     memory::MemoryChain,
@@ -42,7 +44,6 @@ use crate::{
     testing::{Row, account, block, body, call, chain, check_errors, dev_state, key, prefix, signed},
     violations,
 };
-use borsh::BorshDeserialize;
 use std::collections::{BTreeMap, BTreeSet};
 use taonet_subnets::amount::{Alpha, MAX_SUPPLY, Tao};
 
@@ -65,30 +66,9 @@ fn price_paid(uri: &str, amount: &str) -> Event {
     Event::PricePaid { who: account(uri), amount: amount.parse().expect("an amount") }
 }
 
-/// One call of each kind. Each call is decoded from its number followed by zeros. So its lists and strings are empty,
-/// and its accounts are all zeros.
-fn one_of_each() -> Vec<Call> {
-    let sample = |number: u8| {
-        let mut bytes = vec![0; 4_096];
-        *bytes.first_mut()? = number;
-        Call::deserialize(&mut bytes.as_slice()).ok()
-    };
-    (0..=u8::MAX).filter_map(sample).collect()
-}
-
-#[test]
-fn every_call_is_executed() {
-    let base = dev_state();
-    for sample in one_of_each() {
-        let mut state = Overlay::new(&base);
-        let result = call(&mut state, 1, "//Eve", &sample);
-        assert_ne!(result, Err(CallError::CallDisabled), "{}", sample.name());
-    }
-}
-
 #[test]
 fn every_call_has_a_different_name() {
-    let all = one_of_each();
+    let all = Vec::from_iter(Call::one_of_each());
     let names: BTreeSet<&str> = all.iter().map(Call::name).collect();
     assert!(names.len() == all.len() && names.contains("set_childkey_take"), "{names:?}");
 }
@@ -180,7 +160,7 @@ fn a_batch_holds_no_call_that_costs_extra() {
     let swap = Inner::new(Call::SwapHotkey { hotkey, new_hotkey, netuid: None }).expect("an ordinary call");
     let batch = Call::Batch { calls: vec![swap], mode: BatchMode::All };
     assert_eq!(call(&mut Overlay::new(&base), 50, "//Ferdie", &batch), Err(CallError::TooMuchForABlock));
-    assert_eq!(Inner::new(batch), None, "a batch cannot contain a batch");
+    assert_eq!(Inner::new(batch), None, "a batch is no ordinary call");
 }
 
 #[test]
@@ -202,16 +182,9 @@ fn development_calls_cannot_be_nested() {
 
 #[test]
 fn development_calls_are_known_by_their_numbers() {
-    for number in 0..=u8::MAX {
-        let bytes = [&[number][..], &[0; 512]].concat();
-        if let Ok(call) = Call::deserialize(&mut bytes.as_slice()) {
-            assert_eq!(
-                call.is_development(),
-                number >= crate::call::FIRST_DEVELOPMENT_CALL,
-                "{}",
-                call.name()
-            );
-        }
+    for call in Call::one_of_each() {
+        let number = borsh::to_vec(&call).expect("encoding succeeds")[0];
+        assert_eq!(call.is_development(), number >= crate::call::FIRST_DEVELOPMENT_CALL, "{}", call.name());
     }
 }
 

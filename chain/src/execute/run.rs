@@ -220,7 +220,7 @@ impl<'a> Run<'a> {
             let result = match entries.error {
                 Some(error) => Err(error),
                 None => calls::check_price_signed(state, body)
-                    .and_then(|()| calls::dispatch(state, &block, &body.signer, &body.call)),
+                    .and_then(|()| hooks::dispatch(state, &block, transaction)),
             };
             match result {
                 Err(error) if must_succeed && entries.units == 0 => {

@@ -5,8 +5,8 @@
 //!    the metadata that tools read both follow from this table.
 //! 2. The number and the arguments of a call never change their meaning, because signed extrinsics contain them. New
 //!    calls get new numbers.
-//! 3. `Sudo.sudo` wraps a call of governance. The decoder returns only the inner call, because each call of governance
-//!    checks its own signer.
+//! 3. This table translates `Sudo.sudo` into its inner call, which is all that admission and fees need. Execution reads
+//!    the origins from the extrinsic (`request.rs`).
 //! 4. The public network's other calls are in the table of `not_modelled`, and are refused by name.
 
 mod arguments;
@@ -510,7 +510,7 @@ fn signed(value: FixedU128) -> i128 {
 }
 
 fn batch(Calls(calls): Calls, mode: BatchMode) -> Result<Call, Error> {
-    let inner = |RuntimeCall(call)| Inner::new(call?).ok_or(Error::NestedBatch);
+    let inner = |RuntimeCall(call)| Inner::nested(call?).ok_or(Error::NestedBatch);
     Ok(Call::Batch { calls: calls.into_iter().map(inner).collect::<Result<_, _>>()?, mode })
 }
 

@@ -8,8 +8,9 @@ use crate::{
     crypto::{AccountId, Hash},
     error::CallError,
     event::Event,
-    ledger::{added_params, 
+    ledger::{
         accounts::{self, BALANCES_PREFIX},
+        added_params,
         authorities::{self, JailTerm},
         governance::{governance, safe_mode},
         issuance, params,

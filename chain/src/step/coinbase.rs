@@ -27,7 +27,10 @@
 use super::{LoadedSubnet, StepEvent, StepObserver, proportion, root_tao};
 use crate::{
     ledger::{accounts, issuance, pools, subnets::signed},
-    params::{NetworkParams, rules::{Injection, Share}},
+    params::{
+        NetworkParams,
+        rules::{Injection, Share},
+    },
     state::Overlay,
 };
 use taonet_subnets::{

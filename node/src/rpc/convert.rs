@@ -134,140 +134,81 @@ fn to_json(value: &impl serde::Serialize) -> String {
     serde_json::to_string(value).unwrap_or_default()
 }
 
-/// Generates [`arguments`] from a table. For each call, the table lists the arguments that the API shows.
-/// `amount.units` shows the result of `amount.units()`. `mechanism as "mecid"` shows `mechanism` under the name that
-/// Bittensor's tools use.
+/// Generates [`arguments`] for all calls.
 macro_rules! arguments {
-    ($($call:ident { $($field:ident $(. $convert:ident)? $(as $name:literal)?),* } $(= $object:expr)?;)*) => {
+    ($($call:ident { $($field:ident),* })*) => {
         /// The arguments of a call as a JSON object.
         pub fn arguments(call: &Call) -> Value {
-            match call {
-                $(Call::$call { $($field),* } => {
-                    arguments!(@object $({$object})? $([$field $(. $convert)? ; $($name)? $field])*)
-                })*
-            }
+            match call { $(Call::$call { $($field),* } => object!($call $($field)*)),* }
         }
     };
-    (@object {$object:expr} $($fields:tt)*) => { $object };
-    (@object $([$field:ident $(. $convert:ident)? ; $($name:tt)*])*) => {
-        Value::Object(Map::from_iter([
-            $((arguments!(@name $($name)*).to_owned(), json!($field $(. $convert())?)),)*
-        ]))
-    };
-    (@name $name:literal $field:ident) => { $name };
-    (@name $field:ident) => { stringify!($field) };
 }
 
-arguments! {
-    Transfer { to, amount.units };
-    TransferKeepAlive { to, amount.units };
-    TransferAll { to, keep_alive };
-    Remark { bytes } = json!({ "bytes": hex::encode(bytes) });
-    Ethereum { message } = json!({
-        "from": message.from, "to": message.to, "wei": message.value.to_string(), "gas_limit": message.gas_limit,
-        "input": hex::encode(&message.input),
-    });
-    Batch { calls, mode } = json!({ "mode": mode, "calls": inner_calls(calls) });
-    AddStake { hotkey, netuid, amount.units };
-    AddStakeLimit { hotkey, netuid, amount.units, limit, allow_partial };
-    RemoveStake { hotkey, netuid, amount.units };
-    RemoveStakeLimit { hotkey, netuid, amount.units, limit, allow_partial };
-    RemoveStakeFullLimit { hotkey, netuid, limit };
-    UnstakeAll { hotkey, min_received.units };
-    UnstakeAllAlpha { hotkey, min_received.units };
-    MoveStake {
-        origin_hotkey, destination_hotkey, origin_netuid, destination_netuid, amount.units, min_received.units
+/// The arguments of one call. Most calls show their fields one by one.
+macro_rules! object {
+    (SetParam $netuid:ident $param:ident $value:ident) => { parameter(*$netuid, *$param, *$value) };
+    (DevSetParam $($field:ident)*) => { object!(SetParam $($field)*) };
+    (RegisterLimit $netuid:ident $hotkey:ident $limit:ident) => {
+        json!({ "netuid": $netuid, "hotkey": $hotkey, "limit_price": $limit.units() })
     };
-    TransferStake {
-        destination_coldkey, hotkey, origin_netuid, destination_netuid, amount.units, min_received.units
+    (DevImpersonate $account:ident $call:ident) => {
+        json!({ "account": $account, "call": $call.call().name(), "arguments": arguments($call.call()) })
     };
-    SwapStake { hotkey, origin_netuid, destination_netuid, amount.units };
-    SwapStakeLimit { hotkey, origin_netuid, destination_netuid, amount.units, limit, allow_partial };
-    AddStakeBurn { hotkey, netuid, amount.units, limit };
-    RecycleAlpha { hotkey, amount.units, netuid };
-    BurnAlpha { hotkey, amount.units, netuid };
-    TryAssociateHotkey { hotkey };
-    SetColdkeyAutoStakeHotkey { netuid, hotkey };
-    IncreaseTake { hotkey, take };
-    DecreaseTake { hotkey, take };
-    RegisterNetwork { hotkey };
-    StartCall { netuid };
-    RegisterNetworkWithIdentity { hotkey, identity };
-    SetSubnetIdentity { netuid, identity };
-    UpdateSymbol { netuid, symbol };
-    DissolveNetwork { netuid };
-    TriggerEpoch { netuid };
-    SetOwnerHotkey { netuid, hotkey };
-    TrimSubnet { netuid, max_n };
-    BurnedRegister { netuid, hotkey };
-    RootRegister { hotkey };
-    RegisterLimit { netuid, hotkey, limit.units as "limit_price" };
-    Register { netuid, block_number, nonce, work, coldkey };
-    ServeAxon { netuid, axon };
-    ServePrometheus { netuid, prometheus };
-    ServeAxonTls { netuid, axon, certificate }
-        = json!({ "netuid": netuid, "axon": axon, "certificate": hex::encode(certificate) });
-    SetWeights { netuid, uids, values, version_key };
-    SetMechanismWeights { netuid, mechanism as "mecid", uids, values, version_key };
-    CommitWeights { netuid, mechanism as "mecid", hash as "commit_hash" };
-    RevealWeights { netuid, mechanism as "mecid", reveal };
-    BatchRevealWeights { netuid, reveals };
-    CommitTimelockedWeights { netuid, mechanism, commit, round, version } = json!({
-        "netuid": netuid, "mecid": mechanism, "commit": hex::encode(commit),
-        "reveal_round": round, "commit_reveal_version": version,
-    });
-    SetMechanismSplit { netuid, split };
-    SetParam { netuid, param, value } = parameter(*netuid, *param, *value);
-    SetAlphaValues { netuid, low as "alpha_low", high as "alpha_high" };
-    SetAuthorities { authorities } = {
-        let authority = |one: &Authority| json!({ "account": one.id, "power": one.power });
-        json!({ "authorities": authorities.iter().map(authority).collect::<Vec<Value>>() })
+    (Ethereum $message:ident) => {
+        json!({
+            "from": $message.from, "to": $message.to, "wei": $message.value.to_string(),
+            "gas_limit": $message.gas_limit, "input": hex::encode(&$message.input),
+        })
     };
-    ClaimRoot { subnets };
-    SetRootClaimType { claim_type as "type" };
-    LockStake { hotkey, netuid, amount.units };
-    MoveLock { destination_hotkey, netuid };
-    SetPerpetualLock { netuid, enabled };
-    SetRejectLockedAlpha { enabled };
-    SetChildren { hotkey, netuid, children };
-    SetChildkeyTake { hotkey, netuid, take };
-    SetAutoParentDelegationEnabled { hotkey, enabled };
-    SetIdentity { identity };
-    SwapHotkey { hotkey, new_hotkey, netuid };
-    SwapHotkeyV2 { hotkey, new_hotkey, netuid, keep_stake };
-    AnnounceColdkeySwap { new_coldkey_hash };
-    SwapColdkeyAnnounced { new_coldkey };
-    DisputeColdkeySwap {};
-    ClearColdkeySwapAnnouncement {};
-    ResetColdkeySwap { coldkey };
-    AcceptColdkeySwap { old_coldkey };
-    SwapColdkey { old_coldkey, new_coldkey };
-    SetCommitment { netuid, fields };
-    JoinAuthorities { hotkey };
-    LeaveAuthorities { hotkey };
-    UnjailAuthority { authority };
-    SetConsensusMode { mode };
-    CollectPayment { payer, netuid, voucher, limit };
-    CloseChannel { payee, netuid };
-    HandOver { to };
-    AcceptGovernance {};
-    SetGuardian { guardian };
-    Propose { calls } = json!({ "calls": inner_calls(calls) });
-    Vote { proposal, aye };
-    VoteAsHotkey { proposal, hotkey, aye };
-    WithdrawProposal { proposal };
-    VetoProposal { proposal };
-    EnterSafeMode {};
-    LeaveSafeMode {};
-    SetGuard { daily, rescuer };
-    FreezeColdkey { coldkey };
-    DevFund { account, amount.units };
-    DevSetParam { netuid, param, value } = parameter(*netuid, *param, *value);
-    DevImpersonate { account, call }
-        = json!({ "account": account, "call": call.call().name(), "arguments": arguments(call.call()) });
-    DevSetMovingPrice { netuid, price } = json!({ "netuid": netuid, "price": price.to_string() });
-    DevSetSubnetOwner { netuid, owner };
+    ($call:ident $($field:ident)*) => {
+        Value::Object(Map::from_iter([$((key!($field).to_owned(), value!($field $field))),*]))
+    };
 }
+
+/// The key of a field: its own name, or the name that Bittensor's tools use.
+macro_rules! key {
+    (mechanism) => {
+        "mecid"
+    };
+    (hash) => {
+        "commit_hash"
+    };
+    (round) => {
+        "reveal_round"
+    };
+    (version) => {
+        "commit_reveal_version"
+    };
+    (low) => {
+        "alpha_low"
+    };
+    (high) => {
+        "alpha_high"
+    };
+    (claim_type) => {
+        "type"
+    };
+    ($field:ident) => {
+        stringify!($field)
+    };
+}
+
+/// The value of a field, given its name and its variable.
+macro_rules! value {
+    (amount $amount:ident) => { json!($amount.units()) };
+    (min_received $amount:ident) => { json!($amount.units()) };
+    (price $price:ident) => { json!($price.to_string()) };
+    (bytes $bytes:ident) => { json!(hex::encode($bytes)) };
+    (certificate $bytes:ident) => { json!(hex::encode($bytes)) };
+    (commit $bytes:ident) => { json!(hex::encode($bytes)) };
+    (calls $calls:ident) => { inner_calls($calls) };
+    (authorities $all:ident) => {
+        $all.iter().map(|one: &Authority| json!({ "account": one.id, "power": one.power })).collect()
+    };
+    ($name:ident $field:ident) => { json!($field) };
+}
+
+taonet_chain::with_all_calls!(arguments);
 
 fn inner_calls(calls: &[Inner]) -> Value {
     calls
@@ -288,11 +229,7 @@ fn parameter(netuid: Option<u16>, id: ParamId, value: i128) -> Value {
 /// One call of each kind, decoded from zeros.
 #[cfg(test)]
 pub(crate) fn every_call() -> impl Iterator<Item = Call> {
-    (0..=u8::MAX).filter_map(|number| {
-        // These zeros are enough to fill all fields of the longest call.
-        let bytes = [&[number][..], &[0; 512]].concat();
-        borsh::BorshDeserialize::deserialize(&mut bytes.as_slice()).ok()
-    })
+    Call::one_of_each()
 }
 
 #[cfg(test)]

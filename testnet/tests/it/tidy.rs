@@ -18,7 +18,7 @@ const LINE_COLUMNS: usize = 120;
 const FUNCTION_LINES: usize = 70;
 const TABLE: (&str, &str) = (
     "chain/src/calls/dispatch.rs",
-    "fn execute(state: &mut Overlay<'_>, block: &BlockContext, origin: &AccountId, call: &Call) -> CallResult {",
+    "fn execute(state: &mut Overlay<'_>, block: &BlockContext, caller: Origin<'_>, call: &Call) -> CallResult {",
 );
 const FILE_LINES: usize = 600;
 /// These files may be longer, because each is one list with a row for every call or every error.

@@ -4,6 +4,7 @@
 //! [`restrictions`].
 
 pub(super) mod channels;
+pub(crate) mod origins;
 pub(super) mod proposals;
 pub(super) mod protection;
 pub(crate) mod restrictions;

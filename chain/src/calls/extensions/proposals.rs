@@ -44,11 +44,11 @@ const MAX_PROPOSED_CALLS: usize = 16;
 pub(in crate::calls) fn hand_over(
     state: &mut Overlay<'_>,
     now: u64,
-    origin: &AccountId,
+    origin: Origin<'_>,
     to: &AccountId,
 ) -> CallResult {
     ensure_sudo(state, origin)?;
-    let successor = Some(*to).filter(|to| to != origin);
+    let successor = Some(*to).filter(|to| to != origin.account);
     put_governance(state, &Governance { successor, ..governance(state) });
     let mut events = vec![Event::GovernanceOffered { to: successor }];
     match successor {
@@ -87,7 +87,7 @@ fn count_voice(state: &mut Overlay<'_>, now: u64) -> Vec<Event> {
 pub(in crate::calls) fn set_guardian(
     state: &mut Overlay<'_>,
     now: u64,
-    origin: &AccountId,
+    origin: Origin<'_>,
     guardian: Option<AccountId>,
 ) -> CallResult {
     ensure_sudo(state, origin)?;
@@ -109,6 +109,8 @@ pub(in crate::calls) fn propose(
 ) -> CallResult {
     ensure(governance(state).account == HOLDERS, CallError::HoldersDoNotGovern)?;
     ensure((1..=MAX_PROPOSED_CALLS).contains(&calls.len()), CallError::InvalidProposal)?;
+    // Voters must see every call in the list itself.
+    ensure(calls.iter().all(|call| call.call().inner_calls().is_none()), CallError::InvalidProposal)?;
     let mut events = Vec::from_iter(make_room(state, now, origin)?);
     let network = params::network(state);
     let proposal = Proposal {

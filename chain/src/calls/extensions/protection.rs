@@ -44,7 +44,7 @@ const MAX_URGENT_TIP: Tao = Tao::whole(1);
 pub(super) fn check_safe_mode(
     state: &dyn StateRead,
     now: u64,
-    origin: &AccountId,
+    origin: Origin<'_>,
     call: &Call,
 ) -> Result<(), CallError> {
     let is_allowed = !safe_mode(state).is_on(now) || call.is_safe(ensure_sudo(state, origin).is_ok());
@@ -55,7 +55,7 @@ pub(super) fn check_safe_mode(
 pub(super) fn check_tip(state: &dyn StateRead, now: u64, body: &Body) -> Result<(), CallError> {
     if !body.tip.is_zero()
         && let Some(earlier) = tips(state, &body.signer, now)
-        && ensure_sudo(state, &body.signer).is_err()
+        && ensure_sudo(state, Origin::key(&body.signer)).is_err()
     {
         ensure(earlier.saturating_add(body.tip) <= MAX_URGENT_TIP, CallError::TipTooHigh)?;
     }
@@ -84,13 +84,14 @@ pub(super) fn max_fee(state: &dyn StateRead, now: u64, body: &Body) -> Tao {
 pub(super) fn within_guard(
     state: &mut Overlay<'_>,
     now: u64,
-    (origin, call): (&AccountId, &Call),
+    (origin, call): (Origin<'_>, &Call),
     execute: impl FnOnce(&mut Overlay<'_>) -> CallResult,
 ) -> CallResult {
-    let allowance = guards::guard(state, origin, now).allowance().filter(|_| match call {
+    let allowance = guards::guard(state, origin.account, now).allowance().filter(|_| match call {
         // Inner calls are checked one by one. An announced swap is exempt, because the guard could not stop it: a thief
         // who can wait for the swap's delay can also remove the guard in that time.
-        Call::Batch { .. } | Call::DevImpersonate { .. } | Call::SwapColdkeyAnnounced { .. } => false,
+        _ if call.inner_calls().is_some_and(|inner| inner.run_now) => false,
+        Call::SwapColdkeyAnnounced { .. } => false,
         _ => !(call.is_governing() && ensure_sudo(state, origin).is_ok()),
     });
     let Some(allowance) = allowance else { return state.attempt(|state| execute(state)) };
@@ -100,15 +101,18 @@ pub(super) fn within_guard(
     let locked = match *call {
         Call::LockStake { netuid, amount, .. } => Some((netuid, amount)),
         Call::MoveLock { netuid, .. } => {
-            locks::lock_at(state, netuid, origin, now).map(|(_, lock)| (netuid, lock.mass))
+            locks::lock_at(state, netuid, origin.account, now).map(|(_, lock)| (netuid, lock.mass))
         }
         _ => None,
     };
-    let outflow =
-        guards::outflow(state, &changes, origin).saturating_add(guards::worth(state, origin, locked));
+    let outflow = guards::outflow(state, &changes, origin.account).saturating_add(guards::worth(
+        state,
+        origin.account,
+        locked,
+    ));
     ensure(outflow <= allowance, CallError::GuardLimitExceeded)?;
     state.apply(changes);
-    guards::spend(state, origin, outflow, now);
+    guards::spend(state, origin.account, outflow, now);
     Ok(events)
 }
 
@@ -142,21 +146,21 @@ pub(in crate::calls) fn freeze(
 }
 
 /// Enters or extends safe mode.
-pub(in crate::calls) fn enter_safe_mode(state: &mut Overlay<'_>, now: u64, origin: &AccountId) -> CallResult {
+pub(in crate::calls) fn enter_safe_mode(state: &mut Overlay<'_>, now: u64, origin: Origin<'_>) -> CallResult {
     if ensure_sudo(state, origin).is_err() {
-        ensure(governance(state).guardian_at(now) == Some(*origin), CallError::NotGuardian)?;
+        ensure(governance(state).guardian_at(now) == Some(*origin.account), CallError::NotGuardian)?;
         ensure(now >= safe_mode(state).next_for_guardian(), CallError::SafeModeTooSoon)?;
     }
     let until = now.saturating_add(params::network(state).safe_mode_duration);
     put_safe_mode(state, &SafeMode { since: now, until });
-    Ok(vec![Event::SafeModeEntered { by: *origin, until }])
+    Ok(vec![Event::SafeModeEntered { by: *origin.account, until }])
 }
 
 /// Ends safe mode early.
-pub(in crate::calls) fn leave_safe_mode(state: &mut Overlay<'_>, now: u64, origin: &AccountId) -> CallResult {
+pub(in crate::calls) fn leave_safe_mode(state: &mut Overlay<'_>, now: u64, origin: Origin<'_>) -> CallResult {
     ensure_sudo(state, origin)?;
     let current = safe_mode(state);
     ensure(current.is_on(now), CallError::NotInSafeMode)?;
     put_safe_mode(state, &SafeMode { until: now, ..current });
-    Ok(vec![Event::SafeModeLeft { by: *origin }])
+    Ok(vec![Event::SafeModeLeft { by: *origin.account }])
 }

@@ -18,10 +18,10 @@ pub(crate) const FEE_NOT_ALLOWED: CallError = CallError::GuardLimitExceeded;
 pub(in crate::calls) fn check_call(
     state: &dyn StateRead,
     now: u64,
-    origin: &AccountId,
+    origin: Origin<'_>,
     call: &Call,
 ) -> Result<(), CallError> {
-    swaps::check_not_announced(state, origin, call)?;
+    swaps::check_not_announced(state, origin.account, call)?;
     protection::check_safe_mode(state, now, origin, call)
 }
 
@@ -32,7 +32,7 @@ pub(crate) fn check_transaction(
     body: &Body,
     fee: Tao,
 ) -> Result<(), CallError> {
-    check_call(state, now, &body.signer, &body.call)?;
+    check_call(state, now, Origin::key(&body.signer), &body.call)?;
     if protection::is_urgent(state, body) {
         return Ok(());
     }
@@ -45,7 +45,7 @@ pub(crate) fn check_transaction(
 pub(in crate::calls) fn within_limits(
     state: &mut Overlay<'_>,
     now: u64,
-    (origin, call): (&AccountId, &Call),
+    (origin, call): (Origin<'_>, &Call),
     execute: impl FnOnce(&mut Overlay<'_>) -> CallResult,
 ) -> CallResult {
     protection::within_guard(state, now, (origin, call), execute)

@@ -147,12 +147,12 @@ pub(in crate::calls) fn swap_announced(
 pub(in crate::calls) fn swap_by_root(
     state: &mut Overlay<'_>,
     now: u64,
-    origin: &AccountId,
+    origin: Origin<'_>,
     old: &AccountId,
     new: &AccountId,
 ) -> CallResult {
     ensure_sudo(state, origin)?;
-    check_successor(state, now, old, new, *origin == HOLDERS || swaps::is_frozen(state, old))?;
+    check_successor(state, now, old, new, *origin.account == HOLDERS || swaps::is_frozen(state, old))?;
     swap(state, now, old, new)
 }
 
@@ -248,7 +248,7 @@ pub(in crate::calls) fn clear(state: &mut Overlay<'_>, now: u64, origin: &Accoun
 /// Removes the announcement of a coldkey, even a disputed announcement. Only governance can call this.
 pub(in crate::calls) fn reset(
     state: &mut Overlay<'_>,
-    origin: &AccountId,
+    origin: Origin<'_>,
     coldkey: &AccountId,
 ) -> CallResult {
     ensure_sudo(state, origin)?;

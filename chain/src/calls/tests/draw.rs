@@ -1,10 +1,11 @@
-//! Random calls. Every new call must be added to this file, or the function `name` fails to compile.
+//! Random calls. A new type of argument needs an implementation of `Draw`.
 
 use super::*;
 use crate::{
     Authority, AxonInfo, BatchMode, ConsensusMode, Inner, PrometheusInfo, Signature,
     call::{Field, Voucher},
     calls::COMMIT_REVEAL_VERSION,
+    ethereum::Message,
     ledger::swaps::coldkey_hash,
 };
 
@@ -228,6 +229,13 @@ impl Draw for Voucher {
     }
 }
 
+/// `dispatch` refuses every Ethereum message. tests/fuzz/contracts.rs tests them instead.
+impl Draw for Message {
+    fn draw(_: &mut Rng, _: &str) -> Message {
+        Message::default()
+    }
+}
+
 impl Draw for String {
     fn draw(rng: &mut Rng, _: &str) -> String {
         rng.pick(&["", "one", "β", "ω", "φ"]).to_owned()
@@ -310,108 +318,14 @@ macro_rules! calls {
             (stringify!($call), |_dice| Call::$call { $($field: Draw::draw(_dice, stringify!($field))),* })
         ),*];
 
-        /// The name of a call in `CALLS`. This function does not compile if a call is missing from that list.
+        /// The name of a call in `CALLS`.
         pub(super) const fn name(call: &Call) -> &'static str {
-            // `dispatch` does not execute Ethereum transactions. tests/fuzz/contracts.rs tests them instead.
-            match call { Call::Ethereum { .. } => "Ethereum", $(Call::$call { .. } => stringify!($call)),* }
+            match call { $(Call::$call { .. } => stringify!($call)),* }
         }
     };
 }
 
-calls! {
-    Transfer { to, amount }
-    TransferKeepAlive { to, amount }
-    TransferAll { to, keep_alive }
-    Batch { calls, mode }
-    Remark { bytes }
-    AddStake { hotkey, netuid, amount }
-    AddStakeLimit { hotkey, netuid, amount, limit, allow_partial }
-    RemoveStake { hotkey, netuid, amount }
-    RemoveStakeLimit { hotkey, netuid, amount, limit, allow_partial }
-    RemoveStakeFullLimit { hotkey, netuid, limit }
-    UnstakeAll { hotkey, min_received }
-    UnstakeAllAlpha { hotkey, min_received }
-    MoveStake { origin_hotkey, destination_hotkey, origin_netuid, destination_netuid, amount, min_received }
-    TransferStake { destination_coldkey, hotkey, origin_netuid, destination_netuid, amount, min_received }
-    SwapStake { hotkey, origin_netuid, destination_netuid, amount }
-    SwapStakeLimit { hotkey, origin_netuid, destination_netuid, amount, limit, allow_partial }
-    AddStakeBurn { hotkey, netuid, amount, limit }
-    RecycleAlpha { hotkey, amount, netuid }
-    BurnAlpha { hotkey, amount, netuid }
-    TryAssociateHotkey { hotkey }
-    SetColdkeyAutoStakeHotkey { netuid, hotkey }
-    IncreaseTake { hotkey, take }
-    DecreaseTake { hotkey, take }
-    RegisterNetwork { hotkey }
-    StartCall { netuid }
-    RegisterNetworkWithIdentity { hotkey, identity }
-    SetSubnetIdentity { netuid, identity }
-    UpdateSymbol { netuid, symbol }
-    DissolveNetwork { netuid }
-    TriggerEpoch { netuid }
-    SetOwnerHotkey { netuid, hotkey }
-    TrimSubnet { netuid, max_n }
-    BurnedRegister { netuid, hotkey }
-    RootRegister { hotkey }
-    RegisterLimit { netuid, hotkey, limit }
-    Register { netuid, block_number, nonce, work, coldkey }
-    ServeAxon { netuid, axon }
-    ServePrometheus { netuid, prometheus }
-    ServeAxonTls { netuid, axon, certificate }
-    SetWeights { netuid, uids, values, version_key }
-    SetMechanismWeights { netuid, mechanism, uids, values, version_key }
-    CommitWeights { netuid, mechanism, hash }
-    RevealWeights { netuid, mechanism, reveal }
-    BatchRevealWeights { netuid, reveals }
-    CommitTimelockedWeights { netuid, mechanism, commit, round, version }
-    SetMechanismSplit { netuid, split }
-    SetParam { netuid, param, value }
-    SetAlphaValues { netuid, low, high }
-    SetAuthorities { authorities }
-    SetConsensusMode { mode }
-    JoinAuthorities { hotkey }
-    LeaveAuthorities { hotkey }
-    UnjailAuthority { authority }
-    ClaimRoot { subnets }
-    SetRootClaimType { claim_type }
-    LockStake { hotkey, netuid, amount }
-    MoveLock { destination_hotkey, netuid }
-    SetPerpetualLock { netuid, enabled }
-    SetRejectLockedAlpha { enabled }
-    SetChildren { hotkey, netuid, children }
-    SetChildkeyTake { hotkey, netuid, take }
-    SetAutoParentDelegationEnabled { hotkey, enabled }
-    SetIdentity { identity }
-    SwapHotkey { hotkey, new_hotkey, netuid }
-    SwapHotkeyV2 { hotkey, new_hotkey, netuid, keep_stake }
-    AnnounceColdkeySwap { new_coldkey_hash }
-    SwapColdkeyAnnounced { new_coldkey }
-    DisputeColdkeySwap {}
-    ClearColdkeySwapAnnouncement {}
-    ResetColdkeySwap { coldkey }
-    AcceptColdkeySwap { old_coldkey }
-    SwapColdkey { old_coldkey, new_coldkey }
-    SetCommitment { netuid, fields }
-    CollectPayment { payer, netuid, voucher, limit }
-    CloseChannel { payee, netuid }
-    HandOver { to }
-    AcceptGovernance {}
-    SetGuardian { guardian }
-    Propose { calls }
-    Vote { proposal, aye }
-    VoteAsHotkey { proposal, hotkey, aye }
-    WithdrawProposal { proposal }
-    VetoProposal { proposal }
-    EnterSafeMode {}
-    LeaveSafeMode {}
-    SetGuard { daily, rescuer }
-    FreezeColdkey { coldkey }
-    DevFund { account, amount }
-    DevSetParam { netuid, param, value }
-    DevImpersonate { account, call }
-    DevSetMovingPrice { netuid, price }
-    DevSetSubnetOwner { netuid, owner }
-}
+with_all_calls!(calls);
 
 /// A random call, determined by `seed`.
 pub(super) fn draw_call(seed: u64) -> Call {

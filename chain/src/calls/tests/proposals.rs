@@ -175,6 +175,8 @@ fn errors() {
 #[test]
 fn proposals_cannot_be_nested() {
     assert_eq!(Inner::new(propose([])), None);
+    let hidden = Inner::nested(Call::Batch { calls: inner([set_kappa()]), mode: BatchMode::All });
+    governed().fails("//One", Call::Propose { calls: Vec::from_iter(hidden) }, InvalidProposal);
     let head = borsh::to_vec(&propose([set_kappa()])).expect("encoding succeeds")[..5].to_vec();
     assert!(borsh::from_slice::<Call>(&head.repeat(200_000)).is_err());
 }

@@ -20,7 +20,6 @@
 
 use super::{ROOT_CLAIMED, RootClaimType, claim_type, claimed, rates};
 use crate::{
-    params::rules::Payout,
     crypto::AccountId,
     error::CallError,
     event::Event,
@@ -30,6 +29,7 @@ use crate::{
         stakes::{self, root_stake_of},
         subnets::{self, ROOT},
     },
+    params::rules::Payout,
     state::{Overlay, StateRead},
 };
 use std::collections::BTreeSet;

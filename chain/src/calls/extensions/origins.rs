@@ -1,0 +1,97 @@
+//! Batches and `Sudo.sudo` in extrinsics.
+//!
+//! In a native transaction, the sudo key has the rights of governance and those of an account at once. In an extrinsic,
+//! as on the public network, rights follow the *origin*, which is either an account or root.
+//!
+//! Rules:
+//! 1. An extrinsic's origin is the account that signed it. The sudo key is then an account like any other: as the owner
+//!    of a subnet, it has the owner's ranges, rate limits and freeze windows.
+//! 2. Inside `Sudo.sudo` the origin is root. Root is no account: it cannot pay, stake, register or own.
+//! 3. Only the sudo key and root can call `Sudo.sudo`. If anybody else signs it, the extrinsic enters no block. Inside
+//!    a batch, it is a call that fails.
+//! 4. `Sudo.sudo` succeeds even if its inner call fails. The event `Sudid` has the inner call's result.
+//! 5. A batch passes its origin on, and reports each call and its own end. Only root can put a batch directly into a
+//!    batch.
+
+use crate::{
+    call::BatchMode,
+    calls::{
+        dispatch::{batch_item, dispatch_as},
+        prelude::*,
+    },
+    extrinsic::request::{Accepts, Request},
+    ledger::governance::governance,
+};
+
+/// The circumstances in which a request runs.
+#[derive(Clone, Copy)]
+struct Context<'a> {
+    block: &'a BlockContext,
+    /// The account that is the origin; `None` for root.
+    signer: Option<&'a AccountId>,
+    is_in_batch: bool,
+}
+
+/// Checks that `signer` can call `Sudo.sudo` (rule 3).
+pub(crate) fn check_sudo_key(state: &dyn StateRead, signer: &AccountId) -> Result<(), CallError> {
+    ensure(governance(state).account == *signer, CallError::RequireSudo)
+}
+
+/// Executes the request of an extrinsic. A request that fails changes nothing.
+pub(crate) fn dispatch(
+    state: &mut Overlay<'_>,
+    block: &BlockContext,
+    signer: &AccountId,
+    request: &Request,
+) -> CallResult {
+    run(state, Context { block, signer: Some(signer), is_in_batch: false }, request)
+}
+
+fn run(state: &mut Overlay<'_>, context: Context<'_>, request: &Request) -> CallResult {
+    match request {
+        Request::Call(inner, accepts) => call(state, context, inner, *accepts),
+        Request::Batch(requests, mode) => state.attempt(|state| batch(state, context, requests, *mode)),
+        Request::Sudo(inner) => {
+            context.signer.map_or(Ok(()), |signer| check_sudo_key(state, signer))?;
+            let result = run(state, Context { signer: None, ..context }, inner);
+            let sudid = Event::Sudid { error: result.as_ref().err().copied() };
+            Ok(result.into_iter().flatten().chain([sudid]).collect())
+        }
+    }
+}
+
+fn call(state: &mut Overlay<'_>, context: Context<'_>, call: &Call, accepts: Accepts) -> CallResult {
+    // The governing account stands in for root, in the calls that accept root.
+    let root = governance(state).account;
+    let origin = match (context.signer, accepts) {
+        (Some(account), Accepts::Account | Accepts::Both) => Origin { account, may_govern: false },
+        (None, Accepts::Root | Accepts::Both) => Origin::key(&root),
+        (Some(_), Accepts::Root) | (None, Accepts::Account) => return Err(CallError::BadOrigin),
+    };
+    let make = if context.is_in_batch { batch_item } else { dispatch_as };
+    // The public network has no guardian. There only root enters safe mode.
+    make(state, context.block, origin, call)
+        .map_err(|error| if error == CallError::NotGuardian { CallError::BadOrigin } else { error })
+}
+
+fn batch(state: &mut Overlay<'_>, context: Context<'_>, requests: &[Request], mode: BatchMode) -> CallResult {
+    let is_nested = requests.iter().any(|request| matches!(request, Request::Batch(..)));
+    ensure(!is_nested || context.signer.is_none(), CallError::CallFiltered)?;
+    let (mut events, mut end) = (Vec::new(), Event::BatchCompleted);
+    for (index, request) in (0u32..).zip(requests) {
+        match (run(state, Context { is_in_batch: true, ..context }, request), mode) {
+            (Ok(more), _) => events.extend(more.into_iter().chain([Event::ItemCompleted])),
+            (Err(error), BatchMode::All) => return Err(error),
+            (Err(error), BatchMode::Force) => {
+                events.push(Event::ItemFailed { index, error });
+                end = Event::BatchCompletedWithErrors;
+            }
+            (Err(error), BatchMode::Stop) => {
+                end = Event::BatchInterrupted { index, error };
+                break;
+            }
+        }
+    }
+    events.push(end);
+    Ok(events)
+}
