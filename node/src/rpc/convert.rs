@@ -226,19 +226,13 @@ fn parameter(netuid: Option<u16>, id: ParamId, value: i128) -> Value {
     json!({ "netuid": netuid, "param": name, "value": value })
 }
 
-/// One call of each kind, decoded from zeros.
-#[cfg(test)]
-pub(crate) fn every_call() -> impl Iterator<Item = Call> {
-    Call::one_of_each()
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
     fn every_call_has_arguments() {
-        let calls: Vec<Call> = every_call().collect();
+        let calls: Vec<Call> = Call::one_of_each().collect();
         assert!(calls.iter().any(|call| call.name() == "set_commitment"), "all kinds are covered");
         for call in calls {
             assert!(arguments(&call).is_object(), "the arguments of {} are not a JSON object", call.name());

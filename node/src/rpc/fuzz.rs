@@ -64,7 +64,7 @@ async fn known(client: &Client) -> Known {
     let paid = Call::Transfer { to: bob.account(), amount: Tao::whole(1) };
     let executed = signer.execute(paid).await.expect("executed");
     let mut transactions = Vec::new();
-    for call in super::every_call() {
+    for call in taonet_chain::Call::one_of_each() {
         transactions.push(borsh::to_vec(&signer.sign(call).await.expect("signed")).expect("encoded"));
     }
     let words =

@@ -32,7 +32,7 @@ pub(crate) use server::serve as serve_router;
 mod fuzz;
 
 #[cfg(test)]
-pub(crate) use {context::without_driver, convert::every_call};
+pub(crate) use context::without_driver;
 
 use crate::{api_error::ApiError, config::ApiCredentials, driver, proto};
 use axum::{
