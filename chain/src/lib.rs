@@ -72,6 +72,14 @@ pub use light::{AuthoritySetChange, CertifiedHeader, LightChain};
 pub use transaction::{Body, MAX_TRANSACTION_BYTES, Proof, SigningKey, Transaction};
 pub use vote::{BlockId, Certificate, Evidence, Network, Proposal, Vote, VoteKind};
 
+#[doc(hidden)]
+mod old_names;
+#[doc(hidden)]
+pub use old_names::{
+    BlockError, GenesisError, LightError, Refusal, Tip, Turn, Violation, invariants, next_tip, receipt,
+    replay, ss58,
+};
+
 use taonet_subnets::amount::{Alpha, Tao};
 
 error::errors! {

@@ -15,6 +15,9 @@
 //! 8. The parent block's hash selects a few coldkeys, and their root dividends are claimed.
 //! 9. The extensions do their work ([`hooks`]).
 
+#[doc(hidden)]
+pub use crate::old_names::step::*;
+
 mod coinbase;
 mod epochs;
 mod observer;
