@@ -106,11 +106,12 @@ class Api:
                 self.renamed.add((use["name"], target[1]["name"]))
                 yield use["name"], target
 
-    def walk(self, path: str, item: Item) -> None:
+    def walk(self, path: str, item: Item, parents: tuple[int, ...] = ()) -> None:
         self.paths.append((path, item))
-        if "module" in item[1]["inner"]:
+        # A module may export itself.
+        if "module" in item[1]["inner"] and id(item[1]) not in parents:
             for name, child in self.exports(item):
-                self.walk(f"{path}::{name}", child)
+                self.walk(f"{path}::{name}", child, (*parents, id(item[1])))
 
     def facts(self, under_every_path: bool) -> set[Fact]:
         """All facts. A recording lists the members of a type only under its shortest path."""

@@ -26,7 +26,7 @@ pub(super) const EPOCHS: Keys = &[("complaints", "problems")];
 
 /// What `taonet init --offline` copies from a checkout.
 const SOURCES: &str = "Cargo.toml LICENSE-APACHE LICENSE-MIT subnets chain consensus p2p node \
-    testnet/simulator testnet/scenarios";
+    testnet/simulator testnet/scenarios testnet/page";
 
 fn note(text: &str) {
     let _ = writeln!(io::stderr(), "note: {text}");
@@ -100,6 +100,13 @@ pub(super) fn init_offline(
         // The copy is a workspace of its own.
         "Cargo.toml" => (path, format!("{text}exclude = [\"taonet\"]\n")),
         "neuron/Cargo.toml" => (path, text.replace("path = \"taonet/", "path = \"../taonet/")),
+        "README.md" => {
+            let copied = "From the folder `taonet`, which has a copy of its sources.";
+            let paragraphs = text.split("\n\n");
+            let paragraphs =
+                paragraphs.map(|one| if one.starts_with("From the checkout") { copied } else { one });
+            (path, paragraphs.collect::<Vec<_>>().join("\n\n"))
+        }
         _ => (path, text),
     };
     let skeleton = init::skeleton(name, &Dependency::Checkout("taonet".into()));

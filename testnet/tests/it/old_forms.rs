@@ -73,7 +73,9 @@ fn the_subnet_that_the_first_release_wrote_passes_its_tests() {
 #[test]
 fn init_offline_writes_a_crate_that_needs_no_checkout() {
     let home = Home::new();
-    let folder = home.0.path().canonicalize().expect("a folder").join("coins");
+    // A fixed path, so that each run replaces the builds of the last one.
+    let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).canonicalize().expect("a folder").join("init/coins");
+    let _ = fs::remove_dir_all(&folder);
     let (result, notes) =
         succeeded(&home.taonet(&["--json", "init", &folder.to_string_lossy(), "--offline"]));
     assert!(matches!(&notes[..], [note] if note.contains("--path")), "{notes:?}");
@@ -84,6 +86,8 @@ fn init_offline_writes_a_crate_that_needs_no_checkout() {
         assert!(ours.iter().any(|line| line.starts_with(needed)), "{tree}");
         assert!(ours.iter().all(|line| line.contains(&*folder.to_string_lossy())), "{tree}");
     }
+    let printed = cargo(&folder, &["test", "--offline", "--test", "subnet"]);
+    assert_eq!(printed.matches("... ok").count(), 2, "{printed}");
 }
 
 #[test]
