@@ -33,6 +33,10 @@ Item = tuple[dict[str, Any], Any]
 
 def document(source: Path) -> Path:
     """Runs rustdoc on the workspace, and returns the folder with its JSON files."""
+    docs = source / os.environ.get("CARGO_TARGET_DIR", "target") / "doc"
+    # If cargo found a crate's HTML up to date, it would not run rustdoc, and leave the JSON of an earlier run.
+    for old in [*docs.glob("taonet_*.json"), *docs.glob("taonet_*/index.html")]:
+        old.unlink()
     # Only rustdoc gets RUSTC_BOOTSTRAP, which unlocks its JSON. If cargo got it, dependencies would compile again.
     with tempfile.TemporaryDirectory() as folder:
         wrapper = Path(folder, "rustdoc")
@@ -50,7 +54,7 @@ def document(source: Path) -> Path:
         ]
         if subprocess.run(command, cwd=source, env={**os.environ, "RUSTDOC": str(wrapper)}).returncode != 0:
             sys.exit("rustdoc failed; correct the errors above")
-    return source / os.environ.get("CARGO_TARGET_DIR", "target") / "doc"
+    return docs
 
 
 def kind_of(item: Any) -> tuple[str, Any]:
