@@ -4,6 +4,7 @@
 #
 # Each is installed from PyPI into a Python environment of its own, once for this user. The program comes from
 # `make build`. With a name from the loop below, such as 11 or javascript, only the tests with that tool run.
+# With `compare`, no test runs: testnet/sdk/compare.py gets the other arguments.
 set -eu
 cd "$(dirname "$0")/.."
 
@@ -30,6 +31,19 @@ install() {
     printf '%s' "$*" > "$cache/$name/packages"
 }
 
+# Installs the newest SDK whose dependencies are on PyPI, and the public network's metadata from its source package.
+install_newest() {
+    newest=11.3.0
+    install sdk-11 bittensor==$newest bittensor-core==0.1.5 websockets==16.1.1 pytest==8.3.5
+    [ ! -s "$cache/sdk-11/golden.json" ] || return 0
+    "$cache/sdk-11/bin/pip" download --quiet --disable-pip-version-check --retries 3 --timeout 60 --no-deps \
+        --no-binary bittensor --dest "$home" bittensor==$newest >&2 &&
+        tar -xzOf "$home/bittensor-$newest.tar.gz" "bittensor-$newest/tests/fixtures/golden.json" \
+            > "$home/golden.json" ||
+        die "PyPI did not deliver the SDK's source package with its metadata" "check the network and run this again"
+    mv "$home/golden.json" "$cache/sdk-11"
+}
+
 # Runs test files, $2…, in environment $1. The tools find an empty home there.
 run() {
     name=$1
@@ -43,6 +57,13 @@ home=$(mktemp -d)
 trap 'rm -rf "$home"' EXIT
 trap 'exit 130' INT TERM
 
+if [ "$only" = compare ]; then
+    shift
+    install_newest
+    HOME=$home PATH="$release:$PATH" "$cache/sdk-11/bin/python" -B testnet/sdk/compare.py "$@"
+    exit
+fi
+
 for tool in 9 10 11 btcli turbobt older javascript; do
     [ "${only:-$tool}" = "$tool" ] || continue
     case $tool in
@@ -53,14 +74,14 @@ for tool in 9 10 11 btcli turbobt older javascript; do
     10)
         install sdk-10 bittensor==10.5.0 async-substrate-interface==2.2.1 bittensor-wallet==4.1.1 cyscale==0.5.0 \
             websockets==17.4 pytest==8.3.5
-        run sdk-10 test_sdk_9_10.py test_wire.py test_port.py ;;
+        run sdk-10 test_sdk_9_10.py test_wire.py test_port.py test_reads_10.py test_events.py ;;
     11)
-        install sdk-11 bittensor==11.3.0 bittensor-core==0.1.5 websockets==16.1.1 pytest==8.3.5
-        run sdk-11 test_sdk_11.py ;;
+        install_newest
+        run sdk-11 test_sdk_11.py test_reads_11.py test_btcli_reads.py test_interface.py ;;
     btcli)
         install btcli bittensor-cli==9.23.2 async-substrate-interface==2.2.1 bittensor-wallet==4.1.0 cyscale==0.5.0 \
             websockets==17.4 pytest==8.3.5
-        run btcli test_btcli.py ;;
+        run btcli test_btcli.py test_btcli_reads.py ;;
     turbobt)
         install turbobt turbobt==1.3.2 bittensor==11.3.0 bittensor-core==0.1.5 bittensor-drand==1.0.1 \
             scalecodec==1.2.12 websockets==14.2 pytest==8.3.5

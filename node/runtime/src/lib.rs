@@ -19,6 +19,7 @@ mod metadata;
 mod not_modelled;
 mod storage;
 
+use taonet_chain::{AccountId, extrinsic::codec::Encode, state::StateRead};
 use taonet_node::{
     ApiError,
     substrate::{BlockState, Runtime},
@@ -40,6 +41,10 @@ impl Runtime for Subtensor {
 
     fn value(&self, at: &BlockState<'_>, key: &[u8]) -> Option<Vec<u8>> {
         storage::value(at, key)
+    }
+
+    fn events(&self, at: &BlockState<'_>, before: &dyn StateRead, author: AccountId) -> Option<Vec<u8>> {
+        Some(events::of_block(at, Some((before, author))).encode())
     }
 
     fn keys(&self, at: &BlockState<'_>, prefix: &[u8], after: Option<&[u8]>, limit: usize) -> Vec<Vec<u8>> {

@@ -1,14 +1,15 @@
 //! Blocks as the tools of the public network read them.
 
-use super::{BlockState, hex_text};
+use super::{BlockState, Runtime, hex_text};
 use crate::{
     api_error::ApiError,
     rpc::{Context, History, StoredBlock},
     store::View,
 };
 use serde_json::{Value, json};
+use std::ops::Deref;
 use taonet_chain::{
-    Hash, Transaction,
+    Code, Hash, Transaction,
     extrinsic::{header::SubstrateHeader, unsigned_remark, unsigned_timestamp},
 };
 
@@ -85,12 +86,39 @@ pub(super) fn extrinsic(transaction: &Transaction) -> Vec<u8> {
     }
 }
 
+/// The storage key of `System.Events`.
+const EVENTS: [u128; 2] =
+    [0x26aa_394e_ea56_30e0_7c48_ae0c_9558_cef7, 0x80d4_1e5e_1605_6765_bc84_6185_1072_c9d7];
+
+/// The state after a block, with the means to read its events.
+pub(super) struct At<'a> {
+    pub(super) state: BlockState<'a>,
+    pub(super) events: &'a dyn Fn(&dyn Runtime, &BlockState<'_>) -> Option<Vec<u8>>,
+}
+
+impl<'a> Deref for At<'a> {
+    type Target = BlockState<'a>;
+
+    fn deref(&self) -> &BlockState<'a> {
+        &self.state
+    }
+}
+
+impl At<'_> {
+    /// The value of a storage key; `None` if there is none.
+    pub(super) fn value(&self, runtime: &dyn Runtime, key: &[u8]) -> Option<Vec<u8>> {
+        let is_events = key == EVENTS.map(u128::to_be_bytes).as_flattened();
+        let events = if is_events { (self.events)(runtime, &self.state) } else { None };
+        events.or_else(|| runtime.value(&self.state, key))
+    }
+}
+
 /// Runs `read` on the state after the block at `height`.
 pub(super) fn with_state<T>(
     view: &View<'_>,
     (context, history): (&Context, &History),
     height: u64,
-    read: impl FnOnce(&BlockState<'_>) -> T,
+    read: impl FnOnce(&At<'_>) -> T,
 ) -> Result<T, ApiError> {
     let head = view.head()?;
     let state = history.state(view, height)?;
@@ -110,7 +138,13 @@ pub(super) fn with_state<T>(
         Some((stored.committed.block.transactions, stored.results))
     };
     let slot_ms = context.genesis.timing().slot_ms;
-    let answer =
-        read(&BlockState { state: &state, height, hash, timestamp_ms, slot_ms, executed: &executed });
+    let events = |runtime: &dyn Runtime, at: &BlockState<'_>| {
+        let fail = |error: ApiError| failure.set(Some(error).filter(|error| error.code != Code::NotFound));
+        let parent = height.checked_sub(1).filter(|_| !is_new)?;
+        let committed = view.block(height).map_err(|error| fail(error.into())).ok()??;
+        runtime.events(at, &history.state(view, parent).map_err(fail).ok()?, committed.block.header.proposer)
+    };
+    let state = BlockState { state: &state, height, hash, timestamp_ms, slot_ms, executed: &executed };
+    let answer = read(&At { state, events: &events });
     failure.take().map_or(Ok(answer), Err)
 }

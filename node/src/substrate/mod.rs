@@ -34,7 +34,7 @@ use crate::{
     store::Results,
 };
 use std::{net::SocketAddr, sync::Arc};
-use taonet_chain::{Hash, Transaction, state::StateRead};
+use taonet_chain::{AccountId, Hash, Transaction, state::StateRead};
 use taonet_p2p::Address;
 
 pub use crate::rpc::arguments;
@@ -93,6 +93,12 @@ pub trait Runtime: Sync {
 
     /// The value of a storage key; `None` if there is none.
     fn value(&self, at: &BlockState<'_>, key: &[u8]) -> Option<Vec<u8>>;
+
+    /// The value of `System.Events`, given the state before the block and the block's author. The endpoint asks
+    /// [`Runtime::value`] instead if this is `None`, or if that state is no longer kept.
+    fn events(&self, _at: &BlockState<'_>, _before: &dyn StateRead, _author: AccountId) -> Option<Vec<u8>> {
+        None
+    }
 
     /// The first `limit` storage keys that begin with `prefix` and are above `after`, ascending.
     fn keys(&self, at: &BlockState<'_>, prefix: &[u8], after: Option<&[u8]>, limit: usize) -> Vec<Vec<u8>>;

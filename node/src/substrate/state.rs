@@ -1,7 +1,9 @@
 //! The methods that read the state after a block: storage, runtime APIs and metadata.
 
 use super::{
-    BlockState, Endpoint, Runtime, blocks, errors, hex_text,
+    Endpoint, Runtime,
+    blocks::{self, At},
+    errors, hex_text,
     params::{Params, as_hash, as_number},
 };
 use crate::{
@@ -179,20 +181,15 @@ impl Endpoint {
     pub(super) fn at<T: Send + 'static>(
         self: &Arc<Self>,
         block: Option<Hash>,
-        read: impl FnOnce(&BlockState<'_>) -> T + Send + 'static,
+        read: impl FnOnce(&At<'_>) -> T + Send + 'static,
     ) -> BoxFuture<'_, Answer<T>> {
         let endpoint = Arc::clone(self);
-        let read: Box<dyn FnOnce(&BlockState<'_>) -> T + Send> = Box::new(read);
+        let read: Box<dyn FnOnce(&At<'_>) -> T + Send> = Box::new(read);
         let read = move |view: &View<'_>| endpoint.with_state(view, endpoint.height(view, block)?, read);
         self.read(move |view| Ok(read(view))).map(Answer::flatten).boxed()
     }
 
-    fn with_state<T>(
-        &self,
-        view: &View<'_>,
-        height: u64,
-        read: impl FnOnce(&BlockState<'_>) -> T,
-    ) -> Answer<T> {
+    fn with_state<T>(&self, view: &View<'_>, height: u64, read: impl FnOnce(&At<'_>) -> T) -> Answer<T> {
         blocks::with_state(view, (&self.context, &self.history), height, read).or_else(|error| {
             match error.code {
                 Code::NotFound => Err(self.discarded(view, height)?),
@@ -225,12 +222,12 @@ impl Endpoint {
 
 /// The value of a key. `polkadot-api` tells metadata apart by the hash of `:code`, where Substrate stores the runtime's
 /// program. Here that key has what the metadata depends on: the version and the time between blocks.
-fn value(runtime: &dyn Runtime, at: &BlockState<'_>, key: &[u8]) -> Option<Vec<u8>> {
-    if key == b":code" { Some((SPEC_VERSION, at.slot_ms).encode()) } else { runtime.value(at, key) }
+fn value(runtime: &dyn Runtime, at: &At<'_>, key: &[u8]) -> Option<Vec<u8>> {
+    if key == b":code" { Some((SPEC_VERSION, at.slot_ms).encode()) } else { at.value(runtime, key) }
 }
 
 /// The values of keys after a block. Each key is read once, and reading ends as soon as the answer is too long.
-pub(super) fn changes(runtime: &dyn Runtime, at: &BlockState<'_>, keys: &[Vec<u8>]) -> Answer {
+pub(super) fn changes(runtime: &dyn Runtime, at: &At<'_>, keys: &[Vec<u8>]) -> Answer {
     let (mut known, mut changes, mut digits) = (BTreeMap::new(), Vec::new(), 0);
     for key in keys {
         let value = known.entry(key.clone()).or_insert_with(|| value(runtime, at, key));

@@ -246,7 +246,8 @@ async fn the_metadata_needs_a_reader_like_other_long_answers() {
 fn reading_ends_when_the_values_are_too_long_for_an_answer() {
     let chain = MemoryChain::new(&Genesis::dev(DevOptions::default())).expect("the preset builds");
     let (state, hash) = (&chain.state, chain.head.id);
-    let at = BlockState { state, height: 0, hash, timestamp_ms: 0, slot_ms: 250, executed: &|| None };
+    let state = BlockState { state, height: 0, hash, timestamp_ms: 0, slot_ms: 250, executed: &|| None };
+    let at = super::blocks::At { state, events: &|_, _| None };
     let keys = vec![vec![1]; 15_000];
     assert!(changes(&Filled, &at, &keys[..100]).is_ok() && changes(&Filled, &at, &keys).is_err());
 }
