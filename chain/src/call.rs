@@ -535,6 +535,12 @@ pub enum Field {
     Hash(Hash),
     /// A request to clear the validators' bonds to this miner.
     ResetBonds,
+    /// A hash that its publisher declares to be SHA-256.
+    Sha256(Hash),
+    /// A hash that its publisher declares to be Keccak-256.
+    Keccak256(Hash),
+    /// A hash that its publisher declares to be SHA3-256.
+    Sha3(Hash),
 }
 
 /// What happens to root dividends when they are claimed.

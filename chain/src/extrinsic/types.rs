@@ -396,9 +396,9 @@ impl From<Data> for Field {
             Data::Raw(bytes) => Field::Raw(bytes),
             Data::BlakeTwo256(hash) => Field::Hash(hash),
             Data::ResetBondsFlag => Field::ResetBonds,
-            Data::Sha256(hash) => Field::Hash(hash),
-            Data::Keccak256(hash) => Field::Hash(hash),
-            Data::ShaThree256(hash) => Field::Hash(hash),
+            Data::Sha256(hash) => Field::Sha256(hash),
+            Data::Keccak256(hash) => Field::Keccak256(hash),
+            Data::ShaThree256(hash) => Field::Sha3(hash),
         }
     }
 }
@@ -409,6 +409,9 @@ impl From<&Field> for Data {
             Field::Raw(bytes) => Data::Raw(bytes.clone()),
             Field::Hash(hash) => Data::BlakeTwo256(*hash),
             Field::ResetBonds => Data::ResetBondsFlag,
+            Field::Sha256(hash) => Data::Sha256(*hash),
+            Field::Keccak256(hash) => Data::Keccak256(*hash),
+            Field::Sha3(hash) => Data::ShaThree256(*hash),
         }
     }
 }

@@ -72,7 +72,9 @@ impl Field {
     pub fn size(&self) -> usize {
         match self {
             Field::Raw(bytes) => bytes.len(),
-            Field::Hash(hash) => hash.0.len(),
+            Field::Hash(hash) | Field::Sha256(hash) | Field::Keccak256(hash) | Field::Sha3(hash) => {
+                hash.0.len()
+            }
             Field::ResetBonds => 0,
         }
     }
