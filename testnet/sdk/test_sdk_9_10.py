@@ -202,9 +202,10 @@ def test_governance_proposals_and_guards_can_be_read(governed):
 def test_sudo_reports_the_outcome_of_its_call_in_an_event(here):
     substrate = here.subtensor.substrate
     wrong = call(here, "Sudo", "sudo", call=call(here, "AdminUtils", "sudo_set_tempo", netuid=999, tempo=20))
-    for wallet, governs in [(here.alice, True), (here.bob, False)]:
-        receipt = substrate.submit_extrinsic(substrate.create_signed_extrinsic(wrong, wallet.coldkey), True)
-        assert receipt.is_success == ("'sudo_result': {'Err'" in str(receipt.triggered_events)) == governs
+    receipt = substrate.submit_extrinsic(substrate.create_signed_extrinsic(wrong, here.alice.coldkey), True)
+    assert receipt.is_success and "'sudo_result': {'Err'" in str(receipt.triggered_events)
+    with pytest.raises(SubstrateRequestException, match="RequireSudo"):
+        substrate.submit_extrinsic(substrate.create_signed_extrinsic(wrong, here.bob.coldkey), True)
 
 
 def test_with_slow_blocks_a_new_subnet_can_be_started_at_once(start):
