@@ -14,6 +14,7 @@ import configparser
 import importlib
 import json
 import os
+import signal
 import subprocess
 import sys
 import tempfile
@@ -125,7 +126,7 @@ def page_with(rows: list[Row]) -> str:
 
 
 def main() -> int:
-    parser = argparse.ArgumentParser(prog="make compare-sdk", description=__doc__.splitlines()[0])
+    parser = argparse.ArgumentParser(prog="make compare-sdk", description="Lists what taonet serves of the SDK.")
     parser.add_argument("--network", metavar="URL", help="a running node; without it, a network is started and stopped")
     parser.add_argument("--json", action="store_true", help="print JSON")
     parser.add_argument("--page", action="store_true", help="also rewrite docs/book/not-modelled.md")
@@ -134,6 +135,7 @@ def main() -> int:
         rows = compare(metadata_of(options.network) if options.network else metadata_of_new_network())
     except (OSError, subprocess.CalledProcessError) as error:
         sys.exit(f"error: {error}\nwhat to do: run make compare-sdk; with --network, name a node that runs")
+    signal.signal(signal.SIGPIPE, signal.SIG_DFL)
     if options.page:
         PAGE.write_text(page_with(rows), encoding="utf-8")
     reasons = {group: reason(group) for group in GROUPS.sections()}
