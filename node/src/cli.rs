@@ -98,6 +98,9 @@ pub struct NodeCommand {
     /// Let pages of all sites use the Substrate endpoint, under any host name
     #[arg(long, value_name = "ORIGINS", value_parser = ["all"])]
     rpc_cors: Option<String>,
+    /// How many connections to the Substrate endpoint one address beyond loopback may have [default: 32]
+    #[arg(long, value_name = "COUNT", value_parser = clap::value_parser!(u16).range(1..))]
+    connections_per_address: Option<u16>,
 }
 
 impl NodeCommand {
@@ -118,11 +121,11 @@ impl NodeCommand {
             .enable_all()
             .build();
         let runtime = runtime.map_err(|source| Error::System { doing: "start the runtime", source })?;
-        let options = Options {
-            runtime: substrate,
-            addresses: self.substrate,
-            allows_all_origins: self.rpc_cors.is_some(),
-        };
+        let mut options = Options::new(substrate);
+        (options.addresses, options.allows_all_origins) = (self.substrate, self.rpc_cors.is_some());
+        if let Some(count) = self.connections_per_address {
+            options.connections_per_address = count.into();
+        }
         runtime.block_on(async { node::run_with(config, &options, node::stop_signal()?).await })
     }
 }

@@ -54,7 +54,7 @@ pub async fn run(
     runtime: &'static dyn Runtime,
     stop: impl Future<Output = ()>,
 ) -> Result<(), Error> {
-    run_with(config, &Options { runtime, addresses: Vec::new(), allows_all_origins: false }, stop).await
+    run_with(config, &Options::new(runtime), stop).await
 }
 
 /// Like [`run`], with options for the Substrate endpoint.
@@ -178,8 +178,8 @@ struct Ports {
     address: SocketAddr,
     credentials: ApiCredentials,
     substrate: Vec<(TcpListener, Guard)>,
-    /// Without a runtime, the Substrate endpoint has no ports.
-    runtime: Option<&'static dyn Runtime>,
+    /// Without these, the Substrate endpoint has no ports.
+    options: Option<Options>,
 }
 
 impl Ports {
@@ -195,7 +195,7 @@ impl Ports {
                 substrate.push((listener, guard.allowing_all_origins(options.allows_all_origins)));
             }
         }
-        Ok(Ports { api, address, credentials, substrate, runtime: options.map(|options| options.runtime) })
+        Ok(Ports { api, address, credentials, substrate, options: options.cloned() })
     }
 
     fn substrate_addresses(&self) -> Vec<SocketAddr> {
@@ -206,7 +206,7 @@ impl Ports {
 /// Serves the API and the Substrate endpoint until the driver has ended. When this returns, neither server uses the
 /// database any more.
 async fn serve(
-    Ports { api, credentials, substrate, runtime, .. }: Ports,
+    Ports { api, credentials, substrate, options, .. }: Ports,
     context: Arc<Context>,
     reader: Reader,
     filters: Arc<ethereum::Filters>,
@@ -215,10 +215,10 @@ async fn serve(
     let (reader, history) = (Arc::new(StateReader::new(reader)), Arc::<History>::default());
     let ethereum = ethereum::Endpoint::new(Arc::clone(&context), Arc::clone(&reader), Arc::clone(&history));
     let ethereum = Arc::new(ethereum.with_filters(filters));
-    let substrate = runtime.map(|runtime| {
+    let substrate = options.map(|options| {
         let (context, reader, history) = (Arc::clone(&context), Arc::clone(&reader), Arc::clone(&history));
         let endpoint = substrate::Endpoint::new(
-            runtime,
+            options,
             context,
             reader,
             history,

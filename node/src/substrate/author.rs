@@ -107,7 +107,14 @@ impl Endpoint {
                 tracing::debug!("an executed extrinsic was sent again: {error}");
                 Ok(())
             }
-            Err(error) => Err(refused(&error.into())),
+            Err(error) => {
+                let mut error = ApiError::from(error);
+                if error.name == "BadSignature" && !self.context.genesis.has_substrate_hashes() {
+                    error.remedy += " This network's block hashes are not in Substrate's form, so polkadot.js must \
+                                     sign with { era: 0 }.";
+                }
+                Err(refused(&error))
+            }
         }
     }
 

@@ -27,7 +27,7 @@ mod tests;
 
 use crate::{
     api_error::ApiError,
-    connections::ConnectionLimiter,
+    connections::{ConnectionLimiter, Limits},
     ethereum,
     json_rpc::hex_text,
     rpc::{Context, History, StateReader},
@@ -43,12 +43,22 @@ pub(crate) use server::serve;
 pub use shield::public_key;
 
 /// What the command `taonet node` adds to the settings of the endpoint.
+#[derive(Clone)]
 pub(crate) struct Options {
     pub(crate) runtime: &'static dyn Runtime,
     /// Addresses besides the one in `node.toml`.
     pub(crate) addresses: Vec<SocketAddr>,
     /// Whether pages of all sites may use the endpoint, under any host name.
     pub(crate) allows_all_origins: bool,
+    pub(crate) connections_per_address: usize,
+}
+
+impl Options {
+    /// The defaults.
+    pub(crate) fn new(runtime: &'static dyn Runtime) -> Options {
+        let connections_per_address = server::LIMITS.connections_per_address;
+        Options { runtime, addresses: Vec::new(), allows_all_origins: false, connections_per_address }
+    }
 }
 
 /// The parts of the node that the endpoint uses.
@@ -65,14 +75,14 @@ pub(crate) struct Endpoint {
 
 impl Endpoint {
     pub(crate) fn new(
-        runtime: &'static dyn Runtime,
+        Options { runtime, connections_per_address, .. }: Options,
         context: Arc<Context>,
         reader: Arc<StateReader>,
         history: Arc<History>,
         ethereum: Arc<ethereum::Endpoint>,
         listening: Vec<Address>,
     ) -> Endpoint {
-        let limiter = ConnectionLimiter::new(server::LIMITS);
+        let limiter = ConnectionLimiter::new(Limits { connections_per_address, ..server::LIMITS });
         Endpoint { runtime, context, reader, history, ethereum, listening, limiter }
     }
 

@@ -33,7 +33,8 @@ use tokio_tungstenite::{
 
 /// Open connections: enough for a few hundred neurons and their tools.
 const MAX_CONNECTIONS: usize = 512;
-/// The maximum number of connections from one address. Connections from this computer are exempt.
+/// The maximum number of connections from one address, unless `--connections-per-address` gives another. Connections
+/// from this computer are exempt.
 const MAX_CONNECTIONS_PER_ADDRESS: usize = 32;
 /// The maximum length of a message: enough for a few thousand storage keys.
 const MAX_MESSAGE_BYTES: usize = 1 << 20;

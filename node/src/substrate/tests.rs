@@ -68,7 +68,7 @@ async fn node(has_token: bool, allows_all_origins: bool) -> (TempDir, Handle, [S
         genesis,
         key: Keypair::from_uri("//Bob").expect("a key"),
     };
-    let options = Options { runtime: &Filled, addresses: vec![any], allows_all_origins };
+    let options = Options { addresses: vec![any], allows_all_origins, ..Options::new(&Filled) };
     let node = start(config, Some(&options), Vec::new(), Arc::default()).await.expect("a node");
     let ports = node.substrate[..].try_into().expect("two ports");
     (folder, node, ports)
@@ -202,7 +202,10 @@ fn endpoint() -> (TempDir, Arc<Endpoint>) {
     let (folder, context, reader) = without_driver();
     let ethereum =
         Arc::new(ethereum::Endpoint::new(Arc::clone(&context), Arc::clone(&reader), Arc::default()));
-    (folder, Arc::new(Endpoint::new(&Filled, context, reader, Arc::default(), ethereum, Vec::new())))
+    (
+        folder,
+        Arc::new(Endpoint::new(Options::new(&Filled), context, reader, Arc::default(), ethereum, Vec::new())),
+    )
 }
 
 #[tokio::test]
