@@ -5,19 +5,28 @@
 //!    `inBlock`. If it leaves the mempool instead, it is `usurped` by another with its nonce, `invalid` or `dropped`.
 //! 2. A duplicate is not an error, because SDK 10 sends an extrinsic again after it reconnects.
 
-use super::{Endpoint, blocks, errors::refused, hex_text, shield};
+use super::{
+    Endpoint, blocks,
+    errors::{self, refused},
+    hex_text, shield,
+};
 use crate::{api_error::ApiError, driver::Request, json_rpc::Answer, store::View};
 use serde_json::{Value, json};
 use std::sync::Arc;
 use taonet_chain::{
     AccountId, Extrinsic, Hash, Transaction,
-    extrinsic::{self, SPEC_VERSION, blake2_256},
+    admit::admit,
+    extrinsic::{self, SPEC_VERSION, blake2_256, codec::Encode},
     ledger::accounts,
 };
 
 /// The maximum number of extrinsics in the answer of `author_pendingExtrinsics`, because consensus waits while they are
 /// copied.
 const MAX_PENDING: usize = 128;
+
+/// The runtime API with which `polkadot-api` checks an extrinsic before it sends it. The endpoint answers it, because
+/// the check needs the hash of an older block.
+pub(super) const VALIDATE: &str = "TaggedTransactionQueue_validate_transaction";
 
 /// An extrinsic that a client watches.
 pub(super) struct Watched {
@@ -122,6 +131,27 @@ impl Endpoint {
         let (id, signer, nonce) = (transaction.id(), transaction.body.signer, transaction.body.nonce);
         self.read(move |view| Ok(accounts::nonce(view, &signer) > nonce && view.location_of(&id)?.is_some()))
             .await
+    }
+
+    /// Answers [`VALIDATE`]: whether a mempool would admit an extrinsic after a block.
+    pub(super) async fn validate(self: &Arc<Self>, arguments: Vec<u8>, block: Option<Hash>) -> Answer {
+        let Some(([_source, bytes @ ..], _hash)) = arguments.split_last_chunk::<32>() else {
+            return Err(errors::params("the arguments must be a source, an extrinsic and a block hash"));
+        };
+        let transaction = self.transaction(bytes.to_vec()).await?;
+        let validity = self.at(block, move |at| {
+            if let Err(error) = admit(at.state, at.next_height(), &transaction) {
+                // `Err(TransactionValidityError::Invalid(..))`
+                return [vec![1, 0], errors::encoded_refusal(error.name())].concat();
+            }
+            let body = &transaction.body;
+            let tag = |nonce: u64| (body.signer, u32::try_from(nonce).unwrap_or(u32::MAX)).encode();
+            let is_ahead = body.nonce > accounts::nonce(at.state, &body.signer);
+            let requires = Vec::from_iter(is_ahead.then(|| tag(body.nonce - 1)));
+            let (priority, longevity) = (body.tip.units(), body.valid_until.saturating_sub(at.height));
+            Ok::<_, ()>((priority, requires, vec![tag(body.nonce)], longevity, true)).encode()
+        });
+        Ok(hex_text(&validity.await?).into())
     }
 
     /// The first transactions in the mempool.

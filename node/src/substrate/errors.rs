@@ -42,19 +42,28 @@ const CUSTOM_ERRORS: &[(&str, u8)] = &[
     ("DelegateTakeTooHigh", 27),
 ];
 
-/// Substrate's words for the other refusals.
-const WORDS: &[(&str, &str)] = &[
-    ("BadSignature", "Transaction has a bad signature"),
-    ("CannotPayFee", "Inability to pay some fees (e.g. account balance too low)"),
-    ("Expired", "Transaction has an ancient birth block"),
-    ("NonceAhead", "Transaction will be valid in the future"),
-    ("NonceUsed", "Transaction is outdated"),
-    ("NotYetValid", "Transaction will be valid in the future"),
-    ("RequireSudo", "Invalid signing address"),
-    ("TooLarge", "Transaction would exhaust the block limits"),
-    ("TooMuchForABlock", "Transaction would exhaust the block limits"),
-    ("UnknownBlock", "Transaction has an ancient birth block"),
+/// The other refusals, with the index and the words of their variant of Substrate's `InvalidTransaction`.
+const STANDARD_ERRORS: &[(&str, u8, &str)] = &[
+    ("CannotPayFee", 1, "Inability to pay some fees (e.g. account balance too low)"),
+    ("NonceAhead", 2, "Transaction will be valid in the future"),
+    ("NotYetValid", 2, "Transaction will be valid in the future"),
+    ("NonceUsed", 3, "Transaction is outdated"),
+    ("BadSignature", 4, "Transaction has a bad signature"),
+    ("Expired", 5, "Transaction has an ancient birth block"),
+    ("UnknownBlock", 5, "Transaction has an ancient birth block"),
+    ("TooLarge", 6, "Transaction would exhaust the block limits"),
+    ("TooMuchForABlock", 6, "Transaction would exhaust the block limits"),
+    ("RequireSudo", 10, "Invalid signing address"),
 ];
+
+/// The refusal with this name as Substrate's `InvalidTransaction`, in SCALE. Subtensor's number for any other is 255.
+pub(super) fn encoded_refusal(name: &str) -> Vec<u8> {
+    const CUSTOM: u8 = 7;
+    match STANDARD_ERRORS.iter().find(|error| error.0 == name) {
+        Some(error) => vec![error.1],
+        None => vec![CUSTOM, CUSTOM_ERRORS.iter().find(|error| error.0 == name).map_or(255, |error| error.1)],
+    }
+}
 
 pub(super) fn unknown_method(method: &str) -> RpcError {
     let data = format!("{} is not modelled, or misspelled. `rpc_methods` lists all methods.", quoted(method));
@@ -107,10 +116,10 @@ pub(super) fn refused(error: &ApiError) -> RpcError {
     // The signature covers a recent block hash. If a development network was reverted to a checkpoint, the client may
     // still use the hash of a discarded block, which makes the signature invalid.
     let revert = if error.name == "BadSignature" { " After a revert, connect again." } else { "" };
-    let words = WORDS.iter().find(|(name, _)| *name == error.name);
+    let words = STANDARD_ERRORS.iter().find(|(name, ..)| *name == error.name);
     let reason = format!(
         "{}{}{revert}",
-        words.map_or(String::new(), |(_, words)| format!("{words}. ")),
+        words.map_or(String::new(), |(.., words)| format!("{words}. ")),
         describe(error)
     );
     match (error.name.as_str(), CUSTOM_ERRORS.iter().find(|(name, _)| *name == error.name)) {

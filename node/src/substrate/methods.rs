@@ -31,6 +31,9 @@ impl Endpoint {
             "author_submitExtrinsic" => {
                 Ok(hex_text(&author::hash(&self.submit(params.bytes(0)?).await?).0).into())
             }
+            "state_call" if params.required(0, "text", Value::as_str)? == author::VALIDATE => {
+                self.validate(params.bytes(1)?, params.block(2)?).await
+            }
             "author_pendingExtrinsics" => Ok(self
                 .pending()
                 .await?

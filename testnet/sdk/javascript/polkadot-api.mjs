@@ -24,6 +24,10 @@ for (const count of [1n, 2n]) {
   assert.equal(await free(alice, block.hash), before - 10n ** 9n - fee);
 }
 
+// The library asks the node whether an extrinsic is valid before it sends it.
+const stale = api.tx.System.remark({ remark: new Uint8Array(1) }).createAndSubmit(signer, { nonce: 0 });
+await assert.rejects(stale, /Stale/);
+
 const metagraph = await api.apis.SubnetInfoRuntimeApi.get_metagraph(1);
 assert.equal(metagraph.tempo, await api.query.SubtensorModule.Tempo.getValue(1));
 const accounts = await api.query.System.Account.getEntries();
