@@ -105,7 +105,7 @@ error::errors! {
         ExtrinsicTooLong(max: usize) "the extrinsic is longer than the limit of {max} bytes";
         PaddedCall "the call contains redundant bytes, such as duplicate members of a set; remove them";
         UnusableSigner "nobody can sign for this account";
-        Era(max: u64) "the extrinsic's era is longer than {max} blocks, or does not start at its birth block";
+        Era(max: u64) "the extrinsic's era is malformed, or its birth block is not among the last {max}";
         UndecodableCall "the call of the extrinsic cannot be decoded; connect again to read the current metadata";
         Unavailable(call: &'static str) "{call} cannot be called on this network: it is not modelled";
         NestedBatch "a batch contains a development call, or batches are nested too deeply";
