@@ -1,8 +1,12 @@
 """Every named read of SDK 11. They come from its own catalog, so the reads of a new release are tried too."""
 
+import json
+
 import bittensor as bt
 import pytest
 from bittensor.reads.base import REGISTRY
+from eth_account import Account
+from websockets.sync.client import connect
 
 
 @pytest.fixture(scope="module")
@@ -63,3 +67,20 @@ def test_storage_that_no_named_read_uses_shows_the_state(client, lively):
     assert query("AlphaAssets", "AlphaBurned", 1) - burned == pytest.approx(2 * 10**9, abs=100)
     lively.taonet("subnets create -k //Bob -H //Bob//hot")
     assert query("SubtensorModule", "LastRateLimitedBlock", "NetworkLastRegistered") == client.block
+
+
+def test_an_ethereum_transaction_has_its_events(client, lively):
+    key, to = "0xac0974bec39a17e36ba4a6b4d238ff944bacb478cbed5efcae784d7bf4f2ff80", "0x" + "11" * 20
+    fields = {"to": to, "value": 10**18, "gas": 10**6, "gasPrice": 10**11, "nonce": 0, "chainId": 1337}
+    signed, before = Account.sign_transaction(fields, key), client.block
+    request = {"jsonrpc": "2.0", "id": 1, "method": "eth_sendRawTransaction"}
+    with connect(lively.url) as socket:
+        socket.send(json.dumps(request | {"params": [signed.raw_transaction.to_0x_hex()]}))
+        assert "result" in json.loads(socket.recv())
+    lively.taonet(f"wait block {before + 1}")
+    records = client.query(("System", "Events"))
+    events = {one["event"]["event_id"]: one["event"]["attributes"] for one in records if one["extrinsic_idx"] == 1}
+    assert events["Transfer"]["amount"] == events["Endowed"]["free_balance"] == 10**9
+    executed = events["Executed"]
+    assert (executed["to"], executed["transaction_hash"]) == (to, signed.hash.to_0x_hex())
+    assert "Succeed" in executed["exit_reason"] and "ExtrinsicSuccess" in events
