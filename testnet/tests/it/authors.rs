@@ -16,6 +16,11 @@ use std::{
     path::{Path, PathBuf},
     process::{Child, Command, Output, Stdio},
 };
+use taonet_subnets::neurons::{
+    registry::{AnyTask, TaskRegistry},
+    task::{Task, Validator, Verdict},
+    tour::{Challenge, Judge, Tour},
+};
 use taonet_testnet::network::{
     node::NodeState,
     process::{Writers, wait_until},
@@ -162,6 +167,31 @@ fn the_command_line_signs_for_a_program_with_the_keys_of_the_sdk() {
     home.up(&["--setup", &file.display().to_string()]);
     let neurons = &home.json(&["query", "metagraph", "1", "--json"])["neurons"];
     assert!(neurons[1]["axon"].to_string().contains("127.0.0.1"), "{neurons}");
+}
+
+#[test]
+fn a_validator_can_have_a_judge_of_its_own() {
+    /// Asks for tours through three points.
+    #[derive(Clone)]
+    struct Easy;
+
+    impl Validator<Tour> for Easy {
+        fn forward(&mut self, seed: u64) -> Challenge {
+            Challenge::draw(seed, 3)
+        }
+
+        fn score(
+            &mut self,
+            challenge: &Challenge,
+            answers: &[Option<<Tour as Task>::Answer>],
+        ) -> Vec<Verdict> {
+            Judge.score(challenge, answers)
+        }
+    }
+
+    let task: AnyTask = TaskRegistry::<Tour>::new(Judge).judge_of("easy", Easy).into();
+    assert_eq!(task.judge("easy").forward(7), Tour::write_challenge(&Challenge::draw(7, 3)));
+    assert_eq!(task.judge("other").forward(7), Tour::write_challenge(&Judge.forward(7)));
 }
 
 #[test]
