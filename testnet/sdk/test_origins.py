@@ -64,7 +64,7 @@ def stored(here, item):
 
 
 def balance(here):
-    return here.substrate.query("System", "Account", [HOTKEY.ss58_address])["data"]["free"]
+    return here.substrate.query("System", "Account", [HOTKEY.ss58_address]).value["data"]["free"]
 
 
 def test_calls_of_root_need_sudo(here):
