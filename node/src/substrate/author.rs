@@ -140,13 +140,13 @@ impl Endpoint {
         };
         let transaction = self.transaction(bytes.to_vec()).await?;
         let validity = self.at(block, move |at| {
-            if let Err(error) = admit(at.state, at.next_height(), &transaction) {
+            if let Err(error) = admit(at.state.state, at.next_height(), &transaction) {
                 // `Err(TransactionValidityError::Invalid(..))`
                 return [vec![1, 0], errors::encoded_refusal(error.name())].concat();
             }
             let body = &transaction.body;
             let tag = |nonce: u64| (body.signer, u32::try_from(nonce).unwrap_or(u32::MAX)).encode();
-            let is_ahead = body.nonce > accounts::nonce(at.state, &body.signer);
+            let is_ahead = body.nonce > accounts::nonce(at.state.state, &body.signer);
             let requires = Vec::from_iter(is_ahead.then(|| tag(body.nonce - 1)));
             let (priority, longevity) = (body.tip.units(), body.valid_until.saturating_sub(at.height));
             Ok::<_, ()>((priority, requires, vec![tag(body.nonce)], longevity, true)).encode()
