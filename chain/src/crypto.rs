@@ -69,6 +69,8 @@ impl Domain {
     /// Seeds that are derived from public data. The built-in miners, the built-in validators and the timelock beacon
     /// use such seeds.
     pub const SEED: Domain = Domain(b"taonet.seed.....................");
+    /// The new coldkey of a swap that the first release announced.
+    pub const COLDKEY_SWAP: Domain = Domain(b"taonet.coldkey-swap.............");
 }
 
 /// A 32-byte blake3 hash. `Display` prints lower-case hex, and `Debug` prints the first eight hex digits.

@@ -62,7 +62,10 @@ pub enum Error {
     )]
     OtherNetwork { dir: PathBuf, found: Hash, expected: Hash },
     /// The database was written by another version of the program and has a different format.
-    #[error("{} has database format {found}; this program writes format {expected}", dir.display())]
+    #[error(
+        "{} has database format {found}, written by {}; this is taonet {}, which writes format {expected}",
+        dir.display(), crate::store::writer(dir), env!("CARGO_PKG_VERSION")
+    )]
     OtherFormat { dir: PathBuf, found: u32, expected: u32 },
     /// Another process has opened the database.
     #[error("another node is running from {}", dir.display())]

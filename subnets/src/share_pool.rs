@@ -46,6 +46,13 @@ impl SharePool {
         SharePool { shares: ShareSum::of(SafeFloat::from_u64(shares)), ..SharePool::default() }
     }
 
+    /// The pool with this value and denominator whose stakers hold `shares`.
+    pub fn with_shares(value: Alpha, denominator: SafeFloat, shares: &[SafeFloat]) -> SharePool {
+        let mut pool = SharePool { value, denominator, shares: ShareSum::default() };
+        shares.iter().for_each(|share| pool.shares.add(*share));
+        pool
+    }
+
     /// The value of `share`; zero in an empty pool.
     pub fn value_of(&self, share: SafeFloat) -> Alpha {
         self.uncapped_value_of(share).min(self.value)

@@ -8,7 +8,7 @@ use super::{
 use crate::{
     api_error::ApiError,
     proto::{self, get_block_request::Block},
-    store::{Results, View},
+    store::{NOT_RECORDED, Results, View},
     telemetry::Progress,
 };
 use futures::{Stream, stream};
@@ -34,11 +34,14 @@ pub(super) type Answers<T> = Pin<Box<dyn Stream<Item = Result<T, Status>> + Send
 to_proto! {
     Event => proto::Event: |event| {
         // An event serializes as `{"Name": {fields}}`, or as `"Name"` if it has no fields.
-        let (name, fields) = match serde_json::to_value(event) {
+        let (name, mut fields) = match serde_json::to_value(event) {
             Ok(Value::Object(object)) => object.into_iter().next().unwrap_or_default(),
             Ok(Value::String(name)) => (name, Value::Object(Default::default())),
             _ => Default::default(),
         };
+        if let (Event::RootClaimed { .. }, Value::Object(fields)) = (event, &mut fields) {
+            fields.retain(|_, value| *value != NOT_RECORDED);
+        }
         let netuid = fields.get("netuid").and_then(Value::as_u64).and_then(|netuid| u32::try_from(netuid).ok());
         proto::Event { name: event.public_name().unwrap_or(name), fields_json: fields.to_string(), netuid }
     };
@@ -161,7 +164,9 @@ pub(super) fn raw_events(
     let numbers: BTreeSet<&u8> = request.numbers.iter().collect();
     let is_wanted = |event: &Event| encoded(event).first().is_some_and(|number| numbers.contains(number));
     let (mut height, mut searched, mut events) = (request.last_height, 0, Vec::new());
-    while height > 0 && searched < MAX_SEARCHED {
+    // Explanations add these events up, and the blocks before a migration lack some of them.
+    let migrated = view.migrated_at()?.unwrap_or(0);
+    while height > migrated && searched < MAX_SEARCHED {
         let Some(results) = view.results(height)? else { break };
         searched += results.search_cost();
         events.extend(results.events.into_iter().rev().filter(is_wanted).map(|event| (height, event)));

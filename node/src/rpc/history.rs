@@ -149,6 +149,8 @@ impl History {
         request: &proto::ReadStateRequest,
     ) -> Result<proto::StatePage, ApiError> {
         let height = request.height;
+        // Clients read raw states to execute the next block again.
+        require_todays_rules(view, height.saturating_add(1))?;
         let state = self.state(view, height)?;
         let limit = usize::try_from(request.limit).unwrap_or(MAX_ENTRIES).clamp(1, MAX_ENTRIES);
         let mut page = proto::StatePage { height, ..proto::StatePage::default() };
@@ -179,6 +181,7 @@ impl History {
         let certified = header.header.height;
         let height = request.height.unwrap_or(certified);
         require_kept(height, certified)?;
+        require_todays_rules(view, height)?;
         // The view may be a block ahead of the tree.
         let last = view.head()?.height;
         require_kept(height, last)?;
@@ -203,6 +206,15 @@ fn not_kept(height: u64) -> ApiError {
     let remedy = "Ask for one of the last 1,000 blocks. To keep all states on a development network, start it with \
          `taonet up --archive`.";
     ApiError::not_found(sentence, remedy)
+}
+
+/// Checks that the block at `height` was not made before a migration of the database.
+fn require_todays_rules(view: &View<'_>, height: u64) -> Result<(), ApiError> {
+    let Some(last) = view.migrated_at()?.filter(|last| height <= *last) else { return Ok(()) };
+    let sentence =
+        format!("an earlier version of taonet made block {height}, so it cannot be explained or proven");
+    let remedy = format!("The network was migrated at block {last}. Choose a later block, or wait for one.");
+    Err(ApiError::not_found(sentence, &remedy))
 }
 
 /// Checks that `height` is not above `last`, and at most [`MAX_BACK`] blocks below it.

@@ -14,7 +14,8 @@
 
 use super::{
     columns::{Column, Database, classify, encode, meta},
-    open::{lock, open_files, remove, with_suffix},
+    format2,
+    open::{lock, open_files, remove, stored_format, with_suffix},
     reader::View,
 };
 use crate::Error;
@@ -90,7 +91,7 @@ impl Checkpoints {
     /// Looks up a checkpoint by name.
     pub(crate) fn read(&self, name: &str) -> Option<CheckpointInfo> {
         let bytes = fs::read(Some(self.0.join(name).join("about")).filter(|file| file.is_file())?).ok()?;
-        CheckpointInfo::try_from_slice(&bytes).ok()
+        CheckpointInfo::try_from_slice(&bytes).or_else(|_| format2::checkpoint_info(&bytes)).ok()
     }
 
     /// Saves the current database as a checkpoint. An existing checkpoint with the same name is replaced.
@@ -134,7 +135,11 @@ impl Checkpoints {
             .ok_or_else(|| Error::storage(&self.0.join(&revert.name), "there is no such checkpoint"))?;
         let fresh = with_suffix(db, ".new");
         remove(&fresh)?;
-        copy(&self.0.join(&revert.name).join("db"), &fresh).map_err(|error| Error::storage(&fresh, error))?;
+        let saved = self.0.join(&revert.name).join("db");
+        match stored_format(&saved) {
+            Some((format2::FORMAT, _)) => format2::convert(&saved, &fresh, &lock)?,
+            _ => copy(&saved, &fresh).map_err(|error| Error::storage(&fresh, error))?,
+        }
         begin_branch(&open_files(&fresh, false, lock)?, revert)?;
         renameat_with(CWD, &fresh, CWD, db, RenameFlags::EXCHANGE)
             .map_err(|error| Error::storage(db, error))?;

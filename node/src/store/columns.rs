@@ -15,6 +15,8 @@
 //! | meta    | `control`, `branch`         | [`Control`](taonet_consensus::Control), `u32`; 0 if missing |
 //! |         | `snapshot`                  | the manifest, which describes the snapshot |
 //! |         | `pruned`                    | [`Pruned`] |
+//! |         | `writer`                    | the version of the program that last opened the database, a `String` |
+//! |         | `migrated`                  | the height of the last block that was made with an earlier format |
 //!
 //! Rules:
 //! 1. All values are encoded with borsh, except in the columns `state` and `snapshot`.
@@ -33,7 +35,8 @@ use std::{
 };
 use taonet_chain::{CommittedBlock, Event, Receipt};
 
-/// The version of the layout above. Increase it with every change that makes existing databases unreadable.
+/// The version of the layout above. A higher one needs a migration from this one. Every format must keep `format` and
+/// `writer` as they are, so that an older program can say why it refuses the database.
 pub(super) const FORMAT: u32 = 4;
 
 /// A column family.
@@ -89,6 +92,8 @@ pub(super) mod meta {
     pub(in crate::store) const CONTROL: &[u8] = b"control";
     pub(in crate::store) const BRANCH: &[u8] = b"branch";
     pub(in crate::store) const PRUNED: &[u8] = b"pruned";
+    pub(in crate::store) const WRITER: &[u8] = b"writer";
+    pub(in crate::store) const MIGRATED: &[u8] = b"migrated";
 }
 
 /// The receipts and events that a block produced.

@@ -25,6 +25,7 @@
 mod cache;
 mod checkpoint;
 mod columns;
+mod format2;
 mod open;
 mod reader;
 mod snapshot;
@@ -34,6 +35,8 @@ mod tests;
 
 pub(crate) use checkpoint::{CheckpointInfo, Checkpoints, MAX_CHECKPOINTS, Revert, is_valid_name};
 pub use columns::{Location, Results};
+pub(crate) use format2::NOT_RECORDED;
+pub(crate) use open::writer;
 pub use reader::{Entry, Reader, View};
 
 use crate::Error;
@@ -120,8 +123,9 @@ struct Group {
 }
 
 impl RocksStore {
-    /// Opens the database in `dir`, or creates it from `genesis`.
+    /// Opens the database in `dir`, or creates it from `genesis`. A database of an earlier release is migrated.
     pub fn open(dir: &Path, genesis: &Genesis, history: History) -> Result<RocksStore, Error> {
+        format2::migrate(dir, genesis)?;
         let database = open::open(dir, genesis)?;
         let head = database.get(Column::Meta, meta::HEAD)?;
         let head = head.ok_or_else(|| database.corrupt(Column::Meta, "the last block is missing"))?;
@@ -364,8 +368,10 @@ impl Store for RocksStore {
 
     fn blocks_from(&self, first: u64) -> impl Iterator<Item = CommittedBlock> {
         // If the first block was pruned, use an empty range. Otherwise the iterator would step over all deleted
-        // entries.
-        let end = if self.block(first).is_some() { u64::MAX } else { first };
+        // entries. Blocks from before a migration are not served either, because no peer could execute them.
+        let migrated = self.flushed().get(Column::Meta, meta::MIGRATED).unwrap_or_else(|error| fatal(error));
+        let is_served = migrated.is_none_or(|last: u64| first > last) && self.block(first).is_some();
+        let end = if is_served { u64::MAX } else { first };
         let blocks = self.database.blocks(first..end).unwrap_or_else(|error| fatal(error));
         let blocks = blocks.map(|block| block.unwrap_or_else(|error| fatal(error))).zip(first..end);
         blocks.map_while(|(next, height)| (next.block.header.height == height).then_some(next))

@@ -4,7 +4,8 @@
 //! 1. A new database is created in `<dir>.new`, and renamed to `<dir>` once it contains block 0 and is on disk. So
 //!    `<dir>` never holds a half-created database, and any missing file there means that the database is damaged.
 //! 2. Only one process can open a database: the file `<dir>.lock` is locked while the database is open.
-//! 3. The format version and the genesis hash are checked before anything else is read.
+//! 3. The format version and the genesis hash are checked before anything else is read. Opening a database for writing
+//!    changes its files, so the format is checked before that.
 //! 4. A power failure can leave an incomplete record at the end of RocksDB's own log. That record is dropped, which is
 //!    safe because it was never synced. Any other damage prevents the database from opening. RocksDB starts a new log
 //!    whenever it opens, so a database without a log is damaged.
@@ -28,8 +29,10 @@ use std::{
     path::{Path, PathBuf},
     sync::{Arc, Mutex, PoisonError},
 };
-use taonet_chain::{Genesis, Hash, Head, state::Changes};
+use taonet_chain::{Genesis, Hash};
 
+/// The version of this program.
+const VERSION: &str = env!("CARGO_PKG_VERSION");
 /// The size of the read cache in bytes, including indexes and filters.
 const CACHE_BYTES: usize = 12 << 20;
 /// The total size of the write buffers of all columns, in bytes.
@@ -61,9 +64,19 @@ pub(super) fn open(dir: &Path, genesis: &Genesis) -> Result<Database, Error> {
     if !dir.exists() {
         create(dir, genesis, &lock)?;
     }
+    if let Some((found, _)) = stored_format(dir).filter(|(found, _)| *found != FORMAT) {
+        return Err(Error::OtherFormat { dir: dir.into(), found, expected: FORMAT });
+    }
     require_log(dir)?;
     let database = open_files(dir, false, lock)?;
-    check_identity(&database, &genesis.hash())?;
+    match database.get(Column::Meta, meta::FORMAT)? {
+        Some(FORMAT) => check_genesis(&database, &genesis.hash())?,
+        Some(found) => return Err(Error::OtherFormat { dir: dir.into(), found, expected: FORMAT }),
+        None => return Err(database.corrupt(Column::Meta, "the format is missing")),
+    }
+    if database.get::<String>(Column::Meta, meta::WRITER)?.as_deref() != Some(VERSION) {
+        database.put(Column::Meta, meta::WRITER, &VERSION)?;
+    }
     let pruned = database.get(Column::Meta, meta::PRUNED)?.unwrap_or_default();
     *database.pruned.lock().unwrap_or_else(PoisonError::into_inner) = pruned;
     Ok(database)
@@ -87,9 +100,7 @@ fn create(dir: &Path, genesis: &Genesis, lock: &Arc<File>) -> Result<(), Error> 
     let io = |error: io::Error| Error::storage(dir, error);
     remove(&unfinished)?;
     fs::create_dir_all(&unfinished).map_err(io)?;
-    let (head, state) =
-        genesis.build().map_err(|error| Error::storage(dir, format!("block 0 cannot be built: {error}")))?;
-    write_block_zero(&open_files(&unfinished, true, Arc::clone(lock))?, genesis.hash(), &head, &state)?;
+    write_block_zero(&open_files(&unfinished, true, Arc::clone(lock))?, genesis)?;
     fs::rename(&unfinished, dir).map_err(io)?;
     let parent = dir.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."));
     File::open(parent).and_then(|parent| parent.sync_all()).map_err(io)
@@ -97,7 +108,7 @@ fn create(dir: &Path, genesis: &Genesis, lock: &Arc<File>) -> Result<(), Error> 
 
 /// Checks that RocksDB's own log exists. RocksDB itself would open the database without the log, and the latest blocks
 /// and votes would be silently lost.
-fn require_log(dir: &Path) -> Result<(), Error> {
+pub(super) fn require_log(dir: &Path) -> Result<(), Error> {
     let io = |error: io::Error| Error::storage(dir, error);
     for entry in fs::read_dir(dir).map_err(io)? {
         if entry.map_err(io)?.path().extension().is_some_and(|extension| extension == "log") {
@@ -107,7 +118,9 @@ fn require_log(dir: &Path) -> Result<(), Error> {
     Err(Error::Corrupt { dir: dir.into(), detail: "its write-ahead log is missing".into() })
 }
 
-fn write_block_zero(database: &Database, genesis: Hash, head: &Head, state: &Changes) -> Result<(), Error> {
+pub(super) fn write_block_zero(database: &Database, genesis: &Genesis) -> Result<(), Error> {
+    let unbuilt = |error| Error::storage(&database.dir, format!("block 0 cannot be built: {error}"));
+    let (head, state) = genesis.build().map_err(unbuilt)?;
     let mut batch = WriteBatch::default();
     let column = database.column(Column::State)?;
     for (key, value) in state {
@@ -118,19 +131,30 @@ fn write_block_zero(database: &Database, genesis: Hash, head: &Head, state: &Cha
     batch.put_cf(database.column(Column::Heights)?, head.id.0, encode(&head.height));
     let column = database.column(Column::Meta)?;
     batch.put_cf(column, meta::FORMAT, encode(&FORMAT));
-    batch.put_cf(column, meta::GENESIS, encode(&genesis));
-    batch.put_cf(column, meta::HEAD, encode(head));
+    batch.put_cf(column, meta::GENESIS, encode(&genesis.hash()));
+    batch.put_cf(column, meta::HEAD, encode(&head));
     database.write(batch)?;
     database.fsync_wal()
 }
 
-fn check_identity(database: &Database, expected: &Hash) -> Result<(), Error> {
+/// The format of the database in `dir`, and the version that wrote it, if that is recorded. Changes no file. Returns
+/// `None` if the database cannot be read.
+pub(super) fn stored_format(dir: &Path) -> Option<(u32, Option<String>)> {
+    // Readers need no lock, so any file serves as one.
+    let database = open_to_read(dir, [Column::Meta].into_iter(), Arc::new(File::open(dir).ok()?)).ok()?;
+    let format = database.get(Column::Meta, meta::FORMAT).ok()??;
+    Some((format, database.get(Column::Meta, meta::WRITER).ok().flatten()))
+}
+
+/// Names the version that wrote the database in `dir`, for the error about its format.
+pub(crate) fn writer(dir: &Path) -> String {
+    let version = stored_format(dir).and_then(|(_, version)| version);
+    version
+        .map_or("an unknown version of taonet".into(), |version| format!("taonet {}", version.escape_debug()))
+}
+
+pub(super) fn check_genesis(database: &Database, expected: &Hash) -> Result<(), Error> {
     let (dir, expected) = (database.dir.clone(), *expected);
-    match database.get(Column::Meta, meta::FORMAT)? {
-        Some(FORMAT) => {}
-        Some(found) => return Err(Error::OtherFormat { dir, found, expected: FORMAT }),
-        None => return Err(database.corrupt(Column::Meta, "the format is missing")),
-    }
     match database.get(Column::Meta, meta::GENESIS)? {
         Some(found) if found == expected => Ok(()),
         Some(found) => Err(Error::OtherNetwork { dir, found, expected }),
@@ -145,6 +169,21 @@ pub(super) fn open_files(dir: &Path, create: bool, lock: Arc<File>) -> Result<Da
     let db = DB::open_cf_descriptors(&database_options(create), dir, columns)
         .map_err(|error| classify(dir, &error))?;
     Ok(Database { db, dir: dir.into(), pruned, _lock: lock })
+}
+
+/// Opens some columns of a database without changing any of its files.
+pub(super) fn open_to_read(
+    dir: &Path,
+    columns: impl Iterator<Item = Column>,
+    lock: Arc<File>,
+) -> Result<Database, Error> {
+    let db = DB::open_cf_for_read_only(&database_options(false), dir, columns.map(Column::name), false);
+    Ok(Database {
+        db: db.map_err(|error| classify(dir, &error))?,
+        dir: dir.into(),
+        pruned: Arc::default(),
+        _lock: lock,
+    })
 }
 
 fn database_options(create: bool) -> Options {

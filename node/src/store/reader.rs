@@ -86,6 +86,12 @@ impl View<'_> {
         Ok(self.value::<Location>(Column::Index, &transaction.0)?.filter(|at| !pruned.contains(at.height)))
     }
 
+    /// The last block that was made before the database was migrated from an earlier format, if it was. The blocks up
+    /// to this one can be read, but not executed again or proven.
+    pub fn migrated_at(&self) -> Result<Option<u64>, Error> {
+        self.value(Column::Meta, meta::MIGRATED)
+    }
+
     fn pruned(&self) -> Result<Pruned, Error> {
         Ok(self.value(Column::Meta, meta::PRUNED)?.unwrap_or_default())
     }

@@ -295,14 +295,30 @@ fn another_networks_directory_is_refused() {
 }
 
 #[test]
-fn another_format_is_refused() {
+fn a_newer_format_is_refused_with_its_version_and_left_unchanged() {
     let fixture = Fixture::new();
     let store = fixture.open();
     let mut batch = WriteBatch::default();
     batch.put_cf(store.database.column(Column::Meta).expect("meta"), meta::FORMAT, encode(&(FORMAT + 1)));
     store.database.write(batch).expect("written");
+    let dir = store.dir().to_owned();
+    assert_eq!(writer(&dir), concat!("taonet ", env!("CARGO_PKG_VERSION")));
+    store.database.put(Column::Meta, meta::WRITER, &"9.1.0").expect("written");
     drop(store);
+    // A later format may have more columns.
+    let options = rocksdb::Options::default();
+    let mut later = rocksdb::DB::open_cf(&options, &dir, Column::all().map(Column::name)).expect("it opens");
+    later.create_cf("later", &options).expect("a column");
+    drop(later);
+    let files = || {
+        let files = std::fs::read_dir(&dir).expect("a folder").flatten();
+        let files = files.map(|file| (file.path(), std::fs::read(file.path()).expect("a file")));
+        files.collect::<std::collections::BTreeMap<_, _>>()
+    };
+    let before = files();
     let error = fixture.open_with(History::Archive).err().expect("refused");
+    assert!(error.to_string().contains("written by taonet 9.1.0"), "{error}");
+    assert!(files() == before, "the database was changed");
     assert!(matches!(error, Error::OtherFormat { found, .. } if found == FORMAT + 1), "{error}");
     assert_eq!(error.exit_code(), 74);
 }

@@ -297,6 +297,15 @@ pub fn pause(neuron: &NeuronRecord) -> Result<(), ApiError> {
 /// folder was copied from elsewhere.
 pub async fn restart(network: &mut Record, index: usize) -> Result<(Client, u64), ApiError> {
     let neuron = &network.neurons[index];
+    if let Some(program) = neuron.program.as_ref().filter(|_| neuron.origin.is_empty()) {
+        let check = "an earlier version of taonet stored the neuron's command without its folder";
+        let (rpc, key) =
+            (network.nodes.first().map_or("", |node| &node.rpc), neuron.log.with_file_name("key"));
+        let variables =
+            format!("TAONET_RPC={rpc} TAONET_KEY_FILE={} TAONET_NETUID={}", key.display(), neuron.netuid);
+        let remedy = format!("run it yourself: {variables} {}", program.escape_debug());
+        return Err(ApiError { remedy, ..failure(&neuron.name, check) });
+    }
     if neuron.program.is_some() && origin(neuron).ok().as_ref() != Some(&neuron.origin) {
         let check = "the network's folder is a copy, so the neuron's stored command is not trusted";
         let remedy = "start a new network with taonet up".into();

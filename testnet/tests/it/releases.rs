@@ -2,6 +2,8 @@
 //!
 //! `releases/make.py` describes the fixtures, and `releases/story.txt` lists the commands that made them.
 
+mod migration;
+
 use crate::home::{Home, number, text};
 use serde_json::{Value, json};
 use std::{
@@ -17,7 +19,7 @@ use taonet_consensus::Store;
 use taonet_node::{Config, store::RocksStore};
 
 /// The release with database format 2.
-pub(crate) const FIRST: &str = "6c52541";
+const FIRST: &str = "6c52541";
 
 fn folder(release: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/releases").join(release)
@@ -28,20 +30,20 @@ fn releases() -> Vec<String> {
     let entries = fs::read_dir(folder("")).expect("the fixtures").flatten();
     let found = entries.filter(|entry| entry.path().join("stored.tar.xz").exists());
     let names: Vec<String> = found.map(|entry| entry.file_name().to_string_lossy().into_owned()).collect();
-    assert!(!names.is_empty());
+    assert!(names.len() >= 2, "{names:?}");
     names
 }
 
 /// The unpacked fixtures of a release.
-pub(crate) struct Stored {
-    pub(crate) home: Home,
+struct Stored {
+    home: Home,
     /// The folder of the kept network.
-    pub(crate) network: PathBuf,
+    network: PathBuf,
     reported: Value,
 }
 
 impl Stored {
-    pub(crate) fn of(release: &str) -> Stored {
+    fn of(release: &str) -> Stored {
         let home = Home::new();
         let mut tar = Command::new("tar");
         tar.args(["--no-same-owner", "-mxf"]).arg(folder(release).join("stored.tar.xz"));
@@ -59,7 +61,7 @@ impl Stored {
     }
 
     /// Replaces the ports of the kept network by free ones.
-    pub(crate) fn with_free_ports(self) -> Stored {
+    fn with_free_ports(self) -> Stored {
         let mut ports = BTreeMap::new();
         for file in ["network.json", "n0/node.toml", "n1/node.toml"].map(|file| self.network.join(file)) {
             let mut content = fs::read_to_string(&file).expect("a file");
@@ -79,7 +81,7 @@ impl Stored {
         self
     }
 
-    pub(crate) fn run(&self, line: &str) -> Value {
+    fn run(&self, line: &str) -> Value {
         let words: Vec<&str> = ["--json", "--yes"].into_iter().chain(line.split(' ')).collect();
         let output = self.home.taonet(&words);
         let [out, talk] = [&output.stdout, &output.stderr].map(|bytes| String::from_utf8_lossy(bytes));
@@ -94,7 +96,7 @@ impl Stored {
     }
 
     /// Asks what the release was asked, with `more` words. Each answer must contain the release's.
-    pub(crate) fn compare(&self, part: &str, more: &str) {
+    fn compare(&self, part: &str, more: &str) {
         let mut found = Vec::new();
         assert!(self.answers(part).next().is_some(), "nothing was recorded for {part}");
         for (line, old) in self.answers(part) {
@@ -105,25 +107,25 @@ impl Stored {
     }
 
     /// The height at which the network was kept.
-    pub(crate) fn height(&self) -> u64 {
+    fn height(&self) -> u64 {
         let blocks = self.answers("kept").filter(|(line, _)| line.to_string().contains("query block"));
         blocks.map(|(_, block)| number(block, "height")).max().expect("a block")
     }
 
     /// Makes a transfer, and returns the height of the chain.
-    pub(crate) fn pay(&self) -> u64 {
+    fn pay(&self) -> u64 {
         self.run("tx transfer --to //New --amount 1");
         number(&self.run("query status"), "height")
     }
 
     /// Waits until both nodes have the block at `height`, and checks that it is the same.
-    pub(crate) fn agree_on(&self, height: u64) {
+    fn agree_on(&self, height: u64) {
         let blocks =
             [0, 1].map(|node| self.run(&format!("query block {height} --wait --rpc {}", self.rpc(node))));
         assert_eq!(text(&blocks[0], "hash"), text(&blocks[1], "hash"));
     }
 
-    pub(crate) fn rpc(&self, node: usize) -> String {
+    fn rpc(&self, node: usize) -> String {
         let record = fs::read(self.network.join("network.json")).expect("the record");
         text(&serde_json::from_slice::<Value>(&record).expect("JSON")["nodes"][node], "rpc").to_owned()
     }
@@ -144,10 +146,11 @@ impl Stored {
 
 /// Finds what `new` lacks of `old`. It may have more fields, and lists of parameters may have more entries.
 fn differences(at: &str, old: &Value, new: &Value, found: &mut Vec<String>) {
+    /// A path, two texts for people, and a filter in which 0.1.0 set every bit.
+    const FREE: [&str; 4] = ["file", "sentence", "remedy", "logsBloom"];
     match (old, new) {
         (Value::Object(old), Value::Object(_)) => {
-            // The path of a key file depends on the home.
-            for (key, old) in old.iter().filter(|(key, _)| *key != "file") {
+            for (key, old) in old.iter().filter(|(key, _)| !FREE.contains(&key.as_str())) {
                 differences(&format!("{at} .{key}"), old, &new[key], found);
             }
         }

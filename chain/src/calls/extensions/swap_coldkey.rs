@@ -26,12 +26,7 @@
 
 use super::swap_hotkey::pay;
 use crate::calls::{CostMeter, prelude::*};
-use crate::ledger::{
-    governance::HOLDERS,
-    guards, proposals,
-    stakes::MAX_HOTKEYS,
-    swaps::{Announcement, coldkey_hash},
-};
+use crate::ledger::{governance::HOLDERS, guards, proposals, stakes::MAX_HOTKEYS, swaps::Announcement};
 
 /// The cost of moving one stake (a share in a hotkey's pool on one subnet) to another coldkey.
 const PER_SHARE: u64 = 20;
@@ -113,7 +108,7 @@ fn pending(state: &dyn StateRead, origin: &AccountId) -> Result<Announcement, Ca
 /// Accepts the swap that `old` has announced, if `origin` is its successor.
 pub(in crate::calls) fn accept(state: &mut Overlay<'_>, origin: &AccountId, old: &AccountId) -> CallResult {
     let pending = pending(state, old)?;
-    ensure(coldkey_hash(origin) == pending.new_coldkey_hash, CallError::AnnouncedColdkeyHashDoesNotMatch)?;
+    ensure(pending.names(origin), CallError::AnnouncedColdkeyHashDoesNotMatch)?;
     swaps::set_announcement(state, old, Some(&Announcement { accepted: true, ..pending }));
     Ok(vec![Event::ColdkeySwapAccepted { old_coldkey: *old, new_coldkey: *origin }])
 }
@@ -126,7 +121,7 @@ pub(in crate::calls) fn check_announced(
     new: &AccountId,
 ) -> Result<(), CallError> {
     let pending = pending(state, origin)?;
-    ensure(coldkey_hash(new) == pending.new_coldkey_hash, CallError::AnnouncedColdkeyHashDoesNotMatch)?;
+    ensure(pending.names(new), CallError::AnnouncedColdkeyHashDoesNotMatch)?;
     ensure(now >= pending.executable_at, CallError::ColdkeySwapTooEarly)?;
     check_successor(state, now, origin, new, false)?;
     locks::check_swap(state, origin, new, now)
@@ -169,8 +164,7 @@ fn check_successor(
     ensure(is_available, CallError::ColdkeySwapAnnounced)?;
     let pending = swaps::announcement(state, old);
     let is_announced = pending.is_some();
-    let is_accepted =
-        pending.is_some_and(|pending| pending.accepted && pending.new_coldkey_hash == coldkey_hash(new));
+    let is_accepted = pending.is_some_and(|pending| pending.accepted && pending.names(new));
     if old != new && (is_rescue || is_accepted || is_announced && locks::accepts_locked_alpha(state, new)) {
         let most = if is_accepted { 2 * MAX_HOTKEYS } else { MAX_HOTKEYS / 2 };
         return ensure(is_rescue || hotkeys(old) + hotkeys(new) <= most, CallError::TooManyHotkeys);

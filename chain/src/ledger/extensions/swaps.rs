@@ -13,7 +13,7 @@
 
 use crate::{
     call::Call,
-    crypto::{AccountId, Hash},
+    crypto::{AccountId, Domain, Hash},
     error::{CallError, ensure},
     extrinsic::blake2_256,
     state::{Overlay, StateRead, table::tables},
@@ -39,6 +39,13 @@ pub struct Announcement {
     pub disputed: bool,
     /// Whether the new coldkey has accepted the swap.
     pub accepted: bool,
+}
+
+impl Announcement {
+    /// Whether `coldkey` is the new coldkey. A migrated network can have announcements with the first release's hash.
+    pub fn names(&self, coldkey: &AccountId) -> bool {
+        [coldkey_hash(coldkey), Hash::of(Domain::COLDKEY_SWAP, &coldkey.0)].contains(&self.new_coldkey_hash)
+    }
 }
 
 /// Hashes the new coldkey for an announcement. The hash function is BLAKE2b-256, as in Bittensor's tools.

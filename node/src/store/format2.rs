@@ -1,0 +1,271 @@
+//! Migrates a database of format 2, which the first release wrote. Nothing else in the node needs this module.
+//!
+//! Rules:
+//! 1. The old database is only read. The new one is written to `<dir>.new`, and takes the place of the old one in one
+//!    atomic step. The old one stays as `<dir>.format-2`. If the process dies earlier, the next start begins again.
+//! 2. The head keeps its height and its id, and gets the root of the converted state. So the headers up to that height
+//!    have roots that no state matches any more, and their blocks followed other rules. These blocks can be read, but
+//!    not executed or proven. Peers get a snapshot instead of them.
+//! 3. All nodes must therefore be migrated at the same height, although nodes rarely stop at the same block. So a node
+//!    first takes the blocks that it lacks from the stopped nodes in the folders beside its own.
+//! 4. Votes for the next height are dropped, because they name a block with a root of format 2.
+//! 5. A checkpoint stays as it is. It is converted whenever the node reverts to it.
+
+mod blocks;
+mod state;
+
+pub(crate) use blocks::NOT_RECORDED;
+pub(super) use blocks::checkpoint_info;
+
+use super::{
+    Reader,
+    columns::{Column, Database, FORMAT as NEW_FORMAT, encode, meta},
+    open::{self, lock, open_files, open_to_read, remove, stored_format, with_suffix},
+};
+use crate::{Error, files};
+use rocksdb::{IteratorMode, WriteBatch};
+use rustix::fs::{CWD, RenameFlags, renameat_with};
+use std::{
+    fs::{self, File},
+    io,
+    path::{Path, PathBuf},
+    sync::Arc,
+    time::{Duration, Instant},
+};
+use taonet_chain::{
+    Genesis, Hash, Head,
+    state::{Changes, Overlay, StateRead, tree::Tree},
+};
+use taonet_consensus::WalEntry;
+
+/// The format that this module reads.
+pub(super) const FORMAT: u32 = 2;
+/// What the name of a database gets after its migration.
+const KEPT: &str = ".format-2";
+/// A batch is written when it has this many bytes.
+const BATCH_BYTES: usize = 1 << 20;
+/// The time between two lines about the progress.
+const PROGRESS: Duration = Duration::from_secs(2);
+
+/// Migrates the database in `dir`, if it has format 2.
+pub(super) fn migrate(dir: &Path, genesis: &Genesis) -> Result<(), Error> {
+    let is_old = || stored_format(dir).is_some_and(|(format, _)| format == FORMAT);
+    if !is_old() {
+        return Ok(());
+    }
+    let io = |error: io::Error| Error::storage(dir, format!("it cannot be migrated: {error}"));
+    let dir = &dir.canonicalize().map_err(io)?;
+    tracing::info!("migrating {} from format {FORMAT} to format {NEW_FORMAT}", dir.display());
+    // The nodes of a network take turns, so that none renames a database while another reads it.
+    let network = dir.ancestors().nth(2).unwrap_or(dir);
+    let _turn = File::open(network).and_then(|folder| folder.lock().map(|()| folder)).map_err(io)?;
+    let lock = Arc::new(lock(dir)?);
+    if !is_old() {
+        return Ok(());
+    }
+    open::require_log(dir)?;
+    let own = Old::open(dir, &lock)?;
+    open::check_genesis(&own.database, &genesis.hash())?;
+    let ahead = own.furthest_neighbour(network, &lock)?;
+    let (fresh, kept) = (with_suffix(dir, ".new"), with_suffix(dir, KEPT));
+    let height = ahead.as_ref().unwrap_or(&own).head.height;
+    own.convert(ahead.as_ref(), &fresh, &lock)?;
+    if height == 0 {
+        // A node without blocks must have the very state that a new node builds.
+        open::write_block_zero(&open_files(&fresh, false, Arc::clone(&lock))?, genesis)?;
+    }
+    drop((own, ahead));
+    remove(&kept)?;
+    fs::rename(&fresh, &kept).map_err(io)?;
+    renameat_with(CWD, &kept, CWD, dir, RenameFlags::EXCHANGE).map_err(|error| io(error.into()))?;
+    File::open(dir.join("..")).and_then(|parent| parent.sync_all()).map_err(io)?;
+    tracing::info!("migrated at block {height}; the old database is kept as {}", kept.display());
+    Ok(())
+}
+
+/// Writes the database of a checkpoint to `to`, in today's format (rule 5).
+pub(super) fn convert(from: &Path, to: &Path, lock: &Arc<File>) -> Result<(), Error> {
+    Old::open(from, lock)?.convert(None, to, lock)
+}
+
+/// A database of format 2.
+struct Old {
+    database: Arc<Database>,
+    head: Head,
+}
+
+impl Old {
+    fn open(dir: &Path, lock: &Arc<File>) -> Result<Old, Error> {
+        let database = open_to_read(dir, Column::all(), Arc::clone(lock))?;
+        let head = database.get(Column::Meta, meta::HEAD)?;
+        let head = head.ok_or_else(|| database.corrupt(Column::Meta, "the last block is missing"))?;
+        Ok(Old { database: Arc::new(database), head })
+    }
+
+    fn network(&self) -> Result<(Option<Hash>, u32), Error> {
+        let branch = self.database.get(Column::Meta, meta::BRANCH)?.unwrap_or_default();
+        Ok((self.database.get(Column::Meta, meta::GENESIS)?, branch))
+    }
+
+    /// The old database of another node in `network` that continues this chain furthest (rule 3).
+    fn furthest_neighbour(&self, network: &Path, lock: &Arc<File>) -> Result<Option<Old>, Error> {
+        let dir = &self.database.dir;
+        let folders = fs::read_dir(network).map_err(|error| Error::storage(network, error))?.flatten();
+        let folders =
+            folders.map(|entry| entry.path()).filter(|folder| files::check_own_folder(folder).is_ok());
+        let others = folders.map(|folder| folder.join(dir.file_name().unwrap_or_default()));
+        let mut furthest: Option<Old> = None;
+        for other in others.filter(|other| other != dir) {
+            let is_old = |dir: &PathBuf| stored_format(dir).is_some_and(|(format, _)| format == FORMAT);
+            let Some(found) = [other.clone(), with_suffix(&other, KEPT)].into_iter().find(is_old) else {
+                continue;
+            };
+            let old = match Old::open(&found, lock) {
+                Ok(old) if old.network()? == self.network()? => old,
+                Ok(_) => continue,
+                Err(error) => {
+                    tracing::warn!("cannot take blocks from a neighbour: {error}");
+                    continue;
+                }
+            };
+            let has_my_head = old.database.get::<u64>(Column::Heights, &self.head.id.0)?.is_some();
+            let is_running =
+                || File::open(with_suffix(&other, ".lock")).is_ok_and(|file| file.try_lock().is_err());
+            if found == other && is_running() {
+                let sentence = "an earlier version of taonet still runs this node of the same network";
+                let remedy = "stop all nodes (taonet down --keep), then start them (taonet restart all)";
+                return Err(Error::config(&other, sentence, remedy));
+            }
+            // A node without blocks may belong to another network with the same genesis.
+            let best = furthest.as_ref().unwrap_or(self).head.height;
+            if has_my_head && self.head.height > 0 && old.head.height > best {
+                furthest = Some(old);
+            }
+        }
+        Ok(furthest)
+    }
+
+    /// Writes the new database to `to`. `ahead` has blocks that this database lacks.
+    fn convert(&self, ahead: Option<&Old>, to: &Path, lock: &Arc<File>) -> Result<(), Error> {
+        remove(to)?;
+        fs::create_dir_all(to).map_err(|error| Error::storage(to, error))?;
+        let database = Arc::new(open_files(to, true, Arc::clone(lock))?);
+        let mut new = Writer { database, batch: WriteBatch::default(), entries: 0, reported: Instant::now() };
+        let written = self.write(ahead, &mut new);
+        drop(new);
+        written.inspect_err(|_| drop(remove(to)))
+    }
+
+    fn write(&self, ahead: Option<&Old>, new: &mut Writer) -> Result<(), Error> {
+        let last = ahead.unwrap_or(self);
+        if let Some(ahead) = ahead {
+            let (from, to) = (self.head.height + 1, ahead.head.height);
+            tracing::info!("taking the blocks {from} to {to} from {}", ahead.database.dir.display());
+        }
+        [self].into_iter().chain(ahead).try_for_each(|old| old.write_blocks(new))?;
+        last.write_states(self, new)?;
+        new.put(Column::Meta, meta::MIGRATED, &encode(&last.head.height))?;
+        new.flush()?;
+        let state_root =
+            Reader::new(Arc::clone(&new.database)).read(|view| Ok::<_, Error>(Tree::of(view).root()))?;
+        let head = Head { state_root, ..last.head.clone() };
+        for entry in self.entries(Column::Meta)? {
+            let (key, value) = entry?;
+            if [meta::GENESIS, meta::CONTROL, meta::BRANCH].contains(&&*key) {
+                new.put(Column::Meta, &key, &value)?;
+            }
+        }
+        // These entries are not votes; they say whether the node may vote (rule 4).
+        let (kept, mut sequence) =
+            ([WalEntry::Observing, WalEntry::Joined].map(|entry| encode(&entry)), 0u64);
+        for entry in self.entries(Column::Log)? {
+            let (_, value) = entry?;
+            if kept.iter().any(|kept| *kept == *value) {
+                new.put(Column::Log, &sequence.to_be_bytes(), &value)?;
+                sequence += 1;
+            }
+        }
+        new.put(Column::Meta, meta::HEAD, &encode(&head))?;
+        new.put(Column::Meta, meta::FORMAT, &encode(&NEW_FORMAT))?;
+        new.flush()?;
+        new.database.fsync_wal()
+    }
+
+    fn write_blocks(&self, new: &mut Writer) -> Result<(), Error> {
+        for column in [Column::Blocks, Column::Results, Column::Heights, Column::Index, Column::SetChanges] {
+            for entry in self.entries(column)? {
+                let (key, value) = entry?;
+                let value = match column {
+                    Column::Blocks => blocks::block(&value),
+                    Column::Results => blocks::results(&value),
+                    _ => Ok(value.into_vec()),
+                };
+                new.put(
+                    column,
+                    &key,
+                    &value.map_err(|error| self.database.corrupt(column, &error.to_string()))?,
+                )?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Writes the state, and the undo records that lead to earlier states. `behind` may have older undo records.
+    fn write_states(&self, behind: &Old, new: &mut Writer) -> Result<(), Error> {
+        let corrupt = |error: io::Error| self.database.corrupt(Column::State, &error.to_string());
+        Reader::new(Arc::clone(&self.database)).read(|view| {
+            if Tree::of(view).root() != self.head.state_root {
+                return Err(self.database.corrupt(Column::State, "the state does not match the last block"));
+            }
+            let mut converter = state::Converter::of(view).map_err(corrupt)?;
+            for (key, _) in view.scan(&[]) {
+                for (key, value) in converter.entries(view, &key).map_err(corrupt)? {
+                    new.put(Column::State, &key, &value)?;
+                }
+            }
+            let mut past = Overlay::new(view);
+            for key in (1..=self.head.height).rev().map(u64::to_be_bytes) {
+                let undo = self.database.get::<Changes>(Column::Undo, &key)?;
+                let Some(undo) = undo.or(behind.database.get(Column::Undo, &key)?) else { break };
+                new.put(Column::Undo, &key, &encode(&converter.undo(&mut past, undo).map_err(corrupt)?))?;
+            }
+            Ok(())
+        })
+    }
+
+    fn entries(&self, column: Column) -> Result<impl Iterator<Item = Result<RawEntry, Error>>, Error> {
+        let entries = self.database.db.iterator_cf(self.database.column(column)?, IteratorMode::Start);
+        Ok(entries.map(|entry| entry.map_err(|error| self.database.failed(&error))))
+    }
+}
+
+type RawEntry = (Box<[u8]>, Box<[u8]>);
+
+/// Writes the new database in batches, and logs the progress.
+struct Writer {
+    database: Arc<Database>,
+    batch: WriteBatch,
+    entries: usize,
+    reported: Instant,
+}
+
+impl Writer {
+    fn put(&mut self, column: Column, key: &[u8], value: &[u8]) -> Result<(), Error> {
+        self.batch.put_cf(self.database.column(column)?, key, value);
+        self.entries += 1;
+        if self.reported.elapsed() >= PROGRESS {
+            tracing::info!(
+                "migrating: {} entries written, now in the column {}",
+                self.entries,
+                column.name()
+            );
+            self.reported = Instant::now();
+        }
+        if self.batch.size_in_bytes() >= BATCH_BYTES { self.flush() } else { Ok(()) }
+    }
+
+    fn flush(&mut self) -> Result<(), Error> {
+        self.database.require_space(super::DEFAULT_FREE_MIB)?;
+        self.database.write(std::mem::take(&mut self.batch))
+    }
+}

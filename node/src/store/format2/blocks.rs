@@ -1,0 +1,71 @@
+//! The blocks, results and checkpoints of format 2, as format 4 stores them.
+//!
+//! Four calls and one event have gained fields. A converted transaction keeps its id in its receipt and in the index,
+//! but no longer matches its signature.
+
+use super::state::split;
+use crate::store::{CheckpointInfo, Results, columns::encode};
+use borsh::BorshDeserialize;
+use std::io;
+use taonet_chain::{Block, Call, Certificate, CommittedBlock, Event, Transaction};
+use taonet_subnets::amount::{Alpha, Tao};
+
+/// Stands for both amounts of [`Event::RootClaimed`], which format 2 did not record. It is far above the supply.
+pub(crate) const NOT_RECORDED: u64 = u64::MAX;
+
+const UNSTAKE_ALL: u8 = 15;
+const UNSTAKE_ALL_ALPHA: u8 = 16;
+const MOVE_STAKE: u8 = 17;
+const TRANSFER_STAKE: u8 = 18;
+const DEV_IMPERSONATE: u8 = 152;
+const ROOT_CLAIMED: u8 = 90;
+
+pub(super) fn block(mut old: &[u8]) -> io::Result<Vec<u8>> {
+    let (header, evidence) = BorshDeserialize::deserialize(&mut old)?;
+    let block = Block { header, evidence, transactions: list(&mut old, transaction)? };
+    Ok(encode(&CommittedBlock { block, certificate: Certificate::try_from_slice(old)? }))
+}
+
+pub(super) fn results(mut old: &[u8]) -> io::Result<Vec<u8>> {
+    Ok(encode(&Results { receipts: Vec::deserialize(&mut old)?, events: list(&mut old, event)? }))
+}
+
+/// Reads the file `about` of a checkpoint. Leaves out the waiting transactions that no longer match their signatures.
+pub(in crate::store) fn checkpoint_info(mut old: &[u8]) -> io::Result<CheckpointInfo> {
+    let (name, head, clock_ms) = BorshDeserialize::deserialize(&mut old)?;
+    let transactions = list(&mut old, transaction)?.into_iter().filter(Transaction::verify).collect();
+    <()>::try_from_slice(old).map(|()| CheckpointInfo { name, head, clock_ms, transactions })
+}
+
+fn list<T>(old: &mut &[u8], item: fn(&mut &[u8]) -> io::Result<T>) -> io::Result<Vec<T>> {
+    (0..u32::deserialize(old)?).map(|_| item(old)).collect()
+}
+
+fn transaction(old: &mut &[u8]) -> io::Result<Transaction> {
+    // The signer, the nonce, the genesis, the first and the last block, and the tip.
+    let mut new = take(old, 32 + 8 + 32 + 8 + 8 + 8)?;
+    if old.first() == Some(&DEV_IMPERSONATE) {
+        new.extend(take(old, 1 + 32)?);
+    }
+    let min_received = encode(&0u64);
+    new.extend(match old.first().copied() {
+        Some(UNSTAKE_ALL | UNSTAKE_ALL_ALPHA) => [take(old, 1 + 32)?, min_received].concat(),
+        Some(MOVE_STAKE | TRANSFER_STAKE) => [take(old, 1 + 32 + 32 + 2 + 2 + 8)?, min_received].concat(),
+        _ => encode(&Call::deserialize(old)?),
+    });
+    Transaction::try_from_slice(&[new, take(old, 64)?].concat())
+}
+
+fn event(old: &mut &[u8]) -> io::Result<Event> {
+    if old.first() != Some(&ROOT_CLAIMED) {
+        return Event::deserialize(old);
+    }
+    let (_, coldkey) = <(u8, _)>::deserialize(old)?;
+    Ok(Event::RootClaimed { coldkey, tao: Tao::new(NOT_RECORDED), alpha: Alpha::new(NOT_RECORDED) })
+}
+
+fn take(old: &mut &[u8], bytes: usize) -> io::Result<Vec<u8>> {
+    let (taken, rest) = split(old, bytes)?;
+    *old = rest;
+    Ok(taken.to_vec())
+}

@@ -1,0 +1,144 @@
+//! The state of format 2, as format 4 stores it.
+//!
+//! This works on bytes and names tables by their numbers, because both formats are frozen. The tables that are not
+//! named here are the same in both.
+
+use crate::store::columns::encode;
+use borsh::BorshDeserialize;
+use std::{collections::BTreeMap, io};
+use taonet_chain::state::{Changes, Overlay, StateRead};
+use taonet_subnets::{
+    amount::Alpha,
+    locks::Lock,
+    share_pool::{SafeFloat, SharePool},
+};
+
+const SETTINGS: u8 = 1;
+const NETWORK_PARAMS: u8 = 20;
+const RECENT_BLOCKS: u8 = 24;
+const SUBNET_STATES: u8 = 31;
+const COLDKEY_SWAPS: u8 = 39;
+const STAKING: u8 = 72;
+const STAKE_POOLS: u8 = 74;
+const STAKE_SHARES: u8 = 75;
+const ASSOCIATIONS: u8 = 79;
+const ROOT_CLAIMED: u8 = 81;
+const HOTKEY_LOCKS: u8 = 94;
+const LOCK_ORDER: u8 = 96;
+const CANDIDATES: u8 = 132;
+const GOVERNANCE: u8 = 140;
+
+type Entries = BTreeMap<Vec<u8>, Vec<u8>>;
+
+/// Converts the entries of a state and of the states before it.
+pub(super) struct Converter {
+    /// Above every number in `STAKING`. Format 2 counted for each coldkey; format 4 has one counter.
+    associations: u32,
+    /// The subnet and hotkey of the share pool that was converted last. Its shares need not convert it again.
+    last_pool: Vec<u8>,
+}
+
+impl Converter {
+    pub(super) fn of(state: &dyn StateRead) -> io::Result<Converter> {
+        let mut associations = 0;
+        for (_, number) in state.scan(&[STAKING]) {
+            associations = u32::try_from_slice(&number)?.saturating_add(1).max(associations);
+        }
+        Ok(Converter { associations, last_pool: Vec::new() })
+    }
+
+    /// The new entries that follow from the old entry under `key`, or from its absence.
+    pub(super) fn entries(&mut self, old: &dyn StateRead, key: &[u8]) -> io::Result<Entries> {
+        let (table, rest) = key.split_first().ok_or(io::ErrorKind::InvalidData)?;
+        let mut new = Entries::new();
+        if let STAKE_POOLS | STAKE_SHARES = *table {
+            let (pool, _) = split(rest, 2 + 32)?;
+            if self.last_pool != pool {
+                self.last_pool = pool.to_vec();
+                new.extend(share_pool(old, pool)?.map(|value| ([&[STAKE_POOLS], pool].concat(), value)));
+            }
+        }
+        let Some(value) = old.get(key) else { return Ok(new) };
+        let value = match *table {
+            // `RECENT_BLOCKS` has other keys now. It held three hashes for proofs of work, and fills again by itself.
+            STAKE_POOLS | RECENT_BLOCKS => return Ok(new),
+            // The sudo key has moved to `GOVERNANCE`, where it has no successor and no guardian.
+            SETTINGS => {
+                let (genesis_and_dev, rest) = split(&value, 32 + 1)?;
+                let (sudo, rest) = split(rest, 32)?;
+                new.insert(vec![GOVERNANCE], [sudo, &[0, 0]].concat());
+                new.insert(vec![ASSOCIATIONS], encode(&self.associations));
+                [genesis_and_dev, rest].concat()
+            }
+            NETWORK_PARAMS => network_params(&value)?,
+            // `recycled_and_paid` begins at 0.
+            SUBNET_STATES => [value, encode(&Alpha::ZERO)].concat(),
+            // The successor has not `accepted`.
+            COLDKEY_SWAPS => [value, encode(&false)].concat(),
+            // The next block lowers `least_stake` to the candidate's stake.
+            CANDIDATES => [value, encode(&u64::MAX)].concat(),
+            ROOT_CLAIMED => encode(&i128::try_from(u128::try_from_slice(&value)?).unwrap_or(i128::MAX)),
+            HOTKEY_LOCKS => {
+                let (lock, (netuid, hotkey_and_mode)) = (Lock::try_from_slice(&value)?, split(rest, 2)?);
+                let place = u64::MAX - lock.mass.units().max(lock.conviction.to_u64());
+                new.insert(
+                    [&[LOCK_ORDER], netuid, &place.to_be_bytes(), hotkey_and_mode].concat(),
+                    Vec::new(),
+                );
+                value
+            }
+            _ => value,
+        };
+        new.insert(key.to_vec(), value);
+        Ok(new)
+    }
+
+    /// Takes `old` back by one block with its undo record, and returns the converted record.
+    pub(super) fn undo(&mut self, old: &mut Overlay<'_>, undo: Changes) -> io::Result<Changes> {
+        let keys: Vec<Vec<u8>> = undo.keys().cloned().collect();
+        let mut new: Changes = self.all(old, &keys)?.into_keys().map(|key| (key, None)).collect();
+        for (key, value) in undo {
+            match value {
+                Some(value) => old.put(key, value),
+                None => old.remove(key),
+            }
+        }
+        new.extend(self.all(old, &keys)?.into_iter().map(|(key, value)| (key, Some(value))));
+        Ok(new)
+    }
+
+    fn all(&mut self, old: &dyn StateRead, keys: &[Vec<u8>]) -> io::Result<Entries> {
+        self.last_pool.clear();
+        let mut all = Entries::new();
+        for key in keys {
+            all.extend(self.entries(old, key)?);
+        }
+        Ok(all)
+    }
+}
+
+/// A share pool also stores the sum of its shares now. `key` is its subnet and its hotkey.
+fn share_pool(old: &dyn StateRead, key: &[u8]) -> io::Result<Option<Vec<u8>>> {
+    let stored = old.get(&[&[STAKE_POOLS], key].concat()).map(|bytes| borsh::from_slice(&bytes));
+    let (value, denominator) = stored.transpose()?.unwrap_or_default();
+    let shares =
+        old.scan(&[&[STAKE_SHARES], key].concat()).map(|(_, share)| SafeFloat::try_from_slice(&share));
+    let pool = SharePool::with_shares(value, denominator, &shares.collect::<io::Result<Vec<_>>>()?);
+    Ok((pool != SharePool::default()).then(|| encode(&pool)))
+}
+
+/// Inserts the nine parameters that format 4 has added. Their values keep the rules as they were.
+fn network_params(old: &[u8]) -> io::Result<Vec<u8>> {
+    let (up_to_1041, rest) = split(old, 282)?;
+    let (up_to_1052, up_to_1066) = split(rest, 3)?;
+    let (commitment_space, payout_rule, exact_lock_sums) = (3_100u32, 0u8, false);
+    // From `voting_period` to `guard_period`.
+    let governance: [u64; 6] = [50_400, 14_400, 10_000_000_000, 2_628_000, 7_200, 7_200];
+    let [space, rules, governance] =
+        [encode(&commitment_space), encode(&(payout_rule, exact_lock_sums)), encode(&governance)];
+    Ok([up_to_1041, &space, up_to_1052, &rules, up_to_1066, &governance].concat())
+}
+
+pub(super) fn split(bytes: &[u8], at: usize) -> io::Result<(&[u8], &[u8])> {
+    bytes.split_at_checked(at).ok_or_else(|| io::ErrorKind::UnexpectedEof.into())
+}
