@@ -238,10 +238,15 @@ impl Database {
     }
 }
 
-/// Classifies a RocksDB error as [`Error::Corrupt`] (damaged or missing data) or [`Error::Storage`] (any other
-/// failure).
+/// Classifies a RocksDB error as [`Error::Corrupt`] (damaged or missing data), [`Error::Config`] (files of a newer
+/// RocksDB) or [`Error::Storage`] (any other failure).
 pub(super) fn classify(dir: &Path, error: &rocksdb::Error) -> Error {
     let detail = error.to_string();
+    if detail.contains("unsupported format_version") {
+        let sentence = format!("a newer RocksDB than this program's has written the database ({detail})");
+        let remedy = "keep the database, and run taonet with RocksDB 11.8 or newer; see docs/book/upgrade.md";
+        return Error::config(dir, sentence, remedy);
+    }
     let missing_file = detail.contains("No such file or directory");
     match error.kind() {
         ErrorKind::Corruption | ErrorKind::InvalidArgument | ErrorKind::NotFound => {

@@ -14,7 +14,7 @@
 //!    and filters are partitioned. Without partitions, the indexes and filters of a large state would not fit into the
 //!    cache, and each read would load a megabyte of them.
 //! 6. This code calls only functions that exist in RocksDB 7.8, because the node links to the library of the Linux
-//!    distribution.
+//!    distribution. With a newer library, it still writes files that 7.8 can read.
 
 use super::columns::{Column, Database, FORMAT, Pruned, classify, encode, meta};
 use crate::Error;
@@ -208,6 +208,7 @@ fn column_options(column: Column, cache: &Cache, pruned: &Arc<Mutex<Pruned>>) ->
     // missing keys are rare.
     let is_by_height = matches!(column, Column::Blocks | Column::Results | Column::Undo);
     let mut table = BlockBasedOptions::default();
+    table.set_format_version(5);
     table.set_block_cache(cache);
     table.set_cache_index_and_filter_blocks(true);
     table.set_pin_l0_filter_and_index_blocks_in_cache(true);

@@ -6,6 +6,9 @@ The result is `stored.tar.xz` in the release's folder:
     fork.toml       what `taonet fork` printed
     story.toml      what `taonet scenario new` wrote
     reported.json   commands, each with what the released program answered
+
+The fixtures of 6c52541 were written by the next commit, c036c0e. It has the same formats, and uses the system's
+RocksDB.
 """
 
 import json

@@ -67,7 +67,7 @@ impl Converter {
                 let (genesis_and_dev, rest) = split(&value, 32 + 1)?;
                 let (sudo, rest) = split(rest, 32)?;
                 new.insert(vec![GOVERNANCE], [sudo, &[0, 0]].concat());
-                new.insert(vec![ASSOCIATIONS], encode(&self.associations));
+                new.extend((self.associations > 0).then(|| (vec![ASSOCIATIONS], encode(&self.associations))));
                 [genesis_and_dev, rest].concat()
             }
             NETWORK_PARAMS => network_params(&value)?,
