@@ -501,6 +501,10 @@ call_errors! {
         "Compare the call with the precompiles in the book's page on contracts.";
     987 IndirectPrecompileCall NotAuthorized "A delegated or static call cannot change the ledger."
         "Call the precompile with an ordinary call.";
+    988 AllowanceTooLow NotAuthorized "The caller is trying to spend more than allowed."
+        "Ask the owner of the stake to approve a higher amount.";
+    989 InputLengthsUnequal InvalidArgument "The lists of a call differ in length."
+        "Give every list one item for each row.";
 
     // Calls inside calls.
     990 RequireSudo NotAuthorized "Only the sudo key can sign Sudo.sudo."

@@ -1,4 +1,4 @@
-"""@polkadot/api and polkadot-api. The scripts in `javascript` do the work; their packages are in `NODE_PACKAGES`."""
+"""@polkadot/api, polkadot-api and ethers. The scripts in `javascript` do the work, with `NODE_PACKAGES`."""
 
 import os
 import subprocess
@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 
-@pytest.mark.parametrize("script", ["polkadot-js.mjs", "polkadot-api.mjs"])
+@pytest.mark.parametrize("script", ["polkadot-js.mjs", "polkadot-api.mjs", "ethers.mjs"])
 def test_a_client_reads_estimates_and_sends(start, script):
     network = start("--preset", "localnet", "--nodes", "1", "--blocks", "instant")
     # A module from stdin finds its imports in the working directory.
@@ -15,7 +15,7 @@ def test_a_client_reads_estimates_and_sends(start, script):
         ["node", "--input-type=module"],
         input=(Path(__file__).parent / "javascript" / script).read_text(),
         cwd=os.environ["NODE_PACKAGES"],
-        env=os.environ | {"NODE_URL": network.url},
+        env=network.environment | {"NODE_URL": network.url},
         capture_output=True,
         text=True,
     )

@@ -324,13 +324,13 @@ print(w3.is_connected(), token.functions.symbol().call(), token.events.Transfer.
   it('hostile requests get errors', async () => {
     const huge = '0xffffffffffffffff';
     for (const [body, error] of [
-      ['{', /Parse error/], [request('eth_newFilter'), /not found/], [request('eth_getBalance', 7), /hex digits/],
+      ['{', /Parse error/], [request('eth_getProof'), /does not exist/], [request('eth_getBalance', 7), /hex digits/],
       [request('eth_sendRawTransaction', '0x03c0'), /types 0, 1 and 2/],
       [request('eth_call', { data: '0x5b5a545f56', gas: '0xfffff' }), /OutOfGas/],
       [request('eth_estimateGas', { data: '0x5b5a54505f56' }), /more than 3125000 .* --blocks 1s/],
-      [request('eth_call', {}, huge), /block/], [request('eth_call', { data: '00'.repeat(65_536) }), /exceeds/],
+      [request('eth_call', {}, huge), /header not found/], [request('eth_feeHistory', huge, 'latest'), /at most/],
+      [request('eth_call', { data: '00'.repeat(65_536) }), /exceeds/],
     ]) assert.match((await (await post(body)).json()).error.message, error);
-    assert((await provider.send('eth_feeHistory', [huge, huge, []])).gasUsedRatio.length <= 100);
     const long = request('eth_call', { data: '0x620800005ffd' });
     assert.match((await (await post(`[${long},${long}]`)).json())[1].error.message, /too long/);
   });

@@ -5,6 +5,7 @@
 //! "any price".
 
 use crate::{AccountId, CallError, Hash, ethereum::Address};
+use evm::uint::U256;
 use taonet_subnets::amount::{Alpha, Tao};
 
 /// The selector of `Error(string)`.
@@ -51,6 +52,25 @@ impl<'a> Arguments<'a> {
         let list = self.bytes.get(u32::read(self)? as usize..)?;
         Some((u32::read(&mut Arguments::new(list))? as usize, list.get(32..)?))
     }
+
+    fn items<T: Argument>(&mut self) -> Option<Vec<T>> {
+        let (length, items) = self.list()?;
+        let mut items = Arguments::new(items);
+        (0..length).map(|_| T::read(&mut items)).collect()
+    }
+
+    /// Reads a list of lists. Inner lists can overlap, so a short input could describe very many items. Together they
+    /// must not have more items than the input has words.
+    fn rows(&mut self) -> Option<Vec<Vec<u16>>> {
+        let (length, rows) = self.list()?;
+        let (mut left, mut rows) = (rows.len() / 32, Arguments::new(rows));
+        let row = |_| {
+            let row = rows.items()?;
+            left = left.checked_sub(row.len())?;
+            Some(row)
+        };
+        (0..length).map(row).collect()
+    }
 }
 
 /// A type that can be decoded from the arguments of a function.
@@ -60,7 +80,29 @@ pub(super) trait Argument: Sized {
 
 /// A type that can be encoded as the return value of a function.
 pub(super) trait Output {
+    /// Whether the length varies. Such a value is written after the others, and an offset takes its place.
+    const IS_DYNAMIC: bool = false;
+    /// Whether the value stands for several results of a function.
+    const IS_TUPLE: bool = false;
+
     fn encode(self) -> Vec<u8>;
+}
+
+/// An amount that does not saturate.
+pub(super) struct Exact<T>(pub(super) T);
+
+/// An optional argument is two arguments: whether it is given, and its value.
+impl<T: Argument> Argument for Option<T> {
+    fn read(from: &mut Arguments<'_>) -> Option<Option<T>> {
+        Some(bool::read(from)?.then_some(T::read(from)?))
+    }
+}
+
+/// Several arguments of one type.
+impl<T: Argument, const N: usize> Argument for [T; N] {
+    fn read(from: &mut Arguments<'_>) -> Option<[T; N]> {
+        (0..N).map(|_| T::read(from)).collect::<Option<Vec<T>>>()?.try_into().ok()
+    }
 }
 
 macro_rules! arguments {
@@ -86,11 +128,15 @@ arguments! { from;
     AccountId = from.word().map(AccountId);
     Hash = from.word().map(Hash);
     Vec<u8> = from.list().and_then(|(length, items)| items.get(..length)).map(<[u8]>::to_vec);
-    Vec<u16> = {
-        let (length, items) = from.list()?;
-        let mut items = Arguments::new(items);
-        (0..length).map(|_| u16::read(&mut items)).collect()
-    };
+    Exact<Tao> = u64::read(from).map(|units| Exact(Tao::new(units)));
+    Exact<Alpha> = u64::read(from).map(|units| Exact(Alpha::new(units)));
+    U256 = from.word().map(|word| U256::from_big_endian(&word));
+    String = String::from_utf8(Vec::read(from)?).ok();
+    Vec<u16> = from.items();
+    Vec<u64> = from.items();
+    Vec<AccountId> = from.items();
+    Vec<Hash> = from.items();
+    Vec<Vec<u16>> = from.rows();
 }
 
 macro_rules! outputs {
@@ -106,19 +152,102 @@ macro_rules! outputs {
 
 outputs! { value;
     u128 = [[0; 16], value.to_be_bytes()].concat();
+    i128 = [[if value < 0 { 0xff } else { 0 }; 16], value.to_be_bytes()].concat();
     bool, u16, u32, u64 = u128::from(value).encode();
     Tao, Alpha = value.units().encode();
-    AccountId = value.0.to_vec();
-    Vec<AccountId> = [32, value.len() as u64].map(Output::encode).concat().into_iter()
-        .chain(value.iter().flat_map(|account| account.0)).collect();
-    [u16; 2], [u128; 6] = value.map(Output::encode).concat();
+    AccountId, Hash = value.0.to_vec();
+}
+
+impl Output for Vec<u8> {
+    const IS_DYNAMIC: bool = true;
+
+    fn encode(mut self) -> Vec<u8> {
+        let length = self.len();
+        self.resize(length.next_multiple_of(32), 0);
+        [(length as u64).encode(), self].concat()
+    }
+}
+
+impl Output for String {
+    const IS_DYNAMIC: bool = true;
+
+    fn encode(self) -> Vec<u8> {
+        self.into_bytes().encode()
+    }
+}
+
+impl<T: Output> Output for Vec<T> {
+    const IS_DYNAMIC: bool = true;
+
+    fn encode(self) -> Vec<u8> {
+        [(self.len() as u64).encode(), sequence(self.into_iter().map(part).collect())].concat()
+    }
+}
+
+impl<T: Output, const N: usize> Output for [T; N] {
+    const IS_DYNAMIC: bool = T::IS_DYNAMIC;
+
+    fn encode(self) -> Vec<u8> {
+        sequence(self.map(part).into())
+    }
+}
+
+/// An optional result is two results: whether it exists, and its value or zeros.
+impl<T: Output + Default> Output for Option<T> {
+    const IS_DYNAMIC: bool = T::IS_DYNAMIC;
+    const IS_TUPLE: bool = true;
+
+    fn encode(self) -> Vec<u8> {
+        (self.is_some(), self.unwrap_or_default()).encode()
+    }
+}
+
+macro_rules! tuples {
+    () => {};
+    ($first:ident $($rest:ident)*) => {
+        impl<$first: Output, $($rest: Output),*> Output for ($first, $($rest),*) {
+            const IS_DYNAMIC: bool = $first::IS_DYNAMIC $(|| $rest::IS_DYNAMIC)*;
+            const IS_TUPLE: bool = true;
+
+            #[allow(non_snake_case)]
+            fn encode(self) -> Vec<u8> {
+                let ($first, $($rest),*) = self;
+                sequence(vec![part($first), $(part($rest)),*])
+            }
+        }
+        tuples!($($rest)*);
+    };
+}
+tuples!(A B C D E F G H I);
+
+fn part<T: Output>(value: T) -> (bool, Vec<u8>) {
+    (T::IS_DYNAMIC, value.encode())
+}
+
+/// Joins encoded values. Each comes with whether it is dynamic.
+fn sequence(parts: Vec<(bool, Vec<u8>)>) -> Vec<u8> {
+    let start: usize =
+        parts.iter().map(|(is_dynamic, bytes)| if *is_dynamic { 32 } else { bytes.len() }).sum();
+    let (mut head, mut tail) = (Vec::new(), Vec::new());
+    for (is_dynamic, bytes) in parts {
+        if is_dynamic {
+            head.extend(((start + tail.len()) as u64).encode());
+            tail.extend(bytes);
+        } else {
+            head.extend(bytes);
+        }
+    }
+    [head, tail].concat()
+}
+
+/// Encodes the result of a function, or a tuple of its results.
+pub(super) fn encode<T: Output>(result: T) -> Vec<u8> {
+    if T::IS_TUPLE { result.encode() } else { (result,).encode() }
 }
 
 /// Encodes `text` as revert data in Solidity's `Error(string)` format, so that tools can display it.
 pub(super) fn error(text: &str) -> Vec<u8> {
-    let mut data = [&ERROR[..], &32u64.encode(), &(text.len() as u64).encode(), text.as_bytes()].concat();
-    data.resize(ERROR.len() + 64 + text.len().next_multiple_of(32), 0);
-    data
+    [&ERROR[..], &encode(text.to_owned())].concat()
 }
 
 /// Extracts the reason from revert data. The reason is untrusted and may be printed to a terminal, so every byte that

@@ -40,7 +40,7 @@ const PRECOMPILE_CODE: [u8; 1] = [0xfe];
 pub(super) fn precompile_number(address: H160) -> Option<u16> {
     let (high, low) = address.0.split_last_chunk()?;
     let number = u16::from_be_bytes(*low);
-    (high == [0; 18] && matches!(number, 1..=10 | 0x400..=0x403 | 0x800..=0x80d)).then_some(number)
+    (high == [0; 18] && matches!(number, 1..=10 | 0x400..=0x403 | 0x800..=0x813)).then_some(number)
 }
 
 /// Whether an address belongs to a ledger precompile, as opposed to one of Ethereum's standard precompiles.

@@ -12,37 +12,75 @@
 //! 4. Ethereum and the public network have precompiles that this chain does not implement. Calling such a precompile
 //!    reverts. Succeeding with empty output would be dangerous: a contract that calls a missing proof verifier could
 //!    conclude that the proof is valid.
+//! 5. The modules below list the functions. The book's page on contracts lists those that are left out.
+
+/// Defines the table `FUNCTIONS`. A function has a kind of [`Body`], a signature, arguments and a result.
+macro_rules! functions {
+    (@read $state:ident $value:ident $caller:ident ($($name:ident $(: $type:ty)?),*) $result:expr) => {
+        super::Body::Read(|$state, arguments| {
+            $(let $name $(: $type)? = arguments.read()?;)*
+            Ok(crate::contracts::abi::encode($result))
+        })
+    };
+    (@write $state:ident $value:ident $caller:ident ($($name:ident $(: $type:ty)?),*) $result:expr) => {
+        super::Body::Write(|$value, arguments| {
+            $(let $name $(: $type)? = arguments.read()?;)*
+            Ok($result)
+        })
+    };
+    (@act $state:ident $value:ident $caller:ident ($($name:ident $(: $type:ty)?),*) $result:expr) => {
+        super::Body::Act(|$caller, arguments| {
+            $(let $name $(: $type)? = arguments.read()?;)*
+            $result
+        })
+    };
+    (
+        $state:ident, $value:ident, $caller:ident;
+        $($address:literal { $($kind:ident $signature:literal $names:tt => $result:expr;)* })*
+    ) => {
+        #[allow(unused_variables)]
+        pub(super) const FUNCTIONS: &[super::Function] =
+            &[$($(($address, $signature, functions!(@$kind $state $value $caller $names $result)),)*)*];
+    };
+}
+
+mod accounts;
+mod allowances;
+mod locks;
+mod metagraph;
+mod network;
+mod neurons;
+mod pools;
+mod staking;
+mod subnets;
+mod unused;
 
 use super::{
-    abi::{self, Arguments, Output},
+    Environment,
+    abi::{self, Arguments},
     backend::{Backend, precompile_number, rao},
-    wei,
 };
 use crate::{
-    AccountId, AxonInfo, Call, CallError, Hash, MAX_TRANSACTION_BYTES, PrometheusInfo, Reveal, Signature,
+    AccountId, Call, CallError, Hash, MAX_TRANSACTION_BYTES,
     calls::count_entries,
     error::ensure,
     ethereum::{Address, GAS_PER_COST, keccak, recover},
-    ledger::{
-        epochs, neurons, params, stakes,
-        subnets::{self, ROOT, SubnetState},
-    },
-    query::{Price, at},
+    params::ParamId,
     state::StateRead,
 };
 use evm::{
     interpreter::{ExitError, ExitException, ExitResult, ExitSucceed},
-    standard::{PrecompileSet, State},
+    standard::{GasometerState, PrecompileSet, State},
     uint::H160,
 };
 use ripemd::Ripemd160;
 use sha2::{Digest, Sha256};
-use std::{cell::Cell, collections::BTreeMap, sync::LazyLock};
-use taonet_subnets::{
-    amount::{Alpha, Tao},
-    fixed::U64F64,
-    pool::{DEFAULT_BUY_LIMIT, DEFAULT_SELL_LIMIT, Pool},
+use std::{
+    cell::Cell,
+    collections::{BTreeMap, BTreeSet},
+    sync::LazyLock,
 };
+use taonet_subnets::amount::Tao;
 
 /// The base gas of every call to a ledger precompile. The gas for reading a value depends on its length, so it is
 /// charged after the read. If the caller runs out of gas at that point, the base gas covers the unpaid read.
@@ -54,24 +92,44 @@ const READ_GAS: u64 = 100;
 /// The gas of starting a scan. It is high because the database also has to skip deleted entries.
 const SCAN_GAS: u64 = 5_000;
 
-/// The gas of computing a trade.
+/// The gas of computing a trade, or the decay of a lock.
 const QUOTE_GAS: u64 = 2_000;
 
-/// The gas of checking a signature.
-const VERIFY_GAS: u64 = 5_000;
-
-/// The gas of listing the stakers of a hotkey, or the stakes of a coldkey. While listing, the database also has to skip
+/// The gas of listing stakers, stakes or hotkeys. While listing, the database also has to skip
 /// deleted entries. Their number differs between nodes, so the gas cannot depend on it. This constant therefore assumes
 /// the largest number of deleted entries that a node keeps.
 const LIST_GAS: u64 = 1_000_000;
 
+/// The maximum number of hotkeys that one call of a precompile can ask about.
+const MAX_HOTKEYS: usize = 64;
+
+/// The number of a precompile, the signature of one of its functions, and what that function does.
+type Function = (u16, &'static str, Body);
+
+/// The functions of all ledger precompiles.
+pub(super) fn functions() -> impl Iterator<Item = &'static Function> {
+    let tables = [
+        accounts::FUNCTIONS,
+        allowances::FUNCTIONS,
+        locks::FUNCTIONS,
+        metagraph::FUNCTIONS,
+        network::FUNCTIONS,
+        neurons::FUNCTIONS,
+        pools::FUNCTIONS,
+        staking::FUNCTIONS,
+        subnets::FUNCTIONS,
+        unused::FUNCTIONS,
+    ];
+    tables.into_iter().flatten()
+}
+
 /// The functions, indexed by address and selector.
 static SELECTORS: LazyLock<BTreeMap<(u16, [u8; 4]), Body>> = LazyLock::new(|| {
-    let entry = |&(address, signature, body): &(u16, &str, Body)| {
+    let entry = |&(address, signature, body): &Function| {
         let [a, b, c, d, ..] = keccak(signature.as_bytes()).0;
         ((address, [a, b, c, d]), body)
     };
-    FUNCTIONS.iter().map(entry).collect()
+    functions().map(entry).collect()
 });
 
 pub(super) struct Precompiles;
@@ -129,24 +187,20 @@ fn call(
     // transaction but 32 bytes in Solidity's encoding, so the input may be 16 times as long.
     ensure(input.len() <= 16 * MAX_TRANSACTION_BYTES, CallError::InvalidPrecompileCall)?;
     let (arguments, context) = (&mut Arguments::new(arguments), frame.runtime.context.clone());
+    let is_direct = precompile_number(context.address) == Some(precompile) && !frame.gasometer.is_static;
+    ensure(is_direct || matches!(body, Body::Read(_)), CallError::IndirectPrecompileCall)?;
+    let mut caller = Caller { address: Address(context.caller.0), gas: &mut frame.gasometer, backend };
     match body {
         Body::Read(read) => {
-            let state = Metered { state: backend.state, used: Cell::new(0), limit: frame.gasometer.gas64() };
-            let output = read(&state, arguments);
-            pay(frame, state.used.get()).and(output)
+            let (Backend { state, environment, .. }, limit) = (&*caller.backend, caller.gas.gas64());
+            let state = Metered { state: *state, environment: *environment, used: Cell::new(0), limit };
+            let (output, used) = (read(&state, arguments), state.used.get());
+            caller.pay(used).and(output)
         }
-        Body::Write(build) => {
-            let is_direct =
-                precompile_number(context.address) == Some(precompile) && !frame.gasometer.is_static;
-            ensure(is_direct, CallError::IndirectPrecompileCall)?;
-            let call = build(rao(context.apparent_value), arguments)?;
-            pay(frame, call.cost().saturating_mul(GAS_PER_COST))?;
-            let (origin, left) =
-                (Address(context.caller.0).account(), frame.gasometer.gas64() / GAS_PER_COST);
-            let entries = count_entries(backend.state, &backend.environment.block, &origin, &call, left);
-            pay(frame, entries.unwrap_or(u64::MAX).saturating_mul(GAS_PER_COST))?;
-            backend.dispatch(context.caller, &call).map(|()| Vec::new())
-        }
+        Body::Write(build) => caller
+            .dispatch(caller.address, &build(rao(context.apparent_value), arguments)?)
+            .map(|()| Vec::new()),
+        Body::Act(act) => act(&mut caller, arguments).map(|()| Vec::new()),
     }
 }
 
@@ -154,6 +208,7 @@ fn call(
 /// precompile discards its result.
 pub(super) struct Metered<'a> {
     state: &'a dyn StateRead,
+    environment: Environment,
     used: Cell<u64>,
     limit: u64,
 }
@@ -184,248 +239,39 @@ pub(super) enum Body {
     Read(fn(&Metered<'_>, &mut Arguments<'_>) -> Result<Vec<u8>, CallError>),
     /// Returns the native call to dispatch. The first argument is the TAO that the caller sent.
     Write(fn(Tao, &mut Arguments<'_>) -> Result<Call, CallError>),
+    /// Changes the state in another way than by one call of the caller.
+    Act(fn(&mut Caller<'_, '_, '_>, &mut Arguments<'_>) -> Result<(), CallError>),
 }
 
-macro_rules! functions {
-    (@read $state:ident $value:ident ($($name:ident $(: $type:ty)?),*) $result:expr) => {
-        Body::Read(|$state, arguments| {
-            $(let $name $(: $type)? = arguments.read()?;)*
-            Ok(Output::encode($result))
-        })
-    };
-    (@write $state:ident $value:ident ($($name:ident $(: $type:ty)?),*) $result:expr) => {
-        Body::Write(|$value, arguments| {
-            $(let $name $(: $type)? = arguments.read()?;)*
-            Ok($result)
-        })
-    };
-    (
-        $state:ident, $value:ident;
-        $($address:literal { $($kind:ident $signature:literal $names:tt => $result:expr;)* })*
-    ) => {
-        /// Each function with its address and signature.
-        #[allow(unused_variables)]
-        pub(super) const FUNCTIONS: &[(u16, &str, Body)] =
-            &[$($(($address, $signature, functions!(@$kind $state $value $names $result)),)*)*];
-    };
+/// The address that calls a function which changes the ledger.
+pub(super) struct Caller<'c, 'a, 'b> {
+    address: Address,
+    gas: &'c mut GasometerState,
+    backend: &'c mut Backend<'a, 'b>,
 }
 
-functions! { state, value;
-    // Signatures: ed25519 and sr25519.
-    0x402 {
-        read "verify(bytes32,bytes32,bytes32,bytes32)" (message: Hash, key: AccountId, r, s)
-            => key.verify_raw(&message.0, &signature(state, [r, s])?);
+impl Caller<'_, '_, '_> {
+    fn pay(&mut self, gas: u64) -> Result<(), CallError> {
+        self.gas.record_gas64(gas).map_err(|_| CallError::OutOfGas)
     }
-    0x403 {
-        read "verify(bytes32,bytes32,bytes32,bytes32)" (message: Hash, key: AccountId, r, s)
-            => key.verify_sr25519(&message.0, &signature(state, [r, s])?);
-    }
-    // Transfers to accounts that have no Ethereum address.
-    0x800 {
-        write "transfer(bytes32)" (to) => Call::Transfer { to, amount: value };
-    }
-    // The metagraph. Rank and trust are 0, as on the public network.
-    0x802 {
-        read "getUidCount(uint16)" (netuid) => neurons::count(state, netuid) as u64;
-        read "getStake(uint16,uint16)" (netuid, uid) => stakes::hotkey_worth(state, &hotkey(state, netuid, uid)?);
-        read "getRank(uint16,uint16)" () => 0u16;
-        read "getTrust(uint16,uint16)" () => 0u16;
-        read "getConsensus(uint16,uint16)" (netuid, uid) => at(&epochs::vectors(state, netuid).consensus, uid);
-        read "getDividends(uint16,uint16)" (netuid, uid) => at(&epochs::vectors(state, netuid).dividends, uid);
-        read "getVtrust(uint16,uint16)" (netuid, uid) => at(&epochs::vectors(state, netuid).validator_trust, uid);
-        read "getIsActive(uint16,uint16)" (netuid, uid) => at(&epochs::vectors(state, netuid).active, uid);
-        read "getIncentive(uint16,uint16)" (netuid, uid) => at(&epochs::incentive(state, netuid), uid);
-        read "getEmission(uint16,uint16)" (netuid, uid) => at(&epochs::emission(state, netuid), uid);
-        read "getLastUpdate(uint16,uint16)" (netuid, uid) => at(&epochs::last_update(state, netuid), uid);
-        read "getValidatorStatus(uint16,uint16)" (netuid, uid) => epochs::has_permit(state, netuid, uid);
-        read "getAxon(uint16,uint16)" (netuid, uid) => axon(state, netuid, &hotkey(state, netuid, uid)?);
-        read "getHotkey(uint16,uint16)" (netuid, uid) => hotkey(state, netuid, uid)?;
-        read "getColdkey(uint16,uint16)" (netuid, uid)
-            => stakes::owner(state, &hotkey(state, netuid, uid)?).unwrap_or_default();
-    }
-    // The parameters of subnets.
-    0x803 {
-        read "getServingRateLimit(uint16)" (netuid) => params::subnet(state, netuid).serving_rate_limit;
-        read "getMinDifficulty(uint16)" (netuid) => params::subnet(state, netuid).min_difficulty;
-        read "getMaxDifficulty(uint16)" (netuid) => params::subnet(state, netuid).max_difficulty;
-        read "getDifficulty(uint16)" (netuid) => params::subnet(state, netuid).difficulty;
-        read "getWeightsVersionKey(uint16)" (netuid) => params::subnet(state, netuid).weights_version_key;
-        read "getWeightsSetRateLimit(uint16)" (netuid) => params::subnet(state, netuid).weights_set_rate_limit;
-        read "getAdjustmentAlpha(uint16)" (netuid) => params::subnet(state, netuid).adjustment_alpha;
-        read "getMaxWeightLimit(uint16)" (netuid) => params::subnet(state, netuid).max_weight_limit;
-        read "getImmunityPeriod(uint16)" (netuid) => params::subnet(state, netuid).immunity_period;
-        read "getMinAllowedWeights(uint16)" (netuid) => params::subnet(state, netuid).min_allowed_weights;
-        read "getKappa(uint16)" (netuid) => params::subnet(state, netuid).kappa;
-        read "getRho(uint16)" (netuid) => params::subnet(state, netuid).rho;
-        read "getActivityCutoff(uint16)" (netuid) => params::subnet(state, netuid).activity_cutoff;
-        read "getActivityCutoffFactor(uint16)" (netuid) => params::subnet(state, netuid).activity_cutoff_factor;
-        read "getMinBurn(uint16)" (netuid) => params::subnet(state, netuid).min_burn;
-        read "getMaxBurn(uint16)" (netuid) => params::subnet(state, netuid).max_burn;
-        read "getBondsMovingAverage(uint16)" (netuid) => params::subnet(state, netuid).bonds_moving_average;
-        read "getLiquidAlphaEnabled(uint16)" (netuid) => params::subnet(state, netuid).liquid_alpha_enabled;
-        read "getYuma3Enabled(uint16)" (netuid) => params::subnet(state, netuid).yuma3_enabled;
-        read "getBondsResetEnabled(uint16)" (netuid) => params::subnet(state, netuid).bonds_reset_enabled;
-        read "getAlphaSigmoidSteepness(uint16)" (netuid)
-            => params::subnet(state, netuid).alpha_sigmoid_steepness as u16;
-        read "getNetworkRegistrationAllowed(uint16)" (netuid) => params::subnet(state, netuid).registration_allowed;
-        read "getNetworkPowRegistrationAllowed(uint16)" (netuid)
-            => params::subnet(state, netuid).uses_intervals() && params::network(state).pow_registration;
-        read "getCommitRevealWeightsEnabled(uint16)" (netuid) => params::subnet(state, netuid).commit_reveal_enabled;
-        read "getCommitRevealWeightsInterval(uint16)" (netuid) => params::subnet(state, netuid).reveal_period;
-        read "getAlphaValues(uint16)" (netuid)
-            => [params::subnet(state, netuid).alpha_low, params::subnet(state, netuid).alpha_high];
-        read "getNetworkRegistrationBlock(uint16)" (netuid)
-            => subnets::subnet(state, netuid).map_or(0, |subnet| subnet.registered_at);
-    }
-    // Neurons. The caller acts as the coldkey in a registration, and as the hotkey in all other functions.
-    0x804 {
-        write "burnedRegister(uint16,bytes32)" (netuid, hotkey) => Call::BurnedRegister { netuid, hotkey };
-        write "registerLimit(uint16,bytes32,uint64)" (netuid, hotkey, limit)
-            => Call::RegisterLimit { netuid, hotkey, limit };
-        write "setWeights(uint16,uint16[],uint16[],uint64)" (netuid, uids, values, version_key)
-            => Call::SetWeights { netuid, uids, values, version_key };
-        write "commitWeights(uint16,bytes32)" (netuid, hash) => Call::CommitWeights { netuid, mechanism: 0, hash };
-        write "revealWeights(uint16,uint16[],uint16[],uint16[],uint64)" (netuid, uids, values, salt, version_key)
-            => Call::RevealWeights { netuid, mechanism: 0, reveal: Reveal { uids, values, salt, version_key } };
-        write "serveAxon(uint16,uint32,uint128,uint16,uint8,uint8,uint8,uint8)"
-            (netuid, version, ip, port, ip_type, protocol)
-            => Call::ServeAxon { netuid, axon: AxonInfo { version, ip, port, ip_type, protocol } };
-        write "serveAxonTls(uint16,uint32,uint128,uint16,uint8,uint8,uint8,uint8,bytes)"
-            (netuid, version, ip, port, ip_type, protocol, _first: u8, _second: u8, certificate)
-            => Call::ServeAxonTls { netuid, axon: AxonInfo { version, ip, port, ip_type, protocol }, certificate };
-        write "servePrometheus(uint16,uint32,uint128,uint16,uint8)" (netuid, version, ip, port, ip_type)
-            => Call::ServePrometheus { netuid, prometheus: PrometheusInfo { version, ip, port, ip_type } };
-    }
-    // Staking. Amounts are in RAO or in base units of alpha, not in wei.
-    0x805 {
-        write "addStake(bytes32,uint256,uint256)" (hotkey, amount, netuid) => Call::AddStake { hotkey, amount, netuid };
-        write "removeStake(bytes32,uint256,uint256)" (hotkey, amount, netuid)
-            => Call::RemoveStake { hotkey, amount, netuid };
-        write "burnAlpha(bytes32,uint256,uint256)" (hotkey, amount, netuid)
-            => Call::BurnAlpha { hotkey, amount, netuid };
-        write "addStakeLimit(bytes32,uint256,uint256,bool,uint256)"
-            (hotkey, amount, limit: Tao, allow_partial, netuid)
-            => Call::AddStakeLimit { hotkey, amount, limit: limit.units(), allow_partial, netuid };
-        write "removeStakeLimit(bytes32,uint256,uint256,bool,uint256)"
-            (hotkey, amount, limit: Tao, allow_partial, netuid)
-            => Call::RemoveStakeLimit { hotkey, amount, limit: limit.units(), allow_partial, netuid };
-        write "removeStakeFull(bytes32,uint256)" (hotkey, netuid)
-            => Call::RemoveStakeFullLimit { hotkey, netuid, limit: None };
-        write "removeStakeFullLimit(bytes32,uint256,uint256)" (hotkey, netuid, limit)
-            => Call::RemoveStakeFullLimit { hotkey, netuid, limit: Some(limit) };
-        write "moveStake(bytes32,bytes32,uint256,uint256,uint256)"
-            (origin_hotkey, destination_hotkey, origin_netuid, destination_netuid, amount)
-            => Call::MoveStake {
-                origin_hotkey, destination_hotkey, origin_netuid, destination_netuid, amount, min_received: Alpha::ZERO
-            };
-        write "transferStake(bytes32,bytes32,uint256,uint256,uint256)"
-            (destination_coldkey, hotkey, origin_netuid, destination_netuid, amount)
-            => Call::TransferStake {
-                destination_coldkey, hotkey, origin_netuid, destination_netuid, amount, min_received: Alpha::ZERO
-            };
-        read "getStake(bytes32,bytes32,uint256)" (hotkey, coldkey, netuid)
-            => stakes::stake(state, netuid, &hotkey, &coldkey);
-        read "getTotalAlphaStaked(bytes32,uint256)" (hotkey, netuid) => stakes::hotkey_total(state, netuid, &hotkey);
-        read "getTotalHotkeyStake(bytes32)" (hotkey) => stakes::hotkey_worth(state, &hotkey);
-        read "getTotalColdkeyStake(bytes32)" (coldkey) => stake_of_coldkey(state, &coldkey, None)?;
-        read "getTotalColdkeyStakeOnSubnet(bytes32,uint256)" (coldkey, netuid)
-            => stake_of_coldkey(state, &coldkey, Some(netuid))?;
-        read "getAlphaStakedValidators(bytes32,uint256)" (hotkey, netuid)
-            => state.pay(LIST_GAS).map(|()| Vec::from_iter(stakes::holders(state, netuid, &hotkey)))?;
-        read "getNominatorMinRequiredStake()" () => params::network(state).min_nomination();
-    }
-    // Pools. Prices are in wei per whole alpha.
-    0x808 {
-        read "getAlphaPrice(uint16)" (netuid) => in_wei(subnet(state, netuid).pool.price());
-        read "getMovingAlphaPrice(uint16)" (netuid) => in_wei(moving_price(state, netuid));
-        read "getSumAlphaPrice()" () => in_wei(sum_of_prices(state));
-        read "getTaoInPool(uint16)" (netuid) => subnet(state, netuid).pool.tao;
-        read "getAlphaInPool(uint16)" (netuid) => subnet(state, netuid).pool.alpha;
-        read "getAlphaOutPool(uint16)" (netuid) => subnet(state, netuid).alpha_out;
-        read "getAlphaIssuance(uint16)" (netuid) => subnet(state, netuid).alpha_issuance();
-        read "getSubnetVolume(uint16)" (netuid) => subnet(state, netuid).volume;
-        read "getTaoInEmission(uint16)" (netuid) => subnet(state, netuid).last.tao_in;
-        read "getAlphaInEmission(uint16)" (netuid) => subnet(state, netuid).last.alpha_in;
-        read "getAlphaOutEmission(uint16)" (netuid) => subnet(state, netuid).last.alpha_out;
-        read "getSubnetMechanism(uint16)" (netuid) => netuid != ROOT && subnets::exists(state, netuid);
-        read "getEMAPriceHalvingBlocks(uint16)" (netuid) => params::subnet(state, netuid).ema_price_halving;
-        read "getRootNetuid()" () => ROOT;
-        read "getTaoWeight()" () => params::network(state).tao_weight;
-        read "getCKBurn()" () => params::network(state).ck_burn;
-        read "simSwapTaoForAlpha(uint16,uint64)" (netuid, tao) => buy(state, netuid, tao)?;
-        read "simSwapAlphaForTao(uint16,uint64)" (netuid, alpha) => sell(state, netuid, alpha)?.0;
-    }
-    // The account of an address.
-    0x80c {
-        read "addressMapping(address)" (address: Address) => address.account();
+
+    /// Pays for a native call, and makes it in the name of `origin`.
+    fn dispatch(&mut self, origin: Address, call: &Call) -> Result<(), CallError> {
+        self.pay(call.cost().saturating_mul(GAS_PER_COST))?;
+        let (block, left) = (&self.backend.environment.block, self.gas.gas64() / GAS_PER_COST);
+        let entries = count_entries(self.backend.state, block, &origin.account(), call, left);
+        self.pay(entries.unwrap_or(u64::MAX).saturating_mul(GAS_PER_COST))?;
+        self.backend.dispatch(H160(origin.0), call)
     }
 }
 
-/// Charges the gas of verifying a signature, and joins the signature's halves.
-fn signature(state: &Metered<'_>, halves: [Hash; 2]) -> Result<Signature, CallError> {
-    state.pay(VERIFY_GAS)?;
-    halves.map(|half| half.0).concat().try_into().map(Signature).map_err(|_| CallError::InvalidPrecompileCall)
+/// The call that sets a parameter of a subnet.
+fn set(netuid: u16, param: ParamId, value: impl Into<i128>) -> Call {
+    Call::SetParam { netuid: Some(netuid), param, value: value.into() }
 }
 
-fn hotkey(state: &Metered<'_>, netuid: u16, uid: u16) -> Result<AccountId, CallError> {
-    let hotkey = neurons::neurons(state, netuid).get(usize::from(uid)).map(|neuron| neuron.hotkey);
-    hotkey.ok_or(CallError::HotKeyNotRegisteredInSubNet)
-}
-
-fn axon(state: &Metered<'_>, netuid: u16, hotkey: &AccountId) -> [u128; 6] {
-    let Some(neurons::Axon { info, block }) = neurons::axon(state, netuid, hotkey) else { return [0; 6] };
-    let AxonInfo { version, ip, port, ip_type, protocol } = info;
-    [block.into(), version.into(), ip, port.into(), ip_type.into(), protocol.into()]
-}
-
-fn subnet(state: &Metered<'_>, netuid: u16) -> SubnetState {
-    subnets::state_of(state, netuid).unwrap_or_default()
-}
-
-fn in_wei(price: U64F64) -> u128 {
-    wei(Tao::new(Price::from(price).rao))
-}
-
-fn moving_price(state: &Metered<'_>, netuid: u16) -> U64F64 {
-    if netuid == ROOT { U64F64::ONE } else { subnet(state, netuid).moving_price.convert() }
-}
-
-/// The sum of the alpha prices below 1. Prices of 1 or more are left out, as on the public network.
-fn sum_of_prices(state: &Metered<'_>) -> U64F64 {
-    let prices = subnets::states(state).into_iter().map(|(_, subnet)| subnet.pool.price());
-    prices.filter(|price| *price < U64F64::ONE).fold(U64F64::ZERO, U64F64::add)
-}
-
-/// Charges the gas of a quote, and returns the pool with its fee rate.
-fn market(state: &Metered<'_>, netuid: u16) -> Result<(Pool, u16), CallError> {
-    state.pay(QUOTE_GAS)?;
-    let subnet = subnets::state_of(state, netuid).ok_or(CallError::SubnetNotExists)?;
-    Ok((subnet.pool, params::subnet(state, netuid).fee_rate))
-}
-
-fn buy(state: &Metered<'_>, netuid: u16, tao: Tao) -> Result<Alpha, CallError> {
-    let (pool, fee_rate) = market(state, netuid)?;
-    Ok(pool.quote_buy(tao, DEFAULT_BUY_LIMIT, fee_rate)?.paid_out)
-}
-
-/// Quotes a sale of `alpha`. Returns the proceeds, and the value of the pool's fee in TAO.
-fn sell(state: &Metered<'_>, netuid: u16, alpha: Alpha) -> Result<(Tao, Tao), CallError> {
-    let (pool, fee_rate) = market(state, netuid)?;
-    let sale = pool.quote_sell(alpha, DEFAULT_SELL_LIMIT, fee_rate)?;
-    Ok((sale.paid_out, pool.worth(sale.fee)))
-}
-
-/// The TAO that a coldkey would get for its stakes, if each stake were sold separately and without a fee.
-fn stake_of_coldkey(state: &Metered<'_>, coldkey: &AccountId, only: Option<u16>) -> Result<Tao, CallError> {
-    state.pay(LIST_GAS)?;
-    let mut sum = Tao::ZERO;
-    for hotkey in stakes::staking_hotkeys(state, coldkey) {
-        let netuids = stakes::netuids_of_stake(state, &hotkey, coldkey);
-        for netuid in netuids.filter(|netuid| only.is_none_or(|only| only == *netuid)) {
-            let (paid, fee) =
-                sell(state, netuid, stakes::stake(state, netuid, &hotkey, coldkey)).unwrap_or_default();
-            sum = sum.saturating_add(paid).saturating_add(fee);
-        }
-    }
-    Ok(sum)
+/// Checks a list of hotkeys as the public network does: it is short, and has no hotkey twice.
+fn distinct(hotkeys: Vec<AccountId>) -> Result<Vec<AccountId>, CallError> {
+    let is_valid = hotkeys.len() <= MAX_HOTKEYS && BTreeSet::from_iter(&hotkeys).len() == hotkeys.len();
+    ensure(is_valid, CallError::InvalidPrecompileCall).map(|()| hotkeys)
 }

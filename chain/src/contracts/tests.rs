@@ -3,11 +3,17 @@
 //! A getter must return the same value as [`query`] or the native call. Any other function must change the ledger
 //! exactly as its native call does. The test fails if any function is left unchecked.
 
+#[allow(dead_code, reason = "these tests need only a part of it")]
+#[path = "../../tests/fuzz/engine.rs"]
+mod fuzzing;
+mod keys_and_locks;
+mod owners;
+
 use super::{
     Address, Environment, Execution, Message,
-    abi::Arguments,
+    abi::{self, Arguments, Output},
     machine,
-    precompiles::{Body, FUNCTIONS},
+    precompiles::{Body, functions},
     wei,
 };
 use crate::{
@@ -31,7 +37,7 @@ use taonet_subnets::{
 const ME: Address = Address([7; 20]);
 const AXON: AxonInfo = AxonInfo { version: 9, ip: 0x0808_0404, port: 8_091, ip_type: 4, protocol: 1 };
 
-/// The TAO that is attached to every message. Only `transfer` may take this TAO from the sender.
+/// The TAO that is attached to every message. Only `transfer` and the older `addStake` may take it from the sender.
 const VALUE: Tao = Tao::whole(3);
 
 type Word = [u8; 32];
@@ -46,6 +52,10 @@ fn words(digits: &str) -> Vec<Word> {
 
 fn in_wei(rao: u64) -> Word {
     n(i128::from(rao) * 1_000_000_000)
+}
+
+fn encoded(values: impl Output) -> Vec<Word> {
+    abi::encode(values).as_chunks().0.to_vec()
 }
 
 struct World {
@@ -83,7 +93,7 @@ impl World {
     }
 
     fn now(&self) -> Environment {
-        Environment { block: block(self.chain.head.height + 1), timestamp_ms: 0 }
+        Environment { block: block(self.chain.head.height + 1), timestamp_ms: 1_234 }
     }
 
     fn native(&mut self, signer: &str, call: &Call) {
@@ -103,13 +113,38 @@ impl World {
         });
     }
 
-    fn run(&self, state: &mut Overlay<'_>, signature: &str, arguments: &[Word]) -> Execution {
+    fn send(&self, state: &mut Overlay<'_>, from: Address, signature: &str, arguments: &[Word]) -> Execution {
         let input = [&keccak(signature.as_bytes()).0[..4], &arguments.concat()].concat();
         let to = n(self.precompile).last_chunk().copied().map(Address);
-        let message = Message { from: ME, to, input, value: wei(VALUE), ..Message::default() };
-        let execution = machine::run(state, self.now(), &message, 2_000_000);
+        let value = if from == ME { wei(VALUE) } else { 0 };
+        machine::run(state, self.now(), &Message { from, to, input, value, ..Message::default() }, 3_000_000)
+    }
+
+    fn run(&self, state: &mut Overlay<'_>, signature: &str, arguments: &[Word]) -> Execution {
+        let execution = self.send(state, ME, signature, arguments);
         assert_eq!(execution.result, Ok(()), "{signature}: {}", execution.reason());
         execution
+    }
+
+    /// Calls a function in the name of `from`, and keeps its changes. Returns the reason if it reverts.
+    fn acts(&mut self, from: Address, signature: &str, arguments: &[Word]) -> String {
+        let mut state = Overlay::new(&self.chain.state);
+        let execution = self.send(&mut state, from, signature, arguments);
+        assert_eq!(execution.result.is_ok(), execution.reason().is_empty(), "{signature}: {execution:?}");
+        let changes = state.into_changes();
+        change(&mut self.chain, |state| state.apply(changes));
+        self.checked.insert((self.precompile, signature.into()));
+        execution.reason()
+    }
+
+    /// Like [`World::reads`], for values that are not words yet.
+    fn gives(&mut self, signature: &str, arguments: impl Output, expected: impl Output) {
+        self.reads(signature, &encoded(arguments), &encoded(expected));
+    }
+
+    /// Like [`World::writes`], for arguments that are not words yet.
+    fn makes(&mut self, signature: &str, arguments: impl Output, call: &Call) {
+        self.writes(signature, &encoded(arguments), call);
     }
 
     fn reads(&mut self, signature: &str, arguments: &[Word], expected: &[Word]) {
@@ -130,7 +165,7 @@ impl World {
 
     /// Checks that a precompile function has the same effect as `call`. Then applies that effect to the chain.
     fn writes(&mut self, signature: &str, arguments: &[Word], call: &Call) {
-        let function = FUNCTIONS.iter().find(|one| (one.0, one.1) == (self.precompile, signature));
+        let function = functions().find(|one| (one.0, one.1) == (self.precompile, signature));
         let Some((.., Body::Write(build))) = function else { panic!("{signature} does not write") };
         assert_eq!(build(VALUE, &mut Arguments::new(&arguments.concat())).as_ref(), Ok(call));
         let [mut state, mut native] = [(); 2].map(|()| Overlay::new(&self.chain.state));
@@ -163,7 +198,12 @@ fn every_function_agrees_with_the_ledger() {
     for part in [keys, metagraph, parameters, pools, stakes, staking, neurons] {
         part(&mut world);
     }
-    for (precompile, signature, _) in FUNCTIONS {
+    for part in owners::PARTS.into_iter().chain(keys_and_locks::PARTS) {
+        let mut fresh = World { checked: world.checked, ..World::new() };
+        part(&mut fresh);
+        world = fresh;
+    }
+    for (precompile, signature, _) in functions() {
         assert!(world.checked.remove(&(*precompile, (*signature).into())), "{signature} has no check");
     }
 }
@@ -462,4 +502,48 @@ fn neurons(world: &mut World) {
         Call::RevealWeights { netuid, mechanism: 0, reveal: Reveal { uids, values, salt, version_key } };
     let arguments = [1, 160, 256, 352, 8, 2, 3, 4, 2, 50, 60, 1, 77].map(n);
     world.writes("revealWeights(uint16,uint16[],uint16[],uint16[],uint64)", &arguments, &call);
+}
+
+#[test]
+fn results_are_encoded_as_solidity_encodes_them() {
+    // The two examples with dynamic types in Solidity's specification, without their selectors.
+    let text = |bytes: &str| words(&format!("{:0<64}", hex::encode(bytes)))[0];
+    let sam = [n(96), n(1), n(160), n(4), text("dave"), n(3), n(1), n(2), n(3)];
+    assert_eq!(encoded(("dave".to_owned(), true, vec![1u16, 2, 3])), sam);
+    let lists = [64, 320, 2, 64, 160, 2, 1, 2, 1, 3, 3, 96, 160, 224].map(n);
+    let texts = [n(3), text("one"), n(3), text("two"), n(5), text("three")];
+    let strings = ["one", "two", "three"].map(str::to_owned).to_vec();
+    assert_eq!(encoded((vec![vec![1u16, 2], vec![3]], strings)), [&lists[..], &texts].concat());
+    assert_eq!(encoded(-1i128), [[0xff; 32]]);
+}
+
+#[test]
+fn overlapping_lists_do_not_multiply_the_input() {
+    let read = |rows: i128| {
+        let input =
+            [vec![n(32), n(rows)], vec![n(32 * rows); rows as usize], vec![n(9); 10]].concat().concat();
+        Arguments::new(&input).read::<Vec<Vec<u16>>>().map(|rows| rows.concat().len()).ok()
+    };
+    assert_eq!([read(1), read(2)], [Some(9), None]);
+}
+
+#[test]
+fn fuzz_no_arguments_make_a_function_panic_or_break_the_ledger() {
+    let mut world = World::new();
+    owners::own_a_subnet(&mut world);
+    let all = Vec::from_iter(functions());
+    let mut choices =
+        [0, 0, 0, 1, 1, 1, 2, 4, 32, 64, 96, 128, 4_097, 65_535, RAO_PER_TAO, u64::MAX].map(n).to_vec();
+    choices.extend([[0xff; 32], n(i128::MAX), account("//val-a").0, account("//mine").0, ME.account().0]);
+    fuzzing::fuzz(4_000, |random| {
+        let (precompile, signature, _) = random.pick(&all).expect("a function");
+        let arguments = Vec::from_iter((0..random.below(14)).filter_map(|_| random.pick(&choices).copied()));
+        world.precompile = *precompile;
+        let mut state = Overlay::new(&world.chain.state);
+        let execution = world.send(&mut state, ME, signature, &arguments);
+        assert!(execution.output.len() < 10_000, "{signature}");
+        if !execution.events.is_empty() {
+            assert_eq!(crate::ledger::invariants::violations(&state), [], "{signature}");
+        }
+    });
 }

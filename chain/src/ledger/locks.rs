@@ -69,7 +69,7 @@ fn class(state: &dyn StateRead, netuid: u16, hotkey: &AccountId, perpetual: bool
 }
 
 /// The terms that determine how a lock for this hotkey changes over time.
-pub(super) fn terms(state: &dyn StateRead, netuid: u16, hotkey: &AccountId, perpetual: bool) -> LockTerms {
+pub(crate) fn terms(state: &dyn StateRead, netuid: u16, hotkey: &AccountId, perpetual: bool) -> LockTerms {
     let network = params::network(state);
     let (unlock, maturity) = (network.unlock_rate, network.maturity_rate);
     LockTerms { unlock, maturity, perpetual, owner: owner_hotkey(state, netuid) == Some(*hotkey) }

@@ -265,7 +265,7 @@ fn precompiles_cut_no_netuid_and_missing_ones_revert() {
     let mut chain = chain();
     let wide = input("addStake(bytes32,uint256,uint256)", &[account("//val-a").0, word(TAO), word(1 << 16)]);
     for (number, input) in
-        [(0x805, wide), (0x805, add_stake()[..99].to_vec()), (8, Vec::new()), (0x801, add_stake())]
+        [(0x805, wide), (0x805, add_stake()[..99].to_vec()), (8, Vec::new()), (0x809, add_stake())]
     {
         let (_, _, reason, _) = send(&mut chain, message(Some(precompile(number)), input));
         assert!(reason.starts_with("InvalidPrecompileCall"), "{number}: {reason}");
