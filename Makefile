@@ -55,9 +55,10 @@ wheel: build
 test-python: wheel
 	@sh scripts/test-python.sh $(ARGS)
 
-# The container image. This and its test need podman.
+# The container images: the program, and a stand-in for subtensor-localnet. This and its test need podman.
 image: wheel
 	@podman build -f scripts/Containerfile -t taonet:$$($(TARGET)/release/taonet --version | cut -d' ' -f2) $(TARGET)/dist/image
+	@podman build -f scripts/localnet.Containerfile -t taonet-localnet $(TARGET)/dist/image
 
 test-image: image
 	@sh scripts/test-image.sh
@@ -156,6 +157,7 @@ fuzz: setup
 	@echo "fuzz: seeds from $(SEED) on; a seed that fails is printed with the command that runs it again" >&2
 	@TAONET_FUZZ_TIMES=$(TIMES) TAONET_FUZZ_SEED=$(SEED) $(CARGO) test --release --locked --workspace --test fuzz
 	@TAONET_FUZZ_TIMES=$(TIMES) TAONET_FUZZ_SEED=$(SEED) $(CARGO) test --release --locked --workspace --lib fuzz
+	@TAONET_FUZZ_TIMES=$(TIMES) TAONET_FUZZ_SEED=$(SEED) $(CARGO) test --release --locked --workspace --test it fuzz_
 
 # Runs three real nodes as fast as they can for BLOCKS blocks, and measures how their memory and disk use grow.
 BLOCKS ?= 100000

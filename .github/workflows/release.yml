@@ -54,11 +54,13 @@ jobs:
             mkdir -p "$arch/data"
             tar -xzf "$archive" -C "$arch"
             podman build --platform "linux/$arch" --manifest taonet --file scripts/Containerfile "$arch"
+            podman build --platform "linux/$arch" --manifest localnet --file scripts/localnet.Containerfile "$arch"
           done
       - name: Publish
         run: |
           podman login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<< "$GH_TOKEN"
           podman manifest push --all taonet "docker://ghcr.io/${GITHUB_REPOSITORY,,}:${GITHUB_REF_NAME#v}"
+          podman manifest push --all localnet "docker://ghcr.io/${GITHUB_REPOSITORY,,}-localnet:${GITHUB_REF_NAME#v}"
           gh release create "$GITHUB_REF_NAME" --generate-notes dist/*
 
   pypi:

@@ -375,6 +375,7 @@ pallets! {
             => Call::SetAlphaValues { netuid, low: alpha_low, high: alpha_high };
         57 sudo_set_commit_reveal_weights_interval { netuid: u16, interval: u64 }
             => of_subnet(netuid, ParamId::reveal_period, interval);
+        58 sudo_set_evm_chain_id { chain_id: u64 } => of_network(ParamId::evm_chain_id, chain_id);
         60 sudo_set_bonds_penalty { netuid: u16, bonds_penalty: u16 }
             => of_subnet(netuid, ParamId::bonds_penalty, bonds_penalty);
         61 sudo_set_toggle_transfer { netuid: u16, toggle: bool }
@@ -455,8 +456,12 @@ pallets! {
         1 submit_encrypted { ciphertext: BoundedVec<u8> } => Call::Remark { bytes: ciphertext.0 };
     }
 
+    22 EVM {
+        5 disable_whitelist { disabled: bool } => of_network(ParamId::evm_whitelist_disabled, disabled);
+    }
+
     // No call of these pallets is modelled.
-    4 Grandpa {} 13 Multisig {} 14 Preimage {} 15 Scheduler {} 16 Proxy {} 21 Ethereum {} 22 EVM {} 25 BaseFee {}
+    4 Grandpa {} 13 Multisig {} 14 Preimage {} 15 Scheduler {} 16 Proxy {} 21 Ethereum {} 25 BaseFee {}
     26 Drand {} 27 Crowdloan {} 29 Contracts {} 32 LimitOrders {}
 }
 

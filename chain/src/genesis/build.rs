@@ -353,22 +353,21 @@ fn set_params(
 #[cfg(test)]
 mod tests {
     use crate::{
-        AccountId, Call,
-        call::SubnetIdentity,
-        ledger::{accounts, issuance, params, stakes, subnets},
-        memory::MemoryChain,
-        query,
-        testing::{account, chain, signed},
-        violations,
-    };
-    use crate::{
         Error,
         genesis::{
-            DevOptions, Genesis, GenesisAccount, GenesisAuthority, MainnetOptions, NeuronHistory, ParamText,
-            SubnetHistory, Timing,
+            DevOptions, Genesis, GenesisAuthority, MainnetOptions, NeuronHistory, ParamText, SubnetHistory,
+            Timing,
         },
     };
-    use taonet_subnets::amount::{Alpha, Tao};
+    use crate::{
+        call::SubnetIdentity,
+        ledger::{accounts, issuance, params, subnets},
+        memory::MemoryChain,
+        query,
+        testing::{account, chain},
+        violations,
+    };
+    use taonet_subnets::amount::Tao;
 
     fn dev() -> Genesis {
         Genesis::dev(DevOptions::default())
@@ -464,51 +463,6 @@ mod tests {
         assert_eq!((new.tempo, new.commit_reveal_enabled, new.emission_enabled), (360, true, false));
         assert_eq!(mainnet().timing().slot_ms, 12_000);
         assert_eq!(violations(&chain.state), []);
-    }
-
-    #[test]
-    fn a_localnet_has_what_the_tests_of_the_sdk_expect() {
-        let mut chain = MemoryChain::new(&localnet()).expect("the genesis is valid");
-        chain.produce(Vec::new());
-        assert_eq!(violations(&chain.state), []);
-        assert_eq!(subnets::netuids(&chain.state), [0, 1]);
-        let alice: AccountId =
-            "5GrwvaEF5zXb26Fz9rcQpDWS57CtERHpNehXCPcNoHGKutQY".parse().expect("an address");
-        assert_eq!(crate::query::network(&chain.state, 0).sudo, alice);
-        for (uri, tao) in [("//Alice", 1_000_000), ("//Charlie", 1_000_000), ("//Dave", 2_000)] {
-            let account = crate::Sr25519Keypair::from_uri(uri).expect("a URI").account();
-            assert_eq!(accounts::balance(&chain.state, &account), Tao::whole(tao), "{uri}");
-        }
-        let [root, apex] = &query::subnets(&chain.state)[..] else { panic!("expected two subnets") };
-        assert_eq!((root.owner, root.neurons, root.max_neurons), (Some(alice), 0, 64));
-        assert_eq!((apex.name.as_str(), apex.symbol.as_str(), apex.epochs.tempo), ("apex", "α", 100));
-        assert_eq!((apex.neurons, apex.burn, apex.started), (1, Tao::new(100_000_000), false));
-        assert_eq!((apex.pool.tao, apex.pool.alpha_out), (Tao::whole(10), Alpha::whole(1)));
-        assert_eq!((apex.pool.moving_price.rao, apex.last_block.alpha_out), (0, Alpha::ZERO));
-        let new = params::new_subnet(&chain.state);
-        assert_eq!((new.tempo, new.immunity_period, new.weights_set_rate_limit), (10, 5_000, 100));
-        assert!(new.commit_reveal_enabled && localnet().is_dev());
-    }
-
-    #[test]
-    fn on_a_localnet_a_new_owner_is_paid_while_a_tool_makes_its_first_transactions() {
-        let owner = GenesisAccount { account: account("//Bob"), balance: Tao::whole(10_000) };
-        let mut chain = MemoryChain::new(&Genesis { accounts: vec![owner], ..localnet() }).expect("valid");
-        let hotkey = account("//hotkey");
-        // Client tools wait one block longer than `start_call_delay`.
-        let delay = params::network(&chain.state).start_call_delay + 1;
-        let made = |chain: &mut MemoryChain, call| {
-            let transaction = signed(chain, "//Bob", call);
-            let (_, outcome) = chain.produce(vec![transaction]);
-            assert_eq!(outcome.receipts[0].result, Ok(()));
-        };
-        (0..5).for_each(|_| drop(chain.produce(Vec::new())));
-        made(&mut chain, Call::RegisterNetwork { hotkey });
-        (0..delay).for_each(|_| drop(chain.produce(Vec::new())));
-        made(&mut chain, Call::StartCall { netuid: 2 });
-        made(&mut chain, Call::BurnedRegister { netuid: 2, hotkey: account("//other") });
-        made(&mut chain, Call::AddStake { hotkey: account("//other"), netuid: 2, amount: Tao::whole(1) });
-        assert!(stakes::stake(&chain.state, 2, &hotkey, &account("//Bob")) > Alpha::ZERO);
     }
 
     #[test]

@@ -6,12 +6,13 @@
 //! 3. The issuance at block 0 is the sum of all balances, including those of subnet accounts.
 //! 4. The error for an invalid genesis names the field, the reason, and the remedy.
 //! 5. There are three presets. [`Genesis::dev`] has a subnet that works from block 1. [`Genesis::mainnet`] has no
-//!    subnets. [`Genesis::localnet`] has the setup that the tests of the official Bittensor SDK expect.
+//!    subnets. [`Genesis::localnet`] equals the container image `subtensor-localnet`.
 //! 6. A network can continue from the state of another network. The genesis then contains the old network's last height
 //!    and the [`history`] of each subnet. These fields affect the genesis hash only if they are present.
 
 mod build;
 pub mod history;
+mod localnet;
 mod presets;
 
 use crate::{
@@ -27,6 +28,7 @@ use std::{collections::BTreeMap, fmt, io};
 use taonet_subnets::amount::{Alpha, Tao};
 
 pub use history::{Continued, NeuronHistory, SubnetHistory};
+pub use localnet::{LOCALNET_CHAIN_ID, LOCALNET_KEYS};
 pub use presets::{DEV_MINERS, DEV_NETUID, DEV_NOMINATOR, DEV_VALIDATORS, DevOptions, MainnetOptions};
 
 /// The initial configuration and state of a network. An amount in quotes, such as `"1.5"`, is in TAO or alpha. An

@@ -1,15 +1,14 @@
-//! The presets: a development network, a network like Bittensor's mainnet, and a network for the tests of the official
-//! Bittensor SDK.
+//! The presets of a development network, and of a network like Bittensor's mainnet.
 
 use super::{
-    Genesis, GenesisAccount, GenesisAuthority, GenesisNeuron, GenesisOwner, GenesisRoot, GenesisRootStake,
-    GenesisStake, GenesisSubnet, ParamText, ParamTexts, Timing,
+    Genesis, GenesisAccount, GenesisAuthority, GenesisNeuron, GenesisRoot, GenesisRootStake, GenesisStake,
+    GenesisSubnet, ParamText, ParamTexts, Timing,
 };
 use crate::{
     authority::ConsensusMode,
     crypto::{AccountId, Keypair, Sr25519Keypair},
     keys::DEV_ACCOUNTS,
-    ledger::{accounts::BURN_ACCOUNT, params::Limits},
+    ledger::params::Limits,
 };
 use taonet_subnets::amount::{Alpha, Tao};
 
@@ -132,65 +131,6 @@ impl Genesis {
         }
     }
 
-    /// A development network for the tests of the official SDK and of btcli. Those tests were written for subtensor's
-    /// local test network with fast blocks, so this preset has that network's accounts, parameters and subnets. As
-    /// there, Alice, Bob and Charlie have 1,000,000 TAO each, and the other accounts have 2,000.
-    ///
-    /// Deviations:
-    /// - New subnets get TAO emission without approval by governance. Subtensor did the same when the tests were
-    ///   written.
-    /// - A new subnet cannot be started until four blocks after its creation. The tests create and start a subnet,
-    ///   register a neuron, add stake, and then expect that the first epoch has run. On subtensor, finality is slower,
-    ///   so these steps take enough blocks to reach the epoch. Here the steps take fewer blocks, and the four extra
-    ///   blocks make up the difference.
-    /// - The price of a registration falls more slowly, because the tests expect to pay nearly the initial price.
-    pub fn localnet(id: String, authorities: u16) -> Genesis {
-        let account = |(index, uri): (usize, &&str)| GenesisAccount {
-            account: sr25519_account(uri),
-            balance: Tao::whole(if index < 3 { 1_000_000 } else { 2_000 }),
-        };
-        // The SDK derives an sr25519 key from `//Alice`, but the `taonet` tool derives an ed25519 key. The ed25519
-        // account needs TAO for fees too.
-        let taonet = GenesisAccount { account: dev_account("//Alice"), balance: Tao::whole(1_000) };
-        let root_params = texts([
-            ("activity_cutoff_factor", 50_000),
-            ("max_allowed_validators", 64),
-            ("min_allowed_weights", 0),
-        ]);
-        Genesis {
-            sudo: sr25519_account("//Alice"),
-            params: texts([
-                ("coldkey_swap_delay", 50),
-                ("coldkey_swap_reannounce_delay", 10),
-                ("hotkey_swap_interval", 1),
-                ("max_epochs_per_block", 32),
-                ("network_rate_limit", 0),
-                ("pending_childkey_cooldown", 15),
-                ("pow_registration", 1),
-                ("set_children_rate_limit", 50),
-                ("start_call_delay", 4),
-                ("trim_rate_limit", 1),
-                ("tx_childkey_take_rate_limit", 5),
-            ]),
-            new_subnet: texts([
-                ("tempo", 10),
-                // The SDK's tests assume an activity cutoff of 5,000 blocks. The maximum factor comes closest to that.
-                ("activity_cutoff_factor", 50_000),
-                ("burn_half_life", 1_000),
-                ("initial_burn", 100_000_000),
-                ("emission_enabled", 1),
-            ]),
-            root: GenesisRoot { params: root_params, stakes: Vec::new() },
-            accounts: DEV_ACCOUNTS.iter().enumerate().map(account).chain([taonet]).collect(),
-            subnets: vec![localnet_subnet()],
-            root_owner: Some(GenesisOwner {
-                coldkey: sr25519_account("//Alice"),
-                hotkey: sr25519_account("//Alice_hk"),
-            }),
-            ..Genesis::dev(DevOptions { id, authorities, ..DevOptions::default() })
-        }
-    }
-
     /// A network with the public network's timing and defaults, and without subnets.
     pub fn mainnet(options: MainnetOptions) -> Genesis {
         let authority = |account| GenesisAuthority { account, power: 1 };
@@ -216,7 +156,7 @@ impl Genesis {
     }
 }
 
-fn texts<const N: usize>(values: [(&str, i128); N]) -> ParamTexts {
+pub(super) fn texts<const N: usize>(values: [(&str, i128); N]) -> ParamTexts {
     values.map(|(name, value)| (name.to_owned(), ParamText::from(value))).into()
 }
 
@@ -267,41 +207,18 @@ fn dev_subnet() -> GenesisSubnet {
     }
 }
 
-/// A subnet that was never started. Its owner and its only neuron are both the burn account, which has no key.
-fn localnet_subnet() -> GenesisSubnet {
-    let (hotkey, coldkey) = (BURN_ACCOUNT, BURN_ACCOUNT);
-    GenesisSubnet {
-        netuid: 1,
-        name: "apex".to_owned(),
-        owner: coldkey,
-        owner_hotkey: hotkey,
-        tao: Tao::whole(10),
-        alpha: Alpha::whole(10),
-        started: false,
-        params: texts([
-            ("tempo", 100),
-            ("immunity_period", 4_096),
-            ("min_allowed_weights", 0),
-            ("yuma3_enabled", 0),
-        ]),
-        neurons: vec![GenesisNeuron { hotkey, coldkey, permit: false, history: None }],
-        stakes: vec![GenesisStake { hotkey, coldkey, alpha: Alpha::whole(1) }],
-        history: None,
-    }
-}
-
 /// The two accounts of a development URI: the ed25519 account of `taonet`, and the sr25519 account of the official SDK.
 pub(super) fn accounts(uri: &str) -> [AccountId; 2] {
     [dev_account(uri), sr25519_account(uri)]
 }
 
 /// The sr25519 account that the official SDK derives from a development URI.
-fn sr25519_account(uri: &str) -> AccountId {
+pub(super) fn sr25519_account(uri: &str) -> AccountId {
     Sr25519Keypair::from_uri(uri).map(|key| key.account()).unwrap_or_default()
 }
 
 /// The account of a development URI.
-fn dev_account(uri: &str) -> AccountId {
+pub(super) fn dev_account(uri: &str) -> AccountId {
     // This cannot fail: the presets use only constant, valid URIs, and a test builds every preset.
     Keypair::from_uri(uri).map(|key| key.account()).unwrap_or_default()
 }

@@ -372,6 +372,10 @@ params! {
     /// The parameters of the whole network that were added after version 0.1.0.
     #[non_exhaustive]
     AddedNetworkParams ADDED_NETWORK
+    1_080 evm_chain_id u64 = 0 / 0, 0..=18_446_744_073_709_551_615 Count Network Root, Open Free, ValueNotInBounds
+        "The chain id of Ethereum transactions; 0 keeps the one of the genesis.";
+    1_081 evm_whitelist_disabled bool = true / true, 1..=1 Flag Network Root, Open Free, ValueNotInBounds
+        "Whether everybody may deploy contracts; always on.";
 }
 
 impl NetworkParams {

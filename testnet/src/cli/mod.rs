@@ -14,6 +14,7 @@ mod explain;
 mod history;
 mod keys;
 mod load;
+mod localnet;
 mod lookup;
 mod machines;
 mod names;
@@ -110,6 +111,8 @@ enum Command {
     /// Export a network or a job to another system
     #[command(subcommand)]
     Export(machines::Export),
+    /// Stand in for the image subtensor-localnet: one node in the foreground, with its arguments and its ports
+    Localnet(localnet::Localnet),
     /// Combine the results of a simulation or an experiment that ran with --shard
     Join(machines::Join),
     /// Run a miner with a built-in method or with your own model
@@ -167,6 +170,7 @@ fn run_network_command(matches: &ArgMatches, global: &Global) -> Outcome {
         Command::Wait(wait) => wait.run(global),
         Command::Start(start) => start.run(output),
         Command::Export(export) => export.run(Taonet::command(), output),
+        Command::Localnet(localnet) => localnet.run(output),
         Command::Join(join) => join.run(output),
         Command::Logs(logs) => logs.run(global),
         Command::Accounts(accounts) => accounts.run(global),

@@ -34,7 +34,7 @@ use std::{
 use taonet_chain::{
     ConsensusMode, Genesis,
     ethereum::{DEV_CHAIN_ID, DEV_KEYS},
-    genesis::DEV_NETUID,
+    genesis::{DEV_NETUID, LOCALNET_CHAIN_ID, LOCALNET_KEYS},
 };
 use taonet_node::proto::Production;
 use taonet_runtime::fork_subnet;
@@ -75,7 +75,8 @@ pub(super) struct Up {
     /// Start nodes only, without miners and validators
     #[arg(long, conflicts_with_all = ["preset", "until_epoch"])]
     bare: bool,
-    /// Keep all history [default: keep the last 12,000 blocks, and the states of the last 1,000]
+    /// Keep all history [default: keep the last 12,000 blocks, and the states of the last 1,000; a localnet
+    /// keeps all]
     #[arg(long)]
     archive: bool,
     /// The port for the official SDK and btcli, if it is free; 0 takes any free port
@@ -164,7 +165,7 @@ impl Up {
         let names = options.subnet_names();
         let mut network = Running::start_nodes(&Home::find(), &options, screen).await?;
         let ready_s = screen.seconds();
-        if self.preset == plan::Preset::Localnet && !output.json {
+        if options.is_localnet() && !output.json {
             // The tests of the SDK and of btcli wait for this line.
             output.line(&(), || "Imported #1".to_owned());
         }
@@ -284,12 +285,16 @@ impl Up {
     /// The endpoint, chain id and funded keys for Ethereum tools. Returns `None` if the genesis does not fund these
     /// keys.
     fn ethereum(&self, record: &Record) -> Option<serde_json::Value> {
-        let first = record
-            .nodes
-            .first()
-            .filter(|_| self.preset == plan::Preset::Dev && self.fork.is_none() && self.setup.is_none())?;
-        let accounts = DEV_KEYS.map(|(address, key)| json!({ "address": address, "key": key }));
-        Some(json!({ "url": first.rpc, "chain_id": DEV_CHAIN_ID, "accounts": accounts }))
+        let first = record.nodes.first()?;
+        let (url, chain_id, keys) = match record.preset.as_str() {
+            "dev" => (first.rpc.clone(), DEV_CHAIN_ID, DEV_KEYS),
+            "localnet" => {
+                (first.substrate.as_ref()?.replacen("ws", "http", 1), LOCALNET_CHAIN_ID, LOCALNET_KEYS)
+            }
+            _ => return None,
+        };
+        let accounts = keys.map(|(address, key)| json!({ "address": address, "key": key }));
+        Some(json!({ "url": url, "chain_id": chain_id, "accounts": accounts }))
     }
 
     /// Prints the accounts and endpoints of the new network, and some commands to try.
@@ -308,10 +313,12 @@ impl Up {
         if let Some(url) = substrate(record) {
             screen.line(format!(" SDK      {url}         (for bittensor and btcli)"));
         }
-        if self.ethereum(record).is_some() {
-            screen
-                .line(format!(" EVM      {}      chain id {DEV_CHAIN_ID}, and two funded keys:", first.rpc));
-            DEV_KEYS.iter().for_each(|(_, key)| screen.line(format!("          {key}")));
+        if let Some(evm) = self.ethereum(record) {
+            let text = |value: &serde_json::Value| value.as_str().unwrap_or_default().to_owned();
+            let (url, id) = (text(&evm["url"]), &evm["chain_id"]);
+            screen.line(format!(" EVM      {url}      chain id {id}, and two funded keys:"));
+            (0..2)
+                .for_each(|index| screen.line(format!("          {}", text(&evm["accounts"][index]["key"]))));
         }
         screen.line(format!(" Folder   {}\n Blocks   {blocks}", record.dir.display()));
         let subnet = match record.neurons.is_empty() && self.fork.is_none() {
@@ -327,8 +334,8 @@ impl Up {
         screen.line(format!("\n Try:  {program} {}{subnet}", ask.unwrap_or_default()));
         // The SDK and `taonet` derive different accounts from //Alice, and a localnet funds only the SDK's account. So
         // for a localnet, show the address instead of the URI.
-        let alice = record.accounts.first().map_or("", |alice| match self.preset {
-            plan::Preset::Localnet => alice.address.as_str(),
+        let alice = record.accounts.first().map_or("", |alice| match record.preset.as_str() {
+            "localnet" => alice.address.as_str(),
             _ => alice.uri.as_str(),
         });
         for words in ["status", &format!("wallet balance {alice}"), "logs -f"] {

@@ -50,6 +50,7 @@ pub mod epochs;
 pub mod hosts;
 pub mod kubernetes;
 pub mod links;
+pub(crate) mod localnet;
 pub mod neurons;
 pub mod node;
 pub mod plan;
@@ -155,7 +156,7 @@ impl Running {
         }
         // A localnet counts as started at block 1. The SDK's tests wait only for block 1, and waiting for block 2 could
         // delay them by twelve seconds.
-        let blocks = if options.preset == Preset::Localnet { 1 } else { node::HEIGHT };
+        let blocks = if options.is_localnet() { 1 } else { node::HEIGHT };
         let time_limit = node::TIMEOUT + Duration::from_millis(2 * blocks * self.record.slot_ms);
         let first = options.fork.as_ref().map_or(0, |fork| fork.genesis.height) + blocks;
         screen.status(&format!(" waiting for block {first} on every node"));

@@ -17,7 +17,7 @@ use super::{
 };
 use std::{
     fmt,
-    fs::File,
+    fs::{self, File},
     io::{self, ErrorKind},
     path::Path,
     time::Duration,
@@ -113,10 +113,22 @@ impl NodeState {
     }
 }
 
+/// The file in a node's folder with further arguments for `taonet node`, one on each line.
+const ARGUMENTS: &str = "arguments";
+
+/// Sets the further arguments with which the node in this folder starts from now on.
+pub(super) fn set_arguments(dir: &Path, arguments: &[String]) -> io::Result<()> {
+    fs::write(dir.join(ARGUMENTS), arguments.join("\n"))
+}
+
 /// Starts a node from its folder.
 pub(super) fn start(network: &Record, node: &NodeRecord) -> io::Result<Process> {
     let mut command = taonet(network)?;
     command.arg("node").arg("--dir").arg(&node.dir);
+    match fs::read_to_string(node.dir.join(ARGUMENTS)) {
+        Err(error) if error.kind() != ErrorKind::NotFound => return Err(error),
+        text => command.args(text.unwrap_or_default().lines()),
+    };
     Process::start(&mut command, &node.log)
 }
 

@@ -9,7 +9,9 @@
 //! otherwise as a miner.
 
 use super::{
+    localnet,
     neurons::{self, MINER, VALIDATOR, neuron},
+    node,
     process::Ports,
     record::{AccountRecord, Home, NeuronRecord, NodeRecord, Record, SCHEMA},
     sdk,
@@ -21,7 +23,7 @@ use std::{
     path::{Path, PathBuf},
 };
 use taonet_chain::{
-    ConsensusMode, Genesis, Keypair, Sr25519Keypair,
+    ConsensusMode, Genesis, Keypair, Sr25519Keypair, Timing,
     ethereum::{self, DEV_KEYS},
     genesis::{DevOptions, GenesisAccount, GenesisAuthority, GenesisNeuron, MainnetOptions},
     keys::DEV_ACCOUNTS,
@@ -31,7 +33,7 @@ use taonet_node::config::{
 };
 use taonet_p2p::Address;
 use taonet_simulator::harness::{
-    NetworkSpec,
+    NetworkSpec, Preset as FilePreset,
     keys::{self, KeyName},
 };
 use taonet_subnets::amount::Tao;
@@ -41,7 +43,7 @@ use taonet_subnets::amount::Tao;
 pub enum Preset {
     /// A block every 250 ms and active subnets; weights and parameters can be set at any time
     Dev,
-    /// For the tests of the official SDK and btcli: two nodes, the accounts that those tests use, no neurons
+    /// Like the image subtensor-localnet: its ports, accounts, chain id and parameters; two nodes, no neurons
     Localnet,
     /// Blocks every 12 s and the public network's defaults; no subnet yet
     Mainnet,
@@ -139,6 +141,12 @@ impl Options {
         self.setup.as_ref().map_or(self.nodes, |setup| setup.network.authorities)
     }
 
+    /// Whether the network starts from the preset `localnet`, directly or through a network file.
+    pub(crate) fn is_localnet(&self) -> bool {
+        let of_file = |setup: &NetworkSpec| setup.network.preset == FilePreset::Localnet;
+        self.setup.as_ref().map_or(self.preset == Preset::Localnet, of_file)
+    }
+
     /// Whether the genesis comes from the development preset, rather than from a fork or a description.
     fn has_dev_genesis(&self) -> bool {
         self.preset == Preset::Dev && self.fork.is_none() && self.setup.is_none()
@@ -229,7 +237,17 @@ pub fn id_from(entropy: [u8; 4]) -> String {
 pub(super) fn make(home: &Home, id: &str, options: &Options) -> io::Result<Record> {
     options.check().map_err(invalid)?;
     let neurons = options.neurons().map_err(invalid)?;
-    let mut genesis = genesis(id, options, &neurons)?;
+    make_with(home, genesis(id, options, &neurons)?, neurons, options)
+}
+
+/// Writes the folder of a network with this genesis.
+pub(super) fn make_with(
+    home: &Home,
+    mut genesis: Genesis,
+    neurons: Vec<NeuronRecord>,
+    options: &Options,
+) -> io::Result<Record> {
+    let id = &genesis.id.clone();
     // This is not part of `genesis`, because a network on several computers finds its stored chain by the genesis hash.
     genesis.params.entry(taonet_chain::extrinsic::header::SETTING.to_owned()).or_insert(true.into());
     let dir = home.create(id)?;
@@ -274,18 +292,28 @@ fn write(
         let (p2p, rpc) = (local(ports.reserve(0)?), local(ports.reserve(0)?));
         // The first node has an endpoint for the SDK. In a localnet, the second node also has an endpoint, because
         // btcli's tests connect to that node.
-        let has_endpoint = index == 0 || index == 1 && options.preset == Preset::Localnet;
+        let has_endpoint = index == 0 || index == 1 && options.is_localnet();
         let wanted = if options.sdk_port == 0 { 0 } else { options.sdk_port.saturating_add(index) };
         let substrate = has_endpoint.then(|| ports.reserve(wanted).map(local)).transpose()?;
         nodes.push(PlannedNode { name: format!("n{index}"), key: key(&uri)?, uri, p2p, rpc, substrate });
     }
+    // The only node of a localnet has the second endpoint too, but only if its usual port is free.
+    let is_alone = nodes.len() == 1 && options.is_localnet() && options.sdk_port != 0;
+    let second = is_alone.then(|| ports.reserve(options.sdk_port.saturating_add(1))).transpose()?;
+    let second = second.filter(|port| *port == options.sdk_port.saturating_add(1));
     let neurons = neurons.into_iter().map(|neuron| neurons::write(neuron, dir, &mut ports));
     let neurons = neurons.collect::<io::Result<_>>()?;
     let preset = match (&options.fork, &options.setup) {
         (Some(_), _) => FORK,
+        _ if options.is_localnet() => Preset::Localnet.name(),
         (_, Some(_)) => FILE,
         _ => options.preset.name(),
     };
+    let nodes: Vec<_> =
+        nodes.iter().map(|node| node.write(dir, options, &nodes)).collect::<io::Result<_>>()?;
+    if let Some((port, only)) = second.zip(nodes.first()) {
+        node::set_arguments(&only.dir, &[format!("--substrate={}:{port}", Ipv4Addr::LOCALHOST)])?;
+    }
     Ok(Record {
         schema: SCHEMA,
         id: id.to_owned(),
@@ -296,7 +324,7 @@ fn write(
         neurons,
         binary: options.binary.clone(),
         accounts: accounts(genesis, options)?,
-        nodes: nodes.iter().map(|node| node.write(dir, options, &nodes)).collect::<io::Result<_>>()?,
+        nodes,
         dir: dir.into(),
     })
 }
@@ -313,7 +341,10 @@ pub(super) fn genesis(id: &str, options: &Options, neurons: &[NeuronRecord]) -> 
     let mut genesis = match (&options.fork, &options.setup, preset) {
         (Some(fork), ..) => fork.genesis(authorities, neurons).map_err(invalid)?,
         (_, Some(setup), _) => setup.genesis().map_err(invalid)?,
-        (.., Preset::Localnet) => Genesis::localnet(String::new(), authorities),
+        (.., Preset::Localnet) if options.slot_ms >= Some(Timing::MAINNET.slot_ms) => localnet::fund_wallet(
+            Genesis::localnet_image(String::new(), authorities, Timing::MAINNET.slot_ms),
+        )?,
+        (.., Preset::Localnet) => localnet::fund_wallet(Genesis::localnet(String::new(), authorities))?,
         _ => {
             let genesis = Genesis::dev(DevOptions { authorities, consensus, ..Default::default() });
             neurons::with_subnets(genesis, &options.subnets).map_err(invalid)?
@@ -387,7 +418,10 @@ impl PlannedNode {
             },
             rpc: RpcSettings { address: self.rpc, substrate: self.substrate, ..RpcSettings::default() },
             held: options.held,
-            storage: StorageSettings { archive: options.archive, ..Default::default() },
+            storage: StorageSettings {
+                archive: options.archive || options.is_localnet(),
+                ..Default::default()
+            },
             ..Default::default()
         };
         fs::write(dir.join(FILE_NAME), file.to_toml())?;
@@ -407,7 +441,7 @@ impl PlannedNode {
 }
 
 fn accounts(genesis: &Genesis, options: &Options) -> io::Result<Vec<AccountRecord>> {
-    let is_localnet = options.preset == Preset::Localnet;
+    let is_localnet = options.is_localnet();
     let purpose = |uri: &str| {
         let node = (0..4).find(|&index| DevOptions::authority_uri(index) == uri);
         match (uri, node) {
@@ -437,7 +471,10 @@ fn accounts(genesis: &Genesis, options: &Options) -> io::Result<Vec<AccountRecor
             purpose: purpose(uri),
         })
     };
-    DEV_ACCOUNTS.iter().map(one).collect()
+    // A localnet does not fund all development accounts.
+    let is_listed =
+        |one: &io::Result<AccountRecord>| !is_localnet || !one.as_ref().is_ok_and(|one| one.balance_rao == 0);
+    DEV_ACCOUNTS.iter().map(one).filter(is_listed).collect()
 }
 
 /// A genesis that was copied from another network, and the netuid of the forked subnet.

@@ -332,6 +332,8 @@ fn a_localnet_has_the_accounts_of_the_sdk_and_an_endpoint_on_two_nodes() {
     assert_eq!((alice.purpose.as_str(), alice.balance_rao), ("sudo", 1_000_000_000_000_000));
     let endpoints: Vec<bool> = record.nodes.iter().map(|node| node.substrate.is_some()).collect();
     assert_eq!((endpoints, record.neurons.len()), (vec![true, true, false], 0));
+    let settings = std::fs::read_to_string(record.nodes[2].dir.join("node.toml")).expect("the settings");
+    assert!(settings.contains("archive = true"), "{settings}");
 }
 
 #[test]

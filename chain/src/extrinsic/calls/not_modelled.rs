@@ -176,7 +176,6 @@ not_modelled! {
         33 sudo_set_total_issuance { total_issuance: u64 };
         39 sudo_set_rao_recycled { netuid: u16, rao_recycled: u64 };
         55 sudo_set_dissolve_network_schedule_duration { duration: u32 };
-        58 sudo_set_evm_chain_id { chain_id: u64 };
         59 schedule_grandpa_change { next_authorities: Vec<(Public, u64)>, in_blocks: u32, forced: Option<u32> };
         62 sudo_toggle_evm_precompile { precompile_id: PrecompileEnum, enabled: bool };
         71 sudo_set_commit_reveal_version { version: u16 };
@@ -226,7 +225,6 @@ not_modelled! {
             authorization_list: Vec<AuthorizationListItem>
         };
         4 set_whitelist { new: Vec<H160> };
-        5 disable_whitelist { disabled: bool };
     }
     25 BaseFee {
         0 set_base_fee_per_gas { fee: U256 };

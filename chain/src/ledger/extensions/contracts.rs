@@ -1,6 +1,6 @@
 //! The code and the storage of contracts. Their balances and nonces are in [`accounts`](crate::ledger::accounts).
 
-use crate::ledger::params;
+use crate::ledger::{added_params, params};
 use crate::{
     crypto::Hash,
     ethereum::{Address, DEV_CHAIN_ID, keccak},
@@ -17,7 +17,8 @@ tables! {
 /// The chain id; `None` if contracts are switched off.
 pub fn chain_id(state: &dyn StateRead) -> Option<u64> {
     let default = || params::settings(state).dev.then_some(DEV_CHAIN_ID);
-    CHAIN_ID.get(state, &()).or_else(default).filter(|id| *id != 0)
+    let of_governance = Some(added_params::network(state).evm_chain_id).filter(|id| *id != 0);
+    of_governance.or_else(|| CHAIN_ID.get(state, &())).or_else(default).filter(|id| *id != 0)
 }
 
 /// A word of a contract's storage.

@@ -49,6 +49,8 @@ pub enum Preset {
     /// A development network that is slow enough for programs that use the official SDK ([`SDK_SLOT_MS`],
     /// [`SDK_TEMPO`]).
     Sdk,
+    /// The accounts and parameters of [`Genesis::localnet`]. Its subnet 1 stays unless the description has subnets.
+    Localnet,
 }
 
 /// The block time of [`Preset::Sdk`], in milliseconds. Programs that use the official Bittensor SDK poll for a new
@@ -409,7 +411,9 @@ impl NetworkSpec {
         genesis.params.extend(self.network.params.clone());
         genesis.new_subnet.extend(self.network.new_subnet.clone());
         genesis.root.stakes.clear();
-        genesis.subnets.clear();
+        if self.network.preset != Preset::Localnet || !self.subnets.is_empty() {
+            genesis.subnets.clear();
+        }
         unique(self.subnets.iter().map(|subnet| subnet.name.as_str()))?;
         for (netuid, subnet) in (1..).zip(&self.subnets) {
             for validator in subnet.validators.iter().filter(|one| !one.root.is_zero()) {
@@ -434,6 +438,12 @@ impl NetworkSpec {
                 dev.timing.slot_ms = SDK_SLOT_MS;
                 dev.new_subnet.insert("tempo".to_owned(), SDK_TEMPO.into());
                 dev
+            }
+            Preset::Localnet => {
+                match self.network.slot_ms.filter(|slot_ms| *slot_ms >= Timing::MAINNET.slot_ms) {
+                    Some(slot_ms) => Genesis::localnet_image(dev.id, self.network.authorities, slot_ms),
+                    None => Genesis::localnet(dev.id, self.network.authorities),
+                }
             }
             Preset::Mainnet => {
                 let options = MainnetOptions {

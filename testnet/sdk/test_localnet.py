@@ -1,0 +1,92 @@
+"""`taonet localnet`, the entry point of the image that stands in for subtensor-localnet, as a plain process."""
+
+import contextlib
+import json
+import os
+import socket
+import subprocess
+import urllib.error
+import urllib.request
+
+import bittensor as bt
+import pytest
+
+WALLET = "5CiPPseXPECbkjWCa6MnjNokrgYjMqmKndv2rSnekmSK2DjL"
+
+
+@pytest.fixture
+def port():
+    """A free port whose successor is free too."""
+    while True:
+        with socket.socket() as first, socket.socket() as second, contextlib.suppress(OSError, OverflowError):
+            first.bind(("127.0.0.1", 0))
+            second.bind(("127.0.0.1", first.getsockname()[1] + 1))
+            return first.getsockname()[1]
+
+
+@pytest.fixture
+def run(tmp_path, port):
+    @contextlib.contextmanager
+    def run(*words, **environment):
+        """Runs the entry point until SIGTERM, as a container engine does. Gives its first line."""
+        command = ["taonet", "localnet", "--port", str(port), *words]
+        environment = os.environ | {"TAONET_HOME": str(tmp_path)} | environment
+        with subprocess.Popen(command, env=environment, stdout=subprocess.PIPE, text=True) as process:
+            try:
+                yield process.stdout.readline()
+            finally:
+                process.terminate()
+        assert process.returncode == 0
+
+    return run
+
+
+def ask(port, method, *params, **headers):
+    body = json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": params}).encode()
+    request = urllib.request.Request(f"http://127.0.0.1:{port}", body, {"content-type": "application/json"} | headers)
+    with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request) as answer:
+        return json.load(answer)["result"]
+
+
+def test_fast_blocks_on_both_ports_under_any_name(run, port):
+    with run("--insecure", "True", BT_DEFAULT_TOKEN_WALLET=WALLET) as line:
+        assert line.startswith("Imported #1 ")
+        for one in [port, port + 1]:
+            assert ask(one, "eth_chainId", host="subtensor:9944", origin="http://app.example") == "0x2a"
+            with bt.Subtensor(f"ws://127.0.0.1:{one}") as client:
+                assert client.query(("System", "Account"), [WALLET])["data"]["free"] == 10**15
+                assert client.query(("SubtensorModule", "PendingChildKeyCooldown"), []) == 15
+
+
+def test_slow_blocks_have_the_parameters_of_the_public_network(run, port):
+    with run("False") as line, bt.Subtensor(f"ws://127.0.0.1:{port}") as client:
+        assert line.startswith("Imported #1 ")
+        assert client.query(("SubtensorModule", "PendingChildKeyCooldown"), []) == 7200
+        with pytest.raises(urllib.error.HTTPError, match="403"):
+            ask(port, "eth_chainId", host="subtensor:9944")
+
+
+def test_no_purge_continues_the_chain(run, port):
+    def first_block(*words):
+        with run(*words):
+            return ask(port, "eth_getBlockByNumber", "0x1", False)["hash"]
+
+    assert first_block() == first_block("True", "--no-purge") != first_block()
+
+
+def test_the_preset_has_both_ports_and_all_past_states(start, port):
+    network = start("--preset", "localnet", "--nodes", "1", "--blocks", "manual", "--sdk-port", str(port))
+    network.taonet("dev mine 1100")
+    alith = "0xf24FF3a9CF04c71Dbc94D0b566f7A27B94566cac"
+    assert [int(ask(one, "eth_getBalance", alith, "0x1"), 16) for one in [port, port + 1]] == [2000 * 10**18] * 2
+
+
+def test_a_network_file_starts_from_the_preset(start, port, tmp_path):
+    file = tmp_path / "network.toml"
+    file.write_text('[network]\npreset = "localnet"\nauthorities = 1\nparams = { admin_freeze_window = 0 }\n')
+    network = start("--setup", str(file), "--sdk-port", str(port))
+    assert ask(port + 1, "eth_chainId") == "0x2a"
+    with bt.Subtensor(network.url) as client:
+        assert client.query(("Sudo", "Key"), []) == "5GrwvaEF5zXb26Fz9rcQpDWS57CtERHpNehXCPcNoHGKutQY"
+        assert client.query(("SubtensorModule", "AdminFreezeWindow"), []) == 0
+        assert client.query(("SubtensorModule", "Tempo"), [1]) == 100
