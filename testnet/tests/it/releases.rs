@@ -216,7 +216,13 @@ fn finish_what_was_begun(stored: &Stored) {
 fn neurons_work(stored: &Stored) {
     stored.run("dev blocks interval");
     stored.run("restart val-a m1 m2");
-    stored.run("wait weights val-a");
+    // The validator has weights from before, so wait for new ones.
+    let sets_weights = |_| {
+        let next = number(&stored.run("query status"), "height") + 1;
+        let words = format!("query events --netuid 1 --name WeightsSet --from {next} --to {}", next + 9);
+        stored.run(&words).to_string().contains("WeightsSet")
+    };
+    assert!((0..30).any(sets_weights), "the validator sets no weights");
 }
 
 /// `taonet explain` and nodes that catch up execute stored blocks again. Format 2 is exempt: its rules are gone.
