@@ -158,6 +158,7 @@ fn default(param: &Param) -> String {
 fn range(param: &Param) -> String {
     let span = |min, max| format!("{} … {}", param.show(min), param.show(max));
     match (param.unit, param.who) {
+        (Unit::Flag, _) if param.min == param.max => param.show(param.min),
         (Unit::Flag, _) => "true, false".to_owned(),
         (_, WhoMaySet::Constant) => param.show(param.min),
         _ if is_whole_type(param) => "any".to_owned(),

@@ -21,7 +21,7 @@ use taonet_chain::{
 };
 use taonet_consensus::Error;
 
-/// The number of accepted Ethereum transactions that a node remembers, in order to show them before they are in a block.
+/// The number of accepted Ethereum transactions that a node remembers, to show them before they are in a block.
 const MAX_ACCEPTED: usize = 512;
 
 /// The transactions that this node accepted last, with their Ethereum hashes. They are numbered from 0.

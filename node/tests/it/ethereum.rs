@@ -73,7 +73,9 @@ fn valid_requests(node: &Handle) -> Vec<(&'static str, Value)> {
         "maxFeePerGas": "0x2540be400", "maxPriorityFeePerGas": "0x0", "chainId": "0x539",
         "accessList": [{ "address": ALICE, "storageKeys": [word(1)] }],
     });
-    let change = json!({ "balance": "0xde0b6b3a7640000", "nonce": "0x1", "code": "0x00", "state": { word(0): word(1) } });
+    let change = json!({
+        "balance": "0xde0b6b3a7640000", "nonce": "0x1", "code": "0x00", "state": { word(0): word(1) },
+    });
     vec![
         ("web3_sha3", json!(["0x00"])),
         ("eth_feeHistory", json!(["0x2", "latest", [10, 50.5]])),
@@ -110,9 +112,9 @@ fn valid_requests(node: &Handle) -> Vec<(&'static str, Value)> {
 async fn no_argument_is_ignored() {
     let fixture = Fixture::new("arguments");
     let node = funded(&fixture).await;
-    let plain = "web3_clientVersion net_listening net_peerCount net_version eth_accounts eth_blobBaseFee eth_blockNumber \
-                 eth_chainId eth_coinbase eth_gasPrice eth_hashrate eth_maxPriorityFeePerGas eth_mining \
-                 eth_newBlockFilter eth_protocolVersion eth_syncing";
+    let plain = "web3_clientVersion net_listening net_peerCount net_version eth_accounts eth_blobBaseFee \
+                 eth_blockNumber eth_chainId eth_coinbase eth_gasPrice eth_hashrate eth_maxPriorityFeePerGas \
+                 eth_mining eth_newBlockFilter eth_protocolVersion eth_syncing";
     for (method, params) in
         valid_requests(&node).into_iter().chain(plain.split(' ').map(|one| (one, json!([]))))
     {

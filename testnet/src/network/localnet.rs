@@ -93,6 +93,8 @@ pub(super) fn fund_wallet(mut genesis: Genesis) -> io::Result<Genesis> {
 fn arguments(Choices { is_open, port, .. }: Choices) -> Vec<String> {
     let host = if is_open { Ipv4Addr::UNSPECIFIED } else { Ipv4Addr::LOCALHOST };
     let ports = [port, port + 1].map(|port| format!("--substrate={}", SocketAddr::from((host, port))));
-    let open = ["--insecure", "--rpc-cors=all"].into_iter().filter(|_| is_open).map(str::to_owned);
+    // Behind a container engine, all clients have the same address.
+    let open = ["--insecure", "--rpc-cors=all", "--connections-per-address=512"];
+    let open = open.into_iter().filter(|_| is_open).map(str::to_owned);
     ports.into_iter().chain(open).collect()
 }
