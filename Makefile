@@ -17,7 +17,8 @@ ARGS ?=
 up: build
 	@$(TARGET)/release/taonet up $(ARGS)
 
-test: setup
+test:
+	@sh scripts/setup.sh test
 	@sh scripts/test.sh
 
 test-page: build

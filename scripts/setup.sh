@@ -4,6 +4,8 @@
 # Each is tried the way the build uses it, by compiling and linking a small program. What is missing is installed with
 # apt-get. Where that is not possible, or the distribution's RocksDB is too old, RocksDB is compiled once for this user
 # (about 16 minutes on two cores). For a program that runs on machines without RocksDB: ROCKSDB_FROM_SOURCE=1 make build
+#
+# With `test`, it also provides what the tests run: Python 3.9 or newer, and xz for the data that releases stored.
 set -eu
 cd "$(dirname "$0")/.."
 
@@ -21,6 +23,10 @@ has_rocksdb() {
     links 'char rocksdb_options_set_prepopulate_blob_cache(void);
         int main(void) { return rocksdb_options_set_prepopulate_blob_cache(); }' \
         "${ROCKSDB_LIB_DIR:+-L$ROCKSDB_LIB_DIR} -lrocksdb"
+}
+has_test_tools() {
+    python3 -c 'import sys; sys.exit(sys.version_info < (3, 9))' 2>/dev/null &&
+        tar -tf testnet/tests/releases/0.1.0/stored.tar.xz >/dev/null 2>&1
 }
 
 install_packages() {
@@ -76,6 +82,10 @@ trap 'exit 130' INT TERM
 command -v cargo >/dev/null 2>&1 || die "cargo is missing" "install Rust from https://rustup.rs"
 has_compiler || install_packages gcc libc6-dev librocksdb-dev
 has_compiler || die "a C compiler is missing" "install gcc and libc6-dev (or ask an administrator), then run this again"
+if [ "${1:-}" = test ]; then
+    has_test_tools || install_packages python3 xz-utils
+    has_test_tools || die "the tests need Python 3.9 or newer as python3, and xz" "install them, then run this again"
+fi
 
 version=$(awk -F'"' '/^version/ { print $2; exit }' node/librocksdb-sys/Cargo.toml)
 cache="${XDG_CACHE_HOME:-$HOME/.cache}/taonet/rocksdb-$version"
