@@ -89,7 +89,7 @@ pub(crate) fn require_python() {
 }
 
 /// Whether Python 3.9 or later is installed. The examples need that version.
-pub(crate) fn has_python() -> bool {
+fn has_python() -> bool {
     let new_enough = "import sys; sys.exit(sys.version_info < (3, 9))";
     Command::new("python3").args(["-c", new_enough]).status().is_ok_and(|status| status.success())
 }

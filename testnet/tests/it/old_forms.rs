@@ -1,6 +1,6 @@
 //! Tests that what users wrote for earlier releases still works: scripts, files and crates.
 
-use crate::home::{Home, TAONET, has_python, nodes, text};
+use crate::home::{Home, TAONET, nodes, require_python, text};
 use serde_json::Value;
 use std::{
     fs,
@@ -39,9 +39,7 @@ fn cargo(folder: &Path, words: &[&str]) -> String {
 /// `.ci/run` checks the remaining part, the Rust API.
 #[test]
 fn the_recorded_interfaces_of_all_releases_hold() {
-    if !has_python() {
-        return eprintln!("SKIPPED: the check of the released interfaces needs Python 3.9 or later");
-    }
+    require_python();
     let mut check = Command::new("python3");
     check.args(["-B", concat!(env!("CARGO_MANIFEST_DIR"), "/interfaces/check.py"), "--program", TAONET]);
     succeeded(&check.args(["protobuf", "python", "commands", "outputs"]).output().expect("Python runs"));
