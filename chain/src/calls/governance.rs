@@ -143,7 +143,7 @@ fn set_subnet(
         && (values.set(param.id, value) || added_params::set(state, Place::Subnet(netuid), param.id, value));
     match setter {
         Setter::Account(origin) => {
-            check_limits(state, (netuid, now), (origin.account, is_root), param, is_valid)?
+            check_limits(state, (netuid, now), (origin.account, is_root), param, is_valid)?;
         }
         Setter::Developer => ensure(is_valid, param.error)?,
     }

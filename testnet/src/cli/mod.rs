@@ -204,7 +204,6 @@ fn chain_commands() -> Vec<commands::ChainCommand> {
 mod tests {
     use super::{commands::ChainCommand, *};
     use crate::screen::WIDTH;
-    use borsh::BorshDeserialize;
     use taonet_chain::Call;
 
     fn line(commands: &[ChainCommand]) -> clap::Command {
@@ -259,9 +258,7 @@ mod tests {
     fn every_call_has_a_command_with_its_name() {
         let line = line(&chain_commands());
         let transactions = line.find_subcommand("tx").expect("the group `tx` exists");
-        // Every call can be decoded from its number followed by zeros.
-        let call = |number| Call::deserialize(&mut [&[number][..], &[0; 512]].concat().as_slice()).ok();
-        let calls: Vec<Call> = (0..=u8::MAX).filter_map(call).collect();
+        let calls: Vec<Call> = Call::one_of_each().collect();
         assert!(calls.iter().any(|call| call.name() == "set_commitment"), "some calls were not decoded");
         // These calls have no command, because only tools send them. A user sends single calls instead of a batch, and
         // sets a parameter by name instead of using a `dev_set_*` call.
