@@ -90,10 +90,13 @@ pub(super) fn extrinsic(transaction: &Transaction) -> Vec<u8> {
 const EVENTS: [u128; 2] =
     [0x26aa_394e_ea56_30e0_7c48_ae0c_9558_cef7, 0x80d4_1e5e_1605_6765_bc84_6185_1072_c9d7];
 
+/// Asks a runtime for the events of a block, given the state after it.
+type ReadEvents<'a> = dyn Fn(&dyn Runtime, &BlockState<'_>) -> Option<Vec<u8>> + 'a;
+
 /// The state after a block, with the means to read its events.
 pub(super) struct At<'a> {
     pub(super) state: BlockState<'a>,
-    pub(super) events: &'a dyn Fn(&dyn Runtime, &BlockState<'_>) -> Option<Vec<u8>>,
+    pub(super) events: &'a ReadEvents<'a>,
 }
 
 impl<'a> Deref for At<'a> {
