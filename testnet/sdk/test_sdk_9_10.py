@@ -230,7 +230,7 @@ def test_blocks_by_hand_and_a_revert(start, localnet, tmp_path):
     # The client remembers the hash of the reverted block. That must not read as a balance of 0.
     with pytest.raises(ValueError, match="non-hexadecimal"):
         subtensor.get_balance(wallet.coldkey.ss58_address, block=block + 1)
-    with pytest.raises(SubstrateRequestException, match="After a revert, connect again"):
+    with pytest.raises(SubstrateRequestException, match="UnknownBlock: Header was not found"):
         subtensor.substrate.rpc_request("state_getStorage", ["0x00", gone])
     network.taonet("net restart n0")
     subtensor.transfer(wallet, bob, TAO(3), wait_for_inclusion=False, wait_for_finalization=False)
