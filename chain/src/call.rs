@@ -98,10 +98,8 @@ calls! {
     3 batch Batch { calls: Vec<Inner>, mode: BatchMode } costs with_calls(100, calls);
     /// Does nothing, except that its bytes are recorded in the block.
     4 remark Remark { bytes: Vec<u8> } costs 100, Safe;
-    /// Runs an Ethereum transaction ([`contracts`](crate::contracts)). The sender's Ethereum key signs it. During
-    /// a swap of the sender, each call that the transaction makes is checked by itself.
-    5 ethereum_transact Ethereum { message: Box<Message> }
-        costs message.gas_limit.div_ceil(GAS_PER_COST), DuringSwap;
+    /// Runs an Ethereum transaction ([`contracts`](crate::contracts)). The sender's Ethereum key signs it.
+    5 ethereum_transact Ethereum { message: Box<Message> } costs message.gas_limit.div_ceil(GAS_PER_COST);
 
     // Stake (staking.md sections 1 to 7 and 9). `limit` is a price in RAO per whole alpha. The call fails unless the
     // whole amount can trade within the limit. With `allow_partial`, it trades a part instead.

@@ -511,6 +511,10 @@ call_errors! {
         "Sign with the sudo key; the storage item Sudo.Key names it.";
     991 CallFiltered InvalidArgument "A batch cannot directly contain another batch."
         "Put all the calls into one batch.";
+
+    // Precompiles.
+    995 OnlyForContracts Disabled "An Ethereum key cannot announce a swap, because it could then send no transaction."
+        "Transfer the TAO and the stake to the new account instead.";
 }
 
 impl CallError {

@@ -240,6 +240,7 @@ impl Endpoint {
         Ok(Chain { view, context: &self.context, head: view.head()? })
     }
 
+    #[allow(clippy::redundant_closure_for_method_calls, reason = "a method is bound to one lifetime")]
     fn of_chain(&self, chain: &Chain<'_>, method: &str, params: &Value, client: Option<IpAddr>) -> Answer {
         if let Some(value) = self.fact(chain, method) {
             return take::<0>(params).map(|_| value);

@@ -65,6 +65,7 @@ use crate::{
     calls::count_entries,
     error::ensure,
     ethereum::{Address, GAS_PER_COST, keccak, recover},
+    ledger::contracts,
     params::ParamId,
     state::StateRead,
 };
@@ -258,6 +259,10 @@ impl Caller<'_, '_, '_> {
     /// Pays for a native call, and makes it in the name of `origin`.
     fn dispatch(&mut self, origin: Address, call: &Call) -> Result<(), CallError> {
         self.pay(call.cost().saturating_mul(GAS_PER_COST))?;
+        // After an announcement, the key of an address can send no transaction, so it could never end the swap.
+        if matches!(call, Call::AnnounceColdkeySwap { .. }) {
+            contracts::code_info(self.backend.state, origin).ok_or(CallError::OnlyForContracts)?;
+        }
         let (block, left) = (&self.backend.environment.block, self.gas.gas64() / GAS_PER_COST);
         let entries = count_entries(self.backend.state, block, &origin.account(), call, left);
         self.pay(entries.unwrap_or(u64::MAX).saturating_mul(GAS_PER_COST))?;

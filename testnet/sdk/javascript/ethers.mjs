@@ -143,12 +143,4 @@ assert.equal((await http.getTransaction(waiting.hash)).blockNumber, null);
 await assert.rejects(wallet.sendTransaction({ to, nonce, data: "0x01" }), { code: "REPLACEMENT_UNDERPRICED" });
 await mined(wallet.sendTransaction({ to, nonce: nonce - 1 }));
 await waiting.wait();
-
-// An address that announces a swap of its coldkey can still send the transaction that ends the announcement.
-const neuron = new ethers.Contract(ethers.toBeHex(0x804, 20),
-  ["function announceColdkeySwap(bytes32)", "function disputeColdkeySwap()"], wallet);
-await mined(neuron.announceColdkeySwap(topic));
-const isHeld = (error) => error.info.error.message.startsWith("ColdkeySwapAnnounced");
-await assert.rejects(wallet.sendTransaction({ to, value: 1000n * GWEI }), isHeld);
-await mined(neuron.disputeColdkeySwap());
 http.destroy();

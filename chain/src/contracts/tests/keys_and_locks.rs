@@ -5,11 +5,11 @@ use crate::{
     AccountId, BatchMode, Call, Hash, Inner, PrometheusInfo, Reveal,
     call::Identity,
     ethereum::Address,
-    ledger::{children, commits, epochs, locks, stakes, swaps},
+    ledger::{children, commits, contracts, epochs, locks, stakes, swaps},
     params::ParamId as Id,
     query,
     state::Overlay,
-    testing::account,
+    testing::{account, change},
 };
 use taonet_subnets::{
     amount::{Alpha, Tao},
@@ -335,6 +335,9 @@ fn key_swaps(world: &mut World) {
     world.makes("swapHotkeyV2(bytes32,bytes32,bool,uint16,bool)", (second, third, true, 4u16, true), &call);
     let new_coldkey_hash = swaps::coldkey_hash(&new_coldkey);
     let (announce, due) = (Call::AnnounceColdkeySwap { new_coldkey_hash }, world.now().block.number + 3);
+    let of_a_key = world.acts(ME, "announceColdkeySwap(bytes32)", &[new_coldkey_hash.0]);
+    assert!(of_a_key.starts_with("OnlyForContracts"), "{of_a_key}");
+    change(&mut world.chain, |state| contracts::put_code(state, ME, vec![0]));
     world.makes("announceColdkeySwap(bytes32)", new_coldkey_hash, &announce);
     world.mine(3);
     let announced = world.chain.clone();
