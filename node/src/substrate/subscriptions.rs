@@ -212,7 +212,7 @@ impl Subscriptions {
                 match outcome {
                     Outcome::Waiting => {}
                     Outcome::InBlock(hash) => {
-                        one.topic = Topic::Finality(hash, Instant::now() + FINALITY_PAUSE)
+                        one.topic = Topic::Finality(hash, Instant::now() + FINALITY_PAUSE);
                     }
                     Outcome::Gone => one.topic = Topic::Ended,
                 }
