@@ -510,6 +510,7 @@ fn the_vectors_of_transactions_are_valid() {
 #[test]
 fn the_book_has_every_key_of_the_network_file() {
     let page = include_str!("../../../docs/book/network-file.md");
+    let old_spellings = include_str!("../../../docs/book/upgrade.md");
     let read = taonet_simulator::scenario::read_setup;
     read(page.split("```").find_map(|block| block.strip_prefix("toml")).expect("an example"))
         .expect("it is valid");
@@ -519,7 +520,8 @@ fn the_book_has_every_key_of_the_network_file() {
         // The error message for an unknown key lists all valid keys.
         let error = read(&format!("{table}\nzzz = 1")).expect_err(table).in_file().2;
         for key in error.split_once("expected").expect(&error).1.split('`').skip(1).step_by(2) {
-            assert!(page.contains(&format!("`{key}`")), "{table}: {key}");
+            let is_old = old_spellings.contains(&format!("| `{key}` | `"));
+            assert!(is_old || page.contains(&format!("`{key}`")), "{table}: {key}");
         }
     }
 }
