@@ -34,8 +34,9 @@ const MAX_WATCHED_KEYS: usize = 1_024;
 /// The maximum length of a subscribed key: more than any storage item needs.
 const MAX_KEY_BYTES: usize = 256;
 /// The time between `inBlock` and `finalized`. Some clients keep only the newest notice of a subscription, and would
-/// wait forever for an `inBlock` that was overwritten.
-const FINALITY_PAUSE: Duration = Duration::from_millis(250);
+/// wait forever for an `inBlock` that was overwritten; they look every 100 ms. The pause is shorter than a fast slot,
+/// so a client that waits for finality can still send an extrinsic in every block.
+const FINALITY_PAUSE: Duration = Duration::from_millis(150);
 
 pub(super) struct Subscriptions {
     endpoint: Arc<Endpoint>,
