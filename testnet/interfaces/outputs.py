@@ -22,8 +22,9 @@ from facts import Fact
 TIMEOUT = 300
 SDK_PORT = 9944
 TYPES = {bool: "bool", int: "number", float: "number", str: "text", list: "list", dict: "object"}
-# The fields that differ from run to run, even in commands whose values are recorded.
-CHANGING = re.compile(r"\b(height|block|last_update|timestamp_ms)\b")
+# The fields that differ from run to run, even in commands whose values are recorded. Prices change with every block,
+# and the number of blocks that a network makes while it starts is not fixed.
+CHANGING = re.compile(r"\b(height|block|last_update|timestamp_ms|price|moving_price|worth|proceeds)\b")
 
 
 def fields(path: str, value: Any, with_values: bool) -> Iterator[str]:
