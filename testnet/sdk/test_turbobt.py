@@ -41,7 +41,10 @@ def test_a_subnet_from_its_registration_to_its_weights(localnet):
         async with client.block(empty.number):
             assert len(await subnet.list_neurons()) == 1
 
-        await subnet.commitments.set(b"my model", wallet=wallet(BOB))
+        sent = await subnet.commitments.set(b"my model", wallet=wallet(BOB))
+        # Release 0.3 does not wait for this extrinsic.
+        if IS_OLD:
+            await sent.wait_for_finalization()
         stored = (await subnet.commitments.fetch())[BOB.ss58_address]
         assert (stored if IS_OLD else stored["data"]) == b"my model"
 
