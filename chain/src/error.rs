@@ -515,6 +515,16 @@ call_errors! {
     // Precompiles.
     995 OnlyForContracts Disabled "An Ethereum key cannot announce a swap, because it could then send no transaction."
         "Transfer the TAO and the stake to the new account instead.";
+
+    // Transfers in extrinsics. A native transfer fails with `InsufficientBalance`.
+    1151 FundsUnavailable InsufficientBalance "The balance is too low for this transfer."
+        "Use a smaller amount or fund the account.";
+    1152 NotExpendable InsufficientBalance "The transfer would leave less than the existential deposit."
+        "Use a smaller amount, or transfer_allow_death.";
+
+    // Runtimes.
+    1153 NeedsNewerRuntime Disabled "The runtime of this network does not have this feature."
+        "Start a network with --runtime latest, or with runtime = 495 in its file.";
 }
 
 impl CallError {

@@ -13,6 +13,7 @@
 //! every parameter is one number.
 
 pub mod rules;
+pub mod runtimes;
 mod table;
 
 use crate::error::CallError;
@@ -53,10 +54,9 @@ pub enum Rate {
     Tempos(u64),
     /// Once per this many blocks.
     Blocks(u64),
+    /// Once per `mechanisms_rate_limit` blocks.
+    Mechanisms,
 }
-
-/// How often the owner can change the number of mechanisms, or the split of the emission among them.
-pub(crate) const MECHANISMS_RATE: Rate = Rate::Blocks(7_200);
 
 /// Who is barred from changing a parameter in the last `admin_freeze_window` blocks before an epoch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

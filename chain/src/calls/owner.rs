@@ -21,7 +21,7 @@ use crate::{
         params::{OWNER_HOTKEY, SPLIT, TRIGGER, TRIM, check_owner_rate, is_frozen, set_owner_clock},
         registration,
     },
-    params::{MECHANISMS_RATE, ParamId, Rate, Setting},
+    params::{ParamId, Rate, Setting},
 };
 use std::cmp::Reverse;
 use taonet_subnets::{registration::NeuronSlot, yuma::mechanisms::is_valid_split};
@@ -196,7 +196,7 @@ pub(super) fn set_split(
     split: Option<&[u16]>,
 ) -> CallResult {
     ensure(netuid != ROOT, CallError::SubnetDoesNotExist)?;
-    authorize_change(state, now, origin, netuid, (SPLIT, MECHANISMS_RATE))?;
+    authorize_change(state, now, origin, netuid, (SPLIT, Rate::Mechanisms))?;
     let count = params::subnet(state, netuid).mechanism_count;
     ensure(split.is_none_or(|split| is_valid_split(split, count)), CallError::InvalidValue)?;
     epochs::set_split(state, netuid, split);

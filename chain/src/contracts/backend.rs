@@ -8,7 +8,7 @@
 //! 3. The *ledger precompiles* give contracts access to staking and other native calls. If a caller attaches TAO to
 //!    such a call, the caller keeps that TAO unless the precompile itself transfers it.
 
-use super::{Environment, wei};
+use super::{Environment, precompiles::first, wei};
 use crate::{
     Call, CallError, Event, Hash, dispatch,
     ethereum::{Address, Message, WEI_PER_RAO, keccak},
@@ -29,28 +29,33 @@ use evm::{
     },
     uint::{H160, H256, U256},
 };
-use std::collections::BTreeMap;
+use std::{cell::OnceCell, collections::BTreeMap};
 use taonet_subnets::amount::Tao;
 
 /// Placeholder code for the ledger's precompiles. This code never runs. It exists because Solidity refuses to call an
 /// address without code.
 const PRECOMPILE_CODE: [u8; 1] = [0xfe];
 
-/// The number of the precompile at an address.
+/// The number of the precompile at an address, on a network that has them all.
 pub(super) fn precompile_number(address: H160) -> Option<u16> {
     let (high, low) = address.0.split_last_chunk()?;
     let number = u16::from_be_bytes(*low);
     (high == [0; 18] && matches!(number, 1..=10 | 0x400..=0x403 | 0x800..=0x813)).then_some(number)
 }
 
-/// Whether an address belongs to a ledger precompile, as opposed to one of Ethereum's standard precompiles.
-fn is_ledger_precompile(address: H160) -> bool {
-    precompile_number(address).is_some_and(|number| number >= 0x400)
+/// Like [`precompile_number`], on a network that may have only the [`first`] precompiles.
+fn precompile(address: H160, has_only_first: impl FnOnce() -> bool) -> Option<u16> {
+    precompile_number(address).filter(|number| *number <= first::LAST_ADDRESS || !has_only_first())
+}
+
+/// Whether a number is that of a ledger precompile, as opposed to one of Ethereum's standard precompiles.
+fn is_of_ledger(number: u16) -> bool {
+    number >= 0x400
 }
 
 /// The code at an address.
 pub fn code(state: &dyn StateRead, address: Address) -> Vec<u8> {
-    if is_ledger_precompile(H160(address.0)) {
+    if precompile(H160(address.0), || first::is_all(state)).is_some_and(is_of_ledger) {
         PRECOMPILE_CODE.to_vec()
     } else {
         contracts::code(state, address)
@@ -136,12 +141,40 @@ pub(super) struct Backend<'a, 'b> {
     journal: Vec<(Temporary, Option<H256>)>,
     /// For each storage word that the transaction has written, the word's value before the transaction.
     original: BTreeMap<(H160, H256), H256>,
+    has_only_first: OnceCell<bool>,
 }
 
 impl<'a, 'b> Backend<'a, 'b> {
     pub(super) fn new(state: &'a mut Overlay<'b>, environment: Environment, rules: Rules) -> Self {
-        let (refusal, sender, events, frames, temporary, journal, original) = Default::default();
-        Backend { state, environment, refusal, sender, rules, events, frames, temporary, journal, original }
+        let (refusal, sender, events, frames, temporary, journal, original, has_only_first) =
+            Default::default();
+        Backend {
+            state,
+            environment,
+            refusal,
+            sender,
+            rules,
+            events,
+            frames,
+            temporary,
+            journal,
+            original,
+            has_only_first,
+        }
+    }
+
+    /// Whether the network has only the [`first`] precompiles.
+    pub(super) fn has_only_first(&self) -> bool {
+        *self.has_only_first.get_or_init(|| first::is_all(self.state))
+    }
+
+    /// The number of the precompile at an address.
+    pub(super) fn precompile(&self, address: H160) -> Option<u16> {
+        precompile(address, || self.has_only_first())
+    }
+
+    fn is_ledger_precompile(&self, address: H160) -> bool {
+        self.precompile(address).is_some_and(is_of_ledger)
     }
 
     /// Makes a call in the name of an address.
@@ -184,7 +217,7 @@ impl<'a, 'b> Backend<'a, 'b> {
     }
 
     fn code_info(&self, address: H160) -> Option<(u64, Hash)> {
-        match is_ledger_precompile(address) {
+        match self.is_ledger_precompile(address) {
             true => Some((1, keccak(&PRECOMPILE_CODE))),
             false => contracts::code_info(self.state, Address(address.0)),
         }
@@ -258,7 +291,7 @@ impl RuntimeBaseBackend for Backend<'_, '_> {
     fn exists(&self, address: H160) -> bool {
         // Every contract has a non-zero nonce, so its code need not be read. Only Ethereum's tests contain contracts
         // with a zero nonce.
-        is_ledger_precompile(address)
+        self.is_ledger_precompile(address)
             || !self.nonce(address).is_zero()
             || !self.balance(address).is_zero()
             || self.rules.is_ethereum && self.code_info(address).is_some()
@@ -279,7 +312,7 @@ impl RuntimeBackend for Backend<'_, '_> {
         self.temporary.contains_key(&Temporary::Created(address))
     }
     fn is_cold(&self, address: H160, index: Option<H256>) -> bool {
-        precompile_number(address).is_none() && !self.temporary.contains_key(&Temporary::Warm(address, index))
+        self.precompile(address).is_none() && !self.temporary.contains_key(&Temporary::Warm(address, index))
     }
     fn mark_hot(&mut self, address: H160, _: TouchKind) {
         self.remember(Temporary::Warm(address, None), H256::zero());
@@ -330,7 +363,7 @@ impl RuntimeBackend for Backend<'_, '_> {
             true => Tao::new(value.low_u64()),
             false => rao(value),
         };
-        if amount.is_zero() || is_ledger_precompile(target) {
+        if amount.is_zero() || self.is_ledger_precompile(target) {
             return Ok(());
         }
         self.dispatch(source, &Call::Transfer { to: Address(target.0).account(), amount }).map_err(|error| {

@@ -46,6 +46,7 @@ macro_rules! functions {
 
 mod accounts;
 mod allowances;
+pub(super) mod first;
 mod locks;
 mod metagraph;
 mod network;
@@ -107,6 +108,9 @@ const MAX_HOTKEYS: usize = 64;
 /// The number of a precompile, the signature of one of its functions, and what that function does.
 type Function = (u16, &'static str, Body);
 
+/// The number of a precompile, and the first bytes of the hash of a signature.
+type Selector = (u16, [u8; 4]);
+
 /// The functions of all ledger precompiles.
 pub(super) fn functions() -> impl Iterator<Item = &'static Function> {
     let tables = [
@@ -124,11 +128,11 @@ pub(super) fn functions() -> impl Iterator<Item = &'static Function> {
     tables.into_iter().flatten()
 }
 
-/// The functions, indexed by address and selector.
-static SELECTORS: LazyLock<BTreeMap<(u16, [u8; 4]), Body>> = LazyLock::new(|| {
+/// The functions, indexed by address and selector. Each comes with whether it is one of the [`first`].
+static SELECTORS: LazyLock<BTreeMap<Selector, (Body, bool)>> = LazyLock::new(|| {
     let entry = |&(address, signature, body): &Function| {
         let [a, b, c, d, ..] = keccak(signature.as_bytes()).0;
-        ((address, [a, b, c, d]), body)
+        ((address, [a, b, c, d]), (body, first::has(address, signature)))
     };
     functions().map(entry).collect()
 });
@@ -144,7 +148,7 @@ impl PrecompileSet<State<'_>, Backend<'_, '_>> for Precompiles {
         backend: &mut Backend<'_, '_>,
     ) -> Option<(ExitResult, Vec<u8>)> {
         let words = input.len().div_ceil(32) as u64;
-        let output = match precompile_number(address)? {
+        let output = match backend.precompile(address)? {
             1 => pay(frame, if backend.rules.is_ethereum { 3_000 } else { 5_000 })
                 .map(|()| ecrecover(input).map(|address| word(&address.0)).unwrap_or_default()),
             2 => pay(frame, 60 + 12 * words).map(|()| Sha256::digest(input).to_vec()),
@@ -183,7 +187,8 @@ fn call(
     backend: &mut Backend<'_, '_>,
 ) -> Result<Vec<u8>, CallError> {
     let (selector, arguments) = input.split_first_chunk().ok_or(CallError::InvalidPrecompileCall)?;
-    let body = SELECTORS.get(&(precompile, *selector)).ok_or(CallError::InvalidPrecompileCall)?;
+    let (body, is_first) = SELECTORS.get(&(precompile, *selector)).ok_or(CallError::InvalidPrecompileCall)?;
+    ensure(*is_first || !backend.has_only_first(), CallError::InvalidPrecompileCall)?;
     // The cost of a native call assumes that the call fits into a transaction. A `u16` list item takes 2 bytes in a
     // transaction but 32 bytes in Solidity's encoding, so the input may be 16 times as long.
     ensure(input.len() <= 16 * MAX_TRANSACTION_BYTES, CallError::InvalidPrecompileCall)?;

@@ -69,6 +69,7 @@ impl World {
     /// different weights.
     fn new() -> World {
         let mut genesis = Genesis::dev(DevOptions::default());
+        genesis.params.insert("all_precompiles".to_owned(), true.into());
         for (netuid, tao) in [(2, Tao::whole(1_111)), (3, Tao::whole(2_777))] {
             let name = format!("copy{netuid}");
             genesis.subnets.push(GenesisSubnet { netuid, name, tao, ..genesis.subnets[0].clone() });

@@ -73,6 +73,7 @@ impl Genesis {
                 ("coldkey_swap_reannounce_delay", 10),
                 ("hotkey_swap_interval", 1),
                 ("max_epochs_per_block", 32),
+                ("mechanisms_rate_limit", 1),
                 ("pending_childkey_cooldown", 15),
                 ("trim_rate_limit", 1),
                 ("tx_childkey_take_rate_limit", 5),
@@ -193,6 +194,8 @@ mod tests {
         for (slot_ms, network, tempo) in [(250, fast, 10), (12_000, slow, 360)] {
             let state = started(slot_ms).state;
             assert_eq!(params::network(&state), network);
+            let between_changes = crate::ledger::added_params::network(&state).mechanisms_rate_limit;
+            assert_eq!(between_changes, if slot_ms == 250 { 1 } else { 7_200 });
             assert_eq!(params::new_subnet(&state), SubnetParams { tempo, ..SubnetParams::fresh() });
             assert_eq!([params::subnet(&state, 0), params::subnet(&state, 1)], [root.clone(), first.clone()]);
         }

@@ -7,7 +7,7 @@
 
 use super::params;
 use crate::{
-    params::{AddedNetworkParams, AddedSubnetParams, Param, ParamId, Scope},
+    params::{AddedNetworkParams, AddedSubnetParams, Param, ParamId, Scope, runtimes::Runtime},
     state::{
         Overlay, StateRead,
         table::{Key, RawKey, tables},
@@ -56,6 +56,13 @@ pub fn network(state: &dyn StateRead) -> AddedNetworkParams {
         let _ = values.set(id, value);
     }
     values
+}
+
+/// The runtime whose rules the network follows.
+pub fn runtime(state: &dyn StateRead) -> &'static Runtime {
+    let number =
+        ADDED_NETWORK_PARAMS.get(state, &ParamId::runtime).and_then(|number| u32::try_from(number).ok());
+    number.map_or(Runtime::FIRST, Runtime::up_to)
 }
 
 /// The value of any parameter, added or not, of a subnet, or of the network if `netuid` is `None`. Returns `None` if

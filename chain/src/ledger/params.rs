@@ -156,6 +156,7 @@ pub(crate) fn check_owner_rate(
         Rate::Setting => u64::from(network(state).owner_hyperparam_rate_limit).saturating_mul(tempo),
         Rate::Tempos(tempos) => tempos.saturating_mul(tempo),
         Rate::Blocks(blocks) => blocks,
+        Rate::Mechanisms => super::added_params::network(state).mechanisms_rate_limit,
     };
     let last = OWNER_CLOCKS.read(state, &(netuid, clock.0));
     ensure(has_waited(last, now, interval), CallError::TxRateLimitExceeded)

@@ -8,8 +8,8 @@
 //! same reason its two initial values must be equal, and must mean what the chain did before.
 
 use super::{
-    MECHANISMS_RATE, Param, ParamId,
-    Rate::{self, Blocks, Free, Setting, Tempos},
+    Param, ParamId,
+    Rate::{self, Blocks, Free, Mechanisms, Setting, Tempos},
     Scope, Unit,
     WhoMaySet::{self, Constant, Fixed, Owner, Root},
     Window::{self, Frozen, FrozenOwner, Open},
@@ -192,7 +192,7 @@ params! {
         "The minimum childkey take on this subnet; between childkey_take_min and childkey_take_max.";
     42 root_claim_threshold u64 = 500_000 / 500_000, 0..=10_000_000 Alpha Subnet Owner(0, 10_000_000), Open Free,
         InvalidRootClaimThreshold "The minimum amount of root dividends that can be claimed.";
-    43 mechanism_count u8 = 1 / 1, 1..=2 Count Subnet Owner(1, 2), Frozen MECHANISMS_RATE, InvalidValue
+    43 mechanism_count u8 = 1 / 1, 1..=2 Count Subnet Owner(1, 2), Frozen Mechanisms, InvalidValue
         "The number of mechanisms. Multiplied by max_allowed_uids, it must not exceed 256.";
     44 initial_burn u64 = 100_000_000 / 1_000_000_000, 0..=21_000_000_000_000_000 Rao Subnet Fixed, Open Free,
         ValueNotInBounds "The price of a registration when the subnet is created. It then adjusts automatically.";
@@ -376,6 +376,13 @@ params! {
         "The chain id of Ethereum transactions; 0 keeps the one of the genesis.";
     1_081 evm_whitelist_disabled bool = true / true, 1..=1 Flag Network Root, Open Free, ValueNotInBounds
         "Whether everybody may deploy contracts; always on.";
+    1_082 runtime u16 = 425 / 425, 425..=495 Count Network Fixed, Open Free, ValueNotInBounds
+        "The version of the public network's rules that this network follows.";
+    1_083 all_precompiles bool = false / false, 0..=1 Flag Network Root, Open Free, ValueNotInBounds
+        "Whether contracts under runtime 425 can call the precompile functions that taonet 0.1.0 lacked.";
+    1_084 mechanisms_rate_limit u64 = 7_200 / 7_200, 0..=18_446_744_073_709_551_615 Blocks Network Fixed, Open Free,
+        ValueNotInBounds
+        "Blocks that an owner must wait between two changes of the number of mechanisms, or of their split.";
 }
 
 impl NetworkParams {

@@ -202,6 +202,7 @@ fn who(param: &Param) -> String {
         Rate::Setting => "; R".to_owned(),
         Rate::Tempos(tempos) => format!("; every {tempos} tempos"),
         Rate::Blocks(blocks) => format!("; every {blocks} blocks"),
+        Rate::Mechanisms => "; every `mechanisms_rate_limit` blocks".to_owned(),
     };
     format!("{who}{window}{rate}")
 }

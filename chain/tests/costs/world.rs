@@ -152,6 +152,7 @@ fn nominate(state: &mut MemoryState) {
 
 fn genesis() -> Genesis {
     let mut genesis = Genesis::dev(DevOptions::default());
+    genesis.params.insert("all_precompiles".to_owned(), true.into());
     let values = [
         ("pending_childkey_cooldown", 0),
         ("coldkey_swap_delay", 0),

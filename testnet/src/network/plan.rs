@@ -248,8 +248,10 @@ pub(super) fn make_with(
     options: &Options,
 ) -> io::Result<Record> {
     let id = &genesis.id.clone();
-    // This is not part of `genesis`, because a network on several computers finds its stored chain by the genesis hash.
-    genesis.params.entry(taonet_chain::extrinsic::header::SETTING.to_owned()).or_insert(true.into());
+    // These are not part of `genesis`, because a network on several computers finds its chain by the genesis hash.
+    for setting in [taonet_chain::extrinsic::header::SETTING, "all_precompiles"] {
+        genesis.params.entry(setting.to_owned()).or_insert(true.into());
+    }
     let dir = home.create(id)?;
     let record = write(&dir, id, &genesis, neurons, options);
     record.and_then(|record| record.add_names(names(options)).map(|()| record)).inspect_err(|_| {

@@ -404,6 +404,7 @@ fn only_the_owner_cannot_set_a_parameter_twice_in_a_row() {
             Rate::Setting => 2 * TEMPO,
             Rate::Tempos(tempos) => tempos * TEMPO,
             Rate::Blocks(blocks) => blocks,
+            Rate::Mechanisms => 7_200,
         };
         let mut state = Overlay::new(&base);
         let value = ordinary(param);

@@ -238,6 +238,7 @@ impl FailedCall<'_> {
             Rate::Free | Rate::Setting => "owner_hyperparam_rate_limit tempos".into(),
             Rate::Tempos(tempos) => format!("fixed at {tempos} tempos"),
             Rate::Blocks(blocks) => format!("fixed at {} blocks", grouped(blocks)),
+            Rate::Mechanisms => "mechanisms_rate_limit".into(),
         }
     }
 

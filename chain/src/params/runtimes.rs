@@ -1,0 +1,88 @@
+//! Runtimes: the versions of the public network's rules that a network can follow.
+//!
+//! Rules:
+//! 1. The genesis names a runtime by the public network's number for it. Without a name, it is the first one.
+//! 2. A runtime is a row of [`Runtime::ALL`]. A row never changes, because stored blocks are executed again.
+//! 3. Code asks the row for a rule, and never compares numbers. So the next runtime changes only what is new in it.
+
+/// A version of the public network's rules.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Runtime {
+    /// The public network's `spec_version`.
+    pub number: u16,
+    /// When the public network ran it.
+    pub month: &'static str,
+    /// Contracts can call all precompiles, whatever the parameter `all_precompiles` says.
+    pub all_precompiles: bool,
+    /// Subnets whose share of the TAO is below a bar lose a part of it.
+    pub emission_gate: bool,
+    /// The owner divides a subnet's alpha between burning, recycling, the owner, validators and miners.
+    pub owner_split: bool,
+    /// The chain's buy comes before the injection, and what does not fit a pool waits in a reservoir.
+    pub reservoirs: bool,
+    /// An epoch is overdue one block after its tempo.
+    pub overdue_after_tempo: bool,
+    /// A subnet can choose Null consensus instead of Yuma.
+    pub null_consensus: bool,
+    /// A subnet can lock a part of the price of a registration as the miner's collateral.
+    pub collateral: bool,
+    /// A subnet can accept a proof of work beside the burn.
+    pub work_registration: bool,
+    /// Liquid alpha can use the consensus of the epoch before.
+    pub liquid_alpha_modes: bool,
+    /// Root dividends go into the baskets of validators, instead of being claimed subnet by subnet.
+    pub baskets: bool,
+}
+
+/// The rules of June 2026, which the recorded vectors pin.
+const R425: Runtime = Runtime {
+    number: 425,
+    month: "June 2026",
+    all_precompiles: false,
+    emission_gate: false,
+    owner_split: false,
+    reservoirs: false,
+    overdue_after_tempo: false,
+    null_consensus: false,
+    collateral: false,
+    work_registration: false,
+    liquid_alpha_modes: false,
+    baskets: false,
+};
+
+const R495: Runtime = Runtime {
+    number: 495,
+    month: "November 2026",
+    all_precompiles: true,
+    emission_gate: true,
+    owner_split: true,
+    reservoirs: true,
+    overdue_after_tempo: true,
+    null_consensus: true,
+    collateral: true,
+    work_registration: true,
+    liquid_alpha_modes: true,
+    baskets: true,
+};
+
+impl Runtime {
+    /// All runtimes, from the oldest to the newest.
+    pub const ALL: &[Runtime] = &[R425, R495];
+
+    /// The runtime of a network that names none.
+    pub const FIRST: &Runtime = &Runtime::ALL[0];
+
+    /// The newest runtime.
+    pub const LATEST: &Runtime = &Runtime::ALL[Runtime::ALL.len() - 1];
+
+    /// The runtime with exactly this number.
+    pub fn by_number(number: u16) -> Option<&'static Runtime> {
+        Runtime::ALL.iter().find(|runtime| runtime.number == number)
+    }
+
+    /// The newest runtime that is not newer than `number`, or the first one if all are newer.
+    pub fn up_to(number: u32) -> &'static Runtime {
+        Runtime::ALL.iter().rfind(|runtime| u32::from(runtime.number) <= number).unwrap_or(Runtime::FIRST)
+    }
+}
