@@ -33,6 +33,7 @@ use crate::{
     },
     state::{
         Changes, StateRead,
+        movements::Movement,
         tree::{Delta, Tree},
     },
     step::StepObserver,
@@ -208,15 +209,35 @@ pub fn replay(
     epoch: &EpochFunction<'_>,
     observer: &mut dyn StepObserver,
 ) -> Result<Replay, Error> {
-    let header = &block.header;
+    run_again(start_again(network, state, &block.header), block, epoch, observer).map(Run::into_replay)
+}
+
+/// Executes a committed block again, like [`replay`], and returns all its movements of TAO.
+///
+/// # Errors
+/// The block cannot be executed on this state.
+pub fn movements(network: &Network, state: &dyn StateRead, block: &Block) -> Result<Vec<Movement>, Error> {
+    let run = start_again(network, state, &block.header).recording();
+    run_again(run, block, &crate::ledger::epochs::run, &mut ()).map(Run::into_movements)
+}
+
+fn start_again<'a>(network: &'a Network, state: &'a dyn StateRead, header: &Header) -> Run<'a> {
     let context =
         BlockContext { number: header.height, author: Some(header.proposer), parent_hash: header.parent };
-    let mut run = Run::start(network, state, context, header.timestamp_ms);
+    Run::start(network, state, context, header.timestamp_ms)
+}
+
+fn run_again<'a>(
+    mut run: Run<'a>,
+    block: &Block,
+    epoch: &EpochFunction<'_>,
+    observer: &mut dyn StepObserver,
+) -> Result<Run<'a>, Error> {
     run.all_evidence(&block.evidence)?;
     run.step_observed(epoch, observer);
     let ids: Vec<Hash> = block.transactions.iter().map(Transaction::id).collect();
     run.all_transactions(&block.transactions, &ids, &|_| true)?;
-    Ok(run.into_replay())
+    Ok(run)
 }
 
 /// The head of the chain after `block`.

@@ -83,10 +83,11 @@ pub(super) fn run(
     let gas_limit = gas_limit - rules.reservoir;
     let of_bytes = least_gas(message).saturating_sub(intrinsic_gas(message)).min(gas_limit);
     let cached = Cached { state, values: RefCell::default() };
-    let mut inner = Overlay::new(&cached);
+    let mut inner = Overlay::new(&cached).recording(state.is_recording());
     let execution = run_with_rules(&mut inner, environment, rules, message, gas_limit - of_bytes);
-    let changes = inner.into_writes();
+    let (movements, changes) = (inner.take_movements(), inner.into_writes());
     state.apply(changes);
+    state.record(movements);
     Execution {
         gas_used: execution.gas_used + of_bytes,
         execution_gas: execution.execution_gas + of_bytes,

@@ -31,7 +31,7 @@ use crate::{
         params,
         params::{Limits, Settings},
     },
-    state::{Overlay, StateRead, tree::Tree},
+    state::{Overlay, StateRead, movements::Movement, tree::Tree},
     step::{self, StepObserver},
     transaction::{Body, MAX_TRANSACTION_BYTES, Transaction},
     vote::{Evidence, Network},
@@ -83,6 +83,15 @@ impl<'a> Run<'a> {
         }
     }
 
+    /// Records the movements of TAO from now on.
+    pub(super) fn recording(self) -> Run<'a> {
+        Run { state: self.state.recording(true), ..self }
+    }
+
+    pub(super) fn into_movements(mut self) -> Vec<Movement> {
+        self.state.take_movements()
+    }
+
     pub(super) fn step(&mut self) {
         self.step_observed(&crate::ledger::epochs::run, &mut ());
     }
@@ -91,6 +100,7 @@ impl<'a> Run<'a> {
         let window = self.settings.limits.evidence_window;
         self.events.extend(authorities::end_era(&mut self.state, self.block.number, window));
         self.events.extend(step::step_observed(&mut self.state, &self.block, epoch, observer));
+        self.state.record([Movement::EndOfPart]);
     }
 
     pub(super) fn into_replay(self) -> Replay {
@@ -217,6 +227,7 @@ impl<'a> Run<'a> {
             accounts::count_transaction(state, &body.signer);
             let (paid, of_fee) = fees::pay(state, &block, body, needed)
                 .map_err(|balance| InvalidTransaction::CannotPayFee { needed, balance })?;
+            state.record([Movement::EndOfFee]);
             let result = match entries.error {
                 Some(error) => Err(error),
                 None => calls::check_price_signed(state, body)
@@ -254,6 +265,7 @@ impl<'a> Run<'a> {
         let end = u32::try_from(self.events.len()).unwrap_or(u32::MAX);
         let event_count = end.saturating_sub(first_event);
         self.receipts.push(Receipt { transaction, result, fee, first_event, event_count });
+        self.state.record([Movement::EndOfPart]);
     }
 }
 

@@ -16,7 +16,7 @@ use crate::{
     crypto::AccountId,
     error::CallError,
     params::NetworkParams,
-    state::{Overlay, StateRead, table::tables},
+    state::{Overlay, StateRead, movements::Movement, table::tables},
 };
 use taonet_subnets::amount::Tao;
 
@@ -127,8 +127,9 @@ pub(crate) fn transfer(
         return Ok(());
     }
     let credited = credited(state, to, amount)?;
-    BALANCES.put(state, to, &credited);
     settle(state, from, left);
+    credit(state, to, credited, amount);
+    state.record([Movement::Transfer { from: *from, to: *to, amount }]);
     Ok(())
 }
 
@@ -137,7 +138,8 @@ pub(crate) fn transfer(
 pub(crate) fn deposit(state: &mut Overlay<'_>, to: &AccountId, amount: Tao) -> Result<(), CallError> {
     if !amount.is_zero() {
         let credited = credited(state, to, amount)?;
-        BALANCES.put(state, to, &credited);
+        credit(state, to, credited, amount);
+        state.record([Movement::Deposit { who: *to, amount }]);
     }
     Ok(())
 }
@@ -155,6 +157,7 @@ pub(crate) fn pay_fee(state: &mut Overlay<'_>, author: Option<AccountId>, fee: T
 pub(crate) fn withdraw(state: &mut Overlay<'_>, from: &AccountId, amount: Tao) -> Result<(), CallError> {
     let left = balance(state, from).checked_sub(amount).ok_or(CallError::InsufficientBalance)?;
     settle(state, from, left);
+    state.record((!amount.is_zero()).then_some(Movement::Withdraw { who: *from, amount }));
     Ok(())
 }
 
@@ -163,12 +166,22 @@ fn credited(state: &dyn StateRead, to: &AccountId, amount: Tao) -> Result<Tao, C
     if credited < EXISTENTIAL_DEPOSIT { Err(CallError::BelowMinimum) } else { Ok(credited) }
 }
 
+/// Stores the balance of an account that has received `amount`.
+fn credit(state: &mut Overlay<'_>, account: &AccountId, balance: Tao, amount: Tao) {
+    BALANCES.put(state, account, &balance);
+    state.record((balance == amount).then_some(Movement::Created { account: *account, balance }));
+}
+
 /// Stores the balance that is left after a payment. Removes the account if that balance is below the existential
 /// deposit.
 fn settle(state: &mut Overlay<'_>, account: &AccountId, left: Tao) {
     if left >= EXISTENTIAL_DEPOSIT {
         BALANCES.put(state, account, &left);
     } else {
+        // A withdrawal of 0 can name an account that does not exist.
+        if state.is_recording() && !balance(state, account).is_zero() {
+            state.record([Movement::Removed { account: *account, dust: left }]);
+        }
         BALANCES.remove(state, account);
         issuance::destroy(state, left);
     }

@@ -6,7 +6,7 @@
 //! 2. Destroyed (*recycled*) TAO lowers the issuance, so the same amount can be emitted again.
 //! 3. At all times the issuance is the sum of all balances.
 
-use crate::state::{Overlay, StateRead, table::tables};
+use crate::state::{Overlay, StateRead, movements::Movement, table::tables};
 use borsh::{BorshDeserialize, BorshSerialize};
 use taonet_subnets::amount::{MAX_SUPPLY, Tao};
 
@@ -43,6 +43,7 @@ pub(crate) fn mint(state: &mut Overlay<'_>, amount: Tao) -> Tao {
     let total = issuance(state).total;
     let minted = amount.min(Tao::new(MAX_SUPPLY).saturating_sub(total));
     update(state, |totals| totals.total = total.saturating_add(minted));
+    state.record((!minted.is_zero()).then_some(Movement::Minted(minted)));
     minted
 }
 

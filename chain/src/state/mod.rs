@@ -9,6 +9,7 @@
 //!    build the undo record.
 
 pub mod chunks;
+pub mod movements;
 pub mod table;
 pub mod tree;
 
@@ -110,12 +111,14 @@ pub struct Overlay<'a> {
     journal: Vec<Replaced>,
     /// The number of open attempts.
     depth: usize,
+    /// `None` unless the movements of TAO are recorded.
+    movements: Option<movements::Movements>,
 }
 
 impl<'a> Overlay<'a> {
     /// An overlay on `base` that has no changes yet.
     pub fn new(base: &'a dyn StateRead) -> Overlay<'a> {
-        Overlay { base, changes: Changes::new(), journal: Vec::new(), depth: 0 }
+        Overlay { base, changes: Changes::new(), journal: Vec::new(), depth: 0, movements: None }
     }
 
     /// Sets a key.
@@ -173,12 +176,14 @@ impl<'a> Overlay<'a> {
     /// Begins an attempt, and returns the mark that must be passed to `end`.
     pub(crate) fn begin(&mut self) -> usize {
         self.depth += 1;
+        self.movements.iter_mut().for_each(movements::Movements::begin);
         self.journal.len()
     }
 
     /// Ends the innermost attempt. Its changes are reverted unless `keeps` is true.
     pub(crate) fn end(&mut self, mark: usize, keeps: bool) {
         self.depth -= 1;
+        self.movements.iter_mut().for_each(|movements| movements.end(keeps));
         if !keeps {
             self.revert(mark);
         } else if self.depth == 0 {

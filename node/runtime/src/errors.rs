@@ -20,6 +20,8 @@ pub(crate) fn named(name: &str) -> Option<DispatchError> {
     match name {
         "BadOrigin" => Some(DispatchError::BadOrigin),
         "BelowMinimum" => Some(DispatchError::Token(TokenError::BelowMinimum)),
+        "FundsUnavailable" => Some(DispatchError::Token(TokenError::FundsUnavailable)),
+        "NotExpendable" => Some(DispatchError::Token(TokenError::NotExpendable)),
         _ => ERRORS.iter().find_map(|&(pallet, names)| {
             (0..).zip(names).find(|(_, other)| **other == name).map(|(number, _)| of_pallet(pallet, number))
         }),
@@ -160,7 +162,11 @@ mod tests {
                     let found = &variants(module.index)[usize::from(module.error[0])];
                     assert_eq!((found.index, found.name), (module.error[0], error.name()));
                 }
-                _ => assert!(matches!(error, CallError::BadOrigin | CallError::BelowMinimum), "{error:?}"),
+                _ => assert!(
+                    ["BadOrigin", "BelowMinimum", "FundsUnavailable", "NotExpendable"]
+                        .contains(&error.name()),
+                    "{error:?}"
+                ),
             }
         }
     }

@@ -2,7 +2,7 @@
 //!
 //! Rules:
 //! 1. Names and fields are the public network's ([`table`]). Events that the public network does not have are left out.
-//! 2. Receipts do not record that a fee was paid, or that staking moved TAO. [`balances`] derives these events.
+//! 2. Receipts show only some movements of TAO. The node executes the block again for the others ([`balances`]).
 //! 3. The last two events of every extrinsic are the fee that it paid and its outcome. From these events a client
 //!    learns whether its call succeeded.
 //! 4. `Sudo.sudo` succeeds even if its inner call fails, and so does an Ethereum transaction that reverts. The events
@@ -16,10 +16,9 @@ pub(crate) mod table;
 pub(crate) mod types;
 
 use crate::{constants::weight, metadata::pallet_enums, not_modelled};
-use balances::Balances;
 use table::Public;
 use taonet_chain::{
-    AccountId, CallError, Event, Extrinsic, Hash, Receipt, Transaction,
+    CallError, Event, Extrinsic, Hash, Receipt, Transaction,
     extrinsic::{
         blake2_256,
         codec::{Encode, Output},
@@ -28,7 +27,7 @@ use taonet_chain::{
     },
     field_infos,
     ledger::governance::{governance, safe_mode},
-    state::StateRead,
+    state::{StateRead, movements::Movement},
 };
 use taonet_node::substrate::BlockState;
 use types::{
@@ -109,15 +108,18 @@ impl Records {
     }
 }
 
-/// The events of a block. `parent` is the state before the block, and the block's author. Without it, the events that
-/// depend on them are missing.
-pub(crate) fn of_block(at: &BlockState<'_>, parent: Option<(&dyn StateRead, AccountId)>) -> Vec<EventRecord> {
+/// The events of a block. `parent` is the state before the block, and the block's movements. Without it,
+/// `Balances` has only the transfers that the receipts show.
+pub(crate) fn of_block(
+    at: &BlockState<'_>,
+    parent: Option<(&dyn StateRead, &[Movement])>,
+) -> Vec<EventRecord> {
     let Some((transactions, results)) = (at.executed)() else { return Vec::new() };
-    let (mut records, mut balances) = (Records::default(), Balances::new(parent, at.state));
-    balances.emission(&mut records);
+    let mut records = Records::default();
+    let mut parts = parent.iter().flat_map(|(_, all)| all.split(|movement| *movement == Movement::EndOfPart));
     let of_step =
         results.receipts.first().map_or(results.events.len(), |receipt| receipt.first_event as usize);
-    results.events.iter().take(of_step).for_each(|event| records.convert(event));
+    balances::merge(&mut records, results.events.get(..of_step).unwrap_or_default(), parts.next());
     if parent.is_some_and(|(before, _)| safe_mode(before).until == at.height) {
         records.add(&Public::Exited { reason: SafeModeExit::Timeout });
     }
@@ -132,7 +134,7 @@ pub(crate) fn of_block(at: &BlockState<'_>, parent: Option<(&dyn StateRead, Acco
         let is_unreported_sudo = is_unreported_sudo(at, transaction, receipt.events(&results.events), later);
         let executed =
             Executed { transaction, receipt, events: receipt.events(&results.events), is_unreported_sudo };
-        executed.report(&mut records, &mut balances);
+        executed.report(&mut records, parts.next());
     }
     records.all
 }
@@ -163,20 +165,16 @@ struct Executed<'a> {
 }
 
 impl Executed<'_> {
-    fn report(&self, records: &mut Records, balances: &mut Balances<'_>) {
+    fn report(&self, records: &mut Records, movements: Option<&[Movement]>) {
         let Executed { transaction, receipt, .. } = *self;
         let (who, tip, fee) = (transaction.body.signer, transaction.body.tip.units(), receipt.fee.units());
         let (in_alpha, events) = match self.events {
             [first @ Event::TransactionFeePaidWithAlpha { .. }, rest @ ..] => (Some(first), rest),
             all => (None, all),
         };
-        let in_tao = if in_alpha.is_some() { tip } else { fee };
-        balances.withdraw(records, who, in_tao);
-        if let Some(((message, _), Ok(()))) = transaction.ethereum().zip(Some(receipt.result)) {
-            balances.value_of_message(records, who, message.value, events);
-        }
-        let ends_call = |event: &Event| matches!(event, Event::ItemCompleted | Event::ItemFailed { .. });
-        events.split_inclusive(ends_call).for_each(|of_call| balances.call(records, of_call));
+        let (charge, of_call, payment) = balances::around_call(movements.unwrap_or_default());
+        balances::report(records, charge);
+        balances::merge(records, events, movements.map(|_| of_call));
         let mut outcome = receipt.result.map_err(DispatchError::from);
         if let Some(executed) = events.iter().find_map(|event| ethereum(event, receipt.result)) {
             records.add(&executed);
@@ -189,7 +187,11 @@ impl Executed<'_> {
             records.add(&Public::EncryptedSubmitted { id: blake2_256(&ciphertext), who });
         }
         in_alpha.inspect(|event| records.convert(event));
-        balances.fee(records, who, in_tao);
+        if !charge.is_empty() {
+            // As on the public network, the payer's refund is reported even though it is 0.
+            records.add(&Public::Deposit { who, amount: 0 });
+        }
+        balances::report(records, payment);
         records.add(&Public::TransactionFeePaid { who, actual_fee: fee, tip });
         let dispatch_info = DispatchEventInfo {
             weight: weight(transaction.body.cost().saturating_mul(crate::apis::WEIGHT_PER_COST), 0),

@@ -19,7 +19,10 @@ mod metadata;
 mod not_modelled;
 mod storage;
 
-use taonet_chain::{AccountId, extrinsic::codec::Encode, state::StateRead};
+use taonet_chain::{
+    extrinsic::codec::Encode,
+    state::{StateRead, movements::Movement},
+};
 use taonet_node::{
     ApiError,
     substrate::{BlockState, Runtime},
@@ -43,8 +46,8 @@ impl Runtime for Subtensor {
         storage::value(at, key)
     }
 
-    fn events(&self, at: &BlockState<'_>, before: &dyn StateRead, author: AccountId) -> Option<Vec<u8>> {
-        Some(events::of_block(at, Some((before, author))).encode())
+    fn events(&self, at: &BlockState<'_>, before: &dyn StateRead, movements: &[Movement]) -> Option<Vec<u8>> {
+        Some(events::of_block(at, Some((before, movements))).encode())
     }
 
     fn keys(&self, at: &BlockState<'_>, prefix: &[u8], after: Option<&[u8]>, limit: usize) -> Vec<Vec<u8>> {

@@ -10,6 +10,7 @@ use serde_json::{Value, json};
 use std::ops::Deref;
 use taonet_chain::{
     Code, Hash, Transaction,
+    execute::movements,
     extrinsic::{header::SubstrateHeader, unsigned_remark, unsigned_timestamp},
 };
 
@@ -145,7 +146,8 @@ pub(super) fn with_state<T>(
         let fail = |error: ApiError| failure.set(Some(error).filter(|error| error.code != Code::NotFound));
         let parent = height.checked_sub(1).filter(|_| !is_new)?;
         let committed = view.block(height).map_err(|error| fail(error.into())).ok()??;
-        runtime.events(at, &history.state(view, parent).map_err(fail).ok()?, committed.block.header.proposer)
+        let before = history.state(view, parent).map_err(fail).ok()?;
+        runtime.events(at, &before, &movements(&context.network, &before, &committed.block).ok()?)
     };
     let state = BlockState { state: &state, height, hash, timestamp_ms, slot_ms, executed: &executed };
     let answer = read(&At { state, events: &events });

@@ -34,7 +34,10 @@ use crate::{
     store::Results,
 };
 use std::{net::SocketAddr, sync::Arc};
-use taonet_chain::{AccountId, Hash, Transaction, state::StateRead};
+use taonet_chain::{
+    Hash, Transaction,
+    state::{StateRead, movements::Movement},
+};
 use taonet_p2p::Address;
 
 pub use crate::rpc::arguments;
@@ -104,9 +107,14 @@ pub trait Runtime: Sync {
     /// The value of a storage key; `None` if there is none.
     fn value(&self, at: &BlockState<'_>, key: &[u8]) -> Option<Vec<u8>>;
 
-    /// The value of `System.Events`, given the state before the block and the block's author. The endpoint asks
-    /// [`Runtime::value`] instead if this is `None`, or if that state is no longer kept.
-    fn events(&self, _at: &BlockState<'_>, _before: &dyn StateRead, _author: AccountId) -> Option<Vec<u8>> {
+    /// The value of `System.Events`, given the state before the block and the block's movements of TAO. The
+    /// endpoint asks [`Runtime::value`] instead if this is `None`, or if that state is no longer kept.
+    fn events(
+        &self,
+        _at: &BlockState<'_>,
+        _before: &dyn StateRead,
+        _movements: &[Movement],
+    ) -> Option<Vec<u8>> {
         None
     }
 

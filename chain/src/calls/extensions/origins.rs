@@ -20,7 +20,8 @@ use crate::{
         prelude::*,
     },
     extrinsic::request::{Accepts, Request},
-    ledger::governance::governance,
+    ledger::{accounts, governance::governance},
+    state::movements::Movement,
 };
 
 /// The circumstances in which a request runs.
@@ -69,9 +70,18 @@ fn call(state: &mut Overlay<'_>, context: Context<'_>, call: &Call, accepts: Acc
         (Some(_), Accepts::Root) | (None, Accepts::Account) => return Err(CallError::BadOrigin),
     };
     let make = if context.is_in_batch { batch_item } else { dispatch_as };
-    // The public network has no guardian. There only root enters safe mode.
-    make(state, context.block, origin, call)
-        .map_err(|error| if error == CallError::NotGuardian { CallError::BadOrigin } else { error })
+    make(state, context.block, origin, call).map_err(|error| match (error, call) {
+        // The public network has no guardian. There only root enters safe mode.
+        (CallError::NotGuardian, _) => CallError::BadOrigin,
+        (
+            CallError::InsufficientBalance,
+            Call::Transfer { amount, .. } | Call::TransferKeepAlive { amount, .. },
+        ) => {
+            let is_covered = accounts::balance(state, origin.account) >= *amount;
+            if is_covered { CallError::NotExpendable } else { CallError::FundsUnavailable }
+        }
+        _ => error,
+    })
 }
 
 fn batch(state: &mut Overlay<'_>, context: Context<'_>, requests: &[Request], mode: BatchMode) -> CallResult {
@@ -80,7 +90,10 @@ fn batch(state: &mut Overlay<'_>, context: Context<'_>, requests: &[Request], mo
     let (mut events, mut end) = (Vec::new(), Event::BatchCompleted);
     for (index, request) in (0u32..).zip(requests) {
         match (run(state, Context { is_in_batch: true, ..context }, request), mode) {
-            (Ok(more), _) => events.extend(more.into_iter().chain([Event::ItemCompleted])),
+            (Ok(more), _) => {
+                events.extend(more.into_iter().chain([Event::ItemCompleted]));
+                state.record([Movement::EndOfItem]);
+            }
             (Err(error), BatchMode::All) => return Err(error),
             (Err(error), BatchMode::Force) => {
                 events.push(Event::ItemFailed { index, error });

@@ -95,9 +95,9 @@ pub(super) fn within_guard(
         _ => !(call.is_governing() && ensure_sudo(state, origin).is_ok()),
     });
     let Some(allowance) = allowance else { return state.attempt(|state| execute(state)) };
-    let mut trial = Overlay::new(state);
+    let mut trial = Overlay::new(state).recording(state.is_recording());
     let events = execute(&mut trial)?;
-    let changes = trial.into_writes();
+    let (movements, changes) = (trial.take_movements(), trial.into_writes());
     let locked = match *call {
         Call::LockStake { netuid, amount, .. } => Some((netuid, amount)),
         Call::MoveLock { netuid, .. } => {
@@ -112,6 +112,7 @@ pub(super) fn within_guard(
     ));
     ensure(outflow <= allowance, CallError::GuardLimitExceeded)?;
     state.apply(changes);
+    state.record(movements);
     guards::spend(state, origin.account, outflow, now);
     Ok(events)
 }

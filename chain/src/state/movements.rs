@@ -1,0 +1,79 @@
+//! Movements: every change of a balance, in order.
+//!
+//! Receipts show only some movements of TAO. The public network has an event for each. So a block that is executed
+//! again can record them all ([`crate::execute::movements`]).
+//!
+//! Rules:
+//! 1. Recording changes no result, and is off when a block is built or checked.
+//! 2. The movements of an attempt that fails are dropped, like its writes.
+
+use super::Overlay;
+use crate::crypto::AccountId;
+use taonet_subnets::amount::Tao;
+
+/// A change of a balance or of the issuance.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[allow(missing_docs)]
+pub enum Movement {
+    /// New TAO was created. Deposits follow.
+    Minted(Tao),
+    /// TAO went from one account to another.
+    Transfer { from: AccountId, to: AccountId, amount: Tao },
+    /// An account got TAO that was minted or withdrawn.
+    Deposit { who: AccountId, amount: Tao },
+    /// An account paid TAO that is then deposited or destroyed.
+    Withdraw { who: AccountId, amount: Tao },
+    /// The next transfer or deposit creates this account.
+    Created { account: AccountId, balance: Tao },
+    /// The next transfer or withdrawal removes this account, and destroys the `dust` that is left in it.
+    Removed { account: AccountId, dust: Tao },
+    /// The fee of a transaction is paid. The movements of its call follow.
+    EndOfFee,
+    /// A call in the batch of an extrinsic has ended.
+    EndOfItem,
+    /// The block step or a transaction has ended.
+    EndOfPart,
+}
+
+/// The movements so far.
+#[derive(Default)]
+pub(crate) struct Movements {
+    all: Vec<Movement>,
+    /// The number of movements at the start of each open attempt.
+    marks: Vec<usize>,
+}
+
+impl Movements {
+    pub(super) fn begin(&mut self) {
+        self.marks.push(self.all.len());
+    }
+
+    pub(super) fn end(&mut self, keeps: bool) {
+        if let Some(mark) = self.marks.pop().filter(|_| !keeps) {
+            self.all.truncate(mark);
+        }
+    }
+}
+
+impl Overlay<'_> {
+    /// Turns recording on or off. No attempt may be open.
+    pub(crate) fn recording(mut self, is_on: bool) -> Self {
+        self.movements = is_on.then(Movements::default);
+        self
+    }
+
+    pub(crate) fn is_recording(&self) -> bool {
+        self.movements.is_some()
+    }
+
+    pub(crate) fn record(&mut self, movements: impl IntoIterator<Item = Movement>) {
+        if let Some(recorded) = &mut self.movements {
+            recorded.all.extend(movements);
+        }
+    }
+
+    /// Ends the recording, and returns the movements.
+    pub(crate) fn take_movements(&mut self) -> Vec<Movement> {
+        self.movements.take().unwrap_or_default().all
+    }
+}
