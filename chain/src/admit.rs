@@ -162,7 +162,7 @@ pub(crate) fn check(
         Some(_) => {}
     }
     let needed = fee(&settings, body);
-    let balance = accounts::balance(state, &body.signer);
+    let balance = accounts::balance(state, restrictions::payer(state, body));
     if balance < fee_in_tao(&settings, body) {
         return Err(InvalidTransaction::CannotPayFee { needed, balance });
     }
@@ -188,7 +188,7 @@ pub fn check_execution(state: &dyn StateRead, height: u64, body: &Body) -> Resul
     if body.call.stake_taken().is_some() {
         needed = with_entries(state, body, needed, cost_of_entries(state, &block, body));
     }
-    let balance = accounts::balance(state, &body.signer);
+    let balance = accounts::balance(state, restrictions::payer(state, body));
     if balance < needed && stake_that_can_pay(state, height, body, needed.saturating_sub(body.tip)).is_none()
     {
         return Err(InvalidTransaction::CannotPayFee { needed, balance });

@@ -7,14 +7,17 @@
 //! 3. A unit of cost is about a microsecond of work. Fees and block limits are based on this unit. Some calls cost more
 //!    for each stored entry that they move ([`cost_of_entries`](crate::fees::cost_of_entries)).
 
+mod filters;
 mod nesting;
 
+pub(crate) use filters::Filter;
+pub use filters::{ProxyType, SMALL_TRANSFER};
 pub use nesting::{ActFor, Inner, InnerCalls, MAX_CALL_DEPTH};
 
 use crate::{
     authority::{Authority, ConsensusMode},
     crypto::{AccountId, Hash, Signature},
-    ethereum::{GAS_PER_COST, Message},
+    ethereum::{Address, GAS_PER_COST, Message},
     params::{ParamId, ROOT},
 };
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -351,7 +354,7 @@ calls! {
     /// Lets the sudo account set how authorities are chosen from the next era on.
     143 set_consensus_mode SetConsensusMode { mode: ConsensusMode } costs 200, Governing;
 
-    // Calls for development networks. The numbers of these calls start at `FIRST_DEVELOPMENT_CALL`.
+    // Calls for development networks. Their numbers are `DEVELOPMENT_CALLS`.
 
     /// Mints TAO for an account.
     150 dev_fund DevFund { account: AccountId, amount: Tao } costs 100, Development;
@@ -363,6 +366,57 @@ calls! {
     153 dev_set_moving_price DevSetMovingPrice { netuid: u16, price: i128 } costs 200, Development;
     /// Sets the owner of a subnet or of root.
     154 dev_set_subnet_owner DevSetSubnetOwner { netuid: u16, owner: AccountId } costs 200, Development;
+
+    // Proxies (proxies.md). A *delegate* makes calls in the name of a *real* account.
+
+    /// Makes a call in the name of an account that has the signer as a proxy without a delay.
+    165 proxy Proxy { real: AccountId, force_proxy_type: Option<ProxyType>, call: Inner }
+        costs call.call().cost().saturating_add(100);
+    /// Lets a delegate make the calls of one type for the signer. The delegate must announce each call `delay` blocks
+    /// in advance.
+    166 add_proxy AddProxy { delegate: AccountId, proxy_type: ProxyType, delay: u32 } costs 200;
+    /// Removes a proxy of the signer.
+    167 remove_proxy RemoveProxy { delegate: AccountId, proxy_type: ProxyType, delay: u32 } costs 200, Safe;
+    /// Removes all proxies of the signer.
+    168 remove_proxies RemoveProxies costs 200, Safe;
+    /// Creates an account without a key, with the signer as its only proxy.
+    169 create_pure CreatePure { proxy_type: ProxyType, delay: u32, index: u16 } costs 200;
+    /// Made by a pure account: removes all its proxies. The arguments are those of the event `PureCreated`.
+    170 kill_pure KillPure { spawner: AccountId, proxy_type: ProxyType, index: u16, height: u32, ext_index: u32 }
+        costs 200;
+    /// Announces a call that the signer will make for `real`.
+    171 announce Announce { real: AccountId, call_hash: Hash } costs 200;
+    /// Withdraws an announcement of the signer.
+    172 remove_announcement RemoveAnnouncement { real: AccountId, call_hash: Hash } costs 200, Safe;
+    /// Removes an announcement that a delegate has made for the signer.
+    173 reject_announcement RejectAnnouncement { delegate: AccountId, call_hash: Hash } costs 200, Safe;
+    /// Makes a call that `delegate` has announced for `real`. Anybody can sign.
+    174 proxy_announced ProxyAnnounced {
+        delegate: AccountId, real: AccountId, force_proxy_type: Option<ProxyType>, call: Inner
+    } costs call.call().cost().saturating_add(200);
+    /// Brings the signer's deposits up to date. It changes nothing, because the rates of deposits are constant.
+    175 poke_deposit PokeDeposit costs 100;
+    /// Chooses whether the signer pays the fees of the calls that a delegate makes for it.
+    176 set_real_pays_fee SetRealPaysFee { delegate: AccountId, pays_fee: bool } costs 100;
+
+    // Weights for several subnets, what subnets publish for contracts, and setting a balance.
+
+    /// Sets weights on several subnets. Each weight is a UID with a value.
+    177 batch_set_weights BatchSetWeights { netuids: Vec<u16>, weights: Vec<Vec<(u16, u16)>>, version_keys: Vec<u64> }
+        costs 100 + weights.iter().map(|row| 200 + row.len() as u64).sum::<u64>(), Free, Safe;
+    /// Commits to weights on several subnets.
+    178 batch_commit_weights BatchCommitWeights { netuids: Vec<u16>, commit_hashes: Vec<Hash> }
+        costs 100 + 200 * commit_hashes.len() as u64, Free, Safe;
+    /// Associates an Ethereum address with the signing hotkey. The address's key has signed the hotkey and
+    /// `block_number` ([`signed_hash`](crate::ledger::evm_keys::signed_hash)).
+    179 associate_evm_key AssociateEvmKey { netuid: u16, evm_key: Address, block_number: u64, signature: Vec<u8> }
+        costs 400, Free, Safe;
+    /// Lets the owner of a subnet have the voting power of its validators tracked.
+    180 enable_voting_power_tracking EnableVotingPowerTracking { netuid: u16 } costs 200, Governing;
+    /// Lets the owner of a subnet end the tracking of voting power, after a delay.
+    181 disable_voting_power_tracking DisableVotingPowerTracking { netuid: u16 } costs 200, Governing;
+    /// Lets the sudo account set the free balance of an account. The difference is minted or destroyed.
+    182 force_set_balance ForceSetBalance { who: AccountId, amount: Tao } costs 100, Governing;
 }
 
 /// The maximum number of bytes of an encoded transaction. This is twice the size of the longest valid call, which sets
@@ -396,6 +450,7 @@ impl Call {
             // An oversized certificate is ignored, not rejected. Such a call pays a fee, so that nobody can fill blocks
             // for free.
             Call::ServeAxonTls { certificate, .. } => certificate.len() <= MAX_CERTIFICATE_BYTES,
+            Call::ProxyAnnounced { .. } => false,
             _ => self.delegated().map_or(self.has(Flag::Free), |(_, call)| call.is_free()),
         }
     }
@@ -424,13 +479,15 @@ impl Call {
         self.has(Flag::Governing)
     }
 
-    /// Whether the call is allowed in safe mode. `governs` is true if the signer is governance.
-    pub(crate) fn is_safe(&self, governs: bool) -> bool {
+    /// Whether the call is allowed in safe mode. `governs` is true if the signer acts as governance, which is the
+    /// account `governing`.
+    pub(crate) fn is_safe(&self, governs: bool, governing: &AccountId) -> bool {
         match (self, self.inner_calls()) {
             _ if self.is_development() => true,
             (_, Some(inner)) if inner.run_now => {
-                let governs = governs && inner.act_for == ActFor::Signer;
-                inner.calls.iter().all(|call| call.call().is_safe(governs))
+                let governs =
+                    governs && inner.act_for == ActFor::Signer || inner.act_for == ActFor::Account(governing);
+                inner.calls.iter().all(|call| call.call().is_safe(governs, governing))
             }
             (Call::SwapHotkeyV2 { keep_stake, .. }, _) => *keep_stake,
             _ => self.has(Flag::Safe) || governs && self.is_governing(),
@@ -457,8 +514,8 @@ impl Call {
     }
 }
 
-/// All calls with this number or a higher number are development calls.
-pub(crate) const FIRST_DEVELOPMENT_CALL: u8 = 150;
+/// The numbers of the development calls.
+pub(crate) const DEVELOPMENT_CALLS: RangeInclusive<u8> = 150..=159;
 
 /// What happens when a call of a batch fails.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]

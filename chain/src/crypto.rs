@@ -69,6 +69,8 @@ impl Domain {
     /// Seeds that are derived from public data. The built-in miners, the built-in validators and the timelock beacon
     /// use such seeds.
     pub const SEED: Domain = Domain(b"taonet.seed.....................");
+    /// A call that a proxy announces.
+    pub const ANNOUNCED_CALL: Domain = Domain(b"taonet.announced-call...........");
     /// The new coldkey of a swap that the first release announced.
     pub const COLDKEY_SWAP: Domain = Domain(b"taonet.coldkey-swap.............");
 }

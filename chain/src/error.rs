@@ -516,6 +516,37 @@ call_errors! {
     995 OnlyForContracts Disabled "An Ethereum key cannot announce a swap, because it could then send no transaction."
         "Transfer the TAO and the stake to the new account instead.";
 
+    // Proxies.
+    1020 TooMany LimitExceeded "The account has 20 proxies, or the delegate has announced 75 calls."
+        "Remove one first; `taonet proxy list` shows them.";
+    1021 NotFound NotFound "There is no such proxy or announcement."
+        "Name it exactly as `taonet proxy list` shows it.";
+    1022 NotProxy NotAuthorized "The delegate is no proxy of the real account, or not of this type."
+        "Let the real account add it with `taonet proxy add`.";
+    1023 Duplicate AlreadyExists "This proxy or this pure account exists already."
+        "Choose another type or delay; for a pure account, another index.";
+    1024 NoPermission NotAuthorized "The call is not made by the pure account that its arguments describe."
+        "Make it through a proxy of that account, with the values of the event PureCreated.";
+    1025 Unannounced TooEarly "The proxy has a delay, and the call was not announced that many blocks ago."
+        "Announce the call with `taonet proxy announce`, wait, and make it with `taonet proxy execute`.";
+    1026 NoSelfProxy InvalidArgument "An account cannot be its own proxy." "Name another account as the delegate.";
+    1027 ProxyFiltered NotAuthorized "The type of the proxy does not allow this call."
+        "Use a proxy of a type that allows it; `taonet proxy types` lists them.";
+
+    // Weights for several subnets, Ethereum addresses of neurons, and voting power.
+    1030 InvalidBatchLength InvalidArgument "The call names no subnet." "Name at least one.";
+    1031 EvmKeyAssociateRateLimitExceeded RateLimited "The neuron associated an Ethereum address too recently."
+        "Wait for evm_key_rate_limit blocks.";
+    1032 UnableToRecoverPublicKey InvalidArgument "The signature is not an Ethereum signature."
+        "Give its 65 bytes: r, s and v.";
+    1033 InvalidRecoveredPublicKey InvalidArgument "The key of this Ethereum address did not sign the association."
+        "Sign the hotkey and the Keccak-256 hash of the block number as one message, in the form of EIP-191.";
+    1034 EvmKeyAssociationLimitExceeded LimitExceeded "32 neurons of the subnet have this Ethereum address already."
+        "Use another address.";
+    1035 VotingPowerTrackingNotEnabled Disabled "The subnet does not track voting power." "Nothing to do.";
+    1036 InvalidVotingPowerEmaAlpha InvalidArgument "The step of the voting power is above 1."
+        "Choose a value of at most 10^18.";
+
     // Transfers in extrinsics. A native transfer fails with `InsufficientBalance`.
     1151 FundsUnavailable InsufficientBalance "The balance is too low for this transfer."
         "Use a smaller amount or fund the account.";

@@ -8,7 +8,7 @@
 
 use crate::{
     authority::ConsensusMode,
-    call::RootClaimType,
+    call::{ProxyType, RootClaimType},
     crypto::{AccountId, Hash},
     error::CallError,
     ethereum::{Address, as_hex},
@@ -296,6 +296,45 @@ pub enum Event {
     BatchCompleted = 192,
     /// An extrinsic's batch made all its calls, and some of them failed.
     BatchCompletedWithErrors = 193,
+
+    /// A proxy made a call in the name of `real`. `error` says why that call failed, if it did.
+    ProxyExecuted { real: AccountId, error: Option<CallError> } = 201,
+    /// `who` created the account `pure`, which has no key. The other fields are needed to remove it.
+    PureCreated {
+        pure: AccountId,
+        who: AccountId,
+        proxy_type: ProxyType,
+        disambiguation_index: u16,
+        height: u32,
+        ext_index: u32,
+    } = 202,
+    /// A pure account lost all its proxies.
+    PureKilled { pure: AccountId, spawner: AccountId, proxy_type: ProxyType, disambiguation_index: u16 } =
+        203,
+    /// A proxy announced a call that it will make for `real`.
+    Announced { real: AccountId, proxy: AccountId, call_hash: Hash } = 204,
+    /// `delegatee` became a proxy of `delegator`.
+    ProxyAdded { delegator: AccountId, delegatee: AccountId, proxy_type: ProxyType, delay: u32 } = 205,
+    /// `delegator` removed a proxy.
+    ProxyRemoved { delegator: AccountId, delegatee: AccountId, proxy_type: ProxyType, delay: u32 } = 206,
+    /// A real account chose whether it pays the fees of a delegate.
+    RealPaysFeeSet { real: AccountId, delegate: AccountId, pays_fee: bool } = 207,
+    /// `who` paid the fee instead of the signer.
+    FeePaidBy { who: AccountId } = 208,
+    /// The sudo account set the free balance of an account.
+    BalanceSet { who: AccountId, free: Tao } = 209,
+    /// In a call for several subnets, the weights or the commit for this subnet failed.
+    BatchWeightItemFailed { netuid: u16, error: CallError } = 210,
+    /// A call with weights or commits for several subnets has tried them all.
+    BatchWeightsCompleted { netuids: Vec<u16>, hotkey: AccountId } = 211,
+    /// A neuron associated an Ethereum address with itself.
+    EvmKeyAssociated { netuid: u16, hotkey: AccountId, evm_key: Address, block_associated: u64 } = 212,
+    /// A subnet tracks the voting power of its validators.
+    VotingPowerTrackingEnabled { netuid: u16 } = 213,
+    /// A subnet will stop tracking voting power at its first epoch from this block on.
+    VotingPowerTrackingDisableScheduled { netuid: u16, disable_at_block: u64 } = 214,
+    /// A subnet stopped tracking voting power.
+    VotingPowerTrackingDisabled { netuid: u16 } = 215,
 }
 
 /// The phase of a proposal, or how it ended.

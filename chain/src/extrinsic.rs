@@ -59,7 +59,7 @@ const REMARK: [u8; 2] = [0, 0];
 const TIMESTAMP_SET: [u8; 2] = [2, 0];
 const ENCRYPTED: [u8; 2] = [30, 1];
 
-/// How deeply the calls of an extrinsic and their lists can be nested. Each batch and each `Sudo.sudo` is one level.
+/// How deeply the calls of an extrinsic and their lists can be nested. Each batch, proxy and `Sudo.sudo` is one level.
 const MAX_DEPTH: u32 = 8;
 
 /// If the bytes to sign are longer than this, the signature covers their hash.

@@ -10,8 +10,8 @@
 //!    the result is larger than the stake, the stake cannot pay.
 //! 4. Some calls cost extra for the state entries that they touch. This cost is added to the fee. The call fails if
 //!    neither the signer's balance nor a stake can pay the extra cost.
-//! 5. Extensions can price their own calls, limit the fees of a signer, and count what it has paid
-//!    (`calls/extensions/restrictions.rs`).
+//! 5. Extensions can price their own calls, let another account pay, limit the fees of an account, and count what it
+//!    has paid (`calls/extensions/restrictions.rs`).
 
 use crate::{
     block::BlockContext,
@@ -81,7 +81,8 @@ pub fn cost_of_entries(state: &dyn StateRead, block: &BlockContext, body: &Body)
     let settings = params::settings(state);
     let Limits { block_cost, fee_per_cost, .. } = settings.limits;
     let room = block_cost.saturating_sub(body.cost());
-    let left = accounts::balance(state, &body.signer).saturating_sub(fee(&settings, body));
+    let left =
+        accounts::balance(state, restrictions::payer(state, body)).saturating_sub(fee(&settings, body));
     let payable = match left.units().checked_div(fee_per_cost.units()) {
         Some(units) if body.call.stake_taken().is_none() && !restrictions::may_underpay(&body.call) => units,
         _ => u64::MAX,
@@ -106,23 +107,28 @@ pub(crate) fn with_entries(state: &dyn StateRead, body: &Body, fee: Tao, entries
         return fee;
     }
     let all = params::settings(state).limits.fee_per_cost.saturating_mul(entries.units).saturating_add(fee);
-    if body.call.stake_taken().is_some() { all } else { all.min(accounts::balance(state, &body.signer)) }
+    if body.call.stake_taken().is_some() {
+        all
+    } else {
+        all.min(accounts::balance(state, restrictions::payer(state, body)))
+    }
 }
 
-/// Takes the fee `needed` from the signer. Returns the TAO that the author got. If a stake paid the fee, also returns a
-/// `TransactionFeePaidWithAlpha` event. If the signer cannot pay, the error holds the signer's balance, and the caller
-/// must revert the state.
+/// Takes the fee `needed` from the payer. Returns the TAO that the author got, and an event if a stake or another
+/// account than the signer paid. If the payer cannot pay, the error holds its balance, and the caller must revert the
+/// state.
 pub(crate) fn pay(
     state: &mut Overlay<'_>,
     block: &BlockContext,
     body: &Body,
     needed: Tao,
 ) -> Result<(Tao, Option<Event>), Tao> {
-    let balance = accounts::balance(state, &body.signer);
-    if accounts::withdraw(state, &body.signer, needed).is_ok() {
+    let payer = restrictions::payer(state, body);
+    let balance = accounts::balance(state, payer);
+    if accounts::withdraw(state, payer, needed).is_ok() {
         accounts::pay_fee(state, block.author, needed);
         restrictions::count_fee(state, block.number, body, needed);
-        return Ok((needed, None));
+        return Ok((needed, (*payer != body.signer).then_some(Event::FeePaidBy { who: *payer })));
     }
     let due = stake_that_can_pay(state, block.number, body, needed.saturating_sub(body.tip));
     let (position, alpha) = due.ok_or(balance)?;

@@ -8,13 +8,13 @@ use crate::{
     admit::InvalidTransaction,
     block::{BlockContext, Head, Header},
     call::Call,
-    calls::{self, origins},
+    calls::{self, origins, restrictions},
     contracts::{self, Environment},
     crypto::Hash,
     error::CallError,
     event::Event,
     extrinsic::{Extrinsic, header::marked},
-    ledger::{blocks, params::Settings, swaps},
+    ledger::{blocks, params::Settings, swaps, voting_power},
     state::{Overlay, StateRead},
     transaction::{Body, Transaction},
 };
@@ -162,17 +162,21 @@ pub(crate) fn run(
     Ok(Some(Ran { result: execution.result, events: execution.events, fee, cost }))
 }
 
-/// Executes the call of a transaction that has paid its fee. In an extrinsic, rights follow the origin.
+/// Executes the call of a transaction that has paid its fee. `earlier` transactions precede it in its block. In an
+/// extrinsic, rights follow the origin.
 pub(crate) fn dispatch(
     state: &mut Overlay<'_>,
     block: &BlockContext,
-    transaction: &Transaction,
+    (transaction, earlier): (&Transaction, usize),
 ) -> Result<Vec<Event>, CallError> {
     let Body { signer, call, .. } = &transaction.body;
-    match transaction.extrinsic().and_then(Extrinsic::request) {
-        Some(request) => origins::dispatch(state, block, signer, &request),
-        None => calls::dispatch(state, block, signer, call),
-    }
+    // Tools see the time of the block as extrinsic 0.
+    let position = u32::try_from(earlier.saturating_add(1)).unwrap_or(u32::MAX);
+    let events = match transaction.extrinsic().and_then(Extrinsic::request) {
+        Some(request) => origins::dispatch(state, block, (signer, position), &request)?,
+        None => calls::dispatch_at(state, block, (signer, position), call)?,
+    };
+    restrictions::check_outcome(call, &events).map(|()| events)
 }
 
 /// The root of the evidence as a header stores it. Its mark says whether the block's id is in Substrate's form.
@@ -183,6 +187,11 @@ pub(crate) fn mark_header(state: &dyn StateRead, evidence_root: Hash) -> Hash {
 /// Whether a header has the mark that [`mark_header`] gives it.
 pub(crate) fn has_right_mark(state: &dyn StateRead, header: &Header) -> bool {
     header.has_substrate_hash() == blocks::has_substrate_hashes(state)
+}
+
+/// Runs after the epoch of a subnet has stored its results, and before it pays. It updates the voting power.
+pub(crate) fn end_epoch(state: &mut Overlay<'_>, netuid: u16, now: u64) -> Option<Event> {
+    voting_power::update(state, netuid, now)
 }
 
 /// The end of the block step. If a governance proposal reaches the end of its voting phase or its waiting phase, its

@@ -329,8 +329,11 @@ impl Mempool {
         if !has_place {
             return Err(Error::AccountFull);
         }
-        let (settings, balance) = (settings(state), accounts::balance(state, &entry.account()));
+        let payer = taonet_chain::calls::payer(state, &entry.transaction.body);
+        let (settings, balance) = (settings(state), accounts::balance(state, payer));
         let others = queue.entries.values().filter(|other| other.nonce() != entry.nonce());
+        let others =
+            others.filter(|other| taonet_chain::calls::payer(state, &other.transaction.body) == payer);
         let needed = others.chain([entry]).fold(Tao::ZERO, |sum, entry| {
             sum.saturating_add(fees::fee_in_tao(&settings, &entry.transaction.body))
         });

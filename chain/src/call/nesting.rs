@@ -42,7 +42,9 @@ impl Call {
         let (calls, act_for, run_now) = match self {
             Call::Batch { calls, .. } => (&calls[..], ActFor::Signer, true),
             Call::Propose { calls } => (&calls[..], ActFor::Holders, false),
-            Call::DevImpersonate { account, call } => {
+            Call::DevImpersonate { account, call }
+            | Call::Proxy { real: account, call, .. }
+            | Call::ProxyAnnounced { real: account, call, .. } => {
                 (std::slice::from_ref(call), ActFor::Account(account), true)
             }
             _ => return None,
@@ -60,9 +62,10 @@ impl Call {
         }
     }
 
-    /// Whether `test` is true of this call, or of a call at any depth that it makes now in its signer's name.
+    /// Whether `test` is true of this call, or of a call at any depth that it makes now. A development call hides
+    /// the calls inside it.
     pub(crate) fn makes(&self, test: &dyn Fn(&Call) -> bool) -> bool {
-        let own = self.inner_calls().filter(|inner| inner.run_now && inner.act_for == ActFor::Signer);
+        let own = self.inner_calls().filter(|inner| inner.run_now && !self.is_development());
         test(self) || own.is_some_and(|inner| inner.calls.iter().any(|call| call.call().makes(test)))
     }
 
@@ -112,7 +115,7 @@ pub(super) trait Argument: BorshDeserialize {
 impl Argument for Inner {
     fn read(reader: &mut impl io::Read, depth: usize) -> io::Result<Inner> {
         let number = u8::deserialize_reader(reader)?;
-        if number >= FIRST_DEVELOPMENT_CALL || depth >= MAX_CALL_DEPTH {
+        if DEVELOPMENT_CALLS.contains(&number) || depth >= MAX_CALL_DEPTH {
             let error = format!(
                 "a development call is inside a call, or calls nest deeper than {MAX_CALL_DEPTH} levels"
             );
@@ -137,5 +140,6 @@ without_calls! {
     bool, u8, u16, u32, u64, i128, String, AccountId, Hash, Tao, Alpha, ParamId, BatchMode, ConsensusMode, Reveal,
     AxonInfo, PrometheusInfo, RootClaimType, Box<Message>, Box<Voucher>, Box<Identity>, Box<SubnetIdentity>,
     BTreeSet<u16>, Vec<u8>, Vec<u16>, Vec<Reveal>, Vec<Authority>, Vec<Field>, Vec<(u64, AccountId)>, Option<u16>,
-    Option<u64>, Option<Tao>, Option<AccountId>, Option<Vec<u16>>, Option<Box<SubnetIdentity>>
+    Option<u64>, Option<Tao>, Option<AccountId>, Option<Vec<u16>>, Option<Box<SubnetIdentity>>,
+    ProxyType, Option<ProxyType>, Address, Vec<u64>, Vec<Hash>, Vec<Vec<(u16, u16)>>
 }

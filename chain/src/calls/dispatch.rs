@@ -3,8 +3,9 @@
 use super::{
     count_entries, create, dissolve,
     extensions::{
-        channels, proposals, protection, restrictions, swap_coldkey,
+        channels, for_contracts, proposals, protection, proxies, restrictions, swap_coldkey,
         swap_hotkey::{self, Swap},
+        weight_batches,
     },
     governance::{self, Setter},
     keys, locking, owner,
@@ -16,7 +17,12 @@ use super::{
 };
 use crate::{
     call::{BatchMode, Inner},
-    ledger::{channels::Channel, epochs::Mechanism, neurons::Certificate},
+    ledger::{
+        channels::Channel,
+        epochs::Mechanism,
+        neurons::Certificate,
+        proxies::{Grant, Pure},
+    },
 };
 use taonet_subnets::fixed::I96F32;
 
@@ -31,6 +37,16 @@ pub fn dispatch(
     call: &Call,
 ) -> CallResult {
     dispatch_as(state, block, Origin::key(origin), call)
+}
+
+/// Like [`dispatch`], for the transaction at `position` in its block.
+pub(crate) fn dispatch_at(
+    state: &mut Overlay<'_>,
+    block: &BlockContext,
+    (signer, position): (&AccountId, u32),
+    call: &Call,
+) -> CallResult {
+    dispatch_as(state, block, Origin { position, ..Origin::key(signer) }, call)
 }
 
 /// Like [`dispatch`], for an origin that may use only some of its account's rights.
@@ -66,7 +82,7 @@ pub(crate) fn try_call(
         Call::SwapColdkeyAnnounced { new_coldkey } => {
             swap_coldkey::check_announced(state, block.number, origin, new_coldkey)
         }
-        _ => dispatch(&mut Overlay::new(state), block, origin, call).map(drop),
+        _ => restrictions::check_outcome(call, &dispatch(&mut Overlay::new(state), block, origin, call)?),
     }
 }
 
@@ -84,7 +100,8 @@ fn execute(state: &mut Overlay<'_>, block: &BlockContext, caller: Origin<'_>, ca
             transfer(state, origin, to, *amount)
         }
         Call::TransferAll { to, keep_alive } => {
-            let all = if *keep_alive { accounts::spendable } else { accounts::balance };
+            let stays = *keep_alive || !accounts::reserved(state, origin).is_zero();
+            let all = if stays { accounts::spendable } else { accounts::balance };
             let amount = all(state, origin);
             transfer(state, origin, to, amount)
         }
@@ -318,6 +335,57 @@ fn execute(state: &mut Overlay<'_>, block: &BlockContext, caller: Origin<'_>, ca
         Call::SetGuard { daily, rescuer } => protection::set_guard(state, now, origin, (*daily, *rescuer)),
         Call::FreezeColdkey { coldkey } => protection::freeze(state, now, origin, coldkey),
 
+        Call::Proxy { call: inner, .. } | Call::ProxyAnnounced { call: inner, .. } => {
+            proxies::dispatch(state, block, caller, (call, inner.call()))
+        }
+        &Call::AddProxy { delegate, proxy_type, delay } => {
+            proxies::add(state, origin, Grant { delegate, proxy_type, delay })
+        }
+        &Call::RemoveProxy { delegate, proxy_type, delay } => {
+            proxies::remove(state, origin, Grant { delegate, proxy_type, delay })
+        }
+        Call::RemoveProxies => proxies::remove_all(state, origin),
+        &Call::CreatePure { proxy_type, delay, index } => {
+            proxies::create_pure(state, now, caller, (proxy_type, delay, index))
+        }
+        &Call::KillPure { spawner, proxy_type, index, height, ext_index } => {
+            proxies::kill_pure(state, origin, Pure { spawner, height, ext_index, proxy_type, index })
+        }
+        Call::Announce { real, call_hash } => proxies::announce(state, now, origin, (real, *call_hash)),
+        Call::RemoveAnnouncement { real, call_hash } => {
+            proxies::take_announcements(state, origin, (real, *call_hash), now)
+        }
+        Call::RejectAnnouncement { delegate, call_hash } => {
+            proxies::take_announcements(state, delegate, (origin, *call_hash), now)
+        }
+        Call::PokeDeposit => Ok(Vec::new()),
+        Call::SetRealPaysFee { delegate, pays_fee } => {
+            proxies::set_real_pays_fee(state, origin, delegate, *pays_fee)
+        }
+
+        Call::BatchSetWeights { netuids, weights, version_keys } => {
+            weight_batches::set(state, block, caller, (netuids, weights, version_keys))
+        }
+        Call::BatchCommitWeights { netuids, commit_hashes } => {
+            weight_batches::commit(state, block, caller, (netuids, commit_hashes))
+        }
+        Call::AssociateEvmKey { netuid, evm_key, block_number, signature } => {
+            for_contracts::associate_evm_key(
+                state,
+                now,
+                (*netuid, origin),
+                *evm_key,
+                (*block_number, signature),
+            )
+        }
+        Call::EnableVotingPowerTracking { netuid } => {
+            for_contracts::enable_voting_power(state, caller, *netuid)
+        }
+        Call::DisableVotingPowerTracking { netuid } => {
+            for_contracts::disable_voting_power(state, now, caller, *netuid)
+        }
+        Call::ForceSetBalance { who, amount } => set_balance(state, caller, who, *amount),
+
         Call::DevFund { account, amount } => fund(state, account, *amount),
         Call::DevSetParam { netuid, param, value } => {
             governance::set_param(state, block, Setter::Developer, *netuid, (*param, *value))
@@ -342,7 +410,15 @@ fn execute(state: &mut Overlay<'_>, block: &BlockContext, caller: Origin<'_>, ca
 
 fn transfer(state: &mut Overlay<'_>, origin: &AccountId, to: &AccountId, amount: Tao) -> CallResult {
     accounts::transfer(state, origin, to, amount)?;
+    let is_emptied = !amount.is_zero() && accounts::balance(state, origin).is_zero();
+    ensure(!is_emptied || accounts::reserved(state, origin).is_zero(), CallError::InsufficientBalance)?;
     Ok(vec![Event::Transfer { from: *origin, to: *to, amount }])
+}
+
+fn set_balance(state: &mut Overlay<'_>, caller: Origin<'_>, who: &AccountId, amount: Tao) -> CallResult {
+    ensure_sudo(state, caller)?;
+    ensure(!accounts::is_keyless(who), CallError::CannotUseSystemAccount)?;
+    Ok(vec![Event::BalanceSet { who: *who, free: accounts::set_balance(state, who, amount)? }])
 }
 
 /// Makes one call of a batch. Some calls cost extra when they touch many state entries (see `entries.rs`). The fee of a

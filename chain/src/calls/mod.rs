@@ -22,12 +22,12 @@ mod weights;
 pub use create::lock_cost;
 pub(crate) use create::{check_price_signed, create_subnet, free_symbol};
 pub use dispatch::dispatch;
-pub(crate) use dispatch::{check_development, try_call};
+pub(crate) use dispatch::{check_development, dispatch_at, try_call};
 pub(crate) use dissolve::continue_dissolution;
 pub use dissolve::subnet_slots;
 pub(crate) use entries::cost_of_fee_check;
 pub use entries::{can_have_entries, can_have_many_entries, count_entries};
-pub use extensions::restrictions::max_fee;
+pub use extensions::restrictions::{max_fee, payer};
 pub(crate) use extensions::{
     channels::collection_fee,
     origins,
@@ -65,6 +65,7 @@ mod prelude {
         pool::{DEFAULT_BUY_LIMIT, DEFAULT_SELL_LIMIT, Pool},
     };
 }
+use crate::call::Filter;
 use prelude::*;
 
 /// The events of a call, or the error of the first check that fails.
@@ -76,12 +77,16 @@ struct Origin<'a> {
     account: &'a AccountId,
     /// Whether the account uses the rights of governance, if it has them.
     may_govern: bool,
+    /// What the proxies allow through which the call has come.
+    filter: Filter,
+    /// The position of the transaction in its block, counted from 1; 0 if it is not known.
+    position: u32,
 }
 
 impl Origin<'_> {
     /// The origin of a native transaction: the account with all its rights.
     const fn key(account: &AccountId) -> Origin<'_> {
-        Origin { account, may_govern: true }
+        Origin { account, may_govern: true, filter: Filter::OPEN, position: 0 }
     }
 }
 

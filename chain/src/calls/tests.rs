@@ -184,7 +184,12 @@ fn development_calls_cannot_be_nested() {
 fn development_calls_are_known_by_their_numbers() {
     for call in Call::one_of_each() {
         let number = borsh::to_vec(&call).expect("encoding succeeds")[0];
-        assert_eq!(call.is_development(), number >= crate::call::FIRST_DEVELOPMENT_CALL, "{}", call.name());
+        assert_eq!(
+            call.is_development(),
+            crate::call::DEVELOPMENT_CALLS.contains(&number),
+            "{}",
+            call.name()
+        );
     }
 }
 

@@ -11,19 +11,22 @@
 
 mod arguments;
 mod not_modelled;
+mod proxies;
 
 use super::types::{
     BoundedVec, FixedI128, FixedU128, RootClaimTypeEnum, SubnetIdentityV3, enum_type,
-    public::RecycleOrBurnEnum,
+    public::{H160, RecycleOrBurnEnum},
 };
 use crate::{
     Error::{self, NotText, Unavailable},
-    call::{AxonInfo, BatchMode, Call, Identity, Inner, PrometheusInfo, Reveal, SubnetIdentity},
+    call::{AxonInfo, BatchMode, Call, Identity, Inner, PrometheusInfo, ProxyType, Reveal, SubnetIdentity},
     crypto::{AccountId, Hash},
+    ethereum::Address,
     params::ParamId,
 };
 use arguments::{Calls, CommitmentInfo, MultiAddress};
 use parity_scale_codec::{Compact, Decode, Input};
+use proxies::proxied;
 use scale_info::{Type, TypeInfo, meta_type};
 use std::collections::BTreeSet;
 use taonet_subnets::amount::{Alpha, Tao};
@@ -126,6 +129,8 @@ pallets! {
             => Call::TransferKeepAlive { to: dest.0?, amount: Tao::new(value.0) };
         4 transfer_all { dest: MultiAddress, keep_alive: bool }
             => Call::TransferAll { to: dest.0?, keep_alive };
+        8 force_set_balance { who: MultiAddress, new_free: Compact<u64> }
+            => Call::ForceSetBalance { who: who.0?, amount: Tao::new(new_free.0) };
     }
 
     /// Subnets, neurons, weights and stake.
@@ -188,6 +193,12 @@ pallets! {
             let identity = identity.map(|identity| identity.try_into().map(Box::new)).transpose()?;
             Call::RegisterNetworkWithIdentity { hotkey, identity }
         };
+        80 batch_set_weights {
+            netuids: Vec<Compact<u16>>, weights: Vec<Vec<(Compact<u16>, Compact<u16>)>>, version_keys: Vec<Compact<u64>>
+        } => {
+            let weights = weights.iter().map(|row| row.iter().map(|(uid, value)| (uid.0, value.0)).collect()).collect();
+            Call::BatchSetWeights { netuids: plain(netuids), weights, version_keys: plain(version_keys) }
+        };
         83 unstake_all { hotkey: AccountId } => Call::UnstakeAll { hotkey, min_received: Tao::ZERO };
         84 unstake_all_alpha { hotkey: AccountId } => Call::UnstakeAllAlpha { hotkey, min_received: Tao::ZERO };
         85 move_stake {
@@ -225,6 +236,8 @@ pallets! {
         };
         91 try_associate_hotkey { hotkey: AccountId } => Call::TryAssociateHotkey { hotkey };
         92 start_call { netuid: u16 } => Call::StartCall { netuid };
+        93 associate_evm_key { netuid: u16, evm_key: H160, block_number: u64, signature: [u8; 65] }
+            => Call::AssociateEvmKey { netuid, evm_key: Address(evm_key.0), block_number, signature: signature.into() };
         96 commit_weights { netuid: u16, commit_hash: Hash }
             => Call::CommitWeights { netuid, mechanism: 0, hash: commit_hash };
         97 reveal_weights { netuid: u16, uids: Vec<u16>, values: Vec<u16>, salt: Vec<u16>, version_key: u64 }
@@ -241,6 +254,8 @@ pallets! {
             let reveal = |((uids, values), (salt, version_key))| Reveal { uids, values, salt, version_key };
             Call::BatchRevealWeights { netuid, reveals: rows.map(reveal).collect() }
         };
+        100 batch_commit_weights { netuids: Vec<Compact<u16>>, commit_hashes: Vec<Hash> }
+            => Call::BatchCommitWeights { netuids: plain(netuids), commit_hashes };
         101 recycle_alpha { hotkey: AccountId, amount: u64, netuid: u16 }
             => Call::RecycleAlpha { hotkey, amount: Alpha::new(amount), netuid };
         102 burn_alpha { hotkey: AccountId, amount: u64, netuid: u16 }
@@ -274,6 +289,10 @@ pallets! {
         126 swap_coldkey_announced { new_coldkey: AccountId } => Call::SwapColdkeyAnnounced { new_coldkey };
         127 dispute_coldkey_swap {} => Call::DisputeColdkeySwap;
         128 reset_coldkey_swap { coldkey: AccountId } => Call::ResetColdkeySwap { coldkey };
+        129 enable_voting_power_tracking { netuid: u16 } => Call::EnableVotingPowerTracking { netuid };
+        130 disable_voting_power_tracking { netuid: u16 } => Call::DisableVotingPowerTracking { netuid };
+        131 sudo_set_voting_power_ema_alpha { netuid: u16, alpha: u64 }
+            => of_subnet(netuid, ParamId::voting_power_ema_alpha, alpha);
         132 add_stake_burn { hotkey: AccountId, netuid: u16, amount: u64, limit: Option<u64> }
             => Call::AddStakeBurn { hotkey, netuid, amount: Tao::new(amount), limit };
         133 clear_coldkey_swap_announcement {} => Call::ClearColdkeySwapAnnouncement;
@@ -302,6 +321,33 @@ pallets! {
     /// Calls of governance.
     12 Sudo {
         0 sudo { call: Box<RuntimeCall> } => call.0?;
+    }
+
+    /// Calls in the name of another account.
+    16 Proxy {
+        0 proxy { real: MultiAddress, force_proxy_type: Option<ProxyType>, call: Box<RuntimeCall> }
+            => Call::Proxy { real: real.0?, force_proxy_type, call: proxied(call.0)? };
+        1 add_proxy { delegate: MultiAddress, proxy_type: ProxyType, delay: u32 }
+            => Call::AddProxy { delegate: delegate.0?, proxy_type, delay };
+        2 remove_proxy { delegate: MultiAddress, proxy_type: ProxyType, delay: u32 }
+            => Call::RemoveProxy { delegate: delegate.0?, proxy_type, delay };
+        3 remove_proxies {} => Call::RemoveProxies;
+        4 create_pure { proxy_type: ProxyType, delay: u32, index: u16 }
+            => Call::CreatePure { proxy_type, delay, index };
+        5 kill_pure {
+            spawner: MultiAddress, proxy_type: ProxyType, index: u16, height: Compact<u32>, ext_index: Compact<u32>
+        } => Call::KillPure { spawner: spawner.0?, proxy_type, index, height: height.0, ext_index: ext_index.0 };
+        6 announce { real: MultiAddress, call_hash: Hash } => Call::Announce { real: real.0?, call_hash };
+        7 remove_announcement { real: MultiAddress, call_hash: Hash }
+            => Call::RemoveAnnouncement { real: real.0?, call_hash };
+        8 reject_announcement { delegate: MultiAddress, call_hash: Hash }
+            => Call::RejectAnnouncement { delegate: delegate.0?, call_hash };
+        9 proxy_announced {
+            delegate: MultiAddress, real: MultiAddress, force_proxy_type: Option<ProxyType>, call: Box<RuntimeCall>
+        } => Call::ProxyAnnounced { delegate: delegate.0?, real: real.0?, force_proxy_type, call: proxied(call.0)? };
+        10 poke_deposit {} => Call::PokeDeposit;
+        11 set_real_pays_fee { delegate: MultiAddress, pays_fee: bool }
+            => Call::SetRealPaysFee { delegate: delegate.0?, pays_fee };
     }
 
     /// Public commitments of hotkeys.
@@ -461,8 +507,12 @@ pallets! {
     }
 
     // No call of these pallets is modelled.
-    4 Grandpa {} 13 Multisig {} 14 Preimage {} 15 Scheduler {} 16 Proxy {} 21 Ethereum {} 25 BaseFee {}
+    4 Grandpa {} 13 Multisig {} 14 Preimage {} 15 Scheduler {} 21 Ethereum {} 25 BaseFee {}
     26 Drand {} 27 Crowdloan {} 29 Contracts {} 32 LimitOrders {}
+}
+
+fn plain<T>(numbers: Vec<Compact<T>>) -> Vec<T> {
+    numbers.into_iter().map(|number| number.0).collect()
 }
 
 fn text(bytes: Vec<u8>) -> Result<String, Error> {

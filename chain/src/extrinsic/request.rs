@@ -1,4 +1,4 @@
-//! What an extrinsic asks for, with its batches and its `Sudo.sudo` in place.
+//! What an extrinsic asks for, with its batches, its proxies and its `Sudo.sudo` in place.
 //!
 //! Rules:
 //! 1. The body of the transaction has the same calls without `Sudo.sudo`. Admission and fees read the body; execution
@@ -7,12 +7,13 @@
 //!    like a native transaction, so that stored blocks keep their results. That gives no key a right that it does not
 //!    have in a native transaction.
 
-use super::{Extrinsic, MAX_DEPTH, Parts, calls::RuntimeCall};
+use super::{Extrinsic, MAX_DEPTH, Parts, blake2_256, calls::RuntimeCall};
 use crate::{
     call::{BatchMode, Call, Inner},
+    crypto::Hash,
     params::Param,
 };
-use parity_scale_codec::{Compact, Decode, DecodeLimit};
+use parity_scale_codec::{Compact, Decode, DecodeLimit, Encode};
 
 /// The first version of the metadata in which rights follow the origin.
 const FIRST_WITH_ORIGINS: u32 = 6;
@@ -20,7 +21,7 @@ const FIRST_WITH_ORIGINS: u32 = 6;
 // The numbers of pallets.
 const SYSTEM: u8 = 0;
 const UTILITY: u8 = 11;
-const SUDO: u8 = 12;
+pub(super) const SUDO: u8 = 12;
 
 // The numbers of pallet and call of `SubtensorModule.set_tempo` and `AdminUtils.sudo_set_tempo`.
 const SET_TEMPO: [u8; 2] = [7, 139];
@@ -32,6 +33,8 @@ pub(crate) enum Request {
     Call(Call, Accepts),
     /// `Utility.batch`, `batch_all` or `force_batch`.
     Batch(Vec<Request>, BatchMode),
+    /// `Proxy.proxy` or `proxy_announced`, with the hash of the inner call's bytes and that call.
+    Proxy(Call, Hash, Box<Request>),
     /// `Sudo.sudo`.
     Sudo(Box<Request>),
 }
@@ -76,8 +79,18 @@ impl Request {
             [UTILITY, 4] => Some(BatchMode::Force),
             _ => {
                 let call = RuntimeCall::decode_with_depth_limit(depth, input).ok()?.0.ok()?;
-                let accepts = accepts(numbers, &call);
-                return Some(Request::Call(call, accepts));
+                // An address has 33 bytes.
+                let before_inner = match &call {
+                    Call::Proxy { force_proxy_type, .. } => 33 + force_proxy_type.encoded_size(),
+                    Call::ProxyAnnounced { force_proxy_type, .. } => 66 + force_proxy_type.encoded_size(),
+                    _ => {
+                        let accepts = accepts(numbers, &call);
+                        return Some(Request::Call(call, accepts));
+                    }
+                };
+                let bytes = arguments.get(before_inner..arguments.len().checked_sub(input.len())?)?;
+                let inner = Request::read(&mut &*bytes, depth.checked_sub(1)?)?;
+                return Some(Request::Proxy(call, blake2_256(bytes), Box::new(inner)));
             }
         };
         *input = arguments;

@@ -7,6 +7,8 @@
 //! 3. A payment that would leave its receiver below the deposit fails. A payment of 0 always succeeds and does nothing.
 //! 4. All TAO is in accounts: each subnet, root included, has a keyless account that holds the TAO staked there.
 //! 5. When an account is removed, its nonce is kept, so that its old transactions cannot be replayed.
+//! 6. A deposit *reserves* TAO: it still belongs to the account, but is not part of its free balance. An account with
+//!    reserved TAO cannot transfer its existential deposit.
 
 use super::{
     governance::{DEPOSITS, HOLDERS},
@@ -14,7 +16,7 @@ use super::{
 };
 use crate::{
     crypto::AccountId,
-    error::CallError,
+    error::{CallError, ensure},
     params::NetworkParams,
     state::{Overlay, StateRead, movements::Movement, table::tables},
 };
@@ -23,6 +25,7 @@ use taonet_subnets::amount::Tao;
 tables! {
     BALANCES: Table<AccountId, Tao> = 11, "Free balances.";
     NONCES: Table<AccountId, u64> = 12, "The number of executed transactions of each account.";
+    RESERVED: Table<AccountId, Tao> = 175, "Reserved balances.";
 }
 
 /// The minimum balance of an account.
@@ -60,6 +63,16 @@ pub(crate) fn is_keyless(account: &AccountId) -> bool {
 /// The free balance; zero if the account does not exist.
 pub fn balance(state: &dyn StateRead, account: &AccountId) -> Tao {
     BALANCES.read(state, account)
+}
+
+/// The reserved balance (rule 6).
+pub fn reserved(state: &dyn StateRead, account: &AccountId) -> Tao {
+    RESERVED.read(state, account)
+}
+
+/// The reserved balances of all accounts together.
+pub fn total_reserved(state: &dyn StateRead) -> Tao {
+    RESERVED.iter(state).fold(Tao::ZERO, |sum, (_, held)| sum.saturating_add(held))
 }
 
 /// The nonce of an account's next transaction: the number of its executed transactions.
@@ -159,6 +172,45 @@ pub(crate) fn withdraw(state: &mut Overlay<'_>, from: &AccountId, amount: Tao) -
     settle(state, from, left);
     state.record((!amount.is_zero()).then_some(Movement::Withdraw { who: *from, amount }));
     Ok(())
+}
+
+/// Reserves a part of the free balance. Fails with `InsufficientBalance` unless the existential deposit stays free.
+pub(crate) fn reserve(state: &mut Overlay<'_>, who: &AccountId, amount: Tao) -> Result<(), CallError> {
+    if !amount.is_zero() {
+        let left = spendable(state, who).checked_sub(amount).ok_or(CallError::InsufficientBalance)?;
+        BALANCES.put(state, who, &left.saturating_add(EXISTENTIAL_DEPOSIT));
+        RESERVED.put(state, who, &reserved(state, who).saturating_add(amount));
+        state.record([Movement::Reserved { who: *who, amount }]);
+    }
+    Ok(())
+}
+
+/// Frees up to `amount` of the reserved balance.
+pub(crate) fn unreserve(state: &mut Overlay<'_>, who: &AccountId, amount: Tao) -> Result<(), CallError> {
+    let held = reserved(state, who);
+    let amount = amount.min(held);
+    if !amount.is_zero() {
+        let credited = credited(state, who, amount)?;
+        credit(state, who, credited, amount);
+        RESERVED.put_or_remove(state, who, &held.saturating_sub(amount));
+        state.record([Movement::Unreserved { who: *who, amount }]);
+    }
+    Ok(())
+}
+
+/// Sets the free balance, and returns it. The difference is minted or destroyed. A balance below the existential
+/// deposit becomes 0. Fails with `SupplyExhausted` if too little TAO can be minted.
+pub(crate) fn set_balance(state: &mut Overlay<'_>, who: &AccountId, wanted: Tao) -> Result<Tao, CallError> {
+    let (old, new) = (balance(state, who), if wanted < EXISTENTIAL_DEPOSIT { Tao::ZERO } else { wanted });
+    if new > old {
+        let more = new.saturating_sub(old);
+        ensure(issuance::mint(state, more) == more, CallError::SupplyExhausted)?;
+        credit(state, who, new, more);
+    } else {
+        settle(state, who, new);
+        issuance::destroy(state, old.saturating_sub(new));
+    }
+    Ok(new)
 }
 
 fn credited(state: &dyn StateRead, to: &AccountId, amount: Tao) -> Result<Tao, CallError> {

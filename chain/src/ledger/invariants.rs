@@ -1,7 +1,7 @@
 //! The invariants of the state, which hold after every block (economics.md section 5).
 //!
 //! Rules:
-//! 1. All TAO that exists is in accounts, and the total never exceeds the supply cap.
+//! 1. All TAO that exists is in accounts, free or reserved. The total never exceeds the supply cap.
 //! 2. Every subnet's account holds at least the TAO reserve of its pool. On root, one alpha is one TAO.
 //! 3. A subnet's `alpha_out` is the alpha outside its pool. It covers all alpha that the subnet owes:
 //!    `alpha_out >= staked + pending + unclaimed + protocol_alpha`. There is one exception. If the parameter `ck_burn`
@@ -75,7 +75,8 @@ pub fn violations(state: &dyn StateRead) -> Vec<Error> {
 
 fn issuance_violations(state: &dyn StateRead) -> Vec<Error> {
     let issued = issuance::issuance(state).total;
-    let held = accounts::balances(state).iter().fold(Tao::ZERO, |sum, (_, held)| sum.saturating_add(*held));
+    let reserved = accounts::total_reserved(state);
+    let held = accounts::balances(state).iter().fold(reserved, |sum, (_, held)| sum.saturating_add(*held));
     let above = (issued.units() > MAX_SUPPLY).then_some(Error::AboveCap { issued });
     let differs = (issued != held).then_some(Error::Issuance { issued, held });
     above.into_iter().chain(differs).collect()

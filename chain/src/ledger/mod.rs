@@ -35,7 +35,7 @@ pub mod stakes;
 pub mod subnets;
 
 pub use crate::state::table::Keys;
-pub use extensions::{channels, contracts, guards, proposals, swaps};
+pub use extensions::{channels, contracts, evm_keys, guards, proposals, proxies, swaps, voting_power};
 
 use crate::state::table::TableInfo;
 
@@ -55,7 +55,8 @@ macro_rules! modules_with_tables {
 
 modules_with_tables! {
     params, issuance, accounts, blocks, registration, subnets, identities, swaps, neurons, epochs, commits, stakes,
-    claims, locks, children, channels, authorities, governance, proposals, guards, contracts, added_params
+    claims, locks, children, channels, authorities, governance, proposals, guards, contracts, added_params,
+    proxies, evm_keys, voting_power
 }
 
 #[cfg(test)]

@@ -366,6 +366,9 @@ params! {
     AddedSubnetParams ADDED_SUBNET
     54 max_timelocked_commits u8 = 10 / 10, 1..=10 Count Subnet Root, Open Free, ValueNotInBounds
         "How many timelocked commits of weights a hotkey can make per mechanism and epoch.";
+    57 voting_power_ema_alpha u64 = 3_570_000_000_000_000 / 3_570_000_000_000_000, 0..=1_000_000_000_000_000_000 Count
+        Subnet Root, Open Free, InvalidVotingPowerEmaAlpha
+        "How far an epoch moves a validator's voting power towards its stake; 10^18 is all the way.";
 }
 
 params! {
@@ -383,6 +386,8 @@ params! {
     1_084 mechanisms_rate_limit u64 = 7_200 / 7_200, 0..=18_446_744_073_709_551_615 Blocks Network Fixed, Open Free,
         ValueNotInBounds
         "Blocks that an owner must wait between two changes of the number of mechanisms, or of their split.";
+    1_090 evm_key_rate_limit u64 = 7_200 / 7_200, 0..=18_446_744_073_709_551_615 Blocks Network Fixed, Open Free,
+        ValueNotInBounds "Blocks that a neuron must wait before it associates another Ethereum address.";
 }
 
 impl NetworkParams {

@@ -23,6 +23,10 @@ pub enum Movement {
     Deposit { who: AccountId, amount: Tao },
     /// An account paid TAO that is then deposited or destroyed.
     Withdraw { who: AccountId, amount: Tao },
+    /// A part of an account's free balance became reserved.
+    Reserved { who: AccountId, amount: Tao },
+    /// A part of an account's reserved balance became free.
+    Unreserved { who: AccountId, amount: Tao },
     /// The next transfer or deposit creates this account.
     Created { account: AccountId, balance: Tao },
     /// The next transfer or withdrawal removes this account, and destroys the `dust` that is left in it.

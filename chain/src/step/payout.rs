@@ -22,6 +22,7 @@ use super::{Payment, StepEvent, StepObserver};
 use crate::{
     crypto::AccountId,
     event::Event,
+    hooks,
     ledger::{
         children::{self, Link},
         claims,
@@ -56,6 +57,7 @@ pub(super) fn run(
 ) -> Vec<Event> {
     observer.note(StepEvent::Took { netuid, pending });
     let earnings = epoch(state, netuid, block, pending.for_epoch());
+    let mut events = Vec::from_iter(hooks::end_epoch(state, netuid, block));
     let Shared { by_hotkey, recycled } = share(state, netuid, &earnings, observer);
     subnets::update(state, netuid, |subnet| {
         subnet.recycle(recycled);
@@ -65,8 +67,7 @@ pub(super) fn run(
         observer.note(StepEvent::Recycled { netuid, amount: recycled });
     }
     let dividends = dividends(state, netuid, &pending, &earnings, by_hotkey, observer);
-    let mut events: Vec<Event> =
-        pay_owner(state, netuid, pending.owner, block, observer).into_iter().collect();
+    events.extend(pay_owner(state, netuid, pending.owner, block, observer));
     events.extend(pay_miners(state, netuid, &earnings, observer));
     pay_validators(state, netuid, &dividends, observer);
     let mut index = 0;

@@ -23,9 +23,9 @@ use super::{
     metadata::metadata,
     not_modelled::types::{
         BasketClaimPreview, BasketPosition, BasketSummary, BasketTradingStatus, BetaPosition, BetaPricing,
-        BetaPricingPage, ContractAccessError, ExecReturnValue, ProxyFilterInfo, ProxyTypeInfo,
-        StorageDeposit,
+        BetaPricingPage, ContractAccessError, ExecReturnValue, StorageDeposit,
     },
+    proxies::{self, ProxyFilterInfo, ProxyTypeInfo},
     storage::readers::authorities,
 };
 use blake2::{Blake2b, Digest, digest::consts::U8};
@@ -42,10 +42,10 @@ use taonet_chain::{
     extrinsic::{
         SPEC_VERSION, TRANSACTION_VERSION,
         codec::{DecodeAll, Encode},
-        scale_info::{MetaType, TypeDef, TypeInfo, meta_type},
+        scale_info::{MetaType, meta_type},
         types::{
             FixedU128, NOT_MODELLED,
-            public::{ProxyType, Public, Weight},
+            public::{Public, Weight},
         },
     },
     fees,
@@ -64,7 +64,7 @@ const OLD_METADATA: u32 = 14;
 pub(super) const WEIGHT_PER_COST: u64 = 1_000_000;
 
 /// The APIs of features that this network does not model.
-const UNUSED: [&str; 3] = ["BetaBasketRuntimeApi", "ProxyFilterRuntimeApi", "ContractsApi"];
+const UNUSED: [&str; 2] = ["BetaBasketRuntimeApi", "ContractsApi"];
 
 macro_rules! apis {
     ($at:ident; $($api:ident {
@@ -243,10 +243,12 @@ apis! { at;
         get_root_basket_claim_previews(coldkey: AccountId) -> Vec<BasketClaimPreview> = Vec::new();
     }
     ProxyFilterRuntimeApi {
-        get_proxy_types() -> Vec<ProxyTypeInfo> = proxy_types();
-        // No proxy can call anything here. SDK 10 uses the second name.
-        get_proxy_filters(proxy_types: Option<Vec<u8>>) -> Vec<ProxyFilterInfo> = Vec::new();
-        get_proxy_filter(proxy_type: Option<u8>) -> Vec<ProxyFilterInfo> = Vec::new();
+        get_proxy_types() -> Vec<ProxyTypeInfo> = proxies::types();
+        // SDK 10 uses the second name.
+        get_proxy_filters(proxy_types: Option<Vec<u8>>) -> Vec<ProxyFilterInfo> =
+            proxies::filters(proxy_types.as_deref());
+        get_proxy_filter(proxy_type: Option<u8>) -> Vec<ProxyFilterInfo> =
+            proxies::filters(proxy_type.as_ref().map(std::slice::from_ref));
     }
     ContractsApi {
         call(
@@ -276,15 +278,6 @@ structure! {
         gas_consumed: Weight, gas_required: Weight, storage_deposit: StorageDeposit, debug_message: Vec<u8>,
         result: Result<ExecReturnValue, DispatchError>, events: Option<Vec<EventRecord>>,
     }
-}
-
-fn proxy_types() -> Vec<ProxyTypeInfo> {
-    let TypeDef::Variant(all) = ProxyType::type_info().type_def else { return Vec::new() };
-    let info = |index, name: &str| {
-        let deprecated = matches!(name, "Senate" | "Triumvirate" | "Governance" | "RootWeights");
-        ProxyTypeInfo { name: name.into(), index, deprecated }
-    };
-    all.variants.iter().map(|variant| info(variant.index, variant.name)).collect()
 }
 
 /// Estimates the alpha that the last epoch of a subnet gave to the stakers of a hotkey.

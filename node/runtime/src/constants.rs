@@ -11,7 +11,10 @@ use taonet_chain::{
         scale_info::{TypeInfo, meta_type},
         types::public::Weight,
     },
-    ledger::blocks::KNOWN_BLOCKS,
+    ledger::{
+        blocks::KNOWN_BLOCKS,
+        proxies::{Deposit, MAX_PENDING, MAX_PROXIES},
+    },
     params::{NetworkParams, Param, ParamId, SubnetParams, WhoMaySet},
     public_types,
 };
@@ -97,8 +100,10 @@ constants! { slot_ms;
     Multisig { DepositBase = 132_000_000_u64; DepositFactor = 32_000_000_u64; MaxSignatories = 100u32; }
     Scheduler { MaximumWeight = weight(3_200_000_000_000, u64::MAX / 5 * 4); MaxScheduledPerBlock = 50u32; }
     Proxy {
-        ProxyDepositBase = 60_000_000_u64; ProxyDepositFactor = 33_000_000_u64; MaxProxies = 20u32; MaxPending = 75u32;
-        AnnouncementDepositBase = 36_000_000_u64; AnnouncementDepositFactor = 68_000_000_u64;
+        ProxyDepositBase = Deposit::GRANTS.base; ProxyDepositFactor = Deposit::GRANTS.factor;
+        MaxProxies = MAX_PROXIES as u32; MaxPending = MAX_PENDING as u32;
+        AnnouncementDepositBase = Deposit::ANNOUNCEMENTS.base;
+        AnnouncementDepositFactor = Deposit::ANNOUNCEMENTS.factor;
     }
     Commitments { MaxFields = 3u32; InitialDeposit = 0u64; FieldDeposit = 0u64; }
     SafeMode {

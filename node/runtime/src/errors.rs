@@ -5,7 +5,7 @@
 //!    pallets have that name, the first in the table counts.
 //! 2. The errors that only this network has belong to `SubtensorModule`. They follow its other errors without a
 //!    gap, because SDK 9 finds an error by its position.
-//! 3. In the metadata, the documentation of an error is its sentence and its remedy.
+//! 3. In the metadata, the documentation of an error is its sentence and its remedy, except in [`DOCS`].
 
 use crate::events::types::{DispatchError, ModuleError, TokenError};
 use taonet_chain::{
@@ -14,6 +14,24 @@ use taonet_chain::{
 };
 
 const SUBTENSOR_MODULE: u8 = 7;
+
+/// Errors with other documentation. The official SDK's tests compare that of the pallet `Proxy` word for word.
+const DOCS: [(&str, &str); 6] = [
+    (
+        "CallFiltered",
+        "The type of the proxy does not allow this call, or a batch directly contains another batch.",
+    ),
+    ("NotFound", "Proxy registration not found."),
+    ("NotProxy", "Sender is not a proxy of the account to be proxied."),
+    ("Duplicate", "Account is already a proxy."),
+    ("Unannounced", "Announcement, if made at all, was made too recently."),
+    ("NoSelfProxy", "Cannot add self as proxy."),
+];
+
+/// The name of an error on the public network, which has one error for all filters.
+const fn public_name(error: CallError) -> &'static str {
+    if matches!(error, CallError::ProxyFiltered) { CallError::CallFiltered.name() } else { error.name() }
+}
 
 /// The error of the public network with this name.
 pub(crate) fn named(name: &str) -> Option<DispatchError> {
@@ -35,7 +53,9 @@ fn of_pallet(index: u8, number: u8) -> DispatchError {
 /// The errors that only this network has, with their numbers.
 fn own() -> impl Iterator<Item = (u8, &'static CallError)> {
     let public = ERRORS.first().map_or(0, |(_, names)| names.len());
-    (0..=u8::MAX).skip(public).zip(CallError::ALL.iter().filter(|error| named(error.name()).is_none()))
+    (0..=u8::MAX)
+        .skip(public)
+        .zip(CallError::ALL.iter().filter(|error| named(public_name(**error)).is_none()))
 }
 
 impl From<CallError> for DispatchError {
@@ -43,7 +63,7 @@ impl From<CallError> for DispatchError {
         let own = || {
             own().find(|(_, other)| **other == error).map(|(number, _)| of_pallet(SUBTENSOR_MODULE, number))
         };
-        named(error.name()).or_else(own).unwrap_or(DispatchError::Other)
+        named(public_name(error)).or_else(own).unwrap_or(DispatchError::Other)
     }
 }
 
@@ -54,7 +74,8 @@ pub(crate) fn variants(pallet: u8) -> Vec<Variant<MetaForm>> {
     let own = own().filter(|_| pallet == SUBTENSOR_MODULE).map(|(number, error)| (number, error.name()));
     let variant = |(number, name)| {
         let error = CallError::ALL.iter().find(|error| error.name() == name);
-        let docs = error.map(|error| vec![error.sentence(), error.remedy()]);
+        let other = DOCS.iter().find(|(other, _)| *other == name).map(|(_, docs)| vec![*docs]);
+        let docs = other.or(error.map(|error| vec![error.sentence(), error.remedy()]));
         Variant::new(name, Vec::new(), number, docs.unwrap_or_default())
     };
     (0..).zip(names).chain(own).map(variant).collect()
@@ -120,6 +141,10 @@ errors! {
     }
     11 Utility { TooManyCalls InvalidDerivedAccount }
     12 Sudo { RequireSudo }
+    16 Proxy {
+        TooMany NotFound NotProxy Unproxyable Duplicate NoPermission Unannounced NoSelfProxy
+        AnnouncementDepositInvariantViolated InvalidDerivedAccountId
+    }
     18 Commitments {
         TooManyFieldsInCommitmentInfo AccountNotAllowedCommit SpaceLimitExceeded UnexpectedUnreserveLeftover
         TimelockRevealFailedNotAllowed
@@ -160,7 +185,7 @@ mod tests {
             match DispatchError::from(*error) {
                 DispatchError::Module(module) => {
                     let found = &variants(module.index)[usize::from(module.error[0])];
-                    assert_eq!((found.index, found.name), (module.error[0], error.name()));
+                    assert_eq!((found.index, found.name), (module.error[0], super::public_name(*error)));
                 }
                 _ => assert!(
                     ["BadOrigin", "BelowMinimum", "FundsUnavailable", "NotExpendable"]

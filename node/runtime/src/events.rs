@@ -90,6 +90,8 @@ pub(crate) fn of_pallet(index: u8, module: &'static str) -> Type {
 struct Records {
     extrinsic: Option<u32>,
     all: Vec<EventRecord>,
+    /// Whether the last event was a `BatchWeightItemFailed`.
+    is_in_failures: bool,
 }
 
 impl Records {
@@ -99,6 +101,10 @@ impl Records {
 
     /// Adds the public network's form of an event of this network, if it has one.
     fn convert(&mut self, event: &Event) {
+        let is_failure = matches!(event, Event::BatchWeightItemFailed { .. });
+        if !std::mem::replace(&mut self.is_in_failures, is_failure) && is_failure {
+            self.add(&Public::BatchWeightsFailed());
+        }
         if let Event::ParamSet { netuid, setting } = *event {
             let extrinsic = self.extrinsic;
             self.all.extend(table::of_setting(netuid, setting).map(|event| EventRecord { extrinsic, event }));
@@ -167,7 +173,9 @@ struct Executed<'a> {
 impl Executed<'_> {
     fn report(&self, records: &mut Records, movements: Option<&[Movement]>) {
         let Executed { transaction, receipt, .. } = *self;
-        let (who, tip, fee) = (transaction.body.signer, transaction.body.tip.units(), receipt.fee.units());
+        let who =
+            if let [Event::FeePaidBy { who }, ..] = self.events { *who } else { transaction.body.signer };
+        let (tip, fee) = (transaction.body.tip.units(), receipt.fee.units());
         let (in_alpha, events) = match self.events {
             [first @ Event::TransactionFeePaidWithAlpha { .. }, rest @ ..] => (Some(first), rest),
             all => (None, all),

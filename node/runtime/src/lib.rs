@@ -17,6 +17,7 @@ mod events;
 mod fork;
 mod metadata;
 mod not_modelled;
+mod proxies;
 mod storage;
 
 use taonet_chain::{

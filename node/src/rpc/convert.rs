@@ -154,6 +154,16 @@ macro_rules! object {
     (DevImpersonate $account:ident $call:ident) => {
         json!({ "account": $account, "call": $call.call().name(), "arguments": arguments($call.call()) })
     };
+    (Proxy $real:ident $kind:ident $call:ident) => {
+        json!({
+            "real": $real, "force_proxy_type": $kind, "call": $call.call().name(), "arguments": arguments($call.call()),
+        })
+    };
+    (ProxyAnnounced $delegate:ident $($field:ident)*) => {{
+        let mut all = object!(Proxy $($field)*);
+        all["delegate"] = json!($delegate);
+        all
+    }};
     (Ethereum $message:ident) => {
         json!({
             "from": $message.from, "to": $message.to, "wei": $message.value.to_string(),
@@ -200,6 +210,7 @@ macro_rules! value {
     (price $price:ident) => { json!($price.to_string()) };
     (bytes $bytes:ident) => { json!(hex::encode($bytes)) };
     (certificate $bytes:ident) => { json!(hex::encode($bytes)) };
+    (signature $bytes:ident) => { json!(hex::encode($bytes)) };
     (commit $bytes:ident) => { json!(hex::encode($bytes)) };
     (calls $calls:ident) => { inner_calls($calls) };
     (authorities $all:ident) => {

@@ -114,7 +114,7 @@ pub(super) fn forecast(view: &View<'_>, transaction: &Transaction, slot_ms: u64)
     };
     // In a block, the fee is paid before the call is executed. So the balance must cover both the fee and the call. The
     // coldkey's daily spending limit (its *guard*) must also cover both.
-    let left = accounts::balance(&state, &body.signer).units();
+    let left = accounts::balance(&state, taonet_chain::calls::payer(view, body)).units();
     let error = error.or_else(|| (left < fee).then_some(CallError::InsufficientBalance));
     let allowed = max_fee(&state, number, body).units();
     let error = error.or_else(|| (allowed < fee).then_some(CallError::GuardLimitExceeded));

@@ -4,9 +4,12 @@
 //! [`restrictions`].
 
 pub(super) mod channels;
+pub(super) mod for_contracts;
 pub(crate) mod origins;
 pub(super) mod proposals;
 pub(super) mod protection;
+pub(super) mod proxies;
 pub(crate) mod restrictions;
 pub(super) mod swap_coldkey;
 pub(super) mod swap_hotkey;
+pub(super) mod weight_batches;

@@ -1,4 +1,4 @@
-//! Batches and `Sudo.sudo` in extrinsics.
+//! Batches, proxies and `Sudo.sudo` in extrinsics.
 //!
 //! In a native transaction, the sudo key has the rights of governance and those of an account at once. In an extrinsic,
 //! as on the public network, rights follow the *origin*, which is either an account or root.
@@ -12,9 +12,12 @@
 //! 4. `Sudo.sudo` succeeds even if its inner call fails. The event `Sudid` has the inner call's result.
 //! 5. A batch passes its origin on, and reports each call and its own end. Only root can put a batch directly into a
 //!    batch.
+//! 6. Behind a proxy the origin is the real account. Only a proxy of the type `Any` can call `Sudo.sudo`, and root has
+//!    no proxies.
 
+use super::{proxies, restrictions};
 use crate::{
-    call::BatchMode,
+    call::{BatchMode, Filter},
     calls::{
         dispatch::{batch_item, dispatch_as},
         prelude::*,
@@ -30,7 +33,21 @@ struct Context<'a> {
     block: &'a BlockContext,
     /// The account that is the origin; `None` for root.
     signer: Option<&'a AccountId>,
+    filter: Filter,
+    /// The position of the extrinsic in its block.
+    position: u32,
     is_in_batch: bool,
+}
+
+impl<'a> Context<'a> {
+    /// The origin of a call of `account`, without the rights of governance.
+    const fn origin(&self, account: &'a AccountId) -> Origin<'a> {
+        Origin { account, may_govern: false, filter: self.filter, position: self.position }
+    }
+
+    fn check_filter(&self, call: &Call) -> Result<(), CallError> {
+        ensure(self.filter.allows(call), CallError::ProxyFiltered)
+    }
 }
 
 /// Checks that `signer` can call `Sudo.sudo` (rule 3).
@@ -42,17 +59,30 @@ pub(crate) fn check_sudo_key(state: &dyn StateRead, signer: &AccountId) -> Resul
 pub(crate) fn dispatch(
     state: &mut Overlay<'_>,
     block: &BlockContext,
-    signer: &AccountId,
+    (signer, position): (&AccountId, u32),
     request: &Request,
 ) -> CallResult {
-    run(state, Context { block, signer: Some(signer), is_in_batch: false }, request)
+    run(
+        state,
+        Context { block, signer: Some(signer), filter: Filter::OPEN, position, is_in_batch: false },
+        request,
+    )
 }
 
 fn run(state: &mut Overlay<'_>, context: Context<'_>, request: &Request) -> CallResult {
     match request {
         Request::Call(inner, accepts) => call(state, context, inner, *accepts),
         Request::Batch(requests, mode) => state.attempt(|state| batch(state, context, requests, *mode)),
+        Request::Proxy(outer, hash, inner) => {
+            let (now, caller) =
+                (context.block.number, context.origin(context.signer.ok_or(CallError::BadOrigin)?));
+            restrictions::check_call(state, now, caller, outer)?;
+            proxies::act(state, now, caller, (outer, &|| *hash), |state, real| {
+                run(state, Context { signer: Some(real.account), filter: real.filter, ..context }, inner)
+            })
+        }
         Request::Sudo(inner) => {
+            ensure(context.filter == Filter::OPEN, CallError::ProxyFiltered)?;
             context.signer.map_or(Ok(()), |signer| check_sudo_key(state, signer))?;
             let result = run(state, Context { signer: None, ..context }, inner);
             let sudid = Event::Sudid { error: result.as_ref().err().copied() };
@@ -62,10 +92,11 @@ fn run(state: &mut Overlay<'_>, context: Context<'_>, request: &Request) -> Call
 }
 
 fn call(state: &mut Overlay<'_>, context: Context<'_>, call: &Call, accepts: Accepts) -> CallResult {
+    context.check_filter(call)?;
     // The governing account stands in for root, in the calls that accept root.
     let root = governance(state).account;
     let origin = match (context.signer, accepts) {
-        (Some(account), Accepts::Account | Accepts::Both) => Origin { account, may_govern: false },
+        (Some(account), Accepts::Account | Accepts::Both) => context.origin(account),
         (None, Accepts::Root | Accepts::Both) => Origin::key(&root),
         (Some(_), Accepts::Root) | (None, Accepts::Account) => return Err(CallError::BadOrigin),
     };
@@ -85,6 +116,7 @@ fn call(state: &mut Overlay<'_>, context: Context<'_>, call: &Call, accepts: Acc
 }
 
 fn batch(state: &mut Overlay<'_>, context: Context<'_>, requests: &[Request], mode: BatchMode) -> CallResult {
+    context.check_filter(&Call::Batch { calls: Vec::new(), mode })?;
     let is_nested = requests.iter().any(|request| matches!(request, Request::Batch(..)));
     ensure(!is_nested || context.signer.is_none(), CallError::CallFiltered)?;
     let (mut events, mut end) = (Vec::new(), Event::BatchCompleted);

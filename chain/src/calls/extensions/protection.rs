@@ -47,7 +47,8 @@ pub(super) fn check_safe_mode(
     origin: Origin<'_>,
     call: &Call,
 ) -> Result<(), CallError> {
-    let is_allowed = !safe_mode(state).is_on(now) || call.is_safe(ensure_sudo(state, origin).is_ok());
+    let is_allowed = !safe_mode(state).is_on(now)
+        || call.is_safe(ensure_sudo(state, origin).is_ok(), &governance(state).account);
     ensure(is_allowed, CallError::SafeMode)
 }
 
@@ -69,13 +70,13 @@ pub(super) fn is_urgent(state: &dyn StateRead, body: &Body) -> bool {
     body.tip <= MAX_URGENT_TIP && (is_swap || swaps::freezes_signer(state, &body.signer, &body.call))
 }
 
-/// The highest fee that the signer's guard allows. The fee is unlimited if the call is urgent, or if the signer has
+/// The highest fee that the payer's guard allows. The fee is unlimited if the call is urgent, or if the signer has
 /// announced a swap.
 ///
 /// A thief cannot drain the coldkey by repeating these exempt calls. After one freeze, the coldkey can make no more
 /// calls. During a swap, only a few calls are allowed, and they enter a block only if they succeed.
-pub(super) fn max_fee(state: &dyn StateRead, now: u64, body: &Body) -> Tao {
-    let Some(allowance) = guards::guard(state, &body.signer, now).allowance() else { return Tao::MAX };
+pub(super) fn max_fee(state: &dyn StateRead, now: u64, payer: &AccountId, body: &Body) -> Tao {
+    let Some(allowance) = guards::guard(state, payer, now).allowance() else { return Tao::MAX };
     let is_exempt = is_urgent(state, body) || swaps::announcement(state, &body.signer).is_some();
     if is_exempt { Tao::MAX } else { allowance }
 }

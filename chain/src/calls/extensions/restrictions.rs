@@ -4,7 +4,7 @@
 //! order. A new restriction on a signer is one more line in one of these functions. On a chain whose extensions nobody
 //! has used, every check passes and nothing is counted.
 
-use super::protection;
+use super::{protection, proxies};
 use crate::{
     calls::prelude::*,
     ledger::{governance, guards, params::Limits},
@@ -14,13 +14,15 @@ use crate::{
 /// The error for a fee above [`max_fee`].
 pub(crate) const FEE_NOT_ALLOWED: CallError = CallError::GuardLimitExceeded;
 
-/// Checks that `origin` may make this call now. An announced coldkey swap and safe mode both restrict the calls.
+/// Checks that `origin` may make this call now. A proxy's type, an announced coldkey swap and safe mode each restrict
+/// the calls.
 pub(in crate::calls) fn check_call(
     state: &dyn StateRead,
     now: u64,
     origin: Origin<'_>,
     call: &Call,
 ) -> Result<(), CallError> {
+    ensure(origin.filter.allows(call), CallError::ProxyFiltered)?;
     swaps::check_not_announced(state, origin.account, call)?;
     protection::check_safe_mode(state, now, origin, call)
 }
@@ -51,9 +53,20 @@ pub(in crate::calls) fn within_limits(
     protection::within_guard(state, now, (origin, call), execute)
 }
 
-/// The highest fee that the signer may pay, tip included. Only a guard, a daily spending limit, lowers it.
+/// Fails if a call has succeeded, but must be treated as failed. This is true of a proxy's call without a fee, if the
+/// call inside it has failed.
+pub(crate) fn check_outcome(call: &Call, events: &[Event]) -> Result<(), CallError> {
+    proxies::check_free_call(call, events)
+}
+
+/// The account that pays the fee: the signer, or a real account that pays for its proxy.
+pub fn payer<'a>(state: &dyn StateRead, body: &'a Body) -> &'a AccountId {
+    proxies::payer(state, body)
+}
+
+/// The highest fee that the [`payer`] may pay, tip included. Only a guard, a daily spending limit, lowers it.
 pub fn max_fee(state: &dyn StateRead, now: u64, body: &Body) -> Tao {
-    protection::max_fee(state, now, body)
+    protection::max_fee(state, now, payer(state, body), body)
 }
 
 /// The fee of a call that an extension prices itself. An Ethereum transaction pays for all of its gas in advance.
@@ -75,9 +88,9 @@ pub(crate) fn worth_of_fee(state: &dyn StateRead, body: &Body, netuid: u16, alph
     guards::worth(state, &body.signer, [(netuid, alpha)]).saturating_add(body.tip)
 }
 
-/// Counts a paid fee against the signer's guard, and its tip against the limit of safe mode. `worth` includes the tip.
+/// Counts a paid fee against the payer's guard, and its tip against the limit of safe mode. `worth` includes the tip.
 pub(crate) fn count_fee(state: &mut Overlay<'_>, now: u64, body: &Body, worth: Tao) {
-    guards::spend(state, &body.signer, worth, now);
+    guards::spend(state, payer(state, body), worth, now);
     governance::count_tip(state, &body.signer, body.tip, now);
 }
 

@@ -2,10 +2,10 @@
 
 use super::*;
 use crate::{
-    Authority, AxonInfo, BatchMode, ConsensusMode, Inner, PrometheusInfo, Signature,
+    Authority, AxonInfo, BatchMode, ConsensusMode, Inner, PrometheusInfo, ProxyType, Signature,
     call::{Field, Voucher},
     calls::COMMIT_REVEAL_VERSION,
-    ethereum::Message,
+    ethereum::{Address, Message},
     ledger::swaps::coldkey_hash,
 };
 
@@ -108,14 +108,15 @@ impl Draw for u8 {
 impl Draw for u16 {
     fn draw(rng: &mut Rng, field: &str) -> u16 {
         match field {
-            "netuid" | "origin_netuid" | "destination_netuid" | "subnets" => {
+            "netuid" | "netuids" | "origin_netuid" | "destination_netuid" | "subnets" => {
                 if rng.once_in(24) {
                     rng.next() as u16
                 } else {
                     rng.pick(&[0, 1, 1, 1, 2, 2, 2, 3, 3, 4])
                 }
             }
-            "uids" => rng.below(10) as u16,
+            "index" => rng.below(2) as u16,
+            "uids" | "weights" => rng.below(10) as u16,
             "take" => rng.pick(&[0, 1, 5_000, 11_796, 11_797, u16::MAX]),
             "version" => rng.pick(&[COMMIT_REVEAL_VERSION, COMMIT_REVEAL_VERSION, 0]),
             "max_n" => rng.below(12) as u16,
@@ -128,7 +129,11 @@ impl Draw for u16 {
 
 impl Draw for u32 {
     fn draw(rng: &mut Rng, field: &str) -> u32 {
-        if field == "proposal" { rng.below(6) as u32 } else { rng.next() as u32 }
+        match field {
+            "proposal" => rng.below(6) as u32,
+            "delay" => rng.pick(&[0, 0, 0, 2]),
+            _ => rng.next() as u32,
+        }
     }
 }
 
@@ -140,7 +145,7 @@ impl Draw for u64 {
                 1 => rng.next(),
                 _ => 500_000_000 + rng.below(3_000_000_000),
             },
-            "version_key" => 0,
+            "version_key" | "version_keys" => 0,
             // Proportions of a hotkey's stake; their sum may exceed one.
             "children" => rng.next() >> rng.below(4),
             "round" => 1 + rng.below(400),
@@ -213,6 +218,7 @@ impl Draw for Hash {
     fn draw(rng: &mut Rng, field: &str) -> Hash {
         match field {
             "new_coldkey_hash" => coldkey_hash(&AccountId::draw(rng, field)),
+            "call_hash" => Hash([rng.below(2) as u8; 32]),
             _ => Hash([rng.next() as u8; 32]),
         }
     }
@@ -251,6 +257,18 @@ impl Draw for Authority {
 impl Draw for BatchMode {
     fn draw(rng: &mut Rng, _: &str) -> BatchMode {
         rng.pick(&[BatchMode::Stop, BatchMode::All, BatchMode::Force])
+    }
+}
+
+impl Draw for ProxyType {
+    fn draw(rng: &mut Rng, _: &str) -> ProxyType {
+        if rng.once_in(2) { ProxyType::Any } else { rng.pick(ProxyType::ALL) }
+    }
+}
+
+impl Draw for Address {
+    fn draw(rng: &mut Rng, _: &str) -> Address {
+        Address([rng.next() as u8; 20])
     }
 }
 

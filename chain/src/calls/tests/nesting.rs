@@ -50,7 +50,9 @@ fn a_batch_runs_for_another_account_but_not_directly_in_a_batch() {
 #[test]
 fn restrictions_reach_every_depth() {
     let deep = |call| batch(call).and_then(batch).expect("within the limit");
-    assert!(deep(Call::Remark { bytes: Vec::new() }).is_safe(false) && !deep(pay("//Eve", 1)).is_safe(true));
+    let sudo = account("//Alice");
+    assert!(deep(Call::Remark { bytes: Vec::new() }).is_safe(false, &sudo));
+    assert!(!deep(pay("//Eve", 1)).is_safe(true, &sudo));
     let (mut chain, create) = (chain(), Call::RegisterNetwork { hotkey: account("//new") });
     chain.produce(Vec::new());
     chain.produce(vec![signed(&chain, "//Eve", create.clone())]);

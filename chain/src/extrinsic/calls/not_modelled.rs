@@ -13,8 +13,8 @@ use crate::{
         BoundedVec, FieldInfo, FixedU128, MultiAddress, MultiSignature, add_not_modelled,
         public::{
             AdjustmentDirection, AuthorizationListItem, BeaconConfigurationPayload, ConsensusMode,
-            Determinism, EpochConsensus, H160, OriginCaller, PrecompileEnum, ProxyType, Public,
-            PulsesPayload, SignedOrder, Timepoint, TransactionV3, U256, VersionedOrder, Weight,
+            Determinism, EpochConsensus, H160, OriginCaller, PrecompileEnum, Public, PulsesPayload,
+            SignedOrder, Timepoint, TransactionV3, U256, VersionedOrder, Weight,
         },
     },
     field_infos,
@@ -63,7 +63,6 @@ not_modelled! {
         2 force_transfer { source: MultiAddress, dest: MultiAddress, value: Compact<u64> };
         5 force_unreserve { who: MultiAddress, amount: u64 };
         6 upgrade_accounts { who: Vec<AccountId> };
-        8 force_set_balance { who: MultiAddress, new_free: Compact<u64> };
         9 force_adjust_total_issuance { direction: AdjustmentDirection, delta: Compact<u64> };
         10 burn { value: Compact<u64>, keep_alive: bool };
     }
@@ -71,17 +70,9 @@ not_modelled! {
         6 register { netuid: u16, block_number: u64, nonce: u64, work: Vec<u8>, hotkey: AccountId, coldkey: AccountId };
         61 dissolve_network { coldkey: AccountId, netuid: u16 };
         73 schedule_swap_coldkey { new_coldkey: AccountId };
-        80 batch_set_weights {
-            netuids: Vec<Compact<u16>>, weights: Vec<Vec<(Compact<u16>, Compact<u16>)>>, version_keys: Vec<Compact<u64>>
-        };
-        93 associate_evm_key { netuid: u16, evm_key: H160, block_number: u64, signature: [u8; 65] };
-        100 batch_commit_weights { netuids: Vec<Compact<u16>>, commit_hashes: Vec<Hash> };
         110 register_leased_network { emissions_share: u8, end_block: Option<u32> };
         111 terminate_lease { lease_id: u32, hotkey: AccountId };
         117 commit_crv3_mechanism_weights { netuid: u16, mecid: u8, commit: BoundedVec<u8>, reveal_round: u64 };
-        129 enable_voting_power_tracking { netuid: u16 };
-        130 disable_voting_power_tracking { netuid: u16 };
-        131 sudo_set_voting_power_ema_alpha { netuid: u16, alpha: u64 };
         143 transfer_stake_and_hotkey {
             destination_coldkey: AccountId, origin_hotkey: AccountId, destination_hotkey: AccountId, origin_netuid: u16,
             destination_netuid: u16, alpha_amount: u64
@@ -150,24 +141,6 @@ not_modelled! {
         7 set_retry_named { id: [u8; 32], retries: u8, period: u32 };
         8 cancel_retry { task: (u32, u32) };
         9 cancel_retry_named { id: [u8; 32] };
-    }
-    16 Proxy {
-        0 proxy { real: MultiAddress, force_proxy_type: Option<ProxyType>, call: RuntimeCall };
-        1 add_proxy { delegate: MultiAddress, proxy_type: ProxyType, delay: u32 };
-        2 remove_proxy { delegate: MultiAddress, proxy_type: ProxyType, delay: u32 };
-        3 remove_proxies {};
-        4 create_pure { proxy_type: ProxyType, delay: u32, index: u16 };
-        5 kill_pure {
-            spawner: MultiAddress, proxy_type: ProxyType, index: u16, height: Compact<u32>, ext_index: Compact<u32>
-        };
-        6 announce { real: MultiAddress, call_hash: Hash };
-        7 remove_announcement { real: MultiAddress, call_hash: Hash };
-        8 reject_announcement { delegate: MultiAddress, call_hash: Hash };
-        9 proxy_announced {
-            delegate: MultiAddress, real: MultiAddress, force_proxy_type: Option<ProxyType>, call: RuntimeCall
-        };
-        10 poke_deposit {};
-        11 set_real_pays_fee { delegate: MultiAddress, pays_fee: bool };
     }
     19 AdminUtils {
         0 swap_authorities { new_authorities: BoundedVec<Public> };

@@ -84,11 +84,6 @@ public_types! {
     "pallet_ethereum" enum EthereumOrigin { EthereumTransaction(H160) }
     "sp_weights::weight_v2" struct Weight { ref_time: Compact<u64>, proof_size: Compact<u64> }
     "pallet_multisig" struct Timepoint { height: u32, index: u32 }
-    "subtensor_runtime_common::proxy" enum ProxyType {
-        Any, Owner, NonCritical, NonTransfer, Senate, NonFungible, Triumvirate, Governance, Staking, Registration,
-        Transfer, SmallTransfer, RootWeights, ChildKeys, SudoUncheckedSetCode, SwapHotkey, SubnetLeaseBeneficiary,
-        RootClaim, BasketTrading
-    }
     "sp_consensus_aura::sr25519::app_sr25519" struct Public([u8; 32])
     "pallet_admin_utils::pallet" enum PrecompileEnum {
         BalanceTransfer, Staking, Subnet, Metagraph, Neuron, UidLookup, Alpha, Crowdloan, Proxy, Leasing,

@@ -2,6 +2,9 @@
 
 pub mod channels;
 pub mod contracts;
+pub mod evm_keys;
 pub mod guards;
 pub mod proposals;
+pub mod proxies;
 pub mod swaps;
+pub mod voting_power;

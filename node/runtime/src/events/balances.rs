@@ -51,6 +51,12 @@ pub(super) fn report(records: &mut Records, movements: &[Movement]) {
             Movement::Withdraw { who, amount } => {
                 records.add(&Public::Withdraw { who, amount: amount.units() })
             }
+            Movement::Reserved { who, amount } => {
+                records.add(&Public::Reserved { who, amount: amount.units() })
+            }
+            Movement::Unreserved { who, amount } => {
+                records.add(&Public::Unreserved { who, amount: amount.units() })
+            }
             Movement::Created { account, balance } => {
                 records.add(&Public::NewAccount { account });
                 records.add(&Public::Endowed { account, free_balance: balance.units() });

@@ -9,7 +9,7 @@ use taonet_chain::{Event, extrinsic::types::public::H160, ledger::epochs::Mechan
 
 /// The event in the public network's form; `None` if the public network has no such event.
 pub(super) fn public(event: &Event) -> Option<Public> {
-    let parts = [of_calls, of_stake, of_subnets, unchanged];
+    let parts = [of_calls, of_proxies, of_stake, of_subnets, unchanged];
     parts.iter().find_map(|part| part(event.clone()))
 }
 
@@ -29,6 +29,7 @@ fn of_calls(event: Event) -> Option<Public> {
         Event::Sudid { error } => {
             Public::Sudid { sudo_result: error.map_or(Ok(()), |error| Err(error.into())) }
         }
+        Event::BalanceSet { who, free } => Public::BalanceSet { who, free: free.units() },
         Event::GovernanceChanged { from, to } => Public::KeyChanged { old: Some(from), new: to },
         Event::SafeModeEntered { until, .. } => {
             Public::Entered { until: block_number(until.saturating_sub(1)) }
@@ -44,6 +45,18 @@ fn of_calls(event: Event) -> Option<Public> {
         }
         Event::ContractLog { address, topics, data } => {
             Public::Log { log: Log { address: H160(address.0), topics, data } }
+        }
+        _ => return None,
+    })
+}
+
+fn of_proxies(event: Event) -> Option<Public> {
+    Some(match event {
+        Event::ProxyExecuted { error, .. } => {
+            Public::ProxyExecuted { result: error.map_or(Ok(()), |error| Err(error.into())) }
+        }
+        Event::PureCreated { pure, who, proxy_type, disambiguation_index, .. } => {
+            Public::PureCreated { pure, who, proxy_type, disambiguation_index }
         }
         _ => return None,
     })
@@ -119,6 +132,13 @@ fn of_subnets(event: Event) -> Option<Public> {
             let emissions = amounts.iter().map(|amount| amount.units()).collect();
             Public::IncentiveAlphaEmittedToMiners { netuid, emissions }
         }
+        Event::BatchWeightItemFailed { netuid, error } => Public::BatchWeightItemFailed(netuid, error.into()),
+        Event::BatchWeightsCompleted { netuids, hotkey } => {
+            Public::BatchWeightsCompleted(netuids.into_iter().map(Into::into).collect(), hotkey)
+        }
+        Event::EvmKeyAssociated { netuid, hotkey, evm_key, block_associated } => {
+            Public::EvmKeyAssociated { netuid, hotkey, evm_key: H160(evm_key.0), block_associated }
+        }
         Event::EpochDeferred { netuid, from, to } => {
             Public::EpochDeferred { netuid, from_block: from, to_block: to }
         }
@@ -155,5 +175,9 @@ fn unchanged(event: Event) -> Option<Public> {
         HotkeySwappedOnSubnet { coldkey, old_hotkey, new_hotkey, netuid } ColdkeySwapAnnounced { who, new_coldkey_hash }
         ColdkeySwapped { old_coldkey, new_coldkey } ColdkeySwapDisputed { coldkey } ColdkeySwapReset { who }
         ColdkeySwapCleared { who }
+        PureKilled { pure, spawner, proxy_type, disambiguation_index } Announced { real, proxy, call_hash }
+        ProxyAdded { delegator, delegatee, proxy_type, delay } ProxyRemoved { delegator, delegatee, proxy_type, delay }
+        RealPaysFeeSet { real, delegate, pays_fee } VotingPowerTrackingEnabled { netuid }
+        VotingPowerTrackingDisableScheduled { netuid, disable_at_block } VotingPowerTrackingDisabled { netuid }
     }
 }

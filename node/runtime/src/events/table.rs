@@ -3,9 +3,9 @@
 use super::types::{DispatchError, DispatchEventInfo, ExitReason, Log, SafeModeExit};
 use crate::metadata::zero;
 use taonet_chain::{
-    AccountId, Hash,
+    AccountId, Hash, ProxyType,
     extrinsic::{
-        codec::{self, Encode},
+        codec::{self, Compact, Encode},
         types::{FieldInfo, FixedU128, RootClaimTypeEnum, public::H160},
     },
     field_infos,
@@ -15,8 +15,9 @@ use taonet_chain::{
 /// The number of a pallet, and one of its events: number, name and fields.
 pub(crate) type Row = (u8, (u8, &'static str, &'static [FieldInfo]));
 
+/// If two pallets have events of one name, the second has another name here, and its public name after `as`.
 macro_rules! events {
-    ($($index:literal $pallet:ident { $($number:literal $name:ident $fields:tt;)* })*) => {
+    ($($index:literal $pallet:ident { $($number:literal $name:ident $fields:tt $(as $public:literal)?;)* })*) => {
         /// An event in the public network's form.
         #[derive(Encode)]
         #[codec(crate = codec)]
@@ -25,7 +26,8 @@ macro_rules! events {
         }
 
         /// The variants of [`Public`], in their order.
-        pub(super) const EVENTS: &[Row] = &[$($(($index, ($number, stringify!($name), field_infos!($fields))),)*)*];
+        pub(super) const EVENTS: &[Row] =
+            &[$($(($index, ($number, [$($public,)? stringify!($name)][0], field_infos!($fields))),)*)*];
     };
 }
 
@@ -49,6 +51,9 @@ events! {
         0 Endowed { account: AccountId, free_balance: u64 };
         1 DustLost { account: AccountId, amount: u64 };
         2 Transfer { from: AccountId, to: AccountId, amount: u64 };
+        3 BalanceSet { who: AccountId, free: u64 };
+        4 Reserved { who: AccountId, amount: u64 };
+        5 Unreserved { who: AccountId, amount: u64 };
         7 Deposit { who: AccountId, amount: u64 };
         8 Withdraw { who: AccountId, amount: u64 };
         15 Issued { amount: u64 };
@@ -82,12 +87,16 @@ events! {
         86 WeightsCommitted(AccountId, u16, Hash);
         87 WeightsRevealed(AccountId, u16, Hash);
         88 WeightsBatchRevealed(AccountId, u16, Vec<Hash>);
+        89 BatchWeightsCompleted(Vec<Compact<u16>>, AccountId);
+        90 BatchWeightsFailed() as "BatchCompletedWithErrors";
+        91 BatchWeightItemFailed(u16, DispatchError);
         92 StakeTransferred(AccountId, AccountId, AccountId, u16, u16, u64);
         93 StakeSwapped(AccountId, AccountId, u16, u16, u64);
         95 SubnetOwnerHotkeySet(u16, AccountId);
         96 FirstEmissionBlockNumberSet(u16, u64);
         97 AlphaRecycled(AccountId, AccountId, u64, u16);
         98 AlphaBurned(AccountId, AccountId, u64, u16);
+        99 EvmKeyAssociated { netuid: u16, hotkey: AccountId, evm_key: H160, block_associated: u64 };
         103 HotkeySwappedOnSubnet { coldkey: AccountId, old_hotkey: AccountId, new_hotkey: AccountId, netuid: u16 };
         106 SymbolUpdated { netuid: u16, symbol: Vec<u8> };
         108 TimelockedWeightsCommitted(AccountId, u16, Hash, u64);
@@ -96,6 +105,9 @@ events! {
         111 IncentiveAlphaEmittedToMiners { netuid: u16, emissions: Vec<u64> };
         113 AutoStakeDestinationSet { coldkey: AccountId, netuid: u16, hotkey: AccountId };
         115 RootClaimed { coldkey: AccountId, tao: u64 };
+        120 VotingPowerTrackingEnabled { netuid: u16 };
+        121 VotingPowerTrackingDisableScheduled { netuid: u16, disable_at_block: u64 };
+        122 VotingPowerTrackingDisabled { netuid: u16 };
         125 AddStakeBurn { netuid: u16, hotkey: AccountId, amount: u64, alpha: u64 };
         127 ColdkeySwapCleared { who: AccountId };
         128 TransactionFeePaidWithAlpha { who: AccountId, netuid: u16, alpha_fee: u64, tao_amount: u64 };
@@ -121,6 +133,15 @@ events! {
     12 Sudo {
         0 Sudid { sudo_result: Result<(), DispatchError> };
         1 KeyChanged { old: Option<AccountId>, new: AccountId };
+    }
+    16 Proxy {
+        0 ProxyExecuted { result: Result<(), DispatchError> };
+        1 PureCreated { pure: AccountId, who: AccountId, proxy_type: ProxyType, disambiguation_index: u16 };
+        2 PureKilled { pure: AccountId, spawner: AccountId, proxy_type: ProxyType, disambiguation_index: u16 };
+        3 Announced { real: AccountId, proxy: AccountId, call_hash: Hash };
+        4 ProxyAdded { delegator: AccountId, delegatee: AccountId, proxy_type: ProxyType, delay: u32 };
+        5 ProxyRemoved { delegator: AccountId, delegatee: AccountId, proxy_type: ProxyType, delay: u32 };
+        7 RealPaysFeeSet { real: AccountId, delegate: AccountId, pays_fee: bool };
     }
     18 Commitments {
         0 Commitment { netuid: u16, who: AccountId };
@@ -217,6 +238,7 @@ parameters! {
         102 CommitRevealEnabled(u16, bool) = commit_reveal_enabled;
         112 MinAllowedUidsSet(u16, u16) = min_allowed_uids;
         114 MinNonImmuneUidsSet(u16, u16) = min_non_immune_uids;
+        123 VotingPowerEmaAlphaSet { netuid: u16, alpha: u64 } = voting_power_ema_alpha;
         135 ActivityCutoffFactorMilliSet { netuid: u16, factor_milli: u32 } = activity_cutoff_factor;
     }
     19 AdminUtils {

@@ -4,12 +4,9 @@ use super::types::{BalanceStatus, DepositKind, LinkedAsset, OrderSide, Origin, R
 use crate::events::{table::Row, types::DispatchError};
 use taonet_chain::{
     AccountId, Hash,
-    extrinsic::{
-        codec::Compact,
-        types::{
-            FixedU128, SubnetIdentityV3,
-            public::{ConsensusMode, H160, OrderType, PrecompileEnum, ProxyType, Public, Timepoint, U256},
-        },
+    extrinsic::types::{
+        FixedU128, SubnetIdentityV3,
+        public::{ConsensusMode, H160, OrderType, PrecompileEnum, Public, Timepoint, U256},
     },
     field_infos,
 };
@@ -33,9 +30,6 @@ events! {
         2 Resumed();
     }
     5 Balances {
-        3 BalanceSet { who: AccountId, free: u64 };
-        4 Reserved { who: AccountId, amount: u64 };
-        5 Unreserved { who: AccountId, amount: u64 };
         6 ReserveRepatriated { from: AccountId, to: AccountId, amount: u64, destination_status: BalanceStatus };
         9 Slashed { who: AccountId, amount: u64 };
         10 Minted { who: AccountId, amount: u64 };
@@ -71,10 +65,6 @@ events! {
         81 DissolveNetworkScheduled { account: AccountId, netuid: u16, execution_block: u32 };
         84 DissolveNetworkScheduleDurationSet(u32);
         85 CRV3WeightsCommitted(AccountId, u16, Hash);
-        89 BatchWeightsCompleted(Vec<Compact<u16>>, AccountId);
-        90 BatchCompletedWithErrors();
-        91 BatchWeightItemFailed(u16, DispatchError);
-        99 EvmKeyAssociated { netuid: u16, hotkey: AccountId, evm_key: H160, block_associated: u64 };
         100 CRV3WeightsRevealed(u16, AccountId);
         104 SubnetLeaseCreated { beneficiary: AccountId, lease_id: u32, netuid: u16, end_block: Option<u32> };
         105 SubnetLeaseTerminated { beneficiary: AccountId, netuid: u16 };
@@ -83,10 +73,6 @@ events! {
         117 BasketStakedIn { hotkey: AccountId, coldkey: AccountId, tao: u64, value: u64, shares: u64 };
         118 BasketClaimed { hotkey: AccountId, coldkey: AccountId, tao: u64 };
         119 BasketHoldingConverted { hotkey: AccountId, netuid: u16, tao: u64 };
-        120 VotingPowerTrackingEnabled { netuid: u16 };
-        121 VotingPowerTrackingDisableScheduled { netuid: u16, disable_at_block: u64 };
-        122 VotingPowerTrackingDisabled { netuid: u16 };
-        123 VotingPowerEmaAlphaSet { netuid: u16, alpha: u64 };
         124 SubnetLeaseDividendsDistributed { lease_id: u32, contributor: AccountId, alpha: u64 };
         126 NetworkDissolveCleanupCompleted { netuid: u16 };
         129 BurnHalfLifeSet { netuid: u16, burn_half_life: u16 };
@@ -147,14 +133,7 @@ events! {
         9 AgendaIncomplete { when: u32 };
     }
     16 Proxy {
-        0 ProxyExecuted { result: Result<(), DispatchError> };
-        1 PureCreated { pure: AccountId, who: AccountId, proxy_type: ProxyType, disambiguation_index: u16 };
-        2 PureKilled { pure: AccountId, spawner: AccountId, proxy_type: ProxyType, disambiguation_index: u16 };
-        3 Announced { real: AccountId, proxy: AccountId, call_hash: Hash };
-        4 ProxyAdded { delegator: AccountId, delegatee: AccountId, proxy_type: ProxyType, delay: u32 };
-        5 ProxyRemoved { delegator: AccountId, delegatee: AccountId, proxy_type: ProxyType, delay: u32 };
         6 DepositPoked { who: AccountId, kind: DepositKind, old_deposit: u64, new_deposit: u64 };
-        7 RealPaysFeeSet { real: AccountId, delegate: AccountId, pays_fee: bool };
     }
     18 Commitments {
         1 TimelockCommitment { netuid: u16, who: AccountId, reveal_round: u64 };

@@ -4,12 +4,12 @@
 //! default, which is zero or empty unless the line gives another; `None` declares an optional item.
 
 use super::types::{
-    Announcement, BalanceLock, BetaBaselineOf, BetaIndexFundSampleOf, BetaIndexSnapshotOf, BetaIndexSweepOf,
-    CodeInfo, ContractInfo, CrowdloanInfo, DeletionQueueManager, DissolveCleanupStatus, FreezeAmount,
-    IdAmount, LinkedOutput, MinerCollateralState, Multisig, NetworkRegistrationInfo, OrderStatus,
-    PendingExtrinsic, ProxyDefinition, RequestStatus, ReserveData, RetryConfig, Scheduled, SubnetLease,
+    BalanceLock, BetaBaselineOf, BetaIndexFundSampleOf, BetaIndexSnapshotOf, BetaIndexSweepOf, CodeInfo,
+    ContractInfo, CrowdloanInfo, DeletionQueueManager, DissolveCleanupStatus, FreezeAmount, IdAmount,
+    LinkedOutput, MinerCollateralState, Multisig, NetworkRegistrationInfo, OrderStatus, PendingExtrinsic,
+    RequestStatus, ReserveData, RetryConfig, Scheduled, SubnetLease,
 };
-use crate::{events::types::DispatchError, metadata::zero, storage::entry};
+use crate::{metadata::zero, storage::entry};
 use frame_metadata::v15::{
     StorageEntryMetadata,
     StorageHasher::{self, Blake2_128Concat as B, Identity as I, Twox64Concat as T},
@@ -84,11 +84,6 @@ items! {
         NullPruningTarget[I u16]: u16 = None;
         SavedYumaMaxAllowedValidators[I u16]: u16 = None;
         LastPowRegistrationBlock[B AccountId]: u64 = None;
-        VotingPower[I u16, B AccountId]: u64;
-        TotalVotingPower[I u16]: u64;
-        VotingPowerTrackingEnabled[I u16]: bool;
-        VotingPowerDisableAtBlock[I u16]: u64;
-        VotingPowerEmaAlpha[I u16]: u64 = Some(3_570_000_000_000_000);
         LastTxBlock[I AccountId]: u64;
         LastTxBlockChildKeyTake[I AccountId]: u64;
         LastTxBlockDelegateTake[I AccountId]: u64;
@@ -118,8 +113,6 @@ items! {
         BasketClaimed[B AccountId, B AccountId]: i128;
         BasketDepositedTao[B AccountId]: u64;
         BasketRedeemedTao[B AccountId]: u64;
-        AssociatedEvmAddress[T u16, T u16]: (H160, u64) = None;
-        AssociatedUidsByEvmAddress[T u16, T H160]: BoundedVec<(u16, u64)>;
         SubnetLeases[T u32]: SubnetLease = None;
         SubnetLeaseShares[T u32, I AccountId]: FixedU128;
         SubnetUidToLeaseId[T u16]: u32 = None;
@@ -144,12 +137,6 @@ items! {
         Agenda[T u32]: BoundedVec<Option<Scheduled>>;
         Retries[B (u32, u32)]: RetryConfig = None;
         Lookup[T [u8; 32]]: (u32, u32) = None;
-    }
-    Proxy {
-        Proxies[T AccountId]: (BoundedVec<ProxyDefinition>, u64);
-        Announcements[T AccountId]: (BoundedVec<Announcement>, u64);
-        LastCallResult[T AccountId]: Result<(), DispatchError> = None;
-        RealPaysFeeConsentV1[T AccountId, T AccountId]: () = None;
     }
     Commitments {
         TimelockedIndex[]: BTreeSet<(u16, AccountId)>;

@@ -7,7 +7,7 @@ use taonet_chain::{
         codec::Compact,
         types::{
             BoundedVec, FixedI128, FixedU128, SubnetIdentityV3,
-            public::{Determinism, OriginCaller, ProxyType, Timepoint},
+            public::{Determinism, OriginCaller, Timepoint},
         },
     },
     public_types,
@@ -74,8 +74,6 @@ public_types! {
         Legacy { hash: Hash }, Inline(BoundedVec<u8>), Lookup { hash: Hash, len: u32 }
     }
     "pallet_scheduler" struct RetryConfig { total_retries: u8, remaining: u8, period: u32 }
-    "pallet_subtensor_proxy" struct ProxyDefinition { delegate: AccountId, proxy_type: ProxyType, delay: u32 }
-    "pallet_subtensor_proxy" struct Announcement { real: AccountId, call_hash: Hash, height: u32 }
     "pallet_crowdloan" struct CrowdloanInfo {
         creator: AccountId, deposit: u64, min_contribution: u64, end: u32, cap: u64, funds_account: AccountId,
         raised: u64, target_address: Option<AccountId>, call: Option<Bounded>, finalized: bool, contributors_count: u32
@@ -130,18 +128,6 @@ public_types! {
     }
     "pallet_subtensor::rpc_info::basket_info" struct BasketTradingStatus {
         enabled: bool, frozen: bool, refill_blocks: u64, tao_available: u64, budget_tao: u64
-    }
-    "subtensor_runtime_common::proxy" struct ProxyTypeInfo { name: Vec<u8>, index: u8, deprecated: bool }
-    "subtensor_runtime_common::proxy" struct ProxyFilterInfo {
-        proxy_type: u8, name: Vec<u8>, deprecated: bool, filter_mode: FilterMode
-    }
-    "subtensor_runtime_common::proxy" enum FilterMode { AllowAll, Allow(Vec<CallInfo>) }
-    "subtensor_runtime_common::proxy" struct CallInfo {
-        pallet_name: Vec<u8>, pallet_index: u8, call_name: Vec<u8>, call_index: u8, constraint: Option<CallConstraint>
-    }
-    "subtensor_runtime_common::proxy" enum CallConstraint {
-        ParamLessThan { param_name: Vec<u8>, limit: u128 },
-        NestedCallMustBe { param_name: Vec<u8>, pallet_name: Vec<u8>, call_name: Vec<u8> }
     }
     "pallet_contracts::primitives" enum ContractAccessError { DoesntExist, KeyDecodingFailed, MigrationInProgress }
     "pallet_subtensor::rpc_info::basket_info" struct BasketClaimPreview {

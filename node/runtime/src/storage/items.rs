@@ -14,9 +14,9 @@
 use super::{
     Item, Part,
     readers::{
-        account, all_of, authorities, burned, contract_words, contracts_with, filled, first_of, hotkeys,
-        indices, last_adjustment, last_bonds_reset, last_emission, last_of, last_rate_limited, locked,
-        middle_of, netuids, neuron, no_value, of_network, of_params, of_state, of_subnet, of_vectors,
+        self, account, all_of, authorities, burned, contract_words, contracts_with, filled, first_of,
+        hotkeys, indices, last_adjustment, last_bonds_reset, last_emission, last_of, last_rate_limited,
+        locked, middle_of, netuids, neuron, no_value, of_network, of_params, of_state, of_subnet, of_vectors,
         others_of, positive, rate_limit_keys, recent_blocks, recent_hash, safe_float, second_of, shares,
         sqrt_price, timelocked_commits, uids, word,
     },
@@ -28,7 +28,8 @@ use super::{
 };
 use crate::{
     apis,
-    events::{self, EventRecord},
+    events::{self, EventRecord, types::DispatchError},
+    proxies,
 };
 use frame_metadata::v15::StorageHasher::{Blake2_128Concat as B, Identity as I, Twox64Concat as T};
 use std::collections::BTreeMap;
@@ -49,7 +50,7 @@ use taonet_chain::{
         issuance::issuance,
         keys, locks, neurons, params, stakes,
         subnets::{self, ROOT},
-        swaps,
+        swaps, voting_power,
     },
     params::{NetworkParams, SubnetParams},
 };
@@ -80,7 +81,7 @@ macro_rules! items {
 
 items! {
     System {
-        Account[B all_of(keys::BALANCES)] = Some(AccountInfo::new(0, 0)), account;
+        Account[B all_of(keys::BALANCES)] = Some(AccountInfo::new(0, 0, 0)), account;
         Number[] = Some(0), |at, ()| Some(block_number(at.height));
         Events[] = Some(Vec::<EventRecord>::new()), |at, ()| Some(events::of_block(at, None));
         BlockHash[T recent_blocks] = Some(Hash::ZERO), recent_hash;
@@ -125,6 +126,14 @@ items! {
     }
     Sudo {
         Key[] = None, |at, ()| Some(governance::governance(at.state).account);
+    }
+    Proxy {
+        Proxies[T all_of(keys::GRANTS)] = Some((BoundedVec(Vec::new()), 0)), proxies::grants;
+        Announcements[T all_of(keys::ANNOUNCED_CALLS)] = Some((BoundedVec(Vec::new()), 0)), proxies::announcements;
+        // The public network clears this map at the end of every block.
+        LastCallResult[T all_of(keys::GRANTS)] = None, no_value::<AccountId, Result<(), DispatchError>>;
+        RealPaysFeeConsentV1[T first_of(keys::PAID_DELEGATES), T second_of(keys::PAID_DELEGATES)] = None,
+            |at, (real, delegate)| ledger::proxies::real_pays_fee(at.state, &real, &delegate).then_some(());
     }
     SafeMode {
         EnteredUntil[] = None, |at, ()| {
@@ -387,6 +396,23 @@ items! {
             |at, netuid| locks::lock_sum(at.state, netuid, None, false).map(LockState::from);
         AccountFlags[B all_of(keys::ACCEPT_LOCKED_ALPHA)] = Some(0),
             |at, coldkey| locks::accepts_locked_alpha(at.state, &coldkey).then_some(1u128);
+        AssociatedEvmAddress[T netuids, T uids] = None, |at, (netuid, uid)| {
+            ledger::evm_keys::of_uid(at.state, netuid, uid).map(|(address, block)| (H160(address.0), block))
+        };
+        AssociatedUidsByEvmAddress[T netuids, T readers::evm_addresses] = Some(BoundedVec(Vec::new())),
+            |at, (netuid, H160(key))| filled(ledger::evm_keys::uids(at.state, netuid, Address(key))).map(BoundedVec);
+        VotingPower[I netuids, B readers::voters] = Some(0),
+            |at, (netuid, hotkey)| voting_power::of_subnet(at.state, netuid)?.of_hotkeys.get(&hotkey).copied();
+        TotalVotingPower[I netuids] = Some(0), |at, netuid| Some(voting_power::of_subnet(at.state, netuid)?.total());
+        VotingPowerTrackingEnabled[I netuids] = Some(false),
+            |at, netuid| voting_power::of_subnet(at.state, netuid).map(|_| true);
+        VotingPowerDisableAtBlock[I netuids] = Some(0),
+            |at, netuid| voting_power::of_subnet(at.state, netuid)?.disable_at;
+        VotingPowerEmaAlpha[I netuids] = Some(taonet_chain::params::AddedSubnetParams::DEFAULT.voting_power_ema_alpha),
+            |at, netuid| {
+                let alpha = ledger::added_params::subnet(at.state, netuid).voting_power_ema_alpha;
+                subnets::exists(at.state, netuid).then_some(alpha)
+            };
     }
 }
 

@@ -82,6 +82,16 @@ pub(super) fn hotkeys(at: &BlockState<'_>, netuid: u16) -> Vec<AccountId> {
     neurons::neurons(at.state, netuid).into_iter().map(|neuron| neuron.hotkey).collect()
 }
 
+/// The Ethereum addresses that neurons of a subnet have associated with themselves.
+pub(super) fn evm_addresses(at: &BlockState<'_>, netuid: u16) -> Vec<H160> {
+    keys::EVM_NEURONS.list(at.state, &netuid).into_iter().map(|(_, address, _)| H160(address.0)).collect()
+}
+
+/// The hotkeys that have voting power on a subnet.
+pub(super) fn voters(at: &BlockState<'_>, netuid: u16) -> Vec<AccountId> {
+    ledger::voting_power::of_subnet(at.state, netuid).unwrap_or_default().of_hotkeys.into_keys().collect()
+}
+
 /// The hotkey for which a coldkey locked stake on a subnet.
 pub(super) fn locked(at: &BlockState<'_>, (coldkey, netuid): (AccountId, u16)) -> Vec<AccountId> {
     locks::lock(at.state, netuid, &coldkey).into_iter().map(|(hotkey, _)| hotkey).collect()
@@ -138,7 +148,9 @@ pub(super) fn no_value<K, V>(_: &BlockState<'_>, _: K) -> Option<V> {
 
 pub(super) fn account(at: &BlockState<'_>, account: AccountId) -> Option<AccountInfo> {
     let (nonce, balance) = (accounts::nonce(at.state, &account), accounts::balance(at.state, &account));
-    (nonce > 0 || !balance.is_zero()).then(|| AccountInfo::new(nonce, balance.units()))
+    let reserved = accounts::reserved(at.state, &account).units();
+    (nonce > 0 || !balance.is_zero() || reserved > 0)
+        .then(|| AccountInfo::new(nonce, balance.units(), reserved))
 }
 
 pub(super) fn neuron(at: &BlockState<'_>, netuid: u16, uid: u16) -> Option<Neuron> {

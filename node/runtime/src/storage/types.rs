@@ -48,12 +48,18 @@ impl SafeFloat {
 }
 
 impl AccountInfo {
-    /// No pallet holds references to an account here, and nothing is reserved. Every account of the public network has
-    /// the highest flag.
-    pub(super) fn new(nonce: u64, free: u64) -> AccountInfo {
-        let data = AccountData { free, reserved: 0, frozen: 0, flags: 1 << 127 };
+    /// Only a reserved balance holds a reference to an account here. Every account of the public network has the
+    /// highest flag.
+    pub(super) fn new(nonce: u64, free: u64, reserved: u64) -> AccountInfo {
+        let data = AccountData { free, reserved, frozen: 0, flags: 1 << 127 };
         let nonce = u32::try_from(nonce).unwrap_or(u32::MAX);
-        AccountInfo { nonce, consumers: 0, providers: u32::from(free > 0), sufficients: 0, data }
+        AccountInfo {
+            nonce,
+            consumers: u32::from(reserved > 0),
+            providers: u32::from(free > 0),
+            sufficients: 0,
+            data,
+        }
     }
 }
 

@@ -1,0 +1,110 @@
+//! Proxies as the tools of the public network read them: the storage of the pallet `Proxy`, and the filters.
+
+use crate::{BlockState, storage::types::block_number};
+use taonet_chain::{
+    AccountId, Hash,
+    call::{ProxyType, SMALL_TRANSFER},
+    extrinsic::{
+        calls::RuntimeCall,
+        scale_info::{Type, TypeDef, TypeInfo, Variant},
+        types::BoundedVec,
+    },
+    ledger::proxies::{self, AnnouncedCall, Deposit, Grant},
+    public_types,
+};
+
+public_types! {
+    "pallet_subtensor_proxy" struct ProxyDefinition { delegate: AccountId, proxy_type: ProxyType, delay: u32 }
+    "pallet_subtensor_proxy" struct Announcement { real: AccountId, call_hash: Hash, height: u32 }
+    "subtensor_runtime_common::proxy" struct ProxyTypeInfo { name: Vec<u8>, index: u8, deprecated: bool }
+    "subtensor_runtime_common::proxy" struct ProxyFilterInfo {
+        proxy_type: u8, name: Vec<u8>, deprecated: bool, filter_mode: FilterMode
+    }
+    "subtensor_runtime_common::proxy" enum FilterMode { AllowAll, Allow(Vec<CallInfo>) }
+    "subtensor_runtime_common::proxy" struct CallInfo {
+        pallet_name: Vec<u8>, pallet_index: u8, call_name: Vec<u8>, call_index: u8, constraint: Option<CallConstraint>
+    }
+    "subtensor_runtime_common::proxy" enum CallConstraint {
+        ParamLessThan { param_name: Vec<u8>, limit: u128 },
+        NestedCallMustBe { param_name: Vec<u8>, pallet_name: Vec<u8>, call_name: Vec<u8> }
+    }
+}
+
+/// A list with its deposit.
+type WithDeposit<T> = Option<(BoundedVec<T>, u64)>;
+
+fn with_deposit<T>(entries: Vec<T>, deposit: Deposit) -> WithDeposit<T> {
+    let amount = deposit.of(entries.len()).units();
+    (!entries.is_empty()).then_some((BoundedVec(entries), amount))
+}
+
+pub(crate) fn grants(at: &BlockState<'_>, real: AccountId) -> WithDeposit<ProxyDefinition> {
+    let public = |Grant { delegate, proxy_type, delay }| ProxyDefinition { delegate, proxy_type, delay };
+    with_deposit(proxies::grants(at.state, &real).into_iter().map(public).collect(), Deposit::GRANTS)
+}
+
+pub(crate) fn announcements(at: &BlockState<'_>, delegate: AccountId) -> WithDeposit<Announcement> {
+    let public = |AnnouncedCall { real, call_hash, height }| Announcement {
+        real,
+        call_hash,
+        height: block_number(height),
+    };
+    let all = proxies::announcements(at.state, &delegate).into_iter().map(public);
+    with_deposit(all.collect(), Deposit::ANNOUNCEMENTS)
+}
+
+pub(crate) fn types() -> Vec<ProxyTypeInfo> {
+    let info = |one: &ProxyType| ProxyTypeInfo {
+        name: one.name().into(),
+        index: *one as u8,
+        deprecated: one.is_deprecated(),
+    };
+    ProxyType::ALL.iter().map(info).collect()
+}
+
+/// The filters of the types with these numbers, or of all types.
+pub(crate) fn filters(numbers: Option<&[u8]>) -> Vec<ProxyFilterInfo> {
+    let wanted = ProxyType::ALL.iter().filter(|one| numbers.is_none_or(|all| all.contains(&(**one as u8))));
+    let info = |&one: &ProxyType| ProxyFilterInfo {
+        proxy_type: one as u8,
+        name: one.name().into(),
+        deprecated: one.is_deprecated(),
+        filter_mode: if one == ProxyType::Any {
+            FilterMode::AllowAll
+        } else {
+            FilterMode::Allow(allowed(one))
+        },
+    };
+    wanted.map(info).collect()
+}
+
+/// The calls of the metadata that a type allows.
+fn allowed(proxy_type: ProxyType) -> Vec<CallInfo> {
+    let mut all = Vec::new();
+    for pallet in variants(RuntimeCall::type_info()) {
+        let calls = pallet.fields.iter().flat_map(|field| variants(field.ty.type_info()));
+        for call in calls.filter(|call| proxy_type.allows_numbers([pallet.index, call.index])) {
+            let amount =
+                call.fields.iter().find_map(|field| field.name.filter(|name| AMOUNTS.contains(name)));
+            let limit = |name: &str| CallConstraint::ParamLessThan {
+                param_name: name.into(),
+                limit: SMALL_TRANSFER.into(),
+            };
+            all.push(CallInfo {
+                pallet_name: pallet.name.into(),
+                pallet_index: pallet.index,
+                call_name: call.name.into(),
+                call_index: call.index,
+                constraint: amount.filter(|_| proxy_type == ProxyType::SmallTransfer).map(limit),
+            });
+        }
+    }
+    all
+}
+
+/// The names of the arguments that `SmallTransfer` limits.
+const AMOUNTS: [&str; 2] = ["value", "alpha_amount"];
+
+fn variants(of_enum: Type) -> Vec<Variant> {
+    if let TypeDef::Variant(all) = of_enum.type_def { all.variants } else { Vec::new() }
+}
