@@ -13,6 +13,8 @@
 //! 4. A validator keeps its take of both payments; the rest goes to everyone who staked to it (8.4).
 //! 5. The chain withholds any miner incentive that the subnet owner's keys earn. The withheld fraction reduces the
 //!    subnet's TAO emission until the next epoch (8.4).
+//! 6. Under runtime 495, only members of root are paid for their root parts. And the childkey take is not shared with
+//!    those who staked to the child.
 
 use super::fraction_of_u16;
 use crate::amount::{Alpha, Tao};
@@ -50,6 +52,28 @@ pub fn split_by_stake(
     hotkeys: &[Earned],
 ) -> Vec<Dividends> {
     let parts: Vec<Dividends> = hotkeys.iter().map(|hotkey| by_kind(hotkey, tao_weight)).collect();
+    by_parts(validator, root, &parts)
+}
+
+/// Like [`split_by_stake`], but each hotkey comes with whether it is a member of root. The root part of any other
+/// hotkey is dropped, and does not add to its alpha part (rule 6).
+pub fn split_among_members(
+    validator: Alpha,
+    root: Alpha,
+    tao_weight: U96F32,
+    hotkeys: &[(Earned, bool)],
+) -> Vec<Dividends> {
+    let part = |(Earned { dividend, stake }, is_member): &(Earned, bool)| {
+        let (dividend, alpha) = (U96F32::from_int(*dividend), U96F32::from_int(stake.alpha.units()));
+        let all = alpha.add(U96F32::from_int(stake.root.units()).mul(tao_weight));
+        let alpha = if all == U96F32::ZERO { dividend } else { dividend.mul(alpha.div(all)) };
+        Dividends { alpha, root: if *is_member { dividend.sub(alpha) } else { U96F32::ZERO } }
+    };
+    by_parts(validator, root, &Vec::from_iter(hotkeys.iter().map(part)))
+}
+
+/// Divides `validator` in proportion to the alpha parts, and `root` in proportion to the root parts.
+fn by_parts(validator: Alpha, root: Alpha, parts: &[Dividends]) -> Vec<Dividends> {
     let total = |part: fn(&Dividends) -> U96F32| parts.iter().map(part).fold(U96F32::ZERO, U96F32::add);
     let (all_alpha, all_root) = (total(|part| part.alpha), total(|part| part.root));
     let (validator, root) = (U96F32::from_int(validator.units()), U96F32::from_int(root.units()));
@@ -75,6 +99,13 @@ fn by_kind(hotkey: &Earned, tao_weight: U96F32) -> Dividends {
 pub fn split_take(dividend: U96F32, take: u16) -> (Alpha, Alpha) {
     let kept = fraction_of_u16(take).mul(dividend);
     (Alpha::new(kept.to_u64()), Alpha::new(dividend.sub(kept).to_u64()))
+}
+
+/// Splits a payment into the childkey take and the rest (rule 6). `fraction` is the part of the hotkey's dividend that
+/// came from its [`childkey_take`].
+pub fn split_childkey_take(payment: U96F32, fraction: U96F32) -> (Alpha, U96F32) {
+    let rest = payment.sub(fraction.min(U96F32::ONE).mul(payment));
+    (Alpha::new(payment.to_u64().saturating_sub(rest.to_u64())), rest)
 }
 
 /// The fraction of an epoch's miner incentive that was withheld from the owner's keys; 0 without any incentive.
@@ -143,6 +174,20 @@ pub fn self_contribution(stake: HotkeyStake, to_children: &[u64], tao_weight: U9
 
 /// Shares `dividend` between a hotkey and its parents. `own` is the hotkey's [`self_contribution`].
 pub fn share_with_parents(dividend: u64, own: u64, parents: &[Parent], terms: &ChildTerms) -> SharedDividend {
+    share_and_take(dividend, own, parents, terms).0
+}
+
+/// What the hotkey takes from the shares of its parents in [`share_with_parents`].
+pub fn childkey_take(dividend: u64, own: u64, parents: &[Parent], terms: &ChildTerms) -> Alpha {
+    share_and_take(dividend, own, parents, terms).1
+}
+
+fn share_and_take(
+    dividend: u64,
+    own: u64,
+    parents: &[Parent],
+    terms: &ChildTerms,
+) -> (SharedDividend, Alpha) {
     let contributions: Vec<U96F32> = parents
         .iter()
         .map(|parent| {
@@ -161,7 +206,7 @@ pub fn share_with_parents(dividend: u64, own: u64, parents: &[Parent], terms: &C
         payout.parents.push(Alpha::new(paid.to_u64()));
     }
     payout.own = Alpha::new(left.add(taken).to_u64());
-    payout
+    (payout, Alpha::new(taken.to_u64()))
 }
 
 /// Splits a parent's share into `(paid to the parent, taken by the child, recycled)`.
