@@ -12,6 +12,7 @@
 //! Deviation from subtensor: `alpha_low` and `alpha_high` are two separate parameters instead of one pair, so that
 //! every parameter is one number.
 
+pub mod names;
 pub mod rules;
 pub mod runtimes;
 mod table;

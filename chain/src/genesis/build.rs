@@ -27,7 +27,7 @@ use crate::{
         pools, registration, stakes,
         subnets::{self, Creation, ROOT, Subnet},
     },
-    params::{NetworkParams, Param, ParamId, SubnetParams, WhoMaySet},
+    params::{NetworkParams, Param, ParamId, SubnetParams, WhoMaySet, names},
     state::{Changes, MemoryState, Overlay, StateRead, tree::Tree},
 };
 use taonet_subnets::{
@@ -334,9 +334,14 @@ fn set_params(
 ) -> Result<(), Error> {
     for (name, ParamText(text)) in texts {
         let field = format!("{field}.{name}");
-        let Some(param) = Param::by_name(name) else {
-            let remedy = "`taonet hparams list` shows the names.";
-            return Err(Error::genesis(field, "there is no such parameter", remedy));
+        let (own, text) = names::own_setting(name, text);
+        if own != name && texts.contains_key(own) {
+            return Err(Error::genesis(field, format!("it is also set as {own}"), "Keep one of the two."));
+        }
+        let Some(param) = Param::by_name(own) else {
+            let hint = names::similar(name).map(|right| format!("; did you mean `{right}`?"));
+            let sentence = format!("there is no such parameter{}", hint.unwrap_or_default());
+            return Err(Error::genesis(field, sentence, "`taonet hparams list` shows the names."));
         };
         let value =
             param.parse(text).filter(|value| param.who != WhoMaySet::Constant && param.allows(*value));

@@ -31,6 +31,9 @@ pub enum HarnessError {
     /// Two subnets, two accounts, or two neurons of a subnet have the same name.
     #[error("the name `{0}` is used twice; subnets, accounts and a subnet's neurons need unique names")]
     Twice(String),
+    /// A subnet cannot have the netuid that it has chosen, or one of its neurons the UID.
+    #[error("subnet `{subnet}`: {sentence}")]
+    Number { subnet: String, sentence: String },
     /// A name is unknown. `known` lists the valid names.
     #[error("unknown name `{name}`; there are {known}")]
     Unknown { name: String, known: String },
@@ -65,7 +68,7 @@ pub enum HarnessError {
     )]
     NotExecuted { who: String, height: u64 },
     /// A parameter does not exist, or the given value is invalid for that parameter.
-    #[error("invalid value {0} for the parameter {1}; `taonet hparams list` shows names and ranges")]
+    #[error("invalid value {0} for the parameter {1}; {hint}", hint = harness::keys::param_hint(.1))]
     Param(String, String),
     /// A condition did not become true in time.
     #[error("the condition did not become true within {0}; wait longer, or inspect the network's state")]

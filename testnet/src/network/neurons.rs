@@ -102,7 +102,7 @@ pub(super) fn of_setup(setup: &NetworkSpec, in_scenario: bool) -> Result<Vec<Neu
         account.map(|account| account.to_string()).ok_or_else(|| format!("invalid name `{name}`"))
     };
     let mut all = Vec::new();
-    for (netuid, subnet) in (1..).zip(&setup.subnets) {
+    for (netuid, subnet) in setup.numbered() {
         for validator in &subnet.validators {
             all.push(NeuronRecord {
                 policy: Some(validator.policy.clone().try_map(address)?.to_string()),

@@ -14,7 +14,9 @@
 
 use super::HarnessError;
 use taonet_chain::{
-    AccountId, Body, Call, DevOptions, Hash, Keypair, Transaction, keys::DEV_ACCOUNTS, params::Param,
+    AccountId, Body, Call, DevOptions, Hash, Keypair, Transaction,
+    keys::DEV_ACCOUNTS,
+    params::{Param, names},
 };
 use taonet_subnets::amount::Tao;
 
@@ -105,9 +107,17 @@ pub(super) fn signs(call: &Call) -> KeyName {
 /// The call that sets a parameter of a subnet, or of the network.
 pub(crate) fn set_param(netuid: Option<u16>, name: &str, value: &str) -> Result<Call, HarnessError> {
     let invalid = || HarnessError::Param(value.to_owned(), name.to_owned());
+    let (name, value) = names::own_setting(name, value);
     let param = Param::by_name(name).ok_or_else(invalid)?;
     let value = param.parse(value).filter(|value| param.allows(*value)).ok_or_else(invalid)?;
     Ok(Call::SetParam { netuid, param: param.id, value })
+}
+
+/// What to do about a setting of the parameter `name` that was refused.
+pub(crate) fn param_hint(name: &str) -> String {
+    let right = names::similar(name).filter(|_| Param::by_name(names::own(name)).is_none());
+    let list = "`taonet hparams list` shows names and ranges";
+    right.map_or_else(|| list.to_owned(), |right| format!("did you mean `{right}`? {list}"))
 }
 
 /// Signs a call that is valid from `height` on. `Sim` and `Cluster` both use this function, so that their transactions

@@ -46,9 +46,11 @@ use taonet_subnets::neurons::task::{Miner, Score, SerdeTask, Validator, Verdict}
 
 mod cluster;
 pub mod keys;
+pub(crate) mod numbers;
 mod participants;
 mod sim;
 pub mod spec;
+mod tables;
 #[cfg(test)]
 mod tests;
 mod view;

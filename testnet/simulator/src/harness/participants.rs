@@ -66,7 +66,7 @@ impl NetworkSpec {
     /// All participants that act, with their names.
     pub(super) fn actors(&self) -> Vec<(Actor, &str)> {
         let mut actors = Vec::new();
-        for (netuid, subnet) in (1..).zip(&self.subnets) {
+        for (netuid, subnet) in self.numbered() {
             let validators = subnet.validators.iter().enumerate();
             actors.extend(validators.map(|(at, one)| (Actor::Validator(netuid, at), one.name.as_str())));
             let miners = subnet.miners.iter().enumerate();
@@ -114,6 +114,8 @@ struct Neurons {
     miners: Vec<Miner>,
     /// The positions of the miners by hotkey.
     positions: BTreeMap<AccountId, usize>,
+    /// Whether a neuron has no program: first the validators, then the miners.
+    is_idle: Vec<bool>,
 }
 
 #[derive(Clone)]
@@ -151,13 +153,13 @@ impl Participants {
         tasks: &BTreeMap<String, AnyTask>,
     ) -> Result<Participants, HarnessError> {
         tasks.keys().try_for_each(|subnet| directory.netuid(subnet).map(drop))?;
-        let NetworkSpec { subnets, accounts, .. } = &directory.setup;
+        let NetworkSpec { accounts, .. } = &directory.setup;
         let mut traders = Vec::new();
         for (account, trade) in
             accounts.iter().flat_map(|one| one.trades.iter().map(move |trade| (one, trade)))
         {
             let netuid = directory.netuid(&trade.subnet)?;
-            let subnet = &subnets[usize::from(netuid) - 1];
+            let subnet = directory.subnet(&trade.subnet)?;
             let with = trade.with.as_deref().or_else(|| subnet.neurons().next()).unwrap_or(&subnet.owner);
             let (key, hotkey) = (key(&account.name, KeyName::Cold)?, directory.setup.hotkey(with)?);
             traders.push(Trader { key, netuid, hotkey, policy: trade.policy });
@@ -166,7 +168,7 @@ impl Participants {
             let task = tasks.get(&subnet.name).cloned().map_or_else(|| subnet.task(), Ok)?;
             Neurons::new(&directory.setup, netuid, subnet, &task)
         };
-        let subnets = (1..).zip(subnets).map(neurons).collect::<Result<_, _>>()?;
+        let subnets = directory.setup.numbered().map(neurons).collect::<Result<_, _>>()?;
         Ok(Participants { subnets, traders, awaited: BTreeMap::new() })
     }
 
@@ -214,7 +216,7 @@ impl Participants {
 
     fn settled(&mut self, actor: Actor, accepted: bool) {
         if let Actor::Validator(netuid, at) = actor
-            && let Some(neurons) = self.subnets.get_mut(usize::from(netuid) - 1)
+            && let Some(neurons) = self.subnets.iter_mut().find(|neurons| neurons.netuid == netuid)
         {
             // The list of actions is discarded, because a validator takes no further action until it sees the next
             // block.
@@ -241,7 +243,8 @@ impl Neurons {
             validators.push(Validator { key: key(&one.name, KeyName::Hot)?, role });
         }
         let (name, timeout_ms) = (setup.name.clone(), setup.timeout_ms);
-        Ok(Neurons { name, netuid, timeout_ms, validators, miners, positions })
+        let is_idle = setup.members().map(|member| member.is_idle).collect();
+        Ok(Neurons { name, netuid, timeout_ms, validators, miners, positions, is_idle })
     }
 }
 
@@ -338,14 +341,18 @@ impl Market<'_> {
         let netuid = neurons.netuid;
         let validators = (0..neurons.validators.len()).map(|at| Actor::Validator(netuid, at));
         let all = validators.chain((0..neurons.miners.len()).map(|at| Actor::Miner(netuid, at)));
-        let actors: Vec<Actor> = all.filter(|actor| acts(*actor)).collect();
+        let actors: Vec<_> = all.zip(neurons.is_idle.clone()).filter(|(actor, _)| acts(*actor)).collect();
         if actors.is_empty() {
             return;
         }
         let Some(subnet) = Subnet::read(view.state, view.height, netuid) else { return };
         let rules = Rules::read(view.state, netuid);
-        for actor in actors {
+        for (actor, is_idle) in actors {
             let calls: Vec<_> = match actor {
+                Actor::Miner(_, at) if is_idle => {
+                    Vec::from_iter(self.subnets[index].miners[at].registration(netuid, view.height))
+                }
+                _ if is_idle => Vec::new(),
                 Actor::Validator(_, at) => self.validate((index, at), &subnet, &rules).into_iter().collect(),
                 Actor::Miner(_, at) => {
                     let miner = &mut self.subnets[index].miners[at];
@@ -428,7 +435,7 @@ impl Market<'_> {
     /// Finds a miner by its hotkey. Returns the miner and its subnet's timeout, or `None` if the miner is offline or
     /// does not exist.
     fn miner(&mut self, netuid: u16, hotkey: AccountId) -> Option<(&mut Miner, u64)> {
-        let neurons = &mut self.subnets[usize::from(netuid) - 1];
+        let neurons = self.subnets.iter_mut().find(|neurons| neurons.netuid == netuid)?;
         let miner = &mut neurons.miners[*neurons.positions.get(&hotkey)?];
         (!miner.policy.is_offline(self.view.height)).then_some((miner, neurons.timeout_ms))
     }

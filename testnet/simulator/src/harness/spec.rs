@@ -13,6 +13,7 @@
 use super::{
     HarnessError,
     keys::{KeyName, cold, hot, key, uri},
+    numbers,
 };
 use crate::sim::{Link, START_MS};
 use serde::Deserialize;
@@ -28,6 +29,7 @@ use taonet_chain::{
         SubnetHistory,
     },
     keys::DEV_ACCOUNTS,
+    params::names,
     roles::payments::customer_key,
 };
 use taonet_subnets::{
@@ -72,7 +74,7 @@ pub struct NetworkSpec {
     /// here.
     #[serde(rename = "account")]
     pub accounts: Vec<AccountSpec>,
-    /// The subnets; the first has netuid 1, the next 2, and so on.
+    /// The subnets. Unless they choose ([`SubnetSpec::netuid`]), the first has netuid 1, the next 2, and so on.
     #[serde(rename = "subnet")]
     pub subnets: Vec<SubnetSpec>,
 }
@@ -125,7 +127,7 @@ pub struct TradeSpec {
 
 /// A subnet.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
-#[serde(deny_unknown_fields)]
+#[serde(from = "super::tables::SubnetTable")]
 pub struct SubnetSpec {
     /// The subnet's name. The names `text`, `hear`, `see`, `health` and `see-hear` select the built-in task of that
     /// name. Any other name selects the task `tour`.
@@ -135,31 +137,23 @@ pub struct SubnetSpec {
     /// The number of blocks between two epochs.
     pub tempo: Option<u16>,
     /// The subnet's owner. If the owner is a neuron of the subnet, that neuron's hotkey is the subnet's owner hotkey.
-    #[serde(default = "default_owner")]
     pub owner: String,
     /// The TAO in the subnet's pool.
-    #[serde(default = "default_tao", with = "as_text")]
     pub tao: Tao,
     /// The alpha in the subnet's pool. The price is TAO divided by alpha.
-    #[serde(default = "default_alpha", with = "as_text")]
     pub alpha: Alpha,
     /// The number of shares that a staker gets for each base unit of stake. A large number imitates pools whose shares
     /// have been inflated by rounding.
     pub shares_per_unit: Option<u64>,
     /// Whether trading and emission on the subnet start in block 1.
-    #[serde(default = "default_started")]
     pub started: bool,
     /// The subnet's parameters, by name.
-    #[serde(default)]
     pub params: ParamTexts,
     /// How long validators wait for an answer, in milliseconds.
-    #[serde(default = "default_timeout", alias = "patience_ms")]
     pub timeout_ms: u64,
-    /// The subnet's validators. They get the lowest UIDs.
-    #[serde(default)]
+    /// The subnet's validators. Unless they choose ([`SubnetSpec::uid`]), they get the lowest UIDs.
     pub validators: Vec<ValidatorSpec>,
     /// The subnet's miners. Their UIDs follow the UIDs of the validators.
-    #[serde(default)]
     pub miners: Vec<MinerSpec>,
 }
 
@@ -180,10 +174,11 @@ pub struct ValidatorSpec {
     /// How the validator deviates from an honest validator.
     #[serde(default, with = "as_text")]
     pub policy: Policy<String>,
-    /// A shell command that replaces the built-in neuron. Only networks of processes can run it.
+    /// A shell command that replaces the built-in neuron. Only networks of processes can run it. With the empty
+    /// command, the neuron is registered and does nothing, in a simulation too.
     pub command: Option<String>,
-    /// Whether this command runs a program of the official SDK, which needs an sr25519 hotkey. By default, `taonet`
-    /// looks for `import bittensor` in the Python file that the command names.
+    /// Whether this command runs a program of the official SDK, which needs an sr25519 hotkey. By default, the
+    /// neuron gets one if its program opens the neuron's wallet.
     pub sdk: Option<bool>,
 }
 
@@ -204,7 +199,7 @@ pub struct MinerSpec {
     pub policy: MinerPolicy,
     /// The block after which the miner pays for its registration. By default the miner is registered in the genesis.
     pub joins: Option<u64>,
-    /// A shell command that replaces the built-in neuron. Only networks of processes can run it.
+    /// A shell command that replaces the built-in neuron. See [`ValidatorSpec::command`].
     pub command: Option<String>,
     /// Whether this command runs a program of the official SDK. See [`ValidatorSpec::sdk`].
     pub sdk: Option<bool>,
@@ -241,13 +236,13 @@ impl NetworkSpec {
 
     /// The hotkey of a participant on the running network. A program of the official SDK has an sr25519 key.
     pub(crate) fn hotkey(&self, name: &str) -> Result<AccountId, HarnessError> {
-        let uses_sdk = self.members().any(|one| one.name == name && one.has_command && one.uses_sdk);
+        let uses_sdk = self.members().any(|one| one.name == name && one.uses_sdk);
         let uri = uri(name, KeyName::Hot).filter(|_| uses_sdk);
         let key = uri.and_then(|uri| Sr25519Keypair::from_uri(&uri).ok());
         key.map_or_else(|| hot(name), |key| Ok(key.account()))
     }
 
-    /// The index of the subnet with this name in `subnets`. The subnet's netuid is this index plus 1.
+    /// The index of the subnet with this name in `subnets`.
     pub fn subnet(&self, name: &str) -> Option<usize> {
         self.subnets.iter().position(|subnet| subnet.name == name)
     }
@@ -275,6 +270,8 @@ pub(super) struct Member<'a> {
     /// Whether the neuron registers after the genesis.
     pub(super) joins: bool,
     pub(super) has_command: bool,
+    /// Whether the neuron has no program.
+    pub(super) is_idle: bool,
     uses_sdk: bool,
 }
 
@@ -285,13 +282,13 @@ impl SubnetSpec {
             name: name.into(),
             questions: None,
             tempo: None,
-            owner: default_owner(),
-            tao: default_tao(),
+            owner: "owner".to_owned(),
+            tao: Tao::whole(5_000),
             shares_per_unit: None,
-            alpha: default_alpha(),
-            started: default_started(),
+            alpha: Alpha::whole(4_000),
+            started: true,
             params: ParamTexts::new(),
-            timeout_ms: default_timeout(),
+            timeout_ms: 750,
             validators: Vec::new(),
             miners: Vec::new(),
         }
@@ -350,13 +347,14 @@ impl SubnetSpec {
         let miners = self.miners.iter();
         let miners = miners.map(|one| (&one.name, &one.coldkey, one.stake, one.joins, &one.command, one.sdk));
         validators.chain(miners).map(|(name, coldkey, stake, joins, command, sdk)| {
-            let (joins, has_command, uses_sdk) = (joins.is_some(), command.is_some(), sdk == Some(true));
-            Member { name, coldkey: coldkey.as_deref(), stake, joins, has_command, uses_sdk }
+            let (is_idle, uses_sdk) =
+                (command.as_deref() == Some(""), command.is_some() && sdk == Some(true));
+            let (joins, has_command) = (joins.is_some(), command.is_some() && !is_idle);
+            Member { name, coldkey: coldkey.as_deref(), stake, joins, has_command, is_idle, uses_sdk }
         })
     }
 
-    /// The names of all neurons: first those in the genesis, in the order of their UIDs, then those that register
-    /// later.
+    /// The names of all neurons: first those in the genesis, then those that register later.
     pub(super) fn neurons(&self) -> impl Iterator<Item = &str> {
         let first = self.members().filter(|member| !member.joins);
         first.chain(self.members().filter(|member| member.joins)).map(|member| member.name)
@@ -392,8 +390,8 @@ impl MinerSpec {
 impl NetworkSpec {
     /// The genesis of this network.
     ///
-    /// 1. Neurons get their UIDs in order: first validators, with permits, then miners. A validator's coldkey starts
-    ///    with [`ValidatorSpec::stake`] staked on the subnet, and [`ValidatorSpec::root`] staked on the root subnet.
+    /// 1. Neurons that choose no UID get theirs in order: first validators, with permits, then miners. A validator's
+    ///    coldkey starts with [`ValidatorSpec::stake`] on the subnet, and [`ValidatorSpec::root`] on root.
     /// 2. Every participant has some TAO. A participant that is also listed as an account has the balance given there.
     /// 3. The seed is part of the network's name, and block 0 has a fixed time.
     /// 4. Every neuron also gets a funded account for buying answers, but only if purchases can occur. That is the case
@@ -409,13 +407,18 @@ impl NetworkSpec {
         genesis.timestamp_ms = START_MS;
         genesis.timing.slot_ms = self.network.slot_ms.unwrap_or(genesis.timing.slot_ms);
         genesis.params.extend(self.network.params.clone());
+        // The file may have the SDK's name for a parameter that the preset sets too.
+        genesis
+            .new_subnet
+            .retain(|own, _| self.network.new_subnet.keys().all(|name| names::own(name) != own));
         genesis.new_subnet.extend(self.network.new_subnet.clone());
         genesis.root.stakes.clear();
         if self.network.preset != Preset::Localnet || !self.subnets.is_empty() {
             genesis.subnets.clear();
         }
         unique(self.subnets.iter().map(|subnet| subnet.name.as_str()))?;
-        for (netuid, subnet) in (1..).zip(&self.subnets) {
+        self.check_netuids()?;
+        for (netuid, subnet) in self.numbered() {
             for validator in subnet.validators.iter().filter(|one| !one.root.is_zero()) {
                 let (hotkey, coldkey) = (hot(&validator.name)?, subnet.coldkey_of(&validator.name)?);
                 genesis.root.stakes.push(GenesisRootStake { hotkey, coldkey, tao: validator.root });
@@ -501,17 +504,21 @@ impl SubnetSpec {
     fn genesis(&self, netuid: u16) -> Result<GenesisSubnet, HarnessError> {
         unique(self.neurons())?;
         let mut params = self.params.clone();
+        params.retain(|key, _| numbers::is_param(key));
         params.extend(self.tempo.map(|tempo| ("tempo".to_owned(), tempo.into())));
         let (mut neurons, mut stakes) = (Vec::new(), Vec::new());
-        for (uid, member) in self.members().enumerate() {
+        for (uid, member) in self.by_uid()?.into_iter().enumerate() {
+            let (hotkey, coldkey) = match member {
+                Some(member) => (hot(member.name)?, self.coldkey_of(member.name)?),
+                None => numbers::vacant(netuid, uid).map(|key| (key, key))?,
+            };
+            let permit =
+                member.is_some_and(|member| self.validators.iter().any(|one| one.name == member.name));
+            neurons.push(GenesisNeuron { hotkey, coldkey, permit, history: None });
+        }
+        for member in self.members().filter(|member| !member.stake.is_zero()) {
             let (hotkey, coldkey) = (hot(member.name)?, self.coldkey_of(member.name)?);
-            if !member.joins {
-                let permit = uid < self.validators.len();
-                neurons.push(GenesisNeuron { hotkey, coldkey, permit, history: None });
-            }
-            if !member.stake.is_zero() {
-                stakes.push(GenesisStake { hotkey, coldkey, alpha: member.stake });
-            }
+            stakes.push(GenesisStake { hotkey, coldkey, alpha: member.stake });
         }
         let history = |shares_per_unit| SubnetHistory {
             first_emission_block: 1,
@@ -543,26 +550,6 @@ fn unique<'n>(names: impl IntoIterator<Item = &'n str>) -> Result<(), HarnessErr
 /// The default free balance of an account.
 fn default_balance() -> Tao {
     Tao::whole(1_000)
-}
-
-fn default_owner() -> String {
-    "owner".to_owned()
-}
-
-fn default_tao() -> Tao {
-    Tao::whole(5_000)
-}
-
-fn default_alpha() -> Alpha {
-    Alpha::whole(4_000)
-}
-
-fn default_started() -> bool {
-    true
-}
-
-fn default_timeout() -> u64 {
-    750
 }
 
 /// Deserializes amounts and policies from their text form. An amount may also be written as a number.

@@ -7,7 +7,7 @@
 use super::{
     HarnessError,
     keys::{KeyName, account, key, node, signs},
-    spec::NetworkSpec,
+    spec::{NetworkSpec, SubnetSpec},
 };
 use crate::explain::{
     self, Names, Record,
@@ -355,7 +355,12 @@ impl Directory {
     }
 
     /// Like [`Directory::new`], but fails if a neuron has a shell command, which a simulation cannot run.
-    pub(super) fn in_process(setup: NetworkSpec) -> Result<Directory, HarnessError> {
+    pub(super) fn in_process(mut setup: NetworkSpec) -> Result<Directory, HarnessError> {
+        // Only a network of processes has sr25519 keys.
+        for subnet in &mut setup.subnets {
+            subnet.validators.iter_mut().for_each(|one| one.sdk = None);
+            subnet.miners.iter_mut().for_each(|one| one.sdk = None);
+        }
         let program = setup.members().find(|member| member.has_command).map(|member| member.name.to_owned());
         match program {
             Some(name) => Err(HarnessError::Program(name)),
@@ -366,8 +371,12 @@ impl Directory {
     /// The number of a subnet.
     pub(super) fn netuid(&self, subnet: &str) -> Result<u16, HarnessError> {
         let names = || self.setup.subnets.iter().map(|one| one.name.as_str());
-        let found = (1..).zip(names()).find(|(_, name)| *name == subnet);
-        found.map(|(netuid, _)| netuid).ok_or_else(|| HarnessError::unknown(subnet, "the subnets", names()))
+        self.setup.netuid(subnet).ok_or_else(|| HarnessError::unknown(subnet, "the subnets", names()))
+    }
+
+    /// The description of a subnet.
+    pub(super) fn subnet(&self, name: &str) -> Result<&SubnetSpec, HarnessError> {
+        self.netuid(name).map(|_| &self.setup.subnets[self.setup.subnet(name).unwrap_or_default()])
     }
 
     /// The key with which a participant or a node signs a call.
@@ -398,7 +407,7 @@ impl Directory {
 
     /// The hotkey of a neuron of a subnet.
     pub(super) fn neuron(&self, subnet: &str, name: &str) -> Result<AccountId, HarnessError> {
-        let setup = &self.setup.subnets[usize::from(self.netuid(subnet)?) - 1];
+        let setup = self.subnet(subnet)?;
         match setup.neurons().any(|neuron| neuron == name) {
             true => self.setup.hotkey(name),
             false => Err(HarnessError::unknown(name, "the neurons", setup.neurons())),

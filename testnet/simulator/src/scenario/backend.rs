@@ -298,6 +298,7 @@ impl<'a> CallBuilder<'a> {
 
     /// The calls that carry out an action. The list is empty for an action that changes nodes or links.
     pub(super) fn of_action(&self, action: &Action) -> Result<Vec<Submission>, String> {
+        let first = self.setup.first_netuid();
         let mut calls = Vec::new();
         let mut add = |sender: &str, call| calls.push((sender.to_owned(), call, Tao::ZERO));
         match action {
@@ -314,7 +315,7 @@ impl<'a> CallBuilder<'a> {
                 }
             }
             Action::Claim(all) => {
-                all.iter().for_each(|who| add(who, Call::ClaimRoot { subnets: [1].into() }));
+                all.iter().for_each(|who| add(who, Call::ClaimRoot { subnets: [first].into() }));
             }
             Action::LeaveRoot(who) => {
                 add(who, Call::RemoveStakeFullLimit { hotkey: self.hot(who)?, netuid: ROOT, limit: None });
@@ -322,14 +323,14 @@ impl<'a> CallBuilder<'a> {
             Action::WaiveTake(who) => add(who, Call::DecreaseTake { hotkey: self.hot(who)?, take: 0 }),
             Action::SetChild { parent, child } => {
                 let children = vec![(u64::MAX, self.hot(child)?)];
-                add(parent, Call::SetChildren { hotkey: self.hot(parent)?, netuid: 1, children });
+                add(parent, Call::SetChildren { hotkey: self.hot(parent)?, netuid: first, children });
             }
             Action::Lock(AlphaAction { from, to, alpha }) => {
-                add(from, Call::LockStake { hotkey: self.hot(to)?, netuid: 1, amount: *alpha });
+                add(from, Call::LockStake { hotkey: self.hot(to)?, netuid: first, amount: *alpha });
             }
             Action::TransferStake(AlphaAction { from, to, alpha }) => {
                 let to = keys::cold(self.setup.owner(to)).map_err(|error| error.to_string())?;
-                add(from, transfer_stake(to, self.hot(from)?, 1, *alpha));
+                add(from, transfer_stake(to, self.hot(from)?, first, *alpha));
             }
             _ => {}
         }
@@ -371,7 +372,7 @@ impl<'a> CallBuilder<'a> {
     }
 
     fn netuid(&self, name: &str) -> Result<u16, String> {
-        self.names.subnet(name).map(|()| self.setup.subnet(name).unwrap_or_default() as u16 + 1)
+        self.names.subnet(name).map(|()| self.setup.netuid(name).unwrap_or_default())
     }
 
     fn authority(&self, node: &str) -> Result<Authority, String> {

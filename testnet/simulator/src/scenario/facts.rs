@@ -211,6 +211,7 @@ impl Current<'_> {
     fn read(&self, read: &Read, arguments: &[Value]) -> Option<Value> {
         let state = self.view.state();
         let netuid = |name: &String| self.view.netuid(name).ok();
+        let first = || self.backend.setup().first_netuid();
         Some(match (read, arguments) {
             (Read::Network(read), []) => Value::Number(read(self)?),
             (Read::State(read), []) => read(&self.view),
@@ -226,11 +227,11 @@ impl Current<'_> {
             (Read::Account(read), [Value::Text(who)]) => {
                 Value::Number(read(state, &self.view.account(who).ok()?))
             }
-            (Read::Subnet(_) | Read::SubnetExists, []) => self.of_subnet(read, 1)?,
+            (Read::Subnet(_) | Read::SubnetExists, []) => self.of_subnet(read, first())?,
             (Read::Subnet(_) | Read::SubnetExists, [Value::Text(subnet)]) => {
                 self.of_subnet(read, netuid(subnet)?)?
             }
-            (_, [Value::Text(who)]) => self.of_neuron(read, 1, who)?,
+            (_, [Value::Text(who)]) => self.of_neuron(read, first(), who)?,
             (_, [Value::Text(subnet), Value::Text(who)]) => self.of_neuron(read, netuid(subnet)?, who)?,
             _ => return None,
         })

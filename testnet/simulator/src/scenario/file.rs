@@ -74,7 +74,7 @@ pub struct Scenario {
     /// Additional funded accounts. Neurons are funded automatically.
     #[serde(default, rename = "account")]
     pub accounts: Vec<AccountSpec>,
-    /// The subnets; the first has netuid 1.
+    /// The subnets.
     #[serde(default, rename = "subnet")]
     pub subnets: Vec<SubnetSpec>,
     /// The actions and their times.

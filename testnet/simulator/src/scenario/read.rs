@@ -22,14 +22,14 @@ use super::{
     },
 };
 use crate::{
-    harness::{HarnessError, NetworkSpec},
+    harness::{HarnessError, NetworkSpec, numbers},
     old_names::renew,
     sim::Link,
 };
 use serde::de::DeserializeOwned;
 use taonet_chain::{
     genesis::{ParamText, ParamTexts},
-    params::{Param, Scope, WhoMaySet},
+    params::{Param, Scope, WhoMaySet, names},
 };
 use taonet_subnets::neurons::{WeightSource, registry::AnyTask};
 use toml::{Table, Value};
@@ -326,13 +326,19 @@ fn check_network(setup: &NetworkSpec) -> Valid {
     check_params("network.params", &params, true)?;
     check_params("network.new_subnet", &setup.network.new_subnet, false)?;
     for (index, subnet) in setup.subnets.iter().enumerate() {
-        check_params(&format!("subnet.{index}.params"), &subnet.params, false)?;
+        let mut params = subnet.params.clone();
+        params.retain(|key, _| numbers::is_param(key));
+        check_params(&format!("subnet.{index}.params"), &params, false)?;
     }
     check_references(setup)?;
     setup.genesis().map(drop).map_err(|error| match &error {
         HarnessError::Name(name) | HarnessError::Twice(name) => {
             Invalid(At::Name(name.clone()), error.to_string())
         }
+        HarnessError::Number { subnet, .. } => Invalid(
+            At::Value(format!("subnet.{}", setup.subnet(subnet).unwrap_or_default())),
+            error.to_string(),
+        ),
         _ => Invalid(At::Value("subnet".to_owned()), error.to_string()),
     })
 }
@@ -353,8 +359,11 @@ fn check_param(
     value_at: At,
 ) -> Valid<&'static Param> {
     let fits = |param: &Param| (param.scope == Scope::Network) == of_network;
-    let Some(param) = Param::by_name(name) else {
-        let right = nearest(name, Param::all().filter(|param| fits(param)).map(|param| param.name));
+    let (own, value) = names::own_setting(name, value);
+    let Some(param) = Param::by_name(own) else {
+        let of_sdk = names::SDK_NAMES.into_iter().filter(|_| !of_network).map(|(name, _)| name);
+        let right =
+            nearest(name, Param::all().filter(|param| fits(param)).map(|param| param.name).chain(of_sdk));
         let hint = right.map(|right| format!("did you mean `{right}`?"));
         let hint = hint.unwrap_or_else(|| "`taonet hparams list` shows all parameters".to_owned());
         return Err(Invalid(name_at, format!("there is no parameter `{name}`; {hint}")));
@@ -522,7 +531,8 @@ fn check_no_programs(setup: &NetworkSpec) -> Valid {
         let validators = subnet.validators.iter().map(|one| (&one.name, &one.command)).enumerate();
         let miners = subnet.miners.iter().map(|one| (&one.name, &one.command)).enumerate();
         let mut neurons = validators.map(|one| ("validators", one)).chain(miners.map(|one| ("miners", one)));
-        if let Some((role, (at, (name, _)))) = neurons.find(|(_, (_, (_, command)))| command.is_some()) {
+        let runs = |command: &Option<String>| command.as_ref().is_some_and(|command| !command.is_empty());
+        if let Some((role, (at, (name, _)))) = neurons.find(|(_, (_, (_, command)))| runs(command)) {
             let sentence = format!("`{name}` is a custom program; run the scenario with `--on processes`");
             return invalid(format!("subnet.{index}.{role}.{at}.command"), sentence);
         }

@@ -151,9 +151,8 @@ impl<'a> Run<'a> {
         let view = backend.view()?;
         Ok(match self.checked.scenario.time.until {
             Until::Blocks(blocks) => view.height() >= blocks,
-            Until::Epochs(epochs) => {
-                query::subnet(view.state(), 1).is_none_or(|subnet| subnet.epochs.ran >= epochs)
-            }
+            Until::Epochs(epochs) => query::subnet(view.state(), backend.setup().first_netuid())
+                .is_none_or(|subnet| subnet.epochs.ran >= epochs),
         })
     }
 

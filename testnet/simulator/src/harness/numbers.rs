@@ -1,0 +1,203 @@
+//! The netuids of a description's subnets, and the UIDs of their neurons.
+//!
+//! Rules:
+//! 1. A subnet may choose its netuid, and a neuron its UID. The others get the lowest free numbers, in their order.
+//! 2. A subnet has no gaps, so a *vacant* neuron holds each free UID below the highest. It has no stake or program.
+//! 3. The choices are entries of [`SubnetSpec::params`], called `netuid` and `uid.NAME`, because a [`SubnetSpec`] can
+//!    be written as a literal and so cannot get new fields.
+
+use super::{
+    HarnessError,
+    spec::{Member, NetworkSpec, SubnetSpec},
+};
+use std::collections::BTreeSet;
+use taonet_chain::{AccountId, Sr25519Keypair};
+
+const NETUID: &str = "netuid";
+const UID: &str = "uid.";
+
+/// The highest netuid or UID that can be chosen. The subnet's `max_allowed_uids` limits UIDs too.
+const HIGHEST: u16 = 4_095;
+
+/// Whether a key of [`SubnetSpec::params`] names a parameter, and none of the choices that are kept there.
+pub(crate) fn is_param(key: &str) -> bool {
+    key != NETUID && !key.starts_with(UID) && !key.starts_with(super::tables::WAIT)
+}
+
+/// The chosen numbers, with the lowest free numbers from `first` on in the place of `None`.
+fn filled(chosen: &[Option<u16>], first: u16) -> Vec<u16> {
+    let mut free = (first..=u16::MAX).filter(|number| !chosen.contains(&Some(*number)));
+    chosen.iter().map(|number| number.or_else(|| free.next()).unwrap_or(u16::MAX)).collect()
+}
+
+fn invalid<T>(subnet: &SubnetSpec, sentence: String) -> Result<T, HarnessError> {
+    Err(HarnessError::Number { subnet: subnet.name.clone(), sentence })
+}
+
+impl SubnetSpec {
+    /// Chooses the netuid, such as the one that the subnet has on the public network.
+    pub fn netuid(self, netuid: u16) -> SubnetSpec {
+        self.param(NETUID, netuid)
+    }
+
+    /// Chooses the UID of a neuron.
+    pub fn uid(self, neuron: &str, uid: u16) -> SubnetSpec {
+        self.param(format!("{UID}{neuron}"), uid)
+    }
+
+    fn chosen(&self, key: &str) -> Option<u16> {
+        self.params.get(key)?.0.parse().ok()
+    }
+
+    /// The neurons of the genesis by UID; `None` is a vacant neuron.
+    pub(super) fn by_uid(&self) -> Result<Vec<Option<Member<'_>>>, HarnessError> {
+        let members: Vec<Member<'_>> = self.members().filter(|member| !member.joins).collect();
+        for (key, value) in &self.params {
+            let Some(name) = key.strip_prefix(UID) else { continue };
+            if members.iter().all(|member| member.name != name) {
+                return invalid(
+                    self,
+                    format!("{name} is not registered from the start, so it cannot choose a UID"),
+                );
+            }
+            if self.chosen(key).is_none_or(|uid| uid > HIGHEST) {
+                return invalid(
+                    self,
+                    format!("invalid UID {} for {name}; use one below max_allowed_uids", value.0),
+                );
+            }
+        }
+        let chosen: Vec<_> = members.iter().map(|one| self.chosen(&format!("{UID}{}", one.name))).collect();
+        let uids = filled(&chosen, 0);
+        let mut all = vec![None; uids.iter().max().map_or(0, |highest| usize::from(*highest) + 1)];
+        for (uid, member) in uids.into_iter().zip(members) {
+            if let Some(Member { name, .. }) = all[usize::from(uid)].replace(member) {
+                return invalid(self, format!("{name} and {} both have UID {uid}; change one", member.name));
+            }
+        }
+        Ok(all)
+    }
+}
+
+/// The hotkey and coldkey of a vacant neuron.
+pub(super) fn vacant(netuid: u16, uid: usize) -> Result<AccountId, HarnessError> {
+    Ok(Sr25519Keypair::from_uri(&format!("//vacant//{netuid}//{uid}"))?.account())
+}
+
+impl NetworkSpec {
+    /// The subnets in their order, each with its netuid.
+    pub fn numbered(&self) -> impl Iterator<Item = (u16, &SubnetSpec)> {
+        let chosen: Vec<_> = self.subnets.iter().map(|subnet| subnet.chosen(NETUID)).collect();
+        filled(&chosen, 1).into_iter().zip(&self.subnets)
+    }
+
+    /// The netuid of the subnet with this name.
+    pub fn netuid(&self, name: &str) -> Option<u16> {
+        self.numbered().find(|(_, subnet)| subnet.name == name).map(|(netuid, _)| netuid)
+    }
+
+    /// The netuid of the first subnet; 1 if there is none.
+    pub(crate) fn first_netuid(&self) -> u16 {
+        self.numbered().next().map_or(1, |(netuid, _)| netuid)
+    }
+
+    pub(super) fn check_netuids(&self) -> Result<(), HarnessError> {
+        let mut seen = BTreeSet::new();
+        for (netuid, subnet) in self.numbered() {
+            let is_valid = subnet.chosen(NETUID).is_some_and(|netuid| (1..=HIGHEST).contains(&netuid));
+            if let Some(text) = subnet.params.get(NETUID).filter(|_| !is_valid) {
+                return invalid(subnet, format!("invalid netuid {}; use 1 to {HIGHEST}", text.0));
+            }
+            if !seen.insert(netuid) {
+                return invalid(subnet, format!("another subnet has netuid {netuid} too; change one"));
+            }
+        }
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::{
+        harness::Sim,
+        scenario::{self, read_setup},
+    };
+    use std::collections::BTreeMap;
+    use taonet_chain::ledger::params;
+
+    const FILE: &str = r#"
+[network]
+new_subnet = { weights_rate_limit = 3 }
+
+[[subnet]]
+name = "real"
+netuid = 120
+tempo = 10
+params = { commit_reveal_weights_enabled = true }
+validators = [{ name = "judge", stake = 1000, uid = 7 }]
+miners = [
+  { name = "good", uid = 111 },
+  { name = "poor", policy = "sweep" },
+  { name = "idle", uid = 0, command = false },
+]
+
+[[subnet]]
+name = "other"
+"#;
+
+    #[test]
+    fn subnets_and_neurons_have_their_numbers_and_earn() {
+        let mut sim = Sim::new(read_setup(FILE).expect("a valid file"), &BTreeMap::new()).expect("a network");
+        assert_eq!((sim.netuid("real"), sim.netuid("other")), (Ok(120), Ok(1)));
+        let subnet = params::subnet(sim.state(), 120);
+        assert_eq!((subnet.weights_set_rate_limit, subnet.commit_reveal_enabled), (3, true));
+        sim.run_epochs(4).expect("epochs");
+        let neurons = sim.metagraph("real").expect("the subnet");
+        assert_eq!(["idle", "poor", "judge", "good"].map(|name| neurons[name].uid), [0, 1, 7, 111]);
+        assert!(neurons["good"].incentive > neurons["poor"].incentive, "{neurons}");
+        assert_eq!((neurons["judge"].dividends, neurons["idle"].incentive), (1.0, 0.0));
+        assert!(neurons["idle"].info.axon.is_none());
+        sim.set_param("real", "max_validators", 9).expect("a name of the SDK");
+        let error = sim.set_param("real", "kapa", 9).expect_err("a typing error").to_string();
+        assert!(error.contains("did you mean `kappa`?"), "{error}");
+        sim.check_invariants().expect("a sound ledger");
+    }
+
+    #[test]
+    fn a_scenario_means_its_first_subnet_whatever_its_netuid() {
+        let actions = r#"
+[[at]]
+block = 2
+do.lock = { from = "judge", to = "judge", alpha = 10 }
+[[at]]
+block = 3
+do.set-param = { subnet = "real", name = "weights_rate_limit", value = "0" }
+[[assert]]
+expr = "incentive('good') > incentive('poor') && conviction('judge') > 0"
+"#;
+        let text = format!("schema = 1\nname = 'real'\ntime.until.epochs = 4\n{FILE}{actions}");
+        let checked = scenario::read(&text).expect("a valid scenario");
+        let mut backend = scenario::start(&checked).expect("a network");
+        let report = scenario::run(&checked, &mut *backend, &mut |_| {}).expect("a run");
+        assert!(report.held(), "{report}");
+    }
+
+    #[test]
+    fn numbers_that_cannot_be_given_are_refused() {
+        let table = [
+            ("netuid = 120", "netuid = 0", "invalid netuid 0"),
+            ("netuid = 120", "netuid = 4096", "invalid netuid 4096"),
+            ("name = \"other\"", "name = \"other\"\nnetuid = 120", "another subnet has netuid 120"),
+            ("uid = 7", "uid = 111", "judge and good both have UID 111"),
+            ("uid = 111", "uid = 256", "slots for only 256"),
+            ("uid = 111", "uid = 65535", "invalid UID 65535"),
+            ("uid = 111", "uid = 111, joins = 5", "good is not registered from the start"),
+            ("command = false", "command = true", "a shell command, or `false`"),
+            ("= true }", "= true, commit_reveal_enabled = false }", "also set as commit_reveal_enabled"),
+        ];
+        for (old, new, says) in table {
+            let error = read_setup(&FILE.replace(old, new)).expect_err(new).to_string();
+            assert!(error.contains(says), "{new}: {error}");
+        }
+    }
+}

@@ -1,0 +1,125 @@
+//! The table `[[subnet]]` of a network file, with its neurons, and the [`SubnetSpec`] that it stands for.
+
+use super::spec::{MinerSpec, SubnetSpec, ValidatorSpec, as_text};
+use serde::{Deserialize, Deserializer, de};
+use taonet_chain::genesis::ParamTexts;
+use taonet_subnets::{
+    amount::{Alpha, Tao},
+    neurons::{MinerPolicy, Policy},
+};
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct SubnetTable {
+    name: String,
+    netuid: Option<u16>,
+    questions: Option<String>,
+    tempo: Option<u16>,
+    owner: Option<String>,
+    tao: Option<Text<Tao>>,
+    alpha: Option<Text<Alpha>>,
+    shares_per_unit: Option<u64>,
+    started: Option<bool>,
+    #[serde(default)]
+    params: ParamTexts,
+    #[serde(alias = "patience_ms")]
+    timeout_ms: Option<u64>,
+    #[serde(default)]
+    validators: Vec<ValidatorTable>,
+    #[serde(default)]
+    miners: Vec<MinerTable>,
+}
+
+#[derive(Deserialize)]
+#[serde(bound = "T: std::str::FromStr<Err: std::fmt::Display>")]
+struct Text<T>(#[serde(with = "as_text")] T);
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct ValidatorTable {
+    name: String,
+    uid: Option<u16>,
+    #[serde(with = "as_text")]
+    stake: Alpha,
+    #[serde(default, with = "as_text")]
+    root: Tao,
+    coldkey: Option<String>,
+    #[serde(default, with = "as_text")]
+    policy: Policy<String>,
+    #[serde(default, deserialize_with = "command")]
+    command: Option<String>,
+    sdk: Option<bool>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct MinerTable {
+    name: String,
+    uid: Option<u16>,
+    #[serde(default, with = "as_text")]
+    stake: Alpha,
+    coldkey: Option<String>,
+    #[serde(default, with = "as_text")]
+    policy: MinerPolicy,
+    joins: Option<u64>,
+    #[serde(default, deserialize_with = "command")]
+    command: Option<String>,
+    sdk: Option<bool>,
+    wait: Option<bool>,
+}
+
+/// Reads a shell command. `false` is the empty command: the neuron has no program.
+fn command<'de, D: Deserializer<'de>>(from: D) -> Result<Option<String>, D::Error> {
+    match toml::Value::deserialize(from)? {
+        toml::Value::String(command) => Ok(Some(command)),
+        toml::Value::Boolean(false) => Ok(Some(String::new())),
+        _ => Err(de::Error::custom("expected a shell command, or `false` for a neuron without a program")),
+    }
+}
+
+impl From<SubnetTable> for SubnetSpec {
+    fn from(table: SubnetTable) -> SubnetSpec {
+        let SubnetTable { questions, tempo, shares_per_unit, params, .. } = table;
+        let usual = SubnetSpec::named(table.name);
+        let mut subnet = SubnetSpec {
+            owner: table.owner.unwrap_or(usual.owner),
+            tao: table.tao.map_or(usual.tao, |tao| tao.0),
+            alpha: table.alpha.map_or(usual.alpha, |alpha| alpha.0),
+            started: table.started.unwrap_or(usual.started),
+            timeout_ms: table.timeout_ms.unwrap_or(usual.timeout_ms),
+            questions,
+            tempo,
+            shares_per_unit,
+            params,
+            ..usual
+        };
+        subnet = table.netuid.into_iter().fold(subnet, SubnetSpec::netuid);
+        for ValidatorTable { name, uid, stake, root, coldkey, policy, command, sdk } in table.validators {
+            subnet = uid.into_iter().fold(subnet, |subnet, uid| subnet.uid(&name, uid));
+            subnet.validators.push(ValidatorSpec { name, stake, root, coldkey, policy, command, sdk });
+        }
+        for MinerTable { name, uid, stake, coldkey, policy, joins, command, sdk, wait } in table.miners {
+            subnet = uid.into_iter().fold(subnet, |subnet, uid| subnet.uid(&name, uid));
+            if wait == Some(false) {
+                subnet = subnet.not_waiting_for(&name);
+            }
+            subnet.miners.push(MinerSpec { name, stake, coldkey, policy, joins, command, sdk });
+        }
+        subnet
+    }
+}
+
+/// Like a UID ([`super::numbers`]), `wait = false` is kept among the parameters, under this prefix.
+pub(crate) const WAIT: &str = "wait.";
+
+impl SubnetSpec {
+    /// Says that the program of a miner sends no transaction, so that a network of processes does not wait for one.
+    pub fn not_waiting_for(self, miner: &str) -> SubnetSpec {
+        self.param(format!("{WAIT}{miner}"), false)
+    }
+
+    /// Whether a network of processes waits for the first transaction of this miner's program.
+    pub fn waits_for(&self, miner: &str) -> bool {
+        !self.params.contains_key(&format!("{WAIT}{miner}"))
+    }
+}
