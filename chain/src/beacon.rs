@@ -10,11 +10,15 @@
 //! 2. Sealed bytes consist of a one-time public key and the ciphertext. The cipher is ChaCha20-Poly1305. Its key is a
 //!    hash of the Diffie-Hellman secret between the one-time key and the round's key. Each cipher key is used once, so
 //!    the nonce is zero.
+//! 3. The official SDK seals in another format, which [`crate::drand`] opens. Its rounds are heights too.
 //!
 //! Deviation: the round secrets are derived from the genesis hash, which is public. So anybody can decrypt sealed bytes
 //! early. This beacon imitates the timing of the public network's reveals, but it does not keep the weights secret.
 
-use crate::crypto::{Domain, Hash};
+use crate::{
+    crypto::{Domain, Hash},
+    drand::Ciphertext,
+};
 use chacha20poly1305::{ChaCha20Poly1305, KeyInit, aead::Aead};
 use x25519_dalek::{X25519_BASEPOINT_BYTES, x25519};
 
@@ -77,6 +81,9 @@ impl LocalBeacon {
     pub fn open(&self, round: u64, sealed: &[u8]) -> Opened {
         if round > self.height {
             return Opened::NotYet;
+        }
+        if let Some(of_sdk) = Ciphertext::read(sealed) {
+            return of_sdk.open().map_or(Opened::Never, Opened::Bytes);
         }
         let Some((public, ciphertext)) = sealed.split_first_chunk::<32>() else { return Opened::Never };
         let cipher = cipher(public, &x25519(round_secret(&self.genesis, round), *public));

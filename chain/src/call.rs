@@ -17,6 +17,7 @@ pub use nesting::{ActFor, Inner, InnerCalls, MAX_CALL_DEPTH};
 use crate::{
     authority::{Authority, ConsensusMode},
     crypto::{AccountId, Hash, Signature},
+    drand,
     ethereum::{Address, GAS_PER_COST, Message},
     params::{ParamId, ROOT},
 };
@@ -223,10 +224,10 @@ calls! {
         costs 200 + 400 * reveals.len() as u64, Free, Safe;
     /// Commits to encrypted weights, which the chain decrypts by itself later. `commit` is a
     /// [`WeightsPayload`](taonet_subnets::yuma::submission::WeightsPayload), encrypted for `round` of the
-    /// [`beacon`](crate::beacon). The cost includes the later decryption.
+    /// [`beacon`](crate::beacon) or in the format of [`drand`]. The cost includes the later decryption.
     65 commit_timelocked_weights CommitTimelockedWeights {
         netuid: u16, mechanism: u8, commit: Vec<u8>, round: u64, version: u16
-    } costs 700 + commit.len() as u64 / 16, Free, Safe;
+    } costs 700 + commit.len() as u64 / 16 + drand::Ciphertext::read(commit).map_or(0, |_| drand::COST), Free, Safe;
     /// Lets the owner of a subnet divide its emission among its mechanisms. The parts are in 65,535ths; `None` means
     /// equal parts.
     66 set_mechanism_split SetMechanismSplit { netuid: u16, split: Option<Vec<u16>> } costs 200, Governing;
@@ -329,9 +330,9 @@ calls! {
     /// Lets the sudo account replace a coldkey immediately.
     128 swap_coldkey SwapColdkey { old_coldkey: AccountId, new_coldkey: AccountId } costs 20_000, Governing;
     /// Publishes a commitment of the signing hotkey. The field `ResetBonds` costs more, because it rewrites the bonds
-    /// of every validator.
+    /// of every validator. So does a timelocked field, which must be decrypted.
     129 set_commitment SetCommitment { netuid: u16, fields: Vec<Field> }
-        costs if fields.contains(&Field::ResetBonds) { 1_500 } else { 200 }, Free, Safe;
+        costs if fields.contains(&Field::ResetBonds) { 1_500 } else { 200 } + of_timelocks(fields), Free, Safe;
 
     // Payment channels, which the public network does not have.
 
@@ -432,6 +433,10 @@ pub(crate) const HOTKEY_SWAP_COST: u64 = 20_000;
 /// The extra cost of changing root stake. Such a change updates the staker's root dividend records on every subnet.
 const fn on_root(netuid: u16) -> u64 {
     if netuid == ROOT { 600 } else { 0 }
+}
+
+fn of_timelocks(fields: &[Field]) -> u64 {
+    drand::COST * fields.iter().filter(|field| matches!(field, Field::Timelocked { .. })).count() as u64
 }
 
 fn with_calls(cost: u64, calls: &[Inner]) -> u64 {
@@ -598,6 +603,16 @@ pub enum Field {
     Keccak256(Hash),
     /// A hash that its publisher declares to be SHA3-256.
     Sha3(Hash),
+    /// Bytes in the format of [`drand`], which the chain decrypts and publishes when `round` has come.
+    #[allow(missing_docs)]
+    Timelocked { encrypted: Vec<u8>, round: u64 },
+    /// A timelocked field that could not be decrypted. Only the chain makes such a field.
+    #[allow(missing_docs)]
+    NotRevealed { encrypted: Vec<u8>, round: u64 },
+    /// No data.
+    Empty,
+    /// Plain bytes that are few enough for `Raw`, but that the SDK has sent as `BigRaw` and expects back as such.
+    BigRaw(Vec<u8>),
 }
 
 /// What happens to root dividends when they are claimed.

@@ -516,6 +516,23 @@ call_errors! {
     995 OnlyForContracts Disabled "An Ethereum key cannot announce a swap, because it could then send no transaction."
         "Transfer the TAO and the stake to the new account instead.";
 
+    // Timelocks.
+    1000 TimelockNeedsShim InvalidArgument
+        "This is encrypted for the public drand beacon, so this network could never open it."
+        "Start the program with `taonet run -- COMMAND`, whose shim makes the SDK encrypt for this network.";
+    1001 TimelockRevealFailedNotAllowed InvalidArgument
+        "Only the chain can mark a field as not revealed."
+        "Send a TimelockEncrypted field.";
+    1002 TimelockedFieldTooLong LimitExceeded
+        "A timelocked field has more than 1,024 bytes."
+        "Send less. Encryption adds 244 bytes to the data.";
+    1003 UnreadableTimelock InvalidArgument
+        "The commit could not be opened as weights of its hotkey."
+        "Encrypt the weights with the SDK, for the hotkey that signs the commit.";
+    1004 TimelockExpired Expired
+        "The commit's round did not come within its reveal epoch."
+        "Commit again. The SDK's commits need a tempo of at least 4.";
+
     // Proxies.
     1020 TooMany LimitExceeded "The account has 20 proxies, or the delegate has announced 75 calls."
         "Remove one first; `taonet proxy list` shows them.";

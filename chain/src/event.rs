@@ -10,6 +10,7 @@ use crate::{
     authority::ConsensusMode,
     call::{ProxyType, RootClaimType},
     crypto::{AccountId, Hash},
+    drand::RevealFailure,
     error::CallError,
     ethereum::{Address, as_hex},
     params::Setting,
@@ -296,6 +297,21 @@ pub enum Event {
     BatchCompleted = 192,
     /// An extrinsic's batch made all its calls, and some of them failed.
     BatchCompletedWithErrors = 193,
+
+    /// A hotkey published a commitment with timelocked fields. `reveal_round` is the round of the first.
+    TimelockCommitment { netuid: u16, who: AccountId, reveal_round: u64 } = 194,
+    /// A timelocked field of a commitment was opened, and its payload was published.
+    CommitmentRevealed { netuid: u16, who: AccountId } = 195,
+    /// A timelocked field of a commitment could not be opened.
+    CommitmentRevealFailed { netuid: u16, who: AccountId, reveal_round: u64, error: RevealFailure } = 196,
+    /// Weights that the SDK committed in the block `committed` will never take effect.
+    TimelockedWeightsDropped {
+        netuid: u16,
+        mechanism: u8,
+        hotkey: AccountId,
+        committed: u64,
+        error: CallError,
+    } = 197,
 
     /// A proxy made a call in the name of `real`. `error` says why that call failed, if it did.
     ProxyExecuted { real: AccountId, error: Option<CallError> } = 201,

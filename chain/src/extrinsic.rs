@@ -20,6 +20,7 @@
 
 pub mod calls;
 pub mod header;
+mod released;
 pub(crate) mod request;
 pub mod types;
 
@@ -394,8 +395,6 @@ mod tests {
         assert_eq!(of(deep), Err(Error::UndecodableCall));
         let batches = (0..5).fold(transfer("//Bob", 1), |call, _| batch_all(&[call]));
         assert_eq!(of(batches), Err(Error::NestedBatch));
-        let timelocked_weights = call([7, 113], (1u16, vec![1u8], 1u64, 4u16));
-        assert_eq!(of(timelocked_weights), Err(Error::PublicBeacon));
     }
 
     #[test]

@@ -34,6 +34,7 @@ pub mod calls;
 pub mod conformance;
 pub mod contracts;
 pub mod crypto;
+pub mod drand;
 pub mod error;
 pub mod ethereum;
 pub mod event;

@@ -3,7 +3,7 @@
 //! If a subnet is being dissolved over several blocks, the step first continues that dissolution. Then, in this order:
 //! 1. The prices of registrations fall a little on every subnet, root included.
 //! 2. The TAO of the block is minted. The minted TAO that is not yet in any account is called the *credit*.
-//! 3. Timelocked weights that are due are decrypted (`epochs`).
+//! 3. Timelocked weights that are due are decrypted (`timelocks`).
 //! 4. The credit is shared among the subnets. Each subnet's share is added to its pool as liquidity, or is used to buy
 //!    alpha. Each subnet also sets new alpha aside for its participants. The rest of the credit is destroyed
 //!    (`coinbase`).
@@ -14,6 +14,9 @@
 //! 7. On subnets whose epoch was due, requested changes of child keys take effect if their cool-down is over.
 //! 8. The parent block's hash selects a few coldkeys, and their root dividends are claimed.
 //! 9. The extensions do their work ([`hooks`]).
+//!
+//! Then the timelocked fields of commitments that are due are decrypted (`timelocks`). That needs the block's
+//! timestamp, which the step itself does not know.
 
 #[doc(hidden)]
 pub use crate::old_names::step::*;
@@ -22,8 +25,10 @@ mod coinbase;
 mod epochs;
 mod observer;
 mod payout;
+mod timelocks;
 
 pub use observer::{Payment, StepEvent, StepObserver};
+pub(crate) use timelocks::open_commitments;
 
 use crate::{
     block::BlockContext,
@@ -100,7 +105,7 @@ pub fn step_observed(
     }
     let credit = issuance::mint_block(state, block_emission(issuance::issuance(state).total));
     observer.note(StepEvent::Minted(credit));
-    events.extend(epochs::open_timelocked(state, &live, &network, block));
+    events.extend(timelocks::open_weights(state, &live, &network, block.number));
     let rest = coinbase::run(state, &mut live, &network, credit, observer);
     issuance::destroy(state, rest);
     observer.note(StepEvent::Destroyed(rest));

@@ -80,7 +80,7 @@ impl Extrinsic {
             valid_from: self.birth,
             valid_until: self.valid_until(parts.era)?,
             tip: Tao::new(parts.tip),
-            call: self.priced(parts.decode_call()?),
+            call: self.priced(self.as_signed(parts.decode_call()?)),
         };
         let is_paid = parts.call.len() as u64 / BYTES_PER_COST <= body.cost();
         if is_paid { Ok(body) } else { Err(Error::PaddedCall) }

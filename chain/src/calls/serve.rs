@@ -6,15 +6,18 @@
 //!    is offline.
 //! 3. Axon and Prometheus have separate rate limits. The limits do not apply to the first publication.
 //! 4. An invalid certificate is ignored, and the previous certificate stays.
+//! 5. A field that is encrypted for the public drand beacon is refused, because it could never be revealed.
 //!
 //! Deviation: development networks accept loopback addresses, because everything runs on one machine there.
 
 use super::prelude::*;
 use crate::{
     call::{AxonInfo, PrometheusInfo},
+    drand::Ciphertext,
     ledger::{
         identities::{Commitment, Field, MAX_FIELD_BYTES, MAX_FIELDS, MIN_COUNTED_BYTES, Space},
         neurons::{Axon, Certificate, Prometheus},
+        timelocks::MAX_TIMELOCKED_FIELD_BYTES,
     },
 };
 use std::net::{Ipv4Addr, Ipv6Addr};
@@ -96,16 +99,35 @@ pub(super) fn set_commitment(
 ) -> CallResult {
     let uid = neurons::uid(state, netuid, origin).ok_or(CallError::AccountNotAllowedCommit)?;
     ensure(fields.len() <= MAX_FIELDS, CallError::TooManyFieldsInCommitmentInfo)?;
+    let is_marked = |field: &Field| matches!(field, Field::NotRevealed { .. });
+    ensure(!fields.iter().any(is_marked), CallError::TimelockRevealFailedNotAllowed)?;
     let epoch = commits::now_epoch(state, netuid, now);
     let bytes = fields.iter().map(|field| field.size() as u64).sum::<u64>().max(MIN_COUNTED_BYTES);
     let used = identities::used(state, netuid, origin, epoch).saturating_add(bytes);
     let space = u64::from(params::network(state).commitment_space);
-    let fit = fields.iter().all(|field| field.size() <= MAX_FIELD_BYTES) && used <= space;
-    ensure(fit, CallError::SpaceLimitExceeded)?;
+    let fits = |field: &Field| matches!(field, Field::Timelocked { .. }) || field.size() <= MAX_FIELD_BYTES;
+    ensure(fields.iter().all(fits) && used <= space, CallError::SpaceLimitExceeded)?;
+    let first_round = check_timelocks(fields)?;
     let commitment = Commitment { block: now, fields: fields.to_vec() };
     identities::publish(state, netuid, origin, &commitment, Space { epoch, used });
     if fields.contains(&Field::ResetBonds) && params::subnet(state, netuid).bonds_reset_enabled {
         epochs::forget_bonds_to(state, netuid, uid);
     }
-    Ok(vec![Event::Commitment { netuid, who: *origin }])
+    Ok(vec![match first_round {
+        Some(reveal_round) => Event::TimelockCommitment { netuid, who: *origin, reveal_round },
+        None => Event::Commitment { netuid, who: *origin },
+    }])
+}
+
+/// Checks the timelocked fields of a commitment, and returns the round of the first.
+fn check_timelocks(fields: &[Field]) -> Result<Option<u64>, CallError> {
+    let mut first_round = None;
+    for field in fields {
+        let Field::Timelocked { encrypted, round } = field else { continue };
+        ensure(encrypted.len() <= MAX_TIMELOCKED_FIELD_BYTES, CallError::TimelockedFieldTooLong)?;
+        let is_local = Ciphertext::read_field(encrypted).is_none_or(|sealed| sealed.is_local());
+        ensure(is_local, CallError::TimelockNeedsShim)?;
+        first_round = first_round.or(Some(*round));
+    }
+    Ok(first_round)
 }

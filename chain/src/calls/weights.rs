@@ -12,7 +12,8 @@
 //!    commits. A batch reveal removes only the commits that it reveals.
 //! 5. Revealed weights must pass the same checks as weights that are set openly. Only the rate limit is skipped,
 //!    because it was checked at the time of the commit.
-//! 6. This module stores timelocked commits but does not decrypt them. The per-block logic in `step` does that later.
+//! 6. This module stores timelocked commits but does not reveal them. The per-block logic in `step` does that later.
+//!    A commit that is encrypted for the public drand beacon is refused, because it could never be revealed.
 //!
 //! Deviation: if `set_weights` names root or a subnet that does not exist, the error reports the invalid subnet instead
 //! of "commit-reveal is enabled". Commits on root are rejected. Root has no epochs, so a commit there would never be
@@ -21,6 +22,7 @@
 use super::prelude::*;
 use crate::{
     call::Reveal,
+    drand::Ciphertext,
     ledger::{
         commits::{HashCommit, MAX_OPEN_COMMITS},
         epochs::Mechanism,
@@ -186,6 +188,7 @@ pub(super) fn commit_timelocked(
     let most = added_params::subnet(state, netuid).max_timelocked_commits;
     let has_room = own < usize::from(most) && all.len() < MAX_TIMELOCKED;
     ensure(has_room, CallError::TooManyUnrevealedCommits)?;
+    ensure(Ciphertext::read(bytes).is_none_or(|sealed| sealed.is_local()), CallError::TimelockNeedsShim)?;
     commits::push_timelocked(state, (index, epoch), origin, (now, round), bytes);
     epochs::set_last_update(state, index, uid, now);
     let hash = Hash(sealed_hash(bytes));

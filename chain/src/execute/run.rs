@@ -100,6 +100,7 @@ impl<'a> Run<'a> {
         let window = self.settings.limits.evidence_window;
         self.events.extend(authorities::end_era(&mut self.state, self.block.number, window));
         self.events.extend(step::step_observed(&mut self.state, &self.block, epoch, observer));
+        self.events.extend(step::open_commitments(&mut self.state, self.block.number, self.timestamp_ms));
         self.state.record([Movement::EndOfPart]);
     }
 

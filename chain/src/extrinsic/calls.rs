@@ -14,17 +14,19 @@ mod not_modelled;
 mod proxies;
 
 use super::types::{
-    BoundedVec, FixedI128, FixedU128, RootClaimTypeEnum, SubnetIdentityV3, enum_type,
+    BoundedVec, CommitmentInfo, FixedI128, FixedU128, RootClaimTypeEnum, SubnetIdentityV3, enum_type,
     public::{H160, RecycleOrBurnEnum},
 };
 use crate::{
     Error::{self, NotText, Unavailable},
-    call::{AxonInfo, BatchMode, Call, Identity, Inner, PrometheusInfo, ProxyType, Reveal, SubnetIdentity},
+    call::{
+        AxonInfo, BatchMode, Call, Field, Identity, Inner, PrometheusInfo, ProxyType, Reveal, SubnetIdentity,
+    },
     crypto::{AccountId, Hash},
     ethereum::Address,
     params::ParamId,
 };
-use arguments::{Calls, CommitmentInfo, MultiAddress};
+use arguments::{Calls, MultiAddress};
 use parity_scale_codec::{Compact, Decode, Input};
 use proxies::proxied;
 use scale_info::{Type, TypeInfo, meta_type};
@@ -265,7 +267,9 @@ pallets! {
         109 set_pending_childkey_cooldown { cooldown: u64 } => of_network(ParamId::pending_childkey_cooldown, cooldown);
         112 update_symbol { netuid: u16, symbol: Vec<u8> } => Call::UpdateSymbol { netuid, symbol: text(symbol)? };
         113 commit_timelocked_weights { netuid: u16, commit: Vec<u8>, reveal_round: u64, commit_reveal_version: u16 }
-            => return Err(Error::PublicBeacon);
+            => Call::CommitTimelockedWeights {
+                netuid, mechanism: 0, commit, round: reveal_round, version: commit_reveal_version,
+            };
         114 set_coldkey_auto_stake_hotkey { netuid: u16, hotkey: AccountId }
             => Call::SetColdkeyAutoStakeHotkey { netuid, hotkey };
         115 commit_mechanism_weights { netuid: u16, mecid: u8, commit_hash: Hash }
@@ -275,7 +279,9 @@ pallets! {
         } => Call::RevealWeights { netuid, mechanism: mecid, reveal: Reveal { uids, values, salt, version_key } };
         118 commit_timelocked_mechanism_weights {
             netuid: u16, mecid: u8, commit: Vec<u8>, reveal_round: u64, commit_reveal_version: u16
-        } => return Err(Error::PublicBeacon);
+        } => Call::CommitTimelockedWeights {
+            netuid, mechanism: mecid, commit, round: reveal_round, version: commit_reveal_version,
+        };
         119 set_mechanism_weights { netuid: u16, mecid: u8, dests: Vec<u16>, weights: Vec<u16>, version_key: u64 }
             => Call::SetMechanismWeights { netuid, mechanism: mecid, uids: dests, values: weights, version_key };
         120 root_dissolve_network { netuid: u16 } => Call::DissolveNetwork { netuid };
@@ -353,7 +359,7 @@ pallets! {
     /// Public commitments of hotkeys.
     18 Commitments {
         0 set_commitment { netuid: u16, info: Box<CommitmentInfo> }
-            => Call::SetCommitment { netuid, fields: info.0? };
+            => Call::SetCommitment { netuid, fields: info.fields.0.into_iter().map(Field::from).collect() };
         2 set_max_space { new_limit: u32 } => of_network(ParamId::commitment_space, new_limit);
     }
 
@@ -483,6 +489,8 @@ pallets! {
             => of_network(ParamId::max_epochs_per_block, max_epochs_per_block);
         97 sudo_set_activity_cutoff_factor { netuid: u16, factor_milli: u32 }
             => of_subnet(netuid, ParamId::activity_cutoff_factor, factor_milli);
+        122 sudo_set_max_timelocked_commits_per_hotkey { netuid: u16, max_commits: u8 }
+            => of_subnet(netuid, ParamId::max_timelocked_commits, max_commits);
     }
 
     /// A pause of all calls that move value.

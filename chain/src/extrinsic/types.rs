@@ -271,6 +271,9 @@ pub enum Data {
     Sha256(Hash),
     Keccak256(Hash),
     ShaThree256(Hash),
+    BigRaw(Vec<u8>),
+    TimelockEncrypted { encrypted: Vec<u8>, reveal_round: u64 },
+    TimelockRevealFailed { encrypted: Vec<u8>, reveal_round: u64 },
 }
 
 /// The maximum length of a `Raw…` variant, in bytes.
@@ -305,14 +308,20 @@ impl Encode for Data {
             Data::Keccak256(hash) => (KECCAK, hash).encode_to(output),
             Data::ShaThree256(hash) => (SHA_THREE, hash).encode_to(output),
             Data::ResetBondsFlag => output.push_byte(RESET_BONDS),
+            Data::BigRaw(bytes) => (BIG_RAW, bytes).encode_to(output),
+            Data::TimelockEncrypted { encrypted, reveal_round } => {
+                (TIMELOCKED, encrypted, reveal_round).encode_to(output)
+            }
+            Data::TimelockRevealFailed { encrypted, reveal_round } => {
+                (NOT_REVEALED, encrypted, reveal_round).encode_to(output)
+            }
         }
     }
 }
 
-impl Data {
-    /// Decodes a field; `None` for a timelocked one, which needs the public randomness beacon.
-    pub(super) fn read(input: &mut impl Input) -> Result<Option<Data>, Error> {
-        Ok(Some(match input.read_byte()? {
+impl Decode for Data {
+    fn decode<I: Input>(input: &mut I) -> Result<Data, Error> {
+        Ok(match input.read_byte()? {
             0 => Data::None,
             length @ 1..BLAKE_TWO => {
                 let mut bytes = vec![0; usize::from(length) - 1];
@@ -323,17 +332,21 @@ impl Data {
             SHA_TWO => Data::Sha256(Decode::decode(input)?),
             KECCAK => Data::Keccak256(Decode::decode(input)?),
             SHA_THREE => Data::ShaThree256(Decode::decode(input)?),
-            TIMELOCKED | NOT_REVEALED => return Ok(None),
+            TIMELOCKED => Data::TimelockEncrypted {
+                encrypted: Decode::decode(input)?,
+                reveal_round: Decode::decode(input)?,
+            },
+            NOT_REVEALED => Data::TimelockRevealFailed {
+                encrypted: Decode::decode(input)?,
+                reveal_round: Decode::decode(input)?,
+            },
             RESET_BONDS => Data::ResetBondsFlag,
-            BIG_RAW => Data::Raw(Decode::decode(input)?),
+            BIG_RAW => match Vec::decode(input)? {
+                bytes if bytes.len() <= MAX_RAW => Data::BigRaw(bytes),
+                bytes => Data::Raw(bytes),
+            },
             _ => return Err("a commitment has a field of an unknown kind".into()),
-        }))
-    }
-}
-
-impl Decode for Data {
-    fn decode<I: Input>(input: &mut I) -> Result<Data, Error> {
-        Data::read(input)?.ok_or_else(|| "a timelocked field needs the public randomness beacon".into())
+        })
     }
 }
 
@@ -364,8 +377,10 @@ macro_rules! data_type {
             (SHA_TWO, "Sha256", &[(None, meta_type::<[u8; 32]>, None)]),
             (KECCAK, "Keccak256", &[(None, meta_type::<[u8; 32]>, None)]),
             (SHA_THREE, "ShaThree256", &[(None, meta_type::<[u8; 32]>, None)]),
+            (TIMELOCKED, "TimelockEncrypted", field_infos!({ encrypted: BoundedVec<u8>, reveal_round: u64 })),
             (RESET_BONDS, "ResetBondsFlag", &[]),
             (BIG_RAW, "BigRaw", &[(None, meta_type::<BoundedVec<u8>>, None)]),
+            (NOT_REVEALED, "TimelockRevealFailed", field_infos!({ encrypted: BoundedVec<u8>, reveal_round: u64 })),
         ])
     };
 }
@@ -375,24 +390,31 @@ impl TypeInfo for Data {
 
     #[inline]
     fn type_info() -> Type {
-        let served = data_type!(
+        let mut data = data_type!(
             0 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20 21 22 23 24 25 26 27 28 29 30 31 32 33 34 35 36 37 38
             39 40 41 42 43 44 45 46 47 48 49 50 51 52 53 54 55 56 57 58 59 60 61 62 63 64 65 66 67 68 69 70 71 72 73 74
             75 76 77 78 79 80 81 82 83 84 85 86 87 88 89 90 91 92 93 94 95 96 97 98 99 100 101 102 103 104 105 106 107
             108 109 110 111 112 113 114 115 116 117 118 119 120 121 122 123 124 125 126 127 128
         );
-        let sealed: &[FieldInfo] = field_infos!({ encrypted: BoundedVec<u8>, reveal_round: u64 });
-        add_not_modelled(
-            served,
-            &[(TIMELOCKED, "TimelockEncrypted", sealed), (NOT_REVEALED, "TimelockRevealFailed", sealed)],
-        )
+        // As on the public network, the variants are listed by their numbers.
+        if let TypeDef::Variant(TypeDefVariant { variants }) = &mut data.type_def {
+            variants.sort_by_key(|variant| variant.index);
+        }
+        data
     }
 }
 
 impl From<Data> for Field {
     fn from(data: Data) -> Field {
         match data {
-            Data::None => Field::Raw(Vec::new()),
+            Data::None => Field::Empty,
+            Data::BigRaw(bytes) => Field::BigRaw(bytes),
+            Data::TimelockEncrypted { encrypted, reveal_round: round } => {
+                Field::Timelocked { encrypted, round }
+            }
+            Data::TimelockRevealFailed { encrypted, reveal_round: round } => {
+                Field::NotRevealed { encrypted, round }
+            }
             Data::Raw(bytes) => Field::Raw(bytes),
             Data::BlakeTwo256(hash) => Field::Hash(hash),
             Data::ResetBondsFlag => Field::ResetBonds,
@@ -407,6 +429,14 @@ impl From<&Field> for Data {
     fn from(field: &Field) -> Data {
         match field {
             Field::Raw(bytes) => Data::Raw(bytes.clone()),
+            Field::Empty => Data::None,
+            Field::BigRaw(bytes) => Data::BigRaw(bytes.clone()),
+            Field::Timelocked { encrypted, round } => {
+                Data::TimelockEncrypted { encrypted: encrypted.clone(), reveal_round: *round }
+            }
+            Field::NotRevealed { encrypted, round } => {
+                Data::TimelockRevealFailed { encrypted: encrypted.clone(), reveal_round: *round }
+            }
             Field::Hash(hash) => Data::BlakeTwo256(*hash),
             Field::ResetBonds => Data::ResetBondsFlag,
             Field::Sha256(hash) => Data::Sha256(*hash),

@@ -11,7 +11,7 @@
 //! 4. An epoch ignores a validator's weight for a neuron if the neuron is newer than the validator's oldest unrevealed
 //!    commit ([`oldest_open`]).
 
-use super::{neurons::Neuron, params, subnets};
+use super::{neurons::Neuron, params, subnets, timelocks};
 use crate::{
     crypto::{AccountId, Hash},
     state::{Overlay, StateRead, table::tables},
@@ -172,6 +172,7 @@ pub(crate) fn put_by_hash(
 /// Moves the commits of a swapped hotkey to the new one.
 pub(crate) fn rename(state: &mut Overlay<'_>, index: u16, old: &AccountId, new: &AccountId) {
     HASH_COMMITS.rename(state, &(index, *old), &(index, *new));
+    timelocks::rename_dropped(state, index, old, new);
     for epoch in epochs_of(&waiting(state), index) {
         let mut all = timelocked(state, index, epoch);
         all.iter_mut().filter(|commit| commit.hotkey == *old).for_each(|commit| commit.hotkey = *new);
@@ -182,6 +183,7 @@ pub(crate) fn rename(state: &mut Overlay<'_>, index: u16, old: &AccountId, new: 
 /// Forgets all commits in a mechanism.
 pub(crate) fn clear(state: &mut Overlay<'_>, index: u16) {
     HASH_COMMITS.clear(state, &index);
+    timelocks::forget_dropped(state, index);
     for epoch in epochs_of(&waiting(state), index) {
         keep_timelocked(state, index, epoch, &Vec::new());
     }

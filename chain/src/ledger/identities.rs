@@ -8,10 +8,10 @@
 //!    previous one.
 //! 3. A hotkey can publish only a limited number of bytes in each epoch. Even an empty commitment counts against that
 //!    limit.
-//!
-//! Deviation from subtensor: there are no timelocked commitment fields.
+//! 4. A field can be timelocked. Every change of a commitment keeps the queue of such fields up to date
+//!    ([`timelocks`]).
 
-use super::subnets;
+use super::{subnets, timelocks};
 use crate::{
     crypto::AccountId,
     state::{Overlay, StateRead, table::tables},
@@ -71,11 +71,12 @@ impl Field {
     /// The number of bytes that this field publishes.
     pub fn size(&self) -> usize {
         match self {
-            Field::Raw(bytes) => bytes.len(),
+            Field::Raw(bytes) | Field::BigRaw(bytes) => bytes.len(),
+            Field::Timelocked { encrypted, .. } | Field::NotRevealed { encrypted, .. } => encrypted.len(),
             Field::Hash(hash) | Field::Sha256(hash) | Field::Keccak256(hash) | Field::Sha3(hash) => {
                 hash.0.len()
             }
-            Field::ResetBonds => 0,
+            Field::ResetBonds | Field::Empty => 0,
         }
     }
 }
@@ -156,25 +157,58 @@ pub(crate) fn publish(
     commitment: &Commitment,
     space: Space,
 ) {
-    COMMITMENTS.put(state, &(netuid, *hotkey), commitment);
+    replace_commitment(state, netuid, hotkey, Some(commitment));
     COMMITMENT_SPACE.put(state, &(netuid, *hotkey), &space);
+}
+
+/// Replaces or removes the commitment of a hotkey.
+pub(crate) fn replace_commitment(
+    state: &mut Overlay<'_>,
+    netuid: u16,
+    hotkey: &AccountId,
+    new: Option<&Commitment>,
+) {
+    let owner = (netuid, *hotkey);
+    if let Some(old) = COMMITMENTS.get(state, &owner) {
+        timelocks::set_queued(state, owner, &old, false);
+        COMMITMENTS.remove(state, &owner);
+    }
+    if let Some(new) = new {
+        timelocks::set_queued(state, owner, new, true);
+        COMMITMENTS.put(state, &owner, new);
+    }
+}
+
+/// Removes everything that a hotkey has committed and revealed on a subnet.
+pub fn forget_commitment(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId) {
+    replace_commitment(state, netuid, hotkey, None);
+    timelocks::move_revealed(state, netuid, hotkey, None);
+    COMMITMENT_SPACE.remove(state, &(netuid, *hotkey));
 }
 
 /// Moves the commitment of a swapped hotkey to the new one.
 pub(crate) fn rename(state: &mut Overlay<'_>, netuid: u16, old: &AccountId, new: &AccountId) {
-    COMMITMENTS.rename(state, &(netuid, *old), &(netuid, *new));
+    if let Some(moved) = commitment(state, netuid, old) {
+        replace_commitment(state, netuid, old, None);
+        replace_commitment(state, netuid, new, Some(&moved));
+    }
+    timelocks::move_revealed(state, netuid, old, Some(new));
     COMMITMENT_SPACE.rename(state, &(netuid, *old), &(netuid, *new));
 }
 
 /// Removes the first `most` commitments of a subnet that is being dissolved. Returns whether more may be left.
 pub(crate) fn forget_some(state: &mut Overlay<'_>, netuid: u16, most: usize) -> bool {
-    COMMITMENTS.clear_some(state, &netuid, most) | COMMITMENT_SPACE.clear_some(state, &netuid, most)
+    let first: Vec<AccountId> =
+        COMMITMENTS.iter_from(state, &netuid).take(most).map(|(key, _)| key.1).collect();
+    first.iter().for_each(|hotkey| replace_commitment(state, netuid, hotkey, None));
+    (first.len() == most)
+        | COMMITMENT_SPACE.clear_some(state, &netuid, most)
+        | timelocks::forget_revealed(state, netuid, most)
 }
 
 /// Removes the identity and all commitments of a dissolved subnet. Returns whether the subnet had an identity.
 pub(crate) fn forget_subnet(state: &mut Overlay<'_>, netuid: u16) -> bool {
-    COMMITMENTS.clear(state, &netuid);
-    COMMITMENT_SPACE.clear(state, &netuid);
+    forget_some(state, netuid, usize::MAX);
     let had_identity = SUBNET_IDENTITIES.contains(state, &netuid);
     SUBNET_IDENTITIES.remove(state, &netuid);
     had_identity

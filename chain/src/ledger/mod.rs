@@ -33,6 +33,7 @@ pub mod pools;
 pub mod registration;
 pub mod stakes;
 pub mod subnets;
+pub mod timelocks;
 
 pub use crate::state::table::Keys;
 pub use extensions::{channels, contracts, evm_keys, guards, proposals, proxies, swaps, voting_power};
@@ -54,6 +55,7 @@ macro_rules! modules_with_tables {
 }
 
 modules_with_tables! {
+    timelocks,
     params, issuance, accounts, blocks, registration, subnets, identities, swaps, neurons, epochs, commits, stakes,
     claims, locks, children, channels, authorities, governance, proposals, guards, contracts, added_params,
     proxies, evm_keys, voting_power

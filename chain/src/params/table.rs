@@ -364,7 +364,7 @@ params! {
     /// The parameters of one subnet that were added after version 0.1.0.
     #[non_exhaustive]
     AddedSubnetParams ADDED_SUBNET
-    54 max_timelocked_commits u8 = 10 / 10, 1..=10 Count Subnet Root, Open Free, ValueNotInBounds
+    54 max_timelocked_commits u8 = 10 / 10, 0..=255 Count Subnet Root, Open Free, ValueNotInBounds
         "How many timelocked commits of weights a hotkey can make per mechanism and epoch.";
     57 voting_power_ema_alpha u64 = 3_570_000_000_000_000 / 3_570_000_000_000_000, 0..=1_000_000_000_000_000_000 Count
         Subnet Root, Open Free, InvalidVotingPowerEmaAlpha

@@ -13,6 +13,7 @@
 
 mod items;
 pub(super) mod readers;
+mod timelocks;
 pub(super) mod types;
 
 use super::BlockState;

@@ -82,13 +82,7 @@ impl Endpoint {
     /// The transaction of an extrinsic that was signed at or shortly before the last block.
     async fn transaction(self: &Arc<Self>, bytes: Vec<u8>) -> Answer<Transaction> {
         let invalid = |error: taonet_chain::Error| {
-            let remedy = match error {
-                taonet_chain::Error::PublicBeacon => {
-                    "Commit by hash, or run: taonet dev set-param NETUID commit_reveal_enabled 0"
-                }
-                _ => "Look at the calls in the metadata of this network.",
-            };
-            refused(&ApiError::invalid(error, remedy))
+            refused(&ApiError::invalid(error, "Look at the calls in the metadata of this network."))
         };
         let era = extrinsic::era(&bytes).map_err(invalid)?;
         let endpoint = Arc::clone(self);

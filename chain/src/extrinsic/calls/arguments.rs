@@ -4,9 +4,8 @@
 use super::RuntimeCall;
 use crate::{
     Error::{self, Unavailable},
-    call::Field,
     crypto::AccountId,
-    extrinsic::types::{self, Data},
+    extrinsic::types,
 };
 use parity_scale_codec::{self as codec, Compact, Decode, Input};
 use scale_info::{Type, TypeInfo};
@@ -25,23 +24,6 @@ impl Decode for MultiAddress {
             _ => return Err("an address of an unknown form".into()),
         }
         Ok(MultiAddress(Err(Unavailable("a call with a MultiAddress other than Id"))))
-    }
-}
-
-/// The fields of a commitment, unless one of them is timelocked.
-pub(super) struct CommitmentInfo(pub(super) Result<Vec<Field>, Error>);
-
-impl Decode for CommitmentInfo {
-    fn decode<I: Input>(input: &mut I) -> Result<CommitmentInfo, codec::Error> {
-        let mut fields = Vec::new();
-        for _ in 0..Compact::<u32>::decode(input)?.0 {
-            let Some(data) = Data::read(input)? else {
-                let refused = Unavailable("Commitments.set_commitment with a timelocked field");
-                return Ok(CommitmentInfo(Err(refused)));
-            };
-            fields.push(data.into());
-        }
-        Ok(CommitmentInfo(Ok(fields)))
     }
 }
 
@@ -78,6 +60,5 @@ macro_rules! described_as {
 
 described_as! {
     MultiAddress = types::MultiAddress;
-    CommitmentInfo = types::CommitmentInfo;
     Calls = Vec<RuntimeCall>;
 }

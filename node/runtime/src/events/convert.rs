@@ -2,10 +2,10 @@
 
 use super::{
     table::Public,
-    types::{Log, SafeModeExit},
+    types::{Log, RevealFailure, SafeModeExit},
 };
 use crate::storage::types::block_number;
-use taonet_chain::{Event, extrinsic::types::public::H160, ledger::epochs::Mechanism};
+use taonet_chain::{Event, drand, extrinsic::types::public::H160, ledger::epochs::Mechanism};
 
 /// The event in the public network's form; `None` if the public network has no such event.
 pub(super) fn public(event: &Event) -> Option<Public> {
@@ -139,6 +139,14 @@ fn of_subnets(event: Event) -> Option<Public> {
         Event::EvmKeyAssociated { netuid, hotkey, evm_key, block_associated } => {
             Public::EvmKeyAssociated { netuid, hotkey, evm_key: H160(evm_key.0), block_associated }
         }
+        Event::CommitmentRevealFailed { netuid, who, reveal_round, error } => {
+            let error = match error {
+                drand::RevealFailure::CiphertextDeserialize => RevealFailure::CiphertextDeserialize,
+                drand::RevealFailure::Decrypt => RevealFailure::Decrypt,
+                drand::RevealFailure::EmptyPlaintext => RevealFailure::EmptyPlaintext,
+            };
+            Public::CommitmentRevealFailed { netuid, who, reveal_round, error }
+        }
         Event::EpochDeferred { netuid, from, to } => {
             Public::EpochDeferred { netuid, from_block: from, to_block: to }
         }
@@ -169,6 +177,7 @@ fn unchanged(event: Event) -> Option<Public> {
 
         AutoStakeDestinationSet { coldkey, netuid, hotkey } AutoParentDelegationEnabledSet { hotkey, enabled }
         EpochSkipped { netuid, block } EpochTriggered { netuid, by, fires_at } Commitment { netuid, who }
+        TimelockCommitment { netuid, who, reveal_round } CommitmentRevealed { netuid, who }
         LockMoved { coldkey, origin_hotkey, destination_hotkey, netuid }
         PerpetualLockUpdated { coldkey, netuid, enabled } RejectLockedAlphaUpdated { coldkey, enabled }
         SubnetOwnerChanged { netuid, old_coldkey, new_coldkey } HotkeySwapped { coldkey, old_hotkey, new_hotkey }

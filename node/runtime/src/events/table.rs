@@ -1,6 +1,6 @@
 //! The events that this network emits, with the numbers, names and fields that they have on the public network.
 
-use super::types::{DispatchError, DispatchEventInfo, ExitReason, Log, SafeModeExit};
+use super::types::{DispatchError, DispatchEventInfo, ExitReason, Log, RevealFailure, SafeModeExit};
 use crate::metadata::zero;
 use taonet_chain::{
     AccountId, Hash, ProxyType,
@@ -145,6 +145,9 @@ events! {
     }
     18 Commitments {
         0 Commitment { netuid: u16, who: AccountId };
+        1 TimelockCommitment { netuid: u16, who: AccountId, reveal_round: u64 };
+        2 CommitmentRevealed { netuid: u16, who: AccountId };
+        3 CommitmentRevealFailed { netuid: u16, who: AccountId, reveal_round: u64, error: RevealFailure };
     }
     20 SafeMode {
         0 Entered { until: u32 };

@@ -28,6 +28,9 @@ public_types! {
         ExtraneousNode, ExtraneousValue, ExtraneousHashReference, InvalidChildReference, ValueMismatch, IncompleteProof,
         RootMismatch, DecodeError
     }
+    "pallet_commitments::types" enum RevealFailure {
+        SignatureDeserialize, CiphertextDeserialize, Decrypt, EmptyPlaintext, PulseExpired, RoundMismatch
+    }
     "pallet_safe_mode::pallet" enum SafeModeExit { Timeout, Force }
     "evm_core::error" enum ExitReason { Succeed(ExitSucceed), Error(ExitError), Revert(ExitRevert), Fatal(ExitFatal) }
     "evm_core::error" enum ExitSucceed { Stopped, Returned, Suicided }

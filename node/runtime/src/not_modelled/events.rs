@@ -1,6 +1,6 @@
 //! The events of the public network that this network never emits.
 
-use super::types::{BalanceStatus, DepositKind, LinkedAsset, OrderSide, Origin, RevealFailure};
+use super::types::{BalanceStatus, DepositKind, LinkedAsset, OrderSide, Origin};
 use crate::events::{table::Row, types::DispatchError};
 use taonet_chain::{
     AccountId, Hash,
@@ -134,11 +134,6 @@ events! {
     }
     16 Proxy {
         6 DepositPoked { who: AccountId, kind: DepositKind, old_deposit: u64, new_deposit: u64 };
-    }
-    18 Commitments {
-        1 TimelockCommitment { netuid: u16, who: AccountId, reveal_round: u64 };
-        2 CommitmentRevealed { netuid: u16, who: AccountId };
-        3 CommitmentRevealFailed { netuid: u16, who: AccountId, reveal_round: u64, error: RevealFailure };
     }
     19 AdminUtils {
         0 PrecompileUpdated { precompile_id: PrecompileEnum, enabled: bool };

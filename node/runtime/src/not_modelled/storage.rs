@@ -14,7 +14,6 @@ use frame_metadata::v15::{
     StorageEntryMetadata,
     StorageHasher::{self, Blake2_128Concat as B, Identity as I, Twox64Concat as T},
 };
-use std::collections::BTreeSet;
 use taonet_chain::{
     AccountId, Hash,
     extrinsic::{
@@ -22,7 +21,7 @@ use taonet_chain::{
         scale_info::{MetaType, meta_type},
         types::{
             BoundedVec, FixedI128, FixedU128, NOT_MODELLED,
-            public::{ConsensusMode, EpochConsensus, H160, PrecompileEnum, Pulse},
+            public::{ConsensusMode, EpochConsensus, H160, PrecompileEnum},
         },
     },
 };
@@ -138,10 +137,6 @@ items! {
         Retries[B (u32, u32)]: RetryConfig = None;
         Lookup[T [u8; 32]]: (u32, u32) = None;
     }
-    Commitments {
-        TimelockedIndex[]: BTreeSet<(u16, AccountId)>;
-        RevealedCommitments[I u16, T AccountId]: Vec<(Vec<u8>, u64)> = None;
-    }
     AdminUtils {
         PrecompileEnable[B PrecompileEnum]: bool = Some(true);
     }
@@ -150,10 +145,6 @@ items! {
     }
     EVM {
         WhitelistedCreators[]: Vec<H160>;
-    }
-    Drand {
-        Pulses[B u64]: Pulse = None;
-        OldestStoredRound[]: u64;
     }
     Crowdloan {
         Crowdloans[T u32]: CrowdloanInfo = None;

@@ -96,9 +96,6 @@ public_types! {
     // In events.
     "frame_support::traits::tokens::misc" enum BalanceStatus { Free, Reserved }
     "pallet_subtensor_proxy" enum DepositKind { Proxies, Announcements }
-    "pallet_commitments::types" enum RevealFailure {
-        SignatureDeserialize, CiphertextDeserialize, Decrypt, EmptyPlaintext, PulseExpired, RoundMismatch
-    }
     "pallet_contracts" enum Origin { Root, Signed(AccountId) }
     "pallet_limit_orders" enum OrderSide { Buy, Sell }
     "pallet_limit_orders::v2" enum LinkedAsset { Tao, Alpha { netuid: u16, hotkey: AccountId } }

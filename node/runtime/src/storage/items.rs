@@ -20,6 +20,7 @@ use super::{
         others_of, positive, rate_limit_keys, recent_blocks, recent_hash, safe_float, second_of, shares,
         sqrt_price, timelocked_commits, uids, word,
     },
+    timelocks,
     types::{
         AccountInfo, AxonInfo, Balancer, ChainIdentityV2, GovernanceInfo, GuardInfo, LockState,
         NeuronCertificate, PrometheusInfo, ProposalInfo, Registration, SafeFloat, UsageTracker, block_number,
@@ -148,6 +149,8 @@ items! {
     }
     Drand {
         LastStoredRound[] = Some(0), |at, ()| Some(at.height);
+        OldestStoredRound[] = Some(0), |at, ()| Some(at.height.min(1));
+        Pulses[B timelocks::recent_rounds] = None, timelocks::pulse;
     }
     MevShield {
         CurrentKey[] = None, |_, ()| public_key().map(BoundedVec);
@@ -163,8 +166,9 @@ items! {
     Commitments {
         CommitmentOf[I netuids, T second_of(keys::COMMITMENTS)] = None,
             |at, (netuid, hotkey)| identities::commitment(at.state, netuid, &hotkey).map(Registration::from);
-        LastCommitment[I netuids, T second_of(keys::COMMITMENTS)] = None,
-            |at, (netuid, hotkey)| Some(block_number(identities::commitment(at.state, netuid, &hotkey)?.block));
+        LastCommitment[I netuids, T timelocks::committers] = None, timelocks::last_commitment;
+        RevealedCommitments[I netuids, T second_of(keys::REVEALED)] = None, timelocks::revealed;
+        TimelockedIndex[] = Some(Default::default()), timelocks::index;
         UsedSpaceOf[I netuids, T second_of(keys::COMMITMENT_SPACE)] = None, |at, (netuid, hotkey)| {
             let last_epoch = subnets::state_of(at.state, netuid)?.clock.epoch_index;
             let used_space = positive(identities::used(at.state, netuid, &hotkey, last_epoch))?;
@@ -270,6 +274,7 @@ items! {
             true => RecycleOrBurnEnum::Recycle,
             false => RecycleOrBurnEnum::Burn,
         });
+        MaxTimelockedCommitsPerHotkey[I netuids] = Some(10), timelocks::most_commits;
         RevealPeriodEpochs[T netuids] = Some(1), of_params(|params| params.reveal_period);
         RootClaimableThreshold[B netuids] =
             Some(FixedI128 { bits: i128::from(SubnetParams::DEFAULT.root_claim_threshold) << 32 }),

@@ -1,0 +1,142 @@
+//! Timelocked fields of commitments, what they have revealed, and timelocked weights that never took effect.
+//!
+//! Rules:
+//! 1. A timelocked field stays in its commitment until its round has come. `QUEUE` lists such fields in the order in
+//!    which they are due, so a block reads only those that it opens.
+//! 2. A hotkey keeps its last [`MAX_REVEALED`] payloads on a subnet, whatever it commits later.
+//! 3. If the chain drops weights that the SDK has sealed, it keeps the reason until it reveals other weights of that
+//!    validator.
+
+use super::identities::{Commitment, Field};
+use crate::{
+    crypto::AccountId,
+    drand::Due,
+    error::CallError,
+    state::{Overlay, StateRead, table::tables},
+};
+use borsh::{BorshDeserialize, BorshSerialize};
+
+tables! {
+    QUEUE: Table<(u8, u64, (u16, AccountId)), ()> = 170,
+        "The commitments with timelocked fields, by the height (0) or the time (1) at which a field is due.";
+    REVEALED: Table<(u16, AccountId), Revealed> = 171, "What the timelocked fields of hotkeys revealed.", counted;
+    DROPPED: Table<(u16, AccountId), Dropped> = 172, "Timelocked weights that were dropped, by index and hotkey.";
+}
+
+/// The maximum number of bytes of a timelocked field of a commitment. Encryption takes 244 of them.
+pub const MAX_TIMELOCKED_FIELD_BYTES: usize = 1_024;
+
+/// The maximum number of revealed payloads that a hotkey keeps on a subnet. A new one replaces the oldest.
+pub const MAX_REVEALED: usize = 10;
+
+/// What the timelocked fields of a hotkey have revealed on a subnet.
+#[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct Revealed {
+    /// The payloads, oldest first, each with the block that revealed it.
+    pub payloads: Vec<(Vec<u8>, u64)>,
+    /// The block in which the newest payload was committed.
+    pub committed: u64,
+}
+
+/// A timelocked commit of weights that never took effect.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct Dropped {
+    /// The block of the commit.
+    pub committed: u64,
+    /// The block that dropped it.
+    pub block: u64,
+    /// The reason.
+    pub error: CallError,
+}
+
+/// What the timelocked fields of a hotkey have revealed on a subnet.
+pub fn revealed(state: &dyn StateRead, netuid: u16, hotkey: &AccountId) -> Option<Revealed> {
+    REVEALED.get(state, &(netuid, *hotkey))
+}
+
+/// The last commit of a validator that was dropped in a mechanism (rule 3).
+pub fn dropped(state: &dyn StateRead, index: u16, hotkey: &AccountId) -> Option<Dropped> {
+    DROPPED.get(state, &(index, *hotkey))
+}
+
+/// The subnets and hotkeys that have a timelocked field: first those that wait for a height, each by its round.
+pub fn waiting(state: &dyn StateRead) -> impl Iterator<Item = (Due, (u16, AccountId))> + '_ {
+    QUEUE.iter(state).map(entry)
+}
+
+/// Like [`waiting`], but only the fields whose round has come in a block with this height and timestamp.
+pub(crate) fn due(
+    state: &dyn StateRead,
+    height: u64,
+    timestamp_ms: u64,
+) -> impl Iterator<Item = (Due, (u16, AccountId))> + '_ {
+    let has_come = move |(due, _): &(Due, _)| due.has_come(height, timestamp_ms);
+    [0u8, 1].into_iter().flat_map(move |clock| QUEUE.iter_from(state, &clock).map(entry).take_while(has_come))
+}
+
+fn entry(((clock, at, owner), ()): ((u8, u64, (u16, AccountId)), ())) -> (Due, (u16, AccountId)) {
+    (if clock == 0 { Due::Height(at) } else { Due::Time(at) }, owner)
+}
+
+/// Adds the timelocked fields of a commitment to the queue, or removes them from it.
+pub(super) fn set_queued(
+    state: &mut Overlay<'_>,
+    owner: (u16, AccountId),
+    commitment: &Commitment,
+    is_queued: bool,
+) {
+    for field in &commitment.fields {
+        if let Field::Timelocked { round, .. } = field {
+            let key = match Due::of(*round, commitment.block) {
+                Due::Height(height) => (0, height, owner),
+                Due::Time(time) => (1, time, owner),
+            };
+            QUEUE.set(state, &key, is_queued);
+        }
+    }
+}
+
+/// Appends a payload that was committed and revealed in these blocks.
+pub(crate) fn push_revealed(
+    state: &mut Overlay<'_>,
+    owner: (u16, AccountId),
+    payload: Vec<u8>,
+    (committed, block): (u64, u64),
+) {
+    let mut payloads = REVEALED.read(state, &owner).payloads;
+    payloads.push((payload, block));
+    payloads.drain(..payloads.len().saturating_sub(MAX_REVEALED));
+    REVEALED.put(state, &owner, &Revealed { payloads, committed });
+}
+
+/// Moves the revealed payloads of a hotkey to the hotkey `new`, or removes them.
+pub(super) fn move_revealed(state: &mut Overlay<'_>, netuid: u16, old: &AccountId, new: Option<&AccountId>) {
+    match new {
+        Some(new) => REVEALED.rename(state, &(netuid, *old), &(netuid, *new)),
+        None if REVEALED.contains(state, &(netuid, *old)) => REVEALED.remove(state, &(netuid, *old)),
+        None => {}
+    }
+}
+
+/// Removes the revealed payloads of the first `most` hotkeys of a subnet. Returns whether more may be left.
+pub(super) fn forget_revealed(state: &mut Overlay<'_>, netuid: u16, most: usize) -> bool {
+    REVEALED.clear_some(state, &netuid, most)
+}
+
+/// Records why a validator's commit was dropped, or with `None` that it was revealed.
+pub(crate) fn set_dropped(state: &mut Overlay<'_>, index: u16, hotkey: &AccountId, dropped: Option<Dropped>) {
+    match dropped {
+        Some(dropped) => DROPPED.put(state, &(index, *hotkey), &dropped),
+        None => DROPPED.remove(state, &(index, *hotkey)),
+    }
+}
+
+/// Moves the dropped commit of a swapped hotkey to the new one.
+pub(super) fn rename_dropped(state: &mut Overlay<'_>, index: u16, old: &AccountId, new: &AccountId) {
+    DROPPED.rename(state, &(index, *old), &(index, *new));
+}
+
+/// Forgets the dropped commits of a mechanism.
+pub(super) fn forget_dropped(state: &mut Overlay<'_>, index: u16) {
+    DROPPED.clear(state, &index);
+}

@@ -1,0 +1,53 @@
+//! Reads the storage items of timelocks, and of the beacon that opens them.
+//!
+//! Deviation: every round has the pulse of drand's round 1, which opens all that is encrypted for this network.
+
+use super::types::block_number;
+use crate::BlockState;
+use std::collections::BTreeSet;
+use taonet_chain::{
+    AccountId,
+    drand::{self, Due},
+    extrinsic::types::{BoundedVec, public::Pulse},
+    ledger::{added_params, blocks::KNOWN_BLOCKS, identities, keys, subnets, timelocks},
+};
+
+/// The rounds that a listing of the pulses shows. Older ones can be read too.
+pub(super) fn recent_rounds(at: &BlockState<'_>, (): ()) -> Vec<u64> {
+    (at.height.saturating_sub(KNOWN_BLOCKS) + 1..=at.height).collect()
+}
+
+pub(super) fn pulse(at: &BlockState<'_>, round: u64) -> Option<Pulse> {
+    (round > 0 && Due::of(round, at.height).has_come(at.height, at.timestamp_ms)).then(|| Pulse {
+        round,
+        randomness: BoundedVec(drand::randomness().to_vec()),
+        signature: BoundedVec(drand::SIGNATURE.to_vec()),
+    })
+}
+
+/// The hotkeys that have a commitment on a subnet, or had one until it was revealed.
+pub(super) fn committers(at: &BlockState<'_>, netuid: u16) -> Vec<AccountId> {
+    let all = [keys::COMMITMENTS, keys::REVEALED].into_iter().flat_map(|table| table.list(at.state, &netuid));
+    all.map(|(_, hotkey)| hotkey).collect::<BTreeSet<_>>().into_iter().collect()
+}
+
+pub(super) fn last_commitment(at: &BlockState<'_>, (netuid, hotkey): (u16, AccountId)) -> Option<u32> {
+    let standing = identities::commitment(at.state, netuid, &hotkey).map(|commitment| commitment.block);
+    standing.or_else(|| Some(timelocks::revealed(at.state, netuid, &hotkey)?.committed)).map(block_number)
+}
+
+pub(super) fn revealed(
+    at: &BlockState<'_>,
+    (netuid, hotkey): (u16, AccountId),
+) -> Option<Vec<(Vec<u8>, u64)>> {
+    Some(timelocks::revealed(at.state, netuid, &hotkey)?.payloads)
+}
+
+/// The subnets and hotkeys that have a timelocked field.
+pub(super) fn index(at: &BlockState<'_>, (): ()) -> Option<BTreeSet<(u16, AccountId)>> {
+    Some(timelocks::waiting(at.state).map(|(_, owner)| owner).collect())
+}
+
+pub(super) fn most_commits(at: &BlockState<'_>, netuid: u16) -> Option<u8> {
+    subnets::exists(at.state, netuid).then(|| added_params::subnet(at.state, netuid).max_timelocked_commits)
+}
