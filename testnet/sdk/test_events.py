@@ -96,12 +96,31 @@ def test_the_events_of_a_subnet_explain_the_balance_of_its_owner(chain, localnet
     send("start_call", netuid=netuid)
     assert send("burned_register", netuid=netuid, hotkey=other)["Balances.Transfer"]["from"] == bob
     send("add_stake", hotkey=hotkey, netuid=netuid, amount_staked=5 * 10**9)
-    assert send("remove_stake", hotkey=hotkey, netuid=netuid, amount_unstaked=10**8)["Balances.Transfer"]["to"] == bob
+    send("remove_stake", hotkey=hotkey, netuid=netuid, amount_unstaked=10**8)
+    author = localnet.taonet("authorities list")["accounts"][0]["account"]
+    assert [fields["to"] for name, fields in chain.events if name == "Balances.Transfer"] == [bob, author]
     place = {"origin_netuid": netuid, "destination_netuid": netuid, "alpha_amount": 10**8}
     assert "Balances.Transfer" not in send("move_stake", origin_hotkey=hotkey, destination_hotkey=other, **place)
     locked = send("lock_stake", hotkey=hotkey, netuid=netuid, amount=10**8)["SubtensorModule.StakeLocked"]
     assert locked == {"coldkey": bob, "hotkey": hotkey, "netuid": netuid, "amount": 10**8}
     assert "Balances.Withdraw" in send("announce_coldkey_swap", new_coldkey_hash="0x" + "11" * 32)
+
+
+def test_a_dissolved_subnet_reports_what_it_pays_back(chain, localnet):
+    staker = new("refunded")
+    chain.send(ALICE, chain.transfer(staker, 10**10))
+    hotkey = new("dissolved").ss58_address
+    netuid, _ = dict(chain.send(ALICE, chain.call("SubtensorModule", "register_network", {"hotkey": hotkey})))[
+        "SubtensorModule.NetworkAdded"
+    ]
+    localnet.taonet("dev mine 4")
+    chain.send(ALICE, chain.call("SubtensorModule", "start_call", {"netuid": netuid}))
+    stake = {"hotkey": hotkey, "netuid": netuid, "amount_staked": 5 * 10**9}
+    chain.send(staker, chain.call("SubtensorModule", "add_stake", stake))
+    before = chain.sdk.get_balance(staker.ss58_address).rao
+    events = chain.sudo("SubtensorModule", "root_dissolve_network", netuid=netuid)
+    paid = [one["amount"] for name, one in events if name == "Balances.Transfer" and one["to"] == staker.ss58_address]
+    assert paid == [chain.sdk.get_balance(staker.ss58_address).rao - before] and paid[0] > 0
 
 
 def test_a_new_value_of_a_parameter_has_its_own_event(chain):
@@ -141,7 +160,8 @@ def test_the_block_step_reports_its_emission_and_its_epoch(lively):
         records = sdk.substrate.get_events(sdk.get_block_hash(block))
         issued = [sdk.query_module("Balances", "TotalIssuance", block=at).value for at in (block - 1, block)]
     step = named(one for one in records if one["phase"] == "Initialization")
-    assert step[0] == ("Balances.Issued", {"amount": issued[1] - issued[0]})
+    assert step[0] == ("Balances.Issued", {"amount": 10**9})
+    assert sum(fields["amount"] for name, fields in step if name == "Balances.Deposit") == issued[1] - issued[0]
     paid = dict(step)["SubtensorModule.IncentiveAlphaEmittedToMiners"]
     assert paid["netuid"] == 1 and round(paid["emissions"][4] / paid["emissions"][3]) == 3
     staked = {"netuid": 1, "destination": validator["hotkey"], "hotkey": miner["hotkey"], "owner": miner["coldkey"]}

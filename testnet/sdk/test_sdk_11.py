@@ -109,7 +109,7 @@ def test_identity_axon_and_children(client, netuid):
 def test_failures_have_names(client, netuid):
     bob = BOB.coldkey.ss58_address
     wrong = [
-        (bt.calls.Balances.transfer_keep_alive(dest=bob, value=10**18), "InsufficientBalance"),
+        (bt.calls.Balances.transfer_keep_alive(dest=bob, value=10**16), "FundsUnavailable"),
         (bt.calls.AdminUtils.sudo_set_tempo(netuid=netuid, tempo=20), "BadOrigin"),
         (bt.calls.SubtensorModule.burned_register(netuid=999, hotkey=bob), "SubnetNotExists"),
     ]

@@ -160,7 +160,7 @@ def test_failures_have_names(here):
     too_much = call(here, "Balances", "transfer_keep_alive", dest=here.bob.coldkey.ss58_address, value=10**18)
     refused = call(here, "AdminUtils", "sudo_set_tempo", netuid=here.netuid, tempo=20)
     unknown = call(here, "SubtensorModule", "burned_register", netuid=999, hotkey=here.bob.hotkey.ss58_address)
-    for wrong, name in [(too_much, "InsufficientBalance"), (refused, "BadOrigin"), (unknown, "SubnetNotExists")]:
+    for wrong, name in [(too_much, "FundsUnavailable"), (refused, "BadOrigin"), (unknown, "SubnetNotExists")]:
         outcome = here.subtensor.sign_and_send_extrinsic(wrong, here.charlie)
         assert not outcome[0] and name in outcome[1], outcome
 

@@ -2,6 +2,7 @@
 
 use super::{
     engine::{Random, damaged, fuzz, one_form},
+    replays::apply_explained,
     wallet::*,
 };
 use std::cell::Cell;
@@ -553,7 +554,7 @@ fn random_contracts_among_native_calls_conserve_tao_and_alpha() {
             };
             all.insert(random.below(6) as usize, by_alice(&chain, call));
             let (block, _) = chain.build(chain.draft(all.clone()));
-            let outcome = chain.apply(&block).expect("the block is valid");
+            let outcome = apply_explained(&mut chain, &block);
             assert_eq!(violations(&chain.state), []);
             let of_event = |event: &Event| {
                 if let Event::EthereumExecuted { gas_used, .. } = event { *gas_used } else { 0 }

@@ -9,6 +9,7 @@
 
 mod contracts;
 mod engine;
+mod replays;
 mod wallet;
 
 use borsh::{BorshDeserialize, BorshSerialize};
