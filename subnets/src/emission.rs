@@ -7,6 +7,8 @@
 //!    epoch (section 6);
 //! 4. [`dividends`]: how the epoch pays validators, their parent hotkeys and their nominators (section 8).
 //!
+//! Runtime 495 passes the shares of step 1 through a [`gate`], and replaces step 3 by the owner's [`split`].
+//!
 //! Root dividends are not paid directly; stakers claim them later: [`crate::claims`].
 //!
 //! Amounts are rounded down when they are converted from fixed point to integers. The remainder is never minted.
@@ -15,6 +17,8 @@
 pub use crate::old_names::emission::*;
 
 pub mod dividends;
+pub mod gate;
+pub mod split;
 
 use borsh::{BorshDeserialize, BorshSerialize};
 
@@ -108,7 +112,12 @@ pub fn shares(rule: ShareRule, candidates: &[Candidate]) -> Vec<U64F64> {
 ///
 /// `candidates` has one entry per eligible subnet, by ascending netuid. The caller decides which subnets are eligible.
 pub fn emissions(rule: ShareRule, emission: Tao, candidates: &[Candidate]) -> Vec<U96F32> {
-    let shares = without_disabled(shares(rule, candidates), candidates);
+    emissions_by(shares(rule, candidates), emission, candidates)
+}
+
+/// Like [`emissions`], but with given shares, such as those behind the [`gate`].
+pub fn emissions_by(shares: Vec<U64F64>, emission: Tao, candidates: &[Candidate]) -> Vec<U96F32> {
+    let shares = without_disabled(shares, candidates);
     let emission = U64F64::from_int(emission.units());
     shares.into_iter().map(|share| emission.mul(share).convert()).collect()
 }

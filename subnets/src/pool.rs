@@ -13,6 +13,7 @@
 //! totals and the alpha in circulation (section 8).
 
 mod power;
+mod reservoir;
 mod swap;
 
 use std::io::{Error, ErrorKind, Read, Result};
@@ -21,6 +22,7 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use ruint::aliases::U256;
 
 pub(crate) use power::fractional_power;
+pub use reservoir::Reservoir;
 pub use swap::{
     Buy, DEFAULT_BUY_LIMIT, DEFAULT_SELL_LIMIT, MAX_INPUT_RATIO, MIN_RESERVE, PoolError, Sell, Side, Trade,
     max_move, swap_fee,

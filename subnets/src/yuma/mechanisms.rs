@@ -2,7 +2,7 @@
 //! its own epoch, and the results are added up into one payment.
 
 use super::{Ballot, Output, Subnet, epoch};
-use crate::fixed::U64F64;
+use crate::{emission::split::apportion, fixed::U64F64};
 
 /// The maximum number of mechanisms for which a [`storage_index`] fits into a `u16`. A network may set a lower limit.
 const MAX_MECHANISMS: u8 = 16;
@@ -72,20 +72,59 @@ pub fn epochs(
     block: u64,
     emission: u64,
 ) -> Combined {
-    let count = mechanisms.len().min(usize::from(MAX_MECHANISMS));
-    let parts = split_emission(emission, count as u8, split);
+    epochs_with(mechanisms.len(), split, emission, |m, part| epoch(subnet, &mut mechanisms[m], block, part))
+}
+
+/// Like [`epochs`], for `count` mechanisms. `run` gets a mechanism's number and its part of the emission, and runs its
+/// epoch.
+pub fn epochs_with(
+    count: usize,
+    split: Option<&[u16]>,
+    emission: u64,
+    mut run: impl FnMut(usize, u64) -> Output,
+) -> Combined {
+    let parts = split_emission(emission, at_most_all(count), split);
     let mut combined = Combined::default();
-    for (m, (ballots, &part)) in mechanisms.iter_mut().zip(&parts).enumerate() {
+    for (m, &part) in parts.iter().enumerate() {
         let weight = match (emission, m) {
             (0, 0) => U64F64::ONE,
             _ => U64F64::from_ratio(part, emission),
         };
-        let mut output = epoch(subnet, ballots, block, part);
+        let mut output = run(m, part);
         combined.incentive.push(std::mem::take(&mut output.incentive));
         accumulate(&mut combined.total, &output, weight);
     }
     combined.parts = parts;
     combined
+}
+
+/// Like [`epochs_with`], but miners get exactly `miners` of the emission, as in runtime 495 (emission.md section 12.3).
+/// Without that budget they get half. The miners of a mechanism in which nobody has an incentive get nothing.
+pub fn funded_epochs_with(
+    count: usize,
+    split: Option<&[u16]>,
+    emission: u64,
+    miners: Option<u64>,
+    mut run: impl FnMut(usize, u64) -> Output,
+) -> Combined {
+    let Some(miners) = miners else { return epochs_with(count, split, emission, run) };
+    let budgets = split_emission(miners, at_most_all(count), split);
+    epochs_with(count, split, emission, |m, part| {
+        // An epoch that pays out 2^32 units shows each share with all of its fraction bits.
+        let mut output = run(m, 1 << 32);
+        let divide =
+            |budget, shares: &[u64]| apportion(budget, &Vec::from_iter(shares.iter().map(|&one| one.into())));
+        output.server_emission = divide(budgets[m], &output.server_emission);
+        let mined: u64 = output.server_emission.iter().sum();
+        output.validator_emission = divide(part.saturating_sub(mined), &output.validator_emission);
+        output.emission.clone_from(&output.server_emission);
+        merge(&mut output.emission, &output.validator_emission, u64::saturating_add);
+        output
+    })
+}
+
+fn at_most_all(count: usize) -> u8 {
+    u8::try_from(count).map_or(MAX_MECHANISMS, |count| count.min(MAX_MECHANISMS))
 }
 
 /// Adds the outputs of one mechanism to the totals. The proportions and `emission` are first multiplied by `weight`,

@@ -62,6 +62,23 @@ impl Counters {
                 || block.saturating_sub(self.last_epoch_block) >= u64::from(self.tempo))
     }
 
+    /// Runtime 495 makes an epoch due once more than a tempo has passed since the last one that ran, even if the tempo
+    /// was set in between. This applies that rule in `block`, to the blocks that are counted already.
+    pub fn demand_if_overdue(&mut self, block: u64) {
+        if self.tempo != 0 && self.blocks_since_last_step > self.tempo.into() {
+            self.pending_epoch_at = block;
+        }
+    }
+
+    /// Prepares [`Counters::enter_block`] under runtime 495: `block` counts for [`Counters::demand_if_overdue`], and
+    /// `blocks_since_last_step` stops at one block above the tempo.
+    pub fn limit_wait(&mut self, block: u64) {
+        let counted = self.blocks_since_last_step.min(self.tempo.into());
+        self.blocks_since_last_step = counted + 1;
+        self.demand_if_overdue(block);
+        self.blocks_since_last_step = counted;
+    }
+
     /// Decides whether the subnet runs an epoch in `block`, and updates the counters. `epochs_run` counts the epochs of
     /// all subnets in this block.
     pub fn enter_block(
@@ -159,6 +176,34 @@ mod tests {
             epoch_index: 7,
             last_step_block: 1_000,
             ..Counters::default()
+        }
+    }
+
+    #[test]
+    fn under_495_setting_the_tempo_delays_an_epoch_by_at_most_a_block() {
+        let (mut clock, mut ran) = (clock(), Vec::new());
+        for block in 1_001..=1_210 {
+            clock.limit_wait(block);
+            if clock.enter_block(block, &mut 0, 1, true) == EpochDecision::Run {
+                ran.push(block);
+            }
+            if block == 1_060 {
+                clock.set_tempo(100, block);
+            }
+        }
+        assert_eq!(ran, [1_101, 1_201]);
+    }
+
+    #[test]
+    fn under_495_the_count_of_blocks_stops_above_the_tempo() {
+        for (tempo, last) in [(100, EpochDecision::Deferred), (0, EpochDecision::Wait)] {
+            let mut clock = Counters { tempo, ..clock() };
+            let decisions = (1_001..=1_300).map(|block| {
+                clock.limit_wait(block);
+                clock.enter_block(block, &mut 1, 1, true)
+            });
+            assert_eq!(decisions.collect::<Vec<_>>().last(), Some(&last));
+            assert_eq!(clock.blocks_since_last_step, u64::from(tempo) + 1);
         }
     }
 

@@ -1,0 +1,63 @@
+//! The reservoir of runtime 495: liquidity of the protocol that waits until it fits a pool (emission.md section 13).
+//!
+//! Rules:
+//! 1. New liquidity joins what waits already. All of it enters the pool if the pool's weights can keep the price.
+//! 2. Otherwise only the alpha enters, or else only the TAO, or else nothing. The rest waits for the next block.
+
+use borsh::{BorshDeserialize, BorshSerialize};
+
+use super::Pool;
+use crate::amount::{Alpha, Tao};
+
+/// TAO and alpha that are issued and meant for a pool, but are not part of its reserves.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct Reservoir {
+    /// The TAO.
+    pub tao: Tao,
+    /// The alpha.
+    pub alpha: Alpha,
+}
+
+impl Reservoir {
+    /// Adds new liquidity, and moves into `pool` what fits. Returns the amounts that entered the pool.
+    pub fn inject(&mut self, pool: &mut Pool, tao: Tao, alpha: Alpha) -> (Tao, Alpha) {
+        let (tao, alpha) = (self.tao.saturating_add(tao), self.alpha.saturating_add(alpha));
+        let mut choices = [(tao, alpha), (Tao::ZERO, alpha), (tao, Alpha::ZERO)].into_iter();
+        let is_nothing = |tao: Tao, alpha: Alpha| tao.is_zero() && alpha.is_zero();
+        let entered = choices.find(|&(tao, alpha)| !is_nothing(tao, alpha) && pool.reweigh(tao, alpha));
+        let (tao_in, alpha_in) = entered.unwrap_or_default();
+        pool.deposit(tao_in, alpha_in);
+        *self = Reservoir { tao: tao.saturating_sub(tao_in), alpha: alpha.saturating_sub(alpha_in) };
+        (tao_in, alpha_in)
+    }
+}
+
+/// The numbers are those of subtensor's tests in `adjust_protocol_liquidity.rs`, at commit 71ddeedc.
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Injects each pair of TAO and alpha. Returns what entered the pool the last time, and what waits then.
+    fn after(reserves: u64, waiting: (u64, u64), injections: &[(u64, u64)]) -> [(u64, u64); 2] {
+        let mut pool = Pool::new(Tao::new(reserves), Alpha::new(reserves));
+        let mut reservoir = Reservoir { tao: Tao::new(waiting.0), alpha: Alpha::new(waiting.1) };
+        let mut entered = (Tao::ZERO, Alpha::ZERO);
+        for &(tao, alpha) in injections {
+            entered = reservoir.inject(&mut pool, Tao::new(tao), Alpha::new(alpha));
+        }
+        [entered, (reservoir.tao, reservoir.alpha)].map(|(tao, alpha)| (tao.units(), alpha.units()))
+    }
+
+    #[test]
+    fn what_does_not_fit_waits() {
+        assert_eq!(after(1_000, (0, 0), &[(200_000, 1_000)]), [(0, 1_000), (200_000, 0)]);
+        assert_eq!(after(1_000, (0, 0), &[(1_000, 200_000)]), [(1_000, 0), (0, 200_000)]);
+        assert_eq!(after(1_000, (0, 0), &[(200_000, 0)]), [(0, 0), (200_000, 0)]);
+    }
+
+    #[test]
+    fn what_waits_enters_with_a_later_injection() {
+        assert_eq!(after(1_000, (0, 0), &[(200_000, 1_000), (1_000, 200_000)]), [(201_000, 200_000), (0, 0)]);
+        assert_eq!(after(1_000_000, (10_000, 20_000), &[(300, 400)]), [(10_300, 20_400), (0, 0)]);
+    }
+}
