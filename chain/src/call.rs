@@ -280,7 +280,7 @@ calls! {
 
     // Root dividends (emission.md section 9) and locks (staking.md section 10).
 
-    /// Claims the signer's root dividends of one to five subnets.
+    /// Claims the signer's root dividends of one to five subnets, or from all baskets if the runtime has them.
     90 claim_root ClaimRoot { subnets: BTreeSet<u16> } costs 1_500;
     /// Chooses whether the signer's root dividends are sold or kept.
     91 set_root_claim_type SetRootClaimType { claim_type: RootClaimType } costs 200;
@@ -418,6 +418,23 @@ calls! {
     181 disable_voting_power_tracking DisableVotingPowerTracking { netuid: u16 } costs 200, Governing;
     /// Lets the sudo account set the free balance of an account. The difference is minted or destroyed.
     182 force_set_balance ForceSetBalance { who: AccountId, amount: Tao } costs 100, Governing;
+
+    // More moves of stake (staking.md section 5), and baskets (baskets.md).
+
+    /// Like `MoveStake`, but with the price limit of `SwapStakeLimit`.
+    210 move_stake_limit MoveStakeLimit {
+        origin_hotkey: AccountId, destination_hotkey: AccountId, origin_netuid: u16, destination_netuid: u16,
+        amount: Alpha, limit: u64, allow_partial: bool
+    } costs 800 + on_root(*origin_netuid) + on_root(*destination_netuid);
+    /// Like `TransferStake`, but also moves the stake to another hotkey.
+    211 transfer_stake_and_hotkey TransferStakeAndHotkey {
+        destination_coldkey: AccountId, origin_hotkey: AccountId, destination_hotkey: AccountId, origin_netuid: u16,
+        destination_netuid: u16, amount: Alpha, min_received: Alpha
+    } costs 800 + on_root(*origin_netuid) + on_root(*destination_netuid);
+    /// Turns the signer's shares of one root validator's basket into root stake.
+    212 claim_root_with_hotkey ClaimRootWithHotkey { hotkey: AccountId } costs 1_500;
+    /// Buys shares of a root validator's basket with TAO of the signer.
+    213 stake_into_basket StakeIntoBasket { hotkey: AccountId, amount: Tao } costs 1_500;
 }
 
 /// The maximum number of bytes of an encoded transaction. This is twice the size of the longest valid call, which sets
@@ -509,6 +526,8 @@ impl Call {
             | Call::RecycleAlpha { hotkey, netuid, .. }
             | Call::BurnAlpha { hotkey, netuid, .. }
             | Call::MoveStake { origin_hotkey: hotkey, origin_netuid: netuid, .. }
+            | Call::MoveStakeLimit { origin_hotkey: hotkey, origin_netuid: netuid, .. }
+            | Call::TransferStakeAndHotkey { origin_hotkey: hotkey, origin_netuid: netuid, .. }
             | Call::TransferStake { hotkey, origin_netuid: netuid, .. }
             | Call::SwapStake { hotkey, origin_netuid: netuid, .. }
             | Call::SwapStakeLimit { hotkey, origin_netuid: netuid, .. } => Some((hotkey, *netuid..=*netuid)),

@@ -564,6 +564,13 @@ call_errors! {
     1036 InvalidVotingPowerEmaAlpha InvalidArgument "The step of the voting power is above 1."
         "Choose a value of at most 10^18.";
 
+    // Baskets, and the stake of runtime 495.
+    1120 ReplacedByBaskets Disabled "Baskets have no claim types, no automatic claims and no thresholds of subnets."
+        "Claim with `taonet root claim`. The only threshold is root_claim_threshold of subnet 0.";
+    1121 TooManyStakingHotkeys LimitExceeded
+        "The coldkey owns or stakes to too many hotkeys. The limit is 256, or 128 when another account adds the hotkey."
+        "Use one of those hotkeys, or first unstake everything from one that the coldkey does not own.";
+
     // Transfers in extrinsics. A native transfer fails with `InsufficientBalance`.
     1151 FundsUnavailable InsufficientBalance "The balance is too low for this transfer."
         "Use a smaller amount or fund the account.";

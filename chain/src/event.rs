@@ -351,6 +351,29 @@ pub enum Event {
     VotingPowerTrackingDisableScheduled { netuid: u16, disable_at_block: u64 } = 214,
     /// A subnet stopped tracking voting power.
     VotingPowerTrackingDisabled { netuid: u16 } = 215,
+
+    /// Root dividends worth `tao` entered the basket of a hotkey, and `shares` were issued to its root stakers.
+    BasketDeposited { hotkey: AccountId, tao: Tao, shares: u64 } = 236,
+    /// A coldkey bought `shares` of a basket for `tao`, which added `value` to the basket.
+    BasketStakedIn { hotkey: AccountId, coldkey: AccountId, tao: Tao, value: Tao, shares: u64 } = 237,
+    /// A coldkey turned its shares of a basket into `tao` of root stake.
+    BasketClaimed { hotkey: AccountId, coldkey: AccountId, tao: Tao } = 238,
+    /// A basket sold its whole holding on a subnet, because the holding was tiny or the subnet is dissolved.
+    BasketHoldingConverted { hotkey: AccountId, netuid: u16, tao: Tao } = 239,
+    /// Alpha of a basket was burned, because the pool did not buy it.
+    BasketAlphaWrittenOff { hotkey: AccountId, netuid: u16, alpha: Alpha } = 240,
+    /// A claim skipped some tiny holdings. The coldkey's part of them, worth `tao`, stays in the basket.
+    BasketClaimDustSkipped { hotkey: AccountId, coldkey: AccountId, holdings: u32, tao: Tao } = 241,
+    /// Stake worth `tao` was given to another coldkey, and moved to another hotkey.
+    StakeAndHotkeyTransferred {
+        origin_coldkey: AccountId,
+        destination_coldkey: AccountId,
+        origin_hotkey: AccountId,
+        destination_hotkey: AccountId,
+        origin_netuid: u16,
+        destination_netuid: u16,
+        tao: Tao,
+    } = 242,
 }
 
 /// The phase of a proposal, or how it ended.

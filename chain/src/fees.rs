@@ -1,7 +1,8 @@
 //! Fees: what a transaction costs, and who pays it (peripherals.md section 5).
 //!
 //! Rules:
-//! 1. A fee is paid in TAO to the author of the block, and is not refunded if the call fails.
+//! 1. A fee is paid in TAO to the author of the block, and is not refunded if the call fails. Under runtime 495,
+//!    fees and tips are recycled instead.
 //! 2. If the signer has too little TAO, a stake can pay the fee instead. The call must remove alpha from exactly one
 //!    stake, as `remove_stake` does. The chain sells enough of that stake to cover the fee, and the author gets the
 //!    TAO. The pool charges no trading fee for this sale. Locked or slashable stake cannot pay. A tip is always paid in
@@ -16,11 +17,10 @@
 use crate::{
     block::BlockContext,
     calls::{self, restrictions},
-    crypto::AccountId,
     error::CallError,
     event::Event,
     ledger::{
-        accounts, authorities, locks,
+        accounts, added_params, authorities, locks,
         params::{self, Limits, Settings},
         pools::{self, Position},
         stakes, subnets,
@@ -136,14 +136,33 @@ pub(crate) fn pay(
     restrictions::count_fee(state, block.number, body, worth);
     accounts::withdraw(state, &body.signer, body.tip).map_err(|_| balance)?;
     accounts::pay_fee(state, block.author, body.tip);
-    let tao = pools::sell_stake_for(state, block, position, alpha, author(block)).map_err(|_| balance)?;
+    let tao = pay_with_stake(state, block, position, alpha).map_err(|_| balance)?;
     let Position { coldkey: who, netuid, .. } = position;
     let paid = tao.saturating_add(body.tip);
     Ok((paid, Some(Event::TransactionFeePaidWithAlpha { who, netuid, alpha, tao })))
 }
 
-fn author(block: &BlockContext) -> AccountId {
-    block.author.unwrap_or(accounts::BURN_ACCOUNT)
+/// Sells stake for a fee, and returns the proceeds.
+fn pay_with_stake(
+    state: &mut Overlay<'_>,
+    block: &BlockContext,
+    position: Position,
+    alpha: Alpha,
+) -> Result<Tao, CallError> {
+    if !added_params::runtime(state).recycled_fees {
+        return pools::sell_stake_for(
+            state,
+            block,
+            position,
+            alpha,
+            block.author.unwrap_or(accounts::BURN_ACCOUNT),
+        );
+    }
+    let account = accounts::subnet_account(position.netuid);
+    let tao = pools::sell_stake_for(state, block, position, alpha, account)?;
+    accounts::withdraw(state, &account, tao)?;
+    accounts::pay_fee(state, block.author, tao);
+    Ok(tao)
 }
 
 /// Finds the stake that can pay the fee `needed`. Returns that stake and the amount of alpha to sell, or `None` if no

@@ -14,11 +14,14 @@ use crate::{
     error::CallError,
     event::Event,
     extrinsic::{Extrinsic, header::marked},
-    ledger::{blocks, params::Settings, swaps, voting_power},
+    ledger::{
+        added_params::runtime, baskets, blocks, burned, params::Settings, subnets::SubnetState, swaps,
+        voting_power,
+    },
     state::{Overlay, StateRead},
     transaction::{Body, Transaction},
 };
-use taonet_subnets::amount::Tao;
+use taonet_subnets::amount::{Alpha, Tao};
 
 /// Checks a transaction that is about to be executed in the block at `height`.
 pub(crate) fn check_transaction(
@@ -192,6 +195,21 @@ pub(crate) fn has_right_mark(state: &dyn StateRead, header: &Header) -> bool {
 /// Runs after the epoch of a subnet has stored its results, and before it pays. It updates the voting power.
 pub(crate) fn end_epoch(state: &mut Overlay<'_>, netuid: u16, now: u64) -> Option<Event> {
     voting_power::update(state, netuid, now)
+}
+
+/// Counts alpha that the block step has burned.
+pub(crate) fn count_burned(state: &mut Overlay<'_>, netuid: u16, amount: Alpha) {
+    burned::count(state, netuid, amount);
+}
+
+/// The alpha against which conviction is measured when a subnet may get a new owner.
+pub(crate) fn lockable_alpha(state: &dyn StateRead, netuid: u16, subnet: &SubnetState) -> Alpha {
+    burned::lockable(state, netuid, subnet)
+}
+
+/// Settles waiting root dividends, in place of the automatic claims. Returns `None` if the runtime has no baskets.
+pub(crate) fn settle_root_dividends(state: &mut Overlay<'_>) -> Option<Vec<Event>> {
+    runtime(state).baskets.then(|| Vec::from_iter(baskets::settle_next(state)))
 }
 
 /// The end of the block step. If a governance proposal reaches the end of its voting phase or its waiting phase, its

@@ -170,6 +170,8 @@ error::errors! {
         Lock { netuid: u16, coldkey: AccountId } "the lock of {coldkey} on subnet {netuid} does not match the index";
         Claimants { listed: u64, indexed: usize, entries: usize }
             "the claimant count is {listed}, but the list has {entries} entries and the index has {indexed}";
+        Basket { hotkey: AccountId, owed: u64, shares: u64 }
+            "the basket of {hotkey} has {shares} shares, but its holders are owed {owed}";
         Authority { authority: AccountId }
             "the authority set and the open terms of office disagree about {authority}, or it is a jailed authority";
         Proposal { number: u32 } "proposal {number} does not match the list of proposals or the stored votes";

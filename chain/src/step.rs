@@ -12,7 +12,8 @@
 //! 6. The moving prices are updated. This comes after the emission, so step 4 uses the moving prices of the previous
 //!    block.
 //! 7. On subnets whose epoch was due, requested changes of child keys take effect if their cool-down is over.
-//! 8. The parent block's hash selects a few coldkeys, and their root dividends are claimed.
+//! 8. The parent block's hash selects a few coldkeys, and their root dividends are claimed. Under runtime 495, the
+//!    waiting root dividends of one hotkey enter its basket instead.
 //! 9. The extensions do their work ([`hooks`]).
 //!
 //! Then the timelocked fields of commitments that are due are decrypted (`timelocks`). That needs the block's
@@ -37,7 +38,7 @@ use crate::{
     event::Event,
     hooks,
     ledger::{
-        blocks, children, claims,
+        added_params, blocks, children, claims,
         epochs::{self as ledger_epochs, EpochFunction},
         issuance, params,
         registration::{burn_rule, forget_old_work},
@@ -129,7 +130,10 @@ pub fn step_observed(
     for netuid in slots.map(|live| live.netuid).filter(|netuid| *netuid != ROOT) {
         events.extend(children::grant_requests(state, netuid, block.number));
     }
-    events.extend(claim_automatically(state, &block.parent_hash, network.num_root_claims, observer));
+    events.extend(match hooks::settle_root_dividends(state) {
+        Some(settled) => settled,
+        None => claim_automatically(state, &block.parent_hash, network.num_root_claims, observer),
+    });
     events.extend(hooks::end_step(state, block));
     events
 }
@@ -189,7 +193,12 @@ fn lower_prices(state: &mut Overlay<'_>, live: &mut [LoadedSubnet], block: u64) 
         };
         // Root's registration counter is reset whenever root's epoch is due. That epoch becomes due in block 100 and
         // stays due, because it never runs. So the counter is reset in every later block too (matches subtensor).
-        if *netuid == ROOT && subnet.clock.counters(params.tempo).due(block) {
+        // Under runtime 495 it is reset once per tempo.
+        let is_new_interval = || match added_params::runtime(state).priced_root_slots {
+            true => block.checked_rem(params.tempo.into()).is_none_or(|blocks| blocks == 0),
+            false => subnet.clock.counters(params.tempo).due(block),
+        };
+        if *netuid == ROOT && is_new_interval() {
             subnet.registrations.this_interval = 0;
         }
     }

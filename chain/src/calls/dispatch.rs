@@ -3,7 +3,7 @@
 use super::{
     count_entries, create, dissolve,
     extensions::{
-        channels, for_contracts, proposals, protection, proxies, restrictions, swap_coldkey,
+        baskets, channels, for_contracts, proposals, protection, proxies, restrictions, swap_coldkey,
         swap_hotkey::{self, Swap},
         weight_batches,
     },
@@ -22,6 +22,7 @@ use crate::{
         epochs::Mechanism,
         neurons::Certificate,
         proxies::{Grant, Pure},
+        suspension,
     },
 };
 use taonet_subnets::fixed::I96F32;
@@ -60,7 +61,12 @@ pub(super) fn dispatch_as(
     restrictions::check_call(state, block.number, caller, call)?;
     keys::check_room(state, caller.account, call)?;
     restrictions::within_limits(state, block.number, (caller, call), |state| {
-        execute(state, block, caller, call)
+        let mut events = baskets::prepare(state, caller.account, call)?;
+        events.extend(execute(state, block, caller, call)?);
+        if call.inner_calls().is_none() {
+            suspension::review(state, &events);
+        }
+        Ok(events)
     })
 }
 
@@ -175,6 +181,40 @@ fn execute(state: &mut Overlay<'_>, block: &BlockContext, caller: Origin<'_>, ca
             let limit = Some(limited(limit, allow_partial));
             let request =
                 Move { kind: Kind::Swap, from, to, amount: *amount, limit, min_received: Alpha::ZERO };
+            stake_moves::move_stake(state, block, &request)
+        }
+        Call::MoveStakeLimit {
+            origin_hotkey,
+            destination_hotkey,
+            origin_netuid,
+            destination_netuid,
+            amount,
+            limit,
+            allow_partial,
+        } => {
+            let (from, to) =
+                (position(origin_hotkey, origin_netuid), position(destination_hotkey, destination_netuid));
+            let limit = Some(limited(limit, allow_partial));
+            let request =
+                Move { kind: Kind::Move, from, to, amount: *amount, limit, min_received: Alpha::ZERO };
+            stake_moves::move_stake(state, block, &request)
+        }
+        Call::TransferStakeAndHotkey {
+            destination_coldkey,
+            origin_hotkey,
+            destination_hotkey,
+            origin_netuid,
+            destination_netuid,
+            amount,
+            min_received,
+        } => {
+            let from = position(origin_hotkey, origin_netuid);
+            let to = Position {
+                coldkey: *destination_coldkey,
+                ..position(destination_hotkey, destination_netuid)
+            };
+            let kind = Kind::TransferAndMove;
+            let request = Move { kind, from, to, amount: *amount, limit: None, min_received: *min_received };
             stake_moves::move_stake(state, block, &request)
         }
         Call::AddStakeBurn { hotkey, netuid, amount, limit } => {
@@ -296,6 +336,9 @@ fn execute(state: &mut Overlay<'_>, block: &BlockContext, caller: Origin<'_>, ca
             locking::set_perpetual_lock(state, now, origin, *netuid, *enabled)
         }
         Call::SetRejectLockedAlpha { enabled } => locking::set_reject_locked_alpha(state, origin, *enabled),
+        Call::ClaimRoot { .. } if added_params::runtime(state).baskets => baskets::claim(state, origin, None),
+        Call::ClaimRootWithHotkey { hotkey } => baskets::claim(state, origin, Some(hotkey)),
+        Call::StakeIntoBasket { hotkey, amount } => baskets::stake_into(state, origin, hotkey, *amount),
         Call::ClaimRoot { subnets } => locking::claim_root(state, origin, subnets),
         Call::SetRootClaimType { claim_type } => locking::set_root_claim_type(state, origin, claim_type),
 

@@ -1,7 +1,7 @@
 //! Dissolving subnets (registration.md section 9).
 //!
 //! Rules, in this order:
-//! 1. Unclaimed root dividends of the subnet are lost.
+//! 1. Unclaimed root dividends of the subnet are lost. Baskets sell their holdings on the subnet.
 //! 2. The TAO of the pool is divided among the stakers and the *protocol* (the network itself), in proportion to their
 //!    alpha. The protocol's alpha is the alpha that it has bought plus the alpha in the pool. If a payment to a staker
 //!    fails, that TAO stays in the subnet's account.
@@ -30,6 +30,7 @@ use super::{CostMeter, prelude::*};
 use crate::{
     ledger::{
         accounts::subnet_account,
+        baskets, burned,
         claims::ROOT_RATES_PREFIX,
         stakes::STAKE_SHARES_PREFIX,
         subnets::{Dissolution, Remains},
@@ -87,6 +88,7 @@ pub(super) fn count(state: &dyn StateRead, netuid: u16, meter: &mut CostMeter) {
     let mut at_once = CostMeter::new(meter.most.min(most_at_once(state)));
     count_entries(state, netuid, &mut at_once);
     meter.include(&at_once);
+    super::extensions::baskets::count_sales(state, netuid, meter);
 }
 
 /// The maximum cost of a dissolution that happens in a single block: two fifths of the block's cost limit.
@@ -113,11 +115,14 @@ fn count_entries(state: &dyn StateRead, netuid: u16, meter: &mut CostMeter) {
 
 /// Dissolves a subnet now, or starts a dissolution over several blocks if the subnet is too large.
 pub(super) fn dissolve(state: &mut Overlay<'_>, netuid: u16) -> Vec<Event> {
-    if is_too_large(state, netuid) {
+    let is_too_large = is_too_large(state, netuid);
+    let mut events = baskets::leave_subnet(state, netuid);
+    if is_too_large {
         start_dissolution(state, netuid);
-        return Vec::new();
+    } else {
+        events.extend(dissolve_now(state, netuid));
     }
-    dissolve_now(state, netuid)
+    events
 }
 
 fn start_dissolution(state: &mut Overlay<'_>, netuid: u16) {
@@ -196,6 +201,7 @@ fn dissolve_now(state: &mut Overlay<'_>, netuid: u16) -> Vec<Event> {
     epochs::forget_subnet(state, netuid);
     params::forget_subnet(state, netuid);
     added_params::forget_subnet(state, netuid);
+    burned::forget_subnet(state, netuid);
     swaps::forget_subnet(state, netuid);
     let had_identity = identities::forget_subnet(state, netuid);
     subnets::remove(state, netuid, &remains);

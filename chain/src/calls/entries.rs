@@ -15,7 +15,7 @@ use super::{
     create::{self, Number},
     dissolve,
     extensions::{
-        swap_coldkey,
+        baskets, root_seats, swap_coldkey,
         swap_hotkey::{self, Swap},
     },
     locking::MAX_CLAIMED_SUBNETS,
@@ -52,6 +52,8 @@ pub fn can_have_many_entries(call: &Call) -> bool {
         | Call::RegisterNetworkWithIdentity { .. }
         | Call::DissolveNetwork { .. }
         | Call::ClaimRoot { .. }
+        | Call::ClaimRootWithHotkey { .. }
+        | Call::StakeIntoBasket { .. }
         | Call::UnstakeAll { .. }
         | Call::UnstakeAllAlpha { .. } => true,
         _ => call.delegated().is_some_and(|(_, call)| can_have_many_entries(call)),
@@ -65,6 +67,9 @@ pub fn can_have_entries(call: &Call) -> bool {
         Call::TryAssociateHotkey { .. }
             | Call::LockStake { .. }
             | Call::AddStakeBurn { .. }
+            | Call::AddStake { netuid: ROOT, .. }
+            | Call::AddStakeLimit { netuid: ROOT, .. }
+            | Call::RootRegister { .. }
             | Call::SetParam { .. }
     );
     has_few || call.delegated().is_some() || call.stake_taken().is_some() || can_have_many_entries(call)
@@ -84,10 +89,13 @@ pub fn count_entries(
     if let Some((account, call)) = call.delegated() {
         return count_entries(state, block, account, call, most);
     }
+    if !can_have_entries(call) {
+        return Ok(0);
+    }
     let now = block.number;
     let mut meter = CostMeter::new(most);
+    baskets::count(state, origin, call, &mut meter);
     match call {
-        call if !can_have_entries(call) => return Ok(0),
         Call::SwapHotkey { hotkey: old, new_hotkey: new, netuid } => {
             let swap = Swap { old, new, netuid: *netuid, keep_stake: false };
             swap_hotkey::count(state, now, origin, &swap, &mut meter);
@@ -126,12 +134,13 @@ pub fn count_entries(
             meter.add(PER_SALE, state.scan(&[stakes::STAKE_SHARES_PREFIX]));
         }
         Call::ClaimRoot { subnets } => count_claim(state, origin, subnets, &mut meter),
+        Call::RootRegister { .. } => root_seats::count(state, &mut meter),
         // With this call, a hotkey can remove its own owner. That is forbidden if the hotkey is a neuron or an owner
         // hotkey on any subnet, so the call reads all subnets.
         Call::TryAssociateHotkey { hotkey } if hotkey == origin => meter.add(1, subnets::netuids(state)),
         Call::LockStake { .. } | Call::AddStakeBurn { .. } => count_hotkeys(state, origin, call, &mut meter),
         call if call.stake_taken().is_some() => count_hotkeys(state, origin, call, &mut meter),
-        _ => return Ok(0),
+        _ => {}
     }
     meter.total().ok_or(meter.entries)
 }
@@ -170,7 +179,7 @@ fn count_dividends(state: &dyn StateRead, hotkeys: Vec<AccountId>, meter: &mut C
 
 /// Counts the entries that `claim_root` reads. The fixed cost of that call covers the first hotkey with root stake.
 fn count_claim(state: &dyn StateRead, origin: &AccountId, subnets: &BTreeSet<u16>, meter: &mut CostMeter) {
-    if subnets.len() > MAX_CLAIMED_SUBNETS {
+    if subnets.len() > MAX_CLAIMED_SUBNETS || added_params::runtime(state).baskets {
         return;
     }
     let hotkeys = stakes::staking_hotkeys(state, origin);

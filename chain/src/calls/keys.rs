@@ -7,7 +7,7 @@
 //!    itself and become its own owner. This works only if the coldkey has not used the hotkey (see `is_unused_by`).
 //! 2. Each coldkey has a bounded list of the hotkeys that it owns or stakes to. Other accounts can add to this list by
 //!    transferring stake to the coldkey. Such transfers can fill at most half of the list. Transfers of root stake have
-//!    a tighter limit (`MAX_GIVEN_ON_ROOT`).
+//!    a tighter limit (`MAX_GIVEN_ON_ROOT`). Runtime 495 halves both limits, but counts only the hotkeys in use.
 //! 3. `increase_take` raises a hotkey's take, and `decrease_take` lowers it. If the hotkey has no take yet, either call
 //!    can set it. After any change, the owner must wait before it can raise the take. The wait gives nominators time to
 //!    leave. Raising a childkey take requires a similar wait.
@@ -16,8 +16,8 @@
 //!
 //! Deviation: the take of a child key can only be set on a subnet that exists.
 
-use super::prelude::*;
-use crate::ledger::{children::Link, identities::Identity, params::has_waited, stakes::MAX_HOTKEYS};
+use super::{extensions::root_seats, prelude::*};
+use crate::ledger::{baskets, children::Link, identities::Identity, params::has_waited, stakes::MAX_HOTKEYS};
 use std::collections::BTreeSet;
 
 /// Once a coldkey has root stake with this many hotkeys, it cannot receive root stake for any other hotkey by transfer.
@@ -41,8 +41,19 @@ pub(super) fn check_room(state: &dyn StateRead, origin: &AccountId, call: &Call)
         | Call::AddStake { hotkey, .. }
         | Call::AddStakeLimit { hotkey, .. }
         | Call::AddStakeBurn { hotkey, .. }
+        | Call::StakeIntoBasket { hotkey, .. }
+        | Call::MoveStakeLimit { destination_hotkey: hotkey, .. }
         | Call::MoveStake { destination_hotkey: hotkey, .. } => (origin, hotkey, MAX_HOTKEYS),
-        Call::TransferStake { destination_coldkey, hotkey, destination_netuid: ROOT, .. } => {
+        Call::ClaimRootWithHotkey { hotkey } if baskets::owed(state, hotkey, origin) > 0 => {
+            (origin, hotkey, MAX_HOTKEYS)
+        }
+        Call::TransferStake { destination_coldkey, hotkey, destination_netuid: ROOT, .. }
+        | Call::TransferStakeAndHotkey {
+            destination_coldkey,
+            destination_hotkey: hotkey,
+            destination_netuid: ROOT,
+            ..
+        } => {
             let has_stake =
                 |hotkey: &AccountId| !stakes::root_stake_of(state, hotkey, destination_coldkey).is_zero();
             let hotkeys = stakes::staking_hotkeys(state, destination_coldkey);
@@ -52,13 +63,31 @@ pub(super) fn check_room(state: &dyn StateRead, origin: &AccountId, call: &Call)
             ensure(has_room, CallError::TooManyHotkeys)?;
             (destination_coldkey, hotkey, MAX_HOTKEYS / 2)
         }
-        Call::TransferStake { destination_coldkey, hotkey, .. } => {
+        Call::TransferStake { destination_coldkey, hotkey, .. }
+        | Call::TransferStakeAndHotkey { destination_coldkey, destination_hotkey: hotkey, .. } => {
             (destination_coldkey, hotkey, MAX_HOTKEYS / 2)
         }
         Call::Register { coldkey, .. } => (coldkey, origin, MAX_HOTKEYS / 2),
         _ => return Ok(()),
     };
+    if added_params::runtime(state).fewer_hotkeys {
+        let most = if coldkey == origin { MAX_HOTKEYS } else { most };
+        ensure(uses_fewer(state, coldkey, hotkey, most / 2), CallError::TooManyStakingHotkeys)?;
+    }
     ensure(stakes::has_room(state, coldkey, hotkey, most), CallError::TooManyHotkeys)
+}
+
+/// Whether a coldkey uses `hotkey` already, or uses fewer than `most` hotkeys. It uses those that it owns, and those
+/// with which it has stake or shares.
+fn uses_fewer(state: &dyn StateRead, coldkey: &AccountId, hotkey: &AccountId, most: usize) -> bool {
+    let is_used = |hotkey: &&AccountId| {
+        stakes::owner(state, hotkey) == Some(*coldkey)
+            || stakes::netuids_of_stake(state, hotkey, coldkey).next().is_some()
+            || baskets::watermark(state, hotkey, coldkey) < 0
+    };
+    !stakes::has_more_hotkeys(state, coldkey, most.saturating_sub(1))
+        || is_used(&hotkey)
+        || stakes::staking_hotkeys(state, coldkey).iter().filter(is_used).take(most).count() < most
 }
 
 /// Makes `coldkey` the owner of `hotkey` if the hotkey has no owner. If the hotkey itself signs the call, its current
@@ -215,7 +244,9 @@ pub(super) fn lend_to_new_subnet(
     let mut events = Vec::new();
     for hotkey in neurons::neurons(state, ROOT).into_iter().map(|neuron| neuron.hotkey) {
         let Some(coldkey) = stakes::owner(state, &hotkey) else { continue };
-        if hotkey != *owner_hotkey && children::lends_to_new_subnets(state, &hotkey) {
+        if added_params::runtime(state).priced_root_slots {
+            events.extend(root_seats::lend(state, netuid, &hotkey));
+        } else if hotkey != *owner_hotkey && children::lends_to_new_subnets(state, &hotkey) {
             let position = Position { coldkey, hotkey, netuid };
             let lent = set_children(state, now, position, &[(u64::MAX, *owner_hotkey)]);
             events.extend(lent.unwrap_or_default());

@@ -10,11 +10,12 @@
 //! 3. Root accepts any hotkey while it has free slots. Once root is full, a new hotkey replaces the member with the
 //!    least root stake, and must have more root stake than that member. Root members normally lend their stake weight
 //!    to the owner hotkeys of new subnets. If a member was registered by a third party, its lending is off until the
-//!    member's owner turns it on.
+//!    member's owner turns it on. Under runtime 495 a slot on root costs TAO instead (`extensions/root_seats.rs`).
 //! 4. Proof of work requires the network parameter `pow_registration`. The subnet must also use the `interval` rule,
 //!    because only that rule adjusts the difficulty. The hotkey signs the call, and the call names the coldkey that
 //!    will own the hotkey. The call has no fee, because the hotkey might not have any TAO.
 
+use super::extensions::root_seats;
 use super::prelude::*;
 use crate::{
     ledger::registration::{SlotChoice, burn_rule, check_counts, choose_slot, take_slot},
@@ -126,14 +127,22 @@ pub(super) fn root_register(
     check_counts(&root.registrations, &limits)?;
     ensure(neurons::uid(state, ROOT, hotkey).is_none(), CallError::HotKeyAlreadyRegisteredInSubNet)?;
     check_hotkey(hotkey)?;
-    let slot = slot_on_root(state, hotkey, usize::from(limits.max_allowed_uids))?;
+    let is_priced = added_params::runtime(state).priced_root_slots;
+    let (slot, mut events) = match is_priced {
+        true => root_seats::buy(state, now, origin)?,
+        false => (slot_on_root(state, hotkey, usize::from(limits.max_allowed_uids))?, Vec::new()),
+    };
     if !stakes::is_new_or_owned(state, hotkey, origin) && origin != hotkey {
         children::set_lends_to_new_subnets(state, hotkey, false);
     }
     stakes::own(state, hotkey, origin);
-    let events = take_slot(state, ROOT, hotkey, slot, now);
+    events.extend(take_slot(state, ROOT, hotkey, slot, now));
     stakes::become_delegate(state, hotkey);
     subnets::update(state, ROOT, |root| root.registrations.count());
+    if is_priced {
+        let netuids = subnets::netuids(state).into_iter();
+        events.extend(netuids.filter_map(|netuid| root_seats::lend(state, netuid, hotkey)));
+    }
     Ok(events)
 }
 

@@ -11,6 +11,7 @@
 //!    in `alpha_out`, but belongs to nobody.
 
 use super::prelude::*;
+use crate::ledger::{baskets, burned};
 use taonet_subnets::pool::{MAX_INPUT_RATIO, Mechanism, swap_fee};
 
 /// A limit price.
@@ -271,6 +272,7 @@ pub(super) fn add_stake_burn(
 pub(super) fn burn_alpha(state: &mut Overlay<'_>, now: u64, position: Position, amount: Alpha) -> CallResult {
     let Position { coldkey, hotkey, netuid } = position;
     let amount = destroy(state, now, position, amount)?;
+    burned::count(state, netuid, amount);
     Ok(vec![Event::AlphaBurned { coldkey, hotkey, amount, netuid }])
 }
 
@@ -311,7 +313,11 @@ fn clear_if_small(state: &mut Overlay<'_>, block: &BlockContext, position: Posit
     let minimum = params::network(state).min_nomination();
     let price = market(state, netuid).0.price();
     let is_small = stake.units() < U64F64::from_int(minimum).div(price).to_u64();
-    if stake.is_zero() || !is_small || stakes::owner(state, &hotkey) == Some(coldkey) {
+    if stake.is_zero()
+        || !is_small
+        || stakes::owner(state, &hotkey) == Some(coldkey)
+        || baskets::is_escrow(state, &coldkey)
+    {
         return None;
     }
     let paid = pools::unstake_from_subnet(state, block, position, stake, Terms::up_to(DEFAULT_SELL_LIMIT));

@@ -1,19 +1,25 @@
 //! Moving stake to another hotkey, coldkey or subnet (staking.md section 5).
 //!
 //! Rules:
-//! 1. The amount is capped at the current stake.
+//! 1. The amount is capped at the current stake. Under runtime 495 only the largest number is; any other amount above
+//!    the stake is an error.
 //! 2. Within a subnet nothing is traded: the alpha moves directly, and must be worth at least the minimum stake.
 //! 3. Between subnets the alpha is sold at the origin, and the TAO buys alpha at the destination. The pool fee is paid
 //!    once: at the origin, or at the destination if the origin is root. If the sale brings less than the minimum stake,
 //!    the TAO goes to the free balance instead of being staked again.
 //! 4. A transfer to another coldkey needs `transfers_enabled` on both subnets. Locked stake cannot leave its subnet. If
 //!    locked stake goes to another coldkey on the same subnet, the lock moves with it.
+//! 5. Under runtime 495, transfers and all moves within a subnet need only [`LEAST_TRANSFER`] instead of the minimum
+//!    stake.
 
 use super::{
     prelude::*,
     stake::{Limit, become_delegate, check_not_bound, market, min_stake},
 };
 use taonet_subnets::pool::{Mechanism, max_move};
+
+/// The minimum of rule 5.
+const LEAST_TRANSFER: Tao = Tao::new(100_000);
 
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Move {
@@ -32,12 +38,24 @@ pub(super) struct Move {
 pub(super) enum Kind {
     Move,
     Transfer,
+    TransferAndMove,
     Swap,
 }
 
 impl Move {
     fn is_within_subnet(&self) -> bool {
         self.from.netuid == self.to.netuid
+    }
+
+    fn is_transfer(&self) -> bool {
+        matches!(self.kind, Kind::Transfer | Kind::TransferAndMove)
+    }
+
+    /// The TAO that the moved stake must be worth.
+    fn minimum(&self, state: &dyn StateRead) -> Tao {
+        let is_lower =
+            added_params::runtime(state).exact_moves && (self.is_transfer() || self.is_within_subnet());
+        if is_lower { LEAST_TRANSFER } else { min_stake(state) }
     }
 
     /// The event that reports the move. `tao` is the value of the moved stake.
@@ -57,6 +75,15 @@ impl Move {
                 origin_coldkey: coldkey,
                 destination_coldkey: self.to.coldkey,
                 hotkey,
+                origin_netuid,
+                destination_netuid,
+                tao,
+            },
+            Kind::TransferAndMove => Event::StakeAndHotkeyTransferred {
+                origin_coldkey: coldkey,
+                destination_coldkey: self.to.coldkey,
+                origin_hotkey: hotkey,
+                destination_hotkey: self.to.hotkey,
                 origin_netuid,
                 destination_netuid,
                 tao,
@@ -90,16 +117,19 @@ fn check(state: &dyn StateRead, now: u64, request: &Move) -> Result<Alpha, CallE
     ensure(are_started, CallError::SubtokenDisabled)?;
     let are_owned = ends.iter().all(|end| stakes::owner(state, &end.hotkey).is_some());
     ensure(are_owned, CallError::HotKeyAccountNotExists)?;
+    let is_covered =
+        [amount, Alpha::MAX].contains(&request.amount) || !added_params::runtime(state).exact_moves;
+    ensure(is_covered, CallError::NotEnoughStakeToWithdraw)?;
     if !request.is_within_subnet() {
         let (pool, fee_rate) = market(state, from.netuid);
         let trade = pool.quote_sell(amount, DEFAULT_SELL_LIMIT, fee_rate);
         let trade = trade.map_err(|_| CallError::InsufficientLiquidity)?;
-        ensure(trade.paid_out > min_stake(state), CallError::AmountTooLow)?;
+        ensure(trade.paid_out > request.minimum(state), CallError::AmountTooLow)?;
         let may_be_partial = request.limit.is_none_or(|limit| limit.allow_partial);
         ensure(may_be_partial || amount <= max, CallError::SlippageTooHigh)?;
     }
     let are_allowed = ends.iter().all(|end| params::subnet(state, end.netuid).transfers_enabled);
-    ensure(request.kind != Kind::Transfer || are_allowed, CallError::TransferDisallowed)?;
+    ensure(!request.is_transfer() || are_allowed, CallError::TransferDisallowed)?;
     let is_given = from.coldkey != to.coldkey;
     let is_swapped = is_given && swaps::announcement(state, &to.coldkey).is_some();
     ensure(!is_swapped, CallError::ColdkeySwapAnnounced)?;
@@ -138,7 +168,7 @@ fn within_subnet(
         claims::root_stake_added(state, &to.hotkey, &to.coldkey, tao);
     }
     let tao = market(state, netuid).0.worth(amount);
-    ensure(tao >= min_stake(state), CallError::AmountTooLow)?;
+    ensure(tao >= request.minimum(state), CallError::AmountTooLow)?;
     let removed =
         Event::StakeRemoved { coldkey, hotkey, tao_out: tao, alpha_in: amount, netuid, fee: Alpha::ZERO };
     let Position { coldkey, hotkey, .. } = to;
@@ -159,7 +189,7 @@ fn across_subnets(
     let (tao, removed) = pools::unstake_from_subnet(state, block, from, amount, sale)?;
     accounts::transfer(state, &from.coldkey, &to.coldkey, tao)?;
     let (mut bought, mut events) = (Alpha::ZERO, vec![removed]);
-    if tao >= min_stake(state) {
+    if tao >= request.minimum(state) {
         become_delegate(state, &to);
         let purchase = Terms { limit: DEFAULT_BUY_LIMIT, with_fee: is_from_root };
         let (alpha, added) = pools::stake_into_subnet(state, block, to, tao, purchase)?;

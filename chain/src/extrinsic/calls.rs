@@ -315,6 +315,23 @@ pallets! {
             => of_subnet(netuid, ParamId::activity_cutoff_factor, factor_milli);
         141 trigger_epoch { netuid: u16 } => Call::TriggerEpoch { netuid };
         142 set_reject_locked_alpha { enabled: bool } => Call::SetRejectLockedAlpha { enabled };
+        143 transfer_stake_and_hotkey {
+            destination_coldkey: AccountId, origin_hotkey: AccountId, destination_hotkey: AccountId, origin_netuid: u16,
+            destination_netuid: u16, alpha_amount: u64
+        } => Call::TransferStakeAndHotkey {
+            destination_coldkey, origin_hotkey, destination_hotkey, origin_netuid, destination_netuid,
+            amount: Alpha::new(alpha_amount), min_received: Alpha::ZERO,
+        };
+        147 stake_into_basket { hotkey: AccountId, amount_staked: u64 }
+            => Call::StakeIntoBasket { hotkey, amount: Tao::new(amount_staked) };
+        148 claim_root_with_hotkey { hotkey: AccountId } => Call::ClaimRootWithHotkey { hotkey };
+        149 move_stake_limit {
+            origin_hotkey: AccountId, destination_hotkey: AccountId, origin_netuid: u16, destination_netuid: u16,
+            alpha_amount: u64, limit_price: u64, allow_partial: bool
+        } => Call::MoveStakeLimit {
+            origin_hotkey, destination_hotkey, origin_netuid, destination_netuid, amount: Alpha::new(alpha_amount),
+            limit: limit_price, allow_partial,
+        };
     }
 
     /// Several calls in one extrinsic.

@@ -27,10 +27,15 @@ pub(super) const SUDO: u8 = 12;
 const SET_TEMPO: [u8; 2] = [7, 139];
 const SUDO_SET_TEMPO: [u8; 2] = [19, 30];
 
+/// `SubtensorModule.set_tempo` and `set_activity_cutoff_factor`, which do nothing under runtime 495.
+const RETIRED: [[u8; 2]; 2] = [SET_TEMPO, [7, 140]];
+
 /// A call of the public network.
 pub(crate) enum Request {
     /// A call without inner calls, and the origins that it accepts.
     Call(Call, Accepts),
+    /// Like `Call`, for a call that newer runtimes accept and ignore.
+    Retired(Call, Accepts),
     /// `Utility.batch`, `batch_all` or `force_batch`.
     Batch(Vec<Request>, BatchMode),
     /// `Proxy.proxy` or `proxy_announced`, with the hash of the inner call's bytes and that call.
@@ -85,7 +90,9 @@ impl Request {
                     Call::ProxyAnnounced { force_proxy_type, .. } => 66 + force_proxy_type.encoded_size(),
                     _ => {
                         let accepts = accepts(numbers, &call);
-                        return Some(Request::Call(call, accepts));
+                        let request =
+                            if RETIRED.contains(&numbers) { Request::Retired } else { Request::Call };
+                        return Some(request(call, accepts));
                     }
                 };
                 let bytes = arguments.get(before_inner..arguments.len().checked_sub(input.len())?)?;

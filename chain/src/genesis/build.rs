@@ -64,6 +64,7 @@ impl Genesis {
         self.add_params(&mut state)?;
         self.add_subnets(&mut state)?;
         self.add_root_stakes(&mut state)?;
+        crate::ledger::burned::start(&mut state);
         let authorities = self.choose_authorities(&mut state, &listed)?;
         let changes = state.into_changes();
         let tree = Tree::default();

@@ -158,9 +158,11 @@ pub(crate) fn deposit(state: &mut Overlay<'_>, to: &AccountId, amount: Tao) -> R
 }
 
 /// Gives a fee to the author of a block. The fee is destroyed instead if the author's balance would still be below the
-/// existential deposit.
+/// existential deposit, or if the runtime recycles fees.
 pub(crate) fn pay_fee(state: &mut Overlay<'_>, author: Option<AccountId>, fee: Tao) {
-    if deposit(state, &author.unwrap_or(BURN_ACCOUNT), fee).is_err() {
+    if super::added_params::runtime(state).recycled_fees
+        || deposit(state, &author.unwrap_or(BURN_ACCOUNT), fee).is_err()
+    {
         issuance::destroy(state, fee);
     }
 }

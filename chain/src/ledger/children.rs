@@ -14,6 +14,8 @@
 //!    lists of parents and of requests are therefore bounded. If a list is full, a newcomer with more stake replaces
 //!    the hotkey with the least stake.
 
+pub use super::suspension::{children as counted_children, parents as counted_parents};
+
 use super::{params, stakes, subnets, subnets::ROOT};
 use crate::{
     crypto::AccountId,
@@ -117,8 +119,8 @@ pub fn lends_to_new_subnets(state: &dyn StateRead, hotkey: &AccountId) -> bool {
 /// Returns the *inherited* alpha and root stake of a hotkey, which are the amounts that an epoch uses. Each amount is
 /// `own stake - lent to children + borrowed from parents`.
 pub fn inherited(state: &dyn StateRead, netuid: u16, hotkey: &AccountId) -> (Alpha, Tao) {
-    let lent: Vec<u64> = children(state, netuid, hotkey).iter().map(|link| link.0).collect();
-    let parents = parents(state, netuid, hotkey);
+    let lent: Vec<u64> = counted_children(state, netuid, hotkey).iter().map(|link| link.0).collect();
+    let parents = counted_parents(state, netuid, hotkey);
     let on = |netuid| {
         let total = |hotkey: &AccountId| stakes::hotkey_total(state, netuid, hotkey).units();
         let borrowed: Vec<(u64, u64)> =

@@ -16,6 +16,7 @@
 //! 6. By default, this module reproduces three flaws of the public Bittensor network. First, a coldkey that unstakes
 //!    loses part of its unclaimed dividends. Second, one failing sale stops all claims of a coldkey. Third, accounts
 //!    without stake can fill the list of claimants. Setting `payout_rule` to `fair` fixes all three.
+//! 7. Under runtime 495 there are no rates. The functions that the minimal chain calls pass the work on to [`baskets`].
 
 mod pay;
 
@@ -23,7 +24,8 @@ pub use pay::Claimed;
 pub(crate) use pay::claim;
 
 use super::{
-    params, stakes,
+    added_params::runtime,
+    baskets, params, stakes,
     stakes::{ShareKey, SharePlace, root_stake, root_stake_of},
     subnets,
     subnets::ROOT,
@@ -94,15 +96,15 @@ pub fn owed(state: &dyn StateRead, netuid: u16, hotkey: &AccountId, coldkey: &Ac
 /// The total unclaimed root dividends of a subnet. Each staker's amount is rounded down before it is added.
 pub fn unclaimed(state: &dyn StateRead, netuid: u16) -> Alpha {
     let hotkeys = ROOT_RATES.iter(state).map(|(key, _)| key).filter(|(_, subnet)| *subnet == netuid);
-    hotkeys.fold(Alpha::ZERO, |sum, (hotkey, _)| {
+    hotkeys.fold(baskets::waiting_on(state, netuid), |sum, (hotkey, _)| {
         let stakers = stakes::holders(state, ROOT, &hotkey);
         stakers.fold(sum, |sum, coldkey| sum.saturating_add(owed(state, netuid, &hotkey, &coldkey)))
     })
 }
 
-/// The coldkeys that unstaked from a hotkey and are still owed dividends. Such coldkeys exist only if `payout_rule` is
-/// `fair`. The iterator has one item for each watermark that it reads, so that callers can count the work. The item is
-/// `None` if the watermark does not belong to such a coldkey.
+/// The coldkeys that unstaked from a hotkey and are still owed dividends. Such coldkeys exist only with baskets, or if
+/// `payout_rule` is `fair`. The iterator has one item for each watermark that it reads, so that callers can count the
+/// work. The item is `None` if the watermark does not belong to such a coldkey.
 pub(crate) fn former_stakers(
     state: &dyn StateRead,
     hotkey: &AccountId,
@@ -111,9 +113,10 @@ pub(crate) fn former_stakers(
     let rates = if is_owed { rates(state, hotkey) } else { Vec::new() };
     let watermarks =
         rates.into_iter().flat_map(move |(netuid, _)| ROOT_CLAIMED.iter_from(state, &(netuid, *hotkey)));
-    watermarks.map(move |((.., coldkey), watermark)| {
+    let former = watermarks.map(move |((.., coldkey), watermark)| {
         (watermark < 0 && stakes::share(state, ROOT, hotkey, &coldkey).is_zero()).then_some(coldkey)
-    })
+    });
+    former.chain(baskets::holders_without_stake(state, hotkey))
 }
 
 /// Whether a stake has a watermark on a subnet.
@@ -135,6 +138,9 @@ pub fn claimed(state: &dyn StateRead, netuid: u16, hotkey: &AccountId, coldkey: 
 /// may not exceed the hotkey's root stake. If `amount` is larger, the hotkey's owner gets the whole amount as stake
 /// instead. If `payout_rule` is `fair`, the owner gets only the part that exceeds the root stake.
 pub(crate) fn credit(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId, amount: Alpha) {
+    if runtime(state).baskets {
+        return baskets::credit(state, netuid, hotkey, amount);
+    }
     let rate = ROOT_RATES.read(state, &(*hotkey, netuid));
     // For most neurons `amount` is 0. The root stake does not matter then, so it is not read.
     let root_stake = if amount.is_zero() { Tao::ZERO } else { root_stake(state, hotkey) };
@@ -164,6 +170,7 @@ pub(crate) fn set_claim_type(state: &mut Overlay<'_>, coldkey: &AccountId, choic
 
 /// Adds the rates of the hotkey `from` to the rates of `to`, and removes the rates of `from`.
 pub(crate) fn move_rates(state: &mut Overlay<'_>, from: &AccountId, to: &AccountId) {
+    baskets::rename(state, from, to);
     for (netuid, rate) in rates(state, from) {
         ROOT_RATES.remove(state, &(*from, netuid));
         let sum = ROOT_RATES.read(state, &(*to, netuid)).add(rate);
@@ -178,6 +185,7 @@ pub(crate) fn move_watermarks(
     from: (&AccountId, &AccountId),
     to: (&AccountId, &AccountId),
 ) {
+    baskets::move_watermark(state, from, to);
     // Only the subnets with a rate for this hotkey can have a watermark.
     for (netuid, _) in rates(state, from.0) {
         let key = (netuid, *from.0, *from.1);
@@ -191,6 +199,7 @@ pub(crate) fn move_watermarks(
 
 /// Raises the watermarks after root stake was added, so that the new stake gets no earlier dividends.
 pub(crate) fn root_stake_added(state: &mut Overlay<'_>, hotkey: &AccountId, coldkey: &AccountId, added: Tao) {
+    baskets::follow_stake(state, hotkey, coldkey, added.units().into());
     adjust_watermarks(state, hotkey, coldkey, |claimed, rate| {
         claims::watermark_after_stake(claimed, rate, added)
     });
@@ -203,6 +212,7 @@ pub(crate) fn root_stake_removed(
     coldkey: &AccountId,
     removed: Tao,
 ) {
+    baskets::follow_stake(state, hotkey, coldkey, i128::from(removed.units()).saturating_neg());
     let below_zero = params::network(state).payout().owes_former_stakers();
     adjust_watermarks(state, hotkey, coldkey, |claimed, rate| {
         claims::watermark_after_unstake(claimed, rate, removed, below_zero)

@@ -4,8 +4,8 @@
 //! 1. All TAO that exists is in accounts, free or reserved. The total never exceeds the supply cap.
 //! 2. Every subnet's account holds at least the TAO reserve of its pool. On root, one alpha is one TAO.
 //! 3. A subnet's `alpha_out` is the alpha outside its pool. It covers all alpha that the subnet owes:
-//!    `alpha_out >= staked + pending + unclaimed + protocol_alpha`. There is one exception. If the parameter `ck_burn`
-//!    is above 0, some alpha is paid to stakers and is also subtracted from `alpha_out` (see `step/payout.rs`).
+//!    `alpha_out >= staked + pending + unclaimed + protocol_alpha + burned`. There is one exception. If `ck_burn` is
+//!    above 0, some alpha is paid to stakers and is also subtracted from `alpha_out` (see `step/payout.rs`).
 //! 4. Each hotkey has a *share pool*, in which its stakers hold shares. The sum of their stakes equals the value of
 //!    this pool, except for rounding. The sum can be a few base units too high after nearly all stakers have left a
 //!    large pool. The sum can also be lower, because stakers who leave may abandon a small part of their value in the
@@ -15,7 +15,7 @@
 //! 6. An account holds at least the existential deposit.
 //! 7. A coldkey's list of owned hotkeys matches the table of owners. The link between a parent hotkey and a child
 //!    hotkey is stored at both ends, and the two copies agree. The index of locks matches the locks, and the index of
-//!    root claimants matches the list of claimants.
+//!    root claimants matches the list of claimants. The holders of a basket are owed no more shares than it has.
 //! 8. Every entry with a netuid in its key belongs to an existing subnet, except for some entries that are kept when a
 //!    subnet is dissolved (registration.md section 9).
 //! 9. An account is in the authority set if and only if its term of office is still open. No account in the set is
@@ -29,7 +29,7 @@
 
 use super::{
     accounts::{self, EXISTENTIAL_DEPOSIT},
-    authorities,
+    authorities, baskets, burned,
     channels::CHANNELS,
     children::{CHILDREN, Link, PARENTS},
     claims::{self, CLAIMANT_INDICES, CLAIMANTS},
@@ -67,6 +67,7 @@ pub fn violations(state: &dyn StateRead) -> Vec<Error> {
     found.extend(link_violations(state));
     found.extend(lock_violations(state));
     found.extend(claimant_violation(state));
+    found.extend(baskets::violations(state));
     found.extend(authority_violations(state));
     found.extend(governance_violations(state));
     found.extend(leftovers(state));
@@ -122,6 +123,7 @@ fn alpha_violation(state: &dyn StateRead, netuid: u16, subnet: &SubnetState) -> 
         subnet.pending.owner,
         claims::unclaimed(state, netuid),
         subnet.protocol_alpha,
+        burned::counted(state, netuid),
     ];
     let owed = parts.into_iter().fold(Alpha::ZERO, Alpha::saturating_add);
     let alpha_out = subnet.alpha_out.saturating_add(subnet.totals.recycled_and_paid);

@@ -36,7 +36,10 @@ pub mod subnets;
 pub mod timelocks;
 
 pub use crate::state::table::Keys;
-pub use extensions::{channels, contracts, evm_keys, guards, proposals, proxies, swaps, voting_power};
+pub use extensions::{
+    baskets, burned, channels, contracts, evm_keys, guards, proposals, proxies, suspension, swaps,
+    voting_power,
+};
 
 use crate::state::table::TableInfo;
 
@@ -58,7 +61,8 @@ modules_with_tables! {
     timelocks,
     params, issuance, accounts, blocks, registration, subnets, identities, swaps, neurons, epochs, commits, stakes,
     claims, locks, children, channels, authorities, governance, proposals, guards, contracts, added_params,
-    proxies, evm_keys, voting_power
+    proxies, evm_keys, voting_power,
+    baskets, burned, suspension
 }
 
 #[cfg(test)]

@@ -183,8 +183,12 @@ pub(crate) fn forget_subnet(state: &mut Overlay<'_>, netuid: u16) {
     voting_power::forget_subnet(state, netuid);
 }
 
-/// Removes the UID, the addresses and the certificate of a hotkey that loses its slot.
+/// Removes the UID, the addresses and the certificate of a hotkey that loses its slot. Under runtime 495, its
+/// commitment goes too.
 fn forget(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId) {
+    if super::added_params::runtime(state).commitments_end_with_uid {
+        super::identities::forget_commitment(state, netuid, hotkey);
+    }
     UIDS.remove(state, &(*hotkey, netuid));
     AXONS.remove(state, &(netuid, *hotkey));
     PROMETHEUS.remove(state, &(netuid, *hotkey));

@@ -14,7 +14,7 @@
 //!    the whole list, so the list is limited to [`MAX_HOTKEYS`] entries. Only a coldkey swap can exceed the limit.
 
 use super::{
-    neurons, params,
+    baskets, neurons, params,
     subnets::{self, ROOT, SubnetState},
 };
 use crate::{
@@ -251,7 +251,7 @@ fn set_owner(state: &mut Overlay<'_>, hotkey: &AccountId, coldkey: &AccountId) {
 }
 
 /// Adds a hotkey to a coldkey's list of hotkeys, unless the hotkey is already listed.
-fn note_staking(state: &mut Overlay<'_>, coldkey: &AccountId, hotkey: &AccountId) {
+pub(super) fn note_staking(state: &mut Overlay<'_>, coldkey: &AccountId, hotkey: &AccountId) {
     let key = (*coldkey, *hotkey);
     if !STAKING.contains(state, &key) {
         // All coldkeys share one counter. This avoids searching the coldkey's list for its highest number.
@@ -413,7 +413,7 @@ pub(crate) fn follow_swap(
 }
 
 /// Moves the stakes on a subnet from the hotkey `old` to the hotkey `new`. A stake stays with `old` if the staker's
-/// list of hotkeys has no room for `new` ([`follow_swap`]).
+/// list of hotkeys has no room for `new` ([`follow_swap`]). The holding of a basket moves only with its basket.
 pub(crate) fn move_stakes(
     state: &mut Overlay<'_>,
     netuid: u16,
@@ -423,7 +423,7 @@ pub(crate) fn move_stakes(
 ) {
     let (dissolution, mut moved) = (subnets::dissolution(state, netuid), 0u128);
     for coldkey in holders(state, netuid, old).collect::<Vec<AccountId>>() {
-        if !follow_swap(state, &coldkey, old, new, replaces) {
+        if baskets::is_escrow(state, &coldkey) || !follow_swap(state, &coldkey, old, new, replaces) {
             continue;
         }
         // Each withdrawal slightly changes the value of the remaining shares, so the values cannot be read in advance.

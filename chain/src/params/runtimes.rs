@@ -33,6 +33,26 @@ pub struct Runtime {
     pub liquid_alpha_modes: bool,
     /// Root dividends go into the baskets of validators, instead of being claimed subnet by subnet.
     pub baskets: bool,
+    /// A move of more than the stake fails, unless the amount is the largest number. The least move is smaller.
+    pub exact_moves: bool,
+    /// `set_tempo` and `set_activity_cutoff_factor` of `SubtensorModule` succeed and do nothing.
+    pub retired_owner_calls: bool,
+    /// A slot on root costs TAO instead of stake.
+    pub priced_root_slots: bool,
+    /// Only a hotkey's own conviction counts for taking a subnet over, against the alpha that is not burned.
+    pub takeover_by_leader: bool,
+    /// The fees of transactions are recycled, instead of being paid to the author of the block.
+    pub recycled_fees: bool,
+    /// The childkey take goes to the hotkey's owner, and is not shared with the stakers.
+    pub childkey_take_to_owner: bool,
+    /// The children of a hotkey stop counting when it unstakes to below `stake_threshold`.
+    pub suspended_parents: bool,
+    /// If a hotkey has no stakers, its owner gets the stakers' part of a dividend.
+    pub owner_without_stakers: bool,
+    /// A neuron that loses its UID also loses its commitment.
+    pub commitments_end_with_uid: bool,
+    /// A coldkey can own or stake to half as many hotkeys.
+    pub fewer_hotkeys: bool,
 }
 
 /// The rules of June 2026, which the recorded vectors pin.
@@ -49,6 +69,16 @@ const R425: Runtime = Runtime {
     work_registration: false,
     liquid_alpha_modes: false,
     baskets: false,
+    exact_moves: false,
+    retired_owner_calls: false,
+    priced_root_slots: false,
+    takeover_by_leader: false,
+    recycled_fees: false,
+    childkey_take_to_owner: false,
+    suspended_parents: false,
+    owner_without_stakers: false,
+    commitments_end_with_uid: false,
+    fewer_hotkeys: false,
 };
 
 const R495: Runtime = Runtime {
@@ -64,6 +94,16 @@ const R495: Runtime = Runtime {
     work_registration: true,
     liquid_alpha_modes: true,
     baskets: true,
+    exact_moves: true,
+    retired_owner_calls: true,
+    priced_root_slots: true,
+    takeover_by_leader: true,
+    recycled_fees: true,
+    childkey_take_to_owner: true,
+    suspended_parents: true,
+    owner_without_stakers: true,
+    commitments_end_with_uid: true,
+    fewer_hotkeys: true,
 };
 
 impl Runtime {

@@ -8,13 +8,15 @@
 //! 3. A subnet that is older than a year may get a new owner at each epoch. Hotkeys gain *conviction* from locked
 //!    stake. The owner can change once the total conviction reaches a tenth of the subnet's `alpha_out`. The hotkey
 //!    with the most conviction then becomes the owner hotkey, and its coldkey becomes the owner. In a tie, the hotkey
-//!    that sorts last wins. The winning hotkey is registered if it has no UID.
+//!    that sorts last wins. The winning hotkey is registered if it has no UID. Under runtime 495, that hotkey's own
+//!    conviction must instead exceed 18 % of the alpha that is neither burned nor the protocol's.
 
 use super::LoadedSubnet;
 use crate::{
     event::Event,
+    hooks,
     ledger::{
-        locks, neurons,
+        added_params, locks, neurons,
         registration::register_neuron,
         stakes,
         subnets::{self, Pending, ROOT, Subnet},
@@ -34,6 +36,9 @@ pub(super) const SAFE_BLOCKS: u64 = 2_629_800;
 
 /// An owner can change only if the sum of all conviction reaches `alpha_out / QUORUM`.
 const QUORUM: u64 = 10;
+
+/// Under runtime 495, the percentage of the lockable alpha that the new owner's conviction must exceed.
+const LEADERS_PERCENT: u8 = 18;
 
 /// Decides for every subnet whether its epoch runs. Returns the subnets that run an epoch, sorted by netuid, each with
 /// its pending alpha.
@@ -60,7 +65,8 @@ pub(super) fn run_due_epochs(
             EpochDecision::Skipped => events.push(Event::EpochSkipped { netuid, block }),
             EpochDecision::Run => {
                 due.push((netuid, std::mem::take(&mut subnet.pending)));
-                events.extend(change_owner(state, netuid, subnet.alpha_out, block).unwrap_or_default());
+                let lockable = hooks::lockable_alpha(state, netuid, subnet);
+                events.extend(change_owner(state, netuid, lockable, block).unwrap_or_default());
             }
         }
         subnet.clock = clock.into();
@@ -98,20 +104,22 @@ fn hotkeys_are_unique(state: &dyn StateRead, netuid: u16) -> bool {
 pub(super) fn change_owner(
     state: &mut Overlay<'_>,
     netuid: u16,
-    alpha_out: Alpha,
+    lockable: Alpha,
     block: u64,
 ) -> Option<Vec<Event>> {
     let subnet = subnets::subnet(state, netuid)?;
-    if alpha_out.is_zero() || block < subnet.registered_at.saturating_add(SAFE_BLOCKS) {
+    if lockable.is_zero() || block < subnet.registered_at.saturating_add(SAFE_BLOCKS) {
         return None;
     }
     let convictions = locks::convictions(state, netuid, block);
     let total = convictions.values().fold(U64F64::ZERO, |sum, conviction| sum.add(*conviction));
-    if total.mul(U64F64::from_int(QUORUM)) < U64F64::from_int(alpha_out.units()) {
-        return None;
-    }
-    let (hotkey, _) = convictions.into_iter().max_by_key(|(_, conviction)| *conviction)?;
-    let coldkey = stakes::owner(state, &hotkey)?;
+    let (hotkey, own) = convictions.into_iter().max_by_key(|(_, conviction)| *conviction)?;
+    let lockable = U64F64::from_int(lockable.units());
+    let is_enough = match added_params::runtime(state).takeover_by_leader {
+        true => own.mul(U64F64::from_int(100)) > lockable.mul(U64F64::from_int(LEADERS_PERCENT)),
+        false => total.mul(U64F64::from_int(QUORUM)) >= lockable,
+    };
+    let coldkey = stakes::owner(state, &hotkey).filter(|_| is_enough)?;
     let (old_coldkey, old_hotkey) = (subnet.owner?, subnet.owner_hotkey?);
     if coldkey == old_coldkey {
         return None;

@@ -68,6 +68,8 @@ pub enum Payment {
     RootTake,
     /// Root dividends that can be claimed by those who stake with the validator on the root subnet.
     RootStakers,
+    /// The alpha that was set aside for root. It is recycled, because no member of root earned a dividend.
+    RootRecycled,
 }
 
 /// Receives the actions of a block step.

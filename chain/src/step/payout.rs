@@ -6,7 +6,7 @@
 //!    chose. The subnet owner's own hotkeys get no incentive: their incentive is recycled or burned.
 //! 3. Validators get their take (commission) as stake. The validator's stakers share the rest of the dividend: their
 //!    stakes grow. If the validator has no stakers, the rest goes to whoever stakes with the validator next (matches
-//!    subtensor). If `payout_rule` is `fair`, the owner of a validator without stakers gets the rest instead.
+//!    subtensor). If `payout_rule` is `fair`, and under runtime 495, the validator's owner gets it instead.
 //! 4. Validators also get their take of the root dividends. Those who stake with the validator on the root subnet can
 //!    claim the rest.
 //!
@@ -17,6 +17,10 @@
 //!    therefore own more alpha than `alpha_out` (matches subtensor).
 //! 6. The payment code also runs for neurons without a dividend, with an amount of 0. As a side effect, a root dividend
 //!    rate (claimable alpha per TAO of root stake) is stored for every hotkey, even if the rate is 0.
+//!
+//! Rules of runtime 495 (runtime-495.md section 5, baskets.md section 2):
+//! 7. The part of a payment that comes from the childkey take goes to the validator's owner alone, and last.
+//! 8. Only hotkeys with a UID on root get root dividends. If none of them earned any, root's alpha is recycled.
 
 use super::{Payment, StepEvent, StepObserver};
 use crate::{
@@ -24,12 +28,13 @@ use crate::{
     event::Event,
     hooks,
     ledger::{
+        added_params::runtime,
         children::{self, Link},
         claims,
         epochs::{Earnings, EpochFunction},
-        locks, params,
+        locks, neurons, params,
         stakes::{self, root_stake},
-        subnets::{self, Pending},
+        subnets::{self, Pending, ROOT},
     },
     state::{Overlay, StateRead},
 };
@@ -38,8 +43,9 @@ use taonet_subnets::{
     amount::{Alpha, Tao},
     emission::{
         dividends::{
-            ChildTerms, Dividends, Earned, HotkeyStake, Parent, miner_burned, self_contribution,
-            share_with_parents, split_by_stake, split_take, validator_alpha,
+            ChildTerms, Dividends, Earned, HotkeyStake, Parent, childkey_take, miner_burned,
+            self_contribution, share_with_parents, split_among_members, split_by_stake, split_childkey_take,
+            split_take, validator_alpha,
         },
         tao_weight,
     },
@@ -58,7 +64,7 @@ pub(super) fn run(
     observer.note(StepEvent::Took { netuid, pending });
     let earnings = epoch(state, netuid, block, pending.for_epoch());
     let mut events = Vec::from_iter(hooks::end_epoch(state, netuid, block));
-    let Shared { by_hotkey, recycled } = share(state, netuid, &earnings, observer);
+    let Shared { by_hotkey, taken, recycled } = share(state, netuid, &earnings, observer);
     subnets::update(state, netuid, |subnet| {
         subnet.recycle(recycled);
         subnet.totals.recycled_and_paid = subnet.totals.recycled_and_paid.saturating_add(recycled);
@@ -66,10 +72,17 @@ pub(super) fn run(
     if !recycled.is_zero() {
         observer.note(StepEvent::Recycled { netuid, amount: recycled });
     }
-    let dividends = dividends(state, netuid, &pending, &earnings, by_hotkey, observer);
+    let dividends = dividends(state, netuid, &pending, &earnings, &by_hotkey, observer);
+    if runtime(state).baskets && dividends.values().all(|dividend| dividend.root.to_u64() == 0) {
+        recycle_root_part(state, netuid, pending.root, observer);
+    }
     events.extend(pay_owner(state, netuid, pending.owner, block, observer));
     events.extend(pay_miners(state, netuid, &earnings, observer));
-    pay_validators(state, netuid, &dividends, observer);
+    let childkey_fraction = |hotkey: &AccountId| match taken.get(hotkey).zip(by_hotkey.get(hotkey)) {
+        Some((taken, dividend)) => U96F32::from_ratio(taken.units(), *dividend),
+        None => U96F32::ZERO,
+    };
+    pay_validators(state, netuid, &dividends, childkey_fraction, observer);
     let mut index = 0;
     subnets::update(state, netuid, |subnet| {
         subnet.clock.last_step_block = block;
@@ -87,6 +100,8 @@ pub(super) fn run(
 pub(super) struct Shared {
     /// The dividends of the subnet's hotkeys and of their parents.
     pub(super) by_hotkey: BTreeMap<AccountId, u64>,
+    /// The childkey takes in these dividends, if rule 7 applies.
+    pub(super) taken: BTreeMap<AccountId, Alpha>,
     /// The recycled alpha.
     pub(super) recycled: Alpha,
 }
@@ -107,7 +122,7 @@ pub(super) fn share(
 ) -> Shared {
     let mut shared = Shared::default();
     for earned in earnings {
-        let parents = children::parents(state, netuid, &earned.hotkey);
+        let parents = children::counted_parents(state, netuid, &earned.hotkey);
         if earned.dividend > 0 && !parents.is_empty() {
             observer.note(share_one(state, netuid, earned, &parents, &mut shared));
             continue;
@@ -140,11 +155,15 @@ fn share_one(
         same_owner: stakes::owner(state, parent) == owner,
     };
     let parents: Vec<Parent> = links.iter().map(parent).collect();
-    let lent: Vec<u64> = children::children(state, netuid, hotkey).iter().map(|link| link.0).collect();
+    let lent: Vec<u64> =
+        children::counted_children(state, netuid, hotkey).iter().map(|link| link.0).collect();
     let own = self_contribution(stake(hotkey), &lent, tao_weight);
     let take = children::take(state, netuid, hotkey);
     let terms = ChildTerms { take, burn: network.ck_burn, tao_weight };
     let payout = share_with_parents(*dividend, own, &parents, &terms);
+    if take > 0 && runtime(state).childkey_take_to_owner {
+        shared.taken.insert(*hotkey, childkey_take(*dividend, own, &parents, &terms));
+    }
     let parents: Vec<_> = links.iter().map(|(_, parent)| *parent).zip(payout.parents).collect();
     for (parent, paid) in &parents {
         shared.pay(*parent, paid.units());
@@ -160,7 +179,7 @@ fn dividends(
     netuid: u16,
     pending: &Pending,
     earnings: &[Earnings],
-    by_hotkey: BTreeMap<AccountId, u64>,
+    by_hotkey: &BTreeMap<AccountId, u64>,
     observer: &mut dyn StepObserver,
 ) -> BTreeMap<AccountId, Dividends> {
     let earned = |(hotkey, &dividend): (&AccountId, &u64)| {
@@ -178,12 +197,28 @@ fn dividends(
     let incentives = earnings.iter().map(|earned| earned.incentive.units());
     let validators = validator_alpha(pending.server, pending.validator, incentives);
     let weight = tao_weight(params::network(state).tao_weight);
-    let split = split_by_stake(validators, pending.root, weight, &hotkeys);
+    let split = if runtime(state).baskets {
+        let with_membership = |(earned, hotkey): (&Earned, &AccountId)| {
+            (*earned, earned.dividend > 0 && neurons::uid(state, ROOT, hotkey).is_some())
+        };
+        let hotkeys = Vec::from_iter(hotkeys.iter().zip(by_hotkey.keys()).map(with_membership));
+        split_among_members(validators, pending.root, weight, &hotkeys)
+    } else {
+        split_by_stake(validators, pending.root, weight, &hotkeys)
+    };
     let all = by_hotkey.keys().zip(hotkeys).zip(&split);
     for ((hotkey, earned), dividends) in all.filter(|((_, earned), _)| earned.dividend > 0) {
         observer.note(StepEvent::Earned { netuid, hotkey: *hotkey, earned, dividends: *dividends });
     }
-    by_hotkey.into_keys().zip(split).collect()
+    by_hotkey.keys().copied().zip(split).collect()
+}
+
+/// Recycles the alpha that was set aside for root (rule 8).
+fn recycle_root_part(state: &mut Overlay<'_>, netuid: u16, amount: Alpha, observer: &mut dyn StepObserver) {
+    if !amount.is_zero() {
+        subnets::update(state, netuid, |subnet| subnet.recycle(amount));
+        observer.note(StepEvent::Paid { netuid, payment: Payment::RootRecycled, hotkey: None, amount });
+    }
 }
 
 /// Pays the owner's cut. If `owner_cut_auto_lock` is on, also adds the cut to the owner's lock. If the owner has no
@@ -243,6 +278,9 @@ fn pay_miners(
             subnet.recycle(withheld);
         }
     });
+    if !recycled {
+        hooks::count_burned(state, netuid, withheld);
+    }
     events
 }
 
@@ -260,11 +298,12 @@ fn pay_miner(
     chosen.map(|destination| Event::AutoStakeAdded { netuid, destination, hotkey, owner, incentive })
 }
 
-/// Pays the dividends of all validators, then their root dividends.
+/// Pays the dividends of all validators, then their root dividends. `childkey_fraction` gives the part of rule 7.
 fn pay_validators(
     state: &mut Overlay<'_>,
     netuid: u16,
     dividends: &BTreeMap<AccountId, Dividends>,
+    childkey_fraction: impl Fn(&AccountId) -> U96F32,
     observer: &mut dyn StepObserver,
 ) {
     let mut paid = |payment, hotkey: &AccountId, amount: Alpha| {
@@ -273,18 +312,25 @@ fn pay_validators(
         }
     };
     for (hotkey, dividend) in dividends {
-        let (mut take, mut rest) = without_take(state, hotkey, dividend.alpha);
+        let (from_parents, shared) = split_childkey_take(dividend.alpha, childkey_fraction(hotkey));
+        let (mut take, mut rest) = without_take(state, hotkey, shared);
         let has_stakers = rest.is_zero() || !stakes::share_pool(state, netuid, hotkey).denominator.is_zero();
-        if !has_stakers && params::network(state).payout().pays_owner_without_stakers() {
+        if !has_stakers
+            && (runtime(state).owner_without_stakers
+                || params::network(state).payout().pays_owner_without_stakers())
+        {
             (take, rest) = (take.saturating_add(rest), Alpha::ZERO);
         }
         pay_take(state, netuid, hotkey, take);
         stakes::distribute(state, netuid, hotkey, rest);
-        paid(Payment::Take, hotkey, take);
+        pay_take(state, netuid, hotkey, from_parents);
+        paid(Payment::Take, hotkey, take.saturating_add(from_parents));
         paid(Payment::Stakers, hotkey, rest);
     }
     for (hotkey, dividend) in dividends {
-        let (take, rest) = without_take(state, hotkey, dividend.root);
+        let (from_parents, shared) = split_childkey_take(dividend.root, childkey_fraction(hotkey));
+        let (take, rest) = without_take(state, hotkey, shared);
+        let take = take.saturating_add(from_parents);
         pay_take(state, netuid, hotkey, take);
         // Credit even an amount of 0, so that the hotkey gets a stored rate (rule 6).
         claims::credit(state, netuid, hotkey, rest);

@@ -3,6 +3,7 @@
 //! `dispatch` routes calls to these files. Whatever else an extension demands of a signer is listed in
 //! [`restrictions`].
 
+pub(super) mod baskets;
 pub(super) mod channels;
 pub(super) mod for_contracts;
 pub(crate) mod origins;
@@ -10,6 +11,7 @@ pub(super) mod proposals;
 pub(super) mod protection;
 pub(super) mod proxies;
 pub(crate) mod restrictions;
+pub(super) mod root_seats;
 pub(super) mod swap_coldkey;
 pub(super) mod swap_hotkey;
 pub(super) mod weight_batches;

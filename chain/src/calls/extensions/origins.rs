@@ -71,7 +71,12 @@ pub(crate) fn dispatch(
 
 fn run(state: &mut Overlay<'_>, context: Context<'_>, request: &Request) -> CallResult {
     match request {
-        Request::Call(inner, accepts) => call(state, context, inner, *accepts),
+        Request::Retired(inner, _) if added_params::runtime(state).retired_owner_calls => {
+            context.check_filter(inner).map(|()| Vec::new())
+        }
+        Request::Call(inner, accepts) | Request::Retired(inner, accepts) => {
+            call(state, context, inner, *accepts)
+        }
         Request::Batch(requests, mode) => state.attempt(|state| batch(state, context, requests, *mode)),
         Request::Proxy(outer, hash, inner) => {
             let (now, caller) =

@@ -22,6 +22,7 @@
 
 use crate::call::HOTKEY_SWAP_COST;
 use crate::calls::{CostMeter, FEW_HOTKEYS, prelude::*};
+use crate::ledger::baskets;
 use std::collections::BTreeSet;
 
 /// The cost of moving one stake. The move updates the staker's share, the index of all shares, and the staker's list of
@@ -91,7 +92,8 @@ pub(in crate::calls) fn count(
     }
     count_without_stake(state, swap, meter);
     if !swap.keep_stake {
-        let rates = PER_WATERMARK.saturating_mul(claims::rates(state, swap.old).len() as u64);
+        let rates = claims::rates(state, swap.old).len() + baskets::basket(state, swap.old).iter().len();
+        let rates = PER_WATERMARK.saturating_mul(rates as u64);
         for netuid in swap.netuids(state) {
             count_stakers(state, netuid, swap, if netuid == ROOT { rates } else { 0 }, meter);
         }
@@ -227,7 +229,8 @@ fn check(state: &dyn StateRead, now: u64, origin: &AccountId, swap: &Swap<'_>) -
         return Ok(());
     }
     let is_clean = stakes::stake(state, ROOT, new, origin).is_zero() && claims::rates(state, new).is_empty();
-    ensure(is_clean, CallError::NewHotKeyNotCleanForRootSwap)?;
+    let has_room_for_basket = keep_stake || baskets::basket(state, new).is_none();
+    ensure(is_clean && has_room_for_basket, CallError::NewHotKeyNotCleanForRootSwap)?;
     let is_bound = !keep_stake && authorities::is_slashable(state, old, origin, now);
     ensure(!is_bound, CallError::StakeUnavailable)
 }

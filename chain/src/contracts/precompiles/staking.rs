@@ -1,12 +1,12 @@
 //! The precompiles for staking. The caller acts as the coldkey. Amounts are in RAO or in base units of alpha, except in
 //! the older precompile, which counts in wei.
 
-use super::{LIST_GAS, MAX_HOTKEYS, Metered, distinct, pools::sell, set};
+use super::{LIST_GAS, MAX_HOTKEYS, Metered, QUOTE_GAS, distinct, pools::sell, set};
 use crate::{
     AccountId, Call, CallError,
     contracts::{backend::rao, wei},
     error::ensure,
-    ledger::{children, issuance::issuance, keys::AUTO_STAKE, params, stakes, swaps},
+    ledger::{baskets, children, issuance::issuance, keys::AUTO_STAKE, params, stakes, swaps},
     params::ParamId,
 };
 use evm::uint::U256;
@@ -71,6 +71,18 @@ functions! { state, value, caller;
         write "recycleAlpha(bytes32,uint64,uint16)" (hotkey, amount, netuid)
             => Call::RecycleAlpha { hotkey, amount, netuid };
         write "claimRoot(uint16[])" (netuids: Vec<u16>) => Call::ClaimRoot { subnets: netuids.into_iter().collect() };
+        write "claimRootWithHotkey(bytes32)" (hotkey) => Call::ClaimRootWithHotkey { hotkey };
+        write "moveStakeLimit(bytes32,bytes32,uint16,uint16,uint64,uint64,bool)"
+            (origin_hotkey, destination_hotkey, origin_netuid, destination_netuid, amount, limit, allow_partial)
+            => Call::MoveStakeLimit {
+                origin_hotkey, destination_hotkey, origin_netuid, destination_netuid, amount, limit, allow_partial
+            };
+        write "transferStakeAndHotkey(bytes32,bytes32,bytes32,uint16,uint16,uint64)"
+            (destination_coldkey, origin_hotkey, destination_hotkey, origin_netuid, destination_netuid, amount)
+            => Call::TransferStakeAndHotkey {
+                destination_coldkey, origin_hotkey, destination_hotkey, origin_netuid, destination_netuid, amount,
+                min_received: Alpha::ZERO
+            };
         write "increaseTake(bytes32,uint16)" (hotkey, take) => Call::IncreaseTake { hotkey, take };
         write "decreaseTake(bytes32,uint16)" (hotkey, take) => Call::DecreaseTake { hotkey, take };
         write "setChildkeyTake(bytes32,uint16,uint16)" (hotkey, netuid, take)
@@ -89,6 +101,15 @@ functions! { state, value, caller;
         read "getStakeInfoForColdkeyAndNetuid(bytes32,uint256,bytes32[])" (coldkey, netuid, hotkeys) => {
             let stake = |hotkey| (hotkey, stakes::stake(state, netuid, &hotkey, &coldkey));
             Vec::from_iter(distinct(hotkeys)?.into_iter().map(stake).filter(|(_, stake)| !stake.is_zero()))
+        };
+        read "getUnclaimedRootTaoByHotkey(bytes32,bytes32)" (coldkey, hotkey) => {
+            state.pay(LIST_GAS)?;
+            let netuids = stakes::netuids_of_stake(state, &hotkey, &baskets::ESCROW);
+            wei(unclaimed(state, &coldkey, &hotkey, netuids)?)
+        };
+        read "getUnclaimedRootTaoBySubnet(bytes32,uint16,bytes32[])" (coldkey, netuid: u16, hotkeys) => {
+            let add = |sum: Tao, hotkey| unclaimed(state, &coldkey, &hotkey, [netuid]).map(|tao| sum.saturating_add(tao));
+            wei(distinct(hotkeys)?.into_iter().try_fold(Tao::ZERO, add)?)
         };
         read "getHotkeyOwner(bytes32)" (hotkey) => stakes::owner(state, &hotkey);
         read "getOwnedHotkeys(bytes32)" (coldkey)
@@ -143,4 +164,20 @@ fn stake_of_coldkey(state: &Metered<'_>, coldkey: &AccountId, only: Option<u16>)
         }
     }
     Ok(sum)
+}
+
+/// The value of a coldkey's part of some holdings of a hotkey's basket.
+fn unclaimed(
+    state: &Metered<'_>,
+    coldkey: &AccountId,
+    hotkey: &AccountId,
+    netuids: impl IntoIterator<Item = u16>,
+) -> Result<Tao, CallError> {
+    let Some(basket) = baskets::basket(state, hotkey) else { return Ok(Tao::ZERO) };
+    let mut value = Tao::ZERO;
+    for netuid in netuids {
+        state.pay(QUOTE_GAS)?;
+        value = value.saturating_add(baskets::holding(state, hotkey, netuid).value);
+    }
+    Ok(basket.part(value, baskets::owed(state, hotkey, coldkey)))
 }

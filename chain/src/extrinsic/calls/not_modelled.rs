@@ -73,18 +73,8 @@ not_modelled! {
         110 register_leased_network { emissions_share: u8, end_block: Option<u32> };
         111 terminate_lease { lease_id: u32, hotkey: AccountId };
         117 commit_crv3_mechanism_weights { netuid: u16, mecid: u8, commit: BoundedVec<u8>, reveal_round: u64 };
-        143 transfer_stake_and_hotkey {
-            destination_coldkey: AccountId, origin_hotkey: AccountId, destination_hotkey: AccountId, origin_netuid: u16,
-            destination_netuid: u16, alpha_amount: u64
-        };
         144 add_collateral { netuid: u16, hotkey: AccountId, alpha: u64, limit_price: u64 };
         145 set_min_collateral { netuid: u16, hotkey: AccountId, min_locked: u64 };
-        147 stake_into_basket { hotkey: AccountId, amount_staked: u64 };
-        148 claim_root_with_hotkey { hotkey: AccountId };
-        149 move_stake_limit {
-            origin_hotkey: AccountId, destination_hotkey: AccountId, origin_netuid: u16, destination_netuid: u16,
-            alpha_amount: u64, limit_price: u64, allow_partial: bool
-        };
         150 swap_basket {
             hotkey: AccountId, origin_netuid: u16, destination_netuid: u16, amount: u64, min_amount_out: u64
         };

@@ -1,10 +1,13 @@
 //! The tables of the extensions. The minimal chain works without them, so a first reader can skip this folder.
 
+pub mod baskets;
+pub mod burned;
 pub mod channels;
 pub mod contracts;
 pub mod evm_keys;
 pub mod guards;
 pub mod proposals;
 pub mod proxies;
+pub mod suspension;
 pub mod swaps;
 pub mod voting_power;

@@ -344,7 +344,7 @@ fn shared(owner: &str, change: impl FnOnce(&mut Overlay<'_>)) -> (u64, u64, u64)
     children::set(&mut state, NETUID, &account("//parent"), vec![(u64::MAX, account("//child"))]);
     change(&mut state);
     let earned = Earnings { hotkey: account("//child"), incentive: Alpha::ZERO, dividend: 4_000 };
-    let Shared { by_hotkey, recycled } = share(&state, NETUID, &[earned], &mut ());
+    let Shared { by_hotkey, recycled, .. } = share(&state, NETUID, &[earned], &mut ());
     let of = |hotkey: &str| by_hotkey.get(&account(hotkey)).copied().unwrap_or_default();
     (of("//parent"), of("//child"), recycled.units())
 }

@@ -172,6 +172,7 @@ fn kind(payment: Payment, sums: &mut Sums) -> (&'static str, &mut u64) {
         Payment::Stakers => ("dividends to stakers", &mut sums.stakers),
         Payment::RootTake => ("take of root dividends", &mut sums.takes),
         Payment::RootStakers => ("root dividends to claim", &mut sums.root),
+        Payment::RootRecycled => ("root dividends recycled", &mut sums.withheld),
     }
 }
 

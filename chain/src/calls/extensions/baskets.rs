@@ -1,0 +1,145 @@
+//! The calls of baskets, and what baskets demand of other calls (baskets.md sections 4 to 6).
+//!
+//! Rules:
+//! 1. `claim_root` claims from all baskets in which the signer has shares, whatever subnets it names.
+//!    `claim_root_with_hotkey` claims from one.
+//! 2. Before a call changes a hotkey's root stake, the hotkey's waiting dividends are settled.
+//! 3. No call can act for the coldkey that owns the holdings, or give it stake.
+//! 4. There are no claim types, no automatic claims, and no thresholds for single subnets.
+//! 5. A call pays extra for each holding and waiting dividend beyond the first few (`entries.rs`).
+
+use crate::{
+    calls::{CostMeter, FEW_HOTKEYS, prelude::*, stake::min_stake},
+    ledger::{
+        added_params::runtime,
+        baskets::{self, ESCROW},
+    },
+    params::ParamId,
+};
+
+/// The fixed cost of a call covers this many holdings and waiting dividends.
+const FEW_HOLDINGS: usize = 12;
+
+/// The cost of valuing a holding, and trading a part of it.
+const PER_TRADE: u64 = 150;
+
+/// The cost of valuing a holding, or of adding a dividend to it.
+const PER_VALUE: u64 = 50;
+
+/// A dissolution pays for at most this many sales: twice the slots of root.
+const PAID_SALES: usize = 128;
+
+/// Claims the shares of `origin` in the basket of one hotkey, or in all baskets.
+pub(in crate::calls) fn claim(
+    state: &mut Overlay<'_>,
+    origin: &AccountId,
+    only: Option<&AccountId>,
+) -> CallResult {
+    ensure(runtime(state).baskets, CallError::NeedsNewerRuntime)?;
+    let (mut sum, mut events) = (Tao::ZERO, Vec::new());
+    for hotkey in only.map_or_else(|| baskets::hotkeys_of(state, origin), |hotkey| vec![*hotkey]) {
+        let (tao, more) = baskets::claim(state, &hotkey, origin)?;
+        sum = sum.saturating_add(tao);
+        events.extend(more);
+    }
+    events.push(Event::RootClaimed { coldkey: *origin, tao: sum, alpha: Alpha::ZERO });
+    Ok(events)
+}
+
+/// Buys shares of a root validator's basket.
+pub(in crate::calls) fn stake_into(
+    state: &mut Overlay<'_>,
+    origin: &AccountId,
+    hotkey: &AccountId,
+    amount: Tao,
+) -> CallResult {
+    ensure(runtime(state).baskets, CallError::NeedsNewerRuntime)?;
+    ensure(stakes::owner(state, hotkey).is_some(), CallError::HotKeyAccountNotExists)?;
+    ensure(neurons::uid(state, ROOT, hotkey).is_some(), CallError::HotKeyNotRegisteredInSubNet)?;
+    ensure(amount >= min_stake(state), CallError::AmountTooLow)?;
+    ensure(accounts::spendable(state, origin) >= amount, CallError::NotEnoughBalanceToStake)?;
+    let settled = baskets::settle(state, hotkey);
+    Ok(settled.into_iter().chain([baskets::buy_shares(state, hotkey, origin, amount)?]).collect())
+}
+
+/// The hotkeys whose root stake a call can change.
+pub(in crate::calls) fn changed_on_root(call: &Call) -> impl Iterator<Item = &AccountId> {
+    let loses = call.stake_taken().filter(|(_, netuids)| netuids.contains(&ROOT)).map(|(hotkey, _)| hotkey);
+    let gains = match call {
+        Call::AddStake { hotkey, netuid: ROOT, .. }
+        | Call::AddStakeLimit { hotkey, netuid: ROOT, .. }
+        | Call::UnstakeAllAlpha { hotkey, .. }
+        | Call::MoveStake { destination_hotkey: hotkey, destination_netuid: ROOT, .. }
+        | Call::MoveStakeLimit { destination_hotkey: hotkey, destination_netuid: ROOT, .. }
+        | Call::TransferStake { hotkey, destination_netuid: ROOT, .. }
+        | Call::TransferStakeAndHotkey { destination_hotkey: hotkey, destination_netuid: ROOT, .. }
+        | Call::SwapStake { hotkey, destination_netuid: ROOT, .. }
+        | Call::SwapStakeLimit { hotkey, destination_netuid: ROOT, .. }
+        | Call::SwapHotkey { hotkey, netuid: None | Some(ROOT), .. }
+        | Call::SwapHotkeyV2 { hotkey, netuid: None | Some(ROOT), .. } => Some(hotkey),
+        _ => None,
+    };
+    loses.into_iter().chain(gains.filter(|hotkey| loses != Some(*hotkey)))
+}
+
+/// Applies rules 2 to 4 before a call is executed.
+pub(in crate::calls) fn prepare(state: &mut Overlay<'_>, origin: &AccountId, call: &Call) -> CallResult {
+    if !runtime(state).baskets {
+        return Ok(Vec::new());
+    }
+    let names_escrow = match call {
+        Call::TransferStake { destination_coldkey: coldkey, .. }
+        | Call::TransferStakeAndHotkey { destination_coldkey: coldkey, .. }
+        | Call::SwapColdkeyAnnounced { new_coldkey: coldkey }
+        | Call::Register { coldkey, .. }
+        | Call::DevSetSubnetOwner { owner: coldkey, .. } => *coldkey == ESCROW,
+        Call::SwapColdkey { old_coldkey, new_coldkey } => [old_coldkey, new_coldkey].contains(&&ESCROW),
+        _ => false,
+    };
+    ensure(!names_escrow && *origin != ESCROW, CallError::CannotUseSystemAccount)?;
+    let is_gone = matches!(
+        call,
+        Call::SetRootClaimType { .. }
+            | Call::SetParam { param: ParamId::num_root_claims, .. }
+            | Call::SetParam { param: ParamId::root_claim_threshold, netuid: Some(1..), .. }
+    );
+    ensure(!is_gone, CallError::ReplacedByBaskets)?;
+    Ok(changed_on_root(call).filter_map(|hotkey| baskets::settle(state, hotkey)).collect())
+}
+
+/// Charges `meter` for the holdings and waiting dividends that a call reads (rule 5).
+pub(in crate::calls) fn count(state: &dyn StateRead, origin: &AccountId, call: &Call, meter: &mut CostMeter) {
+    if !runtime(state).baskets {
+        return;
+    }
+    let (cost, hotkeys) = match call {
+        Call::ClaimRoot { .. } => {
+            meter.add(4, stakes::staking_hotkeys(state, origin).iter().skip(FEW_HOTKEYS));
+            (PER_TRADE, baskets::hotkeys_of(state, origin))
+        }
+        Call::ClaimRootWithHotkey { hotkey } | Call::StakeIntoBasket { hotkey, .. } => {
+            (PER_TRADE, vec![*hotkey])
+        }
+        _ => {
+            let unsettled =
+                changed_on_root(call).filter(|hotkey| !baskets::waiting(state, hotkey).is_empty());
+            (PER_VALUE, unsettled.copied().collect())
+        }
+    };
+    let rows = hotkeys.iter().flat_map(|hotkey| {
+        let waiting = baskets::waiting(state, hotkey).into_iter().map(|(netuid, _)| netuid);
+        stakes::netuids_of_stake(state, hotkey, &ESCROW).chain(waiting)
+    });
+    meter.add(cost, rows.skip(FEW_HOLDINGS));
+}
+
+/// Charges `meter` for the holdings that the dissolution of a subnet sells. They never keep it out of a block.
+pub(in crate::calls) fn count_sales(state: &dyn StateRead, netuid: u16, meter: &mut CostMeter) {
+    if runtime(state).baskets {
+        let holds = |hotkey: &AccountId| !stakes::share(state, netuid, hotkey, &ESCROW).is_zero();
+        meter.add(
+            PER_TRADE,
+            stakes::staking_hotkeys(state, &ESCROW).into_iter().filter(holds).take(PAID_SALES),
+        );
+    }
+}

@@ -1,0 +1,125 @@
+//! How root dividends enter a basket (baskets.md section 3).
+//!
+//! Rules:
+//! 1. Each block settles the waiting dividends of one hotkey, in turn. A call that changes a hotkey's root stake or
+//!    basket settles them first, so a dividend goes to those whose stake earned it.
+//! 2. A dividend that is worth less than the threshold at the current price waits for more.
+//! 3. Settled alpha is not sold. The value that it adds to the basket buys shares for the hotkey's root stakers, at the
+//!    basket's price. The part that the basket's own cash has earned buys none, and so raises the value of every share.
+//! 4. A dividend is recycled if the hotkey has no UID on root, if nobody could own it, or if its pool buys no alpha.
+
+use super::{
+    BASKET_TURN, BASKET_WAITING, BASKETS, ESCROW, holding, holdings, is_escrow, scaled, threshold, trade,
+    value, waiting,
+};
+use crate::{
+    crypto::AccountId,
+    event::Event,
+    ledger::{
+        neurons,
+        stakes::{self, root_stake, root_stake_of},
+        subnets::{self, ROOT},
+    },
+    state::{Overlay, StateRead},
+};
+use taonet_subnets::{
+    amount::{Alpha, Tao},
+    fixed::I96F32,
+};
+
+/// Settles the dividends of the next hotkey. After the last hotkey, one block settles nothing.
+pub(crate) fn settle_next(state: &mut Overlay<'_>) -> Option<Event> {
+    let next = match BASKET_TURN.get(state, &()) {
+        Some(last) => BASKET_WAITING.iter_after(state, &(last, u16::MAX)).next(),
+        None => Some(BASKET_WAITING.iter(state).next()?),
+    };
+    let Some(((hotkey, _), _)) = next else {
+        BASKET_TURN.remove(state, &());
+        return None;
+    };
+    BASKET_TURN.put(state, &(), &hotkey);
+    settle(state, &hotkey)
+}
+
+/// Settles the waiting dividends of a hotkey. Returns `BasketDeposited` if any of them entered the basket.
+pub(crate) fn settle(state: &mut Overlay<'_>, hotkey: &AccountId) -> Option<Event> {
+    let mut due = waiting(state, hotkey);
+    let is_member = !due.is_empty() && neurons::uid(state, ROOT, hotkey).is_some();
+    if is_member {
+        let least = threshold(state);
+        due.retain(|(netuid, alpha)| pool_worth(state, *netuid, *alpha) >= least);
+    }
+    if due.is_empty() {
+        return None;
+    }
+    let cash = root_stake_of(state, hotkey, &ESCROW);
+    let staked = root_stake(state, hotkey).saturating_sub(cash);
+    let has_owners = !staked.is_zero() || !cash.is_zero() && BASKETS.read(state, hotkey).shares > 0;
+    if !is_member || !has_owners {
+        due.into_iter().for_each(|(netuid, alpha)| recycle(state, hotkey, netuid, alpha));
+        return None;
+    }
+    state.attempt(|state| deposit(state, hotkey, &due, (staked, cash))).ok().flatten()
+}
+
+fn pool_worth(state: &dyn StateRead, netuid: u16, alpha: Alpha) -> Tao {
+    subnets::state_of(state, netuid).map_or(Tao::ZERO, |subnet| subnet.pool.worth(alpha))
+}
+
+fn recycle(state: &mut Overlay<'_>, hotkey: &AccountId, netuid: u16, alpha: Alpha) {
+    BASKET_WAITING.remove(state, &(*hotkey, netuid));
+    subnets::update(state, netuid, |subnet| subnet.recycle(alpha));
+}
+
+/// The dividends would not raise the rate, so they wait for more.
+struct TooSmall;
+
+/// Turns dividends into holdings, and issues shares for them (rule 3). `staked` is the root stake without the `cash`.
+fn deposit(
+    state: &mut Overlay<'_>,
+    hotkey: &AccountId,
+    due: &[(u16, Alpha)],
+    (staked, cash): (Tao, Tao),
+) -> Result<Option<Event>, TooSmall> {
+    let before = holdings(state, hotkey);
+    let mut added = None;
+    for &(netuid, alpha) in due {
+        let held = before.iter().find(|held| held.netuid == netuid).map_or(Tao::ZERO, |held| held.value);
+        let gain = state.attempt(|state| {
+            stakes::increase(state, netuid, hotkey, &ESCROW, alpha);
+            let now = holding(state, hotkey, netuid).value;
+            if now.is_zero() { Err(()) } else { Ok(now.saturating_sub(held)) }
+        });
+        match gain {
+            Ok(gain) => {
+                BASKET_WAITING.remove(state, &(*hotkey, netuid));
+                added = Some(gain.saturating_add(added.unwrap_or(Tao::ZERO)));
+            }
+            Err(()) => recycle(state, hotkey, netuid, alpha),
+        }
+    }
+    let Some(added) = added else { return Ok(None) };
+    let earned = Tao::new(scaled(added.units(), staked.units(), staked.saturating_add(cash).units()));
+    let mut basket = BASKETS.read(state, hotkey);
+    let shares = basket.shares_for(earned, value(&before).saturating_add(added.saturating_sub(earned)));
+    let rise = I96F32::from_ratio(shares, staked.units());
+    if !staked.is_zero() && rise == I96F32::ZERO {
+        return Err(TooSmall);
+    }
+    basket.shares = basket.shares.checked_add(shares).ok_or(TooSmall)?;
+    basket.rate = basket.rate.add(rise);
+    basket.deposited = basket.deposited.saturating_add(added);
+    super::put(state, hotkey, &basket);
+    Ok(Some(Event::BasketDeposited { hotkey: *hotkey, tao: added, shares }))
+}
+
+/// Recycles the dividends that wait on a subnet, and sells all holdings there, before the subnet is dissolved.
+pub(crate) fn leave_subnet(state: &mut Overlay<'_>, netuid: u16) -> Vec<Event> {
+    if !is_escrow(state, &ESCROW) {
+        return Vec::new();
+    }
+    let there = Vec::from_iter(BASKET_WAITING.iter(state).filter(|((_, subnet), _)| *subnet == netuid));
+    there.into_iter().for_each(|((hotkey, _), alpha)| recycle(state, &hotkey, netuid, alpha));
+    let hotkeys = stakes::staking_hotkeys(state, &ESCROW);
+    hotkeys.iter().flat_map(|hotkey| trade::cash_in(state, hotkey, netuid)).collect()
+}

@@ -1,0 +1,86 @@
+//! Parents whose children do not count, because they have too little stake (runtime-495.md section 5).
+//!
+//! Rules:
+//! 1. When a call takes stake from a hotkey that has children, the hotkey is *suspended* if its stake is then worth less
+//!    than `stake_threshold`. The suspension ends when a call adds enough stake. Prices and dividends change nothing.
+//! 2. Epochs and dividends ignore the children of a suspended hotkey, except on a subnet whose owner hotkey it is. The
+//!    links stay stored.
+
+use crate::{
+    crypto::AccountId,
+    event::Event,
+    ledger::{
+        added_params::runtime,
+        children::{self as links, Link},
+        subnets,
+    },
+    state::{Overlay, StateRead, table::tables},
+};
+use std::collections::BTreeSet;
+
+tables! {
+    SUSPENDED: Table<AccountId, ()> = 215, "The hotkeys whose children do not count.";
+}
+
+/// Whether a hotkey is suspended (rule 1).
+pub fn is_suspended(state: &dyn StateRead, hotkey: &AccountId) -> bool {
+    SUSPENDED.contains(state, hotkey)
+}
+
+fn lends(state: &dyn StateRead, netuid: u16, parent: &AccountId) -> bool {
+    let is_owner =
+        || subnets::subnet(state, netuid).is_some_and(|subnet| subnet.owner_hotkey == Some(*parent));
+    !is_suspended(state, parent) || is_owner()
+}
+
+/// The children of a hotkey that count (rule 2).
+pub fn children(state: &dyn StateRead, netuid: u16, hotkey: &AccountId) -> Vec<Link> {
+    let all = links::children(state, netuid, hotkey);
+    if all.is_empty() || lends(state, netuid, hotkey) { all } else { Vec::new() }
+}
+
+/// The parents of a hotkey that count (rule 2).
+pub fn parents(state: &dyn StateRead, netuid: u16, hotkey: &AccountId) -> Vec<Link> {
+    let mut all = links::parents(state, netuid, hotkey);
+    all.retain(|(_, parent)| lends(state, netuid, parent));
+    all
+}
+
+/// Applies rule 1 to the hotkeys whose stake these events of a call have changed.
+pub(crate) fn review(state: &mut Overlay<'_>, events: &[Event]) {
+    let (mut lost, mut gained) = (BTreeSet::new(), BTreeSet::new());
+    for event in events {
+        match *event {
+            Event::StakeRemoved { hotkey, .. }
+            | Event::AlphaBurned { hotkey, .. }
+            | Event::AlphaRecycled { hotkey, .. } => lost.extend([hotkey]),
+            Event::StakeAdded { hotkey, .. } | Event::BasketStakedIn { hotkey, .. } => {
+                gained.extend([hotkey])
+            }
+            Event::HotkeySwapped { old_hotkey, new_hotkey, .. }
+            | Event::HotkeySwappedOnSubnet { old_hotkey, new_hotkey, .. } => {
+                lost.extend([old_hotkey, new_hotkey])
+            }
+            _ => {}
+        }
+    }
+    if lost.is_empty() && gained.is_empty() || !runtime(state).suspended_parents {
+        return;
+    }
+    for hotkey in lost.union(&gained) {
+        if is_suspended(state, hotkey) {
+            if links::reaches_threshold(state, hotkey) {
+                SUSPENDED.remove(state, hotkey);
+            }
+        } else if lost.contains(hotkey)
+            && !links::reaches_threshold(state, hotkey)
+            && is_parent(state, hotkey)
+        {
+            SUSPENDED.put(state, hotkey, &());
+        }
+    }
+}
+
+fn is_parent(state: &dyn StateRead, hotkey: &AccountId) -> bool {
+    subnets::netuids(state).into_iter().any(|netuid| !links::children(state, netuid, hotkey).is_empty())
+}
