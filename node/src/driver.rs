@@ -38,6 +38,7 @@ use std::{
 };
 use taonet_chain::{
     AccountId, AuthoritySet, CertifiedHeader, Head, Transaction,
+    ledger::params::settings,
     state::{StateRead, tree::Tree},
     violations,
 };
@@ -414,6 +415,11 @@ impl Driver {
             self.metrics.block_interval.observe(interval.as_secs_f64());
         }
         self.metrics.transactions.inc_by(committed.receipts.len() as u64);
+        if committed.receipts.iter().any(|receipt| receipt.result.is_err())
+            && settings(self.replica.store()).dev
+        {
+            crate::refusals::log_failed(committed);
+        }
         tracing::debug!(
             height = header.height,
             id = %committed.id.short(),

@@ -23,6 +23,7 @@ mod json_rpc;
 pub mod links;
 pub mod node;
 pub mod page;
+pub mod refusals;
 pub mod roles;
 pub mod store;
 pub mod substrate;

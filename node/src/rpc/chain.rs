@@ -93,7 +93,10 @@ grpc_service! {
     async fn submit_transaction(service, request: SubmitTransactionRequest) -> proto::SubmitTransactionReply {
         let transaction = Box::new(convert::transaction(&request.transaction)?);
         let id = transaction.id().to_string();
-        service.context.ask(|reply| Request::Submit { transaction, reply }).await??;
+        let logged = service.context.genesis.is_dev().then(|| transaction.body.clone());
+        let submitted = service.context.ask(|reply| Request::Submit { transaction, reply }).await?;
+        let log = |error: &ApiError| logged.iter().for_each(|body| crate::refusals::log(body, error));
+        submitted.map_err(ApiError::from).inspect_err(log)?;
         Ok(proto::SubmitTransactionReply { id })
     }
 

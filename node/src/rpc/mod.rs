@@ -13,7 +13,7 @@
 mod blocks;
 mod chain;
 mod context;
-mod convert;
+pub(crate) mod convert;
 mod development;
 mod guard;
 mod history;

@@ -10,7 +10,7 @@ use super::{
     errors::{self, refused},
     hex_text, shield,
 };
-use crate::{api_error::ApiError, driver::Request, json_rpc::Answer, store::View};
+use crate::{api_error::ApiError, driver::Request, json_rpc::Answer, refusals, store::View};
 use serde_json::{Value, json};
 use std::sync::Arc;
 use taonet_chain::{
@@ -82,6 +82,9 @@ impl Endpoint {
     /// The transaction of an extrinsic that was signed at or shortly before the last block.
     async fn transaction(self: &Arc<Self>, bytes: Vec<u8>) -> Answer<Transaction> {
         let invalid = |error: taonet_chain::Error| {
+            if self.context.genesis.is_dev() {
+                refusals::log_undecoded(&error);
+            }
             refused(&ApiError::invalid(error, "Look at the calls in the metadata of this network."))
         };
         let era = extrinsic::era(&bytes).map_err(invalid)?;
@@ -115,6 +118,9 @@ impl Endpoint {
                 if error.name == "BadSignature" && !self.context.genesis.has_substrate_hashes() {
                     error.remedy += " This network's block hashes are not in Substrate's form, so polkadot.js must \
                                      sign with { era: 0 }.";
+                }
+                if self.context.genesis.is_dev() {
+                    refusals::log(&transaction.body, &error);
                 }
                 Err(refused(&error))
             }

@@ -11,6 +11,7 @@
 
 use super::{
     lookup::find,
+    names,
     ui::{CliError, EXIT_INTERRUPTED, Outcome, Output, Signals, Table, amount, block_on, prefix},
 };
 use crate::{
@@ -328,9 +329,9 @@ struct Length {
 pub(in crate::cli) struct Warp {
     #[command(flatten)]
     length: Length,
-    /// The subnet to which --epochs refers
-    #[arg(long, short = 'u', default_value_t = 1)]
-    netuid: u16,
+    /// The subnet to which --epochs refers [default: the first subnet]
+    #[arg(long, short = 'u')]
+    netuid: Option<u16>,
     /// Mint nothing: mine every block until the halving, even if it takes hours
     #[arg(long, conflicts_with_all = ["epochs", "blocks"])]
     no_mint: bool,
@@ -342,7 +343,10 @@ pub(in crate::cli) struct Warp {
 impl Warp {
     fn until(&self) -> Until {
         match (self.length.epochs, self.length.blocks) {
-            (Some(count), _) => Until::Epochs(Epochs { netuid: self.netuid.into(), count }),
+            (Some(count), _) => Until::Epochs(Epochs {
+                netuid: self.netuid.unwrap_or_else(names::first_netuid).into(),
+                count,
+            }),
             (None, Some(count)) => Until::Blocks(count),
             (None, None) => Until::Halving(true),
         }
@@ -442,7 +446,7 @@ mod tests {
         let until = |epochs, blocks, until_halving| {
             Warp {
                 length: Length { epochs, blocks, until_halving },
-                netuid: 2,
+                netuid: Some(2),
                 no_mint: false,
                 with_neurons: false,
             }

@@ -67,9 +67,9 @@ enum Topic {
         /// The kind of payment
         #[arg(value_parser = PossibleValuesParser::new(screen::PAYMENT_KINDS.map(|kind| kind.word)))]
         kind: String,
-        /// The subnet
-        #[arg(long, short = 'u', default_value_t = 1)]
-        netuid: u16,
+        /// The subnet [default: the first subnet]
+        #[arg(long, short = 'u')]
+        netuid: Option<u16>,
     },
     /// How the built-in validators on this computer score the miners, and why
     Scores(Neurons),
@@ -138,9 +138,9 @@ struct Neurons {
 #[derive(Debug, Args)]
 #[command(group = clap::ArgGroup::new("order").required(true))]
 struct OneTrade {
-    /// The subnet
-    #[arg(long, short = 'u', default_value_t = 1)]
-    netuid: u16,
+    /// The subnet [default: the first subnet]
+    #[arg(long, short = 'u')]
+    netuid: Option<u16>,
     /// Buy alpha with this amount of TAO
     #[arg(long, value_name = "TAO", group = "order")]
     buy: Option<Tao>,
@@ -162,7 +162,9 @@ impl Explain {
             Topic::Epoch { uid, epoch } => node()?.epoch(&epoch, uid.as_deref())?,
             Topic::Weight(pair) => node()?.pair(&pair, screen::weight)?,
             Topic::Bond(pair) => node()?.pair(&pair, screen::bond)?,
-            Topic::Payment { kind, netuid } => node()?.payment(&kind, netuid)?,
+            Topic::Payment { kind, netuid } => {
+                node()?.payment(&kind, netuid.unwrap_or_else(names::first_netuid))?
+            }
             Topic::Scores(of) => node()?.scores(&of)?,
             Topic::Stake { account } => node()?.stake(account)?,
             Topic::Removal(of) => node()?.removal(&of)?,
@@ -292,7 +294,7 @@ impl Node<'_> {
     fn pair(&self, pair: &Pair, text: fn(&Epoch, &Neuron, &Neuron, bool) -> String) -> Result<(), CliError> {
         let (netuid, miner) = self.find(pair.epoch.netuid, Some(&pair.miner))?;
         let (netuid, validator) = self.find(netuid, Some(&pair.validator))?;
-        let (_, epoch) = self.last_epoch(netuid.unwrap_or(1), pair.epoch.mechanism)?;
+        let (_, epoch) = self.last_epoch(netuid.unwrap_or_else(names::first_netuid), pair.epoch.mechanism)?;
         let neuron = |hotkey: Option<AccountId>| {
             let (address, netuid) = (hotkey.unwrap_or_default().to_string(), epoch.netuid);
             epoch.neurons.iter().find(|neuron| neuron.hotkey == address).ok_or_else(|| {
@@ -324,7 +326,7 @@ impl Node<'_> {
 
     fn epoch(&self, wanted: &OneEpoch, neuron: Option<&str>) -> Result<(), CliError> {
         let (netuid, hotkey) = self.find(wanted.netuid, neuron)?;
-        let netuid = netuid.unwrap_or(1);
+        let netuid = netuid.unwrap_or_else(names::first_netuid);
         let (subnet, explained) = self.last_epoch(netuid, wanted.mechanism)?;
         let Some(address) = hotkey.map(|hotkey| hotkey.to_string()) else {
             self.output.result(&explained, || screen::epoch(&explained, wanted.formulas));
@@ -409,7 +411,7 @@ impl Node<'_> {
             return Err(CliError::new("validators keep only their current scores", hint));
         }
         let (netuid, hotkey) = self.find(of.netuid, of.neuron.as_deref())?;
-        let scores = self.ask_validators(netuid.unwrap_or(1), hotkey);
+        let scores = self.ask_validators(netuid.unwrap_or_else(names::first_netuid), hotkey);
         if scores.is_empty() {
             let hint = "Validators score only miners that have published an address. See `taonet status`.";
             return Err(CliError::new(
@@ -446,7 +448,7 @@ impl Node<'_> {
             Event::NeuronRemoved { netuid, hotkey, .. } if Some(*hotkey) == of => Some(*netuid),
             _ => None,
         });
-        let (netuid, names) = (netuid.or(left).unwrap_or(1), names::all(self.global));
+        let (netuid, names) = (netuid.or(left).unwrap_or_else(names::first_netuid), names::all(self.global));
         let explained = self.read(|state| removal::removal(state, self.height, netuid, &events, &names))?;
         let name = of.map(|hotkey| names.of(&hotkey));
         self.output.result(&explained, || {
@@ -480,7 +482,7 @@ impl Node<'_> {
             (Some(tao), _) => Order::Buy(tao.units()),
             (None, alpha) => Order::Sell(alpha.map_or(0, Tao::units)),
         };
-        let (netuid, limit) = (trade.netuid, trade.limit.map(Tao::units));
+        let (netuid, limit) = (trade.netuid.unwrap_or_else(names::first_netuid), trade.limit.map(Tao::units));
         let explained = self.read(|state| explain::price::price(state, self.height, netuid, order, limit))?;
         let explained = explained.ok_or_else(|| {
             CliError::new(format!("there is no subnet {netuid}"), "`taonet subnets list` shows all subnets.")

@@ -67,7 +67,7 @@ pub(super) async fn show(session: &Session, wanted: History) -> Result<(), ApiEr
         }
         None => (wanted.netuid, None),
     };
-    let netuid = netuid.unwrap_or(1);
+    let netuid = netuid.unwrap_or_else(names::first_netuid);
     let now = client.subnet(netuid).await?;
     let (mut rows, mut block) = (Vec::new(), now.last_epoch_block);
     for _ in 0..wanted.epochs {

@@ -39,7 +39,7 @@ use std::{
     time::Instant,
 };
 use taonet_chain::{
-    AccountId, CallError, Code, Keypair, SigningKey,
+    AccountId, CallError, Code, Genesis, Keypair, SigningKey,
     ethereum::Address,
     genesis::{DEV_MINERS, DEV_VALIDATORS},
     keys::DEV_ACCOUNTS,
@@ -49,7 +49,7 @@ use taonet_node::{
     ApiError, Client,
     cli::Global,
     client::BlockingClient,
-    config,
+    config, files,
     proto::Status,
     roles::{self, RoleArgs},
 };
@@ -299,8 +299,8 @@ fn no_uid(name: &str, netuid: u16) -> ApiError {
     ApiError { sentence, remedy, ..CallError::HotKeyNotRegisteredInSubNet.into() }
 }
 
-/// Resolves a UID or the name of a neuron to a netuid and a hotkey. If `netuid` is `None`, a UID refers to subnet 1,
-/// and a name refers to the first subnet on which the neuron is registered.
+/// Resolves a UID or the name of a neuron to a netuid and a hotkey. If `netuid` is `None`, a UID refers to the first
+/// subnet, and a name refers to the first subnet on which the neuron is registered.
 pub(super) async fn neuron(
     client: &Client,
     netuid: Option<u16>,
@@ -313,7 +313,7 @@ pub(super) async fn neuron(
             slots.iter().filter_map(|slot| u16::try_from(slot.netuid).ok()).find(|netuid| *netuid > 0);
         return Ok((netuid.or(first), hotkey));
     };
-    let netuid = netuid.unwrap_or(1);
+    let netuid = netuid.unwrap_or_else(first_netuid);
     let neurons = client.metagraph(netuid).await?.neurons;
     let neuron = neurons.get(usize::from(uid)).ok_or_else(|| {
         let hint = format!("Use a name, or a UID below {}.", neurons.len());
@@ -357,6 +357,23 @@ pub(super) fn for_subnets(command: Command) -> Command {
         Some(_) => arg.value_parser(subnet),
     });
     command.mut_subcommands(for_subnets)
+}
+
+/// The subnet that a command means if it names none: subnet 1, or the first subnet of a genesis that lacks subnet 1.
+pub(super) fn first_netuid() -> u16 {
+    let first = || {
+        let text = files::read_own(&record(GLOBAL.get()?)?.dir.join("genesis.toml")).ok()?;
+        let netuids = Genesis::from_toml(&text).ok()?.subnets.into_iter().map(|subnet| subnet.netuid);
+        netuids.min_by_key(|netuid| *netuid != 1)
+    };
+    first().unwrap_or(1)
+}
+
+/// What to do about the unknown name of a parameter.
+pub(super) fn parameter_hint(name: &str) -> String {
+    let right = taonet_chain::params::names::similar(name).filter(|right| *right != name);
+    let question = right.map(|right| format!("Did you mean `{right}`? ")).unwrap_or_default();
+    question + "List the parameters with `taonet hparams list`."
 }
 
 /// Resolves a number or the name of a subnet to a netuid.

@@ -167,7 +167,7 @@ pub(super) struct Status {
 }
 
 impl Status {
-    /// Shows every node and neuron. The exit code is 1 if any of them is not running.
+    /// Shows every node and neuron. The exit code is 1 if any of them is neither running nor finished.
     pub(super) fn run(self, global: &Global) -> Outcome {
         let record = find(self.id.as_deref().or(global.network.as_deref()))?;
         let (statuses, productions) =
@@ -182,7 +182,7 @@ impl Status {
         let nodes: Vec<_> =
             nodes.map(|(node, status)| (node, state(node, &status), status.unwrap_or_default())).collect();
         let is_healthy = nodes.iter().all(|(_, state, _)| *state == "running")
-            && record.neurons.iter().all(|neuron| neuron_state(neuron) == "running");
+            && record.neurons.iter().all(|neuron| neuron_state(neuron) == "running" || neuron.is_finished());
         let newest = nodes.iter().map(|(.., status)| status).max_by_key(|status| status.height);
         let safe_mode = newest.and_then(|status| status.safe_mode_until);
         let value = json!({ "id": record.id, "well": is_healthy, "moving": quorum.suffices(), "reach": quorum,
@@ -238,11 +238,16 @@ fn neuron_json(neuron: &NeuronRecord) -> Value {
 }
 
 fn neuron_state(neuron: &NeuronRecord) -> &'static str {
-    if neuron.is_killed() { "killed" } else { NodeState::of(neuron.process).name() }
+    match NodeState::of(neuron.process) {
+        _ if neuron.is_killed() => "killed",
+        _ if neuron.is_idle() => "no program",
+        _ if neuron.is_finished() => "finished",
+        state => state.name(),
+    }
 }
 
 fn method(neuron: &NeuronRecord) -> Option<&str> {
-    neuron.method.as_deref().or(neuron.program.as_ref().map(|_| "own"))
+    neuron.method.as_deref().or(neuron.program.as_ref().filter(|_| !neuron.is_idle()).map(|_| "own"))
 }
 
 fn resident_bytes(neuron: &NeuronRecord) -> u64 {

@@ -362,16 +362,16 @@ fn price_json(subnet: &proto::Subnet) -> Value {
 #[derive(Args)]
 struct Subnet {
     /// Short for --netuid
-    #[arg(value_name = "NETUID", default_value_t = 1, hide = true)]
-    positional: u16,
-    /// The subnet [default: 1]
+    #[arg(value_name = "NETUID", hide = true)]
+    positional: Option<u16>,
+    /// The subnet [default: the first subnet]
     #[arg(long = "netuid", short = 'u')]
     named: Option<u16>,
 }
 
 impl Subnet {
     fn netuid(&self) -> u16 {
-        self.named.unwrap_or(self.positional)
+        self.named.or(self.positional).unwrap_or_else(names::first_netuid)
     }
 }
 
@@ -438,10 +438,10 @@ struct Parameter {
 async fn parameter(client: &Client, wanted: Parameter) -> Result<proto::Parameters, ApiError> {
     let mut answer = client.parameters(wanted.of.netuid()).await?;
     let name = wanted.name.replace('-', "_");
-    answer.parameters.retain(|parameter| parameter.name == name);
+    answer.parameters.retain(|parameter| parameter.name == taonet_chain::params::names::own(&name));
     if answer.parameters.is_empty() {
-        let hint = "List the parameters with `taonet hparams list`. Add --netuid for a subnet.";
-        return Err(ApiError::not_found(format!("unknown parameter `{name}`"), hint));
+        let hint = names::parameter_hint(&name) + " Add --netuid for a subnet.";
+        return Err(ApiError::not_found(format!("unknown parameter `{name}`"), &hint));
     }
     Ok(answer)
 }

@@ -257,9 +257,15 @@ impl Run {
                 screen.status(&format!(" {name}: block {height}"));
             }
         };
-        let result = backend::start(checked, &job.source.folder)
-            .and_then(|mut backend| taonet_simulator::scenario::run(checked, &mut *backend, &mut progress))
-            .map_err(|error| error.to_string());
+        let result = loop {
+            let attempt = crate::network::wallet::Attempt::begin();
+            let result = backend::start(checked, &job.source.folder).and_then(|mut backend| {
+                taonet_simulator::scenario::run(checked, &mut *backend, &mut progress)
+            });
+            if result.is_ok() || !attempt.has_learned() {
+                break result.map_err(|error| error.to_string());
+            }
+        };
         let (file, about) = (job.source.name.clone(), checked.scenario.about.clone());
         Finished { file, about, seconds: started.elapsed().as_secs_f64(), result, name }
     }

@@ -14,7 +14,7 @@ use super::{
 };
 use crate::{
     network::{
-        Fork, Running, epochs,
+        Fork, Running, epochs, failure,
         neurons::TOUR,
         plan,
         record::{Home, Record},
@@ -36,7 +36,7 @@ use taonet_chain::{
     ethereum::{DEV_CHAIN_ID, DEV_KEYS},
     genesis::{DEV_NETUID, LOCALNET_CHAIN_ID, LOCALNET_KEYS},
 };
-use taonet_node::proto::Production;
+use taonet_node::{ApiError, proto::Production};
 use taonet_runtime::fork_subnet;
 use taonet_simulator::harness::spec::{SDK_SLOT_MS, SDK_TEMPO};
 use taonet_subnets::neurons::beliefs::subnets::{BUILT_IN, BuiltIn};
@@ -95,8 +95,8 @@ pub(super) struct Up {
     netuid: Option<u16>,
     /// Run your own program, in any language, in place of a neuron such as text-1 or m1. The program gets TAONET_RPC,
     /// TAONET_KEY_FILE and TAONET_NETUID in its environment. If the program calls `taonet`, those commands sign with
-    /// the neuron's key. A Python file that imports bittensor also gets the SDK's variables (BT_…) and a wallet with
-    /// the neuron's sr25519 keys, so it needs no flags
+    /// the neuron's key. It also gets the official SDK's variables (BT_…) and a wallet with the neuron's keys, so
+    /// it needs no flags
     #[arg(long, value_name = "NAME=COMMAND", value_parser = own_program)]
     run: Vec<(String, String)>,
 }
@@ -160,35 +160,42 @@ impl Up {
             Some(source) => Some(open(source, self.netuid, screen).await?),
             None => None,
         };
-        let netuid = fork.as_ref().map_or(DEV_NETUID, |fork| fork.netuid);
+        let forked = fork.as_ref().map(|fork| fork.netuid);
         let options = self.options(fork)?;
+        let first = options.setup.as_ref().and_then(|setup| Some(setup.numbered().next()?.0));
+        let netuid = forked.or(first).unwrap_or(DEV_NETUID);
         let names = options.subnet_names();
-        let mut network = Running::start_nodes(&Home::find(), &options, screen).await?;
-        let ready_s = screen.seconds();
-        if options.is_localnet() && !output.json {
-            // The tests of the SDK and of btcli wait for this line.
-            output.line(&(), || "Imported #1".to_owned());
-        }
-        network.start_neurons()?;
-        if !network.record.neurons.is_empty() {
-            network.serving().await?;
-            for netuid in network.record.netuids() {
-                let neurons = network.record.neurons.iter().filter(|neuron| neuron.netuid == netuid).count();
-                let question = names.get(usize::from(netuid) - 1).and_then(|name| BuiltIn::named(name));
-                let text = question.map_or(format!("{neurons} neurons serving, emission on"), |subnet| {
-                    format!("{}, {neurons} neurons: {}", subnet.name, subnet.question)
-                });
-                screen.done(&format!("subnet {netuid}"), text);
+        let mut ready_s = 0.0;
+        let nodes_agree = |screen: &Screen| {
+            ready_s = screen.seconds();
+            if options.is_localnet() && !output.json {
+                // The tests of the SDK and of btcli wait for this line.
+                output.line(&(), || "Imported #1".to_owned());
             }
+        };
+        let mut network = Running::start_showing(&Home::find(), &options, screen, nodes_agree).await?;
+        let numbered: Vec<(u16, &String)> = match &options.setup {
+            Some(setup) => setup.numbered().map(|(netuid, subnet)| (netuid, &subnet.name)).collect(),
+            None => (1..).zip(&names).collect(),
+        };
+        for netuid in network.record.netuids() {
+            let neurons = network.record.neurons.iter().filter(|neuron| neuron.netuid == netuid).count();
+            let question =
+                numbered.iter().find(|one| one.0 == netuid).and_then(|(_, name)| BuiltIn::named(name));
+            let text = question.map_or(format!("{neurons} neurons serving, emission on"), |subnet| {
+                format!("{}, {neurons} neurons: {}", subnet.name, subnet.question)
+            });
+            screen.done(&format!("subnet {netuid}"), text);
         }
         if let Some(epoch) = self.until_epoch {
-            let report = tokio::select! {
-                report = epochs::until(&network.nodes, &network.record, epoch, ready_s, screen) => report?,
-                ended = epochs::until_one_ends(&network.record) => return Err(ended.into()),
-                Err(error) = self.mine(&network.record) => return Err(error),
-            };
+            let report = self.until(&network, &options, (epoch, ready_s), screen).await;
             screen.end_status();
-            return Ok(print_report(&report, output));
+            let report = report.map_err(|error| failure::with_kept_logs(&network.record, error))?;
+            let code = print_report(&report, output);
+            if !report.problems.is_empty() {
+                screen.line(failure::keep_logs(&network.record));
+            }
+            return Ok(code);
         }
         if let Some(Pace::OnRequest(production)) = self.blocks {
             let control = TimeControl::of(&network.record).await?;
@@ -216,14 +223,31 @@ impl Up {
         Err(error)
     }
 
-    /// Mines the blocks that --until-epoch needs, if the nodes make blocks only on request.
-    async fn mine(&self, record: &Record) -> Result<(), CliError> {
-        if let Some(Pace::OnRequest(_)) = self.blocks {
+    /// Runs the epochs of --until-epoch. Mines their blocks if the nodes make blocks only on request.
+    async fn until(
+        &self,
+        network: &Running,
+        options: &plan::Options,
+        (epoch, ready_s): (u64, f64),
+        screen: &mut Screen,
+    ) -> Result<epochs::Report, ApiError> {
+        let record = &network.record;
+        let report = async {
+            tokio::select! {
+                report = epochs::until(&network.nodes, record, epoch, ready_s, screen) => report,
+                ended = epochs::until_one_ends(record) => Err(ended),
+            }
+        };
+        let Some(Pace::OnRequest(_)) = self.blocks else { return network.hurrying(options, report).await };
+        let mine = async {
             let control = TimeControl::of(record).await?;
             control.hold().await?;
-            control.mine_with_neurons(record, u64::MAX, |_, _| {}).await?;
+            control.mine_with_neurons(record, u64::MAX, |_, _| {}).await
+        };
+        tokio::select! {
+            report = report => report,
+            Err(error) = mine => Err(error),
         }
-        Ok(())
     }
 
     fn options(&self, fork: Option<Fork>) -> Result<plan::Options, CliError> {

@@ -3,9 +3,9 @@
 //! Rules:
 //! 1. The command never mines blocks.
 //! 2. The command fails immediately if the neuron that it waits for has ended. When waiting for an epoch, the command
-//!    fails if any neuron has ended, unless `taonet kill` ended that neuron. However, if a neuron's program started the
-//!    command, no neurons are checked during the wait for an epoch. A neuron that is being restarted does not count as
-//!    ended.
+//!    fails if any neuron has ended, unless it has finished or `taonet kill` ended it. However, if a neuron's program
+//!    started the command, no neurons are checked during the wait for an epoch. A neuron that is being restarted does
+//!    not count as ended.
 //! 3. After `--timeout` seconds the command fails with the error `Timeout`.
 //! 4. If `--rpc` names a node that has not started yet, the command waits for the node. This wait counts toward
 //!    `--timeout`.
@@ -32,7 +32,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(250);
 pub(super) struct Wait {
     #[command(subcommand)]
     goal: Goal,
-    /// The subnet [default: the neuron's subnet, or TAONET_NETUID, or 1]
+    /// The subnet [default: the neuron's subnet, or TAONET_NETUID, or the first subnet]
     #[arg(long, short = 'u', global = true)]
     netuid: Option<u16>,
     /// Fail after this many seconds
@@ -96,6 +96,12 @@ impl Wait {
                 if let Some(reached) = self.goal.reached(&client, netuid, &hotkey).await? {
                     return Ok(reached);
                 }
+                let mut neurons = record.iter().flat_map(|record| &record.neurons);
+                let is_done =
+                    |one: &&NeuronRecord| !one.is_idle() && one.is_finished() && !one.is_restarting();
+                if let Some(one) = neurons.find(|one| name.is_some() && counts(one)).filter(is_done) {
+                    return Err(epochs::has_ended(one).into());
+                }
                 if started.elapsed().as_secs() >= self.timeout {
                     return Err(self.too_late(&client).await);
                 }
@@ -140,10 +146,11 @@ impl Wait {
     }
 }
 
-/// Returns `TAONET_NETUID`, or 1 if that variable is not set. If the hotkey is registered only on other subnets,
+/// Returns `TAONET_NETUID`, or else the first subnet. If the hotkey is registered only on other subnets,
 /// returns the first of those subnets instead.
 async fn default_netuid(client: &Client, hotkey: Option<AccountId>) -> Result<u16, ApiError> {
-    let own = env::var("TAONET_NETUID").ok().and_then(|text| text.parse().ok()).unwrap_or(1);
+    let own = env::var("TAONET_NETUID").ok().and_then(|text| text.parse().ok());
+    let own = own.unwrap_or_else(names::first_netuid);
     let Some(hotkey) = hotkey else { return Ok(own) };
     let slots = client.account(&hotkey).await?.registrations;
     let netuids =

@@ -170,7 +170,7 @@ fn epoch_line(
 ) -> String {
     let miner = |neuron: &Neuron| {
         let known = record.neurons.iter().find(|known| known.hotkey == neuron.hotkey)?;
-        let is_own = known.program.is_some() && known.role == "miner";
+        let is_own = known.program.is_some() && !known.is_idle() && known.role == "miner";
         let method = known.method.clone().or(is_own.then(|| "own".to_owned()))?;
         Some((neuron.incentive, known.name.clone(), method))
     };
@@ -195,7 +195,7 @@ fn epoch_line(
 fn status_line(height: u64, subnet: &Subnet, running: usize, record: &Record) -> String {
     let left = subnet.next_epoch_block.unwrap_or(height).saturating_sub(height);
     let seconds = (left * record.slot_ms) as f64 / 1_000.0;
-    let neurons = record.neurons.iter().filter(|neuron| neuron.is_running());
+    let neurons = record.neurons.iter().filter(|neuron| neuron.is_running() || neuron.is_finished());
     let resident: u64 = record.nodes.iter().filter_map(|node| node.process).map(|p| p.resident_bytes()).sum();
     format!(
         " block {height} · epoch {} in {seconds:.1}s · α {:.4} τ · {running}/{} nodes · {}/{} neurons · rss {} MB",

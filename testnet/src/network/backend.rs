@@ -10,14 +10,20 @@
 //!    different blocks from run to run. The state roots therefore differ between runs.
 //! 4. As on the other backends, the miners have submitted their axons before block 1 is made.
 //! 5. The backend delays a block while a custom program (a user's own miner or validator) still has to publish its axon
-//!    or set its first weights. If a neuron ends, the scenario stops (see [`time`]).
+//!    or set its first weights. If a neuron fails, the scenario stops (`waiting.rs`).
+//! 6. While programs of the official SDK sleep, blocks are mined without waiting for the slot (`pace.rs`), unless the
+//!    scenario names a block time or has faults.
 
 use crate::network::{
     Options, Running, epochs,
+    failure::with_kept_logs,
     links::{Change, Faults, Quorum},
     node,
+    pace::{self, Pace},
     record::{Home, NodeRecord},
-    sdk, time,
+    sdk,
+    time::TimeControl,
+    waiting, wallet,
 };
 use std::{collections::VecDeque, fs, path::Path, time::Duration};
 use taonet_chain::{
@@ -103,6 +109,8 @@ pub struct ProcessBackend {
     /// The height of each node.
     heights: Vec<u64>,
     trace: VecDeque<String>,
+    /// See rule 6.
+    pace: Option<Pace>,
 }
 
 /// The latest block of the network, and the state after that block.
@@ -132,7 +140,10 @@ impl ProcessBackend {
             runtime.block_on(Running::start(&Home::find(), &options)).map_err(HarnessError::backend)?;
         let nodes = network.nodes.len();
         let links = Faults::uniform(scenario.seed, nodes, &change(&scenario.network.link));
+        let hurries =
+            options.may_hurry() && !scenario.needs_network() && pace::has_sdk_programs(&network.record);
         let mut backend = ProcessBackend {
+            pace: hurries.then(Pace::before_waiting_epochs),
             chain,
             network,
             runtime,
@@ -177,7 +188,11 @@ impl ProcessBackend {
         let waiting = async {
             while !self.have_published(&expected).await.map_err(HarnessError::backend)? {
                 if let Some(ended) = epochs::ended(&self.network.record).next() {
-                    return Err(HarnessError::backend(epochs::has_ended(ended)));
+                    let error = wallet::check(&self.network.record)
+                        .await
+                        .err()
+                        .unwrap_or_else(|| epochs::has_ended(ended));
+                    return Err(HarnessError::backend(with_kept_logs(&self.network.record, error)));
                 }
                 sleep(POLL_INTERVAL).await;
             }
@@ -226,6 +241,22 @@ impl ProcessBackend {
         };
         let first = self.runtime.block_on(async { timeout(BLOCK_TIMEOUT + slot, made).await });
         first.ok().flatten().ok_or_else(|| self.no_block(height))
+    }
+
+    /// Mines the next block if no neuron needs the time of its slot (rule 6), and returns the index of the mining node.
+    fn mine_early(&mut self) -> Result<Option<usize>, ApiError> {
+        let Some(pace) = &mut self.pace else { return Ok(None) };
+        // This node has the scenario's own transactions.
+        let (node, mut nodes) = (self.head.node, self.network.nodes.clone());
+        nodes.swap(0, node);
+        let control = TimeControl { nodes, absent: Vec::new(), validators: Vec::new() };
+        self.runtime.block_on(async {
+            if !pace.wait(control.client(), &self.network.record).await? {
+                return Ok(None);
+            }
+            control.hold().await?;
+            control.mine_one().await.map(|_| Some(node))
+        })
     }
 
     fn no_block(&self, height: u64) -> HarnessError {
@@ -352,9 +383,11 @@ impl Backend for ProcessBackend {
     fn advance(&mut self) -> Result<(), HarnessError> {
         let next = self.head.height + 1;
         let client = self.client().clone();
-        let neurons = time::before_block(&client, &mut self.network.record, true, |_| {});
-        self.runtime.block_on(neurons).map_err(HarnessError::backend)?;
-        let node = self.produce(next)?;
+        let ready =
+            self.runtime.block_on(waiting::before_block(&client, &mut self.network.record, None, |_| {}));
+        ready.map_err(|error| HarnessError::backend(with_kept_logs(&self.network.record, error)))?;
+        let mined = self.mine_early().map_err(HarnessError::backend)?;
+        let node = mined.map_or_else(|| self.produce(next), Ok)?;
         self.read_block(node, next)?;
         self.send_for_participants();
         Ok(())

@@ -3,7 +3,7 @@
 //! Rules of [`until`]:
 //! 1. The function waits until the requested epoch has run on every subnet, and all nodes have the block of that epoch.
 //!    A custom program (a user's own miner or validator) may start slowly. If the network has custom programs, epochs
-//!    are counted only from the moment when all neurons are working.
+//!    are counted only from the moment when all neurons are working, and their committed weights can count.
 //! 2. The function then checks the four conditions below, and lists the failed conditions in the [`Report`].
 //!    - The emission has added TAO to the pool, or has spent TAO on alpha.
 //!    - If the chain has bought alpha, the price has changed.
@@ -12,11 +12,12 @@
 //!      miner earns something.
 
 use super::{
+    failure::of_program,
     neurons::VALIDATOR,
-    node::{self, Node, failure_with_log, request_failure},
+    node::{self, Node, request_failure},
     plan,
     record::{AccountRecord, NeuronRecord, Record},
-    sdk,
+    wallet,
 };
 use crate::screen::Screen;
 use serde::Serialize;
@@ -33,7 +34,7 @@ use taonet_node::{
 use taonet_subnets::neurons::MinerPolicy;
 use tokio::{
     net::TcpStream,
-    time::{Instant, sleep, timeout, timeout_at},
+    time::{Instant, sleep, timeout},
 };
 
 /// How long a neuron may take to start working. [`time_limit`] adds the time of the blocks that the neuron needs.
@@ -41,6 +42,9 @@ pub(super) const SERVING_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A miner must publish its axon within this number of blocks.
 pub(super) const BLOCKS_TO_SERVE: u64 = 4;
+
+/// The last transaction of a program that has exited gets this number of blocks.
+const BLOCKS_AFTER_EXIT: u64 = 2;
 
 /// A validator must set its first weights within this number of epochs.
 const EPOCHS_TO_WEIGHTS: u64 = 3;
@@ -126,37 +130,61 @@ impl From<&Subnet> for Pool {
     }
 }
 
-/// Waits until every neuron works. A miner counts as working once it has published its axon. Miners whose policy takes
-/// them offline are skipped. A custom validator counts as working once it has set weights.
+/// Waits until every neuron works. A built-in miner works once it has published its axon, unless its policy takes it
+/// offline. A custom miner works once a transaction of its hotkey has succeeded; if it has finished, one of its coldkey
+/// counts too. A custom validator works once it has set or committed weights.
 ///
 /// # Errors
-/// Fails if a neuron has ended, or does not start working in time.
+/// Fails if a neuron has ended without working, or does not start working in time.
 pub async fn serving(node: &Node, record: &Record) -> Result<(), ApiError> {
+    serving_since(node, record, None).await
+}
+
+/// Like [`serving`], for neurons that were started after the block at `height`.
+pub(super) async fn serving_since(node: &Node, record: &Record, height: Option<u64>) -> Result<(), ApiError> {
     let failed = |error: ApiError| node.record.failure(format!("cannot read the neurons: {error}"));
     let started = Instant::now();
-    let mut blocks = node.client.blocks(None).await.map_err(failed)?;
+    let mut blocks = node.client.blocks(height).await.map_err(failed)?;
+    // The signers of successful transactions, and for how many blocks each finished program has not been working.
+    let (mut signers, mut finished_for) = (BTreeSet::new(), BTreeMap::<&str, u64>::new());
     loop {
         let mut metagraphs = BTreeMap::new();
         for netuid in record.netuids() {
             metagraphs.insert(netuid, node.client.metagraph(netuid).await.map_err(failed)?);
         }
-        if let Some(neuron) = ended(record).next() {
-            return Err(has_ended(neuron));
-        }
-        let idle = record.neurons.iter().find(|neuron| !works(neuron, &metagraphs[&neuron.netuid]));
-        let Some(idle) = idle else { return Ok(()) };
-        let limit = time_limit(idle, &metagraphs[&idle.netuid], record.slot_ms);
-        let block = tokio::select! {
-            block = timeout_at(started + limit, blocks.message()) => block,
-            ended = until_one_ends(record) => return Err(ended),
-        };
-        match block {
-            Ok(Ok(Some(_))) => {}
-            Ok(_) => {
-                let check = format!("the node stopped before {} was ready", idle.name);
-                return Err(node.record.failure(check));
+        let late = record.neurons.iter().filter(|one| !works(one, &metagraphs[&one.netuid], &signers));
+        let late: Vec<&NeuronRecord> = late.collect();
+        let block = loop {
+            let mut error = ended(record).next().map(has_ended);
+            for neuron in &late {
+                let limit = time_limit(neuron, &metagraphs[&neuron.netuid], record.slot_ms);
+                if finished_for.get(neuron.name.as_str()) > Some(&BLOCKS_AFTER_EXIT) {
+                    error = error.or_else(|| Some(finished_early(neuron)));
+                } else if started.elapsed() > limit {
+                    error = error.or_else(|| Some(too_late(neuron, limit)));
+                }
             }
-            Err(_) => return Err(too_late(idle, limit)),
+            // A wallet with the wrong keys may be the cause of the error.
+            wallet::check(record).await?;
+            error.map_or(Ok(()), Err)?;
+            let Some(first) = late.first() else { return Ok(()) };
+            match timeout(POLL_INTERVAL, blocks.message()).await {
+                Ok(Ok(Some(block))) => break block,
+                Ok(_) => {
+                    return Err(node
+                        .record
+                        .failure(format!("the node stopped before {} was ready", first.name)));
+                }
+                Err(_) => {}
+            }
+        };
+        signers
+            .extend(block.transactions.into_iter().filter(|one| one.error.is_none()).map(|one| one.signer));
+        // While this loop is behind the chain, the program's transaction may be in a block that it has not seen.
+        let is_newest =
+            metagraphs.values().all(|one| one.subnet.as_ref().is_some_and(|one| one.height <= block.height));
+        for neuron in late.iter().filter(|neuron| is_newest && neuron.is_finished()) {
+            *finished_for.entry(&neuron.name).or_default() += 1;
         }
     }
 }
@@ -175,7 +203,10 @@ pub async fn serving_again(
     slot_ms: u64,
 ) -> Result<(), ApiError> {
     let is_held = client.control().await.is_ok_and(|control| control.production() != Production::Interval);
-    if has_offline_times(neuron) || neuron.role == VALIDATOR && (is_held || neuron.program.is_none()) {
+    if !neuron.is_awaited()
+        || has_offline_times(neuron)
+        || neuron.role == VALIDATOR && (is_held || neuron.program.is_none())
+    {
         return Ok(());
     }
     let started = Instant::now();
@@ -195,7 +226,7 @@ pub async fn serving_again(
         }
         sleep(POLL_INTERVAL).await;
     }
-    Err(has_ended(neuron))
+    if neuron.is_finished() { Ok(()) } else { Err(has_ended(neuron)) }
 }
 
 /// The address of a neuron's axon, if it accepts connections.
@@ -205,19 +236,54 @@ pub async fn open_axon(neuron: &Neuron) -> Option<SocketAddr> {
     timeout(CONNECT_TIMEOUT, TcpStream::connect(address)).await.ok()?.ok().map(|_| address)
 }
 
-fn too_late(neuron: &NeuronRecord, limit: Duration) -> ApiError {
-    let missing = if neuron.role == VALIDATOR { "set no weights" } else { "published no axon" };
-    of_program(neuron, format!("it has {missing} after {limit:?}"))
+/// What a neuron has not done, although it should have.
+pub(super) fn lack(neuron: &NeuronRecord) -> &'static str {
+    match (neuron.role == VALIDATOR, &neuron.program) {
+        (true, _) => "set no weights",
+        (false, Some(_)) => "published no axon and no commitment",
+        (false, None) => "published no axon",
+    }
 }
 
-/// Whether a neuron works, as [`serving`] defines it.
-fn works(neuron: &NeuronRecord, metagraph: &Metagraph) -> bool {
+/// Like [`of_program`], for a neuron that has not done its work.
+fn of_lack(neuron: &NeuronRecord, check: String) -> ApiError {
+    let mut error = of_program(neuron, check);
+    if neuron.role != VALIDATOR && error.remedy.starts_with("correct") {
+        error.remedy += ". If this miner sends nothing to the chain, write `wait = false` beside its command";
+    }
+    error
+}
+
+fn too_late(neuron: &NeuronRecord, limit: Duration) -> ApiError {
+    of_lack(neuron, format!("it has {} after {limit:?}", lack(neuron)))
+}
+
+pub(super) fn finished_early(neuron: &NeuronRecord) -> ApiError {
+    of_lack(neuron, format!("its program has ended with code 0, but has {}", lack(neuron)))
+}
+
+/// Whether a neuron works, as [`serving`] defines it. `signers` have sent a successful transaction.
+fn works(neuron: &NeuronRecord, metagraph: &Metagraph, signers: &BTreeSet<String>) -> bool {
     let is_own = neuron.program.is_some();
     let on_chain = metagraph.neurons.iter().find(|one| one.hotkey == neuron.hotkey);
     if neuron.role == VALIDATOR {
-        return !is_own || on_chain.is_some_and(|one| one.last_update > one.registered_at);
+        return !is_own
+            || neuron.is_idle()
+            || on_chain.is_some_and(|one| one.last_update > one.registered_at);
     }
-    has_offline_times(neuron) || on_chain.is_some_and(|one| one.axon.is_some())
+    let has_paid =
+        || neuron.is_finished() && neuron.coldkey().is_some_and(|key| signers.contains(&key.to_string()));
+    !neuron.is_awaited()
+        || has_offline_times(neuron)
+        || on_chain.is_some_and(|one| one.axon.is_some())
+        || is_own && (signers.contains(&neuron.hotkey) || has_paid())
+}
+
+/// The value of a subnet's parameter that is a number or a flag.
+pub(super) async fn parameter(client: &Client, netuid: u16, name: &str) -> Result<u64, ApiError> {
+    let all = client.parameters(Some(netuid)).await?.parameters;
+    let value = all.into_iter().find(|one| one.name == name).unwrap_or_default().value;
+    Ok(value.parse().unwrap_or((value == "true").into()))
 }
 
 /// How long a neuron may take to start working. A validator needs some epochs before it sets weights.
@@ -227,9 +293,9 @@ fn time_limit(neuron: &NeuronRecord, metagraph: &Metagraph, slot_ms: u64) -> Dur
     SERVING_TIMEOUT + Duration::from_millis(blocks * slot_ms)
 }
 
-/// The neurons whose processes have ended.
+/// The neurons whose processes have ended, except those that have [finished](NeuronRecord::is_finished).
 pub fn ended(record: &Record) -> impl Iterator<Item = &NeuronRecord> {
-    record.neurons.iter().filter(|neuron| !neuron.is_running())
+    record.neurons.iter().filter(|neuron| !neuron.is_running() && !neuron.is_finished())
 }
 
 /// Checks that no neuron has ended. Ignores neurons for which `counts` returns `false`. If another command has
@@ -266,18 +332,6 @@ pub async fn until_one_ends(record: &Record) -> ApiError {
     }
 }
 
-/// Builds the error for a neuron that failed a check. The remedy is addressed to the author of the neuron's program.
-pub(super) fn of_program(neuron: &NeuronRecord, check: impl fmt::Display) -> ApiError {
-    let restart = format!("if the network still runs, `taonet restart {}` starts it again", neuron.name);
-    let error = failure_with_log(&neuron.name, check, &neuron.log);
-    let remedy = match (sdk::remedy(&error.sentence), &neuron.program) {
-        (Some(remedy), _) => remedy.to_owned(),
-        (_, Some(program)) if !neuron.is_killed() => format!("correct the program `{program}`; {restart}"),
-        _ => restart,
-    };
-    ApiError { remedy, ..error }
-}
-
 /// Whether a miner's policy takes it offline for some blocks. Such a miner might never publish an axon.
 fn has_offline_times(miner: &NeuronRecord) -> bool {
     let policy = miner.policy.as_deref().and_then(|text| text.parse::<MinerPolicy>().ok());
@@ -302,9 +356,11 @@ pub async fn until(
     for netuid in record.netuids() {
         before.push((netuid, first.client.subnet(netuid).await.map_err(failed)?));
     }
-    for (_, subnet) in &before {
+    for (netuid, subnet) in &before {
         let limit = EPOCH_TIMEOUT + Duration::from_millis(u64::from(subnet.tempo) * record.slot_ms);
-        last = epoch.saturating_add(if has_programs { subnet.epochs } else { 0 });
+        let read = async |name: &str| parameter(&first.client, *netuid, name).await.map_err(failed);
+        let delay = read("commit_reveal_enabled").await? * read("reveal_period").await?;
+        last = epoch.saturating_add(if has_programs { subnet.epochs + delay } else { 0 });
         height = height.max(follow(first, subnet, last, limit, screen).await?);
     }
     let agreement = node::agree(nodes, height, EPOCH_TIMEOUT).await?;
@@ -405,7 +461,8 @@ fn problems(subnet: &SubnetReport, record: &Record) -> Vec<String> {
         ));
     }
     for neuron in subnet.metagraph.iter().filter(|neuron| neuron.incentive == 0) {
-        let own = miners.get(neuron.hotkey.as_str()).filter(|known| known.program.is_some());
+        let own =
+            miners.get(neuron.hotkey.as_str()).filter(|known| known.program.is_some() && !known.is_idle());
         problems.extend(own.map(|known| format!("{} earned nothing in the last epoch", known.name)));
     }
     // The emission adds TAO and alpha to the pool at the current price, which leaves the price unchanged. So expect a

@@ -48,7 +48,7 @@ impl Manifests {
             self.service(&self.name, json!({ "taonet/network": self.name, "taonet/role": "node" })),
         ];
         all.extend(nodes.iter().flat_map(|node| self.node(node, &hosts)));
-        for neuron in options.neurons()? {
+        for neuron in options.neurons()?.into_iter().filter(|neuron| !neuron.is_idle()) {
             all.push(self.neuron(&neuron, &hosts)?);
         }
         checked(all)

@@ -11,7 +11,7 @@
 //!
 //! Rules:
 //! 1. [`Running::start`] returns when every node has the same block and state root. If the start fails, the error names
-//!    the node and the failed check, and no process is left running.
+//!    the node and the failed check, no process is left running, and the logs are kept (`failure.rs`).
 //! 2. All processes end when the [`Running`] value is dropped or the program is killed, unless [`Running::detach`] was
 //!    called.
 //! 3. A network comes from a preset, from a [`Fork`] of another network, or from a
@@ -28,7 +28,8 @@
 //! | `TAONET_TOKEN` | the token of the nodes, if they need one |
 //! | `TAONET_CA` | the certificate of the nodes, if they use TLS |
 //!
-//! Custom programs also get a wallet and the environment variables of the official SDK (see `sdk.rs`).
+//! Custom programs also get a wallet (`wallet.rs`), a home in which it is found (`user_home.rs`), and the environment
+//! variables of the official SDK (`sdk.rs`).
 //!
 //! ```no_run
 //! use taonet_testnet::network::{Options, Running, record::Home};
@@ -47,12 +48,14 @@
 
 pub mod backend;
 pub mod epochs;
+pub(crate) mod failure;
 pub mod hosts;
 pub mod kubernetes;
 pub mod links;
 pub(crate) mod localnet;
 pub mod neurons;
 pub mod node;
+mod pace;
 pub mod plan;
 pub mod process;
 pub mod record;
@@ -60,9 +63,13 @@ mod sdk;
 #[cfg(test)]
 mod tests;
 pub mod time;
+mod user_home;
+mod waiting;
+pub(crate) mod wallet;
+mod wrapper;
 
-pub use neurons::wrap;
 pub use plan::{Fork, Options};
+pub use wrapper::wrap;
 
 use crate::screen::Screen;
 use links::Faults;
@@ -111,27 +118,61 @@ impl Running {
     /// Returns the error of the first node or neuron that fails.
     pub async fn start(home: &Home, options: &Options) -> Result<Running, ApiError> {
         let mut screen = Screen::new(true);
-        let mut network = Running::start_nodes(home, options, &mut screen).await?;
-        network.start_neurons()?;
-        if !options.held {
-            network.serving().await?;
-        }
-        Ok(network)
+        Running::start_showing(home, options, &mut screen, |_| {}).await
     }
 
-    /// Starts the nodes and waits until they agree.
-    pub(crate) async fn start_nodes(
+    /// Like [`Running::start`], with progress. Calls `nodes_agree` before the neurons start.
+    pub(crate) async fn start_showing(
         home: &Home,
         options: &Options,
         screen: &mut Screen,
+        mut nodes_agree: impl FnMut(&Screen),
     ) -> Result<Running, ApiError> {
+        loop {
+            let attempt = wallet::Attempt::begin();
+            let mut network = Running::start_nodes(home, options, screen).await?;
+            nodes_agree(screen);
+            network.start_neurons()?;
+            if options.held || network.record.neurons.is_empty() {
+                return Ok(network);
+            }
+            screen.status(" waiting until all miners and validators work");
+            let since = Some(network.agreement.height);
+            let serving = epochs::serving_since(&network.nodes[0], &network.record, since);
+            match network.hurrying(options, serving).await {
+                Ok(()) => return Ok(network),
+                Err(error) if error.name == wallet::OPENED_WALLET && attempt.has_learned() => {
+                    screen.line(format!(
+                        " {}; starting again with sr25519 keys (`sdk = true` saves this)\n",
+                        error.sentence
+                    ));
+                }
+                Err(error) => return Err(failure::with_kept_logs(&network.record, error)),
+            }
+        }
+    }
+
+    /// Runs `work`. Meanwhile blocks come as fast as programs of the official SDK can follow, if the options allow it.
+    pub(crate) async fn hurrying<T>(
+        &self,
+        options: &Options,
+        work: impl Future<Output = Result<T, ApiError>>,
+    ) -> Result<T, ApiError> {
+        match options.may_hurry() && pace::has_sdk_programs(&self.record) {
+            true => pace::during(&self.record, work).await,
+            false => work.await,
+        }
+    }
+
+    /// Starts the nodes and waits until they agree.
+    async fn start_nodes(home: &Home, options: &Options, screen: &mut Screen) -> Result<Running, ApiError> {
         let mut attempt = 1;
         loop {
             let mut network = Running::plan(home, options, screen)?;
             let Err(error) = network.try_nodes(options, screen).await else { return Ok(network) };
             let first_unconnected = network.record.nodes.get(network.nodes.len());
             if attempt == PLANS || !first_unconnected.is_some_and(NodeRecord::found_port_taken) {
-                return Err(error);
+                return Err(failure::with_kept_logs(&network.record, error));
             }
             screen.line("another program has taken a port; trying again with new ports");
             attempt += 1;
@@ -188,20 +229,12 @@ impl Running {
     }
 
     /// Starts all neurons.
-    pub(crate) fn start_neurons(&mut self) -> Result<(), ApiError> {
+    fn start_neurons(&mut self) -> Result<(), ApiError> {
         let system = |error| system_failure("a neuron could not be started", &error);
         for index in 0..self.record.neurons.len() {
-            self.record.neurons[index].process = Some(neurons::start(&self.record, index).map_err(system)?);
+            self.record.neurons[index].process = neurons::start(&self.record, index).map_err(system)?;
         }
         self.record.write().map_err(system)
-    }
-
-    /// Waits until every neuron works.
-    pub(crate) async fn serving(&self) -> Result<(), ApiError> {
-        match self.nodes.first() {
-            Some(node) if !self.record.neurons.is_empty() => epochs::serving(node, &self.record).await,
-            _ => Ok(()),
-        }
     }
 
     /// The neuron with this name.

@@ -6,12 +6,7 @@
 //!    can run trading accounts, or miners that join later. Outside a scenario, a description with either is refused.
 //! 3. Each neuron has a folder with its key (mode 0600) and its log. If neurons on two subnets have the same name, the
 //!    netuid is appended to each name.
-//! 4. A custom program runs in a shell under a wrapper process (`taonet wrap`), in its own process group. If the
-//!    wrapper is stopped or its supervisor ends ([`super::process::follow_supervisor`]), the whole group gets SIGTERM.
-//!    SIGKILL follows after [`STOP_TIMEOUT`]. If the program exits by itself, the wrapper kills the rest of the group
-//!    and returns the program's exit code.
-//! 5. The wrapper cannot catch SIGSTOP or SIGKILL in order to forward them, so substitute signals are used. SIGUSR1
-//!    pauses the group and the wrapper, SIGCONT resumes both, and SIGUSR2 kills the group.
+//! 4. A custom program runs under a wrapper process (`wrapper.rs`). A neuron with the empty command has no process.
 //!
 //! Rules for the development preset:
 //! 1. The subnet `tour` has the validators `val-a` to `val-c`, and the miners `m1` to `m5`.
@@ -23,10 +18,10 @@
 use super::{
     node::{NodeState, failure, not_running, request_failure, stuck, system_failure},
     process::{Ports, Process, stop_all, wait_until},
-    record::{KILLED, NeuronRecord, NodeRecord, RESTARTING, Record, taonet},
-    sdk,
+    record::{FINISHED, KILLED, NeuronRecord, NodeRecord, OPENED, RESTARTING, Record, UNDECIDED, taonet},
+    sdk, user_home, wallet, wrapper,
 };
-use rustix::process::{Pid, Signal, kill_process_group};
+use rustix::process::Signal;
 use std::{
     collections::BTreeMap,
     env,
@@ -34,8 +29,6 @@ use std::{
     fs, io,
     os::unix::fs::MetadataExt,
     path::{Path, PathBuf},
-    process::{ExitCode, ExitStatus, Stdio},
-    time::Duration,
 };
 use taonet_chain::{
     Genesis, Keypair,
@@ -45,7 +38,7 @@ use taonet_chain::{
     },
     roles::payments::customer_key,
 };
-use taonet_node::{ApiError, Client, client::Access, config::save_key, files, telemetry};
+use taonet_node::{ApiError, Client, client::Access, config::save_key, files};
 use taonet_simulator::harness::{
     MinerSpec, NetworkSpec,
     keys::{self, KeyName},
@@ -54,19 +47,12 @@ use taonet_subnets::{
     amount::{Alpha, Tao},
     neurons::{MinerPolicy, registry::AnyTask},
 };
-use tokio::{
-    process::Command,
-    signal::unix::{SignalKind, signal},
-    time::timeout,
-};
+
+pub use super::wrapper::wrap;
 
 /// The roles of neurons. Each role name is also a subcommand: `taonet validator`, `taonet miner`.
 pub(super) const VALIDATOR: &str = "validator";
 pub(super) const MINER: &str = "miner";
-
-/// How long a custom program may take to stop. This must be shorter than [`super::process::STOP_TIMEOUT`], after which
-/// the wrapper itself is killed.
-const STOP_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Creates the record of a neuron that has no folder yet. `keys` are the URIs of its hotkey and its coldkey.
 pub(super) fn neuron(
@@ -109,7 +95,7 @@ pub(super) fn of_setup(setup: &NetworkSpec, in_scenario: bool) -> Result<Vec<Neu
                 timeout_ms: Some(subnet.timeout_ms),
                 program: validator.command.clone(),
                 questions: subnet.questions.clone(),
-                sdk: validator.sdk,
+                sdk: sdk::stated(validator.sdk, validator.command.as_deref(), true),
                 ..neuron(&validator.name, uris(&validator.name, &validator.coldkey)?, netuid, VALIDATOR)?
             });
         }
@@ -117,7 +103,8 @@ pub(super) fn of_setup(setup: &NetworkSpec, in_scenario: bool) -> Result<Vec<Neu
             let (method, policy) = work_of(miner, &subnet.name)?;
             let (method, program) = (Some(method), miner.command.clone());
             let plain = neuron(&miner.name, uris(&miner.name, &miner.coldkey)?, netuid, MINER)?;
-            all.push(NeuronRecord { method, policy, program, sdk: miner.sdk, ..plain });
+            let sdk = sdk::stated(miner.sdk, miner.command.as_deref(), subnet.waits_for(&miner.name));
+            all.push(NeuronRecord { method, policy, program, sdk, ..plain });
         }
     }
     let mut uses = BTreeMap::<String, usize>::new();
@@ -157,12 +144,17 @@ pub(super) fn write(neuron: NeuronRecord, network: &Path, ports: &mut Ports) -> 
     neuron.questions.iter().try_for_each(|questions| fs::write(dir.join("questions"), questions))?;
     let neuron = NeuronRecord { log: dir.join("log"), ..neuron };
     if neuron.program.is_some() {
-        sdk::write_wallet(&dir, &neuron)?;
+        wallet::write(&dir, &neuron)?;
+        fs::write(&neuron.log, "")?;
+        if neuron.sdk.is_none() {
+            fs::write(dir.join(UNDECIDED), "")?;
+        }
         let (axon_port, origin) = (Some(ports.reserve_plain(0)?), origin(&neuron)?);
         return Ok(NeuronRecord {
             method: None,
             policy: None,
             timeout_ms: None,
+            sdk: neuron.sdk.or(Some(false)),
             axon_port,
             origin,
             ..neuron
@@ -179,11 +171,18 @@ fn origin(neuron: &NeuronRecord) -> io::Result<String> {
     Ok(format!("{} {}.{:09}", file.ino(), file.ctime(), file.ctime_nsec()))
 }
 
-/// Starts a miner or a validator.
-pub(super) fn start(network: &Record, index: usize) -> io::Result<Process> {
+/// Starts a miner or a validator, unless it has no program.
+pub(super) fn start(network: &Record, index: usize) -> io::Result<Option<Process>> {
+    if network.neurons[index].is_idle() {
+        return Ok(None);
+    }
+    for name in [FINISHED, OPENED] {
+        // The file may be missing.
+        let _ = fs::remove_file(network.neurons[index].log.with_file_name(name));
+    }
     let mut command = command(network, index)?;
     command.env("TAONET_NETWORK", &network.id).envs(network.dir.parent().map(|home| ("TAONET_HOME", home)));
-    Process::start(&mut command, &network.neurons[index].log)
+    Process::start(&mut command, &network.neurons[index].log).map(Some)
 }
 
 /// Builds the command that runs a neuron. Built-in neurons and custom programs get their settings from the same
@@ -202,6 +201,10 @@ pub(super) fn command(network: &Record, index: usize) -> io::Result<std::process
             if let Some(path) = path_with(Path::new(command.get_program())) {
                 command.env("PATH", path);
             }
+            if neuron.sdk == Some(true) || neuron.is_marked(UNDECIDED) {
+                user_home::prepare(network, neuron)?;
+            }
+            command.env(wrapper::DIR_VARIABLE, dir);
             // Turn off Python's output buffering. Remove `TAONET_KEY`, which holds the user's key, so that the program
             // signs with the neuron's key.
             command.env("PYTHONUNBUFFERED", "1").env_remove("TAONET_KEY");
@@ -211,7 +214,7 @@ pub(super) fn command(network: &Record, index: usize) -> io::Result<std::process
     };
     let scores =
         neuron.scores.as_ref().map(|url| url.trim_start_matches("http://").trim_end_matches("/scores"));
-    let key = if neuron.sdk == Some(true) { sdk::HOTKEY_FILE } else { "key" };
+    let key = if neuron.sdk == Some(true) { wallet::HOTKEY_FILE } else { "key" };
     let settings: [(&str, Option<OsString>); 11] = [
         ("TAONET_RPC", Some(rpc.join(",").into())),
         ("TAONET_KEY_FILE", Some(dir.join(key).into())),
@@ -240,8 +243,7 @@ fn path_with(taonet: &Path) -> Option<OsString> {
     env::join_paths(all).ok()
 }
 
-/// Sends `signal` to a built-in neuron. For a custom program, sends the signal `to_wrapper` to the wrapper instead
-/// (rule 5).
+/// Sends `signal` to a built-in neuron. For a custom program, sends the signal `to_wrapper` to the wrapper instead.
 fn send(neuron: &NeuronRecord, signal: Signal, to_wrapper: Signal) -> Result<Process, ApiError> {
     let process =
         neuron.process.filter(Process::is_running).ok_or_else(|| not_running(&neuron.name, &neuron.log))?;
@@ -331,84 +333,9 @@ async fn replace_process(network: &mut Record, index: usize, client: &Client) ->
     }
     let nonce = neuron.next_nonce(client).await.map_err(request_failure)?;
     let system = |error| system_failure("a neuron could not be started", &error);
-    network.neurons[index].process = Some(start(network, index).map_err(system)?);
+    network.neurons[index].process = start(network, index).map_err(system)?;
     network.write().map_err(system)?;
     Ok(nonce)
-}
-
-/// `taonet wrap`: runs `command` in `folder` until it ends or the wrapper is stopped.
-pub fn wrap(folder: &Path, command: &str) -> ExitCode {
-    telemetry::keep_short();
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-    match runtime.and_then(|runtime| runtime.block_on(run(folder, command))) {
-        Ok(None) => ExitCode::FAILURE,
-        Ok(Some(status)) => {
-            eprintln!("the program has ended, {status}");
-            let code = status.code().and_then(|code| u8::try_from(code).ok());
-            ExitCode::from(code.unwrap_or(u8::MAX))
-        }
-        Err(error) => {
-            let folder = folder.display();
-            eprintln!(
-                "error: cannot run `{command}` in {folder}: {error}\ntry:   check that the folder and sh exist"
-            );
-            ExitCode::FAILURE
-        }
-    }
-}
-
-/// Runs the program, and forwards signals to it. Returns its exit status, or `None` if the wrapper was stopped first.
-async fn run(folder: &Path, command: &str) -> io::Result<Option<ExitStatus>> {
-    let all = [Signal::TERM, Signal::INT, Signal::HUP, Signal::USR1, Signal::CONT, Signal::USR2];
-    let [terminate, interrupt, hangup, pause, resume, kill] =
-        &mut all.map(|one| signal(SignalKind::from_raw(one.as_raw())));
-    let mut child = Command::new("sh")
-        .args(["-c", command])
-        .current_dir(folder)
-        .stdin(Stdio::null())
-        .process_group(0)
-        .spawn()?;
-    let group = child.id().and_then(|id| Pid::from_raw(i32::try_from(id).ok()?));
-    let pass_on = |signal| {
-        if let Some(group) = group {
-            // The group may have ended already.
-            let _ = kill_process_group(group, signal);
-        }
-    };
-    let ended = loop {
-        tokio::select! {
-            biased;
-            () = received(kill) => pass_on(Signal::KILL),
-            () = received(resume) => pass_on(Signal::CONT),
-            () = received(pause) => {
-                pass_on(Signal::STOP);
-                Process::this().signal(Signal::STOP);
-            }
-            status = child.wait() => break Some(status?),
-            () = received(terminate) => break None,
-            () = received(interrupt) => break None,
-            () = received(hangup) => break None,
-        }
-    };
-    if ended.is_none() {
-        pass_on(Signal::TERM);
-        pass_on(Signal::CONT);
-        // Ignore a timeout, because the whole group is killed below in either case.
-        let _ = timeout(STOP_TIMEOUT, child.wait()).await;
-    }
-    pass_on(Signal::KILL);
-    if ended.is_none() {
-        child.wait().await?;
-    }
-    Ok(ended)
-}
-
-async fn received(signal: &mut io::Result<tokio::signal::unix::Signal>) {
-    match signal {
-        Ok(signal) => drop(signal.recv().await),
-        // Without a handler the signal ends the wrapper immediately.
-        Err(_) => std::future::pending().await,
-    }
 }
 
 /// The name of the built-in subnet whose miners solve travelling salesman problems.

@@ -13,7 +13,7 @@ use super::{
     neurons::{self, MINER, VALIDATOR, neuron},
     node,
     process::Ports,
-    record::{AccountRecord, Home, NeuronRecord, NodeRecord, Record, SCHEMA},
+    record::{AccountRecord, Home, NOT_AWAITED, NeuronRecord, NodeRecord, Record, SCHEMA},
     sdk,
 };
 use std::{
@@ -35,6 +35,7 @@ use taonet_p2p::Address;
 use taonet_simulator::harness::{
     NetworkSpec, Preset as FilePreset,
     keys::{self, KeyName},
+    spec::SDK_TEMPO,
 };
 use taonet_subnets::amount::Tao;
 
@@ -147,13 +148,28 @@ impl Options {
         self.setup.as_ref().map_or(self.preset == Preset::Localnet, of_file)
     }
 
+    /// Whether blocks may come faster than the slot while programs of the official SDK sleep: the user has named no
+    /// block time. The tempo is set together with the block time of `--blocks sdk`.
+    pub(super) fn may_hurry(&self) -> bool {
+        let is_in_file = self.setup.as_ref().is_some_and(|setup| setup.network.slot_ms.is_some());
+        self.tempo == Some(SDK_TEMPO) || self.slot_ms.is_none() && !is_in_file
+    }
+
+    /// Whether the description lets the start wait for this neuron.
+    fn waits_for(&self, neuron: &NeuronRecord) -> bool {
+        let mut subnets = self.setup.iter().flat_map(NetworkSpec::numbered);
+        let Some((_, subnet)) = subnets.find(|(netuid, _)| *netuid == neuron.netuid) else { return true };
+        let miner =
+            subnet.miners.iter().find(|one| keys::uri(&one.name, KeyName::Hot).as_ref() == Some(&neuron.uri));
+        miner.is_none_or(|miner| subnet.waits_for(&miner.name))
+    }
+
     /// Whether the genesis comes from the development preset, rather than from a fork or a description.
     fn has_dev_genesis(&self) -> bool {
         self.preset == Preset::Dev && self.fork.is_none() && self.setup.is_none()
     }
 
-    /// The names of the subnets in the description or in the development preset, ordered by netuid. The first name
-    /// belongs to subnet 1.
+    /// The names of the subnets in the description or in the development preset, in their order.
     pub fn subnet_names(&self) -> Vec<String> {
         let described =
             self.setup.as_ref().map(|setup| setup.subnets.iter().map(|one| one.name.clone()).collect());
@@ -304,7 +320,10 @@ fn write(
     let second = is_alone.then(|| ports.reserve(options.sdk_port.saturating_add(1))).transpose()?;
     let second = second.filter(|port| *port == options.sdk_port.saturating_add(1));
     let neurons = neurons.into_iter().map(|neuron| neurons::write(neuron, dir, &mut ports));
-    let neurons = neurons.collect::<io::Result<_>>()?;
+    let neurons = neurons.collect::<io::Result<Vec<_>>>()?;
+    for neuron in neurons.iter().filter(|neuron| !options.waits_for(neuron)) {
+        fs::write(neuron.log.with_file_name(NOT_AWAITED), "")?;
+    }
     let preset = match (&options.fork, &options.setup) {
         (Some(_), _) => FORK,
         _ if options.is_localnet() => Preset::Localnet.name(),

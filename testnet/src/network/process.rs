@@ -129,6 +129,16 @@ impl Process {
         kilobytes.unwrap_or(0) * 1_024
     }
 
+    /// The processor time, in ticks of 10 ms, of the process group that this process has started. `None` if a process
+    /// of that group is running or ready to run, or if the system does not tell.
+    pub(super) fn ticks_of_sleeping_program(&self) -> Option<u64> {
+        let numbers = fs::read_dir("/proc").ok()?.flatten();
+        let all: Vec<Stat> =
+            numbers.filter_map(|entry| stat(entry.file_name().to_str()?.parse().ok()?)).collect();
+        let group = all.iter().find(|one| one.parent == u64::from(self.pid))?.group;
+        all.iter().filter(|one| one.group == group).map(|one| (one.state != 'R').then_some(one.ticks)).sum()
+    }
+
     /// Sends a signal, unless the PID now belongs to another process.
     #[cfg(not(target_os = "linux"))]
     pub fn signal(&self, signal: Signal) {
@@ -285,8 +295,12 @@ pub fn stop_all(processes: &[Process]) -> Vec<Process> {
     }
 }
 
+#[derive(Default)]
 struct Stat {
     state: char,
+    parent: u64,
+    group: u64,
+    ticks: u64,
     threads: u64,
     started: u64,
 }
@@ -299,8 +313,18 @@ fn stat(pid: u32) -> Option<Stat> {
     }
     let text = fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
     let fields: Vec<&str> = text.rsplit_once(')')?.1.split_whitespace().collect();
-    let number = |index: usize| fields.get(index)?.parse().ok();
-    Some(Stat { state: fields.first()?.chars().next()?, threads: number(17)?, started: number(19)? })
+    let number = |index: usize| fields.get(index)?.parse::<u64>().ok();
+    // The processor time of the process and of its ended children, each in user mode and in the kernel.
+    let ticks = (11..15).filter_map(number).sum();
+    let (parent, group) = (number(1)?, number(2).unwrap_or(0));
+    Some(Stat {
+        state: fields.first()?.chars().next()?,
+        parent,
+        group,
+        ticks,
+        threads: number(17)?,
+        started: number(19)?,
+    })
 }
 
 fn output_of(program: &str, words: &[&str]) -> String {
@@ -315,7 +339,7 @@ fn stat_of_ps(line: &str) -> Option<Stat> {
     };
     let month = "JanFebMarAprMayJunJulAugSepOctNovDec".find(month)? / 3 + 1;
     let started = format!("{year}{month:02}{day:0>2}{}", time.replace(':', "")).parse().ok()?;
-    Some(Stat { state: state.chars().next()?, threads: 1, started })
+    Some(Stat { state: state.chars().next()?, threads: 1, started, ..Stat::default() })
 }
 
 /// Reads the output of `lsof`. The first letter of a line says what the line holds: a PID, an access mode, or a file

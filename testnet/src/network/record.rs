@@ -44,6 +44,14 @@ const NAMES: &str = "names";
 /// once and would miss a changed field.
 pub(super) const KILLED: &str = "killed";
 pub(super) const RESTARTING: &str = "restarting";
+/// The program has exited with code 0.
+pub(super) const FINISHED: &str = "finished";
+/// The description says `wait = false`.
+pub(super) const NOT_AWAITED: &str = "not-awaited";
+/// Nothing says whether the program uses the official SDK.
+pub(super) const UNDECIDED: &str = "undecided";
+/// The undecided program has opened its wallet.
+pub(super) const OPENED: &str = "opened-wallet";
 
 /// A network on this computer.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -165,7 +173,7 @@ pub struct NeuronRecord {
     /// The custom questions of a validator. They are written into its folder, not into the record.
     #[serde(skip)]
     pub questions: Option<String>,
-    /// The shell command of the custom program, if one replaces the built-in neuron.
+    /// The shell command of the custom program, if one replaces the built-in neuron. It is empty if nothing runs.
     #[serde(default)]
     pub program: Option<String>,
     /// The folder in which the custom program starts.
@@ -191,7 +199,30 @@ impl NeuronRecord {
 
     /// Whether `taonet kill` has ended the neuron.
     pub fn is_killed(&self) -> bool {
-        self.log.with_file_name(KILLED).exists()
+        self.is_marked(KILLED)
+    }
+
+    /// Whether the neuron has a wallet and no program.
+    pub fn is_idle(&self) -> bool {
+        self.program.as_deref() == Some("")
+    }
+
+    /// Whether the neuron has nothing left to do: it has no program, or its program has exited with code 0.
+    pub fn is_finished(&self) -> bool {
+        self.is_idle() || self.is_marked(FINISHED)
+    }
+
+    /// Whether the neuron is expected to send a transaction.
+    pub(super) fn is_awaited(&self) -> bool {
+        !self.is_idle() && !self.is_marked(NOT_AWAITED)
+    }
+
+    pub(super) fn is_marked(&self, marker: &str) -> bool {
+        self.log.with_file_name(marker).exists()
+    }
+
+    pub(super) fn coldkey(&self) -> Option<AccountId> {
+        super::sdk::key(&self.coldkey_uri, self.sdk_coldkey).ok().map(|key| key.account)
     }
 
     /// Whether `taonet restart` is replacing the neuron's process. While that command runs, it holds a lock on the
@@ -241,6 +272,7 @@ impl Record {
     /// The netuids of the subnets that have neurons in this record, in ascending order.
     pub fn netuids(&self) -> Vec<u16> {
         let mut netuids: Vec<u16> = self.neurons.iter().map(|neuron| neuron.netuid).collect();
+        netuids.sort_unstable();
         netuids.dedup();
         netuids
     }
@@ -320,7 +352,8 @@ impl Record {
 
     /// Finds nodes and neurons that were restarted since the last call.
     pub fn find_restarted(&mut self) {
-        if !self.members().all(|(_, process, _)| process.is_some_and(|process| process.is_running())) {
+        let neurons_run = self.neurons.iter().all(|one| one.is_running() || one.is_finished());
+        if !neurons_run || !self.nodes.iter().all(NodeRecord::is_running) {
             self.find_processes(&Writers::below(&self.dir));
         }
     }

@@ -1,15 +1,14 @@
-//! Provides funded accounts, a wallet and environment variables for `btcli` and for programs that use the official SDK
+//! Provides keys, funded accounts and environment variables for `btcli` and for programs that use the official SDK
 //! (`bittensor`).
 //!
 //! Rules:
-//! 1. A neuron may run a user's own *custom program*. The folder of such a neuron doubles as a wallet in the SDK's
-//!    format. The folder has the unencrypted files `coldkey`, `coldkeypub.txt` and `hotkeys/default`, with mode 0600.
-//!    The SDK's wallet path is the folder of the network.
+//! 1. A neuron may run a user's own *custom program*. Such a neuron has a wallet ([`super::wallet`]).
 //! 2. A neuron normally has ed25519 keys. A program that uses the SDK gets sr25519 keys instead, derived from the same
 //!    URIs. The reason is that `Axon` and `Dendrite` accept only sr25519, and older SDK releases support no other key
 //!    type. In both cases, the genesis registers the keys that the neuron actually uses.
-//! 3. The network description can declare `sdk = true` for a program. Without this setting, a program is assumed to
-//!    use the SDK if its command names a Python file that imports `bittensor`.
+//! 3. The description can declare `sdk = true` or `false`. Otherwise a neuron has the SDK's keys if its command names a
+//!    Python file that imports `bittensor`, or if the start does not wait for it. Any other program is *undecided*: it
+//!    gets them if it opens its wallet.
 //! 4. The SDK derives an sr25519 key from `//Alice`, whereas `taonet` derives an ed25519 key. These keys have different
 //!    accounts, and the genesis gives both accounts the same balance. The other development URIs are treated in the
 //!    same way.
@@ -17,15 +16,11 @@
 //!    A scenario also omits the extra accounts of rule 4, so that real nodes and the simulator start with the same
 //!    issuance.
 
-use super::record::{NeuronRecord, Record};
-use serde_json::json;
-use std::{
-    ffi::OsString,
-    fs::{self, File},
-    io::{self, Write},
-    os::unix::fs::OpenOptionsExt,
-    path::Path,
+use super::{
+    record::{NeuronRecord, Record},
+    wallet,
 };
+use std::{ffi::OsString, path::Path};
 use taonet_chain::{
     AccountId, Genesis, Keypair, Sr25519Keypair, genesis::GenesisAccount, keys::DEV_ACCOUNTS,
 };
@@ -37,17 +32,29 @@ pub(super) const PORT: u16 = 9944;
 /// The address on which the programs listen.
 const LOCALHOST: &str = "127.0.0.1";
 
-/// The account of a URI, and its secret key as wallets store it.
-fn key(uri: &str, of_sdk: bool) -> Result<(AccountId, Vec<u8>), taonet_chain::Error> {
+/// A key as wallets store it.
+pub(super) struct Key {
+    pub(super) account: AccountId,
+    pub(super) secret: Vec<u8>,
+    pub(super) seed: [u8; 32],
+}
+
+/// The sr25519 or ed25519 key of a URI.
+pub(super) fn key(uri: &str, of_sdk: bool) -> Result<Key, taonet_chain::Error> {
     if of_sdk {
-        return Sr25519Keypair::from_uri(uri).map(|key| (key.account(), key.secret().to_vec()));
+        let key = Sr25519Keypair::from_uri(uri)?;
+        return Ok(Key { account: key.account(), secret: key.secret().to_vec(), seed: key.seed() });
     }
-    Keypair::from_uri(uri).map(|key| (key.account(), key.seed().to_vec()))
+    Keypair::from_uri(uri).map(|key| Key {
+        account: key.account(),
+        secret: key.seed().to_vec(),
+        seed: key.seed(),
+    })
 }
 
 /// The ed25519 account of a URI, which is the account that `taonet` uses.
 pub(super) fn account(uri: &str) -> Result<AccountId, taonet_chain::Error> {
-    Ok(key(uri, false)?.0)
+    Ok(key(uri, false)?.account)
 }
 
 /// Whether a command names a Python file that imports the SDK, as in `python miner.py` or `python -m neurons.miner`.
@@ -63,14 +70,26 @@ fn imports_sdk(command: &str, folder: &Path) -> bool {
     texts.into_iter().any(|text| text.lines().any(imports))
 }
 
-/// Sets `sdk` for every custom program in a description (rule 3). The programs start in `folder`.
+/// `Some(true)` if a command is known to use the SDK.
+fn found(command: &str, folder: &Path) -> Option<bool> {
+    (wallet::is_opened_by(command, folder) || imports_sdk(command, folder)).then_some(true)
+}
+
+/// What a description says about the keys of a neuron (rule 3).
+pub(super) fn stated(sdk: Option<bool>, command: Option<&str>, is_awaited: bool) -> Option<bool> {
+    sdk.or(command.filter(|command| command.is_empty() || !is_awaited).map(|_| true))
+}
+
+/// Sets `sdk` for every custom program in a description that is not undecided (rule 3). The programs start in `folder`.
 pub(super) fn declared(mut setup: NetworkSpec, folder: &Path) -> NetworkSpec {
+    let declare = |sdk: &mut Option<bool>, command: Option<&str>, is_awaited| {
+        *sdk = stated(*sdk, command, is_awaited).or_else(|| found(command?, folder));
+    };
     for subnet in &mut setup.subnets {
-        let validators = subnet.validators.iter_mut().map(|one| (&one.command, &mut one.sdk));
-        for (command, sdk) in
-            validators.chain(subnet.miners.iter_mut().map(|one| (&one.command, &mut one.sdk)))
-        {
-            *sdk = sdk.or_else(|| Some(imports_sdk(command.as_ref()?, folder)));
+        let awaited: Vec<bool> = subnet.miners.iter().map(|one| subnet.waits_for(&one.name)).collect();
+        subnet.validators.iter_mut().for_each(|one| declare(&mut one.sdk, one.command.as_deref(), true));
+        for (one, is_awaited) in subnet.miners.iter_mut().zip(awaited) {
+            declare(&mut one.sdk, one.command.as_deref(), is_awaited);
         }
     }
     setup
@@ -86,9 +105,10 @@ pub(super) fn choose_keys(all: &mut [NeuronRecord], in_scenario: bool) -> Result
             }
             continue;
         };
-        let of_sdk = neuron.sdk.unwrap_or_else(|| imports_sdk(program, &neuron.workdir));
-        (neuron.sdk, neuron.sdk_coldkey) = (Some(of_sdk), of_sdk && !in_scenario);
-        let new = key(&neuron.uri, of_sdk).map_err(|error| error.to_string())?.0.to_string();
+        neuron.sdk = neuron.sdk.or_else(|| found(program, &neuron.workdir));
+        let of_sdk = neuron.sdk == Some(true);
+        neuron.sdk_coldkey = of_sdk && !in_scenario;
+        let new = key(&neuron.uri, of_sdk).map_err(|error| error.to_string())?.account.to_string();
         let old = std::mem::replace(&mut neuron.hotkey, new.clone());
         // A validator's policy can name other neurons by their hotkeys, so replace the old hotkey in all policies.
         for policy in all.iter_mut().filter_map(|other| other.policy.as_mut()) {
@@ -113,11 +133,11 @@ pub(super) fn add_to(
     in_scenario: bool,
 ) -> Result<(), taonet_chain::Error> {
     for uri in DEV_ACCOUNTS.into_iter().filter(|_| !in_scenario) {
-        copy_balance(genesis, account(uri)?, key(uri, true)?.0);
+        copy_balance(genesis, account(uri)?, key(uri, true)?.account);
     }
     for neuron in neurons.iter().filter(|neuron| neuron.sdk == Some(true)) {
-        let hotkeys = (account(&neuron.uri)?, key(&neuron.uri, true)?.0);
-        let coldkeys = (account(&neuron.coldkey_uri)?, key(&neuron.coldkey_uri, neuron.sdk_coldkey)?.0);
+        let hotkeys = (account(&neuron.uri)?, key(&neuron.uri, true)?.account);
+        let coldkeys = (account(&neuron.coldkey_uri)?, key(&neuron.coldkey_uri, neuron.sdk_coldkey)?.account);
         change_keys(genesis, hotkeys, coldkeys);
         copy_balance(genesis, coldkeys.0, coldkeys.1);
     }
@@ -157,34 +177,6 @@ fn copy_balance(genesis: &mut Genesis, from: AccountId, account: AccountId) {
     }
 }
 
-/// Writes the wallet of a neuron into its folder.
-pub(super) fn write_wallet(dir: &Path, neuron: &NeuronRecord) -> io::Result<()> {
-    let write = |name: &str, value: &serde_json::Value| {
-        let mut file = File::options().write(true).create_new(true).mode(0o600).open(dir.join(name))?;
-        file.write_all(value.to_string().as_bytes())
-    };
-    fs::create_dir(dir.join("hotkeys"))?;
-    let coldkey = ("coldkey", &neuron.coldkey_uri, neuron.sdk_coldkey);
-    for (name, uri, of_sdk) in [coldkey, (HOTKEY_FILE, &neuron.uri, neuron.sdk == Some(true))] {
-        let (account, secret) =
-            key(uri, of_sdk).map_err(|error| io::Error::new(io::ErrorKind::InvalidInput, error))?;
-        let public = format!("0x{}", hex::encode(account.0));
-        let mut value =
-            json!({ "accountId": public, "publicKey": public, "ss58Address": account.to_string() });
-        if !of_sdk {
-            // Type 0 is ed25519. Omit the field for sr25519 keys, because older SDK releases refuse a key file with
-            // this field.
-            value["cryptoType"] = json!(0);
-        }
-        if name == "coldkey" {
-            write("coldkeypub.txt", &value)?;
-        }
-        value["privateKey"] = json!(format!("0x{}", hex::encode(secret)));
-        write(name, &value)?;
-    }
-    Ok(())
-}
-
 /// Returns a remedy if a program's log shows that the SDK could not reach the internet.
 pub(super) fn remedy(log: &str) -> Option<&'static str> {
     ["checkip.amazonaws.com", "ExternalIPNotFound"].iter().any(|words| log.contains(words)).then_some(
@@ -192,9 +184,6 @@ pub(super) fn remedy(log: &str) -> Option<&'static str> {
          offline/sitecustomize.py, as shown in docs/book/bring-your-subnet.md",
     )
 }
-
-/// The path of the hotkey's file inside a wallet.
-pub(super) const HOTKEY_FILE: &str = "hotkeys/default";
 
 /// The environment variables that configure btcli and the SDK. Some settings have several names, to cover all SDK
 /// releases.

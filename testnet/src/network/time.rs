@@ -13,23 +13,14 @@
 //! 5. The production mode changes on all nodes or on none. A change is refused while a node is down, because that node
 //!    would not learn of the change.
 //!
-//! In scenarios and with `--with-neurons`, each block waits for the neurons, so that the neurons take part in every
-//! epoch. A *custom* neuron is a user's own program.
-//!
-//! 6. A block waits until every running validator has submitted a transaction, but for at most one slot.
-//! 7. The last block before an epoch waits until every custom validator has submitted weights for that epoch. A
-//!    scenario waits only for a validator's first weights. Later weights might never arrive, because the scenario may
-//!    cut links.
-//! 8. If a custom miner has been registered for at least [`BLOCKS_TO_SERVE`] blocks, a block waits until the miner has
-//!    submitted its axon.
-//! 9. No block waits for a neuron that is paused or was killed. If a neuron has ended by itself, mining fails.
-//!    Other commands may pause, kill and restart neurons while a block waits.
+//! With `--with-neurons`, each block waits for the neurons (`waiting.rs`).
 
 use super::{
-    epochs::{BLOCKS_TO_SERVE, SERVING_TIMEOUT, none_ended, of_program},
     neurons::VALIDATOR,
     node::{Node, NodeState, request_failure},
-    record::{NeuronRecord, NodeRecord, Record},
+    pace::{self, LAST_BLOCKS, Pace},
+    record::{NodeRecord, Record},
+    waiting::before_block,
 };
 use std::{
     fmt,
@@ -39,7 +30,7 @@ use taonet_chain::Code;
 use taonet_node::{
     ApiError,
     client::Client,
-    proto::{Checkpoint, Control, Metagraph, Mined, Production, RevertRequest, mine_request::Until},
+    proto::{Checkpoint, Control, Mined, Production, RevertRequest, mine_request::Until},
 };
 use taonet_subnets::neurons::Policy;
 use tokio::time::{Instant, sleep, timeout};
@@ -55,9 +46,6 @@ const STATUS_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// How often a node is asked for its height.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
-
-/// How often the mempool is polled. The API has no stream of pending transactions.
-const MEMPOOL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// The lowest expected sync speed, in blocks per second. It is used to compute timeouts.
 const SLOWEST_SYNC: u64 = 50;
@@ -275,7 +263,7 @@ impl TimeControl {
         Err(ApiError::stopping())
     }
 
-    /// Mines the given number of blocks on a held network, and waits for the neurons before each block (rules 6 to 9).
+    /// Mines the given number of blocks on a held network, and waits for the neurons before each block.
     /// `progress` receives the blocks mined so far. While a block is delayed, `progress` also receives a message with
     /// the reason. Fails if a neuron has ended or is late.
     pub async fn mine_with_neurons(
@@ -285,16 +273,25 @@ impl TimeControl {
         mut progress: impl FnMut(&Mined, Option<&str>),
     ) -> Result<Mined, ApiError> {
         let (mut mined, mut record) = (Mined::default(), record.clone());
+        let mut pace =
+            (blocks > LAST_BLOCKS && pace::has_sdk_programs(&record)).then(Pace::before_waiting_epochs);
+        let slot = Duration::from_millis(if pace.is_some() { 0 } else { record.slot_ms });
         for blocks in 1..=blocks {
-            before_block(self.client(), &mut record, false, |text| progress(&mined, Some(text))).await?;
-            mined = Mined { blocks, ..self.mine(Until::Blocks(1), |_| {}).await.map_err(request_failure)? };
-            // Neurons connect to different nodes, so every node needs the block.
-            self.wait_for_all(mined.height, TimeControl::time_limit(1), |_| {})
-                .await
-                .map_err(request_failure)?;
+            if let Some(pace) = &mut pace {
+                record.find_restarted();
+                pace.wait(self.client(), &record).await.map_err(request_failure)?;
+            }
+            before_block(self.client(), &mut record, Some(slot), |text| progress(&mined, Some(text))).await?;
+            mined = Mined { blocks, ..self.mine_one().await.map_err(request_failure)? };
             progress(&mined, None);
         }
         Ok(mined)
+    }
+
+    /// Mines a block, and waits until all nodes have it, because neurons connect to different nodes.
+    pub(super) async fn mine_one(&self) -> Result<Mined, ApiError> {
+        let mined = self.mine(Until::Blocks(1), |_| {}).await?;
+        self.wait_for_all(mined.height, TimeControl::time_limit(1), |_| {}).await.map(|()| mined)
     }
 
     /// Waits until all nodes have the same block at `height`. Meanwhile, calls `progress` with the height of the
@@ -483,91 +480,4 @@ pub(super) fn list(absent: &[Absent]) -> String {
 
 pub(super) fn remedies(absent: &[Absent]) -> String {
     absent.iter().map(Absent::remedy).collect::<Vec<_>>().join("; ")
-}
-
-/// Waits until the next block may be made (rules 6 to 9). A scenario skips rule 6, because each of its blocks already
-/// takes a full slot.
-pub(super) async fn before_block(
-    client: &Client,
-    record: &mut Record,
-    in_scenario: bool,
-    mut waiting: impl FnMut(&str),
-) -> Result<(), ApiError> {
-    let started = Instant::now();
-    let slot = Duration::from_millis(if in_scenario { 0 } else { record.slot_ms });
-    let counts = |one: &NeuronRecord| !one.is_killed();
-    let is_excused = |one: &NeuronRecord| one.is_killed() || NodeState::of(one.process) == NodeState::Paused;
-    for (index, neuron) in record.neurons.clone().iter().enumerate() {
-        // If the subnet was dissolved, there is no metagraph and nothing to wait for.
-        let metagraph =
-            if neuron.program.is_some() { client.metagraph(neuron.netuid).await.ok() } else { None };
-        let missing = metagraph.and_then(|metagraph| missing(neuron, &metagraph, in_scenario));
-        let is_awaited = || missing.is_some() || neuron.role == VALIDATOR && started.elapsed() < slot;
-        while is_awaited()
-            && !is_excused(&record.neurons[index])
-            && !has_submitted(client, neuron).await.map_err(request_failure)?
-        {
-            none_ended(record, counts)?;
-            if let Some(missing) = missing {
-                if started.elapsed() > SERVING_TIMEOUT {
-                    let check = format!(
-                        "it has {missing} after {SERVING_TIMEOUT:?}, so the next block cannot be made"
-                    );
-                    return Err(of_program(neuron, check));
-                }
-                waiting(&format!(" waiting for {}, which has {missing}", neuron.name));
-            }
-            sleep(MEMPOOL_INTERVAL).await;
-        }
-    }
-    none_ended(record, counts)
-}
-
-/// Says what a custom program must still submit before the next block (rules 7 and 8).
-fn missing(neuron: &NeuronRecord, metagraph: &Metagraph, in_scenario: bool) -> Option<&'static str> {
-    let subnet = metagraph.subnet.as_ref()?;
-    let on_chain = metagraph.neurons.iter().find(|one| one.hotkey == neuron.hotkey)?;
-    if neuron.role != VALIDATOR {
-        let is_due = subnet.height >= on_chain.registered_at + BLOCKS_TO_SERVE;
-        return (is_due && on_chain.axon.is_none()).then_some("published no axon");
-    }
-    let since = if in_scenario { 0 } else { subnet.last_epoch_block };
-    let has_weights = on_chain.last_update >= since.max(on_chain.registered_at + 1);
-    // An epoch in block N runs before that block's transactions, so the weights must be in block N - 1. The next block
-    // is N - 1 when the current height is N - 2.
-    let is_due = subnet.next_epoch_block == Some(subnet.height + 2);
-    (is_due && on_chain.validator_permit && !has_weights).then_some("set no weights for the next epoch")
-}
-
-/// Whether a transaction of the neuron is in the node's mempool.
-async fn has_submitted(client: &Client, neuron: &NeuronRecord) -> Result<bool, ApiError> {
-    Ok(neuron.next_nonce(client).await? > client.account(&neuron.account()?).await?.nonce)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use taonet_node::proto::{Neuron, Subnet};
-
-    #[test]
-    fn only_the_last_block_before_an_epoch_needs_the_weights_of_that_epoch() {
-        let keys = ("//judge".to_owned(), String::new());
-        let judge = crate::network::neurons::neuron("judge", keys, 1, VALIDATOR).expect("a neuron");
-        let table = [
-            (37, 19, false, false),
-            (38, 19, false, true),
-            (38, 20, false, false),
-            (39, 19, false, false),
-            (38, 19, true, false),
-            (38, 0, true, true),
-        ];
-        for (height, last_update, in_scenario, waits) in table {
-            let subnet =
-                Subnet { height, last_epoch_block: 20, next_epoch_block: Some(40), ..Subnet::default() };
-            let hotkey = judge.hotkey.clone();
-            let neuron = Neuron { hotkey, last_update, validator_permit: true, ..Neuron::default() };
-            let metagraph = Metagraph { subnet: Some(subnet), neurons: vec![neuron] };
-            assert_eq!(missing(&judge, &metagraph, in_scenario).is_some(), waits, "{height} {last_update}");
-        }
-    }
 }

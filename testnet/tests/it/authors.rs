@@ -145,7 +145,9 @@ fn a_program_that_exits_fails_the_network_with_its_exit_code_and_log() {
             assert!(printed.contains(part), "{way:?}: {part} is missing in\n{printed}");
         }
     }
-    assert_eq!(fs::read_dir(home.0.path()).map_or(0, Iterator::count), 0, "the home folder should be empty");
+    let left: Vec<_> =
+        fs::read_dir(home.0.path()).expect("a folder").flatten().map(|one| one.file_name()).collect();
+    assert_eq!(left, ["logs"], "only the logs should be left");
 }
 
 #[test]

@@ -83,9 +83,9 @@ struct SetParam {
 
 fn set_param(name: &str, value: &str, netuid: Option<u16>) -> Result<Call, ApiError> {
     let name = name.replace('-', "_");
-    let param = Param::by_name(&name).ok_or_else(|| {
-        let hint = "List the parameters with `taonet hparams list`.";
-        ApiError::invalid(format!("unknown parameter `{name}`"), hint)
+    let (own, value) = taonet_chain::params::names::own_setting(&name, value);
+    let param = Param::by_name(own).ok_or_else(|| {
+        ApiError::invalid(format!("unknown parameter `{name}`"), &crate::cli::names::parameter_hint(&name))
     })?;
     match (param.scope, netuid) {
         (Scope::Network, Some(_)) => {

@@ -1,0 +1,174 @@
+//! Makes blocks as fast as programs of the official SDK can follow.
+//!
+//! Such a program sleeps for seconds, looks at the height, and sets weights about once in a tempo. The blocks between
+//! two of its weights are of no use to it, but it cannot sign a transaction while they rush by.
+//!
+//! Rules:
+//! 1. A block comes after a slot, or earlier if no running neuron needs the time. A neuron that has a transaction
+//!    waiting needs none.
+//! 2. A miner needs the time until its first transaction is in a block.
+//! 3. A validator that does not use the SDK needs the time of every block.
+//! 4. A validator that uses the SDK needs the time while it computes ([`QUIET`]), and while its weights are *due*: a
+//!    tempo and the rate limit have passed since its last weights.
+//! 5. If an epoch will wait for weights, they are also due in the last [`LAST_BLOCKS`] blocks before it, because a
+//!    program may need new blocks to notice the epoch.
+
+use super::{
+    epochs::parameter,
+    neurons::VALIDATOR,
+    node::NodeState,
+    record::{NeuronRecord, Record},
+    time::TimeControl,
+    waiting::has_submitted,
+};
+use std::{
+    collections::{BTreeMap, VecDeque},
+    future::pending,
+    time::Duration,
+};
+use taonet_node::{
+    ApiError, Client,
+    proto::{Neuron, Production, Subnet},
+};
+use tokio::time::{Instant, sleep};
+
+/// See rule 5.
+pub(super) const LAST_BLOCKS: u64 = 20;
+
+/// A program does not compute if it has used at most one tick of processor time, 10 ms, for this long.
+const QUIET: Duration = Duration::from_millis(250);
+
+/// The shortest time between two blocks, and how often the neurons are checked.
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
+
+/// Whether a network runs a program of the official SDK.
+pub(super) fn has_sdk_programs(record: &Record) -> bool {
+    record.neurons.iter().any(|neuron| neuron.sdk == Some(true) && !neuron.is_idle())
+}
+
+/// Decides when the next block comes.
+#[derive(Default)]
+pub(super) struct Pace {
+    /// Whether rule 5 applies.
+    epochs_wait: bool,
+    /// The rate limit for weights, by netuid.
+    rate_limits: BTreeMap<u16, u64>,
+    /// The processor time of each validator at recent moments, by name.
+    ticks: BTreeMap<String, VecDeque<(Instant, u64)>>,
+}
+
+impl Pace {
+    /// The pace for a caller that makes each epoch wait for weights.
+    pub(super) fn before_waiting_epochs() -> Pace {
+        Pace { epochs_wait: true, ..Pace::default() }
+    }
+
+    /// Waits until the next block may come. Returns whether that is earlier than a slot.
+    pub(super) async fn wait(&mut self, client: &Client, record: &Record) -> Result<bool, ApiError> {
+        let (started, mut needs) = (Instant::now(), Vec::new());
+        let running = record.neurons.iter().filter(|one| NodeState::of(one.process) == NodeState::Running);
+        for neuron in running {
+            if neuron.role == VALIDATOR {
+                needs.push((neuron, neuron.sdk != Some(true) || self.is_due(client, neuron).await?));
+            } else if neuron.is_awaited() && client.account(&neuron.account()?).await?.nonce == 0 {
+                needs.push((neuron, true));
+            }
+        }
+        'poll: while started.elapsed() < Duration::from_millis(record.slot_ms) {
+            sleep(POLL_INTERVAL).await;
+            for (neuron, needs_time) in &needs {
+                if (*needs_time || self.computes(neuron)) && !has_submitted(client, neuron).await? {
+                    continue 'poll;
+                }
+            }
+            return Ok(true);
+        }
+        Ok(false)
+    }
+
+    async fn is_due(&mut self, client: &Client, validator: &NeuronRecord) -> Result<bool, ApiError> {
+        let netuid = validator.netuid;
+        // The subnet may have been dissolved.
+        let metagraph = client.metagraph(netuid).await.unwrap_or_default();
+        let on_chain = metagraph.neurons.iter().find(|one| one.hotkey == validator.hotkey);
+        let Some((subnet, on_chain)) = metagraph.subnet.as_ref().zip(on_chain) else { return Ok(false) };
+        let rate_limit = match self.rate_limits.get(&netuid) {
+            Some(known) => *known,
+            None => parameter(client, netuid, "weights_set_rate_limit").await?,
+        };
+        self.rate_limits.insert(netuid, rate_limit);
+        Ok(is_due(subnet, on_chain, rate_limit, self.epochs_wait))
+    }
+
+    fn computes(&mut self, neuron: &NeuronRecord) -> bool {
+        let (now, earlier) = (Instant::now(), self.ticks.entry(neuron.name.clone()).or_default());
+        let Some(ticks) = neuron.process.and_then(|wrapper| wrapper.ticks_of_sleeping_program()) else {
+            earlier.clear();
+            return true;
+        };
+        while earlier.get(1).is_some_and(|(at, _)| now - *at >= QUIET) {
+            earlier.pop_front();
+        }
+        earlier.push_back((now, ticks));
+        earlier.front().is_none_or(|(at, then)| now - *at < QUIET || ticks.abs_diff(*then) > 1)
+    }
+}
+
+/// Rules 4 and 5.
+fn is_due(subnet: &Subnet, validator: &Neuron, rate_limit: u64, epochs_wait: bool) -> bool {
+    let is_missing = validator.last_update < subnet.last_epoch_block.max(validator.registered_at + 1);
+    let is_near = subnet.next_epoch_block.is_some_and(|next| next <= subnet.height + LAST_BLOCKS);
+    subnet.height.saturating_sub(validator.last_update) > rate_limit.max(subnet.tempo.into())
+        || epochs_wait && is_missing && is_near
+}
+
+/// Runs `work` while blocks come at this pace. Afterwards, and if blocks cannot be mined, they come once in a slot.
+pub(super) async fn during<T>(
+    record: &Record,
+    work: impl Future<Output = Result<T, ApiError>>,
+) -> Result<T, ApiError> {
+    let Ok(mut control) = TimeControl::of(record).await else { return work.await };
+    // Repeated weights would look like the validators' own.
+    control.validators.clear();
+    let mine = async || {
+        let mut pace = Pace::default();
+        control.hold().await?;
+        loop {
+            pace.wait(control.client(), record).await?;
+            control.mine_one().await?;
+        }
+    };
+    let blocks = async {
+        // A program may have mined a block itself, or stopped a node. If that matters, `work` fails.
+        let _: Result<(), ApiError> = mine().await;
+        let _ = control.release(Production::Interval).await;
+        pending().await
+    };
+    let done = tokio::select! { done = work => done, never = blocks => never }?;
+    control.release(Production::Interval).await.map(|()| done)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn weights_are_due_after_a_tempo_and_before_an_epoch_that_waits() {
+        let table = [
+            (150, 50, 0, false, false),
+            (151, 50, 0, false, true),
+            (151, 50, 120, false, false),
+            (179, 90, 0, true, false),
+            (180, 90, 0, true, true),
+            (180, 90, 0, false, false),
+            (180, 100, 0, true, false),
+        ];
+        for (height, last_update, rate_limit, epochs_wait, due) in table {
+            let (last_epoch_block, next_epoch_block) = (100, Some(200));
+            let subnet =
+                Subnet { height, tempo: 100, last_epoch_block, next_epoch_block, ..Subnet::default() };
+            let validator = Neuron { last_update, ..Neuron::default() };
+            assert_eq!(is_due(&subnet, &validator, rate_limit, epochs_wait), due, "{height} {last_update}");
+        }
+    }
+}
