@@ -231,6 +231,12 @@ calls! {
     /// Lets the owner of a subnet divide its emission among its mechanisms. The parts are in 65,535ths; `None` means
     /// equal parts.
     66 set_mechanism_split SetMechanismSplit { netuid: u16, split: Option<Vec<u16>> } costs 200, Governing;
+    /// Lets the owner of a subnet change some parts of the split of its alpha. `uids` are slots: 0 burn, 1 recycle,
+    /// 2 owner, 3 validator, 4 miner. The parts are in (2^64 - 1)ths.
+    190 set_subnet_emission_weights SetEmissionWeights { netuid: u16, uids: Vec<u16>, values: Vec<u64> }
+        costs 200, Governing;
+    /// Like `SetEmissionWeights`, but a slot that is left out becomes 0. The slots must be in ascending order.
+    191 set_subnet_emission_weights_v2 SetEmissionSplit { netuid: u16, slots: Vec<(u16, u64)> } costs 200, Governing;
 
     // Governance by a single key, or by vote of the *holders*: the coldkeys that have locked stake on root. The public
     // network does not have these calls.

@@ -564,6 +564,34 @@ call_errors! {
     1036 InvalidVotingPowerEmaAlpha InvalidArgument "The step of the voting power is above 1."
         "Choose a value of at most 10^18.";
 
+    // The split of a subnet's alpha.
+    1060 EmissionWeightsLengthMismatch InvalidArgument "The lists of slots and of parts differ in length."
+        "Give one part for each slot.";
+    1061 EmissionWeightIndexOutOfRange InvalidArgument "A split has no such slot."
+        "Use 0 burn, 1 recycle, 2 owner, 3 validator or 4 miner.";
+    1062 EmissionWeightIndexDuplicated InvalidArgument "A slot of the split is named twice."
+        "Name each slot once.";
+    1063 EmissionSlotsNotAscending InvalidArgument "The slots of the split are not in ascending order."
+        "List each slot once, in the order burn, recycle, owner, validator, miner.";
+    1064 GammaEmissionTargetNotWhitelisted InvalidArgument "No subnet is approved for a gamma share."
+        "Divide the alpha among the five ordinary slots.";
+    1065 EmissionWeightsNotSettableOnRoot InvalidArgument "Root emits no alpha, so it has no split."
+        "Name another subnet.";
+    1066 BurnRecycleEmissionAboveMaximum InvalidArgument "The split burns and recycles more than 33 %."
+        "Burn and recycle at most 33 % together.";
+    1067 OwnerEmissionAboveMaximum InvalidArgument "The split gives the owner more than 33 %."
+        "Give the owner at most 33 %.";
+    1068 ValidatorEmissionAboveMaximum InvalidArgument "The split gives validators more than 50 %."
+        "Give validators at most 50 %.";
+    1069 MinerEmissionBelowMinimum InvalidArgument "The split gives miners less than 33 %."
+        "Lower the other parts, so that miners get at least 33 %.";
+    1070 EmissionWeightsDoNotSumToOne InvalidArgument "The parts of the split do not add up to the whole."
+        "Make the five parts add up to exactly 2^64 - 1.";
+    1071 ValidatorEmissionTooLowToPreserveRoot InvalidArgument "Root would get all of the validators' part."
+        "Give validators more than root's share, which `taonet explain emission` shows.";
+    1072 Deprecated Disabled "The runtime of this network has replaced this setting."
+        "Set the owner's cut as a part of the split, with `taonet subnets set-split`.";
+
     // Baskets, and the stake of runtime 495.
     1120 ReplacedByBaskets Disabled "Baskets have no claim types, no automatic claims and no thresholds of subnets."
         "Claim with `taonet root claim`. The only threshold is root_claim_threshold of subnet 0.";

@@ -140,6 +140,8 @@ pub enum Event {
     /// The division of a subnet's emission among its mechanisms was set. The parts are in 65,535ths; `None` means equal
     /// parts.
     MechanismSplitSet { netuid: u16, split: Option<Vec<u16>> } = 66,
+    /// The split of a subnet's alpha was set: burn, recycle, owner, validator and miner, in (2^64 - 1)ths.
+    SubnetEmissionWeightsSet { netuid: u16, weights: Vec<u64> } = 219,
 
     /// An epoch ran and its emission was paid. The first epoch of a subnet has index 1.
     EpochRan { netuid: u16, index: u64, block: u64 } = 70,

@@ -150,8 +150,8 @@ impl Param {
         self.unit.show(value)
     }
 
-    /// Parses a value: an integer in the parameter's unit, `true` or `false`, the name of a rule, or the decimal form
-    /// of a fixed-point number.
+    /// Parses a value: an integer in the parameter's unit, `true` or `false`, the name of a rule, the decimal form of
+    /// a fixed-point number, or a fraction in percent, such as `18%`.
     pub fn parse(&self, text: &str) -> Option<i128> {
         self.unit.parse(text)
     }
@@ -338,6 +338,8 @@ impl Unit {
             (Unit::Flag, "true" | "on" | "1", _) => Some(1),
             (Unit::Flag, "false" | "off" | "0", _) => Some(0),
             (Unit::Flag, ..) => None,
+            (Unit::Part16, ..) if text.ends_with('%') => from_percent(text, u16::MAX.into()),
+            (Unit::Part64, ..) if text.ends_with('%') => from_percent(text, u64::MAX.into()),
             (_, _, Some(bits)) if text.contains('.') => match text.strip_prefix('-') {
                 Some(text) => from_decimal(text, bits).map(|raw| -raw),
                 None => from_decimal(text, bits),
@@ -379,6 +381,16 @@ fn from_decimal(text: &str, bits: u32) -> Option<i128> {
     let numerator = fraction.parse::<u128>().ok()? << bits;
     let rounded = (2 * numerator + scale) / (2 * scale);
     i128::try_from(whole.checked_mul(1 << bits)?.checked_add(rounded)?).ok()
+}
+
+/// Converts text such as `5.5%` to that part of `whole`, rounded down.
+fn from_percent(text: &str, whole: i128) -> Option<i128> {
+    let number = text.strip_suffix('%')?.trim_end();
+    let (integer, fraction) = number.split_once('.').unwrap_or((number, ""));
+    let digits: u64 = format!("{integer}{fraction}").parse().ok()?;
+    whole
+        .checked_mul(digits.into())?
+        .checked_div(10i128.checked_pow(u32::try_from(fraction.len() + 2).ok()?)?)
 }
 
 #[cfg(test)]

@@ -38,7 +38,7 @@ use crate::{
     event::Event,
     hooks,
     ledger::{
-        added_params, blocks, children, claims,
+        added_params, blocks, children, claims, emission,
         epochs::{self as ledger_epochs, EpochFunction},
         issuance, params,
         registration::{burn_rule, forget_old_work},
@@ -59,6 +59,7 @@ use taonet_subnets::{
         decay_factor,
         historic::{IntervalRule, Prices},
     },
+    yuma::schedule::Counters,
 };
 
 /// The automatic claims of a block read at most this many entries, which takes about 60 ms. A hotkey counts as one
@@ -106,17 +107,22 @@ pub fn step_observed(
     }
     let credit = issuance::mint_block(state, block_emission(issuance::issuance(state).total));
     observer.note(StepEvent::Minted(credit));
+    hurry_epochs(state, &mut live, |clock| clock.demand_if_overdue(block.number));
     events.extend(timelocks::open_weights(state, &live, &network, block.number));
-    let rest = coinbase::run(state, &mut live, &network, credit, observer);
+    let rest = coinbase::run(state, &mut live, &network, (block.number, credit), observer);
     issuance::destroy(state, rest);
     observer.note(StepEvent::Destroyed(rest));
+    hurry_epochs(state, &mut live, |clock| clock.limit_wait(block.number));
     let (due, decisions) = epochs::run_due_epochs(state, &mut live, &network, block.number);
     events.extend(decisions);
     if !due.is_empty() {
         store(state, &live);
     }
     for (netuid, pending) in due {
-        events.extend(payout::run(state, netuid, pending, block.number, epoch, observer));
+        emission::count_owner_cut(state, netuid, pending.owner);
+        let pay =
+            |state: &mut Overlay<'_>| payout::run(state, netuid, pending, block.number, epoch, observer);
+        events.extend(ledger_epochs::with_budgets(state, netuid, &pending, pay));
         // A payout changes only its own subnet.
         if let Some(live) = live.iter_mut().find(|live| live.netuid == netuid) {
             live.subnet = subnets::state_of(state, netuid).unwrap_or_default();
@@ -145,6 +151,17 @@ fn load(state: &dyn StateRead) -> Vec<LoadedSubnet> {
 
 fn store(state: &mut Overlay<'_>, live: &[LoadedSubnet]) {
     live.iter().for_each(|live| subnets::put_state(state, live.netuid, &live.subnet));
+}
+
+/// Applies `rule` to the epoch counters of all subnets except root, if the runtime makes late epochs overdue.
+fn hurry_epochs(state: &dyn StateRead, live: &mut [LoadedSubnet], rule: impl Fn(&mut Counters)) {
+    let has_rule = added_params::runtime(state).overdue_after_tempo;
+    for LoadedSubnet { params, subnet, .. } in live.iter_mut().filter(|live| has_rule && live.netuid != ROOT)
+    {
+        let mut clock = subnet.clock.counters(params.tempo);
+        rule(&mut clock);
+        subnet.clock = clock.into();
+    }
 }
 
 fn update_moving_prices(live: &mut [LoadedSubnet], network: &NetworkParams, block: u64) {

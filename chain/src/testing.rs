@@ -29,6 +29,16 @@ pub(crate) fn chain() -> MemoryChain {
     MemoryChain::new(&Genesis::dev(DevOptions::default())).expect("the preset builds")
 }
 
+/// The dev genesis under the newest runtime.
+pub(crate) fn latest_genesis() -> Genesis {
+    Genesis::dev(DevOptions::default()).with_runtime(crate::params::runtimes::Runtime::LATEST)
+}
+
+/// A dev chain under the newest runtime, at block 0.
+pub(crate) fn latest_chain() -> MemoryChain {
+    MemoryChain::new(&latest_genesis()).expect("the preset builds")
+}
+
 /// The state of a dev chain at block 0.
 pub(crate) fn dev_state() -> MemoryState {
     chain().state

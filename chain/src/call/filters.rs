@@ -148,7 +148,7 @@ rows! {
         serve_axon serve_axon_tls serve_prometheus associate_evm_key set_commitment;
     [Owner, SubnetLeaseBeneficiary, NonCritical, NonTransfer, NonFungible] =>
         set_subnet_identity update_symbol sudo_set_alpha_values set_mechanism_split sudo_trim_to_max_allowed_uids
-        sudo_trim_null_uids_batch;
+        sudo_trim_null_uids_batch set_subnet_emission_weights set_subnet_emission_weights_v2;
     [SubnetLeaseBeneficiary, NonCritical, NonTransfer, NonFungible] => start_call;
     [NonCritical, NonTransfer, NonFungible] =>
         batch remark set_param trigger_epoch try_associate_hotkey set_coldkey_auto_stake_hotkey increase_take

@@ -10,7 +10,7 @@ use super::{
     governance::{self, Setter},
     keys, locking, owner,
     prelude::*,
-    register, serve,
+    register, serve, split,
     stake::{self, Limit},
     stake_moves::{self, Kind, Move},
     weights::{self, Submission},
@@ -283,6 +283,10 @@ fn execute(state: &mut Overlay<'_>, block: &BlockContext, caller: Origin<'_>, ca
         Call::SetMechanismSplit { netuid, split } => {
             owner::set_split(state, now, caller, *netuid, split.as_deref())
         }
+        Call::SetEmissionWeights { netuid, uids, values } => {
+            split::change(state, now, caller, *netuid, (uids, values))
+        }
+        Call::SetEmissionSplit { netuid, slots } => split::replace(state, now, caller, *netuid, slots),
 
         Call::BurnedRegister { netuid, hotkey } => {
             register::burned_register(state, now, origin, *netuid, hotkey, Tao::MAX)

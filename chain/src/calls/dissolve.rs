@@ -10,7 +10,7 @@
 //!    protocol's alpha. Their stakers get correspondingly more TAO, even if they bought just before the dissolution.
 //!    The exception does not apply if `payout_rule` is `fair`.
 //! 3. If the subnet was created before `network_registration_start_block`, its owner gets the lock cost back, minus the
-//!    value of the owner's cut in the last epoch.
+//!    value of the owner's cut in the last epoch. In runtime 495, all cuts of the owner count.
 //! 4. The TAO that remains in the subnet's account is recycled, except for the existential deposit.
 //! 5. The subnet's data is removed. The next subnet with the same netuid inherits three things (matches subtensor):
 //!    some parameters ([`inherited`]), the root proportion, and the auto-stake hotkeys of coldkeys.
@@ -32,6 +32,7 @@ use crate::{
         accounts::subnet_account,
         baskets, burned,
         claims::ROOT_RATES_PREFIX,
+        emission,
         stakes::STAKE_SHARES_PREFIX,
         subnets::{Dissolution, Remains},
         tables,
@@ -115,6 +116,7 @@ fn count_entries(state: &dyn StateRead, netuid: u16, meter: &mut CostMeter) {
 
 /// Dissolves a subnet now, or starts a dissolution over several blocks if the subnet is too large.
 pub(super) fn dissolve(state: &mut Overlay<'_>, netuid: u16) -> Vec<Event> {
+    emission::empty_reservoir(state, netuid);
     let is_too_large = is_too_large(state, netuid);
     let mut events = baskets::leave_subnet(state, netuid);
     if is_too_large {
@@ -130,6 +132,8 @@ fn start_dissolution(state: &mut Overlay<'_>, netuid: u16) {
     (params.subtoken_enabled, params.registration_allowed) = (false, false);
     params::put_subnet(state, netuid, &params);
     claims::forget_rates(state, netuid);
+    let cut = subnets::state_of(state, netuid).unwrap_or_default().pending.owner;
+    emission::count_owner_cut(state, netuid, cut);
     subnets::update(state, netuid, |subnet| subnet.pending = Default::default());
     let claims = protocol_claim(state, netuid).units().into();
     let pot = subnets::state_of(state, netuid).unwrap_or_default().pool.tao;
@@ -199,6 +203,7 @@ fn dissolve_now(state: &mut Overlay<'_>, netuid: u16) -> Vec<Event> {
     children::forget_subnet(state, netuid);
     neurons::forget_subnet(state, netuid);
     epochs::forget_subnet(state, netuid);
+    emission::forget_subnet(state, netuid);
     params::forget_subnet(state, netuid);
     added_params::forget_subnet(state, netuid);
     burned::forget_subnet(state, netuid);
@@ -251,6 +256,7 @@ fn refund_lock(state: &mut Overlay<'_>, netuid: u16) {
     let Some(owner) = subnet.owner.filter(|_| is_old) else { return };
     let emitted: u128 = epochs::emission(state, netuid).into_iter().map(u128::from).sum();
     let cut = emitted * u128::from(network.subnet_owner_cut) / u128::from(u16::MAX);
+    let cut = emission::owner_cut_accrued(state, netuid).map_or(cut, |all| all.units().into());
     let price = subnets::state_of(state, netuid).unwrap_or_default().pool.price();
     let worth = U96F32::from_int(i128::try_from(cut).unwrap_or(i128::MAX)).mul(price.convert()).to_u64();
     let spendable = accounts::spendable(state, &subnet_account(netuid));

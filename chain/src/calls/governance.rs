@@ -6,8 +6,8 @@
 //!    freeze never applies to proposals that the token holders have accepted. Rate limits apply only to subnet owners.
 //! 2. Setting the tempo restarts the count of blocks to the next epoch. Changing the number of mechanisms gives all
 //!    mechanisms equal shares of the emission. Raising the minimum nomination unstakes all nominations below it.
-//! 3. On development networks anybody can set any parameter except the built-in constants, at any
-//!    time, to any value in its range.
+//! 3. On development networks anybody can set any parameter of the network's runtime, at any time, to any value in its
+//!    range. The exceptions are the built-in constants, the runtime itself, and single parts of a split.
 //!
 //! Rules for authorities:
 //! 4. Governance appoints the list of authorities and chooses the consensus mode.
@@ -22,6 +22,7 @@ use crate::{
     authority::{Authority, AuthoritySet, ConsensusMode},
     ledger::{
         added_params::Place,
+        emission::{self, SPLIT_PARAMS},
         params::{check_owner_rate, is_frozen, set_owner_clock},
     },
     params::{Param, ParamId, Rate, Scope, Setting, SubnetParams, WhoMaySet, Window},
@@ -64,6 +65,9 @@ impl Setter<'_> {
         )?;
         match (param.who, self) {
             (WhoMaySet::Constant, _) | (WhoMaySet::Fixed, Setter::Account(_)) => Err(CallError::CallDisabled),
+            _ if param.id == ParamId::runtime || SPLIT_PARAMS.contains(&param.id) => {
+                Err(CallError::CallDisabled)
+            }
             _ => Ok(()),
         }
     }
@@ -78,6 +82,9 @@ pub(super) fn set_param(
     (id, value): (ParamId, i128),
 ) -> CallResult {
     let param = Param::by_id(id).ok_or(CallError::InvalidValue)?;
+    let runtime = added_params::runtime(state);
+    ensure(runtime.has(id), CallError::NeedsNewerRuntime)?;
+    ensure(!runtime.has_retired(id), CallError::Deprecated)?;
     let before = params::network(state).nominator_min_required_stake;
     match (param.scope, netuid) {
         (Scope::Network, None) => set_network(state, setter, param, value)?,
@@ -124,6 +131,9 @@ fn set_network(
     let is_set = network.set(param.id, value) || added_params::set(state, Place::Network, param.id, value);
     ensure(param.allows(value) && is_set, param.error)?;
     params::put_network(state, &network);
+    if matches!(param.id, ParamId::emission_bar_rank | ParamId::emission_bar_quantile) {
+        emission::set_gate_bar(state, U64F64::ZERO);
+    }
     Ok(())
 }
 
@@ -200,7 +210,10 @@ fn check_consistent(
         ParamId::max_allowed_uids => {
             (max >= min && usize::from(max) >= count && uids_fit, CallError::InvalidValue)
         }
-        ParamId::mechanism_count => (uids_fit, CallError::InvalidValue),
+        ParamId::mechanism_count => {
+            let most = added_params::network(state).max_mechanism_count;
+            (values.mechanism_count <= most && uids_fit, CallError::InvalidValue)
+        }
         ParamId::min_allowed_uids => (min < max && usize::from(min) < count, CallError::InvalidValue),
         ParamId::max_allowed_validators => (values.max_allowed_validators <= max, CallError::InvalidValue),
         ParamId::alpha_low | ParamId::alpha_high => {

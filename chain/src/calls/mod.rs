@@ -15,6 +15,7 @@ mod locking;
 mod owner;
 mod register;
 mod serve;
+mod split;
 mod stake;
 mod stake_moves;
 mod weights;

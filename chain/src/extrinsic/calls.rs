@@ -15,7 +15,7 @@ mod proxies;
 
 use super::types::{
     BoundedVec, CommitmentInfo, FixedI128, FixedU128, RootClaimTypeEnum, SubnetIdentityV3, enum_type,
-    public::{H160, RecycleOrBurnEnum},
+    public::{EmissionSlot, H160, RecycleOrBurnEnum},
 };
 use crate::{
     Error::{self, NotText, Unavailable},
@@ -508,6 +508,21 @@ pallets! {
             => of_subnet(netuid, ParamId::activity_cutoff_factor, factor_milli);
         122 sudo_set_max_timelocked_commits_per_hotkey { netuid: u16, max_commits: u8 }
             => of_subnet(netuid, ParamId::max_timelocked_commits, max_commits);
+        88 sudo_set_max_mechanism_count { max_mechanism_count: MechId }
+            => of_network(ParamId::max_mechanism_count, max_mechanism_count);
+        100 sudo_set_emission_bar_quantile { quantile: U64F64 }
+            => of_network(ParamId::emission_bar_quantile, signed(quantile));
+        101 sudo_set_emission_gate_exponent { exponent: U64F64 }
+            => of_network(ParamId::emission_gate_exponent, signed(exponent));
+        102 sudo_set_emission_bar_rank { rank: u16 } => of_network(ParamId::emission_bar_rank, rank);
+        114 sudo_set_subnet_emission_weights { netuid: u16, uids: Vec<u16>, values: Vec<u64> }
+            => Call::SetEmissionWeights { netuid, uids, values };
+        120 sudo_set_subnet_emission_weights_v2 { netuid: u16, split: BoundedVec<(EmissionSlot, u64)> } => {
+            let slots = split.0.into_iter().map(|(slot, part)| (slot.number(), part)).collect();
+            Call::SetEmissionSplit { netuid, slots }
+        };
+        131 sudo_set_subnet_emission_weights_rate_limit { rate_limit: u64 }
+            => of_network(ParamId::split_rate_limit, rate_limit);
     }
 
     /// A pause of all calls that move value.

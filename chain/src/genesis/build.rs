@@ -8,7 +8,7 @@
 //! 4. A subnet that is copied from another network gets its first emission block and its moving price from its recorded
 //!    history instead ([`super::history`]).
 
-use super::{Genesis, GenesisNeuron, GenesisSubnet, ParamText, ParamTexts, Timing};
+use super::{Genesis, GenesisNeuron, GenesisSubnet, ParamText, ParamTexts, Timing, runtime::is_stored_value};
 use crate::{
     Error,
     authority::{AuthoritySet, ConsensusMode, MAX_AUTHORITIES},
@@ -48,6 +48,7 @@ impl Genesis {
         let mut state = Overlay::new(&empty);
         self.check_id()?;
         self.check_timing()?;
+        self.check_runtime()?;
         let listed = self.listed_authorities()?;
         let settings = Settings {
             genesis: self.hash(),
@@ -63,6 +64,7 @@ impl Genesis {
         self.add_accounts(&mut state)?;
         self.add_params(&mut state)?;
         self.add_subnets(&mut state)?;
+        self.add_emission(&mut state)?;
         self.add_root_stakes(&mut state)?;
         crate::ledger::burned::start(&mut state);
         let authorities = self.choose_authorities(&mut state, &listed)?;
@@ -333,7 +335,7 @@ fn set_params(
     texts: &ParamTexts,
     mut set: impl FnMut(ParamId, i128) -> bool,
 ) -> Result<(), Error> {
-    for (name, ParamText(text)) in texts {
+    for (name, ParamText(text)) in texts.iter().filter(|(name, _)| !is_stored_value(place, name)) {
         let field = format!("{field}.{name}");
         let (own, text) = names::own_setting(name, text);
         if own != name && texts.contains_key(own) {

@@ -14,6 +14,7 @@ mod build;
 pub mod history;
 mod localnet;
 mod presets;
+pub mod runtime;
 
 use crate::{
     Error,
@@ -301,10 +302,10 @@ impl Genesis {
     /// # Errors
     /// The TOML is invalid, or a field has an invalid value. The error names the line or the field.
     pub fn from_toml(text: &str) -> Result<Genesis, Error> {
-        let genesis: Genesis = toml::from_str(text).map_err(|error| {
-            let before = error.span().and_then(|span| text.get(..span.start));
+        let genesis: Genesis = runtime::read_toml(text, &["params"]).map_err(|(message, span)| {
+            let before = span.and_then(|span| text.get(..span.start));
             let line = before.map(|before| before.matches('\n').count() + 1);
-            let sentence = error.message().trim_end_matches('.').replace('\n', "; ");
+            let sentence = message.trim_end_matches('.').replace('\n', "; ");
             let remedy = "Correct this line; for an example, see the genesis.toml that `taonet up` writes.";
             Error::Genesis { line, field: String::new(), sentence, remedy }
         })?;

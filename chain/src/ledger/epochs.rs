@@ -10,7 +10,10 @@
 //!    weights for that UID are set to zero.
 //! 4. When a subnet is trimmed to fewer neurons, everything that is stored by UID moves to the neuron's new UID.
 
-use super::{children, commits, neurons, params, subnets};
+use super::{
+    children, commits, neurons, params,
+    subnets::{self, Pending},
+};
 use crate::{
     crypto::AccountId,
     state::{Overlay, StateRead, table::tables},
@@ -36,6 +39,7 @@ tables! {
     VALIDATOR_TRUST: Table<u16, Vec<u16>> = 59, "How closely each validator's weights agree with the consensus.";
     EMISSION: Table<u16, Vec<u64>> = 60, "Each neuron's emission in the last epoch. Used as the pruning score.";
     MECHANISM_SPLITS: Table<u16, Vec<u16>> = 61, "Each mechanism's share of the emission. Absent if shares are equal.";
+    BUDGETS: Table<u16, Pending> = 188, "What the running epoch of a subnet pays to whom. No block leaves an entry.";
 }
 
 /// An incentive mechanism of a subnet. Each mechanism has its own weights and bonds.
@@ -251,6 +255,28 @@ pub(crate) fn yuma_params(state: &dyn StateRead, netuid: u16) -> yuma::Params {
     }
 }
 
+/// What miners, validators and root get of the emission of a subnet's epoch, while that epoch runs. `None` if the
+/// runtime has no splits: the epoch then gives miners half.
+pub fn budgets(state: &dyn StateRead, netuid: u16) -> Option<Pending> {
+    BUDGETS.get(state, &netuid)
+}
+
+/// Calls `pay`, which runs a subnet's epoch. Meanwhile [`budgets`] returns `pending`, if the runtime has splits.
+pub(crate) fn with_budgets<T>(
+    state: &mut Overlay<'_>,
+    netuid: u16,
+    pending: &Pending,
+    pay: impl FnOnce(&mut Overlay<'_>) -> T,
+) -> T {
+    if !super::added_params::runtime(state).owner_split {
+        return pay(state);
+    }
+    BUDGETS.put(state, &netuid, pending);
+    let result = pay(state);
+    BUDGETS.remove(state, &netuid);
+    result
+}
+
 /// Runs the epochs of all mechanisms of a subnet in `block`, distributes `emission`, and stores the results. Returns
 /// the earnings of all mechanisms together.
 pub fn run(state: &mut Overlay<'_>, netuid: u16, block: u64, emission: Alpha) -> Vec<Earnings> {
@@ -258,7 +284,9 @@ pub fn run(state: &mut Overlay<'_>, netuid: u16, block: u64, emission: Alpha) ->
     let split = split(state, netuid);
     let bonds = |ballots: &Vec<Ballot>| ballots.iter().map(|ballot| ballot.bonds.clone()).collect();
     let old_bonds: Vec<Vec<Row>> = ballots.iter().map(bonds).collect();
-    let combined = mechanisms::epochs(&subnet, &mut ballots, split.as_deref(), block, emission.units());
+    let (count, miners) = (ballots.len(), budgets(state, netuid).map(|pending| pending.server.units()));
+    let epoch = |number: usize, part| yuma::epoch(&subnet, &mut ballots[number], block, part);
+    let combined = mechanisms::funded_epochs_with(count, split.as_deref(), emission.units(), miners, epoch);
     for ((index, incentive), (old_bonds, ballots)) in
         indices(state, netuid).zip(&combined.incentive).zip(old_bonds.iter().zip(&ballots))
     {

@@ -2,7 +2,7 @@
 //!
 //! Rules:
 //! 1. All TAO that exists is in accounts, free or reserved. The total never exceeds the supply cap.
-//! 2. Every subnet's account holds at least the TAO reserve of its pool. On root, one alpha is one TAO.
+//! 2. Every subnet's account holds at least the TAO of its pool and its reservoir. On root, one alpha is one TAO.
 //! 3. A subnet's `alpha_out` is the alpha outside its pool. It covers all alpha that the subnet owes:
 //!    `alpha_out >= staked + pending + unclaimed + protocol_alpha + burned`. There is one exception. If `ck_burn` is
 //!    above 0, some alpha is paid to stakers and is also subtracted from `alpha_out` (see `step/payout.rs`).
@@ -85,7 +85,7 @@ fn issuance_violations(state: &dyn StateRead) -> Vec<Error> {
 
 fn backing_violation(state: &dyn StateRead, netuid: u16, subnet: &SubnetState) -> Option<Error> {
     let held = accounts::balance(state, &accounts::subnet_account(netuid));
-    let reserve = subnet.pool.tao;
+    let reserve = subnet.pool.tao.saturating_add(super::emission::reservoir(state, netuid).tao);
     (held < reserve).then_some(Error::Backing { netuid, held, reserve })
 }
 

@@ -20,6 +20,7 @@ pub mod blocks;
 pub mod children;
 pub mod claims;
 pub mod commits;
+pub mod emission;
 pub mod epochs;
 mod extensions;
 pub mod governance;
@@ -58,11 +59,9 @@ macro_rules! modules_with_tables {
 }
 
 modules_with_tables! {
-    timelocks,
-    params, issuance, accounts, blocks, registration, subnets, identities, swaps, neurons, epochs, commits, stakes,
-    claims, locks, children, channels, authorities, governance, proposals, guards, contracts, added_params,
-    proxies, evm_keys, voting_power,
-    baskets, burned, suspension
+    timelocks, params, issuance, accounts, blocks, registration, subnets, identities, swaps, neurons, epochs, commits,
+    stakes, claims, locks, children, channels, authorities, governance, proposals, guards, contracts, added_params,
+    proxies, evm_keys, voting_power, baskets, burned, suspension, emission
 }
 
 #[cfg(test)]

@@ -5,6 +5,8 @@
 //! 2. A runtime is a row of [`Runtime::ALL`]. A row never changes, because stored blocks are executed again.
 //! 3. Code asks the row for a rule, and never compares numbers. So the next runtime changes only what is new in it.
 
+use super::ParamId;
+
 /// A version of the public network's rules.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
@@ -13,6 +15,8 @@ pub struct Runtime {
     pub number: u16,
     /// When the public network ran it.
     pub month: &'static str,
+    /// The parameters in which the public network differed from the defaults. The preset `mainnet` has these values.
+    pub live_settings: &'static [(&'static str, u64)],
     /// Contracts can call all precompiles, whatever the parameter `all_precompiles` says.
     pub all_precompiles: bool,
     /// Subnets whose share of the TAO is below a bar lose a part of it.
@@ -59,6 +63,7 @@ pub struct Runtime {
 const R425: Runtime = Runtime {
     number: 425,
     month: "June 2026",
+    live_settings: &[],
     all_precompiles: false,
     emission_gate: false,
     owner_split: false,
@@ -84,6 +89,22 @@ const R425: Runtime = Runtime {
 const R495: Runtime = Runtime {
     number: 495,
     month: "November 2026",
+    // The public network's settings at block 9,579,058.
+    live_settings: &[
+        ("emission_bar_quantile", 3 << 62),
+        ("emission_bar_rank", 48),
+        ("lock_reduction_interval", 28_800),
+        ("max_mechanism_count", 8),
+        ("network_immunity_period", 432_000),
+        ("network_min_lock", 1_000_000_000),
+        ("network_rate_limit", 10_800),
+        ("nominator_min_required_stake", 10_000_000),
+        ("stake_threshold", 1_000_000_000_000),
+        ("subnet_limit", 160),
+        ("subnet_moving_alpha", 1_288_490),
+        ("tao_weight", 3_320_413_933_267_719_290),
+        ("tx_rate_limit", 1),
+    ],
     all_precompiles: true,
     emission_gate: true,
     owner_split: true,
@@ -119,6 +140,42 @@ impl Runtime {
     /// The runtime with exactly this number.
     pub fn by_number(number: u16) -> Option<&'static Runtime> {
         Runtime::ALL.iter().find(|runtime| runtime.number == number)
+    }
+
+    /// The runtime with this number, or the newest one for `latest`.
+    ///
+    /// # Errors
+    /// A sentence that lists the runtimes.
+    pub fn parse(text: &str) -> Result<&'static Runtime, String> {
+        let named = (text == "latest").then_some(Runtime::LATEST);
+        let found = named.or_else(|| Runtime::by_number(text.parse().ok()?));
+        found.ok_or_else(|| format!("there is no runtime `{text}`; {}", Runtime::choices()))
+    }
+
+    /// Lists the numbers of all runtimes, for an error.
+    pub(crate) fn choices() -> String {
+        let numbers = Vec::from_iter(Runtime::ALL.iter().map(|runtime| runtime.number.to_string()));
+        format!("the runtimes are {}", numbers.join(", "))
+    }
+
+    /// Whether a parameter exists in this runtime. Nobody can set one that does not.
+    pub const fn has(&self, param: ParamId) -> bool {
+        match param {
+            ParamId::emission_bar_rank | ParamId::emission_bar_quantile | ParamId::emission_gate_exponent => {
+                self.emission_gate
+            }
+            ParamId::split_burn
+            | ParamId::split_recycle
+            | ParamId::split_owner
+            | ParamId::split_validator
+            | ParamId::split_rate_limit => self.owner_split,
+            _ => true,
+        }
+    }
+
+    /// Whether a parameter has given way to another rule in this runtime. Only a genesis can still set it.
+    pub const fn has_retired(&self, param: ParamId) -> bool {
+        matches!(param, ParamId::subnet_owner_cut | ParamId::owner_cut_enabled) && self.owner_split
     }
 
     /// The newest runtime that is not newer than `number`, or the first one if all are newer.

@@ -192,8 +192,8 @@ params! {
         "The minimum childkey take on this subnet; between childkey_take_min and childkey_take_max.";
     42 root_claim_threshold u64 = 500_000 / 500_000, 0..=10_000_000 Alpha Subnet Owner(0, 10_000_000), Open Free,
         InvalidRootClaimThreshold "The minimum amount of root dividends that can be claimed.";
-    43 mechanism_count u8 = 1 / 1, 1..=2 Count Subnet Owner(1, 2), Frozen Mechanisms, InvalidValue
-        "The number of mechanisms. Multiplied by max_allowed_uids, it must not exceed 256.";
+    43 mechanism_count u8 = 1 / 1, 1..=16 Count Subnet Owner(1, 16), Frozen Mechanisms, InvalidValue
+        "The number of mechanisms, up to max_mechanism_count. Multiplied by max_allowed_uids, it must not exceed 256.";
     44 initial_burn u64 = 100_000_000 / 1_000_000_000, 0..=21_000_000_000_000_000 Rao Subnet Fixed, Open Free,
         ValueNotInBounds "The price of a registration when the subnet is created. It then adjusts automatically.";
     45 difficulty u64 = 10_000_000 / 10_000_000, 0..=18_446_744_073_709_551_615 Count Subnet
@@ -369,6 +369,16 @@ params! {
     57 voting_power_ema_alpha u64 = 3_570_000_000_000_000 / 3_570_000_000_000_000, 0..=1_000_000_000_000_000_000 Count
         Subnet Root, Open Free, InvalidVotingPowerEmaAlpha
         "How far an epoch moves a validator's voting power towards its stake; 10^18 is all the way.";
+    60 split_burn u64 = 0 / 0, 0..=6_087_425_544_324_152_032 Part64 UserSubnet Fixed, Open Free, ValueNotInBounds
+        "The part of the subnet's alpha that is burned. The owner changes it with the whole split.";
+    61 split_recycle u64 = 0 / 0, 0..=6_087_425_544_324_152_032 Part64 UserSubnet Fixed, Open Free, ValueNotInBounds
+        "The part of the subnet's alpha that is recycled. The owner changes it with the whole split.";
+    62 split_owner u64 = 3_320_329_489_486_196_244 / 3_320_329_489_486_196_244, 0..=6_087_425_544_324_152_032 Part64
+        UserSubnet Fixed, Open Free, ValueNotInBounds
+        "The owner's part of the subnet's alpha. The owner changes it with the whole split.";
+    63 split_validator u64 = 7_563_207_292_111_677_685 / 7_563_207_292_111_677_685, 1..=9_223_372_036_854_775_807 Part64
+        UserSubnet Fixed, Open Free, ValueNotInBounds
+        "The part of the subnet's alpha for validators and root. Miners get what the four parts of the split leave.";
 }
 
 params! {
@@ -388,6 +398,18 @@ params! {
         "Blocks that an owner must wait between two changes of the number of mechanisms, or of their split.";
     1_090 evm_key_rate_limit u64 = 7_200 / 7_200, 0..=18_446_744_073_709_551_615 Blocks Network Fixed, Open Free,
         ValueNotInBounds "Blocks that a neuron must wait before it associates another Ethereum address.";
+    1_100 emission_bar_rank u16 = 32 / 32, 0..=65_535 Count Network Root, Open Free, ValueNotInBounds
+        "The bar of the emission gate is the subnet with this rank; 0 lets emission_bar_quantile decide.";
+    1_101 emission_bar_quantile u128 = 11_252_513_884_962_826_240 / 11_252_513_884_962_826_240,
+        1..=18_446_744_073_709_551_615 Fixed64 Network Root, Open Free, InvalidValue
+        "The share that the subnets at and above the bar have together; used only if emission_bar_rank is 0.";
+    1_102 emission_gate_exponent u128 = 55_340_232_221_128_654_848 / 55_340_232_221_128_654_848,
+        18_446_744_073_709_551_616..=147_573_952_589_676_412_928 Fixed64 Network Root, Open Free, InvalidValue
+        "How sharply the emission gate separates the subnets above its bar from those below.";
+    1_103 max_mechanism_count u8 = 2 / 2, 1..=16 Count Network Root, Open Free, InvalidValue
+        "How many mechanisms an owner can give a subnet.";
+    1_104 split_rate_limit u64 = 360 / 360, 0..=18_446_744_073_709_551_615 Blocks Network Root, Open Free,
+        ValueNotInBounds "Blocks that an owner must wait between two changes of the split of the subnet's alpha.";
 }
 
 impl NetworkParams {

@@ -9,7 +9,7 @@ use crate::{
     memory::MemoryChain,
     query,
     state::{Overlay, tree::Tree},
-    testing::{account, call, dev_state},
+    testing::{account, call, dev_state, latest_chain, latest_genesis},
     violations,
 };
 use std::{collections::BTreeSet, fmt::Write as _};
@@ -238,6 +238,11 @@ fn the_stored_structs_are_those_of_the_release() {
     assert_eq!(lengths.map(Result::ok), [Some(199), Some(373)], "{help}");
 }
 
+/// Whether the parameter can change while all others stay.
+fn is_set_alone(param: &&Param) -> bool {
+    param.id != ParamId::runtime && !crate::ledger::emission::SPLIT_PARAMS.contains(&param.id)
+}
+
 /// An allowed value that is not the default.
 fn unusual(param: &Param) -> i128 {
     if param.default == param.min { param.max } else { param.min }
@@ -245,8 +250,8 @@ fn unusual(param: &Param) -> i128 {
 
 #[test]
 fn an_added_parameter_is_stored_only_while_it_differs_from_its_default() {
-    let base = dev_state();
-    for param in Param::added() {
+    let base = latest_chain().state;
+    for param in Param::added().filter(is_set_alone) {
         let (mut state, netuid) = (Overlay::new(&base), (param.scope != Scope::Network).then_some(1));
         for value in [unusual(param), param.default] {
             call(&mut state, 1, "//Bob", &Call::DevSetParam { netuid, param: param.id, value })
@@ -263,9 +268,9 @@ fn an_added_parameter_is_stored_only_while_it_differs_from_its_default() {
 
 #[test]
 fn a_genesis_sets_added_parameters_where_they_belong() {
-    for param in Param::added() {
+    for param in Param::added().filter(is_set_alone) {
         let text = (param.name.to_owned(), ParamText::from(unusual(param)));
-        let [mut of_network, mut of_subnet] = [(); 2].map(|()| Genesis::dev(DevOptions::default()));
+        let [mut of_network, mut of_subnet] = [(); 2].map(|()| latest_genesis());
         of_network.params.extend([text.clone()]);
         of_subnet.subnets[0].params.extend([text]);
         let (right, wrong, netuid) = match param.scope {

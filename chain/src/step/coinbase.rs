@@ -12,6 +12,12 @@
 //!    the reserves.
 //! 4. After all injections, each subnet's alpha is set aside for its participants.
 //!
+//! Runtime 495 changes three things (emission.md sections 11 to 13):
+//! 5. The shares of the TAO pass the emission gate.
+//! 6. The chain buys first, and the TAO of a refused purchase stays in the credit. Then the liquidity goes through the
+//!    subnet's reservoir.
+//! 7. The owner's split divides the alpha.
+//!
 //! Two parameters select how the TAO is shared and how it is injected. Their older values make it possible to replay
 //! earlier blocks of the public network:
 //!
@@ -24,9 +30,10 @@
 //! | | `alpha_emission` | November 2025 to June 2026 |
 //! | | `root_proportion` | since 22 June 2026 |
 
-use super::{LoadedSubnet, StepEvent, StepObserver, proportion, root_tao};
+use super::{LoadedSubnet, StepEvent, StepObserver, root_tao};
 use crate::{
-    ledger::{accounts, issuance, pools, subnets::signed},
+    hooks,
+    ledger::{accounts, added_params, emission, issuance, pools, subnets::signed},
     params::{
         NetworkParams,
         rules::{Injection, Share},
@@ -36,12 +43,14 @@ use crate::{
 use taonet_subnets::{
     amount::{Alpha, Tao},
     emission::{
-        Candidate, FlowRule, InjectionRule, ShareRule, Terms, TermsInput, accrue, emissions, root_sells,
+        Accrual, Candidate, FlowRule, InjectionRule, ShareRule, Terms, TermsInput, accrue, emissions_by,
+        root_proportion, root_sells, shares,
+        split::{Divided, Split, root_baseline},
         tao_weight, terms,
     },
     fixed::{I64F64, U64F64, U96F32},
     halving::alpha_emission,
-    pool::DEFAULT_BUY_LIMIT,
+    pool::{DEFAULT_BUY_LIMIT, Reservoir},
 };
 
 /// Distributes the block's TAO and each subnet's alpha; returns the rest of the credit.
@@ -49,28 +58,32 @@ pub(super) fn run(
     state: &mut Overlay<'_>,
     live: &mut [LoadedSubnet],
     network: &NetworkParams,
-    credit: Tao,
+    (block, credit): (u64, Tao),
     observer: &mut dyn StepObserver,
 ) -> Tao {
-    let root_tao = root_tao(live);
-    let weight = tao_weight(network.tao_weight);
-    let (shares, rule) = (share_rule(network), injection_rule(network));
-    match shares {
+    let runtime = added_params::runtime(state);
+    let (root_tao, weight) = (root_tao(live), tao_weight(network.tao_weight));
+    let proportion = |issued: Alpha| root_proportion(root_tao, weight, issued);
+    let mut reservoirs = emission::reservoirs(state);
+    let (share_rule, rule) = (share_rule(network), injection_rule(network));
+    match share_rule {
         ShareRule::Flow(_) => average_flows(live, network),
         ShareRule::Price | ShareRule::PriceAndMiners => {}
     }
     let candidates: Vec<Candidate> = live.iter().filter(|live| live.is_eligible()).map(candidate).collect();
-    observer.note(StepEvent::Ruled { shares, injection: rule });
-    let emissions = emissions(shares, credit, &candidates);
+    observer.note(StepEvent::Ruled { shares: share_rule, injection: rule });
+    let shares = pass_gate(state, block, shares(share_rule, &candidates), observer);
+    let emissions = emissions_by(shares, credit, &candidates);
     let eligible = || live.iter().filter(|live| live.is_eligible());
     let mut all_terms: Vec<Terms> = Vec::with_capacity(candidates.len());
     for ((live, emission), candidate) in eligible().zip(emissions).zip(&candidates) {
+        let issued = issued(live, reservoirs.get(&live.netuid));
         let input = TermsInput {
             emission,
             block_emission: credit,
-            alpha_emission: alpha_emission(live.subnet.alpha_issuance()),
+            alpha_emission: alpha_emission(issued),
             price: live.subnet.pool.price(),
-            root_proportion: proportion(&live.subnet, root_tao, weight),
+            root_proportion: proportion(issued),
         };
         let terms = terms(rule, &input);
         observer.note(StepEvent::Offered { netuid: live.netuid, candidate: *candidate, input, terms });
@@ -79,14 +92,45 @@ pub(super) fn run(
 
     let mut left = credit;
     for (live, terms) in live.iter_mut().filter(|live| live.is_eligible()).zip(&all_terms) {
-        inject(state, live, (rule, terms), &mut left, observer);
+        let reservoir = runtime.reservoirs.then(|| reservoirs.entry(live.netuid).or_default());
+        inject(state, live, (rule, terms), reservoir, &mut left, observer);
     }
     let root_sells = root_sells(&candidates);
     for (live, terms) in live.iter_mut().filter(|live| live.is_eligible()).zip(&all_terms) {
         let emission = Alpha::new(terms.alpha_out.to_u64());
-        set_aside(live, emission, network, (root_tao, weight), root_sells, observer);
+        live.subnet.alpha_out = live.subnet.alpha_out.saturating_add(emission);
+        live.subnet.last.alpha_out = emission;
+        let issued = issued(live, reservoirs.get(&live.netuid));
+        let accrual = if runtime.owner_split {
+            let split = emission::split(state, live.netuid);
+            let proportion = proportion(issued.saturating_sub(split.recycled(emission)));
+            divide(state, live, split, (proportion, root_sells), observer)
+        } else {
+            let owner_cut = live.params.owner_cut_enabled.then_some(network.subnet_owner_cut);
+            accrue(emission, owner_cut, proportion(issued), root_sells)
+        };
+        set_aside(live, accrual, observer);
     }
     left
+}
+
+/// All alpha of a subnet.
+fn issued(live: &LoadedSubnet, reservoir: Option<&Reservoir>) -> Alpha {
+    live.subnet.alpha_issuance().saturating_add(reservoir.map_or(Alpha::ZERO, |waiting| waiting.alpha))
+}
+
+/// The shares behind the emission gate, if the runtime has one.
+fn pass_gate(
+    state: &mut Overlay<'_>,
+    block: u64,
+    shares: Vec<U64F64>,
+    observer: &mut dyn StepObserver,
+) -> Vec<U64F64> {
+    let Some(gate) = emission::gate(state) else { return shares };
+    let bar = gate.bar(emission::gate_bar(state), block, &shares);
+    emission::set_gate_bar(state, bar);
+    observer.note(StepEvent::Gated { gate, bar });
+    gate.pass(bar, &shares)
 }
 
 fn share_rule(network: &NetworkParams) -> ShareRule {
@@ -129,54 +173,70 @@ fn candidate(live: &LoadedSubnet) -> Candidate {
     }
 }
 
+/// Puts a subnet's TAO and new alpha into its pool: by rule 6 if the runtime has reservoirs, otherwise by rule 3.
 fn inject(
     state: &mut Overlay<'_>,
     live: &mut LoadedSubnet,
     (rule, terms): (InjectionRule, &Terms),
+    reservoir: Option<&mut Reservoir>,
     left: &mut Tao,
     observer: &mut dyn StepObserver,
 ) {
-    let subnet = &mut live.subnet;
+    let (netuid, subnet) = (live.netuid, &mut live.subnet);
     let (mut tao_in, mut alpha_in) = (Tao::new(terms.tao_in.to_u64()), Alpha::new(terms.alpha_in.to_u64()));
-    if !subnet.pool.reweigh(tao_in, alpha_in) {
+    if reservoir.is_none() && !subnet.pool.reweigh(tao_in, alpha_in) {
         (tao_in, alpha_in) = (Tao::ZERO, Alpha::ZERO);
     }
-    subnet.last.tao_in = Tao::ZERO;
     subnet.last.excess = Tao::ZERO;
     subnet.last.root_sold = Tao::ZERO;
-    let (spent, bought, refused) = chain_buy(state, live, rule, Tao::new(terms.excess.to_u64()), left);
+    let excess = Tao::new(terms.excess.to_u64());
+    let (spent, bought, refused) = chain_buy(state, live, rule, (excess, reservoir.is_none()), left);
+    if !place(state, netuid, tao_in, left) {
+        tao_in = Tao::ZERO;
+    }
+    observer.note(StepEvent::Placed { netuid, tao_in, alpha_in, spent, bought, refused });
 
     let subnet = &mut live.subnet;
-    subnet.last.alpha_in = alpha_in;
-    subnet.pool.deposit(Tao::ZERO, alpha_in);
-    if place(state, live.netuid, tao_in, left) {
-        subnet.pool.deposit(tao_in, Alpha::ZERO);
-        subnet.last.tao_in = tao_in;
+    match reservoir {
+        None => subnet.pool.deposit(tao_in, alpha_in),
+        Some(reservoir) => {
+            let before = *reservoir;
+            (tao_in, alpha_in) = reservoir.inject(&mut subnet.pool, tao_in, alpha_in);
+            if *reservoir != before {
+                emission::put_reservoir(state, netuid, reservoir);
+                observer.note(StepEvent::Waits { netuid, reservoir: *reservoir });
+            }
+        }
+    }
+    (subnet.last.tao_in, subnet.last.alpha_in) = (tao_in, alpha_in);
+    if !tao_in.is_zero() {
         subnet.totals.tao_injected = subnet.totals.tao_injected.saturating_add(tao_in);
         subnet.protocol_flow = subnet.protocol_flow.saturating_add(signed(tao_in));
         issuance::stake(state, tao_in);
     }
-    let tao_in = live.subnet.last.tao_in;
-    observer.note(StepEvent::Placed { netuid: live.netuid, tao_in, alpha_in, spent, bought, refused });
 }
 
 /// Buys alpha for the protocol; returns the spent TAO, the bought alpha, and the TAO that the pool refused to trade.
-/// The refused TAO stays in the subnet's account. Under the injection rule `block_emission`, the bought alpha is
-/// recycled.
+/// With `keeps_refused`, that TAO goes to the subnet's account. Under the injection rule `block_emission`, the bought
+/// alpha is recycled.
 fn chain_buy(
     state: &mut Overlay<'_>,
     live: &mut LoadedSubnet,
     rule: InjectionRule,
-    excess: Tao,
+    (excess, keeps_refused): (Tao, bool),
     left: &mut Tao,
 ) -> (Tao, Alpha, Tao) {
-    let subnet = &mut live.subnet;
-    if !place(state, live.netuid, excess, left) {
-        return (Tao::ZERO, Alpha::ZERO, Tao::ZERO);
+    let (subnet, nothing) = (&mut live.subnet, (Tao::ZERO, Alpha::ZERO, Tao::ZERO));
+    if excess.is_zero() {
+        return nothing;
     }
-    let Ok(trade) = subnet.pool.buy(excess, DEFAULT_BUY_LIMIT, 0) else {
-        return (Tao::ZERO, Alpha::ZERO, excess);
-    };
+    let mut pool = subnet.pool;
+    let trade = pool.buy(excess, DEFAULT_BUY_LIMIT, 0);
+    if trade.is_err() && !keeps_refused || !place(state, live.netuid, excess, left) {
+        return nothing;
+    }
+    subnet.pool = pool;
+    let Ok(trade) = trade else { return (Tao::ZERO, Alpha::ZERO, excess) };
     pools::count_buy(subnet, excess, trade.paid_out);
     if rule.keeps_bought_alpha() {
         subnet.protocol_alpha = subnet.protocol_alpha.saturating_add(trade.paid_out);
@@ -200,21 +260,27 @@ fn place(state: &mut Overlay<'_>, netuid: u16, amount: Tao, left: &mut Tao) -> b
     is_placed
 }
 
-/// Sets a block's alpha aside for the subnet's participants.
-fn set_aside(
+/// Burns and recycles what a subnet's split says of this block's alpha; returns the parts of the participants.
+fn divide(
+    state: &mut Overlay<'_>,
     live: &mut LoadedSubnet,
-    emission: Alpha,
-    network: &NetworkParams,
-    (root_tao, weight): (Tao, U96F32),
-    root_sells: bool,
+    split: Split,
+    (root_proportion, root_sells): (U96F32, bool),
     observer: &mut dyn StepObserver,
-) {
+) -> Accrual {
+    let root_baseline = root_baseline(root_proportion);
+    let Divided { burned, recycled, accrual } =
+        split.divide(live.subnet.last.alpha_out, root_baseline, root_sells);
+    hooks::count_burned(state, live.netuid, burned);
+    live.subnet.recycle(recycled);
+    observer.note(StepEvent::Divided { netuid: live.netuid, split, root_baseline, burned, recycled });
+    accrual
+}
+
+/// Sets a block's alpha aside for the subnet's participants.
+fn set_aside(live: &mut LoadedSubnet, accrual: Accrual, observer: &mut dyn StepObserver) {
     let subnet = &mut live.subnet;
-    subnet.alpha_out = subnet.alpha_out.saturating_add(emission);
-    subnet.last.alpha_out = emission;
-    let owner_cut = live.params.owner_cut_enabled.then_some(network.subnet_owner_cut);
-    let accrual = accrue(emission, owner_cut, proportion(subnet, root_tao, weight), root_sells);
-    observer.note(StepEvent::SetAside { netuid: live.netuid, emission, accrual });
+    observer.note(StepEvent::SetAside { netuid: live.netuid, emission: subnet.last.alpha_out, accrual });
     let pending = &mut subnet.pending;
     pending.owner = pending.owner.saturating_add(accrual.owner);
     pending.server = pending.server.saturating_add(accrual.server);

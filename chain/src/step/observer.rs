@@ -12,7 +12,11 @@ use taonet_subnets::{
     emission::{
         Accrual, Candidate, InjectionRule, ShareRule, Terms, TermsInput,
         dividends::{Dividends, Earned},
+        gate::Gate,
+        split::Split,
     },
+    fixed::{U64F64, U96F32},
+    pool::Reservoir,
 };
 
 /// An action of a block step.
@@ -48,6 +52,12 @@ pub enum StepEvent {
     Paid { netuid: u16, payment: Payment, hotkey: Option<AccountId>, amount: Alpha },
     /// The root dividends of a coldkey were claimed automatically.
     Claimed { coldkey: AccountId, paid: Vec<Claimed> },
+    /// The shares of the TAO passed the emission gate.
+    Gated { gate: Gate, bar: U64F64 },
+    /// What waits in a subnet's reservoir changed. The liquidity of `Placed` went through the reservoir.
+    Waits { netuid: u16, reservoir: Reservoir },
+    /// A subnet's split burned and recycled some of its alpha. `SetAside` follows with the rest.
+    Divided { netuid: u16, split: Split, root_baseline: U96F32, burned: Alpha, recycled: Alpha },
 }
 
 /// The kind of a payment of alpha.

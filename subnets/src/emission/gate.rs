@@ -8,8 +8,8 @@
 //! 3. What the subnets keep is scaled so that it adds up to 1 again. So the gate moves TAO between subnets, and
 //!    destroys none.
 //! 4. The power is computed with 32 fraction bits, and counts as 2^31 - 1 if a step overflows. That also happens for a
-//!    very small power. So with the exponent 3, a subnet whose share is more than about 1,060 times the bar keeps nearly
-//!    nothing (matches subtensor).
+//!    very small power. So with the exponent 3, a subnet whose share is more than about 1,060 times the bar keeps
+//!    nearly nothing (matches subtensor).
 
 use super::{in_proportion, sum};
 use crate::fixed::{I32F32, U64F64};

@@ -142,12 +142,8 @@ not_modelled! {
         59 schedule_grandpa_change { next_authorities: Vec<(Public, u64)>, in_blocks: u32, forced: Option<u32> };
         62 sudo_toggle_evm_precompile { precompile_id: PrecompileEnum, enabled: bool };
         71 sudo_set_commit_reveal_version { version: u16 };
-        88 sudo_set_max_mechanism_count { max_mechanism_count: u8 };
         98 sudo_set_collateral_lock_share { netuid: u16, lock_share: u16 };
         99 sudo_set_collateral_drain_ratio { netuid: u16, drain_ratio: FixedU128 };
-        100 sudo_set_emission_bar_quantile { quantile: FixedU128 };
-        101 sudo_set_emission_gate_exponent { exponent: FixedU128 };
-        102 sudo_set_emission_bar_rank { rank: u16 };
         104 sudo_set_liquid_alpha_consensus_mode { netuid: u16, mode: ConsensusMode };
         105 sudo_set_basket_concentration_cap { cap: u16 };
         106 sudo_set_basket_trading_enabled { enabled: bool };

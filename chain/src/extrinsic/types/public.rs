@@ -92,6 +92,9 @@ public_types! {
     }
     "pallet_subtensor::pallet" enum ConsensusMode { Current, Previous, Auto }
     "pallet_subtensor::pallet" enum EpochConsensus { Yuma, Null }
+    "pallet_subtensor::subnets::emission_weights" enum EmissionSlot {
+        Burn, Recycle, Owner, Validator, Miner, Gamma { netuid: u16 }
+    }
     "pallet_subtensor::pallet" enum RecycleOrBurnEnum { Burn, Recycle }
     "ethereum::transaction" enum TransactionV3 {
         Legacy(LegacyTransaction), EIP2930(EIP2930Transaction), EIP1559(EIP1559Transaction), EIP7702(EIP7702Transaction)
@@ -151,4 +154,18 @@ public_types! {
         max_slippage: Option<u32>, chain_id: u64, partial_fills_enabled: bool, has_linked_order: bool
     }
     "pallet_limit_orders::v2" enum OrderAmount { Fixed(u64), LinkedPercentage { provider: Hash, pct: u32 } }
+}
+
+impl EmissionSlot {
+    /// The number of the slot in this network's calls. The slots of gamma follow the five ordinary ones.
+    pub(crate) const fn number(&self) -> u16 {
+        match self {
+            EmissionSlot::Burn => 0,
+            EmissionSlot::Recycle => 1,
+            EmissionSlot::Owner => 2,
+            EmissionSlot::Validator => 3,
+            EmissionSlot::Miner => 4,
+            EmissionSlot::Gamma { netuid } => netuid.saturating_add(5),
+        }
+    }
 }

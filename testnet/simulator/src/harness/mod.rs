@@ -48,6 +48,7 @@ mod cluster;
 pub mod keys;
 pub(crate) mod numbers;
 mod participants;
+mod runtime;
 mod sim;
 pub mod spec;
 mod tables;

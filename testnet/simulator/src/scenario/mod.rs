@@ -12,11 +12,13 @@ pub mod read;
 pub mod record;
 pub mod report;
 pub mod run;
+mod runtime;
 
 pub use backend::{Backend, SimBackend};
 pub use file::{BackendKind, Checked, Scenario};
 pub use read::{broken, read, read_setup};
 pub use run::{Report, run, start};
+pub use runtime::name_runtime;
 
 /// The bundled scenarios, in reading order. Each scenario has a `fails_if` table, which describes an edit that must
 /// make the scenario fail. The tests run each scenario with and without that edit.

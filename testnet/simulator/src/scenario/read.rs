@@ -20,6 +20,7 @@ use super::{
         Action, Assertion, BackendKind, Change, Checked, Names, SCHEMA, Scenario, Until, When, known,
         nearest, position,
     },
+    runtime,
 };
 use crate::{
     harness::{HarnessError, NetworkSpec, numbers},
@@ -28,7 +29,10 @@ use crate::{
 };
 use serde::de::DeserializeOwned;
 use taonet_chain::{
-    genesis::{ParamText, ParamTexts},
+    genesis::{
+        ParamText, ParamTexts,
+        runtime::{KEY, read_toml},
+    },
     params::{Param, Scope, WhoMaySet, names},
 };
 use taonet_subnets::neurons::{WeightSource, registry::AnyTask};
@@ -69,11 +73,12 @@ pub fn read(text: &str) -> Result<Checked, HarnessError> {
 }
 
 fn read_unchanged(text: &str) -> Result<Checked, HarnessError> {
-    let mut scenario: Scenario = parse(text)?;
+    let mut scenario: Scenario = parse_with_runtime(text)?;
     if scenario.setup().has_programs() && !parse::<Table>(text)?.contains_key("on") {
         scenario.on = BackendKind::Processes;
     }
     let setup = scenario.setup();
+    runtime::check(text, &setup)?;
     let expressions = located(text, check_names(&scenario, &setup))?;
     located(text, check_network(&setup).and_then(|()| check_duration(&scenario, &setup)))?;
     Ok(Checked { scenario, expressions, text: text.to_owned() })
@@ -99,7 +104,8 @@ fn network_file(text: &str) -> Result<NetworkSpec, HarnessError> {
     if parse::<Table>(text)?.contains_key("schema") {
         return Ok(read_unchanged(text)?.scenario.setup());
     }
-    let setup = parse(text)?;
+    let setup = parse_with_runtime(text)?;
+    runtime::check(text, &setup)?;
     located(text, check_network(&setup))?;
     Ok(setup)
 }
@@ -120,6 +126,7 @@ pub fn network_tables(text: &str) -> Result<String, HarnessError> {
     let text = &renew(text).0;
     network_file(text)?;
     let mut tables: Table = parse(text)?;
+    runtime::move_to_network(&mut tables);
     tables.retain(|key, value| NETWORK_TABLES.contains(&key) && !value.as_array().is_some_and(Vec::is_empty));
     Ok(tables.to_string())
 }
@@ -186,6 +193,12 @@ fn parse<T: DeserializeOwned>(text: &str) -> Result<T, HarnessError> {
         let span = error.span().unwrap_or(0..0);
         HarnessError::at(text, span.start, with_nearest(error.message()))
     })
+}
+
+/// Like [`parse`], but the key `runtime` becomes a parameter of the network.
+fn parse_with_runtime<T: DeserializeOwned>(text: &str) -> Result<T, HarnessError> {
+    read_toml(text, &["network", "params"])
+        .map_err(|(message, span)| HarnessError::at(text, span.unwrap_or(0..0).start, with_nearest(&message)))
 }
 
 /// If the TOML parser's message is about an unknown name, appends the most similar expected name as a suggestion.
@@ -321,6 +334,7 @@ fn check_network(setup: &NetworkSpec) -> Valid {
         return invalid("network.slot_ms", format!("invalid slot of {slot_ms} ms; use 1 to {MAX_SLOT_MS}"));
     }
     let mut params = setup.network.params.clone();
+    params.remove(KEY);
     // The genesis checks this setting, which is no parameter.
     params.remove(taonet_chain::extrinsic::header::SETTING);
     check_params("network.params", &params, true)?;

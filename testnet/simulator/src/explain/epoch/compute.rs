@@ -25,7 +25,7 @@ use crate::{
 use std::collections::BTreeMap;
 use taonet_chain::{
     AccountId, Event,
-    ledger::{epochs::Mechanism, identities, neurons, stakes},
+    ledger::{added_params, epochs::Mechanism, identities, neurons, stakes},
     query::{self, CommitsInfo},
     state::StateRead,
     step::{Payment, StepEvent},
@@ -56,7 +56,8 @@ pub fn epoch(
     let ran = trace.epochs.iter().find(|ran| ran.netuid == netuid);
     let ran = ran.ok_or(HarnessError::NoEpochInBlock(netuid, trace.block))?;
     let ballots = ran.ballots.get(mechanism).ok_or(HarnessError::NoMechanism(netuid, mechanism))?;
-    let Combined { parts: mechanisms, incentive, .. } = run_again(ran)?;
+    let miners = miners_budget(trace, before, netuid);
+    let Combined { parts: mechanisms, incentive, .. } = run_again(ran, miners)?;
     let mut steps = Steps::default();
     let emission = at(&mechanisms, mechanism);
     let output = yuma::epoch_traced(&ran.subnet, &mut ballots.clone(), ran.block, emission, &mut steps);
@@ -86,8 +87,12 @@ pub fn epoch(
     }
     trace.step_events.iter().for_each(|event| add_step_event(event, &mut epoch, ran, names));
     add_unpaid(&mut epoch, idle)?;
-    for (ballots, part) in ran.ballots.iter().zip(&epoch.mechanisms) {
-        let mined = yuma::epoch(&ran.subnet, &mut ballots.clone(), ran.block, *part).server_emission;
+    let budgets =
+        miners.map(|all| mechanisms::split_emission(all, ran.ballots.len() as u8, ran.split.as_deref()));
+    for (number, (ballots, part)) in ran.ballots.iter().zip(&epoch.mechanisms).enumerate() {
+        let run = |_, part| yuma::epoch(&ran.subnet, &mut ballots.clone(), ran.block, part);
+        let budget = budgets.as_ref().map(|budgets| at(budgets, number));
+        let mined = mechanisms::funded_epochs_with(1, None, *part, budget, run).total.server_emission;
         epoch.neurons.iter_mut().zip(mined).for_each(|(neuron, mined)| neuron.mined_by_mechanism.push(mined));
     }
     for (neuron, earned) in epoch.neurons.iter_mut().zip(&ran.earnings) {
@@ -98,10 +103,21 @@ pub fn epoch(
     Ok(epoch)
 }
 
+/// What the subnet's split set aside for miners; `None` if the runtime has no splits.
+fn miners_budget(trace: &BlockTrace, before: &dyn StateRead, netuid: u16) -> Option<u64> {
+    let budget = trace.step_events.iter().find_map(|event| match event {
+        StepEvent::Took { netuid: of, pending } if *of == netuid => Some(pending.server.units()),
+        _ => None,
+    });
+    budget.filter(|_| added_params::runtime(before).owner_split)
+}
+
 /// Runs an epoch on its recorded input, and compares the result with what the chain paid.
-fn run_again(ran: &EpochRun) -> Result<Combined, HarnessError> {
-    let split = ran.split.as_deref();
-    let combined = mechanisms::epochs(&ran.subnet, &mut ran.ballots.clone(), split, ran.block, ran.emission);
+fn run_again(ran: &EpochRun, miners: Option<u64>) -> Result<Combined, HarnessError> {
+    let run =
+        |number: usize, part| yuma::epoch(&ran.subnet, &mut ran.ballots[number].clone(), ran.block, part);
+    let combined =
+        mechanisms::funded_epochs_with(ran.ballots.len(), ran.split.as_deref(), ran.emission, miners, run);
     let paid = combined.total.server_emission.iter().zip(&combined.total.validator_emission);
     let differs = paid.zip(&ran.earnings).position(|((&server, &validator), earned)| {
         (server, validator) != (earned.incentive.units(), earned.dividend)

@@ -1,0 +1,229 @@
+//! The runtime that a genesis names, and what follows from it for block 0.
+//!
+//! Rules:
+//! 1. The runtime is the parameter `runtime`. A file may also have that key at its top. Without it, a genesis has the
+//!    first runtime, and the hash that it had before there were others.
+//! 2. A parameter of a rule that the runtime lacks is an error, because it would silently do nothing.
+//! 3. If the runtime has splits, a subnet that names no part of its split gets the one that equals its owner's cut. The
+//!    public network converted its subnets in the same way.
+//! 4. A copy of another network also names what the emission has stored there, as raw integers: `emission_gate_bar`
+//!    among the network's parameters, and `tao_reservoir`, `alpha_reservoir` and `owner_cut_accrued` among a subnet's.
+
+use super::{Genesis, GenesisSubnet, ParamText, ParamTexts};
+use crate::{
+    CallError, Error,
+    ledger::{
+        accounts,
+        added_params::{self, Place},
+        emission::{self, SPLIT_PARAMS},
+        issuance, params, subnets,
+    },
+    params::{Param, runtimes::Runtime},
+    state::Overlay,
+};
+use serde::de::DeserializeOwned;
+use std::{ops::Range, str::FromStr};
+use taonet_subnets::{
+    amount::{Alpha, Tao},
+    fixed::{U64F64, U96F32},
+    pool::Reservoir,
+};
+use toml::{
+    Spanned,
+    de::{DeTable, DeValue, Deserializer},
+};
+
+/// The name of the parameter, and of the key in a file.
+pub const KEY: &str = "runtime";
+
+const BAR: &str = "emission_gate_bar";
+const OF_SUBNET: [&str; 3] = ["tao_reservoir", "alpha_reservoir", "owner_cut_accrued"];
+
+/// Whether `name` is a stored value of rule 4, rather than a parameter.
+pub(super) fn is_stored_value(place: Place, name: &str) -> bool {
+    match place {
+        Place::Network => name == BAR,
+        Place::Subnet(netuid) => netuid != subnets::ROOT && OF_SUBNET.contains(&name),
+        Place::NewSubnet => false,
+    }
+}
+
+impl Runtime {
+    /// The runtime that the parameters of a network name; the first one if they name no valid one.
+    pub fn of_params(params: &ParamTexts) -> &'static Runtime {
+        params.get(KEY).and_then(|text| Runtime::parse(&text.0).ok()).unwrap_or(Runtime::FIRST)
+    }
+
+    /// Names this runtime in the parameters of a network. Removes the parameters that it lacks from these, and from
+    /// those of `subnets`.
+    pub fn replace_in<'a>(
+        &self,
+        network: &mut ParamTexts,
+        subnets: impl IntoIterator<Item = &'a mut ParamTexts>,
+    ) {
+        network.retain(|name, _| name != KEY && self.has_name(name));
+        network.extend((self != Runtime::FIRST).then(|| (KEY.to_owned(), self.number.into())));
+        subnets.into_iter().for_each(|params| params.retain(|name, _| self.has_name(name)));
+    }
+
+    fn has_name(&self, name: &str) -> bool {
+        match name {
+            BAR => self.emission_gate,
+            _ if OF_SUBNET.contains(&name) => self.reservoirs && self.owner_split,
+            _ => Param::by_name(name).is_none_or(|param| self.has(param.id)),
+        }
+    }
+}
+
+impl Genesis {
+    /// The runtime whose rules the network follows.
+    pub fn runtime(&self) -> &'static Runtime {
+        Runtime::of_params(&self.params)
+    }
+
+    /// The same network under the rules of `runtime`. Parameters that this runtime lacks are left out.
+    #[must_use]
+    pub fn with_runtime(mut self, runtime: &Runtime) -> Genesis {
+        let subnets = self.subnets.iter_mut().map(|subnet| &mut subnet.params);
+        runtime.replace_in(&mut self.params, subnets.chain([&mut self.new_subnet, &mut self.root.params]));
+        self
+    }
+
+    /// Adds the settings that the public network had under this network's runtime, where the genesis names no others.
+    #[must_use]
+    pub fn with_live_settings(mut self) -> Genesis {
+        for (name, value) in self.runtime().live_settings {
+            self.params.entry((*name).to_owned()).or_insert_with(|| value.into());
+        }
+        self
+    }
+
+    /// Checks that the runtime exists, and that it has all parameters that the genesis names (rule 2).
+    pub(super) fn check_runtime(&self) -> Result<(), Error> {
+        let runtime = self.runtime();
+        if let Some(ParamText(text)) =
+            self.params.get(KEY).filter(|text| text.0 != runtime.number.to_string())
+        {
+            let sentence = format!("`{text}` is not the number of a runtime; {}", Runtime::choices());
+            return Err(Error::genesis(KEY, sentence, "Write one of these numbers."));
+        }
+        let fixed =
+            [("params", &self.params), ("new_subnet", &self.new_subnet), ("root.params", &self.root.params)];
+        let subnets = self.subnets.iter().enumerate();
+        let subnets = subnets.map(|(index, subnet)| (format!("subnets[{index}].params"), &subnet.params));
+        for (field, params) in fixed.into_iter().map(|(field, all)| (field.to_owned(), all)).chain(subnets) {
+            if let Some(name) = params.keys().find(|name| !runtime.has_name(name)) {
+                let sentence = format!("runtime {} does not have this parameter", runtime.number);
+                let remedy = "Name a newer runtime at the top of the file, or leave the parameter out.";
+                return Err(Error::genesis(format!("{field}.{name}"), sentence, remedy));
+            }
+        }
+        Ok(())
+    }
+
+    /// Adds the splits and the stored values of the emission (rules 3 and 4). The subnets must be in the state.
+    pub(super) fn add_emission(&self, state: &mut Overlay<'_>) -> Result<(), Error> {
+        emission::set_gate_bar(state, U64F64::from_bits(number(&self.params, "params", BAR)?));
+        let has_splits = self.runtime().owner_split;
+        if has_splits && !names_split(&self.new_subnet) {
+            let is_enabled = params::new_subnet(state).owner_cut_enabled;
+            convert_cut(state, Place::NewSubnet, is_enabled)?;
+        }
+        for (index, subnet) in self.subnets.iter().enumerate() {
+            let (netuid, field) = (subnet.netuid, format!("subnets[{index}].params"));
+            let values = params::subnet(state, netuid);
+            if values.mechanism_count > added_params::network(state).max_mechanism_count.max(2) {
+                let (field, sentence) =
+                    (format!("{field}.mechanism_count"), "it is above max_mechanism_count");
+                return Err(Error::genesis(field, sentence, "Raise max_mechanism_count under [params]."));
+            }
+            if names_split(&subnet.params) || names_split(&self.new_subnet) {
+                emission::split(state, netuid)
+                    .check(U96F32::ZERO)
+                    .map_err(|error| refused(&field, error.into()))?;
+            } else if has_splits {
+                convert_cut(state, Place::Subnet(netuid), values.owner_cut_enabled)?;
+            }
+            subnet.add_stored_values(state, &field)?;
+        }
+        Ok(())
+    }
+}
+
+impl GenesisSubnet {
+    fn add_stored_values(&self, state: &mut Overlay<'_>, field: &str) -> Result<(), Error> {
+        let [tao, alpha, cut] = OF_SUBNET.map(|name| number::<u64>(&self.params, field, name));
+        let reservoir = Reservoir { tao: Tao::new(tao?), alpha: Alpha::new(alpha?) };
+        if reservoir != Reservoir::default() {
+            let account = accounts::subnet_account(self.netuid);
+            let is_minted = issuance::mint(state, reservoir.tao) == reservoir.tao;
+            if !is_minted || accounts::deposit(state, &account, reservoir.tao).is_err() {
+                let (field, sentence) =
+                    (format!("{field}.tao_reservoir"), "the issuance would exceed its cap");
+                return Err(Error::genesis(field, sentence, "Use a smaller amount."));
+            }
+            emission::put_reservoir(state, self.netuid, &reservoir);
+        }
+        let pending = subnets::state_of(state, self.netuid).unwrap_or_default().pending.owner;
+        emission::count_owner_cut(state, self.netuid, Alpha::new(cut?).saturating_sub(pending));
+        Ok(())
+    }
+}
+
+fn names_split(params: &ParamTexts) -> bool {
+    params.keys().filter_map(|name| Param::by_name(name)).any(|param| SPLIT_PARAMS.contains(&param.id))
+}
+
+fn convert_cut(state: &mut Overlay<'_>, place: Place, is_enabled: bool) -> Result<(), Error> {
+    let split = emission::split_of_cut(state, is_enabled);
+    let is_set = emission::set_split(state, place, &split);
+    is_set
+        .then_some(())
+        .ok_or_else(|| refused("params.subnet_owner_cut", CallError::OwnerEmissionAboveMaximum))
+}
+
+/// The error for a value that a call would be refused for.
+fn refused(field: &str, error: CallError) -> Error {
+    Error::genesis(field, error.sentence().trim_end_matches('.').to_lowercase(), error.remedy())
+}
+
+/// The stored value `name`; 0 if `params` do not have it.
+fn number<N: FromStr + Default>(params: &ParamTexts, field: &str, name: &str) -> Result<N, Error> {
+    let Some(ParamText(text)) = params.get(name) else { return Ok(N::default()) };
+    let invalid =
+        |_| Error::genesis(format!("{field}.{name}"), format!("invalid value {text}"), "Write an integer.");
+    text.parse().map_err(invalid)
+}
+
+/// Reads a TOML file whose parameters are in the table at `path`. The key `runtime` may also be in any table on the
+/// way there, and becomes a parameter.
+///
+/// # Errors
+/// The message, and the bytes of the file that it is about.
+pub fn read_toml<T: DeserializeOwned>(
+    text: &str,
+    path: &[&'static str],
+) -> Result<T, (String, Option<Range<usize>>)> {
+    let located = |error: toml::de::Error| (error.message().to_owned(), error.span());
+    let mut file = DeTable::parse(text).map_err(located)?;
+    let mut table = file.get_mut();
+    for name in path {
+        let moved = table.remove_entry(KEY);
+        let span = moved.as_ref().map_or(0..0, |(key, _)| key.span());
+        if moved.is_some() && !table.contains_key(*name) {
+            let empty = Spanned::new(span.clone(), DeValue::Table(DeTable::new()));
+            table.insert(Spanned::new(span.clone(), (*name).into()), empty);
+        }
+        let Some(DeValue::Table(inner)) = table.get_mut(*name).map(Spanned::get_mut) else { break };
+        if let Some((key, value)) = moved {
+            let written =
+                |value: &Spanned<DeValue<'_>>| text.get(value.span()).map(|text| text.trim_matches('"'));
+            if inner.get(KEY).is_some_and(|other| written(other) != written(&value)) {
+                return Err(("two different runtimes are named; remove one".to_owned(), Some(span)));
+            }
+            inner.insert(key, value);
+        }
+        table = inner;
+    }
+    T::deserialize(Deserializer::from(file)).map_err(located)
+}

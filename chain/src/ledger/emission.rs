@@ -1,0 +1,147 @@
+//! What the emission of runtime 495 stores: the bar of the gate, the owners' splits, and the reservoirs (emission.md
+//! sections 11 to 13).
+//!
+//! Rules:
+//! 1. A split is stored as four parameters. The miners' part is what they leave, so a split always adds up.
+//! 2. The TAO of a reservoir is in the subnet's account, and its alpha counts as issued.
+//! 3. The owner's cuts are added up at each epoch, so that other blocks need not write the sum.
+
+use super::{
+    added_params::{self, Place},
+    issuance, params,
+    subnets::{self, ROOT},
+};
+use crate::{
+    params::ParamId,
+    state::{Overlay, StateRead, table::tables},
+};
+use std::collections::BTreeMap;
+use taonet_subnets::{
+    amount::Alpha,
+    emission::{
+        gate::Gate,
+        root_proportion,
+        split::{self, Split, WHOLE},
+        tao_weight,
+    },
+    fixed::{U64F64, U96F32},
+    pool::Reservoir,
+};
+
+tables! {
+    GATE_BAR: Table<(), U64F64> = 185, "The bar of the emission gate.";
+    RESERVOIRS: Table<u16, Reservoir> = 186, "The liquidity that waits until it fits a subnet's pool.";
+    OWNER_CUTS: Table<u16, Alpha> = 187, "The sum of the owner's cuts that a subnet's epochs have paid.";
+}
+
+/// The parameters that store a split, in the order of its parts (rule 1).
+pub(crate) const SPLIT_PARAMS: [ParamId; 4] =
+    [ParamId::split_burn, ParamId::split_recycle, ParamId::split_owner, ParamId::split_validator];
+
+/// The key in `OWNER_CLOCKS` for changes of the split.
+pub const SPLIT_CLOCK: ParamId = ParamId::split_owner;
+
+/// The settings of the emission gate; `None` if the runtime has no gate.
+pub fn gate(state: &dyn StateRead) -> Option<Gate> {
+    added_params::runtime(state).emission_gate.then(|| {
+        let values = added_params::network(state);
+        Gate {
+            rank: values.emission_bar_rank,
+            quantile: U64F64::from_bits(values.emission_bar_quantile),
+            exponent: U64F64::from_bits(values.emission_gate_exponent),
+        }
+    })
+}
+
+/// The bar of the emission gate; 0 if the next block has to choose one.
+pub fn gate_bar(state: &dyn StateRead) -> U64F64 {
+    GATE_BAR.read(state, &())
+}
+
+pub(crate) fn set_gate_bar(state: &mut Overlay<'_>, bar: U64F64) {
+    if bar != gate_bar(state) {
+        GATE_BAR.put_or_remove(state, &(), &bar);
+    }
+}
+
+/// How a subnet's alpha is divided. If the runtime has no splits, this is the split that equals the owner's cut.
+pub fn split(state: &dyn StateRead, netuid: u16) -> Split {
+    if !added_params::runtime(state).owner_split {
+        return split_of_cut(state, params::subnet(state, netuid).owner_cut_enabled);
+    }
+    let of = added_params::subnet(state, netuid);
+    let [burn, recycle, owner, validator] =
+        [of.split_burn, of.split_recycle, of.split_owner, of.split_validator];
+    let miner = [burn, recycle, owner, validator].into_iter().fold(WHOLE, u64::saturating_sub);
+    Split { burn, recycle, owner, validator, miner }
+}
+
+/// The split that equals the parameter `subnet_owner_cut`, if that cut is enabled.
+pub(crate) fn split_of_cut(state: &dyn StateRead, is_enabled: bool) -> Split {
+    Split::with_owner_cut(if is_enabled { params::network(state).subnet_owner_cut } else { 0 })
+}
+
+/// Stores a split. Returns false if a part is outside the range of its parameter.
+#[must_use]
+pub(crate) fn set_split(state: &mut Overlay<'_>, place: Place, split: &Split) -> bool {
+    SPLIT_PARAMS
+        .into_iter()
+        .zip(split.parts())
+        .all(|(id, part)| added_params::set(state, place, id, part.into()))
+}
+
+/// The fraction of a subnet's alpha that root's stakers get now, unless the validators' part is smaller.
+pub fn root_baseline(state: &dyn StateRead, netuid: u16) -> U96F32 {
+    let root_tao = subnets::state_of(state, ROOT).unwrap_or_default().pool.tao;
+    let weight = tao_weight(params::network(state).tao_weight);
+    split::root_baseline(root_proportion(root_tao, weight, alpha_issuance(state, netuid)))
+}
+
+/// All alpha of a subnet, including its reservoir.
+pub fn alpha_issuance(state: &dyn StateRead, netuid: u16) -> Alpha {
+    let issued = subnets::state_of(state, netuid).unwrap_or_default().alpha_issuance();
+    issued.saturating_add(reservoir(state, netuid).alpha)
+}
+
+/// The liquidity that waits until it fits a subnet's pool.
+pub fn reservoir(state: &dyn StateRead, netuid: u16) -> Reservoir {
+    RESERVOIRS.read(state, &netuid)
+}
+
+/// The reservoirs that are not empty.
+pub(crate) fn reservoirs(state: &dyn StateRead) -> BTreeMap<u16, Reservoir> {
+    RESERVOIRS.iter(state).collect()
+}
+
+pub(crate) fn put_reservoir(state: &mut Overlay<'_>, netuid: u16, reservoir: &Reservoir) {
+    RESERVOIRS.put_or_remove(state, &netuid, reservoir);
+}
+
+/// Adds a reservoir to the reserves of a subnet that is about to be dissolved.
+pub(crate) fn empty_reservoir(state: &mut Overlay<'_>, netuid: u16) {
+    let Some(Reservoir { tao, alpha }) = RESERVOIRS.get(state, &netuid) else { return };
+    RESERVOIRS.remove(state, &netuid);
+    subnets::update(state, netuid, |subnet| subnet.pool.deposit(tao, alpha));
+    issuance::stake(state, tao);
+}
+
+/// All alpha that the splits of a subnet have set aside for its owner; `None` if the runtime has no splits.
+pub fn owner_cut_accrued(state: &dyn StateRead, netuid: u16) -> Option<Alpha> {
+    let subnet = subnets::state_of(state, netuid).filter(|_| added_params::runtime(state).owner_split)?;
+    Some(OWNER_CUTS.read(state, &netuid).saturating_add(subnet.pending.owner))
+}
+
+/// Counts an owner's cut that is no longer pending (rule 3).
+pub(crate) fn count_owner_cut(state: &mut Overlay<'_>, netuid: u16, cut: Alpha) {
+    if added_params::runtime(state).owner_split && !cut.is_zero() {
+        let sum = OWNER_CUTS.read(state, &netuid).saturating_add(cut);
+        OWNER_CUTS.put(state, &netuid, &sum);
+    }
+}
+
+/// Removes the sum of a dissolved subnet's cuts.
+pub(crate) fn forget_subnet(state: &mut Overlay<'_>, netuid: u16) {
+    if OWNER_CUTS.contains(state, &netuid) {
+        OWNER_CUTS.remove(state, &netuid);
+    }
+}

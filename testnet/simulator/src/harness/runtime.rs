@@ -1,0 +1,119 @@
+//! The runtime of a network under test. A description keeps it among the parameters of the network.
+
+use super::{Builder, NetworkSpec, Preset};
+use std::fmt;
+use taonet_chain::{
+    Genesis,
+    genesis::{ParamText, runtime::KEY},
+    params::runtimes::Runtime,
+};
+
+impl NetworkSpec {
+    /// The runtime whose rules the network follows.
+    pub fn runtime(&self) -> &'static Runtime {
+        Runtime::of_params(&self.network.params)
+    }
+
+    /// The same network under the rules of `runtime`. Parameters that this runtime lacks are left out.
+    #[must_use]
+    pub fn with_runtime(mut self, runtime: &Runtime) -> NetworkSpec {
+        let subnets = self.subnets.iter_mut().map(|subnet| &mut subnet.params);
+        runtime.replace_in(&mut self.network.params, subnets.chain([&mut self.network.new_subnet]));
+        self
+    }
+
+    /// Names the runtime in `genesis` by its number, and adds the settings that it gives the preset. A name that is no
+    /// runtime stays, so that building the genesis reports it.
+    pub(super) fn under_runtime(&self, mut genesis: Genesis) -> Genesis {
+        if let Some(Ok(runtime)) = genesis.params.get(KEY).map(|text| Runtime::parse(&text.0)) {
+            genesis.params.remove(KEY);
+            genesis
+                .params
+                .extend((runtime != Runtime::FIRST).then(|| (KEY.to_owned(), runtime.number.into())));
+        }
+        if self.network.preset == Preset::Mainnet { genesis.with_live_settings() } else { genesis }
+    }
+}
+
+impl Builder {
+    /// Sets the runtime whose rules the network follows: a number such as 495, or `"latest"`. The default is 425.
+    pub fn runtime(mut self, runtime: impl fmt::Display) -> Builder {
+        self.setup.network.params.insert(KEY.to_owned(), ParamText::from(runtime));
+        self
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{
+        harness::{Sim, SubnetSpec},
+        scenario::read::{network_tables, read, read_setup, with_network},
+    };
+    use taonet_chain::ledger::{added_params, params};
+
+    const SUBNET: &str = "[[subnet]]\nname = \"s\"\n";
+
+    fn genesis(text: &str) -> Genesis {
+        read_setup(text).expect(text).genesis().expect(text)
+    }
+
+    #[test]
+    fn a_file_names_its_runtime_in_any_of_three_tables() {
+        let expected = genesis("").with_runtime(Runtime::LATEST);
+        assert_ne!(expected.hash(), genesis("").hash());
+        for table in ["", "[network]\n", "[network.params]\n"] {
+            for name in ["495", "\"495\"", "\"latest\""] {
+                assert_eq!(genesis(&format!("{table}runtime = {name}\n")), expected);
+            }
+            assert_eq!(genesis(&format!("{table}runtime = 425\n")), genesis(""));
+        }
+        assert_eq!(genesis("runtime = 495\n[network]\nruntime = 495\n"), expected);
+    }
+
+    #[test]
+    fn an_error_names_the_line() {
+        let table = [
+            ("seed = 1\nruntime = 430\n", 2, "there is no runtime `430`; the runtimes are 425, 495"),
+            ("[network]\n\nruntime = true\n", 3, "there is no runtime `true`"),
+            ("\nruntime = 425\n[network]\nruntime = 495\n", 2, "two different runtimes"),
+            ("[network.params]\n\nemission_bar_rank = 2\n", 3, "needs a newer runtime than 425"),
+        ];
+        for (text, line, says) in table {
+            let (found, _, sentence) = read_setup(text).expect_err(text).in_file();
+            assert!(found == line && sentence.contains(says), "{text}: line {found}: {sentence}");
+        }
+    }
+
+    #[test]
+    fn a_scenario_takes_the_runtime_of_its_network_file() {
+        let scenario = "schema = 1\nname = \"a\"\nsetup = \"file\"\n[time]\nuntil = { blocks = 1 }\n";
+        let tables = network_tables(&format!("runtime = 495\n{SUBNET}")).expect("a network file");
+        let checked =
+            read(&with_network(scenario, &tables).expect("no tables of its own")).expect("a scenario");
+        assert_eq!(checked.scenario.setup().runtime().number, 495);
+    }
+
+    #[test]
+    fn the_preset_mainnet_has_the_settings_of_its_runtime() {
+        let start = |builder: Builder| builder.subnet(SubnetSpec::named("s")).build().expect("it builds");
+        let settings = |builder: Builder| {
+            let sim = start(builder.param("tx_rate_limit", 7));
+            let (network, added) = (params::network(sim.state()), added_params::network(sim.state()));
+            (added.runtime, network.subnet_limit, added.emission_bar_rank, network.tx_rate_limit)
+        };
+        let mainnet = || Sim::builder().preset(Preset::Mainnet);
+        assert_eq!(settings(mainnet()), (425, 128, 32, 7));
+        assert_eq!(settings(mainnet().runtime("latest")), (495, 160, 48, 7));
+        assert_eq!(settings(Sim::builder().runtime(495)), (495, 128, 32, 7));
+        let error = Sim::builder().runtime(500).build().map(drop).expect_err("no such runtime");
+        assert!(error.to_string().contains("the runtimes are 425, 495"), "{error}");
+    }
+
+    #[test]
+    fn an_older_runtime_leaves_out_the_parameters_that_it_lacks() {
+        let newer =
+            read_setup(&format!("runtime = 495\n{SUBNET}params.split_owner = \"10%\"\n")).expect("valid");
+        assert_eq!(newer.with_runtime(Runtime::FIRST), read_setup(SUBNET).expect("valid"));
+    }
+}

@@ -1,0 +1,58 @@
+//! The key `runtime` of scenario files and network files.
+//!
+//! The key belongs at the top of a file. It may also be under `[network]`, or among the network's parameters.
+
+use super::file::position;
+use crate::harness::{HarnessError, NetworkSpec};
+use taonet_chain::{
+    genesis::runtime::KEY,
+    params::{Param, runtimes::Runtime},
+};
+use toml::{Table, Value};
+
+/// Checks that the runtime of `setup` exists, and that it has all parameters that the file `text` names.
+pub(super) fn check(text: &str, setup: &NetworkSpec) -> Result<(), HarnessError> {
+    if let Some(Err(sentence)) = setup.network.params.get(KEY).map(|name| Runtime::parse(&name.0)) {
+        let file: Table = text.parse().unwrap_or_default();
+        let path = match (file.get(KEY), file.get("network").and_then(|network| network.get(KEY))) {
+            (Some(_), _) => KEY,
+            (None, Some(_)) => "network.runtime",
+            (None, None) => "network.params.runtime",
+        };
+        return Err(HarnessError::at_value(text, path, sentence));
+    }
+    let (runtime, network) = (setup.runtime(), &setup.network);
+    let tables = [
+        ("network.params".to_owned(), &network.params),
+        ("network.new_subnet".to_owned(), &network.new_subnet),
+    ];
+    let subnets =
+        setup.subnets.iter().enumerate().map(|(index, one)| (format!("subnet.{index}.params"), &one.params));
+    for (path, params) in tables.into_iter().chain(subnets) {
+        let is_lacking = |name: &&String| Param::by_name(name).is_some_and(|param| !runtime.has(param.id));
+        if let Some(name) = params.keys().find(is_lacking) {
+            let (older, latest) = (runtime.number, Runtime::LATEST.number);
+            let sentence = format!(
+                "`{name}` needs a newer runtime than {older}; write `runtime = {latest}` at the top of the file"
+            );
+            return Err(HarnessError::at(text, position(text, &format!("{path}.{name}")).0, sentence));
+        }
+    }
+    Ok(())
+}
+
+/// Moves the key from the top of a file into `[network]`, so that it stays in force when the tables are copied.
+pub(super) fn move_to_network(file: &mut Table) {
+    let Some(runtime) = file.remove(KEY) else { return };
+    if let Value::Table(network) = file.entry("network").or_insert_with(|| Table::new().into()) {
+        network.insert(KEY.to_owned(), runtime);
+    }
+}
+
+/// The text of a valid scenario file with the key at its top, unless a line of the file has the key already.
+pub fn name_runtime(text: &str, runtime: &Runtime) -> String {
+    let line = format!("{KEY} = {}\n", runtime.number);
+    let start = position(text, "name").0;
+    let (before, after) = text.split_at(text[..start].rfind('\n').map_or(0, |end| end + 1));
+    if text.contains(&format!("\n{KEY} = ")) { text.to_owned() } else { format!("{before}{line}{after}") }
+}
