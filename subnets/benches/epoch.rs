@@ -9,7 +9,10 @@ pub mod measure;
 
 use std::hint::black_box;
 
-use taonet_subnets::yuma::{Ballot, Neuron, Output, Params, Row, Subnet, epoch, oracle};
+use taonet_subnets::{
+    null::{self, Budgets, MAX_NULL_UIDS},
+    yuma::{Ballot, Neuron, Output, Params, Row, Subnet, epoch, oracle},
+};
 
 /// The size of a subnet, as `(neurons, validators)`.
 const SMALL: (u16, u16) = (256, 64);
@@ -77,6 +80,18 @@ fn weights((_, ballots): &(Subnet, Vec<Ballot>)) -> f64 {
     ballots.iter().map(|ballot| ballot.weights.len() as f64).sum()
 }
 
+/// A Null epoch of the largest subnet. Every neuron has stake, and the leader has a weight for every other neuron.
+fn null_row() {
+    let (mut subnet, ballots) = subnet((MAX_NULL_UIDS, 1), 100, Params::default());
+    subnet.neurons[0].alpha_stake = 1 << 54;
+    let (mechanisms, budgets) = ([ballots], Budgets::halves(EMISSION));
+    let fast = || null::epochs(black_box(&subnet), &mechanisms, None, BLOCK, budgets);
+    let naive = || null::oracle::epoch(black_box(&subnet), &mechanisms[0], BLOCK, budgets);
+    assert_eq!(fast().total.emission, naive().emission);
+    let ratio = |ratio: f64| format!("{:.0} times as fast as the naive epoch", ratio.recip());
+    measure::row("epoch of 2,500 uids, Null consensus", fast, naive, ratio);
+}
+
 fn main() {
     let formulas = [
         ("relative bonds", Params::default()),
@@ -105,4 +120,5 @@ fn main() {
         let name = format!("epoch of 4,096 uids, {filling}, {formula}");
         measure::row(&name, repeated(epoch, &large), repeated(epoch, &small), ratio);
     }
+    null_row();
 }

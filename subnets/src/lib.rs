@@ -14,6 +14,7 @@
 //!    [`locks`]: locked alpha and the conviction that it gives.
 //! 6. [`registration`]: the cost of registering a neuron or a subnet, and which neuron or subnet is evicted when there
 //!    is no room.
+//! 7. Choices of a subnet under runtime 495: [`null`] consensus instead of Yuma, and [`collateral`] for registrations.
 //!
 //! [`neurons`] covers the off-chain side of a subnet: the behavior of miners and validators. The modules above do not
 //! depend on it.
@@ -28,11 +29,13 @@
 
 pub mod amount;
 pub mod claims;
+pub mod collateral;
 pub mod emission;
 pub mod fixed;
 pub mod halving;
 pub mod locks;
 pub mod neurons;
+pub mod null;
 pub mod pool;
 pub mod registration;
 pub mod share_pool;

@@ -12,11 +12,13 @@
 //!    9). Its TAO is divided among the holders of its alpha ([`divide_pot`]).
 //!
 //! [`historic`] has the earlier rules: prices that are adjusted once per interval, and proof of work.
+//! [`work`] has today's proof of work.
 
 #[doc(hidden)]
 pub use crate::old_names::registration::*;
 
 pub mod historic;
+pub mod work;
 
 use std::cmp::Reverse;
 

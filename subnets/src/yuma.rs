@@ -80,7 +80,7 @@ const WEIGHTS_PER_PART: usize = 1 << 15;
 /// assert_eq!(ballots[0].bonds, [(1, 65_535), (2, 65_535)]);
 /// ```
 pub fn epoch(subnet: &Subnet, ballots: &mut [Ballot], block: u64, emission: u64) -> Output {
-    epoch_in_parts(subnet, ballots, block, emission, WEIGHTS_PER_PART, &mut ())
+    epoch_after(&[], subnet, ballots, block, emission, &mut ())
 }
 
 /// Like [`epoch`], but also passes every intermediate result to `trace`.
@@ -91,12 +91,27 @@ pub fn epoch_traced(
     emission: u64,
     trace: &mut dyn Trace,
 ) -> Output {
-    epoch_in_parts(subnet, ballots, block, emission, usize::MAX, trace)
+    epoch_in_parts(&[], subnet, ballots, block, emission, usize::MAX, trace)
+}
+
+/// Like [`epoch_traced`], but liquid alpha compares the weights with the `previous` consensus, in 65,535ths by UID
+/// (miners.md section 4). A missing entry counts as 0. If `previous` is empty, the epoch's own consensus applies.
+pub fn epoch_after(
+    previous: &[u16],
+    subnet: &Subnet,
+    ballots: &mut [Ballot],
+    block: u64,
+    emission: u64,
+    trace: &mut dyn Trace,
+) -> Output {
+    let weights_per_part = if trace.is_enabled() { usize::MAX } else { WEIGHTS_PER_PART };
+    epoch_in_parts(previous, subnet, ballots, block, emission, weights_per_part, trace)
 }
 
 /// The epoch, with the columns cut into parts of about `weights_per_part` weights. Tracing works only if there is a
 /// single part.
 fn epoch_in_parts(
+    previous: &[u16],
     subnet: &Subnet,
     ballots: &mut [Ballot],
     block: u64,
@@ -129,7 +144,8 @@ fn epoch_in_parts(
 
     let penalty = proportion_from_u16(subnet.params.bonds_penalty);
     trace.scalar(Step::BondsPenalty, penalty);
-    let mut bonds = Bonds::new(&subnet.params, stored, &validators.active_stake, &consensus, &incentive);
+    let reference = liquid::reference(previous, &consensus);
+    let mut bonds = Bonds::new(&subnet.params, stored, &validators.active_stake, &reference, &incentive);
     for part in parts {
         // If there is only one part, `weights` still holds that part's weights from the first loop.
         if parts.len() > 1 {

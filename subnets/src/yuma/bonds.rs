@@ -16,7 +16,7 @@ pub(super) struct Bonds<'a> {
     params: &'a Params,
     /// The active stake of each validator (the vector S of yuma.md).
     stakes: &'a [I32F32],
-    /// The consensus weight of each miner (the vector C of yuma.md).
+    /// The consensus weight of each miner that liquid alpha uses (the vector C of yuma.md section 7.4).
     consensus: &'a [I32F32],
     /// The incentive of each miner (the vector I of yuma.md).
     incentive: &'a [I32F32],

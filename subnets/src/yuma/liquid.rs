@@ -102,6 +102,12 @@ impl LiquidAlpha {
     }
 }
 
+/// The consensus with which weights are compared: the `previous` one if there is any, or else the `current` one.
+pub(super) fn reference(previous: &[u16], current: &[I32F32]) -> Vec<I32F32> {
+    let stored = |uid: usize| proportion_from_u16(previous.get(uid).copied().unwrap_or(0));
+    if previous.is_empty() { current.to_vec() } else { (0..current.len()).map(stored).collect() }
+}
+
 /// Equals `slope.mul(distance.sub(HALF))` for a distance in `0 ..= 1`, but needs only products of 64 bits.
 #[inline]
 fn exponent(slope: I32F32, distance: I32F32) -> I32F32 {

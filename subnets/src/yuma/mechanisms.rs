@@ -130,7 +130,7 @@ fn at_most_all(count: usize) -> u8 {
 /// Adds the outputs of one mechanism to the totals. The proportions and `emission` are first multiplied by `weight`,
 /// the mechanism's share of the emission. `server_emission`, `validator_emission` and `stake` are added without
 /// weighting.
-fn accumulate(total: &mut Output, part: &Output, weight: U64F64) {
+pub(crate) fn accumulate(total: &mut Output, part: &Output, weight: U64F64) {
     let weighted = |old: u64, new: u64| U64F64::from_int(old).add(U64F64::from_int(new).mul(weight));
     for (total, part) in [
         (&mut total.stake_weight, &part.stake_weight),

@@ -130,6 +130,17 @@ pub fn exp(x: I32F32) -> I32F32 {
 
 /// One epoch of one mechanism: what [`super::epoch`] must return, and the bonds that it must leave in `given`.
 pub fn epoch(subnet: &Subnet, given: &mut [Ballot], block: u64, emission: u64) -> Output {
+    epoch_after(&[], subnet, given, block, emission)
+}
+
+/// The same for [`super::epoch_after`].
+pub fn epoch_after(
+    previous: &[u16],
+    subnet: &Subnet,
+    given: &mut [Ballot],
+    block: u64,
+    emission: u64,
+) -> Output {
     let (params, neurons) = (&subnet.params, &subnet.neurons);
     let n = neurons.len();
     let mut ballots = given.to_vec();
@@ -173,9 +184,10 @@ pub fn epoch(subnet: &Subnet, given: &mut [Ballot], block: u64, emission: u64) -
             Some(weight.add(penalty.mul(clipped.sub(weight)))).filter(|&value| value > ZERO)
         }),
     };
-    // Section 7
-    let (bonds, dividends) =
-        bonds(subnet, &ballots, block, &for_bonds, &active_stake, &consensus, &incentive);
+    // Section 7, and miners.md section 4
+    let stored = |j: usize| ratio16(previous.get(j).copied().unwrap_or(0));
+    let compared = if previous.is_empty() { consensus.clone() } else { (0..n).map(stored).collect() };
+    let (bonds, dividends) = bonds(subnet, &ballots, block, &for_bonds, &active_stake, &compared, &incentive);
     // Section 8
     let [server, validator, combined] = shares(&incentive, &dividends, &active_stake, &stake);
     let pay = |share: &I32F32| share.convert::<I96F32>().mul(I96F32::from_int(emission)).to_u64();

@@ -35,6 +35,19 @@ proptest! {
         prop_assert_eq!(case.run_in_parts(weights_per_part), case.run(oracle::epoch));
     }
 
+    /// The previous consensus may be shorter or longer than the subnet, and may be all zero.
+    #[test]
+    fn liquid_alpha_with_the_previous_consensus_equals_its_definition(
+        mut case in legal(),
+        previous in vec(prop_oneof![Just(0), any::<u16>()], 0..16),
+    ) {
+        (case.subnet.params.yuma3, case.subnet.params.liquid_alpha) = (true, true);
+        let fast = case.run(|subnet, ballots, block, paid| epoch_after(&previous, subnet, ballots, block, paid, &mut ()));
+        prop_assert_eq!(fast, case.run(|subnet, ballots, block, paid| {
+            oracle::epoch_after(&previous, subnet, ballots, block, paid)
+        }));
+    }
+
     #[test]
     fn unsorted_rows_are_not_cut_into_parts(case in legal()) {
         prop_assert_eq!(case.run_in_parts(2), case.run(oracle::epoch));
@@ -155,7 +168,7 @@ impl Case {
 
     fn run_in_parts(&self, weights_per_part: usize) -> (Output, Vec<Ballot>) {
         self.run(|subnet, ballots, block, emission| {
-            epoch_in_parts(subnet, ballots, block, emission, weights_per_part, &mut ())
+            epoch_in_parts(&[], subnet, ballots, block, emission, weights_per_part, &mut ())
         })
     }
 }
