@@ -549,6 +549,8 @@ call_errors! {
     1026 NoSelfProxy InvalidArgument "An account cannot be its own proxy." "Name another account as the delegate.";
     1027 ProxyFiltered NotAuthorized "The type of the proxy does not allow this call."
         "Use a proxy of a type that allows it; `taonet proxy types` lists them.";
+    1028 UndecodableCall InvalidArgument "The bytes are not a call that this network serves."
+        "Encode the call with the network's metadata, as for an extrinsic.";
 
     // Weights for several subnets, Ethereum addresses of neurons, and voting power.
     1030 InvalidBatchLength InvalidArgument "The call names no subnet." "Name at least one.";

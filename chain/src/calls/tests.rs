@@ -21,6 +21,8 @@ mod pinned;
 mod properties;
 mod proposals;
 mod protection;
+mod proxies;
+mod single_calls;
 mod stake;
 mod stake_moves;
 mod swap;

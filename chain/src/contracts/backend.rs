@@ -184,6 +184,11 @@ impl<'a, 'b> Backend<'a, 'b> {
         Ok(())
     }
 
+    /// Adds the events of a call that a precompile has made itself.
+    pub(super) fn emit(&mut self, events: Vec<Event>) {
+        self.events.extend(events);
+    }
+
     /// Takes up to `gas` from the reservoir, and returns how much it took.
     pub(super) fn take_from_reservoir(&mut self, gas: u64) -> u64 {
         let taken = gas.min(self.rules.reservoir);

@@ -34,6 +34,12 @@ macro_rules! functions {
             $result
         })
     };
+    (@answer $state:ident $value:ident $caller:ident ($($name:ident $(: $type:ty)?),*) $result:expr) => {
+        super::Body::Answer(|$caller, arguments| {
+            $(let $name $(: $type)? = arguments.read()?;)*
+            Ok($result)
+        })
+    };
     (
         $state:ident, $value:ident, $caller:ident;
         $($address:literal { $($kind:ident $signature:literal $names:tt => $result:expr;)* })*
@@ -52,9 +58,11 @@ mod metagraph;
 mod network;
 mod neurons;
 mod pools;
+mod proxies;
 mod staking;
 mod subnets;
 mod unused;
+mod validators;
 
 use super::{
     Environment,
@@ -121,9 +129,11 @@ pub(super) fn functions() -> impl Iterator<Item = &'static Function> {
         network::FUNCTIONS,
         neurons::FUNCTIONS,
         pools::FUNCTIONS,
+        proxies::FUNCTIONS,
         staking::FUNCTIONS,
         subnets::FUNCTIONS,
         unused::FUNCTIONS,
+        validators::FUNCTIONS,
     ];
     tables.into_iter().flatten()
 }
@@ -207,6 +217,7 @@ fn call(
             .dispatch(caller.address, &build(rao(context.apparent_value), arguments)?)
             .map(|()| Vec::new()),
         Body::Act(act) => act(&mut caller, arguments).map(|()| Vec::new()),
+        Body::Answer(act) => act(&mut caller, arguments),
     }
 }
 
@@ -247,6 +258,8 @@ pub(super) enum Body {
     Write(fn(Tao, &mut Arguments<'_>) -> Result<Call, CallError>),
     /// Changes the state in another way than by one call of the caller.
     Act(fn(&mut Caller<'_, '_, '_>, &mut Arguments<'_>) -> Result<(), CallError>),
+    /// Changes the state, and returns an encoded value.
+    Answer(fn(&mut Caller<'_, '_, '_>, &mut Arguments<'_>) -> Result<Vec<u8>, CallError>),
 }
 
 /// The address that calls a function which changes the ledger.
@@ -263,6 +276,12 @@ impl Caller<'_, '_, '_> {
 
     /// Pays for a native call, and makes it in the name of `origin`.
     fn dispatch(&mut self, origin: Address, call: &Call) -> Result<(), CallError> {
+        self.pay_for(origin, call)?;
+        self.backend.dispatch(H160(origin.0), call)
+    }
+
+    /// Pays for a native call of `origin` and its entries, if an address may make it.
+    fn pay_for(&mut self, origin: Address, call: &Call) -> Result<(), CallError> {
         self.pay(call.cost().saturating_mul(GAS_PER_COST))?;
         // After an announcement, the key of an address can send no transaction, so it could never end the swap.
         if matches!(call, Call::AnnounceColdkeySwap { .. }) {
@@ -270,8 +289,7 @@ impl Caller<'_, '_, '_> {
         }
         let (block, left) = (&self.backend.environment.block, self.gas.gas64() / GAS_PER_COST);
         let entries = count_entries(self.backend.state, block, &origin.account(), call, left);
-        self.pay(entries.unwrap_or(u64::MAX).saturating_mul(GAS_PER_COST))?;
-        self.backend.dispatch(H160(origin.0), call)
+        self.pay(entries.unwrap_or(u64::MAX).saturating_mul(GAS_PER_COST))
     }
 }
 

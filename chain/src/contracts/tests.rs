@@ -8,6 +8,7 @@
 mod fuzzing;
 mod keys_and_locks;
 mod owners;
+mod proxies;
 
 use super::{
     Address, Environment, Execution, Message,
@@ -199,7 +200,7 @@ fn every_function_agrees_with_the_ledger() {
     for part in [keys, metagraph, parameters, pools, stakes, staking, neurons] {
         part(&mut world);
     }
-    for part in owners::PARTS.into_iter().chain(keys_and_locks::PARTS) {
+    for part in owners::PARTS.into_iter().chain(keys_and_locks::PARTS).chain(proxies::PARTS) {
         let mut fresh = World { checked: world.checked, ..World::new() };
         part(&mut fresh);
         world = fresh;

@@ -56,7 +56,7 @@ impl Extrinsic {
     /// The request; `None` under rule 2.
     pub(crate) fn request(&self) -> Option<Request> {
         let parts = Parts::read(&self.bytes).ok().filter(|_| self.spec_version >= FIRST_WITH_ORIGINS)?;
-        Request::read(&mut &*parts.call, MAX_DEPTH)
+        Request::decode(parts.call)
     }
 
     /// Whether the request is a `Sudo.sudo`.
@@ -75,6 +75,11 @@ impl Extrinsic {
 }
 
 impl Request {
+    /// Decodes a call of the public network; `None` if it is invalid or not modelled.
+    pub(crate) fn decode(mut bytes: &[u8]) -> Option<Request> {
+        Request::read(&mut bytes, MAX_DEPTH)
+    }
+
     fn read(input: &mut &[u8], depth: u32) -> Option<Request> {
         let (&numbers, arguments) = input.split_first_chunk::<2>()?;
         let mode = match numbers {

@@ -71,6 +71,7 @@ impl Genesis {
             genesis.params.extend(texts([
                 ("coldkey_swap_delay", 50),
                 ("coldkey_swap_reannounce_delay", 10),
+                ("evm_key_rate_limit", 1),
                 ("hotkey_swap_interval", 1),
                 ("max_epochs_per_block", 32),
                 ("mechanisms_rate_limit", 1),

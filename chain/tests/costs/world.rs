@@ -4,6 +4,9 @@
 //! 1. The state is built only by the chain's own code: a genesis, block steps, and ordinary calls.
 //! 2. Every list that a call reads has its maximum length.
 
+#[path = "proxies.rs"]
+mod proxies;
+
 use taonet_chain::{
     AccountId, Authority, AxonInfo, BatchMode, BlockContext, Call, ConsensusMode, DevOptions, Event, Genesis,
     Hash, Inner, Keypair, PrometheusInfo, Reveal, RootClaimType,
@@ -225,6 +228,7 @@ pub(crate) fn rows() -> Vec<Row> {
         channels(),
         proposals(),
         protection(),
+        proxies::rows(),
     ]
     .into_iter()
     .flatten()

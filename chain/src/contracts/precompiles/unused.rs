@@ -23,20 +23,4 @@ functions! { state, value, caller;
         read "getColdkeyCollateral(uint16,bytes32)" () => (0u64, NONE);
         read "getMinerCollateral(uint16,bytes32,bytes32)" () => [0u64; 5];
     }
-    // Ethereum addresses that hotkeys have associated with themselves.
-    0x806 {
-        read "uidLookup(uint16,address,uint16)" () => NONE;
-        read "getAssociatedEvmAddress(uint16,uint16)" () => [0u64; 3];
-    }
-    // Proxies.
-    0x80b {
-        read "getProxies(bytes32)" () => NONE;
-    }
-    // The voting power of validators.
-    0x80d {
-        read "isVotingPowerTrackingEnabled(uint16)" () => false;
-        read "getVotingPower(uint16,bytes32)" () => 0u64;
-        read "getTotalVotingPower(uint16)" () => 0u64;
-        read "getVotingPowerDisableAtBlock(uint16)" () => 0u64;
-    }
 }

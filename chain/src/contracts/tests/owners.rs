@@ -234,18 +234,11 @@ fn balances(world: &mut World) {
 }
 
 fn unused(world: &mut World) {
-    let table: [(u16, &str, &[u64]); 13] = [
+    let table: [(u16, &str, &[u64]); _] = [
         (0x803, "getEpochConsensus(uint16)", &[0]),
         (0x803, "getNullPruningState(uint16)", &[0; 3]),
         (0x803, "getSavedYumaValidatorLimit(uint16)", &[0; 2]),
         (0x804, "getLoadedEmission(uint16)", &[0, 64, 0]),
-        (0x806, "uidLookup(uint16,address,uint16)", &[32, 0]),
-        (0x806, "getAssociatedEvmAddress(uint16,uint16)", &[0; 3]),
-        (0x80b, "getProxies(bytes32)", &[32, 0]),
-        (0x80d, "isVotingPowerTrackingEnabled(uint16)", &[0]),
-        (0x80d, "getVotingPower(uint16,bytes32)", &[0]),
-        (0x80d, "getTotalVotingPower(uint16)", &[0]),
-        (0x80d, "getVotingPowerDisableAtBlock(uint16)", &[0]),
         (0x805, "getColdkeyCollateral(uint16,bytes32)", &[0, 64, 0]),
         (0x805, "getMinerCollateral(uint16,bytes32,bytes32)", &[0; 5]),
     ];

@@ -3,8 +3,9 @@
 //! An association belongs to a slot. It follows a hotkey swap, and ends when the neuron loses its slot.
 
 use crate::{
+    call::Call,
     crypto::{AccountId, Hash},
-    ethereum::{Address, keccak},
+    ethereum::{Address, keccak, sign_hash},
     ledger::neurons,
     state::{Overlay, StateRead, table::tables},
 };
@@ -22,6 +23,12 @@ pub const MAX_NEURONS_PER_ADDRESS: usize = 32;
 pub fn signed_hash(hotkey: &AccountId, block_number: u64) -> Hash {
     let of_block = keccak(&block_number.to_le_bytes());
     keccak(&[b"\x19Ethereum Signed Message:\n64".as_slice(), &hotkey.0, &of_block.0].concat())
+}
+
+/// The call that associates `hotkey` with the Ethereum key `secret`; `None` if that is not a valid key.
+pub fn association(netuid: u16, hotkey: &AccountId, secret: [u8; 32]) -> Option<Call> {
+    let (evm_key, signature) = sign_hash(secret, signed_hash(hotkey, 0))?;
+    Some(Call::AssociateEvmKey { netuid, evm_key, block_number: 0, signature })
 }
 
 /// The address of a hotkey on a subnet, and the block of the association.

@@ -112,6 +112,16 @@ pub fn announcements(state: &dyn StateRead, delegate: &AccountId) -> Vec<Announc
     ANNOUNCED_CALLS.read(state, delegate)
 }
 
+/// All grants, each with its real account.
+pub fn all_grants(state: &dyn StateRead) -> impl Iterator<Item = (AccountId, Grant)> {
+    GRANTS.iter(state).flat_map(|(real, all)| all.into_iter().map(move |one| (real, one)))
+}
+
+/// All announcements, each with its delegate.
+pub fn all_announcements(state: &dyn StateRead) -> impl Iterator<Item = (AccountId, AnnouncedCall)> {
+    ANNOUNCED_CALLS.iter(state).flat_map(|(delegate, all)| all.into_iter().map(move |one| (delegate, one)))
+}
+
 /// Whether `real` has agreed to pay the fees of `delegate`.
 pub fn real_pays_fee(state: &dyn StateRead, real: &AccountId, delegate: &AccountId) -> bool {
     PAID_DELEGATES.contains(state, &(*real, *delegate))

@@ -16,6 +16,7 @@
 //!    storm in stake mode may begin with an extra test: one authority starts late, and some other nodes crash at that
 //!    moment.
 
+mod proxies;
 mod run;
 
 use super::{byzantine, checks::Violation, random::Random, trace, world::World};
@@ -320,7 +321,12 @@ impl Load {
         let call = self.call(random);
         match client.zip(call) {
             Some((client, call)) if world.is_up(node) => {
-                submit(world, node, client, call, Tao::new(random.below(1_000_000)), LOAD_VALIDITY)
+                let tip = random.below(1_000_000);
+                // These calls have no tip, because a real account pays only for such a call of its proxy.
+                match proxies::draw(self, &mut Random::new(tip)).filter(|_| tip.is_multiple_of(3)) {
+                    Some((signer, call)) => submit(world, node, signer, call, Tao::ZERO, LOAD_VALIDITY),
+                    None => submit(world, node, client, call, Tao::new(tip), LOAD_VALIDITY),
+                }
             }
             _ => Ok(()),
         }

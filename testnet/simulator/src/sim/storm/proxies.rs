@@ -1,0 +1,51 @@
+//! The part of a storm's load that uses proxies, weights for several subnets, and the calls for contracts.
+
+use super::{Load, Random};
+use taonet_chain::{
+    Call, Hash, Inner, Keypair, ProxyType,
+    genesis::DEV_NETUID,
+    ledger::{evm_keys::association, proxies::call_hash},
+};
+use taonet_subnets::amount::Tao;
+
+/// A random call and its signer. Only three accounts take part, so that a call often finds the grant or the
+/// announcement that it needs. The first of them is the sudo key.
+pub(super) fn draw<'a>(load: &'a Load, random: &mut Random) -> Option<(&'a Keypair, Call)> {
+    let (few, netuid) = (load.clients.get(..3)?, DEV_NETUID);
+    let (owner, agent, hotkey) = (random.pick(few)?, random.pick(few)?, random.pick(&load.hotkeys)?);
+    let (real, delegate) = (owner.account(), agent.account());
+    let proxy_type = *random.pick(&[ProxyType::Any, ProxyType::Staking])?;
+    let (delay, amount) = (2 * random.below(2) as u32, Tao::whole(1));
+    let inner = match random.chance(70) {
+        true => Call::AddStake { hotkey: load.hotkeys.first()?.account(), netuid, amount },
+        false => Call::Transfer { to: delegate, amount },
+    };
+    let (call_hash, call, force_proxy_type) = (call_hash(&inner), Inner::new(inner)?, None);
+    let (netuids, spawner) = (vec![netuid, 9], real);
+    Some(match random.below(24) {
+        0..=2 => (owner, Call::AddProxy { delegate, proxy_type, delay }),
+        3..=6 => (agent, Call::Proxy { real, force_proxy_type, call }),
+        7 | 8 => (agent, Call::Announce { real, call_hash }),
+        9 | 10 => (agent, Call::ProxyAnnounced { delegate, real, force_proxy_type, call }),
+        11 => (agent, Call::RemoveAnnouncement { real, call_hash }),
+        12 => (owner, Call::RejectAnnouncement { delegate, call_hash }),
+        13 => (owner, Call::SetRealPaysFee { delegate, pays_fee: random.chance(80) }),
+        14 => (owner, Call::RemoveProxy { delegate, proxy_type, delay }),
+        15 => (owner, if random.chance(30) { Call::RemoveProxies } else { Call::PokeDeposit }),
+        16 => (owner, Call::CreatePure { proxy_type, delay, index: 0 }),
+        17 => (owner, Call::KillPure { spawner, proxy_type, index: 0, height: 1, ext_index: 1 }),
+        18 => (
+            hotkey,
+            Call::BatchSetWeights {
+                netuids,
+                weights: vec![vec![(3, 1), (4, 2)]; 2],
+                version_keys: vec![0; 2],
+            },
+        ),
+        19 => (hotkey, Call::BatchCommitWeights { netuids, commit_hashes: vec![Hash::ZERO; 2] }),
+        20 => (hotkey, association(netuid, &hotkey.account(), [1; 32])?),
+        21 => (owner, Call::EnableVotingPowerTracking { netuid }),
+        22 => (owner, Call::DisableVotingPowerTracking { netuid }),
+        _ => (owner, Call::ForceSetBalance { who: hotkey.account(), amount: Tao::new(random.below(1_000)) }),
+    })
+}
