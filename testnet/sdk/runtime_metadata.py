@@ -156,5 +156,6 @@ class Metadata:
             return self.text(), self.many(lambda: (self.text(), self.number())), self.number(), self.docs()
 
         api, methods, is_modelled = self.text(), self.many(method), self.docs()
-        for name, inputs, output, _ in methods:
-            self.items["method", f"{api}.{name}"] = Item(self.of("", [*inputs, ("", output)]), is_modelled)
+        for name, inputs, output, is_served in methods:
+            kind = self.of("", [*inputs, ("", output)])
+            self.items["method", f"{api}.{name}"] = Item(kind, is_modelled and is_served)

@@ -7,6 +7,7 @@
 //! 3. For a subnet, neuron or key that does not exist, the result is `None`, an empty list, or 0.
 //! 4. The methods of features that this network does not model answer as on a chain on which nobody has used them.
 
+mod baskets;
 mod neurons;
 mod stakes;
 mod subnets;
@@ -22,12 +23,13 @@ use super::{
     },
     metadata::metadata,
     not_modelled::types::{
-        BasketClaimPreview, BasketPosition, BasketSummary, BasketTradingStatus, BetaPosition, BetaPricing,
-        BetaPricingPage, ContractAccessError, ExecReturnValue, StorageDeposit,
+        BasketTradingStatus, BetaPosition, BetaPricing, BetaPricingPage, ContractAccessError,
+        ExecReturnValue, StorageDeposit,
     },
     proxies::{self, ProxyFilterInfo, ProxyTypeInfo},
     storage::readers::authorities,
 };
+use baskets::{BasketClaimPreview, BasketPosition, BasketSummary};
 use blake2::{Blake2b, Digest, digest::consts::U8};
 use frame_metadata::v15::{RuntimeApiMetadata, RuntimeApiMethodMetadata, RuntimeApiMethodParamMetadata};
 use neurons::{NeuronInfo, NeuronInfoLite};
@@ -50,7 +52,8 @@ use taonet_chain::{
     },
     fees,
     ledger::{
-        accounts, issuance::issuance, neurons as registered, params, stakes as stake, subnets as ledger,
+        accounts, baskets as basket, issuance::issuance, neurons as registered, params, stakes as stake,
+        subnets as ledger,
     },
     query,
 };
@@ -64,7 +67,7 @@ const OLD_METADATA: u32 = 14;
 pub(super) const WEIGHT_PER_COST: u64 = 1_000_000;
 
 /// The APIs of features that this network does not model.
-const UNUSED: [&str; 2] = ["BetaBasketRuntimeApi", "ContractsApi"];
+const UNUSED: [&str; 1] = ["ContractsApi"];
 
 macro_rules! apis {
     ($at:ident; $($api:ident {
@@ -99,7 +102,10 @@ type Method = (&'static str, &'static [(&'static str, fn() -> MetaType)], fn() -
 pub(super) fn runtime_apis() -> Vec<RuntimeApiMetadata> {
     let method = |&(name, inputs, output): &Method| {
         let inputs = inputs.iter().map(|&(name, kind)| RuntimeApiMethodParamMetadata { name, ty: kind() });
-        RuntimeApiMethodMetadata { name, inputs: inputs.collect(), output: output(), docs: Vec::new() }
+        // Baskets do not trade here, and there is no index of their prices.
+        let is_unused = name.contains("_beta_") || name == "get_basket_trading_status";
+        let docs = if is_unused { vec![NOT_MODELLED] } else { Vec::new() };
+        RuntimeApiMethodMetadata { name, inputs: inputs.collect(), output: output(), docs }
     };
     let api = |&(name, methods): &(&'static str, &[Method])| RuntimeApiMetadata {
         name,
@@ -218,18 +224,19 @@ apis! { at;
         get_network_registration_cost() -> u64 = query::lock_cost(at.state, at.next_height()).units();
     }
     BetaBasketRuntimeApi {
-        get_root_basket_owed(coldkey: AccountId) -> u64 = 0;
-        get_basket_payout(hotkey: AccountId, coldkey: AccountId) -> u64 = 0;
-        get_validator_basket_nav(hotkey: AccountId) -> u64 = 0;
-        get_validator_basket(hotkey: AccountId) -> Vec<(u16, u64, u64)> = Vec::new();
-        get_root_basket_total_nav() -> u64 = 0;
-        get_validator_basket_summary(hotkey: AccountId) -> BasketSummary = BasketSummary {
-            hotkey, nav_tao: 0, spot_nav_tao: 0, shares: 0, deposited_tao: 0, redeemed_tao: 0, holdings: Vec::new(),
-        };
-        get_all_validator_baskets() -> Vec<BasketSummary> = Vec::new();
-        get_root_basket_positions(coldkey: AccountId) -> Vec<(AccountId, u64, u64)> = Vec::new();
-        get_basket_position(hotkey: AccountId, coldkey: AccountId) -> Option<BasketPosition> = None;
-        get_root_basket_portfolio(coldkey: AccountId) -> Vec<BasketPosition> = Vec::new();
+        get_root_basket_owed(coldkey: AccountId) -> u64 = baskets::owed(at.state, &coldkey);
+        get_basket_payout(hotkey: AccountId, coldkey: AccountId) -> u64 =
+            basket::worth(at.state, &hotkey, &coldkey).units();
+        get_validator_basket_nav(hotkey: AccountId) -> u64 = baskets::summary(at.state, hotkey).nav_tao;
+        get_validator_basket(hotkey: AccountId) -> Vec<(u16, u64, u64)> = baskets::holdings(at.state, &hotkey);
+        get_root_basket_total_nav() -> u64 = baskets::total(at.state);
+        get_validator_basket_summary(hotkey: AccountId) -> BasketSummary = baskets::summary(at.state, hotkey);
+        get_all_validator_baskets() -> Vec<BasketSummary> = baskets::summaries(at.state);
+        get_root_basket_positions(coldkey: AccountId) -> Vec<(AccountId, u64, u64)> =
+            baskets::positions(at.state, &coldkey);
+        get_basket_position(hotkey: AccountId, coldkey: AccountId) -> Option<BasketPosition> =
+            baskets::position(at.state, hotkey, &coldkey);
+        get_root_basket_portfolio(coldkey: AccountId) -> Vec<BasketPosition> = baskets::portfolio(at.state, &coldkey);
         get_beta_pricing(hotkey: AccountId) -> Option<BetaPricing> = None;
         get_all_beta_pricing(start_after: Option<AccountId>, limit: u32) -> BetaPricingPage =
             BetaPricingPage { pricing: Vec::new(), next: None };
@@ -239,8 +246,10 @@ apis! { at;
         get_basket_trading_status(hotkey: AccountId) -> BasketTradingStatus = BasketTradingStatus {
             enabled: false, frozen: false, refill_blocks: 7_200, tao_available: 0, budget_tao: 0,
         };
-        get_basket_claim_preview(hotkey: AccountId, coldkey: AccountId) -> Option<BasketClaimPreview> = None;
-        get_root_basket_claim_previews(coldkey: AccountId) -> Vec<BasketClaimPreview> = Vec::new();
+        get_basket_claim_preview(hotkey: AccountId, coldkey: AccountId) -> Option<BasketClaimPreview> =
+            baskets::preview(at.state, hotkey, &coldkey);
+        get_root_basket_claim_previews(coldkey: AccountId) -> Vec<BasketClaimPreview> =
+            baskets::previews(at.state, &coldkey);
     }
     ProxyFilterRuntimeApi {
         get_proxy_types() -> Vec<ProxyTypeInfo> = proxies::types();

@@ -12,7 +12,8 @@ use serde_json::{Value, json};
 use std::path::PathBuf;
 use taonet_chain::{
     AccountId, Genesis, Hash,
-    ledger::{accounts, channels::Channel},
+    ledger::{accounts, added_params::runtime, channels::Channel},
+    state::StateRead,
 };
 use taonet_node::{
     ApiError, Client,
@@ -20,6 +21,7 @@ use taonet_node::{
     config::{TrustedBlock, load_genesis},
     proto,
 };
+use taonet_simulator::explain;
 
 /// Returns all query commands.
 pub(super) fn commands() -> Vec<ChainCommand> {
@@ -106,12 +108,12 @@ fn about_accounts() -> Vec<ChainCommand> {
         })
         .about("A hotkey's take rates, children, parents and commitments")
         .also("stake child show|get, root get-take"),
-        query_part("claims|root-claims", screens::claims, claims_json, async |client, of: Account| {
-            let account = of.account()?;
-            Ok((client.account(&account).await?, client.coldkey(&account).await?))
-        })
-        .about("The root dividends that an account can claim")
-        .also("root claims"),
+        stream("claims|root-claims", claims)
+            .about("The root dividends that an account can claim")
+            .also("root claims"),
+        stream("baskets", baskets)
+            .about("The baskets of root validators: their holdings, value and shares")
+            .also("root baskets"),
     ]
 }
 
@@ -321,6 +323,35 @@ impl Hotkey {
         // Clap requires one of the two arguments.
         names::account(self.positional.as_ref().or(self.hotkey.as_ref()).map_or("", String::as_str))
     }
+}
+
+async fn claims(session: &Session, of: Account) -> Result<(), ApiError> {
+    let key = of.account()?;
+    let answer = (session.client.account(&key).await?, session.client.coldkey(&key).await?);
+    let read =
+        move |state: &dyn StateRead, _| runtime(state).baskets.then(|| explain::baskets::shares(state, &key));
+    let shares = session.read_at(Some(answer.0.height), read).await?;
+    let mut json = claims_json(&answer);
+    json["baskets"] = json!(shares.as_deref().unwrap_or_default());
+    session.output.result(&json, || match shares.as_deref() {
+        None => screens::claims(&answer),
+        Some([]) => "nothing to claim\n".into(),
+        Some(shares) => explain::screen::shares(shares, &|key| names::of(&key.to_string()).to_owned()),
+    });
+    Ok(())
+}
+
+async fn baskets(session: &Session, (): ()) -> Result<(), ApiError> {
+    let height = session.client.subnets().await?.height;
+    let read = |state: &dyn StateRead, _| runtime(state).baskets.then(|| explain::baskets::baskets(state));
+    let Some(all) = session.read_at(Some(height), read).await? else {
+        let remedy =
+            "`taonet root claims` shows its root dividends. Baskets need `taonet up --runtime latest`.";
+        return Err(ApiError::not_found("the runtime of this network has no baskets", remedy));
+    };
+    let text = || explain::screen::baskets(&all, &|key| names::of(&key.to_string()).to_owned());
+    session.output.result(&json!({ "height": height, "baskets": all }), text);
+    Ok(())
 }
 
 fn claims_json((account, coldkey): &(proto::Account, proto::Coldkey)) -> Value {

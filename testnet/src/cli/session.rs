@@ -161,6 +161,7 @@ fn missing_limit(call: &Call) -> Option<&'static str> {
         | Call::AddStakeBurn { netuid, limit: None, .. } => (*netuid != ROOT).then_some("--limit-price"),
         Call::SwapStake { .. } => Some("--limit-price"),
         Call::MoveStake { origin_netuid, destination_netuid, min_received, .. }
+        | Call::TransferStakeAndHotkey { origin_netuid, destination_netuid, min_received, .. }
         | Call::TransferStake { origin_netuid, destination_netuid, min_received, .. } => {
             (origin_netuid != destination_netuid && min_received.units() == 0).then_some("--min-received")
         }
@@ -219,10 +220,19 @@ impl Session {
         &self,
         read: impl FnOnce(&dyn StateRead, u64) -> T + Send + 'static,
     ) -> Result<T, ApiError> {
+        self.read_at(None, read).await
+    }
+
+    /// Like [`Session::read`], with the state after the block at `height` if there is one.
+    pub(super) async fn read_at<T: Send + 'static>(
+        &self,
+        height: Option<u64>,
+        read: impl FnOnce(&dyn StateRead, u64) -> T + Send + 'static,
+    ) -> Result<T, ApiError> {
         let (address, access) = (self.client.address().to_owned(), self.access.clone());
         let done = tokio::task::spawn_blocking(move || {
             let client = BlockingClient::connect(&address, &access)?;
-            let height = client.ask(Client::status)?.height;
+            let height = height.map_or_else(|| client.ask(Client::status).map(|status| status.height), Ok)?;
             let state = client.state_after(height);
             let value = read(&state, height);
             state.finish().map(|()| value)
@@ -411,6 +421,8 @@ impl Session {
             | Call::RemoveStakeLimit { netuid, .. }
             | Call::RemoveStakeFullLimit { netuid, .. }
             | Call::MoveStake { origin_netuid: netuid, .. }
+            | Call::MoveStakeLimit { origin_netuid: netuid, .. }
+            | Call::TransferStakeAndHotkey { origin_netuid: netuid, .. }
             | Call::TransferStake { origin_netuid: netuid, .. }
             | Call::SwapStake { origin_netuid: netuid, .. }
             | Call::SwapStakeLimit { origin_netuid: netuid, .. } => *netuid == ROOT,

@@ -108,7 +108,8 @@ functions! { state, value, caller;
             wei(unclaimed(state, &coldkey, &hotkey, netuids)?)
         };
         read "getUnclaimedRootTaoBySubnet(bytes32,uint16,bytes32[])" (coldkey, netuid: u16, hotkeys) => {
-            let add = |sum: Tao, hotkey| unclaimed(state, &coldkey, &hotkey, [netuid]).map(|tao| sum.saturating_add(tao));
+            let of = |hotkey| unclaimed(state, &coldkey, &hotkey, [netuid]);
+            let add = |sum: Tao, hotkey| of(hotkey).map(|tao| sum.saturating_add(tao));
             wei(distinct(hotkeys)?.into_iter().try_fold(Tao::ZERO, add)?)
         };
         read "getHotkeyOwner(bytes32)" (hotkey) => stakes::owner(state, &hotkey);

@@ -1,8 +1,9 @@
 //! Parents whose children do not count, because they have too little stake (runtime-495.md section 5).
 //!
 //! Rules:
-//! 1. When a call takes stake from a hotkey that has children, the hotkey is *suspended* if its stake is then worth less
-//!    than `stake_threshold`. The suspension ends when a call adds enough stake. Prices and dividends change nothing.
+//! 1. When a call takes stake from a hotkey that has children, the hotkey is *suspended* if its stake is then worth
+//!    less than `stake_threshold`. The suspension ends when a call adds enough stake. Prices and dividends alone
+//!    change nothing.
 //! 2. Epochs and dividends ignore the children of a suspended hotkey, except on a subnet whose owner hotkey it is. The
 //!    links stay stored.
 

@@ -9,7 +9,7 @@ use taonet_chain::{Event, drand, extrinsic::types::public::H160, ledger::epochs:
 
 /// The event in the public network's form; `None` if the public network has no such event.
 pub(super) fn public(event: &Event) -> Option<Public> {
-    let parts = [of_calls, of_proxies, of_stake, of_subnets, unchanged];
+    let parts = [of_calls, of_proxies, of_stake, of_baskets, of_subnets, unchanged];
     parts.iter().find_map(|part| part(event.clone()))
 }
 
@@ -86,6 +86,23 @@ fn of_stake(event: Event) -> Option<Public> {
             destination_netuid,
             tao,
         } => Public::StakeTransferred(from, to, hotkey, origin_netuid, destination_netuid, tao.units()),
+        Event::StakeAndHotkeyTransferred {
+            origin_coldkey,
+            destination_coldkey,
+            origin_hotkey,
+            destination_hotkey,
+            origin_netuid,
+            destination_netuid,
+            tao,
+        } => Public::StakeAndHotkeyTransferred {
+            origin_coldkey,
+            destination_coldkey,
+            origin_hotkey,
+            destination_hotkey,
+            origin_netuid,
+            destination_netuid,
+            amount: tao.units(),
+        },
         Event::StakeSwapped { coldkey, hotkey, origin_netuid, destination_netuid, tao } => {
             Public::StakeSwapped(coldkey, hotkey, origin_netuid, destination_netuid, tao.units())
         }
@@ -107,6 +124,27 @@ fn of_stake(event: Event) -> Option<Public> {
         }
         Event::StakeLocked { coldkey, hotkey, netuid, amount } => {
             Public::StakeLocked { coldkey, hotkey, netuid, amount: amount.units() }
+        }
+        _ => return None,
+    })
+}
+
+fn of_baskets(event: Event) -> Option<Public> {
+    Some(match event {
+        Event::BasketDeposited { hotkey, tao, shares } => {
+            Public::BasketDeposited { hotkey, tao: tao.units(), shares }
+        }
+        Event::BasketStakedIn { hotkey, coldkey, tao, value, shares } => {
+            Public::BasketStakedIn { hotkey, coldkey, tao: tao.units(), value: value.units(), shares }
+        }
+        Event::BasketClaimed { hotkey, coldkey, tao } => {
+            Public::BasketClaimed { hotkey, coldkey, tao: tao.units() }
+        }
+        Event::BasketHoldingConverted { hotkey, netuid, tao } => {
+            Public::BasketHoldingConverted { hotkey, netuid, tao: tao.units() }
+        }
+        Event::BasketAlphaWrittenOff { hotkey, netuid, alpha } => {
+            Public::BasketAlphaWrittenOff { hotkey, netuid, alpha: alpha.units() }
         }
         _ => return None,
     })

@@ -105,6 +105,10 @@ events! {
         111 IncentiveAlphaEmittedToMiners { netuid: u16, emissions: Vec<u64> };
         113 AutoStakeDestinationSet { coldkey: AccountId, netuid: u16, hotkey: AccountId };
         115 RootClaimed { coldkey: AccountId, tao: u64 };
+        116 BasketDeposited { hotkey: AccountId, tao: u64, shares: u64 };
+        117 BasketStakedIn { hotkey: AccountId, coldkey: AccountId, tao: u64, value: u64, shares: u64 };
+        118 BasketClaimed { hotkey: AccountId, coldkey: AccountId, tao: u64 };
+        119 BasketHoldingConverted { hotkey: AccountId, netuid: u16, tao: u64 };
         120 VotingPowerTrackingEnabled { netuid: u16 };
         121 VotingPowerTrackingDisableScheduled { netuid: u16, disable_at_block: u64 };
         122 VotingPowerTrackingDisabled { netuid: u16 };
@@ -121,6 +125,11 @@ events! {
         140 PerpetualLockUpdated { coldkey: AccountId, netuid: u16, enabled: bool };
         142 RejectLockedAlphaUpdated { coldkey: AccountId, enabled: bool };
         // The public network no longer has this event, or its call.
+        143 StakeAndHotkeyTransferred {
+            origin_coldkey: AccountId, destination_coldkey: AccountId, origin_hotkey: AccountId,
+            destination_hotkey: AccountId, origin_netuid: u16, destination_netuid: u16, amount: u64
+        };
+        148 BasketAlphaWrittenOff { hotkey: AccountId, netuid: u16, alpha: u64 };
         255 RootClaimTypeSet { coldkey: AccountId, root_claim_type: RootClaimTypeEnum };
     }
     11 Utility {

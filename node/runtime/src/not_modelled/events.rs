@@ -69,10 +69,6 @@ events! {
         104 SubnetLeaseCreated { beneficiary: AccountId, lease_id: u32, netuid: u16, end_block: Option<u32> };
         105 SubnetLeaseTerminated { beneficiary: AccountId, netuid: u16 };
         107 CommitRevealVersionSet(u16);
-        116 BasketDeposited { hotkey: AccountId, tao: u64, shares: u64 };
-        117 BasketStakedIn { hotkey: AccountId, coldkey: AccountId, tao: u64, value: u64, shares: u64 };
-        118 BasketClaimed { hotkey: AccountId, coldkey: AccountId, tao: u64 };
-        119 BasketHoldingConverted { hotkey: AccountId, netuid: u16, tao: u64 };
         124 SubnetLeaseDividendsDistributed { lease_id: u32, contributor: AccountId, alpha: u64 };
         126 NetworkDissolveCleanupCompleted { netuid: u16 };
         129 BurnHalfLifeSet { netuid: u16, burn_half_life: u16 };
@@ -82,15 +78,10 @@ events! {
             coldkey: AccountId, hotkey: AccountId, mechid: u16, identity: Option<SubnetIdentityV3>, lock_amount: u64,
             median_subnet_alpha_price: FixedU128, registration_block: u64
         };
-        143 StakeAndHotkeyTransferred {
-            origin_coldkey: AccountId, destination_coldkey: AccountId, origin_hotkey: AccountId,
-            destination_hotkey: AccountId, origin_netuid: u16, destination_netuid: u16, amount: u64
-        };
         144 CollateralLocked { netuid: u16, hotkey: AccountId, locked: u64, total_locked: u64 };
         145 MinCollateralSet { netuid: u16, hotkey: AccountId, min_locked: u64 };
         146 LiquidAlphaConsensusModeSet(u16, ConsensusMode);
         147 BetaBaselineStamped { hotkey: AccountId };
-        148 BasketAlphaWrittenOff { hotkey: AccountId, netuid: u16, alpha: u64 };
         149 BasketSwapped {
             hotkey: AccountId, origin_netuid: u16, destination_netuid: u16, alpha_sold: u64, tao_mid: u64,
             alpha_bought: u64

@@ -20,7 +20,7 @@ use taonet_chain::{
         codec::Encode,
         scale_info::{MetaType, meta_type},
         types::{
-            BoundedVec, FixedI128, FixedU128, NOT_MODELLED,
+            BoundedVec, FixedU128, NOT_MODELLED,
             public::{ConsensusMode, EpochConsensus, H160, PrecompileEnum},
         },
     },
@@ -66,9 +66,7 @@ items! {
         ColdkeyRoot[B AccountId]: AccountId = None;
         NextStakeJobId[]: u64;
         ChildkeyThresholdChecks[B AccountId]: () = None;
-        ChildkeyThresholdSuspended[B AccountId]: () = None;
         RootAlphaDividendsPerSubnet[I u16, B AccountId]: u64;
-        PendingBasketDeposits[B AccountId, I u16]: u64;
         PendingBasketFlushCursor[]: Vec<u8> = None;
         EmissionBarQuantile[]: FixedU128 = Some(FixedU128 { bits: 11_252_513_884_962_826_240 });
         EmissionBarRank[]: u16 = Some(32);
@@ -102,16 +100,11 @@ items! {
         BasketClaimSliceDustTao[]: u64 = Some(100_000);
         BasketClaimForfeitCapTao[]: u64 = Some(10_000_000);
         BasketLiquidityUsed[B AccountId, I u16]: (u64, u64) = None;
-        BasketShares[B AccountId]: u64;
-        BasketRate[B AccountId]: FixedI128;
         BetaBaseline[B AccountId]: BetaBaselineOf = None;
         BasketTwr[B AccountId]: FixedU128 = Some(FixedU128 { bits: 1 << 64 });
         BetaIndexSnapshot[]: BetaIndexSnapshotOf = None;
         BetaIndexSweep[]: BetaIndexSweepOf = None;
         BetaIndexFundSample[B AccountId]: BetaIndexFundSampleOf = None;
-        BasketClaimed[B AccountId, B AccountId]: i128;
-        BasketDepositedTao[B AccountId]: u64;
-        BasketRedeemedTao[B AccountId]: u64;
         SubnetLeases[T u32]: SubnetLease = None;
         SubnetLeaseShares[T u32, I AccountId]: FixedU128;
         SubnetUidToLeaseId[T u16]: u32 = None;

@@ -101,16 +101,6 @@ public_types! {
     "pallet_limit_orders::v2" enum LinkedAsset { Tao, Alpha { netuid: u16, hotkey: AccountId } }
 
     // In the answers of runtime APIs.
-    "pallet_subtensor::rpc_info::basket_info" struct BasketSummary {
-        hotkey: AccountId, nav_tao: u64, spot_nav_tao: u64, shares: u64, deposited_tao: u64, redeemed_tao: u64,
-        holdings: Vec<BasketHolding>
-    }
-    "pallet_subtensor::rpc_info::basket_info" struct BasketHolding {
-        netuid: u16, alpha: u64, spot_tao: u64, realizable_tao: u64
-    }
-    "pallet_subtensor::rpc_info::basket_info" struct BasketPosition {
-        hotkey: AccountId, beta: u64, beta_total: u64, nav_tao: u64, value_tao: u64, spot_value_tao: u64
-    }
     "pallet_subtensor::rpc_info::basket_info" struct BetaPricing {
         hotkey: AccountId, spot_price: FixedU128, display_price: FixedU128, stake_price: FixedU128,
         staker_yield: FixedU128, staker_twr: FixedU128, bag_index: FixedU128, stake_index: FixedU128, first_block: u64,
@@ -127,10 +117,6 @@ public_types! {
         enabled: bool, frozen: bool, refill_blocks: u64, tao_available: u64, budget_tao: u64
     }
     "pallet_contracts::primitives" enum ContractAccessError { DoesntExist, KeyDecodingFailed, MigrationInProgress }
-    "pallet_subtensor::rpc_info::basket_info" struct BasketClaimPreview {
-        hotkey: AccountId, owed_shares: u64, accrued_tao: u64, redeemable_tao: u64, forfeited_tao_est: u64, rows: u32,
-        rows_to_sell: u32, dust_rows: u32, swept: u32, flushed_credits: u32
-    }
     "pallet_contracts::primitives" enum StorageDeposit { Refund(u64), Charge(u64) }
     "pallet_contracts::primitives" struct ExecReturnValue { flags: ReturnFlags, data: Vec<u8> }
     "pallet_contracts_uapi::flags" struct ReturnFlags { bits: u32 }

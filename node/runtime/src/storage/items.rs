@@ -7,7 +7,7 @@
 //!   first block in which the swap is possible.
 //! - A commitment can reset a hotkey's bonds. The block of that reset is known only until the hotkey's next commitment.
 //! - Timelocked weights are encrypted for this chain's own beacon. The rounds of that beacon are block heights.
-//! - `AlphaDividendsPerSubnet` is an estimate. `AlphaBurned` is the alpha that nobody owns, rounding included.
+//! - `AlphaDividendsPerSubnet` is an estimate. Under runtime 425, `AlphaBurned` is the alpha that nobody owns.
 //! - The pallet `Taonet` is an addition. Like the gRPC API, it shows the guardian and the guards as they will be in the
 //!   next block.
 
@@ -16,9 +16,9 @@ use super::{
     readers::{
         self, account, all_of, authorities, burned, contract_words, contracts_with, filled, first_of,
         hotkeys, indices, last_adjustment, last_bonds_reset, last_emission, last_of, last_rate_limited,
-        locked, middle_of, netuids, neuron, no_value, of_network, of_params, of_state, of_subnet, of_vectors,
-        others_of, positive, rate_limit_keys, recent_blocks, recent_hash, safe_float, second_of, shares,
-        sqrt_price, timelocked_commits, uids, word,
+        lifecycle, locked, middle_of, netuids, neuron, no_value, of_basket, of_network, of_params, of_state,
+        of_subnet, of_vectors, others_of, positive, rate_limit_keys, recent_blocks, recent_hash, safe_float,
+        second_of, shares, sqrt_price, timelocked_commits, uids, word,
     },
     timelocks,
     types::{
@@ -47,11 +47,11 @@ use taonet_chain::{
         },
     },
     ledger::{
-        self, children, claims, commits, epochs, governance, identities,
+        self, baskets, children, claims, commits, epochs, governance, identities,
         issuance::issuance,
         keys, locks, neurons, params, stakes,
         subnets::{self, ROOT},
-        swaps, voting_power,
+        suspension, swaps, voting_power,
     },
     params::{NetworkParams, SubnetParams},
 };
@@ -203,6 +203,7 @@ items! {
 
         // Subnets.
         NetworksAdded[I netuids] = Some(false), of_subnet(|_| true);
+        SubnetState[I netuids] = None, lifecycle;
         SubnetOwner[I netuids] = Some(NOBODY), of_subnet(|subnet| subnet.owner.unwrap_or(NOBODY));
         SubnetOwnerHotkey[I netuids] = Some(NOBODY), of_subnet(|subnet| subnet.owner_hotkey.unwrap_or(NOBODY));
         TokenSymbol[I netuids] = Some("𝜏".into()), of_subnet(|subnet| subnet.symbol.into_bytes());
@@ -340,6 +341,8 @@ items! {
             |at, (netuid, hotkey)| {
                 children::pending(at.state, netuid, &hotkey).map(|pending| (pending.children, pending.cool_down))
             };
+        ChildkeyThresholdSuspended[B all_of(keys::SUSPENDED)] = None,
+            |at, hotkey| suspension::is_suspended(at.state, &hotkey).then_some(());
         ChildkeyTake[B others_of(keys::CHILDKEY_TAKES), I netuids] = Some(0),
             |at, (hotkey, netuid)| positive(children::take(at.state, netuid, &hotkey));
         RootClaimable[B first_of(keys::ROOT_RATES)] = Some(BTreeMap::new()), |at, hotkey| {
@@ -381,6 +384,19 @@ items! {
         RootClaimed[I netuids, B middle_of(keys::ROOT_CLAIMED), B last_of(keys::ROOT_CLAIMED)] = Some(0),
             |at, (netuid, hotkey, coldkey)| {
                 u128::try_from(claims::claimed(at.state, netuid, &hotkey, &coldkey)).ok().and_then(positive)
+            };
+
+        // Baskets.
+        BasketShares[B all_of(keys::BASKETS)] = Some(0), of_basket(|basket| positive(basket.shares));
+        BasketRate[B all_of(keys::BASKETS)] = Some(FixedI128 { bits: 0 }),
+            of_basket(|basket| positive(basket.rate.to_bits()).map(|bits| FixedI128 { bits }));
+        BasketDepositedTao[B all_of(keys::BASKETS)] = Some(0), of_basket(|basket| positive(basket.deposited.units()));
+        BasketRedeemedTao[B all_of(keys::BASKETS)] = Some(0), of_basket(|basket| positive(basket.redeemed.units()));
+        BasketClaimed[B first_of(keys::BASKET_WATERMARKS), B second_of(keys::BASKET_WATERMARKS)] = Some(0),
+            |at, (hotkey, coldkey)| Some(baskets::watermark(at.state, &hotkey, &coldkey)).filter(|mark| *mark != 0);
+        PendingBasketDeposits[B first_of(keys::BASKET_WAITING), I second_of(keys::BASKET_WAITING)] = Some(0),
+            |at, (hotkey, netuid): (_, u16)| {
+                baskets::waiting(at.state, &hotkey).iter().find(|one| one.0 == netuid).map(|one| one.1.units())
             };
 
         // Locks.

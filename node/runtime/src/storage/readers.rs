@@ -14,8 +14,9 @@ use taonet_chain::{
     },
     ledger::{
         self, Keys, accounts,
+        baskets::{self, Basket},
         blocks::{self, KNOWN_BLOCKS},
-        claims, commits,
+        burned, commits,
         epochs::{self, Vectors},
         identities, keys, locks,
         neurons::{self, Neuron},
@@ -228,13 +229,33 @@ pub(super) fn word(number: u128) -> U256 {
     U256([half(number), half(number >> 64), 0, 0])
 }
 
-/// The alpha outside the pool that is neither staked nor owed to anybody.
+/// The burned alpha of a subnet.
 pub(super) fn burned(at: &BlockState<'_>, netuid: u16) -> Option<u64> {
-    let subnet = subnets::state_of(at.state, netuid)?;
-    let staked = stakes::share_pools(at.state, netuid).into_iter().map(|(_, pool)| pool.value);
-    let pending = [subnet.pending.for_epoch(), subnet.pending.owner, claims::unclaimed(at.state, netuid)];
-    let out = subnet.alpha_out.saturating_add(subnet.totals.recycled_and_paid);
-    positive(staked.chain(pending).chain([subnet.protocol_alpha]).fold(out, Alpha::saturating_sub).units())
+    let is_counted = taonet_chain::ledger::added_params::runtime(at.state).takeover_by_leader;
+    let read = if is_counted { burned::counted } else { burned::unowned };
+    positive(read(at.state, netuid).units())
+}
+
+/// Reads a value from the basket of a hotkey.
+pub(super) fn of_basket<V>(
+    read: fn(Basket) -> Option<V>,
+) -> impl Fn(&BlockState<'_>, AccountId) -> Option<V> {
+    move |at: &BlockState<'_>, hotkey| baskets::basket(at.state, &hotkey).and_then(read)
+}
+
+taonet_chain::public_types! {
+    "pallet_subtensor::pallet" enum SubnetLifecycleState { Registered, Started, PendingDissolution, Dissolving }
+}
+
+/// The phase of a subnet. A dissolution starts at once here, so none is ever pending.
+pub(super) fn lifecycle(at: &BlockState<'_>, netuid: u16) -> Option<SubnetLifecycleState> {
+    let is_started =
+        subnets::state_of(at.state, netuid)?.first_emission_block.is_some() || netuid == subnets::ROOT;
+    Some(match subnets::is_dissolving(at.state, netuid) {
+        true => SubnetLifecycleState::Dissolving,
+        false if is_started => SubnetLifecycleState::Started,
+        false => SubnetLifecycleState::Registered,
+    })
 }
 
 /// A share of a stake, if it is not 0.

@@ -12,6 +12,7 @@
 //! Reading order: [`mod@trace`] re-executes a block. [`emission`], [`epoch`] and [`price`] collect what happened, and
 //! [`screen`] formats the result as text. [`stake`] and [`removal`] read past events, and [`error`] explains errors.
 
+pub mod baskets;
 pub mod emission;
 pub mod epoch;
 pub mod error;

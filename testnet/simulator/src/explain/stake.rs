@@ -34,6 +34,9 @@ pub const EVENTS: [u8; 9] = [
     135, // PaymentCollected
 ];
 
+/// The variant index of `StakeAndHotkeyTransferred`, which [`stake`] reads too.
+pub const NEWER_EVENTS: [u8; 1] = [242];
+
 /// How many of the largest trades of other coldkeys are listed.
 const NAMED_TRADES: usize = 3;
 
@@ -200,6 +203,7 @@ fn record(trades: &mut Vec<StakeChange>, block: u64, event: &Event) {
             trades.truncate(trades.len().saturating_sub(2));
         }
         Event::StakeTransferred { origin_netuid, destination_netuid, .. }
+        | Event::StakeAndHotkeyTransferred { origin_netuid, destination_netuid, .. }
             if origin_netuid == destination_netuid =>
         {
             if let [.., from, to] = trades.as_mut_slice() {

@@ -14,7 +14,7 @@ const MINERS_PAID: &str = "IncentiveAlphaEmittedToMiners";
 
 /// The sentence template for each event, with field names in braces. If an event has no template, or a required field
 /// is missing or null, the event is shown as a list of fields instead.
-const SENTENCES: [(&str, &str); 13] = [
+const SENTENCES: [(&str, &str); 16] = [
     ("Transfer", "{from} sent {amount} to {to}"),
     (
         "StakeAdded",
@@ -37,6 +37,9 @@ const SENTENCES: [(&str, &str); 13] = [
     ("WeightsSet", "{hotkey} (UID {uid}) set weights on subnet {netuid}, mechanism {mechanism}"),
     (MINERS_PAID, "on subnet {netuid}: {earnings}"),
     ("RootClaimed", "{coldkey} got {tao} of root stake and kept {alpha}"),
+    ("BasketDeposited", "root dividends worth {tao} entered the basket of {hotkey}"),
+    ("BasketStakedIn", "{coldkey} paid {tao} for shares worth {value} in the basket of {hotkey}"),
+    ("BasketClaimed", "{coldkey} got {tao} of root stake from the basket of {hotkey}"),
 ];
 
 pub(in crate::cli) fn fields(event: &proto::Event) -> Map<String, Value> {
@@ -143,7 +146,9 @@ fn unit(event: &str, field: &str) -> Option<char> {
             _,
             "tao" | "tao_in" | "tao_out" | "amount" | "fee" | "refund" | "stake" | "burned" | "moving_price",
         ) => Some('τ'),
-        (_, "deposit" | "voice" | "quorum" | "ayes" | "nays" | "daily") => Some('τ'),
+        ("BasketStakedIn", "value") | (_, "deposit" | "voice" | "quorum" | "ayes" | "nays" | "daily") => {
+            Some('τ')
+        }
         _ => None,
     }
 }

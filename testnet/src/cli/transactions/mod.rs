@@ -5,6 +5,7 @@
 
 mod accounts;
 mod arguments;
+mod baskets;
 mod governance;
 mod stake;
 mod subnets;
@@ -26,6 +27,7 @@ pub(super) fn commands() -> Vec<ChainCommand> {
         stake::moves(),
         stake::locks(),
         stake::delegation(),
+        baskets::commands(),
         accounts::commands(),
         accounts::swaps(),
         accounts::channels(),

@@ -76,18 +76,12 @@ pub(super) fn moves() -> Vec<ChainCommand> {
         })
         .about("Move stake to another hotkey, another subnet, or both")
         .also("stake move"),
-        tx("transfer-stake", |to: TransferStake, signer| {
-            Ok(Call::TransferStake {
-                destination_coldkey: account(&to.destination_coldkey)?,
-                hotkey: to.hotkey.or(signer)?,
-                origin_netuid: to.route.origin_netuid,
-                destination_netuid: to.route.destination_netuid(),
-                amount: to.route.amount,
-                min_received: to.route.min_received(),
-            })
-        })
-        .about("Transfer stake to another coldkey")
-        .also("stake transfer"),
+        tx("move-stake-limit", move_stake_limit)
+            .about("Move stake to another hotkey and subnet, down to a limit on the ratio of their prices")
+            .also("stake move-limit"),
+        tx("transfer-stake|transfer-stake-and-hotkey", transfer_stake)
+            .about("Transfer stake to another coldkey")
+            .also("stake transfer"),
         tx("swap-stake|swap-stake-limit", |to: SwapStake, signer| {
             let SwapStake { origin_netuid, destination_netuid, amount, allow_partial, .. } = to;
             let hotkey = to.hotkey.or(signer)?;
@@ -270,10 +264,78 @@ struct TransferStake {
     /// The new owner of the stake
     #[arg(long = "dest-coldkey", visible_aliases = ["destination-coldkey", "dest"], value_name = "KEY")]
     destination_coldkey: String,
+    /// The hotkey with which the new owner has the stake [default: the same hotkey]
+    #[arg(long = "dest-hotkey", visible_alias = "destination-hotkey", value_name = "ACCOUNT")]
+    destination_hotkey: Option<String>,
     #[command(flatten)]
     hotkey: Hotkey,
     #[command(flatten)]
     route: Route,
+}
+
+fn transfer_stake(to: TransferStake, signer: AccountId) -> Result<Call, ApiError> {
+    let (destination_coldkey, hotkey) = (account(&to.destination_coldkey)?, to.hotkey.or(signer)?);
+    let (origin_netuid, destination_netuid) = (to.route.origin_netuid, to.route.destination_netuid());
+    let (amount, min_received) = (to.route.amount, to.route.min_received());
+    Ok(match to.destination_hotkey {
+        None => Call::TransferStake {
+            destination_coldkey,
+            hotkey,
+            origin_netuid,
+            destination_netuid,
+            amount,
+            min_received,
+        },
+        Some(other) => Call::TransferStakeAndHotkey {
+            destination_coldkey,
+            origin_hotkey: hotkey,
+            destination_hotkey: account(&other)?,
+            origin_netuid,
+            destination_netuid,
+            amount,
+            min_received,
+        },
+    })
+}
+
+#[derive(Args)]
+struct MoveStakeLimit {
+    /// The hotkey that the stake leaves [default: the signer]
+    #[arg(long, value_name = "ACCOUNT")]
+    origin_hotkey: Option<String>,
+    /// The destination hotkey
+    #[arg(long = "dest-hotkey", visible_alias = "destination-hotkey", value_name = "ACCOUNT")]
+    destination_hotkey: String,
+    /// The subnet that the stake leaves
+    #[arg(long, short = 'u', aliases = ["from", "netuid"], value_name = "N")]
+    origin_netuid: u16,
+    /// The subnet that receives the stake
+    #[arg(long = "dest-netuid", visible_alias = "destination-netuid", value_name = "N")]
+    destination_netuid: u16,
+    /// The amount, in alpha of the origin subnet
+    #[arg(long, value_name = "ALPHA")]
+    amount: Alpha,
+    /// The lowest ratio of the origin's price to the destination's price
+    #[arg(long = "limit-price", alias = "limit", value_name = "RATIO")]
+    limit: Tao,
+    /// Instead of failing, move the part that fits the limit
+    #[arg(long, alias = "partial")]
+    allow_partial: bool,
+}
+
+fn move_stake_limit(to: MoveStakeLimit, signer: AccountId) -> Result<Call, ApiError> {
+    let MoveStakeLimit { origin_netuid, destination_netuid, amount, allow_partial, .. } = to;
+    let origin_hotkey = account_or(to.origin_hotkey.as_ref(), signer)?;
+    let (destination_hotkey, limit) = (account(&to.destination_hotkey)?, to.limit.units());
+    Ok(Call::MoveStakeLimit {
+        origin_hotkey,
+        destination_hotkey,
+        origin_netuid,
+        destination_netuid,
+        amount,
+        limit,
+        allow_partial,
+    })
 }
 
 #[derive(Args)]
@@ -406,11 +468,6 @@ pub(super) fn delegation() -> Vec<ChainCommand> {
         })
         .about("Choose the hotkey to which the earnings of the signer's miners are staked")
         .also("stake set-auto"),
-        tx("claim-root", |of: ClaimRoot, _| {
-            Ok(Call::ClaimRoot { subnets: of.netuids.into_iter().collect() })
-        })
-        .about("Claim the root dividends of some subnets")
-        .also("root claim, stake process-claim"),
         tx("set-root-claim-type", set_claim_type)
             .about("Choose what happens to root dividends")
             .also("root set-claim-type|set-claim, stake set-claim"),
@@ -487,13 +544,6 @@ struct AutoStake {
     /// The hotkey
     #[arg(long, short = 'H', alias = "hotkey-ss58", value_name = "ACCOUNT")]
     hotkey: String,
-}
-
-#[derive(Args)]
-struct ClaimRoot {
-    /// One to five subnets, separated by commas
-    #[arg(long, visible_alias = "netuid", short = 'u', value_delimiter = ',', required = true)]
-    netuids: Vec<u16>,
 }
 
 #[derive(Args)]

@@ -21,10 +21,12 @@ macro_rules! step {
     };
 }
 
+mod baskets;
 mod epoch;
 mod part;
 mod risks;
 
+pub use baskets::{baskets, shares};
 pub use epoch::{epoch, neuron};
 pub use part::{PAYMENT_KINDS, PaymentKind, bond, payment, weight};
 pub use risks::{halving, removal, stake};
