@@ -17,6 +17,7 @@ pub mod load;
 pub mod network;
 #[cfg(feature = "processes")]
 pub mod screen;
+mod shim;
 
 #[doc(hidden)]
 mod old_names;

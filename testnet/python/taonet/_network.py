@@ -14,6 +14,7 @@ from typing import Any
 from ._chain import Metagraph, Neuron, read_metagraph
 from ._governance import GovernanceQueries
 from ._program import TaonetError, call
+from ._shim import shim_for
 
 
 class Network(GovernanceQueries):
@@ -29,6 +30,10 @@ class Network(GovernanceQueries):
 
     def __repr__(self) -> str:
         return f"<Network {self.id}>"
+
+    def environment(self) -> dict[str, str]:
+        """The variables with which a program that the test starts finds this network, and gets the shim."""
+        return {**self._env, **self.run("run")["environment"]}
 
     def run(self, *words: object) -> Any:
         """Runs any command of `taonet` on this network, and returns its JSON result."""
@@ -145,4 +150,5 @@ class Taonet:
         if file is not None:
             words += ["--setup", self.folder / file if (self.folder / file).exists() else os.fspath(file)]
         self.networks.append(Network(json.loads(call(words, own))["network"], own))
+        self._cleanup.enter_context(shim_for(self.networks[-1].environment()))
         return self.networks[-1]

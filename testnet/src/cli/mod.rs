@@ -24,6 +24,7 @@ mod offline;
 mod old_forms;
 mod page;
 mod queries;
+mod run;
 mod scenario;
 mod screens;
 mod session;
@@ -57,6 +58,8 @@ struct Taonet {
 enum Command {
     /// Start a network: nodes, subnets, validators and miners
     Up(up::Up),
+    /// Run a program that uses the official SDK against a network, with timelocks
+    Run(run::Run),
     /// Buy an answer from the miners of a subnet
     Ask(ask::Ask),
     /// Serve a chat-completions API whose answers are bought from subnets
@@ -157,6 +160,7 @@ fn run_network_command(matches: &ArgMatches, global: &Global) -> Outcome {
     let output = Output::from(global);
     match command {
         Command::Up(up) => up.run(output),
+        Command::Run(run) => run.run(global),
         Command::Ask(ask) => ask.run(global),
         Command::Gateway(gateway) => gateway.run(global),
         Command::Fork(fork) => fork.run(output),

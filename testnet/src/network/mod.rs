@@ -59,7 +59,7 @@ mod pace;
 pub mod plan;
 pub mod process;
 pub mod record;
-mod sdk;
+pub(crate) mod sdk;
 #[cfg(test)]
 mod tests;
 pub mod time;

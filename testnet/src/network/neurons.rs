@@ -204,7 +204,7 @@ pub(super) fn command(network: &Record, index: usize) -> io::Result<std::process
             if neuron.sdk == Some(true) || neuron.is_marked(UNDECIDED) {
                 user_home::prepare(network, neuron)?;
             }
-            command.env(wrapper::DIR_VARIABLE, dir);
+            command.env(wrapper::DIR_VARIABLE, dir).envs(crate::shim::environment(network)?);
             // Turn off Python's output buffering. Remove `TAONET_KEY`, which holds the user's key, so that the program
             // signs with the neuron's key.
             command.env("PYTHONUNBUFFERED", "1").env_remove("TAONET_KEY");

@@ -177,22 +177,25 @@ fn copy_balance(genesis: &mut Genesis, from: AccountId, account: AccountId) {
     }
 }
 
-/// Returns a remedy if a program's log shows that the SDK could not reach the internet.
+/// Returns a remedy if a program's log shows that the SDK ran without the shim.
 pub(super) fn remedy(log: &str) -> Option<&'static str> {
-    ["checkip.amazonaws.com", "ExternalIPNotFound"].iter().any(|words| log.contains(words)).then_some(
-        "the SDK asks the internet for the address of this computer; to run without internet, add the file \
-         offline/sitecustomize.py, as shown in docs/book/bring-your-subnet.md",
+    let signs = ["checkip.amazonaws.com", "ExternalIPNotFound", "encrypted for the public drand beacon"];
+    signs.iter().any(|words| log.contains(words)).then_some(
+        "the program ran without taonet's shim, which Python loads from PYTHONPATH; add to that variable instead of \
+         replacing it (PYTHONPATH=$PYTHONPATH:src), and do not start Python with -I, -E or -S",
     )
 }
 
+/// The variables in which the releases of the SDK and of btcli look for their network.
+pub(crate) const ENDPOINTS: [&str; 4] =
+    ["BT_NETWORK", "BT_SUBTENSOR_NETWORK", "BT_SUBTENSOR_CHAIN_ENDPOINT", "BT_CHAIN_ENDPOINT"];
+
 /// The environment variables that configure btcli and the SDK. Some settings have several names, to cover all SDK
 /// releases.
-pub(super) fn environment(network: &Record, neuron: &NeuronRecord) -> Vec<(&'static str, OsString)> {
+pub(crate) fn environment(network: &Record, neuron: &NeuronRecord) -> Vec<(&'static str, OsString)> {
     let endpoint = network.nodes.iter().find_map(|node| node.substrate.clone()).unwrap_or_default();
-    let endpoints =
-        ["BT_NETWORK", "BT_SUBTENSOR_NETWORK", "BT_SUBTENSOR_CHAIN_ENDPOINT", "BT_CHAIN_ENDPOINT"];
     let mut all: Vec<(&str, OsString)> =
-        endpoints.into_iter().map(|name| (name, endpoint.clone().into())).collect();
+        ENDPOINTS.into_iter().map(|name| (name, endpoint.clone().into())).collect();
     all.extend([
         ("BT_WALLET_PATH", network.dir.clone().into()),
         ("BT_WALLET", neuron.name.clone().into()),

@@ -1,5 +1,6 @@
 //! The explanation of an epoch as data: stakes, weights, bonds and payments. [`epoch`] computes it.
 
+mod commits;
 mod compute;
 
 pub use compute::epoch;

@@ -125,15 +125,21 @@ fn on_subnet(subnet: &proto::HotkeyOnSubnet) -> String {
 /// Formats the fields of a commitment. Printable text stays text, and other bytes become hexadecimal.
 fn published(json: &str) -> String {
     let value: Value = serde_json::from_str(json).unwrap_or_default();
-    let bytes = |field: &Value| -> Option<Vec<u8>> { serde_json::from_value(field["raw"].clone()).ok() };
-    let field = |field: &Value| match (bytes(field), &field["hash"]) {
-        (Some(bytes), _) => match String::from_utf8(bytes) {
+    let bytes =
+        |data: &Value| match String::from_utf8(serde_json::from_value(data.clone()).unwrap_or_default()) {
             Ok(text) if !text.contains(char::is_control) => format!("\"{text}\""),
             Ok(text) => hex::encode(text),
             Err(error) => hex::encode(error.as_bytes()),
+        };
+    let field = |field: &Value| match field.as_object().and_then(|field| field.iter().next()) {
+        Some((kind, data)) => match kind.as_str() {
+            "raw" | "big_raw" => bytes(data),
+            "timelocked" => format!("a timelock for round {}", data["round"]),
+            "not_revealed" => format!("a timelock for round {} that could not be opened", data["round"]),
+            _ => format!("{kind} {}", data.as_str().unwrap_or_default()),
         },
-        (None, Value::String(hash)) => format!("hash {hash}"),
-        (None, _) => "reset of bonds".into(),
+        None if field == "empty" => "nothing".into(),
+        None => "reset of bonds".into(),
     };
     let fields: Vec<String> = value["fields"].as_array().into_iter().flatten().map(field).collect();
     format!("{} in block {}", fields.join(", "), value["block"])

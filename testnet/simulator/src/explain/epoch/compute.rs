@@ -26,7 +26,7 @@ use std::collections::BTreeMap;
 use taonet_chain::{
     AccountId, Event,
     ledger::{added_params, epochs::Mechanism, identities, neurons, stakes},
-    query::{self, CommitsInfo},
+    query,
     state::StateRead,
     step::{Payment, StepEvent},
 };
@@ -368,7 +368,7 @@ fn add_reasons(epoch: &mut Epoch, ran: &EpochRun, trace: &BlockTrace, before: &d
     let ballots = ran.ballots.get(epoch.mechanism).into_iter().flatten();
     for (uid, (ballot, earned)) in ballots.zip(&ran.earnings).enumerate() {
         let voter = &epoch.neurons[uid];
-        let of_commits = |commits| commit_notes(commits, earned.hotkey, mechanism, trace);
+        let of_commits = |commits| super::commits::notes(commits, earned.hotkey, mechanism, (trace, before));
         let mut notes = commits.as_ref().map(of_commits).unwrap_or_default();
         let ignored = ignored(epoch, voter, ballot);
         if notes.is_empty() && ignored.is_empty() && voter.vote > 0.0 && !voter.rates_anybody() {
@@ -413,38 +413,6 @@ fn ignored(epoch: &Epoch, voter: &Neuron, ballot: &Ballot) -> Vec<Ignored> {
         Some(Ignored { uid: *uid, weight: ratio(value.into(), total), because })
     };
     ballot.weights.iter().filter_map(one).collect()
-}
-
-/// Describes the hotkey's weight commits that did not take effect. Such a commit is still hidden, has expired, or was
-/// dropped. Only commits that were open before the epoch's block are considered.
-fn commit_notes(
-    commits: &CommitsInfo,
-    hotkey: AccountId,
-    mechanism: Mechanism,
-    trace: &BlockTrace,
-) -> Vec<String> {
-    let due = |epoch: u64| epoch.saturating_add(commits.reveal_period);
-    let by_hash = commits.by_hash.iter().filter(|commit| commit.hotkey == hotkey).map(|commit| {
-        let state = match due(commit.epoch) {
-            due if due < commits.epoch => format!("was not revealed, and expired with epoch {}", due + 1),
-            due => format!("is hidden; it can be revealed after epoch {due}"),
-        };
-        (commit.block, state)
-    });
-    let opened =
-        Event::TimelockedWeightsRevealed { netuid: mechanism.netuid, mechanism: mechanism.number, hotkey };
-    let timelocked =
-        commits.timelocked.iter().filter(|commit| commit.hotkey == hotkey).filter_map(|commit| {
-            let state = match due(commit.epoch) {
-                due if due > commits.epoch => format!("is hidden until epoch {due}"),
-                due if due < commits.epoch => "expired before its time lock opened".into(),
-                _ if commit.round > trace.block => format!("is hidden until block {}", commit.round),
-                _ if trace.events.contains(&opened) => return None,
-                _ => "was dropped: it did not contain valid weights".into(),
-            };
-            Some((commit.block, state))
-        });
-    by_hash.chain(timelocked).map(|(block, state)| format!("its commit of block {block} {state}")).collect()
 }
 
 /// What a neuron earned, and the main reason.

@@ -1,0 +1,23 @@
+"""Python runs this file first if its folder is on `PYTHONPATH`. It loads the shim, and then the file that it hides."""
+
+from __future__ import annotations
+
+import os
+import sys
+from importlib.machinery import PathFinder
+from importlib.util import module_from_spec
+
+import taonet_shim
+
+
+def run_hidden() -> None:
+    """Runs the `sitecustomize` that Python would have run without the shim."""
+    folders = [folder for folder in sys.path if not os.path.isfile(os.path.join(folder, "taonet_shim.py"))]
+    spec = PathFinder.find_spec("sitecustomize", folders)
+    if spec and spec.loader:
+        sys.modules["sitecustomize"] = module = module_from_spec(spec)
+        spec.loader.exec_module(module)
+
+
+taonet_shim.install(os.environ.get("TAONET_SDK_URL"))
+run_hidden()

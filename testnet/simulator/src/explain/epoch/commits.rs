@@ -1,0 +1,83 @@
+//! Says what became of a validator's committed weights, if they did not take effect in an epoch.
+
+use crate::explain::trace::BlockTrace;
+use taonet_chain::{
+    AccountId, CallError, Event,
+    drand::Ciphertext,
+    ledger::{commits, epochs::Mechanism, timelocks},
+    query::{CommitsInfo, TimelockedInfo},
+    state::StateRead,
+};
+
+/// Describes the hotkey's commits that are still hidden, have expired, or were dropped. `open` has the commits that
+/// were open in `before`, the state before the epoch's block.
+pub(super) fn notes(
+    open: &CommitsInfo,
+    hotkey: AccountId,
+    mechanism: Mechanism,
+    (trace, before): (&BlockTrace, &dyn StateRead),
+) -> Vec<String> {
+    let due = |epoch: u64| epoch.saturating_add(open.reveal_period);
+    let by_hash = open.by_hash.iter().filter(|commit| commit.hotkey == hotkey).map(|commit| {
+        let state = match due(commit.epoch) {
+            due if due < open.epoch => format!("was not revealed, and expired with epoch {}", due + 1),
+            due => format!("is hidden; it can be revealed after epoch {due}"),
+        };
+        (commit.block, state)
+    });
+    let timelocked = open.timelocked.iter().filter(|commit| commit.hotkey == hotkey).filter_map(|commit| {
+        let state = match due(commit.epoch) {
+            due if due > open.epoch => format!("is hidden until epoch {due}"),
+            due if due < open.epoch => {
+                format!("expired before its time lock opened in block {}", commit.round)
+            }
+            _ if commit.round > trace.block => {
+                format!("is hidden until block {}, which is too late for this epoch", commit.round)
+            }
+            _ => when_due(commit, mechanism, trace, before)?,
+        };
+        Some((commit.block, state))
+    });
+    let dropped = mechanism.index().and_then(|index| timelocks::dropped(before, index, &hotkey));
+    let dropped = dropped.map(|one| (one.committed, was_dropped(one.block, one.error)));
+    let all = dropped.into_iter().chain(by_hash).chain(timelocked);
+    all.map(|(block, state)| format!("its commit of block {block} {state}")).collect()
+}
+
+/// What the epoch's block did with a commit whose round had come; `None` if it revealed the weights.
+fn when_due(
+    commit: &TimelockedInfo,
+    Mechanism { netuid, number }: Mechanism,
+    trace: &BlockTrace,
+    before: &dyn StateRead,
+) -> Option<String> {
+    let error = trace.events.iter().find_map(|event| match *event {
+        Event::TimelockedWeightsDropped { netuid: subnet, mechanism, hotkey, committed, error } => {
+            ((subnet, mechanism, hotkey, committed) == (netuid, number, commit.hotkey, commit.block))
+                .then_some(error)
+        }
+        _ => None,
+    });
+    if let Some(error) = error {
+        return Some(was_dropped(trace.block, error));
+    }
+    if trace.events.contains(&Event::TimelockedWeightsRevealed {
+        netuid,
+        mechanism: number,
+        hotkey: commit.hotkey,
+    }) {
+        return None;
+    }
+    // The chain has an event for every commit of the SDK that it removes.
+    let index = Mechanism { netuid, number }.index()?;
+    let stored = commits::timelocked(before, index, commit.epoch);
+    let stored = stored.iter().find(|one| (one.hotkey, one.block) == (commit.hotkey, commit.block))?;
+    Some(match Ciphertext::read(&commits::sealed(before, index, commit.epoch, stored)) {
+        Some(_) => "waits for a later block, because this one has opened as many commits as it may".into(),
+        None => "was dropped: it did not contain valid weights".into(),
+    })
+}
+
+fn was_dropped(block: u64, error: CallError) -> String {
+    format!("was dropped in block {block}: {} ({})", error.sentence().trim_end_matches('.'), error.name())
+}
