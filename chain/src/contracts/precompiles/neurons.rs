@@ -52,6 +52,14 @@ functions! { state, value, caller;
         write "revealMechanismWeights(uint16,uint8,uint16[],uint16[],uint16[],uint64)"
             (netuid, mechanism, uids, values, salt, version_key)
             => Call::RevealWeights { netuid, mechanism, reveal: Reveal { uids, values, salt, version_key } };
+        write "commitTimelockedWeights(uint16,bytes,uint64,uint16)" (netuid, commit, round, version)
+            => Call::CommitTimelockedWeights { netuid, mechanism: 0, commit, round, version };
+        write "commitTimelockedMechanismWeights(uint16,uint8,bytes,uint64,uint16)"
+            (netuid, mechanism, commit, round, version)
+            => Call::CommitTimelockedWeights { netuid, mechanism, commit, round, version };
+        write "commitTimelockedMechanismWeightsV2(uint16,uint8,bytes,uint64,uint16)"
+            (netuid, mechanism, commit, round, version)
+            => Call::CommitTimelockedWeights { netuid, mechanism, commit, round, version };
         write "batchSetWeights(uint16[],uint16[][],uint16[][],uint64[])"
             (netuids: Vec<u16>, uids: Vec<Vec<u16>>, values: Vec<Vec<u16>>, keys: Vec<u64>) => {
                 let rows = zip(zip(netuids, uids)?, zip(values, keys)?)?;

@@ -18,6 +18,7 @@
 
 mod proxies;
 mod run;
+mod timelocks;
 
 use super::{byzantine, checks::Violation, random::Random, trace, world::World};
 use serde::{Deserialize, Serialize};
@@ -323,7 +324,13 @@ impl Load {
             Some((client, call)) if world.is_up(node) => {
                 let tip = random.below(1_000_000);
                 // These calls have no tip, because a real account pays only for such a call of its proxy.
-                match proxies::draw(self, &mut Random::new(tip)).filter(|_| tip.is_multiple_of(3)) {
+                let height = world.replica(node).map_or(0, |replica| replica.head().height);
+                let of_extension = match tip % 24 {
+                    // Timelocks are rare, because each takes milliseconds to open.
+                    1 => timelocks::draw(self, &mut Random::new(tip), height),
+                    _ => proxies::draw(self, &mut Random::new(tip)).filter(|_| tip.is_multiple_of(3)),
+                };
+                match of_extension {
                     Some((signer, call)) => submit(world, node, signer, call, Tao::ZERO, LOAD_VALIDITY),
                     None => submit(world, node, client, call, Tao::new(tip), LOAD_VALIDITY),
                 }
