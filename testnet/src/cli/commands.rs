@@ -21,7 +21,7 @@ use taonet_chain::{AccountId, Call};
 use taonet_node::{ApiError, Client, cli::Global, proto::SubmitTransactionReply};
 
 /// The groups of commands with their help texts. In a name, `|` separates aliases.
-const GROUPS: [(&str, &str); 18] = [
+const GROUPS: [(&str, &str); 19] = [
     ("wallet|w", "Keys, balances and transfers"),
     ("wallet swap-coldkey", "Replace the signing coldkey with another coldkey after a delay"),
     ("stake|st", "Stake TAO to hotkeys, unstake, and show stakes"),
@@ -36,6 +36,7 @@ const GROUPS: [(&str, &str); 18] = [
     ("channel", "Payment channels from customers to miners: show, collect, close"),
     ("hparams|hp|sudo", "Show and set the parameters of a subnet or of the network"),
     ("governance|gov", "Show who governs the network; make proposals and vote on them"),
+    ("proxy", "Let other keys act for an account, with limited rights"),
     ("guard", "Protect a coldkey against theft: set a daily limit, and a rescuer who can freeze the key"),
     ("safe-mode", "Stop all movement of value for a limited time"),
     ("query|q", "Query a node"),

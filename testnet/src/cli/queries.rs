@@ -276,7 +276,7 @@ async fn events(session: &Session, wanted: Events) -> Result<(), ApiError> {
 }
 
 #[derive(Args)]
-struct Account {
+pub(super) struct Account {
     /// An address, or a key's name, URI or file [default: the neuron that runs this program, or //Alice]
     #[arg(value_name = "ACCOUNT")]
     account: Option<String>,
@@ -298,7 +298,7 @@ struct ChannelOf {
 }
 
 impl Account {
-    fn account(self) -> Result<AccountId, ApiError> {
+    pub(super) fn account(self) -> Result<AccountId, ApiError> {
         let name = self.account.or(self.key).or_else(keys::of_neuron);
         names::account(name.as_deref().unwrap_or("//Alice"))
     }

@@ -11,6 +11,7 @@
 
 use super::{
     keys, names, screens,
+    transactions::proxies,
     ui::{Output, amount, ask, system, wrap},
 };
 use clap::Args;
@@ -68,6 +69,9 @@ pub(super) struct Signing {
         hide_env_values = true
     )]
     key: Option<String>,
+    /// Make the call in the name of this account, whose proxy the signer is
+    #[arg(long, alias = "proxy", value_name = "ACCOUNT")]
+    proxy_for: Option<String>,
     /// Pay this amount in addition to the fee, so that the transaction goes ahead of other pending transactions
     #[arg(long, value_name = "TAO")]
     tip: Option<Tao>,
@@ -168,8 +172,12 @@ fn missing_limit(call: &Call) -> Option<&'static str> {
         Call::UnstakeAll { min_received, .. } | Call::UnstakeAllAlpha { min_received, .. } => {
             (min_received.units() == 0).then_some("--min-received")
         }
-        Call::Propose { calls } => calls.iter().find_map(|inner| missing_limit(inner.call())),
-        _ => None,
+        _ => call
+            .inner_calls()?
+            .calls
+            .iter()
+            .filter(|_| !call.is_development())
+            .find_map(|inner| missing_limit(inner.call())),
     }
 }
 
@@ -200,7 +208,10 @@ impl Session {
             names::remember();
         }
         let origin = key.account();
-        let plan = plan(origin).await?;
+        let plan = match signing.proxy_for.as_deref().map(names::account).transpose()? {
+            Some(real) => proxies::through(self, (real, origin), plan(real).await?).await?,
+            None => plan(origin).await?,
+        };
         names::require_trusted(&status)?;
         if let Some(option) = missing_limit(&plan.call).filter(|_| !status.dev && !signing.dry_run) {
             let sentence = "this trade has no limit, and others can move the price before it is executed";
@@ -246,6 +257,10 @@ impl Session {
         let Some(known) = u16::try_from(error.number).ok().and_then(CallError::from_number) else {
             return error;
         };
+        // Only the proxy's own call can tell how long an announcement must still wait.
+        let (origin, call) =
+            if known == CallError::Unannounced { (origin, &call) } else { proxies::innermost(origin, &call) };
+        let call = call.clone();
         let advice = self
             .read(move |state, height| explain::error::advice(state, height, &origin, &call, known))
             .await;
@@ -260,17 +275,23 @@ impl Session {
         signing: &Signing,
         status: &Status,
     ) -> Result<(), ApiError> {
-        let call = &plan.call;
+        let (actor, call) = proxies::innermost(signer.account(), &plan.call);
         // Skip the dry run for a registration by proof of work. The proof expires within three blocks, which can take
         // less than a second. Such a registration has no price to show anyway.
         if matches!(call, Call::Register { .. }) && status.dev && !signing.dry_run {
             return self.submit(signer, plan, signing, status).await;
         }
-        self.warn_of_lost_dividends(&signer.account(), call).await?;
+        self.warn_of_lost_dividends(&actor, call).await?;
         self.warn_of_unfair_payout(call).await?;
-        let forecast = self.client.dry_run(&signer.sign(call.clone()).await?).await;
-        let mut forecast = forecast
-            .and_then(|forecast| forecast.error.clone().map_or(Ok(forecast), |error| Err(error.into())));
+        let forecast = self.client.dry_run(&signer.sign(plan.call.clone()).await?).await;
+        let mut forecast = forecast.and_then(|forecast| {
+            forecast
+                .error
+                .clone()
+                .map(Into::into)
+                .or_else(|| proxies::inner_error(&forecast.events))
+                .map_or(Ok(forecast), Err)
+        });
         if let Ok(forecast) = &mut forecast {
             screens::add_hotkeys(&self.client, self.output, None, &mut forecast.events).await;
         }
@@ -332,8 +353,10 @@ impl Session {
                 .result(&reply, || format!("submitted; see the result with\n  taonet query tx {}", reply.id));
             return Ok(());
         }
-        let executed = self.wait(submitted, status).await?.into_result();
-        let executed = executed.inspect_err(|_| remove())?;
+        let mut executed = self.wait(submitted, status).await?;
+        executed.error =
+            executed.error.or(proxies::inner_error(&executed.events).map(|error| error.to_detail()));
+        let executed = executed.into_result().inspect_err(|_| remove())?;
         for file in revealed {
             // The secret is public now, so a leftover file does no harm.
             let _ = fs::remove_file(file);

@@ -14,7 +14,7 @@ const MINERS_PAID: &str = "IncentiveAlphaEmittedToMiners";
 
 /// The sentence template for each event, with field names in braces. If an event has no template, or a required field
 /// is missing or null, the event is shown as a list of fields instead.
-const SENTENCES: [(&str, &str); 16] = [
+const SENTENCES: [(&str, &str); 20] = [
     ("Transfer", "{from} sent {amount} to {to}"),
     (
         "StakeAdded",
@@ -28,6 +28,13 @@ const SENTENCES: [(&str, &str); 16] = [
     ("ContractCreated", "{address} has the account {account}"),
     ("ContractLog", "{address} {log}"),
     ("PricePaid", "{who} paid {amount} in addition to the fee"),
+    (
+        "ProxyAdded",
+        "{delegatee} is a proxy of {delegator}, of the type {proxy_type} and with a delay of {delay}",
+    ),
+    ("ProxyRemoved", "{delegatee} is no longer a proxy of {delegator} of the type {proxy_type}"),
+    ("ProxyExecuted", "a proxy acted for {real}{failure}"),
+    ("FeePaidBy", "{who} paid the fee"),
     ("NeuronRegistered", "{hotkey} got UID {uid} on subnet {netuid}"),
     ("NeuronRemoved", "{hotkey} lost UID {uid} on subnet {netuid} to {replaced_by}; its score was {score}"),
     (
@@ -146,9 +153,8 @@ fn unit(event: &str, field: &str) -> Option<char> {
             _,
             "tao" | "tao_in" | "tao_out" | "amount" | "fee" | "refund" | "stake" | "burned" | "moving_price",
         ) => Some('τ'),
-        ("BasketStakedIn", "value") | (_, "deposit" | "voice" | "quorum" | "ayes" | "nays" | "daily") => {
-            Some('τ')
-        }
+        ("BasketStakedIn", "value")
+        | (_, "deposit" | "free" | "voice" | "quorum" | "ayes" | "nays" | "daily") => Some('τ'),
         _ => None,
     }
 }
@@ -180,6 +186,9 @@ pub(in crate::cli) fn event(label: &str, event: &proto::Event) -> String {
     let fields = fields(event);
     let field = |name: &str| match (name, traded(&fields)) {
         ("log", _) => token_transfer(&fields),
+        ("failure", _) => {
+            Some(fields.get("error")?.as_str().map_or(String::new(), |name| format!(", and failed: {name}")))
+        }
         ("earnings", _) => earnings(&fields),
         ("price", Some((tao, alpha))) => Some(format!("{:.4}{JOINER}τ", tao as f64 / alpha.max(1) as f64)),
         _ => fields.get(name).filter(|value| !value.is_null()).map(|value| text(&event.name, name, value)),

@@ -218,7 +218,7 @@ pub(super) fn inner_line(commands: &[ChainCommand], words: &[String]) -> Result<
         let matches = typed(commands, &line).map(|(_, matches)| matches);
         matches.is_some_and(|matches| matches.value_source(id) == Some(ValueSource::CommandLine))
     };
-    match ["key", "tip", "dry_run", "no_wait", "wait"].iter().find(|id| given(id)) {
+    match ["key", "proxy_for", "tip", "dry_run", "no_wait", "wait"].iter().find(|id| given(id)) {
         Some(option) => {
             let sentence = format!("`--{}` belongs to the outer command", option.replace('_', "-"));
             Err(ApiError::invalid(sentence, "Write it before the `--`."))

@@ -6,7 +6,9 @@
 mod accounts;
 mod arguments;
 mod baskets;
+mod for_contracts;
 mod governance;
+pub(super) mod proxies;
 mod stake;
 mod subnets;
 mod weights;
@@ -34,6 +36,8 @@ pub(super) fn commands() -> Vec<ChainCommand> {
         subnets::commands(),
         subnets::administration(),
         weights::commands(),
+        for_contracts::commands(),
+        proxies::commands(),
         governance::commands(),
         governance::proposal_commands(),
         governance::protection(),
@@ -57,6 +61,10 @@ fn transfers() -> Vec<ChainCommand> {
         })
         .about("Transfer all TAO to another account")
         .also("wallet transfer-all"),
+        tx("force-set-balance", |SetBalance { account, amount }, _| {
+            Ok(Call::ForceSetBalance { who: names::account(&account)?, amount })
+        })
+        .about("Set the free balance of an account, which mints or destroys TAO; the sudo account signs"),
     ]
 }
 
@@ -81,6 +89,15 @@ struct TransferAll {
     /// Leave the minimum balance that keeps the signer's account alive
     #[arg(long)]
     keep_alive: bool,
+}
+
+#[derive(Args)]
+struct SetBalance {
+    /// The account
+    account: String,
+    /// Its new free balance, in TAO
+    #[arg(long, value_name = "TAO")]
+    amount: Tao,
 }
 
 #[cfg(test)]
