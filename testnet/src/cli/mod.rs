@@ -264,10 +264,18 @@ mod tests {
         let transactions = line.find_subcommand("tx").expect("the group `tx` exists");
         let calls: Vec<Call> = Call::one_of_each().collect();
         assert!(calls.iter().any(|call| call.name() == "set_commitment"), "some calls were not decoded");
-        // These calls have no command, because only tools send them. A user sends single calls instead of a batch, and
-        // sets a parameter by name instead of using a `dev_set_*` call.
-        let for_tools =
-            ["batch", "remark", "ethereum_transact", "dev_set_moving_price", "dev_set_subnet_owner"];
+        // These calls have no command, because only tools send them. A user sends single calls instead of a batch, sets
+        // a parameter by name instead of using a `dev_set_*` call, and makes the call `proxy` with `--proxy-for`.
+        let for_tools = [
+            "batch",
+            "batch_set_weights",
+            "batch_commit_weights",
+            "proxy",
+            "remark",
+            "ethereum_transact",
+            "dev_set_moving_price",
+            "dev_set_subnet_owner",
+        ];
         for call in calls.iter().filter(|call| !for_tools.contains(&call.name())) {
             for name in [call.name().to_owned(), call.name().replace('_', "-")] {
                 assert!(transactions.find_subcommand(&name).is_some(), "`taonet tx {name}` is unknown");
