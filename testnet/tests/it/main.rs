@@ -7,6 +7,7 @@ mod dependencies;
 mod faults;
 mod home;
 mod layout;
+mod neurons;
 mod old_forms;
 mod page;
 mod printed;
