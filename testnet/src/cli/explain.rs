@@ -23,7 +23,7 @@ use taonet_node::{
 use taonet_simulator::{
     HarnessError,
     explain::{
-        self, BlockTrace, Record,
+        self, BlockTrace, Record, baskets,
         epoch::{Epoch, Neuron, epoch},
         price::Order,
         removal, screen, stake,
@@ -425,19 +425,26 @@ impl Node<'_> {
 
     fn stake(&self, account: Option<String>) -> Result<(), CliError> {
         let account = names::account(account.or_else(keys::of_neuron).as_deref().unwrap_or("//Alice"))?;
-        let (first, events) = self.past_events(&stake::EVENTS)?;
+        let (first, events) = self.past_events(&[&stake::EVENTS[..], &stake::NEWER_EVENTS].concat())?;
         let mut genesis = None;
         if first == 1 {
             let file = Genesis::from_toml(&self.client.ask(Client::genesis)?.toml);
             genesis = Some(file.and_then(|file| MemoryChain::new(&file)).map_err(disagreement)?.state);
         }
-        let explained = self.read(|state| {
+        let names = names::all(self.global);
+        let (explained, shares) = self.read(|state| {
             let info = query::account(state, &account);
             let coldkey = info.owner.filter(|_| info.stakes.is_empty()).unwrap_or(account);
             let genesis = genesis.as_ref().map(|state| state as &dyn StateRead);
-            stake::stake(state, genesis, &events, &coldkey, &names::all(self.global))
+            (stake::stake(state, genesis, &events, &coldkey, &names), baskets::shares(state, &coldkey))
         })?;
-        self.output.result(&explained, || screen::stake(&explained, (first, self.height)));
+        let mut json = serde_json::json!(explained);
+        json["baskets"] = serde_json::json!(shares);
+        self.output.result(&json, || {
+            let gap = if shares.is_empty() { "" } else { "\n" };
+            let shares = screen::shares(&shares, &|hotkey| names.of(hotkey));
+            format!("{}{gap}{shares}", screen::stake(&explained, (first, self.height)))
+        });
         Ok(())
     }
 

@@ -408,6 +408,7 @@ impl<'a> CallBuilder<'a> {
             GiveRootStake { to, hotkey, tao } => {
                 transfer_stake(self.cold(to)?, self.hot(hotkey)?, ROOT, Alpha::new(tao.0.units()))
             }
+            JoinRoot => Call::RootRegister { hotkey: self.hot(sender)? },
             UnstakeAll(hotkey) => Call::UnstakeAll { hotkey: self.hot(hotkey)?, min_received: Tao::ZERO },
             MoveLock(hotkey) => Call::MoveLock { destination_hotkey: self.hot(hotkey)?, netuid },
             AcceptLocks => Call::SetRejectLockedAlpha { enabled: false },

@@ -20,7 +20,7 @@ use std::fmt;
 use taonet_chain::{
     AccountId, DevOptions, Keypair,
     ledger::{
-        accounts, authorities, channels, claims,
+        accounts, authorities, baskets, channels, claims,
         governance::{self, HOLDERS},
         issuance, locks, neurons,
         proposals::{self, Proposal},
@@ -30,7 +30,7 @@ use taonet_chain::{
     state::StateRead,
     violations,
 };
-use taonet_subnets::halving::block_emission;
+use taonet_subnets::{amount::Tao, halving::block_emission};
 
 /// The kind of an argument.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -87,6 +87,12 @@ const FACTS: &[Fact] = &[
     // current prices.
     Fact("balance", Read::Account(balance)),
     Fact("wealth", Read::Account(|state, coldkey| balance(state, coldkey) + stake_value(state, coldkey))),
+    // The TAO that a coldkey has staked on root, and the TAO that its shares in baskets are worth.
+    Fact(
+        "root_stake",
+        Read::Account(|state, coldkey| with_all_hotkeys(state, coldkey, stakes::root_stake_of)),
+    ),
+    Fact("basket", Read::Account(|state, coldkey| with_all_hotkeys(state, coldkey, baskets::worth))),
     Fact("price", Read::Subnet(|subnet| whole(subnet.pool.price.rao))),
     Fact("pool_tao", Read::Subnet(|subnet| whole(subnet.pool.tao.units()))),
     Fact("pool_alpha", Read::Subnet(|subnet| whole(subnet.pool.alpha.units()))),
@@ -281,6 +287,20 @@ fn stake_share(neuron: &NeuronInfo, all: &[NeuronInfo]) -> f64 {
 fn unclaimed(view: &View<'_>, netuid: u16, hotkey: &AccountId) -> u64 {
     let owner = stakes::owner(view.state(), hotkey);
     owner.map_or(0, |owner| claims::owed(view.state(), netuid, hotkey, &owner).units())
+}
+
+/// Adds up the TAO that `read` finds for each hotkey of a coldkey.
+fn with_all_hotkeys(
+    state: &dyn StateRead,
+    coldkey: &AccountId,
+    read: fn(&dyn StateRead, &AccountId, &AccountId) -> Tao,
+) -> f64 {
+    whole(
+        stakes::staking_hotkeys(state, coldkey)
+            .iter()
+            .map(|hotkey| read(state, hotkey, coldkey).units())
+            .sum(),
+    )
 }
 
 fn conviction(view: &View<'_>, netuid: u16, hotkey: &AccountId) -> u64 {

@@ -351,6 +351,7 @@ pub enum Request {
     SetAuthorities(Vec<String>),
     Dissolve(String),
     Remark(String),
+    JoinRoot,
 }
 
 /// TAO, written as a whole number or as text.
