@@ -74,10 +74,12 @@ for tool in 9 10 11 btcli turbobt older javascript; do
     10)
         install sdk-10 bittensor==10.5.0 async-substrate-interface==2.2.1 bittensor-wallet==4.1.1 cyscale==0.5.0 \
             websockets==17.4 pytest==8.3.5
-        run sdk-10 test_sdk_9_10.py test_wire.py test_port.py test_origins.py test_reads_10.py test_events.py ;;
+        run sdk-10 test_sdk_9_10.py test_wire.py test_port.py test_origins.py test_reads_10.py test_events.py \
+            test_subnet.py ;;
     11)
         install_newest
-        run sdk-11 test_sdk_11.py test_reads_11.py test_btcli_reads.py test_interface.py test_evm.py test_localnet.py ;;
+        run sdk-11 test_sdk_11.py test_reads_11.py test_btcli_reads.py test_interface.py test_evm.py test_localnet.py \
+            test_subnet.py ;;
     btcli)
         install btcli bittensor-cli==9.23.2 async-substrate-interface==2.2.1 bittensor-wallet==4.1.0 cyscale==0.5.0 \
             websockets==17.4 pytest==8.3.5

@@ -239,7 +239,7 @@ def test_blocks_by_hand_and_a_revert(start, localnet, tmp_path):
 
 
 def test_a_subnet_of_unchanged_programs_earns(start):
-    network = start("--setup", "neurons/subnet.toml", PYTHONPATH="offline")
+    network = start("--setup", "neurons/subnet.toml")
     subtensor = bt.Subtensor(network.url)
     # The validator has set weights. The first epoch makes its bonds, and the second surely pays for them.
     block = subtensor.get_next_epoch_start_block(1) + subtensor.tempo(1) + 1
@@ -256,10 +256,10 @@ def test_taonet_signs_with_the_file_of_a_wallet(here, localnet):
 
 def test_a_scenario_runs_them_and_signs_for_their_owners(localnet, tmp_path):
     scenario = ["scenario", "run", "neurons/answers-pay.toml"]
-    localnet.run("env", "PYTHONPATH=offline", f"TAONET_HOME={tmp_path}", "taonet", *scenario)
+    localnet.run("env", f"TAONET_HOME={tmp_path}", "taonet", *scenario)
 
 
 def test_up_says_what_to_do_without_internet(start):
     fail = "import bittensor.utils.networking as net; raise net.ExternalIPNotFound"
-    with pytest.raises(AssertionError, match="to run without internet, add the file"):
+    with pytest.raises(AssertionError, match="ran without taonet"):
         start("--nodes", "1", "--run", f"m1=python -c '{fail}'")
