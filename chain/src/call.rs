@@ -427,6 +427,19 @@ calls! {
 
     // More moves of stake (staking.md section 5), and baskets (baskets.md).
 
+    // Choices of a subnet under runtime 495 (miners.md).
+
+    /// Locks `alpha` more as the collateral of the signer's hotkey. Free stake is locked first. The rest is bought, at
+    /// a price of at most `limit` RAO per whole alpha.
+    195 add_collateral AddCollateral { netuid: u16, hotkey: AccountId, alpha: Alpha, limit: u64 } costs 800;
+    /// Sets the floor of the collateral of the signer's hotkey; 0 removes the floor.
+    196 set_min_collateral SetMinCollateral { netuid: u16, hotkey: AccountId, min_locked: Alpha } costs 200;
+    /// Registers a hotkey of the signer by proof of work on a recent block. The cost covers a subnet of 2,500 neurons.
+    197 pow_register PowRegister { netuid: u16, work_block: u64, nonce: u64, work: Hash, hotkey: AccountId }
+        costs 4_000, Free;
+    /// Lets the owner of a subnet with Null consensus remove up to 64 neurons, on the way to `target` slots.
+    198 sudo_trim_null_uids_batch TrimNullUids { netuid: u16, target: u16 } costs 20_000, Governing;
+
     /// Like `MoveStake`, but with the price limit of `SwapStakeLimit`.
     210 move_stake_limit MoveStakeLimit {
         origin_hotkey: AccountId, destination_hotkey: AccountId, origin_netuid: u16, destination_netuid: u16,

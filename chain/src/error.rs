@@ -594,6 +594,22 @@ call_errors! {
     1072 Deprecated Disabled "The runtime of this network has replaced this setting."
         "Set the owner's cut as a part of the split, with `taonet subnets set-split`.";
 
+    // Null consensus and collateral.
+    1080 TooManyUIDsPerMechanism LimitExceeded "The subnet has too many neurons for Yuma consensus."
+        "Trim it to 256 neurons, divided by mechanism_count, with `taonet subnets trim-null`.";
+    1081 TooManyWeightsForNullMechanism LimitExceeded "The row has more weights than a mechanism of this subnet allows."
+        "Send at most 2,500 weights, divided by mechanism_count.";
+    1082 CommitPayloadTooLarge LimitExceeded "The timelocked commit is too long for this subnet."
+        "Send at most 32,768 bytes, divided by mechanism_count.";
+    1083 CollateralLockShareTooHigh InvalidArgument "The lock share is not between 0 and 95 %."
+        "Use a value from 0 to 62,258.";
+    1084 CollateralDrainRatioOutOfBounds InvalidArgument "The drain ratio is 0 or above 10."
+        "Use a ratio above 0 and at most 10.0, with a decimal point.";
+    1085 ColdkeyCollateralPositionsFull LimitExceeded "The coldkey has collateral with 32 hotkeys on this subnet."
+        "Use another coldkey, or wait until a hotkey has earned its collateral back.";
+    1086 KeepStakeBlockedByCollateral PolicyViolation "The old hotkey has collateral, which must follow its UID."
+        "Swap the hotkey without keeping the stake.";
+
     // Baskets, and the stake of runtime 495.
     1120 ReplacedByBaskets Disabled "Baskets have no claim types, no automatic claims and no thresholds of subnets."
         "Claim with `taonet root claim`. The only threshold is root_claim_threshold of subnet 0.";

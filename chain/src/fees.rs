@@ -19,6 +19,7 @@ use crate::{
     calls::{self, restrictions},
     error::CallError,
     event::Event,
+    hooks,
     ledger::{
         accounts, added_params, authorities, locks,
         params::{self, Limits, Settings},
@@ -183,7 +184,7 @@ pub(crate) fn stake_that_can_pay(
         return None;
     }
     let pool = subnets::state_of(state, netuid)?.pool;
-    let stake = stakes::stake(state, netuid, hotkey, &coldkey);
+    let stake = hooks::free_stake(state, &Position { coldkey, hotkey: *hotkey, netuid });
     let most = locks::available_of(state, netuid, &coldkey, stake, now);
     let alpha = match U64F64::from_int(needed.units()).div(pool.price()).to_u64() {
         0 => most,

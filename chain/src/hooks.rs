@@ -10,14 +10,15 @@ use crate::{
     call::Call,
     calls::{self, origins, restrictions},
     contracts::{self, Environment},
-    crypto::Hash,
+    crypto::{AccountId, Hash},
     error::CallError,
     event::Event,
     extrinsic::{Extrinsic, header::marked},
     ledger::{
-        added_params::runtime, baskets, blocks, burned, params::Settings, subnets::SubnetState, swaps,
-        voting_power,
+        added_params::runtime, baskets, blocks, burned, collateral, null, params::Settings, pools::Position,
+        subnets::SubnetState, swaps, voting_power, work,
     },
+    params::SubnetParams,
     state::{Overlay, StateRead},
     transaction::{Body, Transaction},
 };
@@ -58,6 +59,7 @@ fn check_sudo_key(state: &dyn StateRead, transaction: &Transaction) -> Result<()
 /// Whether no block after `head` can include the transaction, for a reason that the state does not show yet.
 pub fn contradicts(head: &Head, transaction: &Transaction) -> bool {
     transaction.extrinsic().is_some_and(|extrinsic| extrinsic.contradicts(head))
+        || calls::work::contradicts(head, &transaction.body.signer, &transaction.body.call)
 }
 
 /// Checks that the birth block of an extrinsic is part of this chain. Extrinsics that never expire are exempt.
@@ -210,6 +212,38 @@ pub(crate) fn lockable_alpha(state: &dyn StateRead, netuid: u16, subnet: &Subnet
 /// Settles waiting root dividends, in place of the automatic claims. Returns `None` if the runtime has no baskets.
 pub(crate) fn settle_root_dividends(state: &mut Overlay<'_>) -> Option<Vec<Event>> {
     runtime(state).baskets.then(|| Vec::from_iter(baskets::settle_next(state)))
+}
+
+/// The part of a stake that may be sold to pay a fee, if no lock forbids it. Collateral may not.
+pub(crate) fn free_stake(state: &dyn StateRead, position: &Position) -> Alpha {
+    collateral::free(state, position)
+}
+
+/// Lowers the prices of a subnet's other ways to register, at the start of `block`. A proof of work is such a way.
+pub(crate) fn lower_prices(state: &mut Overlay<'_>, netuid: u16, params: &mut SubnetParams, block: u64) {
+    work::lower_difficulty(state, netuid, params, block);
+}
+
+/// Whether neurons can join a subnet in any way. Only such a subnet emits.
+pub(crate) fn can_be_joined(state: &dyn StateRead, netuid: u16, params: &SubnetParams) -> bool {
+    params.registration_allowed || work::is_accepted(state, netuid)
+}
+
+/// Whether a subnet's epoch is the only one of its block. That of Null consensus is, because it may pay 2,500 neurons.
+pub(crate) fn has_lone_epoch(state: &dyn StateRead, netuid: u16) -> bool {
+    null::is_null(state, netuid)
+}
+
+/// Reports a `payment` to a hotkey, of which its owner is due `own`. Returns the part of `own` that has become
+/// collateral. The caller must pay at least that part as stake with this hotkey.
+pub(crate) fn settle(
+    state: &mut Overlay<'_>,
+    netuid: u16,
+    hotkey: &AccountId,
+    payment: Alpha,
+    own: Alpha,
+) -> Alpha {
+    collateral::settle(state, netuid, hotkey, payment, own)
 }
 
 /// The end of the block step. If a governance proposal reaches the end of its voting phase or its waiting phase, its

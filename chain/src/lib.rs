@@ -168,6 +168,8 @@ error::errors! {
         Link { netuid: u16, hotkey: AccountId }
             "the two stored copies of a parent-child link of {hotkey} on subnet {netuid} differ";
         Lock { netuid: u16, coldkey: AccountId } "the lock of {coldkey} on subnet {netuid} does not match the index";
+        Collateral { netuid: u16, hotkey: AccountId, locked: Alpha, stake: Alpha }
+            "the collateral of {hotkey} on subnet {netuid} is empty, or its {locked} alpha exceed its stake of {stake}";
         Claimants { listed: u64, indexed: usize, entries: usize }
             "the claimant count is {listed}, but the list has {entries} entries and the index has {indexed}";
         Basket { hotkey: AccountId, owed: u64, shares: u64 }

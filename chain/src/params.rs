@@ -165,7 +165,7 @@ impl fmt::Display for Param {
 
 /// Irregular event names, as `(parameter, event)`. Usually the event name follows from the parameter name: for example,
 /// setting `tempo` emits `TempoSet`.
-const OTHER_NAMES: [(&str, &str); 19] = [
+const OTHER_NAMES: [(&str, &str); 20] = [
     ("activity_cutoff_factor", "ActivityCutoffFactorMilliSet"),
     ("bonds_reset_enabled", "BondsResetToggled"),
     ("childkey_take_max", "MaxChildKeyTakeSet"),
@@ -179,6 +179,7 @@ const OTHER_NAMES: [(&str, &str); 19] = [
     ("min_allowed_weights", "MinAllowedWeightSet"),
     ("min_childkey_take", "MinChildKeyTakePerSubnetSet"),
     ("network_min_lock", "NetworkMinLockCostSet"),
+    ("pow_registration_allowed", "PowRegistrationAllowed"),
     ("registration_allowed", "RegistrationAllowed"),
     ("reveal_period", "CommitRevealPeriodsSet"),
     ("target_registrations", "RegistrationPerIntervalSet"),
@@ -274,6 +275,10 @@ pub enum Unit {
     RegistrationRule,
     /// A rule by which dividends and the TAO of a dissolved subnet are paid.
     PayoutRule,
+    /// A rule by which an epoch turns weights into payments.
+    EpochConsensus,
+    /// A rule that says which epoch's consensus liquid alpha uses.
+    LiquidConsensus,
 }
 
 impl Unit {
@@ -294,9 +299,12 @@ impl Unit {
             Unit::Hundredths => "hundredths",
             Unit::Fixed32 => "32 fraction bits",
             Unit::Fixed64 => "64 fraction bits",
-            Unit::ShareRule | Unit::InjectionRule | Unit::RegistrationRule | Unit::PayoutRule => {
-                "name of a rule"
-            }
+            Unit::ShareRule
+            | Unit::InjectionRule
+            | Unit::RegistrationRule
+            | Unit::PayoutRule
+            | Unit::EpochConsensus
+            | Unit::LiquidConsensus => "name of a rule",
         }
     }
 
@@ -307,6 +315,8 @@ impl Unit {
             Unit::InjectionRule => rules::Injection::NAMES,
             Unit::RegistrationRule => rules::Registration::NAMES,
             Unit::PayoutRule => rules::Payout::NAMES,
+            Unit::EpochConsensus => rules::EpochConsensus::NAMES,
+            Unit::LiquidConsensus => rules::LiquidConsensus::NAMES,
             _ => &[],
         }
     }

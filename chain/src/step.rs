@@ -72,6 +72,8 @@ struct LoadedSubnet {
     netuid: u16,
     params: SubnetParams,
     subnet: SubnetState,
+    /// Whether neurons can register in any way.
+    is_open: bool,
 }
 
 impl LoadedSubnet {
@@ -80,7 +82,7 @@ impl LoadedSubnet {
         self.netuid != ROOT
             && self.subnet.first_emission_block.is_some()
             && self.params.subtoken_enabled
-            && self.params.registration_allowed
+            && self.is_open
     }
 }
 
@@ -145,7 +147,10 @@ pub fn step_observed(
 }
 
 fn load(state: &dyn StateRead) -> Vec<LoadedSubnet> {
-    let live = |(netuid, subnet)| LoadedSubnet { netuid, params: params::subnet(state, netuid), subnet };
+    let live = |(netuid, subnet)| {
+        let params = params::subnet(state, netuid);
+        LoadedSubnet { netuid, is_open: hooks::can_be_joined(state, netuid, &params), params, subnet }
+    };
     subnets::states(state).into_iter().map(live).collect()
 }
 
@@ -194,12 +199,13 @@ fn lower_prices(state: &mut Overlay<'_>, live: &mut [LoadedSubnet], block: u64) 
     // The new price equals `rule.decayed`. The decay factors are cached, because each takes a microsecond to compute,
     // and most subnets have the same half-life.
     let mut factors = BTreeMap::new();
-    for LoadedSubnet { netuid, params, subnet } in live {
+    for LoadedSubnet { netuid, params, subnet, .. } in live {
         subnet.registrations.this_block = 0;
         if params.uses_intervals() && *netuid != ROOT {
             adjust_price(state, *netuid, params, subnet, block);
             continue;
         }
+        hooks::lower_prices(state, *netuid, params, block);
         let rule = burn_rule(params);
         subnet.burn = match rule.half_life {
             half_life if block > 1 && half_life > 0 => {

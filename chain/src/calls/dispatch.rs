@@ -3,9 +3,10 @@
 use super::{
     count_entries, create, dissolve,
     extensions::{
-        baskets, channels, for_contracts, proposals, protection, proxies, restrictions, swap_coldkey,
+        baskets, channels, collateral, for_contracts, null, proposals, protection, proxies, restrictions,
+        swap_coldkey,
         swap_hotkey::{self, Swap},
-        weight_batches,
+        weight_batches, work,
     },
     governance::{self, Setter},
     keys, locking, owner,
@@ -21,6 +22,7 @@ use crate::{
         channels::Channel,
         epochs::Mechanism,
         neurons::Certificate,
+        null::is_null,
         proxies::{Grant, Pure},
         suspension,
     },
@@ -77,7 +79,8 @@ pub(crate) fn check_development(state: &dyn StateRead, call: &Call) -> Result<()
 }
 
 /// Checks whether a call would succeed now, by executing it without keeping its changes. `SwapColdkeyAnnounced` is too
-/// expensive for such a dry run, so only its checks run.
+/// expensive for such a dry run, so only its checks run. So do those of `PowRegister`, whose
+/// block may be too new for the state.
 pub(crate) fn try_call(
     state: &dyn StateRead,
     block: &BlockContext,
@@ -87,6 +90,15 @@ pub(crate) fn try_call(
     match call {
         Call::SwapColdkeyAnnounced { new_coldkey } => {
             swap_coldkey::check_announced(state, block.number, origin, new_coldkey)
+        }
+        &Call::PowRegister { netuid, work_block, nonce, work, hotkey } => {
+            let proof = register::Work { number: work_block, nonce, seal: work };
+            work::check_for_next_block(
+                state,
+                block.number,
+                (Position { coldkey: *origin, hotkey, netuid }, &proof),
+                call,
+            )
         }
         _ => restrictions::check_outcome(call, &dispatch(&mut Overlay::new(state), block, origin, call)?),
     }
@@ -278,6 +290,10 @@ fn execute(state: &mut Overlay<'_>, block: &BlockContext, caller: Origin<'_>, ca
         Call::SetOwnerHotkey { netuid, hotkey } => {
             owner::set_owner_hotkey(state, now, caller, *netuid, hotkey)
         }
+        Call::TrimNullUids { netuid, target } => null::trim_batch(state, now, caller, (*netuid, *target)),
+        Call::TrimSubnet { netuid, max_n } if is_null(state, *netuid) => {
+            null::trim(state, now, caller, (*netuid, *max_n))
+        }
         Call::TrimSubnet { netuid, max_n } => owner::trim(state, now, caller, *netuid, *max_n),
         Call::TriggerEpoch { netuid } => owner::trigger_epoch(state, now, origin, *netuid),
         Call::SetMechanismSplit { netuid, split } => {
@@ -289,15 +305,25 @@ fn execute(state: &mut Overlay<'_>, block: &BlockContext, caller: Origin<'_>, ca
         Call::SetEmissionSplit { netuid, slots } => split::replace(state, now, caller, *netuid, slots),
 
         Call::BurnedRegister { netuid, hotkey } => {
-            register::burned_register(state, now, origin, *netuid, hotkey, Tao::MAX)
+            register::burned_register(state, block, origin, *netuid, hotkey, Tao::MAX)
         }
         Call::RegisterLimit { netuid, hotkey, limit } => {
-            register::burned_register(state, now, origin, *netuid, hotkey, *limit)
+            register::burned_register(state, block, origin, *netuid, hotkey, *limit)
         }
         Call::RootRegister { hotkey } => register::root_register(state, now, origin, hotkey),
         Call::Register { netuid, block_number, nonce, work, coldkey } => {
             let work = register::Work { number: *block_number, nonce: *nonce, seal: *work };
             register::register_by_work(state, now, (origin, *netuid), &work, coldkey)
+        }
+        Call::PowRegister { netuid, work_block, nonce, work, hotkey } => {
+            let proof = register::Work { number: *work_block, nonce: *nonce, seal: *work };
+            work::register(state, now, position(hotkey, netuid), &proof)
+        }
+        Call::AddCollateral { netuid, hotkey, alpha, limit } => {
+            collateral::add(state, block, position(hotkey, netuid), (*alpha, *limit))
+        }
+        Call::SetMinCollateral { netuid, hotkey, min_locked } => {
+            collateral::set_floor(state, position(hotkey, netuid), *min_locked)
         }
         Call::ServeAxon { netuid, axon } => serve::serve_axon(state, now, origin, *netuid, axon, None),
         Call::ServeAxonTls { netuid, axon, certificate } => {

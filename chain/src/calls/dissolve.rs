@@ -32,7 +32,7 @@ use crate::{
         accounts::subnet_account,
         baskets, burned,
         claims::ROOT_RATES_PREFIX,
-        emission,
+        collateral, emission, null,
         stakes::STAKE_SHARES_PREFIX,
         subnets::{Dissolution, Remains},
         tables,
@@ -180,6 +180,7 @@ pub(crate) fn continue_dissolution(state: &mut Overlay<'_>) -> Vec<Event> {
         | locks::forget_some(state, netuid, PER_BLOCK)
         | children::forget_some(state, netuid, PER_BLOCK)
         | identities::forget_some(state, netuid, PER_BLOCK)
+        | collateral::forget_some(state, netuid, PER_BLOCK)
         | swaps::forget_some(state, netuid, PER_BLOCK);
     if is_full { Vec::new() } else { dissolve_now(state, netuid) }
 }
@@ -207,6 +208,8 @@ fn dissolve_now(state: &mut Overlay<'_>, netuid: u16) -> Vec<Event> {
     params::forget_subnet(state, netuid);
     added_params::forget_subnet(state, netuid);
     burned::forget_subnet(state, netuid);
+    collateral::forget_some(state, netuid, usize::MAX);
+    null::forget_subnet(state, netuid);
     swaps::forget_subnet(state, netuid);
     let had_identity = identities::forget_subnet(state, netuid);
     subnets::remove(state, netuid, &remains);

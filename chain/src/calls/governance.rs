@@ -17,18 +17,19 @@
 //!
 //! Deviation: the calls check that the subnet exists before they check the signer's rights.
 
-use super::{owner::authorize_change, prelude::*, stake::clear_all_small};
+use super::{extensions::choices, owner::authorize_change, prelude::*, stake::clear_all_small};
 use crate::{
     authority::{Authority, AuthoritySet, ConsensusMode},
     ledger::{
         added_params::Place,
         emission::{self, SPLIT_PARAMS},
+        null::is_null,
         params::{check_owner_rate, is_frozen, set_owner_clock},
     },
     params::{Param, ParamId, Rate, Scope, Setting, SubnetParams, WhoMaySet, Window},
 };
 
-/// The upper limit on a subnet's `max_allowed_uids * mechanism_count`. It bounds the work of an epoch.
+/// The upper limit on a subnet's `max_allowed_uids * mechanism_count` under Yuma. It bounds the work of an epoch.
 pub const MAX_UIDS: u16 = 256;
 
 /// The lowest allowed value of `alpha_low` and `alpha_high`, in 65,535ths. It equals 0.025.
@@ -145,6 +146,7 @@ fn set_subnet(
     (param, value): (&Param, i128),
 ) -> Result<(), CallError> {
     let subnet = subnets::subnet(state, netuid).ok_or(CallError::SubnetDoesNotExist)?;
+    let (param, before) = (&choices::terms(state, netuid, param), added_params::subnet(state, netuid));
     setter.ensure_may_set(state, param, subnet.owner)?;
     let is_root = setter.is_sudo(state);
     let mut values = params::subnet(state, netuid);
@@ -158,6 +160,7 @@ fn set_subnet(
         Setter::Developer => ensure(is_valid, param.error)?,
     }
     check_consistent(state, netuid, param, &values)?;
+    choices::complete(state, (netuid, param.id), &before, &mut values)?;
     if param.id == ParamId::mechanism_count {
         epochs::set_mechanism_count(state, netuid, values.mechanism_count);
     }
@@ -205,7 +208,8 @@ fn check_consistent(
 ) -> Result<(), CallError> {
     let count = neurons::count(state, netuid);
     let (min, max) = (values.min_allowed_uids, values.max_allowed_uids);
-    let uids_fit = max.saturating_mul(u16::from(values.mechanism_count)) <= MAX_UIDS;
+    let uids_fit =
+        max.saturating_mul(u16::from(values.mechanism_count)) <= MAX_UIDS || is_null(state, netuid);
     let (holds, error) = match param.id {
         ParamId::max_allowed_uids => {
             (max >= min && usize::from(max) >= count && uids_fit, CallError::InvalidValue)

@@ -32,6 +32,7 @@ pub(super) fn check_room(state: &dyn StateRead, origin: &AccountId, call: &Call)
         | Call::SetColdkeyAutoStakeHotkey { hotkey, .. }
         | Call::BurnedRegister { hotkey, .. }
         | Call::RegisterLimit { hotkey, .. }
+        | Call::PowRegister { hotkey, .. }
         | Call::RootRegister { hotkey }
         | Call::RegisterNetwork { hotkey }
         | Call::RegisterNetworkWithIdentity { hotkey, .. }

@@ -33,7 +33,7 @@ pub(crate) use extensions::{
     channels::collection_fee,
     origins,
     proposals::{enact, end_phases},
-    restrictions,
+    restrictions, work,
 };
 pub use governance::MAX_UIDS;
 pub use stake::least_stake;

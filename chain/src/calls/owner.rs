@@ -148,7 +148,12 @@ pub(super) fn trim(
 }
 
 /// The UIDs that stay after a trim, ascending.
-fn survivors(state: &dyn StateRead, netuid: u16, now: u64, max: usize) -> Result<Vec<u16>, CallError> {
+pub(super) fn survivors(
+    state: &dyn StateRead,
+    netuid: u16,
+    now: u64,
+    max: usize,
+) -> Result<Vec<u16>, CallError> {
     let (slots, immortal) = registration::pruning_scores(state, netuid);
     let immunity_period = u64::from(params::subnet(state, netuid).immunity_period);
     let is_immune = |slot: &NeuronSlot| {

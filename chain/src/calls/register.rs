@@ -14,9 +14,11 @@
 //! 4. Proof of work requires the network parameter `pow_registration`. The subnet must also use the `interval` rule,
 //!    because only that rule adjusts the difficulty. The hotkey signs the call, and the call names the coldkey that
 //!    will own the hotkey. The call has no fee, because the hotkey might not have any TAO.
+//! 5. Under runtime 495, a subnet can lock a part of the price as collateral, and can accept another proof of work.
+//!    Both are extensions.
 
 use super::extensions::root_seats;
-use super::prelude::*;
+use super::{extensions::collateral, prelude::*};
 use crate::{
     ledger::registration::{SlotChoice, burn_rule, check_counts, choose_slot, take_slot},
     params::SubnetParams,
@@ -37,7 +39,7 @@ pub(super) struct Work {
 /// Registers a hotkey of `origin` on a subnet, unless the price is above `limit`.
 pub(super) fn burned_register(
     state: &mut Overlay<'_>,
-    now: u64,
+    block: &BlockContext,
     origin: &AccountId,
     netuid: u16,
     hotkey: &AccountId,
@@ -51,31 +53,48 @@ pub(super) fn burned_register(
         check_counts(&subnet.registrations, &rules)?;
     }
     ensure(neurons::uid(state, netuid, hotkey).is_none(), CallError::HotKeyAlreadyRegisteredInSubNet)?;
-    let burn = subnet.burn;
-    ensure(accounts::balance(state, origin) >= burn, CallError::NotEnoughBalanceToStake)?;
+    let (now, position) = (block.number, Position { coldkey: *origin, hotkey: *hotkey, netuid });
+    let charge = collateral::charge(state, &position, subnet.burn);
+    let (burned, total) = charge.map_or((subnet.burn, subnet.burn), |charge| (charge.burned, charge.total()));
+    ensure(accounts::balance(state, origin) >= total, CallError::NotEnoughBalanceToStake)?;
     check_hotkey(hotkey)?;
     ensure(stakes::is_new_or_owned(state, hotkey, origin), CallError::NonAssociatedColdKey)?;
     let slot = choose_slot(state, netuid, now)?;
     stakes::own(state, hotkey, origin);
-    let paid = burn.min(accounts::spendable(state, origin));
-    ensure(!paid.is_zero(), CallError::InsufficientBalance)?;
-    accounts::transfer(state, origin, &accounts::subnet_account(netuid), paid)?;
-    let trade = pools::buy(state, netuid, paid, DEFAULT_BUY_LIMIT, rules.fee_rate)?;
+    let paid = match charge {
+        Some(charge) => collateral::pay(state, block, position, charge)?,
+        None => vec![pay_burn(state, origin, netuid, burned, rules.fee_rate)?],
+    };
     let mut events = take_slot(state, netuid, hotkey, slot, now);
     subnets::update(state, netuid, |subnet| {
-        subnet.recycle(trade.paid_out);
         let counts = &mut subnet.registrations;
         counts.this_block = counts.this_block.saturating_add(1);
         if rules.uses_intervals() {
             counts.this_interval = counts.this_interval.saturating_add(1);
         } else {
-            subnet.burn = burn_rule(&rules).bumped(burn);
+            subnet.burn = burn_rule(&rules).bumped(subnet.burn);
         }
-        subnet.totals.registrations_paid = subnet.totals.registrations_paid.saturating_add(burn);
+        subnet.totals.registrations_paid = subnet.totals.registrations_paid.saturating_add(burned);
     });
-    subnets::add_user_flow(state, netuid, paid);
-    events.push(Event::PricePaid { who: *origin, amount: paid });
+    events.extend(paid);
     Ok(events)
+}
+
+/// Buys alpha with the price of a registration, and destroys it (rule 1).
+fn pay_burn(
+    state: &mut Overlay<'_>,
+    origin: &AccountId,
+    netuid: u16,
+    price: Tao,
+    fee_rate: u16,
+) -> Result<Event, CallError> {
+    let paid = price.min(accounts::spendable(state, origin));
+    ensure(!paid.is_zero(), CallError::InsufficientBalance)?;
+    accounts::transfer(state, origin, &accounts::subnet_account(netuid), paid)?;
+    let trade = pools::buy(state, netuid, paid, DEFAULT_BUY_LIMIT, fee_rate)?;
+    subnets::update(state, netuid, |subnet| subnet.recycle(trade.paid_out));
+    subnets::add_user_flow(state, netuid, paid);
+    Ok(Event::PricePaid { who: *origin, amount: paid })
 }
 
 /// The state and the parameters of a subnet other than root.

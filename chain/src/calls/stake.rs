@@ -11,6 +11,7 @@
 //!    in `alpha_out`, but belongs to nobody.
 
 use super::prelude::*;
+use crate::ledger::collateral;
 use crate::ledger::{baskets, burned};
 use taonet_subnets::pool::{MAX_INPUT_RATIO, Mechanism, swap_fee};
 
@@ -69,7 +70,7 @@ pub(super) fn add_stake(
     buy_stake(state, block, position, amount, limit).map(|(_, event)| vec![event])
 }
 
-fn buy_stake(
+pub(super) fn buy_stake(
     state: &mut Overlay<'_>,
     block: &BlockContext,
     position: Position,
@@ -186,6 +187,7 @@ fn check_unstake(
     ensure(amount <= max, CallError::SlippageTooHigh)?;
     ensure(stakes::owner(state, &hotkey).is_some(), CallError::HotKeyAccountNotExists)?;
     check_not_bound(state, now, position)?;
+    collateral::check_free(state, position, amount)?;
     locks::check_available(state, netuid, &coldkey, amount, now)
 }
 
@@ -300,6 +302,7 @@ fn destroy(state: &mut Overlay<'_>, now: u64, position: Position, amount: Alpha)
     let amount = amount.min(stakes::stake(state, netuid, &hotkey, &coldkey));
     let alpha_out = subnets::state_of(state, netuid).unwrap_or_default().alpha_out;
     ensure(alpha_out >= amount, CallError::InsufficientLiquidity)?;
+    collateral::check_free(state, &position, amount)?;
     locks::check_available(state, netuid, &coldkey, amount, now)?;
     stakes::decrease(state, netuid, &hotkey, &coldkey, amount);
     Ok(amount)

@@ -16,6 +16,7 @@ use super::{
     prelude::*,
     stake::{Limit, become_delegate, check_not_bound, market, min_stake},
 };
+use crate::ledger::collateral;
 use taonet_subnets::pool::{Mechanism, max_move};
 
 /// The minimum of rule 5.
@@ -134,6 +135,7 @@ fn check(state: &dyn StateRead, now: u64, request: &Move) -> Result<Alpha, CallE
     let is_swapped = is_given && swaps::announcement(state, &to.coldkey).is_some();
     ensure(!is_swapped, CallError::ColdkeySwapAnnounced)?;
     check_not_bound(state, now, from)?;
+    collateral::check_free(state, from, amount)?;
     if !request.is_within_subnet() {
         locks::check_available(state, from.netuid, &from.coldkey, amount, now)?;
     }

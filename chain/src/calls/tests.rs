@@ -13,6 +13,7 @@ mod entries;
 mod governance;
 mod keys;
 mod locking;
+mod miners;
 mod nesting;
 mod neuron;
 mod origins;

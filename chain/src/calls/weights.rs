@@ -15,17 +15,20 @@
 //! 6. This module stores timelocked commits but does not reveal them. The per-block logic in `step` does that later.
 //!    A commit that is encrypted for the public drand beacon is refused, because it could never be revealed.
 //!
+//! Null consensus changes who may submit weights, how many, and how they are stored (`extensions/null.rs`).
+//!
 //! Deviation: if `set_weights` names root or a subnet that does not exist, the error reports the invalid subnet instead
 //! of "commit-reveal is enabled". Commits on root are rejected. Root has no epochs, so a commit there would never be
 //! revealed or removed.
 
-use super::prelude::*;
+use super::{extensions::null, prelude::*};
 use crate::{
     call::Reveal,
     drand::Ciphertext,
     ledger::{
         commits::{HashCommit, MAX_OPEN_COMMITS},
         epochs::Mechanism,
+        null::is_null,
     },
 };
 use std::collections::BTreeSet;
@@ -73,9 +76,11 @@ pub(crate) fn check_and_store_weights(
     submission: Submission<'_>,
 ) -> CallResult {
     let (index, uid) = check(state, now, hotkey, mechanism, submission)?;
-    let row: Row = submission.uids.iter().copied().zip(max_upscale(submission.values)).collect();
-    epochs::set_weights(state, index, uid, &row);
     let Mechanism { netuid, number } = mechanism;
+    let values =
+        if is_null(state, netuid) { submission.values.to_vec() } else { max_upscale(submission.values) };
+    let row: Row = submission.uids.iter().copied().zip(values).collect();
+    epochs::set_weights(state, index, uid, &row);
     if !params::subnet(state, netuid).commit_reveal_enabled {
         epochs::set_last_update(state, index, uid, now);
     }
@@ -112,6 +117,8 @@ fn check(
     let rules = params::subnet(state, netuid);
     let n = neurons::count(state, netuid);
     ensure(uids.len() <= n, CallError::UidsLengthExceedUidsInSubNet)?;
+    let most = null::most_weights(state, netuid);
+    ensure(uids.len() <= most, CallError::TooManyWeightsForNullMechanism)?;
     let uid = neurons::uid(state, netuid, hotkey).ok_or(CallError::HotKeyNotRegisteredInSubNet)?;
     let is_owner = subnets::subnet(state, netuid).and_then(|subnet| subnet.owner_hotkey) == Some(*hotkey);
     let has_stake =
@@ -123,11 +130,12 @@ fn check(
     let is_self_weight = uids == [uid];
     let has_permit = is_self_weight || is_owner || epochs::has_permit(state, netuid, uid);
     ensure(has_permit, CallError::NeuronNoValidatorPermit)?;
+    null::check_permit(state, netuid, uid)?;
     let distinct: BTreeSet<u16> = uids.iter().copied().collect();
     ensure(distinct.len() == uids.len(), CallError::DuplicateUids)?;
     let exist = distinct.last().is_none_or(|&largest| usize::from(largest) < n);
     ensure(exist, CallError::UidVecContainInvalidOne)?;
-    let least = n.min(usize::from(rules.min_allowed_weights));
+    let least = n.min(most).min(usize::from(rules.min_allowed_weights));
     ensure(is_self_weight || uids.len() >= least, CallError::WeightVecLengthIsLow)?;
     Ok((index, uid))
 }
@@ -179,9 +187,13 @@ pub(super) fn commit_timelocked(
     Sealed { bytes, round, version }: Sealed<'_>,
 ) -> CallResult {
     let Mechanism { netuid, number } = mechanism;
-    ensure(bytes.len() <= MAX_SEALED_BYTES, CallError::CommitTooLong)?;
+    match null::most_sealed_bytes(state, netuid) {
+        Some(most) => ensure(bytes.len() <= most, CallError::CommitPayloadTooLarge)?,
+        None => ensure(bytes.len() <= MAX_SEALED_BYTES, CallError::CommitTooLong)?,
+    }
     let (index, uid) = check_commit(state, now, origin, mechanism, version)?;
     let epoch = commits::now_epoch(state, netuid, now);
+    null::forget_commit(state, netuid, (index, epoch), origin);
     let all = commits::timelocked(state, index, epoch);
     let own = all.iter().filter(|one| one.hotkey == *origin).count();
     // The total needs its own limit: commits of deregistered hotkeys stay, so more than 256 hotkeys can have commits.
@@ -209,6 +221,7 @@ fn check_commit(
     ensure(params::subnet(state, netuid).commit_reveal_enabled, CallError::CommitRevealDisabled)?;
     ensure(version == COMMIT_REVEAL_VERSION, CallError::IncorrectCommitRevealVersion)?;
     let uid = neurons::uid(state, netuid, origin).ok_or(CallError::HotKeyNotRegisteredInSubNet)?;
+    null::check_permit(state, netuid, uid)?;
     ensure(has_waited(state, mechanism, uid, now), CallError::CommittingWeightsTooFast)?;
     Ok((index, uid))
 }

@@ -10,18 +10,18 @@
 //! 4. The public network's other calls are in the table of `not_modelled`, and are refused by name.
 
 mod arguments;
+mod identity;
 mod not_modelled;
 mod proxies;
+mod stored;
 
 use super::types::{
     BoundedVec, CommitmentInfo, FixedI128, FixedU128, RootClaimTypeEnum, SubnetIdentityV3, enum_type,
-    public::{EmissionSlot, H160, RecycleOrBurnEnum},
+    public::{ConsensusMode, EmissionSlot, EpochConsensus, H160, RecycleOrBurnEnum},
 };
 use crate::{
     Error::{self, NotText, Unavailable},
-    call::{
-        AxonInfo, BatchMode, Call, Field, Identity, Inner, PrometheusInfo, ProxyType, Reveal, SubnetIdentity,
-    },
+    call::{AxonInfo, BatchMode, Call, Field, Identity, Inner, PrometheusInfo, ProxyType, Reveal},
     crypto::{AccountId, Hash},
     ethereum::Address,
     params::ParamId,
@@ -31,6 +31,7 @@ use parity_scale_codec::{Compact, Decode, Input};
 use proxies::proxied;
 use scale_info::{Type, TypeInfo, meta_type};
 use std::collections::BTreeSet;
+use stored::stored;
 use taonet_subnets::amount::{Alpha, Tao};
 
 /// `btcli` knows these types by name, and converts its users' input to them.
@@ -322,6 +323,10 @@ pallets! {
             destination_coldkey, origin_hotkey, destination_hotkey, origin_netuid, destination_netuid,
             amount: Alpha::new(alpha_amount), min_received: Alpha::ZERO,
         };
+        144 add_collateral { netuid: u16, hotkey: AccountId, alpha: u64, limit_price: u64 }
+            => Call::AddCollateral { netuid, hotkey, alpha: Alpha::new(alpha), limit: limit_price };
+        145 set_min_collateral { netuid: u16, hotkey: AccountId, min_locked: u64 }
+            => Call::SetMinCollateral { netuid, hotkey, min_locked: Alpha::new(min_locked) };
         147 stake_into_basket { hotkey: AccountId, amount_staked: u64 }
             => Call::StakeIntoBasket { hotkey, amount: Tao::new(amount_staked) };
         148 claim_root_with_hotkey { hotkey: AccountId } => Call::ClaimRootWithHotkey { hotkey };
@@ -332,6 +337,8 @@ pallets! {
             origin_hotkey, destination_hotkey, origin_netuid, destination_netuid, amount: Alpha::new(alpha_amount),
             limit: limit_price, allow_partial,
         };
+        152 pow_register { netuid: u16, work_block: u64, nonce: u64, work: [u8; 32], hotkey: AccountId }
+            => Call::PowRegister { netuid, work_block, nonce, work: Hash(work), hotkey };
     }
 
     /// Several calls in one extrinsic.
@@ -409,6 +416,8 @@ pallets! {
             => of_subnet(netuid, ParamId::activity_cutoff, activity_cutoff);
         19 sudo_set_network_registration_allowed { netuid: u16, registration_allowed: bool }
             => of_subnet(netuid, ParamId::registration_allowed, registration_allowed);
+        20 sudo_set_network_pow_registration_allowed { netuid: u16, registration_allowed: bool }
+            => of_subnet(netuid, ParamId::pow_registration_allowed, registration_allowed);
         21 sudo_set_target_registrations_per_interval { netuid: u16, target_registrations_per_interval: u16 }
             => of_subnet(netuid, ParamId::target_registrations, target_registrations_per_interval);
         22 sudo_set_min_burn { netuid: u16, min_burn: TaoBalance } => of_subnet(netuid, ParamId::min_burn, min_burn);
@@ -506,6 +515,15 @@ pallets! {
             => of_network(ParamId::max_epochs_per_block, max_epochs_per_block);
         97 sudo_set_activity_cutoff_factor { netuid: u16, factor_milli: u32 }
             => of_subnet(netuid, ParamId::activity_cutoff_factor, factor_milli);
+        98 sudo_set_collateral_lock_share { netuid: u16, lock_share: u16 }
+            => of_subnet(netuid, ParamId::collateral_lock_share, lock_share);
+        99 sudo_set_collateral_drain_ratio { netuid: u16, drain_ratio: U64F64 }
+            => of_subnet(netuid, ParamId::collateral_drain_ratio, signed(drain_ratio));
+        104 sudo_set_liquid_alpha_consensus_mode { netuid: u16, mode: ConsensusMode }
+            => of_subnet(netuid, ParamId::liquid_alpha_consensus_mode, mode as u8);
+        111 sudo_set_epoch_consensus { netuid: u16, mode: EpochConsensus }
+            => of_subnet(netuid, ParamId::epoch_consensus, mode as u8);
+        112 sudo_trim_null_uids_batch { netuid: u16, target: u16 } => Call::TrimNullUids { netuid, target };
         122 sudo_set_max_timelocked_commits_per_hotkey { netuid: u16, max_commits: u8 }
             => of_subnet(netuid, ParamId::max_timelocked_commits, max_commits);
         88 sudo_set_max_mechanism_count { max_mechanism_count: MechId }
@@ -559,38 +577,6 @@ fn text(bytes: Vec<u8>) -> Result<String, Error> {
     String::from_utf8(bytes).map_err(|_| NotText)
 }
 
-/// Translates `System.set_storage`. The call works only on development networks, and writes only the moving price or
-/// the owner of a subnet. The tests of the official tools need it, because the public network has no other call that
-/// sets these values.
-fn stored(items: &[(Vec<u8>, Vec<u8>)]) -> Result<Call, Error> {
-    let call = |(key, value): &(Vec<u8>, Vec<u8>)| {
-        let (item, netuid) = key.strip_prefix(&SUBTENSOR_MODULE)?.split_first_chunk::<16>()?;
-        let netuid = u16::from_le_bytes(netuid.try_into().ok()?);
-        match *item {
-            SUBNET_MOVING_PRICE => {
-                // The tools' tests write more bytes than the value has.
-                let price = i128::from_le_bytes(*value.first_chunk()?);
-                Some(Call::DevSetMovingPrice { netuid, price })
-            }
-            SUBNET_OWNER => {
-                let owner = AccountId(value.as_slice().try_into().ok()?);
-                Some(Call::DevSetSubnetOwner { netuid, owner })
-            }
-            _ => None,
-        }
-    };
-    match items {
-        [item] => call(item).ok_or(Unavailable("System.set_storage with this key")),
-        _ => Err(Unavailable("System.set_storage with several items")),
-    }
-}
-
-/// The 128-bit xxHashes of `SubtensorModule`, `SubnetMovingPrice` and `SubnetOwner`. A storage key of the public
-/// network begins with the hashes of its pallet's name and its item's name.
-const SUBTENSOR_MODULE: [u8; 16] = 0x658f_aa38_5070_e074_c85b_f6b5_68cf_0555_u128.to_be_bytes();
-const SUBNET_MOVING_PRICE: [u8; 16] = 0x1abf_1b0f_4fd1_4f7b_72ee_50f9_d91d_5915_u128.to_be_bytes();
-const SUBNET_OWNER: [u8; 16] = 0x36e3_e821_52c8_7582_6739_5fe5_24fb_bd16_u128.to_be_bytes();
-
 fn of_subnet(netuid: u16, param: ParamId, value: impl Into<i128>) -> Call {
     Call::SetParam { netuid: Some(netuid), param, value: value.into() }
 }
@@ -607,21 +593,4 @@ fn signed(value: FixedU128) -> i128 {
 fn batch(Calls(calls): Calls, mode: BatchMode) -> Result<Call, Error> {
     let inner = |RuntimeCall(call)| Inner::nested(call?).ok_or(Error::NestedBatch);
     Ok(Call::Batch { calls: calls.into_iter().map(inner).collect::<Result<_, _>>()?, mode })
-}
-
-impl TryFrom<SubnetIdentityV3> for SubnetIdentity {
-    type Error = Error;
-
-    fn try_from(identity: SubnetIdentityV3) -> Result<SubnetIdentity, Error> {
-        Ok(SubnetIdentity {
-            subnet_name: text(identity.subnet_name)?,
-            github_repo: text(identity.github_repo)?,
-            subnet_contact: text(identity.subnet_contact)?,
-            subnet_url: text(identity.subnet_url)?,
-            discord: text(identity.discord)?,
-            description: text(identity.description)?,
-            logo_url: text(identity.logo_url)?,
-            additional: text(identity.additional)?,
-        })
-    }
 }

@@ -13,7 +13,7 @@ use crate::{
     Error,
     authority::{AuthoritySet, ConsensusMode, MAX_AUTHORITIES},
     block::Head,
-    calls::{create_subnet, free_symbol},
+    calls::{MAX_UIDS, create_subnet, free_symbol},
     crypto::AccountId,
     extrinsic::header::SETTING,
     ledger::{
@@ -22,7 +22,7 @@ use crate::{
         authorities, blocks, claims, contracts,
         epochs::{self, Mechanism},
         governance::{Governance, put_governance},
-        issuance, neurons,
+        issuance, neurons, null,
         params::{self, Settings},
         pools, registration, stakes,
         subnets::{self, Creation, ROOT, Subnet},
@@ -66,6 +66,7 @@ impl Genesis {
         self.add_subnets(&mut state)?;
         self.add_emission(&mut state)?;
         self.add_root_stakes(&mut state)?;
+        self.elect_leaders(&mut state);
         crate::ledger::burned::start(&mut state);
         let authorities = self.choose_authorities(&mut state, &listed)?;
         let changes = state.into_changes();
@@ -163,6 +164,7 @@ impl Genesis {
         set_params(state, (Place::NewSubnet, "new_subnet"), &self.new_subnet, |id, value| {
             new.set(id, value)
         })?;
+        check_slots(&new, false, "new_subnet")?;
         params::put_new_subnet(state, &new);
         let last_lock = Tao::new(network.network_min_lock);
         subnets::set_creation(state, &Creation { last_block: 0, last_lock });
@@ -173,6 +175,7 @@ impl Genesis {
         let mut values = SubnetParams::ROOT;
         let place = (Place::Subnet(ROOT), "root.params");
         set_params(state, place, &self.root.params, |id, value| values.set(id, value))?;
+        check_slots(&values, false, "root.params")?;
         let root = Subnet {
             name: "root".to_owned(),
             symbol: free_symbol(state, ROOT),
@@ -188,6 +191,17 @@ impl Genesis {
         // to another coldkey, and `own` then changes nothing.
         self.subnets.iter().for_each(|subnet| stakes::own(state, &subnet.owner_hotkey, &subnet.owner));
         Ok(())
+    }
+
+    /// Gives each subnet that starts with Null consensus its only permit. A copied subnet keeps the permits it had.
+    fn elect_leaders(&self, state: &mut Overlay<'_>) {
+        for GenesisSubnet { netuid, .. } in self.subnets.iter().filter(|subnet| subnet.history.is_none()) {
+            if null::is_null(state, *netuid) {
+                let mut values = params::subnet(state, *netuid);
+                null::enter(state, *netuid, &mut values);
+                params::put_subnet(state, *netuid, &values);
+            }
+        }
     }
 
     fn add_root_stakes(&self, state: &mut Overlay<'_>) -> Result<(), Error> {
@@ -225,6 +239,7 @@ impl GenesisSubnet {
         added_params::start_subnet(state, self.netuid);
         let place = (Place::Subnet(self.netuid), &*format!("{field}.params"));
         set_params(state, place, &self.params, |id, value| values.set(id, value))?;
+        check_slots(&values, null::is_null(state, self.netuid), place.1)?;
         values.subtoken_enabled |= self.started;
         let subnet = Subnet {
             name: self.name.clone(),
@@ -288,6 +303,15 @@ impl GenesisSubnet {
         }
         Ok(())
     }
+}
+
+fn check_slots(values: &SubnetParams, is_null: bool, field: &str) -> Result<(), Error> {
+    if is_null || values.max_allowed_uids <= MAX_UIDS {
+        return Ok(());
+    }
+    let sentence = format!("only a subnet with Null consensus can have more than {MAX_UIDS} slots");
+    let remedy = "Lower the value, or set it for one subnet, together with epoch_consensus = \"null\".";
+    Err(Error::genesis(format!("{field}.max_allowed_uids"), sentence, remedy))
 }
 
 /// Creates TAO in an account.

@@ -180,6 +180,12 @@ pub(crate) fn rename(state: &mut Overlay<'_>, index: u16, old: &AccountId, new: 
     }
 }
 
+/// How many lists of commits a mechanism has: one for each hotkey with hash commits, and one for each epoch with
+/// timelocked commits.
+pub(crate) fn count(state: &dyn StateRead, index: u16) -> usize {
+    HASH_COMMITS.iter_from(state, &index).count().saturating_add(epochs_of(&waiting(state), index).count())
+}
+
 /// Forgets all commits in a mechanism.
 pub(crate) fn clear(state: &mut Overlay<'_>, index: u16) {
     HASH_COMMITS.clear(state, &index);

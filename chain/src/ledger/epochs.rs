@@ -11,7 +11,7 @@
 //! 4. When a subnet is trimmed to fewer neurons, everything that is stored by UID moves to the neuron's new UID.
 
 use super::{
-    children, commits, neurons, params,
+    children, commits, liquid, neurons, null, params,
     subnets::{self, Pending},
 };
 use crate::{
@@ -193,11 +193,10 @@ pub fn epoch_input(state: &dyn StateRead, netuid: u16) -> (yuma::Subnet, Vec<Vec
             validator_permit: permits.get(uid).copied().unwrap_or(false),
         }
     };
-    let clock = subnets::state_of(state, netuid).unwrap_or_default().clock;
     let subnet = yuma::Subnet {
         params: yuma_params(state, netuid),
         owner_uid: owner_hotkey.and_then(|hotkey| neurons::uid(state, netuid, &hotkey)),
-        last_step_block: clock.last_step_block,
+        last_step_block: null::last_yuma_epoch(state, netuid),
         neurons: all.iter().enumerate().map(neuron).collect(),
     };
     let ballots = indices(state, netuid).map(|index| ballots(state, netuid, index, &all)).collect();
@@ -284,9 +283,20 @@ pub fn run(state: &mut Overlay<'_>, netuid: u16, block: u64, emission: Alpha) ->
     let split = split(state, netuid);
     let bonds = |ballots: &Vec<Ballot>| ballots.iter().map(|ballot| ballot.bonds.clone()).collect();
     let old_bonds: Vec<Vec<Row>> = ballots.iter().map(bonds).collect();
-    let (count, miners) = (ballots.len(), budgets(state, netuid).map(|pending| pending.server.units()));
-    let epoch = |number: usize, part| yuma::epoch(&subnet, &mut ballots[number], block, part);
-    let combined = mechanisms::funded_epochs_with(count, split.as_deref(), emission.units(), miners, epoch);
+    let combined = if null::is_null(state, netuid) {
+        null::run(state, netuid, (&subnet, &ballots, split.as_deref()), block, emission)
+    } else {
+        let (count, miners) = (ballots.len(), budgets(state, netuid).map(|pending| pending.server.units()));
+        let indices = Vec::from_iter(indices(state, netuid));
+        null::yuma_ran(state, netuid);
+        let epoch = |number: usize, part| {
+            let previous = liquid::previous(state, indices[number]);
+            let output = yuma::epoch_after(&previous, &subnet, &mut ballots[number], block, part, &mut ());
+            liquid::store(state, indices[number], &output.consensus);
+            output
+        };
+        mechanisms::funded_epochs_with(count, split.as_deref(), emission.units(), miners, epoch)
+    };
     for ((index, incentive), (old_bonds, ballots)) in
         indices(state, netuid).zip(&combined.incentive).zip(old_bonds.iter().zip(&ballots))
     {
@@ -356,6 +366,11 @@ pub(crate) fn set_permit(state: &mut Overlay<'_>, netuid: u16, uid: u16, permit:
     set_slot(&PERMITS, state, netuid, uid, permit);
 }
 
+/// Replaces all validator permits of a subnet.
+pub(crate) fn set_permits(state: &mut Overlay<'_>, netuid: u16, permits: &Vec<bool>) {
+    PERMITS.put(state, &netuid, permits);
+}
+
 /// Stores the emission to each neuron, by UID; only the conformance tests use this.
 pub(crate) fn set_emission(state: &mut Overlay<'_>, netuid: u16, emission: &Vec<u64>) {
     EMISSION.put(state, &netuid, emission);
@@ -408,6 +423,7 @@ pub(crate) fn forget_slot(state: &mut Overlay<'_>, netuid: u16, uid: u16) {
     for index in indices(state, netuid) {
         WEIGHTS.remove(state, &(index, uid));
         BONDS.remove(state, &(index, uid));
+        liquid::forget_slot(state, index, uid);
         let (keys, mut rows): (Vec<_>, Vec<Row>) = WEIGHTS.iter_from(state, &index).unzip();
         submission::forget_weights_to(&mut rows, uid);
         for (key, row) in keys.iter().zip(&rows) {
@@ -427,7 +443,7 @@ pub(crate) fn forget_bonds_to(state: &mut Overlay<'_>, netuid: u16, uid: u16) {
     }
 }
 
-/// Keeps only the data of the UIDs in `kept`, and renumbers these UIDs from 0. `kept` must be in ascending order. Call
+/// Keeps only the data of the UIDs in `kept`, and gives UID `i` to the neuron that had `kept[i]`. Call
 /// this before the subnet's parameters change.
 pub(crate) fn renumber(state: &mut Overlay<'_>, netuid: u16, kept: &[u16]) {
     for index in indices(state, netuid) {
@@ -435,6 +451,7 @@ pub(crate) fn renumber(state: &mut Overlay<'_>, netuid: u16, kept: &[u16]) {
         renumber_rows(&BONDS, state, index, kept);
         pick(&LAST_UPDATE, state, index, kept);
         pick(&INCENTIVE, state, index, kept);
+        liquid::renumber(state, index, kept);
     }
     pick(&ACTIVE, state, netuid, kept);
     pick(&PERMITS, state, netuid, kept);
@@ -445,7 +462,8 @@ pub(crate) fn renumber(state: &mut Overlay<'_>, netuid: u16, kept: &[u16]) {
 }
 
 fn renumber_rows(table: &Table<(u16, u16), Row>, state: &mut Overlay<'_>, index: u16, kept: &[u16]) {
-    let new_uid = |old| kept.binary_search(&old).ok().and_then(|place| u16::try_from(place).ok());
+    let new_uids: BTreeMap<u16, u16> = kept.iter().copied().zip(0..).collect();
+    let new_uid = |old| new_uids.get(&old).copied();
     let rows: Vec<((u16, u16), Row)> = table.iter_from(state, &index).collect();
     table.clear(state, &index);
     for ((_, old), row) in rows {
@@ -472,6 +490,7 @@ fn forget_mechanism(state: &mut Overlay<'_>, index: u16) {
     BONDS.clear(state, &index);
     LAST_UPDATE.remove(state, &index);
     INCENTIVE.remove(state, &index);
+    liquid::forget_mechanism(state, index);
     commits::clear(state, index);
 }
 

@@ -24,6 +24,7 @@
 //!     the votes of its voters. Governance is never offered to the account that already governs. While governance is
 //!     offered to the token holders, a count of their voting power is scheduled. At all other times, no count is
 //!     scheduled.
+//! 11. Collateral is part of its owner's stake.
 //!
 //! The checks read every table completely. Tests run them after calls, and simulations run them after every block.
 
@@ -66,6 +67,7 @@ pub fn violations(state: &dyn StateRead) -> Vec<Error> {
     found.extend(slot_violations(state));
     found.extend(link_violations(state));
     found.extend(lock_violations(state));
+    found.extend(super::collateral::violations(state));
     found.extend(claimant_violation(state));
     found.extend(baskets::violations(state));
     found.extend(authority_violations(state));

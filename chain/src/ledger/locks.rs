@@ -160,9 +160,11 @@ pub fn total_alpha(state: &dyn StateRead, netuid: u16, coldkey: &AccountId) -> A
     stakes::staking_hotkeys(state, coldkey).into_iter().map(stake).fold(Alpha::ZERO, Alpha::saturating_add)
 }
 
-/// The unlocked alpha of a coldkey on a subnet.
+/// The alpha of a coldkey on a subnet that is neither locked nor collateral.
 pub fn available(state: &dyn StateRead, netuid: u16, coldkey: &AccountId, now: u64) -> Alpha {
-    total_alpha(state, netuid, coldkey).saturating_sub(locked(state, netuid, coldkey, now))
+    let bound =
+        locked(state, netuid, coldkey, now).saturating_add(super::collateral::total(state, netuid, coldkey));
+    total_alpha(state, netuid, coldkey).saturating_sub(bound)
 }
 
 /// Returns how much of `stake` is unlocked. `stake` is the alpha that the coldkey has staked with one hotkey on this

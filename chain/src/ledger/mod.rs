@@ -38,8 +38,8 @@ pub mod timelocks;
 
 pub use crate::state::table::Keys;
 pub use extensions::{
-    baskets, burned, channels, contracts, evm_keys, guards, proposals, proxies, suspension, swaps,
-    voting_power,
+    baskets, burned, channels, collateral, contracts, evm_keys, guards, liquid, null, proposals, proxies,
+    suspension, swaps, voting_power, work,
 };
 
 use crate::state::table::TableInfo;
@@ -59,6 +59,7 @@ macro_rules! modules_with_tables {
 }
 
 modules_with_tables! {
+    collateral, liquid, null, work,
     timelocks, params, issuance, accounts, blocks, registration, subnets, identities, swaps, neurons, epochs, commits,
     stakes, claims, locks, children, channels, authorities, governance, proposals, guards, contracts, added_params,
     proxies, evm_keys, voting_power, baskets, burned, suspension, emission

@@ -14,6 +14,7 @@ use crate::{
     state::{Overlay, StateRead, table::tables},
 };
 use borsh::{BorshDeserialize, BorshSerialize};
+use std::collections::BTreeSet;
 
 tables! {
     NEURONS: Table<u16, Vec<Neuron>> = 40, "The neurons of each subnet, by UID.", counted;
@@ -123,17 +124,15 @@ pub(super) fn replace(state: &mut Overlay<'_>, netuid: u16, uid: u16, hotkey: &A
     }
 }
 
-/// Removes all neurons whose UID is not in `kept`, and renumbers the remaining neurons. `kept` must be sorted.
+/// Removes all neurons whose UID is not in `kept`, and gives UID `i` to the neuron that had `kept[i]`.
 pub(super) fn keep(state: &mut Overlay<'_>, netuid: u16, kept: &[u16]) {
     let before = neurons(state, netuid);
-    for (uid, neuron) in (0..).zip(&before) {
-        match kept.binary_search(&uid) {
-            Ok(_) => UIDS.remove(state, &(neuron.hotkey, netuid)),
-            Err(_) => forget(state, netuid, &neuron.hotkey),
-        }
+    let stays: BTreeSet<u16> = kept.iter().copied().collect();
+    for (_, neuron) in (0..).zip(&before).filter(|(uid, _)| !stays.contains(uid)) {
+        forget(state, netuid, &neuron.hotkey);
     }
     let after: Vec<Neuron> = kept.iter().filter_map(|uid| before.get(usize::from(*uid)).copied()).collect();
-    for (uid, neuron) in (0..).zip(&after) {
+    for ((uid, neuron), _) in (0..).zip(&after).zip(kept).filter(|((uid, _), old)| uid != *old) {
         UIDS.put(state, &(neuron.hotkey, netuid), &uid);
     }
     NEURONS.put(state, &netuid, &after);

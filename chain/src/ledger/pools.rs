@@ -233,7 +233,12 @@ fn sell_fee(
 }
 
 /// Pays the TAO fee of a buy to the block's author. If the block has no author, the fee is burned.
-fn pay_author(state: &mut Overlay<'_>, block: &BlockContext, netuid: u16, fee: Tao) -> Result<(), CallError> {
+pub(crate) fn pay_author(
+    state: &mut Overlay<'_>,
+    block: &BlockContext,
+    netuid: u16,
+    fee: Tao,
+) -> Result<(), CallError> {
     match block.author {
         Some(author) => accounts::transfer(state, &subnet_account(netuid), &author, fee),
         None => {

@@ -200,7 +200,7 @@ pub(crate) fn replace(state: &mut Overlay<'_>, netuid: u16, uid: u16, hotkey: &A
     }
 }
 
-/// Removes all neurons whose UID is not in `kept`, which must be sorted. Renumbers the remaining neurons in all
+/// Removes all neurons whose UID is not in `kept`. The neuron that had `kept[i]` gets UID `i`, also in all
 /// weights, bonds and epoch results.
 pub(crate) fn keep(state: &mut Overlay<'_>, netuid: u16, kept: &[u16]) {
     neurons::keep(state, netuid, kept);

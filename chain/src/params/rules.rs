@@ -77,6 +77,24 @@ rules! {
         /// Without the known loopholes through which stakers lose dividends or take those of others.
         1 Fair "fair";
     }
+
+    /// `epoch_consensus`: how an epoch turns weights into payments.
+    EpochConsensus {
+        /// The validators' weights are clipped to their stake-weighted median.
+        0 Yuma "yuma";
+        /// Only the weights of the validator with the most stake count.
+        1 Null "null";
+    }
+
+    /// `liquid_alpha_consensus_mode`: the consensus with which liquid alpha compares a weight.
+    LiquidConsensus {
+        /// That of the same epoch.
+        0 Current "current";
+        /// That of the epoch before.
+        1 Previous "previous";
+        /// That of the epoch before if `bonds_penalty` is 100 %, and otherwise that of the same epoch.
+        2 Auto "auto";
+    }
 }
 
 impl Registration {

@@ -169,6 +169,10 @@ impl Runtime {
             | ParamId::split_owner
             | ParamId::split_validator
             | ParamId::split_rate_limit => self.owner_split,
+            ParamId::epoch_consensus => self.null_consensus,
+            ParamId::collateral_lock_share | ParamId::collateral_drain_ratio => self.collateral,
+            ParamId::pow_registration_allowed => self.work_registration,
+            ParamId::liquid_alpha_consensus_mode => self.liquid_alpha_modes,
             _ => true,
         }
     }

@@ -13,7 +13,7 @@ use super::{
     Scope, Unit,
     WhoMaySet::{self, Constant, Fixed, Owner, Root},
     Window::{self, Frozen, FrozenOwner, Open},
-    rules::{Injection, Payout, Registration, Share},
+    rules::{EpochConsensus, Injection, LiquidConsensus, Payout, Registration, Share},
 };
 use crate::error::CallError;
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -101,8 +101,8 @@ params! {
         "Blocks between two epochs; 0 disables epochs.";
     2 immunity_period u16 = 4_096 / 5_000, 0..=65_535 Blocks Subnet Owner(0, 65_535), Frozen Setting, ValueNotInBounds
         "How many blocks a new neuron is immune. Immune neurons are replaced last.";
-    3 max_allowed_uids u16 = 256 / 256, 1..=256 Count Subnet Owner(1, 256), Frozen Setting, ValueNotInBounds
-        "The number of neuron slots; at least min_allowed_uids and the current number of neurons.";
+    3 max_allowed_uids u16 = 256 / 256, 1..=2_500 Count Subnet Owner(1, 2_500), Frozen Setting, ValueNotInBounds
+        "The number of neuron slots; at least min_allowed_uids and the number of neurons. Above 256 only with Null.";
     4 min_allowed_uids u16 = 64 / 64, 0..=256 Count Subnet Root, Frozen Free, ValueNotInBounds
         "The lower bound for max_allowed_uids. A new bound must be below max_allowed_uids and the neuron count.";
     5 max_allowed_validators u16 = 128 / 64, 0..=256 Count Subnet Root, Frozen Free, ValueNotInBounds
@@ -156,7 +156,7 @@ params! {
         Owner(18_446_744_073_709_551_616, 55_340_232_221_128_654_848), Frozen Setting, InvalidValue
         "The factor by which each registration raises the price.";
     25 registration_allowed bool = true / true, 0..=1 Flag Subnet Root, Open Free, ValueNotInBounds
-        "Whether neurons may register. While this is off, the subnet emits nothing.";
+        "Whether neurons may register by burn. A subnet that nobody can join emits nothing.";
     26 serving_rate_limit u64 = 50 / 50, 0..=18_446_744_073_709_551_615 Blocks Subnet
         Owner(0, 18_446_744_073_709_551_615), Frozen Setting, ValueNotInBounds
         "Blocks that a hotkey must wait before it publishes its axon or its Prometheus address again.";
@@ -198,13 +198,13 @@ params! {
         ValueNotInBounds "The price of a registration when the subnet is created. It then adjusts automatically.";
     45 difficulty u64 = 10_000_000 / 10_000_000, 0..=18_446_744_073_709_551_615 Count Subnet
         Root, Frozen Free, ValueNotInBounds
-        "The difficulty of a registration by proof of work; used only if pow_registration is on.";
+        "The difficulty of a registration by proof of work. It adjusts to the demand.";
     46 min_difficulty u64 = 10_000_000 / 10_000_000, 0..=18_446_744_073_709_551_615 Count Subnet
         Root, Frozen Free, ValueNotInBounds
-        "The minimum difficulty; used only if pow_registration is on.";
+        "The minimum difficulty of a proof of work.";
     47 max_difficulty u64 = 4_611_686_018_427_387_904 / 4_611_686_018_427_387_904, 0..=18_446_744_073_709_551_615 Count
         Subnet Owner(0, 18_446_744_073_709_551_615), Frozen Setting, ValueNotInBounds
-        "The maximum difficulty; used only if pow_registration is on.";
+        "The maximum difficulty of a proof of work.";
     48 adjustment_interval u16 = 100 / 100, 0..=65_535 Blocks Subnet Root, Frozen Free, ValueNotInBounds
         "Blocks between two adjustments of price and difficulty; used only if registration_rule is interval.";
     49 adjustment_alpha u64 = 0 / 0, 0..=18_446_744_073_709_551_615 Part64 Subnet
@@ -379,6 +379,18 @@ params! {
     63 split_validator u64 = 7_563_207_292_111_677_685 / 7_563_207_292_111_677_685, 1..=9_223_372_036_854_775_807 Part64
         UserSubnet Fixed, Open Free, ValueNotInBounds
         "The part of the subnet's alpha for validators and root. Miners get what the four parts of the split leave.";
+    65 epoch_consensus u8 = 0 / 0, 0..=(EpochConsensus::LAST) EpochConsensus UserSubnet Owner(0, 1), Frozen Setting,
+        ValueNotInBounds "Who decides what miners earn: yuma (all validators) or null (the one with the most stake).";
+    66 collateral_lock_share u16 = 0 / 0, 0..=62_258 Part16 UserSubnet Owner(0, 62_258), Frozen Setting,
+        CollateralLockShareTooHigh "The part of a registration's price that is locked as the miner's collateral.";
+    67 collateral_drain_ratio u128 = 18_446_744_073_709_551_616 / 18_446_744_073_709_551_616,
+        1..=184_467_440_737_095_516_160 Fixed64 UserSubnet Owner(1, 184_467_440_737_095_516_160), Frozen Setting,
+        CollateralDrainRatioOutOfBounds "How much collateral each earned alpha releases; fixed at each registration.";
+    68 pow_registration_allowed bool = false / false, 0..=1 Flag UserSubnet Owner(0, 1), Frozen Setting,
+        ValueNotInBounds "Whether a coldkey can register a hotkey by proof of work, without any TAO.";
+    69 liquid_alpha_consensus_mode u8 = 2 / 2, 0..=(LiquidConsensus::LAST) LiquidConsensus Subnet Owner(0, 2),
+        Frozen Setting, ValueNotInBounds
+        "The consensus that liquid alpha uses: current, previous, or auto (previous if bonds_penalty is 100 %).";
 }
 
 params! {

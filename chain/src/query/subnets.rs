@@ -151,7 +151,7 @@ pub fn subnet(state: &dyn StateRead, netuid: u16) -> Option<SubnetInfo> {
     let subnet = subnets::subnet(state, netuid)?;
     let current = subnets::state_of(state, netuid)?;
     let values = params::subnet(state, netuid);
-    let can_emit = values.subtoken_enabled && values.registration_allowed;
+    let can_emit = values.subtoken_enabled && crate::hooks::can_be_joined(state, netuid, &values);
     Some(SubnetInfo {
         netuid,
         name: identities::subnet_name(state, netuid),

@@ -3,7 +3,8 @@
 //!
 //! Rules:
 //! 1. Subnets are checked in ascending order. At most `max_epochs_per_block` epochs run in a block; the other epochs
-//!    are deferred to the next block. A subnet skips its epoch if one hotkey holds two of its UIDs.
+//!    are deferred to the next block. A subnet skips its epoch if one hotkey holds two of its UIDs. If an epoch that
+//!    needs a whole block is due, it comes first, and the limit is 1.
 //! 2. The pending alpha of all subnets that run an epoch is taken out of their state before any epoch pays out.
 //! 3. A subnet that is older than a year may get a new owner at each epoch. Hotkeys gain *conviction* from locked
 //!    stake. The owner can change once the total conviction reaches a tenth of the subnet's `alpha_out`. The hotkey
@@ -49,15 +50,17 @@ pub(super) fn run_due_epochs(
     block: u64,
 ) -> (Vec<(u16, Pending)>, Vec<Event>) {
     let (mut due, mut events, mut epochs_run) = (Vec::new(), Vec::new(), 0);
-    for LoadedSubnet { netuid, params, subnet } in live.iter_mut().filter(|live| live.netuid != ROOT) {
+    let (order, most) = turns(state, live, network, block);
+    for place in order {
+        let LoadedSubnet { netuid, params, subnet, .. } = &mut live[place];
         let netuid = *netuid;
         let mut clock = subnet.clock.counters(params.tempo);
         let blocks_since_last_step = clock.blocks_since_last_step.saturating_add(1);
         let is_due = Counters { blocks_since_last_step, ..clock }.due(block);
-        let runs = is_due && epochs_run < network.max_epochs_per_block;
+        let runs = is_due && epochs_run < most;
         // The hotkeys are read only if the epoch would run.
         let is_unique = !runs || hotkeys_are_unique(state, netuid);
-        match clock.enter_block(block, &mut epochs_run, network.max_epochs_per_block, is_unique) {
+        match clock.enter_block(block, &mut epochs_run, most, is_unique) {
             EpochDecision::Wait => {}
             EpochDecision::Deferred => {
                 events.push(Event::EpochDeferred { netuid, from: block, to: block.saturating_add(1) });
@@ -74,6 +77,24 @@ pub(super) fn run_due_epochs(
     (due, events)
 }
 
+/// The places in `live` in the order in which the subnets are checked, and how many epochs may run (rule 1).
+fn turns(
+    state: &dyn StateRead,
+    live: &[LoadedSubnet],
+    network: &NetworkParams,
+    block: u64,
+) -> (Vec<usize>, u8) {
+    let mut order: Vec<usize> = (0..live.len()).filter(|&place| live[place].netuid != ROOT).collect();
+    let is_lone = |LoadedSubnet { netuid, params, subnet, .. }: &LoadedSubnet| {
+        subnet.clock.counters(params.tempo).due(block) && hooks::has_lone_epoch(state, *netuid)
+    };
+    let Some(lone) = order.iter().position(|&place| is_lone(&live[place])) else {
+        return (order, network.max_epochs_per_block);
+    };
+    order[..=lone].rotate_right(1);
+    (order, 1)
+}
+
 /// The subnets whose epoch will be deferred in this block. Call this before the counters are advanced for this block.
 pub(super) fn deferred(
     state: &dyn StateRead,
@@ -82,11 +103,12 @@ pub(super) fn deferred(
     block: u64,
 ) -> BTreeSet<u16> {
     let (mut deferred, mut epochs_run) = (BTreeSet::new(), 0);
-    for LoadedSubnet { netuid, params, subnet } in live.iter().filter(|live| live.netuid != ROOT) {
+    let (order, most) = turns(state, live, network, block);
+    for LoadedSubnet { netuid, params, subnet, .. } in order.into_iter().map(|place| &live[place]) {
         if !subnet.clock.counters(params.tempo).due(block) {
             continue;
         }
-        if epochs_run >= network.max_epochs_per_block {
+        if epochs_run >= most {
             deferred.insert(*netuid);
         } else if hotkeys_are_unique(state, *netuid) {
             epochs_run += 1;

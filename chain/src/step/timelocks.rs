@@ -85,7 +85,7 @@ pub(super) fn open_weights(
 /// Opens the commits of a subnet while there is room, and removes those that have expired.
 fn open_subnet(
     state: &mut Overlay<'_>,
-    LoadedSubnet { netuid, params, subnet }: &LoadedSubnet,
+    LoadedSubnet { netuid, params, subnet, .. }: &LoadedSubnet,
     waiting: &BTreeSet<(u16, u64)>,
     beacon: &LocalBeacon,
     room: &mut Room,

@@ -133,14 +133,8 @@ pub fn epoch(subnet: &Subnet, given: &mut [Ballot], block: u64, emission: u64) -
     epoch_after(&[], subnet, given, block, emission)
 }
 
-/// The same for [`super::epoch_after`].
-pub fn epoch_after(
-    previous: &[u16],
-    subnet: &Subnet,
-    given: &mut [Ballot],
-    block: u64,
-    emission: u64,
-) -> Output {
+/// The same for [`super::epoch_after`]. `last` is the previous consensus.
+pub fn epoch_after(last: &[u16], subnet: &Subnet, given: &mut [Ballot], block: u64, emission: u64) -> Output {
     let (params, neurons) = (&subnet.params, &subnet.neurons);
     let n = neurons.len();
     let mut ballots = given.to_vec();
@@ -185,8 +179,8 @@ pub fn epoch_after(
         }),
     };
     // Section 7, and miners.md section 4
-    let stored = |j: usize| ratio16(previous.get(j).copied().unwrap_or(0));
-    let compared = if previous.is_empty() { consensus.clone() } else { (0..n).map(stored).collect() };
+    let stored = |j: usize| ratio16(last.get(j).copied().unwrap_or(0));
+    let compared = if last.is_empty() { consensus.clone() } else { (0..n).map(stored).collect() };
     let (bonds, dividends) = bonds(subnet, &ballots, block, &for_bonds, &active_stake, &compared, &incentive);
     // Section 8
     let [server, validator, combined] = shares(&incentive, &dividends, &active_stake, &stake);

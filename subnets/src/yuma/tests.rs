@@ -42,7 +42,8 @@ proptest! {
         previous in vec(prop_oneof![Just(0), any::<u16>()], 0..16),
     ) {
         (case.subnet.params.yuma3, case.subnet.params.liquid_alpha) = (true, true);
-        let fast = case.run(|subnet, ballots, block, paid| epoch_after(&previous, subnet, ballots, block, paid, &mut ()));
+        let fast =
+            case.run(|subnet, ballots, block, paid| epoch_after(&previous, subnet, ballots, block, paid, &mut ()));
         prop_assert_eq!(fast, case.run(|subnet, ballots, block, paid| {
             oracle::epoch_after(&previous, subnet, ballots, block, paid)
         }));

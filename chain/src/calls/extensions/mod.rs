@@ -5,7 +5,10 @@
 
 pub(super) mod baskets;
 pub(super) mod channels;
+pub(super) mod choices;
+pub(super) mod collateral;
 pub(super) mod for_contracts;
+pub(super) mod null;
 pub(crate) mod origins;
 pub(super) mod proposals;
 pub(super) mod protection;
@@ -15,3 +18,4 @@ pub(super) mod root_seats;
 pub(super) mod swap_coldkey;
 pub(super) mod swap_hotkey;
 pub(super) mod weight_batches;
+pub(crate) mod work;

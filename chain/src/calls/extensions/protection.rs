@@ -101,6 +101,7 @@ pub(super) fn within_guard(
     let (movements, changes) = (trial.take_movements(), trial.into_writes());
     let locked = match *call {
         Call::LockStake { netuid, amount, .. } => Some((netuid, amount)),
+        Call::AddCollateral { netuid, alpha, .. } => Some((netuid, alpha)),
         Call::MoveLock { netuid, .. } => {
             locks::lock_at(state, netuid, origin.account, now).map(|(_, lock)| (netuid, lock.mass))
         }

@@ -187,6 +187,7 @@ fn swap(state: &mut Overlay<'_>, now: u64, old: &AccountId, new: &AccountId) -> 
         }
     }
     let is_complete = move_stakes(state, old, new);
+    crate::ledger::collateral::swap_coldkey(state, old, new);
     let all = accounts::balance(state, old);
     accounts::transfer(state, old, new, all)?;
     if is_complete {

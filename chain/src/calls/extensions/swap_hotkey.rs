@@ -10,7 +10,7 @@
 //!    jailed too. The swap fails if it would move stake that can still be slashed.
 //! 3. In a swap on all subnets, the new hotkey also inherits the old hotkey's delegate take and owner.
 //! 4. With `keep_stake`, stake and dividends stay with the old hotkey. The old hotkey then keeps its owner, because
-//!    nobody can unstake from a hotkey without an owner.
+//!    nobody can unstake from a hotkey without an owner. Collateral cannot stay, so it forbids `keep_stake`.
 //! 5. A swap never raises the take that the stakers pay.
 //! 6. Strangers must not be able to block a swap. They can register any hotkey on root, stake to it, and lock stake for
 //!    it. So a swap succeeds even if a stranger has registered the new hotkey on root. Also, a swap with `keep_stake`
@@ -23,6 +23,7 @@
 use crate::call::HOTKEY_SWAP_COST;
 use crate::calls::{CostMeter, FEW_HOTKEYS, prelude::*};
 use crate::ledger::baskets;
+use crate::ledger::collateral;
 use std::collections::BTreeSet;
 
 /// The cost of moving one stake. The move updates the staker's share, the index of all shares, and the staker's list of
@@ -215,6 +216,11 @@ fn check(state: &dyn StateRead, now: u64, origin: &AccountId, swap: &Swap<'_>) -
     let is_own = stakes::owner(state, old) == Some(*origin) && stakes::is_new_or_owned(state, new, origin);
     ensure(is_own, CallError::NonAssociatedColdKey)?;
     ensure(old != new, CallError::NewHotKeyIsSameWithOld)?;
+    let has_collateral = |netuid| collateral::collateral(state, netuid, old, origin).is_some();
+    let is_blocked = keep_stake
+        && added_params::runtime(state).collateral
+        && swap.netuids(state).into_iter().any(has_collateral);
+    ensure(!is_blocked, CallError::KeepStakeBlockedByCollateral)?;
     check_hotkey(new)?;
     ensure(netuid.is_none_or(|netuid| subnets::exists(state, netuid)), CallError::SubnetNotExists)?;
     let is_swapped_on = |on| netuid.is_none_or(|netuid| netuid == on);
@@ -278,6 +284,7 @@ fn swap_on(
         }
         stakes::keep_take(state, old, new);
         stakes::move_stakes(state, netuid, old, new, swap.netuid.is_none());
+        collateral::swap_hotkey(state, netuid, old, new);
     }
     Ok(())
 }

@@ -119,7 +119,7 @@ impl Draw for u16 {
             "uids" | "weights" => rng.below(10) as u16,
             "take" => rng.pick(&[0, 1, 5_000, 11_796, 11_797, u16::MAX]),
             "version" => rng.pick(&[COMMIT_REVEAL_VERSION, COMMIT_REVEAL_VERSION, 0]),
-            "max_n" => rng.below(12) as u16,
+            "max_n" | "target" => rng.below(12) as u16,
             "low" => rng.pick(&[0, 1_638, 20_000]),
             "high" => rng.pick(&[0, 30_000, u16::MAX]),
             _ => rng.next() as u16,

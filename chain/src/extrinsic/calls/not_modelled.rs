@@ -10,11 +10,11 @@ use super::RuntimeCall;
 use crate::{
     crypto::{AccountId, Hash},
     extrinsic::types::{
-        BoundedVec, FieldInfo, FixedU128, MultiAddress, MultiSignature, add_not_modelled,
+        BoundedVec, FieldInfo, MultiAddress, MultiSignature, add_not_modelled,
         public::{
-            AdjustmentDirection, AuthorizationListItem, BeaconConfigurationPayload, ConsensusMode,
-            Determinism, EpochConsensus, H160, OriginCaller, PrecompileEnum, Public, PulsesPayload,
-            SignedOrder, Timepoint, TransactionV3, U256, VersionedOrder, Weight,
+            AdjustmentDirection, AuthorizationListItem, BeaconConfigurationPayload, Determinism, H160,
+            OriginCaller, PrecompileEnum, Public, PulsesPayload, SignedOrder, Timepoint, TransactionV3, U256,
+            VersionedOrder, Weight,
         },
     },
     field_infos,
@@ -73,13 +73,10 @@ not_modelled! {
         110 register_leased_network { emissions_share: u8, end_block: Option<u32> };
         111 terminate_lease { lease_id: u32, hotkey: AccountId };
         117 commit_crv3_mechanism_weights { netuid: u16, mecid: u8, commit: BoundedVec<u8>, reveal_round: u64 };
-        144 add_collateral { netuid: u16, hotkey: AccountId, alpha: u64, limit_price: u64 };
-        145 set_min_collateral { netuid: u16, hotkey: AccountId, min_locked: u64 };
         150 swap_basket {
             hotkey: AccountId, origin_netuid: u16, destination_netuid: u16, amount: u64, min_amount_out: u64
         };
         151 swap_basket_many { hotkey: AccountId, legs: BoundedVec<(u16, u16, u64, u64)> };
-        152 pow_register { netuid: u16, work_block: u64, nonce: u64, work: [u8; 32], hotkey: AccountId };
     }
     11 Utility {
         1 as_derivative { index: u16, call: RuntimeCall };
@@ -135,24 +132,18 @@ not_modelled! {
     19 AdminUtils {
         0 swap_authorities { new_authorities: BoundedVec<Public> };
         1 sudo_set_default_take { default_take: u16 };
-        20 sudo_set_network_pow_registration_allowed { netuid: u16, registration_allowed: bool };
         33 sudo_set_total_issuance { total_issuance: u64 };
         39 sudo_set_rao_recycled { netuid: u16, rao_recycled: u64 };
         55 sudo_set_dissolve_network_schedule_duration { duration: u32 };
         59 schedule_grandpa_change { next_authorities: Vec<(Public, u64)>, in_blocks: u32, forced: Option<u32> };
         62 sudo_toggle_evm_precompile { precompile_id: PrecompileEnum, enabled: bool };
         71 sudo_set_commit_reveal_version { version: u16 };
-        98 sudo_set_collateral_lock_share { netuid: u16, lock_share: u16 };
-        99 sudo_set_collateral_drain_ratio { netuid: u16, drain_ratio: FixedU128 };
-        104 sudo_set_liquid_alpha_consensus_mode { netuid: u16, mode: ConsensusMode };
         105 sudo_set_basket_concentration_cap { cap: u16 };
         106 sudo_set_basket_trading_enabled { enabled: bool };
         107 sudo_set_basket_trading_frozen { hotkey: AccountId, frozen: bool };
         108 sudo_set_basket_daily_turnover_cap { cap: u16 };
         109 sudo_set_basket_liquidity_cap { cap: u16 };
         110 sudo_set_basket_claim_dust { row_cap_rao: u64, row_bps: u16, slice_rao: u64, forfeit_cap_rao: u64 };
-        111 sudo_set_epoch_consensus { netuid: u16, mode: EpochConsensus };
-        112 sudo_trim_null_uids_batch { netuid: u16, target: u16 };
         113 sudo_set_basket_min_trade_tao { min_trade_rao: u64 };
     }
     20 SafeMode {

@@ -1,0 +1,51 @@
+//! How a subnet's choices of consensus and of registration bear on its parameters (miners.md sections 1 and 3).
+//!
+//! Rules:
+//! 1. Only a subnet with Null consensus can have more than [`MAX_UIDS`] slots.
+//! 2. Under runtime 495, the owner can close the registration by burn. But one way to register must stay open.
+
+use super::null;
+use crate::{
+    calls::{MAX_UIDS, prelude::*},
+    ledger::{null::is_null, work},
+    params::{AddedSubnetParams, Param, ParamId, Rate, SubnetParams, WhoMaySet, Window},
+};
+
+/// The range of a parameter on this subnet, and who may set it there.
+pub(in crate::calls) fn terms(state: &dyn StateRead, netuid: u16, param: &Param) -> Param {
+    match param.id {
+        ParamId::max_allowed_uids if !is_null(state, netuid) => Param { max: MAX_UIDS.into(), ..*param },
+        ParamId::registration_allowed if has_two_ways(state, netuid) => {
+            Param { who: WhoMaySet::Owner(0, 1), window: Window::FrozenOwner, rate: Rate::Setting, ..*param }
+        }
+        _ => *param,
+    }
+}
+
+fn has_two_ways(state: &dyn StateRead, netuid: u16) -> bool {
+    netuid != ROOT && added_params::runtime(state).work_registration
+}
+
+/// Completes the change of the parameter `id`. The added parameters are stored already, and were `before`. The caller
+/// stores `values`.
+pub(in crate::calls) fn complete(
+    state: &mut Overlay<'_>,
+    (netuid, id): (u16, ParamId),
+    before: &AddedSubnetParams,
+    values: &mut SubnetParams,
+) -> Result<(), CallError> {
+    match id {
+        ParamId::epoch_consensus if added_params::subnet(state, netuid) != *before => {
+            null::switch(state, netuid, values)
+        }
+        ParamId::mechanism_count
+            if values.mechanism_count != params::subnet(state, netuid).mechanism_count =>
+        {
+            null::check_mechanisms(state, netuid)
+        }
+        ParamId::registration_allowed | ParamId::pow_registration_allowed if has_two_ways(state, netuid) => {
+            ensure(values.registration_allowed || work::is_accepted(state, netuid), CallError::InvalidValue)
+        }
+        _ => Ok(()),
+    }
+}
