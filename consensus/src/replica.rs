@@ -200,6 +200,7 @@ impl<S: Store> Replica<S> {
 
     /// Requests a wake-up for the start of the height in progress.
     fn await_start(&mut self) {
+        self.skip_to_slot();
         if self.current.agreement.step() == Step::Waiting {
             self.wake_at(self.slot().max(self.now), Timer::Start { height: self.height() });
         }
@@ -212,6 +213,7 @@ impl<S: Store> Replica<S> {
 
     /// Starts the height once its slot has come. The first height also waits until a quorum is online.
     fn start_if_ready(&mut self) {
+        self.skip_to_slot();
         let is_waiting = self.current.is_due && self.current.agreement.step() == Step::Waiting;
         if is_waiting && self.may_start() && (!self.chain.is_new() || self.has_quorum_online()) {
             self.update_guard();

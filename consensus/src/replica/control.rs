@@ -8,7 +8,8 @@
 //! 2. *Clock.* A node's time is the system time plus an offset. If the node mines or fetches a block whose timestamp is
 //!    in the future, it moves its clock forward to that timestamp. One node can therefore mine a day's worth of blocks
 //!    in seconds, and the other nodes' clocks jump ahead once they have these blocks. Blocks that are decided by normal
-//!    voting do not move the clock. If they did, one proposer with a fast clock would push all clocks ahead.
+//!    voting do not move the clock. If they did, one proposer with a fast clock would push all clocks ahead. The
+//!    exception is [`Production::Instant`]: there the clock jumps to the next slot, so that no block waits for it.
 //! 3. *Mining.* A node is *held* while manual production does not permit the next height. A held node that has the keys
 //!    of a quorum can *mine*: it builds block after block at full speed. Mined blocks are executed normally, have
 //!    timestamps one slot apart, and are signed by a quorum. Other nodes therefore cannot tell them from ordinary
@@ -77,9 +78,21 @@ impl<S: Store> Replica<S> {
 
     /// Rule 2: sets the clock forward to the timestamp of the head.
     pub(super) fn follow_chain_clock(&mut self) {
-        let ahead = self.chain.head.timestamp_ms.saturating_sub(self.now);
+        self.forward_clock(self.chain.head.timestamp_ms);
+    }
+
+    /// Rule 2: with instant production, sets the clock forward to the slot of the height in progress.
+    pub(super) fn skip_to_slot(&mut self) {
+        if self.control.production == Production::Instant && !self.current.is_due {
+            self.forward_clock(self.chain.head.timestamp_ms.saturating_add(self.config.timing.slot_ms));
+            self.current.is_due = true;
+        }
+    }
+
+    fn forward_clock(&mut self, to: Time) {
+        let ahead = to.saturating_sub(self.now);
         if ahead > 0 && settings(&self.chain.store).dev {
-            self.now = self.chain.head.timestamp_ms;
+            self.now = to;
             self.control.forward(ahead);
             self.chain.store.keep_control(&self.control);
         }

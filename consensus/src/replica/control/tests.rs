@@ -183,6 +183,22 @@ fn instant_blocks_are_made_when_a_transaction_waits() {
 }
 
 #[test]
+fn an_instant_block_does_not_wait_for_its_slot_and_is_on_disk() {
+    let mut solo = SingleNode::new(1);
+    solo.pass(1);
+    solo.step(Incoming::Produce(Production::Instant));
+    let (wall, first) = (solo.wall, solo.timestamp());
+    for nonce in 0..5 {
+        solo.step(Incoming::Submitted(solo.transfer(nonce)));
+        assert_eq!((solo.height(), solo.replica.chain.store.at_risk()), (nonce + 2, 0));
+    }
+    assert_eq!((solo.wall, solo.timestamp()), (wall, first + 5 * SLOT_MS));
+    solo.restart();
+    solo.step(Incoming::Submitted(solo.transfer(5)));
+    assert_eq!((solo.height(), solo.timestamp()), (7, first + 6 * SLOT_MS));
+}
+
+#[test]
 fn a_height_starts_when_another_node_has_started_it() {
     let mut solo = SingleNode::new(4);
     solo.step(Incoming::Produce(Production::Instant));
