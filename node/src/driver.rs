@@ -88,13 +88,21 @@ pub(crate) struct CertifiedTree {
     pub(crate) tree: Tree,
 }
 
+/// What connects a driver with the servers, which end when it is dropped. After a revert, the next driver takes it over.
+pub(crate) struct Channels {
+    pub(crate) requests: mpsc::Receiver<Request>,
+    pub(crate) progress: watch::Sender<Progress>,
+}
+
+/// Yields the result of a driver, when the driver and its network have stopped.
+pub(crate) type Ended = oneshot::Receiver<Result<Channels, Error>>;
+
 /// What a driver needs.
 pub(crate) struct Parts {
     pub(crate) replica: Config,
     pub(crate) store: RocksStore,
     pub(crate) network: Network,
-    pub(crate) requests: mpsc::Receiver<Request>,
-    pub(crate) progress: watch::Sender<Progress>,
+    pub(crate) channels: Channels,
     pub(crate) metrics: Metrics,
     /// Whether the invariants of the economy are checked after every block.
     pub(crate) check_invariants: bool,
@@ -106,9 +114,8 @@ pub(crate) struct Parts {
     pub(crate) stop: oneshot::Receiver<()>,
 }
 
-/// Starts the driver's thread. When the driver and the network have stopped, the returned receiver yields the driver's
-/// result.
-pub(crate) fn spawn(parts: Parts) -> Result<oneshot::Receiver<Result<(), Error>>, Error> {
+/// Starts the driver's thread.
+pub(crate) fn spawn(parts: Parts) -> Result<Ended, Error> {
     let runtime = Handle::current();
     let (ending, ended) = oneshot::channel();
     let body = move || {
@@ -136,19 +143,22 @@ fn panic_error(reason: Box<dyn Any + Send>) -> Error {
     Error::Internal(text.unwrap_or("a panic without a message").to_owned())
 }
 
-async fn run(parts: Parts) -> Result<(), Error> {
-    let Parts { mut requests, mempool, ready, mut stop, mut store, .. } = parts;
+async fn run(parts: Parts) -> Result<Channels, Error> {
+    let Parts { channels: Channels { mut requests, progress }, mempool, ready, mut stop, mut store, .. } =
+        parts;
     store.group_commits();
     let mut out = Vec::new();
     let mut clock = Clock::new();
     let dir = store.dir().to_owned();
+    let branch = parts.replica.network.branch;
     let replica = Replica::open(parts.replica, store, clock.now(), &mut out)
         .map_err(|error| Error::Corrupt { dir, detail: error.to_string() })?;
     let mut driver = Driver {
         replica,
         clock,
         network: parts.network,
-        progress: parts.progress,
+        branch,
+        progress,
         metrics: parts.metrics,
         timers: Timers::default(),
         check_invariants: parts.check_invariants,
@@ -169,7 +179,7 @@ async fn run(parts: Parts) -> Result<(), Error> {
     let ended = driver.run(&mut requests, &mut stop).await;
     driver.replica.store().flush();
     driver.network.stop().await;
-    ended
+    ended.map(|()| Channels { requests, progress: driver.progress })
 }
 
 /// Returns the first violated invariant of a committed state as an error.
@@ -192,6 +202,8 @@ struct Driver {
     clock: Clock,
     replica: Replica<RocksStore>,
     network: Network,
+    /// The number of the branch that the replica is on.
+    branch: u32,
     progress: watch::Sender<Progress>,
     metrics: Metrics,
     timers: Timers,

@@ -18,8 +18,7 @@ mod simulation;
 mod submission;
 mod watch;
 
-pub(crate) use filters::Filters;
-pub(crate) use watch::Watch;
+pub(crate) use filters::{Filter, Filters};
 
 use crate::{
     connections::CLIENT,
@@ -287,7 +286,7 @@ impl Endpoint {
         Some(match method {
             "web3_clientVersion" => concat!("taonet/v", env!("CARGO_PKG_VERSION")).into(),
             "net_listening" => true.into(),
-            "net_peerCount" => quantity(self.context.peers.borrow().len() as u64),
+            "net_peerCount" => quantity(self.context.peers().len() as u64),
             "net_version" => chain_id(chain.view)?.to_string().into(),
             "eth_chainId" => quantity(chain_id(chain.view)?),
             "eth_accounts" => json!([]),

@@ -8,8 +8,8 @@ use crate::{
     driver::{self, MAX_WAITING_REQUESTS},
     error::Error,
     ethereum, links,
-    rpc::{self, Context, Guard, History, StateReader},
-    store::{Checkpoints, Reader, Revert, RocksStore},
+    rpc::{self, Branch, Context, Guard, History, StateReader},
+    store::{Checkpoints, Revert, RocksStore},
     substrate::{self, Options, Runtime},
     telemetry::{Metrics, Progress},
 };
@@ -32,8 +32,8 @@ pub struct Handle {
     /// The URL of the API, and the credentials for it.
     access: (String, Access),
     peer_addresses: Vec<Address>,
-    stop: oneshot::Sender<()>,
-    ended: oneshot::Receiver<Result<(), Error>>,
+    driving: Driving,
+    shared: Shared,
     /// Requests of a developer to revert to a checkpoint.
     reverts: mpsc::Receiver<Revert>,
     server: JoinHandle<()>,
@@ -41,14 +41,29 @@ pub struct Handle {
     pub(crate) substrate: Vec<SocketAddr>,
 }
 
+/// The thread of a driver. Dropping this stops it.
+struct Driving {
+    stop: oneshot::Sender<()>,
+    ended: driver::Ended,
+}
+
+/// What the servers use. It outlives a revert, so that clients keep their connections.
+#[derive(Clone)]
+struct Shared {
+    context: Arc<Context>,
+    reader: Arc<StateReader>,
+    history: Arc<History>,
+    filters: Arc<ethereum::Filters>,
+}
+
 /// Starts a node. When this function returns, the database is open and the node accepts connections from peers and
 /// clients. This node has no Substrate endpoint; use [`run`] to get one.
 pub async fn spawn(config: Config) -> Result<Handle, Error> {
-    start(config, None, Vec::new(), Arc::default()).await
+    start(config, None).await
 }
 
-/// Runs a node until `stop` resolves. When a developer reverts the network to a checkpoint, the node restarts from that
-/// checkpoint. `runtime` computes the answers of the Substrate endpoint.
+/// Runs a node until `stop` resolves. When a developer reverts the network to a checkpoint, the node continues from
+/// that checkpoint. `runtime` computes the answers of the Substrate endpoint.
 pub async fn run(
     config: Config,
     runtime: &'static dyn Runtime,
@@ -64,22 +79,41 @@ pub(crate) async fn run_with(
     stop: impl Future<Output = ()>,
 ) -> Result<(), Error> {
     let mut stop = pin!(stop);
-    let (mut mempool, filters) = (Vec::new(), Arc::default());
+    let mut node = start(config.clone(), Some(options)).await?;
+    node.substrate.iter().for_each(|address| tracing::info!("the Substrate endpoint is on {address}"));
     loop {
-        let mut node = start(config.clone(), Some(options), mempool, Arc::clone(&filters)).await?;
-        node.substrate.iter().for_each(|address| tracing::info!("the Substrate endpoint is on {address}"));
         let revert = tokio::select! {
             () = &mut stop => {
                 tracing::info!("stopping");
                 return node.stop().await;
             }
-            error = end_reason(&mut node.ended) => return Err(error),
+            error = end_reason(&mut node.driving.ended) => return Err(error),
             Some(revert) = node.reverts.recv() => revert,
         };
         tracing::info!("reverting to the checkpoint {}, as branch {}", revert.name, revert.branch);
-        node.stop().await?;
-        mempool = Checkpoints::of(&config.dir).restore(&config.database(), &revert)?;
+        node.driving = begin_branch(&config, node.driving, &node.shared, &revert).await?;
     }
+}
+
+/// Replaces the database with that of a checkpoint. The driver and the connections to peers start again, because their
+/// messages name the branch. Meanwhile the requests of clients wait.
+async fn begin_branch(
+    config: &Config,
+    old: Driving,
+    shared: &Shared,
+    revert: &Revert,
+) -> Result<Driving, Error> {
+    let _reads = shared.reader.close().await;
+    let channels = old.stop().await?;
+    let mempool = Checkpoints::of(&config.dir).restore(&config.database(), revert)?;
+    let store = open_store(config)?;
+    let (peers, branch) = join_branch(config, &store).await?;
+    shared.reader.open(store.reader());
+    shared.history.clear();
+    shared.filters.restart(branch.first_height);
+    channels.progress.send_replace(Progress { height: branch.first_height, ..Progress::default() });
+    shared.context.branch.send_replace(branch);
+    drive(config, &shared.context, (store, peers), channels, mempool).await
 }
 
 /// Returns a future that resolves when the process receives SIGTERM or SIGINT.
@@ -94,61 +128,81 @@ pub(crate) fn stop_signal() -> Result<impl Future<Output = ()>, Error> {
     })
 }
 
-pub(crate) async fn start(
-    mut config: Config,
-    options: Option<&Options>,
-    mempool: Vec<Transaction>,
-    filters: Arc<ethereum::Filters>,
-) -> Result<Handle, Error> {
+pub(crate) async fn start(mut config: Config, options: Option<&Options>) -> Result<Handle, Error> {
     let ports = Ports::open(&config, options).await?;
     let (address, substrate) = (ports.address, ports.substrate_addresses());
     config.settings.rpc.address = address;
     let access = config.settings.api_access(&config.dir)?;
     let store = open_store(&config)?;
-    filters.restart(store.head().height);
-    let network = Network { genesis: config.genesis.hash(), branch: store.branch()? };
-    let mut registry = Registry::default();
-    let peers = join_peers(&config, network, &mut registry).await?;
+    let (peers, branch) = join_branch(&config, &store).await?;
     let peer_addresses = peers.listening.clone();
 
     let (requests, received_requests) = mpsc::channel(MAX_WAITING_REQUESTS);
     let (published, progress) = watch::channel(Progress::default());
-    let (stop, stopping) = oneshot::channel();
-    let (opened, ready) = oneshot::channel();
     let (revert, reverts) = mpsc::channel(1);
     let context = Arc::new(Context {
         name: config.settings.name.clone(),
         node: config.key.account(),
         genesis: config.genesis.clone(),
-        network,
-        metrics: Metrics::new(registry),
-        peers: peers.peers.clone(),
-        links: peers.links.clone(),
+        genesis_hash: config.genesis.hash(),
+        branch: watch::Sender::new(branch),
         requests,
         checkpoints: Checkpoints::of(&config.dir),
         reverts: revert,
         progress,
     });
-    let reader = store.reader();
+    let reader = Arc::new(StateReader::new(store.reader()));
+    let channels = driver::Channels { requests: received_requests, progress: published };
+    let driving = drive(&config, &context, (store, peers), channels, Vec::new()).await?;
+    tracing::info!("node {} serves clients on {address}", context.name);
+    let shared = Shared { context, reader, history: Arc::default(), filters: Arc::default() };
+    let server = tokio::spawn(serve(ports, shared.clone(), peer_addresses.clone()));
+    Ok(Handle { address, access, peer_addresses, driving, shared, reverts, server, substrate })
+}
+
+/// Connects to the peers that are on the branch of the store.
+async fn join_branch(config: &Config, store: &RocksStore) -> Result<(taonet_p2p::Network, Branch), Error> {
+    let (number, mut registry) = (store.branch()?, Registry::default());
+    let peers =
+        join_peers(config, Network { genesis: config.genesis.hash(), branch: number }, &mut registry).await?;
+    let branch = Branch {
+        number,
+        first_height: store.head().height,
+        metrics: Metrics::new(registry),
+        peers: peers.peers.clone(),
+        links: peers.links.clone(),
+    };
+    Ok((peers, branch))
+}
+
+/// Starts a driver, and waits until its replica is open.
+async fn drive(
+    config: &Config,
+    context: &Context,
+    (store, network): (RocksStore, taonet_p2p::Network),
+    channels: driver::Channels,
+    mempool: Vec<Transaction>,
+) -> Result<Driving, Error> {
     let is_new = take_never_signed(&config.dir).map_err(|error| {
         let remedy = "make the node's directory writable for this user";
         Error::config(&config.dir.join(NEVER_SIGNED), error, remedy)
     })?;
     let replica = ReplicaConfig {
-        network,
+        network: context.network(),
         timing: config.genesis.timing(),
-        key: config.key,
+        key: config.key.clone(),
         trust_empty: config.settings.trust_empty || is_new,
         trust: config.settings.trust.map(|TrustedBlock { height, id }| (height, id)),
         chunk_bytes: config.settings.storage.chunk_mib.saturating_mul(1 << 20),
     };
+    let ((stop, stopping), (opened, ready)) = (oneshot::channel(), oneshot::channel());
+    let metrics = context.branch.borrow().metrics.clone();
     let mut ended = driver::spawn(driver::Parts {
         replica,
         store,
-        network: peers,
-        requests: received_requests,
-        progress: published,
-        metrics: context.metrics.clone(),
+        network,
+        channels,
+        metrics,
         check_invariants: config.settings.check_invariants,
         mempool,
         ready: opened,
@@ -157,9 +211,7 @@ pub(crate) async fn start(
     if ready.await.is_err() {
         return Err(end_reason(&mut ended).await);
     }
-    tracing::info!("node {} serves clients on {address}", context.name);
-    let server = tokio::spawn(serve(ports, context, reader, filters, peer_addresses.clone()));
-    Ok(Handle { address, access, peer_addresses, stop, ended, reverts, server, substrate })
+    Ok(Driving { stop, ended })
 }
 
 fn open_store(config: &Config) -> Result<RocksStore, Error> {
@@ -207,12 +259,9 @@ impl Ports {
 /// database any more.
 async fn serve(
     Ports { api, credentials, substrate, options, .. }: Ports,
-    context: Arc<Context>,
-    reader: Reader,
-    filters: Arc<ethereum::Filters>,
+    Shared { context, reader, history, filters }: Shared,
     peer_addresses: Vec<Address>,
 ) {
-    let (reader, history) = (Arc::new(StateReader::new(reader)), Arc::<History>::default());
     let ethereum = ethereum::Endpoint::new(Arc::clone(&context), Arc::clone(&reader), Arc::clone(&history));
     let ethereum = Arc::new(ethereum.with_filters(filters));
     let substrate = options.map(|options| {
@@ -234,7 +283,7 @@ async fn serve(
 }
 
 /// Waits until the driver ends without being asked to stop, and returns the reason.
-async fn end_reason(ended: &mut oneshot::Receiver<Result<(), Error>>) -> Error {
+async fn end_reason(ended: &mut driver::Ended) -> Error {
     match ended.await {
         Ok(Err(error)) => error,
         _ => Error::Internal("the driver ended without a reason".into()),
@@ -265,6 +314,14 @@ async fn join_peers(
     Ok(taonet_p2p::spawn(settings, registry).await?)
 }
 
+impl Driving {
+    async fn stop(self) -> Result<driver::Channels, Error> {
+        // The driver may have ended already.
+        let _ = self.stop.send(());
+        self.ended.await.unwrap_or_else(|_| Err(Error::Internal("the driver ended without a result".into())))
+    }
+}
+
 impl Handle {
     /// The address of the API.
     pub fn address(&self) -> SocketAddr {
@@ -287,9 +344,7 @@ impl Handle {
     /// # Errors
     /// If the node had already failed, returns the error that stopped it.
     pub async fn stop(self) -> Result<(), Error> {
-        // The driver may have ended already.
-        let _ = self.stop.send(());
-        let result = self.ended.await.unwrap_or(Ok(()));
+        let result = self.driving.stop().await.map(drop);
         let _ = self.server.await;
         result
     }

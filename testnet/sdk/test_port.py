@@ -156,3 +156,26 @@ def test_the_sdk_recognizes_a_discarded_state(manual):
         with pytest.raises(StateDiscardedError):
             read(1, block=2)
     assert "--archive" in post(manual, "state_getStorage", ["0x00", post(manual, "chain_getBlockHash", [2])])["data"]
+
+
+def test_subscriptions_outlive_a_revert_and_report_the_new_branch(start):
+    network = start("--bare", "--nodes", "2", "--blocks", "instant")
+    with connect(network.url) as heads, connect(network.url) as storage, connect(network.url) as ethereum:
+        head = subscribe(heads, "chain_subscribeNewHeads", [])
+        key = bt.Subtensor(network.url).substrate.create_storage_key("System", "Number").to_hex()
+        change = subscribe(storage, "state_subscribeStorage", [[key]])
+        block = subscribe(ethereum, "eth_subscribe", ["newHeads"])
+
+        def heights():
+            number = int.from_bytes(bytes.fromhex(change()["changes"][0][1][2:]), "little")
+            return {int(head()["number"], 16), number, int(block()["number"], 16)}
+
+        first = int(head()["number"], 16)
+        change()
+        network.taonet("dev checkpoint before")
+        for amount in (1, 2):
+            network.taonet(f"dev fund //Eve {amount}")
+            network.taonet("dev mine 1")
+            assert [heights(), heights()] == [{first + 1}, {first + 2}]
+            network.taonet("dev revert before")
+            assert heights() == {first}

@@ -66,6 +66,7 @@ pub(crate) struct ControlStatus {
     pub(crate) started: u64,
     /// The greatest height that a peer has reported.
     pub(crate) highest: u64,
+    pub(crate) branch: u32,
 }
 
 impl Driver {
@@ -76,7 +77,7 @@ impl Driver {
         let head = self.replica.head().clone();
         let started = if agreement.step() == Step::Waiting { head.height } else { agreement.height() };
         let highest = self.replica.peer_heights().map(|(_, height)| height).max().unwrap_or(0);
-        ControlStatus { control, clock_ms: control.clock(now), head, started, highest }
+        ControlStatus { control, clock_ms: control.clock(now), head, started, highest, branch: self.branch }
     }
 
     pub(super) fn start_mining(

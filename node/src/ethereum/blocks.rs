@@ -69,7 +69,7 @@ impl Chain<'_> {
             Block::Earliest => Some(first),
             Block::Latest => Some(self.head.height),
             Block::Number(height) => (first..=self.head.height).contains(&height).then_some(height),
-            Block::Hash(hash) if hash == self.context.network.genesis => Some(first),
+            Block::Hash(hash) if hash == self.context.genesis_hash => Some(first),
             Block::Hash(hash) => self.view.height_of(&hash)?,
         })
     }
@@ -89,7 +89,7 @@ impl Chain<'_> {
         Ok(if height == self.head.height {
             (self.head.id, self.head.timestamp_ms)
         } else if height == self.context.genesis.height {
-            (self.context.network.genesis, self.context.genesis.timestamp_ms)
+            (self.context.genesis_hash, self.context.genesis.timestamp_ms)
         } else {
             let header = StoredBlock::read(self.view, height)?.committed.block.header;
             (header.id(), header.timestamp_ms)

@@ -3,8 +3,8 @@
 //! Rules:
 //! 1. A filter has a random id, and works on every port and connection of its node. It ends when the client removes it,
 //!    when nobody polls it for a while, or when the process ends.
-//! 2. A filter outlives a revert to a checkpoint, which it reports like a reorganization on Ethereum: the logs of the
-//!    discarded blocks come again with `removed: true`, and then the blocks of the new branch follow.
+//! 2. A filter or a subscription outlives a revert to a checkpoint, which it reports like a reorganization on Ethereum:
+//!    the logs of the discarded blocks come again with `removed: true`, and then the blocks of the new branch follow.
 
 use super::{
     arguments::{Block, hash, number},
@@ -34,7 +34,7 @@ const MAX_FILTER_IDLE: Duration = Duration::from_secs(300);
 /// those logs as removed.
 const MAX_REMEMBERED_BYTES: usize = 64 << 10;
 
-/// The filters of a node, and the transactions that they report. Both outlive the restart of a revert.
+/// The filters of a node, and the transactions that they report. Both outlive a revert.
 #[derive(Default)]
 pub(crate) struct Filters {
     pub(super) accepted: Arc<Mutex<Accepted>>,
@@ -47,7 +47,9 @@ struct Installed {
     filter: Arc<Mutex<Filter>>,
 }
 
-struct Filter {
+/// A watch that can go back. A connection keeps one for each of its subscriptions.
+#[derive(Clone)]
+pub(crate) struct Filter {
     watch: Watch,
     /// The last reports as JSON text, oldest first, each with the height of its block.
     reported: VecDeque<(u64, String)>,
@@ -56,11 +58,10 @@ struct Filter {
 }
 
 impl Filters {
-    /// Tells the filters that the node starts again, with its last block at `height`.
+    /// Tells the filters that the node has begun another branch, with its last block at `height`.
     pub(crate) fn restart(&self, height: u64) {
         for installed in locked(&self.installed).values() {
-            let reverted = &mut locked(&installed.filter).reverted;
-            *reverted = Some(reverted.map_or(height, |earlier| earlier.min(height)));
+            locked(&installed.filter).revert(height);
         }
     }
 
@@ -79,7 +80,7 @@ impl Filters {
         getrandom::fill(&mut id).map_err(|error| RpcError::new(-32603, error.to_string()))?;
         // The highest bit is set, so that the id is valid both as a quantity and as bytes.
         let id = u128::from_be_bytes(id) | 1 << 127;
-        let filter = Arc::new(Mutex::new(Filter { watch, reported: VecDeque::new(), reverted: None }));
+        let filter = Arc::new(Mutex::new(Filter::new(watch)));
         all.insert(id, Installed { owner, polled: Instant::now(), filter });
         Ok(quantity(id))
     }
@@ -110,7 +111,7 @@ impl Filters {
 
     /// The answer to `eth_getFilterChanges`. If the next block is no longer kept, the filter ends with that error.
     pub(super) fn changes(&self, chain: &Chain<'_>, id: &Value) -> Answer {
-        let changes = locked(&*self.find(id)?).changes(chain);
+        let changes = locked(&*self.find(id)?).changes(chain).map(Value::from);
         if changes.is_err() {
             self.uninstall(id)?;
         }
@@ -119,10 +120,24 @@ impl Filters {
 }
 
 impl Filter {
-    fn changes(&mut self, chain: &Chain<'_>) -> Answer {
+    pub(super) fn new(watch: Watch) -> Filter {
+        Filter { watch, reported: VecDeque::new(), reverted: None }
+    }
+
+    /// There is something to report as soon as the chain has reached this height.
+    pub(crate) fn next(&self) -> u64 {
+        if self.reverted.is_some() { 0 } else { self.watch.next() }
+    }
+
+    /// Notes that the node has begun another branch, with its last block at `height`.
+    pub(crate) fn revert(&mut self, height: u64) {
+        self.reverted = Some(self.reverted.map_or(height, |earlier| earlier.min(height)));
+    }
+
+    pub(super) fn changes(&mut self, chain: &Chain<'_>) -> Answer<Vec<Value>> {
         let mut changes = self.go_back(chain)?;
         let is_remembered =
-            chain.context.genesis.is_dev() && !matches!(self.watch.topic, Topic::Accepted { .. });
+            chain.context.genesis.is_dev() && matches!(self.watch.topic, Topic::Logs(_) | Topic::BlockHashes);
         for (height, one) in self.watch.advance(chain)? {
             self.reported.extend(is_remembered.then(|| (height, one.to_string())));
             changes.push(one);
@@ -134,7 +149,7 @@ impl Filter {
         };
         let forgotten = self.reported.len() - self.reported.iter().rev().take_while(fits).count();
         self.reported.drain(..forgotten);
-        Ok(changes.into())
+        Ok(changes)
     }
 
     /// After a revert, goes back to the last block that both branches have. Returns the removed logs, oldest first.
@@ -155,7 +170,9 @@ impl Filter {
             }
             self.reported.pop_back();
         }
-        self.watch.next = self.watch.next.min(common.saturating_add(1));
+        // A subscription to headers learns of the branch from its newest block.
+        let is_repeated = matches!(self.watch.topic, Topic::Headers);
+        self.watch.next = self.watch.next.min(common.saturating_add(u64::from(!is_repeated)));
         Ok(removed)
     }
 }

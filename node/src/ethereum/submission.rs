@@ -48,7 +48,7 @@ impl Accepted {
 
 impl Endpoint {
     pub(super) async fn submit(&self, bytes: &[u8]) -> Answer {
-        let decoded = contracts::decode(self.context.network.genesis, &self.context.genesis.limits, bytes);
+        let decoded = contracts::decode(self.context.genesis_hash, &self.context.genesis.limits, bytes);
         let transaction = decoded.map_err(|error| match error {
             taonet_chain::Error::EthereumType => format!("transaction type not supported: {error}"),
             _ if is_unprotected(bytes) => {

@@ -5,6 +5,7 @@ use super::{
     Endpoint,
     arguments::{Block, number, require, take},
     blocks::{Chain, waiting},
+    filters::Filter,
     logs::Query,
     submission::Accepted,
 };
@@ -37,7 +38,7 @@ pub(super) enum Topic {
 
 /// A topic, and how far it has been reported.
 #[derive(Clone)]
-pub(crate) struct Watch {
+pub(super) struct Watch {
     pub(super) topic: Topic,
     /// The height of the next block to report.
     pub(super) next: u64,
@@ -54,7 +55,7 @@ impl Topic {
 
 impl Watch {
     /// There is something to report as soon as the chain has reached this height.
-    pub(crate) fn next(&self) -> u64 {
+    pub(super) fn next(&self) -> u64 {
         match self.topic {
             Topic::Accepted { next, .. } if next < locked(&self.accepted).next => 0,
             Topic::Accepted { .. } => u64::MAX,
@@ -121,7 +122,7 @@ impl Endpoint {
     }
 
     /// Starts what an `eth_subscribe` request asks for. The connection keeps the result.
-    pub(crate) async fn subscribe(self: &Arc<Self>, request: &Value) -> Answer<Watch> {
+    pub(crate) async fn subscribe(self: &Arc<Self>, request: &Value) -> Answer<Filter> {
         let [name, option] = take(&request["params"])?;
         let topic = match name.as_str() {
             Some("newHeads") => {
@@ -134,18 +135,18 @@ impl Endpoint {
         };
         let endpoint = Arc::clone(self);
         let read = move |view: &View<'_>| Ok(endpoint.chain(view).map(|chain| endpoint.watch(&chain, topic)));
-        self.reader.read(read).await?
+        self.reader.read(read).await?.map(Filter::new)
     }
 
     /// The next notifications of a subscription.
-    pub(crate) async fn news(self: &Arc<Self>, watch: &mut Watch) -> Answer<Vec<Value>> {
+    pub(crate) async fn news(self: &Arc<Self>, watch: &mut Filter) -> Answer<Vec<Value>> {
         let (endpoint, mut moved) = (Arc::clone(self), watch.clone());
         let read = move |view: &View<'_>| {
             let chain = Chain { view, context: &endpoint.context, head: view.head()? };
-            Ok((moved.advance(&chain), moved))
+            Ok((moved.changes(&chain), moved))
         };
         let news;
         (news, *watch) = self.reader.read_for_stream(read).await?;
-        Ok(news?.into_iter().map(|(_, one)| one).collect())
+        news
     }
 }

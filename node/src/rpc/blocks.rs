@@ -1,7 +1,7 @@
 //! Answers queries about blocks and transactions, and serves streams of blocks.
 
 use super::{
-    context::{Context, StateReader},
+    context::{Branch, Context, StateReader},
     convert::{self, ToProto, arguments, encoded, message, to_proto},
     history::future_block,
 };
@@ -196,7 +196,7 @@ pub(super) fn head(view: &View<'_>, height: u64) -> Result<proto::Head, ApiError
     Ok(proto::Head { height, hash: header.id().to_string(), timestamp_ms: header.timestamp_ms })
 }
 
-/// Streams what `pick` returns for each height from `from_height` on, until the client disconnects or the node stops.
+/// Streams what `pick` returns for each height from `from_height` on, until the client disconnects or the branch ends.
 /// Past blocks are sent as fast as the client reads them. New blocks are sent as soon as they are decided.
 pub(super) fn follow<T: Send + 'static>(
     context: &Context,
@@ -205,8 +205,8 @@ pub(super) fn follow<T: Send + 'static>(
     pick: impl Fn(&View<'_>, u64) -> Result<Option<T>, ApiError> + Send + Sync + 'static,
 ) -> Result<Answers<T>, ApiError> {
     let permit = reader.open_stream()?;
-    let progress = context.progress.clone();
-    let height = from_height.unwrap_or_else(|| progress.borrow().height.saturating_add(1)).max(1);
+    let progress = Follower::of(context);
+    let height = from_height.unwrap_or_else(|| progress.next_height()).max(1);
     let (reader, pick) = (Arc::clone(reader), Arc::new(pick));
     // The stream runs only when its client asks for the next answer.
     let answers = stream::try_unfold((progress, height), move |(mut progress, mut height)| {
@@ -214,9 +214,10 @@ pub(super) fn follow<T: Send + 'static>(
         let (reader, pick) = (Arc::clone(&reader), Arc::clone(&pick));
         async move {
             loop {
-                reached(&mut progress, height).await?;
+                progress.reached(height).await?;
                 let pick = Arc::clone(&pick);
-                let answer = reader.read_for_stream(move |view| pick(view, height)).await?;
+                let answer =
+                    progress.checked(reader.read_for_stream(move |view| pick(view, height)).await)?;
                 height = height.saturating_add(1);
                 if let Some(answer) = answer {
                     return Ok(Some((answer, (progress, height))));
@@ -235,14 +236,15 @@ pub(super) fn follow_latest(
     reader: &Arc<StateReader>,
     from_height: Option<u64>,
 ) -> Result<Answers<proto::Head>, ApiError> {
-    let (permit, progress, reader) = (reader.open_stream()?, context.progress.clone(), Arc::clone(reader));
-    let next = from_height.unwrap_or_else(|| progress.borrow().height.saturating_add(1));
+    let (permit, progress, reader) = (reader.open_stream()?, Follower::of(context), Arc::clone(reader));
+    let next = from_height.unwrap_or_else(|| progress.next_height());
     let heads = stream::try_unfold((progress, next, 0u64), move |(mut progress, next, skipped)| {
         let (_permit, reader) = (&permit, Arc::clone(&reader));
         async move {
             tokio::time::sleep(Duration::from_millis(skipped.min(1_000))).await;
-            reached(&mut progress, next).await?;
-            let head = reader.read_for_stream(|view| head(view, view.head()?.height)).await?;
+            progress.reached(next).await?;
+            let head =
+                progress.checked(reader.read_for_stream(|view| head(view, view.head()?.height)).await)?;
             let state = (progress, head.height.saturating_add(1), head.height.saturating_sub(next));
             Ok(Some((head, state)))
         }
@@ -250,8 +252,35 @@ pub(super) fn follow_latest(
     Ok(Box::pin(heads))
 }
 
-/// Waits until the node has the block at `height`; fails when the node stops.
-pub(super) async fn reached(progress: &mut watch::Receiver<Progress>, height: u64) -> Result<(), ApiError> {
-    let reached = progress.wait_for(|progress| progress.height >= height).await;
-    reached.map(drop).map_err(|_| ApiError::stopping())
+/// Follows one branch of the chain. A stream cannot take blocks back, so after a revert it fails as if the node had
+/// stopped, and its client asks again.
+pub(super) struct Follower {
+    progress: watch::Receiver<Progress>,
+    branch: watch::Receiver<Branch>,
+}
+
+impl Follower {
+    pub(super) fn of(context: &Context) -> Follower {
+        Follower { branch: context.branch.subscribe(), progress: context.progress.clone() }
+    }
+
+    fn next_height(&self) -> u64 {
+        self.progress.borrow().height.saturating_add(1)
+    }
+
+    /// Waits until the node has the block at `height`.
+    pub(super) async fn reached(&mut self, height: u64) -> Result<(), ApiError> {
+        tokio::select! {
+            biased;
+            _ = self.branch.changed() => Err(ApiError::stopping()),
+            reached = self.progress.wait_for(|progress| progress.height >= height) => {
+                reached.map(drop).map_err(|_| ApiError::stopping())
+            }
+        }
+    }
+
+    /// The result of a read, unless it may be from another branch.
+    pub(super) fn checked<T>(&self, read: Result<T, ApiError>) -> Result<T, ApiError> {
+        if self.branch.has_changed().unwrap_or(true) { Err(ApiError::stopping()) } else { read }
+    }
 }

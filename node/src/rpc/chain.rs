@@ -56,8 +56,8 @@ grpc_service! {
     }
 
     async fn get_genesis(service, _: GetGenesisRequest) -> proto::Genesis {
-        let Context { genesis, network, .. } = &*service.context;
-        Ok(proto::Genesis { hash: network.genesis.to_string(), toml: genesis.to_toml() })
+        let Context { genesis, genesis_hash, .. } = &*service.context;
+        Ok(proto::Genesis { hash: genesis_hash.to_string(), toml: genesis.to_toml() })
     }
 
     async fn watch_blocks(service, request: WatchBlocksRequest) -> Answers<proto::Block> {
@@ -82,7 +82,7 @@ grpc_service! {
     async fn prepare_transaction(service, request: PrepareTransactionRequest) -> proto::Preparation {
         let account = convert::account(&request.account)?;
         let nonce = service.context.ask(|reply| Request::NextNonce { account, reply }).await?;
-        let network = service.context.network;
+        let network = service.context.network();
         let (genesis, branch) = (network.genesis.to_string(), network.branch);
         let read = move |view: &View<'_>| {
             Ok(proto::Preparation { genesis, height: view.head()?.height, nonce, branch })
@@ -150,7 +150,7 @@ grpc_service! {
             let remedy = "Ask again when there is a block. The genesis file defines the initial state.";
             ApiError::not_found("no block has been decided yet, so nothing can be proven", remedy)
         })?;
-        let (history, branch) = (Arc::clone(&service.history), service.context.network.branch);
+        let (history, branch) = (Arc::clone(&service.history), service.context.network().branch);
         service.reader.read(move |view| history.prove(view, tree, branch, &request)).await
     }
 
@@ -169,13 +169,13 @@ impl Service {
     ) -> Result<proto::ExecutedTransaction, ApiError> {
         let _permit = self.reader.open_stream()?;
         let id = convert::hash(id)?;
-        let mut progress = self.context.progress.clone();
+        let mut progress = blocks::Follower::of(&self.context);
         loop {
             let read = move |view: &View<'_>| Ok((blocks::transaction(view, &id)?, view.head()?.height));
-            match self.reader.read_for_stream(read).await? {
+            match progress.checked(self.reader.read_for_stream(read).await)? {
                 (Some(transaction), _) => return Ok(transaction),
                 (None, height) if height < until => {
-                    blocks::reached(&mut progress, height.saturating_add(1)).await?;
+                    progress.reached(height.saturating_add(1)).await?;
                 }
                 (None, _) => {
                     let sentence = format!("the transaction was not executed up to block {until}");
@@ -197,7 +197,7 @@ fn status(view: &View<'_>, context: &Context) -> Result<proto::Status, ApiError>
         name: context.name.clone(),
         version: env!("CARGO_PKG_VERSION").into(),
         network: context.genesis.id().into(),
-        genesis: context.network.genesis.to_string(),
+        genesis: context.genesis_hash.to_string(),
         height: head.height,
         hash: head.id.to_string(),
         state_root: head.state_root.to_string(),
@@ -214,6 +214,6 @@ fn status(view: &View<'_>, context: &Context) -> Result<proto::Status, ApiError>
         era: era.number,
         safe_mode_until: state::safe_mode_until(view, head.height),
         era_last_block: era.last_block(&params::network(view)),
-        connected: context.peers.borrow().iter().map(ToString::to_string).collect(),
+        connected: context.peers().iter().map(ToString::to_string).collect(),
     })
 }

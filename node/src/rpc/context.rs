@@ -23,11 +23,11 @@ use std::{
     sync::{Arc, Mutex},
     time::Duration,
 };
-use taonet_chain::{AccountId, Call, Code, Genesis, Network, calls::can_have_many_entries};
+use taonet_chain::{AccountId, Call, Code, Genesis, Hash, Network, calls::can_have_many_entries};
 use taonet_consensus::NodeId;
 use taonet_p2p::FaultControl;
 use tokio::{
-    sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot, watch},
+    sync::{OwnedSemaphorePermit, Semaphore, SemaphorePermit, mpsc, oneshot, watch},
     time::Instant,
 };
 
@@ -52,12 +52,8 @@ pub(crate) struct Context {
     pub(crate) name: String,
     pub(crate) node: AccountId,
     pub(crate) genesis: Genesis,
-    pub(crate) network: Network,
-    pub(crate) metrics: Metrics,
-    /// The connected peers.
-    pub(crate) peers: watch::Receiver<Vec<NodeId>>,
-    /// The link faults of this node.
-    pub(crate) links: FaultControl,
+    pub(crate) genesis_hash: Hash,
+    pub(crate) branch: watch::Sender<Branch>,
     /// Requests to the driver.
     pub(crate) requests: mpsc::Sender<driver::Request>,
     pub(crate) checkpoints: Checkpoints,
@@ -67,7 +63,29 @@ pub(crate) struct Context {
     pub(crate) progress: watch::Receiver<Progress>,
 }
 
+/// The parts that a revert to a checkpoint replaces.
+pub(crate) struct Branch {
+    pub(crate) number: u32,
+    /// The height of the last block when the node began on this branch.
+    pub(crate) first_height: u64,
+    pub(crate) metrics: Metrics,
+    /// The connected peers.
+    pub(crate) peers: watch::Receiver<Vec<NodeId>>,
+    /// The link faults of this node.
+    pub(crate) links: FaultControl,
+}
+
 impl Context {
+    /// What the signatures of authorities cover at present.
+    pub(crate) fn network(&self) -> Network {
+        Network { genesis: self.genesis_hash, branch: self.branch.borrow().number }
+    }
+
+    /// The connected peers.
+    pub(crate) fn peers(&self) -> Vec<NodeId> {
+        self.branch.borrow().peers.borrow().clone()
+    }
+
     /// Sends a request to the driver and waits for the answer.
     pub(crate) async fn ask<T>(
         &self,
@@ -126,7 +144,7 @@ macro_rules! grpc_service {
             ) -> Result<tonic::Response<proto::$PastReply>, tonic::Status> {
                 let (height, history) = (convert::height(request.metadata())?, Arc::clone(&self.history));
                 let request = request.into_inner();
-                $(let $field = self.context.network.$field;)?
+                $(let $field = self.context.network().$field;)?
                 let answer = grpc_service!(@$($how)? read: self.reader, move |view| {
                     let state = history.state(view, height.unwrap_or(view.head()?.height))?;
                     $of_state(&state, &request $(, $field)?)
@@ -235,11 +253,17 @@ impl StateReader {
         })
     }
 
-    /// Ends all reads. When this returns, the API no longer uses the database.
-    pub(crate) async fn close(&self) {
+    /// Waits for the running reads, and lets go of the database. Later reads wait while the result is kept. Then they
+    /// fail, unless [`StateReader::open`] was called.
+    pub(crate) async fn close(&self) -> Option<SemaphorePermit<'_>> {
+        let all = self.running.acquire_many(CONCURRENT_READS as u32).await.ok();
         locked(&self.reader).take();
-        // Wait for the running reads to finish, by acquiring all permits.
-        let _all = self.running.acquire_many(CONCURRENT_READS as u32).await;
+        all
+    }
+
+    /// Reads from another database from now on.
+    pub(crate) fn open(&self, reader: Reader) {
+        *locked(&self.reader) = Some(reader);
     }
 
     /// Counts a stream until the permit is dropped.
@@ -327,11 +351,15 @@ pub(crate) fn without_driver() -> (tempfile::TempDir, Arc<Context>, Arc<StateRea
     let context = Context {
         name: String::new(),
         node: Default::default(),
-        network: Network { genesis: genesis.hash(), branch: 0 },
+        genesis_hash: genesis.hash(),
         genesis,
-        metrics: Metrics::new(Default::default()),
-        peers: watch::channel(Vec::new()).1,
-        links: FaultControl::new(Default::default()).expect("no faults"),
+        branch: watch::Sender::new(Branch {
+            number: 0,
+            first_height: 0,
+            metrics: Metrics::new(Default::default()),
+            peers: watch::channel(Vec::new()).1,
+            links: FaultControl::new(Default::default()).expect("no faults"),
+        }),
         requests: mpsc::channel(1).0,
         checkpoints: Checkpoints::of(folder.path()),
         reverts: mpsc::channel(1).0,

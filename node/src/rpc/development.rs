@@ -33,7 +33,7 @@ grpc_service! {
     type MineStream = Answers<proto::Mined>;
 
     async fn get_control(service, _: GetControlRequest) -> proto::Control {
-        Ok(service.control(&service.status(None).await?))
+        Ok(control(&service.status(None).await?))
     }
 
     async fn set_production(service, request: SetProductionRequest) -> proto::Control {
@@ -46,7 +46,7 @@ grpc_service! {
                 return Err(ApiError::invalid(sentence, "Choose interval, manual or instant."));
             }
         };
-        Ok(service.control(&service.status(Some(production)).await?))
+        Ok(control(&service.status(Some(production)).await?))
     }
 
     async fn mine(service, request: MineRequest) -> Answers<proto::Mined> {
@@ -130,24 +130,6 @@ impl Service {
         if is_held && status.started == height { Ok(status) } else { Err(Error::InProgress.into()) }
     }
 
-    fn control(&self, status: &ControlStatus) -> proto::Control {
-        let (production, horizon) = match status.control.production {
-            Production::Interval => (proto::Production::Interval, 0),
-            Production::Manual { horizon } => (proto::Production::Manual, horizon),
-            Production::Instant => (proto::Production::Instant, 0),
-        };
-        proto::Control {
-            production: production.into(),
-            horizon,
-            offset_ms: status.control.offset_ms,
-            clock_ms: status.clock_ms,
-            height: status.head.height,
-            hash: status.head.id.to_string(),
-            started: status.started,
-            branch: self.context.network.branch,
-        }
-    }
-
     async fn check_goal(&self, until: Option<Until>) -> Result<Until, ApiError> {
         let missing =
             || ApiError::invalid("the mining goal is missing", "Set `blocks`, `epochs` or `halving`.");
@@ -170,7 +152,7 @@ impl Service {
             let remedy = "List the checkpoints with `taonet dev checkpoints`.";
             return Err(ApiError::not_found(format!("there is no checkpoint `{}`", quoted(&name)), remedy));
         }
-        let present = self.context.network.branch;
+        let present = self.context.network().branch;
         if branch <= present {
             let sentence = format!("branch {branch} is not new: this node is on branch {present}");
             return Err(ApiError::invalid(sentence, "Choose a number higher than every node's branch."));
@@ -183,6 +165,24 @@ impl Service {
             return checked.map_err(|_| ApiError::stopping())?.map_err(broken);
         }
         self.context.reverts.try_send(Revert { name, branch, offset_ms }).map_err(|_| ApiError::stopping())
+    }
+}
+
+fn control(status: &ControlStatus) -> proto::Control {
+    let (production, horizon) = match status.control.production {
+        Production::Interval => (proto::Production::Interval, 0),
+        Production::Manual { horizon } => (proto::Production::Manual, horizon),
+        Production::Instant => (proto::Production::Instant, 0),
+    };
+    proto::Control {
+        production: production.into(),
+        horizon,
+        offset_ms: status.control.offset_ms,
+        clock_ms: status.clock_ms,
+        height: status.head.height,
+        hash: status.head.id.to_string(),
+        started: status.started,
+        branch: status.branch,
     }
 }
 
@@ -227,12 +227,12 @@ grpc_service! {
 
     async fn get_links(service, _: GetLinksRequest) -> proto::LinkConditions {
         service.check_links()?;
-        Ok(to_proto(&service.context.links.get()))
+        Ok(to_proto(&service.context.branch.borrow().links.get()))
     }
 
     async fn set_links(service, request: LinkConditions) -> proto::LinkConditions {
         service.check_links()?;
-        let links = &service.context.links;
+        let links = service.context.branch.borrow().links.clone();
         let invalid = |error| ApiError::invalid(error, "Keep the values within the limits in links.proto.");
         links.set(from_proto(&request)?).map_err(invalid)?;
         tracing::info!("{} links have faults now, as a client requested", request.links.len());

@@ -95,6 +95,11 @@ impl StateRead for StateAt<'_> {
 }
 
 impl History {
+    /// Forgets all past states, because the node has begun another branch.
+    pub(crate) fn clear(&self) {
+        locked(&self.kept).clear();
+    }
+
     /// The difference between the state after `height` and the state of `view`, whose last block is `last`.
     fn changes(&self, view: &View<'_>, height: u64, last: u64) -> Result<Arc<Changes>, ApiError> {
         let new = PastState { height, merged: height, changes: Arc::default() };

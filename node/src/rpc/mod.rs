@@ -21,7 +21,7 @@ mod server;
 mod state;
 
 pub(crate) use blocks::StoredBlock;
-pub(crate) use context::{AddressQueues, Context, StateReader};
+pub(crate) use context::{AddressQueues, Branch, Context, StateReader};
 pub(crate) use convert::HEIGHT_HEADER;
 pub use convert::arguments;
 pub(crate) use guard::{Guard, SCHEME, is_json};
@@ -88,7 +88,7 @@ async fn router(service: Service, root: MethodRouter) -> Router {
     use proto::{
         chain_server::ChainServer, development_server::DevelopmentServer, links_server::LinksServer,
     };
-    let metrics = service.context.metrics.clone();
+    let context = Arc::clone(&service.context);
     let (reporter, health) = tonic_health::server::health_reporter();
     reporter.set_serving::<ChainServer<Service>>().await;
     let chain = ChainServer::new(service.clone())
@@ -108,7 +108,10 @@ async fn router(service: Service, root: MethodRouter) -> Router {
     }
     grpc.into_axum_router()
         .layer(map_response(with_detail))
-        .route("/metrics", get(async move || ([(CONTENT_TYPE, OPEN_METRICS)], metrics.page())))
+        .route(
+            "/metrics",
+            get(async move || ([(CONTENT_TYPE, OPEN_METRICS)], context.branch.borrow().metrics.page())),
+        )
         .route("/", root)
 }
 

@@ -29,6 +29,7 @@ const MAX_PENDING: usize = 128;
 pub(super) const VALIDATE: &str = "TaggedTransactionQueue_validate_transaction";
 
 /// An extrinsic that a client watches.
+#[derive(Clone, Copy)]
 pub(super) struct Watched {
     id: Hash,
     signer: AccountId,
@@ -95,7 +96,7 @@ impl Endpoint {
         };
         let (birth, birth_hash) = self.read(birth).await?;
         let extrinsic = Extrinsic {
-            genesis: self.context.network.genesis,
+            genesis: self.context.genesis_hash,
             spec_version: SPEC_VERSION,
             birth,
             birth_hash: birth_hash.unwrap_or_default(),

@@ -28,7 +28,7 @@ pub(super) fn height(
     match hash {
         None => Ok(Some(head.height)),
         Some(hash) if hash == head.id => Ok(Some(head.height)),
-        Some(hash) if hash == context.network.genesis => Ok(Some(context.genesis.height)),
+        Some(hash) if hash == context.genesis_hash => Ok(Some(context.genesis.height)),
         Some(hash) => Ok(view.height_of(&hash)?),
     }
 }
@@ -38,7 +38,7 @@ pub(super) fn height(
 pub(super) fn hash(view: &View<'_>, context: &Context, height: u64) -> Result<Option<Hash>, ApiError> {
     let head = view.head()?;
     match height {
-        _ if height == 0 || height == context.genesis.height => Ok(Some(context.network.genesis)),
+        _ if height == 0 || height == context.genesis.height => Ok(Some(context.genesis_hash)),
         _ if height == head.height => Ok(Some(head.id)),
         _ if height > head.height => Ok(None),
         _ => Ok(view.block(height)?.map(|committed| committed.block.header.id())),
@@ -128,7 +128,7 @@ pub(super) fn with_state<T>(
     let state = history.state(view, height)?;
     let is_new = height == context.genesis.height;
     let (hash, timestamp_ms) = match height {
-        _ if is_new => (context.network.genesis, context.genesis.timestamp_ms),
+        _ if is_new => (context.genesis_hash, context.genesis.timestamp_ms),
         _ if height == head.height => (head.id, head.timestamp_ms),
         _ => match view.block(height)? {
             Some(committed) => (committed.block.header.id(), committed.block.header.timestamp_ms),
@@ -147,7 +147,7 @@ pub(super) fn with_state<T>(
         let parent = height.checked_sub(1).filter(|_| !is_new)?;
         let committed = view.block(height).map_err(|error| fail(error.into())).ok()??;
         let before = history.state(view, parent).map_err(fail).ok()?;
-        runtime.events(at, &before, &movements(&context.network, &before, &committed.block).ok()?)
+        runtime.events(at, &before, &movements(&context.network(), &before, &committed.block).ok()?)
     };
     let state = BlockState { state: &state, height, hash, timestamp_ms, slot_ms, executed: &executed };
     let answer = read(&At { state, events: &events });

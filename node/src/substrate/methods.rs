@@ -55,7 +55,7 @@ impl Endpoint {
             "system_name" => "taonet".into(),
             "system_version" => env!("CARGO_PKG_VERSION").into(),
             "system_chain" | "chainSpec_v1_chainName" => context.genesis.id().into(),
-            "chainSpec_v1_genesisHash" => hex_text(&context.network.genesis.0).into(),
+            "chainSpec_v1_genesisHash" => hex_text(&context.genesis_hash.0).into(),
             "system_chainType" => if context.genesis.is_dev() { "Development" } else { "Local" }.into(),
             "system_properties" | "chainSpec_v1_properties" => {
                 json!({ "ss58Format": 42, "tokenDecimals": 9, "tokenSymbol": "TAO" })
@@ -79,14 +79,14 @@ impl Endpoint {
                     let roles = if head.authorities.power(peer) > 0 { "AUTHORITY" } else { "FULL" };
                     json!({ "peerId": id, "roles": roles, "bestHash": hash, "bestNumber": head.height })
                 };
-                context.peers.borrow().iter().map(show).collect()
+                context.peers().iter().map(show).collect()
             }
             _ => return Err(errors::unknown_method(method)),
         })
     }
 
     pub(super) fn health(&self) -> Value {
-        let peers = self.context.peers.borrow().len();
+        let peers = self.context.peers().len();
         json!({ "peers": peers, "isSyncing": false, "shouldHavePeers": peers > 0 })
     }
 

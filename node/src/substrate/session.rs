@@ -55,6 +55,7 @@ impl Session {
     /// Serves a WebSocket connection until the client disconnects or breaks a rule.
     pub(super) async fn run(&self, mut socket: Socket) -> Result<(), Ended> {
         let mut progress = self.endpoint.context.progress.clone();
+        let mut branch = self.endpoint.context.branch.subscribe();
         let mut subscriptions = Subscriptions::new(Arc::clone(&self.endpoint));
         let ended = |error: RpcError| error.to_json().to_string();
         loop {
@@ -73,7 +74,11 @@ impl Session {
                     Some(_) => {}
                 },
                 changed = progress.changed() => changed.map_err(|_| "the node stops".to_owned())?,
+                Ok(()) = branch.changed() => branch.mark_changed(),
                 Some(()) = OptionFuture::from(subscriptions.alarm().map(sleep_until)) => {}
+            }
+            if branch.has_changed().unwrap_or(false) {
+                subscriptions.revert(branch.borrow_and_update().first_height);
             }
             let height = progress.borrow_and_update().height;
             while let Some(notifications) = subscriptions.report(height).await.map_err(ended)? {

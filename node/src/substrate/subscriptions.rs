@@ -6,6 +6,8 @@
 //! 2. An id is `0x` and 32 random hex digits, as on the public network.
 //! 3. A block is final when it is decided. Even so, an extrinsic is `finalized` only [`FINALITY_PAUSE`] after it is
 //!    `inBlock`.
+//! 4. A revert to a checkpoint looks like a reorganization. Subscriptions to heads and to storage report the newest block
+//!    of the new branch. An extrinsic whose block is gone is `retracted`, and is then watched as before.
 
 use super::{
     Endpoint,
@@ -17,7 +19,7 @@ use super::{
 };
 use crate::{
     api_error::ApiError,
-    ethereum::Watch,
+    ethereum::Filter,
     json_rpc::{Answer, RpcError, notification},
     store::View,
 };
@@ -60,10 +62,10 @@ enum Topic {
     Storage(WatchedKeys),
     Extrinsic(Watched),
     /// An extrinsic is in this block, and will be reported as finalized at this time.
-    Finality(Hash, Instant),
+    Finality(Watched, Hash, Instant),
     /// The version of the metadata, which never changes while the node runs.
     Version,
-    Ethereum(Watch),
+    Ethereum(Filter),
     /// Everything has been reported.
     Ended,
 }
@@ -77,7 +79,7 @@ pub(super) fn is_subscription(method: &str) -> bool {
 impl Subscription {
     fn is_due(&self, height: u64) -> bool {
         match &self.topic {
-            Topic::Finality(_, time) => *time <= Instant::now(),
+            Topic::Finality(_, _, time) => *time <= Instant::now(),
             Topic::Ethereum(watch) => watch.next() <= height,
             _ => self.next <= height,
         }
@@ -91,6 +93,18 @@ impl Subscriptions {
 
     pub(super) fn is_empty(&self) -> bool {
         self.all.is_empty()
+    }
+
+    /// Continues on another branch, whose last block is at `height` (rule 4).
+    pub(super) fn revert(&mut self, height: u64) {
+        self.headers = Default::default();
+        for one in &mut self.all {
+            match &mut one.topic {
+                Topic::Ethereum(filter) => filter.revert(height),
+                Topic::Version => {}
+                _ => one.next = height,
+            }
+        }
     }
 
     /// Answers a request for which [`is_subscription`] holds.
@@ -162,7 +176,7 @@ impl Subscriptions {
     /// When something will be due even without a new block.
     pub(super) fn alarm(&self) -> Option<Instant> {
         let time =
-            |one: &Subscription| if let Topic::Finality(_, time) = one.topic { Some(time) } else { None };
+            |one: &Subscription| if let Topic::Finality(_, _, time) = one.topic { Some(time) } else { None };
         self.all.iter().filter_map(time).min()
     }
 
@@ -170,7 +184,15 @@ impl Subscriptions {
     pub(super) async fn report(&mut self, height: u64) -> Answer<Option<Vec<Bytes>>> {
         let Some(index) = self.all.iter().position(|one| one.is_due(height)) else { return Ok(None) };
         let mut one = self.all.remove(index);
-        let results = self.news(&mut one, height).await?;
+        let branch = self.endpoint.context.branch.subscribe();
+        let results = match self.news(&mut one, height).await {
+            Err(_) if branch.has_changed().unwrap_or(false) => {
+                // The blocks up to `height` are gone. The caller is about to learn of the new branch.
+                self.all.insert(index, one);
+                return Ok(None);
+            }
+            results => results?,
+        };
         let texts = results.into_iter().map(|result| notification(one.method, &one.id, result)).collect();
         match one.topic {
             Topic::Ended => {}
@@ -213,15 +235,16 @@ impl Subscriptions {
                 match outcome {
                     Outcome::Waiting => {}
                     Outcome::InBlock(hash) => {
-                        one.topic = Topic::Finality(hash, Instant::now() + FINALITY_PAUSE);
+                        one.topic = Topic::Finality(*watched, hash, Instant::now() + FINALITY_PAUSE);
                     }
                     Outcome::Gone => one.topic = Topic::Ended,
                 }
                 Ok(notices)
             }
-            &mut Topic::Finality(hash, _) => {
-                one.topic = Topic::Ended;
-                Ok(vec![json!({ "finalized": hex_text(&hash.0) })])
+            &mut Topic::Finality(watched, hash, _) => {
+                let is_kept = endpoint.read(move |view| Ok(view.height_of(&hash)?.is_some())).await?;
+                one.topic = if is_kept { Topic::Ended } else { Topic::Extrinsic(watched) };
+                Ok(vec![json!({ if is_kept { "finalized" } else { "retracted" }: hex_text(&hash.0) })])
             }
             Topic::Ethereum(watch) => endpoint.ethereum.news(watch).await,
             Topic::Ended => Ok(Vec::new()),

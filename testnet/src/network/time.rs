@@ -44,7 +44,7 @@ const ANSWER_TIMEOUT: Duration = Duration::from_secs(10);
 /// A shorter timeout, for requests whose answers are only shown to the user.
 const STATUS_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// How often a node is asked for its height.
+/// The longest pause before a node is asked for its height again.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// The lowest expected sync speed, in blocks per second. It is used to compute timeouts.
@@ -302,7 +302,7 @@ impl TimeControl {
         time_limit: Duration,
         mut progress: impl FnMut(u64),
     ) -> Result<(), ApiError> {
-        let deadline = Instant::now() + time_limit;
+        let begun = Instant::now();
         loop {
             let mut slowest = (u64::MAX, "");
             for node in &self.nodes {
@@ -313,10 +313,10 @@ impl TimeControl {
                 return self.compare(height).await;
             }
             progress(lowest);
-            if Instant::now() > deadline {
+            if begun.elapsed() > time_limit {
                 return Err(late(name, height, lowest, time_limit));
             }
-            sleep(POLL_INTERVAL).await;
+            pause_since(begun).await;
         }
     }
 
@@ -394,10 +394,10 @@ impl TimeControl {
         }
         for node in &self.nodes {
             let name = &node.record.name;
-            let restarted = timeout(SYNC_TIMEOUT, restarted(node, branch)).await;
-            let control = restarted.unwrap_or_else(|_| Err(late(name, target.height, 0, SYNC_TIMEOUT)))?;
+            let reverted = timeout(SYNC_TIMEOUT, reverted(node, branch)).await;
+            let control = reverted.unwrap_or_else(|_| Err(late(name, target.height, 0, SYNC_TIMEOUT)))?;
             if control.hash != target.hash {
-                return Err(disagreement(format!("{name} restarted with the wrong block {}", control.hash)));
+                return Err(disagreement(format!("{name} continues with the wrong block {}", control.hash)));
             }
         }
         Ok(target)
@@ -432,14 +432,18 @@ async fn connect(node: &NodeRecord) -> Result<Result<Client, NodeState>, ApiErro
     }
 }
 
-/// Waits until a node has restarted after a revert, and is on `branch` or a later branch.
-async fn restarted(node: &Node, branch: u32) -> Result<Control, ApiError> {
+/// Pauses between two requests of a wait that began at `begun`. Most waits are short, so the first pauses are too.
+async fn pause_since(begun: Instant) {
+    sleep(POLL_INTERVAL.min(begun.elapsed() / 8)).await;
+}
+
+/// Waits until a node has finished a revert, and is on `branch` or a later branch.
+async fn reverted(node: &Node, branch: u32) -> Result<Control, ApiError> {
+    let begun = Instant::now();
     loop {
         match node.client.control().await {
             Ok(control) if control.branch >= branch => return Ok(control),
-            _ if node.record.is_running() => {
-                sleep(POLL_INTERVAL).await;
-            }
+            _ if node.record.is_running() => pause_since(begun).await,
             _ => {
                 let (name, log) = (&node.record.name, node.record.log.display());
                 let sentence = format!("{name} ended during the revert");
