@@ -251,6 +251,7 @@ function showHeader() {
   setText($('title'), id ? `${id} · taonet` : 'taonet');
   setText($('#title'), id ?? '');
   setText($('#height'), number(height));
+  setText($('#runtime'), String(state.network.runtime ?? '–'));
   setText($('#price'), subnet ? tao(subnet.price) : '–');
   setOptions($('#subnet'), subnets.map(({ netuid, name }) => [netuid, `${netuid} ${name}`]));
   if ($('#subnet').value !== String(state.netuid)) $('#subnet').value = state.netuid;

@@ -227,6 +227,18 @@ mod tests {
     }
 
     #[test]
+    fn a_new_project_names_the_newest_runtime() {
+        let latest = taonet_chain::params::runtimes::Runtime::LATEST.number;
+        let files = [
+            include_str!("../skeleton/subnet.toml"),
+            include_str!("../skeleton/scenarios/falls-asleep.toml"),
+            include_str!("../python/skeleton/subnet.toml"),
+        ];
+        assert!(files.iter().all(|text| text.contains(&format!("\nruntime = {latest}"))));
+        assert!(include_str!("../skeleton/tests/subnet.rs").contains(&format!(".runtime({latest})")));
+    }
+
+    #[test]
     fn a_name_is_a_crate_a_folder_and_a_subnet() {
         for name in ["a", "my-subnet", "x2", "0x".trim_start_matches('0')] {
             assert!(Name::new(name).is_ok(), "{name}");

@@ -14,6 +14,7 @@ use taonet_simulator::{
 fn the_exact_miner_earns_most() -> Result<(), Box<dyn Error>> {
     let mut net = Sim::builder()
         .seed(7)
+        .runtime(495)
         .subnet(SubnetSpec::named("change").tempo(20))
         .work(registry())
         .validator("val-a", 6_000, "honest")

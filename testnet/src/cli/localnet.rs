@@ -11,6 +11,7 @@ use crate::network::{
 use clap::Args;
 use serde_json::json;
 use std::{convert::Infallible, process::ExitCode};
+use taonet_chain::params::runtimes::Runtime;
 use taonet_node::ApiError;
 
 #[derive(Debug, Args)]
@@ -28,13 +29,16 @@ pub(super) struct Localnet {
     #[arg(long, default_value_t = Options::default().sdk_port)]
     #[arg(value_parser = clap::value_parser!(u16).range(1..65_535))]
     port: u16,
+    /// The release of the public network whose rules apply: its number, or `latest` [default: 425]
+    #[arg(long, value_parser = Runtime::parse)]
+    runtime: Option<&'static Runtime>,
 }
 
 impl Localnet {
     /// Runs the network until a signal comes, or until its node ends.
     pub(super) fn run(self, output: Output) -> Outcome {
-        let Localnet { fast, no_purge: continues, insecure: is_open, port } = self;
-        let choices = Choices { has_fast_blocks: fast == "True", continues, is_open, port };
+        let Localnet { fast, no_purge: continues, insecure: is_open, port, runtime } = self;
+        let choices = Choices { has_fast_blocks: fast == "True", continues, is_open, port, runtime };
         block_on(async {
             let mut signals = Signals::listen()?;
             let run = async {

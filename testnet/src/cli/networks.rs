@@ -185,9 +185,11 @@ impl Status {
             && record.neurons.iter().all(|neuron| neuron_state(neuron) == "running" || neuron.is_finished());
         let newest = nodes.iter().map(|(.., status)| status).max_by_key(|status| status.height);
         let safe_mode = newest.and_then(|status| status.safe_mode_until);
+        let runtime = record.runtime().map(|runtime| runtime.number);
         let value = json!({ "id": record.id, "well": is_healthy, "moving": quorum.suffices(), "reach": quorum,
             "blocks": productions.common().map(mode_name), "nodes": nodes.iter().map(node_json).collect::<Vec<_>>(),
-            "neurons": record.neurons.iter().map(neuron_json).collect::<Vec<_>>(), "safe_mode_until": safe_mode });
+            "neurons": record.neurons.iter().map(neuron_json).collect::<Vec<_>>(), "safe_mode_until": safe_mode,
+            "runtime": runtime });
         Output::from(global).result(&value, || {
             let nodes = Table::new(&nodes)
                 .text("NODE", |(node, ..)| &node.name)
@@ -211,7 +213,8 @@ impl Status {
             let tables = crate::screen::with_colored_states(&format!("{nodes}{neurons}"));
             let notice =
                 safe_mode.map(|until| super::screens::safe_mode_notice(until) + "\n").unwrap_or_default();
-            format!("network {id}   genesis {genesis}…{sdk}\n{notice}{tables}{why_no_blocks}")
+            let runtime = runtime.map(|number| format!("   runtime {number}")).unwrap_or_default();
+            format!("network {id}   genesis {genesis}…{runtime}{sdk}\n{notice}{tables}{why_no_blocks}")
         });
         Ok(failure_if(!is_healthy))
     }

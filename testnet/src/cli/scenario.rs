@@ -23,11 +23,13 @@ use std::{
     process::ExitCode,
     time::Instant,
 };
+use taonet_chain::params::runtimes::Runtime;
 use taonet_simulator::{
     HarnessError,
     scenario::{
         BackendKind, Checked, LIBRARY, Report, broken, bundled,
         file::nearest,
+        name_runtime,
         read::{of_change, read},
         report::{Case, Page, csv, html, index, junit},
         run::{CheckResult, distinct},
@@ -70,6 +72,9 @@ pub(super) struct Run {
     /// Override the seed of the scenario file
     #[arg(long)]
     seed: Option<u64>,
+    /// Override the runtime of the scenario file: its number, or `latest`
+    #[arg(long, value_parser = Runtime::parse)]
+    runtime: Option<&'static Runtime>,
     /// Change each scenario as its `fails_if` table describes; the changed scenario must fail
     #[arg(long)]
     broken: bool,
@@ -116,7 +121,7 @@ fn list(output: Output) -> ExitCode {
 
 fn new(name: &str, like: &str, output: Output) -> Outcome {
     let unknown = || CliError::new(format!("no bundled scenario `{like}`"), "See `taonet scenario list`.");
-    let text = bundled(like).ok_or_else(unknown)?;
+    let text = name_runtime(bundled(like).ok_or_else(unknown)?, Runtime::LATEST);
     let text = text.replacen(&format!("name = \"{like}\""), &format!("name = \"{name}\""), 1);
     read(&text).map_err(|error| CliError::new(error.in_file().2, "Choose another name."))?;
     let file = PathBuf::from(format!("{name}.toml"));
@@ -241,6 +246,10 @@ impl Run {
             }
             checked.scenario.seed = self.seed.unwrap_or(checked.scenario.seed);
             checked.scenario.on = self.on.unwrap_or(checked.scenario.on);
+            if let Some(runtime) = self.runtime {
+                let setup = checked.scenario.setup().with_runtime(runtime);
+                (checked.scenario.network, checked.scenario.subnets) = (setup.network, setup.subnets);
+            }
             jobs.push(Job { source, checked });
         }
         distinct(jobs.iter().map(|job| job.checked.scenario.name.get_ref().as_str())).map_err(|error| {
@@ -340,7 +349,8 @@ impl Run {
     fn again(&self, file: &str, report: &Report) -> String {
         let broken = if self.broken { " --broken" } else { "" };
         let (program, file) = (quoted(&program()), quoted(file));
-        format!("{program} scenario run {file} --on {} --seed {}{broken}", report.layer, report.seed)
+        let runtime = self.runtime.map(|runtime| format!(" --runtime {}", runtime.number)).unwrap_or_default();
+        format!("{program} scenario run {file} --on {} --seed {}{runtime}{broken}", report.layer, report.seed)
     }
 }
 

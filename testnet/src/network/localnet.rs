@@ -16,7 +16,7 @@ use std::{
     env, fs, io,
     net::{Ipv4Addr, SocketAddr},
 };
-use taonet_chain::{AccountId, Code, Genesis, Timing, genesis::GenesisAccount};
+use taonet_chain::{AccountId, Code, Genesis, Timing, genesis::GenesisAccount, params::runtimes::Runtime};
 use taonet_node::{ApiError, proto::Block};
 use taonet_subnets::amount::Tao;
 
@@ -35,6 +35,8 @@ pub(crate) struct Choices {
     pub(crate) is_open: bool,
     /// The first of the two ports.
     pub(crate) port: u16,
+    /// The runtime of a new chain; `None` for the first one.
+    pub(crate) runtime: Option<&'static Runtime>,
 }
 
 /// Starts the node, and waits until it answers. The folder stays when the network stops.
@@ -53,12 +55,16 @@ pub(crate) async fn start(home: &Home, choices: Choices) -> Result<Running, ApiE
                 "Swap True and False, or leave out --no-purge.",
             );
         }
+        Some(last) if choices.continues && choices.runtime.is_some_and(|named| last.runtime() != Some(named)) => {
+            return refuse("the kept chain has another runtime", "Leave out --runtime or --no-purge.");
+        }
         Some(last) if choices.continues => last,
         last => {
             last.map(|last| fs::remove_dir_all(last.dir)).transpose().map_err(system)?;
             let (preset, slot_ms) = (Preset::Localnet, Some(slot_ms));
             let options = Options { preset, slot_ms, nodes: 1, sdk_port: 0, ..Options::default() };
             let genesis = Genesis::localnet_image(ID.to_owned(), 1, options.slot_ms.unwrap_or_default());
+            let genesis = genesis.with_runtime(choices.runtime.unwrap_or(Runtime::FIRST));
             let made =
                 fund_wallet(genesis).and_then(|genesis| plan::make_with(home, genesis, Vec::new(), &options));
             made.map_err(|error| planning_error(home, &error))?

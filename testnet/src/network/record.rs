@@ -23,6 +23,10 @@ use std::{
     path::{Component, Path, PathBuf},
     process::Command,
 };
+use taonet_chain::{
+    genesis::{ParamTexts, runtime::read_toml},
+    params::runtimes::Runtime,
+};
 use taonet_chain::AccountId;
 use taonet_node::{
     ApiError, Client,
@@ -258,6 +262,17 @@ pub struct AccountRecord {
 }
 
 impl Record {
+    /// The runtime whose rules the network follows; `None` if its genesis cannot be read.
+    pub fn runtime(&self) -> Option<&'static Runtime> {
+        #[derive(Deserialize)]
+        struct File {
+            #[serde(default)]
+            params: ParamTexts,
+        }
+        let text = fs::read_to_string(self.dir.join("genesis.toml")).ok()?;
+        Some(Runtime::of_params(&read_toml::<File>(&text, &["params"]).ok()?.params))
+    }
+
     /// The name, process and log of each node, and then of each neuron.
     pub fn members(&self) -> impl Iterator<Item = (&str, Option<Process>, &Path)> {
         let nodes = self.nodes.iter().map(|one| (one.name.as_str(), one.process, one.log.as_path()));

@@ -45,12 +45,14 @@ const PRICE_STEP: u64 = 20;
 pub(super) struct Live {
     record: Mutex<Record>,
     is_dev: OnceLock<bool>,
+    runtime: Option<u32>,
 }
 
 #[derive(Clone, Debug, Default, Serialize)]
 pub(super) struct Network {
     pub(super) id: String,
     pub(super) dev: bool,
+    pub(super) runtime: Option<u32>,
     pub(super) height: u64,
     pub(super) branch: u32,
     pub(super) slot_ms: u64,
@@ -136,7 +138,8 @@ impl Live {
         // path.
         record.binary =
             std::env::current_exe().map_err(|error| system("cannot find this program", &error))?;
-        Ok(Live { record: Mutex::new(record), is_dev: OnceLock::new() })
+        let runtime = record.runtime().map(|runtime| runtime.number);
+        Ok(Live { record: Mutex::new(record), is_dev: OnceLock::new(), runtime })
     }
 
     /// The record of the network, updated with any processes that were restarted.
@@ -171,6 +174,7 @@ impl Live {
         let mut network = Network {
             id: record.id.clone(),
             dev: self.is_dev(),
+            runtime: self.runtime,
             slot_ms: record.slot_ms,
             production: mode_name(proto::Production::Interval),
             nodes: record.nodes.iter().zip(&reached).map(node).collect(),
