@@ -8,6 +8,7 @@
 //! 4. The methods of features that this network does not model answer as on a chain on which nobody has used them.
 
 mod baskets;
+mod emission;
 mod neurons;
 mod stakes;
 mod subnets;
@@ -158,6 +159,8 @@ apis! { at;
         get_subnet_hyperparams(netuid: u16) -> Option<SubnetHyperparams> = subnet(at, netuid);
         get_subnet_hyperparams_v2(netuid: u16) -> Option<SubnetHyperparamsV2> = subnet(at, netuid);
         get_subnet_hyperparams_v3(netuid: u16) -> Option<Vec<HyperparamEntry>> = subnet(at, netuid);
+        get_subnet_emission_weights(netuid: u16) -> Option<emission::SubnetEmissionWeightsInfo> =
+            emission::weights(at, netuid);
         get_all_dynamic_info() -> Vec<Option<DynamicInfo>> = all_subnets(at);
         get_all_metagraphs() -> Vec<Option<Metagraph>> = all_subnets(at);
         get_metagraph(netuid: u16) -> Option<Metagraph> = subnet(at, netuid);

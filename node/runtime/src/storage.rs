@@ -11,6 +11,7 @@
 //!    page of a listing, the node collects and sorts all values of the map key's first part. It looks up the remaining
 //!    parts only for the keys on that page.
 
+mod emission;
 mod items;
 pub(super) mod readers;
 mod timelocks;

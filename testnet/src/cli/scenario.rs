@@ -349,7 +349,8 @@ impl Run {
     fn again(&self, file: &str, report: &Report) -> String {
         let broken = if self.broken { " --broken" } else { "" };
         let (program, file) = (quoted(&program()), quoted(file));
-        let runtime = self.runtime.map(|runtime| format!(" --runtime {}", runtime.number)).unwrap_or_default();
+        let runtime =
+            self.runtime.map(|runtime| format!(" --runtime {}", runtime.number)).unwrap_or_default();
         format!("{program} scenario run {file} --on {} --seed {}{runtime}{broken}", report.layer, report.seed)
     }
 }

@@ -55,7 +55,9 @@ pub(crate) async fn start(home: &Home, choices: Choices) -> Result<Running, ApiE
                 "Swap True and False, or leave out --no-purge.",
             );
         }
-        Some(last) if choices.continues && choices.runtime.is_some_and(|named| last.runtime() != Some(named)) => {
+        Some(last)
+            if choices.continues && choices.runtime.is_some_and(|named| last.runtime() != Some(named)) =>
+        {
             return refuse("the kept chain has another runtime", "Leave out --runtime or --no-purge.");
         }
         Some(last) if choices.continues => last,

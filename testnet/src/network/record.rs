@@ -23,11 +23,11 @@ use std::{
     path::{Component, Path, PathBuf},
     process::Command,
 };
+use taonet_chain::AccountId;
 use taonet_chain::{
     genesis::{ParamTexts, runtime::read_toml},
     params::runtimes::Runtime,
 };
-use taonet_chain::AccountId;
 use taonet_node::{
     ApiError, Client,
     client::Access,

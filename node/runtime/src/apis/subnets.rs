@@ -26,7 +26,7 @@ use taonet_chain::{
         types::{BoundedVec, CommitmentInfo, Data, FixedI128, FixedU128, SubnetIdentityV3},
     },
     ledger::{
-        children,
+        children, emission,
         epochs::{self, Mechanism, Vectors},
         identities,
         neurons::{self, Neuron},
@@ -92,7 +92,10 @@ impl<'a> Subnet<'a> {
     pub(super) fn dividends_of(&self, uid: u16) -> u64 {
         let uid = usize::from(uid);
         let share = |shares: &[u16]| u128::from(shares.get(uid).copied().unwrap_or_default());
-        let (validator, miner) = (share(&self.vectors.dividends), share(&self.vectors.incentive));
+        // The highest 16 bits of the two parts are enough for an estimate.
+        let split = emission::split(self.state, self.netuid);
+        let validator = share(&self.vectors.dividends) * u128::from(split.validator >> 48);
+        let miner = share(&self.vectors.incentive) * u128::from(split.miner >> 48);
         let emission = self.vectors.emission.get(uid).copied().unwrap_or_default();
         // Without usable weights the whole emission goes to validators.
         let earned = (u128::from(emission) * validator).checked_div(validator + miner);
@@ -230,7 +233,7 @@ values! {
     transfers_enabled: bool = self.params.transfers_enabled;
     bonds_reset_enabled: bool = self.params.bonds_reset_enabled;
     user_liquidity_enabled: bool = false;
-    owner_cut_enabled: bool = self.params.owner_cut_enabled;
+    owner_cut_enabled: bool = self.params.owner_cut_enabled && emission::split(self.state, self.netuid).owner > 0;
     owner_cut_auto_lock_enabled: bool = self.params.owner_cut_auto_lock;
     min_childkey_take: Compact<u16> = children::min_take(self.state, self.netuid);
     scaling_law_power: Compact<u16> = self.params.scaling_law_power;

@@ -124,6 +124,8 @@ events! {
         139 SubnetOwnerChanged { netuid: u16, old_coldkey: AccountId, new_coldkey: AccountId };
         140 PerpetualLockUpdated { coldkey: AccountId, netuid: u16, enabled: bool };
         142 RejectLockedAlphaUpdated { coldkey: AccountId, enabled: bool };
+        // The public network's number for this event is not known.
+        200 SubnetEmissionWeightsSet { netuid: u16, weights: Vec<u64> };
         // The public network no longer has this event, or its call.
         143 StakeAndHotkeyTransferred {
             origin_coldkey: AccountId, destination_coldkey: AccountId, origin_hotkey: AccountId,

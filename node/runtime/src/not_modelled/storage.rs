@@ -68,10 +68,6 @@ items! {
         ChildkeyThresholdChecks[B AccountId]: () = None;
         RootAlphaDividendsPerSubnet[I u16, B AccountId]: u64;
         PendingBasketFlushCursor[]: Vec<u8> = None;
-        EmissionBarQuantile[]: FixedU128 = Some(FixedU128 { bits: 11_252_513_884_962_826_240 });
-        EmissionBarRank[]: u16 = Some(32);
-        EmissionGateExponent[]: FixedU128 = Some(FixedU128 { bits: 3 << 64 });
-        EmissionGateBar[]: FixedU128;
         LargestLocked[I u16]: u64;
         LiquidAlphaConsensusMode[I u16]: ConsensusMode = Some(ConsensusMode::Auto);
         CurrentDissolveCleanupStatus[]: DissolveCleanupStatus = None;
@@ -147,8 +143,6 @@ items! {
         CurrentCrowdloanId[]: u32 = None;
     }
     Swap {
-        BalancerTaoReservoir[T u16]: u64;
-        BalancerAlphaReservoir[T u16]: u64;
         ScrapReservoirAlpha[T u16]: u64;
     }
     Contracts {

@@ -13,6 +13,7 @@
 
 use super::{
     Item, Part,
+    emission::{self, setting},
     readers::{
         self, account, all_of, authorities, burned, contract_words, contracts_with, filled, first_of,
         hotkeys, indices, last_adjustment, last_bonds_reset, last_emission, last_of, last_rate_limited,
@@ -63,6 +64,9 @@ use taonet_subnets::{
 
 /// The account that means "no account".
 const NOBODY: AccountId = AccountId([0; 32]);
+
+const ADDED_NETWORK: taonet_chain::params::AddedNetworkParams =
+    taonet_chain::params::AddedNetworkParams::DEFAULT;
 
 /// All items.
 pub(super) fn all() -> Vec<Item> {
@@ -116,7 +120,7 @@ items! {
             |at, ()| Some(word(contracts::wei(params::settings(at.state).limits.gas_price())));
     }
     AlphaAssets {
-        TotalAlphaIssuance[T netuids] = Some(0), of_state(|subnet| subnet.alpha_issuance().units());
+        TotalAlphaIssuance[T netuids] = Some(0), emission::alpha_issuance;
         AlphaBurned[T netuids] = Some(0), burned;
     }
     Timestamp {
@@ -143,6 +147,7 @@ items! {
         };
     }
     Taonet {
+        Runtime[] = Some(ADDED_NETWORK.runtime), setting(|params| params.runtime);
         Governance[] = None, |at, ()| Some(GovernanceInfo::read(at));
         Proposals[T all_of(keys::PROPOSALS)] = None, ProposalInfo::read;
         Guards[B all_of(keys::GUARDS)] = None, GuardInfo::read;
@@ -162,6 +167,8 @@ items! {
         SwapBalancer[T netuids] = Some(Balancer { quote: QuoteWeight::EQUAL.quote() }),
             of_state(|subnet| Balancer { quote: subnet.pool.quote_weight.quote() });
         PalSwapInitialized[T netuids] = Some(false), of_state(|subnet| subnet.pool.initialised);
+        BalancerTaoReservoir[T netuids] = Some(0), emission::tao_reservoir;
+        BalancerAlphaReservoir[T netuids] = Some(0), emission::alpha_reservoir;
     }
     Commitments {
         CommitmentOf[I netuids, T second_of(keys::COMMITMENTS)] = None,
@@ -193,7 +200,18 @@ items! {
         TaoFlowCutoff[] = Some(FixedI128 { bits: 0 }), of_network(|params| FixedI128 { bits: params.flow_cutoff });
         FlowNormExponent[] = Some(FixedU128 { bits: NetworkParams::DEFAULT.flow_exponent }),
             of_network(|params| FixedU128 { bits: params.flow_exponent });
-        MaxMechanismCount[] = Some(2), no_value::<(), u8>;
+        MaxMechanismCount[] = Some(ADDED_NETWORK.max_mechanism_count), setting(|params| params.max_mechanism_count);
+        EmissionBarRank[] = Some(ADDED_NETWORK.emission_bar_rank), setting(|params| params.emission_bar_rank);
+        EmissionBarQuantile[] = Some(FixedU128 { bits: ADDED_NETWORK.emission_bar_quantile }),
+            setting(|params| FixedU128 { bits: params.emission_bar_quantile });
+        EmissionGateExponent[] = Some(FixedU128 { bits: ADDED_NETWORK.emission_gate_exponent }),
+            setting(|params| FixedU128 { bits: params.emission_gate_exponent });
+        EmissionGateBar[] = Some(FixedU128 { bits: 0 }), emission::bar;
+        SubnetEmissionWeightsRateLimit[] = Some(ADDED_NETWORK.split_rate_limit),
+            setting(|params| params.split_rate_limit);
+        SubnetEmissionWeights[I netuids] = None, emission::split;
+        SubnetCreatedViaLease[I netuids] = Some(false), no_value::<u16, bool>;
+        SubnetOwnerCutAccrued[I netuids] = Some(0), emission::owner_cut_accrued;
         MinActivityCutoff[] = Some(360), no_value::<(), u16>;
         WeightsVersionKeyRateLimit[] = Some(5), no_value::<(), u64>;
         NumStakingColdkeys[] = Some(0), |at, ()| Some(claims::claimants(at.state));

@@ -285,6 +285,7 @@ macro_rules! owner_clocks {
 }
 
 owner_clocks! {
+    EmissionWeights split_owner,
     ServingRateLimit serving_rate_limit, MaxDifficulty max_difficulty, AdjustmentAlpha adjustment_alpha,
     ImmunityPeriod immunity_period, MinAllowedWeights min_allowed_weights, Kappa kappa, Rho rho,
     ActivityCutoff activity_cutoff, MinBurn min_burn, MaxBurn max_burn, BondsMovingAverage bonds_moving_average,

@@ -39,7 +39,7 @@ public_types! {
         CommitRevealEnabled, LiquidAlphaEnabled, AlphaValues, WeightCommitInterval, TransferEnabled,
         AlphaSigmoidSteepness, Yuma3Enabled, BondsResetEnabled, ImmuneNeuronLimit, RecycleOrBurn, MaxAllowedUids,
         BurnHalfLife, BurnIncreaseMult, SubnetEmissionEnabled, MinChildkeyTake, ActivityCutoffFactorMilli, TriggerEpoch,
-        CollateralLockShare, CollateralDrainRatio, LiquidAlphaConsensusMode, EpochConsensus
+        CollateralLockShare, CollateralDrainRatio, LiquidAlphaConsensusMode, EpochConsensus, EmissionWeights
     }
 }
 

@@ -6,9 +6,14 @@
 //!    destroyed.
 //! 2. A subnet's new alpha is set aside for its owner, its miners, its validators and the stakers on root. In some
 //!    blocks, root's part is recycled instead. The rounding remainder counts as issued, but nobody gets it.
+//!    What a split burns and recycles is in [`NewerRules`], and counts towards the sum.
 //! 3. Each block also claims root dividends for some randomly drawn coldkeys. These dividends were set aside in earlier
 //!    blocks, so they are not part of this block's emission. They are listed here because the *block step* pays both
 //!    them and the emission. The block step is the chain's `on_initialize`.
+
+mod newer;
+
+pub use newer::{GateEffect, Gated, NewerRules, SplitEffect, Waiting};
 
 use super::{BlockTrace, Names, long_decimal, short, trace::adds_up, wide_decimal};
 use crate::HarnessError;
@@ -123,7 +128,7 @@ pub struct SubnetEmission {
     pub price_share: f64,
     /// The fraction of the miners' incentive that the last epoch withheld from the owner's own miners.
     pub miner_burned: f64,
-    /// The subnet's share of the TAO, after the reduction for withheld incentive.
+    /// The subnet's share of the TAO, after the reduction for withheld incentive, and after the emission gate.
     pub share: f64,
     /// Whether governance allows the subnet to get TAO.
     pub enabled: bool,
@@ -174,7 +179,7 @@ pub struct SetAside {
 /// The parts do not add up.
 pub fn emission(trace: &BlockTrace, state: &dyn StateRead) -> Result<Emission, HarnessError> {
     let mut emission = Emission { block: trace.block, entries_checked: trace.entries, ..Emission::default() };
-    let mut subnets = BTreeMap::new();
+    let (mut subnets, newer) = (BTreeMap::new(), NewerRules::of(trace));
     let (mut candidates, mut rules) = (Vec::new(), (ShareRule::default(), InjectionRule::default()));
     for event in &trace.step_events {
         match event {
@@ -182,7 +187,7 @@ pub fn emission(trace: &BlockTrace, state: &dyn StateRead) -> Result<Emission, H
             StepEvent::Offered { candidate, .. } => candidates.push(*candidate),
             _ => {}
         }
-        add(event, &mut emission, &mut subnets);
+        add(event, &mut emission, &mut subnets, &newer);
     }
     emission.share_rule = describe(match rules.0 {
         ShareRule::PriceAndMiners => Share::PriceAndMiners,
@@ -203,11 +208,14 @@ pub fn emission(trace: &BlockTrace, state: &dyn StateRead) -> Result<Emission, H
         (subnet.share, subnet.price_share) = (long_decimal(share), long_decimal(price_share));
         subnet.name = identities::subnet_name(state, subnet.netuid);
     }
+    for (subnet, gated) in subnets.values_mut().zip(newer.gate.iter().flat_map(|gate| &gate.subnets)) {
+        subnet.share = gated.after;
+    }
     let moving_price = |candidate: &Candidate| price_of(candidate.moving_price);
     emission.price_sum = candidates.iter().map(moving_price).sum();
     emission.root_sells = root_sells(&candidates);
     emission.subnets = subnets.into_values().collect();
-    check(&emission)?;
+    check(&emission, &newer)?;
     Ok(emission)
 }
 
@@ -246,7 +254,12 @@ pub fn halving(state: &dyn StateRead, height: u64) -> Result<Halving, HarnessErr
 }
 
 /// Records one event of the block step in `emission` and `subnets`.
-fn add(event: &StepEvent, emission: &mut Emission, subnets: &mut BTreeMap<u16, SubnetEmission>) {
+fn add(
+    event: &StepEvent,
+    emission: &mut Emission,
+    subnets: &mut BTreeMap<u16, SubnetEmission>,
+    newer: &NewerRules,
+) {
     match event {
         StepEvent::Minted(tao) => emission.minted = tao.units(),
         StepEvent::Destroyed(tao) => emission.destroyed = tao.units(),
@@ -273,9 +286,11 @@ fn add(event: &StepEvent, emission: &mut Emission, subnets: &mut BTreeMap<u16, S
         StepEvent::SetAside { netuid, emission, accrual } => {
             let parts = [accrual.owner, accrual.server, accrual.validator, accrual.root, accrual.recycled];
             let [owner, miners, validators, root, recycled] = parts.map(Alpha::units);
-            // Four parts are rounded down, so the dust is at most 3 units. Capping it makes `check` fail if more is
-            // missing.
-            let dust = emission.units().saturating_sub(owner + miners + validators + root + recycled).min(3);
+            // Four parts are rounded down, or six of a split. Capping the dust makes `check` fail if more is missing.
+            let (removed, most) =
+                newer.split(*netuid).map_or((0, 3), |split| (split.burned + split.recycled, 6));
+            let assigned = owner + miners + validators + root + recycled + removed;
+            let dust = emission.units().saturating_sub(assigned).min(most);
             let subnet = entry(subnets, *netuid);
             subnet.alpha_out = emission.units();
             subnet.set_aside = SetAside { owner, miners, validators, root, recycled, dust };
@@ -305,12 +320,13 @@ fn price_of(moving_price: I96F32) -> f64 {
     long_decimal(moving_price.convert::<U64F64>())
 }
 
-fn check(emission: &Emission) -> Result<(), HarnessError> {
+fn check(emission: &Emission, newer: &NewerRules) -> Result<(), HarnessError> {
     let Emission { block, minted, tao_in, spent, refused, destroyed, .. } = *emission;
     adds_up(format!("the TAO of block {block}"), &[tao_in, spent, refused, destroyed], minted)?;
     emission.subnets.iter().try_for_each(|subnet| {
         let SetAside { owner, miners, validators, root, recycled, dust } = subnet.set_aside;
-        let parts = [owner, miners, validators, root, recycled, dust];
+        let removed = newer.split(subnet.netuid).map_or(0, |split| split.burned + split.recycled);
+        let parts = [owner, miners, validators, root, recycled, removed, dust];
         adds_up(format!("the alpha of subnet {}", subnet.netuid), &parts, subnet.alpha_out)
     })
 }

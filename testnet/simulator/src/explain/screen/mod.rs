@@ -7,7 +7,7 @@
 
 use super::{
     amount,
-    emission::{Emission, SubnetEmission},
+    emission::{Emission, NewerRules, SubnetEmission},
     error::Explained,
     grouped, percent,
     price::{Price, Trade},
@@ -23,6 +23,7 @@ macro_rules! step {
 
 mod baskets;
 mod epoch;
+mod newer;
 mod part;
 mod risks;
 
@@ -180,6 +181,11 @@ pub fn errors(errors: &[Explained]) -> String {
 
 /// The text about the emission of a block.
 pub fn emission(emission: &Emission, formulas: bool) -> String {
+    emission_with(emission, &NewerRules::default(), formulas)
+}
+
+/// Like [`emission`], and also shows the gate, the splits and the reservoirs.
+pub fn emission_with(emission: &Emission, rules: &NewerRules, formulas: bool) -> String {
     let mut page = Page::new(formulas);
     let minted = exact(emission.minted);
     page.line(&format!("Emission of block {}: {minted} τ minted", grouped(emission.block)));
@@ -224,7 +230,8 @@ pub fn emission(emission: &Emission, formulas: bool) -> String {
     if !lagging.is_empty() && follows_price {
         step!(page, "", "← subnet {}: {SLOW_MOVING_PRICE}", lagging.join(", "));
     }
-    emission.subnets.iter().for_each(|subnet| of_subnet(&mut page, subnet, emission.injection_rule));
+    rules.gate.iter().for_each(|gate| newer::gate(&mut page, emission, gate));
+    emission.subnets.iter().for_each(|subnet| of_subnet(&mut page, subnet, emission.injection_rule, rules));
     claims(&mut page, emission);
     page.line("");
     page.line(&format!(
@@ -257,7 +264,7 @@ fn title(subnet: &SubnetEmission) -> String {
     format!("{} {}", subnet.netuid, subnet.name).trim().to_owned()
 }
 
-fn of_subnet(page: &mut Page, subnet: &SubnetEmission, rule: &str) {
+fn of_subnet(page: &mut Page, subnet: &SubnetEmission, rule: &str, rules: &NewerRules) {
     page.line("");
     page.line(&format!("Subnet {}", title(subnet)));
     let is_capped = subnet.wanted_alpha > subnet.alpha_allowed + 1.0;
@@ -277,20 +284,33 @@ fn of_subnet(page: &mut Page, subnet: &SubnetEmission, rule: &str) {
     step!(page, "", "({rule}; the root proportion is {})", percent(subnet.root_proportion));
     page.formula("added α = min(the subnet's τ / price, limit); added τ = added α × price");
     step!(page, "", "{} τ and {} α into the pool", exact(subnet.tao_in), exact(subnet.alpha_in));
+    rules
+        .reservoirs
+        .iter()
+        .filter(|one| one.netuid == subnet.netuid)
+        .for_each(|one| newer::reservoir(page, one));
     step!(page, " 3 bought", "{} α for {} τ, kept by the chain", exact(subnet.bought), exact(subnet.spent));
     let alpha_out = exact(subnet.alpha_out);
     step!(page, " 4 alpha", "{alpha_out} α for its participants, which the next epoch pays:");
-    page.formula("after the owner's cut, miners get one half; validators and root share the other");
+    let split = rules.split(subnet.netuid);
+    match split {
+        Some(split) => newer::split(page, split),
+        None => {
+            page.formula("after the owner's cut, miners get one half; validators and root share the other")
+        }
+    }
     let aside = subnet.set_aside;
     let parts = [
         ("owner", aside.owner),
         ("miners", aside.miners),
         ("validators", aside.validators),
         ("root", aside.root),
-        ("recycled", aside.recycled),
+        ("burned", split.map_or(0, |split| split.burned)),
+        ("recycled", aside.recycled + split.map_or(0, |split| split.recycled)),
         ("dust", aside.dust),
     ];
-    let shown = parts.into_iter().filter(|(name, amount)| *amount > 0 || *name != "recycled");
+    let shown =
+        parts.into_iter().filter(|(name, amount)| *amount > 0 || !["burned", "recycled"].contains(name));
     let all = subnet.alpha_out.max(1) as f64;
     let row = |(name, amount): (&str, u64)| [name.to_owned(), exact(amount), share(amount as f64 / all)];
     page.table(16, ["FOR", "ALPHA", "PART"], &shown.map(row).collect::<Vec<_>>());

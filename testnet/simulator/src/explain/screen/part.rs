@@ -34,7 +34,8 @@ pub const PAYMENT_KINDS: [PaymentKind; 7] = [
         title: "Miners",
         sum: |sums| sums.miners,
         reason: "incentive",
-        rule: "after the owner's cut, miners get half of the alpha, in proportion to their incentives",
+        rule: "miners get their part of the alpha in proportion to their incentives; by default, that part is half of \
+               what the owner's cut leaves",
     },
     PaymentKind {
         word: "takes",
@@ -64,8 +65,8 @@ pub const PAYMENT_KINDS: [PaymentKind; 7] = [
         title: "Owner",
         sum: |sums| sums.owner,
         reason: "owner",
-        rule: "if owner_cut_enabled is set, the subnet's owner gets subnet_owner_cut of this alpha, whatever the \
-               weights are; the cut becomes stake with the owner's hotkey",
+        rule: "the subnet's owner gets its cut of this alpha, whatever the weights are (see `taonet subnets split`); \
+               the cut becomes stake with the owner's hotkey",
     },
     PaymentKind {
         word: "withheld",

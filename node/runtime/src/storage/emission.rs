@@ -1,0 +1,39 @@
+//! Reads the storage items of the emission gate, the splits and the reservoirs.
+//!
+//! A runtime without these rules shows the defaults, and the split that equals the owner's cut.
+
+use crate::BlockState;
+use taonet_chain::{
+    extrinsic::types::{BoundedVec, FixedU128},
+    ledger::{added_params, emission, subnets},
+    params::AddedNetworkParams,
+};
+
+/// Reads a parameter of the network.
+pub(super) fn setting<V>(read: fn(&AddedNetworkParams) -> V) -> impl Fn(&BlockState<'_>, ()) -> Option<V> {
+    move |at: &BlockState<'_>, ()| Some(read(&added_params::network(at.state)))
+}
+
+pub(super) fn bar(at: &BlockState<'_>, (): ()) -> Option<FixedU128> {
+    Some(FixedU128 { bits: emission::gate_bar(at.state).to_bits() })
+}
+
+pub(super) fn split(at: &BlockState<'_>, netuid: u16) -> Option<BoundedVec<u64>> {
+    subnets::exists(at.state, netuid).then(|| BoundedVec(emission::split(at.state, netuid).parts().to_vec()))
+}
+
+pub(super) fn owner_cut_accrued(at: &BlockState<'_>, netuid: u16) -> Option<u64> {
+    Some(emission::owner_cut_accrued(at.state, netuid)?.units())
+}
+
+pub(super) fn tao_reservoir(at: &BlockState<'_>, netuid: u16) -> Option<u64> {
+    super::readers::positive(emission::reservoir(at.state, netuid).tao.units())
+}
+
+pub(super) fn alpha_reservoir(at: &BlockState<'_>, netuid: u16) -> Option<u64> {
+    super::readers::positive(emission::reservoir(at.state, netuid).alpha.units())
+}
+
+pub(super) fn alpha_issuance(at: &BlockState<'_>, netuid: u16) -> Option<u64> {
+    subnets::exists(at.state, netuid).then(|| emission::alpha_issuance(at.state, netuid).units())
+}

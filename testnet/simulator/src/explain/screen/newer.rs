@@ -1,0 +1,59 @@
+//! Formats what the gate, the split and the reservoir did to the emission of a block.
+
+use super::{Page, exact, grouped, percent, title};
+use crate::explain::emission::{Emission, GateEffect, Gated, SplitEffect, Waiting};
+
+/// Where the bar is, and what each subnet gains or loses.
+pub(super) fn gate(page: &mut Page, emission: &Emission, gate: &GateEffect) {
+    let (bar, next) = (percent(gate.bar), grouped(gate.next_bar_in_block));
+    let chosen = match gate.rank {
+        0 => format!("the share at which the largest subnets together reached {}", percent(gate.quantile)),
+        rank if usize::from(rank) > gate.subnets.len() => {
+            format!("the smallest share, as there is no rank {rank}")
+        }
+        rank => format!("the share with rank {rank}"),
+    };
+    if gate.bar == 0.0 {
+        return page.step(" gate", "there is no bar yet, because no subnet has a share");
+    }
+    step!(page, " gate", "the bar is {bar}: it was {chosen}. It is chosen again in block {next}");
+    page.step("", "a subnet keeps half of its share at the bar, more above it, and less below it");
+    page.formula(&format!(
+        "kept = 1 / (1 + (bar / before)^{}); share = before × kept, normalized",
+        gate.exponent
+    ));
+    let row = |(subnet, gated): (_, &Gated)| {
+        let sign = if gated.gain < 0 { '−' } else { '+' };
+        let gain = format!("{sign}{}", exact(gated.gain.unsigned_abs()));
+        [title(subnet), percent(gated.before), percent(gated.kept), percent(gated.after), gain]
+    };
+    let rows: Vec<_> = emission.subnets.iter().zip(&gate.subnets).map(row).collect();
+    page.table(2, ["SUBNET", "BEFORE", "KEPT", "SHARE", "GAIN(τ)"], &rows);
+    if gate.subnets.iter().any(|subnet| subnet.before > gate.bar && subnet.kept < 0.25) {
+        let why = "← far above the bar, the chain's power overflows and a subnet keeps nothing, as in subtensor. To \
+                   raise the bar: taonet dev set-param emission_bar_rank 1";
+        page.step("", why);
+    }
+}
+
+/// The parts that the owner chose, and what root takes of them.
+pub(super) fn split(page: &mut Page, split: &SplitEffect) {
+    let SplitEffect { burn, recycle, owner, validator, miner, root_baseline, .. } = *split;
+    let parts = [
+        ("burn", burn),
+        ("recycle", recycle),
+        ("owner", owner),
+        ("validators", validator),
+        ("miners", miner),
+    ];
+    page.list(" split", &parts.map(|(name, part)| format!("{name} {}", percent(part))));
+    let rest = if root_baseline >= validator { ", which leaves validators nothing" } else { "" };
+    step!(page, "", "root gets up to {} of all, out of the validators' part{rest}", percent(root_baseline));
+    page.formula("root = min(41 % × root proportion, validators' part); the owner cannot change the 41 %");
+}
+
+/// The liquidity that has not entered a pool yet.
+pub(super) fn reservoir(page: &mut Page, waiting: &Waiting) {
+    let (tao, alpha) = (exact(waiting.tao), exact(waiting.alpha));
+    step!(page, "", "← {tao} τ and {alpha} α wait in the reservoir: the pool's weights cannot take more");
+}
