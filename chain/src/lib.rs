@@ -212,6 +212,8 @@ mod book {
         Supply = "supply.md",
         Pools = "pools.md",
         Sharing = "sharing.md",
+        Gate = "gate.md",
+        Split = "split.md",
         Injection = "injection.md",
         Staking = "staking.md",
         Delegation = "delegation.md",

@@ -473,7 +473,12 @@ impl Node<'_> {
         let explained = explain::emission::emission(&trace, &before);
         before.finish()?;
         let explained = explained.map_err(disagreement)?.named(&names::all(self.global));
-        self.output.result(&explained, || screen::emission(&explained, formulas));
+        let rules = explain::emission::NewerRules::of(&trace);
+        let mut value = serde_json::json!(explained);
+        for (key, more) in serde_json::json!(rules).as_object().into_iter().flatten() {
+            value[key] = more.clone();
+        }
+        self.output.result(&value, || screen::emission_with(&explained, &rules, formulas));
         Ok(())
     }
 

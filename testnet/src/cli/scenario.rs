@@ -471,6 +471,7 @@ mod tests {
         let file = folder.join("a scenario.toml");
         fs::write(&file, VALID).expect("writing succeeds");
         Run {
+            runtime: None,
             which: vec![file.display().to_string()],
             on: None,
             seed: None,

@@ -45,14 +45,14 @@ const PRICE_STEP: u64 = 20;
 pub(super) struct Live {
     record: Mutex<Record>,
     is_dev: OnceLock<bool>,
-    runtime: Option<u32>,
+    runtime: Option<u16>,
 }
 
 #[derive(Clone, Debug, Default, Serialize)]
 pub(super) struct Network {
     pub(super) id: String,
     pub(super) dev: bool,
-    pub(super) runtime: Option<u32>,
+    pub(super) runtime: Option<u16>,
     pub(super) height: u64,
     pub(super) branch: u32,
     pub(super) slot_ms: u64,

@@ -9,6 +9,7 @@ mod baskets;
 mod for_contracts;
 mod governance;
 pub(super) mod proxies;
+mod split;
 mod stake;
 mod subnets;
 mod weights;
@@ -35,6 +36,7 @@ pub(super) fn commands() -> Vec<ChainCommand> {
         accounts::channels(),
         subnets::commands(),
         subnets::administration(),
+        split::commands(),
         weights::commands(),
         for_contracts::commands(),
         proxies::commands(),

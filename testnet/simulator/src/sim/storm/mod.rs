@@ -16,6 +16,7 @@
 //!    storm in stake mode may begin with an extra test: one authority starts late, and some other nodes crash at that
 //!    moment.
 
+mod emission;
 mod proxies;
 mod run;
 mod timelocks;
@@ -328,6 +329,7 @@ impl Load {
                 let of_extension = match tip % 24 {
                     // Timelocks are rare, because each takes milliseconds to open.
                     1 => timelocks::draw(self, &mut Random::new(tip), height),
+                    2 => emission::draw(self, &mut Random::new(tip)),
                     _ => proxies::draw(self, &mut Random::new(tip)).filter(|_| tip.is_multiple_of(3)),
                 };
                 match of_extension {

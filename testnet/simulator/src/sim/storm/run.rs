@@ -34,6 +34,7 @@ use taonet_chain::{
         stakes,
         subnets::ROOT,
     },
+    params::runtimes::Runtime,
     state::StateRead,
 };
 use taonet_consensus::{Agreement, DoubleSignGuard, Replica, Store, Time};
@@ -50,6 +51,11 @@ const MAX_CALL: u64 = 24;
 const MAX_SURVIVING: u64 = 4;
 
 impl Storm {
+    /// The runtime of the storm's network. Consecutive seeds take turns with the runtimes.
+    pub fn runtime(&self) -> &'static Runtime {
+        &Runtime::ALL[(self.seed % Runtime::ALL.len() as u64) as usize]
+    }
+
     /// Runs the storm.
     ///
     /// # Errors
@@ -101,6 +107,7 @@ impl Run {
         options = options.timing(storm.timing).gossip(plan.gossip).history(plan.history);
         (options.trace, options.late) = (storm.trace, plan.late.into_iter().collect());
         options.twins.clone_from(&plan.twins);
+        options.genesis = options.genesis.with_runtime(storm.runtime());
         if plan.by_stake {
             elect_by_stake(&mut options.genesis, &plan);
         }
