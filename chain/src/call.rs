@@ -450,8 +450,9 @@ calls! {
         destination_coldkey: AccountId, origin_hotkey: AccountId, destination_hotkey: AccountId, origin_netuid: u16,
         destination_netuid: u16, amount: Alpha, min_received: Alpha
     } costs 800 + on_root(*origin_netuid) + on_root(*destination_netuid);
-    /// Turns the signer's shares of one root validator's basket into root stake.
-    212 claim_root_with_hotkey ClaimRootWithHotkey { hotkey: AccountId } costs 1_500;
+    /// Turns the signer's shares of one root validator's basket into root stake. The cost covers a holding on each of
+    /// 128 subnets, so that the call can be in a batch.
+    212 claim_root_with_hotkey ClaimRootWithHotkey { hotkey: AccountId } costs 20_000;
     /// Buys shares of a root validator's basket with TAO of the signer.
     213 stake_into_basket StakeIntoBasket { hotkey: AccountId, amount: Tao } costs 1_500;
 }

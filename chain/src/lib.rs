@@ -219,6 +219,7 @@ mod book {
         Delegation = "delegation.md",
         Locks = "locks.md",
         Claims = "claims.md",
+        Baskets = "baskets.md",
         Weights = "weights.md",
         Tempo = "tempo.md",
         Yuma = "yuma.md",

@@ -1,4 +1,4 @@
-//! Slots on root that cost TAO instead of stake (runtime-495.md section 2).
+//! Slots on root that cost TAO instead of stake (smaller-rules.md section 2).
 //!
 //! Rules:
 //! 1. A slot on root costs root's registration price, which rises and falls like that of a subnet. The TAO is recycled.
