@@ -111,7 +111,7 @@ fn runtime_425_has_none_of_the_choices() {
     chain.refuses(OWNER, set("max_allowed_uids", "257"), ValueNotInBounds);
     chain.refuses(OWNER, set("registration_allowed", "false"), BadOrigin);
     chain.next_epoch();
-    assert_eq!(crate::ledger::liquid::stored(&chain.state, 1), []);
+    assert_eq!(crate::ledger::liquid::stored(&chain.state, 1), [0u16; 0]);
 }
 
 #[test]
