@@ -176,6 +176,16 @@ fn search(is_wanted: impl Fn(&&Named) -> bool) -> Option<&'static Named> {
     all.iter().copied().find(is_wanted)
 }
 
+/// Gives the key with this URI a name for the rest of this process, unless the name is taken. Returns the key's account.
+pub(super) fn learn(name: &str, uri: &str) -> Result<AccountId, ApiError> {
+    let account = key(uri)?.account();
+    let (all, _) = &mut *KNOWN.lock().unwrap_or_else(PoisonError::into_inner);
+    if all.iter().all(|old| old.name != name) {
+        all.push(Box::leak(Box::new(Named { name: name.into(), account, uri: Some(uri.into()) })));
+    }
+    Ok(account)
+}
+
 /// Finds an account by its name. A known URI may be written without its slashes.
 fn find(name: &str) -> Option<&'static Named> {
     search(|one| one.name == name).or_else(|| search(|one| one.name.strip_prefix("//") == Some(name)))

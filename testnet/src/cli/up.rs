@@ -85,6 +85,9 @@ pub(super) struct Up {
     /// Start the network from a network file or a scenario; the file's programs run in the file's folder
     #[arg(long, value_name = "FILE", conflicts_with_all = ["preset", "nodes", "consensus"])]
     setup: Option<PathBuf>,
+    /// Run the programs of --setup in this folder instead
+    #[arg(long, value_name = "FOLDER", requires = "setup")]
+    workdir: Option<PathBuf>,
     /// Start from a copy of another network's subnet. Pass a file with the output of `taonet fork`, or a node's URL
     /// together with --netuid, such as wss://entrypoint-finney.opentensor.ai:443 --netuid 64. In a fork, --run names
     /// neurons by UID: 12=COMMAND
@@ -267,7 +270,7 @@ impl Up {
             subnets: self.subnets(),
             nodes,
             setup,
-            folder: source.map_or_else(|| ".".into(), |source| source.folder),
+            folder: self.workdir.clone().or(source.map(|source| source.folder)).unwrap_or_else(|| ".".into()),
             sdk_port: self.sdk_port,
             fork,
             archive: self.archive,

@@ -19,7 +19,7 @@ use super::{
     record::{NeuronRecord, Record},
     wallet,
 };
-use std::time::Duration;
+use std::{collections::BTreeMap, time::Duration};
 use taonet_chain::AccountId;
 use taonet_node::{ApiError, client::Client, proto::Metagraph};
 use tokio::time::{Instant, sleep};
@@ -37,11 +37,14 @@ pub(super) async fn before_block(
 ) -> Result<(), ApiError> {
     let (started, in_scenario) = (Instant::now(), slot.is_none());
     let is_excused = |one: &NeuronRecord| one.is_killed() || NodeState::of(one.process) == NodeState::Paused;
+    let mut metagraphs = BTreeMap::new();
     for (index, neuron) in record.neurons.clone().iter().enumerate().filter(|(_, one)| one.is_awaited()) {
         // If the subnet was dissolved, there is no metagraph and nothing to wait for.
-        let metagraph =
-            if neuron.program.is_some() { client.metagraph(neuron.netuid).await.ok() } else { None };
-        let mut missing = metagraph.and_then(|metagraph| missing(neuron, &metagraph, in_scenario));
+        if neuron.program.is_some() && !metagraphs.contains_key(&neuron.netuid) {
+            metagraphs.insert(neuron.netuid, client.metagraph(neuron.netuid).await.ok());
+        }
+        let metagraph = neuron.program.as_ref().and_then(|_| metagraphs[&neuron.netuid].as_ref());
+        let mut missing = metagraph.and_then(|metagraph| missing(neuron, metagraph, in_scenario));
         if missing.is_some() && has_done_its_part(client, neuron).await.map_err(request_failure)? {
             missing = None;
         }

@@ -214,6 +214,16 @@ impl Participants {
         settled.into_iter().for_each(|(actor, accepted)| self.settled(actor, accepted));
     }
 
+    /// Lets the neurons with this name act like neurons without a program, or as described again.
+    pub(super) fn set_stopped(&mut self, setup: &NetworkSpec, name: &str, is_stopped: bool) {
+        for (neurons, (_, subnet)) in self.subnets.iter_mut().zip(setup.numbered()) {
+            let all = neurons.is_idle.iter_mut().zip(subnet.members());
+            for (is_idle, member) in all.filter(|(_, member)| member.name == name) {
+                *is_idle = is_stopped || member.is_idle;
+            }
+        }
+    }
+
     fn settled(&mut self, actor: Actor, accepted: bool) {
         if let Actor::Validator(netuid, at) = actor
             && let Some(neurons) = self.subnets.iter_mut().find(|neurons| neurons.netuid == netuid)
@@ -341,7 +351,9 @@ impl Market<'_> {
         let netuid = neurons.netuid;
         let validators = (0..neurons.validators.len()).map(|at| Actor::Validator(netuid, at));
         let all = validators.chain((0..neurons.miners.len()).map(|at| Actor::Miner(netuid, at)));
-        let actors: Vec<_> = all.zip(neurons.is_idle.clone()).filter(|(actor, _)| acts(*actor)).collect();
+        let joins = |actor| matches!(actor, Actor::Miner(_, at) if neurons.miners[at].joins.is_some());
+        let has_work = |&(actor, is_idle): &(Actor, bool)| acts(actor) && (!is_idle || joins(actor));
+        let actors: Vec<_> = all.zip(neurons.is_idle.clone()).filter(has_work).collect();
         if actors.is_empty() {
             return;
         }
@@ -352,7 +364,6 @@ impl Market<'_> {
                 Actor::Miner(_, at) if is_idle => {
                     Vec::from_iter(self.subnets[index].miners[at].registration(netuid, view.height))
                 }
-                _ if is_idle => Vec::new(),
                 Actor::Validator(_, at) => self.validate((index, at), &subnet, &rules).into_iter().collect(),
                 Actor::Miner(_, at) => {
                     let miner = &mut self.subnets[index].miners[at];
@@ -436,8 +447,9 @@ impl Market<'_> {
     /// does not exist.
     fn miner(&mut self, netuid: u16, hotkey: AccountId) -> Option<(&mut Miner, u64)> {
         let neurons = self.subnets.iter_mut().find(|neurons| neurons.netuid == netuid)?;
-        let miner = &mut neurons.miners[*neurons.positions.get(&hotkey)?];
-        (!miner.policy.is_offline(self.view.height)).then_some((miner, neurons.timeout_ms))
+        let at = *neurons.positions.get(&hotkey)?;
+        let (miner, is_idle) = (&mut neurons.miners[at], neurons.is_idle[neurons.validators.len() + at]);
+        (!is_idle && !miner.policy.is_offline(self.view.height)).then_some((miner, neurons.timeout_ms))
     }
 
     fn answer(

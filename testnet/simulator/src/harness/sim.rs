@@ -10,6 +10,8 @@
 //! 3. A checkpoint holds everything on which later blocks depend: state, clock, mempool, nonces and participants. A
 //!    test can revert to a checkpoint any number of times.
 
+mod outside;
+
 use super::{
     HarnessError, keys,
     participants::{BlockView, Participants, Request},

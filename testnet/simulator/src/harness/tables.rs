@@ -38,6 +38,8 @@ struct Text<T>(#[serde(with = "as_text")] T);
 #[serde(deny_unknown_fields)]
 struct ValidatorTable {
     name: String,
+    #[serde(default, deserialize_with = "count")]
+    count: Option<u16>,
     uid: Option<u16>,
     #[serde(with = "as_text")]
     stake: Alpha,
@@ -55,6 +57,8 @@ struct ValidatorTable {
 #[serde(deny_unknown_fields)]
 struct MinerTable {
     name: String,
+    #[serde(default, deserialize_with = "count")]
+    count: Option<u16>,
     uid: Option<u16>,
     #[serde(default, with = "as_text")]
     stake: Alpha,
@@ -77,6 +81,20 @@ fn command<'de, D: Deserializer<'de>>(from: D) -> Result<Option<String>, D::Erro
     }
 }
 
+/// The maximum number of neurons in one entry: as many as a subnet can have.
+const MAX_COUNT: u16 = 4_096;
+
+fn count<'de, D: Deserializer<'de>>(from: D) -> Result<Option<u16>, D::Error> {
+    let count = u16::try_from(i64::deserialize(from)?).ok().filter(|count| (1..=MAX_COUNT).contains(count));
+    count.map(Some).ok_or_else(|| de::Error::custom(format!("expected a count from 1 to {MAX_COUNT}")))
+}
+
+/// The names and UIDs that an entry stands for. With a count, they are `name-1`, `name-2`, … from `uid` on.
+fn numbered(name: &str, uid: Option<u16>, count: Option<u16>) -> Vec<(String, Option<u16>)> {
+    let one = |at: u16| (format!("{name}-{}", at + 1), uid.map(|uid| uid.saturating_add(at)));
+    count.map_or_else(|| vec![(name.to_owned(), uid)], |count| (0..count).map(one).collect())
+}
+
 impl From<SubnetTable> for SubnetSpec {
     fn from(table: SubnetTable) -> SubnetSpec {
         let SubnetTable { questions, tempo, shares_per_unit, params, .. } = table;
@@ -94,16 +112,25 @@ impl From<SubnetTable> for SubnetSpec {
             ..usual
         };
         subnet = table.netuid.into_iter().fold(subnet, SubnetSpec::netuid);
-        for ValidatorTable { name, uid, stake, root, coldkey, policy, command, sdk } in table.validators {
-            subnet = uid.into_iter().fold(subnet, |subnet, uid| subnet.uid(&name, uid));
-            subnet.validators.push(ValidatorSpec { name, stake, root, coldkey, policy, command, sdk });
-        }
-        for MinerTable { name, uid, stake, coldkey, policy, joins, command, sdk, wait } in table.miners {
-            subnet = uid.into_iter().fold(subnet, |subnet, uid| subnet.uid(&name, uid));
-            if wait == Some(false) {
-                subnet = subnet.not_waiting_for(&name);
+        for ValidatorTable { name, count, uid, stake, root, coldkey, policy, command, sdk } in
+            table.validators
+        {
+            for (name, uid) in numbered(&name, uid, count) {
+                let (coldkey, policy, command) = (coldkey.clone(), policy.clone(), command.clone());
+                subnet = uid.into_iter().fold(subnet, |subnet, uid| subnet.uid(&name, uid));
+                subnet.validators.push(ValidatorSpec { name, stake, root, coldkey, policy, command, sdk });
             }
-            subnet.miners.push(MinerSpec { name, stake, coldkey, policy, joins, command, sdk });
+        }
+        for MinerTable { name, count, uid, stake, coldkey, policy, joins, command, sdk, wait } in table.miners
+        {
+            for (name, uid) in numbered(&name, uid, count) {
+                let (coldkey, policy, command) = (coldkey.clone(), policy.clone(), command.clone());
+                subnet = uid.into_iter().fold(subnet, |subnet, uid| subnet.uid(&name, uid));
+                if wait == Some(false) {
+                    subnet = subnet.not_waiting_for(&name);
+                }
+                subnet.miners.push(MinerSpec { name, stake, coldkey, policy, joins, command, sdk });
+            }
         }
         subnet
     }

@@ -333,7 +333,7 @@ impl View<'_> {
 
 /// The description of a network, together with its genesis. It translates the names of participants and subnets to keys
 /// and netuids.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Directory {
     pub(super) setup: NetworkSpec,
     pub(super) genesis: Genesis,

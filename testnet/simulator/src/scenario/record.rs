@@ -6,6 +6,8 @@
 //!    alpha, not in rao.
 //! 2. Memory use is bounded. When a series is full, it drops every second point and halves its sampling rate.
 
+mod sim;
+
 use super::file::{Action, AlphaAction};
 use crate::{
     explain::{
