@@ -1,6 +1,7 @@
 //! The block step on a dev network: epochs, payments, claims, and the rules of emission.
 
 mod reveal;
+mod timelocks;
 
 use super::{MAX_CLAIM_ENTRIES, StepEvent, claim_automatically};
 use crate::{

@@ -11,7 +11,7 @@ use taonet_chain::{
     AccountId, Authority, AxonInfo, BatchMode, BlockContext, Call, ConsensusMode, DevOptions, Event, Genesis,
     Hash, Inner, Keypair, PrometheusInfo, Reveal, RootClaimType,
     call::{Field, Identity, SubnetIdentity},
-    dispatch,
+    dispatch, drand,
     genesis::{GenesisNeuron, GenesisStake, GenesisSubnet, ParamText},
     ledger::channels::Channel,
     ledger::{
@@ -433,6 +433,7 @@ fn neurons() -> Vec<Row> {
     let (hotkey, netuid) = (account("//new"), 1);
     let axon = AxonInfo { version: 1, ip: 0x0808_0808, port: 80, ip_type: 4, protocol: 0 };
     let prometheus = PrometheusInfo { version: 1, ip: 0x0808_0808, port: 80, ip_type: 4 };
+    let locked = |round| Field::Timelocked { encrypted: sealed(1_024), round };
     let work = Call::Register { netuid, block_number: 1, nonce: 0, work: Hash::ZERO, coldkey: hotkey };
     vec![
         row("//Two", Call::BurnedRegister { netuid, hotkey }),
@@ -443,7 +444,13 @@ fn neurons() -> Vec<Row> {
         row("//m1", Call::ServeAxonTls { netuid, axon, certificate: vec![7; 65] }),
         row("//m1", Call::ServePrometheus { netuid, prometheus }),
         row("//m1", Call::SetCommitment { netuid, fields: vec![Field::Raw(vec![7; 512]); 3] }),
+        row("//m1", Call::SetCommitment { netuid, fields: [300, 301, 302].map(locked).into() }),
     ]
+}
+
+/// Bytes of this length in the format of the SDK.
+fn sealed(length: usize) -> Vec<u8> {
+    drand::seal(&[1; 32], &vec![7; length - drand::SEAL_BYTES]).expect("a ciphertext")
 }
 
 fn weights() -> Vec<Row> {
@@ -465,6 +472,17 @@ fn weights() -> Vec<Row> {
                 mechanism,
                 commit: vec![7; 5_000],
                 round: 1_000_000,
+                version: 4,
+            },
+        )
+        .after("//Alice", hide()),
+        row(
+            "//val-a",
+            Call::CommitTimelockedWeights {
+                netuid,
+                mechanism,
+                commit: sealed(5_000),
+                round: 300,
                 version: 4,
             },
         )

@@ -10,6 +10,7 @@
 mod contracts;
 mod engine;
 mod replays;
+mod timelocks;
 mod wallet;
 
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -104,8 +105,13 @@ fn transactions_decode_or_fail() {
 fn extrinsics() -> Vec<Vec<u8>> {
     let dest = || MultiAddress::Id(key().account());
     let pay = || ([5u8, 3], dest(), Compact(7u64));
-    let info =
-        Box::new(CommitmentInfo { fields: BoundedVec(vec![Data::Raw(vec![1; 9]), Data::Raw(vec![2; 200])]) });
+    let info = Box::new(CommitmentInfo {
+        fields: BoundedVec(vec![
+            Data::Raw(vec![1; 9]),
+            Data::Raw(vec![2; 200]),
+            Data::TimelockEncrypted { encrypted: vec![3; 20], reveal_round: 9 },
+        ]),
+    });
     // In order: a transfer, a batch, a Sudo call that sets a parameter, a Sudo call that writes raw storage, a
     // commitment, and weights.
     let calls = [

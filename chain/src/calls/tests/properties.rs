@@ -337,7 +337,10 @@ fn call(chain: &MemoryChain, signer: &str, action: &Action, (mechanism, number):
             let round = chain.head.height + ahead;
             let payload =
                 WeightsPayload { hotkey: Some(hotkey.0), uids: row.uids, values: row.values, version_key: 0 };
-            let commit = seal(&round_key(&chain.genesis(), round), &[1; 32], &payload.encode());
+            let commit = match number % 2 {
+                0 => seal(&round_key(&chain.genesis(), round), &[1; 32], &payload.encode()),
+                _ => crate::drand::seal(&[1; 32], &payload.encode()).expect("a ciphertext"),
+            };
             let version = COMMIT_REVEAL_VERSION;
             Call::CommitTimelockedWeights { netuid, mechanism, commit, round, version }
         }

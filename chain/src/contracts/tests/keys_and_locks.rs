@@ -118,6 +118,16 @@ fn weights(world: &mut World) {
         Call::CommitTimelockedWeights { netuid, mechanism, commit: vec![1], round: now + 99, version: 4 };
     world.native("//val-a", &sealed);
     world.gives("getTimelockedWeightCommitCount(uint16,uint64)", (netuid, epoch), 1u16);
+    let (bytes, round) = (vec![1u8], now + 99);
+    world.makes(
+        "commitTimelockedWeights(uint16,bytes,uint64,uint16)",
+        (netuid, bytes.clone(), round, 4u16),
+        &sealed,
+    );
+    for name in ["commitTimelockedMechanismWeights", "commitTimelockedMechanismWeightsV2"] {
+        let signature = format!("{name}(uint16,uint8,bytes,uint64,uint16)");
+        world.makes(&signature, (netuid, 0u16, bytes.clone(), round, 4u16), &sealed);
+    }
     world.mine(18);
     let arguments = (netuid, 0u16, uids(), vec![1u16, 9], vec![1u16], version_key);
     let call = Call::RevealWeights { netuid, mechanism, reveal: reveal(1) };
