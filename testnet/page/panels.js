@@ -140,6 +140,16 @@ const matrix = (topic, title, hint, values, sentence) => ofEpoch(title, hint, he
 const neuronRow = (epoch, neuron) =>
   ({ name: neuron.name, colour: neuron.colour, click: () => explainNeuron(epoch, neuron) });
 
+/** An epoch of Null consensus has no kappa, no trust and no bonds. */
+const isNull = epoch => epoch?.kappa === null;
+
+function trustOf(epoch, validator) {
+  if (!isNull(epoch)) return `trust ${validator.validator_trust.toFixed(4)}`;
+  return validator.vote ? 'leads under Null consensus' : 'earns by stake alone';
+}
+
+const YUMA_PANELS = ['bonds', 'validator_trust', 'consensus'];
+
 /** The panels by their names in scenario files. `data()` feeds the plot whenever a value of `needs()` has changed. */
 const PANELS = {
   miners: ofEpoch('Miners', 'What each earned in this epoch. Choose one to see why.', bars, epoch =>
@@ -158,7 +168,7 @@ const PANELS = {
     cell => [cell.bond, cell.bond], (from, to, cell) => `${from} has ${percent(cell.bond)} of the bonds with ${to}`),
   validators: ofEpoch('Validators', 'Their votes follow stake. Trust falls when weights are clipped.', bars, epoch =>
     validatorsOf(epoch).map(validator => ({
-      ...neuronRow(epoch, validator), note: `trust ${validator.validator_trust.toFixed(4)}`,
+      ...neuronRow(epoch, validator), note: trustOf(epoch, validator),
       text: `${percent(validator.vote)} of the vote`, share: validator.vote,
     }))),
   payments: {
@@ -224,6 +234,7 @@ function addPanel(name, parent = $('#panels')) {
   let shown;
   updates.push(() => {
     const needed = needs();
+    section.hidden = YUMA_PANELS.includes(name) && isNull(shownEpoch());
     if (!shown?.every((value, index) => value === needed[index])) show(data());
     shown = needed;
   });
