@@ -68,13 +68,11 @@ def test_a_client_composes_such_a_call_and_reads_why_it_is_refused(localnet):
         proxy = client.compose(calls.Proxy.add_proxy(delegate=bob, proxy_type="Staking", delay=0))
         remark = client.compose(calls.System.remark(remark="0x00"))
         funding = client.compose(calls.Balances.force_set_balance(who=bob, new_free=10**9))
-        sealed = {"fields": [[{"TimelockEncrypted": {"encrypted": "0x0102", "reveal_round": 7}}]]}
         for call, name in [
             (calls.Utility.batch_all(calls=[remark, proxy, remark]), "Proxy.add_proxy"),
             (calls.Sudo.sudo(call=funding), "Balances.force_set_balance"),
             (calls.Proxy.proxy(real=bob, force_proxy_type=None, call=remark), "Proxy.proxy"),
             (calls.Balances.transfer_keep_alive(dest={"Address20": "0x" + "11" * 20}, value=1), "MultiAddress"),
-            (calls.Commitments.set_commitment(netuid=1, info=sealed), "timelocked field"),
         ]:
             with pytest.raises(Exception, match=f"{name}.* not modelled"):
                 client.submit_call(call, ALICE).raise_for_failure()

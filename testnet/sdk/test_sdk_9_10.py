@@ -129,13 +129,13 @@ def test_weights_openly_and_by_hash(here, localnet):
     set_parameter(here, "commit_reveal_weights_enabled", netuid=netuid, enabled=False)
 
 
-def test_timelocked_weights_are_refused_with_the_reason(here):
+def test_timelocked_weights_without_the_shim_are_refused_with_the_remedy(here):
     netuid = here.subtensor.get_total_subnets()
     # A new subnet has commit-reveal on.
     succeeds(here.subtensor.register_subnet(here.alice))
     set_parameter(here, "weights_set_rate_limit", netuid=netuid, weights_set_rate_limit=0)
     outcome = here.subtensor.set_weights(here.alice, netuid=netuid, uids=[0], weights=[1.0])
-    assert not outcome[0] and "randomness beacon" in outcome[1], outcome
+    assert not outcome[0] and "taonet run" in outcome[1], outcome
 
 
 def test_identity_axon_and_children(here):

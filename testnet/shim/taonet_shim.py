@@ -21,13 +21,11 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from importlib.machinery import ModuleSpec
 from types import ModuleType
-from typing import Any
+from typing import TYPE_CHECKING, Any
 from weakref import WeakKeyDictionary
 
 #: drand's signature of round 1, and when it appeared. A round follows every three seconds.
-SIGNATURE = (
-    "b55e7cb2d5c613ee0b2e28d6750aabbb78c39dcc96bd9d38c2c2e12198df95571de8e8e402a0cc48871c7089a2b3af4b"
-)
+SIGNATURE = "b55e7cb2d5c613ee0b2e28d6750aabbb78c39dcc96bd9d38c2c2e12198df95571de8e8e402a0cc48871c7089a2b3af4b"
 START, PERIOD = 1_692_803_367, 3
 
 #: As on the chain, a round stands for a time if it is a recent one of drand, and this far above the height.
@@ -46,7 +44,9 @@ OF_WEIGHTS = {
     "blocks_since_last_step current_block subnet_reveal_period_epochs",
 }
 
-Function = Callable[..., Any]
+# Every Python program of a network loads this file, also one that runs on Python 3.8.
+if TYPE_CHECKING:
+    Function = Callable[..., Any]
 
 
 class ShimError(RuntimeError):
