@@ -270,7 +270,11 @@ def python(net, *before, code, **variables):
 
 
 def test_without_the_shim_commits_are_refused_with_the_remedy(net):
+    given = {name: net.environment()[name] for name in ("PYTHONPATH", "TAONET_SDK_URL")}
     code = f"""
+# A test's shim ends with its network.
+with here.import_module("taonet._shim").shim_for({given!r}):
+    assert here.library.encrypt(b"", 5)[1] == {height(net) + 5}
 client = here.connected({net.sdk_url!r})
 for send in (lambda: client.set_weights({{3: 1.0}}), lambda: client.commit("my model", 5)):
     try:
