@@ -68,6 +68,7 @@ impl Genesis {
         self.add_root_stakes(&mut state)?;
         self.elect_leaders(&mut state);
         crate::ledger::burned::start(&mut state);
+        self.restore_fork(&mut state)?;
         let authorities = self.choose_authorities(&mut state, &listed)?;
         let changes = state.into_changes();
         let tree = Tree::default();
@@ -147,6 +148,7 @@ impl Genesis {
     fn add_params(&self, state: &mut Overlay<'_>) -> Result<(), Error> {
         let mut network = NetworkParams::fresh();
         let mut texts = self.params.clone();
+        texts.remove(super::fork::KEY);
         match texts.remove(SETTING).as_ref().map(|text| text.0.as_str()) {
             Some("true") => blocks::init_substrate_hashes(state),
             Some("false") | None => {}

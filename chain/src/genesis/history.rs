@@ -5,7 +5,7 @@
 //! 1. A subnet or a neuron without a history is new. A field that is left out has its default.
 //! 2. The new chain starts at the other network's last height ([`Genesis::height`]), so all block numbers can be copied
 //!    unchanged. Neurons keep their age and stay active, and the next epoch runs on schedule.
-//! 3. Only the first mechanism of a subnet is copied.
+//! 3. The histories describe the first mechanism of a subnet. The others are in the table [`fork`](super::fork).
 
 use super::{
     DevOptions, Genesis, GenesisAccount, GenesisNeuron, GenesisRootStake, GenesisSubnet, ParamText,
@@ -41,7 +41,7 @@ use taonet_subnets::{
 /// Parameters that the public network does not have. A copied network takes their values from the development preset.
 const OWN_PARAMS: [&str; 3] = ["era_length", "min_authorities", "jail_blocks"];
 
-fn is_default<T: Default + PartialEq>(value: &T) -> bool {
+pub(super) fn is_default<T: Default + PartialEq>(value: &T) -> bool {
     *value == T::default()
 }
 
@@ -161,14 +161,14 @@ mod fixed {
 }
 
 /// Serializes a `u64` as a string, because it can be too large for a TOML integer.
-mod text {
+pub(super) mod text {
     use super::*;
 
-    pub(super) fn serialize<S: Serializer>(value: &u64, to: S) -> Result<S::Ok, S::Error> {
+    pub(crate) fn serialize<S: Serializer>(value: &u64, to: S) -> Result<S::Ok, S::Error> {
         to.collect_str(value)
     }
 
-    pub(super) fn deserialize<'de, D: Deserializer<'de>>(from: D) -> Result<u64, D::Error> {
+    pub(crate) fn deserialize<'de, D: Deserializer<'de>>(from: D) -> Result<u64, D::Error> {
         ParamText::deserialize(from)?.0.parse().map_err(de::Error::custom)
     }
 }

@@ -11,6 +11,7 @@
 //!    and the [`history`] of each subnet. These fields affect the genesis hash only if they are present.
 
 mod build;
+pub mod fork;
 pub mod history;
 mod localnet;
 mod presets;
@@ -302,7 +303,8 @@ impl Genesis {
     /// # Errors
     /// The TOML is invalid, or a field has an invalid value. The error names the line or the field.
     pub fn from_toml(text: &str) -> Result<Genesis, Error> {
-        let genesis: Genesis = runtime::read_toml(text, &["params"]).map_err(|(message, span)| {
+        fork::check_whole(text)?;
+        let genesis = Genesis::parse(text).map_err(|(message, span)| {
             let before = span.and_then(|span| text.get(..span.start));
             let line = before.map(|before| before.matches('\n').count() + 1);
             let sentence = message.trim_end_matches('.').replace('\n', "; ");
@@ -316,7 +318,7 @@ impl Genesis {
     /// Serializes the genesis as TOML, which [`Genesis::from_toml`] can read back.
     pub fn to_toml(&self) -> String {
         // This cannot fail: the genesis is plain data, and all its keys are text.
-        toml::to_string(self).unwrap_or_default()
+        self.fork_to_toml().unwrap_or_else(|| toml::to_string(self).unwrap_or_default())
     }
 
     /// The genesis hash, which identifies the network.

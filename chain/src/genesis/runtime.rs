@@ -205,7 +205,16 @@ pub fn read_toml<T: DeserializeOwned>(
     path: &[&'static str],
 ) -> Result<T, (String, Option<Range<usize>>)> {
     let located = |error: toml::de::Error| (error.message().to_owned(), error.span());
-    let mut file = DeTable::parse(text).map_err(located)?;
+    read_parsed(text, DeTable::parse(text).map_err(located)?, path)
+}
+
+/// Like [`read_toml`], for a file that is parsed already.
+pub(super) fn read_parsed<T: DeserializeOwned>(
+    text: &str,
+    mut file: Spanned<DeTable<'_>>,
+    path: &[&'static str],
+) -> Result<T, (String, Option<Range<usize>>)> {
+    let located = |error: toml::de::Error| (error.message().to_owned(), error.span());
     let mut table = file.get_mut();
     for name in path {
         let moved = table.remove_entry(KEY);

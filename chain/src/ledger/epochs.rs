@@ -376,6 +376,17 @@ pub(crate) fn set_emission(state: &mut Overlay<'_>, netuid: u16, emission: &Vec<
     EMISSION.put(state, &netuid, emission);
 }
 
+/// Stores the vectors of a mechanism, by UID; only the genesis uses this.
+pub(crate) fn restore_mechanism(
+    state: &mut Overlay<'_>,
+    index: u16,
+    last_update: Vec<u64>,
+    incentive: Vec<u16>,
+) {
+    LAST_UPDATE.put(state, &index, &last_update);
+    INCENTIVE.put(state, &index, &incentive);
+}
+
 /// Stores the bonds of a neuron; only the genesis and tests use this.
 pub(crate) fn set_bonds(state: &mut Overlay<'_>, index: u16, uid: u16, row: &Row) {
     BONDS.put_or_remove(state, &(index, uid), row);

@@ -52,6 +52,11 @@ pub(crate) fn start(state: &mut Overlay<'_>) {
     }
 }
 
+/// Sets the count to that of the network from which the subnet was copied.
+pub(crate) fn restore(state: &mut Overlay<'_>, netuid: u16, amount: Alpha) {
+    ALPHA_BURNED.put_or_remove(state, &netuid, &amount);
+}
+
 /// Removes the count of a dissolved subnet.
 pub(crate) fn forget_subnet(state: &mut Overlay<'_>, netuid: u16) {
     ALPHA_BURNED.remove(state, &netuid);

@@ -28,6 +28,11 @@ pub fn is_suspended(state: &dyn StateRead, hotkey: &AccountId) -> bool {
     SUSPENDED.contains(state, hotkey)
 }
 
+/// Suspends a hotkey that was suspended on the network from which it was copied.
+pub(crate) fn restore(state: &mut Overlay<'_>, hotkey: &AccountId) {
+    SUSPENDED.put(state, hotkey, &());
+}
+
 fn lends(state: &dyn StateRead, netuid: u16, parent: &AccountId) -> bool {
     let is_owner =
         || subnets::subnet(state, netuid).is_some_and(|subnet| subnet.owner_hotkey == Some(*parent));

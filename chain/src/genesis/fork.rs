@@ -1,0 +1,267 @@
+//! The table `[fork]` of a genesis: where a fork comes from, and the copied state for which the histories of subnets and
+//! neurons have no field.
+//!
+//! Rules:
+//! 1. [`Genesis`] and the histories cannot get more fields, because programs build them with literals. So in memory the
+//!    table is an entry of [`Genesis::params`], as the hex of its Borsh encoding. The genesis hash covers it there.
+//! 2. The file of a fork begins with a comment that announces its last line. A file with the first but not the second
+//!    was cut short.
+//! 3. State that the genesis's runtime does not have is not restored. So a fork can run under another runtime.
+
+mod restore;
+
+use super::{
+    Genesis, GenesisAccount, ParamText,
+    history::{is_default, text},
+    runtime,
+};
+use crate::{
+    Error,
+    call::Field,
+    crypto::AccountId,
+    extrinsic::{codec::DecodeAll, types::Data},
+    ledger::{
+        accounts::{BURN_ACCOUNT, EXISTENTIAL_DEPOSIT},
+        identities::MAX_FIELDS,
+        timelocks::MAX_TIMELOCKED_FIELD_BYTES,
+    },
+};
+use borsh::{BorshDeserialize, BorshSerialize};
+use serde::{Deserialize, Serialize};
+use std::ops::Range;
+use taonet_subnets::{amount::Alpha, yuma::Row};
+
+/// The name of the table, and of its entry in [`Genesis::params`].
+pub const KEY: &str = "fork";
+
+const FIRST_LINE: &str =
+    "# A fork of a subnet. The file is whole if it has the line \"# The end of the fork.\"";
+const LAST_LINE: &str = "# The end of the fork.";
+
+/// Defines the structs of the table. A field that has its default value is not written to the file.
+macro_rules! records {
+    ($($(#[$doc:meta])* $name:ident { $($(#[$field_doc:meta])* $field:ident: $type:ty,)* })*) => {$(
+        $(#[$doc])*
+        #[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
+        #[serde(deny_unknown_fields, default)]
+        pub struct $name {
+            $($(#[$field_doc])* #[serde(skip_serializing_if = "is_default")] pub $field: $type,)*
+        }
+    )*};
+}
+
+records! {
+    /// The table `[fork]`.
+    ForkRecord {
+        /// The subnet that was forked.
+        netuid: u16,
+        /// The runtime of the source. The fork's own is the parameter `runtime`.
+        source_runtime: u32,
+        /// What the fork has changed or left out.
+        notes: Vec<String>,
+        /// The pallets and storage items of the source that taonet does not know.
+        not_modelled: Vec<String>,
+        /// Each mechanism's share of the emission, in 65,535ths; empty if the shares are equal.
+        mechanism_split: Vec<u16>,
+        /// The consensus of each mechanism's last epoch, by UID, which liquid alpha can use.
+        consensus: Vec<Vec<u16>>,
+        /// For a subnet with Null consensus, the block of its last Yuma epoch.
+        last_yuma_epoch: Option<u64>,
+        /// The alpha of the subnet that was burned, in base units.
+        burned: Option<Alpha>,
+        /// The parents whose children do not count.
+        suspended: Vec<AccountId>,
+        /// The mechanisms after the first.
+        mechanisms: Vec<ForkMechanism>,
+        /// The commitments of the neurons.
+        commitments: Vec<ForkCommitment>,
+        /// What the timelocked commitments of the neurons have revealed, oldest first.
+        revealed: Vec<ForkRevealed>,
+        /// The collateral of the neurons' owners.
+        collateral: Vec<ForkCollateral>,
+        /// The hotkeys of the subnet that have a UID on root.
+        root_members: Vec<ForkRootMember>,
+        /// The baskets of the subnet's hotkeys.
+        baskets: Vec<ForkBasket>,
+    }
+
+    /// A mechanism after the first. Its vectors have one entry for each UID.
+    ForkMechanism {
+        /// The block in which each neuron last set weights.
+        last_update: Vec<u64>,
+        /// Each neuron's share of the miners' emission in the last epoch, in 65,535ths.
+        incentive: Vec<u16>,
+        /// The neurons that have weights or bonds.
+        ballots: Vec<ForkBallot>,
+    }
+
+    /// The weights and bonds of a neuron in a mechanism.
+    ForkBallot {
+        /// The neuron.
+        uid: u16,
+        /// Its weights: pairs of UID and value.
+        weights: Row,
+        /// Its bonds: pairs of UID and value.
+        bonds: Row,
+    }
+
+    /// The commitment of a neuron.
+    ForkCommitment {
+        /// The neuron.
+        uid: u16,
+        /// The block in which it was published.
+        block: u64,
+        /// Its fields as the public network encodes them, in hex.
+        fields: String,
+    }
+
+    /// A payload that a timelocked commitment has revealed.
+    ForkRevealed {
+        /// The neuron.
+        uid: u16,
+        /// The block that revealed it.
+        block: u64,
+        /// Its bytes, in hex.
+        payload: String,
+    }
+
+    /// The collateral of a neuron's owner. Amounts are in base units.
+    ForkCollateral {
+        /// The neuron.
+        uid: u16,
+        /// The locked part of the stake.
+        locked: Alpha,
+        /// The alpha that is released for each alpha earned, with 64 fraction bits.
+        drain_ratio: String,
+        /// The floor.
+        #[serde(with = "text")]
+        min_locked: u64,
+        /// What the neuron has earned since it has collateral.
+        earned: Alpha,
+    }
+
+    /// The basket of a hotkey. All its shares belong to the hotkey's owner. Its cash is one of root's stakes.
+    ForkBasket {
+        /// The hotkey.
+        hotkey: AccountId,
+        /// The number of shares.
+        #[serde(with = "text")]
+        shares: u64,
+        /// Pairs of netuid and base units of alpha. They are a part of that subnet's `other_alpha`.
+        holdings: Vec<(u16, Alpha)>,
+        /// The root dividends of the forked subnet that are not settled yet. They are a part of `other_alpha` too.
+        waiting: Alpha,
+    }
+
+    /// A neuron of root.
+    ForkRootMember {
+        /// Its hotkey, which a coldkey must own.
+        hotkey: AccountId,
+        /// The block of its registration.
+        registered_at: u64,
+    }
+}
+
+impl ForkCommitment {
+    /// The commitment that has these encoded fields; `None` if this chain cannot store them.
+    pub fn new(uid: u16, block: u64, fields: &[u8]) -> Option<ForkCommitment> {
+        Some(ForkCommitment { uid, block, fields: hex::encode(fields) }).filter(|one| one.fields().is_some())
+    }
+
+    fn fields(&self) -> Option<Vec<Field>> {
+        let all = Vec::<Data>::decode_all(&mut &*hex::decode(&self.fields).ok()?).ok()?;
+        let fields: Vec<Field> = all.into_iter().map(Field::from).collect();
+        (fields.len() <= MAX_FIELDS && fields.iter().all(|field| field.size() <= MAX_TIMELOCKED_FIELD_BYTES))
+            .then_some(fields)
+    }
+}
+
+impl ForkRevealed {
+    /// The payload that a block revealed.
+    pub fn new(uid: u16, block: u64, payload: &[u8]) -> ForkRevealed {
+        ForkRevealed { uid, block, payload: hex::encode(payload) }
+    }
+}
+
+impl ForkRecord {
+    /// Replaces a hotkey.
+    pub fn change_hotkey(&mut self, old: &AccountId, new: &AccountId) {
+        let hotkeys = self.root_members.iter_mut().map(|member| &mut member.hotkey);
+        let hotkeys = hotkeys
+            .chain(self.baskets.iter_mut().map(|basket| &mut basket.hotkey))
+            .chain(&mut self.suspended);
+        hotkeys.filter(|hotkey| *hotkey == old).for_each(|hotkey| *hotkey = *new);
+    }
+}
+
+impl Genesis {
+    /// The table `[fork]`; `None` if this is no fork, or a fork of version 0.1.0.
+    pub fn fork(&self) -> Option<ForkRecord> {
+        borsh::from_slice(&hex::decode(&self.params.get(KEY)?.0).ok()?).ok()
+    }
+
+    /// Sets the table `[fork]`.
+    pub fn set_fork(&mut self, record: &ForkRecord) {
+        // Writing into a vector cannot fail.
+        self.params.insert(KEY.to_owned(), ParamText(hex::encode(borsh::to_vec(record).unwrap_or_default())));
+    }
+
+    /// Adds an account to a fork, unless it is there. Its TAO comes out of the burn account while that has enough, so
+    /// that the issuance, and with it the emission, stays that of the source.
+    pub fn fund_in_fork(&mut self, new: GenesisAccount) {
+        if self.accounts.iter().all(|old| old.account != new.account) {
+            let enough = new.balance.saturating_add(EXISTENTIAL_DEPOSIT);
+            let rest = self
+                .accounts
+                .iter_mut()
+                .filter(|rest| rest.account == BURN_ACCOUNT && rest.balance >= enough);
+            rest.for_each(|rest| rest.balance = rest.balance.saturating_sub(new.balance));
+            self.accounts.push(new);
+        }
+    }
+
+    /// The file of a fork; `None` if the genesis has no table `[fork]`.
+    pub(super) fn fork_to_toml(&self) -> Option<String> {
+        #[derive(Serialize)]
+        struct Table {
+            fork: ForkRecord,
+        }
+        let (fork, mut rest) = (self.fork()?, self.clone());
+        rest.params.remove(KEY);
+        let table = toml::to_string(&Table { fork }).ok()?;
+        Some(format!("{FIRST_LINE}\n{}\n{table}\n{LAST_LINE}\n", rest.to_toml()))
+    }
+
+    /// Parses a genesis file, with or without the table `[fork]`. An error is a message and its place in the file.
+    pub(super) fn parse(text: &str) -> Result<Genesis, (String, Option<Range<usize>>)> {
+        let located = |error: toml::de::Error| (error.message().to_owned(), error.span());
+        let mut file = toml::de::DeTable::parse(text).map_err(located)?;
+        let record = file.get_mut().remove(KEY).map(toml::de::ValueDeserializer::from);
+        let record = record.map(<ForkRecord as Deserialize>::deserialize).transpose().map_err(located)?;
+        let mut genesis: Genesis = runtime::read_parsed(text, file, &["params"])?;
+        record.iter().for_each(|record| genesis.set_fork(record));
+        Ok(genesis)
+    }
+}
+
+/// Checks that the file of a fork is whole (rule 2).
+pub(super) fn check_whole(text: &str) -> Result<(), Error> {
+    let has = |wanted| text.lines().any(|line| line.trim() == wanted);
+    if has(FIRST_LINE) && !has(LAST_LINE) { Err(cut_short()) } else { Ok(()) }
+}
+
+/// Checks what can be checked of a fork of version 0.1.0, which marks no end. A subnet's history is the last of its
+/// tables, so a subnet whose neurons have histories and which has none itself was cut.
+pub fn check_whole_subnets(genesis: &Genesis) -> Result<(), Error> {
+    let last = genesis.subnets.last().filter(|last| genesis.height > 0 && last.history.is_none());
+    let is_cut = last.is_some_and(|last| last.neurons.iter().any(|neuron| neuron.history.is_some()));
+    if is_cut { Err(cut_short()) } else { Ok(()) }
+}
+
+fn cut_short() -> Error {
+    Error::genesis(
+        "",
+        "the file of this fork was cut short",
+        "Copy the whole file, or fork the subnet again.",
+    )
+}
