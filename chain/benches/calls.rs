@@ -18,7 +18,7 @@ use taonet_chain::{
     calls::count_entries, contracts::Message, ethereum::GAS_PER_COST, ledger::params::settings,
     memory::MemoryChain,
 };
-use world::{NOW, block, crowded, execute, prepared, rows};
+use world::{NOW, block, execute, prepared, worlds};
 
 /// Each call is repeated until this much time has passed.
 const TIMEOUT: Duration = Duration::from_millis(100);
@@ -29,10 +29,10 @@ fn main() {
 }
 
 fn measure_calls() {
-    let state = crowded();
+    let worlds = worlds();
     println!("{:>10} {:>8} {:>12}  call", "µs", "cost", "µs per unit");
-    for row in rows() {
-        let before = prepared(&state, &row);
+    for (state, row) in worlds.iter().flat_map(|(state, rows)| rows.iter().map(move |row| (state, row))) {
+        let before = prepared(state, row);
         let (start, mut times) = (Instant::now(), 0u32);
         while times == 0 || start.elapsed() < TIMEOUT {
             drop(black_box(execute(&before, &row.signer, &row.call)));

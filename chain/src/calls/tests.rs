@@ -6,6 +6,7 @@
 //! The rows passed to `check_errors` follow the order of the call's checks. So each row gets further through the checks
 //! than the rows before it.
 
+mod baskets;
 mod channels;
 mod dissolve;
 mod draw;
@@ -23,6 +24,7 @@ mod properties;
 mod proposals;
 mod protection;
 mod proxies;
+mod runtime_495;
 mod single_calls;
 mod stake;
 mod stake_moves;

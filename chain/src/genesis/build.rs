@@ -67,6 +67,10 @@ impl Genesis {
         self.add_emission(&mut state)?;
         self.add_root_stakes(&mut state)?;
         self.elect_leaders(&mut state);
+        // A fork copies the members of root.
+        if !self.params.contains_key("fork") {
+            crate::ledger::baskets::seat_validators(&mut state);
+        }
         crate::ledger::burned::start(&mut state);
         self.restore_fork(&mut state)?;
         let authorities = self.choose_authorities(&mut state, &listed)?;

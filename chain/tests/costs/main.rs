@@ -12,7 +12,7 @@ use taonet_chain::{
     calls::count_entries,
     state::{MemoryState, StateRead},
 };
-use world::{NOW, block, crowded, execute, prepared, rows};
+use world::{NOW, block, execute, latest, prepared, rows, worlds};
 
 /// What a write costs.
 const WRITE: u64 = 4;
@@ -55,7 +55,7 @@ impl StateRead for Counted<'_> {
 
 /// The names of the calls that `rows()` does not cover.
 fn without_row() -> Vec<String> {
-    let named: BTreeSet<&str> = rows().iter().map(|row| row.call.name()).collect();
+    let named: BTreeSet<&str> = rows().iter().chain(&latest::rows()).map(|row| row.call.name()).collect();
     let all = (0..=u8::MAX).filter_map(|number| {
         // The call's number, followed by enough zero bytes to decode the fields of any call.
         let bytes = [&[number][..], &[0; 512]].concat();
@@ -69,10 +69,10 @@ fn without_row() -> Vec<String> {
 #[test]
 fn a_call_pays_for_its_reads_and_writes() {
     assert_eq!(without_row(), Vec::<String>::new(), "calls that are not measured");
-    let state = crowded();
+    let worlds = worlds();
     let (mut too_cheap, mut failing) = (Vec::new(), Vec::new());
-    for row in rows() {
-        let before = prepared(&state, &row);
+    for (state, row) in worlds.iter().flat_map(|(state, rows)| rows.iter().map(move |row| (state, row))) {
+        let before = prepared(state, row);
         let counted = Counted { state: &before, read: Cell::new(0) };
         let (result, writes) = execute(&counted, &row.signer, &row.call);
         let entries =

@@ -4,6 +4,8 @@
 //! 1. The state is built only by the chain's own code: a genesis, block steps, and ordinary calls.
 //! 2. Every list that a call reads has its maximum length.
 
+#[path = "latest.rs"]
+pub(crate) mod latest;
 #[path = "proxies.rs"]
 mod proxies;
 
@@ -214,7 +216,12 @@ impl Row {
     }
 }
 
-/// A row for each call.
+/// Each row with the worst-case state of its runtime.
+pub(crate) fn worlds() -> [(MemoryState, Vec<Row>); 2] {
+    [(crowded(), rows()), (latest::crowded(), latest::rows())]
+}
+
+/// A row for each call of the first runtime.
 pub(crate) fn rows() -> Vec<Row> {
     [
         money(),
@@ -344,6 +351,30 @@ fn moves() -> Vec<Row> {
     let destination_coldkey = account("//Eve");
     vec![
         row("//Ferdie", to_other),
+        row(
+            "//Ferdie",
+            Call::MoveStakeLimit {
+                origin_hotkey: hotkey,
+                destination_hotkey: account("//val-a"),
+                origin_netuid,
+                destination_netuid,
+                amount,
+                limit: 0,
+                allow_partial: true,
+            },
+        ),
+        row(
+            "//Ferdie",
+            Call::TransferStakeAndHotkey {
+                destination_coldkey,
+                origin_hotkey: hotkey,
+                destination_hotkey: account("//val-a"),
+                origin_netuid,
+                destination_netuid: 0,
+                amount,
+                min_received,
+            },
+        ),
         row(
             "//Ferdie",
             Call::TransferStake {

@@ -6,7 +6,7 @@
 //! 2. Before a call changes a hotkey's root stake, the hotkey's waiting dividends are settled.
 //! 3. No call can act for the coldkey that owns the holdings, or give it stake.
 //! 4. There are no claim types, no automatic claims, and no thresholds for single subnets.
-//! 5. A call pays extra for each holding and waiting dividend beyond the first few (`entries.rs`).
+//! 5. A call pays extra for each holding and waiting dividend that its fixed cost does not cover (`entries.rs`).
 
 use crate::{
     calls::{CostMeter, FEW_HOTKEYS, prelude::*, stake::min_stake},
@@ -17,8 +17,8 @@ use crate::{
     params::ParamId,
 };
 
-/// The fixed cost of a call covers this many holdings and waiting dividends.
-const FEW_HOLDINGS: usize = 12;
+/// The part of a call's fixed cost that pays for other work than holdings and waiting dividends.
+const OTHER_WORK: u64 = 300;
 
 /// The cost of valuing a holding, and trading a part of it.
 const PER_TRADE: u64 = 150;
@@ -130,7 +130,8 @@ pub(in crate::calls) fn count(state: &dyn StateRead, origin: &AccountId, call: &
         let waiting = baskets::waiting(state, hotkey).into_iter().map(|(netuid, _)| netuid);
         stakes::netuids_of_stake(state, hotkey, &ESCROW).chain(waiting)
     });
-    meter.add(cost, rows.skip(FEW_HOLDINGS));
+    let covered = call.cost().saturating_sub(OTHER_WORK) / cost;
+    meter.add(cost, rows.skip(usize::try_from(covered).unwrap_or(usize::MAX)));
 }
 
 /// Charges `meter` for the holdings that the dissolution of a subnet sells. They never keep it out of a block.

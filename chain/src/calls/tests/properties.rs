@@ -10,6 +10,7 @@ use crate::{
     calls::COMMIT_REVEAL_VERSION,
     genesis::{GenesisSubnet, ParamText},
     ledger::{commits::MAX_OPEN_COMMITS, subnets::SubnetState},
+    params::runtimes::Runtime,
     state::tree::Tree,
     step,
 };
@@ -35,7 +36,11 @@ const NETWORK: [(&str, u64); 14] = [
 ];
 
 pub(super) fn fast_chain() -> MemoryChain {
-    let mut genesis = Genesis::dev(DevOptions { tempo: 5, ..DevOptions::default() });
+    fast_chain_under(Runtime::FIRST)
+}
+
+fn fast_chain_under(runtime: &Runtime) -> MemoryChain {
+    let mut genesis = Genesis::dev(DevOptions { tempo: 5, ..DevOptions::default() }).with_runtime(runtime);
     let set = |(name, value): (&str, u64)| (name.to_owned(), ParamText::from(value));
     genesis.params.extend(NETWORK.map(set));
     genesis.root.params.extend([set(("max_allowed_uids", 4))]);
@@ -66,8 +71,12 @@ pub(super) struct Bare {
 
 impl Bare {
     pub(super) fn new() -> Bare {
+        Bare::under(Runtime::FIRST)
+    }
+
+    fn under(runtime: &Runtime) -> Bare {
         let block = BlockContext { number: 0, author: Some(account("//Bob")), parent_hash: Hash::default() };
-        Bare { state: fast_chain().state, block }
+        Bare { state: fast_chain_under(runtime).state, block }
     }
 
     pub(super) fn next_block(&mut self) -> Vec<Event> {
@@ -151,8 +160,9 @@ proptest! {
     fn everything_adds_up_after_every_block(
         calls in prop::collection::vec(any_call(), 1..60),
         per_block in 1usize..5,
+        runtime in prop::sample::select(Runtime::ALL),
     ) {
-        let (mut builder, mut follower) = (fast_chain(), fast_chain());
+        let (mut builder, mut follower) = (fast_chain_under(&runtime), fast_chain_under(&runtime));
         for calls in calls.chunks(per_block) {
             let mut transactions = Vec::new();
             let mut ahead: BTreeMap<&str, u64> = BTreeMap::new();
@@ -180,8 +190,9 @@ proptest! {
     #[test]
     fn a_failed_call_changes_nothing_and_no_trade_lowers_a_pool(
         calls in prop::collection::vec(any_call(), 1..120),
+        runtime in prop::sample::select(Runtime::ALL),
     ) {
-        let mut chain = Bare::new();
+        let mut chain = Bare::under(&runtime);
         for (index, (signer, call)) in calls.iter().enumerate() {
             if index % 6 == 0 {
                 check_events(&chain.next_block());
@@ -231,14 +242,14 @@ const RARE: &[&str] = &[
 ];
 
 /// Makes at least 24 runs of 120 blocks each. One long run would test less, because a random governance call can stop
-/// the network permanently. More runs follow until every kind of call has succeeded once.
+/// the network permanently. More runs follow until every kind of call has succeeded once. The runtimes take turns.
 #[test]
 fn random_histories_hold_every_invariant_and_use_every_call() {
     let mut missing: BTreeSet<&str> =
         CALLS.iter().map(|call| call.0).filter(|name| !RARE.contains(name) && *name != "Ethereum").collect();
-    for seed in 0..200 {
+    for (seed, runtime) in (0..200).zip(Runtime::ALL.iter().cycle()) {
         let mut rng = Rng::new(seed);
-        let mut chain = Bare::new();
+        let mut chain = Bare::under(runtime);
         for block in 1..=120 {
             chain.next_block();
             for _ in 0..20 {

@@ -27,14 +27,14 @@ use crate::{
     crypto::AccountId,
     ledger::{
         added_params::runtime,
-        params,
+        children, params, registration,
         stakes::{self, root_stake_of},
         subnets::{self, ROOT},
     },
     state::{Overlay, StateRead, table::tables},
 };
 use borsh::{BorshDeserialize, BorshSerialize};
-use std::collections::BTreeSet;
+use std::{cmp::Reverse, collections::BTreeSet};
 use taonet_subnets::{
     amount::{Alpha, Tao},
     claims,
@@ -196,6 +196,17 @@ pub fn waiting_on(state: &dyn StateRead, netuid: u16) -> Alpha {
 /// The least TAO that is worth a claim, a settlement or a holding of its own.
 pub fn threshold(state: &dyn StateRead) -> Tao {
     Tao::new(params::subnet(state, ROOT).root_claim_threshold)
+}
+
+/// Gives the slots of root to the hotkeys with the most root stake in a genesis, because only members earn for their
+/// baskets. They do not lend to new subnets, whose owners would otherwise outweigh all other validators.
+pub(crate) fn seat_validators(state: &mut Overlay<'_>) {
+    let mut pools = if runtime(state).baskets { stakes::share_pools(state, ROOT) } else { Vec::new() };
+    pools.sort_by_key(|(_, pool)| Reverse(pool.value));
+    for (hotkey, _) in pools.into_iter().take(params::subnet(state, ROOT).max_allowed_uids.into()) {
+        registration::append(state, ROOT, &hotkey, 0);
+        children::set_lends_to_new_subnets(state, &hotkey, false);
+    }
 }
 
 /// Adds a root dividend to those that wait.

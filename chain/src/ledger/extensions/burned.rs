@@ -1,4 +1,4 @@
-//! The count of burned alpha (runtime-495.md section 4).
+//! The count of burned alpha (smaller-rules.md section 4).
 //!
 //! Rules:
 //! 1. Burned alpha stays in `alpha_out`, but belongs to nobody. At the genesis, all of `alpha_out` that nobody owns

@@ -1,4 +1,4 @@
-//! Parents whose children do not count, because they have too little stake (runtime-495.md section 5).
+//! Parents whose children do not count, because they have too little stake (smaller-rules.md section 5).
 //!
 //! Rules:
 //! 1. When a call takes stake from a hotkey that has children, the hotkey is *suspended* if its stake is then worth
