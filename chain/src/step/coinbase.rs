@@ -288,3 +288,6 @@ fn set_aside(live: &mut LoadedSubnet, accrual: Accrual, observer: &mut dyn StepO
     pending.root = pending.root.saturating_add(accrual.root);
     subnet.recycle(accrual.recycled);
 }
+
+#[cfg(test)]
+mod tests;

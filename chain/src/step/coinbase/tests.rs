@@ -1,0 +1,335 @@
+//! The emission of runtime 495 on a dev network: the gate, the split, the reservoir and the schedule.
+
+use crate::{
+    Call, CallError, DevOptions, Event, Genesis,
+    genesis::{DEV_VALIDATORS, GenesisSubnet},
+    ledger::{
+        added_params, emission, epochs, params,
+        subnets::{self, Pending},
+    },
+    memory::MemoryChain,
+    params::{ParamId, runtimes::Runtime},
+    state::{MemoryState, Overlay, StateRead},
+    step::step,
+    testing::{account, block, call, dev_state, latest_chain, latest_genesis},
+    violations,
+};
+use taonet_subnets::{
+    amount::{Alpha, Tao},
+    emission::split::{Split, WHOLE, part_of_whole},
+    fixed::{I96F32, U64F64, U96F32},
+};
+
+const OWNER: &str = "//Alice";
+
+fn with(genesis: &mut Genesis, values: &[(&str, &str)]) {
+    genesis.params.extend(values.iter().map(|(name, value)| ((*name).to_owned(), value.into())));
+}
+
+fn of_subnet(values: &[(&str, &str)]) -> Genesis {
+    let mut genesis = latest_genesis();
+    genesis.subnets[0].params.extend(values.iter().map(|(name, value)| ((*name).to_owned(), value.into())));
+    genesis
+}
+
+fn start(genesis: &Genesis) -> MemoryState {
+    MemoryChain::new(genesis).expect("it builds").state
+}
+
+/// Burn, recycle, owner and validator in percent. Miners get the rest.
+fn parts(percents: [u64; 4]) -> [u64; 5] {
+    let [burn, recycle, owner, validator] = percents.map(|percent| part_of_whole(percent, 100));
+    [burn, recycle, owner, validator, WHOLE - burn - recycle - owner - validator]
+}
+
+fn replace(netuid: u16, percents: [u64; 4]) -> Call {
+    Call::SetEmissionSplit { netuid, slots: (0..).zip(parts(percents)).collect() }
+}
+
+fn set(netuid: Option<u16>, param: ParamId, value: u128) -> Call {
+    Call::SetParam { netuid, param, value: value.try_into().expect("it fits") }
+}
+
+fn subnet(state: &dyn StateRead, netuid: u16) -> subnets::SubnetState {
+    subnets::state_of(state, netuid).expect("the subnet")
+}
+
+fn set_weights(state: &mut Overlay<'_>) {
+    let weights = Call::SetWeights { netuid: 1, uids: vec![3, 4, 5], values: vec![1, 2, 4], version_key: 0 };
+    for (hotkey, ..) in DEV_VALIDATORS {
+        call(state, 1, hotkey, &weights).expect("a validator");
+    }
+}
+
+#[test]
+fn a_genesis_without_a_runtime_keeps_its_hash() {
+    let plain = Genesis::dev(DevOptions::default());
+    assert_eq!(latest_genesis().with_runtime(Runtime::FIRST).hash(), plain.hash());
+    assert_ne!(latest_genesis().hash(), plain.hash());
+    let named = |line: &str| Genesis::from_toml(&format!("{line}\n{}", plain.to_toml()));
+    assert_eq!(named("runtime = 495").expect("a genesis").hash(), latest_genesis().hash());
+    assert_eq!(Genesis::from_toml(&latest_genesis().to_toml()).expect("a genesis").runtime().number, 495);
+    let error = named("runtime = 430").and_then(|genesis| genesis.build().map(drop)).expect_err("unknown");
+    assert!(error.to_string().contains("the runtimes are 425, 495"), "{error}");
+}
+
+#[test]
+fn a_genesis_refuses_what_a_call_would_refuse() {
+    let mut older = Genesis::dev(DevOptions::default());
+    with(&mut older, &[("emission_bar_rank", "2")]);
+    let table = [
+        (older, "runtime 425 does not have this parameter"),
+        (of_subnet(&[("split_burn", "30%")]), "miners less than 33 %"),
+        (of_subnet(&[("mechanism_count", "3"), ("max_allowed_uids", "64")]), "above max_mechanism_count"),
+    ];
+    for (genesis, says) in table {
+        let error = genesis.build().map(drop).expect_err(says).to_string();
+        assert!(error.contains(says), "{error}");
+    }
+}
+
+#[test]
+fn the_owners_cut_of_a_genesis_becomes_a_split() {
+    assert_eq!(emission::split(&latest_chain().state, 1), Split::DEFAULT);
+    assert_eq!(emission::split(&dev_state(), 1), Split::DEFAULT);
+    assert_eq!(
+        emission::split(&start(&of_subnet(&[("owner_cut_enabled", "false")])), 1),
+        Split::with_owner_cut(0)
+    );
+    let mut genesis = latest_genesis();
+    with(&mut genesis, &[("subnet_owner_cut", "6553")]);
+    assert_eq!(emission::split(&start(&genesis), 1), Split::with_owner_cut(6_553));
+}
+
+#[test]
+fn errors_of_the_split() {
+    use CallError::*;
+    let change = |uids: &[u16], values: &[u64]| Call::SetEmissionWeights {
+        netuid: 1,
+        uids: uids.to_vec(),
+        values: values.to_vec(),
+    };
+    let slots = |slots: &[(u16, u64)]| Call::SetEmissionSplit { netuid: 1, slots: slots.to_vec() };
+    let table = [
+        ("//Eve", replace(1, [0, 0, 10, 45]), BadOrigin),
+        (OWNER, replace(0, [0, 0, 10, 45]), EmissionWeightsNotSettableOnRoot),
+        (OWNER, change(&[0, 1], &[0]), EmissionWeightsLengthMismatch),
+        (OWNER, change(&[5], &[0]), EmissionWeightIndexOutOfRange),
+        (OWNER, change(&[1, 1], &[0, 0]), EmissionWeightIndexDuplicated),
+        (OWNER, slots(&[(4, 1), (3, 1)]), EmissionSlotsNotAscending),
+        (OWNER, slots(&[(3, 1), (6, 1)]), GammaEmissionTargetNotWhitelisted),
+        (OWNER, replace(1, [17, 17, 0, 30]), BurnRecycleEmissionAboveMaximum),
+        (OWNER, replace(1, [0, 0, 34, 30]), OwnerEmissionAboveMaximum),
+        (OWNER, replace(1, [0, 0, 0, 51]), ValidatorEmissionAboveMaximum),
+        (OWNER, replace(1, [0, 0, 18, 50]), MinerEmissionBelowMinimum),
+        (OWNER, change(&[0], &[1]), EmissionWeightsDoNotSumToOne),
+        (OWNER, replace(1, [0, 0, 18, 0]), ValidatorEmissionTooLowToPreserveRoot),
+        (OWNER, set(None, ParamId::subnet_owner_cut, 0), Deprecated),
+        (OWNER, set(Some(1), ParamId::owner_cut_enabled, 0), Deprecated),
+    ];
+    let base = latest_chain().state;
+    for (signer, failing, error) in table {
+        let mut state = Overlay::new(&base);
+        assert_eq!(call(&mut state, 1, signer, &failing), Err(error), "{failing:?}");
+        assert!(state.into_changes().is_empty(), "{failing:?}");
+    }
+    for alone in [set(Some(1), ParamId::split_owner, 0), set(None, ParamId::runtime, 425)] {
+        assert!(call(&mut Overlay::new(&base), 1, OWNER, &alone).is_err(), "{alone:?}");
+    }
+    for newer in [replace(1, [0, 0, 10, 45]), change(&[], &[]), set(None, ParamId::emission_bar_rank, 1)] {
+        assert_eq!(call(&mut Overlay::new(&dev_state()), 1, OWNER, &newer), Err(NeedsNewerRuntime));
+    }
+}
+
+#[test]
+fn one_call_keeps_the_other_slots_and_one_clears_them() {
+    let base = latest_chain().state;
+    let mut state = Overlay::new(&base);
+    let [_, _, owner, validator, miner] = Split::DEFAULT.parts();
+    let moved = Call::SetEmissionWeights { netuid: 1, uids: vec![2, 0], values: vec![owner - 7, 7] };
+    let weights = vec![7, 0, owner - 7, validator, miner];
+    assert_eq!(
+        call(&mut state, 1, OWNER, &moved),
+        Ok(vec![Event::SubnetEmissionWeightsSet { netuid: 1, weights }])
+    );
+    let halves = Call::SetEmissionSplit { netuid: 1, slots: vec![(3, WHOLE / 2), (4, WHOLE - WHOLE / 2)] };
+    call(&mut state, 1_000, OWNER, &halves).expect("a split");
+    assert_eq!(emission::split(&state, 1), Split::with_owner_cut(0));
+}
+
+#[test]
+fn an_owner_waits_between_two_splits() {
+    let mut genesis = latest_genesis();
+    genesis.subnets[0].owner = account("//Bob");
+    let base = start(&genesis);
+    let mut state = Overlay::new(&base);
+    let mut at = |number, signer| call(&mut state, number, signer, &replace(1, [0, 0, 10, 45])).map(drop);
+    assert_eq!(at(1, "//Bob"), Ok(()));
+    assert_eq!(at(360, "//Bob"), Err(CallError::TxRateLimitExceeded));
+    assert_eq!(at(360, "//Alice"), Ok(()), "governance does not wait");
+    assert_eq!(at(361, "//Bob"), Ok(()));
+}
+
+#[test]
+fn a_block_is_divided_by_the_split() {
+    let base = latest_chain().state;
+    let mut state = Overlay::new(&base);
+    call(&mut state, 0, OWNER, &replace(1, [10, 5, 15, 30])).expect("a split");
+    let before = subnet(&state, 1);
+    step(&mut state, &block(1));
+    let after = subnet(&state, 1);
+    let percent = |alpha: u64| (alpha + 50) / 100 * 100;
+    let Pending { owner, server, validator, root } = after.pending;
+    let found = [owner.units(), server.units(), validator.units() + root.units()];
+    assert_eq!(found.map(percent), [150_000_000, 400_000_000, 300_000_000]);
+    let issued =
+        after.alpha_issuance().units() - before.alpha_issuance().units() - after.last.alpha_in.units();
+    assert_eq!(percent(issued), 950_000_000, "burned alpha is issued, and recycled alpha is not");
+    assert_eq!(emission::owner_cut_accrued(&state, 1), Some(owner));
+    set_weights(&mut state);
+    for number in 2..=41 {
+        step(&mut state, &block(number));
+        assert_eq!(violations(&state), [], "after block {number}");
+    }
+    assert_eq!(emission::owner_cut_accrued(&state, 1), Some(Alpha::new(41 * owner.units())));
+}
+
+/// The budgets are those of subtensor's tests in `emission_weights.rs`, at commit 3106b7b5.
+#[test]
+fn miners_get_their_budget_from_yuma() {
+    let budgets = [
+        (133_199_999_640, 108_000_000_000),
+        (180_000_000_000, 144_000_000_000),
+        (122_399_999_640, 118_800_000_000),
+        (230_399_999_640, 64_800_000_000),
+        (180_000_000_000, 180_000_000_000),
+        (118_800_000_000, 180_000_000_000),
+        (1, 1),
+        (0, 1_000_000),
+        (0, 0),
+    ];
+    for (yuma3, has_weights) in [("false", false), ("false", true), ("true", false), ("true", true)] {
+        let base = start(&of_subnet(&[("yuma3_enabled", yuma3)]));
+        for (miners, validators) in budgets {
+            let mut state = Overlay::new(&base);
+            if has_weights {
+                set_weights(&mut state);
+            }
+            let pending = Pending {
+                server: Alpha::new(miners),
+                validator: Alpha::new(validators),
+                ..Pending::default()
+            };
+            let all = Alpha::new(miners + validators);
+            let paid = epochs::with_budgets(&mut state, 1, &pending, |state| epochs::run(state, 1, 2, all));
+            let mined: u64 = paid.iter().map(|one| one.incentive.units()).sum();
+            let validated: u64 = paid.iter().map(|one| one.dividend).sum();
+            let expected = if has_weights { (miners, validators) } else { (0, miners + validators) };
+            assert_eq!((mined, validated), expected, "yuma3: {yuma3}");
+        }
+    }
+}
+
+#[test]
+fn all_cuts_of_the_owner_count_against_the_refund() {
+    let base = latest_chain().state;
+    let refund = |cut: u64| {
+        let mut state = Overlay::new(&base);
+        call(&mut state, 5, "//Eve", &Call::RegisterNetwork { hotkey: account("//new") }).expect("created");
+        call(&mut state, 5, OWNER, &set(None, ParamId::network_registration_start_block, 6)).expect("set");
+        emission::count_owner_cut(&mut state, 2, Alpha::new(cut));
+        let price: U96F32 = subnet(&state, 2).pool.price().convert();
+        let balance =
+            |state: &Overlay<'_>| crate::ledger::accounts::balance(state, &account("//Eve")).units();
+        let (before, locked) =
+            (balance(&state), subnets::subnet(&state, 2).expect("the subnet").locked.units());
+        call(&mut state, 6, OWNER, &Call::DissolveNetwork { netuid: 2 }).expect("dissolved");
+        assert_eq!(violations(&state), []);
+        (balance(&state) - before, locked - U96F32::from_int(cut).mul(price).to_u64())
+    };
+    let (got, expected) = refund(3_000_000);
+    assert!(got == expected && got < refund(0).0, "{got} is not {expected}");
+}
+
+#[test]
+fn the_gate_shares_the_tao_and_keeps_its_bar() {
+    let mut genesis = latest_genesis();
+    with(&mut genesis, &[("subnet_moving_alpha", "0")]);
+    let second =
+        GenesisSubnet { netuid: 2, neurons: Vec::new(), stakes: Vec::new(), ..genesis.subnets[0].clone() };
+    genesis.subnets.push(second);
+    let base = start(&genesis);
+    let mut state = Overlay::new(&base);
+    let run = |state: &mut Overlay<'_>, number, prices: [i64; 2]| {
+        for (netuid, price) in (1..).zip(prices) {
+            subnets::update(state, netuid, |subnet| subnet.moving_price = I96F32::from_ratio(price, 4));
+        }
+        step(state, &block(number));
+        let percent = |fraction: U64F64| (fraction.mul(U64F64::from_int(1_000)).to_u64() + 5) / 10;
+        let last = subnet(state, 1).last;
+        let tao = last.tao_in.saturating_add(last.excess);
+        (percent(emission::gate_bar(state)), percent(U64F64::from_ratio(tao.units(), Tao::whole(1).units())))
+    };
+    assert_eq!(run(&mut state, 1, [1, 3]), (25, 15), "14/95 of the TAO");
+    assert_eq!(run(&mut state, 2, [2, 2]), (25, 50));
+    assert_eq!(run(&mut state, 360, [2, 2]), (50, 50));
+    call(&mut state, 360, OWNER, &set(None, ParamId::emission_bar_rank, 0)).expect("set");
+    assert_eq!(run(&mut state, 361, [1, 2]), (67, 10));
+}
+
+#[test]
+fn a_reservoir_enters_the_pool_or_is_paid_out() {
+    let base = start(&of_subnet(&[("tao_reservoir", "5000000000"), ("alpha_reservoir", "7000000000")]));
+    assert_eq!(violations(&base), []);
+    let waiting = emission::reservoir(&base, 1);
+    assert_eq!((waiting.tao, waiting.alpha), (Tao::whole(5), Alpha::whole(7)));
+
+    let mut state = Overlay::new(&base);
+    step(&mut state, &block(1));
+    assert_eq!(emission::reservoir(&state, 1), Default::default());
+    assert!(subnet(&state, 1).pool.tao > subnet(&base, 1).pool.tao.saturating_add(waiting.tao));
+    assert_eq!(violations(&state), []);
+
+    let mut state = Overlay::new(&base);
+    call(&mut state, 1, OWNER, &Call::DissolveNetwork { netuid: 1 }).expect("dissolved");
+    assert_eq!(emission::reservoir(&state, 1), Default::default());
+    assert_eq!(violations(&state), []);
+}
+
+#[test]
+fn setting_the_same_tempo_again_does_not_put_an_epoch_off() {
+    let epochs = |base: MemoryState| {
+        let mut state = Overlay::new(&base);
+        let tempo = params::subnet(&state, 1).tempo;
+        let mut ran = Vec::new();
+        for number in 1..=45 {
+            let events = step(&mut state, &block(number));
+            ran.extend(events.iter().any(|event| matches!(event, Event::EpochRan { .. })).then_some(number));
+            if number % 10 == 5 {
+                call(&mut state, number, OWNER, &set(Some(1), ParamId::tempo, tempo.into())).expect("set");
+            }
+        }
+        ran
+    };
+    assert_eq!(epochs(dev_state()), [0u64; 0]);
+    assert_eq!(epochs(latest_chain().state), [21, 42]);
+}
+
+#[test]
+fn governance_sets_how_many_mechanisms_there_can_be() {
+    let base = start(&of_subnet(&[("max_allowed_uids", "64")]));
+    let mut state = Overlay::new(&base);
+    let three = set(Some(1), ParamId::mechanism_count, 3);
+    assert_eq!(call(&mut state, 1, OWNER, &three), Err(CallError::InvalidValue));
+    call(&mut state, 1, OWNER, &set(None, ParamId::max_mechanism_count, 8)).expect("set");
+    call(&mut state, 1, OWNER, &three).expect("set");
+    assert_eq!(
+        (added_params::network(&state).max_mechanism_count, params::subnet(&state, 1).mechanism_count),
+        (8, 3)
+    );
+    set_weights(&mut state);
+    for number in 2..=21 {
+        step(&mut state, &block(number));
+    }
+    assert_eq!((subnet(&state, 1).clock.epoch_index, violations(&state)), (1, Vec::new()));
+}
