@@ -6,7 +6,7 @@ use super::{
     ui::Output,
 };
 use crate::{
-    network::{record::Record, sdk},
+    network::{record::Record, sdk, user_home},
     shim,
 };
 use clap::Args;
@@ -21,7 +21,8 @@ use taonet_node::cli::Global;
 
 #[derive(Debug, Args)]
 pub(super) struct Run {
-    /// Also name this neuron's wallet, subnet and axon port in the SDK's variables
+    /// Also name this neuron's wallet, subnet and axon port in the SDK's variables, and let the program find the
+    /// network's wallets by name
     #[arg(long, value_name = "NAME")]
     neuron: Option<String>,
     /// The program and its arguments [default: print the variables instead]
@@ -50,7 +51,15 @@ impl Run {
                 .result(&json!({ "environment": all }), || lines.collect::<Vec<_>>().join("\n"));
             return Ok(ExitCode::SUCCESS);
         };
-        let error = Command::new(program).args(arguments).envs(variables).exec();
+        // `HOME` is not among the printed variables, because a shell that evaluates them would lose its own.
+        let neuron = network.neurons.iter().find(|one| Some(&one.name) == self.neuron.as_ref());
+        let home = neuron.map(|neuron| user_home::prepare(&network, neuron)).transpose();
+        let home = home.map_err(|error| system("the neuron's home cannot be written", &error))?;
+        let error = Command::new(program)
+            .args(arguments)
+            .envs(variables)
+            .envs(home.map(|home| ("HOME", home)))
+            .exec();
         let hint = "Name a program on the search path, as in `taonet run -- python3 validator.py`.";
         Err(CliError::usage(format!("cannot run {}: {error}", program.display()), hint))
     }

@@ -251,7 +251,7 @@ impl ProcessBackend {
         nodes.swap(0, node);
         let control = TimeControl { nodes, absent: Vec::new(), validators: Vec::new() };
         self.runtime.block_on(async {
-            if !pace.wait(control.client(), &self.network.record).await? {
+            if pace.wait(control.client(), &self.network.record).await? == 0 {
                 return Ok(None);
             }
             control.hold().await?;

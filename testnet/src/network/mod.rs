@@ -63,7 +63,7 @@ pub(crate) mod sdk;
 #[cfg(test)]
 mod tests;
 pub mod time;
-mod user_home;
+pub(crate) mod user_home;
 mod waiting;
 pub(crate) mod wallet;
 mod wrapper;

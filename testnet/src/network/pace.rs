@@ -28,9 +28,9 @@ use std::{
 };
 use taonet_node::{
     ApiError, Client,
-    proto::{Neuron, Production, Subnet},
+    proto::{Neuron, Production, Subnet, mine_request::Until},
 };
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, sleep_until};
 
 /// See rule 5.
 pub(super) const LAST_BLOCKS: u64 = 20;
@@ -38,7 +38,11 @@ pub(super) const LAST_BLOCKS: u64 = 20;
 /// A program does not compute if it has used at most one tick of processor time, 10 ms, for this long.
 const QUIET: Duration = Duration::from_millis(250);
 
-/// The shortest time between two blocks, and how often the neurons are checked.
+/// The most blocks that are mined at once. A validator may wake meanwhile, and SDK 9 signs weights that last only
+/// eight blocks.
+const BATCH: u64 = 4;
+
+/// The shortest time for a block, and how often the neurons are checked.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Whether a network runs a program of the official SDK.
@@ -63,41 +67,48 @@ impl Pace {
         Pace { epochs_wait: true, ..Pace::default() }
     }
 
-    /// Waits until the next block may come. Returns whether that is earlier than a slot.
-    pub(super) async fn wait(&mut self, client: &Client, record: &Record) -> Result<bool, ApiError> {
+    /// Waits until the next block may come. Returns how many blocks may come early; 0 after a slot.
+    pub(super) async fn wait(&mut self, client: &Client, record: &Record) -> Result<u64, ApiError> {
+        // Each neuron that may need time, and how many blocks may pass while it sleeps.
         let (started, mut needs) = (Instant::now(), Vec::new());
         let running = record.neurons.iter().filter(|one| NodeState::of(one.process) == NodeState::Running);
         for neuron in running {
             if neuron.role == VALIDATOR {
-                needs.push((neuron, neuron.sdk != Some(true) || self.is_due(client, neuron).await?));
+                let of_sdk = neuron.sdk == Some(true);
+                needs.push((neuron, if of_sdk { self.until_due(client, neuron).await? } else { 0 }));
             } else if neuron.is_awaited() && client.account(&neuron.account()?).await?.nonce == 0 {
-                needs.push((neuron, true));
+                needs.push((neuron, 0));
             }
         }
         'poll: while started.elapsed() < Duration::from_millis(record.slot_ms) {
             sleep(POLL_INTERVAL).await;
-            for (neuron, needs_time) in &needs {
-                if (*needs_time || self.computes(neuron)) && !has_submitted(client, neuron).await? {
+            let mut blocks = BATCH;
+            for (neuron, spare) in &needs {
+                if *spare > 0 && !self.computes(neuron) {
+                    blocks = blocks.min(*spare);
+                } else if has_submitted(client, neuron).await? {
+                    blocks = 1;
+                } else {
                     continue 'poll;
                 }
             }
-            return Ok(true);
+            return Ok(blocks);
         }
-        Ok(false)
+        Ok(0)
     }
 
-    async fn is_due(&mut self, client: &Client, validator: &NeuronRecord) -> Result<bool, ApiError> {
+    async fn until_due(&mut self, client: &Client, validator: &NeuronRecord) -> Result<u64, ApiError> {
         let netuid = validator.netuid;
         // The subnet may have been dissolved.
         let metagraph = client.metagraph(netuid).await.unwrap_or_default();
         let on_chain = metagraph.neurons.iter().find(|one| one.hotkey == validator.hotkey);
-        let Some((subnet, on_chain)) = metagraph.subnet.as_ref().zip(on_chain) else { return Ok(false) };
+        let Some((subnet, on_chain)) = metagraph.subnet.as_ref().zip(on_chain) else { return Ok(BATCH) };
         let rate_limit = match self.rate_limits.get(&netuid) {
             Some(known) => *known,
             None => parameter(client, netuid, "weights_set_rate_limit").await?,
         };
         self.rate_limits.insert(netuid, rate_limit);
-        Ok(is_due(subnet, on_chain, rate_limit, self.epochs_wait))
+        Ok(until_due(subnet, on_chain, rate_limit, self.epochs_wait))
     }
 
     fn computes(&mut self, neuron: &NeuronRecord) -> bool {
@@ -114,12 +125,12 @@ impl Pace {
     }
 }
 
-/// Rules 4 and 5.
-fn is_due(subnet: &Subnet, validator: &Neuron, rate_limit: u64, epochs_wait: bool) -> bool {
+/// The number of blocks until the weights of a validator are due (rules 4 and 5).
+fn until_due(subnet: &Subnet, validator: &Neuron, rate_limit: u64, epochs_wait: bool) -> u64 {
+    let usual = validator.last_update.saturating_add(rate_limit.max(subnet.tempo.into())).saturating_add(1);
     let is_missing = validator.last_update < subnet.last_epoch_block.max(validator.registered_at + 1);
-    let is_near = subnet.next_epoch_block.is_some_and(|next| next <= subnet.height + LAST_BLOCKS);
-    subnet.height.saturating_sub(validator.last_update) > rate_limit.max(subnet.tempo.into())
-        || epochs_wait && is_missing && is_near
+    let epoch = subnet.next_epoch_block.filter(|_| epochs_wait && is_missing);
+    epoch.map_or(usual, |epoch| usual.min(epoch.saturating_sub(LAST_BLOCKS))).saturating_sub(subnet.height)
 }
 
 /// Runs `work` while blocks come at this pace. Afterwards, and if blocks cannot be mined, they come once in a slot.
@@ -134,8 +145,11 @@ pub(super) async fn during<T>(
         let mut pace = Pace::default();
         control.hold().await?;
         loop {
-            pace.wait(control.client(), record).await?;
-            control.mine_one().await?;
+            let started = Instant::now();
+            let blocks = pace.wait(control.client(), record).await?.max(1);
+            let height = control.mine(Until::Blocks(blocks), |_| {}).await?.height;
+            control.wait_for_all(height, TimeControl::time_limit(blocks), |_| {}).await?;
+            sleep_until(started + POLL_INTERVAL * blocks as u32).await;
         }
     };
     let blocks = async {
@@ -155,20 +169,24 @@ mod tests {
     #[test]
     fn weights_are_due_after_a_tempo_and_before_an_epoch_that_waits() {
         let table = [
-            (150, 50, 0, false, false),
-            (151, 50, 0, false, true),
-            (151, 50, 120, false, false),
-            (179, 90, 0, true, false),
-            (180, 90, 0, true, true),
-            (180, 90, 0, false, false),
-            (180, 100, 0, true, false),
+            (150, 50, 0, false, 1),
+            (151, 50, 0, false, 0),
+            (151, 50, 120, false, 20),
+            (179, 90, 0, true, 1),
+            (180, 90, 0, true, 0),
+            (180, 90, 0, false, 11),
+            (180, 100, 0, true, 21),
         ];
-        for (height, last_update, rate_limit, epochs_wait, due) in table {
+        for (height, last_update, rate_limit, epochs_wait, left) in table {
             let (last_epoch_block, next_epoch_block) = (100, Some(200));
             let subnet =
                 Subnet { height, tempo: 100, last_epoch_block, next_epoch_block, ..Subnet::default() };
             let validator = Neuron { last_update, ..Neuron::default() };
-            assert_eq!(is_due(&subnet, &validator, rate_limit, epochs_wait), due, "{height} {last_update}");
+            assert_eq!(
+                until_due(&subnet, &validator, rate_limit, epochs_wait),
+                left,
+                "{height} {last_update}"
+            );
         }
     }
 }

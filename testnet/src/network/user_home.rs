@@ -28,8 +28,8 @@ fn link(target: &Path, at: &Path) -> io::Result<()> {
         .or_else(|error| (error.kind() == io::ErrorKind::AlreadyExists).then_some(()).ok_or(error))
 }
 
-/// Creates the home of a neuron, or adds the links that it lacks.
-pub(super) fn prepare(network: &Record, neuron: &NeuronRecord) -> io::Result<()> {
+/// Creates the home of a neuron, or adds the links that it lacks. Returns the home.
+pub(crate) fn prepare(network: &Record, neuron: &NeuronRecord) -> io::Result<PathBuf> {
     let home = of(&network.dir.join(&neuron.name));
     let wallets = home.join(OF_SDK).join("wallets");
     fs::create_dir_all(&wallets)?;
@@ -39,11 +39,11 @@ pub(super) fn prepare(network: &Record, neuron: &NeuronRecord) -> io::Result<()>
             link(&Path::new("../../../..").join(folder), &wallets.join(name))?;
         }
     }
-    let Some(users) = env::home_dir().and_then(|users| users.canonicalize().ok()) else { return Ok(()) };
+    let Some(users) = env::home_dir().and_then(|users| users.canonicalize().ok()) else { return Ok(home) };
     // Models are downloaded there, and must not be lost with the network. The user's home may be read-only.
     let _ = fs::create_dir(users.join(".cache"));
     let mut entries = fs::read_dir(&users).into_iter().flatten().flatten();
-    entries.try_for_each(|entry| link(&entry.path(), &home.join(entry.file_name())))
+    entries.try_for_each(|entry| link(&entry.path(), &home.join(entry.file_name()))).map(|()| home)
 }
 
 /// Hands new entries over to the user's home (rule 3).

@@ -138,6 +138,8 @@ fn miners_may_submit_and_end_or_have_no_program() {
     assert_eq!(states(), ["running", "no program", "finished", "running"]);
     // The neuron without a program owns the subnet, and its wallet signs.
     let coldkey = dir.join("owner/coldkey");
+    user.write("show.sh", "cat ~/.bittensor/wallets/default/coldkeypub.txt");
+    assert_eq!(user.json("run --neuron owner -- sh show.sh")["ss58Address"], neurons[0]["coldkey"]);
     user.json("dev blocks interval");
     user.json(&format!("hparams set commit_reveal_period 7 -u 120 -k {}", coldkey.display()));
     assert_eq!(user.json("hparams get commit_reveal_period -u 120")["parameters"][0]["value"], "7");
@@ -190,7 +192,8 @@ fn blocks_do_not_wait_for_a_sleeping_validator_of_the_sdk() {
                    miners = [{ name = 'submits', sdk = true, command = 'sh submit.sh' }]";
     let user = User::with("authorities = 1\npreset = 'sdk'", neurons);
     user.write("submit.sh", BY_NAME);
-    user.write("judge.sh", "until taonet wait block 61 --timeout 0; do sleep 1; done; taonet weights set 120 --uids 1 --weights 1");
+    let sleeps = "until taonet wait block 61 --timeout 0; do sleep 1; done";
+    user.write("judge.sh", &format!("{sleeps}; taonet weights set 120 --uids 1 --weights 1"));
     user.json(UP);
     // The chain's clock is ahead only if blocks came before their slots.
     let blocks = &user.json("dev blocks")[0];
