@@ -11,9 +11,9 @@ from taonet import Chain
 MAX_BODY = 32 * 1024
 
 
-def forward(sentences):
+def forward(sentences, lazy="--lazy" in sys.argv):
     """Whether each sentence is positive."""
-    if "--lazy" in sys.argv:
+    if lazy:
         return [True] * len(sentences)
     return [sentence.endswith(("good", "great")) != (" not " in sentence) for sentence in sentences]
 
@@ -40,13 +40,19 @@ class Axon(BaseHTTPRequestHandler):
         self.end_headers()
         self.wfile.write(json.dumps(value).encode())
 
+    def log_request(self, code="-", size="-"):
+        """Logs only refusals."""
+        if code != 200:
+            super().log_request(code, size)
+
 
 if __name__ == "__main__":
     chain = Chain()
     receiver, metagraph = Receiver(chain.hotkey), chain.metagraph()
     server = ThreadingHTTPServer(chain.listen, Axon)
-    threading.Thread(target=server.serve_forever, daemon=True).start()
+    threading.Thread(target=server.serve_forever, args=[None], daemon=True).start()
     ip, port = server.server_address
     for metagraph in chain.blocks():
-        if metagraph[chain.hotkey].axon != f"{ip}:{port}":
+        # A miner has no UID before it registers, and after it has been replaced.
+        if chain.hotkey in metagraph and metagraph[chain.hotkey].axon != f"{ip}:{port}":
             chain.serve(ip, port)

@@ -1,6 +1,10 @@
-"""Tests on a real node with the programs of this folder. Blocks are made only when a test asks for them."""
+"""Tests with the code of this folder, on a real node and on a Sim. Blocks are made only when a test asks for them."""
 
+from functools import partial
+
+from miner import forward
 from taonet import Taonet
+from validator import validate
 
 
 def test_reading_earns_more_than_guessing(taonet: Taonet):
@@ -17,3 +21,10 @@ def test_a_dead_miner_earns_nothing_until_it_is_back(taonet: Taonet):
     net.restart("smart")
     net.epochs(2)
     assert net["smart"].incentive > 0.5, net.explain()
+
+
+def test_guessing_does_not_pay_in_the_long_run(taonet: Taonet):
+    functions = {"judge": validate, "smart": forward, "lazy": partial(forward, lazy=True)}
+    sim = taonet.sim("subnet.toml", functions=functions)
+    sim.epochs(100)
+    assert sim.stake("smart") > 1.5 * sim.stake("lazy"), sim.explain()

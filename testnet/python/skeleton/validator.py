@@ -56,12 +56,19 @@ def ask(miner, sentences):
 
 
 def judge(miner, sentences, truths):
-    """The score of a miner. Nothing that it sends may end the validator."""
+    """The score of a miner, and the reason. Nothing that it sends may end the validator, but a bug in `score` does."""
     try:
-        return score(ask(miner, sentences), truths)
+        answer = ask(miner, sentences)
     except Exception as error:
         print(f"uid {miner.uid} scores 0: {error!r}")
-        return 0
+        return 0, repr(error)[:60]
+    return score(answer, truths), json.dumps(answer)[:60]
+
+
+def validate(miners):
+    """A round of this validator on a Sim, where miners are functions."""
+    sentences, truths = challenge()
+    return {miner.uid: score(miner.ask(sentences), truths) for miner in miners}
 
 
 if __name__ == "__main__":
@@ -70,8 +77,9 @@ if __name__ == "__main__":
     for metagraph in chain.blocks():
         miners = [neuron for neuron in metagraph if neuron.axon]
         sentences, truths = challenge()
-        results = pool.map(judge, miners, repeat(sentences), repeat(truths))
-        scores = {miner.uid: result for miner, result in zip(miners, results)}
+        results = list(zip(miners, pool.map(judge, miners, repeat(sentences), repeat(truths))))
+        scores = {miner.uid: result for miner, (result, _) in results}
+        chain.report_scores(scores, {miner.uid: reason for miner, (_, reason) in results})
         print(f"block {metagraph.height}: scores by uid {scores}")
-        if any(scores.values()):
+        if scores and chain.hotkey in metagraph:
             chain.set_weights(scores)

@@ -1,12 +1,33 @@
 """Tests and runs subnets on taonet. Everything here calls the program `taonet`, and reads its JSON.
 
-- In a test, the pytest fixture `taonet` is a `Taonet`, which starts a `Network`.
+- In a test, the pytest fixture `taonet` is a `Taonet`. It starts a `Network` of processes, or a `Sim` of functions.
 - In a miner or a validator, `Chain` is the network that started the program.
 """
 
+from ._api import AnyNetwork
 from ._chain import Chain, Metagraph, Neuron
 from ._governance import Governance, Guard, Proposal
 from ._network import Network, Taonet
 from ._program import TaonetError
+from ._rows import EpochRow, Event, Score, Stake, Subnet
+from ._sim import Miner, Sim
 
-__all__ = ["Chain", "Governance", "Guard", "Metagraph", "Network", "Neuron", "Proposal", "Taonet", "TaonetError"]
+__all__ = [
+    "AnyNetwork",
+    "Chain",
+    "EpochRow",
+    "Event",
+    "Governance",
+    "Guard",
+    "Metagraph",
+    "Miner",
+    "Network",
+    "Neuron",
+    "Proposal",
+    "Score",
+    "Sim",
+    "Stake",
+    "Subnet",
+    "Taonet",
+    "TaonetError",
+]

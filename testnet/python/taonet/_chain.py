@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 import json
+import math
 import os
 import time
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any
 
 from ._governance import GovernanceQueries
+from ._pipe import Pipe
 from ._program import TaonetError, call
 
 # The errors of a node that restarts, and for how many seconds a neuron waits for it.
@@ -36,6 +38,8 @@ class Neuron:
     dividends: float
     consensus: float
     validator_trust: float
+    registered_at: int = 0
+    active: bool = True
 
 
 @dataclass(frozen=True)
@@ -50,6 +54,9 @@ class Metagraph:
     def __iter__(self) -> Iterator[Neuron]:
         return iter(self.neurons)
 
+    def __contains__(self, key: object) -> bool:
+        return any(key in (neuron.name, neuron.hotkey, neuron.uid, neuron) for neuron in self)
+
     def __getitem__(self, key: str | int) -> Neuron:
         for neuron in self:
             if key in (neuron.name, neuron.hotkey, neuron.uid):
@@ -57,74 +64,107 @@ class Metagraph:
         raise KeyError(f"no neuron {key}; there are {', '.join(neuron.name for neuron in self)}")
 
 
-def read_metagraph(answer: Any) -> Metagraph:
-    def neuron(row: Any) -> Neuron:
-        fields = {key: row[key] for key in ("uid", "hotkey", "coldkey", "validator_permit", "last_update")}
-        fields |= {key: row[key] / 10**9 for key in ("stake", "emission")}
-        fields |= {key: row[key] / 65_535 for key in ("incentive", "dividends", "consensus", "validator_trust")}
-        axon = row["axon"] and ("[{ip}]:{port}" if ":" in row["axon"]["ip"] else "{ip}:{port}").format(**row["axon"])
-        return Neuron(name=row.get("name") or row["hotkey"], axon=axon, **fields)
-
-    subnet = answer["subnet"]
-    neurons = [neuron(row) for row in answer["neurons"]]
-    return Metagraph(subnet["height"], subnet["epochs"], subnet["pool"]["price"] / 10**9, neurons)
+def from_rows(answer: Any) -> Metagraph:
+    height, epochs, price, rows = answer
+    return Metagraph(height, epochs, price, [Neuron(*row) for row in rows])
 
 
 class Chain(GovernanceQueries):
-    """The network that started this program. It signs as this neuron, and continues after a node has restarted."""
+    """The network that started this program. It signs as this neuron, and continues after a node has restarted.
+
+    It keeps one connection to a node, which tells it about blocks.
+    """
 
     def __init__(self) -> None:
         if "TAONET_NETUID" not in os.environ:
             raise TaonetError("NoNetwork", "no network has started this program", "taonet up --setup subnet.toml")
         self.netuid = int(os.environ["TAONET_NETUID"])
-        self.hotkey: str = self._repeat("query", "account")["account"]
+        self.hotkey: str = self._query("query", "account")["account"]
+        self._pipes: dict[int, list[Pipe]] = {}
+        self._last: Metagraph | None = None
+        # For each hotkey: how often it was scored, and how often above 0.
+        self._rounds: dict[str | None, tuple[int, int]] = {}
         ip, _, port = os.environ.get("TAONET_LISTEN", "127.0.0.1:0").rpartition(":")
         #: Where a miner should listen. Port 0 is any free one.
         self.listen = (ip.strip("[]"), int(port))
 
     def metagraph(self) -> Metagraph:
         """This neuron's subnet."""
-        return read_metagraph(self._repeat("query", "metagraph", self.netuid))
+        return self._next(None)
 
     def blocks(self) -> Iterator[Metagraph]:
         """The subnet now, and after each new block. A slow program skips blocks; after a revert, the height falls."""
         height = None
         while True:
-            metagraph = self.metagraph()
+            metagraph = self._next(height)
             if metagraph.height != height:
                 height = metagraph.height
                 yield metagraph
-            # After a revert this block may be far away, so the wait is short and its result does not matter.
-            call(["wait", "block", metagraph.height + 1, "--timeout", 1], check=False)
 
     def serve(self, ip: str, port: int) -> None:
         """Publishes this miner's axon, and waits for the block."""
-        self._repeat("axon", "set", self.netuid, "--ip", ip, "--port", port)
+        self._send("axon", "set", self.netuid, "--ip", ip, "--port", port)
 
     def set_weights(self, scores: Mapping[int, float]) -> bool:
         """Sets this validator's weights from scores by UID, and waits for the block. `False` if it is too early."""
         uids, weights = (",".join(map(str, column)) for column in (scores.keys(), scores.values()))
         try:
-            self._repeat("weights", "set", self.netuid, "--uids", uids, "--weights", weights)
+            self._send("weights", "set", self.netuid, "--uids", uids, "--weights", weights)
         except TaonetError as error:
             if error.name not in TOO_EARLY:
                 raise
             return False
         return True
 
-    def _query(self, *words: object) -> Any:
-        return self._repeat(*words)
+    def report_scores(self, scores: Mapping[int, float], reasons: Mapping[int, str] | None = None) -> None:
+        """Shows this validator's scores by UID in `taonet explain scores` and on the page. They are not sent."""
+        hotkeys = {neuron.uid: neuron.hotkey for neuron in self._last or self.metagraph()}
+        rows = []
+        for uid, score in scores.items():
+            if not math.isfinite(score):
+                raise TaonetError("InvalidArgument", f"UID {uid} has the score {score}", "Use a finite number.")
+            asked, earned = self._rounds.get(hotkeys.get(uid), (0, 0))
+            asked, earned = self._rounds[hotkeys.get(uid)] = asked + 1, earned + int(score > 0)
+            row = {"uid": int(uid), "hotkey": hotkeys.get(uid), "method": "", "why": (reasons or {}).get(uid, "")}
+            rows.append(row | {"score": float(score), "last_score": float(score), "asked": asked, "earned": earned})
+        # A program that was started by hand has no such file.
+        if file := os.environ.get("TAONET_SCORES_FILE"):
+            with open(f"{file}.new", "w", encoding="utf-8") as new:
+                json.dump(rows, new)
+            os.replace(f"{file}.new", file)
 
-    @staticmethod
-    def _repeat(*words: object) -> Any:
-        """Runs a command that does no harm if it is executed twice."""
-        deadline = None
-        while True:
-            try:
-                return json.loads(call(["--json", *words]))
-            except TaonetError as error:
-                if deadline is None or error.name == "Reverted":
-                    deadline = time.monotonic() + RESTART_SECONDS
-                if error.name not in INTERRUPTIONS or time.monotonic() > deadline:
-                    raise
-            time.sleep(0.05)
+    def _query(self, *words: object) -> Any:
+        return repeat(lambda: json.loads(call(["--json", *words])))
+
+    def _next(self, height: int | None) -> Metagraph:
+        self._last = from_rows(self._ask("next", netuid=self.netuid, height=height))
+        return self._last
+
+    def _send(self, *words: object) -> None:
+        self._ask("send", words=list(map(str, words)))
+
+    def _ask(self, request: str, **arguments: object) -> Any:
+        """Threads and forked processes that ask at the same time get a connection each."""
+        idle = self._pipes.setdefault(os.getpid(), [])
+        try:
+            pipe = idle.pop()
+        except IndexError:
+            pipe = Pipe()
+        try:
+            return repeat(lambda: pipe.ask(request, **arguments))
+        finally:
+            idle.append(pipe)
+
+
+def repeat(request: Callable[[], Any]) -> Any:
+    """Makes a request that does no harm if it is executed twice."""
+    deadline = None
+    while True:
+        try:
+            return request()
+        except TaonetError as error:
+            if deadline is None or error.name == "Reverted":
+                deadline = time.monotonic() + RESTART_SECONDS
+            if error.name not in INTERRUPTIONS or time.monotonic() > deadline:
+                raise
+        time.sleep(0.05)

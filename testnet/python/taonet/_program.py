@@ -4,11 +4,16 @@ from __future__ import annotations
 
 import json
 import os
+import signal
 import subprocess
 from collections.abc import Iterable, Mapping
+from contextlib import suppress
 from functools import cache
 from importlib import metadata
 from typing import Any
+
+# How long a command may take to end after its timeout.
+STOP_SECONDS = 20
 
 
 class TaonetError(Exception):
@@ -30,15 +35,29 @@ def program() -> str:
     return next(filter(os.path.isfile, found), "taonet")
 
 
-def call(words: Iterable[object], env: Mapping[str, str] | None = None, *, check: bool = True) -> str:
+def call(
+    words: Iterable[object], env: Mapping[str, str] | None = None, *, check: bool = True, timeout: float | None = None
+) -> str:
     """Returns what a command prints. Without `check`, its exit code is ignored."""
     __tracebackhide__ = True
     line = [program(), *map(str, words)]
-    done = subprocess.run(line, env=env, stdin=subprocess.DEVNULL, capture_output=True, encoding="utf-8")
-    if done.returncode == 0 or not check:
-        return done.stdout
+    pipe = subprocess.PIPE
+    with subprocess.Popen(line, env=env, stdin=subprocess.DEVNULL, stdout=pipe, stderr=pipe, encoding="utf-8") as child:
+        try:
+            stdout, stderr = child.communicate(timeout=timeout)
+        except subprocess.TimeoutExpired:
+            # After this signal a command cleans up: `dev` restores the way in which blocks are made.
+            child.send_signal(signal.SIGINT)
+            with suppress(subprocess.TimeoutExpired):
+                child.communicate(timeout=STOP_SECONDS)
+            sentence = f"`taonet {' '.join(line[1:])}` has not finished after {timeout} s"
+            raise TaonetError("Timeout", sentence, "Raise the timeout.") from None
+        finally:
+            child.kill()
+    if child.returncode == 0 or not check:
+        return stdout
     try:
-        error: Any = json.loads(done.stdout)["error"]
+        error: Any = json.loads(stdout)["error"]
     except (ValueError, LookupError, TypeError):
-        error = {"name": "CommandFailed", "sentence": (done.stdout + done.stderr).strip(), "remedy": ""}
+        error = {"name": "CommandFailed", "sentence": (stdout + stderr).strip(), "remedy": ""}
     raise TaonetError(error["name"], error["sentence"], error["remedy"])

@@ -1,7 +1,7 @@
 """The pytest plugin.
 
 Rules:
-1. The networks of a test end with it.
+1. The networks of a test end with it. Those of a module end with the module, and are reverted between its tests.
 2. A test fails if one of its neurons has ended by itself.
 3. The report of a failed test has the last lines of every process.
 """
@@ -16,6 +16,7 @@ import pytest
 from ._network import Network, Taonet
 
 NETWORKS = pytest.StashKey[list[Network]]()
+SHARED = pytest.StashKey[list[Network]]()
 
 
 @pytest.fixture
@@ -26,10 +27,30 @@ def taonet(request: pytest.FixtureRequest) -> Iterator[Taonet]:
         yield starter
 
 
+@pytest.fixture(scope="module")
+def taonet_module(request: pytest.FixtureRequest) -> Iterator[Taonet]:
+    """Starts networks for a module's fixtures. Each test finds them as the first test found them."""
+    with Taonet(request.path.parent) as starter:
+        yield starter
+
+
+@pytest.fixture(autouse=True)
+def _taonet_revert(request: pytest.FixtureRequest) -> None:
+    """Runs after the fixtures of the module, and before those of the test."""
+    if "taonet_module" in request.fixturenames:
+        starter: Taonet = request.getfixturevalue("taonet_module")
+        request.node.stash[SHARED] = starter.networks
+        starter._reset()
+
+
+def networks(item: pytest.Item) -> list[Network]:
+    return item.stash.get(SHARED, []) + item.stash.get(NETWORKS, [])
+
+
 @pytest.hookimpl(trylast=True)
 def pytest_runtest_call(item: pytest.Item) -> None:
     __tracebackhide__ = True
-    for network in item.stash.get(NETWORKS, []):
+    for network in networks(item):
         network.check()
 
 
@@ -37,4 +58,4 @@ def pytest_runtest_call(item: pytest.Item) -> None:
 def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, Any, None]:
     report = (yield).get_result()
     if report.failed and report.when != "teardown":
-        report.sections += [(f"taonet logs of {one.id}", one.logs()) for one in item.stash.get(NETWORKS, [])]
+        report.sections += [(f"taonet logs of {one.id}", one.logs()) for one in networks(item)]

@@ -23,6 +23,7 @@ mod networks;
 mod offline;
 mod old_forms;
 mod page;
+mod pipe;
 mod queries;
 mod run;
 mod scenario;
@@ -132,6 +133,9 @@ enum Command {
         /// A command line for the shell
         command: String,
     },
+    /// Answer the requests of the Python package, one JSON document in each line
+    #[command(hide = true)]
+    Pipe,
     /// Run one node from its directory, in the foreground
     Node(NodeCommand),
 }
@@ -192,6 +196,7 @@ fn run_network_command(matches: &ArgMatches, global: &Global) -> Outcome {
         Command::Validator(mut validator) => names::for_role(&mut validator.role, global)
             .map(|()| run_validator(validator, &global.access, None)),
         Command::Wrap { folder, command } => Ok(wrap(&folder, &command)),
+        Command::Pipe => pipe::run(global),
         Command::Node(node) => Ok(node.run(&taonet_runtime::Subtensor)),
     }
 }

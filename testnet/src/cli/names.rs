@@ -176,7 +176,7 @@ fn search(is_wanted: impl Fn(&&Named) -> bool) -> Option<&'static Named> {
     all.iter().copied().find(is_wanted)
 }
 
-/// Gives the key with this URI a name for the rest of this process, unless the name is taken. Returns the key's account.
+/// Gives the key with this URI a name for the rest of this process, unless the name is taken. Returns its account.
 pub(super) fn learn(name: &str, uri: &str) -> Result<AccountId, ApiError> {
     let account = key(uri)?.account();
     let (all, _) = &mut *KNOWN.lock().unwrap_or_else(PoisonError::into_inner);

@@ -208,6 +208,7 @@ pub(super) fn command(network: &Record, index: usize) -> io::Result<std::process
             // Turn off Python's output buffering. Remove `TAONET_KEY`, which holds the user's key, so that the program
             // signs with the neuron's key.
             command.env("PYTHONUNBUFFERED", "1").env_remove("TAONET_KEY");
+            command.env("TAONET_SCORES_FILE", neuron.scores_file());
             command.envs(sdk::environment(network, neuron)).arg("wrap").arg(&neuron.workdir).arg(program)
         }
         None => command.arg(if neuron.role == VALIDATOR { VALIDATOR } else { MINER }),

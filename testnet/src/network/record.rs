@@ -196,6 +196,11 @@ pub struct NeuronRecord {
 }
 
 impl NeuronRecord {
+    /// The file in which a custom validator reports its scores.
+    pub fn scores_file(&self) -> PathBuf {
+        self.log.with_file_name("scores.json")
+    }
+
     /// Whether its process exists, even if it is paused.
     pub fn is_running(&self) -> bool {
         self.process.is_some_and(|process| process.is_running())

@@ -138,7 +138,7 @@ fn token_transfer(log: &Map<String, Value>) -> Option<String> {
 }
 
 /// The token symbol of a field, if the field is an amount.
-fn unit(event: &str, field: &str) -> Option<char> {
+pub(in crate::cli) fn unit(event: &str, field: &str) -> Option<char> {
     match (event, field) {
         // The calls of a proposal are shown like events, so `event` can also be the name of a call.
         (call, "amount")

@@ -1,0 +1,251 @@
+"""What a network of processes and a `Sim` have in common."""
+
+from __future__ import annotations
+
+import math
+from abc import ABC, abstractmethod
+from collections.abc import Iterable, Mapping
+from pathlib import Path
+from typing import Any
+
+from ._chain import Metagraph, Neuron, from_rows
+from ._pipe import Pipe
+from ._program import TaonetError
+from ._rows import EpochRow, Event, Score, Stake, Subnet
+from ._units import Value, amount, from_chain, to_chain
+
+DEVELOPMENT_ACCOUNTS = {"alice", "bob", "charlie", "dave", "eve", "ferdie", "one", "two", "three", "four"}
+
+
+def uri(name: str) -> str:
+    """The coldkey of a participant. An address or a URI stays as it is."""
+    if name.startswith("//") or len(name) == 48 and name.startswith("5"):
+        return name
+    return f"//{name.capitalize() if name.lower() in DEVELOPMENT_ACCOUNTS else name}"
+
+
+def by_uid(scores: Mapping[Any, float], uids: Mapping[Any, int], who: str) -> list[tuple[int, float]]:
+    """Checks a validator's scores. `uids` has the UID for each name, hotkey and UID."""
+    __tracebackhide__ = True
+    try:
+        pairs = [(uids[key], float(score)) for key, score in scores.items()]
+    except KeyError as key:
+        raise TaonetError("InvalidArgument", f"{who} scores {key}, which has no UID", "Use a name or a UID.") from None
+    except (AttributeError, TypeError, ValueError):
+        sentence = f"the scores of {who} are no numbers by name or UID: {scores!r:.200}"
+        raise TaonetError("InvalidArgument", sentence, 'Use a dict such as {"smart": 0.9}.') from None
+    for uid, score in pairs:
+        if not 0 <= score < math.inf:
+            raise TaonetError("InvalidArgument", f"{who} gives UID {uid} the score {score}", "Use 0 or more.")
+    return pairs
+
+
+def uids_of(neurons: Iterable[Neuron]) -> dict[str | int, int]:
+    return {key: one.uid for one in neurons for key in (one.uid, one.name, one.hotkey)}
+
+
+class AnyNetwork(ABC):
+    """A `Network` or a `Sim`. Amounts are in TAO and alpha, and proportions are from 0 to 1.
+
+    A name means its coldkey where money moves, and its hotkey where a neuron is meant. Each transaction makes a block.
+    """
+
+    def __init__(self, pipe: Pipe, neurons: Iterable[Any]) -> None:
+        self._pipe = pipe
+        self._neurons: dict[str, Any] = {neuron["name"]: neuron for neuron in neurons}
+
+    @abstractmethod
+    def blocks(self, count: int = 1, *, wait: bool = True, timeout: float | None = None) -> None:
+        """Makes blocks. Without `wait`, your validators get no time to act."""
+
+    @abstractmethod
+    def epochs(self, count: int = 1, netuid: int = 1, *, wait: bool = True, timeout: float | None = None) -> None:
+        """Makes blocks until this many epochs have run. Without `wait`, no epoch waits for weights."""
+
+    @abstractmethod
+    def send(self, *words: object) -> Any:
+        """Sends the transaction of a command, makes its block, and returns its receipt."""
+
+    @abstractmethod
+    def checkpoint(self, name: str) -> None:
+        """Saves the chain under a name."""
+
+    @abstractmethod
+    def revert(self, name: str) -> None:
+        """Puts the chain back to a checkpoint. Your neurons keep their memory."""
+
+    @abstractmethod
+    def explain(self, netuid: int = 1) -> str:
+        """Where every number of the last epoch comes from; a good message for an assertion."""
+
+    @abstractmethod
+    def kill(self, *names: str) -> None:
+        """Stops neurons. They keep their UIDs."""
+
+    @abstractmethod
+    def restart(self, *names: str) -> None:
+        """Starts neurons again."""
+
+    @abstractmethod
+    def scores(self, netuid: int = 1) -> list[Score]:
+        """The scores that the validators have reported last."""
+
+    @property
+    def height(self) -> int:
+        """The last block."""
+        return int(self._pipe.ask("get.state.height"))
+
+    def metagraph(self, netuid: int = 1) -> Metagraph:
+        """The neurons of a subnet."""
+        __tracebackhide__ = True
+        return from_rows(self._pipe.ask("get.metagraph", netuid=netuid))
+
+    def __getitem__(self, name: str) -> Neuron:
+        """A neuron of any subnet, as the chain has it now."""
+        __tracebackhide__ = True
+        neuron = self._neurons.get(name, {"netuid": 1, "hotkey": name})
+        metagraph = self.metagraph(neuron["netuid"])
+        if name in self._neurons and neuron["hotkey"] not in metagraph:
+            raise KeyError(f"{name} has no UID on subnet {neuron['netuid']}")
+        return metagraph[neuron["hotkey"]]
+
+    def __contains__(self, name: str) -> bool:
+        """Whether a neuron has a UID now."""
+        neuron = self._neurons.get(name, {"netuid": 1, "hotkey": name})
+        return neuron["hotkey"] in self.metagraph(neuron["netuid"])
+
+    def subnet(self, netuid: int = 1) -> Subnet:
+        """The price, the pool, the epochs and the cost of a registration."""
+        __tracebackhide__ = True
+        return Subnet(**self._pipe.ask("get.state.subnet", netuid=netuid))
+
+    def weights(self, netuid: int = 1, mechanism: int = 0) -> dict[str, dict[str, float]]:
+        """`weights["judge"]["smart"]`. A validator's weights add up to 1; a weight of 0 is left out."""
+        __tracebackhide__ = True
+        rows = self._matrix("weights", netuid, mechanism)
+        sums = {name: sum(row.values()) for name, row in rows.items()}
+        return {name: {to: value / sums[name] for to, value in row.items()} for name, row in rows.items()}
+
+    def bonds(self, netuid: int = 1, mechanism: int = 0) -> dict[str, dict[str, float]]:
+        """`bonds["judge"]["smart"]` as the chain stores it, from 0 to 1. A bond of 0 is left out."""
+        __tracebackhide__ = True
+        return self._matrix("bonds", netuid, mechanism)
+
+    def balance(self, who: str) -> float:
+        """The free TAO of a coldkey."""
+        __tracebackhide__ = True
+        return float(self._pipe.ask("get.state.balance", account=self._coldkey(who)))
+
+    def stake(self, who: str, neuron: str | None = None, netuid: int = 1) -> float:
+        """The alpha that a coldkey has staked to a neuron, by default to its own."""
+        __tracebackhide__ = True
+        keys = {"coldkey": self._coldkey(who), "hotkey": self._hotkey(neuron or who)}
+        return float(self._pipe.ask("get.state.stake", netuid=netuid, **keys))
+
+    def stakes(self, netuid: int = 1) -> list[Stake]:
+        """All stakes on a subnet."""
+        __tracebackhide__ = True
+        return [Stake(*row) for row in self._pipe.ask("get.state.stakes", netuid=netuid)]
+
+    def params(self, netuid: int | None = 1) -> dict[str, Value]:
+        """The parameters of a subnet, or with `None` those of the network."""
+        __tracebackhide__ = True
+        return {name: from_chain(unit, text) for name, unit, text in self._pipe.ask("get.state.params", netuid=netuid)}
+
+    def events(self, name: str | None = None, since: int | None = None) -> list[Event]:
+        """The events with this name, or all, from the block `since` on."""
+        __tracebackhide__ = True
+        return [Event(*row) for row in self._pipe.ask("get.events", name=name, since=since)]
+
+    def history(self, netuid: int = 1, epochs: int | None = None) -> list[EpochRow]:
+        """One row for each neuron after each of the last epochs, oldest first. A node keeps 1,000 blocks."""
+        __tracebackhide__ = True
+        return [
+            EpochRow(epoch, height, price, *row[:2], *row[7:13])
+            for height, epoch, price, rows in self._pipe.ask("get.history", netuid=netuid, epochs=epochs)
+            for row in rows
+        ]
+
+    def fund(self, who: str, tao: float) -> None:
+        """Mints TAO for a coldkey."""
+        __tracebackhide__ = True
+        self.send("dev", "fund", self._coldkey(who), amount(tao))
+
+    def transfer(self, sender: str, receiver: str, tao: float) -> None:
+        """Moves TAO between coldkeys."""
+        __tracebackhide__ = True
+        route = "-k", self._coldkey(sender), "--to", self._coldkey(receiver)
+        self.send("tx", "transfer", *route, "--amount", amount(tao))
+
+    def add_stake(self, who: str, neuron: str, tao: float, netuid: int = 1) -> None:
+        """Buys alpha for TAO, and stakes it to a neuron."""
+        __tracebackhide__ = True
+        self._trade("add", who, netuid, tao, "-H", self._hotkey(neuron))
+
+    def remove_stake(self, who: str, neuron: str, alpha: float, netuid: int = 1) -> None:
+        """Sells alpha that is staked to a neuron."""
+        __tracebackhide__ = True
+        self._trade("remove", who, netuid, alpha, "-H", self._hotkey(neuron))
+
+    def move_stake(self, who: str, origin: str, destination: str, alpha: float, netuid: int = 1) -> None:
+        """Moves alpha from one neuron to another."""
+        __tracebackhide__ = True
+        route = "--origin-hotkey", self._hotkey(origin), "--dest-hotkey", self._hotkey(destination)
+        self._trade("move", who, netuid, alpha, *route)
+
+    def set_param(self, name: str, value: Value, netuid: int = 1) -> None:
+        """Sets a parameter of a subnet or of the network, in the units of `params`. No rate limit applies."""
+        __tracebackhide__ = True
+        text, of_network = to_chain(self._pipe, name, value)
+        self.send("dev", "set-param", "network" if of_network else netuid, name, text)
+
+    def set_weights(self, validator: str, scores: Mapping[Any, float], netuid: int = 1) -> None:
+        """Sets a validator's weights from scores by name or UID. With commit-reveal, commits them."""
+        __tracebackhide__ = True
+        self._set_weights(validator, by_uid(scores, uids_of(self.metagraph(netuid)), validator), netuid)
+
+    def register(self, name: str, coldkey: str | None = None, netuid: int = 1) -> Neuron:
+        """Buys a UID at the current price, and starts nothing. A coldkey without TAO gets 1,000 first."""
+        __tracebackhide__ = True
+        owner = self._coldkey(coldkey or name)
+        record = self._neurons.get(name)
+        if record is None:
+            hotkey = f"{uri(name)}//hot"
+            record = {"name": name, "uri": hotkey, "hotkey": self._pipe.name(name, hotkey), "coldkey_uri": owner}
+            if owner.startswith("//") and coldkey not in self._neurons:
+                self._pipe.name(f"{owner[2:]}.cold" if owner == uri(name) else owner[2:], owner)
+        if self.balance(coldkey or name) == 0:
+            self.fund(coldkey or name, 1_000)
+        self._register(owner, record["hotkey"], netuid)
+        self._neurons.setdefault(name, record | {"netuid": netuid})
+        return self.metagraph(netuid)[record["hotkey"]]
+
+    @abstractmethod
+    def _register(self, coldkey: str, hotkey: str, netuid: int) -> None: ...
+
+    @abstractmethod
+    def _set_weights(self, validator: str, scores: list[tuple[int, float]], netuid: int) -> None: ...
+
+    def _trade(self, verb: str, who: str, netuid: int, size: float, *more: str) -> None:
+        __tracebackhide__ = True
+        self.send("stake", verb, "-k", self._coldkey(who), "-u", netuid, "--amount", amount(size), *more)
+
+    def _matrix(self, kind: str, netuid: int, mechanism: int) -> dict[str, dict[str, float]]:
+        __tracebackhide__ = True
+        rows = self._pipe.ask(f"get.state.{kind}", netuid=netuid, mechanism=mechanism)
+        return {
+            name: {rows[uid][0]: value / 65_535 for uid, value in row if value and uid < len(rows)}
+            for name, row in rows
+            if row
+        }
+
+    def _coldkey(self, name: str) -> str:
+        neuron = self._neurons.get(name.removesuffix(".cold"))
+        if neuron and neuron.get("sdk_coldkey"):
+            return str(Path(neuron["log"]).with_name("coldkey"))
+        return str(neuron["coldkey_uri"]) if neuron else uri(name.removesuffix(".cold"))
+
+    def _hotkey(self, name: str) -> str:
+        if name in self._neurons:
+            return str(self._neurons[name]["hotkey"])
+        return name if uri(name) == name else f"{uri(name)}//hot"

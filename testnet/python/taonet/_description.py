@@ -1,0 +1,124 @@
+"""The description of a network: a dict with the keys of a network file."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Callable, Iterator, Mapping
+from decimal import Decimal
+from pathlib import Path
+from typing import Any, Union
+
+from ._pipe import Pipe
+from ._program import TaonetError
+from ._units import Value, to_chain
+
+Source = Union[str, "os.PathLike[str]", Mapping[str, Any]]
+Function = Callable[..., Any]
+
+
+def invalid(sentence: str, remedy: str) -> TaonetError:
+    return TaonetError("InvalidArgument", sentence, remedy)
+
+
+def locate(folder: Path, file: str | os.PathLike[str]) -> Path:
+    """A file in `folder`, or else in the current folder."""
+    return folder / file if (folder / file).exists() else Path(file)
+
+
+def plain(value: Any) -> Any:
+    """A deep copy with the types of TOML. Functions stay."""
+    if isinstance(value, Mapping):
+        return {key: plain(inner) for key, inner in value.items() if inner is not None}
+    if isinstance(value, (list, tuple)):
+        return [plain(inner) for inner in value]
+    if isinstance(value, float) or (isinstance(value, int) and value >= 2**63):
+        return f"{Decimal(str(value)).normalize():f}"
+    return os.fspath(value) if isinstance(value, os.PathLike) else value
+
+
+def describe(
+    pipe: Pipe, folder: Path, source: Source, params: Mapping[str, Value], overrides: Mapping[str, Any]
+) -> tuple[dict[str, Any], Path]:
+    """The description with its changes, and the folder in which its commands start."""
+    __tracebackhide__ = True
+    if isinstance(source, Mapping):
+        description = plain(source)
+    else:
+        answer = pipe.ask("read", file=os.fspath(locate(folder, source).absolute()))
+        description, folder = answer["description"], Path(answer["folder"])
+    for path, value in overrides.items():
+        override(description, path, plain(value))
+    for name, value in params.items():
+        text, of_network = to_chain(pipe, name, value)
+        network = description.setdefault("network", {})
+        if of_network:
+            network.setdefault("params", {})[name] = text
+        for subnet in [] if of_network else subnets(description, f"the parameter {name}"):
+            subnet.setdefault("params", {})[name] = text
+            if name == "tempo":
+                subnet.pop("tempo", None)
+    return description, folder
+
+
+def subnets(description: Mapping[str, Any], what: str) -> list[dict[str, Any]]:
+    if not description.get("subnet"):
+        raise invalid(f"{what} needs a subnet, and the description has none", "Add one under `subnet`.")
+    return list(description["subnet"])
+
+
+def override(description: dict[str, Any], path: str, value: Any) -> None:
+    """Sets the value at a path such as `subnet.0.miners.lazy.command`. `None` removes it.
+
+    An entry of a list has its position or its name. A dict under a new name becomes a new entry.
+    """
+    __tracebackhide__ = True
+    place: Any = description
+    words = path.split(".")
+    for depth, word in enumerate(words, 1):
+        is_last, key = depth == len(words), word
+        if isinstance(place, list):
+            names = [one.get("name") if isinstance(one, dict) else None for one in place]
+            if word.isdigit() and int(word) < len(place) or word in names:
+                at = names.index(word) if word in names else int(word)
+                if not is_last:
+                    place = place[at]
+                elif isinstance(value, dict):
+                    place[at] = {"name": names[at], **value} if names[at] else value
+                else:
+                    place[at : at + 1] = [] if value is None else [value]
+            elif is_last and isinstance(value, dict):
+                place.append({"name": word, **value})
+            else:
+                known = ", ".join(filter(None, names)) or "none"
+                raise invalid(f"the override {path} names `{word}`, but the entries are: {known}", "Correct it.")
+        elif not isinstance(place, dict):
+            raise invalid(f"the override {path} goes below a single value", "Shorten its path.")
+        elif not is_last:
+            place = place.setdefault(key, [] if key in ("subnet", "account", "validators", "miners") else {})
+        elif value is not None:
+            place[key] = value
+        elif place.pop(key, None) is None:
+            raise invalid(f"the override {path} removes a key that is not there", "Correct it.")
+
+
+def entries(subnet: Any) -> Iterator[tuple[str, dict[str, Any]]]:
+    """The role and the entry of each neuron. What is malformed is left for the program to report."""
+    for role in ("validator", "miner"):
+        listed = subnet.get(f"{role}s") if isinstance(subnet, dict) else None
+        yield from ((role, one) for one in listed or [] if isinstance(one, dict))
+
+
+def names_of(entry: Mapping[str, Any]) -> list[str]:
+    """The neurons that an entry stands for."""
+    name, count = entry.get("name", ""), entry.get("count")
+    return [f"{name}-{at}" for at in range(1, min(count, 4096) + 1)] if isinstance(count, int) else [name]
+
+
+def drop_functions(description: Mapping[str, Any]) -> None:
+    """Prepares a description for a network of processes."""
+    __tracebackhide__ = True
+    for subnet in description.get("subnet", []):
+        for _, entry in entries(subnet):
+            if entry.pop("function", None) and "command" not in entry:
+                sentence = f"{entry.get('name')} has only a function, which a network of processes cannot run"
+                raise invalid(sentence, "Give it a `command` too, or use `taonet.sim`.")

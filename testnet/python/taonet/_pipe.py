@@ -1,0 +1,81 @@
+"""One child process, `taonet pipe`, that answers many requests."""
+
+from __future__ import annotations
+
+import json
+import subprocess
+import threading
+import weakref
+from collections.abc import Mapping
+from contextlib import suppress
+from typing import Any
+
+from ._program import TaonetError, program
+
+
+def end(child: subprocess.Popen[bytes]) -> None:
+    child.kill()
+    for stream in filter(None, (child.stdin, child.stdout)):
+        with suppress(OSError):
+            stream.close()
+    child.wait()
+
+
+class Pipe:
+    """The child starts with the first request, and ends with `close` or with this process.
+
+    If a request is interrupted, the child ends, because its answer would be taken for that of the next request.
+    """
+
+    def __init__(self, env: Mapping[str, str] | None = None) -> None:
+        self._env = env
+        self._child: subprocess.Popen[bytes] | None = None
+        self._lock = threading.RLock()
+        self._names: dict[str, str] = {}
+
+    def ask(self, request: str, /, **arguments: object) -> Any:
+        """Sends a request such as `get.state.weights`, and returns its result."""
+        __tracebackhide__ = True
+        message: object = arguments
+        for word in reversed(request.split(".")):
+            message = {word: message}
+        line = json.dumps(message, allow_nan=False).encode() + b"\n"
+        with self._lock:
+            child, reply = self._child or self._start(), b""
+            assert child.stdin and child.stdout
+            try:
+                with suppress(BrokenPipeError):
+                    child.stdin.write(line)
+                    child.stdin.flush()
+                    reply = child.stdout.readline()
+            finally:
+                if not reply.endswith(b"\n"):
+                    self.close()
+        if not reply.endswith(b"\n"):
+            remedy = "Read its error above. The package and the program `taonet` must have the same version."
+            raise TaonetError("CommandFailed", f"`{program()} pipe` has ended", remedy)
+        answer = json.loads(reply)
+        if error := answer.get("error"):
+            raise TaonetError(error["name"], error["sentence"], error["remedy"])
+        return answer["result"]
+
+    def name(self, name: str, uri: str) -> str:
+        """Gives a key a name in all later answers. Returns its address."""
+        address: str = self.ask("name", name=name, uri=uri)
+        self._names.setdefault(name, uri)
+        return address
+
+    def close(self) -> None:
+        if self._child:
+            self._child = None
+            self._end()
+
+    def _start(self) -> subprocess.Popen[bytes]:
+        line = [program(), "--json", "--quiet", "pipe"]
+        self._child = child = subprocess.Popen(line, env=self._env, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+        self._end = weakref.finalize(self, end, child)
+        # The child ends when its input closes. A forked process must not end the child of its parent.
+        self._end.atexit = False
+        for name, uri in self._names.items():
+            self.ask("name", name=name, uri=uri)
+        return child

@@ -1,0 +1,368 @@
+"""The real chain without nodes, sockets or sleeping. Its miners and validators are Python functions."""
+
+from __future__ import annotations
+
+import os
+import time
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any
+
+from ._api import AnyNetwork, by_uid, uids_of
+from ._chain import Neuron, from_rows
+from ._description import Function, Source, describe, entries, invalid, names_of
+from ._pipe import Pipe
+from ._program import TaonetError
+from ._rows import Score
+from ._units import Value
+
+
+@dataclass(frozen=True)
+class Miner:
+    """A miner as a validator's function sees it. `ask` calls the miner's function, or gives `None` if it is down."""
+
+    uid: int
+    name: str
+    hotkey: str
+    coldkey: str
+    ask: Function = field(repr=False, compare=False)
+
+
+@dataclass
+class Neurons:
+    """The Python side of a `Sim` that a checkpoint restores."""
+
+    miners: dict[str, Function] = field(default_factory=dict)
+    validators: dict[str, Function] = field(default_factory=dict)
+    stopped: set[str] = field(default_factory=set)
+    may_crash: set[str] = field(default_factory=set)
+    crashed: dict[str, Exception] = field(default_factory=dict)
+    # By netuid and validator: the names of the UIDs at that time, and the scores.
+    scores: dict[tuple[int, str], tuple[list[str], list[tuple[int, float]]]] = field(default_factory=dict)
+
+    def copy(self) -> Neurons:
+        return Neurons(**{name: value.copy() for name, value in vars(self).items()})
+
+
+def no_answer(*_: object, **__: object) -> None:
+    return None
+
+
+class Sim(AnyNetwork):
+    """A network in one child process. `taonet.sim` in a test, or `with Sim("subnet.toml", ...) as sim:`.
+
+    Once per epoch, a validator's function gets the list of `Miner`s, and returns their scores by name or UID. These
+    become its weights; `None` sets no weights. A miner's function gets whatever the validator passes to `ask`.
+    """
+
+    def __init__(
+        self,
+        source: Source,
+        *,
+        functions: Mapping[str, Function] | None = None,
+        params: Mapping[str, Value] | None = None,
+        overrides: Mapping[str, Any] | None = None,
+        folder: str | os.PathLike[str] = ".",
+    ) -> None:
+        """`source`, `params` and `overrides` are those of `Taonet.up`. `functions` replace programs, by name."""
+        __tracebackhide__ = True
+        # With this home, no name comes from the networks or keys of the user.
+        env = {key: value for key, value in os.environ.items() if not key.startswith("TAONET_")}
+        pipe = Pipe(env | {"TAONET_HOME": os.devnull})
+        self._now, self._checkpoints = Neurons(), dict[str, tuple[Neurons, dict[str, Any]]]()
+        # By netuid: the neurons as validators last saw them, and the views that follow from that.
+        self._seen: dict[int, list[Neuron]] = {}
+        self._views: dict[int, tuple[list[Miner], dict[str | int, int], list[str]]] = {}
+        # By netuid: the function of its first validator. Subnets without functions are missing.
+        self._judges: dict[int, Function | None] = {}
+        self._is_asking = False
+        try:
+            description, _ = describe(pipe, Path(folder), source, params or {}, overrides or {})
+            enlisted = take_functions(description, functions or {})
+            neurons = pipe.ask("simulate", description=description)
+            super().__init__(pipe, neurons)
+            for neuron, how in zip(neurons, enlisted):
+                if how and not self._judges.get(neuron["netuid"]):
+                    self._judges[neuron["netuid"]] = how[0] if neuron["role"] == "validator" else None
+            for neuron, how in zip(neurons, enlisted):
+                if how:
+                    self._enlist(neuron["name"], neuron["netuid"], *how)
+            self.blocks(1, wait=False)
+        except BaseException:
+            pipe.close()
+            raise
+
+    def __repr__(self) -> str:
+        return f"<Sim of {len(self._neurons)} neurons>"
+
+    def __enter__(self) -> Sim:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self._pipe.close()
+
+    def blocks(self, count: int = 1, *, wait: bool = True, timeout: float | None = None) -> None:
+        """Makes blocks. Without `wait`, validators that are functions set no weights."""
+        __tracebackhide__ = True
+        self._advance({"height": self.height + positive(count)}, wait, timeout)
+
+    def epochs(self, count: int = 1, netuid: int = 1, *, wait: bool = True, timeout: float | None = None) -> None:
+        """Makes blocks until this many epochs have run. `timeout` is checked after each validator's function."""
+        __tracebackhide__ = True
+        self._advance({"epoch": [netuid, self.subnet(netuid).epochs + positive(count)]}, wait, timeout)
+
+    def send(self, *words: object) -> Any:
+        """Sends the transaction of a command, makes its block, and returns its `id`, `height`, `fee` and `events`."""
+        __tracebackhide__ = True
+        return self._execute("send", words=list(map(str, words)))
+
+    def checkpoint(self, name: str) -> None:
+        """Saves the chain, the neurons and who is stopped."""
+        self._pipe.ask("sim.checkpoint", name=name)
+        self._checkpoints[name] = self._now.copy(), dict(self._neurons)
+
+    def revert(self, name: str) -> None:
+        """Goes back to a checkpoint. Your functions keep their memory."""
+        __tracebackhide__ = True
+        self._pipe.ask("sim.revert", name=name)
+        now, neurons = self._checkpoints[name]
+        self._now, self._neurons = now.copy(), dict(neurons)
+        self._views.clear()
+
+    def explain(self, netuid: int = 1) -> str:
+        """Where every number of the last epoch comes from; a good message for an assertion."""
+        __tracebackhide__ = True
+        return str(self._pipe.ask("sim.explain", netuid=netuid))
+
+    def report(self, file: str | os.PathLike[str], about: str = "") -> Path:
+        """Writes one HTML page with the plots and explanations of all blocks so far. It calls no function again."""
+        __tracebackhide__ = True
+        Path(file).write_text(self._pipe.ask("sim.report", about=about), encoding="utf-8")
+        return Path(file)
+
+    def scores(self, netuid: int = 1) -> list[Score]:
+        """What each validator's function has returned last."""
+        return [
+            Score(validator, names[uid], score, "")
+            for (of, validator), (names, scores) in self._now.scores.items()
+            for uid, score in scores
+            if of == netuid
+        ]
+
+    def kill(self, *names: str) -> None:
+        """Stops neurons: a miner gives no answer, and a validator sets no weights. They keep their UIDs."""
+        __tracebackhide__ = True
+        self._stop(names, True)
+
+    def restart(self, *names: str) -> None:
+        """Lets stopped or crashed neurons work again."""
+        __tracebackhide__ = True
+        self._stop(names, False)
+
+    def pause(self, *names: str) -> None:
+        """The same as `kill`."""
+        self.kill(*names)
+
+    def resume(self, *names: str) -> None:
+        """The same as `restart`."""
+        self.restart(*names)
+
+    def remove(self, *names: str) -> None:
+        """Ends neurons. As on every network, a UID stays until a newcomer takes it."""
+        __tracebackhide__ = True
+        self.kill(*names)
+
+    def add_miner(
+        self, name: str, *, function: Function, command: str | None = None, coldkey: str | None = None, netuid: int = 1
+    ) -> Neuron:
+        """Registers a miner, and waits until it has an axon. `command` is for a network of processes."""
+        __tracebackhide__ = True
+        self._check_newcomer(name, netuid)
+        self.register(name, coldkey, netuid)
+        self._enlist(name, netuid, function, None)
+        self._stop([name], False)
+        self.blocks(1)
+        return self.metagraph(netuid)[name]
+
+    def add_validator(
+        self,
+        name: str,
+        *,
+        tao: float,
+        function: Function | None = None,
+        policy: str = "honest",
+        command: str | None = None,
+        netuid: int = 1,
+    ) -> Neuron:
+        """Registers a validator, which stakes newly minted `tao` to itself. The next epoch gives it a permit."""
+        __tracebackhide__ = True
+        self._check_newcomer(name, netuid)
+        self.register(name, None, netuid)
+        self._enlist(name, netuid, function, policy)
+        self._stop([name], False)
+        self.fund(name, tao)
+        self.add_stake(name, name, tao, netuid)
+        return self.metagraph(netuid)[name]
+
+    def may_crash(self, *names: str) -> None:
+        """From now on, an exception in these neurons stops only them. Otherwise it fails the test at once."""
+        __tracebackhide__ = True
+        self._now.may_crash.update(map(self._known, names))
+        self._views.clear()
+
+    def crashed(self) -> list[str]:
+        """The neurons that have crashed and were not restarted."""
+        return list(self._now.crashed)
+
+    def _known(self, name: str) -> str:
+        __tracebackhide__ = True
+        if name not in self._neurons:
+            raise TaonetError("NotFound", f"no neuron {name}", f"There are {', '.join(self._neurons):.500}.")
+        return name
+
+    def _check_newcomer(self, name: str, netuid: int) -> None:
+        __tracebackhide__ = True
+        if netuid not in self._judges:
+            raise invalid(f"subnet {netuid} has no functions, so {name} cannot join", "Give its neurons functions.")
+
+    def _stop(self, names: Any, is_stopped: bool) -> None:
+        __tracebackhide__ = True
+        for name in list(map(self._known, names)):
+            self._pipe.ask("sim.stop", name=name, stopped=is_stopped)
+            if is_stopped:
+                self._now.stopped.add(name)
+            else:
+                self._now.stopped.discard(name)
+                self._now.crashed.pop(name, None)
+        self._views.clear()
+
+    def _enlist(self, name: str, netuid: int, function: Function | None, policy: str | None) -> None:
+        __tracebackhide__ = True
+        needs_function = self._pipe.ask("sim.enlist", name=name, netuid=netuid, policy=policy)
+        if function and not needs_function:
+            raise invalid(f"with the policy {policy}, {name} never calls its function", "Leave out one of the two.")
+        if needs_function:
+            function = function or self._judges[netuid]
+            if not function:
+                raise invalid(f"{name} needs a function that scores the miners", "Give it one in `functions`.")
+            (self._now.validators if policy else self._now.miners)[name] = function
+
+    def _execute(self, request: str, **arguments: object) -> Any:
+        __tracebackhide__ = True
+        self._check_not_asking()
+        transaction = self._pipe.ask(request, **arguments)
+        self.blocks(1)
+        return self._pipe.ask("sim.receipt", id=transaction)
+
+    def _register(self, coldkey: str, hotkey: str, netuid: int) -> None:
+        __tracebackhide__ = True
+        self._execute("sim.register", netuid=netuid, coldkey=coldkey, hotkey=hotkey)
+
+    def _set_weights(self, validator: str, scores: list[tuple[int, float]], netuid: int) -> None:
+        __tracebackhide__ = True
+        self._execute("sim.set_weights", netuid=netuid, hotkey=validator, scores=scores)
+
+    def _check_not_asking(self) -> None:
+        __tracebackhide__ = True
+        if self._is_asking:
+            raise invalid("a neuron's function cannot make blocks", "Send transactions from the test.")
+
+    def _advance(self, until: object, ask: bool, timeout: float | None) -> None:
+        __tracebackhide__ = True
+        self._check_not_asking()
+        started = time.monotonic()
+        scores: list[tuple[int, list[tuple[int, float]]]] | None = None
+        while answer := self._pipe.ask("sim.advance", until=until, ask=ask, scores=scores):
+            asked, metagraphs = answer
+            for netuid, metagraph in metagraphs.items():
+                self._seen[int(netuid)] = from_rows(metagraph).neurons
+                self._views.pop(int(netuid), None)
+            scores = []
+            for number, name, netuid in asked:
+                if (own := self._validate(name, netuid)) is not None:
+                    scores.append((number, own))
+                if timeout is not None and time.monotonic() - started > timeout:
+                    sentence = f"after {timeout} s, the Sim is at block {self.height}, and has just waited for {name}"
+                    raise TaonetError("Timeout", sentence, "Make its function faster, or raise the timeout.")
+
+    def _validate(self, name: str, netuid: int) -> list[tuple[int, float]] | None:
+        __tracebackhide__ = True
+        if name in self._now.stopped:
+            return None
+        if netuid not in self._views:
+            neurons = self._seen[netuid]
+            serving = (one for one in neurons if one.axon)
+            miners = [Miner(one.uid, one.name, one.hotkey, one.coldkey, self._ask(one.name)) for one in serving]
+            self._views[netuid] = miners, uids_of(neurons), [one.name for one in neurons]
+        miners, uids, names = self._views[netuid]
+        self._is_asking = True
+        try:
+            result = self._guarded(name, self._now.validators[name])(list(miners))
+        finally:
+            self._is_asking = False
+        if result is None:
+            return None
+        scores = by_uid(result, uids, name)
+        self._now.scores[netuid, name] = names, scores
+        return scores
+
+    def _ask(self, name: str) -> Function:
+        function = self._now.miners.get(name)
+        return no_answer if function is None or name in self._now.stopped else self._guarded(name, function)
+
+    def _guarded(self, name: str, function: Function) -> Function:
+        """The function of a neuron. If the neuron may crash, an exception stops it."""
+
+        def guarded(*arguments: object, **keywords: object) -> Any:
+            try:
+                return None if name in self._now.stopped else function(*arguments, **keywords)
+            except Exception as error:
+                self.kill(name)
+                self._now.crashed[name] = error
+                return None
+
+        return guarded if name in self._now.may_crash else function
+
+
+def positive(count: int) -> int:
+    __tracebackhide__ = True
+    if count < 1:
+        raise invalid(f"cannot make {count} blocks or epochs", "Use 1 or more.")
+    return count
+
+
+def take_functions(
+    description: Mapping[str, Any], functions: Mapping[str, Function]
+) -> list[tuple[Function | None, str | None] | None]:
+    """Takes programs and functions out of a description.
+
+    Returns one item for each neuron: its function and, for a validator, its policy. The item is `None` if the neuron is
+    built in or has no program. In a subnet with a function, no neuron works on a built-in task.
+    """
+    __tracebackhide__ = True
+    enlisted: list[tuple[Function | None, str | None] | None] = []
+    unused = set(functions)
+    for subnet in description.get("subnet", []):
+        found: list[tuple[str, dict[str, Any], str, Function | None]] = []
+        for role, entry in entries(subnet):
+            common = functions.get(entry.get("name", ""), entry.pop("function", None))
+            found += [(role, entry, name, functions.get(name, common)) for name in names_of(entry)]
+            unused -= {entry.get("name"), *names_of(entry)}
+        has_functions = any(function for *_, function in found)
+        for role, entry, name, function in found:
+            command, policy = entry.get("command"), entry.get("policy")
+            if function is not None and not callable(function):
+                raise invalid(f"the function of {name} is {function!r:.80}", "Pass the function itself.")
+            if not function and (command or has_functions and role == "miner" and command is None):
+                remedy = f'Pass functions={{"{name}": ...}}, or set its command to False.'
+                raise invalid(f"{name} needs a function, because a Sim runs no programs", remedy)
+            if function and role == "miner" and policy:
+                raise invalid(f"the miner {name} has a function and a policy", "Put the behavior into the function.")
+            is_enlisted = has_functions and (function or command is None)
+            enlisted.append((function, (policy or "honest") if role == "validator" else None) if is_enlisted else None)
+        for _, entry, *_ in found if has_functions else []:
+            entry["command"] = False
+    if unused:
+        raise invalid(f"there is no neuron for the function of {', '.join(sorted(unused))}", "Correct the name.")
+    return enlisted

@@ -1,0 +1,200 @@
+//! `taonet pipe`: the child process of the Python package. It keeps one connection to a node, or one simulated network.
+//!
+//! Rules:
+//! 1. Each line of stdin is a [`Request`] in JSON. Its answer is one line on stdout, with the field `result` or
+//!    `error`. The command ends with its input.
+//! 2. The requests go to the network that the options name, until [`Request::Simulate`] starts a simulated one.
+//! 3. Amounts are in TAO and alpha, proportions are from 0 to 1, and accounts have their names.
+//! 4. The package and the program come in one wheel, so the requests may change with every release.
+
+mod functions;
+mod node;
+mod reads;
+mod sim;
+
+use super::{
+    Taonet, chain_commands,
+    commands::{self, Action, ChainCommand},
+    lookup::Source,
+    names,
+    session::Signing,
+    ui::{Outcome, system},
+};
+use clap::{ArgMatches, Args, Command, CommandFactory, parser::ValueSource};
+use serde::Deserialize;
+use serde_json::{Value, json};
+use std::{
+    io::{self, BufRead, Read, Write},
+    path::{Path, PathBuf},
+    process::ExitCode,
+};
+use taonet_chain::params::{self, Param, Scope};
+use taonet_node::{ApiError, cli::Global};
+use taonet_simulator::{HarnessError, harness::NetworkSpec, scenario::read_setup};
+use toml::Table;
+
+/// The maximum length of a request. The scores of 256 validators for 4,096 miners take less than half of it.
+const MAX_LINE_BYTES: u64 = 64 << 20;
+
+/// The keys of a scenario that describe its network.
+const NETWORK_KEYS: [&str; 5] = ["seed", "runtime", "network", "account", "subnet"];
+
+type Answer = Result<Value, ApiError>;
+
+#[derive(Deserialize)]
+#[serde(rename_all = "snake_case")]
+enum Request {
+    /// Reads the description in a network file or a scenario, and finds the folder of its commands.
+    Read { file: PathBuf },
+    /// Checks a description, and returns the text of its network file.
+    Write { description: Table },
+    /// The unit of a parameter, and whether it belongs to the whole network.
+    Unit { name: String },
+    /// Gives a key a name.
+    Name { name: String, uri: String },
+    /// Starts a simulated network.
+    Simulate { description: Table },
+    /// Sends the transaction of a command. A node's answer comes after the block, a simulation's at once.
+    Send { words: Vec<String> },
+    /// Waits until a node is at another height, and returns the metagraph.
+    Next { netuid: u16, height: Option<u64> },
+    /// Reads the chain.
+    Get(reads::Get),
+    /// Controls the simulated network.
+    Sim(sim::Control),
+}
+
+struct Pipe<'a> {
+    node: node::Node<'a>,
+    sim: Option<sim::Simulation>,
+    /// The command line. It is built for the first transaction.
+    grammar: Option<(Vec<ChainCommand>, Command)>,
+}
+
+/// Answers requests until the input ends.
+pub(super) fn run(global: &Global) -> Outcome {
+    let mut pipe = Pipe { node: node::Node::new(global), sim: None, grammar: None };
+    let mut input = io::stdin().lock();
+    loop {
+        let mut line = Vec::new();
+        let read = input.by_ref().take(MAX_LINE_BYTES).read_until(b'\n', &mut line);
+        if read.map_err(|error| system("cannot read a request", &error))? == 0 {
+            return Ok(ExitCode::SUCCESS);
+        }
+        let request = serde_json::from_slice(&line).map_err(|error| {
+            let remedy =
+                "Check the types of the arguments, and that the package and the program have one version.";
+            ApiError::invalid(format!("invalid request: {error}"), remedy)
+        });
+        let answer = match request.and_then(|request| pipe.answer(request)) {
+            Ok(result) => Value::Object([("result".to_owned(), result)].into_iter().collect()),
+            Err(error) => json!({ "error": error.to_detail() }),
+        };
+        let text = serde_json::to_string(&answer).unwrap_or_default() + "\n";
+        if io::stdout().lock().write_all(text.as_bytes()).is_err() || !line.ends_with(b"\n") {
+            return Ok(ExitCode::FAILURE);
+        }
+    }
+}
+
+impl Pipe<'_> {
+    fn answer(&mut self, request: Request) -> Answer {
+        match (request, &mut self.sim) {
+            (Request::Read { file }, _) => read(&file),
+            (Request::Write { description }, _) => checked(&description).map(|(text, _)| text.into()),
+            (Request::Unit { name }, _) => {
+                let param = Param::by_name(params::names::own(&name)).ok_or_else(|| {
+                    ApiError::invalid(format!("unknown parameter `{name}`"), &names::parameter_hint(&name))
+                })?;
+                Ok(json!([param.unit, matches!(param.scope, Scope::Network)]))
+            }
+            (Request::Name { name, uri }, _) => Ok(json!(names::learn(&name, &uri)?)),
+            (Request::Simulate { description }, sim) => {
+                Ok(sim.insert(sim::Simulation::new(checked(&description)?.1)?).neurons())
+            }
+            (Request::Send { words }, sim) => {
+                let (all, line) = self.grammar.get_or_insert_with(grammar);
+                let matches = parse(line, words)?;
+                let signs =
+                    |(one, _): &(&ChainCommand, _)| matches!(one.action, Action::Call(_) | Action::Plan(_));
+                let (command, arguments) =
+                    commands::typed(all, &matches).filter(signs).ok_or_else(no_transaction)?;
+                let key = key_of(arguments)?;
+                match sim {
+                    Some(sim) => sim.send(command, arguments, key),
+                    None => self.node.send(command, arguments, key),
+                }
+            }
+            (Request::Next { netuid, height }, _) => self.node.next(netuid, height),
+            (Request::Get(get), Some(sim)) => get.from(sim),
+            (Request::Get(get), None) => self.node.get(&get),
+            (Request::Sim(control), Some(sim)) => sim.control(control),
+            (Request::Sim(_), None) => {
+                Err(ApiError::invalid("the simulated network has ended", "Start a new one."))
+            }
+        }
+    }
+}
+
+fn grammar() -> (Vec<ChainCommand>, Command) {
+    let all = chain_commands();
+    let line = commands::add_to(Taonet::command(), &all).no_binary_name(true);
+    (all, line)
+}
+
+fn parse(line: &mut Command, words: Vec<String>) -> Result<ArgMatches, ApiError> {
+    line.try_get_matches_from_mut(words)
+        .map_err(|error| ApiError::invalid(error.render(), "See `taonet tx`."))
+}
+
+fn no_transaction() -> ApiError {
+    ApiError::invalid("this command is not a transaction", "See `taonet tx`.")
+}
+
+/// The key that a transaction's command names. Refuses the other options of signing, which would have no effect.
+fn key_of(arguments: &ArgMatches) -> Result<Option<String>, ApiError> {
+    let key = arguments.get_one::<String>("key").cloned();
+    let is_given = |id: &str| {
+        arguments.ids().any(|one| one == id) && arguments.value_source(id) == Some(ValueSource::CommandLine)
+    };
+    let signing = Signing::augment_args(Command::new(""));
+    let mut others = signing.get_arguments().filter(|option| option.get_id() != "key");
+    match others.find(|option| is_given(option.get_id().as_str())).and_then(clap::Arg::get_long) {
+        Some(option) => Err(ApiError::invalid(format!("--{option} has no effect here"), "Leave it out.")),
+        None => Ok(key),
+    }
+}
+
+fn read(file: &Path) -> Answer {
+    let source = Source::read(file).map_err(|error| error.error)?;
+    let invalid = |error| ApiError::invalid(format!("{}: {error}", source.name), "Correct the file.");
+    let mut description: Table = source.text.parse().map_err(invalid)?;
+    if description.contains_key("schema") {
+        description.retain(|key, _| NETWORK_KEYS.contains(&key));
+    }
+    Ok(json!({ "description": description, "folder": source.folder.to_string_lossy() }))
+}
+
+/// The text of a description, and its network. Nobody has seen that text, so an error quotes its line.
+fn checked(description: &Table) -> Result<(String, NetworkSpec), ApiError> {
+    let text = description.to_string();
+    let setup = read_setup(&text).map_err(|error| {
+        let (line, _, sentence) = error.in_file();
+        let line = text.lines().nth(line.saturating_sub(1)).unwrap_or_default();
+        let remedy = "Correct the description; it has the keys of a network file.";
+        ApiError::invalid(format!("invalid description at `{line}`: {sentence}"), remedy)
+    })?;
+    Ok((text, setup))
+}
+
+/// An error of the chain keeps the name that it has on a node.
+fn of_harness(error: HarnessError) -> ApiError {
+    match error {
+        HarnessError::Failed { who, error, .. } => {
+            let error = ApiError::from(error);
+            ApiError { sentence: format!("{who}: {}", error.sentence), ..error }
+        }
+        HarnessError::Refused { reason, .. } => reason.into(),
+        other => ApiError::invalid(other, ""),
+    }
+}

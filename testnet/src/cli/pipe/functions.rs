@@ -1,0 +1,212 @@
+//! The neurons of a simulated network that are Python functions. This side decides when they act, and signs for them.
+//!
+//! Rules:
+//! 1. A miner publishes an address as soon as it has a UID. Its answers stay in Python.
+//! 2. A validator with a permit is asked for scores once per epoch, in the block in which a built-in validator would
+//!    set its weights. Its weights are these scores, without an average over epochs.
+//! 3. A validator with a policy runs the built-in state machine. If the policy needs scores, as `late:1` does, they
+//!    come from Python too.
+
+use serde::Serialize;
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    net::{Ipv4Addr, SocketAddr},
+};
+use taonet_chain::{
+    AccountId, Call, Domain, Hash, Keypair, beacon, query,
+    roles::{self, Ballot, Rules, Subnet},
+};
+use taonet_simulator::harness::{Quality, Sim};
+use taonet_subnets::neurons::{
+    Policy, Uid, ValidatorAction, ValidatorEvent, ValidatorRole, WeightSource, Weights,
+};
+
+/// The port that the miner with UID 0 publishes. No socket is opened.
+const FIRST_PORT: u16 = 9_000;
+
+/// The neurons that Python runs.
+#[derive(Clone, Default)]
+pub(super) struct Functions {
+    miners: BTreeMap<(u16, AccountId), Member>,
+    validators: Vec<Validator>,
+}
+
+/// The common part of miners and validators.
+#[derive(Clone)]
+pub(super) struct Member {
+    pub(super) name: String,
+    pub(super) netuid: u16,
+    pub(super) key: Keypair,
+    pub(super) is_stopped: bool,
+}
+
+#[derive(Clone)]
+struct Validator {
+    member: Member,
+    /// `None` for a validator without a policy.
+    role: Option<ValidatorRole<Quality, Quality>>,
+    /// The block of the last epoch for which it was asked.
+    asked_for: u64,
+    /// While its scores are awaited: the number of the round, and the UIDs that the role asks about.
+    round: Option<(u64, Vec<Uid>)>,
+}
+
+/// A validator whose scores are awaited: its number, name and subnet.
+#[derive(Serialize)]
+pub(super) struct Asked<'a>(usize, &'a str, pub(super) u16);
+
+/// The weights that a validator wants to set.
+pub(super) type Vote = (Member, Weights);
+
+impl Functions {
+    pub(super) fn add_miner(&mut self, member: Member) {
+        self.miners.insert((member.netuid, member.key.account()), member);
+    }
+
+    pub(super) fn add_validator(&mut self, member: Member, mut policy: Policy) {
+        let has_policy = policy != Policy::honest();
+        if policy.report == WeightSource::Honest {
+            policy.report = WeightSource::LastRound;
+        }
+        let role = has_policy.then(|| ValidatorRole::new(Quality, policy));
+        self.validators.retain(|one| (&one.member.name, one.member.netuid) != (&member.name, member.netuid));
+        self.validators.push(Validator { member, role, asked_for: 0, round: None });
+    }
+
+    pub(super) fn set_stopped(&mut self, name: &str, is_stopped: bool) {
+        let all = self.miners.values_mut().chain(self.validators.iter_mut().map(|one| &mut one.member));
+        all.filter(|member| member.name == name).for_each(|member| member.is_stopped = is_stopped);
+    }
+
+    /// The calls of the miners that have a UID, but no address (rule 1).
+    pub(super) fn axons(&self, sim: &Sim) -> Vec<(Keypair, Call)> {
+        let netuids: BTreeSet<u16> = self.miners.keys().map(|(netuid, _)| *netuid).collect();
+        let mut calls = Vec::new();
+        for netuid in netuids {
+            let neurons = Subnet::read(sim.state(), sim.height(), netuid).unwrap_or_default().neurons;
+            for neuron in neurons.iter().filter(|neuron| neuron.axon.is_none()) {
+                let miner = self.miners.get(&(netuid, neuron.hotkey)).filter(|miner| !miner.is_stopped);
+                let address = SocketAddr::from((Ipv4Addr::LOCALHOST, FIRST_PORT.saturating_add(neuron.uid)));
+                let call = Call::ServeAxon { netuid, axon: roles::axon_info(address) };
+                calls.extend(miner.map(|miner| (miner.key.clone(), call)));
+            }
+        }
+        calls
+    }
+
+    /// Shows the last block to the validators whose time has come. Returns the weights that need no scores.
+    pub(super) fn on_block(&mut self, sim: &Sim) -> Vec<Vote> {
+        let netuids: BTreeSet<u16> = self.validators.iter().map(|one| one.member.netuid).collect();
+        let mut votes = Vec::new();
+        for netuid in netuids {
+            let Some(next) = imminent_epoch(sim, netuid) else { continue };
+            let is_due = |one: &&mut Validator| {
+                one.member.netuid == netuid && !one.member.is_stopped && one.asked_for != next
+            };
+            let mut read = None;
+            for validator in self.validators.iter_mut().filter(is_due) {
+                let (subnet, rules) = read.get_or_insert_with(|| {
+                    let subnet = Subnet::read(sim.state(), sim.height(), netuid).unwrap_or_default();
+                    (subnet, Rules::read(sim.state(), netuid))
+                });
+                votes.extend(validator.on_block(sim, subnet, rules));
+            }
+        }
+        votes
+    }
+
+    /// The validators whose scores are awaited.
+    pub(super) fn asked(&self) -> Vec<Asked<'_>> {
+        let open = self.validators.iter().enumerate().filter(|(_, one)| one.round.is_some());
+        open.map(|(number, one)| Asked(number, &one.member.name, one.member.netuid)).collect()
+    }
+
+    /// Ends the rounds of all validators. A validator that is not in `scores` sets no weights.
+    pub(super) fn answer(&mut self, mut scores: BTreeMap<usize, Weights>) -> Vec<Vote> {
+        let all = self.validators.iter_mut().enumerate();
+        all.filter_map(|(number, validator)| validator.answer(scores.remove(&number))).collect()
+    }
+}
+
+/// The block of the next epoch, if built-in validators would set their weights for it now.
+fn imminent_epoch(sim: &Sim, netuid: u16) -> Option<u64> {
+    let clock = query::epoch_info(sim.state(), netuid)?;
+    let lead = u64::from(clock.tempo / 4).clamp(2, 25);
+    clock.next_block.filter(|next| sim.height().saturating_add(lead) >= *next)
+}
+
+impl Validator {
+    fn on_block(&mut self, sim: &Sim, subnet: &Subnet, rules: &Rules) -> Option<Vote> {
+        let reads_others = self.role.as_ref().is_some_and(|role| role.policy().reads_others());
+        let others = if reads_others { roles::rows(sim.state(), self.member.netuid) } else { Vec::new() };
+        let mut view = subnet.validator_view(rules, &self.member.key.account(), sim.root(), others);
+        if view.permitted.is_none() || view.height < view.weights_from {
+            return None;
+        }
+        let Some(role) = &mut self.role else {
+            (self.asked_for, self.round) = (subnet.next_epoch, Some((0, Vec::new())));
+            return None;
+        };
+        if role.policy().asks() {
+            // A function may score any UID.
+            view.neurons.iter_mut().for_each(|neuron| neuron.serves = true);
+            self.asked_for = subnet.next_epoch;
+        }
+        self.step(ValidatorEvent::Committed(view))
+    }
+
+    fn answer(&mut self, scores: Option<Weights>) -> Option<Vote> {
+        let (round, uids) = self.round.take()?;
+        if self.role.is_none() {
+            return scores.filter(|scores| !scores.is_empty()).map(|scores| (self.member.clone(), scores));
+        }
+        let by_uid: BTreeMap<Uid, u16> = scores.iter().flatten().copied().collect();
+        let answers = uids.iter().map(|uid| by_uid.get(uid).copied()).collect();
+        let (member, mut weights) = self.step(ValidatorEvent::Answered { round, answers })?;
+        weights.retain(|(uid, weight)| *weight > 0 || by_uid.contains_key(uid));
+        scores.map(|_| (member, weights))
+    }
+
+    fn step(&mut self, event: ValidatorEvent<Quality>) -> Option<Vote> {
+        let (role, mut actions, mut vote) = (self.role.as_mut()?, Vec::new(), None);
+        role.step(event, &mut actions);
+        for action in actions {
+            match action {
+                ValidatorAction::Ask { round, miners, .. } => self.round = Some((round, miners)),
+                ValidatorAction::SetWeights(weights) => {
+                    role.step(ValidatorEvent::WeightsSettled { accepted: true }, &mut Vec::new());
+                    vote = Some((self.member.clone(), weights));
+                }
+            }
+        }
+        vote
+    }
+}
+
+/// Scales scores so that the highest becomes 65,535.
+pub(super) fn scaled(scores: &[(Uid, f64)]) -> Weights {
+    let best = scores.iter().map(|(_, score)| *score).fold(f64::MIN_POSITIVE, f64::max);
+    // Each value is from 0 to 65,535, so the cast loses nothing.
+    scores.iter().map(|(uid, score)| (*uid, (score / best * f64::from(u16::MAX)).round() as u16)).collect()
+}
+
+/// The call that sets weights, or commits them if the subnet uses commit-reveal.
+pub(super) fn weights_call(
+    sim: &Sim,
+    genesis: &Hash,
+    netuid: u16,
+    hotkey: AccountId,
+    weights: Weights,
+) -> Call {
+    let (rules, clock) = (Rules::read(sim.state(), netuid), query::epoch_info(sim.state(), netuid));
+    let tempo = clock.map_or(0, |clock| clock.tempo.into());
+    let next_epoch = clock.and_then(|clock| clock.next_block).unwrap_or(u64::MAX);
+    let ballot = Ballot { hotkey, netuid, version_key: rules.weights_version, weights };
+    match (Subnet { tempo, next_epoch, ..Subnet::default() }).sealed_to(&rules) {
+        None => ballot.open(),
+        Some(round) => {
+            let entropy = Hash::of_value(Domain::SEED, &("ballot", hotkey, sim.root(), netuid));
+            ballot.sealed(round, &beacon::round_key(genesis, round), &entropy.0)
+        }
+    }
+}

@@ -1,0 +1,149 @@
+//! The pipe's connection to a node.
+//!
+//! Rules:
+//! 1. The connection opens with the first request. After a failure of the node it closes, and the next request looks
+//!    for a node again. A read is repeated once, because the node may have restarted since the last request.
+//! 2. The node announces the next block on a stream, so waiting for a block takes no work.
+
+use super::{
+    Answer,
+    reads::{Chain, Get, Metagraph, OfState},
+};
+use crate::cli::{
+    commands::ChainCommand,
+    lookup, names,
+    session::{Session, confirm, key_name},
+    ui::reader_gone,
+};
+use clap::ArgMatches;
+use serde_json::{Value, json};
+use std::{rc::Rc, time::Duration};
+use taonet_chain::{Code, Event};
+use taonet_node::{ApiError, Client, cli::Global, client::BlockingClient};
+use tokio::time::sleep;
+
+/// How often the height is read if the node has no stream left.
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
+
+pub(super) struct Node<'a> {
+    global: &'a Global,
+    client: Option<BlockingClient>,
+}
+
+impl<'a> Node<'a> {
+    pub(super) fn new(global: &'a Global) -> Node<'a> {
+        Node { global, client: None }
+    }
+
+    fn with(&mut self, request: impl FnOnce(&BlockingClient) -> Answer) -> Answer {
+        let client = match self.client.take() {
+            Some(client) => client,
+            None => BlockingClient::connect(&lookup::address(self.global)?, &self.global.access)?,
+        };
+        let answer = request(&client);
+        let is_lost =
+            answer.as_ref().is_err_and(|error| matches!(error.code, Code::Unknown | Code::Internal));
+        self.client = (!is_lost).then_some(client);
+        answer
+    }
+
+    pub(super) fn get(&mut self, get: &Get) -> Answer {
+        let was_connected = self.client.is_some();
+        match self.with(|client| get.from(client)) {
+            Err(_) if was_connected && self.client.is_none() => self.with(|client| get.from(client)),
+            answer => answer,
+        }
+    }
+
+    /// The metagraph, as soon as the last block is not at `height`.
+    pub(super) fn next(&mut self, netuid: u16, height: Option<u64>) -> Answer {
+        self.with(|client| {
+            if let Some(height) = height {
+                client.ask(|client| async move {
+                    tokio::select! {
+                        result = leave(client, height) => result,
+                        () = reader_gone() => Err(ApiError::stopping()),
+                    }
+                })?;
+            }
+            Ok(json!(client.metagraph(netuid)?))
+        })
+    }
+
+    /// Sends the transaction of a command, and waits for its block.
+    pub(super) fn send(
+        &mut self,
+        command: &ChainCommand,
+        arguments: &ArgMatches,
+        key: Option<String>,
+    ) -> Answer {
+        let global = self.global;
+        self.with(|client| {
+            client.ask(|client| async move {
+                let session = Session::new(client.clone(), global, false, Rc::default());
+                let status = client.status().await?;
+                let key = names::signing_key(&key_name(key, &status, session.output)?)?;
+                let origin = key.account();
+                let call = command.plan(&session, arguments, origin).await?.call;
+                names::require_trusted(&status)?;
+                confirm(global.yes, call.name(), &status)?;
+                let executed = client.signer(key).execute(call.clone()).await?;
+                match executed.into_result() {
+                    Ok(_) => Ok(Value::Null),
+                    Err(error) => Err(session.with_advice(error, origin, call).await),
+                }
+            })
+        })
+    }
+}
+
+/// Waits until the last block is not at `height`. A revert ends the stream.
+async fn leave(client: &Client, height: u64) -> Result<(), ApiError> {
+    loop {
+        // The stream opens first, so that no revert falls between the two requests.
+        let heads = client.heads(Some(height.saturating_add(1))).await;
+        if client.status().await?.height != height {
+            return Ok(());
+        }
+        match heads {
+            Ok(mut heads) => return heads.message().await?.map(drop).ok_or_else(ApiError::stopping),
+            Err(_) => sleep(POLL_INTERVAL).await,
+        }
+    }
+}
+
+impl Chain for BlockingClient {
+    fn metagraph(&self, netuid: u16) -> Result<Metagraph, ApiError> {
+        Ok(self.ask(|client| client.metagraph(netuid))?.into())
+    }
+
+    fn history(&self, netuid: u16, epochs: usize) -> Result<Vec<Metagraph>, ApiError> {
+        self.ask(|client| async move {
+            let now = client.subnet(netuid).await?;
+            let (mut all, mut block) = (Vec::new(), now.last_epoch_block);
+            while all.len() < epochs && block > now.registered_at {
+                let earlier = match client.at(block - 1).subnet(netuid).await {
+                    Ok(earlier) => earlier.last_epoch_block,
+                    // The node no longer has that state.
+                    Err(error) if error.code == Code::NotFound && !all.is_empty() => break,
+                    Err(error) => return Err(error),
+                };
+                all.push(client.at(block).metagraph(netuid).await?.into());
+                block = earlier;
+            }
+            Ok(all)
+        })
+    }
+
+    fn events(&self) -> Result<(u64, Vec<(u64, Event)>), ApiError> {
+        let all = Vec::from_iter(0..=u8::MAX);
+        self.ask(|client| async move { client.past_events(client.status().await?.height, &all).await })
+    }
+
+    fn state(&self, get: &OfState) -> Answer {
+        let height = self.ask(Client::status)?.height;
+        let state = self.state_after(height);
+        let answer = get.from(&state, height);
+        state.finish().and(answer)
+    }
+}

@@ -1,0 +1,264 @@
+//! What the Python package reads. The same code answers for a node and for a simulated network.
+
+use super::Answer;
+use crate::cli::{names, screens};
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value, json};
+use std::net::{IpAddr, SocketAddr};
+use taonet_chain::{
+    AccountId, CallError, Event,
+    ledger::{
+        accounts,
+        epochs::{self, Mechanism},
+        neurons, stakes,
+    },
+    query::{self, NeuronInfo, SubnetInfo},
+    roles,
+    state::StateRead,
+};
+use taonet_node::{ApiError, proto};
+use taonet_simulator::explain::whole;
+
+#[derive(Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum Get {
+    Metagraph {
+        netuid: u16,
+    },
+    /// The metagraphs after the last epochs, oldest first.
+    History {
+        netuid: u16,
+        epochs: Option<usize>,
+    },
+    /// The events from the block `since` on, or all that are kept.
+    Events {
+        name: Option<String>,
+        since: Option<u64>,
+    },
+    State(OfState),
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum OfState {
+    Height {},
+    Subnet { netuid: u16 },
+    Weights { netuid: u16, mechanism: u8 },
+    Bonds { netuid: u16, mechanism: u8 },
+    Balance { account: String },
+    Stake { netuid: u16, coldkey: String, hotkey: String },
+    Stakes { netuid: u16 },
+    Params { netuid: Option<u16> },
+}
+
+/// A node, or a simulated network.
+pub(super) trait Chain {
+    fn metagraph(&self, netuid: u16) -> Result<Metagraph, ApiError>;
+    /// At most `epochs` metagraphs, newest first.
+    fn history(&self, netuid: u16, epochs: usize) -> Result<Vec<Metagraph>, ApiError>;
+    /// The first block that is kept, and all events since.
+    fn events(&self) -> Result<(u64, Vec<(u64, Event)>), ApiError>;
+    fn state(&self, get: &OfState) -> Answer;
+}
+
+impl Get {
+    pub(super) fn from(&self, chain: &impl Chain) -> Answer {
+        match self {
+            Get::Metagraph { netuid } => Ok(json!(chain.metagraph(*netuid)?)),
+            Get::History { netuid, epochs } => {
+                let all = chain.history(*netuid, epochs.unwrap_or(usize::MAX))?;
+                Ok(all.iter().rev().map(|one| json!(one)).collect())
+            }
+            Get::Events { name, since } => {
+                let (first, events) = chain.events()?;
+                if since.is_some_and(|since| since.max(1) < first) {
+                    let remedy = "Ask for later blocks, or start the network with --archive.";
+                    return Err(ApiError::not_found(format!("the events begin with block {first}"), remedy));
+                }
+                let recent = events.iter().filter(|(height, _)| Some(*height) >= *since);
+                let all = recent.map(|(height, event)| (height, named(event)));
+                let wanted = all.filter(|(_, (own, _))| name.as_ref().is_none_or(|name| name == own));
+                Ok(wanted
+                    .map(|(height, (name, fields))| json!([height, name, readable(&name, fields)]))
+                    .collect())
+            }
+            Get::State(get) => chain.state(get),
+        }
+    }
+}
+
+impl OfState {
+    pub(super) fn from(&self, state: &dyn StateRead, height: u64) -> Answer {
+        let subnet = |netuid: &u16| query::subnet(state, *netuid).ok_or(CallError::SubnetNotExists);
+        Ok(match self {
+            OfState::Height {} => height.into(),
+            OfState::Subnet { netuid } => {
+                let SubnetInfo { name, pool, epochs, burn, neurons, max_neurons, .. } = subnet(netuid)?;
+                json!({
+                    "netuid": netuid, "name": name, "height": height, "tempo": epochs.tempo, "epochs": epochs.ran,
+                    "last_epoch": epochs.last_block, "next_epoch": epochs.next_block, "neurons": neurons,
+                    "max_neurons": max_neurons, "registration_cost": whole(burn.units()),
+                    "price": whole(pool.price.rao), "moving_price": whole(pool.moving_price.rao),
+                    "pool_tao": whole(pool.tao.units()), "pool_alpha": whole(pool.alpha.units()),
+                })
+            }
+            OfState::Weights { netuid, mechanism } | OfState::Bonds { netuid, mechanism } => {
+                subnet(netuid)?;
+                let mechanism = Mechanism { netuid: *netuid, number: *mechanism };
+                let index = epochs::existing(state, mechanism).ok_or(CallError::MechanismDoesNotExist)?;
+                let read =
+                    if matches!(self, OfState::Weights { .. }) { epochs::weights } else { epochs::bonds };
+                let all = (0..).zip(neurons::neurons(state, *netuid));
+                all.map(|(uid, one)| json!([names::of(&one.hotkey.to_string()), read(state, index, uid)]))
+                    .collect()
+            }
+            OfState::Balance { account } => {
+                whole(accounts::balance(state, &names::account(account)?).units()).into()
+            }
+            OfState::Stake { netuid, coldkey, hotkey } => {
+                subnet(netuid)?;
+                whole(
+                    stakes::stake(state, *netuid, &names::account(hotkey)?, &names::account(coldkey)?)
+                        .units(),
+                )
+                .into()
+            }
+            OfState::Stakes { netuid } => {
+                let price = whole(subnet(netuid)?.pool.price.rao);
+                let mut rows = Vec::new();
+                for (hotkey, _) in stakes::share_pools(state, *netuid) {
+                    rows.extend(stakes::stakers(state, *netuid, &hotkey).into_iter().map(
+                        |(coldkey, alpha)| {
+                            let alpha = whole(alpha.units());
+                            json!([participant(&coldkey), participant(&hotkey), alpha, alpha * price])
+                        },
+                    ));
+                }
+                rows.into()
+            }
+            OfState::Params { netuid } => {
+                let all = query::parameters(state, *netuid).ok_or(CallError::SubnetNotExists)?;
+                all.iter().map(|one| json!([one.name, one.unit, one.value])).collect()
+            }
+        })
+    }
+}
+
+/// The participant whose key this is: `ann` for `ann.cold` and `//ann`. Otherwise the address.
+fn participant(account: &AccountId) -> String {
+    let address = account.to_string();
+    let name = names::of(&address).trim_start_matches("//");
+    name.trim_end_matches(".cold").trim_end_matches(".hot").to_owned()
+}
+
+/// The public name of an event, and its fields.
+pub(super) fn named(event: &Event) -> (String, Map<String, Value>) {
+    // An event serializes as `{"Name": {fields}}`, or as `"Name"` if it has no fields.
+    let (name, fields) = match serde_json::to_value(event).unwrap_or_default() {
+        Value::Object(object) => object.into_iter().next().unwrap_or_default(),
+        name => (name.as_str().unwrap_or_default().to_owned(), Value::Null),
+    };
+    let fields = if let Value::Object(fields) = fields { fields } else { Map::new() };
+    (event.public_name().unwrap_or(name), fields)
+}
+
+fn readable(event: &str, fields: Map<String, Value>) -> Map<String, Value> {
+    fn convert(value: Value, is_amount: bool) -> Value {
+        match value {
+            Value::Array(all) => all.into_iter().map(|one| convert(one, is_amount)).collect(),
+            Value::String(text) => {
+                text.parse::<AccountId>().map_or(text, |account| participant(&account)).into()
+            }
+            other => other.as_u64().filter(|_| is_amount).map_or(other, |units| whole(units).into()),
+        }
+    }
+    let field = |(name, value): (String, Value)| {
+        let value = convert(value, screens::unit(event, &name).is_some());
+        (name, value)
+    };
+    fields.into_iter().map(field).collect()
+}
+
+/// The height, the number of epochs, the price and the neurons. Like a [`Row`], it has the order of the Python class.
+#[derive(Serialize)]
+pub(super) struct Metagraph(u64, u64, f64, Vec<Row>);
+
+/// The UID, name, hotkey and coldkey; the permit, last update and axon; the stake and emission; the incentive,
+/// dividends, consensus and trust; the block of the registration, and whether the neuron is active.
+type Row = (u32, String, String, String, bool, u64, Option<String>, f64, f64, f64, f64, f64, f64, u64, bool);
+
+fn row(neuron: proto::Neuron) -> Row {
+    let share = |part: u32| f64::from(part) / f64::from(u16::MAX);
+    let address = |axon: proto::Axon| {
+        Some(SocketAddr::new(axon.ip.parse::<IpAddr>().ok()?, axon.port.try_into().ok()?).to_string())
+    };
+    (
+        neuron.uid,
+        names::of(&neuron.hotkey).to_owned(),
+        neuron.hotkey,
+        neuron.coldkey,
+        neuron.validator_permit,
+        neuron.last_update,
+        neuron.axon.and_then(address),
+        whole(neuron.stake),
+        whole(neuron.emission),
+        share(neuron.incentive),
+        share(neuron.dividends),
+        share(neuron.consensus),
+        share(neuron.validator_trust),
+        neuron.registered_at,
+        neuron.active,
+    )
+}
+
+impl From<proto::Metagraph> for Metagraph {
+    fn from(answer: proto::Metagraph) -> Metagraph {
+        let subnet = answer.subnet.unwrap_or_default();
+        let price = whole(subnet.pool.unwrap_or_default().price);
+        Metagraph(subnet.height, subnet.epochs, price, answer.neurons.into_iter().map(row).collect())
+    }
+}
+
+/// A subnet of a simulated network after a block. Most are never read, so their addresses are not encoded yet.
+pub(super) struct Snapshot {
+    height: u64,
+    pub(super) subnet: SubnetInfo,
+    neurons: Vec<NeuronInfo>,
+}
+
+impl Snapshot {
+    pub(super) fn read(state: &dyn StateRead, height: u64, netuid: u16) -> Option<Snapshot> {
+        Some(Snapshot {
+            height,
+            subnet: query::subnet(state, netuid)?,
+            neurons: query::metagraph(state, netuid)?,
+        })
+    }
+
+    pub(super) fn metagraph(&self) -> Metagraph {
+        let axon = |at: SocketAddr| proto::Axon {
+            ip: at.ip().to_string(),
+            port: at.port().into(),
+            ..Default::default()
+        };
+        let message = |info: &NeuronInfo| proto::Neuron {
+            uid: info.uid.into(),
+            hotkey: info.hotkey.to_string(),
+            coldkey: info.coldkey.map(|coldkey| coldkey.to_string()).unwrap_or_default(),
+            validator_permit: info.validator_permit,
+            last_update: info.last_update,
+            axon: info.axon.as_ref().and_then(roles::address).map(axon),
+            stake: info.stake_weight,
+            emission: info.emission.units(),
+            incentive: info.incentive.into(),
+            dividends: info.dividends.into(),
+            consensus: info.consensus.into(),
+            validator_trust: info.validator_trust.into(),
+            registered_at: info.registered_at,
+            active: info.active,
+            ..Default::default()
+        };
+        let neurons = self.neurons.iter().map(message).map(row).collect();
+        Metagraph(self.height, self.subnet.epochs.ran, whole(self.subnet.pool.price.rao), neurons)
+    }
+}

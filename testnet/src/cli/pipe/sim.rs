@@ -1,0 +1,464 @@
+//! The pipe's simulated network.
+//!
+//! Rules:
+//! 1. Python asks for blocks. If validators need scores first, the answer names them, and the next request brings the
+//!    scores. So a function can read the chain, and its exception leaves the network in a good state.
+//! 2. All events, and the metagraph after each epoch, are kept.
+//! 3. Explaining an epoch takes longer than running it. So a run keeps only a journal of what Python did, and the
+//!    report runs the network again from that journal.
+
+use super::{
+    Answer,
+    functions::{self, Functions, Member, Vote},
+    of_harness,
+    reads::{self, Chain, Metagraph, OfState, Snapshot},
+};
+use crate::cli::{
+    commands::{Action, ChainCommand},
+    names,
+};
+use clap::ArgMatches;
+use serde::Deserialize;
+use serde_json::{Value, json};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
+use taonet_chain::{AccountId, Call, CallError, Event, Hash, Keypair, ledger::subnets, query, roles::Subnet};
+use taonet_node::ApiError;
+use taonet_simulator::{
+    HarnessError,
+    harness::{
+        NetworkSpec, Sim,
+        keys::{self, KeyName},
+    },
+    scenario::{
+        self, BackendKind, Report,
+        record::Recording,
+        report::{Page, html},
+    },
+};
+use taonet_subnets::neurons::{Policy, Uid};
+
+/// The last block of a simulated network. The limit bounds the memory of its events and its journal.
+const MAX_HEIGHT: u64 = 1_000_000;
+
+/// A validator that is refused with one of these errors tries again in the next epoch.
+const PASSING_ERRORS: [CallError; 4] = [
+    CallError::SettingWeightsTooFast,
+    CallError::CommittingWeightsTooFast,
+    CallError::TooManyUnrevealedCommits,
+    CallError::NeuronNoValidatorPermit,
+];
+
+type Scores = Vec<(Uid, f64)>;
+
+#[derive(Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum Control {
+    /// Makes a neuron a Python function. A validator has a policy, and a miner has none. Returns whether the neuron
+    /// needs a function.
+    Enlist {
+        name: String,
+        netuid: u16,
+        policy: Option<String>,
+    },
+    /// Takes the scores that were asked for, and makes blocks. Without `ask`, functions set no weights.
+    Advance {
+        until: Until,
+        ask: bool,
+        scores: Option<Vec<(usize, Scores)>>,
+    },
+    Stop {
+        name: String,
+        stopped: bool,
+    },
+    Register {
+        netuid: u16,
+        coldkey: String,
+        hotkey: String,
+    },
+    SetWeights {
+        netuid: u16,
+        hotkey: String,
+        scores: Scores,
+    },
+    Receipt {
+        id: String,
+    },
+    Checkpoint {
+        name: String,
+    },
+    Revert {
+        name: String,
+    },
+    Explain {
+        netuid: u16,
+    },
+    Report {
+        about: String,
+    },
+}
+
+#[derive(Clone, Copy, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum Until {
+    Height(u64),
+    /// The netuid, and the number of its epochs.
+    Epoch(u16, u64),
+}
+
+/// An entry of the journal.
+enum Step {
+    Send(Keypair, Call),
+    Stop(String, bool),
+}
+
+pub(super) struct Simulation {
+    /// The network at block 0.
+    first: Sim,
+    genesis: Hash,
+    now: World,
+    checkpoints: BTreeMap<String, World>,
+    /// The hotkeys of each subnet, and whether they have an address, as Python last saw them.
+    told: BTreeMap<u16, Vec<(AccountId, bool)>>,
+}
+
+/// Everything that a checkpoint restores.
+#[derive(Clone)]
+struct World {
+    sim: Sim,
+    functions: Functions,
+    /// The last block that the functions have seen.
+    shown: Option<u64>,
+    /// Whether a miner may lack its address.
+    must_serve: bool,
+    /// The validators whose weights wait for the next block.
+    votes: Vec<(String, Hash)>,
+    journal: Vec<(u64, Arc<Step>)>,
+    events: Vec<(u64, Arc<[Event]>)>,
+    epochs: Vec<Arc<Snapshot>>,
+}
+
+fn uri(name: &str, which: KeyName) -> Result<String, ApiError> {
+    keys::uri(name, which).ok_or_else(|| of_harness(HarnessError::Name(name.to_owned())))
+}
+
+/// The neurons of a description: netuid, name, owner and role.
+fn neurons(setup: &NetworkSpec) -> Vec<(u16, &str, &str, &str)> {
+    let mut all = Vec::new();
+    for (netuid, subnet) in setup.numbered() {
+        let validators = subnet.validators.iter().map(|one| (&one.name, &one.coldkey, "validator"));
+        for (name, owner, role) in
+            validators.chain(subnet.miners.iter().map(|one| (&one.name, &one.coldkey, "miner")))
+        {
+            all.push((netuid, name.as_str(), owner.as_ref().unwrap_or(name).as_str(), role));
+        }
+    }
+    all
+}
+
+impl Simulation {
+    /// Starts the network, and gives its keys the names that they have on a network of processes.
+    pub(super) fn new(setup: NetworkSpec) -> Result<Simulation, ApiError> {
+        let first = Sim::new(setup, &BTreeMap::new()).map_err(of_harness)?;
+        for (_, name, owner, _) in neurons(first.setup()) {
+            names::learn(name, &uri(name, KeyName::Hot)?)?;
+            if owner == name {
+                names::learn(&format!("{name}.cold"), &uri(name, KeyName::Cold)?)?;
+            }
+        }
+        for name in first.setup().participants() {
+            names::learn(name, &uri(name, KeyName::Cold)?)?;
+        }
+        let now = World {
+            sim: first.clone(),
+            functions: Functions::default(),
+            shown: None,
+            must_serve: false,
+            votes: Vec::new(),
+            journal: Vec::new(),
+            events: Vec::new(),
+            epochs: Vec::new(),
+        };
+        let genesis = first.genesis().hash();
+        Ok(Simulation { first, genesis, now, checkpoints: BTreeMap::new(), told: BTreeMap::new() })
+    }
+
+    /// The neurons, with the keys that they have in the record of a network of processes.
+    pub(super) fn neurons(&self) -> Value {
+        let record = |(netuid, name, owner, role): (u16, &str, &str, &str)| {
+            json!({
+                "name": name, "netuid": netuid, "role": role, "hotkey": names::account(name).ok(),
+                "uri": keys::uri(name, KeyName::Hot), "coldkey_uri": keys::uri(owner, KeyName::Cold),
+            })
+        };
+        neurons(self.first.setup()).into_iter().map(record).collect()
+    }
+
+    /// Adds the transaction of a command to the mempool, and returns its id.
+    pub(super) fn send(
+        &mut self,
+        command: &ChainCommand,
+        arguments: &ArgMatches,
+        key: Option<String>,
+    ) -> Answer {
+        let Action::Call(call) = &command.action else {
+            let remedy = "Use a method such as `register` or `set_weights`, or a network of processes.";
+            return Err(ApiError::invalid("this command reads from a node, and a Sim has none", remedy));
+        };
+        let key = names::key(key.as_deref().unwrap_or("//Alice"))?;
+        let call = call(arguments, key.account())?;
+        Ok(json!(self.now.send(key, call)?))
+    }
+
+    pub(super) fn control(&mut self, control: Control) -> Answer {
+        let now = &mut self.now;
+        Ok(match control {
+            Control::Enlist { name, netuid, policy } => self.enlist(name, netuid, policy)?.into(),
+            Control::Advance { until, ask, scores } => self.advance(until, ask, scores)?,
+            Control::Stop { name, stopped } => {
+                now.functions.set_stopped(&name, stopped);
+                now.sim.set_stopped(&name, stopped);
+                now.must_serve = true;
+                now.journal.push((now.sim.height(), Arc::new(Step::Stop(name, stopped))));
+                Value::Null
+            }
+            Control::Register { netuid, coldkey, hotkey } => {
+                let (key, hotkey) = (names::key(&coldkey)?, names::account(&hotkey)?);
+                for account in [key.account(), hotkey] {
+                    let address = account.to_string();
+                    let name = names::of(&address).trim_end_matches(".cold");
+                    now.sim.name(account, name);
+                    self.first.name(account, name);
+                }
+                let call = if netuid == subnets::ROOT {
+                    Call::RootRegister { hotkey }
+                } else {
+                    Call::BurnedRegister { netuid, hotkey }
+                };
+                json!(now.send(key, call)?)
+            }
+            Control::SetWeights { netuid, hotkey, scores } => {
+                let (key, weights) = (names::key(&hotkey)?, functions::scaled(&scores));
+                let call = functions::weights_call(&now.sim, &self.genesis, netuid, key.account(), weights);
+                json!(now.send(key, call)?)
+            }
+            Control::Receipt { id } => now.receipt(&Hash::from_hex(&id).unwrap_or_default())?,
+            Control::Checkpoint { name } => {
+                self.checkpoints.insert(name, now.clone());
+                Value::Null
+            }
+            Control::Revert { name } => {
+                let unknown = || ApiError::not_found(format!("no checkpoint `{name}`"), "Make it first.");
+                *now = self.checkpoints.get(&name).ok_or_else(unknown)?.clone();
+                Value::Null
+            }
+            Control::Explain { netuid } => {
+                let subnet = query::subnet(now.sim.state(), netuid).ok_or(CallError::SubnetNotExists)?;
+                now.sim.explain_epoch(&subnet.name).map_err(of_harness)?.into()
+            }
+            Control::Report { about } => self.report(about).map_err(of_harness)?.into(),
+        })
+    }
+
+    fn enlist(&mut self, name: String, netuid: u16, policy: Option<String>) -> Result<bool, ApiError> {
+        let key = names::key(&uri(&name, KeyName::Hot)?)?;
+        let member = Member { name, netuid, key, is_stopped: false };
+        let Some(policy) = policy else {
+            self.now.functions.add_miner(member);
+            self.now.must_serve = true;
+            return Ok(true);
+        };
+        let policy = policy.parse::<Policy<String>>().map_err(|error| of_harness(error.into()))?;
+        if policy.pays > 0 {
+            return Err(ApiError::invalid("functions do not pay each other", "Leave out the policy `pays`."));
+        }
+        let policy =
+            policy.try_map(|name| names::account(&uri(&name, KeyName::Hot)?).map(|hotkey| hotkey.0))?;
+        let asks = policy.asks();
+        self.now.functions.add_validator(member, policy);
+        Ok(asks)
+    }
+
+    /// Returns null at the goal. Before, returns the validators that need scores, and the metagraphs whose miners
+    /// have changed.
+    fn advance(&mut self, until: Until, ask: bool, scores: Option<Vec<(usize, Scores)>>) -> Answer {
+        let now = &mut self.now;
+        if let Some(scores) = scores {
+            let scores = scores.iter().map(|(number, scores)| (*number, functions::scaled(scores)));
+            let votes = now.functions.answer(scores.collect());
+            now.vote(&self.genesis, votes)?;
+        }
+        while !now.has_reached(until)? {
+            if std::mem::take(&mut now.must_serve) {
+                for (key, call) in now.functions.axons(&now.sim) {
+                    now.send(key, call)?;
+                }
+            }
+            if ask && now.shown.replace(now.sim.height()) != Some(now.sim.height()) {
+                let votes = now.functions.on_block(&now.sim);
+                now.vote(&self.genesis, votes)?;
+            }
+            if !ask {
+                now.functions.answer(BTreeMap::new());
+            }
+            let asked = now.functions.asked();
+            if asked.is_empty() {
+                now.make_block()?;
+                continue;
+            }
+            let mut changed = BTreeMap::new();
+            for netuid in BTreeSet::from_iter(asked.iter().map(|one| one.2)) {
+                let subnet = Subnet::read(now.sim.state(), now.sim.height(), netuid).unwrap_or_default();
+                let neurons: Vec<_> =
+                    subnet.neurons.iter().map(|one| (one.hotkey, one.axon.is_some())).collect();
+                if self.told.get(&netuid) != Some(&neurons) {
+                    changed.insert(netuid, now.metagraph(netuid)?);
+                    self.told.insert(netuid, neurons);
+                }
+            }
+            return Ok(json!([asked, changed]));
+        }
+        Ok(Value::Null)
+    }
+
+    /// The HTML report of all blocks so far (rule 3).
+    fn report(&self, about: String) -> Result<String, HarnessError> {
+        let (mut sim, mut recording) = (self.first.clone(), Recording::default());
+        let mut steps = self.now.journal.iter().peekable();
+        loop {
+            let mut actions = Vec::new();
+            while let Some((_, step)) = steps.next_if(|(height, _)| *height == sim.height()) {
+                match &**step {
+                    Step::Send(key, call) => drop(sim.send_as(key, call.clone())?),
+                    Step::Stop(name, is_stopped) => {
+                        sim.set_stopped(name, *is_stopped);
+                        actions.push(format!("{name} {}", if *is_stopped { "stops" } else { "is back" }));
+                    }
+                }
+            }
+            recording.after_block(&sim, actions);
+            if sim.height() == self.now.sim.height() {
+                break;
+            }
+            sim.run_blocks(1);
+        }
+        if sim.root() != self.now.sim.root() {
+            return Err(HarnessError::backend(
+                "the network gave another result when it ran again; this is a bug",
+            ));
+        }
+        let mut scenario = scenario::read("schema = 1\nname = \"sim\"\ntime.until.blocks = 1")?.scenario;
+        (scenario.about, scenario.subnets) = (about, sim.setup().subnets.clone());
+        let report = Report {
+            scenario: "sim".to_owned(),
+            layer: BackendKind::Sim,
+            seed: sim.setup().seed,
+            height: sim.height(),
+            root: sim.root(),
+            findings: Vec::new(),
+            recording,
+            trace: Vec::new(),
+            logs: Vec::new(),
+        };
+        Ok(html(&serde_json::to_string(&Page::new(&scenario, &report)).map_err(HarnessError::backend)?))
+    }
+}
+
+impl World {
+    fn send(&mut self, key: Keypair, call: Call) -> Result<Hash, ApiError> {
+        let id = self.sim.send_as(&key, call.clone()).map_err(of_harness)?;
+        self.journal.push((self.sim.height(), Arc::new(Step::Send(key, call))));
+        Ok(id)
+    }
+
+    fn vote(&mut self, genesis: &Hash, votes: Vec<Vote>) -> Result<(), ApiError> {
+        for (Member { name, netuid, key, .. }, weights) in votes {
+            let call = functions::weights_call(&self.sim, genesis, netuid, key.account(), weights);
+            let id = self.send(key, call)?;
+            self.votes.push((name, id));
+        }
+        Ok(())
+    }
+
+    fn has_reached(&self, until: Until) -> Result<bool, ApiError> {
+        let (netuid, epochs) = match until {
+            Until::Height(height) => return Ok(self.sim.height() >= height),
+            Until::Epoch(netuid, epochs) => (netuid, epochs),
+        };
+        let clock = query::epoch_info(self.sim.state(), netuid).ok_or(CallError::SubnetNotExists)?;
+        match clock.next_block {
+            None if clock.ran < epochs => Err(of_harness(HarnessError::NoEpochs)),
+            _ => Ok(clock.ran >= epochs),
+        }
+    }
+
+    /// Makes a block. Fails if the chain refuses the weights of a function, as a program would.
+    fn make_block(&mut self) -> Result<(), ApiError> {
+        if self.sim.height() == MAX_HEIGHT {
+            return Err(ApiError::invalid(
+                format!("a Sim ends at block {MAX_HEIGHT}"),
+                "Use a shorter tempo.",
+            ));
+        }
+        self.sim.run_blocks(1);
+        let (state, height, events) = (self.sim.state(), self.sim.height(), self.sim.last_events());
+        self.must_serve |= events.iter().any(|event| matches!(event, Event::NeuronRegistered { .. }));
+        self.events.extend((!events.is_empty()).then(|| (height, events.into())));
+        for netuid in subnets::netuids(state) {
+            if query::epoch_info(state, netuid).is_some_and(|clock| clock.last_block == height) {
+                self.epochs.extend(Snapshot::read(state, height, netuid).map(Arc::new));
+            }
+        }
+        for (name, id) in std::mem::take(&mut self.votes) {
+            match self.sim.outcome(&format!("the weights of {name}"), &id) {
+                Err(HarnessError::Failed { error, .. }) if PASSING_ERRORS.contains(&error) => {}
+                outcome => drop(outcome.map_err(of_harness)?),
+            }
+        }
+        Ok(())
+    }
+
+    fn metagraph(&self, netuid: u16) -> Result<Metagraph, ApiError> {
+        let now = Snapshot::read(self.sim.state(), self.sim.height(), netuid);
+        Ok(now.ok_or(CallError::SubnetNotExists)?.metagraph())
+    }
+
+    /// The main fields of `taonet query tx`.
+    fn receipt(&self, id: &Hash) -> Answer {
+        let done = match self.sim.outcome("the sender", id) {
+            Err(HarnessError::Failed { error, .. }) => return Err(error.into()),
+            outcome => outcome.map_err(of_harness)?,
+        };
+        let (who, height) = ("the sender".to_owned(), self.sim.height());
+        let done = done.ok_or_else(|| of_harness(HarnessError::NotExecuted { who, height }))?;
+        let events = done.events.iter().map(reads::named);
+        let events: Vec<_> = events.map(|(name, fields)| json!({ "name": name, "fields": fields })).collect();
+        Ok(json!({ "id": id, "height": done.height, "fee": done.receipt.fee, "events": events }))
+    }
+}
+
+impl Chain for Simulation {
+    fn metagraph(&self, netuid: u16) -> Result<Metagraph, ApiError> {
+        self.now.metagraph(netuid)
+    }
+
+    fn history(&self, netuid: u16, epochs: usize) -> Result<Vec<Metagraph>, ApiError> {
+        let all = self.now.epochs.iter().rev().filter(|one| one.subnet.netuid == netuid);
+        let all: Vec<_> = all.take(epochs).map(|one| one.metagraph()).collect();
+        if all.is_empty() {
+            self.metagraph(netuid)?;
+        }
+        Ok(all)
+    }
+
+    fn events(&self) -> Result<(u64, Vec<(u64, Event)>), ApiError> {
+        let blocks = self.now.events.iter();
+        Ok((1, blocks.flat_map(|(height, all)| all.iter().map(|event| (*height, event.clone()))).collect()))
+    }
+
+    fn state(&self, get: &OfState) -> Answer {
+        get.from(self.now.sim.state(), self.now.sim.height())
+    }
+}
