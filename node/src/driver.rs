@@ -88,7 +88,7 @@ pub(crate) struct CertifiedTree {
     pub(crate) tree: Tree,
 }
 
-/// What connects a driver with the servers, which end when it is dropped. After a revert, the next driver takes it over.
+/// What connects a driver with the servers, which end when it is dropped. A revert hands it to the next driver.
 pub(crate) struct Channels {
     pub(crate) requests: mpsc::Receiver<Request>,
     pub(crate) progress: watch::Sender<Progress>,

@@ -6,8 +6,8 @@
 //! 2. An id is `0x` and 32 random hex digits, as on the public network.
 //! 3. A block is final when it is decided. Even so, an extrinsic is `finalized` only [`FINALITY_PAUSE`] after it is
 //!    `inBlock`.
-//! 4. A revert to a checkpoint looks like a reorganization. Subscriptions to heads and to storage report the newest block
-//!    of the new branch. An extrinsic whose block is gone is `retracted`, and is then watched as before.
+//! 4. A revert to a checkpoint looks like a reorganization. Subscriptions to heads and to storage report the newest
+//!    block of the new branch. An extrinsic whose block is gone is `retracted`, and is then watched as before.
 
 use super::{
     Endpoint,

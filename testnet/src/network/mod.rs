@@ -79,10 +79,15 @@ use process::{OwnerLock, Process};
 use record::{Home, NeuronRecord, NodeRecord, Record};
 use std::{fs, io, time::Duration};
 use taonet_node::{ApiError, proto::Block};
+use time::TimeControl;
 
 /// The maximum number of attempts to start a network. The start is tried again only if another program has taken one of
 /// the planned ports.
 const PLANS: usize = 3;
+
+/// A new network mines its second block instead of waiting for the slot, which sets its clock ahead. If a slot has more
+/// milliseconds than this, the network counts as started at its first block instead.
+const FAST_SLOT_MS: u64 = 1_000;
 
 /// A running network. Dropping this value stops the network and removes its folder.
 pub struct Running {
@@ -111,8 +116,8 @@ impl Drop for Running {
 }
 
 impl Running {
-    /// Starts a network and waits until all nodes have the same block 2 and all neurons work. With [`Options::held`],
-    /// waits only until the nodes are connected.
+    /// Starts a network and waits until all nodes agree on their first blocks and all neurons work. With
+    /// [`Options::held`], waits only until the nodes are connected.
     ///
     /// # Errors
     /// Returns the error of the first node or neuron that fails.
@@ -195,13 +200,18 @@ impl Running {
             node::connected(&self.nodes).await?;
             return Ok(());
         }
-        // A localnet counts as started at block 1. The SDK's tests wait only for block 1, and waiting for block 2 could
-        // delay them by twelve seconds.
-        let blocks = if options.is_localnet() { 1 } else { node::HEIGHT };
-        let time_limit = node::TIMEOUT + Duration::from_millis(2 * blocks * self.record.slot_ms);
-        let first = options.fork.as_ref().map_or(0, |fork| fork.genesis.height) + blocks;
+        let time_limit = node::TIMEOUT + Duration::from_millis(2 * self.record.slot_ms);
+        let genesis = options.fork.as_ref().map_or(0, |fork| fork.genesis.height);
+        let mut first = genesis + 1;
         screen.status(&format!(" waiting for block {first} on every node"));
         self.agreement = node::agree(&self.nodes, first, time_limit).await?;
+        let is_dev = self.nodes[0].client.status().await.map_err(node::request_failure)?.dev;
+        // The tests of the SDK wait for block 1 of a localnet.
+        if is_dev && self.record.slot_ms <= FAST_SLOT_MS && !options.is_localnet() {
+            first = genesis + node::HEIGHT;
+            TimeControl::of(&self.record).await?.skip_to(first).await.map_err(node::request_failure)?;
+            self.agreement = node::agree(&self.nodes, first, time_limit).await?;
+        }
         let all = self.nodes.len();
         let root = self.agreement.state_root.get(..4).unwrap_or_default();
         screen.done("consensus", format!("{all}/{all} nodes at block {first}, same state root {root}…"));

@@ -26,14 +26,14 @@ use taonet_chain::Code;
 use taonet_node::{ApiError, client::Client, error::EXIT_IN_USE, proto::Block, telemetry::last_lines};
 use tokio::time::{sleep, timeout};
 
-/// A new network counts as up at this height. Waiting for a second block shows that the chain keeps making progress.
+/// A new network counts as up at this height. With slots of more than a second, one block less is enough.
 pub const HEIGHT: u64 = 2;
 
 /// How long a node may take to pass one check. Even a busy computer needs far less.
 pub const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The time between attempts to connect to a node that does not listen yet.
-const POLL_INTERVAL: Duration = Duration::from_millis(5);
+const POLL_INTERVAL: Duration = Duration::from_millis(2);
 
 /// The timeout for one connection attempt. An unrelated process might listen at the address and never answer, which
 /// would block the attempt forever.

@@ -263,6 +263,16 @@ impl TimeControl {
         Err(ApiError::stopping())
     }
 
+    /// Mines up to `height`, unless the network has come so far. Afterwards it makes a block in every slot.
+    pub(super) async fn skip_to(&self, height: u64) -> Result<(), ApiError> {
+        let missing = height.saturating_sub(self.hold().await?);
+        // Authorities without development keys cannot mine. They make these blocks in their slots.
+        if missing > 0 && self.mine(Until::Blocks(missing), |_| {}).await.is_ok() {
+            self.wait_for_all(height, TimeControl::time_limit(missing), |_| {}).await?;
+        }
+        self.release(Production::Interval).await
+    }
+
     /// Mines the given number of blocks on a held network, and waits for the neurons before each block.
     /// `progress` receives the blocks mined so far. While a block is delayed, `progress` also receives a message with
     /// the reason. Fails if a neuron has ended or is late.
