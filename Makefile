@@ -123,10 +123,16 @@ mutations:
 # Prints a table of speeds: each figure against a yardstick of the same run. It takes about ten minutes.
 EPOCH_BENCH := bench -q --locked -p taonet-subnets --features oracle --bench epoch
 
-bench: build
+bench: wheel
 	@printf '| what | against a yardstick | here |\n|---|---|---|\n'
 	@$(CARGO) $(EPOCH_BENCH)
 	@$(CARGO) bench -q --locked --workspace --bench scale --bench network
+	@sh scripts/test-python.sh bench
+
+# Only the rows of Python: the Sim, and 64 and 250 miners. ARGS chooses among pipe, sim and numbers of miners.
+.PHONY: bench-python
+bench-python: wheel
+	@sh scripts/test-python.sh bench $(ARGS)
 
 # Times the blocks of the default network under the worst contracts; ARGS chooses some by name.
 .PHONY: bench-contracts

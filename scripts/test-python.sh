@@ -1,14 +1,19 @@
 #!/bin/sh
 # Installs the wheel of `make wheel` into a Python environment, checks its types, and runs its tests.
+# With the first argument `bench`, measures the package instead; more arguments go to testnet/benches/python.py.
 set -eu
 cd "$(dirname "$0")/.."
 
 env="${XDG_CACHE_HOME:-$HOME/.cache}/taonet/python"
 [ -x "$env/bin/pip" ] || python3 -m venv "$env"
 export PATH="$env/bin:$PATH" PYTHONDONTWRITEBYTECODE=1 PIP_DISABLE_PIP_VERSION_CHECK=1
-pip install --quiet pytest==8.3.5 mypy==1.15.0 base58==2.1.1 blake3==1.0.4 pynacl==1.5.0 grpcio-tools==1.71.0 \
-    kubernetes-validate==1.37.0
 pip install --quiet --force-reinstall "${CARGO_TARGET_DIR:-target}"/dist/taonet-*.whl
+if [ "${1:-}" = bench ]; then
+    shift
+    exec python3 testnet/benches/python.py "$@"
+fi
+pip install --quiet pytest==8.3.5 mypy==1.15.0 base58==2.1.1 blake3==1.0.4 pynacl==1.5.0 grpcio-tools==1.71.0 \
+    kubernetes-validate==1.37.0 pandas==2.2.3 matplotlib==3.9.4
 mypy --strict --cache-dir "$env/mypy" testnet/python/taonet
 cd testnet/python/tests
 pytest -q -p no:cacheprovider --tb=short "$@"

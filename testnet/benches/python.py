@@ -1,0 +1,106 @@
+"""Measures the Python package, and prints rows for the table of `make bench`.
+
+Arguments choose the parts: `pipe`, `sim`, or a number of miners. The programs need Linux, for /proc.
+"""
+
+from __future__ import annotations
+
+import os
+import subprocess
+import sys
+import tempfile
+import time
+from contextlib import suppress
+from pathlib import Path
+from typing import Any
+
+from taonet import Miner, Sim, Taonet
+
+IDLE_SECONDS = 20
+
+
+def row(what: str, aim: str, figure: str) -> None:
+    print(f"| {what} | {aim} | {figure} |", flush=True)
+
+
+def judge(miners: list[Miner]) -> dict[int, float]:
+    return {miner.uid: miner.ask() + miner.uid for miner in miners}
+
+
+def network(validators: int, tempo: int) -> dict[str, Any]:
+    neurons = {
+        "validators": [{"name": "v", "count": validators, "stake": 1000, "function": judge}],
+        "miners": [{"name": "m", "count": 256 - validators, "function": lambda: 1.0}],
+    }
+    return {"subnet": [{"name": "full", "tempo": tempo, **neurons}]}
+
+
+def pipe() -> None:
+    with Sim(network(1, 10)) as sim:
+        started = time.perf_counter()
+        heights = [sim.height for _ in range(5_000)]
+        seconds = (time.perf_counter() - started) / len(heights)
+    row("a request from Python to the Sim's process, and back", "", f"{seconds * 1e6:.0f} µs")
+
+
+def simulation(validators: int, tempo: int) -> None:
+    started = time.perf_counter()
+    with Sim(network(validators, tempo)) as sim:
+        ready, own = time.perf_counter(), time.process_time()
+        sim.epochs(100)
+        seconds, own = time.perf_counter() - ready, time.process_time() - own
+        assert all(neuron.incentive or neuron.dividends for neuron in sim.metagraph())
+    what = f"Python Sim: 100 epochs of 256 neurons, {validators} of them validators, tempo {tempo}"
+    figure = f"{seconds:.2f} s, {own:.2f} s of it in Python; start {ready - started:.2f} s"
+    row(what, f"{seconds / 2:.2f} of 2 s", figure)
+
+
+def processor_seconds(folder: Path, count: int) -> float:
+    """The time that the miners in a folder have used, with their wrappers and all processes that they started."""
+    parents, ticks, miners = {}, {}, set()
+    for process in Path("/proc").glob("[0-9]*"):
+        with suppress(OSError):
+            pid, fields = int(process.name), (process / "stat").read_text().rpartition(")")[2].split()
+            parents[pid], ticks[pid] = int(fields[1]), sum(map(int, fields[11:15]))
+            if (process / "cmdline").read_bytes().endswith(b"\0%s\0python3 miner.py\0" % bytes(folder)):
+                miners.add(pid)
+    assert len(miners) == count
+    while children := {pid for pid, parent in parents.items() if parent in miners} - miners:
+        miners |= children
+    return sum(ticks[pid] for pid in miners) / os.sysconf("SC_CLK_TCK")
+
+
+def programs(count: int) -> None:
+    with tempfile.TemporaryDirectory() as home:
+        folder = Path(home, "mood").resolve()
+        subprocess.run(["taonet", "--quiet", "init", "--python", folder], check=True, stdout=subprocess.DEVNULL)
+        with Taonet(folder) as taonet:
+            started = time.perf_counter()
+            miners = [{"name": "m", "count": count, "command": "python3 miner.py"}]
+            net = taonet.up("subnet.toml", overrides={"subnet.0.miners": miners})
+            ready = time.perf_counter() - started
+            net.epochs(2)
+            seconds = time.perf_counter() - started
+            paid = sum(neuron.incentive > 0 for neuron in net.metagraph())
+            aim = f"{seconds / 30:.2f} of 30 s" if count == 64 else ""
+            figure = f"{seconds:.1f} s, {ready:.1f} s of it in `up`; {paid} are paid"
+            row(f"{count} Python miners: start and two epochs", aim, figure)
+
+            # The miners still read the last block.
+            time.sleep(count / 50)
+            before = processor_seconds(folder, count)
+            time.sleep(IDLE_SECONDS)
+            percent = (processor_seconds(folder, count) - before) / IDLE_SECONDS * 100
+            aim = f"{percent / 5:.2f} of 5 %" if count == 64 else ""
+            row(f"{count} Python miners while no block is made", aim, f"{percent:.1f} % of a core")
+
+
+if __name__ == "__main__":
+    for part in sys.argv[1:] or ["pipe", "sim", "64", "250"]:
+        if part == "pipe":
+            pipe()
+        elif part == "sim":
+            for shape in [(8, 10), (8, 20), (64, 20)]:
+                simulation(*shape)
+        else:
+            programs(int(part))
