@@ -225,6 +225,7 @@ mod book {
         Yuma = "yuma.md",
         Distribution = "distribution.md",
         Registration = "registration.md",
+        Miners = "miners.md",
         Subnets = "subnets.md",
         Swaps = "swaps.md",
         Authorities = "authorities.md",

@@ -55,6 +55,7 @@ mod allowances;
 pub(super) mod first;
 mod locks;
 mod metagraph;
+mod miners;
 mod network;
 mod neurons;
 mod pools;
@@ -126,6 +127,7 @@ pub(super) fn functions() -> impl Iterator<Item = &'static Function> {
         allowances::FUNCTIONS,
         locks::FUNCTIONS,
         metagraph::FUNCTIONS,
+        miners::FUNCTIONS,
         network::FUNCTIONS,
         neurons::FUNCTIONS,
         pools::FUNCTIONS,

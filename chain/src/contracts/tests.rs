@@ -7,6 +7,7 @@
 #[path = "../../tests/fuzz/engine.rs"]
 mod fuzzing;
 mod keys_and_locks;
+mod miners;
 mod owners;
 mod proxies;
 
@@ -200,7 +201,8 @@ fn every_function_agrees_with_the_ledger() {
     for part in [keys, metagraph, parameters, pools, stakes, staking, neurons] {
         part(&mut world);
     }
-    for part in owners::PARTS.into_iter().chain(keys_and_locks::PARTS).chain(proxies::PARTS) {
+    let parts = owners::PARTS.into_iter().chain(keys_and_locks::PARTS).chain(proxies::PARTS);
+    for part in parts.chain([miners::choices as fn(&mut World)]) {
         let mut fresh = World { checked: world.checked, ..World::new() };
         part(&mut fresh);
         world = fresh;

@@ -5,7 +5,7 @@ use crate::{
     AccountId, Call,
     call::SubnetIdentity,
     contracts::abi::Output,
-    ledger::{epochs, params, subnets},
+    ledger::{epochs, params, subnets, work},
     params::ParamId as Id,
 };
 
@@ -35,7 +35,8 @@ functions! { state, value, caller;
             => params::subnet(state, netuid).alpha_sigmoid_steepness as u16;
         read "getNetworkRegistrationAllowed(uint16)" (netuid) => params::subnet(state, netuid).registration_allowed;
         read "getNetworkPowRegistrationAllowed(uint16)" (netuid)
-            => params::subnet(state, netuid).uses_intervals() && params::network(state).pow_registration;
+            => params::subnet(state, netuid).uses_intervals() && params::network(state).pow_registration
+                || work::is_accepted(state, netuid);
         read "getCommitRevealWeightsEnabled(uint16)" (netuid) => params::subnet(state, netuid).commit_reveal_enabled;
         read "getCommitRevealWeightsInterval(uint16)" (netuid) => params::subnet(state, netuid).reveal_period;
         read "getAlphaValues(uint16)" (netuid)
