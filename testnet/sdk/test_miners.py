@@ -1,4 +1,4 @@
-"""What a subnet's owner and its miners do with SDK 11 under runtime 495: Null consensus, collateral and proof of work."""
+"""What owners and miners do with SDK 11 under runtime 495: Null consensus, collateral and proof of work."""
 
 import bittensor as bt
 import pytest

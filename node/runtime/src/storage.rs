@@ -13,6 +13,7 @@
 
 mod emission;
 mod items;
+mod miners;
 pub(super) mod readers;
 mod timelocks;
 pub(super) mod types;

@@ -8,8 +8,8 @@
 //! Deviations:
 //! - Rank, trust, pruning score, and the emission of a subnet as one number are 0. They are remnants of an earlier
 //!   consensus, and no rule reads them.
-//! - `pow_registration_allowed` shows the setting of the whole network, although only some subnets accept registration
-//!   by proof of work.
+//! - Under runtime 425, `pow_registration_allowed` shows the setting of the whole network, although only some subnets
+//!   accept registration by proof of work.
 //! - The next epoch of root is the next multiple of its tempo. The public network names a past block instead. The
 //!   official tests wait for the named block, so with a past block they would not wait at all.
 
@@ -26,16 +26,18 @@ use taonet_chain::{
         types::{BoundedVec, CommitmentInfo, Data, FixedI128, FixedU128, SubnetIdentityV3},
     },
     ledger::{
-        children, emission,
+        added_params, children,
+        collateral::{self, Collateral},
+        emission,
         epochs::{self, Mechanism, Vectors},
         identities,
         neurons::{self, Neuron},
-        params, stakes, subnets,
+        params, stakes, subnets, work,
     },
     params::SubnetParams,
     state::StateRead,
 };
-use taonet_subnets::{emission::dividends::split_take, fixed::U96F32};
+use taonet_subnets::{amount::Alpha, emission::dividends::split_take, fixed::U96F32};
 
 /// The public network gives these names to subnets 2 to 24 if they have no identity.
 const PUBLIC_NAMES: &str = "omron templar targon kaito infinite subvortex ptn pretrain sturdy dippy horde dataverse \
@@ -116,6 +118,13 @@ impl<'a> Subnet<'a> {
         let public =
             usize::from(self.netuid).checked_sub(2).and_then(|index| PUBLIC_NAMES.split(' ').nth(index));
         public.filter(|_| name == format!("subnet {}", self.netuid)).map_or(name, str::to_owned)
+    }
+
+    /// A part of the collateral that each neuron's owner has with it.
+    fn collateral(&self, part: fn(Collateral) -> Alpha) -> Vec<Compact<u64>> {
+        self.each(|hotkey| {
+            Compact(collateral::of_hotkey(self.state, self.netuid, hotkey).map_or(0, |one| part(one).units()))
+        })
     }
 
     fn zeros(&self) -> Vec<Compact<u16>> {
@@ -208,7 +217,10 @@ values! {
     burn: Compact<u64> = self.current.burn.units();
     difficulty: Compact<u64> = self.params.difficulty;
     registration_allowed: bool = self.params.registration_allowed;
-    pow_registration_allowed: bool = params::network(self.state).pow_registration;
+    pow_registration_allowed: bool = match added_params::runtime(self.state).work_registration {
+        true => work::is_accepted(self.state, self.netuid),
+        false => params::network(self.state).pow_registration,
+    };
     immunity_period: Compact<u16> = self.params.immunity_period;
     min_difficulty: Compact<u64> = self.params.min_difficulty;
     max_difficulty: Compact<u64> = self.params.max_difficulty;
@@ -270,18 +282,20 @@ values! {
     validators: Vec<Compact<u16>> = self.by_stake();
     commitments: Vec<(AccountId, Vec<Compact<u8>>)> = self.all_commitments();
 
-    // Null consensus and collateral are not modelled.
-    epoch_consensus: Compact<u16> = 0;
-    collateral_lock_share: Compact<u16> = 0;
-    collateral_drain_ratio: FixedU128 = FixedU128 { bits: 1 << 64 };
-    collateral: Vec<Compact<u64>> = self.each(|_| Compact(0));
+    epoch_consensus: Compact<u16> = u16::from(added_params::subnet(self.state, self.netuid).epoch_consensus);
+    collateral_lock_share: Compact<u16> = added_params::subnet(self.state, self.netuid).collateral_lock_share;
+    collateral_drain_ratio: FixedU128 =
+        FixedU128 { bits: added_params::subnet(self.state, self.netuid).collateral_drain_ratio };
+    collateral_locked: Vec<Compact<u64>> = self.collateral(|entry| entry.locked);
+    collateral_min: Vec<Compact<u64>> = self.collateral(|entry| entry.min_locked);
+    collateral_earned: Vec<Compact<u64>> = self.collateral(|entry| entry.earned);
 }
 
 macro_rules! metagraphs {
-    ($($field:ident)*; $($selected:ident)*; $($zero:ident)*) => {
+    ($($field:ident)*; $($selected:ident)*; $($last:ident)*) => {
         structures! { of_subnet: Subnet;
             /// A subnet with its neurons.
-            Metagraph { netuid, $($field,)* $($zero = collateral),* }
+            Metagraph { netuid, $($field,)* $($last),* }
         }
 
         structure! {
@@ -290,7 +304,7 @@ macro_rules! metagraphs {
                 netuid: of_subnet::netuid,
                 $($field: Option<of_subnet::$field>,)*
                 $($selected: Option<of_subnet::$selected>,)*
-                $($zero: Option<of_subnet::collateral>),*
+                $($last: Option<of_subnet::$last>),*
             }
         }
 
@@ -305,7 +319,7 @@ macro_rules! metagraphs {
                     netuid: Compact(subnet.netuid),
                     $($field: is_chosen().then(|| subnet.$field()),)*
                     $($selected: is_chosen().then(|| subnet.$selected()),)*
-                    $($zero: is_chosen().then(|| subnet.collateral())),*
+                    $($last: is_chosen().then(|| subnet.$last())),*
                 }
             }
         }

@@ -185,6 +185,15 @@ fn of_subnets(event: Event) -> Option<Public> {
             };
             Public::CommitmentRevealFailed { netuid, who, reveal_round, error }
         }
+        Event::CollateralLocked { netuid, hotkey, locked, total_locked } => Public::CollateralLocked {
+            netuid,
+            hotkey,
+            locked: locked.units(),
+            total_locked: total_locked.units(),
+        },
+        Event::MinCollateralSet { netuid, hotkey, min_locked } => {
+            Public::MinCollateralSet { netuid, hotkey, min_locked: min_locked.units() }
+        }
         Event::EpochDeferred { netuid, from, to } => {
             Public::EpochDeferred { netuid, from_block: from, to_block: to }
         }
@@ -214,6 +223,7 @@ fn unchanged(event: Event) -> Option<Public> {
         SetChildren(hotkey, netuid, children) ChildKeyTakeSet(hotkey, take) ChainIdentitySet(coldkey);
 
         AutoStakeDestinationSet { coldkey, netuid, hotkey } AutoParentDelegationEnabledSet { hotkey, enabled }
+        NullUidsPruningProgress { netuid, target, remaining, removed, cleared_commits }
         EpochSkipped { netuid, block } EpochTriggered { netuid, by, fires_at } Commitment { netuid, who }
         TimelockCommitment { netuid, who, reveal_round } CommitmentRevealed { netuid, who }
         SubnetEmissionWeightsSet { netuid, weights }

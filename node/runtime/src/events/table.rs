@@ -6,7 +6,10 @@ use taonet_chain::{
     AccountId, Hash, ProxyType,
     extrinsic::{
         codec::{self, Compact, Encode},
-        types::{FieldInfo, FixedU128, RootClaimTypeEnum, public::H160},
+        types::{
+            FieldInfo, FixedU128, RootClaimTypeEnum,
+            public::{ConsensusMode, H160},
+        },
     },
     field_infos,
     params::{ParamId, Setting},
@@ -124,6 +127,8 @@ events! {
         139 SubnetOwnerChanged { netuid: u16, old_coldkey: AccountId, new_coldkey: AccountId };
         140 PerpetualLockUpdated { coldkey: AccountId, netuid: u16, enabled: bool };
         142 RejectLockedAlphaUpdated { coldkey: AccountId, enabled: bool };
+        144 CollateralLocked { netuid: u16, hotkey: AccountId, locked: u64, total_locked: u64 };
+        145 MinCollateralSet { netuid: u16, hotkey: AccountId, min_locked: u64 };
         // The public network's number for this event is not known.
         200 SubnetEmissionWeightsSet { netuid: u16, weights: Vec<u64> };
         // The public network no longer has this event, or its call.
@@ -132,6 +137,8 @@ events! {
             destination_hotkey: AccountId, origin_netuid: u16, destination_netuid: u16, amount: u64
         };
         148 BasketAlphaWrittenOff { hotkey: AccountId, netuid: u16, alpha: u64 };
+        // The public network's number for this event is not known.
+        250 NullUidsPruningProgress { netuid: u16, target: u16, remaining: u16, removed: u16, cleared_commits: u32 };
         255 RootClaimTypeSet { coldkey: AccountId, root_claim_type: RootClaimTypeEnum };
     }
     11 Utility {
@@ -233,6 +240,7 @@ parameters! {
         47 MinChildKeyTakePerSubnetSet(u16, u16) = min_childkey_take;
         48 MaxChildKeyTakeSet(u16) = childkey_take_max;
         51 RegistrationAllowed(u16, bool) = registration_allowed;
+        52 PowRegistrationAllowed(u16, bool) = pow_registration_allowed;
         53 TempoSet(u16, u16) = tempo;
         55 StakeThresholdSet(u64) = stake_threshold;
         56 AdjustmentAlphaSet(u16, u64) = adjustment_alpha;
@@ -254,6 +262,7 @@ parameters! {
         114 MinNonImmuneUidsSet(u16, u16) = min_non_immune_uids;
         123 VotingPowerEmaAlphaSet { netuid: u16, alpha: u64 } = voting_power_ema_alpha;
         135 ActivityCutoffFactorMilliSet { netuid: u16, factor_milli: u32 } = activity_cutoff_factor;
+        146 LiquidAlphaConsensusModeSet(u16, ConsensusMode) = liquid_alpha_consensus_mode;
     }
     19 AdminUtils {
         1 Yuma3EnableToggled { netuid: u16, enabled: bool } = yuma3_enabled;
@@ -261,6 +270,8 @@ parameters! {
         3 BurnHalfLifeSet { netuid: u16, burn_half_life: u16 } = burn_half_life;
         4 BurnIncreaseMultSet { netuid: u16, burn_increase_mult: FixedU128 } = burn_increase_mult;
         5 SubnetEmissionEnabledSet { netuid: u16, enabled: bool } = emission_enabled;
+        6 CollateralLockShareSet { netuid: u16, lock_share: u16 } = collateral_lock_share;
+        7 CollateralDrainRatioSet { netuid: u16, drain_ratio: FixedU128 } = collateral_drain_ratio;
     }
     28 Swap {
         0 FeeRateSet { netuid: u16, rate: u16 } = fee_rate;

@@ -6,7 +6,7 @@ use taonet_chain::{
     AccountId, Hash,
     extrinsic::types::{
         FixedU128, SubnetIdentityV3,
-        public::{ConsensusMode, H160, OrderType, PrecompileEnum, Public, Timepoint, U256},
+        public::{H160, OrderType, PrecompileEnum, Public, Timepoint, U256},
     },
     field_infos,
 };
@@ -55,7 +55,6 @@ events! {
         32 DefaultTakeSet(u16);
         37 BurnSet(u16, u64);
         50 Sudid(Result<(), DispatchError>);
-        52 PowRegistrationAllowed(u16, bool);
         54 RAORecycledForRegistrationSet(u16, u64);
         57 Faucet(AccountId, u64);
         74 AllBalanceUnstakedAndTransferredToNewColdkey {
@@ -78,9 +77,6 @@ events! {
             coldkey: AccountId, hotkey: AccountId, mechid: u16, identity: Option<SubnetIdentityV3>, lock_amount: u64,
             median_subnet_alpha_price: FixedU128, registration_block: u64
         };
-        144 CollateralLocked { netuid: u16, hotkey: AccountId, locked: u64, total_locked: u64 };
-        145 MinCollateralSet { netuid: u16, hotkey: AccountId, min_locked: u64 };
-        146 LiquidAlphaConsensusModeSet(u16, ConsensusMode);
         147 BetaBaselineStamped { hotkey: AccountId };
         149 BasketSwapped {
             hotkey: AccountId, origin_netuid: u16, destination_netuid: u16, alpha_sold: u64, tao_mid: u64,
@@ -128,8 +124,6 @@ events! {
     }
     19 AdminUtils {
         0 PrecompileUpdated { precompile_id: PrecompileEnum, enabled: bool };
-        6 CollateralLockShareSet { netuid: u16, lock_share: u16 };
-        7 CollateralDrainRatioSet { netuid: u16, drain_ratio: FixedU128 };
         8 BasketConcentrationCapSet { cap: u16 };
         9 BasketTradingToggled { enabled: bool };
         10 BasketTradingFrozenSet { hotkey: AccountId, frozen: bool };

@@ -6,8 +6,8 @@
 use super::types::{
     BalanceLock, BetaBaselineOf, BetaIndexFundSampleOf, BetaIndexSnapshotOf, BetaIndexSweepOf, CodeInfo,
     ContractInfo, CrowdloanInfo, DeletionQueueManager, DissolveCleanupStatus, FreezeAmount, IdAmount,
-    LinkedOutput, MinerCollateralState, Multisig, NetworkRegistrationInfo, OrderStatus, PendingExtrinsic,
-    RequestStatus, ReserveData, RetryConfig, Scheduled, SubnetLease,
+    LinkedOutput, Multisig, NetworkRegistrationInfo, OrderStatus, PendingExtrinsic, RequestStatus,
+    ReserveData, RetryConfig, Scheduled, SubnetLease,
 };
 use crate::{metadata::zero, storage::entry};
 use frame_metadata::v15::{
@@ -21,7 +21,7 @@ use taonet_chain::{
         scale_info::{MetaType, meta_type},
         types::{
             BoundedVec, FixedU128, NOT_MODELLED,
-            public::{ConsensusMode, EpochConsensus, H160, PrecompileEnum},
+            public::{H160, PrecompileEnum},
         },
     },
 };
@@ -69,14 +69,9 @@ items! {
         RootAlphaDividendsPerSubnet[I u16, B AccountId]: u64;
         PendingBasketFlushCursor[]: Vec<u8> = None;
         LargestLocked[I u16]: u64;
-        LiquidAlphaConsensusMode[I u16]: ConsensusMode = Some(ConsensusMode::Auto);
         CurrentDissolveCleanupStatus[]: DissolveCleanupStatus = None;
         NetworkRegistrationQueue[]: Vec<NetworkRegistrationInfo>;
         NetworkRegistrationLockId[]: u32;
-        SubnetEpochConsensus[I u16]: EpochConsensus;
-        NullPruningTarget[I u16]: u16 = None;
-        SavedYumaMaxAllowedValidators[I u16]: u16 = None;
-        LastPowRegistrationBlock[B AccountId]: u64 = None;
         LastTxBlock[I AccountId]: u64;
         LastTxBlockChildKeyTake[I AccountId]: u64;
         LastTxBlockDelegateTake[I AccountId]: u64;
@@ -107,11 +102,6 @@ items! {
         NextSubnetLeaseId[]: u32;
         AccumulatedLeaseDividends[T u32]: u64;
         SubnetLeaseUnpaidDividends[T u32, I AccountId]: u64;
-        CollateralLockShare[I u16]: u16;
-        CollateralDrainRatio[I u16]: FixedU128 = Some(FixedU128 { bits: 1 << 64 });
-        MinerCollateral[I u16, B AccountId, B AccountId]: MinerCollateralState = None;
-        ColdkeyMinerCollateral[I u16, B AccountId]: u64;
-        ColdkeyCollateralHotkeys[I u16, B AccountId]: BoundedVec<AccountId>;
     }
     Multisig {
         Multisigs[T AccountId, B [u8; 32]]: Multisig = None;

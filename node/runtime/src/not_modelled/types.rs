@@ -56,9 +56,6 @@ public_types! {
         beneficiary: AccountId, coldkey: AccountId, hotkey: AccountId, emissions_share: u8, end_block: Option<u32>,
         netuid: u16, cost: u64
     }
-    "pallet_subtensor::pallet" struct MinerCollateralState {
-        locked: u64, drain_ratio: FixedU128, min_locked: u64, earned: u64
-    }
     "pallet_multisig" struct Multisig {
         when: Timepoint, deposit: u64, depositor: AccountId, approvals: BoundedVec<AccountId>
     }

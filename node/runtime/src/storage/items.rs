@@ -14,6 +14,7 @@
 use super::{
     Item, Part,
     emission::{self, setting},
+    miners,
     readers::{
         self, account, all_of, authorities, burned, contract_words, contracts_with, filled, first_of,
         hotkeys, indices, last_adjustment, last_bonds_reset, last_emission, last_of, last_rate_limited,
@@ -44,15 +45,15 @@ use taonet_chain::{
         types::{
             BoundedVec, FixedI128, FixedU128,
             RootClaimTypeEnum::Swap,
-            public::{H160, RecycleOrBurnEnum},
+            public::{ConsensusMode, EpochConsensus, H160, RecycleOrBurnEnum},
         },
     },
     ledger::{
-        self, baskets, children, claims, commits, epochs, governance, identities,
+        self, baskets, children, claims, collateral, commits, epochs, governance, identities,
         issuance::issuance,
-        keys, locks, neurons, params, stakes,
+        keys, liquid, locks, neurons, null, params, stakes,
         subnets::{self, ROOT},
-        suspension, swaps, voting_power,
+        suspension, swaps, voting_power, work,
     },
     params::{NetworkParams, SubnetParams},
 };
@@ -285,10 +286,7 @@ items! {
         LiquidAlphaOn[B netuids] = Some(false), of_params(|params| params.liquid_alpha_enabled);
         MechanismCountCurrent[T netuids] = Some(1), of_params(|params| params.mechanism_count);
         MechanismEmissionSplit[T netuids] = None, |at, netuid| epochs::split(at.state, netuid);
-        NetworkPowRegistrationAllowed[I netuids] = Some(false), |at, netuid| {
-            let uses_intervals = params::subnet(at.state, netuid).uses_intervals();
-            (uses_intervals && params::network(at.state).pow_registration).then_some(true)
-        };
+        NetworkPowRegistrationAllowed[I netuids] = Some(false), miners::accepts_work;
         RecycleOrBurn[I netuids] = Some(RecycleOrBurnEnum::Burn), of_params(|params| match params.recycle_withheld {
             true => RecycleOrBurnEnum::Recycle,
             false => RecycleOrBurnEnum::Burn,
@@ -299,6 +297,23 @@ items! {
             Some(FixedI128 { bits: i128::from(SubnetParams::DEFAULT.root_claim_threshold) << 32 }),
             of_params(|params| FixedI128 { bits: i128::from(params.root_claim_threshold) << 32 });
         Yuma3On[B netuids] = Some(false), of_params(|params| params.yuma3_enabled);
+
+        // Choices of a subnet under runtime 495.
+        SubnetEpochConsensus[I netuids] = Some(EpochConsensus::Yuma), miners::epoch_consensus;
+        NullPruningTarget[I netuids] = None, |at, netuid| null::trim_target(at.state, netuid);
+        SavedYumaMaxAllowedValidators[I netuids] = None, |at, netuid| null::saved_validators(at.state, netuid);
+        LastYumaStepBlock[I netuids] = None, miners::last_yuma_epoch;
+        LiquidAlphaConsensusMode[I netuids] = Some(ConsensusMode::Auto), miners::of_added(miners::liquid_mode);
+        ConsensusByMechanism[I indices] = Some(Vec::new()), |at, index| filled(liquid::stored(at.state, index));
+        LastPowRegistrationBlock[B all_of(keys::LAST_WORK)] = None, |at, hotkey| work::last(at.state, &hotkey);
+        CollateralLockShare[I netuids] = Some(0), miners::of_added(|values| values.collateral_lock_share);
+        CollateralDrainRatio[I netuids] = Some(FixedU128 { bits: 1 << 64 }),
+            miners::of_added(|values| FixedU128 { bits: values.collateral_drain_ratio });
+        MinerCollateral[I netuids, B miners::hotkeys, B miners::coldkeys] = None, miners::entry;
+        ColdkeyMinerCollateral[I netuids, B middle_of(keys::COLLATERAL)] = Some(0),
+            |at, (netuid, coldkey)| positive(collateral::total(at.state, netuid, &coldkey).units());
+        ColdkeyCollateralHotkeys[I netuids, B middle_of(keys::COLLATERAL)] = Some(BoundedVec(Vec::new())),
+            miners::hotkeys_of;
 
         // Neurons.
         SubnetworkN[I netuids] = Some(0), |at, netuid| {

@@ -294,7 +294,9 @@ owner_clocks! {
     AlphaSigmoidSteepness alpha_sigmoid_steepness, Yuma3Enabled yuma3_enabled, BondsResetEnabled bonds_reset_enabled,
     ImmuneNeuronLimit immune_owner_uids_limit, RecycleOrBurn recycle_withheld, MaxAllowedUids max_allowed_uids,
     BurnHalfLife burn_half_life, BurnIncreaseMult burn_increase_mult, MinChildkeyTake min_childkey_take,
-    ActivityCutoffFactorMilli activity_cutoff_factor
+    ActivityCutoffFactorMilli activity_cutoff_factor, PowRegistrationAllowed pow_registration_allowed,
+    CollateralLockShare collateral_lock_share, CollateralDrainRatio collateral_drain_ratio,
+    LiquidAlphaConsensusMode liquid_alpha_consensus_mode, EpochConsensus epoch_consensus
 }
 
 pub(super) fn rate_limit_keys(at: &BlockState<'_>, (): ()) -> Vec<RateLimitKey> {

@@ -1,0 +1,85 @@
+//! Reads the storage items of a subnet's choices under runtime 495: its consensus, and how miners register.
+
+use crate::BlockState;
+use taonet_chain::{
+    AccountId,
+    extrinsic::types::{
+        BoundedVec, FixedU128,
+        public::{ConsensusMode, EpochConsensus},
+    },
+    ledger::{added_params, collateral, null, params, subnets, work},
+    params::{AddedSubnetParams, rules::LiquidConsensus},
+    public_types,
+};
+
+public_types! {
+    "pallet_subtensor::pallet" struct MinerCollateralState {
+        locked: u64, drain_ratio: FixedU128, min_locked: u64, earned: u64
+    }
+}
+
+/// Reads an added parameter of a subnet.
+pub(super) fn of_added<V>(read: fn(&AddedSubnetParams) -> V) -> impl Fn(&BlockState<'_>, u16) -> Option<V> {
+    move |at: &BlockState<'_>, netuid| {
+        subnets::exists(at.state, netuid).then(|| read(&added_params::subnet(at.state, netuid)))
+    }
+}
+
+pub(super) fn epoch_consensus(at: &BlockState<'_>, netuid: u16) -> Option<EpochConsensus> {
+    null::is_null(at.state, netuid).then_some(EpochConsensus::Null)
+}
+
+pub(super) fn last_yuma_epoch(at: &BlockState<'_>, netuid: u16) -> Option<u64> {
+    let is_kept = added_params::runtime(at.state).null_consensus;
+    Some(null::last_yuma_epoch(at.state, netuid)).filter(|block| is_kept && *block > 0)
+}
+
+pub(super) fn liquid_mode(values: &AddedSubnetParams) -> ConsensusMode {
+    match LiquidConsensus::from_number(values.liquid_alpha_consensus_mode) {
+        LiquidConsensus::Current => ConsensusMode::Current,
+        LiquidConsensus::Previous => ConsensusMode::Previous,
+        LiquidConsensus::Auto => ConsensusMode::Auto,
+    }
+}
+
+/// Whether a subnet accepts the proof of work of its runtime.
+pub(super) fn accepts_work(at: &BlockState<'_>, netuid: u16) -> Option<bool> {
+    let accepts = match added_params::runtime(at.state).work_registration {
+        true => work::is_accepted(at.state, netuid),
+        false => {
+            params::subnet(at.state, netuid).uses_intervals() && params::network(at.state).pow_registration
+        }
+    };
+    accepts.then_some(true)
+}
+
+/// The hotkeys that have collateral on a subnet.
+pub(super) fn hotkeys(at: &BlockState<'_>, netuid: u16) -> Vec<AccountId> {
+    collateral::of_subnet(at.state, netuid).into_iter().map(|(_, hotkey, _)| hotkey).collect()
+}
+
+/// The coldkeys that have collateral with a hotkey.
+pub(super) fn coldkeys(at: &BlockState<'_>, (netuid, hotkey): (u16, AccountId)) -> Vec<AccountId> {
+    let all = collateral::of_subnet(at.state, netuid).into_iter();
+    all.filter(|(_, other, _)| *other == hotkey).map(|(coldkey, ..)| coldkey).collect()
+}
+
+pub(super) fn entry(
+    at: &BlockState<'_>,
+    (netuid, hotkey, coldkey): (u16, AccountId, AccountId),
+) -> Option<MinerCollateralState> {
+    collateral::collateral(at.state, netuid, &hotkey, &coldkey).map(|entry| MinerCollateralState {
+        locked: entry.locked.units(),
+        drain_ratio: FixedU128 { bits: entry.drain_ratio.to_bits() },
+        min_locked: entry.min_locked.units(),
+        earned: entry.earned.units(),
+    })
+}
+
+pub(super) fn hotkeys_of(
+    at: &BlockState<'_>,
+    (netuid, coldkey): (u16, AccountId),
+) -> Option<BoundedVec<AccountId>> {
+    let all = collateral::of_coldkey(at.state, netuid, &coldkey);
+    (!all.is_empty()).then(|| BoundedVec(all.into_iter().map(|(hotkey, _)| hotkey).collect()))
+}
