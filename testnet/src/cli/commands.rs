@@ -21,12 +21,13 @@ use taonet_chain::{AccountId, Call};
 use taonet_node::{ApiError, Client, cli::Global, proto::SubmitTransactionReply};
 
 /// The groups of commands with their help texts. In a name, `|` separates aliases.
-const GROUPS: [(&str, &str); 19] = [
+const GROUPS: [(&str, &str); 20] = [
     ("wallet|w", "Keys, balances and transfers"),
     ("wallet swap-coldkey", "Replace the signing coldkey with another coldkey after a delay"),
     ("stake|st", "Stake TAO to hotkeys, unstake, and show stakes"),
     ("stake child|children", "Delegate stake weight to other hotkeys"),
     ("lock|conviction", "Lock stake to gain conviction, and show locks"),
+    ("collateral", "A miner's collateral: lock more, or set a floor. `taonet explain stake` shows it"),
     ("root", "The root network: membership, takes, dividends"),
     ("authorities|authority", "The authorities that make blocks: list, join, leave, unjail"),
     ("subnets|s|subnet", "Show and create subnets, and register neurons"),

@@ -23,7 +23,7 @@ use taonet_node::{
 use taonet_simulator::{
     HarnessError,
     explain::{
-        self, BlockTrace, Record, baskets,
+        self, BlockTrace, Record, baskets, collateral,
         epoch::{Epoch, Neuron, epoch},
         price::Order,
         removal, screen, stake,
@@ -432,18 +432,21 @@ impl Node<'_> {
             genesis = Some(file.and_then(|file| MemoryChain::new(&file)).map_err(disagreement)?.state);
         }
         let names = names::all(self.global);
-        let (explained, shares) = self.read(|state| {
+        let (explained, shares, locked) = self.read(|state| {
             let info = query::account(state, &account);
             let coldkey = info.owner.filter(|_| info.stakes.is_empty()).unwrap_or(account);
             let genesis = genesis.as_ref().map(|state| state as &dyn StateRead);
-            (stake::stake(state, genesis, &events, &coldkey, &names), baskets::shares(state, &coldkey))
+            let explained = stake::stake(state, genesis, &events, &coldkey, &names);
+            (explained, baskets::shares(state, &coldkey), collateral::collateral(state, &coldkey, &names))
         })?;
         let mut json = serde_json::json!(explained);
         json["baskets"] = serde_json::json!(shares);
+        json["collateral"] = serde_json::json!(locked);
         self.output.result(&json, || {
             let gap = if shares.is_empty() { "" } else { "\n" };
             let shares = screen::shares(&shares, &|hotkey| names.of(hotkey));
-            format!("{}{gap}{shares}", screen::stake(&explained, (first, self.height)))
+            let locked = screen::collateral(&locked);
+            format!("{}{gap}{shares}{locked}", screen::stake(&explained, (first, self.height)))
         });
         Ok(())
     }

@@ -1,5 +1,6 @@
 //! The explanation of an epoch as data: stakes, weights, bonds and payments. [`epoch`] computes it.
 
+mod again;
 mod commits;
 mod compute;
 
@@ -49,6 +50,12 @@ pub struct Epoch {
 }
 
 impl Epoch {
+    /// Whether the subnet has Null consensus. The neuron with the most stake then has the whole vote, no weight is
+    /// clipped, and there are no bonds.
+    pub const fn is_null(&self) -> bool {
+        self.rules.bond_formula == 0
+    }
+
     /// Whether the incentive of a neuron was withheld because the neuron belongs to the subnet's owner.
     pub fn is_withheld(&self, uid: usize) -> bool {
         self.payments.iter().any(|paid| paid.uid == Some(uid) && paid.reason.starts_with("withheld"))
@@ -78,7 +85,7 @@ pub struct Rules {
     /// The share of stake that must support a weight.
     pub kappa: f64,
     /// The bond formula: 1 for the original formula, and 2 for Yuma 3. In Yuma 3, bonds follow weights regardless of
-    /// stake.
+    /// stake. It is 0 under Null consensus, which has no bonds.
     pub bond_formula: u8,
     /// The rate of the bonds' moving average: the fraction of each new bond that comes from this epoch.
     pub bond_rate: f64,
@@ -181,6 +188,7 @@ pub(super) fn no_vote(epoch: &Epoch, neuron: &Neuron) -> Option<String> {
     let (last, cutoff) = (neuron.last_update, epoch.rules.activity_cutoff);
     match (neuron.permit, neuron.active) {
         _ if neuron.vote > 0.0 => None,
+        _ if epoch.is_null() => Some("under Null consensus only the neuron with the most stake votes".into()),
         (false, _) => Some("it has no validator permit".into()),
         (_, false) => {
             Some(format!("it is inactive: no weights since block {last}, and the limit is {cutoff} blocks"))

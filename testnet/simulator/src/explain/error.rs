@@ -9,7 +9,7 @@ use taonet_chain::{
     AccountId, BlockContext, Call, CallError, Code, Hash,
     calls::MAX_UIDS,
     dispatch,
-    ledger::{added_params, governance::governance, neurons, params, subnets::ROOT},
+    ledger::{added_params, governance::governance, neurons, null, params, subnets::ROOT},
     params::{Param, ParamId, Rate, Unit, WhoMaySet},
     query,
     state::{Overlay, StateRead},
@@ -249,7 +249,10 @@ impl FailedCall<'_> {
             Call::SetParam { param, value, .. } | Call::DevSetParam { param, value, .. } => {
                 (Param::by_id(*param)?, *value)
             }
-            Call::TrimSubnet { .. } if is_invalid => {
+            Call::TrimSubnet { .. } if is_invalid && self.is_null() => {
+                return Some("To remove more than 64 neurons, repeat `taonet subnets trim-null`.".into());
+            }
+            Call::TrimSubnet { .. } | Call::TrimNullUids { .. } if is_invalid => {
                 return Some("Use a number from min_allowed_uids to max_allowed_uids.".into());
             }
             Call::SetMechanismSplit { .. } if is_invalid => {
@@ -259,6 +262,12 @@ impl FailedCall<'_> {
         };
         if !is_invalid && self.error != param.error {
             return None;
+        }
+        if param.id == ParamId::max_allowed_uids && value > MAX_UIDS.into() && !self.is_null() {
+            let allowed = format!("from {} to {MAX_UIDS}", param.min);
+            return Some(format!(
+                "Use a value {allowed}. Only a subnet with Null consensus can have more slots."
+            ));
         }
         let is_owner =
             matches!(self.call, Call::SetParam { .. }) && governance(self.state).account != *self.origin;
@@ -272,10 +281,24 @@ impl FailedCall<'_> {
         }
     }
 
+    fn is_null(&self) -> bool {
+        self.netuid.is_some_and(|netuid| null::is_null(self.state, netuid))
+    }
+
     /// Advice for a value that is in range, but conflicts with another parameter.
     fn related_limits(&self, param: ParamId, value: i128) -> Option<String> {
         let count = neurons::count(self.state, self.netuid?);
         Some(match param {
+            ParamId::epoch_consensus => "Wait until all timelocked commits of the subnet are opened.".into(),
+            ParamId::registration_allowed | ParamId::pow_registration_allowed => {
+                "One of registration_allowed and pow_registration_allowed must stay on.".into()
+            }
+            ParamId::mechanism_count if self.is_null() => "Wait until all commits are revealed.".into(),
+            ParamId::max_allowed_uids if self.is_null() => {
+                format!(
+                    "The value must not be below min_allowed_uids or below the number of neurons ({count})."
+                )
+            }
             ParamId::max_allowed_uids => format!(
                 "The value must not be below min_allowed_uids or below the number of neurons ({count}). The maximum \
                  is {MAX_UIDS} divided by mechanism_count."

@@ -29,8 +29,9 @@ const ANSWERS: [(&str, &str); 3] = [
     ("The chain checked its answers.", "✘ The chain sees only the weights of validators."),
 ];
 
-/// The story of an epoch; `None` unless the epoch paid two miners different amounts.
+/// The story of an epoch; `None` unless Yuma consensus paid two miners different amounts.
 pub fn story(epoch: &Epoch) -> Option<Story> {
+    let epoch = Some(epoch).filter(|epoch| !epoch.is_null())?;
     let (best, other) = compared_miners(epoch)?;
     let mut voters: Vec<_> =
         epoch.neurons.iter().filter(|one| one.vote > 0.0 && one.rates_anybody()).collect();

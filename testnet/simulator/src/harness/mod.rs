@@ -45,6 +45,7 @@
 use taonet_subnets::neurons::task::{Miner, Score, SerdeTask, Validator, Verdict};
 
 mod cluster;
+mod joining;
 pub mod keys;
 pub(crate) mod numbers;
 mod participants;

@@ -18,7 +18,7 @@
 //! it pays. A miner that buys answers gets no answer until its channel is funded.
 
 use super::{
-    HarnessError,
+    HarnessError, joining,
     keys::{KeyName, VALIDITY_BLOCKS, hot, key},
     spec::{MinerSpec, NetworkSpec, SubnetSpec},
     view::{Directory, View},
@@ -295,9 +295,9 @@ impl Miner {
     }
 
     /// The call that registers the miner, if `height` is the block at which the miner is set to join.
-    fn registration(&self, netuid: u16, height: u64) -> Option<(Keypair, Call)> {
+    fn registration(&self, netuid: u16, state: &dyn StateRead, height: u64) -> Option<(Keypair, Call)> {
         let (payer, hotkey, _) = self.joins.as_ref().filter(|(.., block)| *block == height)?;
-        Some((payer.clone(), Call::BurnedRegister { netuid, hotkey: *hotkey }))
+        Some((payer.clone(), joining::call(state, height, netuid, (*hotkey, payer.account()))))
     }
 
     /// The call that publishes the miner's address, if the chain lacks that address.
@@ -361,13 +361,14 @@ impl Market<'_> {
         let rules = Rules::read(view.state, netuid);
         for (actor, is_idle) in actors {
             let calls: Vec<_> = match actor {
-                Actor::Miner(_, at) if is_idle => {
-                    Vec::from_iter(self.subnets[index].miners[at].registration(netuid, view.height))
-                }
+                Actor::Miner(_, at) if is_idle => Vec::from_iter(
+                    self.subnets[index].miners[at].registration(netuid, view.state, view.height),
+                ),
                 Actor::Validator(_, at) => self.validate((index, at), &subnet, &rules).into_iter().collect(),
                 Actor::Miner(_, at) => {
                     let miner = &mut self.subnets[index].miners[at];
-                    let calls = [miner.registration(netuid, view.height), miner.serve(netuid, &subnet)];
+                    let calls =
+                        [miner.registration(netuid, view.state, view.height), miner.serve(netuid, &subnet)];
                     calls.into_iter().flatten().chain(miner.collect(netuid, view, &subnet)).collect()
                 }
                 Actor::Trader(_) | Actor::Customer => Vec::new(),
@@ -553,7 +554,7 @@ impl RemoteChain {
         let view = BlockView { genesis: self.directory.id, height, block: Hash::ZERO, state };
         let Participants { subnets, traders, .. } = &self.participants;
         let miners = subnets.iter().flat_map(|one| one.miners.iter().map(|miner| (one.netuid, miner)));
-        let registrations = miners.filter_map(|(netuid, miner)| miner.registration(netuid, height));
+        let registrations = miners.filter_map(|(netuid, miner)| miner.registration(netuid, state, height));
         registrations.chain(traders.iter().filter_map(|trader| trader.on_block(view))).collect()
     }
 }

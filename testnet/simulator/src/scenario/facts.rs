@@ -20,7 +20,7 @@ use std::fmt;
 use taonet_chain::{
     AccountId, DevOptions, Keypair,
     ledger::{
-        accounts, authorities, baskets, channels, claims,
+        accounts, authorities, baskets, channels, claims, collateral,
         governance::{self, HOLDERS},
         issuance, locks, neurons,
         proposals::{self, Proposal},
@@ -81,6 +81,7 @@ const FACTS: &[Fact] = &[
     ),
     Fact("unclaimed", Read::Hotkey(unclaimed)),
     Fact("conviction", Read::Hotkey(conviction)),
+    Fact("collateral", Read::Hotkey(collateral)),
     Fact("registered", Read::NeuronIs(|_| true)),
     Fact("permit", Read::NeuronIs(|neuron| neuron.validator_permit)),
     // `balance` is the free TAO of a coldkey. `wealth` is that balance plus the value of the coldkey's stake at the
@@ -301,6 +302,10 @@ fn with_all_hotkeys(
             .map(|hotkey| read(state, hotkey, coldkey).units())
             .sum(),
     )
+}
+
+fn collateral(view: &View<'_>, netuid: u16, hotkey: &AccountId) -> u64 {
+    collateral::of_hotkey(view.state(), netuid, hotkey).map_or(0, |entry| entry.locked.units())
 }
 
 fn conviction(view: &View<'_>, netuid: u16, hotkey: &AccountId) -> u64 {

@@ -22,7 +22,7 @@ pub use runtime::name_runtime;
 
 /// The bundled scenarios, in reading order. Each scenario has a `fails_if` table, which describes an edit that must
 /// make the scenario fail. The tests run each scenario with and without that edit.
-pub const LIBRARY: [(&str, &str); 47] = [
+pub const LIBRARY: [(&str, &str); 51] = [
     ("first-epoch", include_str!("../../../scenarios/first-epoch.toml")),
     ("clipping", include_str!("../../../scenarios/clipping.toml")),
     ("late-mover", include_str!("../../../scenarios/late-mover.toml")),
@@ -70,6 +70,10 @@ pub const LIBRARY: [(&str, &str); 47] = [
     ("suspended-parent", include_str!("../../../scenarios/suspended-parent.toml")),
     ("owner-without-stakers", include_str!("../../../scenarios/owner-without-stakers.toml")),
     ("exact-transfer", include_str!("../../../scenarios/exact-transfer.toml")),
+    ("null-leader", include_str!("../../../scenarios/null-leader.toml")),
+    ("collateral-stays", include_str!("../../../scenarios/collateral-stays.toml")),
+    ("work-only", include_str!("../../../scenarios/work-only.toml")),
+    ("previous-consensus", include_str!("../../../scenarios/previous-consensus.toml")),
 ];
 
 /// The file of a bundled scenario.

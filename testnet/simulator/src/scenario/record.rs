@@ -128,7 +128,7 @@ pub struct EpochRecord {
     pub index: u64,
     /// The block of the previous epoch; 0 if there is none.
     pub previous: u64,
-    /// The share of the voting stake that must support a weight.
+    /// The share of the voting stake that must support a weight. Under Null consensus it is NaN, and `null` in JSON.
     pub kappa: f64,
     /// For each kind of payment: its title, its alpha, and its name in `taonet explain payment`.
     pub paid: Vec<(&'static str, f64, &'static str)>,
@@ -471,7 +471,7 @@ impl From<&Epoch> for EpochRecord {
             block: epoch.block,
             index: epoch.index,
             previous: epoch.since.saturating_sub(1),
-            kappa: epoch.rules.kappa,
+            kappa: if epoch.is_null() { f64::NAN } else { epoch.rules.kappa },
             paid: paid
                 .filter(|(_, alpha, word)| *alpha > 0.0 || !["withheld", "unearned"].contains(word))
                 .collect(),

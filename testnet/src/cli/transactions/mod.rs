@@ -8,6 +8,7 @@ mod arguments;
 mod baskets;
 mod for_contracts;
 mod governance;
+mod miners;
 pub(super) mod proxies;
 mod split;
 mod stake;
@@ -36,6 +37,7 @@ pub(super) fn commands() -> Vec<ChainCommand> {
         accounts::channels(),
         subnets::commands(),
         subnets::administration(),
+        miners::commands(),
         split::commands(),
         weights::commands(),
         for_contracts::commands(),

@@ -4,10 +4,13 @@
 //! difficulty. That hash is called the *seal*.
 //! 1. The chain accepts only solutions for its latest blocks, so all threads switch to each new block immediately.
 //!    Switching loses no work, because every nonce has the same chance of being a solution.
-//! 2. A node knows the final hash of a block only once the next block is decided. So the command waits for the next
-//!    block before it submits a solution.
+//! 2. A node knows the final hash of a block only once the next block is decided. So `register-pow` waits for the next
+//!    block before it submits a solution. `register --pow`, the proof of runtime 495, need not wait.
 
-use super::arguments::{Fraction, Hotkey, HotkeyOnSubnet, Subnet, account_or, divide};
+use super::{
+    arguments::{Fraction, Hotkey, HotkeyOnSubnet, Subnet, account_or, divide},
+    miners::register_by_work,
+};
 use crate::cli::{
     commands::{ChainCommand, plan_tx, tx},
     keys,
@@ -16,6 +19,7 @@ use crate::cli::{
 use clap::Args;
 use std::{
     num::NonZeroUsize,
+    ops::Range,
     sync::{
         Arc, PoisonError, RwLock,
         atomic::{AtomicBool, AtomicU64, Ordering::Relaxed},
@@ -25,7 +29,11 @@ use std::{
 };
 use taonet_chain::{AccountId, Call, Code, Hash, call::SubnetIdentity, ledger::subnets::ROOT, params::Param};
 use taonet_node::ApiError;
-use taonet_subnets::{amount::Tao, registration::historic::Work, yuma::mechanisms::WHOLE};
+use taonet_subnets::{
+    amount::Tao,
+    registration::{historic::Work, work::Challenge},
+    yuma::mechanisms::WHOLE,
+};
 use tokio::sync::mpsc;
 
 /// The commands that create subnets and register neurons.
@@ -224,6 +232,9 @@ pub(super) struct Register {
     /// The highest price, in TAO [default: the current price]
     #[arg(long = "limit-price", alias = "limit", value_name = "TAO")]
     limit: Option<Tao>,
+    /// Pay with a proof of work instead of TAO, if the subnet allows it
+    #[arg(long, conflicts_with = "limit")]
+    pow: bool,
 }
 
 impl Register {
@@ -240,6 +251,9 @@ impl Register {
 }
 
 async fn register(session: &Session, on: Register, signer: AccountId) -> Result<PlannedCall, ApiError> {
+    if on.pow {
+        return register_by_work(session, &on.on, None, signer).await;
+    }
     let netuid = on.on.subnet.netuid();
     let mut price = Tao::ZERO;
     if on.limit.is_none() && netuid != ROOT {
@@ -278,7 +292,7 @@ async fn register_pow(
     let disabled = |sentence: &str, command: &str| {
         let hint = format!(
             "Pay to register (`taonet subnets register`), or let the sudo account run `taonet hparams set \
-             {command}`."
+             {command}`. Under runtime 495, use `taonet subnets register --pow`."
         );
         Err(ApiError::new(Code::Disabled, "WorkDoesNotPay", sentence, &hint))
     };
@@ -297,7 +311,8 @@ async fn register_pow(
     // Reject an invalid coldkey now, before the search begins.
     account_or(on.coldkey.as_ref(), signer)?;
     let threads = on.threads.or(thread::available_parallelism().ok()).map_or(1, NonZeroUsize::get);
-    let solution = solve(session, signer, difficulty, threads).await?;
+    let solution = solve(session, Sealer::Historic { hotkey: signer }, difficulty, threads).await?;
+    session.client.wait_for_height(solution.block_number.saturating_add(1)).await?;
     Ok(on.with(signer, &solution)?.into())
 }
 
@@ -309,12 +324,35 @@ const PROGRESS: Duration = Duration::from_secs(1);
 /// is needed.
 const WAITING: usize = 16;
 
+/// The kind of a proof of work, and what its seal depends on beside the block.
+#[derive(Clone, Copy)]
+pub(super) enum Sealer {
+    /// For the call `register`.
+    Historic { hotkey: AccountId },
+    /// For the call `pow_register`.
+    Current { netuid: u16, hotkey: AccountId, coldkey: AccountId },
+}
+
 /// The proof-of-work problem for one block.
 #[derive(Clone, Copy)]
 struct Puzzle {
     block_number: u64,
-    work: Work,
+    hash: Hash,
+    sealer: Sealer,
     difficulty: u64,
+}
+
+impl Puzzle {
+    fn solve(&self, nonces: Range<u64>) -> Option<Solution> {
+        let Puzzle { block_number, hash: Hash(hash), sealer, difficulty } = *self;
+        let (nonce, seal) = match sealer {
+            Sealer::Historic { hotkey } => Work::new(&hash, &hotkey.0).solve(difficulty, nonces),
+            Sealer::Current { netuid, hotkey, coldkey } => {
+                Challenge::new(netuid, &hash, &hotkey.0, &coldkey.0).solve(difficulty, nonces)
+            }
+        }?;
+        Some(Solution { block_number, nonce, seal })
+    }
 }
 
 /// A nonce whose seal meets the difficulty.
@@ -379,21 +417,20 @@ impl Drop for Solver {
 
 fn search(shared: &Shared, solutions: &mpsc::Sender<Solution>) {
     while !shared.stop.load(Relaxed) {
-        let Puzzle { block_number, work, difficulty } =
-            *shared.puzzle.read().unwrap_or_else(PoisonError::into_inner);
+        let puzzle = *shared.puzzle.read().unwrap_or_else(PoisonError::into_inner);
         let first = shared.next_nonce.fetch_add(NONCES, Relaxed);
-        if let Some((nonce, seal)) = work.solve(difficulty, first..first.saturating_add(NONCES)) {
+        if let Some(solution) = puzzle.solve(first..first.saturating_add(NONCES)) {
             // If the channel is full, enough solutions are waiting.
-            let _ = solutions.try_send(Solution { block_number, nonce, seal });
+            let _ = solutions.try_send(solution);
         }
         shared.tried.fetch_add(NONCES, Relaxed);
     }
 }
 
 /// Finds a solution that the node will accept, and shows the progress.
-async fn solve(
+pub(super) async fn solve(
     session: &Session,
-    hotkey: AccountId,
+    sealer: Sealer,
     difficulty: u64,
     threads: usize,
 ) -> Result<Solution, ApiError> {
@@ -401,7 +438,8 @@ async fn solve(
     let mut heads = client.heads(None).await?;
     let puzzle = |block_number: u64, hash: &str| Puzzle {
         block_number,
-        work: Work::new(&Hash::from_hex(hash).unwrap_or_default().0, &hotkey.0),
+        hash: Hash::from_hex(hash).unwrap_or_default(),
+        sealer,
         difficulty,
     };
     let last = client.last_block().await?;
@@ -428,8 +466,6 @@ async fn solve(
     };
     let (block, seconds) = (solution.block_number, started.elapsed().as_secs_f64());
     screen.line(format!("solved on block {block} after {} hashes in {seconds:.1} s", solver.tried()));
-    drop(solver);
-    client.wait_for_height(block.saturating_add(1)).await?;
     Ok(solution)
 }
 
@@ -449,7 +485,8 @@ mod tests {
     use taonet_subnets::registration::historic::meets;
 
     fn puzzle(block_number: u64, difficulty: u64) -> Puzzle {
-        Puzzle { block_number, work: Work::new(&[block_number as u8; 32], &[9; 32]), difficulty }
+        let sealer = Sealer::Historic { hotkey: AccountId([9; 32]) };
+        Puzzle { block_number, hash: Hash([block_number as u8; 32]), sealer, difficulty }
     }
 
     #[test]
@@ -457,11 +494,11 @@ mod tests {
         let mut solver = Solver::start(puzzle(1, 1_000), 0, 3);
         let found = solver.solutions.blocking_recv().expect("a solution");
         assert_eq!(found.block_number, 1);
-        assert!(meets(&found.seal, 1_000) && puzzle(1, 0).work.seal(found.nonce) == found.seal);
+        assert!(meets(&found.seal, 1_000) && Work::new(&[1; 32], &[9; 32]).seal(found.nonce) == found.seal);
         solver.turn_to(puzzle(2, 1_000));
         let mut solutions = std::iter::from_fn(|| solver.solutions.blocking_recv());
         let found = solutions.find(|found| found.block_number == 2).expect("a solution for block 2");
-        assert!(puzzle(2, 0).work.seal(found.nonce) == found.seal);
+        assert!(Work::new(&[2; 32], &[9; 32]).seal(found.nonce) == found.seal);
     }
 
     #[test]

@@ -507,3 +507,15 @@ fn a_solution_becomes_a_registration() {
     assert_eq!(call("register 1 --coldkey //Bob --threads 2"), expected(account("//Bob")));
     assert_eq!(call("register --netuid 1"), expected(signer()));
 }
+
+#[test]
+fn collateral_and_null_consensus() {
+    let (netuid, hotkey) = (1, account("//m1"));
+    become_calls([
+        (
+            "set-min-collateral -u 1 --hotkey //m1 --amount 2.5",
+            Call::SetMinCollateral { netuid, hotkey, min_locked: alpha("2.5") },
+        ),
+        ("trim-null -u 1 --target 256", Call::TrimNullUids { netuid, target: 256 }),
+    ]);
+}

@@ -12,7 +12,7 @@
 
 use super::{
     ChildDividends, EarnedBy, Epoch, Ignored, Neuron, Paid, PendingAlpha, Rules, Sums, Unearned, Weight,
-    no_vote,
+    again::Again, no_vote,
 };
 use crate::{
     HarnessError,
@@ -25,17 +25,14 @@ use crate::{
 use std::collections::BTreeMap;
 use taonet_chain::{
     AccountId, Event,
-    ledger::{added_params, epochs::Mechanism, identities, neurons, stakes},
+    ledger::{epochs::Mechanism, identities, neurons, stakes},
     query,
     state::StateRead,
     step::{Payment, StepEvent},
 };
 use taonet_subnets::{
     fixed::I32F32,
-    yuma::{
-        self, Ballot, Output, Rows, Step, Trace,
-        mechanisms::{self, Combined},
-    },
+    yuma::{self, Ballot, Output, Rows, Step, Trace, mechanisms::Combined},
 };
 
 /// A neuron without weights is described as a validator if it has a permit, no axon, and at least this share of the
@@ -56,11 +53,15 @@ pub fn epoch(
     let ran = trace.epochs.iter().find(|ran| ran.netuid == netuid);
     let ran = ran.ok_or(HarnessError::NoEpochInBlock(netuid, trace.block))?;
     let ballots = ran.ballots.get(mechanism).ok_or(HarnessError::NoMechanism(netuid, mechanism))?;
-    let miners = miners_budget(trace, before, netuid);
-    let Combined { parts: mechanisms, incentive, .. } = run_again(ran, miners)?;
+    let again = Again::new(ran, trace, before);
+    let Combined { parts: mechanisms, incentive, .. } = check_payments(ran, again.combined(None))?;
     let mut steps = Steps::default();
-    let emission = at(&mechanisms, mechanism);
-    let output = yuma::epoch_traced(&ran.subnet, &mut ballots.clone(), ran.block, emission, &mut steps);
+    let output = if again.is_null {
+        steps.add_null(&again, ballots);
+        again.combined(Some(mechanism)).total
+    } else {
+        again.yuma(mechanism, at(&mechanisms, mechanism), &mut steps)
+    };
     // The alpha of mechanisms in which no miner earned anything.
     let idle =
         incentive.iter().zip(&mechanisms).filter(|(incentive, _)| incentive.iter().all(|one| *one == 0));
@@ -70,7 +71,7 @@ pub fn epoch(
         netuid,
         name: identities::subnet_name(before, netuid),
         since: ran.subnet.last_step_block.saturating_add(1),
-        rules: rules(ran, &steps),
+        rules: rules(ran, &steps, again.is_null),
         mechanism,
         mechanisms,
         neurons: neurons(ran, ballots, &output, &steps, names),
@@ -87,15 +88,13 @@ pub fn epoch(
     }
     trace.step_events.iter().for_each(|event| add_step_event(event, &mut epoch, ran, names));
     add_unpaid(&mut epoch, idle)?;
-    let budgets =
-        miners.map(|all| mechanisms::split_emission(all, ran.ballots.len() as u8, ran.split.as_deref()));
-    for (number, (ballots, part)) in ran.ballots.iter().zip(&epoch.mechanisms).enumerate() {
-        let run = |_, part| yuma::epoch(&ran.subnet, &mut ballots.clone(), ran.block, part);
-        let budget = budgets.as_ref().map(|budgets| at(budgets, number));
-        let mined = mechanisms::funded_epochs_with(1, None, *part, budget, run).total.server_emission;
+    for mechanism in 0..epoch.mechanisms.len() {
+        let mined = again.combined(Some(mechanism)).total.server_emission;
         epoch.neurons.iter_mut().zip(mined).for_each(|(neuron, mined)| neuron.mined_by_mechanism.push(mined));
     }
-    for (neuron, earned) in epoch.neurons.iter_mut().zip(&ran.earnings) {
+    for ((neuron, earned), input) in epoch.neurons.iter_mut().zip(&ran.earnings).zip(&ran.subnet.neurons) {
+        // Null consensus makes no exception for the subnet's owner.
+        neuron.permit &= input.validator_permit || !again.is_null;
         neuron.owner =
             stakes::owner(before, &earned.hotkey).map(|owner| names.of(&owner)).unwrap_or_default();
     }
@@ -103,21 +102,8 @@ pub fn epoch(
     Ok(epoch)
 }
 
-/// What the subnet's split set aside for miners; `None` if the runtime has no splits.
-fn miners_budget(trace: &BlockTrace, before: &dyn StateRead, netuid: u16) -> Option<u64> {
-    let budget = trace.step_events.iter().find_map(|event| match event {
-        StepEvent::Took { netuid: of, pending } if *of == netuid => Some(pending.server.units()),
-        _ => None,
-    });
-    budget.filter(|_| added_params::runtime(before).owner_split)
-}
-
-/// Runs an epoch on its recorded input, and compares the result with what the chain paid.
-fn run_again(ran: &EpochRun, miners: Option<u64>) -> Result<Combined, HarnessError> {
-    let run =
-        |number: usize, part| yuma::epoch(&ran.subnet, &mut ran.ballots[number].clone(), ran.block, part);
-    let combined =
-        mechanisms::funded_epochs_with(ran.ballots.len(), ran.split.as_deref(), ran.emission, miners, run);
+/// Compares the result of the epoch's second run with what the chain paid.
+fn check_payments(ran: &EpochRun, combined: Combined) -> Result<Combined, HarnessError> {
     let paid = combined.total.server_emission.iter().zip(&combined.total.validator_emission);
     let differs = paid.zip(&ran.earnings).position(|((&server, &validator), earned)| {
         (server, validator) != (earned.incentive.units(), earned.dividend)
@@ -192,13 +178,13 @@ fn kind(payment: Payment, sums: &mut Sums) -> (&'static str, &mut u64) {
     }
 }
 
-fn rules(ran: &EpochRun, steps: &Steps) -> Rules {
+fn rules(ran: &EpochRun, steps: &Steps, is_null: bool) -> Rules {
     let params = &ran.subnet.params;
     Rules {
         kappa: steps.scalar(Step::Kappa),
-        bond_formula: if params.yuma3 { 2 } else { 1 },
+        bond_formula: if is_null { 0 } else { 1 + u8::from(params.yuma3) },
         bond_rate: steps.scalar(Step::BondsAlpha),
-        liquid: params.liquid_alpha && params.yuma3,
+        liquid: params.liquid_alpha && params.yuma3 && !is_null,
         bond_penalty: steps.scalar(Step::BondsPenalty),
         activity_cutoff: yuma::activity_cutoff(params),
         seats: params.max_allowed_validators,
@@ -302,6 +288,8 @@ fn unearned(epoch: &Epoch, idle: u64) -> Vec<Unearned> {
     // If nobody mined, validators get the miners' part as well.
     let (for_miners, for_validators) =
         if mined == 0 { (0, validators + miners) } else { (miners, validators) };
+    // Under Null consensus, miners get the validators' part if nobody has stake.
+    let for_validators = if epoch.is_null() && mined > miners { 0 } else { for_validators };
     let whole = u128::from((miners + validators + root).max(1));
     let idle = u64::try_from(u128::from(for_miners) * u128::from(idle) / whole).unwrap_or(u64::MAX);
     let nobody = |paid: fn(&EarnedBy) -> f64| epoch.earned.iter().all(|earned| paid(earned) == 0.0);
@@ -327,6 +315,16 @@ struct Steps {
 }
 
 impl Steps {
+    /// Fills in the steps that a Null epoch has. Nothing is clipped.
+    fn add_null(&mut self, again: &Again<'_>, ballots: &[Ballot]) {
+        let Some((leader, weights)) = again.null(ballots, self) else { return };
+        let mut rows = vec![Row::new(); weights.len()];
+        rows[leader] =
+            weights.into_iter().map(decimal).enumerate().filter(|(_, weight)| *weight > 0.0).collect();
+        self.rows.insert(Step::WeightsClipped, rows.clone());
+        self.rows.insert(Step::WeightsNorm, rows);
+    }
+
     fn scalar(&self, step: Step) -> f64 {
         self.scalars.get(&step).copied().unwrap_or_default()
     }
@@ -448,6 +446,7 @@ fn summary(epoch: &Epoch, neuron: &Neuron, serves: bool) -> String {
             false if has_weights => "none of its weights counted".into(),
             false => "it has no weights".into(),
         });
+        let because = if epoch.is_null() { "it has no stake, or too little for one unit" } else { &because };
         sentences.push(format!("{name} earned no dividends: {because}."));
     }
     sentences.join(" ")

@@ -1,7 +1,7 @@
 //! Formats the explanation of an epoch, in eight steps from stake to payment. Also formats the explanation of a single
 //! neuron.
 
-use super::{INDENT, MAX_ENTRIES, Page, exact, grouped, percent, share};
+use super::{INDENT, MAX_ENTRIES, Page, exact, grouped, null, percent, share};
 use crate::explain::epoch::{ChildDividends, Epoch, Neuron, Weight, no_vote};
 use std::cmp::Reverse;
 
@@ -19,13 +19,17 @@ const MAX_PAYMENTS: usize = 40;
 pub fn epoch(epoch: &Epoch, formulas: bool) -> String {
     let mut page = Page::new(formulas);
     header(&mut page, epoch);
-    stake(&mut page, epoch);
-    rows(&mut page, " 2 weights", epoch, |weight| weight.weight);
-    not_counted(&mut page, epoch, epoch.neurons.iter(), None);
-    page.formula("self-weights and weights for replaced neurons are dropped; each row sums to 1");
-    consensus(&mut page, epoch);
-    incentive(&mut page, epoch);
-    bonds(&mut page, epoch);
+    if epoch.is_null() {
+        null::steps(&mut page, epoch);
+    } else {
+        stake(&mut page, epoch);
+        rows(&mut page, " 2 weights", epoch, |weight| weight.weight);
+        not_counted(&mut page, epoch, epoch.neurons.iter(), None);
+        page.formula("self-weights and weights for replaced neurons are dropped; each row sums to 1");
+        consensus(&mut page, epoch);
+        incentive(&mut page, epoch);
+        bonds(&mut page, epoch);
+    }
     paid(&mut page, epoch);
     payments(&mut page, epoch);
     footer(&mut page, epoch);
@@ -253,7 +257,7 @@ fn paid(page: &mut Page, epoch: &Epoch) {
     ];
     let shown = parts.iter().filter(|(name, amount)| *amount > 0 || !name.starts_with("withheld"));
     let shown: Vec<String> = shown.map(|(name, amount)| format!("{name} {} α", exact(*amount))).collect();
-    page.list(" 8 paid", &shown);
+    page.list(if epoch.is_null() { " 5 paid" } else { " 8 paid" }, &shown);
     for unearned in &epoch.unearned {
         step!(page, "", "nobody got {} α: {}", exact(unearned.amount), unearned.because);
     }
@@ -375,6 +379,9 @@ fn stake_of(page: &mut Page, epoch: &Epoch, neuron: &Neuron) {
 /// Shows how a miner's consensus is derived. Lists the weights that the miner received, highest first. Each row also
 /// shows the stake that supports the weight.
 pub(super) fn as_miner(page: &mut Page, label: &str, epoch: &Epoch, neuron: &Neuron) {
+    if epoch.is_null() {
+        return null::as_miner(page, label, epoch, neuron);
+    }
     let voters = voters(epoch).filter(|voter| voter.vote >= NOTABLE || voter.rates_anybody());
     let mut voters: Vec<(&Neuron, Weight)> =
         voters.map(|voter| (voter, voter.weight_for(neuron.uid))).collect();
@@ -418,6 +425,9 @@ pub(super) fn as_miner(page: &mut Page, label: &str, epoch: &Epoch, neuron: &Neu
 
 /// The weights and bonds of a validator, and what they earn.
 fn as_validator(page: &mut Page, epoch: &Epoch, neuron: &Neuron) {
+    if epoch.is_null() {
+        return null::as_validator(page, epoch, neuron);
+    }
     if neuron.weights.is_empty() || neuron.vote == 0.0 {
         page.step(" 3 as voter", "it set no weights that count");
         not_counted(page, epoch, [neuron].into_iter(), None);

@@ -22,12 +22,15 @@ macro_rules! step {
 }
 
 mod baskets;
+mod collateral;
 mod epoch;
 mod newer;
+mod null;
 mod part;
 mod risks;
 
 pub use baskets::{baskets, shares};
+pub use collateral::collateral;
 pub use epoch::{epoch, neuron};
 pub use part::{PAYMENT_KINDS, PaymentKind, bond, payment, weight};
 pub use risks::{halving, removal, stake};

@@ -110,6 +110,9 @@ pub fn weight(epoch: &Epoch, validator: &Neuron, miner: &Neuron, formulas: bool)
     let counts = cell.weight > 0.0 && validator.vote > 0.0;
     let answer = match counts {
         false => format!("{from} gave {to} no weight that counts."),
+        true if epoch.is_null() => {
+            format!("{from} gave {weight} to {to}. All of it counts: {from} has the most stake.")
+        }
         true if cell.weight - cell.clipped < VISIBLE => {
             format!("{from} gave {weight} to {to}. All of it counts: enough stake supports this weight.")
         }
@@ -130,7 +133,7 @@ pub fn weight(epoch: &Epoch, validator: &Neuron, miner: &Neuron, formulas: bool)
     }
     not_counted(&mut page, epoch, [validator].into_iter(), Some(miner.uid));
     as_miner(&mut page, " 2 the miner", epoch, miner);
-    if counts {
+    if counts && !epoch.is_null() {
         let [consensus, vote, added, rank, trust] = [
             miner.consensus,
             validator.vote,
@@ -154,6 +157,9 @@ fn moved(cell: &Weight) -> f64 {
 
 /// The text about the bond of a validator with a miner.
 pub fn bond(epoch: &Epoch, validator: &Neuron, miner: &Neuron, formulas: bool) -> String {
+    if epoch.is_null() {
+        return begin(epoch, formulas, "Null consensus has no bonds: dividends follow stake alone.").finish();
+    }
     let (from, to, cell) = (&validator.name, &miner.name, validator.weight_for(miner.uid));
     let earns = |cell: &Weight| cell.bond * epoch.neurons.get(cell.uid).map_or(0.0, |rated| rated.incentive);
     let all_earn = validator.weights.iter().fold(0.0, |sum, cell| sum + earns(cell));

@@ -17,6 +17,7 @@
 //!    moment.
 
 mod emission;
+mod miners;
 mod proxies;
 mod run;
 mod timelocks;
@@ -329,6 +330,9 @@ impl Load {
                 let of_extension = match tip % 24 {
                     // Timelocks are rare, because each takes milliseconds to open.
                     1 => timelocks::draw(self, &mut Random::new(tip), height),
+                    4 | 5 | 7 => world
+                        .replica(node)
+                        .and_then(|one| miners::draw(self, &mut Random::new(tip), one.head())),
                     2 => emission::draw(self, &mut Random::new(tip)),
                     _ => proxies::draw(self, &mut Random::new(tip)).filter(|_| tip.is_multiple_of(3)),
                 };

@@ -1,0 +1,38 @@
+//! Formats the explanation of a coldkey's collateral.
+
+use super::{Page, amount};
+use crate::explain::collateral::Locked;
+
+/// The text about collateral; empty if there is none.
+pub fn collateral(all: &[Locked]) -> String {
+    let mut page = Page::new(false);
+    for one in all {
+        let Locked { netuid, name, drain_ratio, .. } = one;
+        let [stake, locked, floor, earned, to_earn] =
+            [one.stake, one.locked, one.min_locked, one.earned, one.to_earn].map(amount);
+        page.line("");
+        page.line(&format!("Collateral with {name} on subnet {netuid}"));
+        step!(page, " locked", "{locked} α of the stake of {stake} α cannot be sold, moved or given away");
+        if one.locked < one.min_locked {
+            step!(page, " floor", "{floor} α: the owner's earnings are locked until it is reached");
+        } else if one.min_locked > 0 {
+            step!(page, " floor", "{floor} α stay locked until `taonet collateral set-min` lowers the floor");
+        }
+        step!(page, " earned", "{earned} α since the collateral exists");
+        if one.to_earn > 0 {
+            step!(
+                page,
+                " release",
+                "{drain_ratio:.3} α for each α earned, so {name} must earn {to_earn} α more"
+            );
+        }
+        if !one.registered {
+            step!(
+                page,
+                "",
+                "← {name} has no UID, so it earns nothing. The collateral counts when it registers again"
+            );
+        }
+    }
+    if all.is_empty() { String::new() } else { page.finish() }
+}

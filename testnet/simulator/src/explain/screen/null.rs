@@ -1,0 +1,85 @@
+//! Formats the steps in which an epoch with Null consensus differs from one with Yuma consensus.
+
+use super::{
+    Page,
+    epoch::{VISIBLE, not_counted},
+    percent, share,
+};
+use crate::explain::epoch::{Epoch, Neuron};
+use std::cmp::Reverse;
+
+fn leader(epoch: &Epoch) -> Option<&Neuron> {
+    epoch.neurons.iter().find(|neuron| neuron.new_permit)
+}
+
+/// The steps from stake to dividends.
+pub(super) fn steps(page: &mut Page, epoch: &Epoch) {
+    let Some(leader) = leader(epoch) else { return page.step(" 1 stake", "the subnet has no neurons") };
+    let entry = |neuron: &Neuron, value| format!("{} {}", neuron.name, share(value));
+    let mut staked: Vec<&Neuron> =
+        epoch.neurons.iter().filter(|neuron| neuron.stake_share >= VISIBLE).collect();
+    staked.sort_by_key(|neuron| Reverse(neuron.stake));
+    page.list_or(" 1 stake", staked.iter().map(|one| entry(one, one.stake_share)), "nobody has stake");
+    page.formula(&format!("stake = α + {:.4} × τ on root, as a share of the total", epoch.rules.tao_weight));
+    let name = &leader.name;
+    step!(page, " 2 leader", "Null consensus: {name} has the most stake, so only its weights count");
+    if !leader.permit {
+        step!(page, "", "← {name} gets the permit with this epoch, and can set weights from now on");
+    }
+    page.formula("in a tie, the lowest UID leads; there is no clipping, and there are no bonds");
+    if leader.rates_anybody() {
+        let mut rated: Vec<&Neuron> = epoch.neurons.iter().filter(|neuron| neuron.incentive > 0.0).collect();
+        rated.sort_by(|a, b| b.incentive.total_cmp(&a.incentive));
+        page.list(" 3 incentive", &Vec::from_iter(rated.iter().map(|one| entry(one, one.incentive))));
+    } else {
+        let count = epoch.neurons.len();
+        step!(page, " 3 incentive", "no weight of {name} counts, so all {count} UIDs get equal parts");
+    }
+    not_counted(page, epoch, epoch.neurons.iter(), None);
+    page.formula("incentive = the leader's weight / the sum of its weights that count");
+    let dividends = staked.iter().map(|one| entry(one, one.dividends));
+    page.list_or(" 4 dividends", dividends, "none: without stake, the miners get the validators' alpha too");
+    page.formula("dividends = share of all stake; permits, activity and stake_threshold do not matter");
+}
+
+/// Shows how a miner's incentive follows from the leader's weight.
+pub(super) fn as_miner(page: &mut Page, label: &str, epoch: &Epoch, neuron: &Neuron) {
+    let Some(leader) = leader(epoch) else { return };
+    let (name, incentive) = (&leader.name, share(neuron.incentive));
+    match leader.rates_anybody() {
+        true => step!(page, label, "incentive {incentive}: its share of the weights of the leader {name}"),
+        false => step!(
+            page,
+            label,
+            "incentive {incentive}: no weight of {name} counts, so all UIDs get equal parts"
+        ),
+    }
+}
+
+pub(super) fn as_validator(page: &mut Page, epoch: &Epoch, neuron: &Neuron) {
+    let part = percent(neuron.dividends);
+    step!(page, " 3 as staker", "it has {part} of all stake, and so gets {part} of the dividends");
+    not_counted(page, epoch, [neuron].into_iter(), None);
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::{
+        explain::screen,
+        scenario::{bundled, read, run, start},
+    };
+
+    /// An explanation fails if its second run of the epoch pays other amounts than the chain did.
+    #[test]
+    fn epochs_with_null_consensus_or_the_previous_consensus_are_explained() {
+        for (name, is_null) in [("null-leader", true), ("previous-consensus", false)] {
+            let checked = read(bundled(name).expect("the scenario is bundled")).expect("it is valid");
+            let mut backend = start(&checked).expect("it starts");
+            let recording = run(&checked, &mut *backend, &mut |_| ()).expect("it runs").recording;
+            let epochs = Vec::from_iter(recording.subnets.values().flat_map(|subnet| &subnet.explanations));
+            assert!(epochs.len() >= 3 && epochs.iter().all(|epoch| epoch.is_null() == is_null), "{name}");
+            let text = screen::epoch(epochs[2], false);
+            assert_eq!(text.contains("Null consensus: leader has the most stake"), is_null, "{text}");
+        }
+    }
+}
