@@ -46,7 +46,7 @@ def test_a_missing_or_changed_item_is_noticed(localnet):
 def test_the_command_prints_json(localnet, rows):
     command = [sys.executable, compare.__file__, "--network", localnet.url, "--json"]
     printed = json.loads(subprocess.run(command, capture_output=True, check=True).stdout)
-    assert len(printed["items"]) == len(rows) and "Proxies" in printed["groups"]
+    assert len(printed["items"]) == len(rows) and "Multisig" in printed["groups"]
 
 
 def test_every_call_that_is_not_modelled_is_refused_by_name(ours, localnet):
@@ -65,13 +65,13 @@ def test_every_call_that_is_not_modelled_is_refused_by_name(ours, localnet):
 def test_a_client_composes_such_a_call_and_reads_why_it_is_refused(localnet):
     bob, calls = BOB.coldkey.ss58_address, bt.calls
     with bt.Subtensor(localnet.url) as client:
-        proxy = client.compose(calls.Proxy.add_proxy(delegate=bob, proxy_type="Staking", delay=0))
+        refund = client.compose(calls.Crowdloan.refund(crowdloan_id=0))
         remark = client.compose(calls.System.remark(remark="0x00"))
-        funding = client.compose(calls.Balances.force_set_balance(who=bob, new_free=10**9))
+        freeing = client.compose(calls.Balances.force_unreserve(who=bob, amount=10**9))
         for call, name in [
-            (calls.Utility.batch_all(calls=[remark, proxy, remark]), "Proxy.add_proxy"),
-            (calls.Sudo.sudo(call=funding), "Balances.force_set_balance"),
-            (calls.Proxy.proxy(real=bob, force_proxy_type=None, call=remark), "Proxy.proxy"),
+            (calls.Utility.batch_all(calls=[remark, refund, remark]), "Crowdloan.refund"),
+            (calls.Sudo.sudo(call=freeing), "Balances.force_unreserve"),
+            (calls.Proxy.proxy(real=bob, force_proxy_type=None, call=refund), "Crowdloan.refund"),
             (calls.Balances.transfer_keep_alive(dest={"Address20": "0x" + "11" * 20}, value=1), "MultiAddress"),
         ]:
             with pytest.raises(Exception, match=f"{name}.* not modelled"):

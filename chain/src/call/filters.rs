@@ -58,7 +58,10 @@ impl ProxyType {
             (SmallTransfer, Call::Transfer { amount, .. } | Call::TransferKeepAlive { amount, .. }) => {
                 amount.units() < SMALL_TRANSFER
             }
-            (SmallTransfer, Call::TransferStake { amount, .. }) => amount.units() < SMALL_TRANSFER,
+            (
+                SmallTransfer,
+                Call::TransferStake { amount, .. } | Call::TransferStakeAndHotkey { amount, .. },
+            ) => amount.units() < SMALL_TRANSFER,
             (_, Call::AddProxy { proxy_type, .. } | Call::RemoveProxy { proxy_type, .. })
                 if !self.covers(*proxy_type) =>
             {
