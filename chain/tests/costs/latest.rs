@@ -40,6 +40,7 @@ pub(crate) fn crowded() -> MemoryState {
 }
 
 pub(crate) fn rows() -> Vec<Row> {
+    let split = taonet_subnets::emission::split::Split::with_owner_cut(1).parts();
     let (hotkey, new_hotkey, amount) = (account("//val-b"), account("//new"), Tao::whole(1_000));
     vec![
         row("//Ferdie", Call::ClaimRoot { subnets: [].into() }),
@@ -49,6 +50,11 @@ pub(crate) fn rows() -> Vec<Row> {
         row("//Ferdie", Call::RemoveStake { hotkey, netuid: 0, amount: Alpha::whole(10) }),
         row("//Two", Call::RootRegister { hotkey: new_hotkey }),
         row("//Ferdie", Call::SwapHotkey { hotkey, new_hotkey, netuid: Some(0) }),
+        row(
+            "//Alice",
+            Call::SetEmissionWeights { netuid: 2, uids: (0..5).collect(), values: split.to_vec() },
+        ),
+        row("//Alice", Call::SetEmissionSplit { netuid: 2, slots: (0..).zip(split).collect() }),
         row("//Alice", Call::DissolveNetwork { netuid: 2 }),
         row("//Three", Call::RegisterNetwork { hotkey: new_hotkey }),
     ]

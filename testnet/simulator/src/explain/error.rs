@@ -132,6 +132,8 @@ fn netuid(call: &Call) -> Option<u16> {
         | Call::SetChildkeyTake { netuid, .. }
         | Call::SetAlphaValues { netuid, .. }
         | Call::SetMechanismSplit { netuid, .. }
+        | Call::SetEmissionWeights { netuid, .. }
+        | Call::SetEmissionSplit { netuid, .. }
         | Call::TriggerEpoch { netuid }
         | Call::TrimSubnet { netuid, .. } => Some(*netuid),
         _ => None,
@@ -230,6 +232,9 @@ impl FailedCall<'_> {
             Call::SetChildren { .. } => return "set_children_rate_limit".into(),
             Call::SetOwnerHotkey { .. } => return "owner_hotkey_rate_limit".into(),
             Call::TrimSubnet { .. } => return "trim_rate_limit".into(),
+            Call::SetEmissionWeights { .. } | Call::SetEmissionSplit { .. } => {
+                return "split_rate_limit".into();
+            }
             Call::SetMechanismSplit { .. } => rate(ParamId::mechanism_count),
             Call::SetParam { param, .. } => rate(*param),
             _ => Rate::Setting,

@@ -22,7 +22,7 @@ pub use runtime::name_runtime;
 
 /// The bundled scenarios, in reading order. Each scenario has a `fails_if` table, which describes an edit that must
 /// make the scenario fail. The tests run each scenario with and without that edit.
-pub const LIBRARY: [(&str, &str); 51] = [
+pub const LIBRARY: [(&str, &str); 53] = [
     ("first-epoch", include_str!("../../../scenarios/first-epoch.toml")),
     ("clipping", include_str!("../../../scenarios/clipping.toml")),
     ("late-mover", include_str!("../../../scenarios/late-mover.toml")),
@@ -62,6 +62,8 @@ pub const LIBRARY: [(&str, &str); 51] = [
     ("proposal-flood", include_str!("../../../scenarios/proposal-flood.toml")),
     ("harmful-payload", include_str!("../../../scenarios/harmful-payload.toml")),
     ("second-call-fails", include_str!("../../../scenarios/second-call-fails.toml")),
+    ("emission-gate", include_str!("../../../scenarios/emission-gate.toml")),
+    ("owner-split", include_str!("../../../scenarios/owner-split.toml")),
     ("basket-holds-alpha", include_str!("../../../scenarios/basket-holds-alpha.toml")),
     ("basket-keeps-dividends", include_str!("../../../scenarios/basket-keeps-dividends.toml")),
     ("recycled-fees", include_str!("../../../scenarios/recycled-fees.toml")),
