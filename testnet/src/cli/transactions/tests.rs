@@ -186,6 +186,8 @@ fn claims_and_locks() {
     become_calls([
         ("claim-root --netuids 2,1", Call::ClaimRoot { subnets: [1, 2].into() }),
         ("claim-root -u 1", Call::ClaimRoot { subnets: [1].into() }),
+        ("claim-root -H //val-a", Call::ClaimRootWithHotkey { hotkey }),
+        ("stake-into-basket -H //val-a --amount 2", Call::StakeIntoBasket { hotkey, amount: tao("2") }),
         ("set-root-claim-type swap", kind(RootClaimType::Swap)),
         ("set-root-claim-type keep", kind(RootClaimType::Keep)),
         (
