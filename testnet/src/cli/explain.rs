@@ -9,15 +9,16 @@ use super::{
     session::print_executed,
     ui::{CliError, Outcome, Output},
 };
+use crate::network::record::NeuronRecord;
 use clap::{Args, Subcommand, builder::PossibleValuesParser};
 use serde_json::json;
-use std::{fmt::Display, process::ExitCode};
+use std::{fmt::Display, path::Path, process::ExitCode};
 use taonet_chain::{AccountId, Event, Genesis, Hash, Network, memory::MemoryChain, query, state::StateRead};
 use taonet_node::{
     Client,
     cli::Global,
     client::{BlockingClient, PastState},
-    proto,
+    files, proto,
     roles::{MinerScore, read_scores},
 };
 use taonet_simulator::{
@@ -381,19 +382,27 @@ impl Node<'_> {
         Ok(())
     }
 
-    /// Lists the built-in validators of a subnet that run on this computer. Each entry is the validator's name and the
-    /// URL that serves its scores.
-    fn validators(&self, netuid: u16) -> Vec<(String, String)> {
+    /// Lists the validators of a subnet that run on this computer and show their scores. A built-in validator serves
+    /// them, and a custom program writes them into a file.
+    fn validators(&self, netuid: u16) -> Vec<NeuronRecord> {
         let neurons = lookup::record(self.global).into_iter().flat_map(|record| record.neurons);
-        neurons.filter(|one| one.netuid == netuid).filter_map(|one| Some((one.name, one.scores?))).collect()
+        neurons
+            .filter(|one| one.netuid == netuid)
+            .filter(|one| one.scores.is_some() || one.scores_file().exists())
+            .collect()
     }
 
-    /// Asks the built-in validators for their scores. If `only` is set, keeps only the scores of that miner. Returns
+    /// Asks the validators for their scores. If `only` is set, keeps only the scores of that miner. Returns
     /// each score with the name of its validator.
     fn ask_validators(&self, netuid: u16, only: Option<AccountId>) -> Vec<(String, MinerScore)> {
         let mut all = Vec::new();
-        for (name, url) in self.validators(netuid) {
-            match self.client.ask(|_| read_scores(&url)) {
+        for validator in self.validators(netuid) {
+            let name = &validator.name;
+            let scores = match &validator.scores {
+                Some(url) => self.client.ask(|_| read_scores(url)),
+                None => reported_scores(&validator.scores_file()),
+            };
+            match scores {
                 Ok(scores) => all.extend(scores.into_iter().map(|score| (name.clone(), score))),
                 Err(error) => self
                     .output
@@ -413,11 +422,9 @@ impl Node<'_> {
         let (netuid, hotkey) = self.find(of.netuid, of.neuron.as_deref())?;
         let scores = self.ask_validators(netuid.unwrap_or_else(names::first_netuid), hotkey);
         if scores.is_empty() {
-            let hint = "Validators score only miners that have published an address. See `taonet status`.";
-            return Err(CliError::new(
-                "no built-in validator on this computer has matching scores yet",
-                hint,
-            ));
+            let hint = "Your own validator reports its scores with `chain.report_scores`, or in the file \
+                        $TAONET_SCORES_FILE. A built-in one scores the miners that have published an address.";
+            return Err(CliError::new("no validator on this computer has matching scores yet", hint));
         }
         self.output.result(&scores_json(&scores), || screens::scores(&scores));
         Ok(())
@@ -505,6 +512,11 @@ impl Node<'_> {
         self.output.result(&explained, || screen::price(&explained));
         Ok(())
     }
+}
+
+fn reported_scores(file: &Path) -> Result<Vec<MinerScore>, String> {
+    let text = files::read(file).map_err(|error| error.to_string())?;
+    serde_json::from_str(&text).map_err(|error| format!("{}: {error}", file.display()))
 }
 
 fn scores_json(scores: &[(String, MinerScore)]) -> serde_json::Value {
