@@ -3,6 +3,7 @@
 //! Rules:
 //! 1. The client limits the size of each answer, and the time that it waits for an answer.
 //! 2. `wss://` accepts only servers with a certificate from a public certificate authority.
+//! 3. The client sends each request once. It tells a [`Reader`](super::Reader) which failures can pass.
 
 use super::hex_text;
 use crate::{
@@ -16,7 +17,7 @@ use taonet_chain::Code;
 use tokio::time::timeout;
 use tokio_tungstenite::{
     WebSocketStream, client_async_with_config,
-    tungstenite::{Message, http::Uri, protocol::WebSocketConfig},
+    tungstenite::{self, Message, http::Uri, protocol::WebSocketConfig},
 };
 
 /// How long it may take to connect.
@@ -36,8 +37,34 @@ pub struct Client {
     last: u64,
 }
 
-fn unreachable(url: &str, reason: impl Display) -> ApiError {
-    let sentence = format!("cannot read from {url}: {}", escaped(&reason.to_string(), MAX_QUOTED));
+/// Values by their raw keys; `None` where there is none.
+pub(super) type Values = BTreeMap<Vec<u8>, Option<Vec<u8>>>;
+
+/// Why a request got no result.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Cause {
+    /// A rate limit, with the pause that the node asks for.
+    Limited(Option<Duration>),
+    /// The request or its answer is too long.
+    TooLong,
+    /// The connection is lost, or it leads to a node that lags behind.
+    Lost,
+    /// The node no longer has the state after the block.
+    Discarded,
+    /// Asking again would not help.
+    Other,
+}
+
+/// A cause, and the reason in words.
+pub(super) type Failure = (Cause, String);
+
+/// Shortens a server's message, and escapes its control characters.
+pub(super) fn quoted(reason: impl Display) -> String {
+    escaped(&reason.to_string(), MAX_QUOTED)
+}
+
+pub(super) fn unreachable(url: &str, reason: impl Display) -> ApiError {
+    let sentence = format!("cannot read from {url}: {}", quoted(reason));
     let remedy = "Name a node that speaks JSON-RPC over WebSocket, such as ws://127.0.0.1:9944 or \
                   wss://entrypoint-finney.opentensor.ai:443.";
     ApiError::new(Code::Unknown, "Unreachable", sentence, remedy)
@@ -46,45 +73,13 @@ fn unreachable(url: &str, reason: impl Display) -> ApiError {
 impl Client {
     /// Connects to a URL that begins with `ws://` or `wss://`.
     pub async fn connect(url: &str) -> Result<Client, ApiError> {
-        let opened = timeout(CONNECT_TIME, open(url)).await;
-        let socket = opened.unwrap_or_else(|_| Err(format!("no connection within {CONNECT_TIME:?}")));
-        let socket = socket.map_err(|reason| unreachable(url, reason))?;
-        Ok(Client { url: url.to_owned(), socket, last: 0 })
+        Client::open(url).await.map_err(|(_, reason)| unreachable(url, reason))
     }
 
     /// The hash of the last finalized block, in the form that [`Client::values`] takes.
     pub async fn finalized_head(&mut self) -> Result<Value, ApiError> {
-        self.call("chain_getFinalizedHead", json!([])).await
-    }
-
-    /// Calls a method and returns its result.
-    async fn call(&mut self, method: &str, params: Value) -> Result<Value, ApiError> {
-        let answered = timeout(ANSWER_TIME, self.answer(method, params)).await;
-        let answer = answered.unwrap_or_else(|_| Err(format!("no answer within {ANSWER_TIME:?}")));
-        let mut answer = answer.map_err(|reason| unreachable(&self.url, reason))?;
-        match answer.get("error") {
-            None => Ok(answer["result"].take()),
-            Some(error) => {
-                let reason = error["message"].as_str().map_or_else(|| error.to_string(), str::to_owned);
-                Err(unreachable(&self.url, format!("it refuses {method}: {reason}")))
-            }
-        }
-    }
-
-    async fn answer(&mut self, method: &str, params: Value) -> Result<Value, String> {
-        self.last += 1;
-        let request = json!({ "jsonrpc": "2.0", "id": self.last, "method": method, "params": params });
-        let sent = self.socket.send(Message::text(request.to_string())).await;
-        sent.map_err(|error| error.to_string())?;
-        while let Some(message) = self.socket.next().await {
-            let Message::Text(text) = message.map_err(|error| error.to_string())? else { continue };
-            let answer: Value = serde_json::from_str(&text).map_err(|error| error.to_string())?;
-            // A server that could not read the request answers without its id.
-            if answer["id"] == self.last || answer.get("error").is_some() {
-                return Ok(answer);
-            }
-        }
-        Err("it closed the connection".to_owned())
+        let answer = self.call("chain_getFinalizedHead", json!([])).await;
+        answer.map_err(|(_, reason)| unreachable(&self.url, reason))
     }
 
     /// The values of raw keys after a block; `None` where there is none.
@@ -93,33 +88,114 @@ impl Client {
         keys: &[Vec<u8>],
         block: &Value,
     ) -> Result<BTreeMap<Vec<u8>, Option<Vec<u8>>>, ApiError> {
-        let texts: Vec<String> = keys.iter().map(|key| hex_text(key)).collect();
-        let answer = self.call("state_queryStorageAt", json!([texts, block])).await?;
-        let invalid = || unreachable(&self.url, "its values cannot be read");
-        let bytes = |value: &Value| hex::decode(value.as_str()?.strip_prefix("0x")?).ok();
-        let mut values: BTreeMap<Vec<u8>, Option<Vec<u8>>> =
-            keys.iter().map(|key| (key.clone(), None)).collect();
-        for change in answer[0]["changes"].as_array().ok_or_else(invalid)? {
-            if let Some(value) = bytes(&change[0]).and_then(|key| values.get_mut(&key)) {
-                *value =
-                    if change[1].is_null() { None } else { Some(bytes(&change[1]).ok_or_else(invalid)?) };
+        let answer = self.call(QUERY, query(keys, block)).await;
+        values(&self.url, keys, &answer.map_err(|(_, reason)| unreachable(&self.url, reason))?)
+    }
+
+    pub(super) async fn open(url: &str) -> Result<Client, Failure> {
+        let late = |_| (Cause::Lost, format!("no connection within {CONNECT_TIME:?}"));
+        let socket = timeout(CONNECT_TIME, open(url)).await.map_err(late)??;
+        Ok(Client { url: url.to_owned(), socket, last: 0 })
+    }
+
+    /// Calls a method and returns its result.
+    pub(super) async fn call(&mut self, method: &str, params: Value) -> Result<Value, Failure> {
+        let late = |_| (Cause::Lost, format!("no answer within {ANSWER_TIME:?}"));
+        let mut answer = timeout(ANSWER_TIME, self.answer(method, params)).await.map_err(late)??;
+        let Some(error) = answer.get("error") else { return Ok(answer["result"].take()) };
+        let reason = error["message"].as_str().map_or_else(|| error.to_string(), str::to_owned);
+        Err((cause_of(error), format!("it refuses {method}: {reason}")))
+    }
+
+    async fn answer(&mut self, method: &str, params: Value) -> Result<Value, Failure> {
+        self.last += 1;
+        let request = json!({ "jsonrpc": "2.0", "id": self.last, "method": method, "params": params });
+        self.socket.send(Message::text(request.to_string())).await.map_err(failure_of)?;
+        while let Some(message) = self.socket.next().await {
+            let Message::Text(text) = message.map_err(failure_of)? else { continue };
+            // A gateway may refuse in plain text.
+            let no_json = |_| (cause_of(&text.as_str().into()), format!("its answer is no JSON: {text}"));
+            let answer: Value = serde_json::from_str(&text).map_err(no_json)?;
+            // A server that could not read the request answers without its id.
+            if answer["id"] == self.last || answer.get("error").is_some() {
+                return Ok(answer);
             }
         }
-        Ok(values)
+        Err((Cause::Lost, "it closed the connection".to_owned()))
     }
 }
 
-async fn open(url: &str) -> Result<WebSocketStream<Box<dyn Stream>>, String> {
-    let address: Uri = url.parse().map_err(|error| format!("the address is invalid: {error}"))?;
+/// The method that returns values of the state.
+pub(super) const QUERY: &str = "state_queryStorageAt";
+
+/// The parameters of [`QUERY`].
+pub(super) fn query(keys: &[Vec<u8>], block: &Value) -> Value {
+    json!([keys.iter().map(|key| hex_text(key)).collect::<Vec<_>>(), block])
+}
+
+/// Reads the result of [`QUERY`].
+pub(super) fn values(url: &str, keys: &[Vec<u8>], answer: &Value) -> Result<Values, ApiError> {
+    let invalid = || unreachable(url, "its values cannot be read");
+    let mut values: Values = keys.iter().map(|key| (key.clone(), None)).collect();
+    for change in answer[0]["changes"].as_array().ok_or_else(invalid)? {
+        if let Some(value) = bytes(&change[0]).and_then(|key| values.get_mut(&key)) {
+            *value = if change[1].is_null() { None } else { Some(bytes(&change[1]).ok_or_else(invalid)?) };
+        }
+    }
+    Ok(values)
+}
+
+pub(super) fn bytes(value: &Value) -> Option<Vec<u8>> {
+    hex::decode(value.as_str()?.strip_prefix("0x")?).ok()
+}
+
+/// Classifies an error of JSON-RPC. The gateways of public nodes refuse with the codes -32004 and -32005; Substrate
+/// itself uses -32007 and -32008 for long messages, and -32009 and -32999 when it is busy.
+fn cause_of(error: &Value) -> Cause {
+    let text = error.to_string().to_lowercase();
+    let says = |words: &[&str]| words.iter().any(|words| text.contains(words));
+    let number = |name: &str| {
+        let value = &error["data"][name];
+        value.as_f64().or_else(|| value.as_str()?.parse().ok())
+    };
+    let millis = number("retry_after_ms").or(number("retryAfterMs")).map(|millis| millis / 1_000.0);
+    let seconds = millis.or(number("retry_after")).or(number("retryAfter"));
+    let limited = Cause::Limited(seconds.and_then(|seconds| Duration::try_from_secs_f64(seconds).ok()));
+    match error["code"].as_i64() {
+        Some(429 | -32004 | -32005 | -32009 | -32999) => limited,
+        Some(-32007 | -32008) => Cause::TooLong,
+        _ if says(&["rate limit", "too many requests"]) => limited,
+        _ if says(&["too long", "too big"]) => Cause::TooLong,
+        _ if says(&["state already discarded"]) => Cause::Discarded,
+        _ if says(&["unknownblock", "unknown block"]) => Cause::Lost,
+        _ => Cause::Other,
+    }
+}
+
+fn failure_of(error: tungstenite::Error) -> Failure {
+    let cause = match &error {
+        tungstenite::Error::Http(response) if response.status() == 429 => {
+            let header = response.headers().get("retry-after");
+            let seconds = header.and_then(|header| header.to_str().ok()?.trim().parse().ok());
+            Cause::Limited(seconds.map(Duration::from_secs))
+        }
+        tungstenite::Error::Http(response) if !response.status().is_server_error() => Cause::Other,
+        _ => Cause::Lost,
+    };
+    (cause, error.to_string())
+}
+
+async fn open(url: &str) -> Result<WebSocketStream<Box<dyn Stream>>, Failure> {
+    let address: Uri =
+        url.parse().map_err(|error| (Cause::Other, format!("the address is invalid: {error}")))?;
     let is_encrypted = match address.scheme_str() {
         Some("wss") => true,
         Some("ws") => false,
-        _ => return Err("the address must begin with ws:// or wss://".to_owned()),
+        _ => return Err((Cause::Other, "the address must begin with ws:// or wss://".to_owned())),
     };
-    let stream = connect(&address, is_encrypted).await.map_err(|error| error.to_string())?;
+    let stream = connect(&address, is_encrypted).await.map_err(|error| (Cause::Lost, error.to_string()))?;
     let config = WebSocketConfig::default()
         .max_message_size(Some(MAX_ANSWER_BYTES))
         .max_frame_size(Some(MAX_ANSWER_BYTES));
-    let connected = client_async_with_config(url, stream, Some(config)).await;
-    Ok(connected.map_err(|error| error.to_string())?.0)
+    Ok(client_async_with_config(url, stream, Some(config)).await.map_err(failure_of)?.0)
 }

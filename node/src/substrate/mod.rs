@@ -16,6 +16,7 @@ mod client;
 mod errors;
 mod methods;
 mod params;
+mod reader;
 mod server;
 mod session;
 mod shield;
@@ -42,6 +43,7 @@ use taonet_p2p::Address;
 
 pub use crate::rpc::arguments;
 pub use client::Client;
+pub use reader::{Progress, Reader};
 pub(crate) use server::serve;
 pub use shield::public_key;
 
