@@ -1,5 +1,5 @@
-//! The table `[fork]` of a genesis: where a fork comes from, and the copied state for which the histories of subnets and
-//! neurons have no field.
+//! The table `[fork]` of a genesis: where a fork comes from, and the copied state for which the histories of subnets
+//! and neurons have no field.
 //!
 //! Rules:
 //! 1. [`Genesis`] and the histories cannot get more fields, because programs build them with literals. So in memory the

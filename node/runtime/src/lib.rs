@@ -29,7 +29,7 @@ use taonet_node::{
     substrate::{BlockState, Runtime},
 };
 
-pub use fork::fork_subnet;
+pub use fork::{fork_subnet, fork_subnet_with};
 
 /// The runtime that imitates Subtensor, the runtime of the public network.
 pub struct Subtensor;

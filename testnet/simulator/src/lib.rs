@@ -3,6 +3,7 @@
 //! - [`harness`] tests subnet logic: the same network description runs as a single chain, a simulated cluster, or real
 //!   nodes.
 //! - [`scenario`] runs scenarios from files: each file describes a network, events, and expected results.
+//! - [`compare`] runs a scenario or a fork under two runtimes or with other parameters, and finds who gains.
 //! - [`sim`] simulates a network of many replicas in memory. Time is virtual, and a seed determines the faults.
 //! - [`explain`] explains results of the chain, such as emissions, by running the chain's code again.
 //! - [`lab`] runs experiments with Yuma consensus.
@@ -10,6 +11,7 @@
 //! This crate uses only the crates without I/O (`subnets`, `chain` and `consensus`), so a subnet's tests compile
 //! neither RocksDB nor libp2p.
 
+pub mod compare;
 pub mod explain;
 pub mod harness;
 pub mod lab;

@@ -8,9 +8,11 @@
 
 mod ask;
 mod commands;
+mod compare;
 mod dev;
 mod exit_code;
 mod explain;
+mod fork;
 mod history;
 mod keys;
 mod load;
@@ -66,7 +68,9 @@ enum Command {
     /// Serve a chat-completions API whose answers are bought from subnets
     Gateway(ask::Gateway),
     /// Copy a subnet from another network, and print a genesis file that contains the copy
-    Fork(up::ForkCommand),
+    Fork(fork::ForkCommand),
+    /// Run a scenario or a fork under two runtimes, or with a changed parameter, and show who gains and who loses
+    Compare(compare::Compare),
     /// Stop a network that runs in the background
     Down(networks::Down),
     /// List the networks on this computer
@@ -168,6 +172,7 @@ fn run_network_command(matches: &ArgMatches, global: &Global) -> Outcome {
         Command::Ask(ask) => ask.run(global),
         Command::Gateway(gateway) => gateway.run(global),
         Command::Fork(fork) => fork.run(output),
+        Command::Compare(compare) => compare.run(output),
         Command::Down(down) => down.run(global),
         Command::Ls => networks::list(output),
         Command::Status(status) => status.run(global),

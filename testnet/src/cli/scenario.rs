@@ -89,7 +89,7 @@ pub(super) struct Run {
     bundle: PathBuf,
 }
 
-fn backend_kind(name: &str) -> Result<BackendKind, serde_json::Error> {
+pub(super) fn backend_kind(name: &str) -> Result<BackendKind, serde_json::Error> {
     serde_json::from_value(name.into())
 }
 
@@ -393,7 +393,7 @@ impl Finished {
 
 /// Reads the scenarios in the given files and folders, or the bundled scenarios with the given names. If `which` is
 /// empty, returns all bundled scenarios.
-fn sources(which: &[String]) -> Result<Vec<Source>, CliError> {
+pub(super) fn sources(which: &[String]) -> Result<Vec<Source>, CliError> {
     if which.is_empty() {
         let source = |(name, text): &(&str, &str)| Source::new(name, text);
         return Ok(LIBRARY.iter().map(source).collect());
@@ -445,14 +445,14 @@ fn quoted(word: &str) -> String {
     format!("'{}'", word.replace('\'', r"'\''"))
 }
 
-fn write_report(folder: &Path, checked: &Checked, report: &Report) -> Result<(), String> {
+pub(super) fn write_report(folder: &Path, checked: &Checked, report: &Report) -> Result<(), String> {
     let page = serde_json::to_string(&Page::new(&checked.scenario, report)).unwrap_or_default();
     write(folder, "report.html", &html(&page))?;
     write(folder, "report.json", &(serde_json::to_string_pretty(report).unwrap_or_default() + "\n"))?;
     csv(&report.recording).iter().try_for_each(|(name, table)| write(folder, name, table))
 }
 
-fn write(folder: &Path, name: &str, text: &str) -> Result<(), String> {
+pub(super) fn write(folder: &Path, name: &str, text: &str) -> Result<(), String> {
     let file = folder.join(name);
     let written = fs::create_dir_all(folder).and_then(|()| fs::write(&file, text));
     written.map_err(|error| cannot_write(&file, &error))

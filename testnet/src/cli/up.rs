@@ -1,4 +1,4 @@
-//! `taonet up` starts a network and watches it. `taonet fork` writes the genesis file for `taonet up --fork`.
+//! `taonet up` starts a network and watches it.
 //!
 //! The network is up when every node has the same block and the same state root. If the nodes do not reach agreement,
 //! the error names the node and the check that failed. By default, the command watches the network until Ctrl-C, and
@@ -6,6 +6,7 @@
 //! the command ends with a report on the economy.
 
 use super::{
+    fork,
     lookup::Source,
     networks::{account_line, accounts_heading, substrate},
     old_forms,
@@ -26,18 +27,16 @@ use clap::{Args, builder::PossibleValuesParser};
 use serde_json::json;
 use std::{
     collections::BTreeSet,
-    fs,
     io::{self, Write},
     path::{Path, PathBuf},
     process::ExitCode,
 };
 use taonet_chain::{
-    ConsensusMode, Genesis,
+    ConsensusMode,
     ethereum::{DEV_CHAIN_ID, DEV_KEYS},
     genesis::{DEV_NETUID, LOCALNET_CHAIN_ID, LOCALNET_KEYS},
 };
 use taonet_node::{ApiError, proto::Production};
-use taonet_runtime::fork_subnet;
 use taonet_simulator::harness::spec::{SDK_SLOT_MS, SDK_TEMPO};
 use taonet_subnets::neurons::beliefs::subnets::{BUILT_IN, BuiltIn};
 
@@ -90,8 +89,8 @@ pub(super) struct Up {
     workdir: Option<PathBuf>,
     /// Start from a copy of another network's subnet. Pass a file with the output of `taonet fork`, or a node's URL
     /// together with --netuid, such as wss://entrypoint-finney.opentensor.ai:443 --netuid 64. In a fork, --run names
-    /// neurons by UID: 12=COMMAND
-    #[arg(long, value_name = "URL|FILE", conflicts_with_all = ["preset", "setup", "until_epoch", "consensus"])]
+    /// neurons by UID: 12=COMMAND. With --setup, the file's neurons take the places of the fork's
+    #[arg(long, value_name = "URL|FILE", conflicts_with_all = ["preset", "until_epoch", "consensus"])]
     fork: Option<String>,
     /// The subnet to fork [default: the subnet in the file]
     #[arg(long, short = 'u', value_name = "N", requires = "fork")]
@@ -160,13 +159,16 @@ impl Up {
 
     async fn start(&self, screen: &mut Screen, output: Output) -> Outcome {
         let fork = match &self.fork {
-            Some(source) => Some(open(source, self.netuid, screen).await?),
+            Some(source) => Some(fork::open(source, self.netuid, screen, output).await?),
             None => None,
         };
         let forked = fork.as_ref().map(|fork| fork.netuid);
         let options = self.options(fork)?;
         let first = options.setup.as_ref().and_then(|setup| Some(setup.numbered().next()?.0));
         let netuid = forked.or(first).unwrap_or(DEV_NETUID);
+        if let (Some(fork), Some(setup)) = (&options.fork, &options.setup) {
+            fork::announce(fork, setup, screen);
+        }
         let names = options.subnet_names();
         let mut ready_s = 0.0;
         let nodes_agree = |screen: &Screen| {
@@ -385,61 +387,12 @@ fn print_report(report: &epochs::Report, output: Output) -> ExitCode {
     failure_if(!report.problems.is_empty())
 }
 
-#[derive(Debug, Args)]
-pub(super) struct ForkCommand {
-    /// A node of the other network, such as wss://entrypoint-finney.opentensor.ai:443
-    url: String,
-    /// The subnet
-    #[arg(long, short = 'u')]
-    netuid: u16,
-}
-
-impl ForkCommand {
-    pub(super) fn run(self, output: Output) -> Outcome {
-        let mut screen = output.screen();
-        let genesis = block_on(read(&self.url, self.netuid, &mut screen))?;
-        output.result(&genesis, || genesis.to_toml());
-        Ok(ExitCode::SUCCESS)
-    }
-}
-
-async fn read(url: &str, netuid: u16, screen: &mut Screen) -> Result<Genesis, CliError> {
-    let progress = &mut |values| screen.status(&format!(" reading subnet {netuid}: {values} values"));
-    let genesis = fork_subnet(url, netuid, progress).await?;
-    screen.done("fork", format!("subnet {netuid} after block {}", genesis.height));
-    Ok(genesis)
-}
-
-/// Reads the subnet that will be forked. `source` is a node's URL or a file.
-async fn open(source: &str, netuid: Option<u16>, screen: &mut Screen) -> Result<Fork, CliError> {
-    let genesis = match (source.contains("://"), netuid) {
-        (true, Some(netuid)) => read(source, netuid, screen).await?,
-        (true, None) => {
-            let message = "no subnet was named";
-            return Err(CliError::usage(message, "Add --netuid, as in --netuid 64."));
-        }
-        (false, _) => {
-            let wrong = |what: String, hint| CliError::new(format!("{source}: {what}"), hint);
-            let text = fs::read_to_string(source).map_err(|error| {
-                wrong(format!("cannot be read: {error}"), "Name a file, or a node with ws:// or wss://.")
-            })?;
-            Genesis::from_toml(&text)
-                .map_err(|error| wrong(error.to_string(), "Correct the file, or fork the subnet again."))?
-        }
-    };
-    Fork::new(genesis, netuid).ok_or_else(|| {
-        CliError::new(
-            format!("{source} has no subnet with neurons, or lacks the requested subnet"),
-            "Choose an existing subnet with --netuid.",
-        )
-    })
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::cli::ui::EXIT_USAGE;
     use clap::FromArgMatches;
+    use std::fs;
 
     fn up(words: &[&str]) -> Up {
         let line = Up::augment_args(clap::Command::new("up").no_binary_name(true));

@@ -2,16 +2,13 @@
 //!
 //! Every node's configuration file lists the addresses of all nodes. A node's folder therefore has everything that is
 //! needed to start the node at any time.
-//!
-//! A [`Fork`] starts from a copy of another network's subnet. The user does not have the keys of the copied neurons,
-//! but can still replace a neuron with a custom program. The replaced neuron gets new keys, and keeps its stake,
-//! weights and bonds. The neuron is named after its UID. It runs as a validator if it has a validator permit, and
-//! otherwise as a miner.
+
+mod fork;
+
+pub use fork::Fork;
 
 use super::{
-    localnet,
-    neurons::{self, MINER, VALIDATOR, neuron},
-    node,
+    localnet, neurons, node,
     process::Ports,
     record::{AccountRecord, Home, NOT_AWAITED, NeuronRecord, NodeRecord, Record, SCHEMA},
     sdk,
@@ -25,7 +22,7 @@ use std::{
 use taonet_chain::{
     ConsensusMode, Genesis, Keypair, Sr25519Keypair, Timing,
     ethereum::{self, DEV_KEYS},
-    genesis::{DevOptions, GenesisAccount, GenesisAuthority, GenesisNeuron, MainnetOptions},
+    genesis::{DevOptions, GenesisAccount, MainnetOptions},
     keys::DEV_ACCOUNTS,
 };
 use taonet_node::config::{
@@ -75,7 +72,8 @@ pub struct Options {
     pub subnets: Vec<String>,
     /// A description of the network, from a network file or a scenario. It replaces the preset.
     pub setup: Option<NetworkSpec>,
-    /// A genesis with a copy of another network's subnet. It replaces the preset.
+    /// A genesis with a copy of another network's subnet. It replaces the preset. The neurons of `setup` take the
+    /// places of some of its neurons.
     pub fork: Option<Fork>,
     /// The number of nodes of a preset or a fork. If `setup` is set, the description decides the number of nodes
     /// instead (see [`Options::node_count`]).
@@ -158,7 +156,10 @@ impl Options {
     /// Whether the description lets the start wait for this neuron.
     fn waits_for(&self, neuron: &NeuronRecord) -> bool {
         let mut subnets = self.setup.iter().flat_map(NetworkSpec::numbered);
-        let Some((_, subnet)) = subnets.find(|(netuid, _)| *netuid == neuron.netuid) else { return true };
+        let Some((_, subnet)) = subnets.find(|(netuid, _)| *netuid == neuron.netuid || self.fork.is_some())
+        else {
+            return true;
+        };
         let miner =
             subnet.miners.iter().find(|one| keys::uri(&one.name, KeyName::Hot).as_ref() == Some(&neuron.uri));
         miner.is_none_or(|miner| subnet.waits_for(&miner.name))
@@ -185,7 +186,7 @@ impl Options {
     pub(crate) fn neurons(&self) -> Result<Vec<NeuronRecord>, String> {
         let mut all = match (&self.fork, &self.setup) {
             _ if self.bare => Vec::new(),
-            (Some(fork), _) => fork.neurons(&self.programs)?,
+            (Some(fork), _) => fork.neurons(&self.programs, self.setup.as_ref())?,
             (_, Some(setup)) => neurons::of_setup(setup, self.held)?,
             _ if self.preset == Preset::Dev => neurons::neurons(&self.subnets)?,
             _ => Vec::new(),
@@ -360,7 +361,7 @@ pub(super) fn genesis(id: &str, options: &Options, neurons: &[NeuronRecord]) -> 
         return Err(invalid(sentence));
     }
     let mut genesis = match (&options.fork, &options.setup, preset) {
-        (Some(fork), ..) => fork.genesis(authorities, neurons).map_err(invalid)?,
+        (Some(fork), ..) => fork.genesis(authorities, neurons, options.setup.as_ref()).map_err(invalid)?,
         (_, Some(setup), _) => setup.genesis().map_err(invalid)?,
         (.., Preset::Localnet) if options.slot_ms >= Some(Timing::MAINNET.slot_ms) => localnet::fund_wallet(
             Genesis::localnet_image(String::new(), authorities, Timing::MAINNET.slot_ms),
@@ -496,58 +497,4 @@ fn accounts(genesis: &Genesis, options: &Options) -> io::Result<Vec<AccountRecor
     let is_listed =
         |one: &io::Result<AccountRecord>| !is_localnet || !one.as_ref().is_ok_and(|one| one.balance_rao == 0);
     DEV_ACCOUNTS.iter().map(one).filter(is_listed).collect()
-}
-
-/// A genesis that was copied from another network, and the netuid of the forked subnet.
-#[derive(Clone, Debug)]
-pub struct Fork {
-    /// The genesis.
-    pub genesis: Genesis,
-    /// The subnet on which custom programs can replace neurons.
-    pub netuid: u16,
-}
-
-impl Fork {
-    /// Forks subnet `netuid`, or by default the first subnet that has neurons. `None` if no such subnet exists.
-    pub fn new(genesis: Genesis, netuid: Option<u16>) -> Option<Fork> {
-        let mut subnets = genesis.subnets.iter();
-        let subnet =
-            subnets.find(|one| netuid.map_or(!one.neurons.is_empty(), |netuid| netuid == one.netuid));
-        let netuid = subnet?.netuid;
-        Some(Fork { genesis, netuid })
-    }
-
-    fn neuron(&self, uid: &str) -> Option<&GenesisNeuron> {
-        let subnet = self.genesis.subnets.iter().find(|subnet| subnet.netuid == self.netuid)?;
-        subnet.neurons.get(uid.parse::<usize>().ok()?)
-    }
-
-    /// The neurons that custom programs replace.
-    pub(super) fn neurons(&self, programs: &BTreeMap<String, String>) -> Result<Vec<NeuronRecord>, String> {
-        let known = programs.keys().filter_map(|uid| Some((uid, self.neuron(uid)?)));
-        let record = |(uid, one): (&String, &GenesisNeuron)| {
-            let uri = |which| keys::uri(uid, which).ok_or_else(|| format!("invalid name `{uid}`"));
-            let role = if one.permit { VALIDATOR } else { MINER };
-            neuron(uid, (uri(KeyName::Hot)?, uri(KeyName::Cold)?), self.netuid, role)
-        };
-        known.map(record).collect()
-    }
-
-    /// Returns a copy of the genesis in which the local nodes are the authorities, and `neurons` have their new keys.
-    pub(super) fn genesis(&self, authorities: u16, neurons: &[NeuronRecord]) -> Result<Genesis, String> {
-        let account = |uri: &str| sdk::account(uri).map_err(|error| error.to_string());
-        let mut genesis = self.genesis.clone();
-        genesis.authorities.clear();
-        for index in 0..authorities {
-            let account = account(&DevOptions::authority_uri(index))?;
-            genesis.authorities.push(GenesisAuthority { account, power: 1 });
-        }
-        for neuron in neurons {
-            let Some(real) = self.neuron(&neuron.name) else { continue };
-            let (hotkey, coldkey) = (account(&neuron.uri)?, account(&neuron.coldkey_uri)?);
-            sdk::change_keys(&mut genesis, (real.hotkey, hotkey), (real.coldkey, coldkey));
-            genesis.accounts.push(GenesisAccount { account: coldkey, balance: Tao::whole(1_000) });
-        }
-        Ok(genesis)
-    }
 }

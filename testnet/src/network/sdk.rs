@@ -157,6 +157,10 @@ pub(super) fn change_keys(
             *coldkey = if *coldkey == old_coldkey { new_coldkey } else { *coldkey };
         }
     };
+    if let Some(mut record) = genesis.fork() {
+        record.change_hotkey(&old_hotkey, &new_hotkey);
+        genesis.set_fork(&record);
+    }
     genesis.root.stakes.iter_mut().for_each(|stake| change(&mut stake.hotkey, &mut stake.coldkey));
     for subnet in &mut genesis.subnets {
         change(&mut subnet.owner_hotkey, &mut subnet.owner);

@@ -5,6 +5,7 @@ mod authors;
 mod commands;
 mod dependencies;
 mod faults;
+mod forks;
 mod home;
 mod layout;
 mod neurons;

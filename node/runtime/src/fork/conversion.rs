@@ -9,11 +9,12 @@
 //! 3. For each neuron and each parent of a neuron, all stakes on its hotkey are merged and given to the hotkey's owner.
 //!    The root stake of all other hotkeys goes to the burn account. That stake still counts on root, but nobody can use
 //!    it.
+//! 4. A parameter that is outside this chain's range gets the nearest value inside, and the fork notes that.
 //!
-//! The fork does not copy miners' addresses, unrevealed commits, locks, commitments, unclaimed root dividends, or the
-//! weights of a second mechanism.
+//! [`record`], [`newer`] and [`baskets`] copy the rest. The fork does not copy miners' addresses, unrevealed commits,
+//! locks, or the unclaimed root dividends of runtime 425.
 
-use super::{Known, unreadable};
+use super::{baskets, newer, record, source::Source};
 use crate::{
     ApiError,
     storage::{NETWORK_PARAMS, SUBNET_PARAMS},
@@ -31,9 +32,10 @@ use taonet_chain::{
     ledger::{
         accounts::{BURN_ACCOUNT, EXISTENTIAL_DEPOSIT},
         children::MAX_CHILDREN,
+        stakes::DEFAULT_TAKE,
         subnets::{Clock, Pending, ROOT},
     },
-    params::{NetworkParams, SubnetParams},
+    params::{NetworkParams, Param, ParamId, SubnetParams, WhoMaySet},
 };
 use taonet_subnets::{
     amount::{Alpha, Tao},
@@ -44,19 +46,18 @@ use taonet_subnets::{
 /// The fork looks for netuids below this number: eight times as many as the public network allows.
 const MAX_NETUID: u16 = 1_024;
 
-/// The maximum number of neurons of a subnet.
-const MAX_NEURONS: u16 = 256;
+/// The maximum number of neurons of a subnet: as many as Null consensus allows.
+const MAX_NEURONS: u16 = 2_500;
 
 /// The maximum number of parents of a neuron. The time to link the parents to their child grows with the square of
 /// their number.
 const MAX_PARENTS: usize = 512;
 
 /// Builds the genesis. The result is valid only if `chain` has all values that this function reads.
-pub(super) fn genesis(chain: &Known, netuid: u16) -> Result<Genesis, ApiError> {
+pub(super) fn genesis(chain: &Source, netuid: u16) -> Result<Genesis, ApiError> {
     let netuids: Vec<u16> =
         (1..MAX_NETUID).filter(|netuid| chain.get::<bool>("NetworksAdded", netuid)).collect();
-    let mut subnets: Vec<GenesisSubnet> =
-        netuids.iter().map(|netuid| market(chain, *netuid)).collect::<Result<Vec<_>, ApiError>>()?;
+    let mut subnets: Vec<GenesisSubnet> = netuids.iter().map(|netuid| market(chain, *netuid)).collect();
     // A pool without reserves has no price.
     subnets.retain(|subnet| subnet.tao >= EXISTENTIAL_DEPOSIT && !subnet.alpha.is_zero());
     let subnet = subnets.iter_mut().find(|subnet| subnet.netuid == netuid).ok_or_else(|| {
@@ -77,23 +78,51 @@ pub(super) fn genesis(chain: &Known, netuid: u16) -> Result<Genesis, ApiError> {
     let (hotkey, coldkey) = (BURN_ACCOUNT, BURN_ACCOUNT);
     root_stakes.extend((tao >= EXISTENTIAL_DEPOSIT).then_some(GenesisRootStake { hotkey, coldkey, tao }));
 
+    let height = chain.get::<u32>("System.Number", &()).into();
+    // The genesis creates the TAO of the reservoirs on top of this issuance.
+    let waiting = subnets.iter().map(|subnet| newer::tao_reservoir(chain, subnet.netuid));
+    let issuance = waiting.fold(Tao::new(chain.get("TotalIssuance", &())), Tao::saturating_sub);
+    let other = Continued { height, issuance, params: network_params(chain), root_stakes, subnets };
+    let mut genesis = Genesis::continuing(format!("subnet-{netuid}"), other).with_runtime(chain.runtime());
+    newer::add_settings(chain, &mut genesis, netuid);
+    let mut record = record::record(chain, &genesis, netuid, &owners);
+    newer::add_state(chain, &genesis, &mut record);
+    baskets::add(chain, &mut genesis, &mut record, &owners);
+    record.notes = chain.notes.take().into_iter().collect();
+    genesis.set_fork(&record);
+    Ok(genesis)
+}
+
+fn network_params(chain: &Source) -> NetworkParams {
     let mut params = NetworkParams::DEFAULT;
-    for (name, set) in NETWORK_PARAMS {
-        if let Some(value) = chain.bytes(name, &()) {
-            set(&mut params, value).map_err(|_| unreadable(name))?;
+    // Automatic claims went when baskets came.
+    let exists = |name: &str| name != "NumRootClaim" || !chain.runtime().baskets;
+    for (name, set) in NETWORK_PARAMS.iter().filter(|(name, _)| exists(name)) {
+        if chain.bytes(name, &()).is_some_and(|value| set(&mut params, value).is_err()) {
+            chain.refuse(name);
         }
     }
     if let Some(bits) = chain.find::<i128>("SubnetMovingAlpha", &()) {
         params.subnet_moving_alpha = u64::try_from(bits).unwrap_or(params.subnet_moving_alpha);
     }
-    let height = chain.get::<u32>("System.Number", &()).into();
-    let issuance = Tao::new(chain.get("TotalIssuance", &()));
-    let other = Continued { height, issuance, params, root_stakes, subnets };
-    Ok(Genesis::continuing(format!("subnet-{netuid}"), other))
+    params.commitment_space = chain.find("Commitments.MaxSpace", &()).unwrap_or(params.commitment_space);
+    note_clamped(chain, |id| params.get(id));
+    params
+}
+
+/// Notes the parameters that [`changed`] will clamp.
+pub(super) fn note_clamped(chain: &Source, value: impl Fn(ParamId) -> Option<i128>) {
+    for param in Param::all().filter(|param| param.who != WhoMaySet::Constant) {
+        if let Some(value) = value(param.id).filter(|value| !param.allows(*value)) {
+            let (theirs, own) = (param.show(value), param.show(value.clamp(param.min, param.max)));
+            chain
+                .note(format!("{param} is {theirs} there, which taonet does not allow; the fork has {own}."));
+        }
+    }
 }
 
 /// A subnet without neurons and epochs.
-fn market(chain: &Known, netuid: u16) -> Result<GenesisSubnet, ApiError> {
+fn market(chain: &Source, netuid: u16) -> GenesisSubnet {
     let first_emission_block = chain.find::<u64>("FirstEmissionBlockNumber", &netuid);
     let identity = chain.find::<SubnetIdentityV3>("SubnetIdentitiesV3", &netuid);
     let identity = identity.and_then(|identity| SubnetIdentity::try_from(identity).ok());
@@ -112,9 +141,9 @@ fn market(chain: &Known, netuid: u16) -> Result<GenesisSubnet, ApiError> {
         identity: identity.filter(SubnetIdentity::is_valid),
         ..SubnetHistory::default()
     };
-    let params = SubnetParams { tempo: 0, ..params(chain, netuid)? };
+    let params = SubnetParams { tempo: 0, ..params(chain, netuid) };
     let fresh = SubnetParams::fresh();
-    Ok(GenesisSubnet {
+    GenesisSubnet {
         netuid,
         name: format!("subnet {netuid}"),
         owner: chain.get("SubnetOwner", &netuid),
@@ -126,16 +155,16 @@ fn market(chain: &Known, netuid: u16) -> Result<GenesisSubnet, ApiError> {
         neurons: Vec::new(),
         stakes: Vec::new(),
         history: Some(history),
-    })
+    }
 }
 
-fn params(chain: &Known, netuid: u16) -> Result<SubnetParams, ApiError> {
+fn params(chain: &Source, netuid: u16) -> SubnetParams {
     // The public network does not store this parameter.
     let initial_burn = SubnetParams::fresh().initial_burn;
     let mut params = SubnetParams { initial_burn, ..SubnetParams::DEFAULT };
     for (name, set) in SUBNET_PARAMS {
-        if let Some(value) = chain.bytes(name, &netuid) {
-            set(&mut params, value).map_err(|_| unreadable(name))?;
+        if chain.bytes(name, &netuid).is_some_and(|value| set(&mut params, value).is_err()) {
+            chain.refuse(name);
         }
     }
     let usual = (params.alpha_low, params.alpha_high);
@@ -144,18 +173,18 @@ fn params(chain: &Known, netuid: u16) -> Result<SubnetParams, ApiError> {
     params.burn_increase_mult = multiplier.unwrap_or(params.burn_increase_mult);
     params.liquid_alpha_enabled = chain.get("LiquidAlphaOn", &netuid);
     params.yuma3_enabled = chain.get("Yuma3On", &netuid);
-    params.recycle_withheld = chain.get::<u8>("RecycleOrBurn", &netuid) == 1;
+    params.recycle_withheld = chain.variant("RecycleOrBurn", &netuid, 2) == 1;
     params.reveal_period = chain.find("RevealPeriodEpochs", &netuid).unwrap_or(params.reveal_period);
     params.fee_rate = chain.find("Swap.FeeRate", &netuid).unwrap_or(params.fee_rate);
     if let Some(bits) = chain.find::<i128>("RootClaimableThreshold", &netuid) {
         params.root_claim_threshold = u64::try_from(bits >> 32).unwrap_or_default();
     }
-    Ok(params)
+    params
 }
 
 /// Adds the neurons of a subnet with their stakes and child keys, and the state of its epochs. Returns the hotkeys of
 /// the neurons and of their parents, each with its owner.
-fn add_neurons(chain: &Known, subnet: &mut GenesisSubnet) -> Result<Vec<(AccountId, AccountId)>, ApiError> {
+fn add_neurons(chain: &Source, subnet: &mut GenesisSubnet) -> Result<Vec<(AccountId, AccountId)>, ApiError> {
     let netuid = subnet.netuid;
     let count: u16 = chain.get("SubnetworkN", &netuid);
     if count > MAX_NEURONS {
@@ -163,7 +192,7 @@ fn add_neurons(chain: &Known, subnet: &mut GenesisSubnet) -> Result<Vec<(Account
         return Err(ApiError::invalid(sentence, "Name another one with --netuid."));
     }
     let hotkeys: Vec<AccountId> = (0..count).map(|uid| chain.get("Keys", &(netuid, uid))).collect();
-    let children = children(chain, netuid, &hotkeys)?;
+    let children = children(chain, netuid, &hotkeys);
     let mut known: BTreeSet<AccountId> = hotkeys.iter().copied().collect();
     let parents = children.iter().map(|child| child.parent).filter(|parent| known.insert(*parent));
     let all: Vec<AccountId> = hotkeys.iter().copied().chain(parents).collect();
@@ -175,8 +204,15 @@ fn add_neurons(chain: &Known, subnet: &mut GenesisSubnet) -> Result<Vec<(Account
     subnet.stakes = owners.iter().map(stake).filter(|stake| !stake.alpha.is_zero()).collect();
     subnet.neurons = neurons(chain, netuid, owners.get(..hotkeys.len()).unwrap_or_default());
 
-    let mut params = SubnetParams { mechanism_count: 1, ..params(chain, netuid)? };
+    let mechanism_count = chain.find("MechanismCountCurrent", &netuid).unwrap_or(1);
+    let mut params = SubnetParams { mechanism_count, ..params(chain, netuid) };
     params.max_allowed_uids = params.max_allowed_uids.max(count);
+    note_clamped(chain, |id| params.get(id));
+    if params.commit_reveal_enabled {
+        let sentence =
+            "The subnet uses commit-reveal. Weights that are committed but not revealed are left out.";
+        chain.note(sentence.to_owned());
+    }
     let fresh = SubnetParams::fresh();
     subnet.params = changed(|id| params.get(id), |id| fresh.get(id));
     let history = subnet.history.get_or_insert_default();
@@ -205,7 +241,7 @@ fn add_neurons(chain: &Known, subnet: &mut GenesisSubnet) -> Result<Vec<(Account
 }
 
 /// The neurons with these hotkeys and coldkeys, by UID.
-fn neurons(chain: &Known, netuid: u16, keys: &[(AccountId, AccountId)]) -> Vec<GenesisNeuron> {
+fn neurons(chain: &Source, netuid: u16, keys: &[(AccountId, AccountId)]) -> Vec<GenesisNeuron> {
     fn of<T: Copy + Default>(vector: &[T], uid: u16) -> T {
         vector.get(usize::from(uid)).copied().unwrap_or_default()
     }
@@ -230,7 +266,7 @@ fn neurons(chain: &Known, netuid: u16, keys: &[(AccountId, AccountId)]) -> Vec<G
             dividends: of(&dividends, uid),
             validator_trust: of(&validator_trust, uid),
             emission: of(&emission, uid),
-            take: chain.find("Delegates", &hotkey),
+            take: take(chain, &hotkey),
             childkey_take: chain.get("ChildkeyTake", &(hotkey, netuid)),
             weights: chain.get("Weights", &(netuid, uid)),
             bonds: chain.get("Bonds", &(netuid, uid)),
@@ -239,29 +275,39 @@ fn neurons(chain: &Known, netuid: u16, keys: &[(AccountId, AccountId)]) -> Vec<G
     (0..).zip(keys).map(neuron).collect()
 }
 
+/// The take of a hotkey; `None` if it has never set one, and the source's default is this chain's.
+fn take(chain: &Source, hotkey: &AccountId) -> Option<u16> {
+    let is_stored = chain.stored("Delegates", hotkey).flatten().is_some();
+    chain.find("Delegates", hotkey).filter(|take| is_stored || *take != DEFAULT_TAKE)
+}
+
 /// All parent-child pairs in which the parent or the child is a neuron. The parents of a neuron keep their order.
-fn children(chain: &Known, netuid: u16, hotkeys: &[AccountId]) -> Result<Vec<GenesisChild>, ApiError> {
+fn children(chain: &Source, netuid: u16, hotkeys: &[AccountId]) -> Vec<GenesisChild> {
     let link = |parent: AccountId, child: AccountId, proportion| GenesisChild {
         parent,
         coldkey: chain.get("Owner", &parent),
-        take: chain.find("Delegates", &parent),
+        take: take(chain, &parent),
         child,
         proportion,
     };
     let links = |name, hotkey: &AccountId, max| {
         let links = chain.get::<Vec<(u64, AccountId)>>(name, &(*hotkey, netuid));
-        if links.len() > max { Err(unreadable(name)) } else { Ok(links) }
+        if links.len() > max {
+            chain.refuse(name);
+            return Vec::new();
+        }
+        links
     };
     let mut all = Vec::new();
     for child in hotkeys {
-        let parents = links("ParentKeys", child, MAX_PARENTS)?.into_iter();
+        let parents = links("ParentKeys", child, MAX_PARENTS).into_iter();
         all.extend(parents.map(|(proportion, parent)| link(parent, *child, proportion)));
     }
     for parent in hotkeys {
-        let others = links("ChildKeys", parent, MAX_CHILDREN)?
+        let others = links("ChildKeys", parent, MAX_CHILDREN)
             .into_iter()
             .filter(|(_, child)| !hotkeys.contains(child));
         all.extend(others.map(|(proportion, child)| link(*parent, child, proportion)));
     }
-    Ok(all)
+    all
 }

@@ -45,6 +45,11 @@ impl SubnetSpec {
         self.param(format!("{UID}{neuron}"), uid)
     }
 
+    /// The UID that a neuron has chosen.
+    pub fn chosen_uid(&self, neuron: &str) -> Option<u16> {
+        self.chosen(&format!("{UID}{neuron}"))
+    }
+
     fn chosen(&self, key: &str) -> Option<u16> {
         self.params.get(key)?.0.parse().ok()
     }

@@ -46,6 +46,8 @@ struct SimState {
     mempool: Mempool,
     participants: Participants,
     history: History,
+    /// The hashes from which validators draw their questions, by height. Where it has none, they use the block's.
+    draws: Arc<[Hash]>,
 }
 
 /// A saved state of a [`Sim`], which [`Sim::revert`] can restore.
@@ -84,11 +86,20 @@ impl Sim {
     /// # Errors
     /// The description is invalid.
     pub fn new(setup: NetworkSpec, tasks: &BTreeMap<String, AnyTask>) -> Result<Sim, HarnessError> {
+        Sim::drawing_from(setup, tasks, Vec::new())
+    }
+
+    /// Like [`Sim::new`], but validators draw their questions from these block hashes, which begin with the genesis.
+    pub(crate) fn drawing_from(
+        setup: NetworkSpec,
+        tasks: &BTreeMap<String, AnyTask>,
+        draws: Vec<Hash>,
+    ) -> Result<Sim, HarnessError> {
         let directory = Directory::in_process(setup)?;
         let chain = MemoryChain::new(&directory.genesis)?;
         let participants = Participants::new(&directory, tasks)?;
         let (mempool, history) = (Mempool::default(), History::default());
-        let mut now = SimState { chain, mempool, participants, history };
+        let mut now = SimState { chain, mempool, participants, history, draws: draws.into() };
         now.act();
         Ok(Sim { directory: Arc::new(directory), now })
     }
@@ -337,7 +348,8 @@ impl SimState {
     fn act(&mut self) {
         let MemoryChain { head, state, .. } = &self.chain;
         let (genesis, height) = (self.chain.genesis(), head.height);
-        let view = BlockView { genesis, height, block: head.id, state };
+        let block = self.draws.get(height as usize).copied().unwrap_or(head.id);
+        let view = BlockView { genesis, height, block, state };
         for Request { actor, key, call } in self.participants.on_block(view, |_| true) {
             let transaction = self.send(&key, call, Tao::ZERO).ok();
             self.participants.submitted(actor, transaction, height);

@@ -99,7 +99,12 @@ impl SimBackend {
     /// # Errors
     /// If the scenario needs nodes or links, or if it describes an invalid network.
     pub fn new(scenario: &Scenario) -> Result<SimBackend, HarnessError> {
-        SimBackend::start(scenario, None)
+        SimBackend::start(scenario, None, Vec::new())
+    }
+
+    /// Like [`SimBackend::new`], but validators draw their questions from these block hashes.
+    pub(crate) fn drawing_from(scenario: &Scenario, draws: Vec<Hash>) -> Result<SimBackend, HarnessError> {
+        SimBackend::start(scenario, None, draws)
     }
 
     /// Builds the network of a scenario. Every subnet works on `task` instead of its built-in task.
@@ -107,16 +112,20 @@ impl SimBackend {
     /// # Errors
     /// The same as for [`SimBackend::new`].
     pub fn with_task(scenario: &Scenario, task: impl Into<AnyTask>) -> Result<SimBackend, HarnessError> {
-        SimBackend::start(scenario, Some(task.into()))
+        SimBackend::start(scenario, Some(task.into()), Vec::new())
     }
 
-    fn start(scenario: &Scenario, task: Option<AnyTask>) -> Result<SimBackend, HarnessError> {
+    fn start(
+        scenario: &Scenario,
+        task: Option<AnyTask>,
+        draws: Vec<Hash>,
+    ) -> Result<SimBackend, HarnessError> {
         if scenario.needs_network() {
             return Err(HarnessError::Backend(NO_NETWORK.to_owned()));
         }
         let tasks =
             scenario.subnets.iter().filter_map(|one| Some((one.name.clone(), task.clone()?))).collect();
-        let sim = Sim::new(scenario.setup(), &tasks)?;
+        let sim = Sim::drawing_from(scenario.setup(), &tasks, draws)?;
         Ok(SimBackend { started: sim.time(), sim })
     }
 }

@@ -364,6 +364,12 @@ fn check_params(path: &str, params: &ParamTexts, of_network: bool) -> Valid {
     })
 }
 
+/// Checks a parameter's name and value as they are checked in a file.
+pub(crate) fn check_setting(name: &str, value: &str, of_network: bool) -> Result<(), String> {
+    let params = ParamTexts::from([(name.to_owned(), value.into())]);
+    check_params("", &params, of_network).map_err(|Invalid(_, sentence)| sentence)
+}
+
 /// Returns the parameter with this name, after checking its scope (network or subnet) and the value.
 fn check_param(
     name: &str,

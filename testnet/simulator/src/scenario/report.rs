@@ -27,7 +27,7 @@ pub const SCRIPT: &str = concat!(
 );
 
 /// Escapes text for HTML, SVG and XML. XML does not allow control characters, so they become U+FFFD.
-fn escaped(text: &str) -> String {
+pub(crate) fn escaped(text: &str) -> String {
     let mut safe = String::with_capacity(text.len());
     for letter in text.chars() {
         match letter {
@@ -83,7 +83,7 @@ pub fn html(json: &str) -> String {
     styled().replace(r#"<script src="page.js">"#, &format!("{data}\n<script>{SCRIPT}{report}"))
 }
 
-fn styled() -> String {
+pub(crate) fn styled() -> String {
     HTML.replace(r#"<link rel="stylesheet" href="page.css">"#, &format!("<style>{STYLE}</style>"))
 }
 

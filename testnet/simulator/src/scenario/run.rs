@@ -106,6 +106,27 @@ pub fn run(
     backend: &mut dyn Backend,
     progress: &mut dyn FnMut(u64),
 ) -> Result<Report, HarnessError> {
+    run_blocks(checked, backend, true, &mut |backend| backend.view().map(|view| progress(view.height())))
+}
+
+/// Sees the network after every block.
+type Observer<'a> = &'a mut dyn FnMut(&dyn Backend) -> Result<(), HarnessError>;
+
+/// Like [`run`], but a failed assertion does not end the run. Its result stays that of its first failure.
+pub(crate) fn run_to_end(
+    checked: &Checked,
+    backend: &mut dyn Backend,
+    observe: Observer<'_>,
+) -> Result<Report, HarnessError> {
+    run_blocks(checked, backend, false, observe)
+}
+
+fn run_blocks(
+    checked: &Checked,
+    backend: &mut dyn Backend,
+    ends_at_failure: bool,
+    observe: Observer<'_>,
+) -> Result<Report, HarnessError> {
     let mut run = Run::new(checked);
     while !run.is_over(backend)? {
         if backend.view()?.height() >= MAX_BLOCKS {
@@ -115,9 +136,9 @@ pub fn run(
         }
         backend.advance()?;
         let height = backend.view()?.height();
-        progress(height);
+        observe(backend)?;
         run.record(backend)?;
-        if !run.check_block(backend)? {
+        if !run.check_block(backend)? && ends_at_failure {
             return run.report(backend);
         }
         for scheduled in checked.scenario.actions.iter().filter(|scheduled| scheduled.block == height) {
@@ -205,7 +226,7 @@ impl<'a> Run<'a> {
         let assertions = self.checked.scenario.assertions.iter().zip(&self.checked.expressions);
         let mut all_held = true;
         for ((assertion, expression), result) in assertions.zip(&mut self.results) {
-            if is_due(assertion.when) {
+            if result.held && is_due(assertion.when) {
                 all_held &= check_one(expression, result, backend)?;
             }
         }

@@ -1,0 +1,98 @@
+//! Copies the baskets of the hotkeys that are involved in the forked subnet.
+//!
+//! Rules:
+//! 1. A holding is a stake of the escrow's coldkey. In the forked subnet and on root, it is taken out of the stake that
+//!    was merged for the hotkey's owner. So the hotkey's total stays the same.
+//! 2. Only the dividends that wait in the forked subnet are copied, because no other subnet has neurons.
+
+use super::source::Source;
+use taonet_chain::{
+    AccountId, Genesis,
+    genesis::{
+        GenesisRootStake,
+        fork::{ForkBasket, ForkRecord},
+    },
+    ledger::{accounts::EXISTENTIAL_DEPOSIT, baskets::ESCROW, subnets::ROOT},
+};
+use taonet_subnets::{
+    amount::{Alpha, Tao},
+    share_pool::{SafeFloat, SharePool},
+};
+
+/// Adds the baskets of `owners`, which are pairs of hotkey and coldkey.
+pub(super) fn add(
+    chain: &Source,
+    genesis: &mut Genesis,
+    record: &mut ForkRecord,
+    owners: &[(AccountId, AccountId)],
+) {
+    if !chain.has_newer(|runtime| runtime.baskets, "BasketShares") {
+        return;
+    }
+    let threshold = chain.get::<i128>("RootClaimableThreshold", &ROOT) >> 32;
+    genesis.root.params.insert("root_claim_threshold".to_owned(), threshold.into());
+    for (hotkey, _) in owners {
+        // A hotkey keeps its basket when it leaves root.
+        let shares: u64 = chain.get("BasketShares", hotkey);
+        if shares == 0 && record.root_members.iter().all(|member| member.hotkey != *hotkey) {
+            continue;
+        }
+        let waiting = Alpha::new(chain.get("PendingBasketDeposits", &(hotkey, record.netuid)));
+        let mut holdings = Vec::new();
+        for subnet in &mut genesis.subnets {
+            let alpha = holding(chain, hotkey, subnet.netuid);
+            holdings.extend((!alpha.is_zero()).then_some((subnet.netuid, alpha)));
+            let merged = subnet.stakes.iter_mut().find(|stake| stake.hotkey == *hotkey);
+            if let Some((stake, history)) = merged.zip(subnet.history.as_mut()) {
+                stake.alpha = stake.alpha.saturating_sub(alpha);
+                history.other_alpha = history.other_alpha.saturating_add(alpha);
+            }
+            subnet.stakes.retain(|stake| !stake.alpha.is_zero());
+        }
+        add_cash(&mut genesis.root.stakes, hotkey, Tao::new(holding(chain, hotkey, ROOT).units()));
+        if shares > 0 || !waiting.is_zero() || !holdings.is_empty() {
+            record.baskets.push(ForkBasket { hotkey: *hotkey, shares, holdings, waiting });
+        }
+    }
+    make_room(genesis, record);
+}
+
+/// The stake of a hotkey's basket on a subnet.
+fn holding(chain: &Source, hotkey: &AccountId, netuid: u16) -> Alpha {
+    let float = |name, (mantissa, exponent): (u128, i64)| {
+        SafeFloat::new(mantissa, exponent).unwrap_or_else(|| {
+            chain.refuse(name);
+            SafeFloat::default()
+        })
+    };
+    let share = float("AlphaV2", chain.get("AlphaV2", &(hotkey, ESCROW, netuid)));
+    if share.is_zero() {
+        return Alpha::ZERO;
+    }
+    let all = float("TotalHotkeySharesV2", chain.get("TotalHotkeySharesV2", &(hotkey, netuid)));
+    let total = Alpha::new(chain.get("TotalHotkeyAlpha", &(hotkey, netuid)));
+    SharePool::with_shares(total, all, &[]).value_of(share)
+}
+
+/// Gives a part of a hotkey's root stake to its basket, unless a part would be too small for a stake of a genesis.
+fn add_cash(stakes: &mut Vec<GenesisRootStake>, hotkey: &AccountId, cash: Tao) {
+    let Some(merged) = stakes.iter_mut().find(|stake| stake.hotkey == *hotkey) else { return };
+    let rest = merged.tao.saturating_sub(cash);
+    if cash.min(rest) >= EXISTENTIAL_DEPOSIT {
+        merged.tao = rest;
+        stakes.push(GenesisRootStake { hotkey: *hotkey, coldkey: ESCROW, tao: cash });
+    }
+}
+
+/// Raises `other_alpha` where the source counts less alpha outside a pool than it owes.
+fn make_room(genesis: &mut Genesis, record: &ForkRecord) {
+    for subnet in &mut genesis.subnets {
+        let (netuid, Some(history)) = (subnet.netuid, &mut subnet.history) else { continue };
+        let holdings = record.baskets.iter().flat_map(|basket| &basket.holdings);
+        let held = holdings.filter(|(own, _)| *own == netuid).map(|(_, alpha)| *alpha);
+        let waiting = record.baskets.iter().map(|basket| basket.waiting).filter(|_| netuid == record.netuid);
+        let pending = history.pending.for_epoch().saturating_add(history.pending.owner);
+        history.other_alpha =
+            history.other_alpha.max(held.chain(waiting).fold(pending, Alpha::saturating_add));
+    }
+}

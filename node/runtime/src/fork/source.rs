@@ -1,0 +1,188 @@
+//! What is known about the network from which a subnet is forked: its runtime, and the values that have been fetched.
+//!
+//! Rules:
+//! 1. The fork follows the newest of taonet's runtimes that is not newer than the source's. A source that has the
+//!    emission gate gets at least the first runtime with the gate, because that is nearer to it.
+//! 2. An item must have the keys and the type that [`crate::storage`] declares for it. Otherwise the fork fails.
+//! 3. An absent value is the default that the source's metadata gives.
+//! 4. A source that is older than the fork's runtime may lack the items of newer rules ([`Source::has_newer`]).
+
+use super::schema::Schema;
+use crate::{ApiError, metadata::metadata, storage};
+use std::{
+    cell::RefCell,
+    collections::{BTreeMap, BTreeSet},
+};
+use taonet_chain::{
+    Code, Timing,
+    extrinsic::codec::{Decode, DecodeAll, Encode},
+    params::runtimes::Runtime,
+};
+
+/// The public network's first runtime with the emission gate.
+const FIRST_WITH_GATE: u32 = 440;
+
+/// The item in which a node of taonet names its runtime. Its `spec_version` counts the versions of its metadata
+/// instead.
+const OWN_RUNTIME: &str = "Taonet.Runtime";
+
+/// The pallets whose items can change what a subnet pays.
+const ECONOMY: [&str; 4] = ["SubtensorModule", "Swap", "AlphaAssets", "Commitments"];
+
+/// A fork lists at most this many pallets and items that taonet does not know.
+const MAX_UNKNOWN: usize = 1_000;
+
+/// The network that is forked. An item is named `Pallet.Item`, or only `Item` in the pallet `SubtensorModule`.
+pub(super) struct Source {
+    spec_version: u32,
+    schema: Schema,
+    /// The schema of this program.
+    own: Schema,
+    /// The values that have been fetched, by their raw keys.
+    pub(super) values: BTreeMap<Vec<u8>, Option<Vec<u8>>>,
+    /// The keys that were requested but are not fetched yet.
+    pub(super) missing: RefCell<BTreeSet<Vec<u8>>>,
+    /// The items that were requested, each with what is wrong with it.
+    used: RefCell<BTreeMap<String, Option<&'static str>>>,
+    /// Sentences about what the fork has changed or left out.
+    pub(super) notes: RefCell<BTreeSet<String>>,
+}
+
+fn full(name: &str) -> String {
+    if name.contains('.') { name.to_owned() } else { format!("SubtensorModule.{name}") }
+}
+
+fn other_form(sentence: String) -> ApiError {
+    let remedy = "That network is older or newer than taonet; update taonet, or fork a compatible network.";
+    ApiError::new(Code::Unknown, "OtherForm", sentence, remedy)
+}
+
+impl Source {
+    /// A source of which no value is known yet.
+    pub(super) fn new(spec_version: u32, encoded_metadata: &[u8]) -> Result<Source, ApiError> {
+        let read = |bytes: &[u8]| {
+            Schema::read(bytes)
+                .map_err(|error| other_form(format!("that network's metadata cannot be read: {error}")))
+        };
+        let (schema, own) =
+            (read(encoded_metadata)?, read(&metadata(14, Timing::DEV.slot_ms).unwrap_or_default())?);
+        let (values, missing, used, notes) = Default::default();
+        Ok(Source { spec_version, schema, own, values, missing, used, notes })
+    }
+
+    /// Whether the source is a network of taonet.
+    pub(super) fn is_taonet(&self) -> bool {
+        self.spec_version < Runtime::FIRST.number.into() && self.schema.has("Taonet.Governance")
+    }
+
+    /// The public network's number for the source's runtime; `None` if it is not known yet.
+    pub(super) fn version(&self) -> Option<u32> {
+        match (self.is_taonet(), self.schema.has(OWN_RUNTIME)) {
+            (false, _) => Some(self.spec_version),
+            (true, false) => Some(Runtime::FIRST.number.into()),
+            (true, true) => self.find::<u16>(OWN_RUNTIME, &()).map(u32::from),
+        }
+    }
+
+    /// The runtime that the fork follows.
+    pub(super) fn runtime(&self) -> &'static Runtime {
+        let version = self.version().unwrap_or_default();
+        let older = Runtime::up_to(version);
+        let with_gate = Runtime::ALL.iter().find(|runtime| runtime.emission_gate);
+        with_gate.filter(|_| version >= FIRST_WITH_GATE && !older.emission_gate).unwrap_or(older)
+    }
+
+    /// Whether to read an item that belongs to a rule which not every runtime has.
+    pub(super) fn has_newer(&self, rule: fn(&Runtime) -> bool, name: &str) -> bool {
+        let runtime = self.runtime();
+        rule(runtime) && (self.version() >= Some(runtime.number.into()) || self.has(name))
+    }
+
+    /// Whether the source has an item.
+    pub(super) fn has(&self, name: &str) -> bool {
+        self.schema.has(&full(name))
+    }
+
+    /// The source's pallets, and the items of its economy, that this program does not know.
+    pub(super) fn unknown(&self) -> Vec<String> {
+        let pallet_of = |name: &str| name.split('.').next().unwrap_or_default().to_owned();
+        let pallets: BTreeSet<String> = self.own.names().map(pallet_of).collect();
+        let is_plain = |name: &&str| name.len() <= 128 && name.bytes().all(|byte| byte.is_ascii_graphic());
+        let unknown = self.schema.names().filter(is_plain).filter(|name| !self.own.has(name));
+        let listed = unknown.filter_map(|name| match pallet_of(name) {
+            pallet if ECONOMY.contains(&pallet.as_str()) => {
+                Some(name.trim_start_matches("SubtensorModule.").into())
+            }
+            pallet => (!pallets.contains(&pallet)).then(|| format!("{pallet}.*")),
+        });
+        listed.collect::<BTreeSet<String>>().into_iter().take(MAX_UNKNOWN).collect()
+    }
+
+    /// Fails if an item that was requested since the last check is missing, has another type, or has a value that
+    /// cannot be read.
+    pub(super) fn check(&self) -> Result<(), ApiError> {
+        let used = self.used.take();
+        let wrong: Vec<String> =
+            used.iter().filter_map(|(name, wrong)| Some(format!("{name} {}", (*wrong)?))).collect();
+        match wrong.is_empty() {
+            true => Ok(()),
+            false => Err(other_form(format!(
+                "that network's storage is not as taonet expects: {}",
+                wrong.join("; ")
+            ))),
+        }
+    }
+
+    /// Records that a value of an item cannot be used.
+    pub(super) fn refuse(&self, name: &str) {
+        self.used.borrow_mut().insert(full(name), Some("has a value that taonet cannot read"));
+    }
+
+    /// Records what the fork changes or leaves out.
+    pub(super) fn note(&self, sentence: String) {
+        self.notes.borrow_mut().insert(sentence);
+    }
+
+    /// The encoded value of a key; `Some(None)` if it is absent, and `None` if it is not known yet.
+    pub(super) fn stored(&self, name: &str, key: &impl Encode) -> Option<Option<&[u8]>> {
+        self.stored_at(&full(name), &key.encode())
+    }
+
+    fn stored_at(&self, name: &str, key: &[u8]) -> Option<Option<&[u8]>> {
+        let difference = || self.own.difference(&self.schema, name);
+        if self.used.borrow_mut().entry(name.to_owned()).or_insert_with(difference).is_some() {
+            return None;
+        }
+        let (pallet, item) = name.split_once('.')?;
+        let raw = storage::raw_key(pallet, item, key);
+        let value = self.values.get(&raw);
+        if value.is_none() {
+            self.missing.borrow_mut().insert(raw);
+        }
+        value.map(Option::as_deref)
+    }
+
+    /// An encoded value, or the item's default; `None` if there is neither, or if it is not known yet.
+    pub(super) fn bytes(&self, name: &str, key: &impl Encode) -> Option<&[u8]> {
+        self.stored(name, key)?.or_else(|| self.schema.default_of(&full(name)))
+    }
+
+    /// A value, or the item's default; `None` if there is neither, or if it is not known yet.
+    pub(super) fn find<V: Decode>(&self, name: &str, key: &impl Encode) -> Option<V> {
+        V::decode_all(&mut self.bytes(name, key)?).map_err(|_| self.refuse(name)).ok()
+    }
+
+    /// A value of an item that has a default. Until the value is known, the default of its type stands in.
+    pub(super) fn get<V: Decode + Default>(&self, name: &str, key: &impl Encode) -> V {
+        self.find(name, key).unwrap_or_default()
+    }
+
+    /// The number of a variant of an enum that has `count` variants here.
+    pub(super) fn variant(&self, name: &str, key: &impl Encode, count: u8) -> u8 {
+        let number = self.get(name, key);
+        if number >= count {
+            self.refuse(name);
+        }
+        number
+    }
+}

@@ -1,0 +1,199 @@
+"""Forks a local network through a gateway that refuses as the public nodes do, or that shows another runtime."""
+
+import json
+import subprocess
+import sys
+import threading
+from contextlib import contextmanager
+from http import HTTPStatus
+from pathlib import Path
+
+import pytest
+from websockets.sync.client import connect
+from websockets.sync.server import serve
+
+QUERY = "state_queryStorageAt"
+# The raw key of SubtensorModule.Burn for subnet 1.
+BURN = "0x658faa385070e074c85bf6b568cf055501be1755d08418802946bca51b6863250100"
+HANG_UP = object()
+
+
+@pytest.fixture(scope="module")
+def source(start):
+    """A network of runtime 495 with something in every kind of storage that a fork reads."""
+    network = start("--runtime", "495", "--bare", "--nodes", "1", "--blocks", "instant")
+    for command in [
+        "dev set-param 1 collateral_lock_share 30000",
+        "subnets register -k //Eve -H //newcomer -u 1",
+        "weights set -k //val-a -u 1 --uids 3,4 --weights 1,3",
+        "weights set -k //val-b -u 1 --uids 3,4 --weights 1,3",
+        "axon commit -k //val-a -u 1 --data hello",
+        "dev warp --epochs 3 -u 1",
+    ]:
+        network.taonet(command)
+    return network
+
+
+@contextmanager
+def gateway(source, answer, handshake=lambda connection: None):
+    """Serves `answer(request, forward)`, where `forward()` is the reply of the source. Yields the gateway's URL."""
+
+    def handle(client):
+        with connect(source.url, max_size=None) as node:
+            for text in client:
+                reply = answer(json.loads(text), lambda text=text: (node.send(text), json.loads(node.recv()))[1])
+                if reply is HANG_UP:
+                    return
+                client.send(json.dumps({"jsonrpc": "2.0", "id": json.loads(text)["id"]} | reply))
+
+    with serve(handle, "127.0.0.1", 0, max_size=None, process_request=lambda client, _: handshake(client)) as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        yield f"ws://127.0.0.1:{server.socket.getsockname()[1]}"
+
+
+def fork(source, url, *flags):
+    command = ["taonet", "fork", url, "--netuid", "1", *flags]
+    done = subprocess.run(command, env=source.environment, capture_output=True, text=True)
+    done.stderr = " ".join(done.stderr.split())
+    return done
+
+
+def forked(source, url):
+    """The genesis, and the warnings."""
+    done = fork(source, url, "--json")
+    assert done.returncode == 0, done.stdout
+    return json.loads(done.stdout), done.stderr
+
+
+def other_runtime(version, change=lambda metadata: metadata):
+    """Answers as the source does, but with another version and changed metadata."""
+
+    def answer(request, forward):
+        reply = forward()
+        if request["method"] == "state_getRuntimeVersion":
+            reply["result"]["specVersion"] = version
+        if request["method"] == "state_getMetadata":
+            reply["result"] = "0x" + change(bytes.fromhex(reply["result"][2:])).hex()
+        return reply
+
+    return answer
+
+
+def renamed(metadata, old, new):
+    old, new = (bytes([len(name) << 2]) + name.encode() for name in (old, new))
+    assert old in metadata
+    return metadata.replace(old, new)
+
+
+def refusal(code, message, **data):
+    return {"error": {"code": code, "message": message, "data": data}}
+
+
+def test_a_fork_waits_shrinks_its_pages_reconnects_and_stays_at_its_block(source):
+    direct, handshakes, queries = fork(source, source.url), [], []
+
+    def handshake(client):
+        handshakes.append(client)
+        if len(handshakes) > 1:
+            return None
+        response = client.respond(HTTPStatus.TOO_MANY_REQUESTS, "Too Many Requests")
+        response.headers["Retry-After"] = "0"
+        return response
+
+    def answer(request, forward):
+        if request["method"] != QUERY:
+            return forward()
+        keys, block = request["params"]
+        queries.append((len(keys), block))
+        if len(queries) == 5:
+            source.taonet("dev mine 25")
+            return HANG_UP
+        if len(queries) == 8:
+            return refusal(-32005, "Limit exceeded", retry_after_ms=30)
+        too_many = refusal(-32004, "Storage work rate limit exceeded", retry_after_ms=10)
+        return too_many if len(keys) > 300 else forward()
+
+    with gateway(source, answer, handshake) as url:
+        done = fork(source, url)
+    assert (done.returncode, done.stdout) == (0, direct.stdout), done.stderr
+    assert fork(source, source.url).stdout != direct.stdout, "the source has moved on"
+    assert len({block for _, block in queries}) == 1 and len(handshakes) == 3
+    assert [size for size, _ in queries if size > 1][:3] == [1000, 500, 250]
+    for reason in ["429", "Storage work rate limit exceeded", "Limit exceeded", "closed"]:
+        assert reason in done.stderr
+
+
+@pytest.mark.parametrize(
+    ("reply", "name", "requests"),
+    [
+        (refusal(-32004, "Storage work rate limit exceeded", retry_after_ms=1), "RateLimited", 8),
+        (refusal(429, "Too Many Requests", retry_after=86_400), "RateLimited", 1),
+        (refusal(4003, "Client error: UnknownBlock: State already discarded for 0x12"), "StateDiscarded", 1),
+        (refusal(-32601, "Method not found"), "Unreachable", 1),
+    ],
+)
+def test_a_fork_gives_up_with_the_cause(source, reply, name, requests):
+    queries = []
+
+    def answer(request, forward):
+        return queries.append(request) or reply if request["method"] == QUERY else forward()
+
+    with gateway(source, answer) as url:
+        done = fork(source, url, "--json")
+    assert (done.returncode, json.loads(done.stdout)["error"]["name"], len(queries)) == (1, name, requests)
+
+
+def test_the_items_of_a_fork_have_the_types_of_the_public_network(source):
+    recorded = json.loads((Path(sys.prefix) / "golden.json").read_text())
+    public = bytes.fromhex(recorded["metadata"]["v15_hex"][2:])
+    version = recorded["network"]["spec_version"]
+    with gateway(source, other_runtime(version, lambda _: public[public.index(b"meta") :])) as url:
+        genesis, warnings = forked(source, url)
+    direct, _ = forked(source, source.url)
+    assert (genesis["params"]["runtime"], genesis["fork"]["source_runtime"]) == ("495", version)
+    assert f"ran runtime {version}" in warnings
+    assert genesis["subnets"][0]["neurons"] == direct["subnets"][0]["neurons"]
+    for part in ["commitments", "collateral", "baskets", "root_members"]:
+        assert genesis["fork"][part] == direct["fork"][part] != []
+
+
+def test_a_newer_runtime_is_named_with_what_is_not_modelled(source):
+    newer = other_runtime(999, lambda metadata: renamed(metadata, "SubnetVolume", "SubnetTariff"))
+    with gateway(source, newer) as url:
+        genesis, warnings = forked(source, url)
+    assert (genesis["fork"]["source_runtime"], genesis["fork"]["not_modelled"]) == (999, ["SubnetTariff"])
+    assert "ran runtime 999" in warnings and "not modelled: SubnetTariff" in warnings
+    assert "ran runtime" not in forked(source, source.url)[1]
+
+
+@pytest.mark.parametrize(
+    ("renames", "says"),
+    [
+        ([("TotalHotkeyAlpha", "TotalHotkeyGamma")], "SubtensorModule.TotalHotkeyAlpha is missing"),
+        ([("SubnetEpochConsensus", "SubnetEpochAgreement")], "SubtensorModule.SubnetEpochConsensus is missing"),
+        # Both values have eight bytes, and one has a sign.
+        ([("SubnetLocked", "Former"), ("SubnetTaoFlow", "SubnetLocked")], "SubnetLocked has another type"),
+        ([("Yuma3On", "Former"), ("IsNetworkMember", "Yuma3On")], "Yuma3On has other keys"),
+    ],
+)
+def test_an_item_that_is_missing_or_different_is_an_error(source, renames, says):
+    def change(metadata):
+        for old, new in renames:
+            metadata = renamed(metadata, old, new)
+        return metadata
+
+    with gateway(source, other_runtime(495, change)) as url:
+        done = fork(source, url)
+    assert (done.returncode, done.stdout) == (1, "") and says in done.stderr, done.stderr
+
+
+def test_an_absent_value_is_the_default_of_the_metadata(source):
+    def answer(request, forward):
+        reply = forward()
+        for change in reply["result"][0]["changes"] if request["method"] == QUERY else []:
+            change[1] = None if change[0] == BURN else change[1]
+        return reply
+
+    with gateway(source, answer) as url:
+        assert forked(source, url)[0]["subnets"][0]["history"]["burn"] == "0.1"
+    assert forked(source, source.url)[0]["subnets"][0]["history"]["burn"] != "0.1"

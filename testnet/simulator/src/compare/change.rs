@@ -1,0 +1,151 @@
+//! What differs between the two runs of a comparison: the runtime, and parameters.
+//!
+//! A run leaves out the parameters of the file that its runtime lacks. A parameter of subnets changes in every subnet
+//! of a scenario, or in the forked subnet, unless a subnet is named.
+
+use crate::{
+    HarnessError,
+    scenario::{Checked, read::check_setting},
+};
+use std::{fmt, str::FromStr};
+use taonet_chain::{
+    Genesis,
+    genesis::ParamTexts,
+    params::{Param, Scope, names, runtimes::Runtime},
+};
+
+/// A parameter with its new value: `kappa=40000`, or `tour.kappa=40000` for one subnet. In a fork, a subnet is named by
+/// its netuid.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Setting {
+    subnet: Option<String>,
+    name: String,
+    value: String,
+}
+
+impl FromStr for Setting {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Setting, String> {
+        let (path, value) =
+            text.split_once('=').ok_or("write a parameter and its value, such as kappa=40000")?;
+        let (subnet, name) =
+            path.trim().rsplit_once('.').map_or((None, path.trim()), |(at, name)| (Some(at), name));
+        let (name, value) = (name.replace('-', "_"), value.trim().to_owned());
+        let (name, value) = names::own_setting(&name, &value);
+        let setting = Setting { subnet: subnet.map(str::to_owned), name: name.into(), value: value.into() };
+        check_setting(&setting.name, &setting.value, setting.is_of_network())?;
+        match setting.name.as_str() {
+            "runtime" => Err("choose the runtime with --runtime".to_owned()),
+            _ => Ok(setting),
+        }
+    }
+}
+
+impl fmt::Display for Setting {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.subnet.iter().try_for_each(|subnet| write!(f, "{subnet}."))?;
+        write!(f, "{} = {}", self.name, self.value)
+    }
+}
+
+impl Setting {
+    fn is_of_network(&self) -> bool {
+        self.subnet.is_none() && Param::by_name(&self.name).is_some_and(|param| param.scope == Scope::Network)
+    }
+
+    fn apply(&self, params: &mut ParamTexts) {
+        params.retain(|name, _| names::own(name) != self.name);
+        params.insert(self.name.clone(), self.value.as_str().into());
+    }
+}
+
+/// One of the two runs.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Variant {
+    /// Its runtime.
+    pub runtime: &'static Runtime,
+    /// The parameters that it changes.
+    pub settings: Vec<Setting>,
+}
+
+impl fmt::Display for Variant {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "runtime {}", self.runtime.number)?;
+        self.settings.iter().try_for_each(|setting| write!(f, ", {setting}"))
+    }
+}
+
+impl Variant {
+    /// A run under a runtime, with changed parameters.
+    pub fn new(runtime: &'static Runtime, settings: Vec<Setting>) -> Variant {
+        Variant { runtime, settings }
+    }
+
+    /// Says in which run an error occurred.
+    pub(super) fn failed(&self, error: &HarnessError) -> HarnessError {
+        HarnessError::Backend(format!("under {self}: {error}"))
+    }
+
+    /// Refuses a parameter that has given way to another rule, because changing it would do nothing or mislead.
+    fn check(&self) -> Result<(), HarnessError> {
+        let mut params = self.settings.iter().filter_map(|setting| Param::by_name(&setting.name));
+        match params.find(|param| self.runtime.has_retired(param.id)) {
+            Some(param) => Err(HarnessError::Backend(format!("{param} has given way to split_owner"))),
+            None => Ok(()),
+        }
+    }
+
+    pub(super) fn of_scenario(&self, checked: &Checked) -> Result<Checked, HarnessError> {
+        let mut changed = checked.clone();
+        let (network, subnets) = (&mut changed.scenario.network.params, &mut changed.scenario.subnets);
+        let all = subnets
+            .iter_mut()
+            .map(|subnet| &mut subnet.params)
+            .chain([&mut changed.scenario.network.new_subnet]);
+        self.runtime.replace_in(network, all);
+        self.check()?;
+        for setting in &self.settings {
+            if setting.is_of_network() {
+                setting.apply(network);
+                continue;
+            }
+            let is_meant = |name: &str| setting.subnet.as_ref().is_none_or(|subnet| subnet == name);
+            if !subnets.iter().any(|subnet| is_meant(&subnet.name)) {
+                let names = subnets.iter().map(|subnet| subnet.name.as_str());
+                return Err(HarnessError::unknown(
+                    setting.subnet.as_deref().unwrap_or_default(),
+                    "the subnets",
+                    names,
+                ));
+            }
+            for subnet in subnets.iter_mut().filter(|subnet| is_meant(&subnet.name)) {
+                // A subnet's own key `tempo` would override the parameter.
+                subnet.tempo = subnet.tempo.filter(|_| setting.name != "tempo");
+                setting.apply(&mut subnet.params);
+            }
+        }
+        changed.scenario.setup().genesis()?;
+        Ok(changed)
+    }
+
+    pub(super) fn of_fork(&self, genesis: &Genesis, forked: u16) -> Result<Genesis, HarnessError> {
+        self.check()?;
+        let mut genesis = genesis.clone().with_runtime(self.runtime);
+        for setting in &self.settings {
+            let name = setting.subnet.clone().unwrap_or_else(|| forked.to_string());
+            let subnet = genesis.subnets.iter_mut().find(|subnet| subnet.netuid.to_string() == name);
+            match subnet {
+                _ if setting.is_of_network() => setting.apply(&mut genesis.params),
+                Some(subnet) => setting.apply(&mut subnet.params),
+                None => {
+                    return Err(HarnessError::Backend(format!(
+                        "the fork has no subnet with the netuid {name}"
+                    )));
+                }
+            }
+        }
+        Ok(genesis)
+    }
+}

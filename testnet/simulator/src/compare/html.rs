@@ -1,0 +1,87 @@
+//! A comparison as one HTML file, without scripts. Names may be hostile, and are escaped.
+
+use super::{Comparison, Row};
+use crate::{
+    explain::grouped,
+    scenario::report::{escaped, styled},
+};
+use std::fmt::Write;
+
+const STYLE: &str = include_str!("../../../page/compare.css");
+
+/// The page. With `has_reports`, it links to `before/report.html` and `after/report.html`.
+pub fn html(comparison: &Comparison, has_reports: bool) -> String {
+    let Comparison { name, before, after, blocks, coldkeys, subnets, assertions, notes } = comparison;
+    let head = styled().replace("</head>", &format!("<style>{STYLE}</style>\n</head>"));
+    let mut page = head.split_inclusive("</b> taonet ").next().unwrap_or_default().to_owned();
+    let _ = write!(page, "<span>{}</span></h1><dl>", escaped(name));
+    for (title, folder, label) in [("Before", "before", before), ("After", "after", after)] {
+        let label = match escaped(label) {
+            label if has_reports => format!(r#"<a href="./{folder}/report.html">{label}</a>"#),
+            label => label,
+        };
+        let _ = write!(page, "<div><dt>{title}</dt><dd>{label}</dd></div>");
+    }
+    let _ = writeln!(page, r#"<div><dt>Blocks</dt><dd>{}</dd></div></dl></header>"#, grouped(*blocks));
+    let _ = write!(
+        page,
+        r#"<main class="compare"><section><p class="lead">{}</p>"#,
+        escaped(&comparison.summary())
+    );
+    for (verdict, expr) in comparison.flipped() {
+        let _ = write!(page, "<p><b>An assertion {verdict}:</b> <code>{}</code></p>", escaped(expr));
+    }
+    if !assertions.is_empty() && comparison.flipped().next().is_none() {
+        page += r#"<p class="hint">Every assertion has the same result in both runs.</p>"#;
+    }
+    for note in notes {
+        let _ = write!(page, r#"<p class="hint">{}</p>"#, escaped(note));
+    }
+    page += "</section>\n";
+    let hint =
+        "What each coldkey gained during a run, in τ. Alpha counts at its last price; a sale brings less.";
+    page += &table("Who gains, who loses", hint, "Coldkey", coldkeys);
+    for subnet in subnets {
+        let title = subnet.title();
+        page +=
+            &table(&title, "The TAO that it got, and the alpha that its epochs paid.", "", &subnet.totals());
+        let hint = "What each neuron earned, in α. A validator shares this with its stakers.";
+        page += &table(&format!("{title}: neurons"), hint, "UID and name", &subnet.neurons);
+    }
+    page + "</main></body></html>\n"
+}
+
+/// A section with a table. If the rows have one unit, which `whose` says by naming them, bars compare their changes.
+fn table(title: &str, hint: &str, whose: &str, rows: &[Row]) -> String {
+    let mut html = format!(
+        r#"<section><h2>{}</h2><p class="hint">{hint}</p><div class="scroll" tabindex="0"><table><thead><tr>"#,
+        escaped(title)
+    );
+    let _ = writeln!(html, "<th>{whose}<th>Before<th>After<th>Change<th>Percent<td></thead>");
+    let largest = rows.iter().map(|row| row.change.unsigned_abs()).max().unwrap_or_default();
+    for row in rows {
+        let [before, after, change, percent] = row.cells();
+        let class = if !row.has_changed() {
+            "same"
+        } else if row.change > 0 {
+            "held"
+        } else {
+            "failed"
+        };
+        let (name, address) = (escaped(&row.title()), escaped(row.address.as_deref().unwrap_or_default()));
+        let _ = write!(
+            html,
+            r#"<tr><th scope="row" title="{address}">{name} <small>{}</small><td>{before}<td>{after}"#,
+            row.role
+        );
+        let _ =
+            write!(html, r#"<td class="{class}">{change}<td class="{class}">{percent}<td class="{class}">"#);
+        if row.has_changed() && !whose.is_empty() {
+            let width = 50.0 * row.change.unsigned_abs() as f64 / largest as f64;
+            let left = if row.change > 0 { 50.0 } else { 50.0 - width };
+            let _ = write!(html, r#"<i style="margin-left: {left:.1}%; width: {width:.1}%"></i>"#);
+        }
+        html.push('\n');
+    }
+    html + "</table></div></section>\n"
+}

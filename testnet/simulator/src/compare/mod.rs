@@ -1,0 +1,186 @@
+//! Runs a scenario or a fork twice, under two runtimes or with other parameters, and finds who gains and who loses.
+//!
+//! Rules:
+//! 1. Both runs make the same number of blocks. A failed assertion does not end a run.
+//! 2. Validators draw their questions from block hashes, and these differ between the runs. So on the backend `sim`,
+//!    the validators of the second run get the hashes of the first. A difference then comes from the change, not from
+//!    luck.
+//! 3. In a fork nobody acts: the validators keep the weights that were copied.
+//!
+//! Reading order: [`change`] says what differs between the runs, `tally` adds up what a run pays, [`outcome`] sets two
+//! runs side by side, and [`html`] makes a page of that.
+
+pub mod change;
+pub mod html;
+pub mod outcome;
+mod tally;
+#[cfg(test)]
+mod tests;
+
+pub use change::{Setting, Variant};
+pub use outcome::{Comparison, Row};
+
+use crate::{
+    HarnessError,
+    explain::{self, Names, Record},
+    scenario::{
+        Backend, BackendKind, Checked, Report, SimBackend, file::Until, read::check_backend, run::run_to_end,
+    },
+};
+use tally::Tally;
+use taonet_chain::{
+    Genesis, Hash,
+    ledger::{blocks, params},
+    memory::MemoryChain,
+    query,
+    state::Overlay,
+};
+
+/// A comparison runs a fork for at most this many blocks.
+const MAX_FORK_BLOCKS: u64 = 100_000;
+
+/// Gets the number of the run, 0 or 1, and the number of blocks that it has made.
+pub type Progress<'a> = &'a mut dyn FnMut(usize, u64);
+
+/// Starts the network of a scenario on a backend other than `sim`.
+pub type Start<'a> = &'a dyn Fn(&Checked) -> Result<Box<dyn Backend>, HarnessError>;
+
+/// Runs a scenario in two variants. Also returns the scenario and the report of each run.
+///
+/// # Errors
+/// A variant is invalid, or a run cannot reach its end.
+pub fn scenario(
+    checked: &Checked,
+    variants: &[Variant; 2],
+    start: Start<'_>,
+    progress: Progress<'_>,
+) -> Result<(Comparison, [(Checked, Report); 2]), HarnessError> {
+    let [first, mut second] = both(variants, |variant| variant.of_scenario(checked))?;
+    let mut hashes = Vec::new();
+    let (before, report) = run_scenario(&first, start, &mut hashes, &mut |blocks| progress(0, blocks))
+        .map_err(|error| variants[0].failed(&error))?;
+    second.scenario.time.until = Until::Blocks(report.height);
+    let (after, other) = run_scenario(&second, start, &mut hashes, &mut |blocks| progress(1, blocks))
+        .map_err(|error| variants[1].failed(&error))?;
+    let mut comparison = Comparison::new(checked.scenario.name.get_ref(), variants, [&before, &after]);
+    comparison.add_assertions([&report, &other]);
+    if checked.scenario.on != BackendKind::Sim {
+        let backend = checked.scenario.on;
+        comparison.notes.push(format!(
+            "On the backend {backend}, validators ask other questions in each run. Small changes can be luck."
+        ));
+    }
+    Ok((comparison, [(first, report), (second, other)]))
+}
+
+fn both<T>(
+    variants: &[Variant; 2],
+    make: impl Fn(&Variant) -> Result<T, HarnessError>,
+) -> Result<[T; 2], HarnessError> {
+    let [first, second] =
+        variants.each_ref().map(|variant| make(variant).map_err(|error| variant.failed(&error)));
+    Ok([first?, second?])
+}
+
+/// Validators get `hashes` as the hashes of the blocks, from the genesis on. The run replaces them with its own.
+fn run_scenario(
+    checked: &Checked,
+    start: Start<'_>,
+    hashes: &mut Vec<Hash>,
+    progress: &mut dyn FnMut(u64),
+) -> Result<(Tally, Report), HarnessError> {
+    let mut backend = match checked.scenario.on {
+        BackendKind::Sim => {
+            check_backend(checked).map_err(HarnessError::backend)?;
+            Box::new(SimBackend::drawing_from(&checked.scenario, std::mem::take(hashes))?)
+        }
+        BackendKind::Cluster | BackendKind::Processes => start(checked)?,
+    };
+    let (setup, view) = (checked.scenario.setup(), backend.view()?);
+    let names =
+        setup.participants().into_iter().filter_map(|name| Some((view.account(name).ok()?, name.to_owned())));
+    let mut tally = Tally::new(view.state(), names.collect());
+    let report = run_to_end(checked, &mut *backend, &mut |backend| {
+        let view = backend.view()?;
+        let (state, height) = (view.state(), view.height());
+        hashes.push(blocks::recent(state, height - 1, height).unwrap_or(params::settings(state).genesis));
+        for (netuid, described) in setup.numbered() {
+            let Some(subnet) = query::subnet(state, netuid) else { continue };
+            tally.add_block(&subnet);
+            if subnet.epochs.last_block == height {
+                tally.add_epoch(&backend.epoch(&described.name)?);
+            }
+        }
+        progress(height);
+        Ok(())
+    })?;
+    tally.finish(backend.view()?.state(), report.height);
+    Ok((tally, report))
+}
+
+/// Runs a fork in two variants, each for as long as its subnet `netuid` needs for `epochs` epochs in the first.
+///
+/// # Errors
+/// A variant is invalid, or the subnet runs no epochs.
+pub fn fork(
+    genesis: &Genesis,
+    netuid: u16,
+    epochs: u64,
+    variants: &[Variant; 2],
+    progress: Progress<'_>,
+) -> Result<Comparison, HarnessError> {
+    let [first, second] =
+        both(variants, |variant| Ok(MemoryChain::new(&variant.of_fork(genesis, netuid)?)?))?;
+    let info = query::epoch_info(&first.state, netuid).ok_or(HarnessError::NoEpochs)?;
+    let next = info.next_block.ok_or(HarnessError::NoEpochs)?;
+    let later = epochs.saturating_sub(1).saturating_mul(info.tempo.into());
+    let blocks = next.saturating_sub(genesis.height).max(1).saturating_add(later);
+    if blocks > MAX_FORK_BLOCKS {
+        let sentence =
+            format!("{epochs} epochs take {blocks} blocks, but at most {MAX_FORK_BLOCKS} are compared");
+        return Err(HarnessError::Backend(sentence));
+    }
+    let before = run_fork(first, netuid, blocks, &mut |blocks| progress(0, blocks))?;
+    let after = run_fork(second, netuid, blocks, &mut |blocks| progress(1, blocks))?;
+    let name = format!("subnet {netuid} after block {}", explain::grouped(genesis.height));
+    let mut comparison = Comparison::new(&name, variants, [&before, &after]);
+    comparison.notes.push(
+        "Nobody trades or sets weights in a fork. The gain of a hotkey's owner includes that of its nominators.".into(),
+    );
+    if before.fell_silent || after.fell_silent {
+        comparison.notes.push("Validators became inactive during the runs. Compare fewer epochs.".to_owned());
+    }
+    Ok(comparison)
+}
+
+fn run_fork(
+    mut chain: MemoryChain,
+    netuid: u16,
+    blocks: u64,
+    progress: &mut dyn FnMut(u64),
+) -> Result<Tally, HarnessError> {
+    let (mut tally, names) = (Tally::of_subnet(&chain.state, netuid), Names::default());
+    for made in 1..=blocks {
+        let (block, outcome) = chain.build(chain.draft(Vec::new()));
+        let undo = chain.state.undo_of(&outcome.changes);
+        chain.commit(&block, &outcome);
+        let subnet =
+            query::subnet(&chain.state, netuid).ok_or_else(|| HarnessError::Dissolved(netuid.to_string()))?;
+        tally.add_block(&subnet);
+        if subnet.epochs.last_block == chain.head.height {
+            let mut before = Overlay::new(&chain.state);
+            for (key, value) in undo {
+                match value {
+                    Some(value) => before.put(key, value),
+                    None => before.remove(key),
+                }
+            }
+            let record = Record { block, receipts: outcome.receipts, events: outcome.events };
+            let trace = explain::trace(&chain.network, &before, &chain.state, &record)?;
+            tally.add_epoch(&explain::epoch::epoch(&trace, &before, netuid, 0, &names)?);
+        }
+        progress(made);
+    }
+    tally.finish(&chain.state, blocks);
+    Ok(tally)
+}

@@ -1,0 +1,247 @@
+//! Two runs side by side. Amounts are in base units: RAO, or billionths of an alpha.
+
+use super::{
+    Variant,
+    tally::{self, Tally},
+};
+use crate::{
+    explain::{amount, screen::PAYMENT_KINDS},
+    scenario::Report,
+};
+use serde::Serialize;
+use std::{cmp::Reverse, collections::BTreeSet};
+
+/// The smallest change that shows in an amount with four decimals. A smaller one counts as none.
+const VISIBLE: u64 = 50_000;
+
+/// What a change does.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+#[non_exhaustive]
+pub struct Comparison {
+    /// The scenario or the fork.
+    pub name: String,
+    /// The first run, such as `runtime 425`.
+    pub before: String,
+    /// The second run.
+    pub after: String,
+    /// The number of blocks of each run.
+    pub blocks: u64,
+    /// The TAO that each coldkey gained during a run, with alpha valued at its last price. The largest rise is first.
+    pub coldkeys: Vec<Row>,
+    /// The subnets, by netuid.
+    pub subnets: Vec<SubnetOutcome>,
+    /// The assertions of a scenario.
+    pub assertions: Vec<Verdicts>,
+    /// What to keep in mind when reading the numbers.
+    pub notes: Vec<String>,
+}
+
+/// What a change does to a subnet.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+#[non_exhaustive]
+pub struct SubnetOutcome {
+    /// Its number.
+    pub netuid: u16,
+    /// Its name.
+    pub name: String,
+    /// The TAO that was emitted to it.
+    pub emission: Row,
+    /// The price of its alpha after the last block.
+    pub price: Row,
+    /// The alpha that its epochs paid, by kind of payment.
+    pub payments: Vec<Row>,
+    /// The alpha that each neuron earned. The largest rise is first.
+    pub neurons: Vec<Row>,
+}
+
+/// An amount in both runs.
+#[derive(Clone, Debug, Default, PartialEq, Serialize)]
+#[non_exhaustive]
+pub struct Row {
+    /// Whose amount it is.
+    pub name: String,
+    /// The role of a coldkey or a neuron.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub role: String,
+    /// The address of a coldkey, or of a neuron's hotkey.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub address: Option<String>,
+    /// The UID of a neuron.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub uid: Option<usize>,
+    /// The amount in the first run.
+    pub before: i64,
+    /// The amount in the second run.
+    pub after: i64,
+    /// `after - before`.
+    pub change: i64,
+}
+
+/// Whether an assertion held in each run.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[allow(missing_docs)]
+#[non_exhaustive]
+pub struct Verdicts {
+    pub expr: String,
+    pub before: bool,
+    pub after: bool,
+}
+
+impl Row {
+    fn new(name: &str, amounts: [i128; 2]) -> Row {
+        let [before, after] = amounts.map(|units| units.clamp(i64::MIN.into(), i64::MAX.into()) as i64);
+        Row { name: name.to_owned(), before, after, change: after.saturating_sub(before), ..Row::default() }
+    }
+
+    /// Whether the change is large enough to show.
+    pub fn has_changed(&self) -> bool {
+        self.change.unsigned_abs() >= VISIBLE
+    }
+
+    /// The name, after the UID if there is one.
+    pub fn title(&self) -> String {
+        self.uid.map_or_else(|| self.name.clone(), |uid| format!("{uid} {}", self.name))
+    }
+
+    /// The amount before, the amount after, the change, and the change in percent, as text.
+    pub fn cells(&self) -> [String; 4] {
+        let signed = |units: i64, plus| match amount(units.unsigned_abs()) {
+            text if units.unsigned_abs() < VISIBLE => text,
+            text => format!("{}{text}", if units < 0 { "-" } else { plus }),
+        };
+        let percent = match self.has_changed() && self.before.unsigned_abs() >= VISIBLE {
+            true => format!("{:+.2} %", 100.0 * self.change as f64 / (self.before as f64).abs()),
+            false => String::new(),
+        };
+        let change = if self.has_changed() { signed(self.change, "+") } else { "=".to_owned() };
+        [signed(self.before, ""), signed(self.after, ""), change, percent]
+    }
+}
+
+fn ranked(rows: impl Iterator<Item = Row>) -> Vec<Row> {
+    let mut rows: Vec<Row> = rows.collect();
+    rows.sort_by_key(|row| (Reverse(row.change), row.uid, row.name.clone()));
+    rows
+}
+
+impl Comparison {
+    pub(super) fn new(name: &str, [before, after]: &[Variant; 2], runs: [&Tally; 2]) -> Comparison {
+        let coldkeys = runs[0].coldkeys.iter().filter_map(|(key, first)| {
+            let second = runs[1].coldkeys.get(key)?;
+            let role = Vec::from_iter(first.roles.union(&second.roles).copied()).join(", ");
+            let row = Row {
+                role,
+                address: Some(key.to_string()),
+                ..Row::new(&first.name, [first.gain, second.gain])
+            };
+            // Accounts that take no part are left out.
+            (!row.role.is_empty() || row.has_changed()).then_some(row)
+        });
+        let netuids: BTreeSet<u16> = runs.iter().flat_map(|run| run.subnets.keys().copied()).collect();
+        Comparison {
+            name: name.to_owned(),
+            before: before.to_string(),
+            after: after.to_string(),
+            blocks: runs[0].blocks,
+            coldkeys: ranked(coldkeys),
+            subnets: netuids.into_iter().map(|netuid| SubnetOutcome::new(netuid, runs)).collect(),
+            assertions: Vec::new(),
+            notes: Vec::new(),
+        }
+    }
+
+    pub(super) fn add_assertions(&mut self, [first, second]: [&Report; 2]) {
+        // An assertion that was never checked did not hold.
+        for (before, after) in first.findings.iter().zip(&second.findings) {
+            let [held_before, held_after] = [before, after].map(|finding| finding.held && finding.asked > 0);
+            self.assertions.push(Verdicts {
+                expr: before.expr.clone(),
+                before: held_before,
+                after: held_after,
+            });
+        }
+    }
+
+    /// Who gains and who loses most, in a sentence or two.
+    pub fn summary(&self) -> String {
+        let changed = self.coldkeys.iter().filter(|row| row.has_changed());
+        let (gainers, mut losers): (Vec<&Row>, Vec<&Row>) = changed.partition(|row| row.change > 0);
+        losers.reverse();
+        let sentence = |rows: &[&Row], verb: &str| {
+            let Some(Row { name, change, .. }) = rows.first() else { return format!("Nobody {verb}s.") };
+            let tao = amount(change.unsigned_abs());
+            match rows.len() {
+                1 => format!("Only {name} {verb}s: {tao} τ."),
+                count => format!("{count} coldkeys {verb}, {name} most: {tao} τ."),
+            }
+        };
+        match gainers.is_empty() && losers.is_empty() {
+            true => "Nobody gains or loses.".to_owned(),
+            false => format!("{} {}", sentence(&gainers, "gain"), sentence(&losers, "lose")),
+        }
+    }
+
+    /// The assertions that hold in only one of the runs, each as a sentence without its expression, and the expression.
+    pub fn flipped(&self) -> impl Iterator<Item = (&'static str, &str)> {
+        let flipped = self.assertions.iter().filter(|one| one.before != one.after);
+        flipped.map(|one| (if one.after { "now holds" } else { "no longer holds" }, one.expr.as_str()))
+    }
+}
+
+impl SubnetOutcome {
+    fn new(netuid: u16, runs: [&Tally; 2]) -> SubnetOutcome {
+        let subnets = runs.map(|run| run.subnets.get(&netuid));
+        let row = |name: &str, read: &dyn Fn(&tally::Subnet) -> u64| {
+            Row::new(name, subnets.map(|subnet| subnet.map_or(0, read).into()))
+        };
+        let payments = PAYMENT_KINDS
+            .iter()
+            .enumerate()
+            .map(|(place, kind)| row(kind.title, &|subnet| subnet.paid[place]));
+        let keys: BTreeSet<_> =
+            runs.iter().flat_map(|run| run.neurons.keys()).filter(|key| key.0 == netuid).collect();
+        let neuron = |key: &(u16, String)| {
+            let both = runs.map(|run| run.neurons.get(key));
+            let earned =
+                both.map(|one| one.map_or(0, |one| i128::from(one.mined) + i128::from(one.validated)));
+            let validates = both.iter().flatten().any(|one| one.validated > one.mined);
+            let mines = both.iter().flatten().any(|one| one.mined > 0);
+            let role = if validates {
+                "validator"
+            } else if mines {
+                "miner"
+            } else {
+                ""
+            }
+            .to_owned();
+            let one = both[0].or(both[1])?;
+            Some(Row {
+                role,
+                address: Some(key.1.clone()),
+                uid: Some(one.uid),
+                ..Row::new(&one.name, earned)
+            })
+        };
+        SubnetOutcome {
+            netuid,
+            name: subnets[0].or(subnets[1]).map(|subnet| subnet.name.clone()).unwrap_or_default(),
+            emission: row("Emission, τ", &|subnet| subnet.tao),
+            price: row("Last price of α, τ", &|subnet| subnet.price),
+            payments: payments.filter(|row| row.before != 0 || row.after != 0).collect(),
+            neurons: ranked(keys.into_iter().filter_map(neuron)),
+        }
+    }
+
+    /// `Subnet 1, tour`.
+    pub fn title(&self) -> String {
+        let title = format!("Subnet {}", self.netuid);
+        if self.name.eq_ignore_ascii_case(&title) { title } else { format!("{title}, {}", self.name) }
+    }
+
+    /// The emission, the price and the payments, each with its unit in its name.
+    pub fn totals(&self) -> Vec<Row> {
+        let payments =
+            self.payments.iter().map(|row| Row { name: format!("{}, α", row.name), ..row.clone() });
+        [self.emission.clone(), self.price.clone()].into_iter().chain(payments).collect()
+    }
+}

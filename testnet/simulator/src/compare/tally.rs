@@ -1,0 +1,154 @@
+//! Adds up what one run pays to subnets, neurons and coldkeys.
+//!
+//! A coldkey's *gain* is the growth of what it owns: its balance, its stakes and its unclaimed root dividends, with
+//! alpha valued at its price. Selling the alpha would bring less.
+
+use crate::explain::{Names, epoch::Epoch, screen::PAYMENT_KINDS};
+use std::collections::{BTreeMap, BTreeSet};
+use taonet_chain::{
+    AccountId,
+    ledger::{baskets, epochs, neurons, stakes, subnets},
+    query::{self, SubnetInfo},
+    state::StateRead,
+};
+use taonet_subnets::amount::Tao;
+
+/// What a run has paid. Amounts are in base units.
+#[derive(Debug, Default)]
+pub(super) struct Tally {
+    pub(super) blocks: u64,
+    pub(super) coldkeys: BTreeMap<AccountId, Coldkey>,
+    /// By netuid and the address of the hotkey.
+    pub(super) neurons: BTreeMap<(u16, String), Neuron>,
+    pub(super) subnets: BTreeMap<u16, Subnet>,
+    /// Whether a validator that voted became inactive.
+    pub(super) fell_silent: bool,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Coldkey {
+    pub(super) name: String,
+    /// What it does: `owner`, `validator`, `miner` or `staker`.
+    pub(super) roles: BTreeSet<&'static str>,
+    pub(super) gain: i128,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Neuron {
+    pub(super) name: String,
+    pub(super) uid: usize,
+    /// The alpha that it earned as a miner, without what was withheld.
+    pub(super) mined: u64,
+    /// The alpha that it earned as a validator, for itself and its stakers.
+    pub(super) validated: u64,
+    has_voted: bool,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Subnet {
+    pub(super) name: String,
+    /// The TAO that was emitted to it.
+    pub(super) tao: u64,
+    /// The price of its alpha after the last block.
+    pub(super) price: u64,
+    /// The alpha that its epochs paid, by [`PAYMENT_KINDS`].
+    pub(super) paid: [u64; PAYMENT_KINDS.len()],
+}
+
+impl Tally {
+    /// Starts to count for these coldkeys, each with its name.
+    pub(super) fn new(state: &dyn StateRead, names: BTreeMap<AccountId, String>) -> Tally {
+        let start = |(key, name)| (key, Coldkey { name, gain: -wealth(state, &key), roles: BTreeSet::new() });
+        let mut tally = Tally { coldkeys: names.into_iter().map(start).collect(), ..Tally::default() };
+        tally.add_roles(state);
+        tally
+    }
+
+    /// Starts to count for the owner of a subnet, and for the owners of its neurons and of its stakes.
+    pub(super) fn of_subnet(state: &dyn StateRead, netuid: u16) -> Tally {
+        let registered = neurons::neurons(state, netuid).into_iter().map(|neuron| neuron.hotkey);
+        let hotkeys =
+            registered.chain(stakes::share_pools(state, netuid).into_iter().map(|(hotkey, _)| hotkey));
+        let owner = subnets::subnet(state, netuid).and_then(|subnet| subnet.owner);
+        let coldkeys = hotkeys.filter_map(|hotkey| stakes::owner(state, &hotkey)).chain(owner);
+        Tally::new(state, coldkeys.map(|key| (key, Names::default().of(&key))).collect())
+    }
+
+    fn add_roles(&mut self, state: &dyn StateRead) {
+        let mut add = |coldkey: Option<AccountId>, role| {
+            if let Some(coldkey) = coldkey.and_then(|coldkey| self.coldkeys.get_mut(&coldkey)) {
+                coldkey.roles.insert(role);
+            }
+        };
+        for netuid in subnets::netuids(state).into_iter().filter(|netuid| *netuid != subnets::ROOT) {
+            add(subnets::subnet(state, netuid).and_then(|subnet| subnet.owner), "owner");
+            let vectors = epochs::vectors(state, netuid);
+            for (uid, neuron) in (0..).zip(neurons::neurons(state, netuid)) {
+                let has_permit = vectors.permits.get(usize::from(uid)) == Some(&true);
+                // Miners get permits too, if there are enough. A new validator has a permit and no weights yet.
+                let is_new = vectors.emission.iter().all(|emission| *emission == 0);
+                let validates = has_permit && (is_new || !epochs::weights(state, netuid, uid).is_empty());
+                add(stakes::owner(state, &neuron.hotkey), if validates { "validator" } else { "miner" });
+            }
+        }
+    }
+
+    /// Counts a subnet after a block.
+    pub(super) fn add_block(&mut self, info: &SubnetInfo) {
+        let subnet = self.subnets.entry(info.netuid).or_default();
+        subnet.name.clone_from(&info.name);
+        subnet.tao += info.last_block.tao_in.units() + info.last_block.bought.units();
+        subnet.price = info.pool.price.rao;
+    }
+
+    pub(super) fn add_epoch(&mut self, epoch: &Epoch) {
+        let subnet = self.subnets.entry(epoch.netuid).or_default();
+        for (paid, kind) in subnet.paid.iter_mut().zip(&PAYMENT_KINDS) {
+            *paid = paid.saturating_add((kind.sum)(&epoch.sums));
+        }
+        for seen in &epoch.neurons {
+            let neuron = self.neurons.entry((epoch.netuid, seen.hotkey.clone())).or_default();
+            (neuron.name, neuron.uid) = (seen.name.clone(), seen.uid);
+            neuron.mined =
+                neuron.mined.saturating_add(if epoch.is_withheld(seen.uid) { 0 } else { seen.mined });
+            neuron.validated = neuron.validated.saturating_add(seen.validated);
+            neuron.has_voted |= seen.vote > 0.0 && !seen.weights.is_empty();
+            self.fell_silent |= neuron.has_voted && !seen.active;
+        }
+    }
+
+    /// Ends the count after the last block.
+    pub(super) fn finish(&mut self, state: &dyn StateRead, blocks: u64) {
+        self.blocks = blocks;
+        self.add_roles(state);
+        for (key, coldkey) in &mut self.coldkeys {
+            coldkey.gain += wealth(state, key);
+            if coldkey.roles.is_empty() && !stakes::staking_hotkeys(state, key).is_empty() {
+                coldkey.roles.insert("staker");
+            }
+        }
+    }
+}
+
+/// What a coldkey owns, in RAO.
+fn wealth(state: &dyn StateRead, coldkey: &AccountId) -> i128 {
+    let account = query::account(state, coldkey);
+    let pool = |netuid| subnets::state_of(state, netuid).unwrap_or_default().pool;
+    let worth = |stake: &query::StakeInfo| {
+        i128::from(pool(stake.netuid).worth(stake.alpha.saturating_add(stake.claimable)).units())
+    };
+    // A basket's alpha counts at its price too, so that baskets and the claims of runtime 425 can be compared.
+    let in_basket = |hotkey: &AccountId| {
+        let holdings = baskets::holdings(state, hotkey).into_iter().map(|holding| holding.spot);
+        let waiting =
+            baskets::waiting(state, hotkey).into_iter().map(|(netuid, alpha)| pool(netuid).worth(alpha));
+        let basket = baskets::basket(state, hotkey).unwrap_or_default();
+        let held =
+            basket.part(holdings.fold(Tao::ZERO, Tao::saturating_add), baskets::owed(state, hotkey, coldkey));
+        let waiting = i128::from(waiting.fold(Tao::ZERO, Tao::saturating_add).units());
+        let (own, all) = (stakes::root_stake_of(state, hotkey, coldkey), stakes::root_stake(state, hotkey));
+        i128::from(held.units()) + waiting * i128::from(own.units()) / i128::from(all.units().max(1))
+    };
+    let in_baskets: i128 = baskets::hotkeys_of(state, coldkey).iter().map(in_basket).sum();
+    i128::from(account.balance.units()) + account.stakes.iter().map(worth).sum::<i128>() + in_baskets
+}

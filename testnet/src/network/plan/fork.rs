@@ -1,0 +1,188 @@
+//! A network that starts from a copy of another network's subnet.
+//!
+//! Rules:
+//! 1. The user does not have the keys of the copied neurons. So a program takes a neuron's *place*: the neuron gets new
+//!    keys, and keeps its stake, weights and bonds.
+//! 2. A program that is named by a UID runs as a validator if that neuron has a validator permit, and otherwise as a
+//!    miner.
+//! 3. A neuron of a network file takes the place of its `uid`. Without one, a validator takes the place of the
+//!    validator with the most stake, and a miner that of the miner with the most incentive, among those that are left.
+//! 4. The parameters, the accounts and the block time of a network file apply. Its pool, owner and stakes do not.
+
+use crate::network::{
+    neurons::{self, MINER, VALIDATOR, neuron},
+    record::NeuronRecord,
+    sdk,
+};
+use std::{cmp::Reverse, collections::BTreeMap};
+use taonet_chain::{
+    Genesis,
+    genesis::{DevOptions, GenesisAccount, GenesisAuthority, GenesisNeuron, GenesisSubnet, ParamTexts},
+    params::names,
+};
+use taonet_simulator::harness::{
+    NetworkSpec, SubnetSpec,
+    keys::{self, KeyName},
+};
+use taonet_subnets::amount::Tao;
+
+/// A genesis that was copied from another network, and the netuid of the forked subnet.
+#[derive(Clone, Debug)]
+pub struct Fork {
+    /// The genesis.
+    pub genesis: Genesis,
+    /// The subnet on which custom programs can replace neurons.
+    pub netuid: u16,
+}
+
+impl Fork {
+    /// Forks subnet `netuid`, or by default the first subnet that has neurons. `None` if no such subnet exists.
+    pub fn new(genesis: Genesis, netuid: Option<u16>) -> Option<Fork> {
+        let netuid = netuid.or(genesis.fork().map(|record| record.netuid));
+        let mut subnets = genesis.subnets.iter();
+        let subnet =
+            subnets.find(|one| netuid.map_or(!one.neurons.is_empty(), |netuid| netuid == one.netuid));
+        let netuid = subnet?.netuid;
+        Some(Fork { genesis, netuid })
+    }
+
+    fn subnet(&self) -> Option<&GenesisSubnet> {
+        self.genesis.subnets.iter().find(|subnet| subnet.netuid == self.netuid)
+    }
+
+    fn copied(&self) -> &[GenesisNeuron] {
+        self.subnet().map_or(&[], |subnet| &subnet.neurons)
+    }
+
+    /// The UID of each neuron of a network file, in the order of the file (rule 3).
+    pub(crate) fn places(&self, setup: &NetworkSpec) -> Result<Vec<(String, usize)>, String> {
+        let Some(subnet) = only_subnet(setup)? else { return Ok(Vec::new()) };
+        let copied = self.copied();
+        let history = |uid: &usize| copied[*uid].history.clone().unwrap_or_default();
+        let validates = |uid: &usize| copied[*uid].permit && !history(uid).weights.is_empty();
+        // The owner's miners earn nothing.
+        let is_owners =
+            |uid: &usize| self.subnet().is_some_and(|subnet| subnet.owner == copied[*uid].coldkey);
+        let mut validators: Vec<usize> = (0..copied.len()).filter(|uid| copied[*uid].permit).collect();
+        validators.sort_by_cached_key(|uid| Reverse((validates(uid), history(uid).stake_weight)));
+        let mut miners: Vec<usize> = (0..copied.len()).filter(|uid| !validates(uid)).collect();
+        miners
+            .sort_by_cached_key(|uid| (is_owners(uid), Reverse(history(uid).incentive), copied[*uid].permit));
+
+        let wanted = subnet.validators.iter().map(|one| (&one.name, VALIDATOR, &validators));
+        let wanted: Vec<_> =
+            wanted.chain(subnet.miners.iter().map(|one| (&one.name, MINER, &miners))).collect();
+        let chosen = |name: &str| subnet.chosen_uid(name).map(usize::from);
+        let mut taken: Vec<usize> = wanted.iter().filter_map(|(name, ..)| chosen(name)).collect();
+        let mut places = Vec::new();
+        for (name, role, ranked) in wanted {
+            let free = ranked.iter().copied().find(|uid| !taken.contains(uid));
+            let uid =
+                chosen(name).or(free).ok_or_else(|| format!("the fork has no {role} left for {name}"))?;
+            match copied.get(uid) {
+                None => {
+                    return Err(format!("{name} has UID {uid}, but the fork has {} neurons", copied.len()));
+                }
+                Some(one) if role == VALIDATOR && !one.permit => {
+                    return Err(format!("{name} is a validator, but UID {uid} has no permit in the fork"));
+                }
+                Some(_) => places.push((name.clone(), uid)),
+            }
+            taken.push(uid);
+        }
+        Ok(places)
+    }
+
+    /// The neurons that run as processes: those of a network file, and the programs that are named by UID.
+    pub(super) fn neurons(
+        &self,
+        programs: &BTreeMap<String, String>,
+        setup: Option<&NetworkSpec>,
+    ) -> Result<Vec<NeuronRecord>, String> {
+        let (mut all, mut places) = (Vec::new(), Vec::new());
+        if let Some(setup) = setup {
+            (all, places) = (neurons::of_setup(setup, false)?, self.places(setup)?);
+            all.iter_mut().for_each(|neuron| neuron.netuid = self.netuid);
+        }
+        for name in programs.keys().filter(|name| places.iter().all(|(own, _)| own != *name)) {
+            let Some((uid, one)) =
+                name.parse().ok().and_then(|uid: usize| Some((uid, self.copied().get(uid)?)))
+            else {
+                continue;
+            };
+            if let Some((other, _)) = places.iter().find(|(_, place)| *place == uid) {
+                return Err(format!("{other} already takes the place of UID {uid}"));
+            }
+            let uri = |which| keys::uri(name, which).ok_or_else(|| format!("invalid name `{name}`"));
+            let role = if one.permit { VALIDATOR } else { MINER };
+            all.push(neuron(name, (uri(KeyName::Hot)?, uri(KeyName::Cold)?), self.netuid, role)?);
+        }
+        Ok(all)
+    }
+
+    /// Returns a copy of the genesis in which the local nodes are the authorities, and the replaced neurons have their
+    /// new keys.
+    pub(super) fn genesis(
+        &self,
+        authorities: u16,
+        neurons: &[NeuronRecord],
+        setup: Option<&NetworkSpec>,
+    ) -> Result<Genesis, String> {
+        let account = |uri: &str| sdk::account(uri).map_err(|error| error.to_string());
+        let mut genesis = self.genesis.clone();
+        genesis.authorities.clear();
+        for index in 0..authorities {
+            let account = account(&DevOptions::authority_uri(index))?;
+            genesis.authorities.push(GenesisAuthority { account, power: 1 });
+        }
+        let places = setup.map_or(Ok(Vec::new()), |setup| self.places(setup))?;
+        let mut accounts = Vec::new();
+        if let Some(setup) = setup {
+            let described = setup.genesis().map_err(|error| error.to_string())?;
+            genesis = self.with_params(genesis, setup, &described)?;
+            genesis.timing = described.timing;
+            // The development accounts keep the fork's balances, which leave room below the maximum supply.
+            accounts = described.accounts;
+        }
+        for neuron in neurons {
+            let place = places.iter().find(|(name, _)| *name == neuron.name).map(|(_, uid)| *uid);
+            let Some(real) = place.or(neuron.name.parse().ok()).and_then(|uid| self.copied().get(uid)) else {
+                continue;
+            };
+            let (hotkey, coldkey) = (account(&neuron.uri)?, account(&neuron.coldkey_uri)?);
+            sdk::change_keys(&mut genesis, (real.hotkey, hotkey), (real.coldkey, coldkey));
+            accounts.push(GenesisAccount { account: coldkey, balance: Tao::whole(1_000) });
+        }
+        accounts.into_iter().for_each(|account| genesis.fund_in_fork(account));
+        Ok(genesis)
+    }
+
+    /// The genesis with the parameters of a network file, whose own genesis is `described`.
+    fn with_params(
+        &self,
+        genesis: Genesis,
+        setup: &NetworkSpec,
+        described: &Genesis,
+    ) -> Result<Genesis, String> {
+        let names_runtime = setup.network.params.contains_key("runtime");
+        let mut genesis = if names_runtime { genesis.with_runtime(described.runtime()) } else { genesis };
+        let set = |params: &mut ParamTexts, new: &ParamTexts| {
+            params.retain(|own, _| new.keys().all(|name| names::own(name) != own));
+            params.extend(new.clone());
+        };
+        set(&mut genesis.params, &setup.network.params);
+        set(&mut genesis.new_subnet, &setup.network.new_subnet);
+        let subnet = genesis.subnets.iter_mut().find(|subnet| subnet.netuid == self.netuid);
+        if let (Some(subnet), Some(_), Some(own)) = (subnet, only_subnet(setup)?, described.subnets.first()) {
+            set(&mut subnet.params, &own.params);
+        }
+        Ok(genesis)
+    }
+}
+
+fn only_subnet(setup: &NetworkSpec) -> Result<Option<&SubnetSpec>, String> {
+    match setup.subnets.len() {
+        0 | 1 => Ok(setup.subnets.first()),
+        count => Err(format!("a fork has one subnet with neurons, but the file describes {count}")),
+    }
+}
