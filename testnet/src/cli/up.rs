@@ -35,6 +35,7 @@ use taonet_chain::{
     ConsensusMode,
     ethereum::{DEV_CHAIN_ID, DEV_KEYS},
     genesis::{DEV_NETUID, LOCALNET_CHAIN_ID, LOCALNET_KEYS},
+    params::runtimes::Runtime,
 };
 use taonet_node::{ApiError, proto::Production};
 use taonet_simulator::harness::spec::{SDK_SLOT_MS, SDK_TEMPO};
@@ -48,6 +49,10 @@ pub(super) struct Up {
     /// The genesis to start from
     #[arg(long, value_enum, default_value_t = plan::Preset::Dev)]
     preset: plan::Preset,
+    /// The release of the public network whose rules apply: its number, such as 495, or `latest` [default: that of the
+    /// file or the fork, otherwise 425]
+    #[arg(long, value_parser = Runtime::parse)]
+    runtime: Option<&'static Runtime>,
     /// The built-in subnets to start [default: text,hear,see]. If --bare is set, or --run lists only neurons of `tour`,
     /// the default is `tour`
     #[arg(long, value_name = "NAMES", value_delimiter = ',', conflicts_with_all = ["preset", "setup", "fork"])]
@@ -178,7 +183,8 @@ impl Up {
                 output.line(&(), || "Imported #1".to_owned());
             }
         };
-        let mut network = Running::start_showing(&Home::find(), &options, screen, nodes_agree).await?;
+        let mut network =
+            Running::start_showing(&Home::find(), (&options, self.runtime), screen, nodes_agree).await?;
         let numbered: Vec<(u16, &String)> = match &options.setup {
             Some(setup) => setup.numbered().map(|(netuid, subnet)| (netuid, &subnet.name)).collect(),
             None => (1..).zip(&names).collect(),
@@ -214,6 +220,7 @@ impl Up {
         screen.line(format!(" See it live: {}\n", screen.bold(&page)));
         let (height, hash) = (network.agreement.height, &network.agreement.hash);
         let value = json!({ "ready_s": ready_s, "height": height, "hash": hash, "page": page,
+            "runtime": network.record.runtime().map(|runtime| runtime.number),
             "ethereum": self.ethereum(&network.record), "network": old_forms::with_binary(json!(network.record)) });
         if output.json || self.detach {
             output.line(&value, || network.record.id.clone());
@@ -259,7 +266,10 @@ impl Up {
         let file = self.setup.as_deref().unwrap_or(Path::new("the description"));
         let wrong = |what: String, hint: &str| CliError::new(format!("{}: {what}", file.display()), hint);
         let source = self.setup.as_deref().map(Source::read).transpose()?;
-        let setup = source.as_ref().map(Source::setup).transpose()?;
+        let mut setup = source.as_ref().map(Source::setup).transpose()?;
+        if let Some(runtime) = self.runtime {
+            setup = setup.map(|setup| setup.with_runtime(runtime));
+        }
         let default = if self.preset == plan::Preset::Localnet { 2 } else { 4 };
         let nodes = self.nodes.unwrap_or(default);
         let (slot_ms, tempo) = match self.blocks {

@@ -78,6 +78,7 @@ use plan::Preset;
 use process::{OwnerLock, Process};
 use record::{Home, NeuronRecord, NodeRecord, Record};
 use std::{fs, io, time::Duration};
+use taonet_chain::params::runtimes::Runtime;
 use taonet_node::{ApiError, proto::Block};
 use time::TimeControl;
 
@@ -123,19 +124,20 @@ impl Running {
     /// Returns the error of the first node or neuron that fails.
     pub async fn start(home: &Home, options: &Options) -> Result<Running, ApiError> {
         let mut screen = Screen::new(true);
-        Running::start_showing(home, options, &mut screen, |_| {}).await
+        Running::start_showing(home, (options, None), &mut screen, |_| {}).await
     }
 
-    /// Like [`Running::start`], with progress. Calls `nodes_agree` before the neurons start.
+    /// Like [`Running::start`], with progress. Calls `nodes_agree` before the neurons start. A runtime replaces
+    /// that of a preset or a fork.
     pub(crate) async fn start_showing(
         home: &Home,
-        options: &Options,
+        (options, runtime): (&Options, Option<&Runtime>),
         screen: &mut Screen,
         mut nodes_agree: impl FnMut(&Screen),
     ) -> Result<Running, ApiError> {
         loop {
             let attempt = wallet::Attempt::begin();
-            let mut network = Running::start_nodes(home, options, screen).await?;
+            let mut network = Running::start_nodes(home, (options, runtime), screen).await?;
             nodes_agree(screen);
             network.start_neurons()?;
             if options.held || network.record.neurons.is_empty() {
@@ -170,10 +172,14 @@ impl Running {
     }
 
     /// Starts the nodes and waits until they agree.
-    async fn start_nodes(home: &Home, options: &Options, screen: &mut Screen) -> Result<Running, ApiError> {
+    async fn start_nodes(
+        home: &Home,
+        (options, runtime): (&Options, Option<&Runtime>),
+        screen: &mut Screen,
+    ) -> Result<Running, ApiError> {
         let mut attempt = 1;
         loop {
-            let mut network = Running::plan(home, options, screen)?;
+            let mut network = Running::plan(home, (options, runtime), screen)?;
             let Err(error) = network.try_nodes(options, screen).await else { return Ok(network) };
             let first_unconnected = network.record.nodes.get(network.nodes.len());
             if attempt == PLANS || !first_unconnected.is_some_and(NodeRecord::found_port_taken) {
@@ -219,12 +225,17 @@ impl Running {
     }
 
     /// Creates the folder and the record of a network, without starting any process.
-    fn plan(home: &Home, options: &Options, screen: &mut Screen) -> Result<Running, ApiError> {
+    fn plan(
+        home: &Home,
+        (options, runtime): (&Options, Option<&Runtime>),
+        screen: &mut Screen,
+    ) -> Result<Running, ApiError> {
         let mut entropy = [0; 4];
         getrandom::fill(&mut entropy)
             .map_err(|error| system_failure("cannot generate a random name", &io::Error::other(error)))?;
         let id = plan::id_from(entropy);
-        let mut record = plan::make(home, &id, options).map_err(|error| planning_error(home, &error))?;
+        let mut record =
+            plan::make(home, &id, options, runtime).map_err(|error| planning_error(home, &error))?;
         record.supervisor = (!options.detached).then(Process::this);
         // Write the record before any process starts, so that `taonet down` can find the processes even if this process
         // is killed.
@@ -305,4 +316,11 @@ fn announce(record: &Record, subnets: usize, screen: &mut Screen) {
         _ => &format!("{subnets} subnets"),
     };
     screen.done("genesis", format!("{accounts} accounts, {subnet}, {neurons} neurons"));
+    if let Some(Runtime { number, month, .. }) = record.runtime() {
+        let newer = match Runtime::LATEST.number {
+            latest if latest > *number => format!("; for the newer {latest}, add --runtime latest"),
+            _ => String::new(),
+        };
+        screen.done("runtime", format!("{number}, the public network's rules of {month}{newer}"));
+    }
 }

@@ -24,6 +24,7 @@ use taonet_chain::{
     ethereum::{self, DEV_KEYS},
     genesis::{DevOptions, GenesisAccount, MainnetOptions},
     keys::DEV_ACCOUNTS,
+    params::runtimes::Runtime,
 };
 use taonet_node::config::{
     FILE_NAME, NodeFile, P2pSettings, RpcSettings, StorageSettings, create_never_signed, save_key,
@@ -250,11 +251,23 @@ pub fn id_from(entropy: [u8; 4]) -> String {
     format!("{adjective}-{animal}-{}", hex::encode(rest))
 }
 
-/// Plans a network and writes its folder.
-pub(super) fn make(home: &Home, id: &str, options: &Options) -> io::Result<Record> {
+/// Plans a network and writes its folder. `runtime` replaces the runtime of a preset or a fork.
+pub(super) fn make(
+    home: &Home,
+    id: &str,
+    options: &Options,
+    runtime: Option<&Runtime>,
+) -> io::Result<Record> {
     options.check().map_err(invalid)?;
     let neurons = options.neurons().map_err(invalid)?;
-    make_with(home, genesis(id, options, &neurons)?, neurons, options)
+    let mut genesis = genesis(id, options, &neurons)?;
+    if let Some(runtime) = runtime {
+        genesis = genesis.with_runtime(runtime);
+    }
+    if options.preset == Preset::Mainnet {
+        genesis = genesis.with_live_settings();
+    }
+    make_with(home, genesis, neurons, options)
 }
 
 /// Writes the folder of a network with this genesis.

@@ -13,6 +13,7 @@ mod old_forms;
 mod page;
 mod printed;
 mod releases;
+mod runtimes;
 mod scenarios;
 mod tidy;
 mod time;
