@@ -174,8 +174,7 @@ impl Up {
         if let (Some(fork), Some(setup)) = (&options.fork, &options.setup) {
             fork::announce(fork, setup, screen);
         }
-        let names = options.subnet_names();
-        let mut ready_s = 0.0;
+        let (home, names, mut ready_s) = (Home::find(), options.subnet_names(), 0.0);
         let nodes_agree = |screen: &Screen| {
             ready_s = screen.seconds();
             if options.is_localnet() && !output.json {
@@ -184,7 +183,7 @@ impl Up {
             }
         };
         let mut network =
-            Running::start_showing(&Home::find(), (&options, self.runtime), screen, nodes_agree).await?;
+            Running::start_showing(&home, (&options, self.runtime), screen, nodes_agree).await?;
         let numbered: Vec<(u16, &String)> = match &options.setup {
             Some(setup) => setup.numbered().map(|(netuid, subnet)| (netuid, &subnet.name)).collect(),
             None => (1..).zip(&names).collect(),
