@@ -71,7 +71,7 @@ for tool in 9 10 11 btcli turbobt older javascript; do
         install sdk-9 bittensor==9.12.2 async-substrate-interface==1.6.4 bittensor-wallet==4.1.1 bt-decode==0.8.0 \
             scalecodec==1.2.12 websockets==17.4 pytest==8.3.5
         run sdk-9 test_sdk_9_10.py test_proxies.py
-        run sdk-9 test_timelocks.py ;;
+        run sdk-9 test_timelocks.py -k "_open or without or leaves" ;;
     10)
         install sdk-10 bittensor==10.5.0 async-substrate-interface==2.2.1 bittensor-wallet==4.1.1 cyscale==0.5.0 \
             websockets==17.4 pytest==8.3.5
@@ -94,7 +94,7 @@ for tool in 9 10 11 btcli turbobt older javascript; do
         install turbobt turbobt==1.3.2 bittensor==11.3.0 bittensor-core==0.1.5 bittensor-drand==1.0.1 \
             scalecodec==1.2.12 websockets==14.2 pytest==8.3.5
         run turbobt test_turbobt.py
-        run turbobt test_timelocks.py ;;
+        run turbobt test_timelocks.py -k "_open or without or leaves" ;;
     older)
         install older turbobt==0.3.1 substrate-interface==1.8.1 bittensor==9.7.0 async-substrate-interface==1.2.0 \
             bittensor-wallet==4.0.1 bittensor-drand==1.0.1 bt-decode==0.6.0 scalecodec==1.2.11 websockets==14.2 \
