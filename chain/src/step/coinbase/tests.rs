@@ -160,14 +160,14 @@ fn one_call_keeps_the_other_slots_and_one_clears_them() {
 #[test]
 fn an_owner_waits_between_two_splits() {
     let mut genesis = latest_genesis();
-    genesis.subnets[0].owner = account("//Bob");
+    genesis.sudo = account("//Eve");
     let base = start(&genesis);
     let mut state = Overlay::new(&base);
     let mut at = |number, signer| call(&mut state, number, signer, &replace(1, [0, 0, 10, 45])).map(drop);
-    assert_eq!(at(1, "//Bob"), Ok(()));
-    assert_eq!(at(360, "//Bob"), Err(CallError::TxRateLimitExceeded));
-    assert_eq!(at(360, "//Alice"), Ok(()), "governance does not wait");
-    assert_eq!(at(361, "//Bob"), Ok(()));
+    assert_eq!(at(1, OWNER), Ok(()));
+    assert_eq!(at(360, OWNER), Err(CallError::TxRateLimitExceeded));
+    assert_eq!(at(360, "//Eve"), Ok(()), "governance does not wait");
+    assert_eq!(at(361, OWNER), Ok(()));
 }
 
 #[test]
