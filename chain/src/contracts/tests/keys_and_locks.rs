@@ -2,10 +2,11 @@
 
 use super::{AXON, ME, VALUE, World, encoded, in_wei, n, owners::own_a_subnet};
 use crate::{
-    AccountId, BatchMode, Call, Hash, Inner, PrometheusInfo, Reveal,
+    AccountId, BatchMode, Call, DevOptions, Genesis, Hash, Inner, PrometheusInfo, Reveal,
     call::Identity,
     ethereum::Address,
-    ledger::{children, commits, contracts, epochs, locks, stakes, swaps},
+    ledger::{baskets, children, commits, contracts, epochs, locks, stakes, subnets, swaps},
+    memory::MemoryChain,
     params::ParamId as Id,
     query,
     state::Overlay,
@@ -16,8 +17,8 @@ use taonet_subnets::{
     yuma::submission::Commitment,
 };
 
-pub(super) const PARTS: [fn(&mut World); 8] =
-    [neurons, weights, delegation, trades, older_staking, locking, allowances, key_swaps];
+pub(super) const PARTS: [fn(&mut World); 9] =
+    [neurons, weights, delegation, trades, moves_and_baskets, older_staking, locking, allowances, key_swaps];
 
 const NOBODY: AccountId = AccountId([0; 32]);
 
@@ -192,6 +193,53 @@ fn delegation(world: &mut World) {
         let expected = now + u64::from(kind);
         world.gives("getTransactionKeyLastBlock(bytes32,uint16,uint16)", (hotkey, netuid, kind), expected);
     }
+}
+
+fn moves_and_baskets(world: &mut World) {
+    let mut genesis = Genesis::dev(DevOptions::default());
+    genesis.params.insert("all_precompiles".to_owned(), true.into());
+    genesis.params.insert("runtime".to_owned(), 495.into());
+    world.chain = MemoryChain::new(&genesis).expect("it builds");
+    let (hotkey, other, me, bob) = (account("//val-b"), account("//val-a"), ME.account(), account("//Bob"));
+    world.native("//Bob", &Call::Transfer { to: me, amount: Tao::whole(1_000) });
+    stake(world, hotkey, 0);
+    let (amount, dividend) = (Alpha::whole(10), Alpha::whole(50));
+    let call = Call::MoveStakeLimit {
+        origin_hotkey: hotkey,
+        destination_hotkey: other,
+        origin_netuid: 0,
+        destination_netuid: 1,
+        amount,
+        limit: 7,
+        allow_partial: true,
+    };
+    let signature = "moveStakeLimit(bytes32,bytes32,uint16,uint16,uint64,uint64,bool)";
+    world.makes(signature, (hotkey, other, 0u16, 1u16, amount, 7u64, true), &call);
+    let call = Call::TransferStakeAndHotkey {
+        destination_coldkey: bob,
+        origin_hotkey: hotkey,
+        destination_hotkey: other,
+        origin_netuid: 0,
+        destination_netuid: 1,
+        amount,
+        min_received: Alpha::ZERO,
+    };
+    let signature = "transferStakeAndHotkey(bytes32,bytes32,bytes32,uint16,uint16,uint64)";
+    world.makes(signature, (bob, hotkey, other, 0u16, 1u16, amount), &call);
+
+    change(&mut world.chain, |state| {
+        subnets::update(state, 1, |subnet| subnet.alpha_out = subnet.alpha_out.saturating_add(dividend));
+        baskets::credit(state, 1, &hotkey, dividend);
+        baskets::settle(state, &hotkey);
+    });
+    let worth = baskets::worth(&world.chain.state, &hotkey, &me).units();
+    assert!(worth > 0);
+    world.reads("getUnclaimedRootTaoByHotkey(bytes32,bytes32)", &[me.0, hotkey.0], &[in_wei(worth)]);
+    for (netuid, expected) in [(1u16, worth), (0, 0)] {
+        let arguments = encoded((me, netuid, vec![hotkey, other]));
+        world.reads("getUnclaimedRootTaoBySubnet(bytes32,uint16,bytes32[])", &arguments, &[in_wei(expected)]);
+    }
+    world.makes("claimRootWithHotkey(bytes32)", hotkey, &Call::ClaimRootWithHotkey { hotkey });
 }
 
 fn trades(world: &mut World) {
