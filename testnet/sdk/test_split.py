@@ -54,7 +54,8 @@ def error(client, call, wallet=BOB):
 def test_an_owner_sets_a_split_and_the_chain_follows_it(client, netuid, network):
     split = parts(10, 5, 10, 42)
     assert error(client, replace(netuid, list(zip(SLOTS, parts(0, 0, 34, 30))))) == "OwnerEmissionAboveMaximum"
-    assert error(client, replace(netuid, [({"Gamma": {"netuid": 1}}, 1)])) == "GammaEmissionTargetNotWhitelisted"
+    with_gamma = [*zip(SLOTS, split), ({"Gamma": {"netuid": 1}}, 1)]
+    assert error(client, replace(netuid, with_gamma)) == "GammaEmissionTargetNotWhitelisted"
     result = client.submit_call(replace(netuid, list(zip(SLOTS, split))), BOB).raise_for_failure()
     assert "SubnetEmissionWeightsSet" in str(result.events)
     assert error(client, change(netuid, [], [])) == "TxRateLimitExceeded"
