@@ -6,7 +6,8 @@ import bittensor as bt
 
 name, guess = sys.argv[1:]
 with bt.Subtensor("local") as client:
-    sealed = bt.timelock.encrypt(guess, reveal_in="5s")
+    # The SDK reads a revealed text as SCALE: its length comes first.
+    sealed = bt.timelock.encrypt(bytes([4 * len(guess)]) + guess.encode(), reveal_in="5s")
     field = {"TimelockEncrypted": {"encrypted": sealed.encrypted, "reveal_round": sealed.reveal_round}}
-    commit = bt.calls.Commitments.set_commitment(120, {"fields": [field]})
+    commit = bt.calls.Commitments.set_commitment(120, {"fields": [[field]]})
     client.submit_call(commit, bt.Wallet(name), signer="hotkey").raise_for_failure()
