@@ -222,7 +222,9 @@ pub async fn serving_again(
         }
         let limit = time_limit(neuron, &metagraph, slot_ms);
         if started.elapsed() > limit {
-            return Err(too_late(neuron, limit));
+            // A miner without an axon need not commit again what the chain has already.
+            let has_committed = neuron.role != VALIDATOR && on_chain.axon.is_none() && nonce > 0;
+            return if has_committed { Ok(()) } else { Err(too_late(neuron, limit)) };
         }
         sleep(POLL_INTERVAL).await;
     }
