@@ -266,7 +266,8 @@ calls! {
     /// Sets `alpha_low` and `alpha_high`, the bounds of a subnet's liquid alpha.
     79 sudo_set_alpha_values SetAlphaValues { netuid: u16, low: u16, high: u16 } costs 200, Governing;
     /// Sets a parameter of a subnet, or of the network if `netuid` is `None`. The value is in the parameter's own unit.
-    80 set_param SetParam { netuid: Option<u16>, param: ParamId, value: i128 } costs 200, Governing;
+    80 set_param SetParam { netuid: Option<u16>, param: ParamId, value: i128 }
+        costs if matches!(*param, ParamId::epoch_consensus) { 3_000 } else { 200 }, Governing;
     /// Lets the sudo account replace the appointed authorities. In authority mode, the new list applies from the next
     /// height on.
     81 set_authorities SetAuthorities { authorities: Vec<Authority> }
@@ -438,7 +439,7 @@ calls! {
     197 pow_register PowRegister { netuid: u16, work_block: u64, nonce: u64, work: Hash, hotkey: AccountId }
         costs 4_000, Free;
     /// Lets the owner of a subnet with Null consensus remove up to 64 neurons, on the way to `target` slots.
-    198 sudo_trim_null_uids_batch TrimNullUids { netuid: u16, target: u16 } costs 20_000, Governing;
+    198 sudo_trim_null_uids_batch TrimNullUids { netuid: u16, target: u16 } costs 30_000, Governing;
 
     /// Like `MoveStake`, but with the price limit of `SwapStakeLimit`.
     210 move_stake_limit MoveStakeLimit {

@@ -15,7 +15,7 @@ use super::{
     create::{self, Number},
     dissolve,
     extensions::{
-        baskets, root_seats, swap_coldkey,
+        baskets, null, root_seats, swap_coldkey,
         swap_hotkey::{self, Swap},
     },
     locking::MAX_CLAIMED_SUBNETS,
@@ -70,6 +70,9 @@ pub fn can_have_entries(call: &Call) -> bool {
             | Call::AddStake { netuid: ROOT, .. }
             | Call::AddStakeLimit { netuid: ROOT, .. }
             | Call::RootRegister { .. }
+            | Call::BurnedRegister { .. }
+            | Call::RegisterLimit { .. }
+            | Call::TrimSubnet { .. }
             | Call::SetParam { .. }
     );
     has_few || call.delegated().is_some() || call.stake_taken().is_some() || can_have_many_entries(call)
@@ -95,6 +98,7 @@ pub fn count_entries(
     let now = block.number;
     let mut meter = CostMeter::new(most);
     baskets::count(state, origin, call, &mut meter);
+    null::count_neurons(state, call, &mut meter);
     match call {
         Call::SwapHotkey { hotkey: old, new_hotkey: new, netuid } => {
             let swap = Swap { old, new, netuid: *netuid, keep_stake: false };

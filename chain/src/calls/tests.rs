@@ -286,10 +286,15 @@ fn reluctant() -> MemoryState {
     base
 }
 
+/// The parameters of the runtime that most tests have. Those of a newer rule are tested with that rule.
+fn params_of_425() -> impl Iterator<Item = &'static Param> {
+    Param::all().filter(|param| crate::params::runtimes::Runtime::FIRST.has(param.id))
+}
+
 #[test]
 fn anybody_sets_every_parameter_that_is_not_built_in_at_any_time() {
     let base = reluctant();
-    for param in Param::all() {
+    for param in params_of_425() {
         let netuid = (param.scope != Scope::Network).then_some(1);
         let value = match param.name {
             "min_allowed_uids" => 1,

@@ -80,8 +80,7 @@ fn the_page_of_the_book_is_up_to_date() {
 const SPEC: &str = include_str!("../../../docs/spec/events-errors.md");
 
 /// Events and errors that the specification lists but this chain lacks, each with the reason.
-const ABSENT: [(&str, &str); 3] = [
-    ("Deprecated", "this chain has no deprecated calls"),
+const ABSENT: [(&str, &str); 2] = [
     ("RootNetworkDoesNotExist", "the root network always exists"),
     ("ReservesOutOfBalance", "pools are created with even weights, which are never out of range"),
 ];

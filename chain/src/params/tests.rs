@@ -251,7 +251,8 @@ fn unusual(param: &Param) -> i128 {
 #[test]
 fn an_added_parameter_is_stored_only_while_it_differs_from_its_default() {
     let base = latest_chain().state;
-    for param in Param::added().filter(is_set_alone) {
+    // A switch of the consensus also changes the permits.
+    for param in Param::added().filter(is_set_alone).filter(|param| param.id != ParamId::epoch_consensus) {
         let (mut state, netuid) = (Overlay::new(&base), (param.scope != Scope::Network).then_some(1));
         for value in [unusual(param), param.default] {
             call(&mut state, 1, "//Bob", &Call::DevSetParam { netuid, param: param.id, value })

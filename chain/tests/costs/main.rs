@@ -12,7 +12,7 @@ use taonet_chain::{
     calls::count_entries,
     state::{MemoryState, StateRead},
 };
-use world::{NOW, block, execute, latest, prepared, rows, worlds};
+use world::{NOW, block, execute, latest, miners, prepared, rows, worlds};
 
 /// What a write costs.
 const WRITE: u64 = 4;
@@ -55,7 +55,8 @@ impl StateRead for Counted<'_> {
 
 /// The names of the calls that `rows()` does not cover.
 fn without_row() -> Vec<String> {
-    let named: BTreeSet<&str> = rows().iter().chain(&latest::rows()).map(|row| row.call.name()).collect();
+    let named: BTreeSet<&str> =
+        rows().iter().chain(&latest::rows()).chain(&miners::rows()).map(|row| row.call.name()).collect();
     let all = (0..=u8::MAX).filter_map(|number| {
         // The call's number, followed by enough zero bytes to decode the fields of any call.
         let bytes = [&[number][..], &[0; 512]].concat();

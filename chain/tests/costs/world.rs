@@ -6,6 +6,8 @@
 
 #[path = "latest.rs"]
 pub(crate) mod latest;
+#[path = "miners.rs"]
+pub(crate) mod miners;
 #[path = "proxies.rs"]
 mod proxies;
 
@@ -217,8 +219,8 @@ impl Row {
 }
 
 /// Each row with the worst-case state of its runtime.
-pub(crate) fn worlds() -> [(MemoryState, Vec<Row>); 2] {
-    [(crowded(), rows()), (latest::crowded(), latest::rows())]
+pub(crate) fn worlds() -> [(MemoryState, Vec<Row>); 3] {
+    [(crowded(), rows()), (latest::crowded(), latest::rows()), (miners::crowded(), miners::rows())]
 }
 
 /// A row for each call of the first runtime.

@@ -11,7 +11,7 @@
 //! 5. A larger trim takes several calls with the same target. Only the first one is rate-limited.
 
 use crate::{
-    calls::{MAX_UIDS, owner, prelude::*},
+    calls::{CostMeter, MAX_UIDS, owner, prelude::*},
     ledger::{
         null::{self, is_null},
         params::{TRIM, is_frozen},
@@ -25,6 +25,18 @@ const MAX_TRIM_BATCH: u16 = 64;
 
 /// The most bytes of timelocked commits, over all mechanisms, under Null consensus. A full row takes a third of it.
 const MAX_NULL_SEALED_BYTES: usize = 32 * 1024;
+
+/// Counts the neurons that a registration or a trim reads. The fixed cost of these calls covers only [`MAX_UIDS`].
+pub(in crate::calls) fn count_neurons(state: &dyn StateRead, call: &Call, meter: &mut CostMeter) {
+    let (netuid, cost) = match *call {
+        Call::BurnedRegister { netuid, .. } | Call::RegisterLimit { netuid, .. } => (netuid, 2),
+        Call::TrimSubnet { netuid, .. } => (netuid, 10),
+        _ => return,
+    };
+    if is_null(state, netuid) {
+        meter.add(cost, MAX_UIDS..count(state, netuid));
+    }
+}
 
 /// Completes a change of `epoch_consensus` (rule 1). The caller stores `values`.
 pub(super) fn switch(

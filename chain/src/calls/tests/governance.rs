@@ -168,7 +168,8 @@ fn the_tempo_is_checked_before_the_freeze_window_and_the_rate_limit() {
 #[test]
 fn governance_can_set_every_parameter_but_the_fixed_ones() {
     let base = dev_state();
-    for param in Param::all().filter(|param| !matches!(param.who, WhoMaySet::Fixed | WhoMaySet::Constant)) {
+    for param in params_of_425().filter(|param| !matches!(param.who, WhoMaySet::Fixed | WhoMaySet::Constant))
+    {
         let mut state = Overlay::new(&base);
         let netuid = (param.scope != Scope::Network).then_some(1);
         call(&mut state, 5, "//Alice", &set(Some(1), "liquid_alpha_enabled", 1)).expect("works");
@@ -248,7 +249,7 @@ fn prepared() -> MemoryState {
 }
 
 fn of_subnets() -> impl Iterator<Item = &'static Param> {
-    Param::all().filter(|param| param.scope != Scope::Network)
+    params_of_425().filter(|param| param.scope != Scope::Network)
 }
 
 fn place(param: &Param) -> Option<u16> {
@@ -297,7 +298,7 @@ fn check_value(base: &MemoryState, signer: &str, param: &Param, value: i128, (mi
 #[test]
 fn each_signer_can_set_the_parameters_of_its_range() {
     let base = prepared();
-    for param in Param::all() {
+    for param in params_of_425() {
         let ranges: &[(&str, Option<(i128, i128)>)] = match param.who {
             WhoMaySet::Owner(min, max) => &[(SUDO, Some((param.min, param.max))), (OWNER, Some((min, max)))],
             WhoMaySet::Root => &[(SUDO, Some((param.min, param.max))), (OWNER, None)],
@@ -305,6 +306,8 @@ fn each_signer_can_set_the_parameters_of_its_range() {
         };
         for &(signer, range) in ranges {
             let Some((min, max)) = range else { continue };
+            // More slots need Null consensus.
+            let max = if param.id == ParamId::max_allowed_uids { 256 } else { max };
             for value in [min - 1, min, ordinary(param).clamp(min, max), max, max + 1] {
                 check_value(&base, signer, param, value, (min, max));
             }
@@ -319,7 +322,7 @@ fn each_signer_can_set_the_parameters_of_its_range() {
 #[test]
 fn fixed_parameters_cannot_be_set() {
     let base = prepared();
-    for param in Param::all().filter(|param| matches!(param.who, WhoMaySet::Fixed | WhoMaySet::Constant)) {
+    for param in params_of_425().filter(|param| matches!(param.who, WhoMaySet::Fixed | WhoMaySet::Constant)) {
         let result = set_param(&mut Overlay::new(&base), NOW, SUDO, param, param.default);
         assert_eq!(result, Err(CallError::CallDisabled), "{param}");
     }
@@ -328,7 +331,7 @@ fn fixed_parameters_cannot_be_set() {
 #[test]
 fn a_parameter_is_set_where_it_belongs() {
     let base = prepared();
-    for param in Param::all() {
+    for param in params_of_425() {
         let wrong: &[(Option<u16>, CallError)] = match param.scope {
             Scope::Subnet => &[(None, CallError::InvalidValue), (Some(9), CallError::SubnetDoesNotExist)],
             Scope::UserSubnet => &[

@@ -10,6 +10,10 @@ use crate::{
 use taonet_subnets::amount::Alpha;
 
 pub(super) fn choices(world: &mut World) {
+    world.precompile = 0x803;
+    world.gives("getEpochConsensus(uint16)", 1u16, 0u16);
+    world.gives("getNullPruningState(uint16)", 1u16, [0u16; 3]);
+    world.gives("getSavedYumaValidatorLimit(uint16)", 1u16, [0u16; 2]);
     let mut genesis = Genesis::dev(DevOptions::default()).with_runtime(Runtime::LATEST);
     for netuid in [2, 3] {
         let name = format!("copy{netuid}");

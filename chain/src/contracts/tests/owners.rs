@@ -234,17 +234,6 @@ fn balances(world: &mut World) {
 }
 
 fn unused(world: &mut World) {
-    let table: [(u16, &str, &[u64]); _] = [
-        (0x803, "getEpochConsensus(uint16)", &[0]),
-        (0x803, "getNullPruningState(uint16)", &[0; 3]),
-        (0x803, "getSavedYumaValidatorLimit(uint16)", &[0; 2]),
-        (0x804, "getLoadedEmission(uint16)", &[0, 64, 0]),
-        (0x805, "getColdkeyCollateral(uint16,bytes32)", &[0, 64, 0]),
-        (0x805, "getMinerCollateral(uint16,bytes32,bytes32)", &[0; 5]),
-    ];
-    for (precompile, signature, expected) in table {
-        world.precompile = precompile;
-        world.gives_plainly(signature, expected);
-    }
-    world.reads("getCollateralConfig(uint16)", &[n(1)], &[n(0), n(1i128 << 64)]);
+    world.precompile = 0x804;
+    world.gives_plainly("getLoadedEmission(uint16)", &[0, 64, 0]);
 }

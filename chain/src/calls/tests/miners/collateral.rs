@@ -273,7 +273,7 @@ fn errors_of_the_miners_calls() {
     chain.refuses("//Two", add(alpha), NonAssociatedColdKey);
     chain.refuses("//Two", floor(alpha), NonAssociatedColdKey);
     chain.refuses(MINER, add(Alpha::ZERO), AmountTooLow);
-    chain.refuses(MINER, on(1, hotkey, 500_500_000), SlippageTooHigh);
+    chain.refuses(MINER, on(1, hotkey, 500_500_000), PriceLimitExceeded);
     chain.refuses(MINER, add(Alpha::new(balance(&chain))), NotEnoughBalanceToStake);
     for index in 0..32 {
         let hotkey = AccountId([index + 1; 32]);

@@ -85,9 +85,12 @@ fn the_permit_follows_the_stake_at_the_next_epoch() {
 #[test]
 fn the_miners_get_exactly_their_budget_and_the_bonds_stay() {
     let mut chain = network(&[]);
-    chain.succeeds(LEADER, weights(&[(5, 1)]));
+    for validator in [LEADER, "//val-b", "//val-c"] {
+        chain.succeeds(validator, weights(&[(5, 1)]));
+    }
     chain.next_epoch();
     let bonds = epochs::bonds(&chain.state, 1, 0);
+    assert!(!bonds.is_empty());
     chain.succeeds(OWNER, set("epoch_consensus", "null"));
     chain.succeeds(LEADER, weights(&[(3, 3), (4, 1)]));
     (0..19).for_each(|_| drop(chain.next_block()));
@@ -100,7 +103,7 @@ fn the_miners_get_exactly_their_budget_and_the_bonds_stay() {
     let vectors = epochs::vectors(&chain.state, 1);
     assert!(vectors.dividends[..3].iter().all(|share| *share > 0), "{vectors:?}");
     assert_eq!((vectors.consensus, vectors.validator_trust), (vec![0; 8], vec![0; 8]));
-    assert!(!bonds.is_empty() && epochs::bonds(&chain.state, 1, 0) == bonds);
+    assert_eq!(epochs::bonds(&chain.state, 1, 0), bonds);
 }
 
 /// The numbers are those of the public network's test.
