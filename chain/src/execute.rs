@@ -218,7 +218,7 @@ pub fn replay(
 /// The block cannot be executed on this state.
 pub fn movements(network: &Network, state: &dyn StateRead, block: &Block) -> Result<Vec<Movement>, Error> {
     let run = start_again(network, state, &block.header).recording();
-    run_again(run, block, &crate::ledger::epochs::run, &mut ()).map(Run::into_movements)
+    run_again(run, block, &crate::query::mined::run_recorded, &mut ()).map(Run::into_movements)
 }
 
 fn start_again<'a>(network: &'a Network, state: &'a dyn StateRead, header: &Header) -> Run<'a> {

@@ -6,6 +6,7 @@
 //! 3. Proportions are in 65,535ths, unless stated otherwise.
 
 mod keys;
+pub(crate) mod mined;
 mod network;
 mod subnets;
 

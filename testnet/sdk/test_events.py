@@ -166,3 +166,24 @@ def test_the_block_step_reports_its_emission_and_its_epoch(lively):
     assert paid["netuid"] == 1 and round(paid["emissions"][4] / paid["emissions"][3]) == 3
     staked = {"netuid": 1, "destination": validator["hotkey"], "hotkey": miner["hotkey"], "owner": miner["coldkey"]}
     assert ("SubtensorModule.AutoStakeAdded", staked | {"incentive": paid["emissions"][3]}) in step
+
+
+@pytest.mark.parametrize("runtime", ["425", "495"])
+def test_each_mechanism_reports_the_pay_of_its_miners(start, runtime):
+    network = start("--bare", "--nodes", "1", "--blocks", "instant", "--runtime", runtime)
+    for command in [
+        "dev set-param 1 max_allowed_uids 128",
+        "dev set-param 1 mechanism_count 2",
+        *(f"weights set -k //val-{name} -u 1 --uids {3 + number} --weights 1 --mechanism {number}"
+          for name in "abc" for number in (0, 1)),
+        "dev warp --epochs 2 -u 1",
+    ]:
+        network.taonet(command)
+    with bt.Subtensor(network.url) as sdk:
+        block = sdk.get_last_epoch_block(1)
+        events = named(sdk.substrate.get_events(sdk.get_block_hash(block)))
+    paid = {one["netuid"]: one["emissions"] for name, one in events if name.endswith("IncentiveAlphaEmittedToMiners")}
+    own = network.taonet(f"query block {block}")["events"]
+    [sums] = [one["fields"]["amounts"] for one in own if one["name"] == "IncentiveAlphaEmittedToMiners"]
+    assert list(paid) == [1, 4097] and [first + second for first, second in zip(*paid.values())] == sums
+    assert (paid[1][3], paid[4097][4]) == (sums[3], sums[4]) and min(sums[3:5]) > 0

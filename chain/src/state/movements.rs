@@ -11,7 +11,7 @@ use super::Overlay;
 use crate::crypto::AccountId;
 use taonet_subnets::amount::Tao;
 
-/// A change of a balance or of the issuance.
+/// A change of a balance or of the issuance, or a mark between such changes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[allow(missing_docs)]
 pub enum Movement {
@@ -31,6 +31,8 @@ pub enum Movement {
     Created { account: AccountId, balance: Tao },
     /// The next transfer or withdrawal removes this account, and destroys the `dust` that is left in it.
     Removed { account: AccountId, dust: Tao },
+    /// The next UID earned this alpha in the mechanism with this index. Only subnets with several mechanisms say so.
+    Mined { netuid: u16, index: u16, amount: u64 },
     /// The fee of a transaction is paid. The movements of its call follow.
     EndOfFee,
     /// A call in the batch of an extrinsic has ended.

@@ -7,8 +7,7 @@
 //!    learns whether its call succeeded.
 //! 4. `Sudo.sudo` succeeds even if its inner call fails, and so does an Ethereum transaction that reverts. The events
 //!    `Sudid` and `Executed` have the outcome.
-//!
-//! Deviation: an epoch emits one `IncentiveAlphaEmittedToMiners`, with the sums over all mechanisms of the subnet.
+//! 5. An epoch has one `IncentiveAlphaEmittedToMiners` for each mechanism.
 
 mod balances;
 mod convert;
@@ -16,6 +15,7 @@ pub(crate) mod table;
 pub(crate) mod types;
 
 use crate::{constants::weight, metadata::pallet_enums, not_modelled};
+use std::collections::BTreeMap;
 use table::Public;
 use taonet_chain::{
     CallError, Event, Extrinsic, Hash, Receipt, Transaction,
@@ -90,6 +90,8 @@ pub(crate) fn of_pallet(index: u8, module: &'static str) -> Type {
 struct Records {
     extrinsic: Option<u32>,
     all: Vec<EventRecord>,
+    /// The pay of miners by netuid and index, for subnets with several mechanisms.
+    mined: BTreeMap<(u16, u16), Vec<u64>>,
     /// Whether the last event was a `BatchWeightItemFailed`.
     is_in_failures: bool,
 }
@@ -108,6 +110,13 @@ impl Records {
         if let Event::ParamSet { netuid, setting } = *event {
             let extrinsic = self.extrinsic;
             self.all.extend(table::of_setting(netuid, setting).map(|event| EventRecord { extrinsic, event }));
+        } else if let Event::IncentiveAlphaEmittedToMiners { netuid, .. } = *event
+            && self.mined.contains_key(&(netuid, netuid))
+        {
+            for ((_, index), emissions) in self.mined.clone().into_iter().filter(|((of, _), _)| *of == netuid)
+            {
+                self.add(&Public::IncentiveAlphaEmittedToMiners { netuid: index, emissions });
+            }
         } else if let Some(public) = convert::public(event) {
             self.add(&public);
         }

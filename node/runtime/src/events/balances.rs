@@ -67,6 +67,9 @@ pub(super) fn report(records: &mut Records, movements: &[Movement]) {
                     records.add(&Public::DustLost { account, amount: dust.units() });
                 }
             }
+            Movement::Mined { netuid, index, amount } => {
+                records.mined.entry((netuid, index)).or_default().push(amount)
+            }
             Movement::EndOfFee | Movement::EndOfItem | Movement::EndOfPart => {}
         }
     }
