@@ -52,6 +52,14 @@ def test_features_that_are_not_modelled_look_unused(read):
     assert (policy["lock_share"], policy["drain_ratio"]) == (0, 1)
 
 
+def test_gamma_looks_unused(client, lively):
+    hotkey, coldkey = lively.neurons[0]["hotkey"], lively.neurons[0]["coldkey"]
+    assert client.query(("SubtensorModule", "GammaSpent"), [1, hotkey, hotkey]) == 0
+    assert client.query(("SubtensorModule", "TaoUsdPrice")) is None
+    assert client.runtime(("GammaRuntimeApi", "get_gamma_deposits_for_coldkey"), [coldkey]) == []
+    assert client.runtime(("SubnetRegistrationRuntimeApi", "get_mech_weight_delegate"), [1, 0, hotkey]) is None
+
+
 def test_storage_that_no_named_read_uses_shows_the_state(client, lively):
     def query(pallet, name, *keys):
         return client.query((pallet, name), list(keys))

@@ -68,7 +68,7 @@ const OLD_METADATA: u32 = 14;
 pub(super) const WEIGHT_PER_COST: u64 = 1_000_000;
 
 /// The APIs of features that this network does not model.
-const UNUSED: [&str; 1] = ["ContractsApi"];
+const UNUSED: [&str; 2] = ["GammaRuntimeApi", "ContractsApi"];
 
 macro_rules! apis {
     ($at:ident; $($api:ident {
@@ -225,6 +225,9 @@ apis! { at;
     }
     SubnetRegistrationRuntimeApi {
         get_network_registration_cost() -> u64 = query::lock_cost(at.state, at.next_height()).units();
+        get_commit_burn(netuid: u16, mecid: u8, channel: u8) -> Option<()> = None;
+        get_channel_commitment(netuid: u16, mecid: u8, channel: u8, hotkey: AccountId) -> Option<Vec<u8>> = None;
+        get_mech_weight_delegate(netuid: u16, mecid: u8, hotkey: AccountId) -> Option<AccountId> = None;
     }
     BetaBasketRuntimeApi {
         get_root_basket_owed(coldkey: AccountId) -> u64 = baskets::owed(at.state, &coldkey);
@@ -261,6 +264,15 @@ apis! { at;
             proxies::filters(proxy_types.as_deref());
         get_proxy_filter(proxy_type: Option<u8>) -> Vec<ProxyFilterInfo> =
             proxies::filters(proxy_type.as_ref().map(std::slice::from_ref));
+    }
+    GammaRuntimeApi {
+        get_gamma_deposit(netuid: u16, hotkey: AccountId) -> Option<()> = None;
+        get_gamma_deposits_for_coldkey(coldkey: AccountId) -> Vec<()> = Vec::new();
+        get_gamma_balances(coldkey: AccountId) -> Vec<(u16, u64)> = Vec::new();
+        sim_mint_gamma(netuid: u16, amount: u64) -> Result<(u64, u64, u64), DispatchError> =
+            Err(DispatchError::Unavailable);
+        sim_mint_gamma_with_stake(netuid: u16, alpha_amount: u64) -> Result<(u64, u64, u64), DispatchError> =
+            Err(DispatchError::Unavailable);
     }
     ContractsApi {
         call(

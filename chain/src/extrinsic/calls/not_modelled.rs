@@ -10,7 +10,7 @@ use super::RuntimeCall;
 use crate::{
     crypto::{AccountId, Hash},
     extrinsic::types::{
-        BoundedVec, FieldInfo, MultiAddress, MultiSignature, add_not_modelled,
+        BoundedVec, CommitmentInfo, FieldInfo, FixedU128, MultiAddress, MultiSignature, add_not_modelled,
         public::{
             AdjustmentDirection, AuthorizationListItem, BeaconConfigurationPayload, Determinism, H160,
             OriginCaller, PrecompileEnum, Public, PulsesPayload, SignedOrder, Timepoint, TransactionV3, U256,
@@ -77,6 +77,40 @@ not_modelled! {
             hotkey: AccountId, origin_netuid: u16, destination_netuid: u16, amount: u64, min_amount_out: u64
         };
         151 swap_basket_many { hotkey: AccountId, legs: BoundedVec<(u16, u16, u64, u64)> };
+        157 feed_tao_usd_price { price: u64 };
+        168 spend_gamma { service: AccountId, netuid: u16, amount: u64 };
+        169 set_service { netuid: u16, hotkey: AccountId, url: BoundedVec<u8> };
+        170 set_mech_weight_delegate { netuid: u16, mecid: u8, delegate: Option<AccountId> };
+        171 set_mechanism_weights_for {
+            netuid: u16, mecid: u8, hotkey: AccountId, dests: Vec<u16>, weights: Vec<u16>, version_key: u64
+        };
+        172 commit_mechanism_weights_for { netuid: u16, mecid: u8, hotkey: AccountId, commit_hash: Hash };
+        173 reveal_mechanism_weights_for {
+            netuid: u16, mecid: u8, hotkey: AccountId, uids: Vec<u16>, values: Vec<u16>, salt: Vec<u16>,
+            version_key: u64
+        };
+        174 commit_timelocked_mechanism_weights_for {
+            netuid: u16, mecid: u8, hotkey: AccountId, commit: BoundedVec<u8>, reveal_round: u64,
+            commit_reveal_version: u16
+        };
+        178 mint_gamma {
+            hotkey: AccountId, netuid: u16, amount: u64, min_amount_out: u64, daily_spend_cap: Option<u64>
+        };
+        // The public network's numbers of these calls are not known. Tools find a call by its name.
+        240 mint_gamma_with_stake {
+            origin_hotkey: AccountId, destination_hotkey: AccountId, netuid: u16, alpha_amount: u64,
+            min_amount_out: u64, daily_spend_cap: Option<u64>
+        };
+        241 deposit_gamma { hotkey: AccountId, netuid: u16, amount: u64, daily_spend_cap: Option<u64> };
+        242 withdraw_gamma { hotkey: AccountId, netuid: u16, amount: u64 };
+        243 move_gamma { origin_hotkey: AccountId, destination_hotkey: AccountId, netuid: u16, amount: u64 };
+        244 transfer_gamma {
+            destination_coldkey: AccountId, origin_hotkey: Option<AccountId>, destination_hotkey: Option<AccountId>,
+            netuid: u16, amount: u64
+        };
+        245 set_gamma_deposit_daily_spend_cap { hotkey: AccountId, netuid: u16, daily_spend_cap: Option<u64> };
+        246 close_gamma_deposit { hotkey: AccountId, netuid: u16 };
+        247 associate_pq_evm_key { netuid: u16, hotkey: AccountId, evm_key: H160 };
     }
     11 Utility {
         1 as_derivative { index: u16, call: RuntimeCall };
@@ -129,6 +163,11 @@ not_modelled! {
         8 cancel_retry { task: (u32, u32) };
         9 cancel_retry_named { id: [u8; 32] };
     }
+    18 Commitments {
+        3 set_commitment_to {
+            netuid: u16, mecid: u8, channel: u8, hotkey: AccountId, info: Box<CommitmentInfo>, max_burn: u64
+        };
+    }
     19 AdminUtils {
         0 swap_authorities { new_authorities: BoundedVec<Public> };
         1 sudo_set_default_take { default_take: u16 };
@@ -145,6 +184,17 @@ not_modelled! {
         109 sudo_set_basket_liquidity_cap { cap: u16 };
         110 sudo_set_basket_claim_dust { row_cap_rao: u64, row_bps: u16, slice_rao: u64, forfeit_cap_rao: u64 };
         113 sudo_set_basket_min_trade_tao { min_trade_rao: u64 };
+        123 sudo_set_commit_burn_enabled { netuid: u16, mecid: u8, channel: u8, enabled: bool };
+        124 sudo_set_commit_burn_min { netuid: u16, mecid: u8, channel: u8, value: u64 };
+        125 sudo_set_commit_burn_max { netuid: u16, mecid: u8, channel: u8, value: u64 };
+        126 sudo_set_commit_burn_half_life { netuid: u16, mecid: u8, channel: u8, value: u16 };
+        127 sudo_set_commit_burn_increase_mult { netuid: u16, mecid: u8, channel: u8, value: FixedU128 };
+        // The public network's numbers of these calls are not known.
+        240 sudo_set_gamma_enabled { enabled: bool };
+        241 sudo_set_subnet_gamma_enabled { netuid: u16, enabled: bool };
+        242 sudo_set_subnet_gamma_emission_whitelisted { netuid: u16, whitelisted: bool };
+        243 sudo_set_tao_usd_price_oracle { oracle: Option<AccountId> };
+        244 sudo_set_hashed_accounts_enabled { enabled: bool };
     }
     20 SafeMode {
         0 enter {};

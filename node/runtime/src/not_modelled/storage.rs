@@ -102,6 +102,17 @@ items! {
         NextSubnetLeaseId[]: u32;
         AccumulatedLeaseDividends[T u32]: u64;
         SubnetLeaseUnpaidDividends[T u32, I AccountId]: u64;
+        // Gamma. Its hashers are not known, and neither are the types that are `()` here. Empty maps need neither.
+        GammaEnabled[]: bool;
+        SubnetGammaEnabled[I u16]: bool;
+        SubnetGammaEmissionWhitelisted[I u16]: bool;
+        SubnetGammaEmission[I u16]: BoundedVec<(u16, u64)>;
+        GammaDeposits[I u16, B AccountId]: () = None;
+        GammaBalances[I u16, B AccountId]: u64;
+        GammaSpent[I u16, B AccountId, B AccountId]: u64;
+        Services[I u16, B AccountId]: () = None;
+        TaoUsdPriceOracle[]: AccountId = None;
+        TaoUsdPrice[]: () = None;
     }
     Multisig {
         Multisigs[T AccountId, B [u8; 32]]: Multisig = None;
@@ -124,6 +135,11 @@ items! {
     }
     EVM {
         WhitelistedCreators[]: Vec<H160>;
+    }
+    Commitments {
+        ChannelCommitmentOf[I u16, T AccountId, I u8]: () = None;
+        ChannelRevealedCommitments[I u16, T AccountId, I u8]: Vec<(Vec<u8>, u64)> = None;
+        CommitBurnConfig[T (u16, u8)]: () = None;
     }
     Crowdloan {
         Crowdloans[T u32]: CrowdloanInfo = None;
