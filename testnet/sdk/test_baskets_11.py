@@ -89,7 +89,7 @@ def test_stake_moves_between_subnets(client, network):
     moved = stake(client, network.other, 1)
     assert moved > 7e9
     # This amount would move the price by more than the SDK's default of 5 %.
-    assert "SlippageTooHigh" in str(client.execute(bt.MoveStake(**move, amount_alpha=1_000), STAKER).error)
+    assert client.execute(bt.MoveStake(**move, amount_alpha=1_000), STAKER).error.name == "SlippageTooHigh"
     heir = Keypair.create_from_uri("//Heir").ss58_address
     give = bt.calls.SubtensorModule.transfer_stake_and_hotkey(heir, network.other, network.val, 1, 1, 2**64 - 1)
     client.submit_call(give, STAKER).raise_for_failure()
