@@ -24,7 +24,10 @@ use std::{
     rc::Rc,
 };
 use taonet_chain::{
-    AccountId, Call, CallError, Code, Hash, ledger::subnets::ROOT, params::rules::Payout, state::StateRead,
+    AccountId, Call, CallError, Code, Hash,
+    ledger::subnets::ROOT,
+    params::{rules::Payout, runtimes::Runtime},
+    state::StateRead,
 };
 use taonet_node::{
     ApiError, Client, Signer,
@@ -369,11 +372,19 @@ impl Session {
                 .block_at(executed.height)
                 .await
                 .is_ok_and(|block| block.proposer == executed.signer)
+            && self.author_gets_fees().await
         {
             self.output
                 .note(format!("{} proposed this block and so got the fee back", names::of(&executed.signer)));
         }
         Ok(())
+    }
+
+    /// Whether the network's runtime pays fees to the author of a block.
+    async fn author_gets_fees(&self) -> bool {
+        let Ok(network) = self.client.parameters(None).await else { return false };
+        let runtime = network.parameters.iter().find(|param| param.name == "runtime");
+        !runtime.and_then(|param| Runtime::parse(&param.value).ok()).is_some_and(|one| one.recycled_fees)
     }
 
     /// Warns if the trades in these events lose more than [`NOTABLE_LOSS`] compared with the current prices. Returns
