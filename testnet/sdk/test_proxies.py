@@ -52,7 +52,7 @@ def chain(start):
     chain.hotkey = chain.network.taonet("query metagraph 1")["neurons"][0]["hotkey"]
     chain.network.taonet(f"governance hand-over {ALICE.ss58_address}")
     for key in (ALICE, REAL, DELEGATE):
-        chain.network.taonet(f"dev fund {key.ss58_address} --amount 100")
+        chain.network.taonet(f"dev fund {key.ss58_address} 100")
     chain.network.taonet(f"dev impersonate {ALICE.ss58_address} -- accept-governance")
     return chain
 
@@ -119,7 +119,7 @@ def test_root_sets_a_balance_a_rule_and_voting_power(chain):
 def test_weights_for_several_subnets_through_a_proxy_of_the_hotkey(chain):
     validator = Keypair.create_from_uri("//validator")
     chain.send(REAL, chain.call("SubtensorModule.burned_register", netuid=1, hotkey=validator.ss58_address))
-    chain.network.taonet(f"dev fund {validator.ss58_address} --amount 1")
+    chain.network.taonet(f"dev fund {validator.ss58_address} 1")
     chain.network.taonet("dev set-param 1 weights_set_rate_limit 0")
     chain.add(validator, POOR, "Weights")
     uid = chain.read("SubtensorModule.Uids", 1, validator.ss58_address)

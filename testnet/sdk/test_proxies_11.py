@@ -24,7 +24,7 @@ REAL, DELEGATE = OWNER.coldkey.ss58_address, AGENT.coldkey.ss58_address
 def network(start):
     network = start("--bare", "--nodes", "1", "--blocks", "instant")
     for address in (REAL, DELEGATE):
-        network.taonet(f"dev fund {address} --amount 100")
+        network.taonet(f"dev fund {address} 100")
     return network
 
 
@@ -78,7 +78,8 @@ def test_a_neuron_associates_an_ethereum_address(client):
 
 
 def failure(network, command):
-    done = subprocess.run(["taonet", "--json", *command.split()], env=network.environment, capture_output=True)
+    words = ["taonet", "--json", *command.split()]
+    done = subprocess.run(words, env=network.environment, capture_output=True, check=False)
     assert done.returncode != 0, done.stdout
     return json.loads(done.stdout or done.stderr.splitlines()[-1])["error"]
 

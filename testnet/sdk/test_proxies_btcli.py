@@ -18,7 +18,7 @@ def test_bob_stakes_for_alice(start, tmp_path):
 
     for name, address in [("Alice", ALICE), ("Bob", BOB)]:
         btcli(name, f"wallet create --uri {name} --no-use-password")
-        network.taonet(f"dev fund {address} --amount 100")
+        network.taonet(f"dev fund {address} 100")
     btcli("Alice", f"proxy add --delegate {BOB} --proxy-type Staking")
     btcli("Bob", f"stake add --netuid 1 --amount 1 --include-hotkeys {hotkey} --proxy {ALICE}")
     assert [stake["hotkey"] for stake in network.taonet(f"stake list {ALICE}")] == [hotkey]
