@@ -224,6 +224,8 @@ proptest! {
 const RARE: &[&str] = &[
     "PowRegister",
     "TrimNullUids",
+    "SetEmissionSplit",
+    "SetEmissionWeights",
     "KillPure",
     "ProxyAnnounced",
     "AssociateEvmKey",
