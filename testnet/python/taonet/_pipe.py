@@ -24,11 +24,12 @@ def end(child: subprocess.Popen[bytes]) -> None:
 class Pipe:
     """The child starts with the first request, and ends with `close` or with this process.
 
-    If a request is interrupted, the child ends, because its answer would be taken for that of the next request.
+    If a request is interrupted, the child ends, because its answer would be taken for that of the next request. A
+    new child takes its place, unless the old one held a `Sim`.
     """
 
-    def __init__(self, env: Mapping[str, str] | None = None) -> None:
-        self._env = env
+    def __init__(self, env: Mapping[str, str] | None = None, *, is_sim: bool = False) -> None:
+        self._env, self._is_sim, self._has_ended = env, is_sim, False
         self._child: subprocess.Popen[bytes] | None = None
         self._lock = threading.RLock()
         self._names: dict[str, str] = {}
@@ -67,10 +68,13 @@ class Pipe:
 
     def close(self) -> None:
         if self._child:
-            self._child = None
+            self._child, self._has_ended = None, True
             self._end()
 
     def _start(self) -> subprocess.Popen[bytes]:
+        __tracebackhide__ = True
+        if self._is_sim and self._has_ended:
+            raise TaonetError("NetworkDown", "this Sim has ended, or a call to it was interrupted", "Start a new one.")
         line = [program(), "--json", "--quiet", "pipe"]
         self._child = child = subprocess.Popen(line, env=self._env, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
         self._end = weakref.finalize(self, end, child)

@@ -69,7 +69,7 @@ class Sim(AnyNetwork):
         __tracebackhide__ = True
         # With this home, no name comes from the networks or keys of the user.
         env = {key: value for key, value in os.environ.items() if not key.startswith("TAONET_")}
-        pipe = Pipe(env | {"TAONET_HOME": os.devnull})
+        pipe = Pipe(env | {"TAONET_HOME": os.devnull}, is_sim=True)
         self._now, self._checkpoints = Neurons(), dict[str, tuple[Neurons, dict[str, Any]]]()
         # By netuid: the neurons as validators last saw them, and the views that follow from that.
         self._seen: dict[int, list[Neuron]] = {}
@@ -181,7 +181,6 @@ class Sim(AnyNetwork):
         self._check_newcomer(name, netuid)
         self.register(name, coldkey, netuid)
         self._enlist(name, netuid, function, None)
-        self._stop([name], False)
         self.blocks(1)
         return self.metagraph(netuid)[name]
 
@@ -200,7 +199,6 @@ class Sim(AnyNetwork):
         self._check_newcomer(name, netuid)
         self.register(name, None, netuid)
         self._enlist(name, netuid, function, policy)
-        self._stop([name], False)
         self.fund(name, tao)
         self.add_stake(name, name, tao, netuid)
         return self.metagraph(netuid)[name]
@@ -239,6 +237,9 @@ class Sim(AnyNetwork):
 
     def _enlist(self, name: str, netuid: int, function: Function | None, policy: str | None) -> None:
         __tracebackhide__ = True
+        if name in self._now.stopped:
+            self._stop([name], False)
+        self._views.clear()
         needs_function = self._pipe.ask("sim.enlist", name=name, netuid=netuid, policy=policy)
         if function and not needs_function:
             raise invalid(f"with the policy {policy}, {name} never calls its function", "Leave out one of the two.")

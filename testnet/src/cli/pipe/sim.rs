@@ -376,8 +376,14 @@ impl World {
     fn vote(&mut self, genesis: &Hash, votes: Vec<Vote>) -> Result<(), ApiError> {
         for (Member { name, netuid, key, .. }, weights) in votes {
             let call = functions::weights_call(&self.sim, genesis, netuid, key.account(), weights);
-            let id = self.send(key, call)?;
-            self.votes.push((name, id));
+            match self.send(key, call) {
+                Ok(id) => self.votes.push((name, id)),
+                Err(error) if PASSING_ERRORS.iter().any(|one| one.name() == error.name) => {}
+                Err(error) => {
+                    let sentence = format!("the weights of {name}: {}", error.sentence);
+                    return Err(ApiError { sentence, ..error });
+                }
+            }
         }
         Ok(())
     }
