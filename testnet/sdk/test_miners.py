@@ -76,9 +76,12 @@ def test_a_registration_locks_collateral(client, netuid):
     assert (miner.collateral_locked.rao, miner.collateral_min.rao) == (locked + 10**8, 2 * 10**9)
     assert owner.collateral_locked.rao == 0
 
-    client.submit_call(SUBTENSOR.unstake_all(hotkey=hotkey), BOB).raise_for_failure()
-    left = client.staking.stake(coldkey_ss58=BOB.coldkey.ss58_address, hotkey_ss58=hotkey, netuid=netuid)
-    assert abs(left.rao - miner.collateral_locked.rao) <= 1
+    stake = client.staking.stake(coldkey_ss58=BOB.coldkey.ss58_address, hotkey_ss58=hotkey, netuid=netuid)
+    with pytest.raises(Exception, match="(?i)unavailable|locked"):
+        everything = SUBTENSOR.remove_stake(hotkey=hotkey, netuid=netuid, amount_unstaked=stake.rao)
+        client.submit_call(everything, BOB).raise_for_failure()
+    free = SUBTENSOR.remove_stake(hotkey=hotkey, netuid=netuid, amount_unstaked=stake.rao - locked - 10**8)
+    client.submit_call(free, BOB).raise_for_failure()
 
 
 def test_a_coldkey_without_tao_registers_by_work(client, netuid):
