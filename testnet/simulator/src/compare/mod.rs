@@ -30,7 +30,8 @@ use crate::{
 use tally::Tally;
 use taonet_chain::{
     Genesis, Hash,
-    ledger::{blocks, params},
+    genesis::GenesisRootStake,
+    ledger::{accounts::BURN_ACCOUNT, blocks, neurons, params, subnets::ROOT},
     memory::MemoryChain,
     query,
     state::Overlay,
@@ -140,6 +141,12 @@ pub fn fork(
             format!("{epochs} epochs take {blocks} blocks, but at most {MAX_FORK_BLOCKS} are compared");
         return Err(HarnessError::Backend(sentence));
     }
+    let lacks_seat = |stake: &GenesisRootStake| {
+        stake.hotkey != BURN_ACCOUNT && neurons::uid(&second.state, ROOT, &stake.hotkey).is_none()
+    };
+    let loses_root = variants[1].runtime.baskets
+        && !variants[0].runtime.baskets
+        && genesis.root.stakes.iter().any(lacks_seat);
     let before = run_fork(first, netuid, blocks, &mut |blocks| progress(0, blocks))?;
     let after = run_fork(second, netuid, blocks, &mut |blocks| progress(1, blocks))?;
     let name = format!("subnet {netuid} after block {}", explain::grouped(genesis.height));
@@ -147,6 +154,11 @@ pub fn fork(
     comparison.notes.push(
         "Nobody trades or sets weights in a fork. The gain of a hotkey's owner includes that of its nominators.".into(),
     );
+    if loses_root {
+        comparison
+            .notes
+            .push("Some hotkeys have root stake but no UID on root, so baskets pay them nothing.".to_owned());
+    }
     if before.fell_silent || after.fell_silent {
         comparison.notes.push("Validators became inactive during the runs. Compare fewer epochs.".to_owned());
     }
