@@ -213,6 +213,13 @@ class Sim(AnyNetwork):
         """The neurons that have crashed and were not restarted."""
         return list(self._now.crashed)
 
+    def _coldkey(self, name: str) -> str:
+        """As on a network of processes, a key such as `//zoe` has a name once it is used."""
+        key = super()._coldkey(name)
+        if key.startswith("//") and name not in self._neurons:
+            self._pipe.name(f"{key[2:]}.cold", key)
+        return key
+
     def _known(self, name: str) -> str:
         __tracebackhide__ = True
         if name not in self._neurons:

@@ -1,0 +1,90 @@
+"""The typed methods. Each test runs on a network of processes and on a Sim, both shared by the module."""
+
+import subprocess
+from dataclasses import asdict
+
+import pytest
+from taonet import Network, TaonetError
+
+
+def judge(miners):
+    return {miner.uid: miner.ask() or 0 for miner in miners}
+
+
+@pytest.fixture(scope="module", params=["up", "sim"])
+def net(request, taonet_module, tmp_path_factory):
+    folder = tmp_path_factory.mktemp("api") / "mood"
+    subprocess.run(["taonet", "init", "--python", folder], check=True)
+    overrides = {
+        "subnet.0.validators.judge.function": judge,
+        "subnet.0.miners.smart.function": lambda: 1,
+        "subnet.0.miners.lazy.function": lambda: 0.5,
+        "subnet.0.validators.manual": {"stake": 10.5, "command": False},
+    }
+    net = getattr(taonet_module, request.param)(folder / "subnet.toml", overrides=overrides, params={"kappa": 0.6})
+    net.epochs(2)
+    return net
+
+
+def test_weights_bonds_scores_and_history(net):
+    assert net.weights() == {"judge": pytest.approx({"smart": 2 / 3, "lazy": 1 / 3}, abs=0.001)}
+    bonds = net.bonds()["judge"]
+    assert 0 < bonds["smart"] < 1 and bonds["smart"] == pytest.approx(2 * bonds["lazy"], rel=0.01)
+    scores = {(one.validator, one.miner): one.score for one in net.scores()}
+    assert scores == {("judge", "smart"): 1, ("judge", "lazy"): 0.5}
+    rows, subnet = net.history(epochs=2), net.subnet()
+    assert [row.epoch for row in rows] == [subnet.epochs - 1] * 4 + [subnet.epochs] * 4
+    assert (rows[-1].height, rows[-1].name, rows[-1].incentive) == (subnet.last_epoch, "lazy", net["lazy"].incentive)
+    assert asdict(rows[-1])["price"] == net.metagraph().price == subnet.price
+    assert subnet.price == pytest.approx(subnet.pool_tao / subnet.pool_alpha)
+
+
+def test_money_moves_in_tao(net):
+    start = net.height
+    net.transfer("alice", "zoe", 20.1)
+    assert net.balance("zoe") == 20.1
+    net.add_stake("zoe", "judge", 10)
+    bought = net.stake("zoe", "judge")
+    assert bought == pytest.approx(10 / net.subnet().price, rel=0.01)
+    net.move_stake("zoe", "judge", "manual", 5)
+    net.remove_stake("zoe", "manual", 2)
+    stakes = {stake.neuron: stake.alpha for stake in net.stakes() if stake.owner == "zoe"}
+    assert stakes == pytest.approx({"judge": bought - 5, "manual": 3}, abs=0.01)
+    (added,) = net.events("StakeAdded", since=start)[:1]
+    assert (added.height, added.fields["coldkey"], added.fields["tao_in"]) == (start + 2, "zoe", 10)
+    receipt = net.send("stake", "remove", "-u", 1, "-k", "judge.cold", "-H", "judge", "--amount", 1)
+    assert receipt["height"] == net.height and "StakeRemoved" in [event["name"] for event in receipt["events"]]
+    with pytest.raises(TaonetError) as failed:
+        net.transfer("zoe", "bob", 1000)
+    assert failed.value.name == "InsufficientBalance"
+
+
+def test_parameters_registration_and_weights_by_hand(net):
+    assert net.params()["kappa"] == pytest.approx(0.6, abs=1e-4) and net.params()["tempo"] == 10
+    net.set_param("min_burn", 0.25)
+    net.set_param("tx_rate_limit", 7)
+    assert (net.params()["min_burn"], net.params(None)["tx_rate_limit"]) == (0.25, 7)
+    assert "new" not in net
+    assert net.register("new").uid == net["new"].uid == 4
+    assert net.events("NeuronRegistered")[-1].fields["hotkey"] == "new"
+    net.set_weights("manual", {"new": 3, "smart": 1})
+    assert net.weights()["manual"] == pytest.approx({"new": 0.75, "smart": 0.25}, abs=0.001)
+
+
+def test_an_epoch_in_which_no_miner_scores_and_one_without_weights(net):
+    net.kill("smart", "lazy")
+    net.epochs(2)
+    assert net.weights().get("judge", {}) == {} and net["smart"].incentive == 0
+    net.kill("judge")
+    net.blocks(1)
+    start = net.height
+    net.epochs(1, wait=False)
+    assert net.events("WeightsSet", since=start + 1) == []
+
+
+def test_the_earlier_tests_have_left_nothing(net):
+    assert net.balance("zoe") == 0 and "new" not in net and net.params()["min_burn"] != 0.25
+    net.epochs(2)
+    assert net["smart"].incentive == pytest.approx(2 / 3, abs=0.001), net.explain()
+    if isinstance(net, Network):
+        assert "POST /forward" not in net.logs("smart", "lazy")

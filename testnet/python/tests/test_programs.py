@@ -1,0 +1,68 @@
+"""The generated miner and validator as programs: when they wait, lose their UIDs and have bugs."""
+
+import os
+from pathlib import Path
+
+import pytest
+from taonet import TaonetError
+
+
+def test_waiting_miners_start_no_process_and_keep_their_connections(taonet, subnet, monkeypatch):
+    # Python imports this module at its start. It records each program that a neuron starts.
+    (subnet / "sitecustomize.py").write_text(
+        "import sys\n"
+        "def record(event, arguments):\n"
+        "    if event == 'subprocess.Popen':\n"
+        "        print(arguments[1][-1], file=open('started', 'a'), flush=True)\n"
+        "sys.addaudithook(record)\n"
+    )
+    miners = [{"name": "m", "count": 8, "command": f"PYTHONPATH={subnet} python3 miner.py"}]
+    net = taonet.up("subnet.toml", overrides={"subnet.0.miners": miners})
+    net.epochs(2)
+    incentives = {neuron.name: neuron.incentive for neuron in net.metagraph() if neuron.axon}
+    assert incentives == pytest.approx({f"m-{number}": 1 / 8 for number in range(1, 9)}, abs=0.001)
+    assert sorted(Path("started").read_text().split()) == ["account"] * 8 + ["pipe"] * 8
+
+
+def test_a_miner_survives_the_loss_of_its_uid(taonet, subnet):
+    net = taonet.up("subnet.toml", params={"max_allowed_uids": 4, "immunity_period": 1, "min_non_immune_uids": 1})
+    net.register("filler")
+    net.set_param("immunity_period", 15)
+    net.epochs(1)
+    net.register("new")
+    net.epochs(1)
+    assert "lazy" not in net and net["smart"].incentive == 1
+    with pytest.raises(KeyError, match="lazy has no UID"):
+        net["lazy"]
+    net.set_param("immunity_period", 1)
+    net.register("lazy")
+    net.epochs(2)
+    assert net["lazy"].incentive > 0.3
+
+
+def test_a_miner_waits_until_it_joins(subnet):
+    network = subnet / "subnet.toml"
+    network.write_text(network.read_text().replace('miner.py --lazy"', 'miner.py --lazy", joins = 5'))
+    assert os.system("taonet scenario run scenarios") == 0
+
+
+def test_a_bug_in_score_fails_with_its_traceback(taonet, subnet):
+    validator = subnet / "validator.py"
+    validator.write_text(validator.read_text().replace("/ len(truths)", "/ len(truth_s)"))
+    with pytest.raises(TaonetError, match="(?s)judge.*NameError: name 'truth_s'") as failed:
+        taonet.up("subnet.toml")
+    assert "in score" in str(failed.value)
+
+
+def test_a_timeout_says_what_it_waits_for(taonet, subnet):
+    validator = subnet / "validator.py"
+    validator.write_text(validator.read_text().replace("if scores and", "if not Path('mute').exists() and scores and"))
+    net = taonet.up("subnet.toml")
+    Path("mute").touch()
+    net.blocks(2)
+    net.epochs(1, wait=False)
+    net.blocks(8, wait=False)
+    with pytest.raises(TaonetError, match="waits for the weights of judge") as failed:
+        net.epochs(1, timeout=1)
+    assert failed.value.name == "Timeout"
+    assert net.run("dev", "blocks")[0]["blocks"] == "manual"

@@ -1,0 +1,171 @@
+"""The Sim, whose neurons are functions."""
+
+import json
+import re
+from contextlib import nullcontext
+
+import pytest
+from taonet import Sim, TaonetError
+
+
+def judge(miners):
+    return {miner.name: miner.ask() or 0 for miner in miners}
+
+
+NETWORK = {
+    "subnet": [
+        {
+            "name": "s",
+            "tempo": 20,
+            "validators": [{"name": "judge", "stake": 6000, "function": judge}],
+            "miners": [{"name": "good", "function": lambda: 3}, {"name": "fair", "function": lambda: 1}],
+        }
+    ]
+}
+
+
+def validator(name, **entry):
+    return {f"subnet.s.validators.{name}": {"stake": 1000, **entry}}
+
+
+def test_the_same_description_gives_the_same_history_and_calls_a_validator_once_per_epoch():
+    calls, histories = [], []
+    for _ in range(2):
+        with Sim(NETWORK, functions={"judge": lambda miners: calls.append(1) or judge(miners)}) as sim:
+            sim.epochs(60)
+            histories.append(sim.history())
+            assert len(sim.events("WeightsSet")) == 60 and sim.height > 1000
+    assert histories[0] == histories[1] and len(calls) == 120
+    assert [row.epoch for row in histories[0] if row.name == "good"] == list(range(1, 61))
+
+
+def test_policies_work_beside_functions(taonet):
+    others = validator("late", policy="late:1") | validator("copier", policy="copier")
+    others |= validator("boss", policy="cabal:fair")
+    quality = {"good": 3}
+    sim = taonet.sim(NETWORK, overrides=others, functions={"good": lambda: quality["good"]})
+    sim.epochs(3)
+    quality["good"] = 1
+    sim.epochs(1)
+    fair = {name: row["fair"] for name, row in sim.weights().items()}
+    copied = (6 * 0.5 + 0.25 + 1) / 8
+    assert fair == pytest.approx({"judge": 0.5, "late": 0.25, "boss": 1, "copier": copied}, abs=0.03)
+
+
+def test_built_in_neurons_need_no_functions_and_can_be_killed(taonet):
+    miners = [{"name": "m", "count": 2, "policy": "or-opt"}]
+    sim = taonet.sim({"subnet": [{"name": "tour", "validators": [{"name": "v", "stake": 10}], "miners": miners}]})
+    sim.epochs(2)
+    assert sim["m-1"].incentive == pytest.approx(0.5, abs=0.01)
+    sim.kill("m-1")
+    sim.epochs(6)
+    assert sim["m-1"].incentive < 0.05
+    sim.restart("m-1")
+    sim.epochs(6)
+    assert sim["m-1"].incentive > 0.45
+
+
+def test_neurons_join_and_leave_and_a_revert_undoes_it(taonet):
+    sim = taonet.sim(NETWORK, overrides={"subnet.s.miners.later": {"function": lambda: 4, "joins": 5}})
+    sim.epochs(2)
+    assert sim["later"].incentive == pytest.approx(0.5, abs=0.001)
+    sim.checkpoint("before")
+    before = sim.metagraph()
+    assert sim.add_miner("new", function=lambda: 8).axon
+    sim.add_validator("second", tao=500)
+    sim.remove("later")
+    sim.epochs(3)
+    assert (sim["new"].incentive, sim["later"].incentive) == pytest.approx((2 / 3, 0), abs=0.001)
+    assert sim["second"].dividends > 0 and "second" in sim.explain()
+    sim.revert("before")
+    assert sim.metagraph() == before and "new" not in sim
+    sim.epochs(1)
+    assert sim["later"].incentive == pytest.approx(0.5, abs=0.001)
+
+
+def test_a_bug_fails_at_once_with_its_traceback_and_the_sim_continues(taonet):
+    answers = []
+    sim = taonet.sim(NETWORK, functions={"good": lambda: answers[0]})
+    with pytest.raises(IndexError) as failed:
+        sim.epochs(5)
+    assert [entry.name for entry in failed.traceback[-3:]][-1] == "<lambda>" and sim.height < 20
+    answers.append(3)
+    sim.epochs(1)
+    assert sim["good"].incentive == pytest.approx(0.75, abs=0.001)
+
+
+def test_a_miner_that_may_crash_stops_alone(taonet):
+    sim = taonet.sim(NETWORK, functions={"good": lambda: 1 / 0})
+    sim.may_crash("good")
+    sim.epochs(2)
+    assert sim.crashed() == ["good"] and sim["fair"].incentive == 1
+    sim.restart("good")
+    assert sim.crashed() == []
+
+
+def test_a_timeout_names_the_function(taonet):
+    with pytest.raises(TaonetError, match="waited for judge"):
+        taonet.sim(NETWORK).epochs(3, timeout=0)
+
+
+def test_the_report_has_every_epoch_and_calls_no_function(taonet, tmp_path):
+    calls = []
+    sim = taonet.sim(NETWORK, functions={"good": lambda: calls.append(1) or 3})
+    sim.epochs(2)
+    sim.add_miner("new", function=lambda: 4)
+    sim.kill("fair")
+    sim.epochs(2)
+    page = sim.report(tmp_path / "report.html").read_text(encoding="utf-8")
+    recording = json.loads(re.search(r'<script id="recording"[^>]*>(.*?)</script>', page)[1])["recording"]
+    epochs = recording["subnets"]["1"]["epochs"]
+    assert len(epochs) == len(calls) == 4
+    shown = {neuron["name"]: neuron["incentive"] for neuron in epochs[-1]["neurons"]}
+    assert shown == pytest.approx({neuron.name: neuron.incentive for neuron in sim.metagraph()}, abs=0.001)
+    assert [mark["text"] for mark in recording["marks"]] == ["new registers", "fair stops"]
+
+
+@pytest.mark.parametrize(
+    ("arguments", "message"),
+    [
+        ({"functions": {"god": judge}}, "no neuron for the function of god"),
+        ({"functions": {"good": 3}}, "the function of good is 3"),
+        ({"overrides": {"subnet.s.miners.m": {"command": "true"}}}, "m needs a function"),
+        ({"overrides": {"subnet.s.miners.god.uid": 7}}, "the entries are: good, fair"),
+        ({"overrides": {"subnet.s.miners.good.count": 0}}, "count from 1 to 4096"),
+        ({"overrides": {"subnet.s.temp": 5}}, "at `temp = 5`: unknown field"),
+        ({"overrides": {"subnet.s.validators.judge.policy": "copier"}}, "never calls its function"),
+        ({"params": {"kapa": 0.5}}, "Did you mean `kappa`"),
+        ({"params": {"kappa": 40000}}, "a fraction from 0 to 1"),
+        ({"params": {"min_allowed_weights": 3}}, "the weights of judge"),
+        ({"functions": {"judge": lambda _: {"nobody": 1}}}, "judge scores 'nobody', which has no UID"),
+        ({"functions": {"judge": lambda _: [1, 2]}}, "no numbers by name or UID"),
+        ({"functions": {"judge": lambda _: {"good": float("nan")}}}, "gives UID 1 the score nan"),
+    ],
+)
+def test_mistakes_are_named(taonet, arguments, message):
+    with pytest.raises(TaonetError, match=message):
+        taonet.sim(NETWORK, **arguments).epochs(1)
+
+
+def test_a_command_that_cannot_work_is_refused(taonet):
+    sim = taonet.sim(NETWORK)
+    table = {
+        "query status": "not a transaction",
+        "subnets register -u 1": "a Sim has none",
+        "tx transfer --to good --amount 1 --dry-run": "--dry-run has no effect",
+        "tx transfer --to good": "--amount",
+    }
+    for words, message in table.items():
+        with pytest.raises(TaonetError, match=message):
+            sim.send(*words.split())
+    assert sim.height == 1
+
+
+@pytest.mark.parametrize("runtime", [425, 495])
+def test_the_runtime_of_a_file_can_be_changed(taonet, subnet, runtime):
+    functions = {"judge": judge, "smart": lambda: 3, "lazy": lambda: 1}
+    sim = taonet.sim("subnet.toml", functions=functions, runtime=runtime)
+    sim.epochs(2)
+    assert sim["smart"].incentive == pytest.approx(0.75, abs=0.001)
+    with pytest.raises(TaonetError, match="runtime") if runtime == 425 else nullcontext():
+        sim.set_param("emission_bar_rank", 5)
