@@ -56,6 +56,10 @@ async fn read(url: &str, netuid: u16, screen: &mut Screen) -> Result<Genesis, Cl
         if let Some((wait, reason)) = &now.waiting {
             screen.line(format!(" waiting {:.1} s: {reason}", wait.as_secs_f64()));
         }
+        // The first request of a fork may ask only for the runtime, which says nothing about the length.
+        if wanted <= 1 {
+            return;
+        }
         let (bar, done, wanted) = (bar(done, wanted), grouped(done), grouped(wanted));
         screen
             .long_progress(&format!(" reading subnet {netuid} {bar} {done} of {wanted} values found so far"));

@@ -71,7 +71,19 @@ impl Tally {
             registered.chain(stakes::share_pools(state, netuid).into_iter().map(|(hotkey, _)| hotkey));
         let owner = subnets::subnet(state, netuid).and_then(|subnet| subnet.owner);
         let coldkeys = hotkeys.filter_map(|hotkey| stakes::owner(state, &hotkey)).chain(owner);
-        Tally::new(state, coldkeys.map(|key| (key, Names::default().of(&key))).collect())
+        let mut uids = BTreeMap::<AccountId, Vec<usize>>::new();
+        for (uid, neuron) in neurons::neurons(state, netuid).iter().enumerate() {
+            uids.entry(stakes::owner(state, &neuron.hotkey).unwrap_or_default()).or_default().push(uid);
+        }
+        let named = |key: AccountId| {
+            let address = Names::default().of(&key);
+            match uids.get(&key).map(Vec::as_slice) {
+                Some([uid]) => (key, format!("{address} (UID {uid})")),
+                Some([uid, rest @ ..]) => (key, format!("{address} (UID {uid} and {} more)", rest.len())),
+                _ => (key, address),
+            }
+        };
+        Tally::new(state, coldkeys.map(named).collect())
     }
 
     fn add_roles(&mut self, state: &dyn StateRead) {
@@ -87,7 +99,9 @@ impl Tally {
                 let has_permit = vectors.permits.get(usize::from(uid)) == Some(&true);
                 // Miners get permits too, if there are enough. A new validator has a permit and no weights yet.
                 let is_new = vectors.emission.iter().all(|emission| *emission == 0);
-                let validates = has_permit && (is_new || !epochs::weights(state, netuid, uid).is_empty());
+                let earns = vectors.dividends.get(usize::from(uid)).is_some_and(|share| *share > 0);
+                let validates =
+                    has_permit && (is_new || earns || !epochs::weights(state, netuid, uid).is_empty());
                 add(stakes::owner(state, &neuron.hotkey), if validates { "validator" } else { "miner" });
             }
         }
