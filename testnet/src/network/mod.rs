@@ -321,6 +321,6 @@ fn announce(record: &Record, subnets: usize, screen: &mut Screen) {
             latest if latest > *number => format!("; for the newer {latest}, add --runtime latest"),
             _ => String::new(),
         };
-        screen.done("runtime", format!("{number}, the public network's rules of {month}{newer}"));
+        screen.done("runtime", format!("{number}, of {month}{newer}"));
     }
 }
