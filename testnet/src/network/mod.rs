@@ -140,6 +140,11 @@ impl Running {
             let mut network = Running::start_nodes(home, (options, runtime), screen).await?;
             nodes_agree(screen);
             network.start_neurons()?;
+            for node in &network.nodes {
+                // While hundreds of programs start, this thread answers no ping, and a connection may close. One
+                // request fails because of that, and the next one connects again.
+                let _ = node.client.status().await;
+            }
             if options.held || network.record.neurons.is_empty() {
                 return Ok(network);
             }
