@@ -4,11 +4,13 @@ import json
 import subprocess
 import sys
 import threading
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from http import HTTPStatus
+from itertools import pairwise
 from pathlib import Path
 
 import pytest
+from websockets.exceptions import ConnectionClosed
 from websockets.sync.client import connect
 from websockets.sync.server import serve
 
@@ -39,7 +41,7 @@ def gateway(source, answer, handshake=lambda connection: None):
     """Serves `answer(request, forward)`, where `forward()` is the reply of the source. Yields the gateway's URL."""
 
     def handle(client):
-        with connect(source.url, max_size=None) as node:
+        with connect(source.url, max_size=None) as node, suppress(ConnectionClosed):
             for text in client:
                 reply = answer(json.loads(text), lambda text=text: (node.send(text), json.loads(node.recv()))[1])
                 if reply is HANG_UP:
@@ -118,7 +120,8 @@ def test_a_fork_waits_shrinks_its_pages_reconnects_and_stays_at_its_block(source
     assert (done.returncode, done.stdout) == (0, direct.stdout), done.stderr
     assert fork(source, source.url).stdout != direct.stdout, "the source has moved on"
     assert len({block for _, block in queries}) == 1 and len(handshakes) == 3
-    assert [size for size, _ in queries if size > 1][:3] == [1000, 500, 250]
+    refused = [(size, after) for (size, _), (after, _) in pairwise(queries) if size > 300]
+    assert refused and all(after == (size + 1) // 2 for size, after in refused)
     for reason in ["429", "Storage work rate limit exceeded", "Limit exceeded", "closed"]:
         assert reason in done.stderr
 

@@ -116,7 +116,7 @@ fn the_neurons_of_a_network_file_take_places_in_a_fork() {
         [None, Some("judge"), Some("chosen"), Some("best"), None]
     );
     assert_eq!([&now[0]["hotkey"], &now[4]["hotkey"]], [&copied[0]["hotkey"], &copied[4]["hotkey"]]);
-    assert!(number(&now[1], "stake_weight") >= number(&copied[1], "stake_weight"), "{now:?}");
+    assert!(number(&now[1], "alpha_stake") >= number(&copied[1], "alpha_stake"), "{now:?}");
     assert!(on(&home, &fork, "hparams get -u 1 immunity_period").to_string().contains("77"));
     // Only the two miners that run can answer the new validator.
     on(&home, &fork, "dev warp --epochs 3 -u 1");

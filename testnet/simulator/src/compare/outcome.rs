@@ -100,7 +100,7 @@ impl Row {
 
     /// The name, after the UID if there is one.
     pub fn title(&self) -> String {
-        self.uid.map_or_else(|| self.name.clone(), |uid| format!("{uid} {}", self.name))
+        self.uid.map_or_else(|| self.name.clone(), |uid| format!("{uid}: {}", self.name))
     }
 
     /// The amount before, the amount after, the change, and the change in percent, as text.
