@@ -43,12 +43,12 @@ def stake(client, hotkey, netuid, coldkey=ADDRESS):
 
 
 def test_the_reads_agree_with_taonet(client, network, owed):
-    [basket] = network.taonet("root baskets")["baskets"]
+    [basket] = [one for one in network.taonet("root baskets")["baskets"] if one["hotkey"] == network.val]
     assert client.read("root_basket_owed", coldkey_ss58=ADDRESS).rao == owed
     [position] = client.read("root_basket_portfolio", coldkey_ss58=ADDRESS)
     assert (position["hotkey"], position["value_tao"].rao) == (network.val, owed)
     assert position["fund_fraction"] == pytest.approx(0.25, abs=0.001)
-    [summary] = client.read("root_baskets")
+    [summary] = [one for one in client.read("root_baskets") if one["hotkey"] == network.val]
     assert (summary["nav_tao"].rao, summary["beta_total_raw"]) == (basket["value"], basket["shares"])
     assert [(one["netuid"], one["alpha"].rao) for one in summary["holdings"]] == [(1, basket["holdings"][0]["alpha"])]
     assert client.query(("SubtensorModule", "BasketShares"), [network.val]) == basket["shares"]
