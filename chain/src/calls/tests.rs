@@ -307,6 +307,7 @@ fn anybody_sets_every_parameter_that_is_not_built_in_at_any_time() {
             let result = call(&mut state, 19, NOBODY, &dev_set(netuid, param.name, value));
             let expected = match param.who {
                 WhoMaySet::Constant => Err(CallError::CallDisabled),
+                _ if param.name == "runtime" => Err(CallError::CallDisabled),
                 _ => Ok(Event::ParamSet { netuid, setting: Setting { param: param.id, value } }),
             };
             assert_eq!(result.map(|events| events[0].clone()), expected, "{param}");

@@ -228,7 +228,7 @@ const ALONE: [(&str, i128); 6] = [
     ("alpha_low", 65_535),
     ("alpha_high", 1_638),
     ("min_childkey_take", 65_535),
-    ("mechanism_count", 2),
+    ("mechanism_count", 16),
 ];
 
 /// A state in which //Eve owns subnet 1. Rate limits and liquid alpha are on, and there is no freeze window.
