@@ -26,9 +26,9 @@ def test_waiting_miners_start_no_process_and_keep_their_connections(taonet, subn
 
 def test_a_miner_survives_the_loss_of_its_uid(taonet, subnet):
     net = taonet.up("subnet.toml", params={"max_allowed_uids": 4, "immunity_period": 1, "min_non_immune_uids": 1})
+    net.epochs(2)
     net.register("filler")
     net.set_param("immunity_period", 15)
-    net.epochs(1)
     net.register("new")
     net.epochs(1)
     assert "lazy" not in net and net["smart"].incentive == 1
