@@ -43,6 +43,7 @@ fn an_owner_sets_a_split_and_explain_shows_it() {
     assert_says(&printed(&home, "status"), "runtime 495");
     json(&home, "subnets set-split 1 --burn 10% --owner 10% -k //Alice");
     json(&home, "weights set -k //val-a -u 1 --uids 3,4 --weights 1,3");
+    json(&home, "weights set -k //val-b -u 1 --uids 3,4 --weights 1,3");
     json(&home, "dev warp --epochs 2 -u 1");
     let emission = json(&home, "explain emission");
     assert!(number(&emission["splits"][0], "burned").abs_diff(100_000_000) <= 1, "{emission}");
