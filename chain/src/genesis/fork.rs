@@ -69,6 +69,9 @@ records! {
         last_yuma_epoch: Option<u64>,
         /// The alpha of the subnet that was burned, in base units.
         burned: Option<Alpha>,
+        /// Pairs of netuid and `quote_weight`, for pools that have never traded but whose weight the emission has
+        /// moved.
+        untraded_pools: Vec<(u16, u64)>,
         /// The parents whose children do not count.
         suspended: Vec<AccountId>,
         /// The mechanisms after the first.

@@ -26,6 +26,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use taonet_subnets::{
     amount::Alpha,
     fixed::U64F64,
+    pool::QuoteWeight,
     yuma::{Row, mechanisms::is_valid_split},
 };
 
@@ -59,6 +60,12 @@ impl ForkRecord {
         let (netuid, rules) = (self.netuid, runtime(state));
         if netuid == ROOT || !subnets::exists(state, netuid) {
             return Err(invalid("netuid", format!("the genesis has no subnet {netuid}")));
+        }
+        for &(other, quote) in &self.untraded_pools {
+            let weight = QuoteWeight::new(quote).filter(|_| other != ROOT && subnets::exists(state, other));
+            let weight =
+                weight.ok_or_else(|| invalid("untraded_pools", "a netuid or a weight is invalid"))?;
+            subnets::update(state, other, |subnet| subnet.pool.quote_weight = weight);
         }
         self.restore_mechanisms(state)?;
         let all = neurons::neurons(state, netuid);

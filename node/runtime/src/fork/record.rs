@@ -8,6 +8,7 @@ use taonet_chain::{
     genesis::fork::{ForkBallot, ForkCommitment, ForkMechanism, ForkRecord, ForkRevealed, ForkRootMember},
     ledger::{epochs::Mechanism, subnets::ROOT},
 };
+use taonet_subnets::pool::QuoteWeight;
 
 /// The fork reads at most this many neurons of root.
 const MAX_ROOT_NEURONS: u16 = 256;
@@ -28,6 +29,7 @@ pub(super) fn record(
         netuid,
         source_runtime: chain.version().unwrap_or_default(),
         not_modelled: chain.unknown(),
+        untraded_pools: genesis.subnets.iter().filter_map(|one| untraded_pool(chain, one.netuid)).collect(),
         mechanism_split: chain.get("MechanismEmissionSplit", &netuid),
         mechanisms: indices.map(|index| mechanism(chain, index, hotkeys.len())).collect(),
         commitments: commitments(chain, netuid, &hotkeys),
@@ -38,6 +40,12 @@ pub(super) fn record(
         root_members: root_members(chain, owners),
         ..ForkRecord::default()
     }
+}
+
+fn untraded_pool(chain: &Source, netuid: u16) -> Option<(u16, u64)> {
+    let quote: u64 = chain.find("Swap.SwapBalancer", &netuid)?;
+    let has_traded: bool = chain.get("Swap.PalSwapInitialized", &netuid);
+    (!has_traded && quote != QuoteWeight::EQUAL.quote()).then_some((netuid, quote))
 }
 
 fn mechanism(chain: &Source, index: u16, neurons: usize) -> ForkMechanism {
