@@ -31,10 +31,10 @@ struct Associate {
     #[command(flatten)]
     subnet: Subnet,
     /// The Ethereum address
-    #[arg(long, alias = "evm-key", value_parser = parse_address)]
+    #[arg(long, alias = "evm-key", value_name = "HEX", value_parser = parse_address)]
     address: Address,
     /// The block number in the signed message; any number will do
-    #[arg(long, value_name = "N")]
+    #[arg(long, value_name = "N", default_value_t = 0)]
     block_number: u64,
     /// The address's EIP-191 signature of the hotkey and the Keccak-256 hash of the block number
     #[arg(long, value_name = "HEX")]
