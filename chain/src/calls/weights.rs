@@ -178,7 +178,8 @@ pub(super) struct Sealed<'s> {
     pub(super) version: u16,
 }
 
-/// Stores encrypted weights as a commit of the hotkey `origin`.
+/// Stores encrypted weights as a commit of the hotkey `origin`. The block step may drop the commit later, with
+/// `UnreadableTimelock` or `TimelockExpired`.
 pub(super) fn commit_timelocked(
     state: &mut Overlay<'_>,
     now: u64,

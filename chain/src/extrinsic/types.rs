@@ -310,10 +310,10 @@ impl Encode for Data {
             Data::ResetBondsFlag => output.push_byte(RESET_BONDS),
             Data::BigRaw(bytes) => (BIG_RAW, bytes).encode_to(output),
             Data::TimelockEncrypted { encrypted, reveal_round } => {
-                (TIMELOCKED, encrypted, reveal_round).encode_to(output)
+                (TIMELOCKED, encrypted, reveal_round).encode_to(output);
             }
             Data::TimelockRevealFailed { encrypted, reveal_round } => {
-                (NOT_REVEALED, encrypted, reveal_round).encode_to(output)
+                (NOT_REVEALED, encrypted, reveal_round).encode_to(output);
             }
         }
     }

@@ -27,9 +27,9 @@ use taonet_chain::params::runtimes::Runtime;
 use taonet_simulator::{
     HarnessError,
     scenario::{
-        BackendKind, Checked, LIBRARY, Report, broken, bundled,
+        BackendKind, Checked, Report, broken, bundled,
         file::nearest,
-        name_runtime,
+        library, name_runtime,
         read::{of_change, read},
         report::{Case, Page, csv, html, index, junit},
         run::{CheckResult, distinct},
@@ -105,7 +105,7 @@ impl Scenario {
 }
 
 fn list(output: Output) -> ExitCode {
-    let all = LIBRARY.iter().filter_map(|(_, text)| Some(read(text).ok()?.scenario));
+    let all = library().filter_map(|(_, text)| Some(read(text).ok()?.scenario));
     let all: Vec<_> = all.map(|one| (one.name.get_ref().clone(), one.on, one.about)).collect();
     let value =
         |(name, on, about): &(String, BackendKind, String)| json!({ "name": name, "on": on, "about": about });
@@ -396,7 +396,7 @@ impl Finished {
 pub(super) fn sources(which: &[String]) -> Result<Vec<Source>, CliError> {
     if which.is_empty() {
         let source = |(name, text): &(&str, &str)| Source::new(name, text);
-        return Ok(LIBRARY.iter().map(source).collect());
+        return Ok(library().map(source).collect());
     }
     let mut found = Vec::new();
     for name in which {
@@ -409,7 +409,7 @@ pub(super) fn sources(which: &[String]) -> Result<Vec<Source>, CliError> {
             }
             (None, _) => {
                 let hint = format!("Use a file, a folder, or a name from `{} scenario list`.", program());
-                let hint = match nearest(name, LIBRARY.iter().map(|(name, _)| *name)) {
+                let hint = match nearest(name, library().map(|(name, _)| *name)) {
                     Some(right) => format!("Did you mean `{right}`? {hint}"),
                     None => hint,
                 };

@@ -14,7 +14,7 @@ use std::{fs, path::Path};
 use taonet_conformance::{Report, econ, yuma};
 use taonet_simulator::{
     HarnessError,
-    scenario::{LIBRARY, broken, expr, read, read_setup},
+    scenario::{broken, expr, library, read, read_setup},
 };
 
 /// Tokens that the fuzzer inserts. They come from TOML, and from the expressions and policies in scenario files.
@@ -41,7 +41,7 @@ const KEPT: usize = 2;
 
 #[test]
 fn fuzzed_scenarios_are_read_or_refused_with_their_place() {
-    let good: Vec<String> = LIBRARY.iter().map(|(_, text)| (*text).to_owned()).collect();
+    let good: Vec<String> = library().map(|(_, text)| (*text).to_owned()).collect();
     fuzz(400, |random| {
         let text = damaged_text(random, &good, &WORDS);
         let error = match read(&text) {
@@ -59,7 +59,7 @@ fn fuzzed_scenarios_are_read_or_refused_with_their_place() {
 #[test]
 fn fuzzed_assertions_are_read_or_refused_within_the_text() {
     let quoted = |text: &str| text.split(['\'', '"']).map(str::to_owned).collect::<Vec<_>>();
-    let good: Vec<String> = LIBRARY.iter().flat_map(|(_, text)| text.lines().flat_map(quoted)).collect();
+    let good: Vec<String> = library().flat_map(|(_, text)| text.lines().flat_map(quoted)).collect();
     let words = ["(", ")", "!", "&&", "||", "<=", ",", "'", "1_", "1e9", ".", "((((((((((((((((", "ß"];
     fuzz(2_000, |random| {
         let text = damaged_text(random, &good, &words);

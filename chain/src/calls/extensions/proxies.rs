@@ -204,7 +204,7 @@ pub(super) fn payer<'a>(state: &dyn StateRead, body: &'a Body) -> &'a AccountId 
     // Behind a proxy, a batch passes the fee on if all its calls are for one real account.
     if let Call::Batch { calls, .. } = call
         && *payer != body.signer
-        && let Some(Call::Proxy { real, .. }) = calls.first().map(|first| first.call())
+        && let Some(Call::Proxy { real, .. }) = calls.first().map(crate::call::Inner::call)
         && calls.iter().all(|one| matches!(one.call(), Call::Proxy { real: other, .. } if other == real))
         && pays(real, payer)
     {

@@ -6,13 +6,14 @@
 //! without an effect.
 
 use crate::calls::{dispatch::dispatch_as, prelude::*};
+use taonet_subnets::yuma::Row;
 
 /// Sets weights openly on each subnet. A weight is a UID with a value.
 pub(in crate::calls) fn set(
     state: &mut Overlay<'_>,
     block: &BlockContext,
     caller: Origin<'_>,
-    (netuids, weights, version_keys): (&[u16], &[Vec<(u16, u16)>], &[u64]),
+    (netuids, weights, version_keys): (&[u16], &[Row], &[u64]),
 ) -> CallResult {
     ensure([weights.len(), version_keys.len()] == [netuids.len(); 2], CallError::InputLengthsUnequal)?;
     let calls = netuids.iter().zip(weights).zip(version_keys).map(|((&netuid, row), &version_key)| {

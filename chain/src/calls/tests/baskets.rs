@@ -44,7 +44,7 @@ impl Bare {
     fn earn(&mut self, hotkey: &str, netuid: u16, amount: Alpha) {
         self.change(|state| {
             subnets::update(state, netuid, |subnet| {
-                subnet.alpha_out = subnet.alpha_out.saturating_add(amount)
+                subnet.alpha_out = subnet.alpha_out.saturating_add(amount);
             });
             baskets::credit(state, netuid, &account(hotkey), amount);
         });
@@ -459,7 +459,7 @@ fn random_histories_pay_out_the_whole_basket() {
                 _ => {
                     net.change(|state| {
                         subnets::update(state, netuid, |one| {
-                            one.alpha_out = one.alpha_out.saturating_add(amount)
+                            one.alpha_out = one.alpha_out.saturating_add(amount);
                         });
                         baskets::credit(state, netuid, &hotkey, amount);
                     });

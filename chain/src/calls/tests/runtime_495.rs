@@ -185,7 +185,7 @@ fn a_slot_on_root_costs_tao_and_lends_to_every_owner() {
 fn a_full_root_replaces_the_poorest_member_that_is_not_immune() {
     let mut net = Bare::of_495();
     with_root(&mut net, |root| {
-        (root.max_allowed_uids, root.immunity_period, root.target_registrations) = (4, 3, 9)
+        (root.max_allowed_uids, root.immunity_period, root.target_registrations) = (4, 3, 9);
     });
     net.next_block();
     net.must("//Eve", join_root("//new"));

@@ -61,11 +61,11 @@ pub(crate) fn review(state: &mut Overlay<'_>, events: &[Event]) {
             | Event::AlphaBurned { hotkey, .. }
             | Event::AlphaRecycled { hotkey, .. } => lost.extend([hotkey]),
             Event::StakeAdded { hotkey, .. } | Event::BasketStakedIn { hotkey, .. } => {
-                gained.extend([hotkey])
+                gained.extend([hotkey]);
             }
             Event::HotkeySwapped { old_hotkey, new_hotkey, .. }
             | Event::HotkeySwappedOnSubnet { old_hotkey, new_hotkey, .. } => {
-                lost.extend([old_hotkey, new_hotkey])
+                lost.extend([old_hotkey, new_hotkey]);
             }
             _ => {}
         }

@@ -252,7 +252,7 @@ fn a_block_opens_16_commitments() {
     let commitment = Commitment { block: 0, fields: vec![locked(b"model", 1)] };
     change(&mut chain, |state| {
         (0..20).for_each(|key| {
-            identities::replace_commitment(state, NETUID, &AccountId([key; 32]), Some(&commitment))
+            identities::replace_commitment(state, NETUID, &AccountId([key; 32]), Some(&commitment));
         });
     });
     let left = [1, 2].map(|height| {

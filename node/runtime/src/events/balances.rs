@@ -46,16 +46,16 @@ pub(super) fn report(records: &mut Records, movements: &[Movement]) {
                 records.add(&Public::Transfer { from, to, amount: amount.units() });
             }
             Movement::Deposit { who, amount } => {
-                records.add(&Public::Deposit { who, amount: amount.units() })
+                records.add(&Public::Deposit { who, amount: amount.units() });
             }
             Movement::Withdraw { who, amount } => {
-                records.add(&Public::Withdraw { who, amount: amount.units() })
+                records.add(&Public::Withdraw { who, amount: amount.units() });
             }
             Movement::Reserved { who, amount } => {
-                records.add(&Public::Reserved { who, amount: amount.units() })
+                records.add(&Public::Reserved { who, amount: amount.units() });
             }
             Movement::Unreserved { who, amount } => {
-                records.add(&Public::Unreserved { who, amount: amount.units() })
+                records.add(&Public::Unreserved { who, amount: amount.units() });
             }
             Movement::Created { account, balance } => {
                 records.add(&Public::NewAccount { account });
@@ -68,7 +68,7 @@ pub(super) fn report(records: &mut Records, movements: &[Movement]) {
                 }
             }
             Movement::Mined { netuid, index, amount } => {
-                records.mined.entry((netuid, index)).or_default().push(amount)
+                records.mined.entry((netuid, index)).or_default().push(amount);
             }
             Movement::EndOfFee | Movement::EndOfItem | Movement::EndOfPart => {}
         }

@@ -20,9 +20,14 @@ pub use read::{broken, read, read_setup};
 pub use run::{Report, run, start};
 pub use runtime::name_runtime;
 
-/// The bundled scenarios, in reading order. Each scenario has a `fails_if` table, which describes an edit that must
-/// make the scenario fail. The tests run each scenario with and without that edit.
-pub const LIBRARY: [(&str, &str); 53] = [
+/// The names and files of the bundled scenarios, in reading order. Each scenario has a `fails_if` table, which
+/// describes an edit that must make the scenario fail. The tests run each scenario with and without that edit.
+pub fn library() -> impl Iterator<Item = &'static (&'static str, &'static str)> + Clone {
+    LIBRARY.iter().chain(LATER)
+}
+
+/// The first scenarios of the [`library`]. Their number is part of a released type, so new ones go into `LATER`.
+pub const LIBRARY: [(&str, &str); 39] = [
     ("first-epoch", include_str!("../../../scenarios/first-epoch.toml")),
     ("clipping", include_str!("../../../scenarios/clipping.toml")),
     ("late-mover", include_str!("../../../scenarios/late-mover.toml")),
@@ -62,6 +67,9 @@ pub const LIBRARY: [(&str, &str); 53] = [
     ("proposal-flood", include_str!("../../../scenarios/proposal-flood.toml")),
     ("harmful-payload", include_str!("../../../scenarios/harmful-payload.toml")),
     ("second-call-fails", include_str!("../../../scenarios/second-call-fails.toml")),
+];
+
+const LATER: &[(&str, &str)] = &[
     ("emission-gate", include_str!("../../../scenarios/emission-gate.toml")),
     ("owner-split", include_str!("../../../scenarios/owner-split.toml")),
     ("basket-holds-alpha", include_str!("../../../scenarios/basket-holds-alpha.toml")),
@@ -80,13 +88,13 @@ pub const LIBRARY: [(&str, &str); 53] = [
 
 /// The file of a bundled scenario.
 pub fn bundled(name: &str) -> Option<&'static str> {
-    LIBRARY.iter().find(|(known, _)| *known == name).map(|(_, text)| *text)
+    library().find(|(known, _)| *known == name).map(|(_, text)| *text)
 }
 
 #[cfg(test)]
 mod tests {
     use super::{
-        Checked, LIBRARY,
+        Checked,
         backend::CallBuilder,
         file::{BackendKind, When},
         read::{broken, check_backend, read, read_setup},
@@ -422,7 +430,7 @@ do = { crash = "n0" }
     }
 
     fn library() -> impl Iterator<Item = (Checked, Checked)> {
-        LIBRARY.iter().map(|(name, text)| {
+        super::library().map(|(name, text)| {
             let checked = read(text).unwrap_or_else(|error| panic!("{name}: {error}"));
             assert_eq!(checked.scenario.name.get_ref(), name);
             let broken = broken(&checked).unwrap_or_else(|| panic!("{name} has no `fails_if` table"));

@@ -148,6 +148,7 @@ pub(in crate::cli) fn unit(event: &str, field: &str) -> Option<char> {
         }
         ("AlphaRecycled" | "AlphaBurned" | "StakeLocked", "amount")
         | ("StakeRemoved", "fee")
+        | ("CollateralLocked" | "MinCollateralSet", "locked" | "total_locked" | "min_locked")
         | (_, "alpha" | "alpha_in" | "alpha_out" | "amounts" | "incentive" | "score") => Some('α'),
         (
             _,

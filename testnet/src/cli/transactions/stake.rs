@@ -299,6 +299,10 @@ fn transfer_stake(to: TransferStake, signer: AccountId) -> Result<Call, ApiError
 }
 
 #[derive(Args)]
+#[command(
+    override_usage = "taonet stake move-limit [OPTIONS] --dest-hotkey <ACCOUNT> -u <N> --dest-netuid <N>\n       \
+                            --amount <ALPHA> --limit-price <RATIO>"
+)]
 struct MoveStakeLimit {
     /// The hotkey that the stake leaves [default: the signer]
     #[arg(long, value_name = "ACCOUNT")]

@@ -105,7 +105,7 @@ fn without_a_lock_share_nothing_is_locked() {
 fn only_a_purchase_of_collateral_must_fill_within_five_percent() {
     let mut chain = network(&TERMS);
     chain.edit(|state| {
-        subnets::update(state, 1, |subnet| subnet.pool = Pool::new(Tao::whole(400), Alpha::whole(400)))
+        subnets::update(state, 1, |subnet| subnet.pool = Pool::new(Tao::whole(400), Alpha::whole(400)));
     });
     chain.refuses(MINER, register(), SlippageTooHigh);
     chain.succeeds(OWNER, set("collateral_lock_share", "0"));

@@ -163,6 +163,8 @@ fn add_step_event(event: &StepEvent, epoch: &mut Epoch, ran: &EpochRun, names: &
     }
 }
 
+const ROOT_RECYCLED: &str = "root dividends recycled";
+
 /// The name of a kind of payment, and the sum to which it belongs.
 fn kind(payment: Payment, sums: &mut Sums) -> (&'static str, &mut u64) {
     match payment {
@@ -174,7 +176,7 @@ fn kind(payment: Payment, sums: &mut Sums) -> (&'static str, &mut u64) {
         Payment::Stakers => ("dividends to stakers", &mut sums.stakers),
         Payment::RootTake => ("take of root dividends", &mut sums.takes),
         Payment::RootStakers => ("root dividends to claim", &mut sums.root),
-        Payment::RootRecycled => ("root dividends recycled", &mut sums.withheld),
+        Payment::RootRecycled => (ROOT_RECYCLED, &mut sums.withheld),
     }
 }
 
@@ -293,6 +295,8 @@ fn unearned(epoch: &Epoch, idle: u64) -> Vec<Unearned> {
     let whole = u128::from((miners + validators + root).max(1));
     let idle = u64::try_from(u128::from(for_miners) * u128::from(idle) / whole).unwrap_or(u64::MAX);
     let nobody = |paid: fn(&EarnedBy) -> f64| epoch.earned.iter().all(|earned| paid(earned) == 0.0);
+    let is_recycled = epoch.payments.iter().any(|paid| paid.reason == ROOT_RECYCLED);
+    let root = if is_recycled { 0 } else { root };
     let parts = [
         (epoch.sums.owner == 0, owner, "the subnet has no owner with a hotkey"),
         (true, for_miners.saturating_sub(mined).min(idle), "in one mechanism, no miner earned anything"),

@@ -38,7 +38,7 @@ pub fn shares(all: &[Shares], name: &dyn Fn(&AccountId) -> String) -> String {
         match one.claim {
             0 => step!(page, " a claim", "pays nothing until the part is worth {} τ", exact(one.threshold)),
             claim => {
-                step!(page, " a claim", "sells that part for {} τ of root stake: {command}", amount(claim))
+                step!(page, " a claim", "sells that part for {} τ of root stake: {command}", amount(claim));
             }
         }
         if one.claim > 0 && one.forfeited > 0 {

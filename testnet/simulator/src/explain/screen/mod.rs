@@ -299,7 +299,7 @@ fn of_subnet(page: &mut Page, subnet: &SubnetEmission, rule: &str, rules: &Newer
     match split {
         Some(split) => newer::split(page, split),
         None => {
-            page.formula("after the owner's cut, miners get one half; validators and root share the other")
+            page.formula("after the owner's cut, miners get one half; validators and root share the other");
         }
     }
     let aside = subnet.set_aside;
