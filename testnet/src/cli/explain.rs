@@ -164,7 +164,7 @@ impl Explain {
             Topic::Weight(pair) => node()?.pair(&pair, screen::weight)?,
             Topic::Bond(pair) => node()?.pair(&pair, screen::bond)?,
             Topic::Payment { kind, netuid } => {
-                node()?.payment(&kind, netuid.unwrap_or_else(names::first_netuid))?
+                node()?.payment(&kind, netuid.unwrap_or_else(names::first_netuid))?;
             }
             Topic::Scores(of) => node()?.scores(&of)?,
             Topic::Stake { account } => node()?.stake(account)?,

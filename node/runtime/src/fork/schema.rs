@@ -139,7 +139,7 @@ impl Schema {
         let (Some(own), Some(theirs)) = (self.unwrapped(own), other.unwrapped(theirs)) else { return false };
         let same = |own, theirs| depth < MAX_DEPTH && self.is_same(other, (own, theirs), depth + 1);
         let same_fields = |own: Fields<'_>, theirs: Fields<'_>| {
-            let agree = |((name, own), (their_name, theirs)): (&(Option<&str>, Id), &(Option<&str>, Id))| {
+            let agree = |((name, own), (their_name, theirs)): (&Named<'_>, &Named<'_>)| {
                 let is_renamed = name.zip(*their_name).is_some_and(|(name, theirs)| name != theirs);
                 !is_renamed && same(*own, *theirs)
             };
@@ -168,7 +168,9 @@ impl Schema {
 }
 
 /// The names and types of fields.
-type Fields<'a> = Vec<(Option<&'a str>, Id)>;
+type Fields<'a> = Vec<Named<'a>>;
+
+type Named<'a> = (Option<&'a str>, Id);
 
 fn named(fields: &[Field]) -> Fields<'_> {
     fields.iter().map(|(name, id, ..)| (name.as_deref(), *id)).collect()

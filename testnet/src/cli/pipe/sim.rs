@@ -109,6 +109,7 @@ pub(super) enum Until {
 }
 
 /// An entry of the journal.
+#[allow(clippy::large_enum_variant, reason = "nearly all entries are of the large kind")]
 enum Step {
     Send(Keypair, Call),
     Stop(String, bool),
