@@ -71,7 +71,7 @@ fn read(chain: &MemoryChain, source: &mut Source, netuid: u16) -> Result<Genesis
         match convert(source, netuid)? {
             Ok(genesis) => return Ok(genesis),
             Err(keys) => {
-                source.values.extend(keys.into_iter().map(|key| (key.clone(), storage::value(&at, &key))))
+                source.values.extend(keys.into_iter().map(|key| (key.clone(), storage::value(&at, &key))));
             }
         }
     }
