@@ -17,6 +17,7 @@ pub mod load;
 pub mod network;
 #[cfg(feature = "processes")]
 pub mod screen;
+#[cfg(feature = "processes")]
 mod shim;
 
 #[doc(hidden)]

@@ -186,7 +186,7 @@ fn a_seed_has_one_digest() {
         assert_eq!(first, second, "seed {seed}");
         first.digest
     });
-    assert_eq!(digests, [0x7d0f_2b02_be7d_df40, 0x61ff_4a56_d174_dd10], "the digests are now {digests:#x?}");
+    assert_eq!(digests, [0x2d29_98aa_6a74_8af6, 0xbb6a_8af8_f776_c8ad], "the digests are now {digests:#x?}");
 }
 
 /// A valid genesis state, and a broken copy from which one funded account was deleted.

@@ -95,17 +95,21 @@ const fees = await http.send("eth_feeHistory", ["0x2", number, [50]]);
 assert.deepEqual(fees.reward.flat().map(BigInt), [0n, 3n * GWEI]);
 assert.equal(fees.gasUsedRatio[1], Number(second.gasUsed) / 75_000_000);
 
-// Filters outlive a revert, and report it as a reorganization.
+// Filters and subscriptions outlive a revert, and report it as a reorganization.
 const logs = await http.send("eth_newFilter", [{ address: logger }]);
 const blocks = await http.send("eth_newBlockFilter", []);
 const changes = (id) => http.send("eth_getFilterChanges", [id]);
 const pings = async () => (await changes(logs)).map((log) => [Number(log.data), log.removed]);
 const kept = await ping(3);
 await taonet("dev", "checkpoint", "before");
+const [lasting, subscribed] = [new ethers.WebSocketProvider(socketUrl), collector()];
+const told = (log) => subscribed.add([Number(log.data), log.removed]);
+await installed(lasting, "eth_subscribe", () => lasting.on({ address: logger }, told));
 const lost = [await ping(4), await ping(5)];
 assert.deepEqual(await pings(), [[3, false], [4, false], [5, false]]);
 assert.deepEqual(await changes(blocks), [kept, ...lost].map((one) => one.blockHash));
 await polled.until(5);
+await subscribed.until(2);
 await taonet("dev", "revert", "before");
 await assert.rejects(http.getLogs({ fromBlock: lost[1].blockNumber }), /beyond current head/);
 const again = [await ping(6), await ping(7), await ping(8)];
@@ -115,6 +119,8 @@ assert.deepEqual(await pings(), []);
 // ethers does not pass removed logs to this listener.
 assert.deepEqual((await polled.until(8)).slice(5), [[6n, false], [7n, false], [8n, false]]);
 await http.removeAllListeners();
+assert.deepEqual((await subscribed.until(5)).slice(2), [[4, true], [5, true], [6, false]]);
+await lasting.destroy();
 
 // State overrides. This contract returns its first two words and its balance.
 const code = "5f545f526001546020524760405260605ff3";

@@ -163,6 +163,20 @@ fn a_transaction_makes_a_block_and_nothing_else_does() {
 }
 
 #[test]
+fn instant_blocks_with_a_receipt_survive_the_killing_of_all_nodes() {
+    let home = Home::new();
+    home.up(&["--bare", "--blocks", "instant", "--nodes", "4"]);
+    for round in 1..=2 {
+        (0..10).for_each(|_| drop(home.json(&["--json", "dev", "fund", "//Zed", "1"])));
+        for node in ["n3", "n2", "n1", "n0"] {
+            home.json(&["--json", "net", "kill", node]);
+        }
+        home.json(&["--json", "restart", "all"]);
+        assert_eq!(balance(&home, "//Zed"), round * 10_000_000_000);
+    }
+}
+
+#[test]
 fn a_warp_until_the_halving_ends_with_the_block_that_emits_half() {
     let home = Home::new();
     home.up(&["--bare", "--blocks", "instant", "--nodes", "1"]);
