@@ -103,8 +103,11 @@ const pings = async () => (await changes(logs)).map((log) => [Number(log.data), 
 const kept = await ping(3);
 await taonet("dev", "checkpoint", "before");
 const [lasting, subscribed] = [new ethers.WebSocketProvider(socketUrl), collector()];
-const told = (log) => subscribed.add([Number(log.data), log.removed]);
-await installed(lasting, "eth_subscribe", () => lasting.on({ address: logger }, told));
+await lasting.send("eth_subscribe", ["logs", { address: logger }]);
+lasting.websocket.addEventListener("message", ({ data }) => {
+  const log = JSON.parse(data).params?.result;
+  if (log) subscribed.add([Number(log.data), log.removed]);
+});
 const lost = [await ping(4), await ping(5)];
 assert.deepEqual(await pings(), [[3, false], [4, false], [5, false]]);
 assert.deepEqual(await changes(blocks), [kept, ...lost].map((one) => one.blockHash));
