@@ -11,7 +11,7 @@ from contextlib import ExitStack, closing
 from pathlib import Path
 from typing import Any
 
-from ._api import AnyNetwork
+from ._api import DEVELOPMENT_ACCOUNTS, AnyNetwork
 from ._chain import Metagraph, Neuron
 from ._description import Function, Source, describe, drop_functions, invalid, locate
 from ._governance import GovernanceQueries
@@ -51,6 +51,13 @@ class Network(GovernanceQueries, AnyNetwork):
         return json.loads(call(["--json", *words], self._env))
 
     _query = run
+
+    def _coldkey(self, name: str) -> str:
+        """Names a new key at once. The pipe would find the name in the network's folder only a moment later."""
+        key = super()._coldkey(name)
+        if key == f"//{name}" and name.lower() not in DEVELOPMENT_ACCOUNTS and name not in self._neurons:
+            self._pipe.name(f"{name}.cold", key)
+        return key
 
     def send(self, *words: object) -> Any:
         """Sends the transaction of a command, makes its block, and returns its receipt."""
