@@ -83,6 +83,11 @@ test-neuron: build
 lint-workflows:
 	@actionlint .github/workflows/*.yml testnet/skeleton/ci.yml testnet/python/skeleton/ci.yml
 
+# The book as a site in target/book; it fails on a dead link. It needs Python, and installs mdBook once.
+.PHONY: book
+book:
+	@python3 -B scripts/book.py
+
 # ruff, mypy and ESLint. It needs Python and Node.js.
 lint-scripts:
 	@sh scripts/lint.sh
@@ -116,7 +121,7 @@ scenarios: build
 	@$(TARGET)/release/taonet scenario run --broken $(ARGS)
 	@$(TARGET)/release/taonet scenario run --on processes $(ARGS)
 
-# Breaks one line of the consensus code at a time and expects a test to fail; see docs/book/agreement.md.
+# Breaks one line of the consensus code at a time and expects a test to fail.
 mutations:
 	@sh scripts/mutations.sh $(ARGS)
 
