@@ -5,18 +5,24 @@
 //! 2. A folder is accepted only if it is not a symbolic link and belongs to this user.
 //! 3. A file is replaced atomically: the new contents go into a temporary file in the same folder, and that file is
 //!    then renamed. Only its owner can read the new file.
+//!
+//! These rules are for the files that taonet keeps. For a file that a user names, there are [`read_text`],
+//! [`write()`] and [`create`].
+
+mod text;
+mod write;
+
+pub use text::{MAX_DATA_BYTES, MAX_FILE_BYTES, decode, read_bytes, read_text};
+pub use write::{create, write};
 
 use rustix::{fs::OFlags, process::geteuid};
 use std::{
     ffi::OsString,
     fs::{self, File, Metadata},
-    io::{self, Read, Write},
+    io::{self, Write},
     os::unix::fs::{MetadataExt, OpenOptionsExt},
     path::{Path, PathBuf},
 };
-
-/// The size limit for reading a file. Even the description of the largest test network is only a few hundred kilobytes.
-const MAX_FILE_BYTES: u64 = 8 << 20;
 
 /// Reads a text file that the current user owns.
 ///
@@ -25,33 +31,31 @@ const MAX_FILE_BYTES: u64 = 8 << 20;
 pub fn read_own(path: &Path) -> io::Result<String> {
     let file = open(path, OFlags::NOFOLLOW)?;
     check_owner(&file.metadata()?)?;
-    read_regular(file)
+    String::from_utf8(read_regular(&file, MAX_DATA_BYTES)?).map_err(|_| invalid("it is not UTF-8"))
 }
 
 /// Reads a text file without checking who owns it. The path may be untrusted, for example if it comes from another
-/// user's settings.
+/// user's settings. The text is decoded as in [`read_text`].
 ///
 /// # Errors
 /// `InvalidData` if it is too long or not a regular file.
 pub fn read(path: &Path) -> io::Result<String> {
-    read_regular(open(path, OFlags::empty())?)
+    let bytes = read_regular(&open(path, OFlags::empty())?, MAX_FILE_BYTES)?;
+    text::text_of(&bytes).map_err(|(line, sentence)| match line {
+        Some(line) => invalid(&format!("line {line}: {sentence}")),
+        None => invalid(&sentence),
+    })
 }
 
 fn open(path: &Path, more: OFlags) -> io::Result<File> {
     File::options().read(true).custom_flags(flags(OFlags::NONBLOCK | more)).open(path)
 }
 
-fn read_regular(file: File) -> io::Result<String> {
-    let about = file.metadata()?;
-    if !about.is_file() {
+fn read_regular(file: &File, limit: u64) -> io::Result<Vec<u8>> {
+    if !file.metadata()?.is_file() {
         return Err(invalid("it is not a regular file"));
     }
-    if about.len() > MAX_FILE_BYTES {
-        return Err(invalid("it is too long"));
-    }
-    let mut text = String::new();
-    file.take(MAX_FILE_BYTES).read_to_string(&mut text)?;
-    Ok(text)
+    text::at_most(file, limit)
 }
 
 /// Checks that `path` is a folder that the current user owns.
@@ -74,8 +78,8 @@ pub fn replace(path: &Path, bytes: &[u8]) -> io::Result<()> {
     }
     // `create_new` neither opens an existing file nor follows a link.
     let mut file = File::options().write(true).create_new(true).mode(0o600).open(&beside)?;
-    file.write_all(bytes)?;
-    fs::rename(beside, path)
+    let written = file.write_all(bytes).and_then(|()| fs::rename(&beside, path));
+    written.inspect_err(|_| drop(fs::remove_file(&beside)))
 }
 
 /// Opens a file to append to it; refuses a symbolic link.
@@ -119,7 +123,7 @@ mod tests {
         read_own(&file("link")).expect_err("a link");
         mknodat(CWD, file("pipe"), FileType::Fifo, Mode::RUSR | Mode::WUSR, 0).expect("a pipe");
         assert_eq!(read_own(&file("pipe")).expect_err("a pipe").kind(), io::ErrorKind::InvalidData);
-        File::create(file("long")).and_then(|long| long.set_len(MAX_FILE_BYTES + 1)).expect("a long file");
+        File::create(file("long")).and_then(|long| long.set_len(MAX_DATA_BYTES + 1)).expect("a long file");
         assert_eq!(read_own(&file("long")).expect_err("too long").kind(), io::ErrorKind::InvalidData);
         // Only root can change the owner of a file.
         if geteuid().is_root() {
