@@ -17,8 +17,10 @@
 //!    miner therefore scores 0.5 on average. The factor 2 leaves room for higher scores in rounds where the baseline
 //!    does badly.
 //!
-//! [`subnets`] has the built-in subnets with their data and their miners.
+//! [`subnets`] has the built-in subnets with their data and their miners. [`questions`] reads a validator's own
+//! questions.
 
+pub mod questions;
 pub mod subnets;
 #[cfg(test)]
 mod tests;

@@ -13,7 +13,11 @@
 //! method is `1 - loss / baseline_loss`, where the loss measures the error of the method's beliefs. A test checks the
 //! table.
 
-use super::{Belief, Beliefs, Example, GAP, Judge, MAX_QUESTIONS, Model, Question, WHOLE, words};
+use super::{
+    Belief, Beliefs, Example, GAP, Judge, MAX_QUESTIONS, Model, Question, WHOLE,
+    questions::{examples, lines},
+    words,
+};
 use crate::{
     Error,
     neurons::{
@@ -36,10 +40,6 @@ const HEALTH: &str = include_str!("../../../data/health.txt");
 /// The number of questions per round in the `text` subnet and in custom subnets. It is small, so that language models
 /// can answer in time.
 const TEXT_QUESTIONS: usize = 16;
-
-/// The maximum length, in bytes, of a line in a validator's own question file. The limit ensures that the questions of
-/// a round fit into one HTTP body.
-const MAX_LINE_BYTES: usize = 900;
 
 /// A built-in subnet.
 #[derive(Debug)]
@@ -195,42 +195,25 @@ impl BuiltIn {
             // miner that knew the seed could rule them out. So the seed is derived from the question file, which miners
             // do not have.
             let seed = questions.bytes().fold(0, |seed, byte| SplitMix64(seed ^ u64::from(byte)).next());
-            return Ok(gaps(lines(&questions.to_lowercase())?, &bigrams(), seed));
+            let text = questions.to_lowercase();
+            return Ok(gaps(lines(&text)?.into_iter().map(|(_, line)| line), &bigrams(), seed));
         }
         let options = labels(if let Data::Samples(file) = self.data { file } else { SEE });
-        let examples = examples(questions, &options)?;
-        examples.iter().try_for_each(|example| self.check(&example.question.input))?;
-        let are_known = examples.iter().all(|example| options.contains(&example.truth));
-        are_known
-            .then_some(examples)
-            .ok_or_else(|| Error::expected("each label to be one of the subnet's labels"))
+        examples(questions, &options, |example| {
+            self.check(&example.question.input)?;
+            let unknown = || Error::expected(&format!("one of the subnet's labels: {}", options.join(", ")));
+            options.contains(&example.truth).then_some(()).ok_or_else(unknown)
+        })
     }
 }
 
-/// The task of a subnet that is not built in and has its own questions. Each line of `questions` is the right answer, a
-/// space, and the input. The baseline knows only how frequent each answer is. The task has no built-in miner methods.
+/// The task of a subnet that is not built in and has its own questions. The baseline knows only how frequent each
+/// answer is. The task has no built-in miner methods.
 fn custom(questions: &str) -> Result<AnyTask, Error> {
-    let test_set = examples(questions, &[])?;
+    let test_set = examples(questions, &[], |_| Ok(()))?;
     let prior = Belief::new(test_set.iter().map(|example| (example.truth.as_str(), 1)));
     let judge = Judge::new(test_set, &Model::new(move |_| prior.clone()), TEXT_QUESTIONS)?;
     Ok(TaskRegistry::<Beliefs>::new(judge).into())
-}
-
-/// The lines that are not empty.
-fn lines(text: &str) -> Result<impl Iterator<Item = &str>, Error> {
-    let lines = text.trim_start_matches('\u{feff}').lines().map(str::trim).filter(|line| !line.is_empty());
-    let are_short = lines.clone().all(|line| line.len() <= MAX_LINE_BYTES);
-    are_short.then_some(lines).ok_or_else(|| Error::expected("lines of at most 900 bytes"))
-}
-
-fn examples(text: &str, options: &[String]) -> Result<Vec<Example>, Error> {
-    let example = |line: &str| {
-        let (truth, input) = line.split_once([' ', '\t'])?;
-        let question = Question { input: input.trim().to_owned(), options: options.to_vec() };
-        Some(Example { question, truth: truth.to_owned() })
-    };
-    let examples: Option<_> = lines(text)?.map(example).collect();
-    examples.ok_or_else(|| Error::expected("lines of the form `ANSWER INPUT`"))
 }
 
 fn labels(file: &str) -> Vec<String> {
@@ -240,7 +223,7 @@ fn labels(file: &str) -> Vec<String> {
 
 /// The training set and the test set of a built-in file.
 fn halves(file: &str) -> (Vec<Example>, Vec<Example>) {
-    let mut training = examples(file, &labels(file)).unwrap_or_default();
+    let mut training = examples(file, &labels(file), |_| Ok(())).unwrap_or_default();
     let test = training.split_off(training.len() / 2);
     (training, test)
 }
