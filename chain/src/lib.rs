@@ -54,6 +54,7 @@ pub mod state;
 pub mod step;
 #[cfg(test)]
 mod testing;
+pub mod text;
 pub mod transaction;
 pub mod vote;
 

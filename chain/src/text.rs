@@ -1,0 +1,52 @@
+//! Keeps text from doing anything but being read, in a terminal, a page, a table or a printed command.
+
+use std::borrow::Cow;
+
+/// Whether a character acts on the text around it: a C0 or C1 control, a separator of lines or paragraphs, or one of
+/// Unicode's controls of direction, which can reverse the rest of a line.
+pub fn is_control(one: char) -> bool {
+    one.is_control()
+        || matches!(one, '\u{61c}' | '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
+}
+
+/// Writes each control character as an escape, such as `\n` or `\u{202e}`. The result is one line.
+pub fn printable(text: &str) -> Cow<'_, str> {
+    replaced(text, is_control, |one| one.escape_default().collect())
+}
+
+/// Like [`printable`], but keeps line breaks and tabs.
+pub fn printable_lines(text: &str) -> Cow<'_, str> {
+    replaced(text, is_control_in_lines, |one| one.escape_default().collect())
+}
+
+/// Writes each control character in the strings of a JSON document as an escape, such as `\u202e`. The document keeps
+/// its meaning, and YAML reads its strings in the same way. YAML also needs escapes for U+FFFE and U+FFFF.
+pub fn printable_json(json: &str) -> Cow<'_, str> {
+    let needs_escape = |one| is_control_in_lines(one) || matches!(one, '\u{feff}' | '\u{fffe}' | '\u{ffff}');
+    replaced(json, needs_escape, |one| format!("\\u{:04x}", u32::from(one)))
+}
+
+fn is_control_in_lines(one: char) -> bool {
+    is_control(one) && one != '\n' && one != '\t'
+}
+
+fn replaced(text: &str, which: fn(char) -> bool, with: fn(char) -> String) -> Cow<'_, str> {
+    if !text.contains(which) {
+        return text.into();
+    }
+    text.chars().map(|one| if which(one) { with(one) } else { one.into() }).collect::<String>().into()
+}
+
+/// Quotes a word for the shell, if necessary.
+///
+/// ```
+/// use taonet_chain::text::quoted;
+/// assert_eq!([quoted("a.toml"), quoted("a b"), quoted("it's"), quoted("")], ["a.toml", "'a b'", r"'it'\''s'", "''"]);
+/// ```
+pub fn quoted(word: &str) -> String {
+    let plain = |sign: char| sign.is_alphanumeric() || "-_./:@%+,=".contains(sign);
+    if !word.is_empty() && word.chars().all(plain) {
+        return word.to_owned();
+    }
+    format!("'{}'", word.replace('\'', r"'\''"))
+}
