@@ -10,6 +10,7 @@
 mod functions;
 mod node;
 mod reads;
+mod report;
 mod sim;
 
 use super::{
@@ -60,6 +61,8 @@ enum Request {
     Next { netuid: u16, height: Option<u64> },
     /// Reads the chain.
     Get(reads::Get),
+    /// The HTML report of the blocks so far.
+    Report { about: String },
     /// Controls the simulated network.
     Sim(sim::Control),
 }
@@ -108,7 +111,13 @@ impl Pipe<'_> {
                 })?;
                 Ok(json!([param.unit, matches!(param.scope, Scope::Network)]))
             }
-            (Request::Name { name, uri }, _) => Ok(json!(names::learn(&name, &uri)?)),
+            (Request::Name { name, uri }, sim) => {
+                let account = names::learn(&name, &uri)?;
+                if sim.is_none() {
+                    self.node.remember(name, uri);
+                }
+                Ok(json!(account))
+            }
             (Request::Simulate { description }, sim) => {
                 Ok(sim.insert(sim::Simulation::new(checked(&description)?.1)?).neurons())
             }
@@ -128,6 +137,8 @@ impl Pipe<'_> {
             (Request::Next { netuid, height }, _) => self.node.next(netuid, height),
             (Request::Get(get), Some(sim)) => get.from(sim),
             (Request::Get(get), None) => self.node.get(&get),
+            (Request::Report { about }, Some(sim)) => Ok(sim.report(about).map_err(of_harness)?.into()),
+            (Request::Report { about }, None) => self.node.report(about),
             (Request::Sim(control), Some(sim)) => sim.control(control),
             (Request::Sim(_), None) => {
                 Err(ApiError::invalid("the simulated network has ended", "Start a new one."))

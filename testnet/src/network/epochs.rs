@@ -23,7 +23,7 @@ use crate::screen::Screen;
 use serde::Serialize;
 use std::{
     collections::{BTreeMap, BTreeSet},
-    fmt,
+    env, fmt,
     net::SocketAddr,
     time::Duration,
 };
@@ -37,8 +37,14 @@ use tokio::{
     time::{Instant, sleep, timeout},
 };
 
-/// How long a neuron may take to start working. [`time_limit`] adds the time of the blocks that the neuron needs.
+/// How long a neuron may take to start working. The time of the blocks that the neuron needs is added.
 pub(super) const SERVING_TIMEOUT: Duration = Duration::from_secs(60);
+
+/// The environment variable whose duration replaces [`SERVING_TIMEOUT`].
+const TIMEOUT_VARIABLE: &str = "TAONET_NEURON_TIMEOUT";
+
+/// The environment variable with the names of the neurons that may crash, separated by commas.
+const MAY_CRASH_VARIABLE: &str = "TAONET_MAY_CRASH";
 
 /// A miner must publish its axon within this number of blocks.
 pub(super) const BLOCKS_TO_SERVE: u64 = 4;
@@ -130,6 +136,20 @@ impl From<&Subnet> for Pool {
     }
 }
 
+/// How long a neuron may take to start working, or to send what a block waits for.
+pub(super) fn serving_timeout() -> Result<Duration, ApiError> {
+    let Ok(text) = env::var(TIMEOUT_VARIABLE) else { return Ok(SERVING_TIMEOUT) };
+    let seconds = text.strip_suffix('s').and_then(|digits| digits.parse::<u32>().ok());
+    let invalid = || ApiError::invalid(format!("{TIMEOUT_VARIABLE} is no duration"), "Example: 300s");
+    seconds.map(|seconds| Duration::from_secs(seconds.into())).ok_or_else(invalid)
+}
+
+/// Whether a neuron has ended that was declared to crash. Nothing waits for it, and nothing fails because of it.
+pub(super) fn has_crashed_as_declared(neuron: &NeuronRecord) -> bool {
+    let is_named = |names: String| names.split(',').any(|name| name.trim() == neuron.name);
+    env::var(MAY_CRASH_VARIABLE).is_ok_and(is_named) && !neuron.is_running()
+}
+
 /// Waits until every neuron works. A built-in miner works once it has published its axon, unless its policy takes it
 /// offline. A custom miner works once a transaction of its hotkey has succeeded; if it has finished, one of its coldkey
 /// counts too. A custom validator works once it has set or committed weights.
@@ -143,7 +163,7 @@ pub async fn serving(node: &Node, record: &Record) -> Result<(), ApiError> {
 /// Like [`serving`], for neurons that were started after the block at `height`.
 pub(super) async fn serving_since(node: &Node, record: &Record, height: Option<u64>) -> Result<(), ApiError> {
     let failed = |error: ApiError| node.record.failure(format!("cannot read the neurons: {error}"));
-    let started = Instant::now();
+    let (started, patience) = (Instant::now(), serving_timeout()?);
     let mut blocks = node.client.blocks(height).await.map_err(failed)?;
     // The signers of successful transactions, and for how many blocks each finished program has not been working.
     let (mut signers, mut finished_for) = (BTreeSet::new(), BTreeMap::<&str, u64>::new());
@@ -153,11 +173,12 @@ pub(super) async fn serving_since(node: &Node, record: &Record, height: Option<u
             metagraphs.insert(netuid, node.client.metagraph(netuid).await.map_err(failed)?);
         }
         let late = record.neurons.iter().filter(|one| !works(one, &metagraphs[&one.netuid], &signers));
-        let late: Vec<&NeuronRecord> = late.collect();
+        let mut late: Vec<&NeuronRecord> = late.collect();
         let block = loop {
+            late.retain(|one| !has_crashed_as_declared(one));
             let mut error = ended(record).next().map(has_ended);
             for neuron in &late {
-                let limit = time_limit(neuron, &metagraphs[&neuron.netuid], record.slot_ms);
+                let limit = patience + time_of_blocks(neuron, &metagraphs[&neuron.netuid], record.slot_ms);
                 if finished_for.get(neuron.name.as_str()) > Some(&BLOCKS_AFTER_EXIT) {
                     error = error.or_else(|| Some(finished_early(neuron)));
                 } else if started.elapsed() > limit {
@@ -220,7 +241,7 @@ pub async fn serving_again(
         {
             return Ok(());
         }
-        let limit = time_limit(neuron, &metagraph, slot_ms);
+        let limit = serving_timeout()? + time_of_blocks(neuron, &metagraph, slot_ms);
         if started.elapsed() > limit {
             // A miner without an axon need not commit again what the chain has already.
             let has_committed = neuron.role != VALIDATOR && on_chain.axon.is_none() && nonce > 0;
@@ -228,7 +249,7 @@ pub async fn serving_again(
         }
         sleep(POLL_INTERVAL).await;
     }
-    if neuron.is_finished() { Ok(()) } else { Err(has_ended(neuron)) }
+    if neuron.is_finished() || has_crashed_as_declared(neuron) { Ok(()) } else { Err(has_ended(neuron)) }
 }
 
 /// The address of a neuron's axon, if it accepts connections.
@@ -288,16 +309,20 @@ pub(super) async fn parameter(client: &Client, netuid: u16, name: &str) -> Resul
     Ok(value.parse().unwrap_or((value == "true").into()))
 }
 
-/// How long a neuron may take to start working. A validator needs some epochs before it sets weights.
-fn time_limit(neuron: &NeuronRecord, metagraph: &Metagraph, slot_ms: u64) -> Duration {
+/// The time of the blocks that a neuron needs to start working. A validator needs some epochs before it sets weights.
+fn time_of_blocks(neuron: &NeuronRecord, metagraph: &Metagraph, slot_ms: u64) -> Duration {
     let tempo = metagraph.subnet.as_ref().map_or(0, |subnet| u64::from(subnet.tempo));
     let blocks = if neuron.role == VALIDATOR { EPOCHS_TO_WEIGHTS * tempo } else { BLOCKS_TO_SERVE };
-    SERVING_TIMEOUT + Duration::from_millis(blocks * slot_ms)
+    Duration::from_millis(blocks * slot_ms)
 }
 
-/// The neurons whose processes have ended, except those that have [finished](NeuronRecord::is_finished).
+/// The neurons whose processes have ended, except those that have [finished](NeuronRecord::is_finished) or that
+/// `TAONET_MAY_CRASH` names.
 pub fn ended(record: &Record) -> impl Iterator<Item = &NeuronRecord> {
-    record.neurons.iter().filter(|neuron| !neuron.is_running() && !neuron.is_finished())
+    record
+        .neurons
+        .iter()
+        .filter(|one| !one.is_running() && !one.is_finished() && !has_crashed_as_declared(one))
 }
 
 /// Checks that no neuron has ended. Ignores neurons for which `counts` returns `false`. If another command has

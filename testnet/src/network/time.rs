@@ -252,8 +252,18 @@ impl TimeControl {
     }
 
     /// Mines blocks on a held network, and calls `progress` with each progress report of the node.
-    pub async fn mine(&self, until: Until, mut progress: impl FnMut(&Mined)) -> Result<Mined, ApiError> {
-        let mut stream = self.client().mine(until, &self.validators).await?;
+    pub async fn mine(&self, until: Until, progress: impl FnMut(&Mined)) -> Result<Mined, ApiError> {
+        self.mine_for(&self.validators, until, progress).await
+    }
+
+    /// Like [`TimeControl::mine`], but keeps only these validators active.
+    async fn mine_for(
+        &self,
+        validators: &[String],
+        until: Until,
+        mut progress: impl FnMut(&Mined),
+    ) -> Result<Mined, ApiError> {
+        let mut stream = self.client().mine(until, validators).await?;
         while let Some(mined) = stream.message().await? {
             if mined.done {
                 return Ok(mined);
@@ -292,7 +302,10 @@ impl TimeControl {
                 pace.wait(self.client(), &record).await.map_err(request_failure)?;
             }
             before_block(self.client(), &mut record, Some(slot), |text| progress(&mined, Some(text))).await?;
-            mined = Mined { blocks, ..self.mine_one().await.map_err(request_failure)? };
+            mined = Mined {
+                blocks,
+                ..self.mine_one_for(&self.without_crashed(&record)).await.map_err(request_failure)?
+            };
             progress(&mined, None);
         }
         Ok(mined)
@@ -300,8 +313,19 @@ impl TimeControl {
 
     /// Mines a block, and waits until all nodes have it, because neurons connect to different nodes.
     pub(super) async fn mine_one(&self) -> Result<Mined, ApiError> {
-        let mined = self.mine(Until::Blocks(1), |_| {}).await?;
+        self.mine_one_for(&self.validators).await
+    }
+
+    async fn mine_one_for(&self, validators: &[String]) -> Result<Mined, ApiError> {
+        let mined = self.mine_for(validators, Until::Blocks(1), |_| {}).await?;
         self.wait_for_all(mined.height, TimeControl::time_limit(1), |_| {}).await.map(|()| mined)
+    }
+
+    /// The working validators, without those that have crashed since this command began. They must become inactive.
+    fn without_crashed(&self, record: &Record) -> Vec<String> {
+        let crashed = record.neurons.iter().filter(|one| super::epochs::has_crashed_as_declared(one));
+        let crashed: Vec<&String> = crashed.map(|one| &one.hotkey).collect();
+        self.validators.iter().filter(|hotkey| !crashed.contains(hotkey)).cloned().collect()
     }
 
     /// Waits until all nodes have the same block at `height`. Meanwhile, calls `progress` with the height of the

@@ -8,11 +8,12 @@
 //!    cut links.
 //! 3. If a custom miner has been registered for at least [`BLOCKS_TO_SERVE`] blocks, a block waits until the miner has
 //!    submitted its axon, or any other first transaction.
-//! 4. No block waits for a neuron that is paused, was killed or has finished. If a neuron has ended in another way,
-//!    mining fails. Other commands may pause, kill and restart neurons while a block waits.
+//! 4. No block waits for a neuron that is paused, was killed, has finished, or has crashed as `TAONET_MAY_CRASH`
+//!    allows. If a neuron has ended in another way, mining fails. Other commands may pause, kill and restart neurons
+//!    while a block waits.
 
 use super::{
-    epochs::{BLOCKS_TO_SERVE, SERVING_TIMEOUT, finished_early, lack, none_ended},
+    epochs::{BLOCKS_TO_SERVE, finished_early, has_crashed_as_declared, lack, none_ended, serving_timeout},
     failure::of_program,
     neurons::VALIDATOR,
     node::{NodeState, request_failure},
@@ -35,8 +36,10 @@ pub(super) async fn before_block(
     slot: Option<Duration>,
     mut waiting: impl FnMut(&str),
 ) -> Result<(), ApiError> {
-    let (started, in_scenario) = (Instant::now(), slot.is_none());
-    let is_excused = |one: &NeuronRecord| one.is_killed() || NodeState::of(one.process) == NodeState::Paused;
+    let (started, patience, in_scenario) = (Instant::now(), serving_timeout()?, slot.is_none());
+    let is_excused = |one: &NeuronRecord| {
+        one.is_killed() || has_crashed_as_declared(one) || NodeState::of(one.process) == NodeState::Paused
+    };
     let mut metagraphs = BTreeMap::new();
     for (index, neuron) in record.neurons.clone().iter().enumerate().filter(|(_, one)| one.is_awaited()) {
         // If the subnet was dissolved, there is no metagraph and nothing to wait for.
@@ -62,10 +65,9 @@ pub(super) async fn before_block(
                 break;
             }
             if let Some(missing) = missing {
-                if started.elapsed() > SERVING_TIMEOUT {
-                    let check = format!(
-                        "it has {missing} after {SERVING_TIMEOUT:?}, so the next block cannot be made"
-                    );
+                if started.elapsed() > patience {
+                    let check =
+                        format!("it has {missing} after {patience:?}, so the next block cannot be made");
                     return Err(of_program(neuron, check));
                 }
                 waiting(&format!(" waiting for {}, which has {missing}", neuron.name));

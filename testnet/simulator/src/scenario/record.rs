@@ -197,7 +197,7 @@ impl Series {
 
 impl Recording {
     /// Records a subnet after a block.
-    pub(super) fn subnet(&mut self, height: u64, subnet: &SubnetInfo) {
+    pub fn subnet(&mut self, height: u64, subnet: &SubnetInfo) {
         let (record, new) = (self.subnets.entry(subnet.netuid).or_default(), &subnet.last_block);
         record.name.clone_from(&subnet.name);
         record.last_block = height;
@@ -206,7 +206,7 @@ impl Recording {
     }
 
     /// Records an epoch with its explanations.
-    pub(super) fn epoch(&mut self, epoch: &Epoch) {
+    pub fn epoch(&mut self, epoch: &Epoch) {
         let SubnetRecord { epochs, explanations, .. } = self.subnets.entry(epoch.netuid).or_default();
         epochs.drain(..epochs.len().saturating_sub(MAX_EPOCHS - 1));
         epochs.push(epoch.into());
@@ -226,7 +226,8 @@ impl Recording {
         self.facts[index].1.push(height as f64, value);
     }
 
-    pub(super) fn add_marks(&mut self, marks: impl IntoIterator<Item = Mark>) {
+    /// Adds marks, up to their limit.
+    pub fn add_marks(&mut self, marks: impl IntoIterator<Item = Mark>) {
         self.marks.extend(marks);
         self.marks.truncate(MAX_MARKS);
     }

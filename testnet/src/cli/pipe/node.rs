@@ -8,6 +8,7 @@
 use super::{
     Answer,
     reads::{Chain, Get, Metagraph, OfState},
+    report,
 };
 use crate::cli::{
     commands::ChainCommand,
@@ -53,6 +54,21 @@ impl<'a> Node<'a> {
             Err(_) if was_connected && self.client.is_none() => self.with(|client| get.from(client)),
             answer => answer,
         }
+    }
+
+    /// Stores a name with the network, so that other commands show it too.
+    pub(super) fn remember(&self, name: String, uri: String) {
+        if let Some(record) = lookup::record(self.global) {
+            // If the name cannot be stored, other commands show the address instead.
+            let _ = record.add_names(vec![(name, uri)]);
+        }
+    }
+
+    pub(super) fn report(&mut self, about: String) -> Answer {
+        let global = self.global;
+        // The node may have restarted since the last request.
+        self.client = None;
+        self.with(|client| report::of_node(client, global, about).map(Value::from))
     }
 
     /// The metagraph, as soon as the last block is not at `height`.

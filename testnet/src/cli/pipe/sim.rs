@@ -6,12 +6,14 @@
 //! 2. All events, and the metagraph after each epoch, are kept.
 //! 3. Explaining an epoch takes longer than running it. So a run keeps only a journal of what Python did, and the
 //!    report runs the network again from that journal.
+//! 4. A long run ends with the Python process that has asked for it.
 
 use super::{
     Answer,
     functions::{self, Functions, Member, Vote},
     of_harness,
     reads::{self, Chain, Metagraph, OfState, Snapshot},
+    report,
 };
 use crate::cli::{
     commands::{Action, ChainCommand},
@@ -22,6 +24,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use std::{
     collections::{BTreeMap, BTreeSet},
+    os::unix::process::parent_id,
     sync::Arc,
 };
 use taonet_chain::{AccountId, Call, CallError, Event, Hash, Keypair, ledger::subnets, query, roles::Subnet};
@@ -32,11 +35,7 @@ use taonet_simulator::{
         NetworkSpec, Sim,
         keys::{self, KeyName},
     },
-    scenario::{
-        self, BackendKind, Report,
-        record::Recording,
-        report::{Page, html},
-    },
+    scenario::{BackendKind, record::Recording, report::html},
 };
 use taonet_subnets::neurons::{Policy, Uid};
 
@@ -95,9 +94,6 @@ pub(super) enum Control {
     Explain {
         netuid: u16,
     },
-    Report {
-        about: String,
-    },
 }
 
 #[derive(Clone, Copy, Deserialize)]
@@ -123,6 +119,8 @@ pub(super) struct Simulation {
     checkpoints: BTreeMap<String, World>,
     /// The hotkeys of each subnet, and whether they have an address, as Python last saw them.
     told: BTreeMap<u16, Vec<(AccountId, bool)>>,
+    /// The id of the Python process.
+    parent: u32,
 }
 
 /// Everything that a checkpoint restores.
@@ -183,7 +181,14 @@ impl Simulation {
             epochs: Vec::new(),
         };
         let genesis = first.genesis().hash();
-        Ok(Simulation { first, genesis, now, checkpoints: BTreeMap::new(), told: BTreeMap::new() })
+        Ok(Simulation {
+            first,
+            genesis,
+            now,
+            checkpoints: BTreeMap::new(),
+            told: BTreeMap::new(),
+            parent: parent_id(),
+        })
     }
 
     /// The neurons, with the keys that they have in the record of a network of processes.
@@ -259,7 +264,6 @@ impl Simulation {
                 let subnet = query::subnet(now.sim.state(), netuid).ok_or(CallError::SubnetNotExists)?;
                 now.sim.explain_epoch(&subnet.name).map_err(of_harness)?.into()
             }
-            Control::Report { about } => self.report(about).map_err(of_harness)?.into(),
         })
     }
 
@@ -292,6 +296,9 @@ impl Simulation {
             now.vote(&self.genesis, votes)?;
         }
         while !now.has_reached(until)? {
+            if parent_id() != self.parent {
+                return Err(ApiError::stopping());
+            }
             if std::mem::take(&mut now.must_serve) {
                 for (key, call) in now.functions.axons(&now.sim) {
                     now.send(key, call)?;
@@ -325,7 +332,7 @@ impl Simulation {
     }
 
     /// The HTML report of all blocks so far (rule 3).
-    fn report(&self, about: String) -> Result<String, HarnessError> {
+    pub(super) fn report(&self, about: String) -> Result<String, HarnessError> {
         let (mut sim, mut recording) = (self.first.clone(), Recording::default());
         let mut steps = self.now.journal.iter().peekable();
         loop {
@@ -350,20 +357,8 @@ impl Simulation {
                 "the network gave another result when it ran again; this is a bug",
             ));
         }
-        let mut scenario = scenario::read("schema = 1\nname = \"sim\"\ntime.until.blocks = 1")?.scenario;
-        (scenario.about, scenario.subnets) = (about, sim.setup().subnets.clone());
-        let report = Report {
-            scenario: "sim".to_owned(),
-            layer: BackendKind::Sim,
-            seed: sim.setup().seed,
-            height: sim.height(),
-            root: sim.root(),
-            findings: Vec::new(),
-            recording,
-            trace: Vec::new(),
-            logs: Vec::new(),
-        };
-        Ok(html(&serde_json::to_string(&Page::new(&scenario, &report)).map_err(HarnessError::backend)?))
+        let run = report::Run { layer: BackendKind::Sim, height: sim.height(), root: sim.root(), recording };
+        Ok(html(&run.page(about, sim.setup())?))
     }
 }
 

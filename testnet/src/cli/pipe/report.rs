@@ -1,0 +1,89 @@
+//! The HTML report of a test. A simulated network records itself; the past of a node is read back here.
+
+use super::of_harness;
+use crate::cli::{explain::execute, lookup, names};
+use serde_json::{Value, json};
+use taonet_chain::{Code, Hash, ledger::subnets::ROOT, query};
+use taonet_node::{ApiError, Client, cli::Global, client::BlockingClient};
+use taonet_simulator::{
+    HarnessError,
+    explain::{Names, epoch::epoch},
+    harness::NetworkSpec,
+    scenario::{
+        self, BackendKind, Report,
+        record::{Participant, Recording, marks},
+        report::{Page, html},
+    },
+};
+
+/// How many of a node's last blocks a report covers. A node keeps the states of so many.
+const BLOCKS: u64 = 1_000;
+
+/// The blocks of a test.
+pub(super) struct Run {
+    pub(super) layer: BackendKind,
+    pub(super) height: u64,
+    pub(super) root: Hash,
+    pub(super) recording: Recording,
+}
+
+impl Run {
+    /// The data of the report's page, as JSON.
+    pub(super) fn page(self, about: String, setup: &NetworkSpec) -> Result<String, HarnessError> {
+        let Run { layer, height, root, recording } = self;
+        let mut scenario = scenario::read("schema = 1\nname = \"test\"\ntime.until.blocks = 1")?.scenario;
+        (scenario.about, scenario.subnets) = (about, setup.subnets.clone());
+        let (findings, trace, logs) = (Vec::new(), Vec::new(), Vec::new());
+        let (name, seed) = (if layer == BackendKind::Sim { "sim" } else { "network" }, setup.seed);
+        let report =
+            Report { scenario: name.to_owned(), layer, seed, height, root, findings, recording, trace, logs };
+        serde_json::to_string(&Page::new(&scenario, &report)).map_err(HarnessError::backend)
+    }
+}
+
+/// The report of the last blocks of a node.
+pub(super) fn of_node(client: &BlockingClient, global: &Global, about: String) -> Result<String, ApiError> {
+    let (status, names, mut recording) =
+        (client.ask(Client::status)?, names::all(global), Recording::default());
+    for height in status.height.saturating_sub(BLOCKS) + 1..=status.height {
+        match record_block(client, height, &names, &mut recording) {
+            // The node no longer has that block or its state.
+            Err(error) if error.code == Code::NotFound => {}
+            other => other?,
+        }
+    }
+    let root = Hash::from_hex(&status.state_root).unwrap_or_default();
+    let run = Run { layer: BackendKind::Processes, height: status.height, root, recording };
+    let text = run.page(about, &NetworkSpec::default()).map_err(of_harness)?;
+    let mut page: Value = serde_json::from_str(&text).map_err(HarnessError::backend).map_err(of_harness)?;
+    for neuron in lookup::record(global).into_iter().flat_map(|record| record.neurons) {
+        page["participants"][&neuron.name] = json!(Participant { role: neuron.role, method: neuron.method });
+    }
+    Ok(html(&page.to_string()))
+}
+
+fn record_block(
+    client: &BlockingClient,
+    height: u64,
+    names: &Names,
+    recording: &mut Recording,
+) -> Result<(), ApiError> {
+    let (events, state) = (client.raw_block(height)?.events, client.state_after(height));
+    let subnets = query::subnets(&state);
+    state.finish()?;
+    recording.add_marks(marks(height, &events, &|account| names.of(account)));
+    for subnet in subnets.iter().filter(|subnet| subnet.netuid != ROOT) {
+        recording.subnet(height, subnet);
+        if subnet.epochs.ran > 0 && subnet.epochs.last_block == height {
+            let (before, trace) = execute(client, height).map_err(|error| error.error)?;
+            let explained = epoch(&trace, &before, subnet.netuid, 0, names);
+            before.finish()?;
+            match explained {
+                // The epoch's turn has come, but it did not run.
+                Err(HarnessError::NoEpochInBlock(..)) => {}
+                explained => recording.epoch(&explained.map_err(of_harness)?),
+            }
+        }
+    }
+    Ok(())
+}
