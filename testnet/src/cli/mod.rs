@@ -19,6 +19,7 @@ mod load;
 mod localnet;
 mod lookup;
 mod machines;
+mod members;
 mod names;
 mod net;
 mod networks;
@@ -81,7 +82,7 @@ enum Command {
     Page(page::Page),
     /// Show a network live in the terminal
     Top(page::Top),
-    /// Inject faults into a running network: dead nodes, partitions, slow links
+    /// Add and remove nodes and neurons; inject faults: dead nodes, partitions, slow links
     #[command(subcommand)]
     Net(net::Net),
     #[command(flatten)]

@@ -5,7 +5,7 @@
 //! processes, so that other commands can find them. [`epochs`] checks the economy epoch by epoch.
 //!
 //! [`node`] also kills, pauses and restarts nodes. [`links`] slows down or cuts the links between nodes. [`time`]
-//! controls the block production of a development network.
+//! controls the block production of a development network. [`members`] adds and removes nodes and neurons.
 //!
 //! [`hosts`] and [`kubernetes`] run the same network on several computers.
 //!
@@ -53,6 +53,7 @@ pub mod hosts;
 pub mod kubernetes;
 pub mod links;
 pub(crate) mod localnet;
+pub mod members;
 pub mod neurons;
 pub mod node;
 mod pace;

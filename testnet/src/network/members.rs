@@ -1,0 +1,224 @@
+//! Adds nodes and neurons to a running network, and removes them.
+//!
+//! Rules:
+//! 1. The chain learns of a change through ordinary transactions. If blocks are made by hand, their blocks are mined.
+//! 2. A development network mints the TAO that a newcomer needs. On another network, Alice pays.
+//! 3. One change happens at a time: each locks the network's folder, and then reads the record again.
+
+mod neurons;
+
+pub use neurons::{AddedNeuron, NewNeuron};
+
+use super::{
+    links::Quorum,
+    node::{self, NodeState, failure, system_failure},
+    plan::Preset,
+    process::Writers,
+    record::Record,
+    sdk,
+    time::TimeControl,
+};
+use std::{
+    fs::{self, File},
+    io,
+    path::Path,
+    time::Duration,
+};
+use taonet_chain::{AccountId, Call, Code, SigningKey, WalletKey, keys::DEV_ACCOUNTS};
+use taonet_node::{
+    ApiError, Client,
+    proto::{Production, mine_request::Until},
+};
+use taonet_simulator::harness::keys::{self, KeyName};
+use taonet_subnets::amount::Tao;
+use tokio::time::timeout;
+
+/// What a newcomer gets beyond its needs: the balance of a participant in a network file.
+const BALANCE: Tao = Tao::whole(1_000);
+
+/// Enough for the fees of a few transactions.
+const FEES: Tao = Tao::whole(1);
+
+/// How many slots a transaction may take, in addition to [`node::TIMEOUT`].
+const SLOTS: u64 = 4;
+
+/// Names that mean something else: a word of `taonet kill`, and a file in the network's folder.
+const RESERVED: [&str; 2] = ["all", "names"];
+
+impl Record {
+    /// Stops nodes or neurons, and deletes their folders. A neuron keeps its UID until another takes it.
+    ///
+    /// # Errors
+    /// Fails before anything changes if a name is unknown.
+    pub async fn remove(&mut self, names: &[&str]) -> Result<(), ApiError> {
+        let _lock = self.lock()?;
+        if let Some(name) = names.iter().find(|name| self.member_names().all(|known| known != **name)) {
+            let known: Vec<&str> = self.member_names().collect();
+            let sentence = format!("{} has no node or neuron {name}", self.id);
+            return Err(ApiError::not_found(sentence, &format!("Name one of: {}", known.join(" "))));
+        }
+        for name in names {
+            if let Some(index) = self.neurons.iter().position(|neuron| neuron.name == *name) {
+                self.remove_neuron(index)?;
+            } else if self.nodes.iter().any(|node| node.name == *name) {
+                return Err(ApiError::invalid(format!("{name} is a node"), "Name a miner or a validator."));
+            }
+        }
+        Ok(())
+    }
+
+    /// Reads the record again if another command has added or removed a node or a neuron. Returns whether one has.
+    pub fn find_members(&mut self) -> bool {
+        let read = Record::read(&self.dir).ok();
+        let changed = read.filter(|read| !read.member_names().eq(self.member_names()));
+        changed.map(|read| self.adopt(read)).is_some()
+    }
+
+    fn adopt(&mut self, read: Record) {
+        *self = Record { binary: self.binary.clone(), ..read };
+        self.find_processes(&Writers::below(&self.dir));
+    }
+
+    /// Rule 3. The folder is locked for as long as the returned file is open.
+    pub(super) fn lock(&mut self) -> Result<File, ApiError> {
+        let lock = File::open(&self.dir).and_then(|folder| folder.lock().map(|()| folder));
+        let both = lock.and_then(|lock| Ok((lock, Record::read(&self.dir)?)));
+        let (lock, read) =
+            both.map_err(|error| system_failure("the network's folder cannot be read", &error))?;
+        self.adopt(read);
+        Ok(lock)
+    }
+
+    /// What to do about a network that is stopped.
+    pub(crate) fn how_to_resume(&self) -> String {
+        format!("Resume it with `taonet up -d --name {}`.", self.id)
+    }
+
+    fn check_new_name(&self, name: &str) -> Result<(), ApiError> {
+        check_name(name).map_err(|why| ApiError::invalid(why, "Choose another name."))?;
+        if self.member_names().any(|known| known == name) {
+            let remedy = format!("Choose another name, or remove it first: taonet net remove {name}");
+            return Err(ApiError::invalid(format!("{} already has {name}", self.id), &remedy));
+        }
+        Ok(())
+    }
+}
+
+/// Checks the name of a node or a neuron, which is also the name of its folder.
+pub(super) fn check_name(name: &str) -> Result<(), String> {
+    if RESERVED.contains(&name) {
+        return Err(format!("the name `{name}` has another meaning"));
+    }
+    let rule = || format!("invalid name `{}`: use up to 64 letters, digits, - and _", name.escape_debug());
+    keys::uri(name, KeyName::Hot).map(drop).ok_or_else(rule)
+}
+
+pub(super) fn unwritable(error: impl Into<io::Error>) -> ApiError {
+    system_failure("the network's folder cannot be written", &error.into())
+}
+
+/// Removes a folder, if it exists.
+pub(super) fn remove_folder(dir: &Path) -> io::Result<()> {
+    match fs::remove_dir_all(dir) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
+        result => result,
+    }
+}
+
+/// The sr25519 or ed25519 key of a URI.
+fn signing_key(uri: &str, of_sdk: bool) -> Result<SigningKey, ApiError> {
+    let key = sdk::key(uri, of_sdk).map_err(|error| failure(uri, error))?;
+    let key = match of_sdk {
+        true => WalletKey::from_secret(&key.secret).map(SigningKey::Sr25519),
+        false => Some(taonet_chain::Keypair::from_seed(key.seed).into()),
+    };
+    key.ok_or_else(|| failure(uri, "the key is invalid"))
+}
+
+/// The connection through which a change reaches the chain.
+struct Chain {
+    record: Record,
+    client: Client,
+    is_dev: bool,
+}
+
+impl Chain {
+    /// Connects to the first running node.
+    async fn of(record: &Record) -> Result<Chain, ApiError> {
+        let Some(node) = record.nodes.iter().find(|node| NodeState::of(node.process) == NodeState::Running)
+        else {
+            let sentence = format!("no node of {} runs", record.id);
+            return Err(ApiError::new(Code::NotFound, "NetworkDown", sentence, &record.how_to_resume()));
+        };
+        let client = node.connect().await?;
+        Ok(Chain { record: record.clone(), is_dev: client.status().await?.dev, client })
+    }
+
+    async fn production(&self) -> Result<Production, ApiError> {
+        Ok(if self.is_dev { self.client.control().await?.production() } else { Production::Interval })
+    }
+
+    fn alice(&self) -> Result<SigningKey, ApiError> {
+        signing_key(DEV_ACCOUNTS[0], self.record.preset == Preset::Localnet.name())
+    }
+
+    /// Makes sure that each account can pay its amount (rule 2). Returns what the first account was given.
+    async fn fund(&self, needs: &[(AccountId, Tao)]) -> Result<Tao, ApiError> {
+        let (mut calls, mut given) = (Vec::new(), None);
+        for &(account, need) in needs {
+            let balance = Tao::new(self.client.account(&account).await?.balance);
+            let amount = match balance < need.saturating_add(FEES) {
+                true => need.saturating_add(BALANCE).saturating_sub(balance),
+                false => Tao::ZERO,
+            };
+            given.get_or_insert(amount);
+            calls.extend((!amount.is_zero()).then_some(match self.is_dev {
+                true => Call::DevFund { account, amount },
+                false => Call::Transfer { to: account, amount },
+            }));
+        }
+        self.send(self.alice()?, calls).await?;
+        Ok(given.unwrap_or_default())
+    }
+
+    /// Signs calls, and waits until they have succeeded (rule 1).
+    async fn send(&self, key: SigningKey, calls: Vec<Call>) -> Result<(), ApiError> {
+        if calls.is_empty() {
+            return Ok(());
+        }
+        let is_manual = self.production().await? == Production::Manual;
+        let (signer, mut submitted) = (self.client.signer(key), Vec::new());
+        for call in calls {
+            submitted.push(signer.submit(call).await?);
+        }
+        if is_manual {
+            self.mine(1).await?;
+        }
+        let limit = node::TIMEOUT + Duration::from_millis(SLOTS * self.record.slot_ms);
+        for one in submitted {
+            match timeout(limit, self.client.wait_for_transaction(&one.id, one.wait_until)).await {
+                Ok(executed) => drop(executed?.into_result()?),
+                Err(_) => return Err(self.no_block(limit).await),
+            }
+        }
+        Ok(())
+    }
+
+    /// Mines blocks on the node that has the transactions, and restores the way in which blocks are made.
+    async fn mine(&self, blocks: u64) -> Result<(), ApiError> {
+        let control = TimeControl::of(&self.record).await?;
+        let before = control.production().await?;
+        let mined = async {
+            control.hold().await?;
+            let mined = control.mine(Until::Blocks(blocks), |_| {}).await?;
+            control.wait_for_all(mined.height, TimeControl::time_limit(blocks), |_| {}).await
+        };
+        let mined = mined.await;
+        control.release(before).await.and(mined)
+    }
+
+    async fn no_block(&self, limit: Duration) -> ApiError {
+        let quorum = Quorum::of(&self.record, &[self.client.status().await.ok()]);
+        failure("the network", format!("no block came in {limit:?}: {quorum}"))
+    }
+}

@@ -1,0 +1,280 @@
+//! Adds a miner or a validator to a running network.
+//!
+//! Rules:
+//! 1. The neuron has the keys that a network file would give it. A neuron of the development preset keeps its key.
+//! 2. Its coldkey pays for the registration, unless the hotkey has a UID already. On a full subnet it replaces a neuron.
+//! 3. If its program fails at the start, the neuron is removed again. It keeps its UID, so another attempt costs nothing.
+
+use super::{Chain, remove_folder, signing_key, unwritable};
+use crate::network::{
+    epochs,
+    neurons::{self, VALIDATOR},
+    node::{failure, stuck},
+    process::{Ports, stop_all},
+    record::{NOT_AWAITED, NeuronRecord, OPENED, Record},
+    sdk,
+};
+use serde::Serialize;
+use std::{fs, path::PathBuf};
+use taonet_chain::{Call, Keypair, keys::DEV_ACCOUNTS, roles::payments::customer_key};
+use taonet_node::{ApiError, proto::Metagraph};
+use taonet_simulator::harness::{
+    MinerSpec, NetworkSpec, SubnetSpec, ValidatorSpec,
+    keys::{self, KeyName},
+};
+use taonet_subnets::{amount::Tao, neurons::beliefs::subnets::BuiltIn};
+
+/// What a new validator stakes by default.
+const STAKE: Tao = Tao::whole(100);
+
+/// A miner or a validator to add. By default it is built in and honest.
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct NewNeuron {
+    /// Its name, from which its keys are derived.
+    pub name: String,
+    /// Whether it is a validator instead of a miner.
+    pub is_validator: bool,
+    /// Its subnet. It may be left out if the network has only one.
+    pub netuid: Option<u16>,
+    /// The shell command of its program, and the folder in which that starts. With the empty command nothing runs.
+    pub program: Option<(String, PathBuf)>,
+    /// Whether the program uses the official SDK, and so needs sr25519 keys.
+    pub sdk: bool,
+    /// The policy of a built-in neuron, as in a network file.
+    pub policy: Option<String>,
+    /// The participant whose coldkey owns the hotkey; by default the neuron's own name.
+    pub coldkey: Option<String>,
+    /// The TAO that the coldkey stakes to the hotkey; by default 100 for a validator that registers.
+    pub stake: Option<Tao>,
+    /// Whether nothing waits for the neuron's first transaction, now or before a block.
+    pub no_wait: bool,
+}
+
+impl NewNeuron {
+    /// A miner.
+    pub fn miner(name: impl Into<String>) -> NewNeuron {
+        NewNeuron { name: name.into(), ..NewNeuron::default() }
+    }
+
+    /// A validator.
+    pub fn validator(name: impl Into<String>) -> NewNeuron {
+        NewNeuron { is_validator: true, ..NewNeuron::miner(name) }
+    }
+
+    /// Runs a shell command in the current folder, instead of the built-in neuron.
+    pub fn program(self, command: impl Into<String>) -> NewNeuron {
+        NewNeuron { program: Some((command.into(), ".".into())), ..self }
+    }
+
+    /// The record that a network file with only this neuron gives.
+    fn described(&self, subnet: &str) -> Result<NeuronRecord, String> {
+        let command = self.program.as_ref().map(|(command, _)| command.clone());
+        let (coldkey, sdk) = (self.coldkey.clone(), self.sdk.then_some(true));
+        let wrong = |error: taonet_subnets::Error| error.to_string();
+        let subnet = if self.is_validator {
+            let plain = ValidatorSpec::new(&self.name, 0);
+            let policy =
+                self.policy.as_deref().map(str::parse).transpose().map_err(wrong)?.unwrap_or_default();
+            SubnetSpec::named(subnet).validator(ValidatorSpec { command, coldkey, sdk, policy, ..plain })
+        } else {
+            let plain = MinerSpec::new(&self.name, "");
+            let miner =
+                self.policy.iter().try_fold(plain, |miner, text| miner.policy(text)).map_err(wrong)?;
+            SubnetSpec::named(subnet).miner(MinerSpec { command, coldkey, sdk, ..miner })
+        };
+        let mut all =
+            neurons::of_setup(&NetworkSpec { subnets: vec![subnet], ..NetworkSpec::default() }, false)?;
+        if let Some((_, folder)) = &self.program {
+            all[0].workdir =
+                folder.canonicalize().map_err(|error| format!("{}: {error}", folder.display()))?;
+        }
+        sdk::choose_keys(&mut all, false)?;
+        Ok(all.remove(0))
+    }
+}
+
+/// A neuron that was added.
+#[derive(Clone, Debug, Serialize)]
+#[non_exhaustive]
+pub struct AddedNeuron {
+    /// Its name.
+    pub name: String,
+    /// `validator` or `miner`.
+    pub role: String,
+    /// Its subnet.
+    pub netuid: u16,
+    /// Its UID.
+    pub uid: u32,
+    /// The address of its hotkey.
+    pub hotkey: String,
+    /// The address of its coldkey.
+    pub coldkey: String,
+    /// Whether it had to register.
+    pub registered: bool,
+    /// The name, or else the hotkey, of the neuron whose UID it took.
+    pub replaced: Option<String>,
+    /// The RAO that its coldkey was given.
+    pub funded: u64,
+    /// The RAO that its coldkey staked.
+    pub staked: u64,
+    /// The height after these transactions.
+    pub height: u64,
+}
+
+impl Record {
+    /// Registers a miner or a validator, starts it, and waits until it works.
+    ///
+    /// # Errors
+    /// Fails if the name is taken, the chain refuses the registration, or the program fails.
+    pub async fn add_neuron(&mut self, new: &NewNeuron) -> Result<AddedNeuron, ApiError> {
+        let lock = self.lock()?;
+        self.check_new_name(&new.name)?;
+        let chain = Chain::of(self).await?;
+        let netuid = chain.only_subnet(new.netuid).await?;
+        let before = chain.client.metagraph(netuid).await?;
+        let neuron = self.plan_neuron(new, netuid, &before)?;
+        let added = chain.register(&neuron, new.stake, &before).await?;
+
+        remove_folder(&self.dir.join(&new.name)).map_err(unwritable)?;
+        let neuron = neurons::write(neuron, &self.dir, &mut Ports::default()).map_err(unwritable)?;
+        if new.no_wait {
+            fs::write(neuron.log.with_file_name(NOT_AWAITED), "").map_err(unwritable)?;
+        }
+        let owner = new.coldkey.clone().unwrap_or_else(|| format!("{}.cold", new.name));
+        let names = [(new.name.clone(), neuron.uri.clone()), (owner, neuron.coldkey_uri.clone())];
+        self.add_names(names.into()).map_err(unwritable)?;
+        self.neurons.push(neuron);
+        let index = self.neurons.len() - 1;
+        let started = neurons::restart(self, index).await;
+        // Several programs may take their time together.
+        drop(lock);
+        let neuron = &self.neurons[index];
+        let mut works =
+            async { epochs::serving_again(&chain.client, neuron, started?.1, self.slot_ms).await }.await;
+        if neuron.is_marked(OPENED) {
+            let remedy = "add it under another name with --sdk, which gives it sr25519 keys".into();
+            works =
+                Err(ApiError { remedy, ..failure(&new.name, "its program has opened a wallet of the SDK") });
+        }
+        let Err(mut error) = works else { return Ok(added) };
+        if error.remedy.starts_with("correct") {
+            error.remedy = "correct the program and add it again; if it sends nothing, use --no-wait".into();
+        }
+        self.remove(&[&new.name]).await?;
+        Err(error)
+    }
+
+    fn plan_neuron(
+        &self,
+        new: &NewNeuron,
+        netuid: u16,
+        subnet: &Metagraph,
+    ) -> Result<NeuronRecord, ApiError> {
+        let described = new.described(subnet.subnet.as_ref().map_or("", |subnet| &subnet.name));
+        let mut neuron = described.map_err(|why| ApiError::invalid(why, "See `taonet net add --help`."))?;
+        neuron.netuid = netuid;
+        let account = |uri: &str| sdk::account(uri).map(|account| account.to_string()).unwrap_or_default();
+        let uri = format!("//{}", new.name);
+        let of_preset =
+            subnet.neurons.iter().find(|one| neuron.sdk != Some(true) && one.hotkey == account(&uri));
+        let owner =
+            of_preset.and_then(|one| DEV_ACCOUNTS.into_iter().find(|uri| account(uri) == one.coldkey));
+        if let Some(owner) = owner {
+            (neuron.hotkey, neuron.uri, neuron.coldkey_uri) = (account(&uri), uri, owner.to_owned());
+        }
+        // A policy names other neurons by the hotkeys that a network file would give them.
+        for other in &self.neurons {
+            if let (Some(policy), Some(usual)) =
+                (&mut neuron.policy, keys::account(&other.name, KeyName::Hot))
+            {
+                *policy = policy.replace(&usual.to_string(), &other.hotkey);
+            }
+        }
+        let is_colleague = |one: &&NeuronRecord| one.netuid == netuid && one.role == VALIDATOR;
+        for other in self.neurons.iter().filter(is_colleague).filter(|_| new.is_validator) {
+            neuron.timeout_ms = other.timeout_ms.or(neuron.timeout_ms);
+            neuron.questions =
+                fs::read_to_string(other.log.with_file_name("questions")).ok().or(neuron.questions);
+        }
+        Ok(neuron)
+    }
+
+    pub(super) fn remove_neuron(&mut self, index: usize) -> Result<(), ApiError> {
+        // The record changes first, so that no other command takes the end of the process for a crash.
+        let neuron = self.neurons.remove(index);
+        self.write().map_err(unwritable)?;
+        if !stop_all(neuron.process.as_slice()).is_empty() {
+            return Err(stuck(&neuron.name, &neuron.log));
+        }
+        remove_folder(&self.dir.join(&neuron.name)).map_err(unwritable)
+    }
+}
+
+impl Chain {
+    async fn only_subnet(&self, named: Option<u16>) -> Result<u16, ApiError> {
+        let mut subnets = self.client.subnets().await?.subnets;
+        subnets.retain(|subnet| subnet.netuid != 0);
+        let all: Vec<u16> = subnets.iter().filter_map(|subnet| subnet.netuid.try_into().ok()).collect();
+        let sentence = match (named, &all[..]) {
+            (Some(netuid), _) if all.contains(&netuid) => return Ok(netuid),
+            (None, &[only]) => return Ok(only),
+            (_, []) => {
+                return Err(ApiError::not_found("the network has no subnet", "Run `taonet subnets create`."));
+            }
+            (Some(netuid), _) => format!("the network has no subnet {netuid} for miners and validators"),
+            (None, _) => "the network has several subnets".to_owned(),
+        };
+        let names: Vec<String> = subnets.iter().map(|one| format!("{} ({})", one.netuid, one.name)).collect();
+        Err(ApiError::invalid(sentence, &format!("Name one with -u: {}", names.join(", "))))
+    }
+
+    /// Rule 2.
+    async fn register(
+        &self,
+        neuron: &NeuronRecord,
+        stake: Option<Tao>,
+        before: &Metagraph,
+    ) -> Result<AddedNeuron, ApiError> {
+        let (netuid, hotkey) = (neuron.netuid, neuron.account()?);
+        let (coldkey, subnet) = (
+            signing_key(&neuron.coldkey_uri, neuron.sdk_coldkey)?,
+            before.subnet.clone().unwrap_or_default(),
+        );
+        let registers = before.neurons.iter().all(|one| one.hotkey != neuron.hotkey);
+        let stake = stake.unwrap_or(if registers && neuron.role == VALIDATOR { STAKE } else { Tao::ZERO });
+        let mut calls = Vec::from_iter(registers.then_some(Call::BurnedRegister { netuid, hotkey }));
+        calls.extend((!stake.is_zero()).then_some(Call::AddStake { hotkey, netuid, amount: stake }));
+        let price = Tao::new(if registers { subnet.burn } else { 0 });
+        let mut needs = vec![(coldkey.account(), price.saturating_add(stake))];
+        // A built-in neuron may buy answers, from an account of its own.
+        let pays = neuron.policy.as_ref().is_some_and(|policy| policy.contains("pays"));
+        let buys = neuron.program.is_none() && (pays || BuiltIn::named(&subnet.name).is_some());
+        let key = Keypair::from_uri(&neuron.uri).ok().filter(|_| buys);
+        needs.extend(key.map(|key| (customer_key(&key).account(), Tao::ZERO)));
+        let funded = self.fund(&needs).await?;
+        self.send(coldkey, calls).await?;
+
+        let after = self.client.metagraph(netuid).await?;
+        let own = after.neurons.iter().find(|one| one.hotkey == neuron.hotkey);
+        let own = own.ok_or_else(|| failure(&neuron.name, "another neuron took its UID at once"))?;
+        let replaced = before.neurons.iter().find(|old| registers && old.uid == own.uid).map(|old| {
+            let known =
+                self.record.neurons.iter().find(|one| one.hotkey == old.hotkey && one.netuid == netuid);
+            known.map_or(&old.hotkey, |known| &known.name).clone()
+        });
+        Ok(AddedNeuron {
+            name: neuron.name.clone(),
+            role: neuron.role.clone(),
+            netuid,
+            uid: own.uid,
+            hotkey: own.hotkey.clone(),
+            coldkey: own.coldkey.clone(),
+            registered: registers,
+            replaced,
+            funded: funded.units(),
+            staked: stake.units(),
+            height: after.subnet.as_ref().map_or(0, |subnet| subnet.height),
+        })
+    }
+}
