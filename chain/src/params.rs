@@ -16,6 +16,7 @@ pub mod names;
 pub mod rules;
 pub mod runtimes;
 mod table;
+mod text;
 
 use crate::error::CallError;
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -150,10 +151,11 @@ impl Param {
         self.unit.show(value)
     }
 
-    /// Parses a value: an integer in the parameter's unit, `true` or `false`, the name of a rule, the decimal form of
-    /// a fixed-point number, or a fraction in percent, such as `18%`.
+    /// Parses a value that [`Param::show`] has written, or one in a genesis. It has the forms of [`Param::read`], but
+    /// an integer within the parameter's range is always the chain's own integer.
     pub fn parse(&self, text: &str) -> Option<i128> {
-        self.unit.parse(text)
+        let value = self.unit.parse(text)?;
+        Some(self.whole_number(text).filter(|_| !self.allows(value)).unwrap_or(value))
     }
 }
 
@@ -344,21 +346,7 @@ impl Unit {
     }
 
     pub(crate) fn parse(self, text: &str) -> Option<i128> {
-        match (self, text, self.fraction_bits()) {
-            (Unit::Flag, "true" | "on" | "1", _) => Some(1),
-            (Unit::Flag, "false" | "off" | "0", _) => Some(0),
-            (Unit::Flag, ..) => None,
-            (Unit::Part16, ..) if text.ends_with('%') => from_percent(text, u16::MAX.into()),
-            (Unit::Part64, ..) if text.ends_with('%') => from_percent(text, u64::MAX.into()),
-            (_, _, Some(bits)) if text.contains('.') => match text.strip_prefix('-') {
-                Some(text) => from_decimal(text, bits).map(|raw| -raw),
-                None => from_decimal(text, bits),
-            },
-            _ => match self.choices().iter().position(|name| *name == text) {
-                Some(index) => i128::try_from(index).ok(),
-                None => text.replace('_', "").parse().ok(),
-            },
-        }
+        self.read(text).ok()
     }
 }
 
@@ -375,32 +363,6 @@ fn decimal(raw: u128, bits: u32) -> String {
     let text = format!("{whole}.{fraction:0DECIMALS$}");
     let shown = text.trim_end_matches('0');
     shown.strip_suffix('.').map_or_else(|| shown.to_owned(), |whole| format!("{whole}.0"))
-}
-
-/// Converts decimal text to the nearest raw integer of a fixed-point number, with ties rounded up. The decimal
-/// constants in the specification are converted in the same way (economics.md section 2).
-fn from_decimal(text: &str, bits: u32) -> Option<i128> {
-    let (whole, fraction) = text.split_once('.')?;
-    let whole: u128 = whole.parse().ok()?;
-    let digits = fraction.len();
-    if digits == 0 || digits > DECIMALS || !fraction.bytes().all(|byte| byte.is_ascii_digit()) {
-        return None;
-    }
-    let scale = 10u128.pow(digits as u32);
-    // No overflow: the result is below 10^12 * 2^64 < 2^104.
-    let numerator = fraction.parse::<u128>().ok()? << bits;
-    let rounded = (2 * numerator + scale) / (2 * scale);
-    i128::try_from(whole.checked_mul(1 << bits)?.checked_add(rounded)?).ok()
-}
-
-/// Converts text such as `5.5%` to that part of `whole`, rounded down.
-fn from_percent(text: &str, whole: i128) -> Option<i128> {
-    let number = text.strip_suffix('%')?.trim_end();
-    let (integer, fraction) = number.split_once('.').unwrap_or((number, ""));
-    let digits: u64 = format!("{integer}{fraction}").parse().ok()?;
-    whole
-        .checked_mul(digits.into())?
-        .checked_div(10i128.checked_pow(u32::try_from(fraction.len() + 2).ok()?)?)
 }
 
 #[cfg(test)]

@@ -14,7 +14,9 @@
 //! | duplication, reordering | messages arrive twice, or are held back  | not supported                  |
 
 use crate::timing::Time;
-use serde::{Deserialize, Deserializer};
+use serde::{Deserialize, Deserializer, de};
+use taonet_chain::genesis::ParamText;
+use taonet_subnets::values;
 
 /// Whether a link transmits.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -69,9 +71,11 @@ impl Link {
     }
 }
 
-/// Reads an integer percentage and converts it to parts per million. The result saturates at `u32::MAX`. This is
+/// Reads a percentage and converts it to parts per million. The result saturates at `u32::MAX`. This is
 /// harmless, because all values above 100 % have the same effect.
 fn percent_as_ppm<'de, D: Deserializer<'de>>(from: D) -> Result<u32, D::Error> {
-    let percent = u32::try_from(u64::deserialize(from)?).unwrap_or(u32::MAX);
-    Ok(percent.saturating_mul(Link::PERCENT))
+    let ParamText(text) = ParamText::deserialize(from)?;
+    let percent = values::factor(text.trim().trim_end_matches('%')).map_err(de::Error::custom)?;
+    let ppm = percent.times_rounded(Link::PERCENT.into()).and_then(|ppm| u32::try_from(ppm).ok());
+    Ok(ppm.unwrap_or(u32::MAX))
 }

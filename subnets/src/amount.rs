@@ -9,9 +9,12 @@
 //!    instead.
 //! 5. `Display` shows whole units with nine decimals: `1.500000000`. Serialization writes base units as an integer.
 //!    Deserialization also accepts whole units as a string (`"1.5"`), which is easier to write by hand in a genesis
-//!    file.
+//!    file. [`values::amount`] lists the spellings.
 
-use crate::Error;
+use crate::{
+    Error,
+    values::{self, Currency},
+};
 use std::fmt;
 use std::str::FromStr;
 
@@ -32,9 +35,9 @@ macro_rules! amount {
     ($(#[$doc:meta])* $name:ident) => {
         $(#[$doc])*
         #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
-        #[derive(BorshSerialize, BorshDeserialize, Serialize, Deserialize)]
+        #[derive(BorshSerialize, BorshDeserialize, Serialize)]
         #[serde(transparent)]
-        pub struct $name(#[serde(deserialize_with = "deserialize_units")] u64);
+        pub struct $name(u64);
 
         impl $name {
             /// Zero.
@@ -98,7 +101,13 @@ macro_rules! amount {
             type Err = Error;
 
             fn from_str(text: &str) -> Result<Self, Error> {
-                parse_decimal(text).map(Self)
+                values::amount(text, Currency::$name).map(Self)
+            }
+        }
+
+        impl<'de> Deserialize<'de> for $name {
+            fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+                deserialize_units(deserializer, Currency::$name).map(Self)
             }
         }
     };
@@ -118,7 +127,10 @@ fn write_decimal(f: &mut fmt::Formatter<'_>, units: u64) -> fmt::Result {
     f.pad(&format!("{}.{:0DECIMAL_PLACES$}", units / RAO_PER_TAO, units % RAO_PER_TAO))
 }
 
-fn deserialize_units<'de, D: Deserializer<'de>>(deserializer: D) -> Result<u64, D::Error> {
+fn deserialize_units<'de, D: Deserializer<'de>>(
+    deserializer: D,
+    currency: Currency,
+) -> Result<u64, D::Error> {
     #[derive(Deserialize)]
     #[serde(untagged, expecting = "expected text such as \"1.5\" (whole units) or an integer (base units)")]
     enum Form {
@@ -127,22 +139,8 @@ fn deserialize_units<'de, D: Deserializer<'de>>(deserializer: D) -> Result<u64, 
     }
     match Form::deserialize(deserializer)? {
         Form::Units(units) => Ok(units),
-        Form::Decimal(text) => parse_decimal(&text).map_err(de::Error::custom),
+        Form::Decimal(text) => values::amount(&text, currency).map_err(de::Error::custom),
     }
-}
-
-fn parse_decimal(text: &str) -> Result<u64, Error> {
-    let (whole, fraction) = text.split_once('.').unwrap_or((text, ""));
-    let digits = |part: &str| part.bytes().all(|byte| byte.is_ascii_digit());
-    let error = |text: &str| Error::Parse(text.into());
-    if !digits(whole) || !digits(fraction) || (whole.is_empty() && fraction.is_empty()) {
-        return Err(error("not an amount; write digits with at most one decimal point, such as 1.5"));
-    }
-    if fraction.len() > DECIMAL_PLACES {
-        return Err(error("too many decimals; the smallest unit is 0.000000001"));
-    }
-    let all = format!("{whole}{fraction:0<DECIMAL_PLACES$}");
-    all.parse().map_err(|_| error("the amount is too large; the maximum is 18446744073.709551615"))
 }
 
 #[cfg(test)]
@@ -163,12 +161,11 @@ mod tests {
     #[test]
     fn invalid_texts_are_rejected() {
         let table = [
-            ("", "not an amount"),
-            (".", "not an amount"),
-            ("-1", "not an amount"),
-            ("+1", "not an amount"),
-            ("1.2.3", "not an amount"),
-            ("1e9", "not an amount"),
+            ("", "expected an amount"),
+            (".", "expected an amount"),
+            ("-1", "expected an amount"),
+            ("1.2.3", "expected an amount"),
+            ("1e", "expected an amount"),
             ("0.0000000001", "too many decimals"),
             ("18446744073.709551616", "too large"),
         ];

@@ -4,7 +4,7 @@
 //! inputs give the same bits on every machine. The modules, in reading order:
 //!
 //! 1. [`fixed`]: fixed-point numbers with precisely specified rounding. [`amount`]: separate types for amounts of TAO
-//!    and alpha.
+//!    and alpha. [`values`]: how such values are read from text.
 //! 2. [`halving`] says how much TAO a block creates. [`emission`] divides this TAO among the subnets, and distributes
 //!    each subnet's alpha.
 //! 3. [`yuma`]: once per tempo, an epoch turns validators' weights into incentive for miners and dividends for
@@ -39,6 +39,7 @@ pub mod null;
 pub mod pool;
 pub mod registration;
 pub mod share_pool;
+pub mod values;
 pub mod yuma;
 
 #[doc(hidden)]

@@ -382,7 +382,8 @@ fn set_params(
             .is_some_and(|value| set(param.id, value) || added_params::set(state, place, param.id, value))
         {
             let remedy = "Use a value within the allowed range. Put network parameters under [params].";
-            return Err(Error::genesis(field, format!("invalid value {text}"), remedy));
+            let reason = param.read(text).err().map(|error| format!(": {error}")).unwrap_or_default();
+            return Err(Error::genesis(field, format!("invalid value {text}{reason}"), remedy));
         }
     }
     Ok(())

@@ -14,6 +14,7 @@ use super::{
     Genesis, GenesisAccount, ParamText,
     history::{is_default, text},
     runtime,
+    spellings::{self, located},
 };
 use crate::{
     Error,
@@ -237,11 +238,13 @@ impl Genesis {
 
     /// Parses a genesis file, with or without the table `[fork]`. An error is a message and its place in the file.
     pub(super) fn parse(text: &str) -> Result<Genesis, (String, Option<Range<usize>>)> {
-        let located = |error: toml::de::Error| (error.message().to_owned(), error.span());
-        let mut file = toml::de::DeTable::parse(text).map_err(located)?;
-        let record = file.get_mut().remove(KEY).map(toml::de::ValueDeserializer::from);
-        let record = record.map(<ForkRecord as Deserialize>::deserialize).transpose().map_err(located)?;
-        let mut genesis: Genesis = runtime::read_parsed(text, file, &["params"])?;
+        let mut record = None;
+        let mut genesis: Genesis = spellings::read(|| {
+            let mut file = toml::de::DeTable::parse(text).map_err(located)?;
+            let table = file.get_mut().remove(KEY).map(toml::de::ValueDeserializer::from);
+            record = table.map(<ForkRecord as Deserialize>::deserialize).transpose().map_err(located)?;
+            runtime::as_parameter(text, file, &["params"])
+        })?;
         record.iter().for_each(|record| genesis.set_fork(record));
         Ok(genesis)
     }

@@ -16,6 +16,7 @@ pub mod history;
 mod localnet;
 mod presets;
 pub mod runtime;
+pub mod spellings;
 
 use crate::{
     Error,

@@ -9,7 +9,10 @@
 //! 4. A copy of another network also names what the emission has stored there, as raw integers: `emission_gate_bar`
 //!    among the network's parameters, and `tao_reservoir`, `alpha_reservoir` and `owner_cut_accrued` among a subnet's.
 
-use super::{Genesis, GenesisSubnet, ParamText, ParamTexts};
+use super::{
+    Genesis, GenesisSubnet, ParamText, ParamTexts,
+    spellings::{self, Located, located},
+};
 use crate::{
     CallError, Error,
     ledger::{
@@ -30,7 +33,7 @@ use taonet_subnets::{
 };
 use toml::{
     Spanned,
-    de::{DeTable, DeValue, Deserializer},
+    de::{DeTable, DeValue},
 };
 
 /// The name of the parameter, and of the key in a file.
@@ -196,7 +199,7 @@ fn number<N: FromStr + Default>(params: &ParamTexts, field: &str, name: &str) ->
 }
 
 /// Reads a TOML file whose parameters are in the table at `path`. The key `runtime` may also be in any table on the
-/// way there, and becomes a parameter.
+/// way there, and becomes a parameter. Values may have any of their [`spellings`].
 ///
 /// # Errors
 /// The message, and the bytes of the file that it is about.
@@ -204,17 +207,15 @@ pub fn read_toml<T: DeserializeOwned>(
     text: &str,
     path: &[&'static str],
 ) -> Result<T, (String, Option<Range<usize>>)> {
-    let located = |error: toml::de::Error| (error.message().to_owned(), error.span());
-    read_parsed(text, DeTable::parse(text).map_err(located)?, path)
+    spellings::read(|| as_parameter(text, DeTable::parse(text).map_err(located)?, path))
 }
 
-/// Like [`read_toml`], for a file that is parsed already.
-pub(super) fn read_parsed<T: DeserializeOwned>(
+/// Moves the key `runtime` into the table at `path`.
+pub(super) fn as_parameter<'t>(
     text: &str,
-    mut file: Spanned<DeTable<'_>>,
+    mut file: Spanned<DeTable<'t>>,
     path: &[&'static str],
-) -> Result<T, (String, Option<Range<usize>>)> {
-    let located = |error: toml::de::Error| (error.message().to_owned(), error.span());
+) -> Result<Spanned<DeTable<'t>>, Located> {
     let mut table = file.get_mut();
     for name in path {
         let moved = table.remove_entry(KEY);
@@ -234,5 +235,5 @@ pub(super) fn read_parsed<T: DeserializeOwned>(
         }
         table = inner;
     }
-    T::deserialize(Deserializer::from(file)).map_err(located)
+    Ok(file)
 }

@@ -147,8 +147,8 @@ impl Runtime {
     /// # Errors
     /// A sentence that lists the runtimes.
     pub fn parse(text: &str) -> Result<&'static Runtime, String> {
-        let named = (text == "latest").then_some(Runtime::LATEST);
-        let found = named.or_else(|| Runtime::by_number(text.parse().ok()?));
+        let named = text.trim().eq_ignore_ascii_case("latest").then_some(Runtime::LATEST);
+        let found = named.or_else(|| Runtime::by_number(text.trim().parse().ok()?));
         found.ok_or_else(|| format!("there is no runtime `{text}`; {}", Runtime::choices()))
     }
 

@@ -86,7 +86,7 @@ fn text_round_trips() {
     let average = Param::by_name("subnet_moving_alpha").expect("a parameter");
     assert_eq!(average.parse("0.000003"), Some(12_885));
     assert_eq!(average.parse("12885"), Some(12_885));
-    assert_eq!(average.parse("0."), None);
+    assert_eq!(average.parse("."), None);
     let factor = Param::by_name("burn_increase_mult").expect("a parameter");
     let shown = |text| factor.parse(text).map(|value| factor.show(value));
     for text in ["0.255", "0.1", "1.26", "0.999999999999", "7.0"] {

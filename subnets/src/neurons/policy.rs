@@ -30,7 +30,7 @@
 use std::{collections::BTreeSet, fmt, ops::Range, str::FromStr};
 
 use super::Hotkey;
-use crate::{Error, amount::Tao};
+use crate::{Error, amount::Tao, values};
 
 /// The maximum length of a method's name.
 const MAX_METHOD: usize = 64;
@@ -41,7 +41,8 @@ type Blocks = Range<u64>;
 /// Reads `100..200`, `100..` or `..200`.
 fn read_range(text: &str) -> Option<Blocks> {
     let (from, until) = text.split_once("..")?;
-    let end = |text: &str, open: u64| if text.is_empty() { Some(open) } else { text.parse().ok() };
+    let end =
+        |text: &str, open: u64| if text.trim().is_empty() { Some(open) } else { values::count(text).ok() };
     let range = end(from, 0)?..end(until, u64::MAX)?;
     (!range.is_empty()).then_some(range)
 }
@@ -278,8 +279,8 @@ impl Part<'_> {
         Ok(())
     }
 
-    fn number<N: FromStr>(&self) -> Option<N> {
-        self.value?.parse().ok()
+    fn number(&self) -> Option<u64> {
+        values::count(self.value?).ok()
     }
 
     fn set_offline(&self, field: &mut Option<Blocks>) -> Result<(), Error> {
@@ -317,12 +318,13 @@ impl FromStr for Policy<String> {
                 "late" => part.set(&mut policy.late, part.number(), "late:1")?,
                 "pays" => part.set(&mut policy.pays, part.number(), "pays:8")?,
                 "withhold" => {
-                    let percent = part.number().filter(|percent| *percent <= 100);
+                    let percent = part.value.and_then(|text| values::count(text.trim_end_matches('%')).ok());
+                    let percent = percent.filter(|percent| *percent <= 100);
                     part.set(&mut policy.withheld, percent, "withhold:50")?;
                 }
                 "offline" => part.set_offline(&mut policy.offline)?,
                 "cabal" => {
-                    let names = part.value.unwrap_or_default().split(',').map(|name| name.trim().to_owned());
+                    let names = values::list(part.value.unwrap_or_default()).map(str::to_owned);
                     let members: BTreeSet<String> = names.collect();
                     let members = (!members.contains("")).then_some(Some(WeightSource::Members(members)));
                     part.set(&mut report, members, "cabal:alice,bob")?;
@@ -373,11 +375,15 @@ impl FromStr for MinerPolicy {
                     let change = part.value.and_then(MethodChange::parse);
                     policy.drift.push(change.ok_or_else(|| invalid(part.text, "drift:100=sweep"))?);
                 }
-                "slow" => part.set(&mut policy.slow_ms, part.number(), "slow:900")?,
+                "slow" => {
+                    let millis = part.value.and_then(|text| values::millis(text, Some(1)).ok());
+                    part.set(&mut policy.slow_ms, millis, "slow:900")?;
+                }
                 "skips" => part.set(&mut policy.skips, part.number(), "skips:4")?,
                 "offline" => part.set_offline(&mut policy.offline)?,
                 "price" => {
-                    let price = part.number().filter(|price: &Tao| !price.is_zero());
+                    let price =
+                        part.value.and_then(|text| text.parse().ok()).filter(|price: &Tao| !price.is_zero());
                     part.set(&mut policy.price, price.map(Some), "price:0.002")?;
                 }
                 "customers" => {
@@ -401,7 +407,7 @@ impl MethodChange {
     fn parse(text: &str) -> Option<MethodChange> {
         let (from, method) = text.split_once('=')?;
         let method = Some(method.trim()).filter(|method| is_method(method))?;
-        Some(MethodChange { from: from.trim().parse().ok()?, method: method.to_owned() })
+        Some(MethodChange { from: values::count(from).ok()?, method: method.to_owned() })
     }
 }
 
@@ -432,7 +438,7 @@ impl FromStr for TraderPolicy {
             let rao = tao.trim().parse::<Tao>().ok()?.units();
             let Range { start, end } = match when.contains("..") {
                 true => read_range(when)?,
-                false => when.trim().parse().ok()?..u64::MAX,
+                false => values::count::<u64>(when).ok()?..u64::MAX,
             };
             Some(TraderPolicy { rao, buys_at: start, sells_at: (end != u64::MAX).then_some(end) })
         };

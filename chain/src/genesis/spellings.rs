@@ -1,0 +1,196 @@
+//! The spellings of values in TOML files, beyond TOML's own types.
+//!
+//! Rules:
+//! 1. A number with a fraction or an exponent counts as the text of its digits: `0.5` is `"0.5"`.
+//! 2. Where a key takes an integer or a boolean, any spelling of [`values`] will do: `"1,000"`, `1e3`, `"True"`. A key
+//!    that ends in `_ms` takes a duration: `"1.5s"`.
+//! 3. Only the reader's error tells which type a key takes. All values of that key are then rewritten, and the file is
+//!    read again. So the number of readings is at most the number of keys.
+//! 4. Where an integer means base units or the chain's own integer, [`remarks`] says how it is read.
+
+use super::{Genesis, ParamText, ParamTexts};
+use crate::params::{Param, names};
+use serde::de::DeserializeOwned;
+use std::{collections::BTreeMap, ops::Range};
+use taonet_subnets::{Error, values};
+use toml::{
+    Spanned,
+    de::{DeTable, DeValue, Deserializer},
+};
+
+/// The message of an error, and the bytes of the file that it is about.
+pub(super) type Located = (String, Option<Range<usize>>);
+
+pub(super) fn located(error: toml::de::Error) -> Located {
+    (error.message().to_owned(), error.span())
+}
+
+/// The keys of a genesis whose amounts taonet writes in quotes, as whole TAO or alpha.
+const AMOUNTS: [&str; 6] = ["balance", "tao", "alpha", "locked", "burn", "other_alpha"];
+
+/// How many remarks on one file are spelled out.
+const REMARKS: usize = 5;
+
+/// A visitor of values. It gets the keys that lead to the value, without the positions in arrays.
+type Visit<'v, 't> = dyn FnMut(&[String], &mut Spanned<DeValue<'t>>) + 'v;
+
+fn each_value<'t>(table: &mut DeTable<'t>, keys: &mut Vec<String>, visit: &mut Visit<'_, 't>) {
+    for (key, value) in table.iter_mut() {
+        keys.push(key.get_ref().to_string());
+        descend(value, keys, visit);
+        keys.pop();
+    }
+}
+
+fn descend<'t>(value: &mut Spanned<DeValue<'t>>, keys: &mut Vec<String>, visit: &mut Visit<'_, 't>) {
+    match value.get_mut() {
+        DeValue::Table(table) => each_value(table, keys, visit),
+        DeValue::Array(items) => items.iter_mut().for_each(|item| descend(item, keys, visit)),
+        _ => visit(keys, value),
+    }
+}
+
+fn text_of(value: &DeValue<'_>) -> Option<String> {
+    match value {
+        DeValue::String(text) => Some(text.to_string()),
+        DeValue::Float(number) => Some(number.as_str().to_owned()),
+        DeValue::Integer(number) => {
+            i128::from_str_radix(number.as_str(), number.radix()).ok().map(|number| number.to_string())
+        }
+        DeValue::Boolean(flag) => Some(flag.to_string()),
+        _ => None,
+    }
+}
+
+/// Writes `text` as the TOML value that `key` takes; `None` if no other spelling can stand for the `expected` type.
+fn rewrite(key: &str, expected: &str, text: &str) -> Option<Result<String, Error>> {
+    Some(match expected {
+        "u64" if key.ends_with("_ms") => values::millis(text, Some(1)).map(|millis| millis.to_string()),
+        "u8" | "u16" | "u32" | "u64" | "i64" | "usize" => {
+            values::count(text).map(|count: i128| count.to_string())
+        }
+        "a boolean" => values::boolean(text).map(|flag| flag.to_string()),
+        // The value of a parameter in a scenario's action.
+        "a string" if key == "value" => Ok(toml::Value::from(text).to_string()),
+        _ => return None,
+    })
+}
+
+/// Reads the table that `parse` returns, by rules 1 to 3.
+pub(super) fn read<'t, T: DeserializeOwned>(
+    mut parse: impl FnMut() -> Result<Spanned<DeTable<'t>>, Located>,
+) -> Result<T, Located> {
+    let mut rewritten = BTreeMap::new();
+    loop {
+        let error = match T::deserialize(Deserializer::from(respelled(parse()?, &rewritten))) {
+            Ok(read) => return Ok(read),
+            Err(error) => located(error),
+        };
+        let expected =
+            error.0.strip_prefix("invalid type: ").and_then(|rest| rest.rsplit_once(", expected "));
+        let (Some((_, expected)), Some(span)) = (expected, &error.1) else { return Err(error) };
+        if rewritten.contains_key(&span.start) {
+            return Err(error);
+        }
+        rewrite_key(parse()?.get_mut(), span, expected, &mut rewritten)?;
+        if !rewritten.contains_key(&span.start) {
+            return Err(error);
+        }
+    }
+}
+
+/// Applies rule 1, and puts in the values that were rewritten. They are listed by their place in the file.
+fn respelled<'t>(
+    mut file: Spanned<DeTable<'t>>,
+    rewritten: &'t BTreeMap<usize, String>,
+) -> Spanned<DeTable<'t>> {
+    each_value(file.get_mut(), &mut Vec::new(), &mut |_, value| {
+        let new = rewritten.get(&value.span().start).and_then(|text| DeValue::parse(text).ok());
+        let digits =
+            value.get_ref().as_float().map(|number| DeValue::String(number.as_str().to_owned().into()));
+        if let Some(new) = new.map(Spanned::into_inner).or(digits) {
+            *value.get_mut() = new;
+        }
+    });
+    file
+}
+
+/// Rewrites all values of the key that has the value at `span`. Fails if that one value cannot be read.
+fn rewrite_key(
+    file: &mut DeTable<'_>,
+    span: &Range<usize>,
+    expected: &str,
+    rewritten: &mut BTreeMap<usize, String>,
+) -> Result<(), Located> {
+    let (mut wanted, mut result) = (Vec::new(), Ok(()));
+    each_value(file, &mut Vec::new(), &mut |keys, value| {
+        if value.span() == *span {
+            wanted = keys.to_vec();
+        }
+    });
+    let Some(key) = wanted.last() else { return result };
+    each_value(file, &mut Vec::new(), &mut |keys, value| {
+        let text = if keys == wanted { text_of(value.get_ref()) } else { None };
+        match text.and_then(|text| rewrite(key, expected, &text)) {
+            Some(Ok(text)) => drop(rewritten.insert(value.span().start, text)),
+            Some(Err(error)) if value.span() == *span => {
+                result = Err((format!("invalid value for `{key}`: {error}"), Some(span.clone())));
+            }
+            _ => {}
+        }
+    });
+    result
+}
+
+/// Says how the integers of a genesis or of a network file are read, wherever a reader may expect something else.
+pub fn remarks(text: &str, is_genesis: bool) -> Vec<String> {
+    let Ok(mut file) = DeTable::parse(text) else { return Vec::new() };
+    let mut found = Vec::new();
+    each_value(file.get_mut(), &mut Vec::new(), &mut |keys, value| {
+        // In a genesis, the integers in quotes are those that taonet has written.
+        if value.get_ref().is_integer() || !is_genesis {
+            let remark = text_of(value.get_ref()).and_then(|written| remark(keys, &written, is_genesis));
+            found.extend(remark.map(|remark| (value.span().start, remark)));
+        }
+    });
+    found.sort();
+    let line = |at: usize| text.bytes().take(at).filter(|byte| *byte == b'\n').count() + 1;
+    let first = found.iter().take(REMARKS).map(|(at, remark)| format!("line {}: {remark}", line(*at)));
+    let more = found.get(REMARKS).map(|(at, _)| {
+        format!("line {}: from here on, {} more integers are read likewise", line(*at), found.len() - REMARKS)
+    });
+    first.chain(more).collect()
+}
+
+fn remark(keys: &[String], written: &str, is_genesis: bool) -> Option<String> {
+    let [.., table, key] = keys else { return None };
+    if table == "params" || table == "new_subnet" {
+        let param = Param::by_name(names::own(key))?;
+        let value = if is_genesis { param.parse(written) } else { param.read(written).ok() };
+        return param.remark(written, value?);
+    }
+    let is_amount = is_genesis && AMOUNTS.contains(&key.as_str()) && keys[0] != super::fork::KEY;
+    let units = written.parse::<u64>().ok().filter(|units| is_amount && *units > 0)?;
+    let whole = values::show_amount(units);
+    Some(format!(
+        "{key} = {units} is read as base units (RAO), which is \"{whole}\"; for whole TAO or alpha, write \"{units}\""
+    ))
+}
+
+/// Writes whole numbers of fixed-point parameters with a point, so that a genesis means what [`Param::read`] reads.
+pub fn as_typed(params: &mut ParamTexts) {
+    for (name, text) in params {
+        let Some(param) = Param::by_name(names::own(name)) else { continue };
+        if let Some(value) = param.read(&text.0).ok().filter(|value| param.parse(&text.0) != Some(*value)) {
+            *text = ParamText(param.show(value));
+        }
+    }
+}
+
+impl Genesis {
+    /// Applies [`as_typed`] to the parameters of the network, of new subnets and of all subnets.
+    pub fn params_as_typed(&mut self) {
+        let of_subnets = self.subnets.iter_mut().map(|subnet| &mut subnet.params);
+        of_subnets.chain([&mut self.params, &mut self.new_subnet]).for_each(as_typed);
+    }
+}

@@ -1,0 +1,181 @@
+//! The values of parameters as people write and read them: `50 %` instead of 32767, and TAO instead of RAO.
+//!
+//! Rules:
+//! 1. A number with a point or a unit means what it says: `0.5`, `50%`, `0.5 TAO`.
+//! 2. An integer without a unit is the chain's own integer, as on the public network. `32767 raw` says so explicitly.
+//! 3. For a fixed-point parameter, a whole number of a plausible size is an exception: `2` is 2.0.
+//! 4. A stored genesis must keep its state. So [`Param::parse`] makes that exception only where the chain's integer
+//!    would be out of range. What a person has typed goes through [`Param::read`].
+
+use super::{Param, Unit};
+use taonet_subnets::{
+    Error,
+    values::{self, Currency, Number, is_one_of},
+};
+
+/// Up to this size, a whole number is never taken for the raw bits of a fixed-point number.
+const SMALL: u128 = 100;
+
+impl Unit {
+    /// The integer that stands for 1, if the unit is a ratio or a factor.
+    const fn one(self) -> Option<u128> {
+        match self {
+            Unit::Part16 => Some(u16::MAX as u128),
+            Unit::Part63 => Some(i64::MAX as u128),
+            Unit::Part64 => Some(u64::MAX as u128),
+            Unit::Millionths => Some(1_000_000),
+            Unit::Thousandths => Some(1_000),
+            Unit::Hundredths => Some(100),
+            Unit::Fixed32 => Some(1 << 32),
+            Unit::Fixed64 => Some(1 << 64),
+            _ => None,
+        }
+    }
+
+    const fn currency(self) -> Option<Currency> {
+        match self {
+            Unit::Rao => Some(Currency::Tao),
+            Unit::Alpha => Some(Currency::Alpha),
+            _ => None,
+        }
+    }
+
+    /// What a value looks like.
+    const fn form(self) -> &'static str {
+        match self {
+            Unit::Rao => "an amount, such as 0.5 TAO or 500 rao",
+            Unit::Alpha => "an amount, such as 0.5 alpha",
+            Unit::Part16 | Unit::Part63 | Unit::Part64 | Unit::Millionths => "a share, such as 0.5 or 50%",
+            Unit::Thousandths | Unit::Hundredths | Unit::Fixed32 | Unit::Fixed64 => "a number, such as 1.5",
+            Unit::Blocks => "a whole number of blocks",
+            Unit::Epochs => "a whole number of epochs",
+            _ => "a whole number",
+        }
+    }
+
+    /// Reads a value by rules 1 and 2.
+    pub(crate) fn read(self, text: &str) -> Result<i128, Error> {
+        let choices = self.choices();
+        if self == Unit::Flag {
+            return values::boolean(text).map(i128::from);
+        } else if !choices.is_empty() {
+            let index = choices.iter().position(|name| name.eq_ignore_ascii_case(text.trim()));
+            let unknown = |_| Error::expected(&format!("one of {}", choices.join(", ")));
+            return index.map_or_else(|| values::count(text).map_err(unknown), |index| Ok(index as i128));
+        }
+        let invalid = || Error::expected(self.form());
+        let (number, unit) = Number::split(text.trim().trim_start_matches(['τ', 'α']), self.form())?;
+        let is_bare = unit.is_empty() && !text.contains(['τ', 'α']);
+        let is_own_unit = match self {
+            Unit::Blocks => is_one_of(unit, "raw block blocks"),
+            Unit::Epochs => is_one_of(unit, "raw epoch epochs"),
+            _ => is_one_of(unit, "raw"),
+        };
+        match (self.currency(), self.one()) {
+            _ if is_own_unit => number.integer(),
+            (None, None) if is_bare => number.integer(),
+            _ if is_bare && number.is_plain() => number.check_comma().and_then(|()| number.integer()),
+            (Some(_), _) if is_bare && number.is_whole() && !number.has_point() => {
+                let (text, whole) = (text.trim(), if self == Unit::Rao { "TAO" } else { "alpha" });
+                Err(Error::Parse(format!(
+                    "`{text}` has two meanings; write `{text} {whole}` or `{text} rao`"
+                )))
+            }
+            (Some(currency), _) => values::amount(text, currency).map(i128::from),
+            (None, Some(one)) if is_bare || unit == "%" => {
+                number.check_comma()?;
+                let number = if is_bare { number } else { number.shifted(-2) };
+                let is_fixed = self.fraction_bits().is_some();
+                let size = if is_fixed { number.times_rounded(one) } else { number.times(one) };
+                let size = size.and_then(|size| i128::try_from(size).ok()).ok_or_else(invalid)?;
+                Ok(if number.is_negative { -size } else { size })
+            }
+            _ => Err(invalid()),
+        }
+    }
+}
+
+/// The integer in a text that has nothing else.
+fn bare_integer(text: &str) -> Option<i128> {
+    let (number, unit) = Number::split(text, "").ok()?;
+    number.integer().ok().filter(|_| unit.is_empty() && number.is_plain())
+}
+
+impl Param {
+    /// The value of a fixed-point parameter that is written as a whole number (rule 3).
+    pub(super) fn whole_number(&self, text: &str) -> Option<i128> {
+        let whole = bare_integer(text)?;
+        let value = whole.checked_mul(1 << self.unit.fraction_bits()?)?;
+        (whole.unsigned_abs() <= SMALL || self.allows(value)).then_some(value)
+    }
+
+    /// Reads a value that a person has typed. Does not check its range.
+    ///
+    /// ```
+    /// use taonet_chain::params::Param;
+    /// let kappa = Param::by_name("kappa").unwrap();
+    /// assert!(["0.5", "50 %", "32767"].iter().all(|text| kappa.read(text) == Ok(32_767)));
+    /// assert_eq!(kappa.display(32_767), "50 %");
+    /// ```
+    ///
+    /// # Errors
+    /// The text is no value of this parameter's unit, or it has two meanings.
+    pub fn read(&self, text: &str) -> Result<i128, Error> {
+        let value = self.whole_number(text).map_or_else(|| self.unit.read(text), Ok)?;
+        let is_nonzero = Number::split(text, "").is_ok_and(|(number, _)| number.times(u128::MAX) != Some(0));
+        if value == 0 && is_nonzero {
+            return Err(Error::Parse(format!(
+                "it would be rounded to 0; the smallest step is {}",
+                self.display(1)
+            )));
+        }
+        Ok(value)
+    }
+
+    /// A value as people think of it. [`Param::read`] reads the text as the same value, except that a fixed-point
+    /// number has twelve decimals at most.
+    pub fn display(&self, value: i128) -> String {
+        let (sign, size) = (if value < 0 { "-" } else { "" }, value.unsigned_abs());
+        let part =
+            |one: u128| Some(values::show_percent(u64::try_from(size).ok()?, u64::try_from(one).ok()?));
+        let shown = match (self.unit, self.unit.one()) {
+            (Unit::Rao, _) => Some(values::show_decimal(size, 9) + " τ"),
+            (Unit::Alpha, _) => Some(values::show_decimal(size, 9) + " α"),
+            (Unit::Millionths, _) => Some(values::show_decimal(size, 4) + " %"),
+            (Unit::Thousandths | Unit::Hundredths, Some(one)) => {
+                let shown = values::show_decimal(size, one.ilog10());
+                Some(if shown.contains('.') { shown } else { shown + ".0" })
+            }
+            (Unit::Part16 | Unit::Part63 | Unit::Part64, Some(one)) => part(one),
+            (Unit::Fixed32 | Unit::Fixed64, _) if value != 0 && self.show(value) == "0.0" => None,
+            _ => return self.show(value),
+        };
+        let shown = shown.filter(|shown| !shown.starts_with("0.0000000000"));
+        format!("{sign}{}", shown.unwrap_or_else(|| format!("{size} raw")))
+    }
+
+    /// Like [`Param::display`], for a text from [`Param::show`], such as a node sends.
+    pub fn display_shown(&self, shown: &str) -> String {
+        self.parse(shown).map_or_else(|| shown.to_owned(), |value| self.display(value))
+    }
+
+    /// Says how `text` was read as `value`, if it was taken as the chain's integer (rule 2).
+    pub fn remark(&self, text: &str, value: i128) -> Option<String> {
+        let raw = bare_integer(text).filter(|raw| *raw == value && value != 0)?;
+        let other = match (self.unit, self.unit.one()) {
+            (Unit::Rao, _) => Some(format!("{raw} TAO")),
+            (Unit::Alpha, _) => Some(format!("{raw} alpha")),
+            (Unit::Part16 | Unit::Part63 | Unit::Part64 | Unit::Millionths, _) if raw != 1 => {
+                Some(format!("{raw}%"))
+            }
+            (_, Some(_)) => Some(format!("{raw}.0")),
+            (_, None) => None,
+        }?;
+        let is_possible = self.unit.read(&other).is_ok_and(|value| self.allows(value));
+        let other = if is_possible { format!("; for more, write `{other}`") } else { String::new() };
+        Some(format!(
+            "{self} = {raw} is read as the chain's integer, which is {}{other}",
+            self.display(value)
+        ))
+    }
+}

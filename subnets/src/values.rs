@@ -1,0 +1,331 @@
+//! Reads the values that people type: counts, amounts, ratios, durations, booleans and lists. Flags, files and the
+//! Python package all use these readers.
+//!
+//! Rules:
+//! 1. A form with one meaning is accepted. That includes whatever taonet prints: `1,000.0000 τ`, `50.00 %`, `1.23k`.
+//! 2. A form with two meanings is refused, and the message shows a spelling for each.
+//! 3. A number is read from its digits, without floating point.
+
+use crate::{Error, amount::RAO_PER_TAO};
+use ruint::aliases::U256;
+
+/// An exact decimal number, as it was written.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Number<'t> {
+    /// Whether it has a minus sign.
+    pub is_negative: bool,
+    /// The digits with their separators, without the sign and the exponent.
+    written: &'t str,
+    has_exponent: bool,
+    /// The absolute value is `digits * 10^exponent`.
+    digits: u128,
+    exponent: i64,
+}
+
+impl<'t> Number<'t> {
+    /// Reads the number with which `text` begins: `12`, `-0.5`, `1_000`, `1,000.25` or `1e-3`. Also returns the rest of
+    /// the text, which is usually a unit.
+    ///
+    /// # Errors
+    /// `text` does not begin with a number. The message then says that `form` was expected.
+    pub fn split(text: &'t str, form: &str) -> Result<(Number<'t>, &'t str), Error> {
+        let text = text.trim();
+        let unsigned = text.strip_prefix(['-', '−', '+']).unwrap_or(text);
+        let rest = unsigned.trim_start_matches(|one: char| one.is_ascii_digit() || "_,.".contains(one));
+        let written = &unsigned[..unsigned.len() - rest.len()];
+        let (whole, fraction) = written.split_once('.').unwrap_or((written, ""));
+        if fraction.contains([',', '.']) || !written.contains(|one: char| one.is_ascii_digit()) {
+            return Err(Error::expected(form));
+        }
+        if whole.contains(',') && !is_grouped(whole, ',') {
+            let has_one_comma = written.matches([',', '.']).count() == 1;
+            return Err(if has_one_comma { two_meanings(written, ',') } else { Error::expected(form) });
+        }
+        let (power, rest) = split_exponent(rest);
+        let fraction = fraction.replace('_', "");
+        let all = whole.replace(['_', ','], "") + &fraction;
+        let significant = all.trim_end_matches('0');
+        let digits = if significant.is_empty() { Ok(0) } else { significant.parse() };
+        let digits = digits.map_err(|_| Error::Parse("the number has too many digits".into()))?;
+        let exponent = (all.len() - significant.len()) as i64 - fraction.len() as i64;
+        let exponent = if digits == 0 { 0 } else { exponent + i64::from(power.unwrap_or(0)) };
+        let (is_negative, has_exponent) = (text.starts_with(['-', '−']), power.is_some());
+        Ok((Number { is_negative, written, has_exponent, digits, exponent }, rest.trim_start()))
+    }
+
+    /// Whether it was written with a decimal point.
+    pub fn has_point(&self) -> bool {
+        self.written.contains('.')
+    }
+
+    /// Whether it was written as an integer, without a point and without an exponent.
+    pub fn is_plain(&self) -> bool {
+        !self.has_point() && !self.has_exponent
+    }
+
+    /// Whether it has no fraction.
+    pub const fn is_whole(&self) -> bool {
+        self.exponent >= 0
+    }
+
+    /// The number times `10^power`.
+    pub const fn shifted(self, power: i64) -> Number<'t> {
+        Number { exponent: self.exponent.saturating_add(power), ..self }
+    }
+
+    /// The absolute value times `factor`, rounded down; `None` if that does not fit.
+    pub fn times(&self, factor: u128) -> Option<u128> {
+        let product = U256::from(self.digits) * U256::from(factor);
+        let scale = U256::from(10u8).checked_pow(U256::from(self.exponent.unsigned_abs()));
+        let result = match self.is_whole() || product.is_zero() {
+            true => product.checked_mul(scale.unwrap_or(U256::MAX))?,
+            false => scale.map_or(U256::ZERO, |scale| product / scale),
+        };
+        u128::try_from(result).ok()
+    }
+
+    /// Like [`Number::times`], but rounds to the nearest integer, and ties up.
+    pub fn times_rounded(&self, factor: u128) -> Option<u128> {
+        Some(self.times(factor.checked_mul(2)?)?.div_ceil(2))
+    }
+
+    /// The number as an integer.
+    ///
+    /// # Errors
+    /// It has a fraction or is too large, or its point may be a separator of thousands, as in `1.000`.
+    pub fn integer(&self) -> Result<i128, Error> {
+        if !self.has_exponent && self.written.matches('.').count() == 1 && is_grouped(self.written, '.') {
+            return Err(two_meanings(self.written, '.'));
+        }
+        if !self.is_whole() {
+            return Err(Error::expected("a whole number"));
+        }
+        let value = self.times(1).and_then(|value| i128::try_from(value).ok()).ok_or_else(too_large)?;
+        Ok(if self.is_negative { -value } else { value })
+    }
+
+    /// Refuses a number such as `1,500`, which is one and a half in many countries. Call this where a fraction makes
+    /// sense. `1,000` passes, because nobody writes 1 like that.
+    ///
+    /// # Errors
+    /// The number has a single comma and no point.
+    pub fn check_comma(&self) -> Result<(), Error> {
+        let has_one_comma = self.written.matches(',').count() == 1 && !self.has_point();
+        match has_one_comma && !self.written.ends_with(",000") {
+            true => Err(two_meanings(self.written, ',')),
+            false => Ok(()),
+        }
+    }
+}
+
+/// Whether `separator` divides the digits into thousands.
+fn is_grouped(digits: &str, separator: char) -> bool {
+    let mut groups = digits.split(separator);
+    let first = groups.next().unwrap_or_default();
+    (1..=3).contains(&first.len()) && !first.starts_with('0') && groups.all(|group| group.len() == 3)
+}
+
+/// Splits `e-3` off the start of a text.
+fn split_exponent(text: &str) -> (Option<i32>, &str) {
+    let exponent = text.strip_prefix(['e', 'E']).and_then(|signed| {
+        let unsigned = signed.strip_prefix(['-', '+']).unwrap_or(signed);
+        let rest = unsigned.trim_start_matches(|one: char| one.is_ascii_digit());
+        Some((signed[..signed.len() - rest.len()].parse().ok()?, rest))
+    });
+    exponent.map_or((None, text), |(power, rest)| (Some(power), rest))
+}
+
+fn two_meanings(written: &str, separator: char) -> Error {
+    let (whole, fraction) = written.split_once(separator).unwrap_or((written, ""));
+    let small = format!("{whole}.{}", fraction.trim_end_matches('0'));
+    let small = small.trim_end_matches('.');
+    Error::Parse(match is_grouped(written, separator) {
+        true => format!("`{written}` has two meanings; write `{whole}{fraction}` or `{small}`"),
+        false => format!("`{written}` has a comma; write `{small}` for a fraction, or `{whole}{fraction}`"),
+    })
+}
+
+fn too_large() -> Error {
+    Error::Parse("the number is too large".into())
+}
+
+/// Whether `word` is one of the `names`, which are separated by spaces. Ignores the case.
+pub fn is_one_of(word: &str, names: &str) -> bool {
+    names.split(' ').any(|name| name.eq_ignore_ascii_case(word))
+}
+
+/// Reads a whole number: `1000`, `1_000`, `1,000`, `1e3` or `1000.0`.
+///
+/// # Errors
+/// The text is no whole number, or the number does not fit into `N`.
+pub fn count<N: TryFrom<i128>>(text: &str) -> Result<N, Error> {
+    const FORM: &str = "a whole number, such as 1000";
+    let (number, "") = Number::split(text, FORM)? else { return Err(Error::expected(FORM)) };
+    let unfit =
+        |_| if number.is_negative { Error::expected("a number that is not negative") } else { too_large() };
+    N::try_from(number.integer()?).map_err(unfit)
+}
+
+/// What an amount is counted in.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Currency {
+    /// TAO, or TAO per alpha.
+    Tao,
+    /// The alpha of a subnet.
+    Alpha,
+}
+
+/// Reads an amount, and returns its base units: `1.5`, `100 TAO`, `100τ`, `τ100`, `5 α`, `1.2k` or `500 rao`. A number
+/// without a unit is in whole TAO or alpha.
+///
+/// # Errors
+/// The text is no amount, names the other currency, is finer than a base unit, or is too large.
+pub fn amount(text: &str, currency: Currency) -> Result<u64, Error> {
+    const FORM: &str = "an amount, such as 1.5, 100 TAO or 500 rao";
+    let text = text.trim();
+    let bare = text.strip_prefix(['τ', 'α']).unwrap_or(text);
+    let before = &text[..text.len() - bare.len()];
+    let (number, rest) = Number::split(bare, FORM)?;
+    let prefixes = [('k', 3), ('K', 3), ('M', 6)];
+    let scaled = prefixes.into_iter().find_map(|(prefix, power)| Some((power, rest.strip_prefix(prefix)?)));
+    let (power, after) = scaled.map_or((0, rest), |(power, after)| (power, after.trim_start()));
+    if number.is_negative || (!before.is_empty() && !after.is_empty()) {
+        return Err(Error::expected(FORM));
+    }
+    let unit = if after.is_empty() { before } else { after };
+    let (named, places) = match unit {
+        "" => (currency, 9),
+        _ if is_one_of(unit, "rao") => (currency, 0),
+        _ if is_one_of(unit, "τ tao τ/α") => (Currency::Tao, 9),
+        _ if is_one_of(unit, "α alpha") => (Currency::Alpha, 9),
+        _ => return Err(Error::expected(FORM)),
+    };
+    if named != currency {
+        let (wanted, other) = if currency == Currency::Tao { ("TAO", "alpha") } else { ("alpha", "TAO") };
+        return Err(Error::Parse(format!("this amount is in {wanted}, not in {other}; give it in {wanted}")));
+    }
+    // With a symbol, the number is in taonet's own form. Base units have no fraction.
+    if places > 0 && !is_one_of(unit, "τ α") {
+        number.check_comma()?;
+    }
+    let units = number.shifted(power + places);
+    if !units.is_whole() {
+        return Err(Error::Parse("too many decimals; the smallest unit is 0.000000001".into()));
+    }
+    let units = units.times(1).and_then(|units| u64::try_from(units).ok());
+    units.ok_or_else(|| Error::Parse("the amount is too large; the maximum is 18446744073.709551615".into()))
+}
+
+/// Base units as whole TAO or alpha, without needless zeros: `0.0005`.
+pub fn show_amount(units: u64) -> String {
+    show_decimal(units.into(), RAO_PER_TAO.ilog10())
+}
+
+/// `digits / 10^places`, without needless zeros.
+pub fn show_decimal(digits: u128, places: u32) -> String {
+    let text = format!("{digits:0width$}", width = places as usize + 1);
+    let (whole, fraction) = text.split_at(text.len() - places as usize);
+    format!("{whole}.{}", fraction.trim_end_matches('0')).trim_end_matches('.').to_owned()
+}
+
+/// Reads a number that is not negative and may be in percent: `0.5`, `50%` or `50.00 %`.
+///
+/// # Errors
+/// The text is no such number.
+pub fn factor(text: &str) -> Result<Number<'_>, Error> {
+    const FORM: &str = "a number such as 0.5, or a percentage such as 50%";
+    let (number, unit) = Number::split(text, FORM)?;
+    number.check_comma()?;
+    match unit {
+        "" if !number.is_negative => Ok(number),
+        "%" if !number.is_negative => Ok(number.shifted(-2)),
+        _ => Err(Error::expected(FORM)),
+    }
+}
+
+/// Reads a ratio from 0 to 1, as [`factor`] does. Returns that part of `whole`, rounded down.
+///
+/// # Errors
+/// The text is no number, or the ratio is above 1.
+pub fn ratio(text: &str, whole: u64) -> Result<u64, Error> {
+    let number = factor(text)?;
+    let is_at_most_1 = number.times(1).is_some_and(|ones| ones == 0 || (ones == 1 && number.is_whole()));
+    let part = number.times(whole.into()).filter(|_| is_at_most_1).and_then(|part| u64::try_from(part).ok());
+    part.ok_or_else(|| match number.times(1) {
+        Some(..=100) if !text.contains('%') => {
+            let fraction = show_decimal(number.times(1_000_000).unwrap_or_default(), 8);
+            Error::expected(&format!("a number from 0 to 1; write `{}%` or `{fraction}`", text.trim()))
+        }
+        _ => Error::expected("a number from 0 to 1, such as 0.18, or from 0% to 100%"),
+    })
+}
+
+/// The shortest percentage that [`ratio`] reads as exactly `part` of `whole`: `50 %` for 32,767 of 65,535.
+pub fn show_percent(part: u64, whole: u64) -> String {
+    let (part, whole) = (U256::from(part), U256::from(whole.max(1)));
+    // A step of the last candidate is smaller than one in `u64::MAX`, so that candidate always fits.
+    let shortest = (0..=18).find_map(|places: u32| {
+        let scale = U256::from(10u128.pow(places + 2));
+        let digits = (part * scale).div_ceil(whole);
+        (digits * whole / scale == part).then(|| show_decimal(digits.saturating_to(), places))
+    });
+    format!("{} %", shortest.unwrap_or_default())
+}
+
+/// The names of each unit of time, and its milliseconds.
+const TIMES: [(&str, u64); 5] = [
+    ("ms msec millisecond milliseconds", 1),
+    ("s sec secs second seconds", 1_000),
+    ("m min mins minute minutes", 60_000),
+    ("h hr hour hours", 3_600_000),
+    ("d day days", 86_400_000),
+];
+
+/// Reads a duration, and rounds it to milliseconds: `250ms`, `1.5s`, `2 min` or `1h30m`. A number without a unit is
+/// multiplied by `bare`.
+///
+/// # Errors
+/// The text is no duration, or it has no unit and `bare` is `None`.
+pub fn millis(text: &str, bare: Option<u64>) -> Result<u64, Error> {
+    const FORM: &str = "a duration, such as 250ms, 1.5s or 2min";
+    let (mut rest, mut sum, mut is_first) = (text, 0u64, true);
+    loop {
+        let (number, after) = Number::split(rest, FORM)?;
+        let is_signed = number.is_negative || (!is_first && rest.trim_start().starts_with('+'));
+        rest = after.trim_start_matches(|one: char| one.is_ascii_alphabetic());
+        let name = &after[..after.len() - rest.len()];
+        let unit = match TIMES.iter().find(|(names, _)| is_one_of(name, names)) {
+            Some((_, unit)) if !is_signed => *unit,
+            None if is_first && after.is_empty() && !is_signed => bare.ok_or_else(|| {
+                let number = text.trim();
+                Error::Parse(format!("`{number}` has no unit; write `{number}ms` or `{number}s`"))
+            })?,
+            _ => return Err(Error::expected(FORM)),
+        };
+        if unit > 1 {
+            number.check_comma()?;
+        }
+        let part = number.times_rounded(unit.into()).and_then(|part| u64::try_from(part).ok());
+        (sum, is_first) = (part.and_then(|part| sum.checked_add(part)).ok_or_else(too_large)?, false);
+        if rest.is_empty() {
+            return Ok(sum);
+        }
+    }
+}
+
+/// Reads `true`, `on`, `yes` or `1`, and their opposites, in any case.
+///
+/// # Errors
+/// The text is none of these.
+pub fn boolean(text: &str) -> Result<bool, Error> {
+    match text.trim() {
+        word if is_one_of(word, "true on yes 1") => Ok(true),
+        word if is_one_of(word, "false off no 0") => Ok(false),
+        _ => Err(Error::expected("true or false")),
+    }
+}
+
+/// The items of a list with commas, without the spaces around them.
+pub fn list(text: &str) -> impl Iterator<Item = &str> {
+    text.split(',').map(str::trim)
+}
