@@ -2,7 +2,9 @@
 //!
 //! Rules:
 //! 1. A node sends its [`Status`] to a peer when the peer connects, and again at every heartbeat. The peer responds
-//!    with the messages that the node lacks. This makes up for lost gossip, which is never retransmitted.
+//!    with the messages that the node lacks. This makes up for lost gossip, which is never retransmitted. Authorities
+//!    take turns, [`STATUSES_PER_HEARTBEAT`] at a time. If all were asked, all would send the same votes, and a network
+//!    that is slow for lack of processor time would get more work.
 //! 2. A node that is behind requests blocks from *one* peer that is ahead, and from another peer if that request fails.
 //!    If a peer is only one height ahead, the node first waits for one heartbeat. In that time, the node will probably
 //!    decide the height without help.
@@ -10,7 +12,7 @@
 //!    cancels one failure. An unresponsive peer therefore delays the node by [`MAX_RESPONSE_MS`] only once, and is
 //!    asked last from then on. However, a *stranger* (a peer that is not an authority) can clear its record by
 //!    reconnecting with a new key. For that reason, every second request goes to an authority, if any authority is
-//!    ahead.
+//!    ahead. Blocks that arrive after the timeout are still used, because under overload every response is late.
 //! 4. A peer that has pruned the requested blocks responds with a snapshot of the state ([`crate::snapshot`]). The node
 //!    remembers this, and prefers peers that may still have the blocks.
 //! 5. Each peer gets a limited number of response bytes per second ([`RateLimiter`]). A request above the limit is
@@ -30,6 +32,9 @@ use taonet_chain::AuthoritySet;
 /// The maximum number of peers that are kept. The transport never connects to more peers than this, counting strangers,
 /// authorities and configured peers together.
 pub(crate) const MAX_PEERS: usize = 512;
+
+/// How many authorities get the status at each heartbeat.
+const STATUSES_PER_HEARTBEAT: usize = 3;
 
 /// How long a response may take: ten times the transfer time of a full response on a slow link.
 pub(crate) const MAX_RESPONSE_MS: Time = 2_000;
@@ -87,6 +92,8 @@ struct Peer {
     limiter: RateLimiter,
     /// A request that exceeded the rate limit and will be answered later.
     postponed: Option<Message>,
+    /// The first height of the last request for blocks that timed out.
+    overdue: Option<u64>,
     /// Timeouts and wrong responses, minus useful responses.
     failures: u32,
     /// The height of the oldest block that the peer may still have.
@@ -116,6 +123,8 @@ pub(crate) struct Peers {
     last_asked: Option<NodeId>,
     /// Whether the last request for blocks was restricted to authorities.
     asked_authority: bool,
+    /// The last authority that had its turn to get the status.
+    last_told: Option<NodeId>,
 }
 
 impl Peers {
@@ -134,6 +143,21 @@ impl Peers {
 
     pub(crate) fn ids(&self) -> impl Iterator<Item = NodeId> {
         self.all.keys().copied()
+    }
+
+    /// The peers that get the status at this heartbeat: the next few authorities, and all strangers. The turns begin
+    /// after `me`, so that nodes that start together do not all address the same peers.
+    pub(crate) fn status_receivers(&mut self, me: NodeId, authorities: &AuthoritySet) -> Vec<NodeId> {
+        let (mut turn, mut receivers): (Vec<_>, Vec<_>) =
+            self.ids().partition(|id| authorities.power(id) > 0);
+        let last = self.last_told.unwrap_or(me);
+        let next = turn.partition_point(|id| *id <= last);
+        turn.rotate_left(next);
+        turn.truncate(STATUSES_PER_HEARTBEAT);
+        self.last_told = turn.last().copied();
+        receivers.append(&mut turn);
+        receivers.sort_unstable();
+        receivers
     }
 
     pub(crate) fn set_status(&mut self, peer: &NodeId, status: Status) {
@@ -204,10 +228,11 @@ impl Peers {
 
     /// Whether the node waits for a response. A request that has timed out counts as a failure of its peer.
     pub(crate) fn is_waiting(&mut self, now: Time) -> bool {
-        let expired =
-            self.request.as_ref().filter(|request| now >= request.until).map(|request| request.peer);
-        if let Some(peer) = expired {
-            self.failed(&peer);
+        if let Some(request) = self.request.take_if(|request| now >= request.until) {
+            self.failed(&request.peer);
+            if let (Some(peer), Message::Fetch(first)) = (self.all.get_mut(&request.peer), request.message) {
+                peer.overdue = Some(first);
+            }
         }
         self.request.is_some()
     }
@@ -223,6 +248,15 @@ impl Peers {
         let request =
             self.request.take_if(|request| request.peer == *peer && is_answer(&request.message, response));
         request.map(|request| request.message)
+    }
+
+    /// If `response` answers a request for blocks that has timed out, forgets the request and returns its first height.
+    pub(crate) fn take_overdue(&mut self, peer: &NodeId, response: &Message) -> Option<u64> {
+        let is_answered = |first: &mut u64| match response {
+            Message::Blocks(blocks) => blocks.first().is_some_and(|next| next.block.header.height == *first),
+            _ => false,
+        };
+        self.all.get_mut(peer)?.overdue.take_if(is_answered)
     }
 
     /// The peers that reported `height` or more.
@@ -346,6 +380,15 @@ mod tests {
             })
             .collect();
         assert_eq!(asked.iter().filter(|peer| **peer == Some(node(0))).count(), 4, "{asked:?}");
+    }
+
+    #[test]
+    fn authorities_get_the_status_in_turn_and_strangers_every_time() {
+        let (mut all, authorities) = (peers(&[1; 8]), AuthoritySet::equal((0..7).map(node)));
+        all.remove(&node(4));
+        for expected in [[0, 5, 6, 7], [1, 2, 3, 7], [0, 5, 6, 7]] {
+            assert_eq!(all.status_receivers(node(4), &authorities), expected.map(node));
+        }
     }
 
     #[test]

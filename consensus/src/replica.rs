@@ -27,7 +27,7 @@ use crate::{
     peers::Peers,
     store::{Store, WalEntry},
     tendermint::{Agreement, Step},
-    timing::{self, Control, Time},
+    timing::{self, Backoff, Control, Time},
 };
 use agreement::CurrentHeight;
 use messages::NextHeight;
@@ -48,6 +48,7 @@ pub struct Replica<S> {
     guard: DoubleSignGuard,
     current: CurrentHeight,
     next: NextHeight,
+    backoff: Backoff,
     mempool: Mempool,
     evidence: Vec<Evidence>,
     peers: Peers,
@@ -87,6 +88,7 @@ impl<S: Store> Replica<S> {
             chain,
             guard,
             next: NextHeight::default(),
+            backoff: Backoff::default(),
             mempool: Mempool::default(),
             evidence: Vec::new(),
             peers: Peers::default(),
@@ -155,6 +157,10 @@ impl<S: Store> Replica<S> {
                 }
             }
             Timer::Timeout { height, round, step } if height == self.height() => {
+                let agreement = &self.current.agreement;
+                if step == Step::Propose && (round, step) == (agreement.round(), agreement.step()) {
+                    self.backoff.on_propose_timeout(round);
+                }
                 self.append_to_wal_and_handle(WalEntry::Timeout { round, step });
             }
             Timer::Heartbeat => self.heartbeat(),

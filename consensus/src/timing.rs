@@ -12,6 +12,9 @@
 //! 3. A node does not prevote for a block whose timestamp is later than `now + max_drift_ms`. (The ledger's rules
 //!    reject a block whose timestamp is earlier than the parent's timestamp plus one slot.)
 //! 4. The timeout of a step grows with each round, up to a limit, so that slow messages eventually arrive in time.
+//! 5. A proposal that arrives after its timeout shows that the proposer was slow, not absent. The node then doubles all
+//!    its timeouts, and halves them again after each height without a late proposal. So an overloaded network finds its
+//!    pace within a few rounds, even beyond the limit of rule 4.
 
 use crate::tendermint::Step;
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -52,14 +55,49 @@ pub fn timeout(timing: &Timing, round: u32, step: Step) -> Time {
     base.saturating_add(growth).min(timing.max_timeout_ms)
 }
 
+/// How often late proposals can double the timeouts. There is a limit because a faulty proposer can be late on purpose.
+const MAX_DOUBLINGS: u32 = 6;
+
+/// Lengthens the timeouts while proposals are late (rule 5).
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Backoff {
+    doublings: u32,
+    /// The last round of this height in which the node stopped waiting for the proposal.
+    expired: Option<u32>,
+    /// Whether a proposal of this height was late.
+    was_late: bool,
+}
+
+impl Backoff {
+    pub(crate) fn lengthen(&self, timeout: Time) -> Time {
+        timeout.saturating_mul(1 << self.doublings)
+    }
+
+    pub(crate) fn on_propose_timeout(&mut self, round: u32) {
+        self.expired = Some(round);
+    }
+
+    pub(crate) fn on_proposal(&mut self, round: u32) {
+        if self.expired.take_if(|expired| *expired == round).is_some() {
+            self.doublings = (self.doublings + 1).min(MAX_DOUBLINGS);
+            self.was_late = true;
+        }
+    }
+
+    pub(crate) fn on_new_height(&mut self) {
+        let doublings = self.doublings.saturating_sub(u32::from(!self.was_late));
+        *self = Backoff { doublings, ..Backoff::default() };
+    }
+}
+
 /// The time between two status messages. It is twice the vote timeout, so a vote that has not arrived within this time
 /// can be considered lost.
 pub fn heartbeat(timing: &Timing) -> Time {
     timing.vote_ms.saturating_mul(2).max(MIN_HEARTBEAT_MS)
 }
 
-/// The shortest heartbeat interval, whatever the genesis says. There is a minimum because each heartbeat sends a
-/// message to every peer.
+/// The shortest heartbeat interval, whatever the genesis says. There is a minimum because each heartbeat sends
+/// messages.
 const MIN_HEARTBEAT_MS: Time = 50;
 
 fn slot_after(timing: &Timing, parent: Time) -> Time {
@@ -140,6 +178,25 @@ mod tests {
         assert!(is_timely(&TIMING, 112_500, 112_000));
         assert!(!is_timely(&TIMING, 112_501, 112_000));
         assert!(is_timely(&TIMING, 1, 112_000));
+    }
+
+    #[test]
+    fn late_proposals_double_the_timeouts_and_punctual_heights_halve_them() {
+        let mut backoff = Backoff::default();
+        backoff.on_propose_timeout(0);
+        backoff.on_proposal(1);
+        assert_eq!(backoff.lengthen(300), 300, "the first proposer is absent, and the second is punctual");
+        for round in 2..20 {
+            backoff.on_propose_timeout(round);
+            backoff.on_proposal(round);
+            backoff.on_proposal(round);
+            assert_eq!(backoff.lengthen(1), 1 << (round - 1).min(MAX_DOUBLINGS));
+        }
+        let factors = [0; 8].map(|_| {
+            backoff.on_new_height();
+            backoff.lengthen(1)
+        });
+        assert_eq!(factors, [64, 32, 16, 8, 4, 2, 1, 1]);
     }
 
     #[test]

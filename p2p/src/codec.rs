@@ -25,7 +25,7 @@ use libp2p::{
 };
 use std::io;
 use taonet_chain::{Domain, Hash};
-use taonet_consensus::{Lane, MAX_MESSAGE_BYTES, Message};
+use taonet_consensus::{Lane, MAX_MESSAGE_BYTES, Message, NodeId};
 
 /// The tag of a payload with a message.
 const INLINE: u8 = 0;
@@ -149,6 +149,8 @@ pub(crate) enum Request {
     Message(Vec<u8>),
     /// Requests the announced message with this hash.
     Body(Hash),
+    /// Lists the nodes that get the sender's votes directly ([`crate::reach`]).
+    Reach(Vec<NodeId>),
 }
 
 /// The response to a direct request.

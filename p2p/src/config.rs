@@ -3,7 +3,7 @@
 //! Rules:
 //! 1. Every queue, list and buffer that a peer can fill has a named limit here, and each limit's comment gives the
 //!    reason for it.
-//! 2. Times and sizes are chosen for 2 to 32 nodes on one computer. They are not part of consensus, so nodes may use
+//! 2. Times and sizes are chosen for 2 to 64 nodes on one computer. They are not part of consensus, so nodes may use
 //!    different values.
 
 use std::time::Duration;
@@ -98,6 +98,10 @@ pub(crate) const DIRECT_TIMEOUT: Duration = Duration::from_secs(10);
 /// exhaust this node's memory.
 pub(crate) const DIRECT_WAITING: usize = 256;
 
+/// A status is not sent to a peer that has not acknowledged this many direct messages. An overloaded peer thus gets
+/// statuses only as fast as it handles them.
+pub(crate) const STATUS_BACKLOG: usize = 4;
+
 /// The maximum total length of the direct messages that are queued for one peer.
 pub(crate) const DIRECT_WAITING_BYTES: usize = 4 * MAX_MESSAGE_BYTES;
 
@@ -147,6 +151,17 @@ pub(crate) const BANS: usize = 256;
 
 /// The maximum number of addresses that the node stays connected to, whether configured or added by a command.
 pub(crate) const DIAL_TARGETS: usize = 256;
+
+/// The maximum number of dials in progress. If many nodes on a slow computer all dialed each other at once, every
+/// handshake would time out.
+pub(crate) const DIALS: usize = 4;
+
+/// After its peers have changed, a node waits this long before it announces them, so that one announcement covers many
+/// changes.
+pub(crate) const REACH_PAUSE: Duration = Duration::from_millis(500);
+
+/// The maximum number of nodes in such an announcement: more than a node can be connected to by default.
+pub(crate) const REACH_NODES: usize = 512;
 
 /// The pause before the first retry of a dial. The pause doubles after each failure, up to [`LAST_RETRY`].
 pub(crate) const FIRST_RETRY: Duration = Duration::from_millis(50);

@@ -8,6 +8,7 @@
 //!    bans the peer, the pause is [`REFUSED_RETRY`].
 //! 3. A target is not dialed if its peer is already connected, even through another address. This requires that the
 //!    peer's id is known.
+//! 4. At most [`DIALS`] dials are in progress. The target that has been due longest goes first.
 
 use crate::{Address, address::peer_id, config::*};
 use libp2p::{
@@ -76,11 +77,9 @@ impl Dialer {
 
     /// Returns the next dial that is due. The caller must report the dial's result.
     pub(crate) fn due(&mut self, now: Instant, is_connected: impl Fn(&PeerId) -> bool) -> Option<DialOpts> {
-        for target in &mut self.targets {
-            let State::Waiting(at) = target.state else { continue };
-            if at > now {
-                continue;
-            }
+        loop {
+            let first = State::Waiting(self.next_wake().filter(|at| *at <= now)?);
+            let target = self.targets.iter_mut().find(|target| target.state == first)?;
             if let Some(peer) = target.peer.filter(&is_connected) {
                 target.state = State::Connected(peer);
                 continue;
@@ -89,7 +88,6 @@ impl Dialer {
             target.state = State::Dialing(dial.connection_id());
             return Some(dial);
         }
-        None
     }
 
     /// Records a new connection, incoming or outgoing.
@@ -140,13 +138,14 @@ impl Dialer {
         }
     }
 
-    /// The time of the next dial.
+    /// The time of the next dial; `None` if no target waits, or if a dial must end first.
     pub(crate) fn next_wake(&self) -> Option<Instant> {
         let waiting = self.targets.iter().filter_map(|target| match target.state {
             State::Waiting(at) => Some(at),
             _ => None,
         });
-        waiting.min()
+        let dialing = self.targets.iter().filter(|target| matches!(target.state, State::Dialing(_)));
+        waiting.min().filter(|_| dialing.count() < DIALS)
     }
 }
 
@@ -214,6 +213,19 @@ mod tests {
         assert_eq!(dialer.next_wake(), None);
         dialer.disconnected(peer_id(&node).unwrap(), now);
         assert!(dialer.due(now + FIRST_RETRY, nobody).is_some());
+    }
+
+    #[test]
+    fn few_targets_are_dialled_at_once_and_those_that_fail_go_last() {
+        let (now, mut dialer) = (Instant::now(), Dialer::default());
+        for port in 0..=DIALS as u16 {
+            dialer.add(address(port), now);
+        }
+        let dials = Vec::from_iter(std::iter::from_fn(|| dialer.due(now, nobody)));
+        assert_eq!((dials.len(), dialer.next_wake()), (DIALS, None));
+        dialer.failed(dials[0].connection_id(), now);
+        let next = dialer.due(now + LAST_RETRY, nobody).expect("due");
+        assert_eq!(dialer.failed(next.connection_id(), now), Some(&address(DIALS as u16)));
     }
 
     #[test]

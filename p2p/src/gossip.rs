@@ -6,7 +6,8 @@
 //!    part of the hash, so that nobody can suppress a message by sending its bytes on the wrong topic first.
 //! 2. A message is forwarded only after the replica (the consensus state machine) has validated it.
 //! 3. A node sends its own messages to all subscribed peers at once, so that a vote arrives in one hop. It forwards the
-//!    messages of other nodes only to its mesh, which has about four peers.
+//!    messages of other nodes only to its mesh, which has about four peers, and votes only if that is needed
+//!    ([`crate::reach`]).
 //! 4. A frame contains one message, one control message, or subscriptions. Any other frame is refused. Frames that
 //!    carry no message are rate-limited ([`CONTROL_FRAMES`]), because the library does not limit the work that they
 //!    cause. For example, the library searches the peer's whole send queue for each id in an IDONTWANT message.
@@ -75,6 +76,11 @@ impl Gossip {
         }
         let (control_frames, violations) = Default::default();
         Ok(Gossip { inner, topics, control_frames, period_start: Instant::now(), violations })
+    }
+
+    /// The peers to which votes and proposals are forwarded.
+    pub(crate) fn agreement_mesh(&self) -> impl Iterator<Item = &PeerId> {
+        self.inner.mesh_peers(&self.topics[0])
     }
 
     /// Checks a frame against rule 4.

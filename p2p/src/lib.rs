@@ -18,7 +18,7 @@
 //! 2. **Broadcasts** travel by anonymous gossip. A node forwards a message only after its replica (the consensus state
 //!    machine) has validated it. A message above 256 KiB is only announced. Each node fetches the message (the *body*)
 //!    from the announcing peer, so a body crosses each connection at most once. The node forwards the announcement
-//!    after its replica has accepted the body.
+//!    after its replica has accepted the body. A vote is forwarded only if a peer may lack it (`reach.rs`).
 //! 3. **Direct messages** are requests with an empty response.
 //! 4. Gossip and direct messages can be lost. Replicas exchange `Status` messages to find out which messages a peer has
 //!    missed, and then resend those messages.
@@ -46,6 +46,7 @@ mod metrics;
 mod network;
 mod peers;
 mod queue;
+mod reach;
 mod shaped_stream;
 mod swarm_loop;
 mod transport;

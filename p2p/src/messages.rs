@@ -159,7 +159,10 @@ impl SwarmLoop {
         }
         // The peer may have disconnected in the meantime.
         let Some(from) = self.peers.node(&peer) else { return false };
-        let (lane, id) = (message.lane(), gossip.map(|(id, _)| id));
+        let (lane, mut id) = (message.lane(), gossip.map(|(id, _)| id));
+        if let Some(id) = id.take_if(|_| self.is_everywhere(&message)) {
+            self.report(&id, &peer, MessageAcceptance::Ignore);
+        }
         let memory = bytes + message.extra_memory();
         let event = Event::Received { from, message, id: id.clone().map(|id| GossipId(id, lane)) };
         let is_delivered = self.events.push(lane, event, memory);
@@ -216,6 +219,10 @@ impl SwarmLoop {
                 Some(body) => Response::Body(body.to_vec()),
                 None => Response::Missing,
             },
+            Request::Reach(nodes) => {
+                self.on_reach(peer, nodes);
+                Response::Received
+            }
             Request::Message(bytes) => {
                 match codec::read_message(&bytes) {
                     // Transactions must come by gossip. A directly sent transaction would not be forwarded, so it could
@@ -274,7 +281,10 @@ impl SwarmLoop {
         let Some(pending) = self.finish(request) else { return };
         tracing::debug!(%peer, %error, "direct request failed");
         match pending.fetch {
-            None => self.metrics.dropped(DropReason::NotAcknowledged),
+            None => {
+                self.metrics.dropped(DropReason::NotAcknowledged);
+                self.reach.failed(&peer, request);
+            }
             Some(fetch) => {
                 self.metrics.dropped(DropReason::NotFetched);
                 self.report(&fetch.id, &peer, MessageAcceptance::Ignore);

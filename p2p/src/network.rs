@@ -13,6 +13,7 @@ use crate::{
     metrics::Metrics,
     peers::Peers,
     queue::event_queue,
+    reach::Reach,
     swarm_loop::{Behaviour, Command, SwarmLoop},
     transport::{self, Throttle},
 };
@@ -126,6 +127,7 @@ async fn start(
         links: links.watch(),
         peers: Peers::new(&config.limits),
         dialer: Dialer::default(),
+        reach: Reach::default(),
         bodies: BodyCache::default(),
         batches: HashMap::new(),
         pending: HashMap::new(),

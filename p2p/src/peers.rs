@@ -196,6 +196,11 @@ impl Peers {
         fits
     }
 
+    /// The number of direct requests that a peer has not answered yet.
+    pub(crate) fn waiting(&self, id: &PeerId) -> usize {
+        self.connected.get(id).map_or(0, |peer| peer.waiting)
+    }
+
     /// Releases the room that [`Peers::reserve`] took. The subtraction saturates, because a reconnection resets the
     /// counts to zero.
     pub(crate) fn release(&mut self, id: &PeerId, bytes: usize) {

@@ -38,8 +38,8 @@ pub enum Event {
     /// A node disconnected.
     Disconnected(NodeId),
     /// A message arrived from a peer. With gossip, that peer is not necessarily the author. The message is decoded, but
-    /// not verified. A gossiped message has an `id`, and the node must pass this id back when it reports whether the
-    /// message is valid.
+    /// not verified. A message that gossip would forward has an `id`, and the node must pass this id back when it
+    /// reports whether the message is valid.
     Received { from: NodeId, message: Message, id: Option<GossipId> },
     /// A peer of another network was refused. `network` is the name that the peer reported, escaped and shortened.
     Refused { node: NodeId, network: String },

@@ -17,13 +17,14 @@ use crate::{
     admission::Admission,
     batch::Batch,
     codec::{self, Announcement, Frames, Names, Request},
-    config::{DIRECT_STREAMS, DIRECT_TIMEOUT, FIRST_RETRY, GOSSIP_BYTES, REFUSED_RETRY},
+    config::{DIRECT_STREAMS, DIRECT_TIMEOUT, FIRST_RETRY, GOSSIP_BYTES, REFUSED_RETRY, STATUS_BACKLOG},
     dialer::Dialer,
     gossip::{self, Gossip, GossipEvent},
     messages::{BodyCache, Fetch},
     metrics::{DropReason, Metrics, RefusalReason, Violation},
     peers::Peers,
     queue::{Event, EventSender, GossipId},
+    reach::{self, Reach},
     transport::Throttle,
 };
 use futures::StreamExt;
@@ -90,7 +91,7 @@ impl Behaviour {
     /// Sets up the protocols for the node with `key`. `names` has the protocol names of the node's network.
     pub(crate) fn new(key: &Keypair, names: &Names, limits: &Limits) -> Result<Behaviour, Error> {
         let identify = identify::Config::new(names.network.clone(), key.public())
-            .with_agent_version(concat!("taonet/", env!("CARGO_PKG_VERSION")).to_owned())
+            .with_agent_version(format!("taonet/{} {}", env!("CARGO_PKG_VERSION"), reach::CAPABILITY))
             .with_hide_listen_addrs(true)
             .with_cache_size(0);
         Ok(Behaviour {
@@ -132,6 +133,7 @@ pub(crate) struct SwarmLoop {
     pub(crate) links: watch::Receiver<NodeFaults>,
     pub(crate) peers: Peers,
     pub(crate) dialer: Dialer,
+    pub(crate) reach: Reach,
     pub(crate) bodies: BodyCache,
     pub(crate) batches: HashMap<MessageId, Batch>,
     pub(crate) pending: HashMap<OutboundRequestId, Pending>,
@@ -169,7 +171,8 @@ impl SwarmLoop {
         while !self.events.is_closed() {
             self.handle_deadlines(Instant::now());
             let has_room = self.events.has_room();
-            let deadline = [self.peers.next_wake(), self.dialer.next_wake()].into_iter().flatten().min();
+            let deadline = [self.peers.next_wake(), self.dialer.next_wake(), self.reach.due];
+            let deadline = deadline.into_iter().flatten().min();
             tokio::select! {
                 command = self.commands.recv() => match command {
                     Some(command) => self.on_command(command),
@@ -178,7 +181,10 @@ impl SwarmLoop {
                 event = self.swarm.select_next_some(), if has_room => self.on_swarm_event(event),
                 () = self.events.drained() => {}
                 // After a change to the injected faults, a link may work again. So the dialer retries immediately.
-                Ok(()) = self.links.changed() => self.dialer.retry_now(Instant::now()),
+                Ok(()) = self.links.changed() => {
+                    self.dialer.retry_now(Instant::now());
+                    self.reach.changed();
+                }
                 () = sleep_until(deadline.unwrap_or_else(Instant::now)), if deadline.is_some() => {}
             }
         }
@@ -261,7 +267,8 @@ impl SwarmLoop {
             return self.metrics.dropped(DropReason::NotConnected);
         };
         let Some(bytes) = self.encode(message) else { return };
-        if !self.peers.reserve(&peer, bytes.len()) {
+        let is_surplus = matches!(message, Message::Status(_)) && self.peers.waiting(&peer) >= STATUS_BACKLOG;
+        if is_surplus || !self.peers.reserve(&peer, bytes.len()) {
             tracing::debug!(node = %to, "message not sent: the send queue to this node is full");
             return self.metrics.dropped(DropReason::Slow);
         }
@@ -389,6 +396,7 @@ impl SwarmLoop {
     fn on_disconnected(&mut self, peer: PeerId, cause: Option<ConnectionError>) {
         self.dialer.disconnected(peer, Instant::now());
         self.bodies.forget_peer(&peer);
+        self.reach.forget(&peer);
         if let Some(node) = self.peers.closed(&peer) {
             tracing::info!(%node, ?cause, "disconnected");
             self.publish_peers(Event::Disconnected(node));
@@ -400,6 +408,7 @@ impl SwarmLoop {
         if let Some(node) = self.peers.admit(&peer) {
             tracing::info!(%node, "connected");
             self.dialer.set_pause(peer, FIRST_RETRY);
+            self.reach.changed();
             self.publish_peers(Event::Connected(node));
         }
     }
@@ -416,7 +425,10 @@ impl SwarmLoop {
             self.swarm.behaviour_mut().gossip.count_control_frame(event.connection_id(), Instant::now());
         match (counted, event) {
             (Err(violation), _) => self.add_violation(peer_id, violation),
-            (Ok(()), Received { info, .. }) => self.on_identified(peer_id, &info.protocol_version),
+            (Ok(()), Received { info, .. }) => {
+                self.reach.identified(peer_id, &info.agent_version);
+                self.on_identified(peer_id, &info.protocol_version);
+            }
             (Ok(()), _) => {}
         }
     }
@@ -456,7 +468,7 @@ impl SwarmLoop {
     }
 
     /// Runs the timed tasks: checks the memory use, disconnects peers whose deadline has passed, lifts expired bans,
-    /// and starts the dials that are due.
+    /// announces this node's reach, and starts the dials that are due.
     pub(crate) fn handle_deadlines(&mut self, now: Instant) {
         self.swarm.behaviour_mut().admission.check_memory(now);
         while let Some((peer, node, is_refused)) = self.peers.overdue(now) {
@@ -470,6 +482,7 @@ impl SwarmLoop {
         while let Some(peer) = self.peers.unban(now) {
             self.swarm.behaviour_mut().banned.unblock_peer(peer);
         }
+        self.announce_reach(now);
         while let Some(dial) = self.dialer.due(now, |peer| self.swarm.is_connected(peer)) {
             let connection = dial.connection_id();
             self.metrics.dials.inc();

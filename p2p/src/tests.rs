@@ -2,6 +2,7 @@
 //! always a failure.
 
 mod hostile;
+mod reach;
 
 use crate::{
     Address, Command, Config, Error, Event, GossipId, Limits, Network, NodeFaults, config::GOSSIP_BYTES,

@@ -118,7 +118,8 @@ impl<S: Store> Replica<S> {
                 return Some(Input::Vote(vote));
             }
             Output::Schedule { round, step } => {
-                let at = self.now.saturating_add(timing::timeout(&self.config.timing, round, step));
+                let timeout = self.backoff.lengthen(timing::timeout(&self.config.timing, round, step));
+                let at = self.now.saturating_add(timeout);
                 self.wake_at(at, Timer::Timeout { height: self.height(), round, step });
             }
             Output::Decide { value, .. } => self.current.decision = Some(value),
@@ -272,6 +273,7 @@ impl<S: Store> Replica<S> {
     ) {
         self.chain.head = head;
         self.guard = guard;
+        self.backoff.on_new_height();
         let height = self.chain.next_height();
         self.mempool.settle(settled.into_iter().flat_map(|block| &block.transactions), height);
         let waiting = self.mempool.recheck(&self.chain.store, height);

@@ -223,6 +223,7 @@ impl<S: Store> Replica<S> {
         if !self.current.agreement.wants_proposal(&proposal) {
             return Acceptance::Ignore;
         }
+        self.backoff.on_proposal(proposal.round);
         let validity = self.check_block(&proposal, block.clone());
         self.append_to_wal_and_handle(WalEntry::Proposal { proposal, block, validity });
         Acceptance::Accept

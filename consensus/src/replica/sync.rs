@@ -29,9 +29,11 @@ pub(super) struct ReceivedBlocks {
 }
 
 impl<S: Store> Replica<S> {
-    /// Sends our status to all peers, and requests blocks if we are behind.
+    /// Sends our status to the peers whose turn it is, and requests blocks if we are behind.
     pub(super) fn heartbeat(&mut self) {
-        self.send_statuses();
+        for peer in self.peers.status_receivers(self.me, &self.chain.head.authorities) {
+            self.send_status(peer);
+        }
         self.request_blocks();
         let at = self.now.saturating_add(timing::heartbeat(&self.config.timing));
         self.wake_at(at, Timer::Heartbeat);
@@ -136,7 +138,14 @@ impl<S: Store> Replica<S> {
                 self.on_snapshot(from, first, manifest)
             }
             (Some(_), response) => self.on_restore_response(from, response),
-            (None, _) => Acceptance::Ignore, // the response came too late, or was not requested
+            (None, response) => match (self.peers.take_overdue(&from, &response), response) {
+                (Some(first), Message::Blocks(blocks))
+                    if self.received.is_none() && self.restore.is_none() =>
+                {
+                    self.on_blocks(from, first, blocks)
+                }
+                _ => Acceptance::Ignore, // the response is no longer needed, or was not requested
+            },
         }
     }
 

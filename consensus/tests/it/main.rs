@@ -4,6 +4,7 @@ mod authorities;
 mod faults;
 mod network;
 mod oracle;
+mod overload;
 
 /// The in-memory network; the crate `taonet-simulator` compiles the same files.
 #[path = "../../../testnet/simulator/src/sim/mod.rs"]
