@@ -1,31 +1,22 @@
 #!/bin/sh
 # Makes sure that the build has what it needs: Rust, a C compiler, and RocksDB 7.8 or newer.
 #
-# Each is tried the way the build uses it, by compiling and linking a small program. What is missing is installed with
-# apt-get. Where that is not possible, or the distribution's RocksDB is too old, RocksDB is compiled once for this user
-# (about 16 minutes on two cores). For a program that runs on machines without RocksDB: ROCKSDB_FROM_SOURCE=1 make build
+# Each is tried the way the build uses it. What is missing is installed with apt-get or Homebrew. Where that is not
+# possible, or that RocksDB does not work, RocksDB is compiled once for this user (about 16 minutes on two cores), and
+# every build finds it. For a program that runs on machines without RocksDB: ROCKSDB_FROM_SOURCE=1 make build
 #
-# With `test`, it also provides what the tests run: Python 3.9 or newer, and xz for the data that releases stored.
+# With `test`, it also provides what the tests run: Python 3.9 or newer, ps, and xz for the data that releases stored.
 set -eu
 cd "$(dirname "$0")/.."
 
 say() { printf 'setup: %s\n' "$*" >&2; }
 die() { say "$1"; say "what to do: $2"; exit 1; }
 
-# Whether the C program $1 links, with the options $2.
-links() {
-    # shellcheck disable=SC2086 # a list of options
-    printf '%s\n' "$1" | cc -x c - $2 -o "$scratch/program" 2>/dev/null
-}
-has_compiler() { links 'int main(void) { return 0; }' ''; }
-# The function named here came with RocksDB 7.8.
-has_rocksdb() {
-    links 'char rocksdb_options_set_prepopulate_blob_cache(void);
-        int main(void) { return rocksdb_options_set_prepopulate_blob_cache(); }' \
-        "${ROCKSDB_LIB_DIR:+-L$ROCKSDB_LIB_DIR} -lrocksdb"
-}
+has_compiler() { echo 'int main(void) { return 0; }' | cc -x c - -o "$scratch/program" 2>/dev/null; }
+# Asks the build script, so that this script and every build agree. Its reasons are left in $scratch/why.
+has_rocksdb() { OUT_DIR=$scratch CARGO_PKG_VERSION=$version "$scratch/find-rocksdb" >/dev/null 2>"$scratch/why"; }
 has_test_tools() {
-    python3 -c 'import sys; sys.exit(sys.version_info < (3, 9))' 2>/dev/null &&
+    python3 -c 'import sys; sys.exit(sys.version_info < (3, 9))' 2>/dev/null && command -v ps >/dev/null &&
         tar -tf testnet/tests/releases/0.1.0/stored.tar.xz >/dev/null 2>&1
 }
 
@@ -43,10 +34,21 @@ install_packages() {
     $root env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "$@" >&2 || true
 }
 
+install_rocksdb() {
+    if [ "$(uname)" = Darwin ] && command -v brew >/dev/null 2>&1; then
+        say "installing with Homebrew: rocksdb"
+        brew install rocksdb >&2 || true
+    else
+        install_packages librocksdb-dev
+    fi
+}
+
 # Compiles the RocksDB sources in the public package librocksdb-sys. After an interruption, the next run continues.
 compile_rocksdb() {
-    command -v c++ >/dev/null 2>&1 || die "RocksDB 7.8 or newer is missing, and so is a C++ compiler to compile it" \
-        "install RocksDB (Debian: librocksdb-dev, Fedora: rocksdb-devel, Homebrew: rocksdb) and run this again"
+    sed '1d; /^Install it/,$d; s/^ */setup: RocksDB, /' "$scratch/why" >&2
+    c++ --version >/dev/null 2>&1 || install_packages g++
+    c++ --version >/dev/null 2>&1 || die "RocksDB has to be compiled, and a C++ compiler is missing" \
+        "install one (Debian and Ubuntu: g++, Fedora: gcc-c++, macOS: xcode-select --install) and run this again"
     say "compiling RocksDB $version into $cache (about 16 minutes on two cores, once for this user)"
     mkdir -p "$cache/package/src" "$cache/objects"
     printf '[package]\nname = "sources"\nversion = "0.0.0"\n[dependencies]\nlibrocksdb-sys = "=%s"\n[workspace]\n' \
@@ -80,27 +82,31 @@ trap 'rm -rf "$scratch"' EXIT
 trap 'exit 130' INT TERM
 
 command -v cargo >/dev/null 2>&1 || die "cargo is missing" "install Rust from https://rustup.rs"
-has_compiler || install_packages gcc libc6-dev librocksdb-dev
-has_compiler || die "a C compiler is missing" "install gcc and libc6-dev (or ask an administrator), then run this again"
+needed=$(awk -F'"' '/^rust-version/ { print $2 }' Cargo.toml)
+found=$(rustc --version | awk '{ print $2 }')
+[ -n "$found" ] || die "rustc does not run" "install Rust from https://rustup.rs, or run: rustup default stable"
+echo "$needed.$found" | awk -F. '{ exit !($3 > $1 || $3 == $1 && $4 >= $2) }' ||
+    die "taonet needs Rust $needed or newer, and this is Rust $found" \
+        "run \`rustup update stable\`, or install Rust from https://rustup.rs"
+has_compiler || install_packages gcc libc6-dev
+has_compiler || die "a C compiler is missing" \
+    "install one (Debian and Ubuntu: gcc libc6-dev, Fedora: gcc, macOS: xcode-select --install) and run this again"
 if [ "${1:-}" = test ]; then
-    has_test_tools || install_packages python3 xz-utils
-    has_test_tools || die "the tests need Python 3.9 or newer as python3, and xz" "install them, then run this again"
+    has_test_tools || install_packages python3 procps xz-utils
+    has_test_tools || die "the tests need Python 3.9 or newer as python3, ps and xz" "install them, then run this again"
 fi
 
 version=$(awk -F'"' '/^version/ { print $2; exit }' node/librocksdb-sys/Cargo.toml)
 cache="${XDG_CACHE_HOME:-$HOME/.cache}/taonet/rocksdb-$version"
-config=.cargo/config.toml
-if [ -z "${ROCKSDB_FROM_SOURCE:-}" ]; then
-    has_rocksdb || [ -f "$cache/librocksdb.a" ] || install_packages librocksdb-dev
-fi
-if [ -z "${ROCKSDB_FROM_SOURCE:-}" ] && has_rocksdb; then
-    # An earlier run may have chosen a compiled one.
-    ! grep -qs 'scripts/setup.sh' "$config" || rm "$config"
-else
-    [ -f "$cache/librocksdb.a" ] || compile_rocksdb
-    mkdir -p .cargo
-    printf '# Written by scripts/setup.sh; not committed.\n[env]\nROCKSDB_LIB_DIR = "%s"\nROCKSDB_STATIC = "1"\n' \
-        "$cache" > "$config"
+# Version 0.1.0 wrote this file, which would keep the build from choosing.
+! grep -qs 'scripts/setup.sh' .cargo/config.toml || rm .cargo/config.toml
+rustc --edition 2024 node/librocksdb-sys/build.rs -o "$scratch/find-rocksdb"
+if ! has_rocksdb; then
+    [ -z "${ROCKSDB_LIB_DIR:-}${ROCKSDB_STATIC:-}" ] ||
+        die "$(sed '/^Install it/,$d' "$scratch/why")" "correct or unset ROCKSDB_LIB_DIR and ROCKSDB_STATIC"
+    [ -n "${ROCKSDB_FROM_SOURCE:-}" ] || install_rocksdb
+    has_rocksdb || [ -f "$cache/librocksdb.a" ] || compile_rocksdb
+    has_rocksdb || die "$(sed '/^Install it/,$d' "$scratch/why")" "remove $cache, and run this again"
 fi
 
 cargo fetch --locked --quiet || die "packages could not be downloaded" "check the network and run this again"

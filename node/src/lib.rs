@@ -10,6 +10,15 @@
 //! Where to begin: [`config`] has the settings, and [`spawn`] starts a node. `driver.rs` is the main loop, and
 //! [`store`] is the database. `rpc/` serves the API that `proto/taonet/v1/node.proto` describes, and [`client`] is the
 //! client for that API. [`roles`] has the miner and the validator of a subnet.
+//!
+//! A crate that depends on this one needs the following lines in its workspace's `Cargo.toml`, with the source from
+//! which it takes taonet. `taonet init` writes them. Without them, cargo compiles the public `librocksdb-sys`, which
+//! needs libclang and lacks the Snappy compression that the store asks for.
+//!
+//! ```toml
+//! [patch.crates-io]
+//! librocksdb-sys = { git = "URL" }    # or { path = "CHECKOUT/node/librocksdb-sys" }
+//! ```
 
 pub mod api_error;
 pub mod btauth;
@@ -53,7 +62,7 @@ fn the_generated_code_is_up_to_date() {
         [include_str!("../proto/taonet/v1/node.proto"), include_str!("../proto/taonet/v1/links.proto")];
     let hash = hex::encode(Sha256::digest(descriptions.concat()));
     let code = include_str!("../proto/taonet.v1.rs");
-    let command = "cargo run --manifest-path node/proto/generate/Cargo.toml";
+    let command = "cargo run --manifest-path node/proto/generate/Cargo.toml --example generate";
     assert!(code.starts_with(&format!("// {hash}\n")), "a description has changed: run `{command}`");
 }
 

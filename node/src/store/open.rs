@@ -229,6 +229,8 @@ fn column_options(column: Column, cache: &Cache, pruned: &Arc<Mutex<Pruned>>) ->
     options.set_max_write_buffer_number(2);
     options.set_arena_block_size(BUFFER_BYTES / 8);
     options.set_compression_type(DBCompressionType::Snappy);
+    // The sizes below assume levels of a fixed size, which RocksDB 8.4 and newer do not have by default.
+    options.set_level_compaction_dynamic_level_bytes(false);
     if column == Column::State {
         options.set_max_bytes_for_level_base(STATE_LEVEL_BYTES);
         // Only the last level drops deleted entries. Make the second level so large that it is usually the last.

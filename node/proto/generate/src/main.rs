@@ -2,7 +2,7 @@
 //! the `.proto` files, and commit what it writes:
 //!
 //! ```sh
-//! cargo run --manifest-path node/proto/generate/Cargo.toml
+//! cargo run --manifest-path node/proto/generate/Cargo.toml --example generate
 //! ```
 //!
 //! The first line of the generated code is the hash of the `.proto` files. A test of `taonet-node` fails if the files
