@@ -4,7 +4,9 @@
 //! 1. The field `model` names a subnet, or several subnets joined with `+`. The user's last message is the input.
 //! 2. The miners return weighted guesses, and the reply is the best guess. The extra field `taonet` lists all guesses
 //!    and the purchases.
-//! 3. Every request spends TAO. So the gateway refuses requests from pages of other websites. The gateway also needs an
+//! 3. Miners have no tokens. `usage` counts words, and `logprobs` treats each guess as one token. With `n`, every
+//!    choice is the best guess, as from a model at temperature 0.
+//! 4. Every request spends TAO. So the gateway refuses requests from pages of other websites. The gateway also needs an
 //!    API key to listen on a non-loopback address.
 
 use super::{
@@ -19,14 +21,17 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use serde_json::{Value, json};
-use std::{net::SocketAddr, time::Duration};
+use std::{cmp::Reverse, net::SocketAddr, time::Duration};
 use taonet_chain::Code;
-use taonet_subnets::neurons::beliefs::Question;
+use taonet_subnets::neurons::beliefs::{Belief, Question, WHOLE};
 use tokio::{net::TcpListener, sync::Mutex};
 
 /// The time limit for a request. A request may have to wait for earlier requests, for a deposit to get into a block,
 /// and for several miners that time out.
 const REQUEST_TIME: Duration = Duration::from_secs(120);
+
+/// The largest `n` of a request, as in the chat-completions API.
+const MAX_CHOICES: u64 = 128;
 
 /// A gateway that is bound to its address.
 pub struct Gateway {
@@ -81,15 +86,22 @@ impl Gateway {
             ("GET", "/v1/models") => {
                 let is_dev = market.chain.is_dev().await?;
                 let model = |(netuid, name): (u16, String)| {
-                    let id = if is_dev { name } else { netuid.to_string() };
-                    json!({ "id": id, "object": "model", "created": 0, "owned_by": "taonet" })
+                    model_object(&if is_dev { name } else { netuid.to_string() })
                 };
                 let models: Vec<Value> = market.chain.names().await?.into_iter().map(model).collect();
                 Ok(Json(json!({ "object": "list", "data": models })).into_response())
             }
+            ("GET", path) if path.starts_with("/v1/models/") => {
+                let id = path["/v1/models/".len()..].replace("%2B", "+");
+                market.subnets(&id).await.map(|_| Json(model_object(&id)).into_response())
+            }
             _ => Err(ApiError::not_found("unknown path", "Use POST /v1/chat/completions or GET /v1/models.")),
         }
     }
+}
+
+fn model_object(id: &str) -> Value {
+    json!({ "id": id, "object": "model", "created": 0, "owned_by": "taonet" })
 }
 
 async fn complete(market: &Market, body: &[u8]) -> Result<Response, ApiError> {
@@ -98,25 +110,63 @@ async fn complete(market: &Market, body: &[u8]) -> Result<Response, ApiError> {
         let remedy = r#"Send {"model":"text","messages":[{"role":"user","content":"off with her ___"}]}."#;
         ApiError::invalid("the request needs a model and a user message", remedy)
     })?;
-    let question = Question { input, options: Vec::new() };
+    let choices = if request["n"].is_null() { Some(1) } else { request["n"].as_u64() };
+    let choices = choices.filter(|n| (1..=MAX_CHOICES).contains(n)).ok_or_else(|| {
+        ApiError::invalid(format!("`n` is no number from 1 to {MAX_CHOICES}"), "Leave `n` out.")
+    })?;
+    let words = |text: &str| text.split_whitespace().count() as u64;
+    let (read, question) = (words(&input), Question { input, options: Vec::new() });
     let (beliefs, purchases) = market.beliefs(&market.subnets(model).await?, &[question]).await?;
+    // Clients repeat a request after a status of 500 or more, and would pay again.
+    let best = beliefs[0].best().ok_or_else(|| {
+        let remedy = format!("`taonet ask {model} --json` shows a valid input.");
+        ApiError::new(
+            Code::InvalidArgument,
+            "NoGuess",
+            "the miners were paid, but have no guess for this input",
+            &remedy,
+        )
+    })?;
     let is_stream = request["stream"] == true;
     let (object, field) =
         if is_stream { ("chat.completion.chunk", "delta") } else { ("chat.completion", "message") };
-    let message = json!({ "role": "assistant", "content": beliefs[0].best().unwrap_or_default() });
-    let completion = json!({
-        "id": format!("chatcmpl-{}", now_ns()),
-        "object": object,
-        "created": now_ns() / 1_000_000_000,
-        "model": model,
-        "choices": [{ "index": 0, field: message, "finish_reason": "stop" }],
-        "taonet": { "belief": beliefs[0], "purchases": purchases },
+    let message = json!({ "role": "assistant", "content": best });
+    let top = request["top_logprobs"].as_u64().unwrap_or(0);
+    let logprobs = (request["logprobs"] == true).then(|| logprobs(&beliefs[0], best, top));
+    let choice =
+        |index: u64| json!({ "index": index, field: message, "logprobs": logprobs, "finish_reason": "stop" });
+    let written = choices * words(best);
+    let usage =
+        json!({ "prompt_tokens": read, "completion_tokens": written, "total_tokens": read + written });
+    let mut last = json!({
+        "id": format!("chatcmpl-{}", now_ns()), "object": object, "created": now_ns() / 1_000_000_000, "model": model,
+        "choices": [],
     });
-    Ok(match is_stream {
-        true => ([(CONTENT_TYPE, "text/event-stream")], format!("data: {completion}\n\ndata: [DONE]\n\n"))
-            .into_response(),
-        false => Json(completion).into_response(),
-    })
+    let mut completion = last.clone();
+    completion["choices"] = (0..choices).map(choice).collect();
+    completion["taonet"] = json!({ "belief": beliefs[0], "purchases": purchases });
+    if !is_stream {
+        completion["usage"] = usage;
+        return Ok(Json(completion).into_response());
+    }
+    // A stream has the usage only on request, in a last chunk without choices.
+    last["usage"] = usage;
+    let last = (request["stream_options"]["include_usage"] == true).then(|| format!("data: {last}\n\n"));
+    let events = format!("data: {completion}\n\n{}data: [DONE]\n\n", last.unwrap_or_default());
+    Ok(([(CONTENT_TYPE, "text/event-stream")], events).into_response())
+}
+
+/// The probabilities of the guess `best` and of the `top` likeliest guesses (rule 3).
+fn logprobs(belief: &Belief, best: &str, top: u64) -> Value {
+    let token = |guess: &str| {
+        let logprob = (belief.share(guess) as f64 / WHOLE as f64).ln();
+        json!({ "token": guess, "logprob": logprob, "bytes": guess.as_bytes() })
+    };
+    let mut guesses: Vec<(&str, u64)> = belief.shares().collect();
+    guesses.sort_by_key(|(guess, share)| Reverse((*share, *guess)));
+    let mut content = token(best);
+    content["top_logprobs"] = guesses.iter().zip(0..top).map(|((guess, _), _)| token(guess)).collect();
+    json!({ "content": [content] })
 }
 
 /// The text of the user's last message. The content of a message is either a string or a list of parts.

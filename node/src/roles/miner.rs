@@ -8,6 +8,7 @@
 
 mod model;
 mod server;
+mod thinking;
 
 pub(super) use model::Endpoint;
 pub(super) use server::{Server, Source};
@@ -25,6 +26,7 @@ use crate::{
 };
 use axum::{http::Uri, response::IntoResponse};
 use futures::{StreamExt, stream::FuturesUnordered};
+use model::FIELDS_VARIABLE;
 use std::{collections::VecDeque, env, net::SocketAddr};
 use taonet_chain::{AccountId, Call, roles::axon_info};
 use taonet_subnets::neurons::{MinerPolicy, beliefs::subnets::BuiltIn, registry::AnyTask};
@@ -43,7 +45,8 @@ pub struct MinerArgs {
     /// http://127.0.0.1:11434/v1. If OPENAI_API_KEY is set, it is sent to that server.
     #[arg(long, value_name = "URL", value_parser = base_url)]
     pub endpoint: Option<String>,
-    /// The name of the model on that server. Without --endpoint, the server is OPENAI_BASE_URL.
+    /// The name of the model on that server. Without --endpoint, the server is OPENAI_BASE_URL. The fields of the JSON
+    /// object in TAONET_MODEL_FIELDS replace those of each request; null removes one.
     #[arg(long, value_name = "NAME")]
     pub model: Option<String>,
     /// Behavior policy, such as price:0.002, slow:900, skips:4, offline:100..200 or drift:100=sweep, joined with +. A
@@ -82,11 +85,15 @@ impl MinerArgs {
             let base =
                 base.ok_or_else(|| invalid("the model has no server URL", "Pass the URL with --endpoint."))?;
             policy.method = model.unwrap_or_else(|| "default".to_owned());
-            let (model, api_key) = (policy.method.clone(), env::var("OPENAI_API_KEY").ok());
-            return Ok((
-                policy,
-                Source::Endpoint(Endpoint { base, model, api_key, subnet: BuiltIn::named(subnet) }),
-            ));
+            let mut endpoint = Endpoint::new(base, policy.method.clone(), env::var("OPENAI_API_KEY").ok());
+            endpoint.subnet = BuiltIn::named(subnet);
+            if let Some(fields) = env::var(FIELDS_VARIABLE).ok().filter(|fields| !fields.is_empty()) {
+                endpoint.fields = serde_json::from_str(&fields).map_err(|error| {
+                    let remedy = r#"Write it like '{"max_tokens": 64, "temperature": null}'."#;
+                    invalid(format!("{FIELDS_VARIABLE} is no JSON object: {error}"), remedy)
+                })?;
+            }
+            return Ok((policy, Source::Endpoint(endpoint)));
         }
         let task = task.or_else(|| AnyTask::of_subnet(subnet, None).ok()).unwrap_or_else(AnyTask::tour);
         if policy.method.is_empty() {

@@ -394,17 +394,30 @@ fn the_gateway_sells_to_programs_and_not_to_web_pages() {
     let line = BufReader::new(gateway.stdout.take().expect("piped")).lines().next().expect("a line");
     let started: Value = line.expect("text").parse().expect("JSON");
     let address = text(&started, "url").trim_start_matches("http://").trim_end_matches("/v1");
-    let post = |headers: &str, model: &str, stream: bool| {
-        let messages = json!([{ "role": "user", "content": "Off with her ___!" }]);
-        let body = json!({ "model": model, "stream": stream, "messages": messages }).to_string();
-        let head =
-            format!("POST /v1/chat/completions HTTP/1.1\r\n{headers}\r\ncontent-length: {}", body.len());
+    let send = |request: &str, headers: &str, body: &str| {
+        let head = format!("{request} HTTP/1.1\r\n{headers}\r\ncontent-length: {}", body.len());
         let (mut socket, mut response) = (TcpStream::connect(address).expect("it listens"), String::new());
         socket.write_all(format!("{head}\r\n\r\n{body}").as_bytes()).expect("sent");
         socket.read_to_string(&mut response).expect("a response");
         response
     };
+    let complete = |headers: &str, input: &str, mut body: Value| {
+        body["messages"] = json!([{ "role": "user", "content": input }]);
+        send("POST /v1/chat/completions", headers, &body.to_string())
+    };
+    let input = "Off with her ___!";
+    let post = |headers: &str, model: &str, stream: bool| {
+        complete(headers, input, json!({ "model": model, "stream": stream }))
+    };
+    let ask = |input: &str, body: Value| complete("host: localhost", input, body);
+    let two = ask(input, json!({ "model": "text", "n": 2, "logprobs": true, "top_logprobs": 1 }));
+    let streamed = json!({ "model": "text", "stream": true, "stream_options": { "include_usage": true } });
     let table = [
+        (ask(input, streamed), "200", r#""total_tokens":5"#),
+        (ask(input, json!({ "model": "text", "n": 129 })), "400", "from 1 to 128"),
+        (ask("Hello", json!({ "model": "text" })), "400", "no guess"),
+        (send("GET /v1/models/text", "host: localhost", ""), "200", r#""id":"text""#),
+        (send("GET /v1/models/gpt", "host: localhost", ""), "404", "Use one of: text"),
         (post("host: localhost", "text", false), "200", r#""message":{"content":"head""#),
         (post("host: localhost", "1", true), "200", "data: [DONE]"),
         (post("host: localhost", "gpt", false), "404", "Use one of: text"),
@@ -414,6 +427,12 @@ fn the_gateway_sells_to_programs_and_not_to_web_pages() {
     ];
     interrupt(&gateway);
     assert!(gateway.wait().expect("it ends").success());
+    let two: Value = two.split_once("\r\n\r\n").expect("a body").1.parse().expect("JSON");
+    assert_eq!(two["usage"], json!({ "prompt_tokens": 4, "completion_tokens": 2, "total_tokens": 6 }));
+    let token = &two["choices"][1]["logprobs"]["content"][0];
+    assert_eq!([&token["token"], &token["top_logprobs"][0]["token"]], ["head"; 2], "{two}");
+    let share = token["logprob"].as_f64().expect("a number").exp() * 65_535.0;
+    assert_eq!(share.round() as u64, number(&two["taonet"]["belief"], "head"));
     for (response, status, part) in table {
         assert!(response.starts_with(&format!("HTTP/1.1 {status}")) && response.contains(part), "{response}");
     }

@@ -1,20 +1,25 @@
 //! Lets a miner answer with a language model. The model can run on any server with the chat-completions interface, such
-//! as Ollama or vLLM.
+//! as Ollama, llama.cpp or vLLM.
 //!
 //! Rules:
-//! 1. Each question is sent as one request. The request uses only fields that all such servers support.
+//! 1. Each question is sent as one request. The request uses only fields that all such servers support, unless
+//!    the model thinks ([`Mode`]) or the user has set fields ([`FIELDS_VARIABLE`]).
 //! 2. The miner answers with a *belief*, which maps guesses to their probabilities. If the model's reply contains such
 //!    a map as a JSON object, that object is the belief. Otherwise the belief has a single guess. For a multiple-choice
 //!    question, the guess is the first option that appears in the reply. For an open question, the guess is the whole
 //!    reply.
-//! 3. A reply that is late, too long or unreadable becomes an empty belief. The other questions still get their
-//!    answers.
+//! 3. A reply that is late, too long, unreadable or without a guess becomes an empty belief, and the log says why. The
+//!    other questions still get their answers.
 
+use super::thinking::{self, Mode};
 use crate::{api_error::escaped, roles::protocol::exchange};
-use axum::{body::Body, http};
+use axum::{
+    body::{Body, Bytes},
+    http,
+};
 use futures::{StreamExt, stream};
-use serde_json::{Value, json};
-use std::time::Duration;
+use serde_json::{Map, Value, json};
+use std::{sync::OnceLock, time::Duration};
 use taonet_subnets::neurons::{
     beliefs::{Belief, Beliefs, GAP, Question, subnets::BuiltIn, words},
     task::Task,
@@ -31,6 +36,9 @@ const MAX_ANSWER_CHARS: usize = 2_000;
 /// The maximum length of a question with its options, so that one prompt cannot occupy a model for long.
 const MAX_QUESTION_BYTES: usize = 2_000;
 
+/// The environment variable with a JSON object, whose fields replace those of each request. `null` removes a field.
+pub(super) const FIELDS_VARIABLE: &str = "TAONET_MODEL_FIELDS";
+
 /// A server with a model.
 pub(crate) struct Endpoint {
     /// The URL without `/chat/completions`.
@@ -40,9 +48,19 @@ pub(crate) struct Endpoint {
     /// The built-in subnet that the miner serves. A built-in subnet has a standard question, which is put at the start
     /// of the prompt. `None` if the subnet is not built in.
     pub(crate) subnet: Option<&'static BuiltIn>,
+    /// The fields of [`FIELDS_VARIABLE`].
+    pub(super) fields: Map<String, Value>,
+    /// The mode in which the model first gave a guess. Later questions start there. It never changes, so that a
+    /// customer's prompt cannot slow down the answers to others.
+    mode: OnceLock<Mode>,
 }
 
 impl Endpoint {
+    /// A model on a subnet that is not built in.
+    pub(crate) fn new(base: String, model: String, api_key: Option<String>) -> Endpoint {
+        Endpoint { base, model, api_key, subnet: None, fields: Map::new(), mode: OnceLock::new() }
+    }
+
     /// Reads a challenge, and checks the length of its questions.
     pub(super) fn read(challenge: &str) -> Result<Vec<Question>, taonet_subnets::Error> {
         let questions = Beliefs::read_challenge(challenge)?;
@@ -66,35 +84,78 @@ impl Endpoint {
         let (mut beliefs, mut errors) = (vec![Belief::default(); questions.len()], Vec::new());
         while let Some((at, reply)) = replies.next().await {
             match reply {
-                Ok(reply) => beliefs[at] = belief(&reply, &questions[at]),
+                Ok(belief) => beliefs[at] = belief,
                 Err(error) => errors.push(error),
             }
         }
         if let Some(first) = errors.first() {
             let (failed, all) = (errors.len(), questions.len());
-            tracing::warn!("{} failed {failed} of {all} questions: {}", self.base, escaped(first, 200));
+            tracing::warn!("{} failed {failed} of {all} questions: {}", self.base, escaped(first, 400));
         }
         Ok(Beliefs::write_answer(&beliefs))
     }
 
-    async fn ask(&self, question: &Question, deadline: Instant) -> Result<String, String> {
+    async fn ask(&self, question: &Question, deadline: Instant) -> Result<Belief, String> {
+        let first = self.mode.get().copied().unwrap_or(Mode::Plain);
+        for mode in Mode::ALL.into_iter().filter(|mode| *mode >= first) {
+            let response = self.send(question, mode, deadline).await;
+            let response = response.map_err(|error| match mode.reason() {
+                Some(reason) => format!("{error} (about the model: {reason})"),
+                None => error,
+            })?;
+            let status = response.status();
+            if mode == Mode::WithoutThoughts && mode != first && matches!(status.as_u16(), 400 | 422) {
+                continue;
+            }
+            let reply: Value = serde_json::from_slice(response.body()).unwrap_or_default();
+            let choice = &reply["choices"][0];
+            if !choice["message"].is_object() {
+                let body = String::from_utf8_lossy(response.body());
+                let hint = (status == 400).then(|| format!(" ({FIELDS_VARIABLE} changes the request)"));
+                return Err(format!("status {status}{}: {body}", hint.unwrap_or_default()));
+            }
+            let Some(text) = thinking::answer(choice) else { continue };
+            let belief = belief(text, question);
+            if belief.best().is_none() {
+                return Err(match text {
+                    "" => "the reply is empty".to_owned(),
+                    _ if choice["finish_reason"] == "length" => {
+                        format!("the reply is cut off before it names an option: {text}")
+                    }
+                    _ => format!("the reply names no option: {text}"),
+                });
+            }
+            if self.mode.set(mode).is_ok() {
+                let reason = mode.reason().map(|reason| format!("; {reason}"));
+                tracing::info!("the model answers{}", reason.unwrap_or_default());
+            }
+            return Ok(belief);
+        }
+        Err(format!(
+            "the model used all its tokens for thoughts; choose another model, or raise max_tokens in {FIELDS_VARIABLE}"
+        ))
+    }
+
+    async fn send(
+        &self,
+        question: &Question,
+        mode: Mode,
+        deadline: Instant,
+    ) -> Result<http::Response<Bytes>, String> {
         let time = deadline.checked_duration_since(Instant::now()).ok_or("no answer in time")?;
-        let body = json!({
-            "model": self.model,
-            "temperature": 0,
-            "max_tokens": if question.options.is_empty() { 256 } else { 16 },
-            "messages": [{ "role": "user", "content": self.prompt(question) }],
-        });
+        let mut body = mode.fields(if question.options.is_empty() { 256 } else { 16 });
+        body["model"] = json!(self.model);
+        body["temperature"] = json!(0);
+        body["messages"] = json!([{ "role": "user", "content": self.prompt(question) }]);
+        if let Some(fields) = body.as_object_mut() {
+            fields.extend(self.fields.clone());
+            fields.retain(|_, value| !value.is_null());
+        }
         let mut request = http::Request::post(format!("{}/chat/completions", self.base));
         if let Some(key) = &self.api_key {
             request = request.header("authorization", format!("Bearer {key}"));
         }
-        let response = exchange(request, Body::from(body.to_string()), time, MAX_RESPONSE_BYTES).await?;
-        let reply: Value = serde_json::from_slice(response.body()).unwrap_or_default();
-        let content = reply["choices"][0]["message"]["content"].as_str().map(str::to_owned);
-        content.ok_or_else(|| {
-            format!("status {}: {}", response.status(), String::from_utf8_lossy(response.body()))
-        })
+        exchange(request, Body::from(body.to_string()), time, MAX_RESPONSE_BYTES).await
     }
 
     fn prompt(&self, Question { input, options }: &Question) -> String {
@@ -112,8 +173,6 @@ impl Endpoint {
 
 /// Extracts the belief from a model's reply (rule 2).
 fn belief(reply: &str, question: &Question) -> Belief {
-    // Reasoning models write their thoughts first.
-    let reply = reply.rsplit("</think>").next().unwrap_or_default().trim();
     let object = reply.find('{').zip(reply.rfind('}')).and_then(|(start, end)| reply.get(start..=end));
     if let Some(belief) = object.and_then(|object| serde_json::from_str(object).ok()) {
         return belief;
@@ -151,7 +210,12 @@ mod tests {
         for (reply, options, expected) in table {
             let question =
                 Question { input: String::new(), options: words(options).map(Into::into).collect() };
-            assert_eq!(belief(reply, &question), expected, "{reply}");
+            let choice = json!({ "message": { "content": reply } });
+            assert_eq!(
+                thinking::answer(&choice).map(|text| belief(text, &question)),
+                Some(expected),
+                "{reply}"
+            );
         }
     }
 }
