@@ -1,6 +1,7 @@
 //! The plan and the results of a load measurement. The results include the bottleneck that limited the throughput.
 
 use super::mix::{self, sign};
+use crate::network::process::ps;
 use serde::Serialize;
 use std::{collections::BTreeMap, error::Error, fmt, fs, thread, time::Instant};
 use taonet_chain::{AccountId, Hash, Keypair, ledger::params::Limits};
@@ -310,12 +311,17 @@ pub fn cores() -> usize {
 
 /// The load average of the last minute.
 pub fn load() -> f64 {
-    let text = fs::read_to_string("/proc/loadavg").unwrap_or_default();
-    text.split_whitespace().next().and_then(|first| first.parse().ok()).unwrap_or(0.0)
+    let text = fs::read_to_string("/proc/loadavg");
+    // macOS prints `{ 1.52 1.61 1.70 }`.
+    let text = text.unwrap_or_else(|_| ps::output_of("sysctl", &["-n", "vm.loadavg"]));
+    text.split_whitespace().find_map(|word| word.parse().ok()).unwrap_or(0.0)
 }
 
 /// Processor time of a process in seconds; 0 if it has ended.
 pub(super) fn seconds_of(pid: u32) -> f64 {
+    if !cfg!(target_os = "linux") {
+        return ps::stats(&[pid]).get(&pid).map_or(0.0, |stat| stat.ticks as f64 / TICKS_PER_SECOND);
+    }
     let text = fs::read_to_string(format!("/proc/{pid}/stat")).unwrap_or_default();
     // The process name may contain spaces and parentheses, so count from the last `)`. From there, user time and system
     // time have the indices 11 and 12.
@@ -325,8 +331,11 @@ pub(super) fn seconds_of(pid: u32) -> f64 {
     ticks / TICKS_PER_SECOND
 }
 
-/// Processor time of all processes since the boot, in seconds.
+/// Processor time of all processes since the boot, in seconds. Without `/proc`, ended processes do not count.
 pub(super) fn busy_seconds() -> f64 {
+    if !cfg!(target_os = "linux") {
+        return ps::all().values().map(|stat| stat.ticks as f64).sum::<f64>() / TICKS_PER_SECOND;
+    }
     let text = fs::read_to_string("/proc/stat").unwrap_or_default();
     let Some(all) = text.lines().next() else { return 0.0 };
     let ticks: Vec<f64> = all.split_whitespace().skip(1).filter_map(|field| field.parse().ok()).collect();

@@ -120,6 +120,8 @@ impl Manifests {
 
     fn deployment(&self, name: &str, role: &str, mut container: Value, data: Value) -> Value {
         container["env"] = json!([
+            // The image does not know this user, so the home would be `/`. The official SDK writes there when imported.
+            { "name": "HOME", "value": "/data" },
             { "name": "TAONET_HOME", "value": "/data" },
             { "name": SETUP, "value": "/etc/taonet/network.toml" },
         ]);
@@ -160,7 +162,7 @@ fn start<'a>(member: &'a str, hosts: &'a str) -> [&'a str; 5] {
 
 fn container(name: &str, image: &str, words: &[&str], (cpu, memory): (&str, &str)) -> Value {
     json!({
-        "name": name, "image": image, "imagePullPolicy": "IfNotPresent", "command": ["taonet"], "args": words,
+        "name": name, "image": image, "command": ["taonet"], "args": words,
         "resources": { "requests": { "cpu": "50m", "memory": "64Mi" }, "limits": { "cpu": cpu, "memory": memory } },
         "securityContext": {
             "runAsUser": USER, "runAsGroup": USER, "runAsNonRoot": true, "readOnlyRootFilesystem": true,

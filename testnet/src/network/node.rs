@@ -44,7 +44,8 @@ const LOG_LINES: usize = 20;
 
 /// Builds the error for a failed check. `name` is the node, neuron or computer that was checked.
 pub(super) fn failure(name: &str, check: impl fmt::Display) -> ApiError {
-    let remedy = "Run the command again; `taonet status` and `taonet logs` show more.";
+    let remedy =
+        "Run the command again. While a network exists, `taonet status` and `taonet logs` show more.";
     ApiError::new(Code::Unknown, "CommandFailed", format!("{name}: {check}"), remedy)
 }
 
@@ -68,6 +69,25 @@ impl NodeRecord {
     /// Builds the error for a failed check of this node. The message includes the last lines of the node's log.
     pub fn failure(&self, check: impl fmt::Display) -> ApiError {
         failure_with_log(&self.name, check, &self.log)
+    }
+
+    /// The error of a node that has ended before it answered. A signal leaves nothing in the log, so it is named.
+    fn ended_early(&self) -> ApiError {
+        let check = "the process ended before it answered";
+        let Some(number) = self.process.and_then(|process| process.signal_that_ended()) else {
+            return self.failure(check);
+        };
+        let name = super::process::signal_name(number);
+        let failure = self.failure(format!("{check}, by {name}"));
+        let remedy = match name.as_str() {
+            "SIGKILL" => "The system may have run out of memory: free some, and run the command again.",
+            "SIGSEGV" | "SIGBUS" => {
+                "A RocksDB that is linked with jemalloc crashes in this way: unset LD_LIBRARY_PATH, or build taonet \
+                 again, which tries the library."
+            }
+            _ => return failure,
+        };
+        ApiError { remedy: remedy.into(), ..failure }
     }
 
     /// Whether the node has exited because another process uses one of its ports.
@@ -158,7 +178,7 @@ pub async fn connect(record: &NodeRecord) -> Result<Node, ApiError> {
     });
     match answer.await {
         Ok(Some(client)) => Ok(Node { record: record.clone(), client }),
-        Ok(None) => Err(record.failure("the process ended before it answered")),
+        Ok(None) => Err(record.ended_early()),
         Err(_) => Err(record.failure(format!("no answer at {} in {TIMEOUT:?}", record.rpc))),
     }
 }

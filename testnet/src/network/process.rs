@@ -2,7 +2,7 @@
 //!
 //! Rules:
 //! 1. A process is identified by its PID and its start time, because PIDs are reused. Signals are sent through a pidfd,
-//!    which stays bound to one process even if the PID is reused.
+//!    which stays bound to one process even if the PID is reused. Where the system has or allows none, `kill` is used.
 //! 2. A PID in a file is not trusted. A process belongs to a network only if it has one of the network's files open for
 //!    writing ([`Writers`]). These files are the logs, the databases and the [`OwnerLock`].
 //! 3. The supervisor is the process that started the network. Each of the other processes has its own process group, so
@@ -13,11 +13,14 @@
 //! 5. To stop a process, this module sends SIGTERM, and then SIGKILL after [`STOP_TIMEOUT`]. If the process is still
 //!    running after `2 * STOP_TIMEOUT`, it is reported to the caller. Such a process is blocked in the kernel, or
 //!    cannot be signaled.
-//! 6. Systems other than Linux have neither pidfds nor `/proc`, so this file uses `ps` and `lsof` there.
+//! 6. Systems other than Linux have no `/proc`, so `ps.rs` asks `ps` and `lsof` there.
 
-use rustix::process::{Pid, Signal, WaitId, WaitIdOptions, waitid};
+pub(crate) mod ps;
+
+use rustix::process::{Pid, Signal, WaitId, WaitIdOptions, WaitIdStatus, kill_process, waitid};
 use serde::{Deserialize, Serialize};
 use std::{
+    collections::BTreeMap,
     env,
     fs::{self, File},
     io,
@@ -84,8 +87,11 @@ impl Process {
     /// Whether the process runs. A zombie counts as running until its last thread has ended, because its ports and
     /// files are in use until then.
     pub fn is_running(&self) -> bool {
-        let is_left = |stat: Stat| stat.state != 'Z' || stat.threads > 1;
-        stat(self.pid).is_some_and(|stat| stat.started == self.started && is_left(stat))
+        stat(self.pid).is_some_and(|stat| self.runs_as(&stat))
+    }
+
+    fn runs_as(&self, stat: &Stat) -> bool {
+        stat.started == self.started && (stat.state != 'Z' || stat.threads > 1)
     }
 
     /// Whether the process is paused (SIGSTOP).
@@ -95,8 +101,17 @@ impl Process {
 
     /// The exit code, if the process has exited and is a child of the current process.
     pub fn exit_code(&self) -> Option<i32> {
+        self.ending()?.exit_status()
+    }
+
+    /// The signal that has ended the process, if the process is a child of the current process.
+    pub fn signal_that_ended(&self) -> Option<i32> {
+        self.ending()?.terminating_signal()
+    }
+
+    fn ending(&self) -> Option<WaitIdStatus> {
         let options = WaitIdOptions::EXITED | WaitIdOptions::NOHANG | WaitIdOptions::NOWAIT;
-        waitid(WaitId::Pid(self.number()?), options).ok()??.exit_status()
+        waitid(WaitId::Pid(self.number()?), options).ok()?
     }
 
     /// Kills the process (SIGKILL). Returns `false` if it still runs after [`STOP_TIMEOUT`].
@@ -120,13 +135,11 @@ impl Process {
 
     /// The resident memory in bytes, or 0 if the process is not running.
     pub fn resident_bytes(&self) -> u64 {
-        if !self.is_running() {
-            return 0;
-        }
+        let Some(stat) = stat(self.pid).filter(|stat| self.runs_as(stat)) else { return 0 };
         let status = fs::read_to_string(format!("/proc/{}/status", self.pid)).unwrap_or_default();
         let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:"));
         let kilobytes = line.and_then(|line| line.trim().strip_suffix(" kB")?.parse::<u64>().ok());
-        kilobytes.unwrap_or(0) * 1_024
+        kilobytes.map_or(stat.resident_bytes, |kilobytes| kilobytes * 1_024)
     }
 
     /// The processor time, in ticks of 10 ms, of the process group that this process has started. `None` if a process
@@ -140,30 +153,44 @@ impl Process {
     }
 
     /// Sends a signal, unless the PID now belongs to another process.
-    #[cfg(not(target_os = "linux"))]
     pub fn signal(&self, signal: Signal) {
-        if let Some(pid) = self.number().filter(|_| self.is_running()) {
-            // Ignore an error, because the process may have just ended.
-            let _ = rustix::process::kill_process(pid, signal);
+        let Some(pid) = self.number() else { return };
+        #[cfg(target_os = "linux")]
+        {
+            use rustix::process::{PidfdFlags, pidfd_open, pidfd_send_signal};
+            // Open the pidfd before `is_running` checks the start time. If the PID is reused after the check, the pidfd
+            // still refers to the checked process.
+            if let Ok(handle) = pidfd_open(pid, PidfdFlags::empty())
+                && (!self.is_running() || pidfd_send_signal(handle, signal).is_ok())
+            {
+                return;
+            }
         }
-    }
-
-    /// Sends a signal, unless the PID now belongs to another process.
-    #[cfg(target_os = "linux")]
-    pub fn signal(&self, signal: Signal) {
-        use rustix::process::{PidfdFlags, pidfd_open, pidfd_send_signal};
-        let handle = self.number().and_then(|pid| pidfd_open(pid, PidfdFlags::empty()).ok());
-        // Open the pidfd before `is_running` checks the start time. If the PID is reused after the check, the pidfd
-        // still refers to the checked process.
-        if let Some(handle) = handle.filter(|_| self.is_running()) {
+        if self.is_running() {
             // Ignore an error, because the process may have just ended.
-            let _ = pidfd_send_signal(handle, signal);
+            let _ = kill_process(pid, signal);
         }
     }
 
     fn number(&self) -> Option<Pid> {
         Pid::from_raw(i32::try_from(self.pid).ok()?)
     }
+}
+
+/// The name of a signal, such as `SIGKILL`, or `signal 31` for one that seldom ends a process.
+pub fn signal_name(number: i32) -> String {
+    let names = [
+        (Signal::ABORT, "SIGABRT"),
+        (Signal::BUS, "SIGBUS"),
+        (Signal::HUP, "SIGHUP"),
+        (Signal::ILL, "SIGILL"),
+        (Signal::INT, "SIGINT"),
+        (Signal::KILL, "SIGKILL"),
+        (Signal::SEGV, "SIGSEGV"),
+        (Signal::TERM, "SIGTERM"),
+    ];
+    let known = names.iter().find(|(signal, _)| signal.as_raw() == number);
+    known.map_or_else(|| format!("signal {number}"), |(_, name)| (*name).to_owned())
 }
 
 /// The processes that have a network's log, database or owner lock open for writing (rule 2). The list comes from the
@@ -180,10 +207,10 @@ impl Writers {
             known && folder.is_absolute() && file.starts_with(folder)
         };
         if !cfg!(target_os = "linux") {
-            let user = rustix::process::geteuid().as_raw().to_string();
-            let all = written_files(&output_of("lsof", &["-nPw", "-Fpan", "-u", &user])).into_iter();
-            let own = all.filter(|(file, _)| is_own(file));
-            return Writers(own.filter_map(|(file, pid)| Some((file, Process::of(pid)?))).collect());
+            let own: Vec<_> = ps::written_files().into_iter().filter(|(file, _)| is_own(file)).collect();
+            let stats = stats(own.iter().map(|(_, pid)| *pid));
+            let writer = |(file, pid)| Some((file, Process { pid, started: stats.get(&pid)?.started }));
+            return Writers(own.into_iter().filter_map(writer).collect());
         }
         let numbers = fs::read_dir("/proc").into_iter().flatten().flatten();
         let numbers = numbers.filter_map(|entry| entry.file_name().to_str()?.parse().ok());
@@ -284,7 +311,9 @@ pub fn stop_all(processes: &[Process]) -> Vec<Process> {
     }
     let started = Instant::now();
     loop {
-        let left: Vec<Process> = processes.iter().copied().filter(Process::is_running).collect();
+        let stats = stats(processes.iter().map(|process| process.pid));
+        let runs = |process: &Process| stats.get(&process.pid).is_some_and(|stat| process.runs_as(stat));
+        let left: Vec<Process> = processes.iter().copied().filter(runs).collect();
         if left.is_empty() || started.elapsed() > 2 * STOP_TIMEOUT {
             return left;
         }
@@ -295,21 +324,33 @@ pub fn stop_all(processes: &[Process]) -> Vec<Process> {
     }
 }
 
+/// What the system tells about a process.
 #[derive(Default)]
-struct Stat {
+pub(crate) struct Stat {
     state: char,
     parent: u64,
     group: u64,
-    ticks: u64,
+    /// The processor time, in ticks of 10 ms.
+    pub(crate) ticks: u64,
     threads: u64,
     started: u64,
+    /// Only `ps` fills this in.
+    resident_bytes: u64,
+}
+
+/// The states of those of these processes that exist.
+fn stats(pids: impl Iterator<Item = u32>) -> BTreeMap<u32, Stat> {
+    match cfg!(target_os = "linux") {
+        true => pids.filter_map(|pid| Some((pid, stat(pid)?))).collect(),
+        false => ps::stats(&pids.collect::<Vec<_>>()),
+    }
 }
 
 /// Reads the state of a process. In `/proc/PID/stat` the name may contain spaces and parentheses, so the fields are
 /// counted from the last `)`.
 fn stat(pid: u32) -> Option<Stat> {
     if !cfg!(target_os = "linux") {
-        return stat_of_ps(&output_of("ps", &["-o", "state=", "-o", "lstart=", "-p", &pid.to_string()]));
+        return ps::stats(&[pid]).remove(&pid);
     }
     let text = fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
     let fields: Vec<&str> = text.rsplit_once(')')?.1.split_whitespace().collect();
@@ -324,37 +365,8 @@ fn stat(pid: u32) -> Option<Stat> {
         ticks,
         threads: number(17)?,
         started: number(19)?,
+        resident_bytes: 0,
     })
-}
-
-fn output_of(program: &str, words: &[&str]) -> String {
-    let output = Command::new(program).args(words).env("LC_ALL", "C").env("TZ", "UTC").output();
-    output.map(|output| String::from_utf8_lossy(&output.stdout).into_owned()).unwrap_or_default()
-}
-
-/// Reads a line of `ps`: `S+ Fri Dec  4 05:27:18 2026`.
-fn stat_of_ps(line: &str) -> Option<Stat> {
-    let [state, _, month, day, time, year] = line.split_whitespace().collect::<Vec<_>>()[..] else {
-        return None;
-    };
-    let month = "JanFebMarAprMayJunJulAugSepOctNovDec".find(month)? / 3 + 1;
-    let started = format!("{year}{month:02}{day:0>2}{}", time.replace(':', "")).parse().ok()?;
-    Some(Stat { state: state.chars().next()?, threads: 1, started, ..Stat::default() })
-}
-
-/// Reads the output of `lsof`. The first letter of a line says what the line holds: a PID, an access mode, or a file
-/// name.
-fn written_files(output: &str) -> Vec<(PathBuf, u32)> {
-    let (mut all, mut pid, mut writes) = (Vec::new(), None, false);
-    for field in output.lines().filter_map(|line| line.split_at_checked(1)) {
-        match field {
-            ("p", number) => pid = number.parse().ok(),
-            ("a", mode) => writes = matches!(mode, "w" | "u"),
-            ("n", name) if std::mem::take(&mut writes) => all.extend(pid.map(|pid| (name.into(), pid))),
-            _ => {}
-        }
-    }
-    all
 }
 
 /// Reserves free loopback ports while a network is planned, so that two networks do not choose the same ports. If
@@ -382,19 +394,5 @@ impl Ports {
         let port = listener.local_addr()?.port();
         self.0.push(listener);
         Ok(port)
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_output_of_ps_and_lsof_is_read() {
-        let stat = stat_of_ps("T+   Fri Dec  4 05:27:18 2026\n").expect("a process");
-        assert_eq!((stat.state, stat.started), ('T', 20_261_204_052_718));
-        assert!(stat_of_ps("").is_none());
-        let open = "p7\nfcwd\na \nn/\nf1\naw\nn/a/log\np8\nf3\nar\nn/a/log\nf4\nau\nn/a/db.lock\n";
-        assert_eq!(written_files(open), [("/a/log".into(), 7), ("/a/db.lock".into(), 8)]);
     }
 }

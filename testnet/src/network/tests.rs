@@ -10,10 +10,7 @@ use super::{
     record::{Home, NeuronRecord, Record},
     time::{Absent, Productions, TimeControl, list, remedies},
 };
-use rustix::{
-    fs::{CWD, FileType, Mode, mknodat},
-    process::Signal,
-};
+use rustix::process::Signal;
 use serde_json::json;
 use std::{
     fs, io,
@@ -90,7 +87,9 @@ async fn a_node_that_listens_and_then_ends_has_not_started() {
     });
     let connected = connect(&node).await;
     process.kill();
-    assert_eq!(connected.err().expect("an error").sentence, "n0: the process ended before it answered");
+    let error = connected.err().expect("an error");
+    assert_eq!(error.sentence, "n0: the process ended before it answered, by SIGKILL");
+    assert!(error.remedy.contains("memory"), "{}", error.remedy);
 }
 
 #[tokio::test]
@@ -208,7 +207,7 @@ fn a_pipe_in_the_place_of_a_record_is_refused_and_not_waited_for() {
     let dir = home.create("quiet-falcon-7f3a12").expect("a folder");
     assert_eq!((home.records().len(), home.refused().len()), (0, 0), "a folder without a record is ignored");
     let pipe = dir.join("network.json");
-    mknodat(CWD, &pipe, FileType::Fifo, Mode::RUSR | Mode::WUSR, 0).expect("a pipe");
+    assert!(Command::new("mkfifo").arg(&pipe).status().expect("mkfifo runs").success());
     assert_eq!(home.records().len(), 0);
     let refused = home.refused();
     assert!(refused[0].1.to_string().contains("not a regular file"), "{refused:?}");

@@ -5,7 +5,7 @@
 //! unchanged files are not rewritten, so only the first run needs a full build. Cargo downloads nothing, because taonet
 //! already uses all of the crate's dependencies.
 
-use crate::home::{Home, TAONET, number, require_python, text};
+use crate::home::{Home, TAONET, number, require_python, runs, text};
 use serde_json::Value;
 use std::{
     collections::BTreeSet,
@@ -69,12 +69,6 @@ fn neuron<'v>(network: &'v Value, name: &str) -> &'v Value {
     neurons.iter().find(|neuron| neuron["name"] == name).expect("a neuron with this name")
 }
 
-/// Whether a process runs and is not a zombie.
-fn runs(pid: &str) -> bool {
-    let stat = fs::read_to_string(format!("/proc/{pid}/stat")).unwrap_or_default();
-    stat.rsplit_once(')').is_some_and(|(_, rest)| !rest.trim_start().starts_with('Z'))
-}
-
 /// A command with which a custom miner publishes its axon. The command needs no flags, because it reads the node's
 /// address and the neuron's key from the environment.
 const SERVES: &str = "taonet --quiet axon set 1 --ip 127.0.0.1 --port 9 >/dev/null";
@@ -115,12 +109,12 @@ fn a_custom_program_gets_its_settings_and_ends_with_the_network() {
         }
     };
     let processes: Vec<&str> = noted.split_whitespace().collect();
-    assert!(processes.len() == 2 && processes.iter().all(|pid| runs(pid)), "{processes:?}");
+    assert!(processes.len() == 2 && processes.iter().all(runs), "{processes:?}");
     // Kill `taonet up` with SIGKILL, so that it cannot clean up. All other processes must still end.
     up.kill().expect("it runs");
     up.wait().expect("it ends");
     let everybody = || processes.iter().map(|pid| (*pid).to_owned()).chain(pids(network)).collect::<Vec<_>>();
-    while everybody().iter().any(|pid| runs(pid)) {
+    while everybody().iter().any(runs) {
         std::thread::yield_now();
     }
 }

@@ -2,6 +2,7 @@
 
 use serde_json::Value;
 use std::{
+    fmt::Display,
     io,
     net::TcpListener,
     process::{Child, Command, Output, Stdio},
@@ -68,6 +69,17 @@ impl Drop for Home {
 pub(crate) fn interrupt(command: &Child) {
     use rustix::process::{Pid, Signal, kill_process};
     kill_process(Pid::from_child(command), Signal::INT).expect("it runs");
+}
+
+/// What `ps` shows in a field of a process; empty if there is no such process.
+pub(crate) fn ps(field: &str, pid: impl Display) -> String {
+    let output = Command::new("ps").args(["-o", &format!("{field}="), "-p", &pid.to_string()]).output();
+    String::from_utf8_lossy(&output.expect("ps runs").stdout).trim().to_owned()
+}
+
+/// Whether a process runs and is not a zombie.
+pub(crate) fn runs(pid: impl Display) -> bool {
+    ps("state", pid).starts_with(|state: char| state != 'Z')
 }
 
 pub(crate) fn text<'v>(value: &'v Value, field: &str) -> &'v str {

@@ -11,6 +11,7 @@ mod layout;
 mod neurons;
 mod old_forms;
 mod page;
+mod platforms;
 mod printed;
 mod releases;
 mod runtimes;

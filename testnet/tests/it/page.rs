@@ -129,8 +129,8 @@ fn the_page_of_a_public_network_only_reads() {
 fn top_takes_keys_from_a_terminal_and_restores_it() {
     let home = Home::new();
     home.up(&["--nodes", "1", "--bare", "--blocks", "manual"]);
-    let keyboard =
-        openpt(OpenptFlags::RDWR | OpenptFlags::NOCTTY | OpenptFlags::CLOEXEC).expect("a terminal");
+    let keyboard = openpt(OpenptFlags::RDWR | OpenptFlags::NOCTTY).expect("a terminal");
+    rustix::io::fcntl_setfd(&keyboard, rustix::io::FdFlags::CLOEXEC).expect("no child inherits it");
     unlockpt(&keyboard).expect("unlocked");
     let name = ptsname(&keyboard, Vec::new()).expect("its name");
     let terminal = || {

@@ -16,7 +16,7 @@
 //! write-ahead log and new table files, and shrinks at each compaction. A growth rate is therefore meaningful only over
 //! many compactions.
 
-use crate::home::{Home, TAONET, interrupt, nodes, number, text};
+use crate::home::{Home, TAONET, interrupt, nodes, number, ps, runs, text};
 use serde_json::Value;
 use std::{
     env, fs,
@@ -207,12 +207,6 @@ fn ctrl_c_stops_everything_and_leaves_nothing_behind() {
     assert_eq!(std::fs::read_dir(home.0.path()).expect("the home").count(), 0, "a folder was not removed");
 }
 
-/// Whether a process runs and is not a zombie.
-fn runs(pid: u64) -> bool {
-    let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).unwrap_or_default();
-    stat.rsplit_once(')').is_some_and(|(_, rest)| !rest.trim_start().starts_with('Z'))
-}
-
 #[test]
 fn a_directory_of_another_network_is_refused() {
     let home = Home::new();
@@ -245,7 +239,7 @@ fn copy(from: &Path, to: &Path) {
 fn processes_of_a_killed_start_are_stopped() {
     let home = Home::new();
     // The first neuron kills `taonet up`. That process is the neuron's grandparent, with `taonet wrap` in between.
-    let own = "val-a=up=$(cut -d' ' -f4 /proc/$PPID/stat); grep -q taonet /proc/$up/comm && kill -9 $up; \
+    let own = "val-a=up=$(ps -o ppid= -p $PPID); ps -o comm= -p $up | grep -q taonet && kill -9 $up; \
                exec tail -f /dev/null";
     let mut up = Command::new(TAONET);
     up.args(["up", "--detach", "--nodes", "1", "--run", own]).env("TAONET_HOME", home.0.path());
@@ -375,9 +369,7 @@ fn edit(file: &Path, from: &str, to: &str) {
 }
 
 fn sample(node: &Value, process: &Restarted, height: u64) -> Sample {
-    let status = fs::read_to_string(format!("/proc/{}/status", process.id())).expect("the node runs");
-    let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:")).expect("its memory");
-    let memory: u64 = line.trim().trim_end_matches(" kB").parse().expect("a number");
+    let memory: u64 = ps("rss", process.id()).parse().expect("the node runs");
     Sample { height, memory: memory << 10, disk: size(&Path::new(text(node, "dir")).join("db")) }
 }
 

@@ -1,0 +1,50 @@
+#!/bin/sh
+# Checks on Linux that the workspace, its tests and its benchmarks compile for macOS on Apple silicon, without warnings.
+# Nothing is linked or run, and the C code of dependencies is not compiled. The arguments go to cargo.
+set -eu
+cd "$(dirname "$0")/.."
+
+say() { printf 'check-apple: %s\n' "$*" >&2; }
+die() { say "$1"; say "what to do: $2"; exit 1; }
+
+target=aarch64-apple-darwin
+rust=1.96.0
+cache="${XDG_CACHE_HOME:-$HOME/.cache}/taonet/apple"
+mkdir -p "$cache"
+
+if [ ! -d "$(rustc --print target-libdir --target $target)" ]; then
+    tools=$cache/rust-$rust
+    if [ ! -f "$tools/installed" ]; then
+        command -v micromamba >/dev/null 2>&1 || die "Rust's standard library for $target is missing" \
+            "run \`rustup target add $target\`, or install micromamba, with which this script installs it"
+        say "installing Rust $rust with its standard library for $target into $tools"
+        rm -rf "$tools"
+        micromamba create -y -q -p "$tools" -c conda-forge --no-deps libgcc libzlib \
+            "rust=$rust" "rust-std-$target=$rust" "rust-std-$(uname -m)-unknown-linux-gnu=$rust" >&2
+        : > "$tools/installed"
+    fi
+    export PATH="$tools/bin:$PATH"
+fi
+
+# Stands in for Apple's C compiler and archiver, which only build scripts call: it writes an empty result.
+cat > "$cache/no-compiler" <<'STUB'
+#!/bin/sh
+previous=""
+for argument; do
+    case "$previous $argument" in "-o "* | *.a) : > "$argument" ;; esac
+    previous=$argument
+done
+STUB
+chmod +x "$cache/no-compiler"
+export CC_aarch64_apple_darwin="$cache/no-compiler" AR_aarch64_apple_darwin="$cache/no-compiler"
+export SDKROOT="$cache" MACOSX_DEPLOYMENT_TARGET=11.0
+export CARGO_TARGET_DIR="$cache/target" CARGO_PROFILE_DEV_DEBUG=false CARGO_INCREMENTAL=0
+
+log=$(mktemp)
+trap 'rm -f "$log"' EXIT
+trap 'exit 130' INT TERM
+say "checking the workspace for $target (some minutes the first time)"
+cargo check --quiet --locked --workspace --all-targets --keep-going --target $target "$@" 2>"$log" ||
+    { cat "$log" >&2; die "the workspace does not compile for macOS" "mend the errors above"; }
+! grep -q '^ *--> ' "$log" || { cat "$log" >&2; die "the compiler warns on macOS" "mend the warnings above"; }
+say "the workspace compiles for $target"
