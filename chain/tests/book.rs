@@ -3,8 +3,7 @@
 //! Rules:
 //! 1. The map (`docs/book/map.md`) lists every call, and every function that the specification names. The map's links
 //!    to the code are correct.
-//! 2. In the chapter on explanations, the output of each command matches a test snapshot. The example entry in the
-//!    chapter on hyperparameters exists in the parameter registry.
+//! 2. The example of a parameter in `CONTRIBUTING.md` exists in the parameter registry.
 //! 3. Every chapter with an example has the standard sections (`SECTIONS`), and every page is listed in the summary.
 //! 4. The page on errors lists exactly the errors that the code defines.
 
@@ -125,31 +124,9 @@ fn the_map_names_existing_functions() {
 }
 
 #[test]
-fn the_screens_are_those_of_the_commands() {
-    let chapter = read("docs/book/explaining.md");
-    let tests = "testnet/simulator/src/explain/snapshots/taonet_simulator__explain__tests__";
-    let taken: Vec<String> = [
-        "the_explanation_of_an_epoch_is_stable",
-        "the_explanation_of_an_epoch_is_stable-2",
-        "the_explanation_of_an_emission_is_stable",
-        "an_explained_trade_matches_the_executed_one",
-    ]
-    .map(|name| read(&format!("{tests}{name}.snap")))
-    .to_vec();
-    let screens: Vec<&str> =
-        chapter.split("```text\n").skip(1).filter_map(|rest| Some(rest.split_once("```")?.0)).collect();
-    assert_eq!(screens.len(), taken.len());
-    let old = screens.into_iter().filter(|screen| !taken.iter().any(|text| text.contains(screen)));
-    nothing(
-        "these outputs in docs/book/explaining.md do not match the snapshots",
-        &old.map(str::to_owned).collect::<Vec<_>>(),
-    );
-}
-
-#[test]
 fn the_example_line_is_in_the_registry() {
     let words = |text: &str| text.split_whitespace().collect::<Vec<_>>().join(" ");
-    let chapter = read("docs/book/hyperparameters.md");
+    let chapter = read("CONTRIBUTING.md");
     let (_, line) = chapter.split_once("```text\n").expect("the chapter has a text block");
     let (line, _) = line.split_once("```").expect("the text block is closed");
     assert!(words(&read("chain/src/params/table.rs")).contains(&words(line)), "not in the registry: {line}");

@@ -287,8 +287,8 @@ fn the_commands_of_the_miner_tutorial_work() {
 }
 
 #[test]
-fn the_commands_of_the_questions_work() {
-    Reader::new().reads("docs/book/questions.md");
+fn the_commands_of_the_explanations_work() {
+    Reader::new().reads("docs/book/explaining.md");
 }
 
 #[test]
