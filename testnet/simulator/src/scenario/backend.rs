@@ -15,6 +15,7 @@ use crate::{
 };
 use taonet_chain::{
     AccountId, Authority, Call, ConsensusMode, Event, Hash, Inner,
+    call::Field,
     ledger::{governance::HOLDERS, subnets::ROOT, swaps::coldkey_hash},
 };
 use taonet_subnets::amount::{Alpha, Tao};
@@ -447,6 +448,10 @@ impl<'a> CallBuilder<'a> {
                 authorities: nodes.iter().map(|node| self.authority(node)).collect::<Result<_, _>>()?,
             },
             Dissolve(subnet) => Call::DissolveNetwork { netuid: self.netuid(subnet)? },
+            Commit(text) => Call::SetCommitment {
+                netuid: self.setup.first_netuid(),
+                fields: vec![Field::Raw(text.clone().into())],
+            },
             Remark(text) => Call::Remark { bytes: text.clone().into() },
         };
         Ok(vec![call])

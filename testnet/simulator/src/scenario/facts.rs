@@ -22,7 +22,7 @@ use taonet_chain::{
     ledger::{
         accounts, authorities, baskets, channels, claims, collateral,
         governance::{self, HOLDERS},
-        issuance, locks, neurons,
+        identities, issuance, locks, neurons,
         proposals::{self, Proposal},
         stakes, subnets,
     },
@@ -41,8 +41,8 @@ pub(super) enum Kind {
     Number,
 }
 
-/// The name of a fact, and the way to read its value.
-pub(super) struct Fact(pub(super) &'static str, Read);
+/// The name of a fact, its meaning, and the way to read its value.
+pub(super) struct Fact(pub(super) &'static str, &'static str, Read);
 
 enum Read {
     Network(fn(&Current<'_>) -> Option<f64>),
@@ -62,63 +62,101 @@ enum Read {
     NeuronIs(fn(&NeuronInfo) -> bool),
     /// An amount that a hotkey has on a subnet, in base units.
     Hotkey(fn(&View<'_>, u16, &AccountId) -> u64),
+    /// The block of something that a hotkey did on a subnet.
+    Block(fn(&View<'_>, u16, &AccountId) -> u64),
 }
 
 const FACTS: &[Fact] = &[
-    Fact("incentive", Read::Neuron(|neuron, _| share_of_u16(neuron.incentive))),
-    Fact("dividends", Read::Neuron(|neuron, _| share_of_u16(neuron.dividends))),
-    Fact("consensus", Read::Neuron(|neuron, _| share_of_u16(neuron.consensus))),
-    Fact("validator_trust", Read::Neuron(|neuron, _| share_of_u16(neuron.validator_trust))),
-    // `emission` is the alpha that the last epoch paid to the neuron. `stake` is the neuron's staked alpha, and
-    // `stake_share` is the neuron's share of the alpha that is staked to all neurons of the subnet.
-    Fact("emission", Read::Neuron(|neuron, _| whole(neuron.emission.units()))),
-    Fact("stake", Read::Neuron(|neuron, _| whole(neuron.alpha_stake.units()))),
-    Fact("stake_share", Read::Neuron(stake_share)),
-    // The TAO that a miner has collected from customers.
+    Fact(
+        "incentive",
+        "the neuron's share of what miners earned in the last epoch",
+        Read::Neuron(|neuron, _| share_of_u16(neuron.incentive)),
+    ),
+    Fact(
+        "dividends",
+        "its share of what validators earned",
+        Read::Neuron(|neuron, _| share_of_u16(neuron.dividends)),
+    ),
+    Fact(
+        "consensus",
+        "the highest weight for it that enough stake supports",
+        Read::Neuron(|neuron, _| share_of_u16(neuron.consensus)),
+    ),
+    Fact(
+        "validator_trust",
+        "the part of its weights that was not clipped",
+        Read::Neuron(|neuron, _| share_of_u16(neuron.validator_trust)),
+    ),
+    Fact(
+        "emission",
+        "the alpha that the last epoch gave to the neuron",
+        Read::Neuron(|neuron, _| whole(neuron.emission.units())),
+    ),
+    Fact(
+        "stake",
+        "the alpha that is staked to the neuron",
+        Read::Neuron(|neuron, _| whole(neuron.alpha_stake.units())),
+    ),
+    Fact("stake_share", "its share of the alpha that is staked to all neurons", Read::Neuron(stake_share)),
     Fact(
         "revenue",
+        "the TAO that a miner has collected from customers",
         Read::Hotkey(|view, netuid, hotkey| channels::revenue(view.state(), hotkey, netuid).units()),
     ),
-    Fact("unclaimed", Read::Hotkey(unclaimed)),
-    Fact("conviction", Read::Hotkey(conviction)),
-    Fact("collateral", Read::Hotkey(collateral)),
-    Fact("registered", Read::NeuronIs(|_| true)),
-    Fact("permit", Read::NeuronIs(|neuron| neuron.validator_permit)),
-    // `balance` is the free TAO of a coldkey. `wealth` is that balance plus the value of the coldkey's stake at the
-    // current prices.
-    Fact("balance", Read::Account(balance)),
-    Fact("wealth", Read::Account(|state, coldkey| balance(state, coldkey) + stake_value(state, coldkey))),
-    // The TAO that a coldkey has staked on root, and the TAO that its shares in baskets are worth.
+    Fact("unclaimed", "the root dividends that a hotkey's owner can claim", Read::Hotkey(unclaimed)),
+    Fact("conviction", "the conviction of all locks for the hotkey", Read::Hotkey(conviction)),
+    Fact("collateral", "the alpha that a miner has locked as collateral", Read::Hotkey(collateral)),
+    Fact("commitment", "the block of the hotkey's last commitment; 0 without one", Read::Block(commitment)),
+    Fact("registered", "whether the neuron has a UID", Read::NeuronIs(|_| true)),
+    Fact("permit", "whether it has a validator permit", Read::NeuronIs(|neuron| neuron.validator_permit)),
+    Fact("balance", "the free TAO of a coldkey", Read::Account(balance)),
+    Fact(
+        "wealth",
+        "its balance, plus its stake at the current prices",
+        Read::Account(|state, coldkey| balance(state, coldkey) + stake_value(state, coldkey)),
+    ),
     Fact(
         "root_stake",
+        "the TAO that a coldkey has staked on root",
         Read::Account(|state, coldkey| with_all_hotkeys(state, coldkey, stakes::root_stake_of)),
     ),
-    Fact("basket", Read::Account(|state, coldkey| with_all_hotkeys(state, coldkey, baskets::worth))),
-    Fact("price", Read::Subnet(|subnet| whole(subnet.pool.price.rao))),
-    Fact("pool_tao", Read::Subnet(|subnet| whole(subnet.pool.tao.units()))),
-    Fact("pool_alpha", Read::Subnet(|subnet| whole(subnet.pool.alpha.units()))),
-    Fact("neurons", Read::Subnet(|subnet| f64::from(subnet.neurons))),
-    Fact("epochs", Read::Subnet(|subnet| subnet.epochs.ran as f64)),
-    Fact("exists", Read::SubnetExists),
+    Fact(
+        "basket",
+        "the TAO that its shares in baskets are worth",
+        Read::Account(|state, coldkey| with_all_hotkeys(state, coldkey, baskets::worth)),
+    ),
+    Fact("price", "TAO for one alpha", Read::Subnet(|subnet| whole(subnet.pool.price.rao))),
+    Fact("pool_tao", "the TAO in the pool", Read::Subnet(|subnet| whole(subnet.pool.tao.units()))),
+    Fact("pool_alpha", "the alpha in the pool", Read::Subnet(|subnet| whole(subnet.pool.alpha.units()))),
+    Fact("neurons", "the number of neurons", Read::Subnet(|subnet| f64::from(subnet.neurons))),
+    Fact("epochs", "the number of epochs that ran", Read::Subnet(|subnet| subnet.epochs.ran as f64)),
+    Fact("exists", "whether the subnet exists", Read::SubnetExists),
     Fact(
         "issuance",
+        "all TAO that exists",
         Read::Network(|current| Some(whole(issuance::issuance(current.view.state()).total.units()))),
     ),
-    // The TAO that the next block mints.
     Fact(
         "block_emission",
+        "the TAO that the next block mints",
         Read::Network(|current| {
             Some(whole(block_emission(issuance::issuance(current.view.state()).total).units()))
         }),
     ),
-    // Whether all invariants of the ledger hold exactly.
-    Fact("supply_conserved", Read::State(|view| Value::Truth(violations(view.state()).is_empty()))),
-    Fact("height", Read::Network(|current| Some(current.view.height() as f64))),
-    Fact("at_block", Read::AtBlock),
-    // `finalized` is the height of a node. `finalized_spread` is the difference between the highest and the lowest
-    // height of all nodes.
+    Fact(
+        "supply_conserved",
+        "whether all invariants of the ledger hold exactly",
+        Read::State(|view| Value::Truth(violations(view.state()).is_empty())),
+    ),
+    Fact(
+        "height",
+        "the number of the last block",
+        Read::Network(|current| Some(current.view.height() as f64)),
+    ),
+    Fact("at_block", "whether this block has been reached", Read::AtBlock),
     Fact(
         "finalized",
+        "the last final block of a node",
         Read::Node(|current, name| {
             current
                 .backend
@@ -130,6 +168,7 @@ const FACTS: &[Fact] = &[
     ),
     Fact(
         "finalized_spread",
+        "the distance between the highest and the lowest node",
         Read::Network(|current| {
             let heights: Vec<u64> = current.backend.nodes().into_iter().map(|(_, height)| height).collect();
             Some((heights.iter().max()? - heights.iter().min()?) as f64)
@@ -137,21 +176,30 @@ const FACTS: &[Fact] = &[
     ),
     Fact(
         "authorities",
+        "the number of authorities",
         Read::Network(|current| Some(authorities::authorities(current.view.state()).len() as f64)),
     ),
-    // A node's share of the voting power.
-    Fact("power", Read::Node(power)),
-    Fact("governance", Read::State(who_governs)),
+    Fact("power", "a node's share of the voting power", Read::Node(power)),
+    Fact("governance", "who governs: `'sudo'`, `'holders'` or a name", Read::State(who_governs)),
     Fact(
         "safe_mode",
+        "whether safe mode is on",
         Read::State(|view| Value::Truth(governance::safe_mode(view.state()).is_on(view.height()))),
     ),
-    Fact("voice", Read::Voice),
-    // The status of a proposal, and its votes in TAO.
-    Fact("proposal", Read::Proposal(|one| Value::Text(one.map_or("none".into(), |one| one.status.name())))),
-    Fact("ayes", Read::Proposal(|one| votes(one, true))),
-    Fact("nays", Read::Proposal(|one| votes(one, false))),
+    Fact("voice", "a holder's voting power on proposals, in TAO", Read::Voice),
+    Fact(
+        "proposal",
+        "the status of a proposal, or `'none'`",
+        Read::Proposal(|one| Value::Text(one.map_or("none".into(), |one| one.status.name()))),
+    ),
+    Fact("ayes", "the votes for it, in TAO", Read::Proposal(|one| votes(one, true))),
+    Fact("nays", "the votes against it", Read::Proposal(|one| votes(one, false))),
 ];
+
+/// How each fact is called in an assertion, and what its value is.
+pub fn facts() -> impl Iterator<Item = (String, &'static str)> {
+    FACTS.iter().map(|fact| (fact.to_string(), fact.1))
+}
 
 impl Fact {
     pub(super) fn names() -> impl Iterator<Item = &'static str> {
@@ -163,13 +211,15 @@ impl Fact {
     }
 
     fn all_arguments(&self) -> &'static [Kind] {
-        match self.1 {
+        match self.2 {
             Read::Network(_) | Read::State(_) => &[],
             Read::AtBlock | Read::Proposal(_) => &[Kind::Number],
             Read::Node(_) => &[Kind::Node],
             Read::Subnet(_) | Read::SubnetExists => &[Kind::Subnet],
             Read::Account(_) | Read::Voice => &[Kind::Participant],
-            Read::Neuron(_) | Read::NeuronIs(_) | Read::Hotkey(_) => &[Kind::Subnet, Kind::Participant],
+            Read::Neuron(_) | Read::NeuronIs(_) | Read::Hotkey(_) | Read::Block(_) => {
+                &[Kind::Subnet, Kind::Participant]
+            }
         }
     }
 
@@ -206,7 +256,7 @@ pub(super) struct Current<'a> {
 
 impl Facts for Current<'_> {
     fn fact(&self, name: &str, arguments: &[Value]) -> Result<Value, String> {
-        let value = Fact::by_name(name).and_then(|fact| self.read(&fact.1, arguments));
+        let value = Fact::by_name(name).and_then(|fact| self.read(&fact.2, arguments));
         value.ok_or_else(|| {
             let arguments: Vec<String> = arguments.iter().map(Value::to_string).collect();
             format!("`{name}({})` has no value here", arguments.join(", "))
@@ -260,6 +310,7 @@ impl Current<'_> {
         match read {
             Read::Neuron(read) => Some(Value::Number(neuron.map_or(0.0, |neuron| read(neuron, &all)))),
             Read::Hotkey(read) => Some(Value::Number(whole(read(&self.view, netuid, &hotkey)))),
+            Read::Block(read) => Some(Value::Number(read(&self.view, netuid, &hotkey) as f64)),
             Read::NeuronIs(is) => Some(Value::Truth(neuron.is_some_and(is))),
             _ => None,
         }
@@ -306,6 +357,10 @@ fn with_all_hotkeys(
 
 fn collateral(view: &View<'_>, netuid: u16, hotkey: &AccountId) -> u64 {
     collateral::of_hotkey(view.state(), netuid, hotkey).map_or(0, |entry| entry.locked.units())
+}
+
+fn commitment(view: &View<'_>, netuid: u16, hotkey: &AccountId) -> u64 {
+    identities::commitment(view.state(), netuid, hotkey).map_or(0, |commitment| commitment.block)
 }
 
 fn conviction(view: &View<'_>, netuid: u16, hotkey: &AccountId) -> u64 {

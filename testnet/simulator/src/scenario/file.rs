@@ -352,6 +352,7 @@ pub enum Request {
     Dissolve(String),
     Remark(String),
     JoinRoot,
+    Commit(String),
 }
 
 /// TAO, written as a whole number or as text.

@@ -15,6 +15,7 @@ pub mod run;
 mod runtime;
 
 pub use backend::{Backend, SimBackend};
+pub use facts::facts;
 pub use file::{BackendKind, Checked, Scenario};
 pub use read::{broken, read, read_setup};
 pub use run::{Report, run, start};
@@ -84,6 +85,10 @@ const LATER: &[(&str, &str)] = &[
     ("collateral-stays", include_str!("../../../scenarios/collateral-stays.toml")),
     ("work-only", include_str!("../../../scenarios/work-only.toml")),
     ("previous-consensus", include_str!("../../../scenarios/previous-consensus.toml")),
+    ("overdue-epoch", include_str!("../../../scenarios/overdue-epoch.toml")),
+    ("buy-before-injection", include_str!("../../../scenarios/buy-before-injection.toml")),
+    ("hotkey-limit", include_str!("../../../scenarios/hotkey-limit.toml")),
+    ("commitment-ends", include_str!("../../../scenarios/commitment-ends.toml")),
 ];
 
 /// The file of a bundled scenario.
