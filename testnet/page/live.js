@@ -56,7 +56,7 @@ function forgetOtherPast() {
   const key = [state.netuid, shownSubnet()?.registered_at, state.network.branch].join();
   if (key === loaded.key) return;
   loaded = { key };
-  Object.assign(state, { epochs: [], prices: [], marks: [], blocks: [] });
+  Object.assign(state, { epochs: [], prices: [], marks: [], blocks: [], isLoading: true });
   follow();
 }
 
@@ -71,7 +71,13 @@ async function poll() {
   forgetOtherPast();
   render();
   const isWarping = before.height > 0 && height - before.height > FIRST.blocks;
-  if (answers && !isWarping && state.cursor === undefined) await readPast(loaded);
+  if (answers && !isWarping && state.cursor === undefined) {
+    const wanted = loaded;
+    await readPast(wanted).finally(() => {
+      state.isLoading &&= wanted !== loaded;
+      render();
+    });
+  }
   const until = network.safe_mode_until;
   return network.problem ?? (until && `safe mode: no value moves until block ${until.toLocaleString('en')}`);
 }
@@ -245,7 +251,8 @@ $('#parameter').onchange = showParameter;
 $('#follow').onclick = () => state.cursor === undefined ? choose({ cursor: state.network.height }) : follow();
 $('#result button').onclick = () => $('#result').hidden = true;
 document.onvisibilitychange = () => wake();
-document.body.classList.add('is-live');
+document.body.classList.add('is-live', 'is-loading');
+state.isLoading = true;
 updates.push(showStatus, showControls);
 [...USUAL_PANELS, 'events', 'governance'].forEach(name => addPanel(name));
 $('#panel-governance').append($('#guard').content);
@@ -253,4 +260,5 @@ $('#panel-governance form').onsubmit = event => {
   event.preventDefault();
   showAnswer('The guard of a coldkey', `guard show ${event.target[0].value.trim()}`);
 };
+render();
 watch();

@@ -14,6 +14,8 @@ const state = {
   cursor: undefined,
   /** The first and the last block of a recording. */
   range: undefined,
+  /** Whether the subnet's past is still being read, so that an empty list says nothing about it. */
+  isLoading: false,
 };
 
 /** Where the data comes from: `{changed(), explain(epoch, topic), run(command)}`. A recording cannot run commands. */
@@ -73,7 +75,9 @@ function reflowed(text) {
       parts.push(table);
     }
     const label = start < 2 && /^( \d .{10} |.{12}  )(?=\S)/.exec(line)?.[0];
-    const isWrapped = words && previous.length + words.split(/ (?![%ατ])/)[0].length >= 100;
+    const isWrapped = words && previous.length + words.split(/ (?![%ατ])/)[0].length >= 100
+      // A line that begins with a name and its value is a step of its own, however long the line before is.
+      && !/^[a-z]+ \d\.\d{4}[: ]/.test(words);
     if (table) table.append(`${line.slice(indent)}\n`);
     else if (label) parts.push(element('b', {}, label.trim()), element('span', {}, line.slice(label.length)));
     else if (isWrapped && previous) parts.at(-1).append(` ${words}`);
@@ -183,13 +187,13 @@ const PANELS = {
     isWhyRecorded: true,
   },
   alpha_price: {
-    ...overBlocks('Price', 'TAO for one alpha in the pool. ▲\u00a0purchase, ▼\u00a0sale.',
+    ...overBlocks('Price', 'TAO for one alpha. Sales of root dividends lower it. ▲\u00a0purchase, ▼\u00a0sale.',
       () => [{ name: 'price', colour: 'accent', points: state.prices }], () => [state.prices],
       () => ({
         trades: state.marks.filter(isTrade),
         click: (cursor, _, mark) => mark ? openMark(mark) : choose({ cursor }),
       })),
-    why: () => showAnswer('How a trade moves the price', `explain price --netuid ${state.netuid} --buy 100`),
+    why: () => showAnswer('Why the price moves', `explain price --netuid ${state.netuid}`),
   },
   subnets: {
     title: 'Emission by subnet', hint: 'New TAO in each block. Choose one to show it.', plot: bars,
@@ -233,7 +237,7 @@ function addPanel(name, parent = $('#panels')) {
   const show = plot(parent.appendChild(section), title);
   let shown;
   updates.push(() => {
-    const needed = needs();
+    const needed = [state.isLoading, ...needs()];
     section.hidden = YUMA_PANELS.includes(name) && isNull(shownEpoch());
     if (!shown?.every((value, index) => value === needed[index])) show(data());
     shown = needed;
@@ -269,7 +273,9 @@ function showHeader() {
   const [min, max] = state.range ?? [state.epochs[0]?.block ?? 0, state.blocks.at(-1)?.height ?? height];
   // A screen reader would speak each new value of the focused slider.
   if (document.activeElement !== $('#slider')) setAttributes($('#slider'), { min, max }).value = shownBlock();
-  setText($('#moment'), epoch ? `Epoch ${epoch.index}, paid in block ${number(epoch.block)}` : 'No epoch yet');
+  document.body.classList.toggle('is-loading', state.isLoading);
+  const none = state.isLoading ? 'Loading …' : 'No epoch yet';
+  setText($('#moment'), epoch ? `Epoch ${epoch.index}, paid in block ${number(epoch.block)}` : none);
 }
 
 function svg(tag, attributes, ...children) {

@@ -95,9 +95,10 @@ function canvasPlot(parent, title, paint) {
     if (!pen?.width) return;
     pen.context.clearRect(0, 0, pen.width, pen.height);
     grid = data && paint(pen, data);
+    const none = document.body.classList.contains('is-loading') ? 'Loading …' : 'Nothing yet';
     // A screen reader would speak each new name of the focused element.
-    if (document.activeElement !== canvas) canvas.ariaLabel = `${title}. ${grid?.summary ?? 'Nothing yet'}`;
-    if (!grid) return pen.text('Nothing yet', pen.width / 2, pen.height / 2, 'center');
+    if (document.activeElement !== canvas) canvas.ariaLabel = `${title}. ${grid?.summary ?? none}`;
+    if (!grid) return pen.text(none, pen.width / 2, pen.height / 2, 'center');
     target &&= inGrid(target);
     if (target) pen.frame(...grid.box(...target));
   };

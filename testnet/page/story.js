@@ -21,11 +21,13 @@ function question(epoch, best) {
 
 const NO_STORY = [['miners', 'No miner earns more than another yet',
   ['This story needs an epoch that paid two miners differently. Start it again after such an epoch.']]];
+const NOT_LOADED = [['miners', 'Loading …', ['The epochs are still being read. Start the story again in a moment.']]];
 
 function startStory() {
   closeStory();
   const epoch = [...state.epochs, shownEpoch()].findLast(epoch => epoch?.story);
-  story = { epoch, steps: structuredClone(epoch?.story.steps ?? NO_STORY), cursor: state.cursor };
+  const none = state.isLoading ? NOT_LOADED : NO_STORY;
+  story = { epoch, steps: structuredClone(epoch?.story.steps ?? none), cursor: state.cursor };
   if (epoch) {
     story.steps.at(-1)[2].push(...question(epoch, epoch.neurons[epoch.story.uid]));
     // Nodes forget old blocks, perhaps before the reader reaches the last step. An error shows when it is opened.

@@ -373,6 +373,20 @@ describe('the page', () => {
     assert.equal(requests, 0);
   });
 
+  it('says that it is loading, not that there is nothing', async () => {
+    const slow = await browser.newPage();
+    let release;
+    const held = new Promise(resolve => release = resolve);
+    await slow.route('**/api/epoch*', route => held.then(() => route.continue()).catch(() => {}));
+    await Promise.all([slow.waitForRequest('**/api/epoch*'), slow.goto(url)]);
+    await slow.locator('#moment', { hasText: 'Loading' }).waitFor();
+    const empty = await slow.$eval('#panel-miners .rows', rows => getComputedStyle(rows, '::before').content);
+    assert.equal(empty, '"Loading …"');
+    release();
+    await slow.locator('body:not(.is-loading) #moment', { hasText: 'paid in block' }).waitFor();
+    await slow.close();
+  });
+
   it(`does not grow in ${HOURS} hours`, async context => {
     // Real answers are repeated with higher blocks: two blocks and a trade for each poll, and an epoch for every tenth.
     await page.evaluate(async () => {

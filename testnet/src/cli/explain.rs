@@ -2,6 +2,9 @@
 //!
 //! The data comes from a node's public API; [`taonet_simulator::explain`] computes the explanation.
 
+mod market;
+mod terms;
+
 use super::{
     keys,
     lookup::{self, address},
@@ -11,6 +14,7 @@ use super::{
 };
 use crate::network::record::NeuronRecord;
 use clap::{Args, Subcommand, builder::PossibleValuesParser};
+use market::OneTrade;
 use serde_json::json;
 use std::{fmt::Display, path::Path, process::ExitCode};
 use taonet_chain::{AccountId, Event, Genesis, Hash, Network, memory::MemoryChain, query, state::StateRead};
@@ -26,16 +30,17 @@ use taonet_simulator::{
     explain::{
         self, BlockTrace, Record, baskets, collateral,
         epoch::{Epoch, Neuron, epoch},
-        price::Order,
         removal, screen, stake,
     },
 };
-use taonet_subnets::amount::Tao;
 
 #[derive(Debug, Args)]
+#[command(arg_required_else_help = true)]
 pub(super) struct Explain {
     #[command(subcommand)]
-    what: Topic,
+    what: Option<Topic>,
+    /// Instead of a command: a word such as vtrust, a parameter such as kappa, or the name of an error
+    term: Vec<String>,
     /// Explain as of this block, which must be among the last 1,000 [default: the last block]
     #[arg(long, global = true, value_name = "HEIGHT")]
     block: Option<u64>,
@@ -79,6 +84,12 @@ enum Topic {
         /// A coldkey, or one of its hotkeys [default: the neuron that runs this program, or //Alice]
         account: Option<String>,
     },
+    /// Who stakes with a validator, and how much
+    #[command(visible_alias = "nominators")]
+    Stakers {
+        /// The validator's hotkey
+        hotkey: String,
+    },
     /// Which neuron and which subnet will be removed next, and the reasons for past removals
     Removal(Neurons),
     /// The TAO and alpha that a block emitted, subnet by subnet
@@ -89,7 +100,7 @@ enum Topic {
     },
     /// When the next halving comes, and what it changes
     Halving,
-    /// What a trade would do to a pool
+    /// Why the price of alpha moves, or what a trade would do to it
     Price(OneTrade),
     /// The effects of a transaction (including calls to contracts), or why it failed
     Transaction {
@@ -136,28 +147,17 @@ struct Neurons {
     netuid: Option<u16>,
 }
 
-#[derive(Debug, Args)]
-#[command(group = clap::ArgGroup::new("order").required(true))]
-struct OneTrade {
-    /// The subnet [default: the first subnet]
-    #[arg(long, short = 'u')]
-    netuid: Option<u16>,
-    /// Buy alpha with this amount of TAO
-    #[arg(long, value_name = "TAO", group = "order")]
-    buy: Option<Tao>,
-    /// Sell this amount of alpha
-    #[arg(long, value_name = "ALPHA", group = "order")]
-    sell: Option<Tao>,
-    /// Trade only up to this price, in TAO per alpha
-    #[arg(long, value_name = "PRICE")]
-    limit: Option<Tao>,
-}
-
 impl Explain {
     /// The exit code is 1 if there is nothing to explain, or if the explanation differs from what the chain did.
     pub(super) fn run(self, global: &Global) -> Outcome {
         let node = || Node::connect(global, self.block);
-        match self.what {
+        let Some(what) = self.what else {
+            let topics = Topic::augment_subcommands(clap::Command::new("explain"));
+            let topics: Vec<&str> = topics.get_subcommands().map(clap::Command::get_name).collect();
+            return terms::explain(&self.term.join(" "), &topics, global.into()).map(|()| ExitCode::SUCCESS);
+        };
+        match what {
+            Topic::Stakers { hotkey } => node()?.stakers(&hotkey)?,
             Topic::Error { word } => error(&word, global.into())?,
             Topic::Neuron { neuron, epoch } => node()?.epoch(&epoch, Some(&neuron))?,
             Topic::Epoch { uid, epoch } => node()?.epoch(&epoch, uid.as_deref())?,
@@ -496,20 +496,6 @@ impl Node<'_> {
         let explained =
             self.read(|state| explain::emission::halving(state, self.height))?.map_err(disagreement)?;
         self.output.result(&explained, || screen::halving(&explained));
-        Ok(())
-    }
-
-    fn price(&self, trade: &OneTrade) -> Result<(), CliError> {
-        let order = match (trade.buy, trade.sell) {
-            (Some(tao), _) => Order::Buy(tao.units()),
-            (None, alpha) => Order::Sell(alpha.map_or(0, Tao::units)),
-        };
-        let (netuid, limit) = (trade.netuid.unwrap_or_else(names::first_netuid), trade.limit.map(Tao::units));
-        let explained = self.read(|state| explain::price::price(state, self.height, netuid, order, limit))?;
-        let explained = explained.ok_or_else(|| {
-            CliError::new(format!("there is no subnet {netuid}"), "`taonet subnets list` shows all subnets.")
-        })?;
-        self.output.result(&explained, || screen::price(&explained));
         Ok(())
     }
 }

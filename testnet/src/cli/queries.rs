@@ -86,10 +86,11 @@ fn about_accounts() -> Vec<ChainCommand> {
         })
         .about("Balance, nonce, hotkeys and stakes of an account")
         .also("wallet balance|overview"),
-        query(
+        query_part(
             "stakes",
-            |stakes: &Vec<proto::Stake>| screens::stakes(stakes),
-            async |client, of: Account| Ok(client.account(&of.account()?).await?.stakes),
+            screens::stakes_of,
+            |account| json!(account.stakes),
+            async |client, of: Account| client.account(&of.account()?).await,
         )
         .about("The stakes of an account")
         .also("stake list"),

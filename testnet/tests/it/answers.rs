@@ -486,3 +486,35 @@ async fn a_public_network_needs_netuids_own_keys_and_limits() {
     net.says(&format!("stake add -u 1 -H //val-a --amount 1 --dry-run -k //Dave {rpc}"), &["bought"]);
     node.stop().await.expect("a clean stop");
 }
+
+#[test]
+fn a_learner_is_told_what_a_healthy_network_does() {
+    let net = Net::new();
+    net.all_vote("--uids m1,m2 --weights 3,1");
+    net.run("dev warp --epochs 4");
+    assert!(!net.says("explain epoch", &[]).contains('←'), "miners that set no weights are no fault");
+    assert!(!net.says("explain neuron m1", &[]).contains("as a validator"));
+    assert_eq!(net.says("subnets metagraph 1", &[]).matches('*').count(), 3);
+
+    // The table of a validator has the bond that `explain bond` has, and its first line has what was paid.
+    let bond = net.says("explain bond val-b m1", &[]);
+    let (_, rest) = bond.split_once("is now ").expect("the new bond");
+    let text = net.says("explain neuron val-b", &["OLD BOND BOND SHARE", &rest[..6]]);
+    let paid = net.json("explain neuron val-b")["payments"].as_array().cloned().expect("payments");
+    let paid: u64 = paid.iter().filter_map(|one| one["amount"].as_u64()).sum();
+    assert!(text.starts_with(&format!("val-b earned dividends of {:.4} α", paid as f64 / 1e9)), "{text}");
+
+    // Nobody trades, so only the sales of root dividends move the price.
+    let drift = net.json("explain price");
+    assert!(drift["prices"][1].as_f64() < drift["prices"][0].as_f64(), "{drift}");
+    assert!(drift["root_dividends"].as_i64() < Some(0) && drift["accounts"] == 0, "{drift}");
+    net.says("explain price", &["fell by", "for the stakers on root"]);
+    net.run("stake add -u 1 -H val-b -k //Bob --amount 200");
+    net.says("explain price", &["rose by", "accounts bought for 199.8"]);
+
+    net.says("stake list val-b", &["taonet explain stakers val-b"]);
+    net.says("explain stakers val-b", &["//Bob", "nominator", "owner"]);
+    net.says("explain vtrust", &["validator trust", "see: taonet explain epoch"]);
+    assert_eq!(net.json("explain kappa")[1]["kind"], "parameter");
+    net.refuses("explain epoc", &["Did you mean `taonet explain epoch`?"]);
+}

@@ -60,6 +60,13 @@ impl Epoch {
     pub fn is_withheld(&self, uid: usize) -> bool {
         self.payments.iter().any(|paid| paid.uid == Some(uid) && paid.reason.starts_with("withheld"))
     }
+
+    /// The alpha that a validator and its stakers received.
+    pub(super) fn dividends_paid(&self, uid: usize) -> u64 {
+        let reasons = ["take", "dividends to stakers", "take of root dividends", "root dividends to claim"];
+        let own = self.payments.iter().filter(|paid| paid.uid == Some(uid) && reasons.contains(&paid.reason));
+        own.map(|paid| paid.amount).sum()
+    }
 }
 
 /// The alpha that was set aside for an epoch, by recipients.
@@ -170,7 +177,16 @@ impl Neuron {
     pub(super) fn rates_anybody(&self) -> bool {
         self.weights.iter().any(|weight| weight.weight > 0.0)
     }
+
+    /// Whether the neuron has little stake and never set weights, as is usual for a miner.
+    pub(super) fn only_mines(&self) -> bool {
+        let has_weights = !self.weights.is_empty() || !self.ignored.is_empty();
+        !has_weights && self.last_update <= self.registered_at && self.stake_share < VALIDATOR_STAKE
+    }
 }
+
+/// A neuron without weights is described as a validator only if it has at least this share of the stake.
+const VALIDATOR_STAKE: f64 = 0.1;
 
 /// A stored weight that did not count.
 #[derive(Clone, Debug, PartialEq, Serialize)]

@@ -14,6 +14,7 @@
 
 pub mod baskets;
 pub mod collateral;
+pub mod drift;
 pub mod emission;
 pub mod epoch;
 pub mod error;
@@ -21,6 +22,7 @@ pub mod price;
 pub mod removal;
 pub mod screen;
 pub mod stake;
+pub mod stakers;
 pub mod story;
 pub mod trace;
 

@@ -24,7 +24,7 @@ use taonet_chain::Code;
 use taonet_node::ApiError;
 use tokio::time::timeout;
 
-const READS: [&str; 15] = [
+const READS: [&str; 16] = [
     "explain epoch --netuid _ --block _",
     "explain neuron _ --netuid _ --block _",
     "explain weight _ _ --netuid _ --block _",
@@ -33,6 +33,7 @@ const READS: [&str; 15] = [
     "explain transaction _",
     "explain scores --netuid _",
     "explain emission --block _",
+    "explain price --netuid _",
     "explain price --netuid _ --buy _",
     "query block _",
     "governance list",

@@ -66,7 +66,11 @@ impl Top {
         let live = Live::new(find(global.network.as_deref())?)?;
         let mut view = View::default();
         view.seen.netuid = self.netuid.unwrap_or_default();
-        poll(&live, &mut view.seen)?;
+        let mut screen = Output::from(global).screen();
+        screen.status(" Loading …");
+        let first = poll(&live, &mut view.seen);
+        screen.end_status();
+        first?;
         if let Some(netuid) = self.netuid.filter(|netuid| *netuid != view.seen.netuid) {
             return Err(CliError::new(
                 format!("there is no subnet {netuid}"),

@@ -20,7 +20,20 @@ pub(in crate::cli) fn account(account: &proto::Account) -> String {
     if account.stakes.is_empty() { lines } else { format!("{lines}\n{}", stakes(&account.stakes)) }
 }
 
-pub(in crate::cli) fn stakes(stakes: &[proto::Stake]) -> String {
+/// The stakes that an account owns. For a hotkey, it also says how to see the stakes with it.
+pub(in crate::cli) fn stakes_of(account: &proto::Account) -> String {
+    let name = names::of(&account.account);
+    let stakers = format!("Who stakes with the hotkey {name}: taonet explain stakers {name}\n");
+    match (account.owner.is_empty(), account.stakes.is_empty()) {
+        (true, _) => stakes(&account.stakes),
+        (false, true) => {
+            format!("{name} owns no stake; its coldkey is {}.\n{stakers}", names::of(&account.owner))
+        }
+        (false, false) => stakes(&account.stakes) + &stakers,
+    }
+}
+
+fn stakes(stakes: &[proto::Stake]) -> String {
     if stakes.is_empty() {
         return "no stake\n".into();
     }

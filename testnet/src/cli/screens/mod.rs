@@ -5,7 +5,7 @@ mod events;
 mod governance;
 mod subnets;
 
-pub(super) use accounts::{account, claimable, claims, coldkey, commits, hotkey, locks, stakes};
+pub(super) use accounts::{account, claimable, claims, coldkey, commits, hotkey, locks, stakes_of};
 pub(super) use events::{add_hotkeys, event, fields, is_empty_claim, traded, unit};
 pub(super) use governance::{governance, guard, proposal, safe_mode, safe_mode_notice};
 pub(super) use subnets::{

@@ -117,7 +117,7 @@ pub(in crate::cli) fn metagraph(metagraph: &proto::Metagraph) -> String {
         .address("HOTKEY", |neuron| &neuron.hotkey)
         .address("COLDKEY", |neuron| &neuron.coldkey)
         .number("STAKE(α)", |neuron| compact(neuron.stake))
-        .text("VAL", |neuron| if neuron.validator_permit { "*" } else { "" })
+        .text("VAL", |neuron| if validates(neuron) { "*" } else { "" })
         .number("VTRUST", |neuron| share(neuron.validator_trust))
         .number("CONSENSUS", |neuron| share(neuron.consensus))
         .number("INCENTIVE", |neuron| share(incentive(neuron, split)))
@@ -256,4 +256,9 @@ pub(in crate::cli) fn subnet_identity(subnet: &proto::Subnet) -> String {
         Some(json) => lines.add_texts(json).0,
         None => lines.add("identity", "not set").0,
     }
+}
+
+/// Whether a neuron has a permit, and is not a miner that got one only through the stake that it earned.
+fn validates(neuron: &proto::Neuron) -> bool {
+    neuron.validator_permit && (neuron.validator_trust > 0 || neuron.incentive == 0)
 }

@@ -11,8 +11,8 @@
 //!    the validator's `notes`.
 
 use super::{
-    ChildDividends, EarnedBy, Epoch, Ignored, Neuron, Paid, PendingAlpha, Rules, Sums, Unearned, Weight,
-    again::Again, no_vote,
+    ChildDividends, EarnedBy, Epoch, Ignored, Neuron, Paid, PendingAlpha, Rules, Sums, Unearned,
+    VALIDATOR_STAKE, Weight, again::Again, no_vote,
 };
 use crate::{
     HarnessError,
@@ -25,7 +25,7 @@ use crate::{
 use std::collections::BTreeMap;
 use taonet_chain::{
     AccountId, Event,
-    ledger::{epochs::Mechanism, identities, neurons, stakes},
+    ledger::{epochs::Mechanism, identities, neurons, stakes, subnets},
     query,
     state::StateRead,
     step::{Payment, StepEvent},
@@ -34,10 +34,6 @@ use taonet_subnets::{
     fixed::I32F32,
     yuma::{self, Ballot, Output, Rows, Step, Trace, mechanisms::Combined},
 };
-
-/// A neuron without weights is described as a validator if it has a permit, no axon, and at least this share of the
-/// stake.
-const VALIDATOR_STAKE: f64 = 0.1;
 
 /// Explains one mechanism of the epoch that a subnet ran in a block. `before` is the state before that block.
 ///
@@ -70,7 +66,7 @@ pub fn epoch(
         block: trace.block,
         netuid,
         name: identities::subnet_name(before, netuid),
-        since: ran.subnet.last_step_block.saturating_add(1),
+        since: subnets::state_of(before, netuid).unwrap_or_default().clock.last_step_block.saturating_add(1),
         rules: rules(ran, &steps, again.is_null),
         mechanism,
         mechanisms,
@@ -374,12 +370,13 @@ fn add_reasons(epoch: &mut Epoch, ran: &EpochRun, trace: &BlockTrace, before: &d
         let mut notes = commits.as_ref().map(of_commits).unwrap_or_default();
         let ignored = ignored(epoch, voter, ballot);
         if notes.is_empty() && ignored.is_empty() && voter.vote > 0.0 && !voter.rates_anybody() {
-            notes.push(match (ballot.weights.is_empty(), ballot.last_update > voter.registered_at) {
-                (true, false) => "never set weights".into(),
+            notes.extend(match (ballot.weights.is_empty(), ballot.last_update > voter.registered_at) {
+                (true, false) if voter.only_mines() => None,
+                (true, false) => Some("never set weights".into()),
                 (true, true) => {
-                    format!("its weights from block {} were empty or not revealed", ballot.last_update)
+                    Some(format!("its weights from block {} were empty or not revealed", ballot.last_update))
                 }
-                (false, _) => "all its weights are 0".into(),
+                (false, _) => Some("all its weights are 0".into()),
             });
         }
         (epoch.neurons[uid].ignored, epoch.neurons[uid].notes) = (ignored, notes);
@@ -419,7 +416,7 @@ fn ignored(epoch: &Epoch, voter: &Neuron, ballot: &Ballot) -> Vec<Ignored> {
 
 /// What a neuron earned, and the main reason.
 fn summary(epoch: &Epoch, neuron: &Neuron, serves: bool) -> String {
-    let (name, mined, validated) = (&neuron.name, amount(neuron.mined), amount(neuron.validated));
+    let (name, mined) = (&neuron.name, amount(neuron.mined));
     if epoch.pending.total() == 0 {
         return format!("{name} earned nothing: the subnet had no emission.");
     }
@@ -443,7 +440,8 @@ fn summary(epoch: &Epoch, neuron: &Neuron, serves: bool) -> String {
     if neuron.validated > 0 {
         let is_child = epoch.shared.iter().any(|shared| shared.uid == Some(neuron.uid));
         let shared = if is_child { ", and shares them with the hotkeys that lend it stake" } else { "" };
-        sentences.push(format!("{name} earned dividends of {validated} α{shared}."));
+        let dividends = amount(if is_child { neuron.validated } else { epoch.dividends_paid(neuron.uid) });
+        sentences.push(format!("{name} earned dividends of {dividends} α{shared}."));
     } else if is_validator {
         let because = no_vote(epoch, neuron).unwrap_or_else(|| match neuron.rates_anybody() {
             true => "it has no bonds to a miner that earned".into(),

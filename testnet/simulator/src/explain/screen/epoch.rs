@@ -1,7 +1,7 @@
 //! Formats the explanation of an epoch, in eight steps from stake to payment. Also formats the explanation of a single
 //! neuron.
 
-use super::{INDENT, MAX_ENTRIES, Page, exact, grouped, null, percent, share};
+use super::{INDENT, MAX_ENTRIES, Page, exact, grouped, null, part::moved, percent, share};
 use crate::explain::epoch::{ChildDividends, Epoch, Neuron, Weight, no_vote};
 use std::cmp::Reverse;
 
@@ -350,6 +350,16 @@ pub fn neuron(epoch: &Epoch, uid: usize, formulas: bool) -> Option<String> {
     if own().any(|paid| ["incentive", "take"].contains(&paid.reason)) {
         step!(page, "", "incentive and take are added to the stake of its coldkey {}", neuron.owner);
     }
+    // Rounding alone makes a smaller difference.
+    if neuron.validated.abs_diff(epoch.dividends_paid(uid)) > neuron.validated / 10_000 + 100 {
+        step!(
+            page,
+            "",
+            "the metagraph has {} α as its dividends: its part of the whole. What is paid differs, because the alpha \
+             for root and for the subnet's stakers is divided separately, and children share with parents",
+            exact(neuron.validated)
+        );
+    }
     by_mechanism(&mut page, epoch, std::slice::from_ref(neuron));
     let takes_part = |one: &&ChildDividends| {
         one.uid == Some(uid) || one.parents.iter().any(|(name, _)| *name == neuron.name)
@@ -364,6 +374,9 @@ fn stake_of(page: &mut Page, epoch: &Epoch, neuron: &Neuron) {
     let (stake, part) = (exact(neuron.stake), percent(neuron.stake_share));
     step!(page, " 1 stake", "{alpha} α here and {tao} τ on root count as {stake} α: {part} of all stake");
     page.formula(&format!("stake = α + {:.4} × τ on root", epoch.rules.tao_weight));
+    if neuron.only_mines() && !epoch.is_null() {
+        return;
+    }
     let votes = match no_vote(epoch, neuron) {
         Some(because) => format!("as a validator it does not vote: {because}"),
         None => format!("it has {} of the voting stake", percent(neuron.vote)),
@@ -412,11 +425,7 @@ pub(super) fn as_miner(page: &mut Page, label: &str, epoch: &Epoch, neuron: &Neu
     let rows: Vec<_> = voters.iter().take(16).map(row).collect();
     page.table(INDENT, ["VOTER", "WEIGHT", "STAKE", "SO FAR", "", "CLIPPED", "RANK"], &rows);
     let (consensus, kappa) = (share(neuron.consensus), percent(kappa));
-    step!(
-        page,
-        "",
-        "consensus {consensus}: the highest weight that at least κ = {kappa} of the stake supports"
-    );
+    step!(page, "", "consensus {consensus}: the highest weight with κ = {kappa} of the stake behind it");
     let ranks: f64 = epoch.neurons.iter().map(|neuron| neuron.rank).sum();
     let (incentive, rank) = (share(neuron.incentive), share(neuron.rank));
     step!(page, "", "incentive {incentive} = rank {rank} / all ranks {}", share(ranks));
@@ -429,7 +438,9 @@ fn as_validator(page: &mut Page, epoch: &Epoch, neuron: &Neuron) {
         return null::as_validator(page, epoch, neuron);
     }
     if neuron.weights.is_empty() || neuron.vote == 0.0 {
-        page.step(" 3 as voter", "it set no weights that count");
+        let none =
+            if neuron.only_mines() { "it has never set weights" } else { "it set no weights that count" };
+        page.step(" 3 as voter", none);
         not_counted(page, epoch, [neuron].into_iter(), None);
         return;
     }
@@ -445,13 +456,15 @@ fn as_validator(page: &mut Page, epoch: &Epoch, neuron: &Neuron) {
             share(rated(weight).map_or(0.0, |rated| rated.consensus)),
             share(weight.clipped),
             share(weight.bond_before),
+            share(moved(weight)),
             share(weight.bond),
             share(incentive(weight)),
             share(weight.bond * incentive(weight)),
         ]
     };
     let rows: Vec<_> = weights.iter().take(24).map(row).collect();
-    let titles = ["RATED", "WEIGHT", "CONSENSUS", "CLIPPED", "OLD BOND", "BOND", "INCENTIVE", "EARNS"];
+    let titles =
+        ["RATED", "WEIGHT", "CONSENSUS", "CLIPPED", "OLD BOND", "BOND", "SHARE", "INCENTIVE", "EARNS"];
     page.table(INDENT, titles, &rows);
     page.more(INDENT, weights.len(), 24);
     not_counted(page, epoch, [neuron].into_iter(), None);
@@ -460,5 +473,7 @@ fn as_validator(page: &mut Page, epoch: &Epoch, neuron: &Neuron) {
     let stake = if epoch.rules.bond_formula == 2 { " × its stake" } else { "" };
     let dividends = share(neuron.dividends);
     step!(page, "", "dividends {dividends}: its bonds earn {earned}{stake}, as a share of the total");
-    page.formula("bond = this validator's share of all bonds with a neuron, after this epoch");
+    page.formula(
+        "share = its new bond / the new bonds of all validators with that neuron; earns = share × incentive",
+    );
 }

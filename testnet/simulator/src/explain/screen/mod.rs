@@ -23,6 +23,7 @@ macro_rules! step {
 
 mod baskets;
 mod collateral;
+mod drift;
 mod epoch;
 mod newer;
 mod null;
@@ -31,6 +32,7 @@ mod risks;
 
 pub use baskets::{baskets, shares};
 pub use collateral::collateral;
+pub use drift::drift;
 pub use epoch::{epoch, neuron};
 pub use part::{PAYMENT_KINDS, PaymentKind, bond, payment, weight};
 pub use risks::{halving, removal, stake};

@@ -78,6 +78,7 @@ mod tests {
             let recording = run(&checked, &mut *backend, &mut |_| ()).expect("it runs").recording;
             let epochs = Vec::from_iter(recording.subnets.values().flat_map(|subnet| &subnet.explanations));
             assert!(epochs.len() >= 3 && epochs.iter().all(|epoch| epoch.is_null() == is_null), "{name}");
+            assert_eq!(epochs[2].since, epochs[1].block + 1, "{name}");
             let text = screen::epoch(epochs[2], false);
             assert_eq!(text.contains("Null consensus: leader has the most stake"), is_null, "{text}");
         }

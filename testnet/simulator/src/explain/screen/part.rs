@@ -151,7 +151,7 @@ pub fn weight(epoch: &Epoch, validator: &Neuron, miner: &Neuron, formulas: bool)
 
 /// The raw value of a bond after the epoch. `cell.bond` is this value divided by the sum of all bonds with the same
 /// miner.
-fn moved(cell: &Weight) -> f64 {
+pub(super) fn moved(cell: &Weight) -> f64 {
     cell.bond_rate * cell.bond_target + (1.0 - cell.bond_rate) * cell.bond_before
 }
 

@@ -98,7 +98,7 @@ fn position(page: &mut Page, one: &Position, known_from: Option<u64>) {
         one.largest.iter().for_each(|one| page.step("", &trade(one)));
         page.step(
             "",
-            "the chain trades too: it buys with new TAO, and sells root dividends (taonet explain emission)",
+            "the chain trades too: it buys with new TAO, and sells root dividends (taonet explain price)",
         );
     }
     if !one.hotkeys.is_empty() {

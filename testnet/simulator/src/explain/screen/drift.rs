@@ -1,0 +1,50 @@
+//! Formats why a price moved.
+
+use super::{Page, amount, grouped, percent};
+use crate::explain::drift::Drift;
+
+/// The text about the movement of a price.
+pub fn drift(drift: &Drift) -> String {
+    let Drift { netuid, name, blocks: (from, to), prices: (old, new), .. } = drift;
+    let mut page = Page::new(false);
+    let change = percent(if *old > 0.0 { (new / old - 1.0).abs() } else { 0.0 });
+    let moved = match new.total_cmp(old) {
+        _ if change == percent(0.0) => "hardly moved".to_owned(),
+        std::cmp::Ordering::Less => format!("fell by {change}"),
+        _ => format!("rose by {change}"),
+    };
+    let (from, to) = (grouped(*from), grouped(*to));
+    page.line(&format!("The price on subnet {netuid} {name} {moved} from block {from} to block {to}."));
+    step!(
+        page,
+        " 1 price",
+        "from {old:.6} τ to {new:.6} τ. TAO that buys alpha raises it, and a sale lowers it"
+    );
+    let net = |rao: i64| match (rao, amount(rao.unsigned_abs())) {
+        (0, _) => "traded nothing".to_owned(),
+        (1.., tao) => format!("bought for {tao} τ"),
+        (_, tao) => format!("sold for {tao} τ"),
+    };
+    match drift.accounts {
+        Some(accounts) => {
+            step!(page, " 2 accounts", "{}, on balance; a registration is a purchase too", net(accounts));
+            step!(page, " 3 root", "the chain {} for the stakers on root", net(drift.root_dividends));
+        }
+        None => step!(page, " 2 trades", "accounts and root's stakers {}", net(drift.root_dividends)),
+    }
+    if drift.root_dividends < 0 {
+        page.step(
+            "",
+            "root's stakers earn new alpha, and a claim sells it for TAO. So the price falls if nobody buys",
+        );
+    }
+    step!(page, " chain buys", "the chain {} with new TAO", net(drift.chain_buys));
+    let injected = amount(drift.injected.unsigned_abs());
+    step!(
+        page,
+        " liquidity",
+        "{injected} τ entered together with new alpha, which leaves the price as it is"
+    );
+    page.line(&format!("What a trade would do: taonet explain price -u {netuid} --buy 100"));
+    page.finish()
+}
