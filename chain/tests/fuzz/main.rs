@@ -11,6 +11,7 @@ mod contracts;
 mod engine;
 mod replays;
 mod timelocks;
+mod values;
 mod wallet;
 
 use borsh::{BorshDeserialize, BorshSerialize};

@@ -34,6 +34,7 @@ use serde_json::{Value, json};
 use std::{process::ExitCode, time::Instant};
 use taonet_consensus::{Link, LinkStatus};
 use taonet_node::{cli::Global, proto::Status};
+use taonet_subnets::values;
 
 #[derive(Debug, Subcommand)]
 pub(super) enum Net {
@@ -114,21 +115,19 @@ pub(super) struct LinkArgs {
 }
 
 /// Parses a duration such as `40ms` or `0.5s`, and returns it in milliseconds.
-fn time(text: &str) -> Result<u64, &'static str> {
-    let (number, unit_ms) = match text.strip_suffix("ms") {
-        Some(number) => (number, 1.0),
-        None => (text.strip_suffix('s').unwrap_or("no unit"), 1_000.0),
-    };
-    let ms = number.trim().parse().ok().map(|number: f64| (number * unit_ms).round());
-    let ms = ms.filter(|ms| (0.0..=60_000.0).contains(ms));
-    ms.map(|ms| ms as u64).ok_or("expected a time up to a minute, such as 40ms or 0.5s")
+fn time(text: &str) -> Result<u64, taonet_subnets::Error> {
+    let millis = values::millis(text, None)?;
+    (millis <= 60_000)
+        .then_some(millis)
+        .ok_or_else(|| taonet_subnets::Error::expected("a time up to a minute, such as 40ms or 0.5s"))
 }
 
 /// Parses a percentage such as `1%` or `1`, and returns it in millionths.
 fn loss(text: &str) -> Result<u32, &'static str> {
-    let percent = text.trim_end_matches('%').trim().parse().ok().filter(|p: &f64| (0.0..=100.0).contains(p));
-    percent
-        .map(|percent| (percent * 10_000.0).round() as u32)
+    let ppm =
+        values::factor(text.trim_end_matches('%')).ok().and_then(|percent| percent.times_rounded(10_000));
+    ppm.filter(|ppm| *ppm <= 1_000_000)
+        .and_then(|ppm| u32::try_from(ppm).ok())
         .ok_or("expected a loss from 0% to 100%, such as 0.5%")
 }
 

@@ -8,6 +8,7 @@
 use std::{fmt, str::FromStr};
 use taonet_chain::{AccountId, Body, Call, Hash, Keypair, Transaction};
 use taonet_subnets::amount::Tao;
+use taonet_subnets::values;
 
 /// The subnet on which the accounts stake and register.
 pub(super) const NETUID: u16 = 1;
@@ -79,9 +80,10 @@ impl FromStr for Mix {
 
     fn from_str(text: &str) -> Result<Mix, String> {
         let mut mix = Mix { transfer: 0, stake: 0, weights: 0 };
-        for entry in text.split(',') {
+        for entry in values::list(text) {
             let (name, part) = entry.split_once('=').ok_or_else(|| format!("`{entry}` is not KIND=PART"))?;
-            let part = part.parse().map_err(|_| format!("invalid number `{part}`"))?;
+            let part = values::count(part.trim_end_matches('%'))
+                .map_err(|error| format!("invalid number `{part}`: {error}"))?;
             match name.trim() {
                 "transfer" => mix.transfer = part,
                 "stake" => mix.stake = part,

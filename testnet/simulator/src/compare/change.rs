@@ -50,13 +50,21 @@ impl fmt::Display for Setting {
 }
 
 impl Setting {
+    /// Says how the value is read, if it is the chain's integer.
+    pub fn remark(&self) -> Option<String> {
+        let param = Param::by_name(&self.name)?;
+        param.remark(&self.value, param.read(&self.value).ok()?)
+    }
+
     fn is_of_network(&self) -> bool {
         self.subnet.is_none() && Param::by_name(&self.name).is_some_and(|param| param.scope == Scope::Network)
     }
 
     fn apply(&self, params: &mut ParamTexts) {
         params.retain(|name, _| names::own(name) != self.name);
-        params.insert(self.name.clone(), self.value.as_str().into());
+        let mut own = ParamTexts::from([(self.name.clone(), self.value.as_str().into())]);
+        taonet_chain::genesis::spellings::as_typed(&mut own);
+        params.append(&mut own);
     }
 }
 

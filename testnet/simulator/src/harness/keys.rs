@@ -109,7 +109,7 @@ pub(crate) fn set_param(netuid: Option<u16>, name: &str, value: &str) -> Result<
     let invalid = || HarnessError::Param(value.to_owned(), name.to_owned());
     let (name, value) = names::own_setting(name, value);
     let param = Param::by_name(name).ok_or_else(invalid)?;
-    let value = param.parse(value).filter(|value| param.allows(*value)).ok_or_else(invalid)?;
+    let value = param.read(value).ok().filter(|value| param.allows(*value)).ok_or_else(invalid)?;
     Ok(Call::SetParam { netuid, param: param.id, value })
 }
 

@@ -16,8 +16,12 @@
 //!
 //! Numbers are floating-point. To check the invariants of the ledger exactly, use the fact `supply_conserved()`.
 
+mod numbers;
+
 use crate::HarnessError;
+use numbers::{number, number_length};
 use std::{fmt, mem::discriminant};
+use taonet_subnets::values::is_one_of;
 
 /// The maximum length of an assertion, in bytes.
 pub const MAX_LENGTH: usize = 1_000;
@@ -278,7 +282,7 @@ pub fn parse(text: &str) -> Result<Expr, HarnessError> {
 /// Splits a text into tokens: numbers, quoted strings, names and symbols. Returns each token with its byte offset.
 fn tokens(text: &str) -> Result<Vec<(usize, &str)>, HarnessError> {
     let in_word = |letter: char| letter.is_ascii_alphanumeric() || letter == '.' || letter == '_';
-    let (mut found, mut at) = (Vec::new(), 0);
+    let (mut found, mut at, mut depth) = (Vec::new(), 0, 0);
     while let Some(first) = text[at..].chars().next() {
         let rest = &text[at..];
         let signs = OPERATORS.iter().map(|(sign, _)| *sign).chain(["!", "(", ")", ","]);
@@ -288,6 +292,7 @@ fn tokens(text: &str) -> Result<Vec<(usize, &str)>, HarnessError> {
                 continue;
             }
             '\'' | '"' => rest[1..].find(first).ok_or_else(|| error_at(at, "unclosed quote"))? + 2,
+            '0'..='9' | '.' => number_length(rest, depth == 0),
             letter if in_word(letter) => rest.find(|letter| !in_word(letter)).unwrap_or(rest.len()),
             _ => signs.into_iter().find(|sign| rest.starts_with(sign)).map(str::len).ok_or_else(|| {
                 let hint = match first {
@@ -298,6 +303,7 @@ fn tokens(text: &str) -> Result<Vec<(usize, &str)>, HarnessError> {
                 error_at(at, format!("unexpected `{first}`{hint}"))
             })?,
         };
+        depth += i32::from(first == '(') - i32::from(first == ')');
         found.push((at, &rest[..length]));
         at += length;
     }
@@ -389,13 +395,9 @@ impl<'t> Parser<'t> {
         };
         self.next += 1;
         Ok(Expr::Literal(match token.as_bytes()[0] {
-            b'0'..=b'9' | b'.' => {
-                let digits = token.replace('_', "");
-                let number = digits.parse();
-                Value::Number(number.map_err(|_| error_at(at, format!("invalid number `{digits}`")))?)
-            }
+            b'0'..=b'9' | b'.' => Value::Number(number(token).map_err(|sentence| error_at(at, sentence))?),
             b'\'' | b'"' => Value::Text(token[1..token.len() - 1].to_owned()),
-            _ if token == "true" || token == "false" => Value::Truth(token == "true"),
+            _ if is_one_of(token, "true false") => Value::Truth(is_one_of(token, "true")),
             b'a'..=b'z' | b'A'..=b'Z' | b'_' => return self.call(at, token),
             b'(' => {
                 let inner = self.deeper(|parser| parser.level(0))?;

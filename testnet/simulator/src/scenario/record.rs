@@ -397,7 +397,7 @@ pub fn marks(block: u64, mut events: &[Event], name_of: &dyn Fn(&AccountId) -> S
             }
             (Event::ParamSet { netuid, setting }, _) => {
                 let Some(param) = Param::by_id(setting.param) else { continue };
-                (*netuid, "event", format!("{} = {}", param.name, param.show(setting.value)))
+                (*netuid, "event", format!("{} = {}", param.name, param.display(setting.value)))
             }
             (Event::NetworkAdded { netuid, .. }, _) => (None, "event", format!("subnet {netuid} is created")),
             (Event::NetworkRemoved { netuid }, _) => (None, "event", format!("subnet {netuid} is dissolved")),

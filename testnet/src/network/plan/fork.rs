@@ -168,7 +168,9 @@ impl Fork {
         let mut genesis = if names_runtime { genesis.with_runtime(described.runtime()) } else { genesis };
         let set = |params: &mut ParamTexts, new: &ParamTexts| {
             params.retain(|own, _| new.keys().all(|name| names::own(name) != own));
-            params.extend(new.clone());
+            let mut new = new.clone();
+            taonet_chain::genesis::spellings::as_typed(&mut new);
+            params.append(&mut new);
         };
         set(&mut genesis.params, &setup.network.params);
         set(&mut genesis.new_subnet, &setup.network.new_subnet);
