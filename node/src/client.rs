@@ -22,7 +22,7 @@ use crate::{
     Error,
     api_error::{ApiError, Paid, connect_error},
     config::NodeFile,
-    links,
+    files, links,
     proto::{
         self, GetBlockRequest, GetTransactionRequest, Production, chain_client::ChainClient,
         development_client::DevelopmentClient, get_block_request::Block as BlockId,
@@ -32,7 +32,6 @@ use crate::{
 };
 use std::{
     fmt::{self, Display},
-    fs,
     net::IpAddr,
     path::{Path, PathBuf},
     time::Duration,
@@ -379,7 +378,8 @@ pub struct Access {
 /// Parses a token, or reads it from a file: `@token`.
 fn token(text: &str) -> Result<String, String> {
     let Some(file) = text.strip_prefix('@') else { return Ok(text.to_owned()) };
-    let read = fs::read_to_string(file).map_err(|error| format!("{file} cannot be read: {error}"))?;
+    let read = files::read_text(file.as_ref(), files::MAX_FILE_BYTES)
+        .map_err(|error| format!("{error}. {}", error.remedy()))?;
     Ok(read.trim().to_owned())
 }
 
@@ -455,7 +455,7 @@ impl Access {
             let remedy = "Pass a PEM file with --ca or in TAONET_CA: -----BEGIN CERTIFICATE----- ...";
             ApiError::invalid(sentence, remedy)
         };
-        let text = fs::read(file).map_err(|error| unreadable(&error))?;
+        let text = files::read_text(file, files::MAX_FILE_BYTES)?.into_bytes();
         let found: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&text).collect();
         if found.map_err(|error| unreadable(&error))?.is_empty() {
             return Err(unreadable(&"the file contains no certificate"));
@@ -496,7 +496,7 @@ mod tests {
     fn a_token_is_read_from_a_file() {
         let folder = tempfile::tempdir().expect("a folder");
         let file = folder.path().join("token");
-        fs::write(&file, "0123456789abcdef\n").expect("written");
+        std::fs::write(&file, "0123456789abcdef\n").expect("written");
         assert_eq!(token(&format!("@{}", file.display())).as_deref(), Ok("0123456789abcdef"));
         assert!(token("@nowhere").expect_err("no file").contains("nowhere"));
         assert_eq!(token("0123").as_deref(), Ok("0123"));

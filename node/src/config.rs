@@ -47,7 +47,7 @@ use crate::{
 };
 use serde::{Deserialize, Serialize};
 use std::{
-    fmt, fs, io,
+    fmt, io,
     net::SocketAddr,
     path::{Path, PathBuf},
     str::FromStr,
@@ -295,9 +295,10 @@ impl NodeFile {
 /// Reads a genesis file.
 pub fn load_genesis(file: &Path) -> Result<Genesis, Error> {
     let remedy = "copy the network's genesis file there, or correct its path in node.toml";
-    // Do not use `files::read` here. That function limits the file size, and a genesis that copies the state of another
-    // network can exceed the limit.
-    let text = fs::read_to_string(file).map_err(|error| unreadable(file, error, remedy))?;
+    if !file.exists() {
+        return Err(unreadable(file, io::ErrorKind::NotFound.into(), remedy));
+    }
+    let text = crate::files::read_text(file, crate::files::MAX_DATA_BYTES)?;
     Genesis::from_toml(&text).map_err(|error| match error {
         taonet_chain::Error::Genesis { line, field, sentence, remedy } => {
             let sentence = if field.is_empty() { sentence } else { format!("field `{field}`: {sentence}") };
@@ -315,7 +316,7 @@ fn unreadable(file: &Path, error: io::Error, if_missing: &str) -> Error {
     match error.kind() {
         io::ErrorKind::NotFound => Error::config(file, "there is no such file", if_missing),
         io::ErrorKind::InvalidData => {
-            Error::config(file, error, "name a plain text file that is not encrypted")
+            Error::config(file, error, "name a plain text file in UTF-8 that is not encrypted")
         }
         _ => Error::config(file, error, "make it readable for this user"),
     }
@@ -324,6 +325,7 @@ fn unreadable(file: &Path, error: io::Error, if_missing: &str) -> Error {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use std::fs;
     use taonet_chain::{DevOptions, Hash};
 
     fn written(text: &str) -> (tempfile::TempDir, PathBuf) {

@@ -7,7 +7,7 @@ use std::{
     path::{Path, PathBuf},
     process::ExitCode,
 };
-use taonet_chain::{Code, Hash};
+use taonet_chain::{Code, Hash, text::printable};
 
 /// A call, a query or a command failed.
 pub const EXIT_FAILED: u8 = 1;
@@ -34,15 +34,15 @@ pub(crate) fn exit_code(result: Result<(), Error>) -> ExitCode {
 }
 
 /// Wraps a text into lines of at most 100 columns. The first line begins with `start`, and the other lines are
-/// indented.
+/// indented. Control characters become escapes.
 pub fn wrap(start: &str, indent: usize, text: &str) -> String {
     let (mut lines, mut line, mut is_empty) = (String::new(), start.to_owned(), true);
-    for word in text.split_whitespace() {
+    for word in text.split_whitespace().map(printable) {
         if !is_empty && line.chars().count() + word.chars().count() >= WIDTH {
             lines = lines + line.trim_end() + "\n";
             line = " ".repeat(indent);
         }
-        line = line + word + " ";
+        line = line + &word + " ";
         is_empty = false;
     }
     lines + line.trim_end() + "\n"

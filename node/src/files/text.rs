@@ -10,6 +10,7 @@ use crate::Error;
 use std::{
     fs::File,
     io::{self, Read},
+    os::fd::AsFd,
     path::Path,
 };
 
@@ -45,7 +46,10 @@ pub fn read_text(path: &Path, limit: u64) -> Result<String, Error> {
 
 /// The first half of [`read_text`].
 pub fn read_bytes(path: &Path, limit: u64) -> Result<Vec<u8>, Error> {
-    File::open(path).and_then(|file| at_most(&file, limit)).map_err(|error| {
+    // The standard input cannot be opened again if it is a socket, or a pipe of another user.
+    let stdin = || io::stdin().as_fd().try_clone_to_owned().map(File::from);
+    let file = if path == Path::new("/dev/stdin") { stdin() } else { File::open(path) };
+    file.and_then(|file| at_most(&file, limit)).map_err(|error| {
         let (sentence, remedy) = match error.kind() {
             io::ErrorKind::NotFound => ("there is no such file".to_owned(), "Check the path."),
             io::ErrorKind::IsADirectory => ("this is a folder".to_owned(), "Name a file."),

@@ -24,6 +24,7 @@ mod customer;
 mod gateway;
 mod miner;
 pub(crate) mod protocol;
+pub mod questions;
 mod validator;
 
 #[cfg(test)]

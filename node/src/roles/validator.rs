@@ -13,9 +13,10 @@
 //! they cannot collect payments for nothing.
 
 use super::{
-    chain::{Chain, Head, HeadFollower, Neuron, RoleArgs, Rules, Subnet, invalid, name, open, subnet_name},
+    chain::{Chain, Head, HeadFollower, Neuron, RoleArgs, Rules, Subnet, name, open, subnet_name},
     customer::Customer,
     protocol::{self, FORWARD, Question, Reply, may_connect, post},
+    questions::Questions,
 };
 use crate::{
     api_error::{ApiError, escaped},
@@ -23,6 +24,7 @@ use crate::{
     client::Access,
     connections::listen,
     error::Error,
+    files::{MAX_DATA_BYTES, read_text},
     rpc::MAX_ANSWER_BYTES,
 };
 use axum::{
@@ -37,7 +39,12 @@ use futures::{
 };
 use serde::{Deserialize, Serialize};
 use serde_json::json;
-use std::{collections::BTreeMap, fs, net::SocketAddr, path::PathBuf, time::Duration};
+use std::{
+    collections::BTreeMap,
+    net::SocketAddr,
+    path::{Path, PathBuf},
+    time::Duration,
+};
 use taonet_chain::{
     AccountId, Call, Code, Domain, Hash, Keypair,
     roles::{Ballot, payments::DEFAULT_MAX_PRICE},
@@ -65,8 +72,8 @@ pub struct ValidatorArgs {
     /// cabal:ADDRESS,ADDRESS.
     #[arg(long, env = "TAONET_POLICY", value_name = "POLICY", value_parser = policy, default_value = "honest")]
     pub policy: Policy<String>,
-    /// A file with your own questions. Each line has the right answer, a space, and the input. For the subnet `text`,
-    /// each line is just a sentence.
+    /// A file with your own questions. Each line has the right answer, a space or a tab, and the input. CSV and JSON
+    /// Lines work too; a header or the keys name `answer` and `input`. For the subnet `text`, each line is a sentence.
     #[arg(long, env = "TAONET_QUESTIONS", value_name = "FILE")]
     pub questions: Option<PathBuf>,
     /// Serve the score of each miner as JSON at this address, under /scores. Port 0 takes a free port. Off by default.
@@ -94,12 +101,15 @@ pub(super) async fn run(args: ValidatorArgs, access: &Access, task: Option<AnyTa
     // The command line has checked the addresses.
     let policy = hotkeys(args.policy).unwrap_or_default();
     let scores = OptionFuture::from(args.scores.map(listen)).await.transpose()?;
-    let unusable =
-        |error: String| invalid(format!("invalid questions: {error}"), "Correct --questions; see --help.");
-    let read = |file| fs::read_to_string(file).map_err(|error| unusable(error.to_string()));
-    let (questions, name) = (args.questions.map(read).transpose()?, subnet_name(&chain, netuid).await);
-    let task = task.map_or_else(|| AnyTask::of_subnet(&name, questions.as_deref()), Ok);
-    let task = task.map_err(|error| unusable(error.to_string()))?;
+    let text = args.questions.as_deref().map(|file| read_text(file, MAX_DATA_BYTES)).transpose()?;
+    let name = subnet_name(&chain, netuid).await;
+    let task = match (task, args.questions.zip(text)) {
+        (Some(task), _) => task,
+        (None, Some((file, text))) => with_questions(&name, &file, &text)?,
+        (None, None) => {
+            AnyTask::of_subnet(&name, None).map_err(|error| Error::Internal(error.to_string()))?
+        }
+    };
     let validator = ValidatorLoop::new(&chain, task, query, policy, page);
     match scores {
         None => validator.run().await,
@@ -112,6 +122,25 @@ pub(super) async fn run(args: ValidatorArgs, access: &Access, task: Option<AnyTa
         }
     }
     Ok(())
+}
+
+/// The task of a subnet with the questions in `text`, which is from `file`. Logs how they were read.
+fn with_questions(subnet: &str, file: &Path, text: &str) -> Result<AnyTask, Error> {
+    let invalid = |error: String| {
+        Error::config(
+            file,
+            format!("invalid questions: {error}"),
+            "Correct the file; see `taonet validator --help`.",
+        )
+    };
+    let questions = Questions::read(text, file, subnet).map_err(invalid)?;
+    let task =
+        AnyTask::of_subnet(subnet, Some(&questions.text)).map_err(|error| invalid(error.to_string()))?;
+    tracing::info!("{}: {}", file.display(), questions.summary);
+    if let Some(remark) = questions.remark {
+        tracing::warn!("{}: {remark}", file.display());
+    }
+    Ok(task)
 }
 
 /// The result of a job.

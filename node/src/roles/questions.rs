@@ -1,0 +1,186 @@
+//! Reads a validator's own questions as people save them: as lines of `ANSWER INPUT`, TSV, CSV or JSON Lines.
+//!
+//! Every form becomes the text that [`taonet_subnets::neurons::beliefs::questions`] describes, in which each question
+//! keeps the number of its line. The first of these rules that fits decides the form:
+//! 1. If a line is a JSON object, the file is JSON Lines.
+//! 2. A header names the columns ([`ANSWERS`], [`INPUTS`]), and shows the separator. Other columns are ignored.
+//! 3. On the subnet `text`, each line is a sentence.
+//! 4. A file that ends in `.csv` or `.tsv` is a table with the answer in its first column.
+//! 5. So is a file without tabs whose lines have a comma or a semicolon in their first word, outside a number.
+//! 6. Anything else is `ANSWER INPUT`, and stays as it is.
+
+mod table;
+#[cfg(test)]
+mod tests;
+
+use serde::de::IgnoredAny;
+use serde_json::{Map, Value};
+use std::{collections::BTreeSet, path::Path};
+use taonet_subnets::neurons::beliefs::questions::{LINE_BREAK, pairs};
+
+/// The maximum number of lines in a file of questions, or of words for the subnet `text`, where each word can become a
+/// question.
+const MAX_QUESTIONS_IN_FILE: usize = 1_000_000;
+
+/// The names of the column with the answers, in the order in which they are tried. Case does not matter.
+pub const ANSWERS: [&str; 9] =
+    ["answer", "label", "truth", "target", "expected", "output", "completion", "response", "class"];
+
+/// The names of the column with the inputs.
+pub const INPUTS: [&str; 6] = ["input", "question", "prompt", "query", "text", "sentence"];
+
+/// The subnet whose questions are sentences, without answers.
+const SENTENCES: &str = "text";
+
+/// Questions that have been read.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Questions {
+    /// The text for [`AnyTask::of_subnet`](taonet_subnets::neurons::registry::AnyTask::of_subnet).
+    pub text: String,
+    /// How many questions there are, in which form, and the first of them.
+    pub summary: String,
+    /// Another meaning that the file may have, and how to choose it.
+    pub remark: Option<&'static str>,
+}
+
+impl Questions {
+    /// Reads the questions of the subnet with this name. Of `file`, only the extension matters.
+    ///
+    /// # Errors
+    /// What is wrong, beginning with the line if the fault is in one.
+    pub fn read(text: &str, file: &Path, subnet: &str) -> Result<Questions, String> {
+        let (text, are_sentences) = (text.trim_start_matches('\u{feff}'), subnet == SENTENCES);
+        let words = if are_sentences { text.split_whitespace().count() } else { 0 };
+        for (count, what) in [(text.lines().count(), "lines"), (words, "words")] {
+            if count > MAX_QUESTIONS_IN_FILE {
+                return Err(format!("it has {count} {what}, and the limit is {MAX_QUESTIONS_IN_FILE}"));
+            }
+        }
+        if text.trim_start().starts_with('[') && serde_json::from_str::<IgnoredAny>(text).is_ok() {
+            return Err(
+                "it is one JSON array; write one object in each line, as `jq -c '.[]'` does".to_owned()
+            );
+        }
+        let extension = file.extension().unwrap_or_default().to_string_lossy().to_lowercase();
+        let is_json =
+            ["json", "jsonl", "ndjson"].contains(&&*extension) && text.trim_start().starts_with('{');
+        let mut lines = Lines { text: String::new(), ended: 0, are_sentences };
+        let form = if is_json || text.lines().any(|line| line.starts_with('{') && object(line).is_ok()) {
+            lines.add_json(text)?;
+            "JSON Lines"
+        } else if let Some(separator) = table::separator(text, &extension, are_sentences) {
+            table::read(text, separator, &mut lines)?;
+            if separator == '\t' { "TSV" } else { "CSV" }
+        } else {
+            lines.text = without_header(text, are_sentences);
+            if text.contains('\t') { "TSV" } else { "plain lines" }
+        };
+        let summary = lines.summary(form)?;
+        Ok(Questions { remark: remark(&lines.text).filter(|_| !are_sentences), text: lines.text, summary })
+    }
+}
+
+/// Empties a first line such as `ANSWER INPUT`.
+fn without_header(text: &str, are_sentences: bool) -> String {
+    let first = text.trim_start().lines().next().unwrap_or_default();
+    let is_header = matches!(first.split_whitespace().collect::<Vec<_>>()[..], [answer, input]
+        if column([answer], &ANSWERS).is_some() && column([input], &INPUTS).is_some());
+    if is_header && !are_sentences { text.replacen(first, "", 1) } else { text.to_owned() }
+}
+
+fn remark(text: &str) -> Option<&'static str> {
+    let mut lines = text.lines().map(str::trim).filter(|line| !line.is_empty());
+    if lines.clone().all(|line| line.matches('\t').count() > 1) {
+        return Some(
+            "every line has more than two columns, and all after the first count as the input; to choose \
+             columns, add a header with `answer` and `input`",
+        );
+    }
+    lines.all(|line| line.contains([',', ';']) && !line.contains('\t')).then_some(
+        "every line has a comma or a semicolon, but its first word counts as the answer; if this is CSV, \
+         add the header `answer,input`",
+    )
+}
+
+/// The index of the cell that has the best of `names`.
+fn column<'c>(cells: impl IntoIterator<Item = &'c str> + Clone, names: &[&str]) -> Option<usize> {
+    names
+        .iter()
+        .find_map(|name| cells.clone().into_iter().position(|cell| cell.trim().eq_ignore_ascii_case(name)))
+}
+
+fn object(line: &str) -> serde_json::Result<Map<String, Value>> {
+    serde_json::from_str(line)
+}
+
+/// The text that is being built.
+struct Lines {
+    text: String,
+    /// The number of line ends in `text`.
+    ended: usize,
+    are_sentences: bool,
+}
+
+impl Lines {
+    /// Adds the line with this number.
+    fn add_line(&mut self, number: usize, line: &str) {
+        self.text += &"\n".repeat(number.saturating_sub(self.ended + 1));
+        self.text += &line.replace("\r\n", "\n").replace('\n', LINE_BREAK);
+        self.text.push('\n');
+        self.ended = number;
+    }
+
+    fn add(&mut self, number: usize, answer: &str, input: &str) -> Result<(), String> {
+        match (answer.trim(), input.trim()) {
+            (_, "") => return Err(format!("line {number}: the input is missing")),
+            (_, sentence) if self.are_sentences => self.add_line(number, sentence),
+            ("", _) => return Err(format!("line {number}: the answer is missing")),
+            (answer, _) if answer.contains('\t') => {
+                return Err(format!("line {number}: the answer has a tab"));
+            }
+            (answer, input) => self.add_line(number, &format!("{answer}\t{input}")),
+        }
+        Ok(())
+    }
+
+    fn add_json(&mut self, text: &str) -> Result<(), String> {
+        for (number, line) in (1..).zip(text.lines()).filter(|(_, line)| !line.trim().is_empty()) {
+            let fields = object(line).map_err(|error| {
+                format!("line {number}, column {}: expected one JSON object in each line", error.column())
+            })?;
+            let field = |names: &[&str], is_answer: bool| {
+                let at = column(fields.keys().map(String::as_str).collect::<Vec<_>>(), names);
+                match at.and_then(|at| fields.values().nth(at)) {
+                    None => Err(format!("line {number}: expected one of the keys {}", names.join(", "))),
+                    Some(Value::String(text)) => Ok(text.clone()),
+                    Some(Value::Null) => Ok(String::new()),
+                    Some(Value::Array(_) | Value::Object(_)) if is_answer => {
+                        Err(format!("line {number}: expected one answer, as text or a number"))
+                    }
+                    Some(other) => Ok(other.to_string()),
+                }
+            };
+            let answer = if self.are_sentences { String::new() } else { field(&ANSWERS, true)? };
+            self.add(number, &answer, &field(&INPUTS, false)?)?;
+        }
+        Ok(())
+    }
+
+    fn summary(&self, form: &str) -> Result<String, String> {
+        let none = || "it has no question".to_owned();
+        if self.are_sentences {
+            let mut sentences = self.text.lines().map(str::trim).filter(|line| !line.is_empty());
+            let first = sentences.next().ok_or_else(none)?;
+            return Ok(format!("{} sentences ({form}); the first is {first:?}", sentences.count() + 1));
+        }
+        let all = pairs(&self.text).map_err(|error| error.to_string())?;
+        let (_, answer, input) = all.first().ok_or_else(none)?;
+        let answers: BTreeSet<&str> = all.iter().map(|(_, answer, _)| *answer).collect();
+        Ok(format!(
+            "{} questions with {} different answers ({form}); the first has the answer {answer:?} and the input \
+             {input:?}",
+            all.len(),
+            answers.len()
+        ))
+    }
+}

@@ -1,0 +1,158 @@
+//! Questions in a table whose cells are separated by tabs, semicolons or commas.
+
+use super::{ANSWERS, INPUTS, Lines, column};
+use csv::{ReaderBuilder, StringRecord};
+
+/// The separators. Of two that fit equally well, the later one is taken, because it is rarer in text.
+const SEPARATORS: [char; 3] = [',', ';', '\t'];
+
+/// The form of a file is judged by this many of its first rows.
+const SAMPLE: usize = 100;
+
+struct Row {
+    /// The line in which the row begins.
+    line: usize,
+    cells: StringRecord,
+    /// Whether every cell that begins with a quote also ends with one.
+    is_well_quoted: bool,
+}
+
+impl Row {
+    /// The number of cells, without the empty ones at the end.
+    fn width(&self) -> usize {
+        self.cells.len() - self.cells.iter().rev().take_while(|cell| cell.trim().is_empty()).count()
+    }
+
+    /// A cell. The library keeps the quotes of a cell that begins with a space.
+    fn cell(&self, index: usize) -> &str {
+        let cell = self.cells.get(index).unwrap_or_default();
+        let quoted = cell.strip_prefix(" \"").and_then(|rest| rest.trim_end().strip_suffix('"'));
+        quoted.filter(|inner| !inner.contains('"')).unwrap_or(cell)
+    }
+
+    /// The columns of the answers and of the inputs, if this row names them. Sentences have no answers.
+    fn columns(&self, are_sentences: bool) -> Option<(usize, usize)> {
+        let cells: Vec<&str> = (0..self.cells.len()).map(|index| self.cell(index)).collect();
+        let input = column(cells.iter().copied(), &INPUTS)?;
+        Some((if are_sentences { input } else { column(cells.iter().copied(), &ANSWERS)? }, input))
+    }
+
+    /// Whether this row seems to be a header: it has only single words, one of which is the name of a column.
+    fn is_like_header(&self) -> bool {
+        let is_word = |cell: &str| cell.trim().chars().all(|one| one.is_alphabetic() || one == '_');
+        let has = |names: &[&str]| column(self.cells.iter().collect::<Vec<_>>(), names).is_some();
+        self.cells.iter().all(is_word) && (has(&ANSWERS) || has(&INPUTS))
+    }
+}
+
+/// The rows that are not empty, without the line `sep=;` that tells Excel the separator.
+fn rows(text: &str, separator: char, quoting: bool) -> impl Iterator<Item = Row> {
+    let mut builder = ReaderBuilder::new();
+    builder.delimiter(separator as u8).quoting(quoting).has_headers(false).flexible(true);
+    let (mut reader, mut start, mut next_line) = (builder.from_reader(text.as_bytes()), 0, 1);
+    let all = std::iter::from_fn(move || {
+        let mut cells = StringRecord::new();
+        // Reading cannot fail: the text is UTF-8, and rows may differ in length.
+        reader.read_record(&mut cells).ok().filter(|is_read| *is_read)?;
+        let end = reader.position().byte() as usize;
+        let read = text.get(start..end).unwrap_or_default();
+        let written = read.trim_start_matches(['\r', '\n']);
+        let line = next_line + read[..read.len() - written.len()].matches('\n').count();
+        (start, next_line) = (end, next_line + read.matches('\n').count());
+        Some(Row { line, is_well_quoted: !quoting || is_well_quoted(written, &cells), cells })
+    });
+    all.filter(|row| row.width() > 1 || row.width() == 1 && row.cell(0) != "sep=")
+}
+
+/// The library reads any text, also one in which an open quote swallows all later lines. So compare what it has read
+/// with what was written.
+fn is_well_quoted(mut written: &str, cells: &StringRecord) -> bool {
+    cells.iter().all(|cell| {
+        let rest = match written.starts_with('"') {
+            true => written.strip_prefix(format!("\"{}\"", cell.replace('"', "\"\"")).as_str()),
+            false => written.strip_prefix(cell),
+        };
+        written = rest.and_then(|rest| rest.get(1..)).unwrap_or_default();
+        rest.is_some()
+    })
+}
+
+/// The row that names the columns. Only titles, which have a single cell, may stand above it.
+fn header(text: &str, separator: char, are_sentences: bool) -> Option<Row> {
+    let mut sample = rows(text, separator, true).take(SAMPLE);
+    let first = if are_sentences { sample.next() } else { sample.find(|row| row.width() > 1) };
+    first.filter(|row| row.columns(are_sentences).is_some())
+}
+
+/// The separator of a table; `None` if the text is no table.
+pub(super) fn separator(text: &str, extension: &str, are_sentences: bool) -> Option<char> {
+    let with_header = |one: &char| header(text, *one, are_sentences).is_some_and(|row| row.width() > 1);
+    if let Some(separator) = SEPARATORS.into_iter().find(with_header) {
+        return Some(separator);
+    }
+    if are_sentences {
+        return None;
+    }
+    let lines: Vec<&str> = text.lines().map(str::trim).filter(|line| !line.is_empty()).take(SAMPLE).collect();
+    let signs = |separator: char| lines.iter().filter(|line| ends_first_cell(line, separator)).count();
+    let widths =
+        |separator| rows(text, separator, true).take(SAMPLE).map(|row| row.width()).collect::<Vec<_>>();
+    let split = |separator| widths(separator).into_iter().filter(|width| *width > 1).count();
+    let best = SEPARATORS.into_iter().max_by_key(|separator| (split(*separator), signs(*separator)))?;
+    if extension == "csv" && split(best) > 0 && 2 * split(best) >= widths(best).len() {
+        return Some(best);
+    }
+    if lines.iter().any(|line| line.contains('\t')) {
+        let is_quoted = lines.iter().all(|line| line.starts_with('"') && line.contains("\"\t"));
+        return (extension == "tsv" || is_quoted).then_some('\t');
+    }
+    let best = [',', ';'].into_iter().max_by_key(|separator| signs(*separator))?;
+    let has_two_columns = widths(best).into_iter().all(|width| width == 2);
+    (2 * signs(best) > lines.len() || signs(best) > 0 && has_two_columns).then_some(best)
+}
+
+/// Whether the separator follows a quoted cell, or is in the first word of a line. `1,000 grams` is a number.
+fn ends_first_cell(line: &str, separator: char) -> bool {
+    let word = line.split(' ').next().unwrap_or_default();
+    let is_digit = |one: char| one.is_ascii_digit();
+    let is_outside_number =
+        |(before, after): (&str, &str)| !before.ends_with(is_digit) || !after.starts_with(is_digit);
+    let after_quotes = line.strip_prefix('"').and_then(|rest| rest.split_once('"'));
+    after_quotes.is_some_and(|(_, rest)| rest.starts_with(separator))
+        || word.split_once(separator).is_some_and(|parts| word == line || is_outside_number(parts))
+}
+
+/// Adds the questions of a table to `lines`.
+pub(super) fn read(text: &str, separator: char, lines: &mut Lines) -> Result<(), String> {
+    // Spreadsheets quote the cells of TSV, but most programs do not.
+    let quoting = separator != '\t' || rows(text, separator, true).all(|row| row.is_well_quoted);
+    let header = header(text, separator, lines.are_sentences);
+    let columns = header.as_ref().and_then(|header| header.columns(lines.are_sentences));
+    let is_question =
+        |row: &Row| header.as_ref().is_none_or(|top| row.line > top.line && row.cells != top.cells);
+    for (index, row) in rows(text, separator, quoting).filter(is_question).enumerate() {
+        let (line, width) = (row.line, row.width());
+        let allowed = header.as_ref().map_or(2, |header| header.cells.len());
+        if !row.is_well_quoted {
+            return Err(format!(
+                "line {line}: a cell begins with a quote, but does not end with one; inside a cell, write \"\""
+            ));
+        }
+        if index == 0 && header.is_none() && row.is_like_header() {
+            let (answers, inputs) = (ANSWERS.join(", "), INPUTS.join(", "));
+            return Err(format!("line {line}: a header needs one of {answers}; and one of {inputs}"));
+        }
+        if header.is_none() && separator == '\t' && width != 2 {
+            lines.add_line(line, &row.cells.iter().collect::<Vec<_>>().join("\t"));
+        } else if width > allowed {
+            return Err(format!(
+                "line {line}: expected {allowed} cells, not {width}; put text with {separator:?} into double \
+                 quotes, or name all columns in a header, with `answer` and `input` among them"
+            ));
+        } else {
+            let (answer, input) = columns.unwrap_or((0, 1));
+            lines.add(line, row.cell(answer), row.cell(input))?;
+        }
+    }
+    Ok(())
+}

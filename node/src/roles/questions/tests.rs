@@ -1,0 +1,132 @@
+//! Every form of a file of questions gives the same questions, or an error with its line.
+
+use super::*;
+use crate::fuzzing::{damaged_text, fuzz};
+use taonet_subnets::neurons::{beliefs::Question, registry::AnyTask, task::Validator};
+
+fn read(file: &str, text: &str) -> Result<Vec<[String; 2]>, String> {
+    let questions = Questions::read(text, file.as_ref(), "qa")?;
+    let all = pairs(&questions.text).expect("valid questions");
+    Ok(all.into_iter().map(|(_, answer, input)| [answer, input].map(str::to_owned)).collect())
+}
+
+const FORMS: [(&str, &str); 17] = [
+    ("q.txt", "Paris\tcapital of France?\nNew York\tbig, or \"not\"?\n"),
+    ("q.txt", "Paris capital of France?\n\n  \"New York\" big, or \"not\"?"),
+    ("q.txt", "ANSWER INPUT\nParis capital of France?\nNew York\tbig, or \"not\"?\n"),
+    ("q.tsv", "Paris\tcapital of France?\t\nNew York\t\"big, or \"\"not\"\"?\"\t\n"),
+    ("stdin", "\"Paris\"\t\"capital of France?\"\n\"New York\"\t\"big, or \"\"not\"\"?\"\n"),
+    ("stdin", "Question\tAnswer\ncapital of France?\tParis\nbig, or \"not\"?\tNew York\n"),
+    ("q.csv", "Paris,capital of France?\nNew York,\"big, or \"\"not\"\"?\"\n"),
+    ("q.CSV", "Paris;capital of France?\n;\nNew York;big, or \"not\"?\n"),
+    ("q.csv", "sep=;\nParis;capital of France?\nNew York;big, or \"not\"?\n"),
+    ("q.csv", "Paris\tcapital of France?\nNew York\tbig, or \"not\"?\n"),
+    ("stdin", "Paris,capital of France?\nNew York,\"big, or \"\"not\"\"?\"\n"),
+    ("stdin", "Paris; capital of France?\nNew York; big, or \"not\"?\n"),
+    ("stdin", "\u{feff}answer,input\nParis, \"capital of France?\"\nNew York,\"big, or \"\"not\"\"?\"\n"),
+    ("q.csv", "Cities;;\n\nid;text;label\n1;capital of France?;Paris\n2;big, or \"not\"?;New York\n"),
+    ("q.csv", ",input,answer\n0,capital of France?,Paris\n1,\"big, or \"\"not\"\"?\",New York\n"),
+    ("q.jsonl", JSON),
+    ("stdin", JSON),
+];
+
+const JSON: &str = r#"{"answer": "Paris", "input": "capital of France?", "id": 1}
+
+{"Question": "big, or \"not\"?", "label": "New York"}
+"#;
+
+#[test]
+fn every_form_gives_the_same_questions() {
+    for (file, text) in FORMS {
+        let expected = [["Paris", "capital of France?"], ["New York", "big, or \"not\"?"]];
+        assert_eq!(read(file, text), Ok(expected.map(|pair| pair.map(str::to_owned)).to_vec()), "{text}");
+    }
+    let questions = Questions::read(FORMS[6].1, "q.csv".as_ref(), "qa").expect("valid");
+    assert_eq!(
+        questions.summary,
+        "2 questions with 2 different answers (CSV); the first has the answer \"Paris\" and the input \
+         \"capital of France?\""
+    );
+}
+
+#[test]
+fn an_answer_a_space_and_an_input_keep_their_meaning() {
+    let table = [
+        ("1,000 grams in a kilo?", "1,000", "grams in a kilo?"),
+        ("good nice, really; buy it", "good", "nice, really; buy it"),
+        ("spam {\"a\":\"x\",\"b\":1}", "spam", "{\"a\":\"x\",\"b\":1}"),
+        ("\"yes\" is it quoted?", "\"yes\"", "is it quoted?"),
+        ("yes\t\"Hello\" is a greeting", "yes", "\"Hello\" is a greeting"),
+        ("same\tone text\tanother text", "same", "one text\tanother text"),
+        ("\tParis capital of France?", "Paris", "capital of France?"),
+    ];
+    for (text, answer, input) in table {
+        for file in ["questions", "q.tsv"] {
+            assert_eq!(read(file, text), Ok(vec![[answer, input].map(str::to_owned)]), "{file}: {text}");
+        }
+    }
+    let remark = |text| Questions::read(text, "q".as_ref(), "qa").expect(text).remark;
+    assert!(remark("New York,largest city").is_some_and(|remark| remark.contains("if this is CSV")));
+    assert!(remark("1\tParis\tcapital").is_some_and(|remark| remark.contains("add a header")));
+    assert_eq!(remark("Paris capital of France?"), None);
+}
+
+#[test]
+fn errors_name_their_line() {
+    let many = "\n".repeat(MAX_QUESTIONS_IN_FILE + 1);
+    let long = format!("a,b\n\n\"c\",{}\n", "x".repeat(900));
+    let table = [
+        ("q.txt", "Paris capital of France?\nRome\n", "line 2: expected an answer"),
+        ("q.txt", "Paris\tcapital\nNew York\t\n", "line 2: expected an answer"),
+        ("q.csv", "a,\"b\nb\"\n\nRome,\n", "line 4: the input is missing"),
+        ("q.csv", "a,b\n,c\n", "line 2: the answer is missing"),
+        ("q.csv", "a,b\nc,d, e\n", "line 2: expected 2 cells, not 3"),
+        ("q.csv", "a,b\nc,\"d\ne,f\n", "line 2: a cell begins with a quote"),
+        ("q.csv", "question,solution\na,b\n", "line 1: a header needs one of answer"),
+        ("q.csv", long.as_str(), "line 3: expected at most 900 bytes"),
+        ("q.csv", "answer,input\n", "it has no question"),
+        ("q", "{\"answer\":1,\"input\":\"a\"}\n{\"answer\":", "line 2, column"),
+        ("q", "{\"answer\":1}", "line 1: expected one of the keys input"),
+        ("q", "{\"answer\":[1],\"input\":\"a\"}", "line 1: expected one answer"),
+        ("q.json", "[\n{\"answer\":1,\"input\":\"a\"}\n]", "it is one JSON array"),
+        ("q", many.as_str(), "it has 1000001 lines, and the limit is 1000000"),
+    ];
+    for (file, text, says) in table {
+        let error = read(file, text).expect_err(says);
+        assert!(error.starts_with(says), "{says}: {error}");
+    }
+}
+
+#[test]
+fn a_miner_is_asked_an_input_with_its_line_breaks() {
+    let questions = Questions::read("4,\"2 +\n2\"\n", "q.csv".as_ref(), "qa").expect("valid");
+    let mut judge = AnyTask::of_subnet("qa", Some(&questions.text)).expect("a task").judge("");
+    let asked: Vec<Question> = serde_json::from_str(&judge.forward(0)).expect("a challenge");
+    assert_eq!(asked[0].input, "2 +\n2");
+}
+
+#[test]
+fn sentences_are_whole_lines_or_a_named_column() {
+    let text = |text| Questions::read(text, "q.csv".as_ref(), "text").expect(text).text;
+    assert_eq!(text("Well, said the queen\n"), "Well, said the queen\n");
+    assert_eq!(text("id,sentence\n1,\"Well, said the queen\"\n"), "\nWell, said the queen\n");
+    assert_eq!(text("{\"text\":\"Well, said the queen\"}"), "Well, said the queen\n");
+}
+
+#[test]
+fn fuzzed_questions_are_read_or_refused() {
+    let good = FORMS.map(|(_, text)| text.to_owned());
+    fuzz(500, |random| {
+        let text =
+            damaged_text(random, &good, &["\t", ",", ";", "\"", "\"\"", "\n", "\r", "answer", "{", "é"]);
+        for file in ["q", "q.csv", "q.tsv", "q.jsonl"] {
+            drop(Questions::read(&text, file.as_ref(), "text"));
+            let Ok(questions) = Questions::read(&text, file.as_ref(), "qa") else { continue };
+            assert!(
+                questions.text.lines().count() <= text.lines().count() + text.matches('\r').count(),
+                "{text:?}"
+            );
+            assert!(AnyTask::of_subnet("qa", Some(&questions.text)).is_ok(), "{text:?}");
+        }
+    });
+}
