@@ -133,6 +133,10 @@ pub enum HarnessError {
     OtherPayout { netuid: u16, uid: usize },
     #[error("{what}: the parts add up to {parts}, but the total is {whole}")]
     Sum { what: String, parts: u128, whole: u128 },
+
+    /// A network has too many subnets or neurons.
+    #[error("{0}")]
+    TooLarge(String),
 }
 
 impl HarnessError {

@@ -47,6 +47,7 @@ use taonet_subnets::neurons::task::{Miner, Score, SerdeTask, Validator, Verdict}
 mod cluster;
 mod joining;
 pub mod keys;
+pub(crate) mod limits;
 pub(crate) mod numbers;
 mod participants;
 mod runtime;

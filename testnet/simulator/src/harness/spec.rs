@@ -15,7 +15,10 @@ use super::{
     keys::{KeyName, cold, hot, key, uri},
     numbers,
 };
-use crate::sim::{Link, START_MS};
+use crate::{
+    scenario::read::slips::is_like_path,
+    sim::{Link, START_MS},
+};
 use serde::Deserialize;
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -336,6 +339,12 @@ impl SubnetSpec {
 
     /// The subnet's built-in task.
     pub(crate) fn task(&self) -> Result<AnyTask, HarnessError> {
+        if let Some(path) = self.questions.as_ref().filter(|questions| is_like_path(questions)) {
+            let sentence = format!(
+                "`{path}` looks like a path, but this needs the file's text; end a question with \\n"
+            );
+            return Err(HarnessError::Questions(taonet_subnets::Error::Parse(sentence)));
+        }
         AnyTask::of_subnet(&self.name, self.questions.as_deref()).map_err(HarnessError::Questions)
     }
 
@@ -403,6 +412,7 @@ impl NetworkSpec {
         if !(1..=128).contains(&self.network.authorities) {
             return Err(HarnessError::Authorities(self.network.authorities));
         }
+        self.check_limits()?;
         let mut genesis = self.preset();
         genesis.timestamp_ms = START_MS;
         genesis.timing.slot_ms = self.network.slot_ms.unwrap_or(genesis.timing.slot_ms);

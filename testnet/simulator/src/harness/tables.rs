@@ -1,6 +1,9 @@
 //! The table `[[subnet]]` of a network file, with its neurons, and the [`SubnetSpec`] that it stands for.
 
-use super::spec::{MinerSpec, SubnetSpec, ValidatorSpec, as_text};
+use super::{
+    limits::MAX_NEURONS_IN_SUBNET,
+    spec::{MinerSpec, SubnetSpec, ValidatorSpec, as_text},
+};
 use serde::{Deserialize, Deserializer, de};
 use taonet_chain::genesis::ParamTexts;
 use taonet_subnets::{
@@ -81,12 +84,13 @@ fn command<'de, D: Deserializer<'de>>(from: D) -> Result<Option<String>, D::Erro
     }
 }
 
-/// The maximum number of neurons in one entry: as many as a subnet can have.
-const MAX_COUNT: u16 = 4_096;
-
 fn count<'de, D: Deserializer<'de>>(from: D) -> Result<Option<u16>, D::Error> {
-    let count = u16::try_from(i64::deserialize(from)?).ok().filter(|count| (1..=MAX_COUNT).contains(count));
-    count.map(Some).ok_or_else(|| de::Error::custom(format!("expected a count from 1 to {MAX_COUNT}")))
+    let count = u16::try_from(i64::deserialize(from)?)
+        .ok()
+        .filter(|count| (1..=MAX_NEURONS_IN_SUBNET).contains(count));
+    count
+        .map(Some)
+        .ok_or_else(|| de::Error::custom(format!("expected a count from 1 to {MAX_NEURONS_IN_SUBNET}")))
 }
 
 /// The names and UIDs that an entry stands for. With a count, they are `name-1`, `name-2`, … from `uid` on.

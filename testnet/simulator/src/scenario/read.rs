@@ -12,6 +12,8 @@
 //! | cluster | neurons that are programs |
 //! | processes | link settings that are out of range, more than 32 nodes |
 
+pub mod slips;
+
 use super::{
     backend::{CallBuilder, NO_NETWORK},
     expr::{self, Call, Expr, FUNCTIONS},
@@ -189,16 +191,21 @@ fn changed(text: &str, change: &Change) -> Option<String> {
 }
 
 fn parse<T: DeserializeOwned>(text: &str) -> Result<T, HarnessError> {
-    toml::from_str(text).map_err(|error| {
-        let span = error.span().unwrap_or(0..0);
-        HarnessError::at(text, span.start, with_nearest(error.message()))
-    })
+    toml::from_str(text).map_err(|error| unreadable(text, error.span(), error.message()))
 }
 
 /// Like [`parse`], but the key `runtime` becomes a parameter of the network.
 fn parse_with_runtime<T: DeserializeOwned>(text: &str) -> Result<T, HarnessError> {
-    read_toml(text, &["network", "params"])
-        .map_err(|(message, span)| HarnessError::at(text, span.unwrap_or(0..0).start, with_nearest(&message)))
+    slips::check_counts(text)?;
+    read_toml(text, &["network", "params"]).map_err(|(message, span)| unreadable(text, span, &message))
+}
+
+/// The error for a message of the TOML parser, with a hint.
+fn unreadable(text: &str, span: Option<std::ops::Range<usize>>, message: &str) -> HarnessError {
+    let at = span.map_or(0, |span| span.start);
+    let hinted = slips::hint(text, at, message.trim_end())
+        .map(|hint| format!("{}; {hint}", message.trim_end().replace('\n', "; ")));
+    HarnessError::at(text, at, hinted.unwrap_or_else(|| with_nearest(message)))
 }
 
 /// If the TOML parser's message is about an unknown name, appends the most similar expected name as a suggestion.

@@ -13,6 +13,7 @@ use super::{
 };
 use serde::Serialize;
 use std::{collections::BTreeMap, fmt::Write};
+use taonet_chain::text::{is_control, printable_lines};
 
 /// The markup of the page, for running networks and for reports.
 pub const HTML: &str = include_str!("../../../page/index.html");
@@ -36,11 +37,16 @@ pub(crate) fn escaped(text: &str) -> String {
             '>' => safe.push_str("&gt;"),
             '"' => safe.push_str("&quot;"),
             '\n' | '\t' => safe.push(letter),
-            control if control.is_control() => safe.push('\u{fffd}'),
+            control if is_control(control) => safe.push('\u{fffd}'),
             letter => safe.push(letter),
         }
     }
     safe
+}
+
+/// Replaces the control characters that JSON leaves in its strings with U+FFFD, because a browser would obey them.
+pub fn for_page(json: &str) -> String {
+    json.replace(|one: char| is_control(one) && !one.is_ascii_whitespace(), "\u{fffd}")
 }
 
 /// The data of a report's page.
@@ -78,7 +84,7 @@ impl<'a> Page<'a> {
 pub fn html(json: &str) -> String {
     // In JSON, `<` occurs only in strings. Escaping it prevents a name such as `</script>` from closing the `script`
     // element.
-    let (json, report) = (json.replace('<', "\\u003c"), include_str!("../../../page/report.js"));
+    let (json, report) = (for_page(json).replace('<', "\\u003c"), include_str!("../../../page/report.js"));
     let data = format!(r#"<script id="recording" type="application/json">{json}</script>"#);
     styled().replace(r#"<script src="page.js">"#, &format!("{data}\n<script>{SCRIPT}{report}"))
 }
@@ -171,12 +177,10 @@ pub fn csv(recording: &Recording) -> Vec<(&'static str, String)> {
 
 /// Formats `text` as a CSV cell. The text is escaped so that a spreadsheet does not run it as a formula.
 fn cell(text: &str) -> String {
-    let guarded = if text.starts_with(['=', '+', '-', '@']) { format!("'{text}") } else { text.to_owned() };
-    if guarded.contains([',', '"', '\n', '\r']) {
-        format!("\"{}\"", guarded.replace('"', "\"\""))
-    } else {
-        guarded
-    }
+    let text = printable_lines(text);
+    let guarded =
+        if text.starts_with(['=', '+', '-', '@', '\t']) { format!("'{text}") } else { text.into_owned() };
+    if guarded.contains([',', '"', '\n']) { format!("\"{}\"", guarded.replace('"', "\"\"")) } else { guarded }
 }
 
 /// A JUnit test case.

@@ -1,0 +1,216 @@
+//! Finds what a network file or a scenario says, but its author probably does not mean.
+//!
+//! Rules:
+//! 1. Counts are checked before the file becomes a list of neurons, because one short line can stand for thousands.
+//! 2. A name that commands or the network's folder read as something else is a [clash](clashes). A network of processes
+//!    refuses it. A simulation has no commands and no folder, so it allows it.
+//! 3. What works, but not as it seems, gets a [remark](remarks).
+//! 4. If the TOML reader refuses a usual slip, its message gets a hint.
+
+use crate::{HarnessError, harness::limits::check_sizes};
+use std::collections::BTreeMap;
+use taonet_chain::AccountId;
+use taonet_subnets::neurons::beliefs::subnets::{BUILT_IN, BuiltIn};
+use toml::{Table, Value};
+
+/// The maximum number of remarks or clashes that are reported for a file.
+const MAX_REPORTED: usize = 20;
+
+/// The endings of files with questions.
+const ENDINGS: [&str; 6] = [".txt", ".tsv", ".csv", ".jsonl", ".ndjson", ".json"];
+
+/// The path of a value, and what there is to say about it.
+type Found = (String, String);
+
+fn items(list: Option<&Value>) -> impl Iterator<Item = (usize, &Value)> {
+    list.and_then(Value::as_array).into_iter().flatten().enumerate()
+}
+
+fn name_of(table: &Value) -> &str {
+    table.get("name").and_then(Value::as_str).unwrap_or_default()
+}
+
+/// The entries for the neurons of a subnet, with their paths inside it.
+fn neurons(subnet: &Value) -> impl Iterator<Item = (String, &Value)> {
+    let of =
+        move |role: &'static str| items(subnet.get(role)).map(move |(at, one)| (format!("{role}.{at}"), one));
+    of("validators").chain(of("miners"))
+}
+
+fn number(value: Option<&Value>) -> Option<usize> {
+    let digits = value?.to_string().replace(['"', '\'', '_', ','], "");
+    digits.trim().parse::<f64>().ok().map(|number| number as usize)
+}
+
+fn located(text: &str, found: Vec<Found>) -> Vec<HarnessError> {
+    let at = |(path, sentence): Found| HarnessError::at_value(text, &path, sentence);
+    found.into_iter().take(MAX_REPORTED).map(at).collect()
+}
+
+/// Rule 1.
+pub(super) fn check_counts(text: &str) -> Result<(), HarnessError> {
+    let file: Table = text.parse().unwrap_or_default();
+    let size = |(_, subnet): (usize, &Value)| {
+        neurons(subnet)
+            .fold(0_usize, |sum, (_, one)| sum.saturating_add(number(one.get("count")).unwrap_or(1)))
+    };
+    check_sizes(&items(file.get("subnet")).map(size).collect::<Vec<_>>())
+        .map_err(|(index, sentence)| HarnessError::at_value(text, &format!("subnet.{index}"), sentence))
+}
+
+/// What else the name of a neuron means in a network of processes that has this many nodes.
+pub fn other_meaning(name: &str, nodes: usize) -> Option<&'static str> {
+    // The folders of macOS ignore case.
+    let folder = name.to_lowercase();
+    let is_hex = |digits: &str| [40, 64].contains(&digits.len()) && hex::decode(digits).is_ok();
+    Some(match name {
+        "all" => "every process, as in `taonet kill all`",
+        _ if folder == "names" => "a file in the network's folder",
+        _ if (0..nodes).any(|node| folder == format!("n{node}")) => "a node",
+        _ if name.parse::<u16>().is_ok() => "a UID",
+        _ if name.starts_with('-') => "an option of a command",
+        _ if is_hex(name.trim_start_matches("0x")) || name.parse::<AccountId>().is_ok() => {
+            "a key or an address"
+        }
+        _ => return None,
+    })
+}
+
+/// Rule 2.
+pub fn clashes(text: &str) -> Vec<HarnessError> {
+    let file: Table = text.parse().unwrap_or_default();
+    let nodes =
+        number(file.get("network").and_then(|network| network.get("authorities"))).unwrap_or(4).min(128);
+    let clash = |path: String, name: &str, meaning: &str| {
+        (
+            format!("{path}.name"),
+            format!("on a network of processes, `{name}` means {meaning}; choose another name"),
+        )
+    };
+    let mut found = Vec::new();
+    for (index, subnet) in items(file.get("subnet")) {
+        let (path, name) = (format!("subnet.{index}"), name_of(subnet));
+        let netuid = number(subnet.get("netuid")).unwrap_or(index + 1);
+        if name.parse::<u16>().is_ok_and(|number| usize::from(number) != netuid) {
+            found.push(clash(path.clone(), name, "the subnet with that netuid"));
+        }
+        for (place, neuron) in neurons(subnet).filter(|(_, neuron)| neuron.get("count").is_none()) {
+            let name = name_of(neuron);
+            let has_wallet = name == "default" && neuron.get("command").is_some();
+            let meaning = other_meaning(name, nodes).or(has_wallet.then_some("each program's own wallet"));
+            found.extend(meaning.map(|meaning| clash(format!("{path}.{place}"), name, meaning)));
+        }
+    }
+    located(text, found)
+}
+
+/// Rule 3.
+pub fn remarks(text: &str) -> Vec<HarnessError> {
+    let file: Table = text.parse().unwrap_or_default();
+    let accounts = items(file.get("account")).map(|(index, account)| (format!("account.{index}"), account));
+    let (mut participants, mut found) = (accounts.collect::<Vec<_>>(), Vec::new());
+    for (index, subnet) in items(file.get("subnet")) {
+        found.extend(
+            on_subnet(subnet).into_iter().map(|(path, text)| (format!("subnet.{index}.{path}"), text)),
+        );
+        participants
+            .extend(neurons(subnet).map(|(place, neuron)| (format!("subnet.{index}.{place}"), neuron)));
+    }
+    let mut spellings = BTreeMap::new();
+    for (path, participant) in participants {
+        let name = name_of(participant);
+        let first: &str = spellings.entry(name.to_lowercase()).or_insert(name);
+        let sentence = match name {
+            "holders" | "deposits" => format!("`{name}` hides the chain's own account of that name"),
+            "sudo" => "`sudo` is an ordinary participant here; the sudo key is that of `alice`".to_owned(),
+            _ if first != name => format!("`{name}` and `{first}` differ only in case"),
+            _ => continue,
+        };
+        found.push((format!("{path}.name"), sentence));
+    }
+    located(text, found)
+}
+
+fn on_subnet(subnet: &Value) -> Vec<Found> {
+    let (name, mut found) = (name_of(subnet), Vec::new());
+    let plain = name.to_lowercase().replace('_', "-");
+    if let Some(meant) = BUILT_IN.iter().find(|one| one.name == plain && one.name != name) {
+        let sentence = format!(
+            "the subnet `{name}` does not run the built-in task `{0}`; for that, call it `{0}`",
+            meant.name
+        );
+        found.push(("name".to_owned(), sentence));
+    }
+    if plain == "root" {
+        found.push((
+            "name".to_owned(),
+            format!("the subnet `{name}` is not the root subnet, which has netuid 0"),
+        ));
+    }
+    for key in ["tempo", "netuid"] {
+        let (own, param) = (subnet.get(key), subnet.get("params").and_then(|params| params.get(key)));
+        if let Some((own, param)) = own.zip(param).filter(|_| number(own) != number(param)) {
+            let sentence =
+                format!("{key} = {param} under `params` is ignored, because the subnet has {key} = {own}");
+            found.push((format!("params.{key}"), sentence));
+        }
+    }
+    let is_custom = subnet.get("questions").is_some() && BuiltIn::named(name).is_none();
+    let built_in = items(subnet.get("miners")).find(|(_, miner)| miner.get("command").is_none());
+    if let Some((index, miner)) = built_in.filter(|_| is_custom) {
+        let sentence =
+            format!("no built-in method answers your own questions; give `{}` a `command`", name_of(miner));
+        found.push((format!("miners.{index}.name"), sentence));
+    }
+    found
+}
+
+/// Whether the value of `questions` looks like the path of a file, rather than like one question.
+pub fn is_like_path(questions: &str) -> bool {
+    let has_ending = ENDINGS.iter().any(|ending| questions.to_lowercase().ends_with(ending));
+    let is_word = !questions.is_empty() && !questions.contains([' ', ',', ';', '{']);
+    let is_relative = ["./", "../", "~/"].iter().any(|start| questions.starts_with(start));
+    !questions.contains(['\n', '\t']) && (has_ending || is_word || is_relative)
+}
+
+/// Rule 4: the hint for the TOML reader's `message` about the byte `at`.
+pub(super) fn hint(text: &str, at: usize, message: &str) -> Option<String> {
+    let start = text.get(..at)?.rfind('\n').map_or(0, |end| end + 1);
+    let line = text[start..].lines().next().unwrap_or_default().trim();
+    let table = line.strip_prefix('[').and_then(|rest| rest.trim_start_matches('[').split(']').next());
+    let unknown = message.strip_prefix("unknown field `").and_then(|rest| rest.split('`').next());
+    let file: Table = text.parse().unwrap_or_default();
+    let is_list = |name: &str| {
+        let last = name.rsplit('.').next().unwrap_or_default().trim();
+        ["subnet", "account", "at", "assert", "validators", "miners", "trades"].contains(&last)
+    };
+    let knows = |key: &str| message.contains(&format!("`{key}`"));
+    Some(match (table, unknown) {
+        _ if file.contains_key("sudo") && file.contains_key("id") => {
+            "this file is a genesis or a fork: pass it to `taonet up --fork`".to_owned()
+        }
+        _ if knows("schema") && message.starts_with("missing") && !file.contains_key("name") => {
+            "a scenario needs `schema`, `name` and `time`; pass a network file to `taonet up --setup`"
+                .to_owned()
+        }
+        (_, Some("nodes" | "authorities")) => {
+            "the number of nodes is `authorities`, under [network]".to_owned()
+        }
+        (_, Some(key @ ("preset" | "slot_ms" | "params" | "new_subnet" | "link"))) if knows("network") => {
+            format!("`{key}` belongs under [network]")
+        }
+        (Some(name), None) if is_list(name) && !line.starts_with("[[") => {
+            format!("write [[{name}]], with double brackets")
+        }
+        (Some(name @ ("network" | "time" | "report" | "fails_if")), _) if line.starts_with("[[") => {
+            format!("write [{name}], with single brackets")
+        }
+        (None, None) if message.ends_with("expected a sequence") => {
+            "write a list, in square brackets".to_owned()
+        }
+        _ if line.contains(['“', '”', '‘', '’', '„']) && file.is_empty() => {
+            "this line has typographic quotes; write straight ones".to_owned()
+        }
+        _ => return None,
+    })
+}
