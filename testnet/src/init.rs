@@ -211,11 +211,22 @@ pub fn write(folder: &Path, files: Vec<File>) -> Result<Vec<&'static str>, ApiEr
     }
     for (path, text) in &files {
         let path = folder.join(path);
-        let parent = path.parent().unwrap_or(folder);
-        fs::create_dir_all(parent).map_err(failed(parent))?;
-        fs::write(&path, text).map_err(failed(&path))?;
+        let written =
+            fs::create_dir_all(path.parent().unwrap_or(folder)).and_then(|()| fs::write(&path, text));
+        // Half a project is of no use, and would be in the way of the next attempt.
+        written.map_err(failed(&path)).inspect_err(|_| remove(folder, &files))?;
     }
     Ok(files.into_iter().map(|(path, _)| path).collect())
+}
+
+/// Removes those of `files` that exist, and their folders if they are empty then.
+fn remove(folder: &Path, files: &[File]) {
+    for (path, _) in files {
+        let _ = fs::remove_file(folder.join(path));
+        for parent in Path::new(path).ancestors().skip(1).filter(|parent| *parent != Path::new("")) {
+            let _ = fs::remove_dir(folder.join(parent));
+        }
+    }
 }
 
 #[cfg(test)]

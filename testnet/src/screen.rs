@@ -9,13 +9,14 @@ use std::{
     path::PathBuf,
     time::Instant,
 };
+use taonet_chain::text::{printable, printable_lines, quoted};
 use taonet_node::telemetry::wants_color;
 
 /// The maximum width of a line, in columns.
 pub const WIDTH: usize = 100;
 
 /// Returns the command that the user types to run this program. That is `taonet` if the program is on `PATH`, and the
-/// program's path otherwise.
+/// program's path otherwise, quoted for the shell.
 pub fn program() -> String {
     let Ok(here) = env::current_exe() else { return "taonet".to_owned() };
     let path = env::var_os("PATH").unwrap_or_default();
@@ -24,7 +25,19 @@ pub fn program() -> String {
         return "taonet".to_owned();
     }
     let below = env::current_dir().ok().and_then(|dir| here.strip_prefix(dir).ok().map(PathBuf::from));
-    below.unwrap_or(here).display().to_string()
+    quoted(&below.unwrap_or(here).to_string_lossy())
+}
+
+/// Writes the control characters of a text as escapes, apart from line ends, tabs and, if `has_colors`, color codes.
+pub(crate) fn for_terminal(text: &str, has_colors: bool) -> String {
+    let mut parts = text.split('\x1b');
+    let first = printable_lines(parts.next().unwrap_or_default()).into_owned();
+    parts.fold(first, |shown, part| {
+        let after_code =
+            part.strip_prefix('[').map(|code| code.trim_start_matches(|one| matches!(one, '0'..='9' | ';')));
+        let is_color = has_colors && after_code.is_some_and(|rest| rest.starts_with('m'));
+        shown + if is_color { "\x1b" } else { "\\u{1b}" } + &printable_lines(part)
+    })
 }
 
 /// Adds color to the state of each process in a table, if stdout is a terminal.
@@ -73,7 +86,7 @@ impl Screen {
         self.end_status();
         if !self.quiet {
             // A closed stderr must not stop the command.
-            let _ = writeln!(stderr(), "{text}");
+            let _ = writeln!(stderr(), "{}", for_terminal(&text.to_string(), self.color));
         }
     }
 
@@ -120,13 +133,20 @@ impl Screen {
 /// Returns the escape codes that replace the last line with `text`. The codes turn line wrapping off. Otherwise, in a
 /// narrow window, every update would add a line.
 fn rewritten(text: &str) -> String {
-    let text: String = text.chars().take(WIDTH - 1).collect();
+    let text: String = printable(text).chars().take(WIDTH - 1).collect();
     format!("\r\x1b[2K\x1b[?7l{text}\x1b[?7h")
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_colors_reach_the_terminal() {
+        let text = "\x1b[32ma\x1b[0m\x1b[2J\u{202e}\u{9b}\r\n";
+        assert_eq!(for_terminal(text, true), "\x1b[32ma\x1b[0m\\u{1b}[2J\\u{202e}\\u{9b}\\r\n");
+        assert!(!for_terminal(text, false).contains('\x1b'));
+    }
 
     #[test]
     fn the_status_line_is_not_wrapped() {

@@ -10,6 +10,7 @@ use crate::{network::backend, screen::Screen};
 use clap::Args;
 use std::{fmt::Write, fs, path::PathBuf, process::ExitCode};
 use taonet_chain::params::runtimes::Runtime;
+use taonet_node::files;
 use taonet_simulator::{
     HarnessError,
     compare::{self, Comparison, Row, Setting, Variant, html::html},
@@ -78,7 +79,8 @@ impl Compare {
             |text: String| text.lines().take_while(|line| !line.starts_with('[')).any(is_of_genesis);
         self.what.contains("://")
             || fs::metadata(&self.what).is_ok_and(|file| file.is_file())
-                && fs::read_to_string(&self.what).is_ok_and(is_genesis)
+                // A file that is too long even for a fork gets the error of a fork, whose limit is higher.
+                && files::read_text(self.what.as_ref(), files::MAX_DATA_BYTES).map_or(true, is_genesis)
     }
 
     /// The two runs of something that has the runtime `own`.

@@ -46,7 +46,7 @@ pub(super) enum Dev {
     /// Mine and execute blocks as fast as this computer can
     Mine {
         /// The number of blocks
-        #[arg(value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
+        #[arg(value_name = "N", value_parser = clap::value_parser!(u64).range(1..=super::limits::MAX_BLOCKS))]
         blocks: u64,
         /// Wait for miners and validators before each block; before each epoch, wait until your validators set weights
         #[arg(long)]
@@ -315,10 +315,10 @@ const HOLDER: &str = "//halving";
 #[group(required = true, multiple = false)]
 struct Length {
     /// Mine this number of epochs of the subnet
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..=super::limits::MAX_EPOCHS))]
     epochs: Option<u64>,
     /// Mine this number of blocks
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..=super::limits::MAX_BLOCKS))]
     blocks: Option<u64>,
     /// Mine until the block emission halves; if that would take hours, mint the missing TAO first
     #[arg(long)]

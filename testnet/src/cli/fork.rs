@@ -2,17 +2,20 @@
 //!
 //! Whenever a fork is made or opened, a warning says what is known to differ from its source.
 
-use super::ui::{CliError, Outcome, Output, block_on, grouped, printable, wrap};
+use super::{
+    strings,
+    ui::{CliError, Outcome, Output, block_on, grouped, printable, wrap},
+};
 use crate::{network::Fork, screen::Screen};
 use clap::Args;
 use serde_json::json;
-use std::{fs, process::ExitCode};
+use std::{path::Path, process::ExitCode};
 use taonet_chain::{
     Genesis,
     genesis::fork::{KEY, check_whole_subnets},
     params::runtimes::Runtime,
 };
-use taonet_node::substrate::Progress;
+use taonet_node::{ApiError, files, substrate::Progress};
 use taonet_runtime::fork_subnet_with;
 use taonet_simulator::harness::NetworkSpec;
 
@@ -39,7 +42,7 @@ impl ForkCommand {
         plain.params.remove(KEY);
         let mut value = json!(plain);
         value[KEY] = json!(genesis.fork());
-        output.result(&value, || genesis.to_toml());
+        output.result(&value, || strings::escaped(genesis.to_toml()));
         Ok(ExitCode::SUCCESS)
     }
 }
@@ -85,15 +88,7 @@ pub(super) async fn open(
             let message = "no subnet was named";
             return Err(CliError::usage(message, "Add --netuid, as in --netuid 64."));
         }
-        (false, _) => {
-            let wrong = |what: String, hint| CliError::new(format!("{source}: {what}"), hint);
-            let text = fs::read_to_string(source).map_err(|error| {
-                wrong(format!("cannot be read: {error}"), "Name a file, or a node with ws:// or wss://.")
-            })?;
-            let whole =
-                Genesis::from_toml(&text).and_then(|genesis| check_whole_subnets(&genesis).map(|()| genesis));
-            whole.map_err(|error| wrong(error.to_string(), "Correct the file, or fork the subnet again."))?
-        }
+        (false, _) => of_file(source)?,
     };
     warn(&genesis, output);
     Fork::new(genesis, netuid).ok_or_else(|| {
@@ -101,6 +96,26 @@ pub(super) async fn open(
             format!("{source} has no subnet with neurons, or lacks the requested subnet"),
             "Choose an existing subnet with --netuid.",
         )
+    })
+}
+
+fn of_file(file: &str) -> Result<Genesis, CliError> {
+    if !Path::new(file).exists() {
+        let message = format!("{file}: cannot be read: there is no such file");
+        return Err(CliError::new(message, "Name a file, or a node with ws:// or wss://."));
+    }
+    let text = files::read_text(file.as_ref(), files::MAX_DATA_BYTES).map_err(ApiError::from)?;
+    let whole = Genesis::from_toml(&text).and_then(|genesis| check_whole_subnets(&genesis).map(|()| genesis));
+    whole.map_err(|error| {
+        let is_of_setup = |line: &str| {
+            let key = line.trim_start_matches([' ', '[']).split([' ', '=', '.', ']']).next();
+            matches!(key, Some("network" | "subnet" | "schema"))
+        };
+        let hint = match text.lines().any(is_of_setup) && !text.contains("\nsudo") {
+            true => "This is a network file or a scenario: pass it to --setup.",
+            false => "Correct the file, or fork the subnet again.",
+        };
+        CliError::new(format!("{file}: {error}"), hint)
     })
 }
 

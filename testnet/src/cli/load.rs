@@ -25,13 +25,14 @@ const WARM_UP: usize = 8;
 #[derive(Debug, Args)]
 pub(super) struct Load {
     /// Transactions per second [default: as many as the network accepts]
-    #[arg(long, value_name = "N")]
+    #[arg(long, value_name = "N", value_parser = rate)]
     tps: Option<f64>,
     /// The proportions of the kinds of transactions: transfer, stake and weights
     #[arg(long, value_name = "KIND=PART,...", default_value_t)]
     mix: Mix,
     /// The length of the measurement, in seconds
     #[arg(long, value_name = "S", default_value_t = 10)]
+    #[arg(value_parser = clap::value_parser!(u64).range(..=super::limits::MAX_LOAD_SECONDS))]
     seconds: u64,
     /// Send this number of transactions as fast as possible, and check that blocks come on time
     #[arg(long, value_name = "N", conflicts_with_all = ["tps", "seconds", "depth"])]
@@ -48,9 +49,17 @@ pub(super) struct Load {
     from: Vec<String>,
 }
 
+fn rate(text: &str) -> Result<f64, &'static str> {
+    let rate = text.trim().replace('_', "").parse().ok().filter(|rate: &f64| (0.0..=1e9).contains(rate));
+    rate.ok_or("expected transactions per second, from 0 to 1000000000")
+}
+
 impl Load {
     /// Sends the transactions and prints the report. The exit code is 1 if blocks were late during a flood.
     pub(super) fn run(self, global: &Global) -> Outcome {
+        if let Some(count) = self.flood {
+            load::check_count(count).map_err(|error| CliError { error, exit_code: super::ui::EXIT_USAGE })?;
+        }
         let target = if global.rpc.is_empty() {
             Target::from(&find(global.network.as_deref())?)
         } else {

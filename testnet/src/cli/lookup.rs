@@ -1,6 +1,10 @@
 //! Finds the network that a command refers to. The user can give a network id, a node's address, or a network file.
 
-use super::exit_code::CliError;
+use super::{
+    exit_code::{CliError, EXIT_USAGE},
+    questions,
+    ui::remark,
+};
 use crate::{
     network::{
         Options, hosts,
@@ -17,11 +21,11 @@ use std::{
     time::Duration,
 };
 use taonet_chain::Code;
-use taonet_node::{ApiError, cli::Global};
+use taonet_node::{ApiError, cli::Global, files};
 use taonet_simulator::{
     HarnessError,
     harness::NetworkSpec,
-    scenario::read::{named_setup, network_tables, read_setup, with_network},
+    scenario::read::{named_setup, network_tables, read_setup, slips, with_network},
 };
 
 /// A short timeout is enough, because a node on this computer accepts a connection immediately or not at all.
@@ -142,10 +146,13 @@ impl Source {
     }
 
     fn of_file(file: &Path) -> Result<Source, CliError> {
-        let text = taonet_node::files::read(file).map_err(|error| cannot_read(file, &error))?;
-        let folder = file.parent().filter(|folder| folder != &Path::new("")).unwrap_or(Path::new("."));
         let name = file.display().to_string();
-        Ok(Source { text: super::old_forms::file(&name, &text), name, folder: folder.into() })
+        let text = super::old_forms::file(&name, &read_text(file, files::MAX_FILE_BYTES)?);
+        // A pipe has no folder of its own.
+        let is_in_folder = |folder: &&Path| *folder != Path::new("") && file.is_file();
+        let folder = file.parent().filter(is_in_folder).unwrap_or(Path::new("."));
+        slips::remarks(&text).iter().for_each(|slip| remark(&format!("{name}: {slip}")));
+        Ok(Source { text: questions::included(&name, &text, folder)?, name, folder: folder.into() })
     }
 
     pub(super) fn read(file: &Path) -> Result<Source, CliError> {
@@ -157,10 +164,16 @@ impl Source {
         Ok(Source { text, folder: network.folder, ..source })
     }
 
-    /// Parses the network that the text describes.
+    /// Parses the network that the text describes, for a network of processes.
     pub(super) fn setup(&self) -> Result<NetworkSpec, CliError> {
-        read_setup(&self.text).map_err(|error| self.invalid(&error))
+        let setup = read_setup(&self.text).map_err(|error| self.invalid(&error))?;
+        slips::clashes(&self.text).first().map_or(Ok(setup), |clash| Err(self.invalid(clash)))
     }
+}
+
+/// Reads a file that the user has named.
+pub(super) fn read_text(file: &Path, limit: u64) -> Result<String, CliError> {
+    files::read_text(file, limit).map_err(|error| CliError { error: error.into(), exit_code: EXIT_USAGE })
 }
 
 pub(super) fn cannot_read(path: &Path, error: &io::Error) -> CliError {

@@ -9,7 +9,7 @@
 //!    other output, and Kubernetes may run a pod twice.
 
 use super::{
-    lookup::network_file,
+    lookup::{network_file, read_text},
     offline,
     sim::{self, Partial, ShardResult},
     ui::{CliError, Outcome, Output, block_on, system},
@@ -21,9 +21,9 @@ use crate::network::{
 };
 use clap::{Args, Subcommand};
 use serde_json::json;
-use std::{
-    collections::BTreeMap, env, fs, io, os::unix::process::CommandExt, path::PathBuf, process::ExitCode,
-};
+use std::{collections::BTreeMap, env, io, os::unix::process::CommandExt, path::PathBuf, process::ExitCode};
+use taonet_chain::text::printable_json;
+use taonet_node::files::MAX_DATA_BYTES;
 use taonet_simulator::lab;
 
 #[derive(Debug, Args)]
@@ -131,7 +131,9 @@ impl Export {
         };
         let objects =
             objects.map_err(|what| CliError::usage(what, "See `taonet export kubernetes --help`."))?;
-        output.result(&json!({ "apiVersion": "v1", "kind": "List", "items": objects }), || yaml(&objects));
+        output.result(&json!({ "apiVersion": "v1", "kind": "List", "items": objects }), || {
+            printable_json(&yaml(&objects)).into_owned()
+        });
         Ok(ExitCode::SUCCESS)
     }
 }
@@ -147,13 +149,15 @@ pub(super) struct Join {
 
 impl Join {
     pub(super) fn run(self, output: Output) -> Outcome {
-        let read = |file: &PathBuf| fs::read_to_string(file).map_err(|error| system(file.display(), &error));
-        let mut texts = self.files.iter().map(read).collect::<Result<Vec<_>, _>>()?;
-        if texts.is_empty() {
-            texts
-                .push(io::read_to_string(io::stdin()).map_err(|error| system("the standard input", &error))?);
+        let files = if self.files.is_empty() { vec![PathBuf::from("/dev/stdin")] } else { self.files };
+        let mut results = String::new();
+        for file in &files {
+            let text = read_text(file, MAX_DATA_BYTES)?;
+            results.extend(
+                text.lines().filter(|line| line.trim_start().starts_with('{')).flat_map(|line| [line, "\n"]),
+            );
         }
-        match joined(&texts.join("\n"))? {
+        match joined(&results)? {
             Partial::Storms { report, seconds } => sim::print(&report, seconds, output),
             Partial::Trials { question, sums } => {
                 offline::print_map(&lab::Answer::of(&question, &sums), self.out.as_deref(), output)?;

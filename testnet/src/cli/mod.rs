@@ -15,6 +15,7 @@ mod explain;
 mod fork;
 mod history;
 mod keys;
+mod limits;
 mod load;
 mod localnet;
 mod lookup;
@@ -28,11 +29,14 @@ mod old_forms;
 mod page;
 mod pipe;
 mod queries;
+mod questions;
 mod run;
 mod scenario;
 mod screens;
 mod session;
 mod sim;
+mod stdout;
+mod strings;
 mod transactions;
 mod ui;
 mod up;
@@ -149,7 +153,11 @@ enum Command {
 pub fn run() -> ExitCode {
     let commands = chain_commands();
     let words = old_forms::arguments();
-    let parse = || old_forms::add_to(commands::add_to(Taonet::command(), &commands)).get_matches_from(&words);
+    let parse = || {
+        old_forms::add_to(commands::add_to(Taonet::command(), &commands))
+            .try_get_matches_from(&words)
+            .unwrap_or_else(|error| stdout::exit_with(&error))
+    };
     let matches = parse();
     old_forms::note_flags(&matches);
     let global = Global::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
@@ -161,7 +169,7 @@ pub fn run() -> ExitCode {
         }
         None => run_network_command(&matches, &global),
     };
-    outcome.unwrap_or_else(|error| Output::from(&global).error(&error))
+    stdout::finish(outcome.unwrap_or_else(|error| Output::from(&global).error(&error)))
 }
 
 fn run_network_command(matches: &ArgMatches, global: &Global) -> Outcome {

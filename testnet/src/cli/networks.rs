@@ -16,7 +16,7 @@ use clap::Args;
 use serde_json::{Value, json};
 use std::{
     fs::{self, File},
-    io::{self, Read, Seek, SeekFrom, Write, stdout},
+    io::{self, Read, Seek, SeekFrom, Write},
     process::ExitCode,
     time::Duration,
 };
@@ -348,15 +348,13 @@ fn new_lines(log: &mut File) -> io::Result<Vec<String>> {
     Ok(String::from_utf8_lossy(&added).lines().map(str::to_owned).collect())
 }
 
-/// Prints lines. Returns `false` if stdout is closed.
+/// Prints lines. Returns `false` if nothing more can be printed.
 fn print_log(name: &str, lines: &[String], json: bool) -> bool {
-    let mut out = stdout().lock();
     lines.iter().all(|line| {
-        let text = if json {
-            json!({ "name": name, "line": line }).to_string()
-        } else {
-            format!("{name:<6} {line}")
-        };
-        writeln!(out, "{text}").is_ok()
+        super::stdout::print(&match json {
+            true => taonet_chain::text::printable_json(&json!({ "name": name, "line": line }).to_string())
+                .into_owned(),
+            false => crate::screen::for_terminal(&format!("{name:<6} {line}"), true),
+        })
     })
 }

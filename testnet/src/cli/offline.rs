@@ -14,13 +14,14 @@ use crate::{
 use clap::{Args, Subcommand};
 use serde_json::json;
 use std::{
-    env, fs,
+    env,
     io::{IsTerminal, stdout},
     path::{Path, PathBuf},
     process::ExitCode,
     sync::Mutex,
 };
-use taonet_node::{ApiError, telemetry::wants_color};
+use taonet_chain::text::quoted;
+use taonet_node::{ApiError, files, telemetry::wants_color};
 use taonet_simulator::lab::{self, Question, answer, kappa};
 
 #[derive(Debug, Args)]
@@ -76,10 +77,11 @@ impl Init {
             json!({ "name": name.to_string(), "folder": self.folder, "taonet": value, "files": files });
         output.result(&value, || folder.to_string());
         output.note(format!(
-            "\nnext:  cd {folder} && cargo test\n       {} scenario run {}\n\
+            "\nnext:  cd {} && cargo test\n       {} scenario run {}\n\
              then:  {folder}/src/task.rs (edit it to define your task)",
+            quoted(&folder.to_string()),
             program(),
-            self.folder.join("scenarios").display()
+            quoted(&self.folder.join("scenarios").to_string_lossy())
         ));
         Ok(ExitCode::SUCCESS)
     }
@@ -91,8 +93,9 @@ impl Init {
         let value = json!({ "name": name.to_string(), "folder": self.folder, "files": files });
         output.result(&value, || folder.to_string());
         output.note(format!(
-            "\nnext:  cd {folder} && pytest\n       {} up --setup subnet.toml\n\
+            "\nnext:  cd {} && pytest\n       {} up --setup subnet.toml\n\
              then:  miner.py and validator.py (edit them to define your task)",
+            quoted(&folder.to_string()),
             program()
         ));
         Ok(ExitCode::SUCCESS)
@@ -100,7 +103,9 @@ impl Init {
 
     fn name(&self) -> Result<Name, ApiError> {
         let folder = std::path::absolute(&self.folder).unwrap_or_default();
-        Name::new(&folder.file_name().unwrap_or(self.folder.as_os_str()).to_string_lossy())
+        let name = folder.file_name().unwrap_or(self.folder.as_os_str()).to_string_lossy();
+        // Folders are also called `my_subnet` or `My Subnet`.
+        Name::new(&name.to_lowercase().replace(['_', ' '], "-"))
     }
 
     fn origin(&self) -> Result<Dependency, ApiError> {
@@ -180,7 +185,7 @@ pub(super) struct ConsensusMap {
     #[arg(long, default_value_t = Question::default().seed)]
     seed: u64,
     /// The number of threads [default: one for each core]; the result does not depend on it
-    #[arg(long)]
+    #[arg(long, value_parser = super::limits::threads)]
     threads: Option<usize>,
     /// Do only one part of the work, such as 0/4, and print a line for `taonet join`
     #[arg(long, value_name = "I/N", conflicts_with = "out")]
@@ -244,9 +249,9 @@ impl ConsensusMap {
 /// Prints the result of an experiment, and writes its picture to `out`.
 pub(super) fn print_map(answer: &lab::Answer, out: Option<&Path>, output: Output) -> Result<(), CliError> {
     if let Some(file) = out {
-        fs::write(file, lab::svg(answer)).map_err(|error| {
+        files::write(file, lab::svg(answer).as_bytes()).map_err(|error| {
             let message = format!("cannot write {}: {error}", file.display());
-            CliError::new(message, "Name a file in a folder that exists.")
+            CliError::new(message, "Name a file in a folder that exists, on a disk with free space.")
         })?;
     }
     output

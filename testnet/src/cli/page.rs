@@ -43,7 +43,7 @@ use std::{
     sync::Arc,
 };
 use taonet_node::{ApiError, cli::Global, files, page::Request};
-use taonet_simulator::scenario::report::{HTML, SCRIPT, STYLE};
+use taonet_simulator::scenario::report::{HTML, SCRIPT, STYLE, for_page};
 use tokio::{sync::Semaphore, task::spawn_blocking};
 
 /// The server's folder, inside the folder of its network.
@@ -146,7 +146,7 @@ fn answer(live: &Live, request: &Request) -> Result<String, ApiError> {
 }
 
 fn encoded(value: &impl Serialize) -> String {
-    serde_json::to_string(value).unwrap_or_default()
+    for_page(&serde_json::to_string(value).unwrap_or_default())
 }
 
 fn number<T: FromStr>(request: &Request, name: &str) -> Result<T, ApiError> {

@@ -188,7 +188,8 @@ fn read(file: &Path) -> Answer {
 
 /// The text of a description, and its network. Nobody has seen that text, so an error quotes its line.
 fn checked(description: &Table) -> Result<(String, NetworkSpec), ApiError> {
-    let text = description.to_string();
+    let text = super::questions::included("the description", &description.to_string(), Path::new("."));
+    let text = text.map_err(|error| error.error)?;
     let setup = read_setup(&text).map_err(|error| {
         let (line, _, sentence) = error.in_file();
         let line = text.lines().nth(line.saturating_sub(1)).unwrap_or_default();

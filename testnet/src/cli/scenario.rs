@@ -7,7 +7,7 @@
 
 use super::{
     lookup::{Source, cannot_read},
-    ui::{CliError, EXIT_USAGE, Outcome, Output, failure_if},
+    ui::{CliError, EXIT_USAGE, Outcome, Output, failure_if, remark},
 };
 use crate::{
     network::backend,
@@ -17,20 +17,23 @@ use clap::{Args, Subcommand};
 use serde_json::{Value, json};
 use std::{
     collections::BTreeSet,
-    fs,
-    io::{self, Write},
+    fs, io,
     path::{Path, PathBuf},
     process::ExitCode,
     time::Instant,
 };
-use taonet_chain::params::runtimes::Runtime;
+use taonet_chain::{
+    params::runtimes::Runtime,
+    text::{printable_json, quoted},
+};
+use taonet_node::files;
 use taonet_simulator::{
     HarnessError,
     scenario::{
         BackendKind, Checked, Report, broken, bundled,
         file::nearest,
         library, name_runtime,
-        read::{of_change, read},
+        read::{of_change, read, slips::clashes},
         report::{Case, Page, csv, html, index, junit},
         run::{CheckResult, distinct},
     },
@@ -125,9 +128,12 @@ fn new(name: &str, like: &str, output: Output) -> Outcome {
     let text = text.replacen(&format!("name = \"{like}\""), &format!("name = \"{name}\""), 1);
     read(&text).map_err(|error| CliError::new(error.in_file().2, "Choose another name."))?;
     let file = PathBuf::from(format!("{name}.toml"));
-    let written = fs::OpenOptions::new().write(true).create_new(true).open(&file);
-    written.and_then(|mut file| file.write_all(text.as_bytes())).map_err(|error| {
-        CliError::new(cannot_write(&file, &error), "Choose another name, or move the existing file.")
+    files::create(&file, text.as_bytes(), 0o666).map_err(|error| {
+        let hint = match error.kind() {
+            io::ErrorKind::AlreadyExists => "Choose another name, or move the existing file.",
+            _ => "Run this in a writable folder on a disk with free space.",
+        };
+        CliError::new(cannot_write(&file, &error), hint)
     })?;
     output.result(&json!({ "file": file }), || file.display().to_string());
     Ok(ExitCode::SUCCESS)
@@ -137,6 +143,9 @@ fn check(which: &[String], on: Option<BackendKind>, output: Output) -> Outcome {
     let sources = sources(which)?;
     let refused = |source: &Source| Some((source.name.clone(), check_one(&source.text, on).err()?.in_file()));
     let errors: Vec<_> = sources.iter().filter_map(refused).collect();
+    for source in sources.iter().filter(|source| errors.iter().all(|(file, _)| *file != source.name)) {
+        clashes(&source.text).iter().for_each(|clash| remark(&format!("{}: {clash}", source.name)));
+    }
     let mut values = Vec::<Value>::new();
     for (file, (line, column, sentence)) in &errors {
         values.push(json!({ "file": file, "line": line, "column": column, "sentence": sentence }));
@@ -215,7 +224,8 @@ impl Run {
         unwritten = unwritten.or(self.write_index(&all, output).err());
         if let Some(file) = &self.junit {
             let cases: Vec<Case> = all.iter().flat_map(Finished::cases).collect();
-            let written = fs::write(file, junit(&cases)).map_err(|error| cannot_write(file, &error));
+            let written =
+                files::write(file, junit(&cases).as_bytes()).map_err(|error| cannot_write(file, &error));
             unwritten = unwritten.or(written.err());
         }
         if let Some(message) = unwritten {
@@ -348,7 +358,7 @@ impl Run {
     /// The command that repeats this run of a scenario.
     fn again(&self, file: &str, report: &Report) -> String {
         let broken = if self.broken { " --broken" } else { "" };
-        let (program, file) = (quoted(&program()), quoted(file));
+        let (program, file) = (program(), quoted(file));
         let runtime =
             self.runtime.map(|runtime| format!(" --runtime {}", runtime.number)).unwrap_or_default();
         format!("{program} scenario run {file} --on {} --seed {}{runtime}{broken}", report.layer, report.seed)
@@ -402,7 +412,7 @@ pub(super) fn sources(which: &[String]) -> Result<Vec<Source>, CliError> {
     for name in which {
         match (bundled(name), Path::new(name)) {
             (_, path) if path.is_dir() => found.extend(folder(path)?),
-            (_, path) if path.is_file() => found.push(Source::read(path)?),
+            (_, path) if path.exists() => found.push(Source::read(path)?),
             (Some(text), _) => found.push(Source::new(name, text)),
             (None, path) if path.with_extension("toml").is_file() => {
                 found.push(Source::read(&path.with_extension("toml"))?);
@@ -424,6 +434,8 @@ fn folder(path: &Path) -> Result<Vec<Source>, CliError> {
     let entries = fs::read_dir(path).map_err(|error| cannot_read(path, &error))?;
     let mut files: Vec<PathBuf> = entries.filter_map(|entry| Some(entry.ok()?.path())).collect();
     files.retain(|file| file.extension().is_some_and(|extension| extension == "toml"));
+    // macOS leaves such files beside those that it copies to other systems.
+    files.retain(|file| !file.file_name().is_some_and(|name| name.as_encoded_bytes().starts_with(b"._")));
     files.sort();
     if files.is_empty() {
         let message = format!("no scenario in {}", path.display());
@@ -436,15 +448,6 @@ fn cannot_write(path: &Path, error: &io::Error) -> String {
     format!("cannot write {}: {error}", path.display())
 }
 
-/// Quotes a word for the shell, if necessary.
-fn quoted(word: &str) -> String {
-    let plain = |sign: char| sign.is_alphanumeric() || "-_./:@%+,=".contains(sign);
-    if !word.is_empty() && word.chars().all(plain) {
-        return word.to_owned();
-    }
-    format!("'{}'", word.replace('\'', r"'\''"))
-}
-
 pub(super) fn write_report(folder: &Path, checked: &Checked, report: &Report) -> Result<(), String> {
     let page = serde_json::to_string(&Page::new(&checked.scenario, report)).unwrap_or_default();
     write(folder, "report.html", &html(&page))?;
@@ -454,7 +457,8 @@ pub(super) fn write_report(folder: &Path, checked: &Checked, report: &Report) ->
 
 pub(super) fn write(folder: &Path, name: &str, text: &str) -> Result<(), String> {
     let file = folder.join(name);
-    let written = fs::create_dir_all(folder).and_then(|()| fs::write(&file, text));
+    let text = if name.ends_with(".json") { printable_json(text) } else { text.into() };
+    let written = fs::create_dir_all(folder).and_then(|()| files::write(&file, text.as_bytes()));
     written.map_err(|error| cannot_write(&file, &error))
 }
 

@@ -15,14 +15,7 @@ use super::{
     ui::{Output, amount, ask, system, wrap},
 };
 use clap::Args;
-use std::{
-    cell::OnceCell,
-    fs::{self, OpenOptions},
-    io::{ErrorKind, Write},
-    os::unix::fs::OpenOptionsExt,
-    path::PathBuf,
-    rc::Rc,
-};
+use std::{cell::OnceCell, fs, io::ErrorKind, path::PathBuf, rc::Rc};
 use taonet_chain::{
     AccountId, Call, CallError, Code, Hash,
     ledger::subnets::ROOT,
@@ -117,10 +110,8 @@ impl SecretFile {
     /// Writes the file and returns its path. Returns `None` if the file already exists from an earlier commit with the
     /// same hash.
     fn store(self) -> Result<Option<PathBuf>, ApiError> {
-        let written = fs::create_dir_all(self.path.with_file_name("")).and_then(|()| {
-            let mut new = OpenOptions::new().write(true).create_new(true).mode(0o600).open(&self.path)?;
-            new.write_all(self.text.as_bytes())
-        });
+        let written = fs::create_dir_all(self.path.with_file_name(""))
+            .and_then(|()| taonet_node::files::create(&self.path, self.text.as_bytes(), 0o600));
         match written {
             Ok(()) => Ok(Some(self.path)),
             Err(error) if error.kind() == ErrorKind::AlreadyExists => Ok(None),

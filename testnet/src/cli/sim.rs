@@ -5,7 +5,8 @@
 //! storm.
 
 use super::{
-    old_forms,
+    limits::{self, MAX_SEEDS, MAX_TRACE_LINES},
+    old_forms, stdout,
     ui::{CliError, Outcome, Output, failure_if},
 };
 use crate::screen::Screen;
@@ -14,7 +15,6 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::{
     fmt::Display,
-    io::{self, Write},
     num::NonZeroUsize,
     ops::{Range, RangeInclusive},
     process::ExitCode,
@@ -61,7 +61,7 @@ pub(super) struct Storms {
     #[command(flatten)]
     length: Length,
     /// The number of threads, which does not affect the result [default: one for each core]
-    #[arg(long)]
+    #[arg(long, value_parser = limits::threads)]
     threads: Option<usize>,
     /// Do only one part of the work, such as 0/4, and print a line for `taonet join`
     #[arg(long, value_name = "I/N")]
@@ -139,6 +139,10 @@ impl Storms {
         let Shard { index, count } = self.shard.unwrap_or(Shard { index: 0, count: 1 });
         // A shard takes consecutive seeds, so that every shard has both small and large networks.
         let size = self.seeds.clone().count().div_ceil(count);
+        if size > MAX_SEEDS {
+            let message = format!("one process would run {size} seeds, and the limit is {MAX_SEEDS}");
+            return Err(CliError::usage(message, "Name fewer seeds, or divide them with --shard."));
+        }
         let seeds = self.seeds.clone().skip(index * size).take(size);
         let storms: Vec<Storm> = seeds.map(|seed| self.length.storm(seed, nodes(seed))).collect();
         let screen = Mutex::new(output.screen());
@@ -169,12 +173,15 @@ impl Replay {
     fn run(self, output: Output) -> Outcome {
         let mut storm = self.length.storm(self.seed, self.nodes);
         if self.trace {
-            storm.trace = usize::MAX;
+            storm.trace = MAX_TRACE_LINES;
         }
         let screen = Screen::new(true);
         let (report, trace) = storm.run_with_trace().map_err(|failed| error(&failed, output))?;
         if self.trace && !output.json {
             print_trace(&trace);
+            if trace.len() >= MAX_TRACE_LINES {
+                output.note(format!("these are only the last {MAX_TRACE_LINES} lines of the trace"));
+            }
         }
         print(&report, screen.seconds(), output);
         Ok(ExitCode::SUCCESS)
@@ -196,10 +203,7 @@ fn speed(report: &Report, seconds: f64) -> f64 {
 }
 
 fn print_trace(trace: &[impl Display]) {
-    let mut out = io::stdout().lock();
-    // A closed stdout is not an error.
-    let _ = writeln!(out, "{COLUMNS}");
-    let _ = trace.iter().try_for_each(|line| writeln!(out, "{line}"));
+    let _ = stdout::print(COLUMNS) && trace.iter().all(|line| stdout::print(&line.to_string()));
 }
 
 fn error(violation: &Violation, output: Output) -> CliError {

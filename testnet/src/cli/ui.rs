@@ -6,21 +6,25 @@
 //! 2. With `--json`, an error is a JSON document too, with the field `error`.
 //! 3. Every error comes with a hint.
 //! 4. No line is wider than [`WIDTH`] columns, unless it contains a word or a table cell that cannot be shortened.
+//! 5. Control characters are printed as escapes, wherever a text comes from.
 
 pub(super) use super::exit_code::{CliError, EXIT_INTERRUPTED, EXIT_USAGE, Outcome, failure_if, system};
 pub(super) use taonet_node::error::wrap;
 pub(super) use taonet_simulator::explain::{amount, grouped};
 
-use super::names;
-use crate::screen::{Screen, WIDTH};
+use super::{names, stdout::print};
+use crate::screen::{Screen, WIDTH, for_terminal};
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 use std::{
+    collections::BTreeSet,
     fmt::{self, Display},
     io::{self, IsTerminal, Write},
     os::fd::AsFd,
     process::ExitCode,
+    sync::Mutex,
 };
+use taonet_chain::text::{self, printable_json, printable_lines};
 use taonet_node::{ApiError, cli::Global};
 use tokio::{
     io::Interest,
@@ -37,7 +41,7 @@ impl Display for CliError {
         let kind = if *number == 0 { String::new() } else { format!("{name} ({number}, {code}): ") };
         f.write_str(&wrap("error: ", 7, &format!("{kind}{first}")))?;
         if !rest.is_empty() {
-            writeln!(f, "{rest}")?;
+            writeln!(f, "{}", printable_lines(rest))?;
         }
         f.write_str(&wrap("try:   ", 7, remedy))?;
         match paid {
@@ -67,15 +71,19 @@ impl Output {
     /// Prints `value` as JSON if `--json` is given, and otherwise prints `text`.
     pub(super) fn result(self, value: &impl Serialize, text: impl FnOnce() -> String) {
         if self.json {
-            print(&serde_json::to_string_pretty(&as_json(value)).unwrap_or_default());
+            print(&printable_json(&serde_json::to_string_pretty(&as_json(value)).unwrap_or_default()));
         } else {
-            print(&text());
+            print(&for_terminal(&text(), io::stdout().is_terminal()));
         }
     }
 
     /// Like [`Output::result`], but prints the JSON on a single line. Use this for a stream of results.
     pub(super) fn line(self, value: &impl Serialize, text: impl FnOnce() -> String) {
-        print(&if self.json { as_json(value).to_string() } else { text() });
+        if self.json {
+            print(&printable_json(&as_json(value).to_string()));
+        } else {
+            self.result(value, text);
+        }
     }
 
     /// Prints a note on stderr, except with `--json`.
@@ -88,7 +96,7 @@ impl Output {
     /// Prints a note, even with `--json`.
     pub(super) fn warn(self, text: impl Display) {
         if !self.quiet {
-            let _ = writeln!(io::stderr(), "{text}");
+            let _ = writeln!(io::stderr(), "{}", printable_lines(&text.to_string()));
         }
     }
 
@@ -132,10 +140,12 @@ pub(super) async fn reader_gone() {
     std::future::pending::<()>().await;
 }
 
-/// Prints a text with a final newline. A closed stdout is not an error.
-fn print(text: &str) {
-    let end = if text.ends_with('\n') { "" } else { "\n" };
-    let _ = write!(io::stdout().lock(), "{text}{end}");
+/// Prints a remark on the user's input to stderr, even with `--json`. A command makes each remark only once.
+pub(super) fn remark(text: &str) {
+    static MADE: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
+    if MADE.lock().is_ok_and(|mut made| made.insert(text.to_owned())) {
+        let _ = write!(io::stderr(), "{}", wrap("note: ", 6, text));
+    }
 }
 
 /// Converts a value to JSON. Some fields, such as `fields_json`, hold JSON inside a string. This function parses those
@@ -298,11 +308,7 @@ impl Fields {
 
 /// Escapes the control characters in an untrusted text, so that it stays on one line and cannot control the terminal.
 pub(super) fn printable(text: &str) -> String {
-    let shown = |one: char| match one.is_control() {
-        true => one.escape_default().collect::<String>(),
-        false => one.into(),
-    };
-    text.chars().map(shown).collect()
+    text::printable(text).into_owned()
 }
 
 fn length(text: &str) -> usize {
@@ -384,13 +390,13 @@ impl Signals {
 
 /// Replaces the control characters in an untrusted text with spaces.
 pub(super) fn without_control_codes(text: &str) -> String {
-    text.replace(char::is_control, " ")
+    text.replace(text::is_control, " ")
 }
 
 /// Asks a yes-or-no question. Returns `None` if there is no terminal.
 pub(super) fn ask(question: &str) -> Option<bool> {
     (io::stdin().is_terminal() && io::stderr().is_terminal()).then(|| {
-        let _ = write!(io::stderr(), "{question} [y/N] ");
+        let _ = write!(io::stderr(), "{} [y/N] ", printable_lines(question));
         let mut answer = String::new();
         let _ = io::stdin().read_line(&mut answer);
         matches!(answer.trim(), "y" | "Y" | "yes")

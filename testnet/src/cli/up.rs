@@ -66,7 +66,7 @@ pub(super) struct Up {
     detach: bool,
     /// Run until all nodes have finalized this epoch of the subnets, check the economy, print a report, and stop
     #[arg(long, value_name = "N", conflicts_with_all = ["detach", "preset"])]
-    #[arg(value_parser = clap::value_parser!(u64).range(1..))]
+    #[arg(value_parser = clap::value_parser!(u64).range(1..=super::limits::MAX_EPOCHS))]
     until_epoch: Option<u64>,
     /// How authorities are chosen: `authority` (appointed by governance) or `stake` (elected at the end of every era)
     #[arg(long, value_name = "MODE", default_value_t)]
@@ -292,7 +292,7 @@ impl Up {
             detached: self.detach,
             ..plan::Options::default()
         };
-        options.check().map_err(|what| wrong(what, CORRECT))?;
+        options.check().and_then(|()| options.check_processes()).map_err(|what| wrong(what, CORRECT))?;
         options.programs.extend(self.run.iter().cloned());
         options.check().map_err(|what| {
             let hint = match options.neuron_names().join(" ") {

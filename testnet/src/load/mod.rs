@@ -53,6 +53,18 @@ const WAVE: usize = 32;
 /// A transaction counts as lost if it is still in flight this many blocks after the measurement has ended.
 const DRAIN: usize = 40;
 
+/// The maximum number of transactions in a round. All are signed in advance, and wait in memory.
+const MAX_TRANSACTIONS: usize = 4_000_000;
+
+/// Checks the number of transactions in a round.
+pub(crate) fn check_count(count: usize) -> Result<(), taonet_node::ApiError> {
+    if count <= MAX_TRANSACTIONS {
+        return Ok(());
+    }
+    let sentence = format!("this load needs {count} transactions, and the limit is {MAX_TRANSACTIONS}");
+    Err(taonet_node::ApiError::invalid(sentence, "Lower --flood, --seconds, --tps or --accounts."))
+}
+
 /// A callback that gets each new block and the number of transactions in flight.
 pub type Watch<'w> = &'w mut dyn FnMut(&Arrival, usize);
 
@@ -192,7 +204,10 @@ impl Load {
     /// # Errors
     /// Fails if a node stops answering.
     pub async fn run(&self, plan: Plan, watch: Watch<'_>) -> Outcome<Round> {
-        let signed = self.sign(self.each(plan)).await?;
+        let each = self.each(plan);
+        // The last round of accounts may go past a flood's count.
+        check_count(each.saturating_sub(1).saturating_mul(self.senders.len()))?;
+        let signed = self.sign(each).await?;
         let total: usize = signed.iter().map(Vec::len).sum();
         let in_flight = Arc::new(InFlight::new(self.senders.len(), plan.depth, plan.rate.is_some()));
         let mut heads = self.clients[0].heads(None).await?;

@@ -79,6 +79,10 @@ pub fn check(checked: &Checked) -> Result<(), HarnessError> {
         check_links(checked, |link| {
             check_link(link).map_err(|error| format!("{error} (a limit of the `processes` backend)"))
         })?;
+        check_backend(checked)?;
+        scenario::read::slips::clashes(&checked.text).into_iter().next().map_or(Ok(()), Err)?;
+        let options = Options { held: true, ..Options::of(checked.scenario.setup()) };
+        return options.check_processes().map_err(HarnessError::backend);
     }
     check_backend(checked)
 }

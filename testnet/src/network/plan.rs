@@ -4,6 +4,7 @@
 //! needed to start the node at any time.
 
 mod fork;
+pub(crate) mod limits;
 
 pub use fork::Fork;
 
@@ -258,7 +259,7 @@ pub(super) fn make(
     options: &Options,
     runtime: Option<&Runtime>,
 ) -> io::Result<Record> {
-    options.check().map_err(invalid)?;
+    options.check().and_then(|()| options.check_processes()).map_err(invalid)?;
     let neurons = options.neurons().map_err(invalid)?;
     let mut genesis = genesis(id, options, &neurons)?;
     if let Some(runtime) = runtime {

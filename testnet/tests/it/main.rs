@@ -5,6 +5,7 @@ mod authors;
 mod commands;
 mod dependencies;
 mod faults;
+mod files;
 mod forks;
 mod home;
 mod layout;

@@ -100,7 +100,7 @@ struct ByWork {
     #[command(flatten)]
     on: HotkeyOnSubnet,
     /// The number of threads [default: one for each core]
-    #[arg(long, value_name = "COUNT")]
+    #[arg(long, value_name = "COUNT", value_parser = crate::cli::limits::some_threads)]
     threads: Option<NonZeroUsize>,
 }
 

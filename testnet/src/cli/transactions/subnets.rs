@@ -270,7 +270,7 @@ pub(super) struct RegisterPow {
     #[arg(long, value_name = "ACCOUNT")]
     coldkey: Option<String>,
     /// The number of threads [default: one for each core]
-    #[arg(long, visible_alias = "num-processes", value_name = "COUNT")]
+    #[arg(long, visible_alias = "num-processes", value_name = "COUNT", value_parser = crate::cli::limits::some_threads)]
     threads: Option<NonZeroUsize>,
 }
 

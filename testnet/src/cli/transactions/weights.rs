@@ -26,7 +26,7 @@ use crate::{
 };
 use clap::Args;
 use serde::{Deserialize, Serialize};
-use std::{fs, io::ErrorKind, path::PathBuf};
+use std::{io::ErrorKind, path::PathBuf};
 use taonet_chain::{
     AccountId, Call, CallError, Code, Hash, Reveal,
     beacon::{round_key, seal},
@@ -201,7 +201,7 @@ impl Secret {
     /// Reads the secret of a commit, if the commit was made on this computer.
     fn find(hash: &Hash) -> Result<Option<(Secret, PathBuf)>, ApiError> {
         let file = file(hash);
-        let text = match fs::read_to_string(&file) {
+        let text = match taonet_node::files::read(&file) {
             Ok(text) => text,
             Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
             Err(error) => return Err(system(file.display(), &error)),
