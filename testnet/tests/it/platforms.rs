@@ -55,7 +55,9 @@ fn the_levels_of_a_database_do_not_depend_on_the_version_of_rocksdb() {
 
 #[test]
 fn a_pod_has_a_home_that_it_can_write_to_and_pulls_an_image_without_tag_again() {
-    let objects = Home::new().json(&["--json", "export", "kubernetes", "--image", "registry/taonet"]);
+    let (setup, image) =
+        (["--setup", "../examples/search.toml"], ["--image=taonet", "--programs-image=mine"]);
+    let objects = Home::new().json(&[&["--json", "export", "kubernetes"][..], &setup, &image].concat());
     let objects = objects["items"].as_array().expect("objects");
     let pods: Vec<_> = objects.iter().filter(|one| one["kind"] == "Deployment").collect();
     assert!(pods.len() > 1);
