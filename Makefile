@@ -56,6 +56,15 @@ wheel: build
 test-python: wheel
 	@sh scripts/test-python.sh $(ARGS)
 
+# Installs the last commit with pip, with cargo and as a wheel, from another folder. It compiles taonet's crates again.
+.PHONY: test-install check-apple
+test-install: setup
+	@sh scripts/test-install.sh
+
+# Checks on Linux that everything compiles for macOS. It needs that target from rustup, or micromamba.
+check-apple:
+	@sh scripts/check-apple.sh
+
 # The container images: the program, and a stand-in for subtensor-localnet. This and its test need podman.
 image: wheel
 	@podman build -f scripts/Containerfile -t taonet:$$($(TARGET)/release/taonet --version | cut -d' ' -f2) $(TARGET)/dist/image

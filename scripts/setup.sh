@@ -59,12 +59,12 @@ compile_rocksdb() {
     flags="-std=c++20 -O2 -fPIC -DNDEBUG -DSNAPPY -DHAVE_UINT128_EXTENSION -DROCKSDB_PLATFORM_POSIX -DROCKSDB_LIB_IO_POSIX"
     case "$(uname)" in Darwin) flags="$flags -DOS_MACOSX" ;; *) flags="$flags -DOS_LINUX" ;; esac
     export cache flags
+    # shellcheck disable=SC2016 # the inner shell reads its own arguments
     (
         cd "$cache/package/vendor/librocksdb-sys"
         { sed 's|^|rocksdb/|' rocksdb_lib_sources.txt | grep -v util/build_version.cc
           printf '%s\n' build_version.cc snappy/snappy.cc snappy/snappy-sinksource.cc snappy/snappy-c.cc; } |
         awk 'NF { print ++n, $1 }' |
-        # shellcheck disable=SC2016 # the inner shell reads its own arguments
         xargs -n 2 -P "$(getconf _NPROCESSORS_ONLN)" sh -c '
             object="$cache/objects/$(printf %s "$2" | tr / _).o"
             [ $(($1 % 20)) != 0 ] || printf "setup: compiling RocksDB: file %s of about 345\n" "$1" >&2

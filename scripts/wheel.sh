@@ -44,7 +44,9 @@ machine=$(uname -m)
 if [ "$(uname)" = Darwin ]; then
     ! otool -L "$target/release/taonet" | grep -q rocksdb ||
         die "the program needs the RocksDB of this computer" "run ROCKSDB_FROM_SOURCE=1 make wheel"
-    system=macos platform=macosx_$(sw_vers -productVersion | cut -d. -f1)_0_$machine
+    # The compilers build for the version in this variable, or else at most for that of this computer.
+    oldest=${MACOSX_DEPLOYMENT_TARGET:-$(sw_vers -productVersion)}
+    system=macos platform=macosx_${oldest%%.*}_0_$machine
 else
     link_statically
     system=linux platform=manylinux_2_17_$machine.musllinux_1_1_$machine
@@ -57,8 +59,8 @@ tools="${XDG_CACHE_HOME:-$HOME/.cache}/taonet/wheel"
 "$tools/bin/pip" install --quiet --disable-pip-version-check hatchling==1.27.0 wheel==0.45.1 >&2
 
 say "packing taonet $version for $system on $machine"
-cp -R Cargo.toml testnet/python/pyproject.toml testnet/python/taonet "$stage"
-cp -R node/proto/taonet/v1 "$stage/taonet"
+tar -cf - Cargo.toml pyproject.toml scripts/wheel_hook.py testnet/python/taonet node/proto/taonet |
+    tar -xf - -C "$stage"
 (
     cd "$stage"
     "$tools/bin/hatchling" build --target wheel 2>&1 | sed "/^dist/d" >&2

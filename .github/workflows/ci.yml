@@ -1,4 +1,4 @@
-# Runs .ci/run on every pull request.
+# Runs .ci/run on every pull request. Two more jobs test the ways to install, and a network on macOS.
 name: ci
 on: pull_request
 permissions:
@@ -32,7 +32,7 @@ jobs:
       - name: Install the Rust version that Cargo.toml names
         run: |
           version=$(sed -n 's/^rust-version = "\(.*\)"/\1/p' Cargo.toml)
-          rustup toolchain install "$version" --profile minimal --component clippy,rustfmt
+          rustup toolchain install "$version" --profile minimal --component clippy,rustfmt --target aarch64-apple-darwin
           rustup default "$version"
       - uses: actions/cache@v4
         with:
@@ -44,3 +44,19 @@ jobs:
       - name: Allow the network namespaces of the tests on several hosts
         run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
       - run: .ci/run
+
+  install:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v4
+      - run: rustup update stable && rustup default stable
+      - run: make test-install
+
+  macos:
+    runs-on: macos-15
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v4
+      - run: rustup update stable && rustup default stable
+      - run: make up ARGS='--until-epoch 1'

@@ -1,0 +1,77 @@
+#!/bin/sh
+# Installs the last commit from a file:// URL and in another folder: with pip, with cargo, and as a wheel.
+# Each program must run an epoch. Both builds must also refuse a RocksDB that is too old, and name the remedy.
+#
+# The builds share one target folder, which starts as a copy of the dependencies in CARGO_TARGET_DIR. So taonet's crates
+# are compiled once, by pip. Cargo reuses them only if it arrives at the same packages, patch and profiles.
+set -eu
+cd "$(dirname "$0")/.."
+
+say() { printf 'test-install: %s\n' "$*" >&2; }
+die() { say "$1"; exit 1; }
+
+work=$(mktemp -d)
+name=taonet-install-$$
+url=file://$work/$name
+trap 'rm -rf "$work" "${CARGO_HOME:-$HOME/.cargo}"/git/*/"$name"-*' EXIT
+trap 'exit 130' INT TERM
+
+git init --quiet --initial-branch main "$work/$name"
+git archive HEAD | tar -xmf - -C "$work/$name"
+git -C "$work/$name" add --force .
+git -C "$work/$name" -c user.name=test -c user.email=test@localhost commit --quiet --no-gpg-sign --message test
+built=${CARGO_TARGET_DIR:-target}/release
+mkdir -p "$work/target/release" "$work/elsewhere" "$work/old"
+[ ! -d "$built/deps" ] || tar -C "$built" --format=posix --exclude '*taonet*' -cf - .fingerprint build deps |
+    tar -C "$work/target/release" -xf -
+export CARGO_TARGET_DIR="$work/target" TAONET_HOME="$work/home" PIP_DISABLE_PIP_VERSION_CHECK=1 CARGO_TERM_COLOR=never
+cd "$work/elsewhere"
+python3 -m venv "$work/pip"
+
+with_pip() { "$work/pip/bin/pip" install --no-cache-dir "git+$url"; }
+with_cargo() { cargo install --locked --git "$url" --root "$work/cargo"; }
+
+# The function $1 must fail with the remedy, before it compiles the node.
+refuses() {
+    say "$1, and a RocksDB that is too old"
+    ! (export ROCKSDB_LIB_DIR="$work/old"; "$1") > "$work/log" 2>&1 || die "it was installed"
+    if ! grep -q 'older than 7.8' "$work/log" || ! grep -q 'apt-get install librocksdb-dev' "$work/log" ||
+        grep -q 'Compiling taonet-node' "$work/log"; then
+        cat "$work/log" >&2
+        die "the build did not stop with the remedy"
+    fi
+}
+# The program in the folder $1 must run an epoch.
+runs() { "$1/bin/taonet" up --until-epoch 1 >&2; }
+# The package in the environment $1 must find its program and its files.
+imports() {
+    "$1/bin/python" -c 'import pathlib, sys, taonet._program as program
+assert pathlib.Path(program.program()).samefile(sys.argv[1]), program.program()
+assert (pathlib.Path(program.__file__).parent / "v1/node.proto").is_file()' "$1/bin/taonet"
+}
+
+echo 'int nothing;' | cc -shared -x c - -o "$work/old/librocksdb.so"
+refuses with_pip
+[ "$(grep -c 'Compiling ' "$work/log")" = 1 ] || die "pip compiled other packages before it looked for RocksDB"
+# This only makes cargo's checkout. It must be older than what pip compiles, or cargo would compile that again.
+cargo install --git "$url" no-such-package >/dev/null 2>&1 || true
+
+say "pip install git+$url (some minutes)"
+with_pip >&2
+imports "$work/pip"
+runs "$work/pip"
+
+say "cargo install --locked --git $url"
+with_cargo >&2
+runs "$work/cargo"
+
+say "the wheel"
+sh "$work/$name/scripts/wheel.sh" >&2
+"$work/pip/bin/pip" uninstall --quiet --yes taonet
+"$work/pip/bin/pip" install --quiet --no-index "$work"/target/dist/taonet-*.whl
+imports "$work/pip"
+runs "$work/pip"
+
+rm -r "$work/cargo"
+refuses with_cargo
+say "passed: pip, cargo and the wheel"
