@@ -423,6 +423,12 @@ impl Access {
     }
 
     fn endpoint(&self, address: &str) -> Result<(Endpoint, String), ApiError> {
+        let address = address.trim();
+        if ["ws://", "wss://"].iter().any(|scheme| address.starts_with(scheme)) {
+            let sentence = format!("{address} is an endpoint for the official SDK, not the API of a node");
+            let remedy = "Leave out --rpc, or use a node's http:// address from `taonet status`.";
+            return Err(ApiError::invalid(sentence, remedy));
+        }
         let address = if address.contains("://") { address.to_owned() } else { format!("http://{address}") };
         let invalid = |error: &dyn Display| {
             let remedy = "Use an address such as http://127.0.0.1:9850.";

@@ -36,9 +36,11 @@
 //! 3. Every error names the file, the line if there is one, and what to try.
 
 mod credentials;
+mod secrets;
 
 pub(crate) use credentials::{ApiCredentials, take_never_signed};
-pub use credentials::{NEVER_SIGNED, create_never_signed, load_key, load_signing_key, save_key};
+pub use credentials::{NEVER_SIGNED, create_never_signed, load_key, save_key};
+pub use secrets::{hex_bytes, is_secret, load_account, load_signing_key, parse_secret};
 
 use crate::{
     Error,
@@ -210,7 +212,7 @@ impl FromStr for TrustedBlock {
 
     fn from_str(text: &str) -> Result<TrustedBlock, String> {
         let parsed = text.split_once(':').and_then(|(height, id)| {
-            let (height, id) = (height.parse().ok()?, Hash::from_hex(id)?);
+            let (height, id) = (taonet_subnets::values::count(height).ok()?, Hash::from_hex(id.trim())?);
             Some(TrustedBlock { height, id })
         });
         parsed
@@ -271,17 +273,11 @@ impl NodeFile {
     /// Reads a settings file.
     pub fn load(file: &Path) -> Result<NodeFile, Error> {
         let text = read(file, "create the file; `taonet node --help` shows an example")?;
-        toml::from_str(&text).map_err(|error| {
+        taonet_chain::genesis::runtime::read_toml(&text, &[]).map_err(|(message, span)| {
             // Lines count from 1.
-            let line = error
-                .span()
-                .map(|span| text.bytes().take(span.start).filter(|&byte| byte == b'\n').count() + 1);
-            Error::config_at(
-                file,
-                line,
-                error.message(),
-                "correct the line; `taonet node --help` lists all fields",
-            )
+            let line =
+                span.map(|span| text.bytes().take(span.start).filter(|&byte| byte == b'\n').count() + 1);
+            Error::config_at(file, line, message, "correct the line; `taonet node --help` lists all fields")
         })
     }
 
@@ -299,6 +295,12 @@ pub fn load_genesis(file: &Path) -> Result<Genesis, Error> {
         return Err(unreadable(file, io::ErrorKind::NotFound.into(), remedy));
     }
     let text = crate::files::read_text(file, crate::files::MAX_DATA_BYTES)?;
+    for remark in taonet_chain::genesis::spellings::remarks(&text, true) {
+        let _ = io::Write::write_all(
+            &mut io::stderr(),
+            format!("note: {}, {remark}\n", file.display()).as_bytes(),
+        );
+    }
     Genesis::from_toml(&text).map_err(|error| match error {
         taonet_chain::Error::Genesis { line, field, sentence, remedy } => {
             let sentence = if field.is_empty() { sentence } else { format!("field `{field}`: {sentence}") };

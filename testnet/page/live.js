@@ -129,7 +129,7 @@ async function readPast(wanted) {
 
 function showParameter() {
   const name = $('#parameter').value || 'kappa';
-  const { value, doc, min, max } = parameters.find(parameter => parameter.name === name);
+  const { doc, shown: { value, min, max } } = parameters.find(parameter => parameter.name === name);
   setOptions($('#parameter'), parameters.map(parameter => [parameter.name, parameter.name]));
   $('#parameter').value = name;
   if (loaded.parameter !== `${name} ${value}`) $('#value').value = value;
@@ -141,8 +141,10 @@ function showParameter() {
 /** The label and the command of each button, by the id of its form. A button without a command is disabled. */
 function buttons() {
   const { netuid, network: { production, nodes, checkpoints, trader } } = state;
-  const [hotkey, amount, parameter, value, saved] =
-    ['hotkey', 'amount', 'parameter', 'value', 'saved'].map(id => $(`#${id}`).value.trim());
+  const [hotkey, parameter, saved] = ['hotkey', 'parameter', 'saved'].map(id => $(`#${id}`).value.trim());
+  // A value in a command is one word of ASCII: `0.5 τ` becomes `0.5TAO`.
+  const [amount, value] = ['amount', 'value'].map(id =>
+    $(`#${id}`).value.trim().replace(/\s+(?=\D)/g, '').replace(/τ$/, 'TAO').replace(/α$/, 'alpha'));
   const trade = verb => {
     // Only a command of `dev` mines the block that a paused network needs.
     const start = production === 'manual' ? `dev impersonate ${trader} -- ${verb}-stake` : `stake ${verb} -k ${trader}`;

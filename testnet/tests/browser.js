@@ -261,15 +261,15 @@ describe('the page', () => {
     await Promise.all([paints('alpha_price', 'good'), press('Buy')]);
     await press('Sell');
     await paints('alpha_price', 'bad');
-    await page.fill('#value', '40000');
+    await page.fill('#value', '61 %');
     await press('Set');
     await shows('#parameter-doc', 'now 40000');
     await press('Next epoch');
-    for (const text of ['buys for 100.00 τ', 'sells for', 'kappa = 40000']) await shows('#panel-events', text);
+    for (const text of ['buys for 100.00 τ', 'sells for', 'kappa = 61 %']) await shows('#panel-events', text);
     await shows('#moment', `paid in block ${height + 20}`);
     await press('Go back');
     await shows('#moment', `paid in block ${height}`);
-    await button('kappa = 40000').waitFor({ state: 'detached' });
+    await button('kappa = 61 %').waitFor({ state: 'detached' });
     await press('Resume');
     taonet(`query block ${height + 1} --wait`);
     await press('Pause');

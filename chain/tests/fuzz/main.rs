@@ -11,7 +11,6 @@ mod contracts;
 mod engine;
 mod replays;
 mod timelocks;
-mod values;
 mod wallet;
 
 use borsh::{BorshDeserialize, BorshSerialize};

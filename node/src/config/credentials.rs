@@ -9,17 +9,17 @@
 //! 3. If the power fails after the file is removed and before the log is written, the node observes two heights before
 //!    it votes. This is slower, but safe.
 
-use super::{Config, FILE_NAME, NodeFile, TlsSettings, read};
+use super::{Config, FILE_NAME, NodeFile, TlsSettings, load_signing_key, read};
 use crate::Error;
 use std::{
     fs::{self, File},
-    io::{self, Write},
+    io,
     net::SocketAddr,
-    os::unix::fs::{OpenOptionsExt, PermissionsExt},
+    os::unix::fs::PermissionsExt,
     path::Path,
     sync::Arc,
 };
-use taonet_chain::{Keypair, SigningKey, WalletKey};
+use taonet_chain::{Keypair, SigningKey};
 use tokio_rustls::{
     TlsAcceptor,
     rustls::{
@@ -47,38 +47,12 @@ pub fn load_key(file: &Path) -> Result<Keypair, Error> {
     }
 }
 
-/// Like [`load_key`], but also reads the key files of the official SDK's wallets, unless they are encrypted.
-pub fn load_signing_key(file: &Path) -> Result<SigningKey, Error> {
-    let text = read_secret(file, "write 64 hex digits of a secret seed there, mode 0600")?;
-    if text.starts_with('{') {
-        return key_of_wallet(&text).ok_or_else(|| {
-            let remedy = "use a wallet's `coldkey` file, or a file in the wallet's `hotkeys` folder";
-            Error::config(file, "this file has no `privateKey` that matches its `publicKey`", remedy)
-        });
-    }
-    let mut seed = [0; 32];
-    hex::decode_to_slice(text.trim(), &mut seed).map_err(|_| {
-        Error::config_at(file, Some(1), "not a secret seed", "write exactly 64 hex digits into it")
-    })?;
-    Ok(Keypair::from_seed(seed).into())
-}
-
-fn key_of_wallet(text: &str) -> Option<SigningKey> {
-    let wallet: serde_json::Value = serde_json::from_str(text).ok()?;
-    let bytes = |field: &str| hex::decode(wallet[field].as_str()?.trim_start_matches("0x")).ok();
-    let (secret, public) = (bytes("privateKey")?, bytes("publicKey")?);
-    let ed25519 = secret.first_chunk().map(|seed| Keypair::from_seed(*seed).into());
-    let sr25519 = WalletKey::from_secret(&secret).map(SigningKey::Sr25519);
-    ed25519.into_iter().chain(sr25519).find(|key| key.account().0[..] == public)
-}
-
 /// Writes the seed of `key` into a new file that only its owner can read. Fails if the file already exists.
 pub fn save_key(file: &Path, key: &Keypair) -> io::Result<()> {
-    let mut file = File::options().write(true).create_new(true).mode(0o600).open(file)?;
-    file.write_all(format!("{}\n", hex::encode(key.seed())).as_bytes())
+    crate::files::create(file, format!("{}\n", hex::encode(key.seed())).as_bytes(), 0o600)
 }
 
-fn read_secret(file: &Path, if_missing: &str) -> Result<String, Error> {
+pub(super) fn read_secret(file: &Path, if_missing: &str) -> Result<String, Error> {
     let mode = fs::metadata(file).map_or(0, |metadata| metadata.permissions().mode() & 0o777);
     if mode & 0o077 != 0 {
         let sentence = format!("others can read this secret: its mode is {mode:04o}");

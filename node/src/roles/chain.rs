@@ -4,7 +4,13 @@
 //!
 //! [`Chain`] is a trait, so that tests can run the roles against a simulated chain.
 
-use crate::{ApiError, Client, Signer, client::Access, config::load_key, error::Error, proto};
+use crate::{
+    ApiError, Client, Signer,
+    client::Access,
+    config::{is_secret, load_key},
+    error::Error,
+    proto,
+};
 use futures::{FutureExt, Stream, StreamExt, stream};
 use std::{
     cell::Cell,
@@ -342,8 +348,10 @@ pub(super) fn name(account: &AccountId) -> String {
 
 /// Loads the key, and creates a client for each node in `args`. The nodes do not have to be running yet.
 pub(super) fn open(args: &RoleArgs, access: &Access) -> Result<(Keypair, GrpcChain), Error> {
-    let key = match args.key_file.to_str().filter(|text| text.starts_with("//") && !args.key_file.is_file()) {
-        Some(uri) => Keypair::from_uri(uri).map_err(|error| invalid(error, "Use a URI such as //Alice."))?,
+    let key = match args.key_file.to_str().filter(|text| is_secret(text) && !args.key_file.is_file()) {
+        Some(uri) => {
+            Keypair::from_uri(uri).map_err(|error| invalid(error, "Use a URI such as //Alice, or a seed."))?
+        }
         None => load_key(&args.key_file)?,
     };
     let clients: Result<_, _> = args.rpc.iter().map(|address| access.lazy(address)).collect();

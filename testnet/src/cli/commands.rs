@@ -263,7 +263,7 @@ pub(super) fn add_to(mut line: Command, commands: &[ChainCommand]) -> Command {
         let arguments = (command.arguments)(empty).about(command.about).long_about(None::<&str>);
         line = command.names.iter().fold(line, |line, name| insert(line, name, &arguments));
     }
-    names::for_subnets(line)
+    names::for_subnets(super::spellings::add_to(line))
 }
 
 /// Adds `command` below `parent`. `name` is a path such as `stake child|children`: the last word gives the command's

@@ -31,7 +31,7 @@ pub(super) struct Compare {
     /// has; with --set, both runs follow it [default without --set: the newest runtime and the one before]
     #[arg(long, value_name = "N[,N]", value_delimiter = ',', value_parser = Runtime::parse)]
     runtime: Vec<&'static Runtime>,
-    /// Change a parameter in the second run, such as kappa=40000, or tour.kappa=40000 for one subnet; repeatable
+    /// Change a parameter in the second run, such as kappa=60%, or tour.kappa=60% for one subnet; repeatable
     #[arg(long, value_name = "NAME=VALUE")]
     set: Vec<Setting>,
     /// The subnet of a fork [default: the subnet in the file]
@@ -56,6 +56,7 @@ type Compared = (Comparison, Vec<(Checked, Report)>);
 
 impl Compare {
     pub(super) fn run(self, output: Output) -> Outcome {
+        self.set.iter().filter_map(Setting::remark).for_each(super::spellings::remark);
         let mut screen = output.screen();
         let compared =
             if self.is_fork() { self.fork(&mut screen, output) } else { self.scenario(&mut screen) };

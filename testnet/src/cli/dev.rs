@@ -77,7 +77,8 @@ pub(super) enum Dev {
 
 fn production(name: &str) -> Result<Production, &'static str> {
     let mut all = [Production::Interval, Production::Manual, Production::Instant].into_iter();
-    all.find(|production| mode_name(*production) == name).ok_or("expected interval, manual or instant")
+    all.find(|production| mode_name(*production).eq_ignore_ascii_case(name))
+        .ok_or("expected interval, manual or instant")
 }
 
 impl Dev {

@@ -105,6 +105,7 @@ fn of_file(file: &str) -> Result<Genesis, CliError> {
         return Err(CliError::new(message, "Name a file, or a node with ws:// or wss://."));
     }
     let text = files::read_text(file.as_ref(), files::MAX_DATA_BYTES).map_err(ApiError::from)?;
+    super::spellings::remark_on_file(file, &text, true);
     let whole = Genesis::from_toml(&text).and_then(|genesis| check_whole_subnets(&genesis).map(|()| genesis));
     whole.map_err(|error| {
         let is_of_setup = |line: &str| {

@@ -1,14 +1,14 @@
 //! The user's keys, which are stored in `~/.taonet/keys`.
 
-use super::exit_code::system;
+use super::{exit_code::system, names, spellings::remark};
 use crate::network::record::Home;
 use serde::Serialize;
 use std::{
     env, fs, io,
     path::{Path, PathBuf},
 };
-use taonet_chain::{AccountId, Code, Keypair, keys::DEV_ACCOUNTS};
-use taonet_node::{ApiError, config};
+use taonet_chain::{AccountId, Code, Keypair, SigningKey, keys::DEV_ACCOUNTS};
+use taonet_node::{ApiError, config, files};
 
 /// The environment variable that holds the path of a neuron's key file. The variable is set when `taonet` starts a
 /// neuron's program.
@@ -31,7 +31,7 @@ impl NamedKey {
 
 /// If a neuron's program started this `taonet` command, returns the path of that neuron's key file.
 pub(super) fn of_neuron() -> Option<String> {
-    env::var(NEURON_KEY).ok()
+    env::var(NEURON_KEY).ok().filter(|file| !file.is_empty())
 }
 
 /// 32 random bytes.
@@ -48,48 +48,63 @@ pub(super) fn folder() -> PathBuf {
     Home::find().path().join("keys")
 }
 
-/// Saves a key under `name`. The key is `from`, or a new random key if `from` is `None`.
-pub(super) fn create(name: &str, from: Option<Keypair>) -> Result<NamedKey, ApiError> {
+/// Saves a key under `name`. The key is the one that `from` names, or a new random key if `from` is `None`.
+pub(super) fn create(name: &str, from: Option<&str>) -> Result<NamedKey, ApiError> {
     if !is_name(name) {
         return Err(ApiError::invalid(format!("invalid name `{name}`"), "Use letters, digits, `-` and `_`."));
     }
     let key = match from {
-        Some(key) => key,
-        None => Keypair::from_seed(entropy()?),
+        Some(text) => names::signing_key(text)?,
+        None => Keypair::from_seed(entropy()?).into(),
     };
-    let file = folder().join(name);
-    let saved = fs::create_dir_all(folder()).and_then(|()| config::save_key(&file, &key));
+    let secret = match (&key, from.unwrap_or_default()) {
+        (SigningKey::Ed25519(key), _) => hex::encode(key.seed()),
+        // An sr25519 key is saved as it came: as a mnemonic, or as the SDK's JSON.
+        (SigningKey::Sr25519(_), text) if names::is_secret(text) => text.to_owned(),
+        (SigningKey::Sr25519(_), text) => {
+            let source = names::locate(text)?;
+            files::read(Path::new(&source)).map_err(|error| system(&source, &error))?
+        }
+    };
+    let (file, text) = (folder().join(name), format!("{}\n", secret.trim()));
+    let saved = fs::create_dir_all(folder()).and_then(|()| files::create(&file, text.as_bytes(), 0o600));
     saved.map_err(|error| match error.kind() {
         io::ErrorKind::AlreadyExists => {
-            let hint = "Choose another name. Keys are never overwritten.";
-            ApiError::new(Code::AlreadyExists, "KeyExists", format!("the key `{name}` already exists"), hint)
+            let hint = match fs::metadata(&file).is_ok_and(|about| about.len() == 0) {
+                true => format!("Its file is empty. Remove {}, and try again.", file.display()),
+                false => "Choose another name. Keys are never overwritten.".to_owned(),
+            };
+            ApiError::new(Code::AlreadyExists, "KeyExists", format!("the key `{name}` already exists"), &hint)
         }
         _ => system(file.display(), &error),
     })?;
+    if let Some(uri) = names::development_uri(name) {
+        remark(format!("`{name}` now means this key; write {uri} for the development account"));
+    }
     Ok(NamedKey::new(name, key.account(), Some(&file)))
 }
 
-/// Lists the user's keys, sorted by name, and then the development accounts.
-pub(super) fn list() -> Result<Vec<NamedKey>, ApiError> {
+/// Lists the user's keys, sorted by name, and then the development accounts. Also returns an error for each key
+/// that cannot be read.
+pub(super) fn list() -> Result<(Vec<NamedKey>, Vec<ApiError>), ApiError> {
     let mut files: Vec<PathBuf> = match fs::read_dir(folder()) {
         Ok(entries) => entries.flatten().map(|entry| entry.path()).collect(),
         Err(error) if error.kind() == io::ErrorKind::NotFound => Vec::new(),
         Err(error) => return Err(system(folder().display(), &error)),
     };
     files.sort();
-    let mut keys = Vec::new();
+    let (mut keys, mut unreadable) = (Vec::new(), Vec::new());
     for file in &files {
         if let Some(name) = file.file_name().and_then(|name| name.to_str()).filter(|name| is_name(name)) {
-            keys.push(NamedKey::new(name, read(file)?.account(), Some(file)));
+            match config::load_account(file) {
+                Ok(account) => keys.push(NamedKey::new(name, account, Some(file))),
+                Err(error) => unreadable.push(bad_file(error)),
+            }
         }
     }
     let development = |uri| Some(NamedKey::new(uri, Keypair::from_uri(uri).ok()?.account(), None));
     keys.extend(DEV_ACCOUNTS.into_iter().filter_map(development));
-    Ok(keys)
-}
-
-pub(super) fn read(file: &Path) -> Result<Keypair, ApiError> {
-    config::load_key(file).map_err(bad_file)
+    Ok((keys, unreadable))
 }
 
 pub(super) fn bad_file(error: taonet_node::Error) -> ApiError {

@@ -30,10 +30,9 @@ pub(super) struct Load {
     /// The proportions of the kinds of transactions: transfer, stake and weights
     #[arg(long, value_name = "KIND=PART,...", default_value_t)]
     mix: Mix,
-    /// The length of the measurement, in seconds
-    #[arg(long, value_name = "S", default_value_t = 10)]
-    #[arg(value_parser = clap::value_parser!(u64).range(..=super::limits::MAX_LOAD_SECONDS))]
-    seconds: u64,
+    /// The length of the measurement: seconds, or a duration such as 1.5s or 2min
+    #[arg(long, value_name = "S", default_value = "10", value_parser = length)]
+    seconds: std::time::Duration,
     /// Send this number of transactions as fast as possible, and check that blocks come on time
     #[arg(long, value_name = "N", conflicts_with_all = ["tps", "seconds", "depth"])]
     flood: Option<usize>,
@@ -52,6 +51,12 @@ pub(super) struct Load {
 fn rate(text: &str) -> Result<f64, &'static str> {
     let rate = text.trim().replace('_', "").parse().ok().filter(|rate: &f64| (0.0..=1e9).contains(rate));
     rate.ok_or("expected transactions per second, from 0 to 1000000000")
+}
+
+fn length(text: &str) -> Result<std::time::Duration, String> {
+    let (length, limit) = (super::spellings::seconds(text), super::limits::MAX_LOAD_SECONDS);
+    let length = length.map_err(|error| error.to_string())?;
+    (length.as_secs() <= limit).then_some(length).ok_or_else(|| format!("it is not in 0..={limit} seconds"))
 }
 
 impl Load {
@@ -113,7 +118,7 @@ impl Load {
         if let Some(count) = self.flood {
             return Plan { depth: MAX_PER_ACCOUNT, rate: None, length: Length::Transactions(count) };
         }
-        let measured = (self.seconds * 1_000).div_ceil(engine.slot_ms().max(1)).max(1);
+        let measured = (self.seconds.as_millis() as u64).div_ceil(engine.slot_ms().max(1)).max(1);
         let measured = usize::try_from(measured).unwrap_or(usize::MAX);
         Plan {
             depth: self.depth.into(),

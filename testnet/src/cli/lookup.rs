@@ -151,6 +151,7 @@ impl Source {
         // A pipe has no folder of its own.
         let is_in_folder = |folder: &&Path| *folder != Path::new("") && file.is_file();
         let folder = file.parent().filter(is_in_folder).unwrap_or(Path::new("."));
+        super::spellings::remark_on_file(&name, &text, false);
         slips::remarks(&text).iter().for_each(|slip| remark(&format!("{name}: {slip}")));
         Ok(Source { text: questions::included(&name, &text, folder)?, name, folder: folder.into() })
     }

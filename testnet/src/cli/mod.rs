@@ -35,6 +35,7 @@ mod scenario;
 mod screens;
 mod session;
 mod sim;
+mod spellings;
 mod stdout;
 mod strings;
 mod transactions;
@@ -162,6 +163,12 @@ pub fn run() -> ExitCode {
     old_forms::note_flags(&matches);
     let global = Global::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     let matches = if names::use_network(&global) { parse() } else { matches };
+    let is_query = |(one, _): (&commands::ChainCommand, _)| matches!(one.action, commands::Action::Query(_));
+    if commands::typed(&commands, &matches).is_some_and(is_query)
+        || matches.subcommand_name() == Some("explain")
+    {
+        names::only_reads();
+    }
     let outcome = match commands::typed(&commands, &matches) {
         Some((command, arguments)) => {
             let makes_blocks = matches.subcommand_name() == Some("dev");

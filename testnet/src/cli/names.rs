@@ -2,8 +2,8 @@
 //!
 //! A key can be given as a secret URI (`//Alice`, `//Alice//hot`), a seed of 64 hex digits, a file with a seed, or a
 //! name. The name can belong to a neuron (`m5`), a development account (`alice`), or a key from `taonet wallet create`.
-//! Transactions can also be signed with a key file from a wallet of the Bittensor SDK. An account can be given in any
-//! of these forms, or as an SS58 address.
+//! Transactions can also be signed with a mnemonic, or with a key file from a wallet of the Bittensor SDK. An account
+//! can be given in any of these forms, as an SS58 address, or as a public key ([`digits`]).
 //!
 //! Rules:
 //! 1. Names come from the user's keys, the network's neurons, and the development accounts. A plain URI such as
@@ -19,11 +19,17 @@
 //!    development network.
 //! 6. If this computer has no `network.json` for the network, the names come from the network file that `TAONET_SETUP`
 //!    points to.
+//! 7. The name of a development account means that account in any case: `bob` is `//Bob`, even if `//bob` is known.
+
+mod digits;
+
+pub(super) use digits::only_reads;
 
 use super::{
     exit_code::CliError,
     keys,
     lookup::{self, record},
+    spellings::remark,
 };
 use crate::network::plan;
 use clap::{Arg, Command};
@@ -81,6 +87,11 @@ pub(super) fn use_network(global: &Global) -> bool {
     UNRESOLVED.load(Ordering::Relaxed)
 }
 
+/// Whether the command has `--quiet`.
+pub(super) fn is_quiet() -> bool {
+    GLOBAL.get().is_some_and(|global| global.quiet)
+}
+
 /// Records that the command uses a name that is safe only on a development network.
 fn distrust(reason: &str, remedy: &str) {
     let sentence = format!("this is not a development network, and {reason}");
@@ -105,7 +116,7 @@ fn known(global: &Global) -> Vec<Named> {
     let of_uri = |(name, uri): (String, String)| {
         Some(Named { name, account: Keypair::from_uri(&uri).ok()?.account(), uri: Some(uri) })
     };
-    let own = keys::list().unwrap_or_default();
+    let (own, _) = keys::list().unwrap_or_default();
     let own = own.iter().filter_map(|key| plain(&key.name, &key.account));
     let all = || neurons.iter();
     let neurons = all().flat_map(|neuron| {
@@ -138,7 +149,7 @@ fn known(global: &Global) -> Vec<Named> {
 /// are left out.
 fn typed_uris() -> Vec<(String, String)> {
     let arguments: Vec<String> = env::args_os().filter_map(|word| word.into_string().ok()).collect();
-    let words = arguments.iter().flat_map(|word| word.split([',', '=']));
+    let words = arguments.iter().flat_map(|word| word.split([',', '='])).map(str::trim);
     let uris = words.filter(|word| word.strip_prefix("//").is_some_and(keys::is_name));
     uris.map(|uri| (uri.to_owned(), uri.to_owned())).collect()
 }
@@ -188,7 +199,31 @@ pub(super) fn learn(name: &str, uri: &str) -> Result<AccountId, ApiError> {
 
 /// Finds an account by its name. A known URI may be written without its slashes.
 fn find(name: &str) -> Option<&'static Named> {
-    search(|one| one.name == name).or_else(|| search(|one| one.name.strip_prefix("//") == Some(name)))
+    let uri = development_uri(name).map_or_else(|| format!("//{name}"), str::to_owned);
+    search(|one| one.name == name).or_else(|| search(|one| one.name == uri))
+}
+
+/// The URI of the development account with this name, in any case.
+pub(super) fn development_uri(name: &str) -> Option<&'static str> {
+    DEV_ACCOUNTS.into_iter().find(|uri| uri.trim_start_matches('/').eq_ignore_ascii_case(name))
+}
+
+/// Remarks on a URI that differs from a known one only in case, because it is quite another key.
+fn check_case(uri: &str) {
+    let Some(own) = uri.strip_prefix("//").and_then(|path| path.split("//").next()) else { return };
+    let root = |one: &Named| {
+        let uri = one.uri.as_deref().unwrap_or(&one.name);
+        uri.strip_prefix("//").and_then(|path| path.split("//").next()).map(str::to_owned)
+    };
+    // The first of the spellings is the one that the network had before this command.
+    let of_network = || {
+        env::args_os().find(|word| word.to_string_lossy().contains(uri))?;
+        search(|one| root(one).is_some_and(|root| root.eq_ignore_ascii_case(own))).and_then(root)
+    };
+    let first = development_uri(own).map(|uri| uri[2..].to_owned()).or_else(of_network);
+    if let Some(known) = first.filter(|known| known != own) {
+        remark(format!("//{own} is not //{known}: in a URI, another case gives another key"));
+    }
 }
 
 fn of_account(account: &AccountId) -> Option<&'static str> {
@@ -210,27 +245,42 @@ pub(super) fn with_address(address: &str) -> String {
     get(address).map_or_else(|| address.to_owned(), |name| format!("{name} ({address})"))
 }
 
-/// The key that `text` names.
+/// The ed25519 key that `text` names.
 pub(super) fn key(text: &str) -> Result<Keypair, ApiError> {
-    if text.starts_with("//") || text.split("//").next().is_some_and(is_seed) {
-        let invalid = |error| format!("invalid key {}: {error}", quoted(text));
-        return Keypair::from_uri(text)
-            .map_err(|error| ApiError::invalid(invalid(error), "Example: //Alice"));
+    match signing_key(text)? {
+        SigningKey::Ed25519(key) => Ok(*key),
+        SigningKey::Sr25519(_) => {
+            let sentence =
+                "this sr25519 key of the official SDK can be used only to sign transactions on a node";
+            let remedy = "Use another key; `taonet wallet create` makes one.";
+            Err(ApiError::new(Code::InvalidArgument, "BadKeyFile", sentence, remedy))
+        }
     }
-    let place = locate(text)?;
-    if place.starts_with("//") { key(&place) } else { keys::read(Path::new(&place)) }
 }
 
-/// Like [`key`], but also accepts the key file of an SDK wallet, which can sign transactions.
+/// Like [`key`], but also accepts a mnemonic and the key file of an SDK wallet, which can sign transactions.
 pub(super) fn signing_key(text: &str) -> Result<SigningKey, ApiError> {
-    key(text).map(SigningKey::from).or_else(|error| match Path::new(text).is_file() {
-        true => config::load_signing_key(Path::new(text)).map_err(keys::bad_file),
-        false => Err(error),
-    })
+    if !is_secret(text) {
+        let place = locate(text)?;
+        let of_file = || config::load_signing_key(Path::new(&place)).map_err(keys::bad_file);
+        return if is_secret(&place) { signing_key(&place) } else { of_file() };
+    }
+    let key = config::parse_secret(text).map_err(|error| {
+        let sentence = format!("invalid key {}: {error}", quoted(text));
+        ApiError::invalid(sentence, "Use a URI such as //Alice, 64 hex digits, or a mnemonic.")
+    })?;
+    check_case(text.trim());
+    config::hex_bytes(text.trim()).map_or(Ok(()), digits::check_seed)?;
+    Ok(key)
+}
+
+/// Whether `text` is a secret, and not the name of a file that only looks like one.
+pub(super) fn is_secret(text: &str) -> bool {
+    config::is_secret(text) && (!Path::new(text).is_file() || config::parse_secret(text).is_ok())
 }
 
 /// Resolves the name of a key to the path of its file or to its URI.
-fn locate(text: &str) -> Result<String, ApiError> {
+pub(super) fn locate(text: &str) -> Result<String, ApiError> {
     let own = keys::folder().join(text);
     if keys::is_name(text) && own.exists() {
         return Ok(own.display().to_string());
@@ -239,8 +289,7 @@ fn locate(text: &str) -> Result<String, ApiError> {
         return Ok(text.to_owned());
     }
     let named = find(text).and_then(|named| named.uri.as_deref()).filter(|uri| uri.starts_with("//"));
-    let dev = || DEV_ACCOUNTS.into_iter().find(|uri| uri.trim_start_matches('/').eq_ignore_ascii_case(text));
-    let uri = named.or_else(dev).ok_or_else(|| {
+    let uri = named.or_else(|| development_uri(text)).ok_or_else(|| {
         let hint =
             "Use a name from `taonet wallet list` or `taonet status`, a file, a //URI, or 64 hex digits.";
         ApiError::new(Code::NotFound, "UnknownKey", format!("unknown key {}", quoted(text)), hint)
@@ -252,6 +301,12 @@ fn locate(text: &str) -> Result<String, ApiError> {
 
 /// The account that `text` names.
 pub(super) fn account(text: &str) -> Result<AccountId, ApiError> {
+    let text = text.trim();
+    // This is how `with_address` prints an account.
+    let printed = text.strip_suffix(')').and_then(|text| text.rsplit_once(" (")?.1.parse().ok());
+    if let Some(account) = printed.map(Ok).or_else(|| digits::account(text)) {
+        return account;
+    }
     if text.len() == 42 && text.starts_with("0x") {
         let invalid =
             || ApiError::invalid(format!("invalid Ethereum address {}", quoted(text)), "Copy it again.");
@@ -260,13 +315,15 @@ pub(super) fn account(text: &str) -> Result<AccountId, ApiError> {
     match text.parse() {
         Ok(account) => Ok(account),
         // A text of this length is a misspelled address, not a name.
-        Err(error) if text.len() > 40 && !is_seed(text) && !text.contains('/') => Err(ApiError::invalid(
-            format!("invalid account {}: {error}", quoted(text)),
-            "Copy the address again.",
-        )),
+        Err(error) if text.len() > 40 && !is_secret(text) && locate(text).is_err() && !text.contains('/') => {
+            Err(ApiError::invalid(
+                format!("invalid account {}: {error}", quoted(text)),
+                "Copy the address again.",
+            ))
+        }
         // If `text` does not resolve to a key, look up the account by name. This is needed for neurons that use the
         // official SDK, because `taonet` cannot derive their keys.
-        Err(_) => signing_key(text).map(|key| key.account()).or_else(|error| {
+        Err(_) => account_of_key(text).or_else(|error| {
             let named = find(text).ok_or(error)?;
             if ![HOLDERS, DEPOSITS].contains(&named.account) {
                 distrust(&format!("`{text}` is a name from a network's file"), "Use the address.");
@@ -276,9 +333,13 @@ pub(super) fn account(text: &str) -> Result<AccountId, ApiError> {
     }
 }
 
-fn is_seed(text: &str) -> bool {
-    let text = text.strip_prefix("0x").unwrap_or(text);
-    text.len() == 64 && text.bytes().all(|byte| byte.is_ascii_hexdigit())
+/// The account of a key. Its file need not have the secret.
+fn account_of_key(text: &str) -> Result<AccountId, ApiError> {
+    let place = if is_secret(text) { text.to_owned() } else { locate(text)? };
+    match is_secret(&place) {
+        true => signing_key(&place).map(|key| key.account()),
+        false => config::load_account(Path::new(&place)).map_err(keys::bad_file),
+    }
 }
 
 /// Quotes a text for an error message. Hides the text if it may be a mistyped secret, because error messages end up in
@@ -338,7 +399,7 @@ pub(super) fn for_role(role: &mut RoleArgs, global: &Global) -> Result<(), CliEr
     if role.rpc.is_empty() {
         role.rpc = vec![lookup::address(global)?];
     }
-    if let Some(name) = role.key_file.to_str().filter(|text| !text.contains('/')) {
+    if let Some(name) = role.key_file.to_str().filter(|text| !text.contains('/') && !is_secret(text)) {
         role.key_file = locate(name)?.into();
     }
     // Contact a node only if rule 5 requires it, so that a miner or a validator can normally start before the nodes.
@@ -388,6 +449,7 @@ pub(super) fn parameter_hint(name: &str) -> String {
 
 /// Resolves a number or the name of a subnet to a netuid.
 pub(super) fn subnet(text: &str) -> Result<u16, String> {
+    let text = text.trim_matches([' ', '[', ']']);
     if text.bytes().all(|byte| byte.is_ascii_digit()) {
         return text.parse().map_err(|_| "expected a number up to 65535, or a name".into());
     }

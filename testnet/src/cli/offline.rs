@@ -3,7 +3,7 @@
 use super::{
     commands::{ChainCommand, local},
     keys::{self, NamedKey},
-    names, old_forms,
+    old_forms,
     sim::{Partial, Shard},
     ui::{CliError, Outcome, Output, Table, failure_if},
 };
@@ -263,7 +263,10 @@ pub(super) fn print_map(answer: &lab::Answer, out: Option<&Path>, output: Output
 pub(super) fn wallet_commands() -> Vec<ChainCommand> {
     vec![
         local("wallet list", |output, ()| {
-            let keys = keys::list()?;
+            let (keys, unreadable) = keys::list()?;
+            for error in unreadable {
+                output.warn(format!("warning: a key is left out: {error}; {}", error.remedy));
+            }
             let kind = |key: &NamedKey| if key.file.is_some() { "yours" } else { "development" };
             output.result(&keys, || {
                 let table = Table::new(&keys)
@@ -276,8 +279,7 @@ pub(super) fn wallet_commands() -> Vec<ChainCommand> {
         })
         .about("List the keys on this computer and the development accounts"),
         local("wallet create|new-coldkey|new-hotkey", |output: Output, new: NewKey| {
-            let from = new.seed.as_deref().map(names::key).transpose()?;
-            let key = keys::create(&new.name, from)?;
+            let key = keys::create(&new.name, new.seed.as_deref())?;
             output.note("Anyone who can read this file controls the key. There is no other copy.");
             output.result(&key, || {
                 format!("{}  {}\nfile  {}", key.name, key.account, key.file.as_deref().unwrap_or_default())
@@ -293,7 +295,7 @@ struct NewKey {
     /// The name of the new key
     #[arg(value_name = "NAME")]
     name: String,
-    /// Store this key (a URI, seed or file) instead of a random key; a URI or seed is visible in the process list
+    /// Store this key (a URI, seed, mnemonic or file) instead of a random one; use a file to keep it secret
     #[arg(long, value_name = "KEY")]
     seed: Option<String>,
 }

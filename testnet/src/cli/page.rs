@@ -135,7 +135,7 @@ fn answer(live: &Live, request: &Request) -> Result<String, ApiError> {
         ("GET", "/api/network") => encoded(&live.network()),
         ("GET", "/api/blocks") => encoded(&live.blocks(netuid?, block("from")?, block("to")?)?),
         ("GET", "/api/epoch") => encoded(&live.epoch(netuid?, block("block")?)?),
-        ("GET", "/api/parameters") => encoded(&live.parameters(netuid?)?),
+        ("GET", "/api/parameters") => encoded(&with_shown(&live.parameters(netuid?)?)),
         ("POST", "/api/command") => encoded(&commands::run(live, &request.body)?),
         _ => {
             let remedy =
@@ -143,6 +143,17 @@ fn answer(live: &Live, request: &Request) -> Result<String, ApiError> {
             return Err(ApiError::not_found("unknown path", remedy));
         }
     })
+}
+
+/// Adds to each parameter its value and its range as people think of them.
+fn with_shown(answer: &taonet_node::proto::Parameters) -> serde_json::Value {
+    let mut json = serde_json::to_value(answer).unwrap_or_default();
+    for (index, one) in answer.parameters.iter().enumerate() {
+        let [value, min, max] =
+            [&one.value, &one.min, &one.max].map(|text| super::screens::parameter_value(&one.name, text));
+        json["parameters"][index]["shown"] = serde_json::json!({ "value": value, "min": min, "max": max });
+    }
+    json
 }
 
 fn encoded(value: &impl Serialize) -> String {

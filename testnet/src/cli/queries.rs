@@ -193,7 +193,7 @@ struct Block {
 
 async fn block(session: &Session, wanted: Block) -> Result<(), ApiError> {
     let (client, text) = (&session.client, wanted.block.unwrap_or_default());
-    let mut block = match (text.parse(), Hash::from_hex(&text)) {
+    let mut block = match (taonet_subnets::values::count(&text), Hash::from_hex(&text)) {
         _ if text.is_empty() => client.last_block().await,
         (Ok(height), _) => {
             if wanted.wait {

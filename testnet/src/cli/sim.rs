@@ -34,6 +34,7 @@ use taonet_simulator::{
         trace::COLUMNS,
     },
 };
+use taonet_subnets::values;
 
 /// The allowed numbers of nodes. Fewer than 4 nodes tolerate no fault. The upper limit exists because the work of a
 /// simulation grows with the square of the number of nodes.
@@ -107,7 +108,8 @@ pub(super) struct Replay {
 /// Parses `4..10` or `4`. The range includes its end.
 fn nodes(text: &str) -> Result<(u16, u16), &'static str> {
     let (first, last) = text.split_once("..").unwrap_or((text, text));
-    let number = |text: &str| text.parse::<u16>().ok().filter(|nodes| NODES.contains(&i64::from(*nodes)));
+    let number =
+        |text: &str| values::count::<u16>(text).ok().filter(|nodes| NODES.contains(&i64::from(*nodes)));
     let range = number(first).zip(number(last)).filter(|(first, last)| first <= last);
     range.ok_or("expected a number or a range from 4 to 32, such as 4..10")
 }
@@ -115,8 +117,8 @@ fn nodes(text: &str) -> Result<(u16, u16), &'static str> {
 /// Parses `0..1000` or `7`. The range excludes its end.
 fn seeds(text: &str) -> Result<Range<u64>, &'static str> {
     let range = match text.split_once("..") {
-        Some((first, end)) => first.parse().ok().zip(end.parse().ok()),
-        None => text.parse().ok().and_then(|seed: u64| Some((seed, seed.checked_add(1)?))),
+        Some((first, end)) => values::count(first).ok().zip(values::count(end).ok()),
+        None => values::count(text).ok().and_then(|seed: u64| Some((seed, seed.checked_add(1)?))),
     };
     let range = range.map(|(first, end)| first..end).filter(|range| !range.is_empty());
     range.ok_or("expected a seed such as 7, or a range such as 0..1000")

@@ -117,18 +117,16 @@ enum Pace {
 }
 
 impl Pace {
-    fn parse(text: &str) -> Result<Pace, &'static str> {
-        let number = |digits: &str| digits.parse::<u64>().ok().filter(|number| *number > 0);
-        let interval = match text.strip_suffix("ms") {
-            Some(digits) => number(digits),
-            None => text.strip_suffix('s').and_then(number).and_then(|seconds| seconds.checked_mul(1_000)),
-        };
-        match (text, interval) {
+    fn parse(text: &str) -> Result<Pace, String> {
+        match (text.trim().to_lowercase().as_str(), taonet_subnets::values::millis(text, None)) {
             ("manual", _) => Ok(Pace::OnRequest(Production::Manual)),
             ("instant", _) => Ok(Pace::OnRequest(Production::Instant)),
             ("sdk", _) => Ok(Pace::Sdk),
-            (_, Some(slot_ms)) => Ok(Pace::Every(slot_ms)),
-            _ => Err("use manual, instant, sdk, or a time such as 250ms or 12s"),
+            (_, Ok(slot_ms @ 1..)) => Ok(Pace::Every(slot_ms)),
+            (_, Err(error)) if text.starts_with(|first: char| first.is_ascii_digit()) => {
+                Err(error.to_string())
+            }
+            _ => Err("use manual, instant, sdk, or a time such as 250ms or 12s".to_owned()),
         }
     }
 }

@@ -35,9 +35,9 @@ pub(super) struct Wait {
     /// The subnet [default: the neuron's subnet, or TAONET_NETUID, or the first subnet]
     #[arg(long, short = 'u', global = true)]
     netuid: Option<u16>,
-    /// Fail after this many seconds
-    #[arg(long, global = true, value_name = "SECONDS", default_value_t = 300)]
-    timeout: u64,
+    /// Fail after this time: seconds, or a duration such as 1.5s or 5min
+    #[arg(long, global = true, value_name = "SECONDS", default_value = "300", value_parser = super::spellings::seconds)]
+    timeout: Duration,
 }
 
 #[derive(Debug, Subcommand)]
@@ -102,7 +102,7 @@ impl Wait {
                 if let Some(one) = neurons.find(|one| name.is_some() && counts(one)).filter(is_done) {
                     return Err(epochs::has_ended(one).into());
                 }
-                if started.elapsed().as_secs() >= self.timeout {
+                if started.elapsed() >= self.timeout {
                     return Err(self.too_late(&client).await);
                 }
                 screen.long_progress(&format!(
@@ -125,7 +125,7 @@ impl Wait {
     async fn connect(&self, global: &Global, screen: &mut Screen) -> Result<Client, ApiError> {
         loop {
             let address = address(global)?;
-            let may_start = !global.rpc.is_empty() && screen.seconds() < self.timeout as f64;
+            let may_start = !global.rpc.is_empty() && screen.seconds() < self.timeout.as_secs_f64();
             match global.access.connect(&address).await {
                 Err(error) if may_start && error.name == "Unreachable" => sleep(POLL_INTERVAL).await,
                 result => return result,
@@ -141,7 +141,8 @@ impl Wait {
             }
             _ => "See `taonet status` and `taonet logs`, or wait longer with --timeout.",
         };
-        let sentence = format!("timed out after {} s waiting for {}", self.timeout, self.goal.text());
+        let sentence =
+            format!("timed out after {} s waiting for {}", self.timeout.as_secs_f64(), self.goal.text());
         ApiError::new(Code::LimitExceeded, "Timeout", sentence, remedy).into()
     }
 }

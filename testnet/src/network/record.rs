@@ -419,9 +419,9 @@ fn invalid(error: impl Into<Box<dyn std::error::Error + Send + Sync>>) -> io::Er
 pub struct Home(PathBuf);
 
 impl Home {
-    /// Uses `TAONET_HOME` if it is set, and otherwise `~/.taonet`. If the user has no home directory, uses `./.taonet`.
+    /// Uses `TAONET_HOME` unless it is empty, and otherwise `~/.taonet`. Without a home directory, uses `./.taonet`.
     pub fn find() -> Home {
-        let chosen = env::var_os("TAONET_HOME").map(PathBuf::from);
+        let chosen = env::var_os("TAONET_HOME").filter(|home| !home.is_empty()).map(PathBuf::from);
         let default = || env::home_dir().map(|home| home.join(".taonet"));
         Home(chosen.or_else(default).unwrap_or_else(|| PathBuf::from(".taonet")))
     }

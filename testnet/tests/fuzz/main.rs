@@ -7,6 +7,7 @@
 
 #[path = "../../../chain/tests/fuzz/engine.rs"]
 mod engine;
+mod values;
 
 use engine::{Random, damaged_text, fuzz};
 use serde_json::Value;

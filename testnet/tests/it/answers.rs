@@ -379,7 +379,7 @@ fn a_rate_limit_names_its_parameter_and_the_blocks_to_wait() {
         "subnets create -k //Eve -H //e; dev set-param tempo 5 -u 2; dev set-param admin_freeze_window 0",
     );
     net.refuses("hparams set tempo 20 -u 2 -k //Eve", &["from 360 to 50400"]);
-    net.refuses("root set-take -k //Alice -H val-a --take 50%", &["max_delegate_take (11796 = 18.00 %)"]);
+    net.refuses("root set-take -k //Alice -H val-a --take 50%", &["max_delegate_take (18 %)"]);
     for (limit, setting, command) in [
         ("weights_set_rate_limit", "10 -u 1", "weights set -u 1 -k val-a --uids m1 --weights 1"),
         ("serving_rate_limit", "10 -u 1", "axon set -u 1 -k m1 --ip 127.0.0.1 --port 80"),

@@ -19,6 +19,7 @@ mod runtimes;
 mod scenarios;
 mod tidy;
 mod time;
+mod values;
 mod whole_network;
 
 // Compile the template files of `taonet init`. They refer to `my_subnet::registry` and `crate::task`, so this crate

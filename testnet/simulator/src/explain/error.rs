@@ -10,7 +10,7 @@ use taonet_chain::{
     calls::MAX_UIDS,
     dispatch,
     ledger::{added_params, governance::governance, neurons, null, params, subnets::ROOT},
-    params::{Param, ParamId, Rate, Unit, WhoMaySet},
+    params::{Param, ParamId, Rate, WhoMaySet},
     query,
     state::{Overlay, StateRead},
 };
@@ -160,11 +160,7 @@ impl FailedCall<'_> {
         let with_value = parameter(word).and_then(|param| {
             let value = |netuid| added_params::value(self.state, netuid, param.id);
             let value = value(self.netuid).or_else(|| value(None))?;
-            let shown = match param.unit {
-                Unit::Rao => format!("{value} rao = {} τ", value as f64 / 1e9),
-                Unit::Part16 => format!("{value} = {:.2} %", value as f64 / 655.35),
-                _ => param.show(value),
-            };
+            let shown = param.display(value);
             Some(word.replace(param.name, &format!("{param} ({shown})")))
         });
         with_value.unwrap_or_else(|| word.to_owned())
@@ -276,7 +272,7 @@ impl FailedCall<'_> {
         }
         let is_owner =
             matches!(self.call, Call::SetParam { .. }) && governance(self.state).account != *self.origin;
-        let range = |min, max| format!("from {} to {}", param.show(min), param.show(max));
+        let range = |min, max| format!("from {} to {}", param.display(min), param.display(max));
         match param.who {
             WhoMaySet::Owner(min, max) if is_owner && !param.allows_owner(value) => {
                 Some(format!("Use a value {}, the range for a subnet's owner.", range(min, max)))

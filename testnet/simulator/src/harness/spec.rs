@@ -436,6 +436,7 @@ impl NetworkSpec {
             }
             genesis.subnets.push(subnet.genesis(netuid)?);
         }
+        genesis.params_as_typed();
         genesis.accounts = self.balances(&genesis)?;
         genesis.build()?;
         Ok(genesis)

@@ -282,7 +282,7 @@ impl TryFrom<String> for When {
     type Error = String;
 
     fn try_from(text: String) -> Result<When, String> {
-        match (text.as_str(), text.strip_prefix("block ").map(str::parse)) {
+        match (text.as_str(), text.strip_prefix("block ").map(taonet_subnets::values::count)) {
             ("end", _) => Ok(When::End),
             ("every block", _) => Ok(When::EveryBlock),
             ("every epoch", _) => Ok(When::EveryEpoch),

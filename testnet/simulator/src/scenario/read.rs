@@ -403,11 +403,15 @@ fn check_param(
     if param.who == WhoMaySet::Constant {
         return Err(Invalid(name_at, format!("`{name}` is a constant and cannot be set")));
     }
-    if param.parse(value).is_some_and(|number| param.allows(number)) {
-        return Ok(param);
-    }
-    let (min, max) = (param.show(param.min), param.show(param.max));
-    Err(Invalid(value_at, format!("invalid value `{value}` for the parameter `{name}`; use {min} to {max}")))
+    let reason = match param.read(value) {
+        Ok(number) if param.allows(number) => return Ok(param),
+        Ok(_) => String::new(),
+        Err(error) => format!(": {error}"),
+    };
+    let [shown, raw] = [Param::display, Param::show]
+        .map(|show| format!("{} to {}", show(param, param.min), show(param, param.max)));
+    let range = if shown == raw { shown } else { format!("{shown} (as the chain's integer, {raw})") };
+    Err(Invalid(value_at, format!("invalid value `{value}` for the parameter `{name}`{reason}; use {range}")))
 }
 
 /// Checks that every subnet or participant named in a trade or a policy exists.

@@ -263,7 +263,7 @@ fn command(seen: &Overview, key: char) -> Option<String> {
             format!("net partition {}", half.collect::<Vec<_>>().join(","))
         }
         'h' => "net heal".to_owned(),
-        's' => format!("dev set-param {netuid} kappa 40000"),
+        's' => format!("dev set-param {netuid} kappa 60%"),
         't' | 'T' => {
             let (verb, first) = (if key == 't' { "add" } else { "remove" }, *seen.validators().first()?);
             let hotkey =

@@ -182,9 +182,20 @@ fn text(event: &str, field: &str, value: &Value) -> String {
     }
 }
 
+/// If the fields have a parameter and its value, shows the value as people think of it.
+fn show_setting(fields: &mut Map<String, Value>) {
+    let text = |field: &str| fields.get(field)?.as_str();
+    if let Some(shown) =
+        text("param").zip(text("value")).map(|(name, value)| super::parameter_value(name, value))
+    {
+        fields.insert("value".to_owned(), shown.replace(' ', "").into());
+    }
+}
+
 /// Formats an event, with `label` at the start of its line.
 pub(in crate::cli) fn event(label: &str, event: &proto::Event) -> String {
-    let fields = fields(event);
+    let mut fields = fields(event);
+    show_setting(&mut fields);
     let field = |name: &str| match (name, traded(&fields)) {
         ("log", _) => token_transfer(&fields),
         ("failure", _) => {

@@ -131,8 +131,10 @@ pub(super) fn preview(preview: &proto::Preview) -> String {
     }
     let mut text = "\nIf it were executed now\n".to_owned();
     for proto::Change { what, before, after } in &preview.changes {
+        let name = what.split(' ').next().unwrap_or_default();
+        let [before, after] = [before, after].map(|value| super::parameter_value(name, value));
         let [what, before, after] =
-            [what, before, after].map(|text| Vec::from_iter(text.split(' ').map(names::of)).join(" "));
+            [what, &before, &after].map(|text| Vec::from_iter(text.split(' ').map(names::of)).join(" "));
         text += &wrap("  ", 6, &format!("{what}: {before} → {after}"));
     }
     text += &events(&preview.events);

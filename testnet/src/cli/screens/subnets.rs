@@ -4,6 +4,7 @@ use crate::cli::{
     names,
     ui::{Fields, Table, amount, compact, exact, grouped, printable, ratio, share, wrap},
 };
+use taonet_chain::params::Param;
 use taonet_node::{proto, roles::MinerScore};
 use taonet_simulator::explain::screen::SLOW_MOVING_PRICE;
 
@@ -204,30 +205,43 @@ pub(in crate::cli) fn scores(scores: &[(String, MinerScore)]) -> String {
     )
 }
 
+/// The value of a parameter as people think of it. `text` is the value as a node sends it.
+pub(in crate::cli) fn parameter_value(name: &str, text: &str) -> String {
+    Param::by_name(name).map_or_else(|| text.to_owned(), |param| param.display_shown(text))
+}
+
 pub(in crate::cli) fn parameters(answer: &proto::Parameters) -> String {
-    let range = |one: &proto::Parameter| format!("{}..{}", one.min, one.max);
+    let shown = |one: &proto::Parameter, text: &str| parameter_value(&one.name, text);
+    let range = |one: &proto::Parameter| format!("{}..{}", shown(one, &one.min), shown(one, &one.max));
+    // A share and an amount show their own unit.
+    let is_raw = |one: &proto::Parameter| shown(one, &one.max) == one.max && !one.max.contains('.');
     let [one] = answer.parameters.as_slice() else {
         return Table::new(&answer.parameters)
             .uncut()
             .text("NAME", |one| &one.name)
-            .number("VALUE", |one| &one.value)
-            .number("DEFAULT", |one| &one.default_value)
+            .number("VALUE", |one| shown(one, &one.value))
+            .number("DEFAULT", |one| shown(one, &one.default_value))
             .text("RANGE", range)
-            .text("UNIT", |one| &one.unit)
+            .text("UNIT", |one| if is_raw(one) { one.unit.as_str() } else { "" })
             .text("SET BY", |one| &one.who)
             .to_string();
     };
     let set_by = match (&one.owner_min, &one.owner_max) {
         (Some(min), Some(max)) if (min, max) != (&one.min, &one.max) => {
-            format!("{}, from {min} to {max}; root, in the full range", one.who)
+            format!("{}, from {} to {}; root, in the full range", one.who, shown(one, min), shown(one, max))
         }
         _ => one.who.clone(),
     };
+    let (label, unit) = match (is_raw(one), one.value.contains('.')) {
+        (true, _) => ("unit", one.unit.clone()),
+        (false, false) => ("on the chain", format!("{}, in {}", one.value, one.unit)),
+        (false, true) => ("on the chain", format!("a number with {}", one.unit)),
+    };
     Fields::default()
         .add("parameter", format_args!("{} (number {}, {})", one.name, one.number, one.r#type))
-        .add("value", &one.value)
-        .add("unit", &one.unit)
-        .add("default", &one.default_value)
+        .add("value", shown(one, &one.value))
+        .add(label, unit)
+        .add("default", shown(one, &one.default_value))
         .add("range", range(one))
         .add("set by", set_by)
         .add("meaning", &one.doc)

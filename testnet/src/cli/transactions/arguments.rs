@@ -5,7 +5,7 @@ use clap::{Args, ValueEnum};
 use std::str::FromStr;
 use taonet_chain::AccountId;
 use taonet_node::ApiError;
-use taonet_subnets::amount::{RAO_PER_TAO, Tao};
+use taonet_subnets::{Error, amount::RAO_PER_TAO, values};
 
 /// A subnet, as a positional argument or as an option.
 #[derive(Clone, Debug, Args)]
@@ -53,7 +53,9 @@ pub(super) fn account_or(name: Option<&String>, signer: AccountId) -> Result<Acc
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(super) enum Switch {
+    #[value(aliases = ["true", "yes", "1"])]
     On,
+    #[value(aliases = ["false", "no", "0"])]
     Off,
 }
 
@@ -75,13 +77,10 @@ impl Fraction {
 }
 
 impl FromStr for Fraction {
-    type Err = &'static str;
+    type Err = Error;
 
-    fn from_str(text: &str) -> Result<Fraction, &'static str> {
-        let (number, scale) = text.strip_suffix('%').map_or((text, 1), |percent| (percent, 100));
-        let part = number.parse::<Tao>().ok().map(|number| number.units() / scale);
-        let part = part.filter(|part| *part <= RAO_PER_TAO).map(Fraction);
-        part.ok_or("expected a number from 0 to 1, such as 0.18, or from 0% to 100%")
+    fn from_str(text: &str) -> Result<Fraction, Error> {
+        values::ratio(text.trim_matches([' ', '[', ']']), RAO_PER_TAO).map(Fraction)
     }
 }
 

@@ -13,7 +13,7 @@ use taonet_chain::{
     params::{Param, Scope},
 };
 use taonet_node::ApiError;
-use taonet_subnets::amount::Tao;
+use taonet_subnets::{amount::Tao, values};
 
 /// The argument that selects the whole network instead of a subnet.
 const WHOLE_NETWORK: &str = "network";
@@ -73,7 +73,7 @@ struct SetParam {
     /// The name of the parameter, as in `taonet hparams list`
     #[arg(value_name = "NAME")]
     name: String,
-    /// The new value
+    /// The new value, such as 720, true, 50% or 0.5TAO
     #[arg(allow_hyphen_values = true)]
     value: String,
     /// The subnet, if the parameter belongs to a subnet
@@ -97,10 +97,7 @@ fn set_param(name: &str, value: &str, netuid: Option<u16>) -> Result<Call, ApiEr
             Err(ApiError::invalid(format!("`{name}` belongs to a subnet"), hint))
         }
         _ => {
-            let value = param.parse(value).ok_or_else(|| {
-                let sentence = format!("invalid value `{value}` for `{name}` ({})", param.kind);
-                ApiError::invalid(sentence, "See its unit with `taonet hparams list`.")
-            })?;
+            let value = crate::cli::spellings::parameter(param, value)?;
             Ok(Call::SetParam { netuid, param: param.id, value })
         }
     }
@@ -111,12 +108,17 @@ struct AlphaValues {
     /// The subnet
     #[arg(long, short = 'u')]
     netuid: u16,
-    /// The lowest rate, where 65535 means 1
-    #[arg(long)]
+    /// The lowest rate: 0.7, 70%, or an integer where 65535 means 1
+    #[arg(long, value_parser = bond_rate)]
     low: u16,
-    /// The highest rate, where 65535 means 1
-    #[arg(long)]
+    /// The highest rate
+    #[arg(long, value_parser = bond_rate)]
     high: u16,
+}
+
+fn bond_rate(text: &str) -> Result<u16, taonet_subnets::Error> {
+    let part = || values::ratio(text, u16::MAX.into()).map(|part| part as u16);
+    text.parse().or_else(|_| part())
 }
 
 #[derive(Args)]
@@ -130,7 +132,7 @@ fn authority(text: &str) -> Result<Authority, ApiError> {
     let (name, power) = text.split_once('=').unwrap_or((text, "1"));
     let invalid =
         |_| ApiError::invalid(format!("invalid power `{power}`"), "Use ACCOUNT=NUMBER, or ACCOUNT alone.");
-    Ok(Authority { power: power.parse().map_err(invalid)?, id: account(name)? })
+    Ok(Authority { power: values::count(power).map_err(invalid)?, id: account(name)? })
 }
 
 #[derive(Args)]

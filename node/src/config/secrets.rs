@@ -1,0 +1,156 @@
+//! Reads a secret key in the forms that people have: a URI, a seed, a mnemonic, or a wallet file of the official SDK.
+//!
+//! Rules:
+//! 1. A URI or a seed gives an ed25519 key. A mnemonic gives the sr25519 key that the SDK derives from it.
+//! 2. A key file holds a seed or a mnemonic, or the JSON that the SDK writes. Only its owner may be able to read it.
+//! 3. No error repeats any part of a secret.
+
+use super::credentials::read_secret;
+use crate::{Error, files};
+use bip39::{Language, Mnemonic};
+use ring::pbkdf2;
+use serde_json::Value;
+use std::{num::NonZeroU32, path::Path};
+use taonet_chain::{AccountId, Hash, Keypair, SigningKey, Sr25519Keypair, WalletKey};
+
+/// The rounds of PBKDF2 that turn the entropy of a mnemonic into a seed.
+const ROUNDS: NonZeroU32 = NonZeroU32::new(2_048).expect("not zero");
+
+/// A text with at least this many words is meant as a mnemonic, even if some are missing.
+const FEWEST_WORDS: usize = 6;
+
+/// How the SDK's encrypted key files begin: today's, and two older kinds.
+const ENCRYPTED: [&[u8]; 3] = [b"$NACL", b"$ANSIBLE_VAULT", b"gAAAAA"];
+
+/// The 32 bytes of 64 hex digits, with or without `0x`.
+pub fn hex_bytes(text: &str) -> Option<[u8; 32]> {
+    Hash::from_hex(text.strip_prefix("0X").unwrap_or(text)).map(|hash| hash.0)
+}
+
+/// Splits a secret into its phrase and its derivation path.
+fn split(text: &str) -> (&str, &str) {
+    let text = text.trim();
+    text.split_at(text.find("//").unwrap_or(text.len()))
+}
+
+fn is_mnemonic(phrase: &str) -> bool {
+    phrase.split_whitespace().count() >= FEWEST_WORDS && !phrase.contains(['/', '.', '{'])
+}
+
+/// Whether `text` is itself a secret, valid or not, and not the name of a key or of a file.
+pub fn is_secret(text: &str) -> bool {
+    let (phrase, path) = split(text);
+    (phrase.is_empty() && !path.is_empty()) || hex_bytes(phrase).is_some() || is_mnemonic(phrase)
+}
+
+/// The key of a URI, a seed or a mnemonic. A derivation path such as `//hot` may follow each.
+///
+/// # Errors
+/// A sentence that says what is wrong.
+pub fn parse_secret(text: &str) -> Result<SigningKey, String> {
+    let (phrase, path) = split(text);
+    if !is_mnemonic(phrase) {
+        let key = Keypair::from_uri(&(phrase.to_lowercase() + path));
+        return key.map(SigningKey::from).map_err(|error| error.to_string());
+    }
+    let (path, password) = path.split_once("///").unwrap_or((path, ""));
+    let uri = hex::encode(seed_of_words(phrase, password)?) + path;
+    let key = Sr25519Keypair::from_uri(&uri).map_err(|error| error.to_string())?;
+    sr25519(&key.secret()).ok_or_else(|| "it gives no valid key".to_owned())
+}
+
+fn sr25519(secret: &[u8]) -> Option<SigningKey> {
+    WalletKey::from_secret(secret).map(SigningKey::Sr25519)
+}
+
+/// Unlike in BIP-39, the seed is derived from the entropy of the words, not from their text.
+fn seed_of_words(words: &str, password: &str) -> Result<[u8; 32], String> {
+    let words = Mnemonic::parse_in_normalized(Language::English, &words.to_lowercase());
+    let words = words.map_err(|error| match error {
+        bip39::Error::BadWordCount(count) => {
+            format!("a mnemonic has 12, 15, 18, 21 or 24 words, not {count}")
+        }
+        bip39::Error::UnknownWord(at) => {
+            format!("word {} is not in the English list of mnemonic words", at + 1)
+        }
+        _ => "the checksum of the mnemonic is wrong: a word is mistyped or out of order".to_owned(),
+    })?;
+    let ((entropy, length), mut seed) = (words.to_entropy_array(), [0; 32]);
+    let salt = format!("mnemonic{password}");
+    pbkdf2::derive(pbkdf2::PBKDF2_HMAC_SHA512, ROUNDS, salt.as_bytes(), &entropy[..length], &mut seed);
+    Ok(seed)
+}
+
+/// Like [`load_key`](super::load_key), but also reads the sr25519 keys of the official SDK, unless they are encrypted.
+pub fn load_signing_key(file: &Path) -> Result<SigningKey, Error> {
+    if is_encrypted(file) {
+        let remedy = "for its address, name the `coldkeypub.txt` beside it; to sign, use its mnemonic, or a wallet \
+                      that was made with --no-use-password";
+        return Err(Error::config(
+            file,
+            "this wallet is encrypted, and taonet cannot ask for its password",
+            remedy,
+        ));
+    }
+    let text = read_secret(file, "write 64 hex digits of a secret seed there, mode 0600")?;
+    if text.trim_start().starts_with('{') {
+        return key_of_wallet(&serde_json::from_str(&text).unwrap_or_default()).ok_or_else(|| {
+            let sentence = match public_account(&text) {
+                Some(_) => "this file has only the public key, which cannot sign",
+                None => "this file has no `privateKey` that matches its `publicKey`",
+            };
+            Error::config(
+                file,
+                sentence,
+                "use a wallet's `coldkey` file, or a file in the wallet's `hotkeys` folder",
+            )
+        });
+    }
+    let invalid =
+        |sentence| Error::config_at(file, Some(1), sentence, "write 64 hex digits or a mnemonic into it");
+    if split(&text).0.is_empty() || !is_secret(&text) {
+        return Err(invalid("not a secret seed".to_owned()));
+    }
+    parse_secret(&text).map_err(invalid)
+}
+
+/// The account of a key file. The file may also have only the address, as `coldkeypub.txt` does.
+pub fn load_account(file: &Path) -> Result<AccountId, Error> {
+    let public = files::read(file).ok().and_then(|text| public_account(&text));
+    public.map_or_else(|| load_signing_key(file).map(|key| key.account()), Ok)
+}
+
+fn is_encrypted(file: &Path) -> bool {
+    let has_mark = |bytes: Vec<u8>| ENCRYPTED.iter().any(|mark| bytes.starts_with(mark));
+    file.is_file() && files::read_bytes(file, files::MAX_FILE_BYTES).is_ok_and(has_mark)
+}
+
+/// The account in a file that has no secret.
+fn public_account(text: &str) -> Option<AccountId> {
+    let Ok(wallet) = serde_json::from_str::<Value>(text) else { return text.trim().parse().ok() };
+    let has_secret =
+        ["privateKey", "secretSeed", "secretPhrase"].iter().any(|field| wallet[*field].is_string());
+    let stated = stated_accounts(&wallet);
+    stated.first().copied().filter(|first| !has_secret && stated.iter().all(|other| other == first))
+}
+
+/// The accounts in the public fields of a wallet file. In a sound file they are all the same.
+fn stated_accounts(wallet: &Value) -> Vec<AccountId> {
+    let of_hex = |field: &str| hex_bytes(wallet[field].as_str()?).map(AccountId);
+    let address = wallet["ss58Address"].as_str().and_then(|address| address.parse().ok());
+    [of_hex("publicKey"), of_hex("accountId"), address].into_iter().flatten().collect()
+}
+
+/// Releases of the SDK differ in which secret fields they write. Any of them will do, if it gives the stated account.
+fn key_of_wallet(wallet: &Value) -> Option<SigningKey> {
+    let bytes = |field: &str| hex::decode(wallet[field].as_str()?.trim_start_matches("0x")).ok();
+    let ed25519 = |seed| Some(SigningKey::from(Keypair::from_seed(seed)));
+    let secret = bytes("privateKey").unwrap_or_default();
+    let of_secret = [secret.first_chunk().copied().and_then(ed25519), sr25519(&secret)];
+    let of_words = || seed_of_words(wallet["secretPhrase"].as_str()?, "").ok();
+    let seed = wallet["secretSeed"].as_str().and_then(hex_bytes).or_else(of_words);
+    let of_seed =
+        seed.into_iter().flat_map(|seed| [ed25519(seed), sr25519(&Sr25519Keypair::from_seed(seed).secret())]);
+    let account = *stated_accounts(wallet).first()?;
+    of_secret.into_iter().chain(of_seed).flatten().find(|key| key.account() == account)
+}
