@@ -1,4 +1,5 @@
 # At a tag such as v0.1.0: wheels and archives as a release, and an image at ghcr.io.
+# If the tests fail on one platform, nothing is released.
 # The wheels go to PyPI only if the repository variable PUBLISH_TO_PYPI is true, and PyPI trusts this workflow.
 name: release
 on:
@@ -12,13 +13,13 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        runner: [ubuntu-24.04, ubuntu-24.04-arm, macos-14]
+        runner: [ubuntu-24.04, ubuntu-24.04-arm, macos-15]
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 120
-    # A platform whose tests fail is left out of the release, except for the one on which taonet is developed.
-    continue-on-error: ${{ matrix.runner != 'ubuntu-24.04' }}
     env:
       ROCKSDB_FROM_SOURCE: ${{ startsWith(matrix.runner, 'macos') && '1' || '' }}
+      # The oldest macOS on which the wheel installs.
+      MACOSX_DEPLOYMENT_TARGET: "14.0"
     steps:
       - uses: actions/checkout@v4
       - name: The tag names the version
