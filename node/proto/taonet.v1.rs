@@ -4311,7 +4311,7 @@ pub mod development_client {
                 .insert(GrpcMethod::new("taonet.v1.Development", "ListCheckpoints"));
             self.inner.unary(req, path, codec).await
         }
-        /// Goes back to a checkpoint, on a new branch. The node responds first and then restarts. It stays paused until a
+        /// Goes back to a checkpoint, on a new branch. The node responds when it is there. It stays paused until a
         /// client sets the production mode.
         pub async fn revert(
             &mut self,
@@ -4382,7 +4382,7 @@ pub mod development_server {
             &self,
             request: tonic::Request<super::ListCheckpointsRequest>,
         ) -> std::result::Result<tonic::Response<super::Checkpoints>, tonic::Status>;
-        /// Goes back to a checkpoint, on a new branch. The node responds first and then restarts. It stays paused until a
+        /// Goes back to a checkpoint, on a new branch. The node responds when it is there. It stays paused until a
         /// client sets the production mode.
         async fn revert(
             &self,

@@ -18,17 +18,19 @@
 
 mod clock;
 mod mining;
+mod revert;
 
 pub(crate) use mining::ControlStatus;
 
 use crate::{
     error::Error,
     proto::{self, mine_request::Until},
-    store::RocksStore,
+    store::{Revert, RocksStore},
     telemetry::{Metrics, Progress},
 };
 use clock::{Clock, Timers};
 use mining::Mining;
+use revert::Reverting;
 use std::{
     any::Any,
     mem, panic,
@@ -77,6 +79,8 @@ pub(crate) enum Request {
         progress: mpsc::Sender<proto::Mined>,
         reply: oneshot::Sender<Result<(), taonet_consensus::Error>>,
     },
+    /// Reverts to a checkpoint. After an error nothing has changed.
+    Revert { revert: Box<Revert>, reply: oneshot::Sender<Result<(), Error>> },
     /// The state tree after the last block; `None` if there is no block yet.
     StateTree { reply: oneshot::Sender<Option<CertifiedTree>> },
 }
@@ -88,26 +92,20 @@ pub(crate) struct CertifiedTree {
     pub(crate) tree: Tree,
 }
 
-/// What connects a driver with the servers, which end when it is dropped. A revert hands it to the next driver.
-pub(crate) struct Channels {
-    pub(crate) requests: mpsc::Receiver<Request>,
-    pub(crate) progress: watch::Sender<Progress>,
-}
-
 /// Yields the result of a driver, when the driver and its network have stopped.
-pub(crate) type Ended = oneshot::Receiver<Result<Channels, Error>>;
+pub(crate) type Ended = oneshot::Receiver<Result<(), Error>>;
 
 /// What a driver needs.
 pub(crate) struct Parts {
     pub(crate) replica: Config,
     pub(crate) store: RocksStore,
     pub(crate) network: Network,
-    pub(crate) channels: Channels,
+    /// The servers end when this and `progress` are dropped.
+    pub(crate) requests: mpsc::Receiver<Request>,
+    pub(crate) progress: watch::Sender<Progress>,
     pub(crate) metrics: Metrics,
     /// Whether the invariants of the economy are checked after every block.
     pub(crate) check_invariants: bool,
-    /// After a revert to a checkpoint: the transactions that were in the mempool when the checkpoint was made.
-    pub(crate) mempool: Vec<Transaction>,
     /// Signals that the replica is open.
     pub(crate) ready: oneshot::Sender<()>,
     /// Resolves when the driver must stop.
@@ -143,21 +141,16 @@ fn panic_error(reason: Box<dyn Any + Send>) -> Error {
     Error::Internal(text.unwrap_or("a panic without a message").to_owned())
 }
 
-async fn run(parts: Parts) -> Result<Channels, Error> {
-    let Parts { channels: Channels { mut requests, progress }, mempool, ready, mut stop, mut store, .. } =
-        parts;
+async fn run(parts: Parts) -> Result<(), Error> {
+    let Parts { mut requests, progress, ready, mut stop, mut store, .. } = parts;
     store.group_commits();
-    let mut out = Vec::new();
     let mut clock = Clock::new();
-    let dir = store.dir().to_owned();
-    let branch = parts.replica.network.branch;
-    let replica = Replica::open(parts.replica, store, clock.now(), &mut out)
-        .map_err(|error| Error::Corrupt { dir, detail: error.to_string() })?;
+    let (replica, out) = open_replica(&parts.replica, store, &mut clock)?;
     let mut driver = Driver {
         replica,
+        config: parts.replica,
         clock,
         network: parts.network,
-        branch,
         progress,
         metrics: parts.metrics,
         timers: Timers::default(),
@@ -165,21 +158,36 @@ async fn run(parts: Parts) -> Result<Channels, Error> {
         authorities: AuthoritySet::default(),
         last_block_ms: None,
         mining: None,
+        reverting: None,
         transactions: Vec::new(),
         verdicts: Vec::new(),
     };
     driver.check_invariants()?;
     driver.warn_of_missing_log();
-    driver.carry_out(out, Origin::Driver).await?;
-    for transaction in mempool {
-        driver.step(Incoming::Submitted(transaction), Origin::Driver).await?;
-    }
+    driver.join_branch(out).await?;
     // The receiver may be gone.
     let _ = ready.send(());
-    let ended = driver.run(&mut requests, &mut stop).await;
+    let mut ended = driver.run(&mut requests, &mut stop).await;
+    while let Some(reverting) = driver.reverting.take() {
+        driver = driver.revert(reverting).await?;
+        ended = driver.run(&mut requests, &mut stop).await;
+    }
     driver.replica.store().flush();
     driver.network.stop().await;
-    ended.map(|()| Channels { requests, progress: driver.progress })
+    ended
+}
+
+/// Opens a replica, and returns it with its first actions.
+fn open_replica(
+    config: &Config,
+    store: RocksStore,
+    clock: &mut Clock,
+) -> Result<(Replica<RocksStore>, Vec<Outgoing>), Error> {
+    let (dir, mut out) = (store.dir().to_owned(), Vec::new());
+    match Replica::open(config.clone(), store, clock.now(), &mut out) {
+        Ok(replica) => Ok((replica, out)),
+        Err(error) => Err(Error::Corrupt { dir, detail: error.to_string() }),
+    }
 }
 
 /// Returns the first violated invariant of a committed state as an error.
@@ -202,8 +210,8 @@ struct Driver {
     clock: Clock,
     replica: Replica<RocksStore>,
     network: Network,
-    /// The number of the branch that the replica is on.
-    branch: u32,
+    /// The configuration of the replica, with the branch that it is on.
+    config: Config,
     progress: watch::Sender<Progress>,
     metrics: Metrics,
     timers: Timers,
@@ -212,18 +220,21 @@ struct Driver {
     authorities: AuthoritySet,
     last_block_ms: Option<u64>,
     mining: Option<Mining>,
+    /// A revert that must be carried out before the next step.
+    reverting: Option<Reverting>,
     /// The contents of the next [`Command::Batch`].
     transactions: Vec<Transaction>,
     verdicts: Vec<(NodeId, Option<GossipId>, Acceptance)>,
 }
 
 impl Driver {
+    /// Runs until the driver must stop or revert.
     async fn run(
         &mut self,
         requests: &mut mpsc::Receiver<Request>,
         stop: &mut oneshot::Receiver<()>,
     ) -> Result<(), Error> {
-        loop {
+        while self.reverting.is_none() {
             let timer = self.timers.due(self.clock.now());
             let mut is_busy = timer.is_some() || self.may_mine();
             match timer {
@@ -242,7 +253,10 @@ impl Driver {
             if is_busy {
                 match stop.try_recv() {
                     Err(oneshot::error::TryRecvError::Empty) => continue,
-                    _ => return Ok(()),
+                    _ => {
+                        self.reverting = None;
+                        return Ok(());
+                    }
                 }
             }
             self.send_batch().await;
@@ -258,6 +272,7 @@ impl Driver {
                 () = tokio::time::sleep(pause) => {}
             }
         }
+        Ok(())
     }
 
     /// Warns if this node is an authority that may not vote yet. An authority without a write-ahead log does not vote
@@ -292,6 +307,7 @@ impl Driver {
                 tracing::warn!("refused the peer {node}: it belongs to the network {network}");
                 Ok(())
             }
+            Event::Branch => Ok(()),
         }
     }
 
@@ -304,6 +320,7 @@ impl Driver {
             Request::Submit { transaction, reply } => {
                 self.step(Incoming::Submitted(*transaction), Origin::Client(reply)).await?;
             }
+            Request::Revert { revert, reply } => self.prepare_revert(*revert, reply),
             Request::StateTree { reply } => {
                 let header = self.replica.certified_head();
                 let tree = |header| CertifiedTree { header, tree: self.replica.tree().clone() };

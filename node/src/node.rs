@@ -15,8 +15,8 @@ use crate::{
 };
 use futures::future::OptionFuture;
 use prometheus_client::registry::Registry;
-use std::{net::SocketAddr, pin::pin, sync::Arc};
-use taonet_chain::{Network, Transaction};
+use std::{net::SocketAddr, sync::Arc};
+use taonet_chain::Network;
 use taonet_consensus::{Config as ReplicaConfig, Control, Production, Store};
 use taonet_p2p::Address;
 use tokio::{
@@ -33,9 +33,6 @@ pub struct Handle {
     access: (String, Access),
     peer_addresses: Vec<Address>,
     driving: Driving,
-    shared: Shared,
-    /// Requests of a developer to revert to a checkpoint.
-    reverts: mpsc::Receiver<Revert>,
     server: JoinHandle<()>,
     /// The addresses of the Substrate endpoint.
     pub(crate) substrate: Vec<SocketAddr>,
@@ -47,7 +44,7 @@ struct Driving {
     ended: driver::Ended,
 }
 
-/// What the servers use. It outlives a revert, so that clients keep their connections.
+/// What the servers use.
 #[derive(Clone)]
 struct Shared {
     context: Arc<Context>,
@@ -62,8 +59,7 @@ pub async fn spawn(config: Config) -> Result<Handle, Error> {
     start(config, None).await
 }
 
-/// Runs a node until `stop` resolves. When a developer reverts the network to a checkpoint, the node continues from
-/// that checkpoint. `runtime` computes the answers of the Substrate endpoint.
+/// Runs a node until `stop` resolves. `runtime` computes the answers of the Substrate endpoint.
 pub async fn run(
     config: Config,
     runtime: &'static dyn Runtime,
@@ -78,42 +74,27 @@ pub(crate) async fn run_with(
     options: &Options,
     stop: impl Future<Output = ()>,
 ) -> Result<(), Error> {
-    let mut stop = pin!(stop);
-    let mut node = start(config.clone(), Some(options)).await?;
+    let mut node = start(config, Some(options)).await?;
     node.substrate.iter().for_each(|address| tracing::info!("the Substrate endpoint is on {address}"));
-    loop {
-        let revert = tokio::select! {
-            () = &mut stop => {
-                tracing::info!("stopping");
-                return node.stop().await;
-            }
-            error = end_reason(&mut node.driving.ended) => return Err(error),
-            Some(revert) = node.reverts.recv() => revert,
-        };
-        tracing::info!("reverting to the checkpoint {}, as branch {}", revert.name, revert.branch);
-        node.driving = begin_branch(&config, node.driving, &node.shared, &revert).await?;
+    tokio::select! {
+        () = stop => tracing::info!("stopping"),
+        error = end_reason(&mut node.driving.ended) => return Err(error),
     }
+    node.stop().await
 }
 
-/// Replaces the database with that of a checkpoint. The driver and the connections to peers start again, because their
-/// messages name the branch. Meanwhile the requests of clients wait.
-async fn begin_branch(
-    config: &Config,
-    old: Driving,
-    shared: &Shared,
-    revert: &Revert,
-) -> Result<Driving, Error> {
-    let _reads = shared.reader.close().await;
-    let channels = old.stop().await?;
-    let mempool = Checkpoints::of(&config.dir).restore(&config.database(), revert)?;
-    let store = open_store(config)?;
-    let (peers, branch) = join_branch(config, &store).await?;
-    shared.reader.open(store.reader());
+/// Lets the driver revert to a checkpoint, and tells the servers. Meanwhile the reads of clients wait, so that no
+/// answer mixes two branches.
+async fn begin_branch(shared: &Shared, revert: Revert) -> Result<(), ApiError> {
+    shared.context.check_new_branch(revert.branch)?;
+    let branch = Branch { number: revert.branch, first_height: revert.checkpoint.head.height };
+    let _reads = shared.reader.pause().await;
+    let request = |reply| driver::Request::Revert { revert: Box::new(revert), reply };
+    shared.context.ask(request).await?.map_err(|error| rpc::broken_checkpoint(&error))?;
     shared.history.clear();
     shared.filters.restart(branch.first_height);
-    channels.progress.send_replace(Progress { height: branch.first_height, ..Progress::default() });
     shared.context.branch.send_replace(branch);
-    drive(config, &shared.context, (store, peers), channels, mempool).await
+    Ok(())
 }
 
 /// Returns a future that resolves when the process receives SIGTERM or SIGINT.
@@ -134,45 +115,48 @@ pub(crate) async fn start(mut config: Config, options: Option<&Options>) -> Resu
     config.settings.rpc.address = address;
     let access = config.settings.api_access(&config.dir)?;
     let store = open_store(&config)?;
-    let (peers, branch) = join_branch(&config, &store).await?;
+    let branch = Branch { number: store.branch()?, first_height: store.head().height };
+    let (genesis_hash, mut registry) = (config.genesis.hash(), Registry::default());
+    // Peers connect whatever their branch is. The driver tells the network which branch it is on.
+    let peers = join_peers(&config, Network { genesis: genesis_hash, branch: 0 }, &mut registry).await?;
     let peer_addresses = peers.listening.clone();
 
     let (requests, received_requests) = mpsc::channel(MAX_WAITING_REQUESTS);
     let (published, progress) = watch::channel(Progress::default());
-    let (revert, reverts) = mpsc::channel(1);
+    let (revert, mut reverts) = mpsc::channel::<(_, oneshot::Sender<_>)>(1);
     let context = Arc::new(Context {
         name: config.settings.name.clone(),
         node: config.key.account(),
         genesis: config.genesis.clone(),
-        genesis_hash: config.genesis.hash(),
+        genesis_hash,
         branch: watch::Sender::new(branch),
+        metrics: Metrics::new(registry),
+        peers: peers.peers.clone(),
+        links: peers.links.clone(),
         requests,
         checkpoints: Checkpoints::of(&config.dir),
         reverts: revert,
         progress,
     });
     let reader = Arc::new(StateReader::new(store.reader()));
-    let channels = driver::Channels { requests: received_requests, progress: published };
-    let driving = drive(&config, &context, (store, peers), channels, Vec::new()).await?;
+    let driving = drive(&config, &context, (store, peers), (received_requests, published)).await?;
     tracing::info!("node {} serves clients on {address}", context.name);
     let shared = Shared { context, reader, history: Arc::default(), filters: Arc::default() };
-    let server = tokio::spawn(serve(ports, shared.clone(), peer_addresses.clone()));
-    Ok(Handle { address, access, peer_addresses, driving, shared, reverts, server, substrate })
-}
-
-/// Connects to the peers that are on the branch of the store.
-async fn join_branch(config: &Config, store: &RocksStore) -> Result<(taonet_p2p::Network, Branch), Error> {
-    let (number, mut registry) = (store.branch()?, Registry::default());
-    let peers =
-        join_peers(config, Network { genesis: config.genesis.hash(), branch: number }, &mut registry).await?;
-    let branch = Branch {
-        number,
-        first_height: store.head().height,
-        metrics: Metrics::new(registry),
-        peers: peers.peers.clone(),
-        links: peers.links.clone(),
+    let serving = serve(ports, shared.clone(), peer_addresses.clone());
+    // Reverts are carried out here, one by one, so that a client that disconnects cannot interrupt one.
+    let reverting = async move {
+        while let Some((revert, reply)) = reverts.recv().await {
+            // The client may have disconnected.
+            let _ = reply.send(begin_branch(&shared, revert).await);
+        }
     };
-    Ok((peers, branch))
+    let server = tokio::spawn(async move {
+        tokio::select! {
+            () = serving => {}
+            () = reverting => {}
+        }
+    });
+    Ok(Handle { address, access, peer_addresses, driving, server, substrate })
 }
 
 /// Starts a driver, and waits until its replica is open.
@@ -180,8 +164,7 @@ async fn drive(
     config: &Config,
     context: &Context,
     (store, network): (RocksStore, taonet_p2p::Network),
-    channels: driver::Channels,
-    mempool: Vec<Transaction>,
+    (requests, progress): (mpsc::Receiver<driver::Request>, watch::Sender<Progress>),
 ) -> Result<Driving, Error> {
     let is_new = take_never_signed(&config.dir).map_err(|error| {
         let remedy = "make the node's directory writable for this user";
@@ -196,15 +179,14 @@ async fn drive(
         chunk_bytes: config.settings.storage.chunk_mib.saturating_mul(1 << 20),
     };
     let ((stop, stopping), (opened, ready)) = (oneshot::channel(), oneshot::channel());
-    let metrics = context.branch.borrow().metrics.clone();
     let mut ended = driver::spawn(driver::Parts {
         replica,
         store,
         network,
-        channels,
-        metrics,
+        requests,
+        progress,
+        metrics: context.metrics.clone(),
         check_invariants: config.settings.check_invariants,
-        mempool,
         ready: opened,
         stop: stopping,
     })?;
@@ -315,7 +297,7 @@ async fn join_peers(
 }
 
 impl Driving {
-    async fn stop(self) -> Result<driver::Channels, Error> {
+    async fn stop(self) -> Result<(), Error> {
         // The driver may have ended already.
         let _ = self.stop.send(());
         self.ended.await.unwrap_or_else(|_| Err(Error::Internal("the driver ended without a result".into())))
@@ -344,7 +326,7 @@ impl Handle {
     /// # Errors
     /// If the node had already failed, returns the error that stopped it.
     pub async fn stop(self) -> Result<(), Error> {
-        let result = self.driving.stop().await.map(drop);
+        let result = self.driving.stop().await;
         let _ = self.server.await;
         result
     }

@@ -18,7 +18,7 @@
 //! - IHAVE is neither sent nor answered. With scoring disabled, the library would keep every id that it requests in
 //!   memory forever. Lost votes are sent again when a peer's `Status` message shows that the peer lacks them.
 
-use crate::{Error, codec::Names, config::*, metrics::Violation};
+use crate::{Error, branch::PREFIX_BYTES, codec::Names, config::*, metrics::Violation};
 use libp2p::{
     Multiaddr, PeerId,
     core::{Endpoint, transport::PortUse},
@@ -99,9 +99,9 @@ impl Gossip {
     /// field `key` as padding. Gossip would forward the padding, and the next node would refuse the frame.
     fn is_well_formed(&self, message: &RawMessage) -> bool {
         // In anonymous mode, the library itself refuses a source, sequence number or signature, but not a key. The data
-        // may be one byte longer than `GOSSIP_BYTES`, because it begins with a one-byte tag.
+        // may be longer than `GOSSIP_BYTES`, because it begins with its branch and a one-byte tag.
         message.key.is_none()
-            && message.data.len() <= GOSSIP_BYTES + 1
+            && message.data.len() <= PREFIX_BYTES + 1 + GOSSIP_BYTES
             && self.topics.contains(&message.topic)
     }
 
@@ -225,7 +225,8 @@ mod tests {
             })
         };
         let ours = &gossip.topics[0];
-        assert!(keeps(ours, GOSSIP_BYTES + 1, None) && !keeps(ours, GOSSIP_BYTES + 2, None));
+        let longest = PREFIX_BYTES + 1 + GOSSIP_BYTES;
+        assert!(keeps(ours, longest, None) && !keeps(ours, longest + 1, None));
         assert!(!keeps(&TopicHash::from_raw("other"), 1, None) && !keeps(ours, 1, Some(vec![0])));
     }
 

@@ -12,9 +12,9 @@
 //! ```
 //!
 //! Rules:
-//! 1. **One network.** Every protocol name contains the genesis hash and the branch number (which changes when a
-//!    development network is reverted). A peer of another network is refused with a reason. There is no local discovery
-//!    (mDNS), because two networks on one computer must never connect.
+//! 1. **One network.** Every protocol name contains the genesis hash. A peer of another network is refused with a
+//!    reason. There is no local discovery (mDNS), because two networks on one computer must never connect. When a
+//!    development network is reverted, its messages name their branch (`branch.rs`).
 //! 2. **Broadcasts** travel by anonymous gossip. A node forwards a message only after its replica (the consensus state
 //!    machine) has validated it. A message above 256 KiB is only announced. Each node fetches the message (the *body*)
 //!    from the announcing peer, so a body crosses each connection at most once. The node forwards the announcement
@@ -36,6 +36,7 @@
 mod address;
 mod admission;
 mod batch;
+mod branch;
 mod codec;
 mod config;
 mod dialer;

@@ -98,7 +98,10 @@ impl SwarmLoop {
         match event {
             gossipsub::Event::Message { propagation_source: peer, message_id: id, message } => {
                 self.admit(peer);
-                match codec::read_payload(&message.data) {
+                let Some(payload) = self.of_our_branch(peer, &message.data) else {
+                    return self.report(&id, &peer, MessageAcceptance::Ignore);
+                };
+                match codec::read_payload(payload) {
                     Ok(Payload::Inline(inline)) => {
                         self.deliver(peer, *inline, message.data.len(), Some((id, message.topic)));
                     }
@@ -224,7 +227,8 @@ impl SwarmLoop {
                 Response::Received
             }
             Request::Message(bytes) => {
-                match codec::read_message(&bytes) {
+                let Some(bytes) = self.of_our_branch(peer, &bytes) else { return Response::Received };
+                match codec::read_message(bytes) {
                     // Transactions must come by gossip. A directly sent transaction would not be forwarded, so it could
                     // sit in this node's mempool without ever reaching a proposer.
                     Ok(Message::Transaction(_)) => self.add_violation(peer, Violation::WrongTopic),

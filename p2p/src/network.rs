@@ -121,6 +121,7 @@ async fn start(
     let mut swarm_loop = SwarmLoop {
         swarm: Swarm::new(transport, behaviour, key.public().to_peer_id(), swarm_config),
         names,
+        branch: 0,
         commands: receiver,
         events: sender,
         connected,

@@ -43,6 +43,9 @@ pub enum Event {
     Received { from: NodeId, message: Message, id: Option<GossipId> },
     /// A peer of another network was refused. `network` is the name that the peer reported, escaped and shortened.
     Refused { node: NodeId, network: String },
+    /// The network is on the branch that the node named. Earlier events that were still waiting are lost, and earlier
+    /// messages need no verdict.
+    Branch,
 }
 
 /// The id of a message that came by gossip. The transactions of a batch share one id, so the node must report their
@@ -204,6 +207,12 @@ impl EventSender {
         drop(queue);
         self.0.filled.notify_one();
         true
+    }
+
+    /// Drops all waiting events.
+    pub(crate) fn clear(&self) {
+        let mut queue = self.0.queue();
+        *queue = Queue { closed: queue.closed, ..Queue::default() };
     }
 
     /// Lets the next sync message from this peer into the lane, even if the lane is full (rule 5).

@@ -68,6 +68,8 @@ pub enum Command {
     Dial(Address),
     /// Close all connections to a node. A configured peer is dialed again.
     Disconnect(NodeId),
+    /// Exchange messages only with the nodes on this branch from now on. [`Event::Branch`] confirms it.
+    Branch(u32),
 }
 
 /// All protocols of a node.
@@ -127,6 +129,8 @@ pub(crate) struct Pending {
 pub(crate) struct SwarmLoop {
     pub(crate) swarm: Swarm<Behaviour>,
     pub(crate) names: Names,
+    /// The branch of the last [`Command::Branch`].
+    pub(crate) branch: u32,
     pub(crate) commands: mpsc::Receiver<Command>,
     pub(crate) events: EventSender,
     pub(crate) connected: watch::Sender<Vec<NodeId>>,
@@ -208,6 +212,7 @@ impl SwarmLoop {
                 self.throttle.set_authorities(&peers);
                 self.swarm.behaviour_mut().admission.authorities = peers;
             }
+            Command::Branch(branch) => self.begin_branch(branch),
             Command::Dial(address) => self.add_target(address),
             Command::Disconnect(node) => {
                 if let Some(peer) = peer_id(&node) {
@@ -249,6 +254,7 @@ impl SwarmLoop {
     }
 
     pub(crate) fn publish(&mut self, topic: TopicHash, payload: Vec<u8>) {
+        let payload = self.with_branch(payload);
         match self.swarm.behaviour_mut().gossip.inner.publish(topic, payload) {
             // `Duplicate` is not a failure: the message is already spreading through the network.
             Ok(_) | Err(PublishError::Duplicate) => {}
@@ -280,7 +286,8 @@ impl SwarmLoop {
             self.events.expect_response(*to);
         }
         let pending = Pending { peer, bytes: bytes.len(), fetch: None };
-        let request = self.swarm.behaviour_mut().direct.send_request(&peer, Ok(Request::Message(bytes)));
+        let request = Ok(Request::Message(self.with_branch(bytes)));
+        let request = self.swarm.behaviour_mut().direct.send_request(&peer, request);
         self.pending.insert(request, pending);
     }
 

@@ -15,7 +15,7 @@ use crate::{
 };
 use std::{
     collections::BTreeMap,
-    sync::Arc,
+    sync::{Arc, LazyLock},
     time::{Duration, Instant},
 };
 use taonet_chain::{
@@ -46,13 +46,14 @@ const STALL_TIME: Duration = Duration::from_secs(5);
 /// The number of development keys for authorities. Each key is derived from the index of its authority.
 const NUMBERED_AUTHORITIES: u16 = 128;
 
-/// The publicly known keys. Every authority of a development network uses one of these keys.
-fn development_keys() -> Vec<DevKey> {
+/// The publicly known keys. Every authority of a development network uses one of these keys. Deriving them takes as
+/// long as mining dozens of blocks.
+static DEVELOPMENT_KEYS: LazyLock<Vec<DevKey>> = LazyLock::new(|| {
     let numbered = (0..NUMBERED_AUTHORITIES).map(DevOptions::authority_uri);
     let neurons = DEV_VALIDATORS.iter().map(|(uri, ..)| *uri).chain(DEV_MINERS.iter().map(|(uri, _)| *uri));
     let named = DEV_ACCOUNTS.into_iter().chain(neurons).map(str::to_owned);
     numbered.chain(named).filter_map(|uri| DevKey::new(&uri)).collect()
-}
+});
 
 /// The state of block production on a development network.
 #[derive(Clone, Debug)]
@@ -77,7 +78,8 @@ impl Driver {
         let head = self.replica.head().clone();
         let started = if agreement.step() == Step::Waiting { head.height } else { agreement.height() };
         let highest = self.replica.peer_heights().map(|(_, height)| height).max().unwrap_or(0);
-        ControlStatus { control, clock_ms: control.clock(now), head, started, highest, branch: self.branch }
+        let branch = self.config.network.branch;
+        ControlStatus { control, clock_ms: control.clock(now), head, started, highest, branch }
     }
 
     pub(super) fn start_mining(
@@ -89,7 +91,7 @@ impl Driver {
         let mining = Mining::new(until, validators, progress, self.replica.store());
         let allowed = match self.mining {
             Some(_) => Err(taonet_consensus::Error::InProgress),
-            None => self.replica.check_mining(&mining.keys),
+            None => self.replica.check_mining(&DEVELOPMENT_KEYS),
         };
         if allowed.is_ok() {
             self.mining = Some(mining);
@@ -110,7 +112,7 @@ impl Driver {
     pub(super) async fn mine(&mut self) -> Result<(), Error> {
         let Some(mut mining) = self.mining.take() else { return Ok(()) };
         let mut out = Vec::new();
-        let mined = self.replica.mine(self.clock.now(), &mining.keys, &mut out);
+        let mined = self.replica.mine(self.clock.now(), &DEVELOPMENT_KEYS, &mut out);
         let committed = out.iter().find_map(|outgoing| match outgoing {
             Outgoing::Committed(committed) => Some(Arc::clone(committed)),
             _ => None,
@@ -188,7 +190,6 @@ impl Followers {
 
 /// Mining in progress.
 pub(super) struct Mining {
-    keys: Vec<DevKey>,
     until: Until,
     validators: Vec<AccountId>,
     /// The block emission at the start of mining. `Until::Halving` is reached when the emission falls below this value.
@@ -208,8 +209,8 @@ impl Mining {
         state: &dyn StateRead,
     ) -> Mining {
         let emission = issuance(state).block_emission;
-        let (keys, reported, followers) = (development_keys(), Instant::now(), Followers::default());
-        Mining { keys, until, validators, emission, blocks: 0, epochs: 0, client, reported, followers }
+        let (reported, followers) = (Instant::now(), Followers::default());
+        Mining { until, validators, emission, blocks: 0, epochs: 0, client, reported, followers }
     }
 
     /// Counts a mined block, and sometimes reports to the client; a slow client misses some reports.

@@ -54,25 +54,25 @@ pub(crate) struct Context {
     pub(crate) genesis: Genesis,
     pub(crate) genesis_hash: Hash,
     pub(crate) branch: watch::Sender<Branch>,
-    /// Requests to the driver.
-    pub(crate) requests: mpsc::Sender<driver::Request>,
-    pub(crate) checkpoints: Checkpoints,
-    /// Requests to revert to a checkpoint.
-    pub(crate) reverts: mpsc::Sender<Revert>,
-    /// The progress that the driver publishes. The channel closes when the driver ends.
-    pub(crate) progress: watch::Receiver<Progress>,
-}
-
-/// The parts that a revert to a checkpoint replaces.
-pub(crate) struct Branch {
-    pub(crate) number: u32,
-    /// The height of the last block when the node began on this branch.
-    pub(crate) first_height: u64,
     pub(crate) metrics: Metrics,
     /// The connected peers.
     pub(crate) peers: watch::Receiver<Vec<NodeId>>,
     /// The link faults of this node.
     pub(crate) links: FaultControl,
+    /// Requests to the driver.
+    pub(crate) requests: mpsc::Sender<driver::Request>,
+    pub(crate) checkpoints: Checkpoints,
+    /// Requests to revert to a checkpoint, each with the channel for its result.
+    pub(crate) reverts: mpsc::Sender<(Revert, oneshot::Sender<Result<(), ApiError>>)>,
+    /// The progress that the driver publishes. The channel closes when the driver ends.
+    pub(crate) progress: watch::Receiver<Progress>,
+}
+
+/// The branch of the chain that the node is on. Each revert to a checkpoint begins a new one.
+pub(crate) struct Branch {
+    pub(crate) number: u32,
+    /// The height of the last block when the node began on this branch.
+    pub(crate) first_height: u64,
 }
 
 impl Context {
@@ -83,7 +83,7 @@ impl Context {
 
     /// The connected peers.
     pub(crate) fn peers(&self) -> Vec<NodeId> {
-        self.branch.borrow().peers.borrow().clone()
+        self.peers.borrow().clone()
     }
 
     /// Sends a request to the driver and waits for the answer.
@@ -253,17 +253,15 @@ impl StateReader {
         })
     }
 
-    /// Waits for the running reads, and lets go of the database. Later reads wait while the result is kept. Then they
-    /// fail, unless [`StateReader::open`] was called.
-    pub(crate) async fn close(&self) -> Option<SemaphorePermit<'_>> {
-        let all = self.running.acquire_many(CONCURRENT_READS as u32).await.ok();
-        locked(&self.reader).take();
-        all
+    /// Waits for the running reads. Later reads wait while the result is kept.
+    pub(crate) async fn pause(&self) -> Option<SemaphorePermit<'_>> {
+        self.running.acquire_many(CONCURRENT_READS as u32).await.ok()
     }
 
-    /// Reads from another database from now on.
-    pub(crate) fn open(&self, reader: Reader) {
-        *locked(&self.reader) = Some(reader);
+    /// Waits for the running reads, and lets go of the database. Later reads fail.
+    pub(crate) async fn close(&self) {
+        let _reads = self.pause().await;
+        locked(&self.reader).take();
     }
 
     /// Counts a stream until the permit is dropped.
@@ -353,13 +351,10 @@ pub(crate) fn without_driver() -> (tempfile::TempDir, Arc<Context>, Arc<StateRea
         node: Default::default(),
         genesis_hash: genesis.hash(),
         genesis,
-        branch: watch::Sender::new(Branch {
-            number: 0,
-            first_height: 0,
-            metrics: Metrics::new(Default::default()),
-            peers: watch::channel(Vec::new()).1,
-            links: FaultControl::new(Default::default()).expect("no faults"),
-        }),
+        branch: watch::Sender::new(Branch { number: 0, first_height: 0 }),
+        metrics: Metrics::new(Default::default()),
+        peers: watch::channel(Vec::new()).1,
+        links: FaultControl::new(Default::default()).expect("no faults"),
         requests: mpsc::channel(1).0,
         checkpoints: Checkpoints::of(folder.path()),
         reverts: mpsc::channel(1).0,

@@ -9,7 +9,7 @@
 
 use super::{
     blocks::Answers,
-    context::{Service, grpc_service},
+    context::{Context, Service, grpc_service},
     convert,
 };
 use crate::{
@@ -21,7 +21,10 @@ use crate::{
 };
 use taonet_chain::{Code, ledger::subnets};
 use taonet_consensus::{Error, Production};
-use tokio::sync::mpsc;
+use tokio::{
+    sync::{mpsc, oneshot},
+    task::spawn_blocking,
+};
 use tokio_stream::{StreamExt, wrappers::ReceiverStream};
 
 /// How many progress reports are buffered for a slow client during mining. Further reports are dropped, except the
@@ -148,24 +151,45 @@ impl Service {
     async fn revert_to(&self, request: proto::RevertRequest) -> Result<(), ApiError> {
         self.check_development()?;
         let proto::RevertRequest { name, branch, offset_ms, dry_run } = request;
-        if !is_valid_name(&name) || self.context.checkpoints.read(&name).is_none() {
+        let checkpoints = self.context.checkpoints.clone();
+        let Some(info) = is_valid_name(&name).then(|| checkpoints.read(&name)).flatten() else {
             let remedy = "List the checkpoints with `taonet dev checkpoints`.";
             return Err(ApiError::not_found(format!("there is no checkpoint `{}`", quoted(&name)), remedy));
-        }
-        let present = self.context.network().branch;
-        if branch <= present {
-            let sentence = format!("branch {branch} is not new: this node is on branch {present}");
-            return Err(ApiError::invalid(sentence, "Choose a number higher than every node's branch."));
-        }
+        };
+        self.context.check_new_branch(branch)?;
+        let opened =
+            spawn_blocking(move || checkpoints.open(info)).await.map_err(|_| ApiError::stopping())?;
+        let checkpoint = opened.map_err(|error| broken_checkpoint(&error))?;
         if dry_run {
-            let checkpoints = self.context.checkpoints.clone();
-            let checked = tokio::task::spawn_blocking(move || checkpoints.check(&name)).await;
-            let remedy = "Revert to another checkpoint; `taonet dev checkpoints` lists them.";
-            let broken = |error| ApiError::new(Code::Internal, "BrokenCheckpoint", error, remedy);
-            return checked.map_err(|_| ApiError::stopping())?.map_err(broken);
+            return Ok(());
         }
-        self.context.reverts.try_send(Revert { name, branch, offset_ms }).map_err(|_| ApiError::stopping())
+        tracing::info!("reverting to the checkpoint {name}, as branch {branch}");
+        let (reply, result) = oneshot::channel();
+        let request = (Revert { checkpoint, branch, offset_ms }, reply);
+        self.context.reverts.send(request).await.map_err(|_| ApiError::stopping())?;
+        result.await.map_err(|_| ApiError::stopping())?
     }
+}
+
+impl Context {
+    /// Checks that a revert may begin the branch with this number.
+    pub(crate) fn check_new_branch(&self, branch: u32) -> Result<(), ApiError> {
+        let present = self.network().branch;
+        if branch > present {
+            return Ok(());
+        }
+        let sentence = format!("branch {branch} is not new: this node is on branch {present}");
+        Err(ApiError::invalid(sentence, "Choose a number higher than every node's branch."))
+    }
+}
+
+/// The error of a revert that has changed nothing.
+pub(crate) fn broken_checkpoint(error: &crate::Error) -> ApiError {
+    let remedy = match error {
+        crate::Error::NoSpace { .. } => "Free some space on the disk, and revert again.",
+        _ => "Revert to another checkpoint; `taonet dev checkpoints` lists them.",
+    };
+    ApiError::new(Code::Internal, "BrokenCheckpoint", error, remedy)
 }
 
 fn control(status: &ControlStatus) -> proto::Control {
@@ -227,12 +251,12 @@ grpc_service! {
 
     async fn get_links(service, _: GetLinksRequest) -> proto::LinkConditions {
         service.check_links()?;
-        Ok(to_proto(&service.context.branch.borrow().links.get()))
+        Ok(to_proto(&service.context.links.get()))
     }
 
     async fn set_links(service, request: LinkConditions) -> proto::LinkConditions {
         service.check_links()?;
-        let links = service.context.branch.borrow().links.clone();
+        let links = &service.context.links;
         let invalid = |error| ApiError::invalid(error, "Keep the values within the limits in links.proto.");
         links.set(from_proto(&request)?).map_err(invalid)?;
         tracing::info!("{} links have faults now, as a client requested", request.links.len());

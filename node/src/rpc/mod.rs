@@ -24,6 +24,7 @@ pub(crate) use blocks::StoredBlock;
 pub(crate) use context::{AddressQueues, Branch, Context, StateReader};
 pub(crate) use convert::HEIGHT_HEADER;
 pub use convert::arguments;
+pub(crate) use development::broken_checkpoint;
 pub(crate) use guard::{Guard, SCHEME, is_json};
 pub(crate) use history::History;
 pub(crate) use server::serve as serve_router;
@@ -108,10 +109,7 @@ async fn router(service: Service, root: MethodRouter) -> Router {
     }
     grpc.into_axum_router()
         .layer(map_response(with_detail))
-        .route(
-            "/metrics",
-            get(async move || ([(CONTENT_TYPE, OPEN_METRICS)], context.branch.borrow().metrics.page())),
-        )
+        .route("/metrics", get(async move || ([(CONTENT_TYPE, OPEN_METRICS)], context.metrics.page())))
         .route("/", root)
 }
 

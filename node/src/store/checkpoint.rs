@@ -7,29 +7,28 @@
 //!
 //! Rules:
 //! 1. A checkpoint is written under a temporary name and then renamed, so an incomplete checkpoint is never visible.
-//! 2. A revert does not change the checkpoint. The revert copies the checkpoint's database and starts a new *branch* of
-//!    the chain in the copy. The copy's consensus log is cleared, because its votes belong to the old branch. Finally,
-//!    the copy replaces the node's database atomically, so that a power failure leaves either the old or the new
-//!    database intact.
+//! 2. A checkpoint that is being replaced is first renamed to `NAME.old`. It counts until `NAME` exists again, so a
+//!    crash leaves either the old or the new checkpoint.
+//! 3. The database of a checkpoint is never written to. [`super::revert`] reads it.
 
 use super::{
-    columns::{Column, Database, classify, encode, meta},
+    columns::{Column, Database, FORMAT, classify, encode, meta},
     format2,
-    open::{lock, open_files, remove, stored_format, with_suffix},
+    open::{open_to_read, remove, with_suffix},
     reader::View,
 };
 use crate::Error;
 use borsh::{BorshDeserialize, BorshSerialize};
-use rocksdb::{WriteBatch, checkpoint::Checkpoint};
-use rustix::fs::{CWD, RenameFlags, renameat_with};
+use rocksdb::checkpoint::Checkpoint;
 use std::{
+    collections::BTreeSet,
     fs::{self, File},
     io,
     path::{Path, PathBuf},
     sync::Arc,
 };
 use taonet_chain::{Head, Transaction};
-use taonet_consensus::{Control, Production, Time, WalEntry};
+use taonet_consensus::Time;
 
 /// The maximum number of checkpoints of one node; each may be as large as the database.
 pub(crate) const MAX_CHECKPOINTS: usize = 64;
@@ -37,6 +36,11 @@ pub(crate) const MAX_CHECKPOINTS: usize = 64;
 const MAX_NAME: usize = 40;
 /// The folder of checkpoints in a node's directory.
 const FOLDER: &str = "checkpoints";
+/// What the folder of a checkpoint gets while it is replaced (rule 2).
+const OLD: &str = ".old";
+/// RocksDB's own log is copied into a checkpoint if it has at most this many bytes. A longer log is written to tables
+/// instead, which takes longer once, but saves every revert from replaying it.
+const COPIED_LOG_BYTES: u64 = 512 << 10;
 
 /// The data that a checkpoint stores in addition to the database.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
@@ -51,15 +55,13 @@ pub(crate) struct CheckpointInfo {
     pub(crate) transactions: Vec<Transaction>,
 }
 
-/// A revert to a checkpoint.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Revert {
-    /// The name of the checkpoint.
-    pub(crate) name: String,
-    /// The number of the new branch.
-    pub(crate) branch: u32,
-    /// The offset of the node's clock from real time after the revert.
-    pub(crate) offset_ms: i64,
+/// A checkpoint that is open for reading.
+pub(crate) struct Saved {
+    pub(super) database: Database,
+    /// The last block, as the database has it.
+    pub(crate) head: Head,
+    /// The mempool.
+    pub(crate) transactions: Vec<Transaction>,
 }
 
 /// The checkpoints in a node's directory.
@@ -82,99 +84,76 @@ impl Checkpoints {
     pub(crate) fn list(&self) -> Vec<CheckpointInfo> {
         let Ok(entries) = fs::read_dir(&self.0) else { return Vec::new() };
         let names = entries.flatten().filter_map(|entry| entry.file_name().into_string().ok());
-        let mut all: Vec<CheckpointInfo> =
-            names.filter(|name| is_valid_name(name)).filter_map(|name| self.read(&name)).collect();
-        all.sort_by(|a, b| a.name.cmp(&b.name));
-        all
+        let names: BTreeSet<String> = names.map(|name| name.trim_end_matches(OLD).to_owned()).collect();
+        names.iter().filter(|name| is_valid_name(name)).filter_map(|name| self.read(name)).collect()
+    }
+
+    /// The folder that counts for a name (rule 2).
+    fn folder(&self, name: &str) -> PathBuf {
+        let dir = self.0.join(name);
+        if dir.exists() { dir } else { with_suffix(&dir, OLD) }
     }
 
     /// Looks up a checkpoint by name.
     pub(crate) fn read(&self, name: &str) -> Option<CheckpointInfo> {
-        let bytes = fs::read(Some(self.0.join(name).join("about")).filter(|file| file.is_file())?).ok()?;
+        let bytes = fs::read(Some(self.folder(name).join("about")).filter(|file| file.is_file())?).ok()?;
         CheckpointInfo::try_from_slice(&bytes).or_else(|_| format2::checkpoint_info(&bytes)).ok()
     }
 
     /// Saves the current database as a checkpoint. An existing checkpoint with the same name is replaced.
     pub(crate) fn make(&self, view: &View<'_>, info: &CheckpointInfo) -> Result<(), Error> {
         let dir = self.0.join(&info.name);
-        let unfinished = self.0.join(format!(".{}", info.name));
+        let (unfinished, old) = (self.0.join(format!(".{}", info.name)), with_suffix(&dir, OLD));
+        let io = |error: io::Error| Error::storage(&dir, error);
         remove(&unfinished)?;
-        fs::create_dir_all(&unfinished).map_err(|error| Error::storage(&unfinished, error))?;
+        fs::create_dir_all(&unfinished).map_err(io)?;
         let database = view.database();
+        // RocksDB only distinguishes 0, which writes the log to tables, from other sizes.
+        let log_size = if log_bytes(&database.dir).map_err(io)? > COPIED_LOG_BYTES { 0 } else { u64::MAX };
         Checkpoint::new(&database.db)
-            .and_then(|checkpoint| checkpoint.create_checkpoint(unfinished.join("db")))
+            .and_then(|checkpoint| {
+                checkpoint.create_checkpoint_with_log_size(unfinished.join("db"), log_size)
+            })
             .map_err(|error| classify(&unfinished, &error))?;
-        fs::write(unfinished.join("about"), encode(info))
-            .map_err(|error| Error::storage(&unfinished, error))?;
-        // Swap the directories atomically, so that `dir` holds a complete checkpoint even if the node crashes.
-        let flags = if dir.exists() { RenameFlags::EXCHANGE } else { RenameFlags::empty() };
-        renameat_with(CWD, &unfinished, CWD, &dir, flags).map_err(|error| Error::storage(&dir, error))?;
-        remove(&unfinished)
-    }
-
-    /// Checks that the database of a checkpoint can be opened. The check uses a copy, because opening a database
-    /// modifies its files.
-    pub(crate) fn check(&self, name: &str) -> Result<(), Error> {
-        let copied = self.0.join(format!(".{name}"));
-        remove(&copied)?;
-        let dir = self.0.join(name).join("db");
-        let opened = copy(&dir, &copied)
-            .and_then(|()| File::open(&copied))
-            .map_err(|error| Error::storage(&dir, error))
-            // No other process uses the copy, so any file serves as the lock.
-            .and_then(|lock| open_files(&copied, false, Arc::new(lock)).map(drop));
-        remove(&copied)?;
-        opened
-    }
-
-    /// Replaces the closed database `db` with the database of a checkpoint. Returns the mempool of the checkpoint.
-    pub(crate) fn restore(&self, db: &Path, revert: &Revert) -> Result<Vec<Transaction>, Error> {
-        let lock = Arc::new(lock(db)?);
-        let info = self
-            .read(&revert.name)
-            .ok_or_else(|| Error::storage(&self.0.join(&revert.name), "there is no such checkpoint"))?;
-        let fresh = with_suffix(db, ".new");
-        remove(&fresh)?;
-        let saved = self.0.join(&revert.name).join("db");
-        match stored_format(&saved) {
-            Some((format2::FORMAT, _)) => format2::convert(&saved, &fresh, &lock)?,
-            _ => copy(&saved, &fresh).map_err(|error| Error::storage(&fresh, error))?,
+        fs::write(unfinished.join("about"), encode(info)).map_err(io)?;
+        if dir.exists() {
+            remove(&old)?;
+            fs::rename(&dir, &old).map_err(io)?;
         }
-        begin_branch(&open_files(&fresh, false, lock)?, revert)?;
-        renameat_with(CWD, &fresh, CWD, db, RenameFlags::EXCHANGE)
-            .map_err(|error| Error::storage(db, error))?;
-        remove(&fresh)?;
-        Ok(info.transactions)
+        fs::rename(&unfinished, &dir).map_err(io)?;
+        remove(&old)
+    }
+
+    /// Opens the database of a checkpoint, and checks that it has the checkpoint's last block.
+    pub(crate) fn open(&self, info: CheckpointInfo) -> Result<Saved, Error> {
+        let dir = self.folder(&info.name).join("db");
+        let io = |error: io::Error| Error::storage(&dir, error);
+        // Readers need no lock, so any file serves as one.
+        let lock = Arc::new(File::open(&dir).map_err(io)?);
+        let mut database = open_to_read(&dir, Column::all(), Arc::clone(&lock))?;
+        match database.get(Column::Meta, meta::FORMAT)? {
+            Some(FORMAT) => {}
+            Some(format2::FORMAT) => {
+                let converted = with_suffix(&dir, &format!(".format-{FORMAT}"));
+                if !converted.exists() {
+                    let unfinished = with_suffix(&dir, ".new");
+                    format2::convert(&dir, &unfinished, &lock)?;
+                    fs::rename(&unfinished, &converted).map_err(io)?;
+                }
+                database = open_to_read(&converted, Column::all(), lock)?;
+            }
+            Some(found) => return Err(Error::OtherFormat { dir, found, expected: FORMAT }),
+            None => return Err(database.corrupt(Column::Meta, "the format is missing")),
+        }
+        let head = database.get::<Head>(Column::Meta, meta::HEAD)?.filter(|head| head.id == info.head.id);
+        let head = head.ok_or_else(|| database.corrupt(Column::Meta, "the last block is missing"))?;
+        Ok(Saved { database, head, transactions: info.transactions })
     }
 }
 
-/// Puts a database on a new branch and removes the votes from its log (rule 2). Block production is set to manual, so
-/// the node waits for a developer's command before it makes the next block.
-fn begin_branch(database: &Database, revert: &Revert) -> Result<(), Error> {
-    let control = Control { production: Production::Manual { horizon: 0 }, offset_ms: revert.offset_ms };
-    let mut batch = WriteBatch::default();
-    let column = database.column(Column::Meta)?;
-    batch.put_cf(column, meta::BRANCH, encode(&revert.branch));
-    batch.put_cf(column, meta::CONTROL, encode(&control));
-    let log = database.column(Column::Log)?;
-    for sequence in 0..database.entries::<WalEntry>(Column::Log)?.len() as u64 {
-        batch.delete_cf(log, sequence.to_be_bytes());
-    }
-    // The log must not be empty, or a node at block 0 would assume that it has lost its log.
-    batch.put_cf(log, 0u64.to_be_bytes(), encode(&WalEntry::Joined));
-    database.write(batch)?;
-    database.fsync_wal()
-}
-
-/// Copies a database. RocksDB's `.sst` files never change, so they are hard-linked instead of copied.
-fn copy(from: &Path, to: &Path) -> io::Result<()> {
-    fs::create_dir_all(to)?;
-    for entry in fs::read_dir(from)? {
-        let (file, name) = entry.map(|entry| (entry.path(), entry.file_name()))?;
-        match file.extension().is_some_and(|extension| extension == "sst") {
-            true => fs::hard_link(&file, to.join(name))?,
-            false => drop(fs::copy(&file, to.join(name))?),
-        }
-    }
-    Ok(())
+/// The size of RocksDB's own log in the database `dir`.
+fn log_bytes(dir: &Path) -> io::Result<u64> {
+    let files = fs::read_dir(dir)?.flatten();
+    let logs = files.filter(|file| file.path().extension().is_some_and(|extension| extension == "log"));
+    Ok(logs.filter_map(|log| log.metadata().ok()).map(|log| log.len()).sum())
 }

@@ -78,6 +78,16 @@ impl Column {
         Column::all().filter(|column| !matches!(column, Column::Snapshot | Column::Log | Column::Meta))
     }
 
+    /// Whether the column has one entry for each stored block, under its height.
+    pub(super) fn is_by_height(self) -> bool {
+        matches!(self, Column::Blocks | Column::Results | Column::Undo)
+    }
+
+    /// Whether the column finds blocks by a hash. Its values begin with the height.
+    pub(super) fn is_index(self) -> bool {
+        matches!(self, Column::Heights | Column::Index)
+    }
+
     pub(super) fn name(self) -> &'static str {
         COLUMNS[self as usize].1
     }
@@ -149,6 +159,11 @@ impl Pruned {
     /// Whether the block at `height` was deleted. The genesis is never deleted.
     pub(super) fn contains(&self, height: u64) -> bool {
         height > 0 && self.0.iter().any(|range| range.contains(&height))
+    }
+
+    /// Whether this value of an index ([`Column::is_index`]) points to a deleted block.
+    pub(super) fn has_block_of(&self, value: &[u8]) -> bool {
+        value.first_chunk().is_some_and(|height| self.contains(u64::from_le_bytes(*height)))
     }
 }
 

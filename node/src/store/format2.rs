@@ -9,7 +9,7 @@
 //! 3. All nodes must therefore be migrated at the same height, although nodes rarely stop at the same block. So a node
 //!    first takes the blocks that it lacks from the stopped nodes in the folders beside its own.
 //! 4. Votes for the next height are dropped, because they name a block with a root of format 2.
-//! 5. A checkpoint stays as it is. It is converted whenever the node reverts to it.
+//! 5. A checkpoint stays as it is. The first revert to it writes a converted copy beside it.
 
 mod blocks;
 mod state;

@@ -28,16 +28,18 @@ mod columns;
 mod format2;
 mod open;
 mod reader;
+mod revert;
 mod snapshot;
 
 #[cfg(test)]
 mod tests;
 
-pub(crate) use checkpoint::{CheckpointInfo, Checkpoints, MAX_CHECKPOINTS, Revert, is_valid_name};
+pub(crate) use checkpoint::{CheckpointInfo, Checkpoints, MAX_CHECKPOINTS, is_valid_name};
 pub use columns::{Location, Results};
 pub(crate) use format2::NOT_RECORDED;
 pub(crate) use open::writer;
 pub use reader::{Entry, Reader, View};
+pub(crate) use revert::{Difference, Revert};
 
 use crate::Error;
 use cache::TableCache;

@@ -1,8 +1,8 @@
 //! Opens a database, or creates it from a genesis.
 //!
 //! Rules:
-//! 1. A new database is created in `<dir>.new`, and renamed to `<dir>` once it contains block 0 and is on disk. So
-//!    `<dir>` never holds a half-created database, and any missing file there means that the database is damaged.
+//! 1. A new database contains the file [`UNFINISHED`] until block 0 is on disk. A database with this file is created
+//!    again. In any other, a missing file means damage.
 //! 2. Only one process can open a database: the file `<dir>.lock` is locked while the database is open.
 //! 3. The format version and the genesis hash are checked before anything else is read. Opening a database for writing
 //!    changes its files, so the format is checked before that.
@@ -33,6 +33,8 @@ use taonet_chain::{Genesis, Hash};
 
 /// The version of this program.
 const VERSION: &str = env!("CARGO_PKG_VERSION");
+/// The file that marks a database as half-created.
+const UNFINISHED: &str = "UNFINISHED";
 /// The size of the read cache in bytes, including indexes and filters.
 const CACHE_BYTES: usize = 12 << 20;
 /// The total size of the write buffers of all columns, in bytes.
@@ -61,8 +63,8 @@ const OPEN_FILES: i32 = 256;
 /// Opens the database in `dir`, or creates it from `genesis`.
 pub(super) fn open(dir: &Path, genesis: &Genesis) -> Result<Database, Error> {
     let lock = Arc::new(lock(dir)?);
-    if !dir.exists() {
-        create(dir, genesis, &lock)?;
+    if !dir.exists() || dir.join(UNFINISHED).exists() {
+        return create(dir, genesis, lock);
     }
     if let Some((found, _)) = stored_format(dir).filter(|(found, _)| *found != FORMAT) {
         return Err(Error::OtherFormat { dir: dir.into(), found, expected: FORMAT });
@@ -95,15 +97,26 @@ pub(super) fn lock(dir: &Path) -> Result<File, Error> {
     }
 }
 
-fn create(dir: &Path, genesis: &Genesis, lock: &Arc<File>) -> Result<(), Error> {
-    let unfinished = with_suffix(dir, ".new");
+fn create(dir: &Path, genesis: &Genesis, lock: Arc<File>) -> Result<Database, Error> {
+    let fresh = with_suffix(dir, ".new");
     let io = |error: io::Error| Error::storage(dir, error);
-    remove(&unfinished)?;
-    fs::create_dir_all(&unfinished).map_err(io)?;
-    write_block_zero(&open_files(&unfinished, true, Arc::clone(lock))?, genesis)?;
-    fs::rename(&unfinished, dir).map_err(io)?;
-    let parent = dir.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."));
-    File::open(parent).and_then(|parent| parent.sync_all()).map_err(io)
+    let sync = |folder: &Path| File::open(folder).and_then(|folder| folder.sync_all()).map_err(io);
+    // The folder never has its name without the mark: neither while it is made, nor while it is removed.
+    remove(&fresh)?;
+    if dir.exists() {
+        fs::rename(dir, &fresh).map_err(io)?;
+        remove(&fresh)?;
+    }
+    fs::create_dir_all(&fresh).and_then(|()| File::create(fresh.join(UNFINISHED))).map_err(io)?;
+    sync(&fresh)?;
+    fs::rename(&fresh, dir).map_err(io)?;
+    let database = open_files(dir, true, lock)?;
+    database.put(Column::Meta, meta::WRITER, &VERSION)?;
+    write_block_zero(&database, genesis)?;
+    fs::remove_file(dir.join(UNFINISHED)).map_err(io)?;
+    sync(dir)?;
+    sync(dir.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new(".")))?;
+    Ok(database)
 }
 
 /// Checks that RocksDB's own log exists. RocksDB itself would open the database without the log, and the latest blocks
@@ -196,6 +209,8 @@ fn database_options(create: bool) -> Options {
     options.set_max_total_wal_size(WAL_BYTES);
     options.set_max_open_files(OPEN_FILES);
     options.set_max_background_jobs(2);
+    // By default, opening a database starts 15 threads for each column.
+    options.set_max_file_opening_threads(1);
     options.set_stats_dump_period_sec(0);
     options.set_skip_stats_update_on_db_open(true);
     options.set_keep_log_file_num(2);
@@ -204,15 +219,14 @@ fn database_options(create: bool) -> Options {
 }
 
 fn column_options(column: Column, cache: &Cache, pruned: &Arc<Mutex<Pruned>>) -> Options {
-    // These columns are written in order and mostly read in order. They need no bloom filter, because lookups of
-    // missing keys are rare.
-    let is_by_height = matches!(column, Column::Blocks | Column::Results | Column::Undo);
     let mut table = BlockBasedOptions::default();
     table.set_format_version(5);
     table.set_block_cache(cache);
     table.set_cache_index_and_filter_blocks(true);
     table.set_pin_l0_filter_and_index_blocks_in_cache(true);
-    if is_by_height {
+    if column.is_by_height() {
+        // These columns are written in order and mostly read in order. They need no bloom filter, because lookups of
+        // missing keys are rare.
         table.set_block_size(HISTORY_BLOCK_BYTES);
     } else {
         table.set_bloom_filter(10.0, false);
@@ -238,14 +252,12 @@ fn column_options(column: Column, cache: &Cache, pruned: &Arc<Mutex<Pruned>>) ->
         options.set_target_file_size_base(STATE_LEVEL_BYTES / 2);
         options.set_target_file_size_multiplier(4);
     }
-    if matches!(column, Column::Heights | Column::Index) {
+    if column.is_index() {
         options.set_max_bytes_for_level_base(INDEX_LEVEL_BYTES);
         options.set_target_file_size_base(INDEX_LEVEL_BYTES / 2);
         let pruned = Arc::clone(pruned);
-        // The values of both columns begin with the height.
         options.set_compaction_filter("pruned", move |_, _, value| {
-            let height = value.first_chunk().map_or(0, |bytes| u64::from_le_bytes(*bytes));
-            match pruned.lock().is_ok_and(|pruned| pruned.contains(height)) {
+            match pruned.lock().is_ok_and(|pruned| pruned.has_block_of(value)) {
                 true => CompactionDecision::Remove,
                 false => CompactionDecision::Keep,
             }

@@ -21,13 +21,13 @@ fn genesis(id: &str) -> Genesis {
 }
 
 /// A directory with a store, and the same chain in memory.
-struct Fixture {
-    dir: tempfile::TempDir,
-    chain: MemoryChain,
+pub(super) struct Fixture {
+    pub(super) dir: tempfile::TempDir,
+    pub(super) chain: MemoryChain,
 }
 
 impl Fixture {
-    fn new() -> Fixture {
+    pub(super) fn new() -> Fixture {
         let dir = tempfile::tempdir().expect("a folder");
         Fixture { dir, chain: MemoryChain::new(&genesis("store-test")).expect("a genesis") }
     }
@@ -40,12 +40,12 @@ impl Fixture {
         self.open_with(History::Archive).expect("a store")
     }
 
-    fn open_with(&self, history: History) -> Result<RocksStore, Error> {
+    pub(super) fn open_with(&self, history: History) -> Result<RocksStore, Error> {
         RocksStore::open(&self.database(), &genesis("store-test"), history)
     }
 
     /// Builds a block that contains one transfer, and commits it to both the store and the in-memory chain.
-    fn commit(&mut self, store: &mut RocksStore, log: &[WalEntry]) -> CommittedBlock {
+    pub(super) fn commit(&mut self, store: &mut RocksStore, log: &[WalEntry]) -> CommittedBlock {
         let transfer = self.transfer();
         let (block, outcome) = self.chain.produce(vec![transfer]);
         let height = block.header.height;
@@ -66,7 +66,7 @@ impl Fixture {
         Transaction::sign(&alice, body)
     }
 
-    fn assert_same(&self, store: &RocksStore) {
+    pub(super) fn assert_same(&self, store: &RocksStore) {
         assert_eq!(store.head(), self.chain.head);
         assert!(store.scan(&[]).eq(self.chain.state.scan(&[])), "the states differ");
     }
@@ -729,6 +729,15 @@ fn a_new_checkpoint_has_its_name_before_the_old_one_is_deleted() {
     make(1).expect("a new checkpoint");
     make(2).expect("its replacement");
     assert_eq!(checkpoints.list(), [info(2)]);
+
+    // The process has died between the two renames.
+    let folder = fixture.dir.path().join("checkpoints");
+    fs::rename(folder.join("a"), folder.join("a.old")).expect("renamed");
+    assert_eq!(checkpoints.list(), [info(2)]);
+    assert_eq!(checkpoints.open(info(2)).map(|saved| saved.head).ok(), Some(store.head()));
+    make(4).expect("its replacement");
+    assert_eq!(checkpoints.list(), [info(4)]);
+    assert!(!folder.join("a.old").exists());
 
     // Replace the old checkpoint's folder with a file. `make` then fails when it deletes the old checkpoint, which
     // simulates a crash at that step.

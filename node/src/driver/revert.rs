@@ -1,0 +1,64 @@
+//! Reverts a node to a checkpoint. The database and all connections stay open; only the replica is made anew.
+
+use super::{Driver, Origin, Timers, open_replica};
+use crate::{
+    error::Error,
+    store::{Difference, Revert},
+};
+use taonet_consensus::{Incoming, Outgoing};
+use taonet_p2p::{Command, Event};
+use tokio::sync::oneshot;
+
+/// A revert whose writes are known.
+pub(super) struct Reverting {
+    revert: Revert,
+    difference: Difference,
+    reply: oneshot::Sender<Result<(), Error>>,
+}
+
+impl Driver {
+    /// Reads the checkpoint. If that fails, the node continues as before.
+    pub(super) fn prepare_revert(&mut self, revert: Revert, reply: oneshot::Sender<Result<(), Error>>) {
+        match self.replica.store().difference(&revert) {
+            Ok(difference) => self.reverting = Some(Reverting { revert, difference, reply }),
+            // The client may have disconnected.
+            Err(error) => drop(reply.send(Err(error))),
+        }
+    }
+
+    /// Rewrites the database, and continues on the new branch with the checkpoint's mempool.
+    pub(super) async fn revert(mut self, reverting: Reverting) -> Result<Driver, Error> {
+        let Reverting { revert, difference, reply } = reverting;
+        self.send_batch().await;
+        let mut store = self.replica.into_store();
+        store.revert(difference);
+        self.config.network.branch = revert.branch;
+        let (replica, out) = open_replica(&self.config, store, &mut self.clock)?;
+        self.replica = replica;
+        (self.timers, self.mining, self.last_block_ms) = (Timers::default(), None, None);
+        self.check_invariants()?;
+        self.join_branch(out).await?;
+        for transaction in revert.checkpoint.transactions {
+            self.step(Incoming::Submitted(transaction), Origin::Driver).await?;
+        }
+        // The client may have disconnected.
+        let _ = reply.send(Ok(()));
+        Ok(self)
+    }
+
+    /// Moves the network to the branch of a new replica, and carries out the replica's first actions.
+    pub(super) async fn join_branch(&mut self, out: Vec<Outgoing>) -> Result<(), Error> {
+        let (branch, mut peers) = (self.config.network.branch, Vec::new());
+        // The network starts on branch 0.
+        if branch > 0 {
+            self.command(Command::Branch(branch)).await;
+            while !matches!(self.network.events.recv().await, Some(Event::Branch) | None) {}
+            peers.clone_from(&self.network.peers.borrow());
+        }
+        self.carry_out(out, Origin::Driver).await?;
+        for peer in peers {
+            self.step(Incoming::Connected(peer), Origin::Driver).await?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,124 @@
+//! Reverts the open database to a checkpoint.
+//!
+//! Rules:
+//! 1. A revert compares the database with that of the checkpoint, and writes the difference as one batch. So a crash
+//!    leaves the node either before the revert or after it. The checkpoint is only read.
+//! 2. The same batch begins a new *branch* of the chain. It drops the consensus log and the snapshot, because their
+//!    signatures belong to the old branch. Block production becomes manual, so the node waits for a command.
+//! 3. If the checkpoint's last block is in the database, the blocks that both have are not compared.
+
+use super::{
+    RocksStore, TableCache,
+    checkpoint::Saved,
+    columns::{Column, Pruned, encode, meta},
+    fatal,
+};
+use crate::Error;
+use rocksdb::WriteBatch;
+use std::{cmp::Ordering, sync::PoisonError};
+use taonet_chain::Head;
+use taonet_consensus::{Control, Production, SnapshotManifest, WalEntry};
+
+/// A revert to a checkpoint.
+pub(crate) struct Revert {
+    pub(crate) checkpoint: Saved,
+    /// The number of the new branch.
+    pub(crate) branch: u32,
+    /// The offset of the node's clock from real time after the revert.
+    pub(crate) offset_ms: i64,
+}
+
+/// The writes of a revert. They are valid until the store is next written to.
+pub(crate) struct Difference {
+    batch: WriteBatch,
+    head: Head,
+    pruned: Pruned,
+}
+
+impl RocksStore {
+    /// Computes the writes of a revert. Changes nothing, so the node can continue after an error.
+    pub(crate) fn difference(&self, revert: &Revert) -> Result<Difference, Error> {
+        let (database, Saved { database: saved, head, .. }) = (self.flushed(), &revert.checkpoint);
+        self.require_space()?;
+        let mut batch = WriteBatch::default();
+        for column in Column::of_blocks() {
+            self.compare(column, &revert.checkpoint, &mut batch)?;
+        }
+        let column = database.column(Column::Meta)?;
+        let pruned: Pruned = saved.get(Column::Meta, meta::PRUNED)?.unwrap_or_default();
+        let control = Control { production: Production::Manual { horizon: 0 }, offset_ms: revert.offset_ms };
+        batch.put_cf(column, meta::HEAD, encode(head));
+        batch.put_cf(column, meta::PRUNED, encode(&pruned));
+        batch.put_cf(column, meta::BRANCH, encode(&revert.branch));
+        batch.put_cf(column, meta::CONTROL, encode(&control));
+        match saved.get::<u64>(Column::Meta, meta::MIGRATED)? {
+            Some(height) => batch.put_cf(column, meta::MIGRATED, encode(&height)),
+            None => batch.delete_cf(column, meta::MIGRATED),
+        }
+        // The log must not be empty, or a node at block 0 would assume that it has lost its log.
+        self.replace_wal(&mut batch, &[WalEntry::Joined])?;
+        Ok(Difference { batch, head: head.clone(), pruned })
+    }
+
+    /// Carries out a revert, and syncs it to the disk. An error stops the node.
+    pub(crate) fn revert(&mut self, difference: Difference) {
+        self.try_revert(difference).unwrap_or_else(|error| fatal(error));
+    }
+
+    fn try_revert(&mut self, Difference { batch, head, pruned }: Difference) -> Result<(), Error> {
+        let was_copying = self.copy.take().is_some();
+        if was_copying || self.database.get::<SnapshotManifest>(Column::Meta, meta::SNAPSHOT)?.is_some() {
+            self.reset_snapshot(None)?;
+        }
+        self.snapshot.take();
+        *self.database.pruned.lock().unwrap_or_else(PoisonError::into_inner) = pruned;
+        self.database.write(batch)?;
+        (self.head, self.next, self.cache) = (head, 1, TableCache::new());
+        self.database.fsync_wal()
+    }
+
+    /// Adds the writes to `batch` that make a column equal to that of the checkpoint.
+    fn compare(&self, column: Column, checkpoint: &Saved, batch: &mut WriteBatch) -> Result<(), Error> {
+        let (database, Saved { database: saved, head, .. }) = (&self.database, checkpoint);
+        let skips = column.is_by_height() && database.get::<u64>(Column::Heights, &head.id.0)?.is_some();
+        let after_head = head.height.saturating_add(1).to_be_bytes();
+        let pruned: Pruned = database.get(Column::Meta, meta::PRUNED)?.unwrap_or_default();
+        // A compaction may be dropping the index entries of pruned blocks at this moment, so they count as missing.
+        let is_expired = |value: &[u8]| column.is_index() && pruned.has_block_of(value);
+        let handle = database.column(column)?;
+        let mut ours = database.db.raw_iterator_cf(handle);
+        let mut theirs = saved.db.raw_iterator_cf(saved.column(column)?);
+        ours.seek_to_first();
+        theirs.seek_to_first();
+        loop {
+            let order = match (ours.key(), theirs.key()) {
+                (None, None) => break,
+                (Some(_), None) => Ordering::Less,
+                (None, Some(_)) => Ordering::Greater,
+                (Some(our_key), Some(their_key)) => our_key.cmp(their_key),
+            };
+            match (order, ours.item(), theirs.item()) {
+                (Ordering::Less, Some((key, _)), _) => batch.delete_cf(handle, key),
+                (Ordering::Equal, Some((key, _)), _) if skips && key < after_head.as_slice() => {
+                    ours.seek(after_head);
+                    theirs.seek(after_head);
+                    continue;
+                }
+                (Ordering::Equal, Some((_, old)), Some((_, new))) if old == new && !is_expired(old) => {}
+                (_, _, Some((key, value))) => batch.put_cf(handle, key, value),
+                _ => {}
+            }
+            if order.is_le() {
+                ours.next();
+            }
+            if order.is_ge() {
+                theirs.next();
+            }
+        }
+        ours.status().map_err(|error| database.failed(&error))?;
+        theirs.status().map_err(|error| saved.failed(&error))
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,111 @@
+//! Compares a reverted database with the one from which the checkpoint was made.
+
+use super::*;
+use crate::store::{CheckpointInfo, Checkpoints, History, tests::Fixture};
+use rocksdb::IteratorMode;
+use std::fs;
+use taonet_chain::memory::MemoryChain;
+use taonet_consensus::Store;
+
+type Entries = Vec<(Box<[u8]>, Box<[u8]>)>;
+
+/// What a checkpoint must bring back.
+struct Past {
+    info: CheckpointInfo,
+    chain: MemoryChain,
+    columns: Vec<Entries>,
+}
+
+fn columns(store: &RocksStore) -> Vec<Entries> {
+    let database = store.flushed();
+    let pruned: Pruned = database.get(Column::Meta, meta::PRUNED).expect("read").unwrap_or_default();
+    let entries = |column: Column| -> Entries {
+        let all = database.db.iterator_cf(database.column(column).expect("a column"), IteratorMode::Start);
+        let all = all.map(|entry| entry.expect("read"));
+        all.filter(|(_, value)| !(column.is_index() && pruned.has_block_of(value))).collect()
+    };
+    Column::of_blocks().map(entries).collect()
+}
+
+/// Commits some blocks, and makes a checkpoint.
+fn advance(fixture: &mut Fixture, store: &mut RocksStore, blocks: u64, name: &str) -> Past {
+    (0..blocks).for_each(|_| drop(fixture.commit(store, &[WalEntry::Start, WalEntry::Start])));
+    let info =
+        CheckpointInfo { name: name.into(), head: store.head(), clock_ms: 0, transactions: Vec::new() };
+    store.reader().read(|view| Checkpoints::of(fixture.dir.path()).make(view, &info)).expect("a checkpoint");
+    Past { info, chain: fixture.chain.clone(), columns: columns(store) }
+}
+
+fn difference(fixture: &Fixture, store: &RocksStore, past: &Past) -> Result<Difference, Error> {
+    let checkpoint = Checkpoints::of(fixture.dir.path()).open(past.info.clone())?;
+    store.difference(&Revert { checkpoint, branch: store.branch()? + 1, offset_ms: -5 })
+}
+
+fn assert_at(fixture: &mut Fixture, store: &RocksStore, past: &Past) {
+    fixture.chain = past.chain.clone();
+    fixture.assert_same(store);
+    assert!(columns(store) == past.columns, "a column differs from checkpoint {}", past.info.name);
+}
+
+#[test]
+fn a_revert_brings_back_every_column_from_the_past_the_future_and_other_branches() {
+    for history in [History::Archive, History::Blocks(2)] {
+        let mut fixture = Fixture::new();
+        let mut store = fixture.open_with(history).expect("a store");
+        let mut all = Vec::new();
+        // With a short history, the later blocks prune the earlier ones.
+        for (blocks, name) in [(0, "genesis"), (3, "young"), (1, "next"), (27, "pruned"), (30, "old")] {
+            all.push(advance(&mut fixture, &mut store, blocks, name));
+        }
+        for (branch, index) in (1..).zip([3, 2, 1, 4, 5, 0, 6, 4]) {
+            let difference = difference(&fixture, &store, &all[index]).expect("a difference");
+            store.revert(difference);
+            assert_at(&mut fixture, &store, &all[index]);
+            assert_eq!((store.branch().ok(), store.read_wal()), (Some(branch), vec![WalEntry::Joined]));
+            // An empty block makes this branch differ from all others.
+            let (block, outcome) = fixture.chain.produce(Vec::new());
+            let (height, value) = (block.header.height, block.id());
+            let certificate = taonet_chain::Certificate { height, round: 0, value, signatures: Vec::new() };
+            store.commit(&taonet_chain::CommittedBlock { block, certificate }, &outcome, &[]);
+            all.push(advance(&mut fixture, &mut store, 2, &format!("branch-{branch}")));
+        }
+    }
+}
+
+#[test]
+fn a_crash_during_a_revert_leaves_the_old_branch_or_the_new_one() {
+    let mut fixture = Fixture::new();
+    let mut store = fixture.open_with(History::Archive).expect("a store");
+    let young = advance(&mut fixture, &mut store, 2, "young");
+    let old = advance(&mut fixture, &mut store, 3, "old");
+    let dir = store.dir().to_owned();
+    let files = || fs::read_dir(&dir).expect("a folder").map(|file| file.expect("a file").path());
+    let log = files().filter(|file| file.extension().is_some_and(|end| end == "log")).max().expect("a log");
+    let before = fs::read(&log).expect("read").len();
+    let difference = difference(&fixture, &store, &young).expect("a difference");
+    store.revert(difference);
+    drop(store);
+    let stored = Vec::from_iter(files().map(|file| (fs::read(&file).expect("read"), file)));
+    let after = fs::read(&log).expect("read").len();
+    for (written, branch, past) in
+        [(before + 1, 0, &old), (before.midpoint(after), 0, &old), (after - 1, 0, &old), (after, 1, &young)]
+    {
+        files().for_each(|file| fs::remove_file(file).expect("removed"));
+        for (bytes, file) in &stored {
+            fs::write(file, if *file == log { &bytes[..written] } else { &bytes[..] }).expect("written");
+        }
+        let store = fixture.open_with(History::Archive).expect("a store");
+        assert_eq!(store.branch().ok(), Some(branch));
+        assert_at(&mut fixture, &store, past);
+    }
+}
+
+#[test]
+fn a_checkpoint_that_lacks_its_last_block_is_refused() {
+    let mut fixture = Fixture::new();
+    let mut store = fixture.open_with(History::Archive).expect("a store");
+    let mut young = advance(&mut fixture, &mut store, 1, "young");
+    young.info.head = advance(&mut fixture, &mut store, 1, "old").info.head;
+    let error = difference(&fixture, &store, &young).err().expect("refused");
+    assert!(matches!(error, Error::Corrupt { .. }), "{error}");
+}
