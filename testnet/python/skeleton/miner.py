@@ -6,7 +6,7 @@ import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 from btauth import Receiver, Refused
-from taonet import Chain
+from taonet import Chain, TaonetError
 
 MAX_BODY = 32 * 1024
 
@@ -55,4 +55,8 @@ if __name__ == "__main__":
     for metagraph in chain.blocks():
         # A miner has no UID before it registers, and after it has been replaced.
         if chain.hotkey in metagraph and metagraph[chain.hotkey].axon != f"{ip}:{port}":
-            chain.serve(ip, port)
+            try:
+                chain.serve(ip, port)
+            except TaonetError as error:
+                if error.name != "HotKeyNotRegisteredInNetwork":
+                    raise

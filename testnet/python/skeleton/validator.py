@@ -12,10 +12,12 @@ from socket import SHUT_RDWR
 from threading import Timer
 
 import btauth
-from taonet import Chain
+from taonet import Chain, TaonetError
 
 MAX_BODY = 32 * 1024
 TIMEOUT_SECONDS = 2
+# The errors of a validator that has just lost its permit or its UID.
+LOST = {"NeuronNoValidatorPermit", "NotEnoughStakeToSetWeights", "HotKeyNotRegisteredInSubNet"}
 
 
 def challenge():
@@ -75,11 +77,18 @@ if __name__ == "__main__":
     chain, pool = Chain(), ThreadPoolExecutor()
     seed = bytes.fromhex(Path(os.environ["TAONET_KEY_FILE"]).read_text())
     for metagraph in chain.blocks():
+        # A new validator gets its permit in the next epoch. Until then, miners do not answer it.
+        if chain.hotkey not in metagraph or not metagraph[chain.hotkey].validator_permit:
+            continue
         miners = [neuron for neuron in metagraph if neuron.axon]
         sentences, truths = challenge()
         results = list(zip(miners, pool.map(judge, miners, repeat(sentences), repeat(truths))))
         scores = {miner.uid: result for miner, (result, _) in results}
         chain.report_scores(scores, {miner.uid: reason for miner, (_, reason) in results})
         print(f"block {metagraph.height}: scores by uid {scores}")
-        if scores and chain.hotkey in metagraph:
-            chain.set_weights(scores)
+        try:
+            if scores:
+                chain.set_weights(scores)
+        except TaonetError as error:
+            if error.name not in LOST:
+                raise

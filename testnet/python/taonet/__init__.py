@@ -7,10 +7,11 @@
 from ._api import AnyNetwork
 from ._chain import Chain, Metagraph, Neuron
 from ._governance import Governance, Guard, Proposal
-from ._network import Network, Taonet
+from ._network import Network
 from ._program import TaonetError
 from ._rows import EpochRow, Event, Score, Stake, Subnet
 from ._sim import Miner, Sim
+from ._starter import Taonet
 
 __all__ = [
     "AnyNetwork",

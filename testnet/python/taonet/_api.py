@@ -3,23 +3,28 @@
 from __future__ import annotations
 
 import math
+import os
+import re
 from abc import ABC, abstractmethod
 from collections.abc import Iterable, Mapping
 from pathlib import Path
 from typing import Any
 
 from ._chain import Metagraph, Neuron, from_rows
+from ._description import Function
 from ._pipe import Pipe
 from ._program import TaonetError
 from ._rows import EpochRow, Event, Score, Stake, Subnet
-from ._units import Value, amount, from_chain, to_chain
+from ._units import Amount, Duration, Value, amount, from_chain, to_chain
 
 DEVELOPMENT_ACCOUNTS = {"alice", "bob", "charlie", "dave", "eve", "ferdie", "one", "two", "three", "four"}
+# The accounts that have names, but no keys.
+KEYLESS_ACCOUNTS = {"holders", "deposits"}
 
 
 def uri(name: str) -> str:
-    """The coldkey of a participant. An address or a URI stays as it is."""
-    if name.startswith("//") or len(name) == 48 and name.startswith("5"):
+    """The coldkey of a participant. Any other form of an account is left to the program's reader."""
+    if not re.fullmatch(r"(?!0[xX])[A-Za-z0-9_-]{1,40}", name) or name in KEYLESS_ACCOUNTS:
         return name
     return f"//{name.capitalize() if name.lower() in DEVELOPMENT_ACCOUNTS else name}"
 
@@ -51,15 +56,17 @@ class AnyNetwork(ABC):
     """
 
     def __init__(self, pipe: Pipe, neurons: Iterable[Any]) -> None:
+        #: The timeout of every wait that has none of its own.
+        self.timeout: Duration | None = None
         self._pipe = pipe
         self._neurons: dict[str, Any] = {neuron["name"]: neuron for neuron in neurons}
 
     @abstractmethod
-    def blocks(self, count: int = 1, *, wait: bool = True, timeout: float | None = None) -> None:
+    def blocks(self, count: int = 1, *, wait: bool = True, timeout: Duration | None = None) -> None:
         """Makes blocks. Without `wait`, your validators get no time to act."""
 
     @abstractmethod
-    def epochs(self, count: int = 1, netuid: int = 1, *, wait: bool = True, timeout: float | None = None) -> None:
+    def epochs(self, count: int = 1, netuid: int = 1, *, wait: bool = True, timeout: Duration | None = None) -> None:
         """Makes blocks until this many epochs have run. Without `wait`, no epoch waits for weights."""
 
     @abstractmethod
@@ -83,8 +90,64 @@ class AnyNetwork(ABC):
         """Stops neurons. They keep their UIDs."""
 
     @abstractmethod
-    def restart(self, *names: str) -> None:
+    def restart(self, *names: str, timeout: Duration | None = None) -> None:
         """Starts neurons again."""
+
+    @abstractmethod
+    def pause(self, *names: str) -> None:
+        """Halts neurons until `resume`."""
+
+    @abstractmethod
+    def resume(self, *names: str) -> None:
+        """Lets paused neurons continue."""
+
+    @abstractmethod
+    def add_miner(
+        self,
+        name: str,
+        *,
+        command: str | None = None,
+        function: Function | None = None,
+        coldkey: str | None = None,
+        netuid: int = 1,
+        sdk: bool = False,
+        timeout: Duration | None = None,
+    ) -> Neuron:
+        """Registers a miner, starts it, and waits until it has an axon. On a full subnet, it replaces another neuron.
+
+        A `Network` runs the `command`, or without one a built-in miner; `sdk` says that the program uses the official
+        SDK. A `Sim` calls the `function`. `coldkey` names the owner. A removed miner can be added again.
+        """
+
+    @abstractmethod
+    def add_validator(
+        self,
+        name: str,
+        *,
+        tao: Amount,
+        command: str | None = None,
+        function: Function | None = None,
+        policy: str = "honest",
+        netuid: int = 1,
+        sdk: bool = False,
+        timeout: Duration | None = None,
+    ) -> Neuron:
+        """Registers a validator, which stakes newly minted `tao` to itself. The next epoch gives it a permit.
+
+        Without a `command`, a `function` and a `policy`, it runs the code of the subnet's first validator.
+        """
+
+    @abstractmethod
+    def remove(self, *names: str) -> None:
+        """Ends neurons. As on every network, a UID stays until a newcomer takes it."""
+
+    @abstractmethod
+    def may_crash(self, *names: str) -> None:
+        """From now on, a crash of these neurons stops only them. Otherwise it fails the test at once."""
+
+    @abstractmethod
+    def crashed(self) -> list[str]:
+        """The neurons that have crashed, and were neither restarted nor removed."""
 
     @abstractmethod
     def scores(self, netuid: int = 1) -> list[Score]:
@@ -166,28 +229,34 @@ class AnyNetwork(ABC):
             for row in rows
         ]
 
-    def fund(self, who: str, tao: float) -> None:
+    def report(self, file: str | os.PathLike[str], about: str = "") -> Path:
+        """Writes one HTML page with plots and explanations: of a `Sim`'s last 500 epochs, or a node's 1,000 blocks."""
+        __tracebackhide__ = True
+        Path(file).write_text(self._pipe.ask("report", about=about), encoding="utf-8")
+        return Path(file)
+
+    def fund(self, who: str, tao: Amount) -> None:
         """Mints TAO for a coldkey."""
         __tracebackhide__ = True
         self.send("dev", "fund", self._coldkey(who), amount(tao))
 
-    def transfer(self, sender: str, receiver: str, tao: float) -> None:
+    def transfer(self, sender: str, receiver: str, tao: Amount) -> None:
         """Moves TAO between coldkeys."""
         __tracebackhide__ = True
         route = "-k", self._coldkey(sender), "--to", self._coldkey(receiver)
         self.send("tx", "transfer", *route, "--amount", amount(tao))
 
-    def add_stake(self, who: str, neuron: str, tao: float, netuid: int = 1) -> None:
+    def add_stake(self, who: str, neuron: str, tao: Amount, netuid: int = 1) -> None:
         """Buys alpha for TAO, and stakes it to a neuron."""
         __tracebackhide__ = True
         self._trade("add", who, netuid, tao, "-H", self._hotkey(neuron))
 
-    def remove_stake(self, who: str, neuron: str, alpha: float, netuid: int = 1) -> None:
+    def remove_stake(self, who: str, neuron: str, alpha: Amount, netuid: int = 1) -> None:
         """Sells alpha that is staked to a neuron."""
         __tracebackhide__ = True
         self._trade("remove", who, netuid, alpha, "-H", self._hotkey(neuron))
 
-    def move_stake(self, who: str, origin: str, destination: str, alpha: float, netuid: int = 1) -> None:
+    def move_stake(self, who: str, origin: str, destination: str, alpha: Amount, netuid: int = 1) -> None:
         """Moves alpha from one neuron to another."""
         __tracebackhide__ = True
         route = "--origin-hotkey", self._hotkey(origin), "--dest-hotkey", self._hotkey(destination)
@@ -226,7 +295,13 @@ class AnyNetwork(ABC):
     @abstractmethod
     def _set_weights(self, validator: str, scores: list[tuple[int, float]], netuid: int) -> None: ...
 
-    def _trade(self, verb: str, who: str, netuid: int, size: float, *more: str) -> None:
+    def _known(self, name: str) -> str:
+        __tracebackhide__ = True
+        if name not in self._neurons:
+            raise TaonetError("NotFound", f"no neuron {name}", f"There are {', '.join(self._neurons):.500}.")
+        return name
+
+    def _trade(self, verb: str, who: str, netuid: int, size: Amount, *more: str) -> None:
         __tracebackhide__ = True
         self.send("stake", verb, "-k", self._coldkey(who), "-u", netuid, "--amount", amount(size), *more)
 

@@ -78,7 +78,9 @@ class Chain(GovernanceQueries):
     def __init__(self) -> None:
         if "TAONET_NETUID" not in os.environ:
             raise TaonetError("NoNetwork", "no network has started this program", "taonet up --setup subnet.toml")
+        #: The subnet.
         self.netuid = int(os.environ["TAONET_NETUID"])
+        #: This neuron's address. `chain.hotkey in metagraph` is false while the neuron has no UID.
         self.hotkey: str = self._query("query", "account")["account"]
         self._pipes: dict[int, list[Pipe]] = {}
         self._last: Metagraph | None = None

@@ -4,15 +4,18 @@ from __future__ import annotations
 
 import os
 from collections.abc import Callable, Iterator, Mapping
-from decimal import Decimal
+from datetime import timedelta
+from numbers import Integral
 from pathlib import Path
 from typing import Any, Union
 
 from ._pipe import Pipe
 from ._program import TaonetError
-from ._units import Value, to_chain
+from ._units import Value, decimal, is_number, to_chain
 
+#: The path of a network file, or a dict with its keys.
 Source = Union[str, "os.PathLike[str]", Mapping[str, Any]]
+#: The function of a miner or a validator on a `Sim`.
 Function = Callable[..., Any]
 
 
@@ -31,8 +34,13 @@ def plain(value: Any) -> Any:
         return {key: plain(inner) for key, inner in value.items() if inner is not None}
     if isinstance(value, (list, tuple)):
         return [plain(inner) for inner in value]
-    if isinstance(value, float) or (isinstance(value, int) and value >= 2**63):
-        return f"{Decimal(str(value)).normalize():f}"
+    if isinstance(value, timedelta):
+        return f"{value.total_seconds():f}s"
+    if isinstance(value, Integral) and is_number(value):
+        return int(value) if abs(int(value)) < 2**63 else str(value)
+    if is_number(value):
+        # A float keeps its point, because `1.0` and `1` may mean different things.
+        return f"{decimal(value):f}"
     return os.fspath(value) if isinstance(value, os.PathLike) else value
 
 

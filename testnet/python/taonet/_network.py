@@ -1,41 +1,69 @@
-"""Networks under the control of a test."""
+"""A network of processes under the control of a test."""
 
 from __future__ import annotations
 
 import json
+import math
 import os
-import sys
-import tempfile
-from collections.abc import Mapping
-from contextlib import ExitStack, closing
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
 from ._api import DEVELOPMENT_ACCOUNTS, AnyNetwork
+from ._awaited import awaited, record, states
 from ._chain import Metagraph, Neuron
-from ._description import Function, Source, describe, drop_functions, invalid, locate
+from ._description import Function, invalid
 from ._governance import GovernanceQueries
 from ._pipe import Pipe
 from ._program import TaonetError, call
 from ._rows import Score
-from ._shim import shim_for
-from ._sim import Sim
-from ._units import Value
+from ._units import Amount, Duration, amount, seconds
 
 # The checkpoint of a network that the tests of a module share.
 SHARED = "taonet-module"
+
+# By how many seconds the program's own limit for a neuron exceeds the timeout of a test.
+LIMIT_MARGIN = 60
+
+
+def wait_for(
+    words: Iterable[object], env: Mapping[str, str], timeout: float | None, may_crash: Iterable[str], what: str = ""
+) -> Any:
+    """Runs a command that may wait for neurons, and returns its JSON. `what` is what it waits for, if that is known."""
+    __tracebackhide__ = True
+    own = {**env, "TAONET_MAY_CRASH": ",".join(may_crash)}
+    if timeout is not None:
+        own["TAONET_NEURON_TIMEOUT"] = f"{math.ceil(timeout) + LIMIT_MARGIN}s"
+    return json.loads(call(["--json", *words], own, timeout=timeout, awaited=lambda: what or awaited(env)))
+
+
+@dataclass(frozen=True)
+class Saved:
+    """A shared network as its first test found it."""
+
+    states: dict[str, str]
+    neurons: dict[str, Any]
+    may_crash: set[str]
+    timeout: Duration | None
 
 
 class Network(GovernanceQueries, AnyNetwork):
     """A network of real processes. Every method raises `TaonetError` if its command fails."""
 
-    def __init__(self, record: Any, env: Mapping[str, str]) -> None:
+    def __init__(self, record: Any, env: Mapping[str, str], folder: str | os.PathLike[str] = ".") -> None:
+        #: The name of the network's folder.
         self.id: str = record["id"]
-        #: The gRPC endpoint of the first node, and its endpoint for the official SDK.
+        #: The gRPC endpoint of the first node.
         self.rpc: str = record["nodes"][0]["rpc"]
+        #: The first node's endpoint for the official SDK.
         self.sdk_url: str = record["nodes"][0]["substrate"]
-        self._env = env
-        self._saved: tuple[dict[str, str], dict[str, Any]] | None = None
+        self._env, self._folder = env, Path(folder).absolute()
+        self._nodes: dict[str, str] = {node["name"]: node["uri"] for node in record["nodes"]}
+        # The neurons that may crash, and those that were killed after their crash.
+        self._may_crash: set[str] = set()
+        self._killed: set[str] = set()
+        self._saved: Saved | None = None
         super().__init__(Pipe(env), record["neurons"])
 
     def __repr__(self) -> str:
@@ -48,19 +76,11 @@ class Network(GovernanceQueries, AnyNetwork):
     def run(self, *words: object) -> Any:
         """Runs any command of `taonet` on this network, and returns its JSON result."""
         __tracebackhide__ = True
-        return json.loads(call(["--json", *words], self._env))
+        return self._wait(words, None, f"`taonet {' '.join(map(str, words))}`")
 
     _query = run
 
-    def _coldkey(self, name: str) -> str:
-        """Names a new key at once. The pipe would find the name in the network's folder only a moment later."""
-        key = super()._coldkey(name)
-        if key == f"//{name}" and name.lower() not in DEVELOPMENT_ACCOUNTS and name not in self._neurons:
-            self._pipe.name(f"{name}.cold", key)
-        return key
-
     def send(self, *words: object) -> Any:
-        """Sends the transaction of a command, makes its block, and returns its receipt."""
         __tracebackhide__ = True
         submitted = self.run(*words, "--no-wait")
         self.blocks(1)
@@ -69,31 +89,36 @@ class Network(GovernanceQueries, AnyNetwork):
             raise TaonetError(error["name"], error["sentence"], error["remedy"])
         return receipt
 
-    def blocks(self, count: int = 1, *, wait: bool = True, timeout: float | None = None) -> None:
+    def blocks(self, count: int = 1, *, wait: bool = True, timeout: Duration | None = None) -> None:
         """Makes blocks. With `wait`, each waits until the validators have sent a transaction, for one slot at most."""
         __tracebackhide__ = True
-        self._mine(["mine", count], wait, timeout)
+        self._wait(["dev", "mine", count, *["--with-neurons"] * wait], timeout)
 
-    def epochs(self, count: int = 1, netuid: int = 1, *, wait: bool = True, timeout: float | None = None) -> None:
+    def epochs(self, count: int = 1, netuid: int = 1, *, wait: bool = True, timeout: Duration | None = None) -> None:
         """Makes blocks until this many epochs have run. With `wait`, each waits for the weights of your validators."""
         __tracebackhide__ = True
-        self._mine(["warp", "--epochs", count, "--netuid", netuid], wait, timeout)
+        self._wait(["dev", "warp", "--epochs", count, "--netuid", netuid, *["--with-neurons"] * wait], timeout)
 
     def checkpoint(self, name: str) -> None:
-        """Saves the chain under a name."""
+        __tracebackhide__ = True
         self.run("dev", "checkpoint", name)
 
     def revert(self, name: str) -> None:
-        """Puts the chain back to a checkpoint. Programs keep their memory; `restart` clears it."""
+        """Puts the chain back to a checkpoint. Programs run on and keep their memory; `restart` clears it."""
+        __tracebackhide__ = True
         self.run("dev", "revert", name)
 
+    def save(self, file: str | os.PathLike[str]) -> Path:
+        """Writes the state to one file, from which `Taonet.up(state=…)` and `taonet up --state` start."""
+        __tracebackhide__ = True
+        self.run("save", Path(file).absolute())
+        return Path(file)
+
     def metagraph(self, netuid: int = 1) -> Metagraph:
-        """A subnet, with the names of the network file."""
         __tracebackhide__ = True
         return super().metagraph(netuid)
 
     def __getitem__(self, name: str) -> Neuron:
-        """A neuron of any subnet, as the chain has it now."""
         __tracebackhide__ = True
         return super().__getitem__(name)
 
@@ -105,36 +130,159 @@ class Network(GovernanceQueries, AnyNetwork):
         return [Score(name, names.get(one["uid"], str(one["uid"])), one["score"], one["why"]) for name, one in rows]
 
     def explain(self, netuid: int = 1) -> str:
-        """Where every number of the last epoch comes from; a good message for an assertion."""
         return call(["explain", "epoch", "--netuid", netuid], self._env)
 
     def kill(self, *names: str) -> None:
-        """Kills nodes or neurons. This does not fail the test."""
-        self.run("kill", *names)
+        """Kills nodes or neurons. This does not fail the test, and neither does an earlier crash of these neurons."""
+        __tracebackhide__ = True
+        now = states(self._env)
+        ended = {name for name in names if name in self._neurons and now.get(name) in ("stopped", "killed")}
+        self._killed |= ended
+        if not ended or ended != set(names):
+            self.run("kill", *(name for name in names if name not in ended))
 
     def pause(self, *names: str) -> None:
         """Pauses nodes or neurons; their connections stay open."""
+        __tracebackhide__ = True
         self.run("pause", *names)
 
     def resume(self, *names: str) -> None:
         """Resumes paused nodes or neurons."""
+        __tracebackhide__ = True
         self.run("resume", *names)
 
-    def restart(self, *names: str) -> None:
-        """Starts nodes or neurons again, with the code that their files have now."""
-        self.run("restart", *names)
+    def restart(self, *names: str, timeout: Duration | None = None) -> None:
+        """Starts nodes or neurons again, with the code that their files have now, and waits until miners serve."""
+        __tracebackhide__ = True
+        self._killed -= self._killed if "all" in names else set(names)
+        self._wait(["restart", *names], timeout, f"{', '.join(names)} to work again")
+
+    def add_miner(
+        self,
+        name: str,
+        *,
+        command: str | None = None,
+        function: Function | None = None,
+        coldkey: str | None = None,
+        netuid: int = 1,
+        sdk: bool = False,
+        timeout: Duration | None = None,
+    ) -> Neuron:
+        __tracebackhide__ = True
+        options = ["--miner", *self._program(name, command, function, sdk)]
+        options += ["--coldkey", coldkey.removesuffix(".cold")] if coldkey else []
+        hotkey = self._add(name, netuid, options, timeout)
+        # This block has the miner's axon.
+        self.blocks(1, timeout=timeout)
+        return self.metagraph(netuid)[hotkey]
+
+    def add_validator(
+        self,
+        name: str,
+        *,
+        tao: Amount,
+        command: str | None = None,
+        function: Function | None = None,
+        policy: str = "honest",
+        netuid: int = 1,
+        sdk: bool = False,
+        timeout: Duration | None = None,
+    ) -> Neuron:
+        __tracebackhide__ = True
+        if command is None and function is None and policy == "honest":
+            judges = (one for one in self._neurons.values() if (one.get("role"), one["netuid"]) == ("validator", netuid))
+            command, sdk = next(((one["program"], one["sdk"]) for one in judges if one["program"]), (None, sdk))
+        options = ["--validator", "--stake", amount(tao), *self._program(name, command, function, sdk)]
+        hotkey = self._add(name, netuid, options + ["--policy", policy] * (policy != "honest"), timeout)
+        return self.metagraph(netuid)[hotkey]
+
+    def add_node(self, name: str | None = None, *, authority: bool = False, timeout: Duration | None = None) -> str:
+        """Starts another node, waits until it has caught up, and returns its name. An authority votes on blocks."""
+        __tracebackhide__ = True
+        words = ["net", "add", *filter(None, [name]), *["--authority"] * authority]
+        try:
+            return str(self._wait(words, timeout, f"{name or 'the new node'} to catch up")["name"])
+        finally:
+            self._read_members()
+
+    def remove(self, *names: str) -> None:
+        """Ends nodes or neurons, and takes them out of the network. A UID stays until a newcomer takes it."""
+        __tracebackhide__ = True
+        # The next test of the module needs these again.
+        shared = [name for name in names if self._saved and name in self._saved.states]
+        if nodes := [name for name in shared if name in self._nodes]:
+            raise invalid(f"the tests of this module share the node {nodes[0]}", "Kill it, or start another network.")
+        if shared:
+            self.kill(*shared)
+        if others := [name for name in names if name not in shared]:
+            self.run("net", "remove", *others)
+            self._may_crash -= set(others)
+            self._killed -= set(others)
+            self._read_members()
+
+    def may_crash(self, *names: str) -> None:
+        __tracebackhide__ = True
+        self._may_crash.update(list(map(self._known, names)))
+
+    def crashed(self) -> list[str]:
+        return [name for name, state in states(self._env).items() if state == "stopped" and name not in self._nodes]
 
     def logs(self, *names: str, lines: int = 20) -> str:
         """The last lines of these processes, or of all."""
         return call(["logs", *names, "--lines", lines], self._env, check=bool(names))
 
     def check(self) -> None:
-        """Fails if a neuron has ended by itself."""
+        """Fails if a neuron has ended by itself, unless it may crash. The plugin calls this after each test."""
         __tracebackhide__ = True
-        for neuron in json.loads(call(["--json", "status"], self._env, check=False)).get("neurons", []):
-            if neuron["state"] == "stopped":
-                name = neuron["name"]
-                raise TaonetError("CommandFailed", f"{name}: its program has ended\n{self.logs(name)}")
+        for name in self.crashed():
+            if name not in self._may_crash | self._killed:
+                remedy = f'Correct the program. If the test expects this, call may_crash("{name}") first.'
+                raise TaonetError("CommandFailed", f"{name}: its program has ended\n{self.logs(name)}", remedy)
+
+    def _wait(self, words: Iterable[object], timeout: Duration | None, what: str = "") -> Any:
+        __tracebackhide__ = True
+        limit = seconds(self._pipe, self.timeout if timeout is None else timeout)
+        return wait_for(words, self._env, limit, self._may_crash | self._killed, what)
+
+    def _program(self, name: str, command: str | None, function: Function | None, sdk: bool) -> list[str]:
+        """The options of `net add` for a neuron's program. Without a command, the neuron is built in."""
+        __tracebackhide__ = True
+        if command is None and function is not None:
+            sentence = f"{name} has only a function, which a network of processes cannot run"
+            raise invalid(sentence, "Give it a `command` too, or use `taonet.sim`.")
+        return ([] if command is None else ["--run", command, "--workdir", str(self._folder)]) + ["--sdk"] * bool(sdk)
+
+    def _add(self, name: str, netuid: int, options: list[str], timeout: Duration | None) -> str:
+        """Returns the new neuron's hotkey."""
+        __tracebackhide__ = True
+        state = states(self._env).get(name) if name in self._neurons else None
+        # A neuron that has ended, or whose UID a newcomer or a revert has taken, makes room for its successor.
+        if state and (state not in ("running", "paused") or name not in self):
+            if self._saved and name in self._saved.states:
+                raise invalid(f"the tests of this module share {name}", "Use `register` and `restart`, or a new name.")
+            self.remove(name)
+        try:
+            return str(self._wait(["net", "add", name, "--netuid", netuid, *options], timeout)["hotkey"])
+        finally:
+            self._read_members()
+
+    def _read_members(self) -> None:
+        """Learns of new nodes and neurons. A removed neuron keeps its name, because it keeps its UID."""
+        if network := record(self._env):
+            self._nodes = {node["name"]: node["uri"] for node in network["nodes"]}
+            self._neurons |= {neuron["name"]: neuron for neuron in network["neurons"]}
+            self.rpc, self.sdk_url = network["nodes"][0]["rpc"], network["nodes"][0]["substrate"]
+            # The next child reads the new names at its start.
+            self._pipe.close()
+
+    def _coldkey(self, name: str) -> str:
+        """Names a new key at once. The pipe would find the name in the network's folder only a moment later."""
+        if name in self._nodes:
+            return self._nodes[name]
+        key = super()._coldkey(name)
+        if key == f"//{name}" and name.lower() not in DEVELOPMENT_ACCOUNTS and name not in self._neurons:
+            self._pipe.name(f"{name}.cold", key)
+        return key
 
     def _register(self, coldkey: str, hotkey: str, netuid: int) -> None:
         __tracebackhide__ = True
@@ -147,143 +295,22 @@ class Network(GovernanceQueries, AnyNetwork):
         uids, weights = (",".join(str(pair[column]) for pair in scores) for column in (0, 1))
         self.send("weights", "set", "-u", netuid, "-k", key, "--uids", uids, "--weights", weights)
 
-    def _mine(self, words: list[object], wait: bool, timeout: float | None) -> None:
-        __tracebackhide__ = True
-        try:
-            call(["--json", "dev", *words, *["--with-neurons"] * wait], self._env, timeout=timeout)
-        except TaonetError as error:
-            if error.name != "Timeout":
-                raise
-            sentence = f"after {timeout} s, the network is at block {self.height}, and waits for {self._awaited()}"
-            raise TaonetError(error.name, sentence, "Read the logs, raise the timeout, or pass wait=False.") from None
-
-    def _awaited(self) -> str:
-        """What the programs that run have not sent yet."""
-        states, missing = self._states(), []
-        programs = [one for name, one in self._neurons.items() if one.get("program") and states.get(name) == "running"]
-        for netuid in sorted({one["netuid"] for one in programs}):
-            last_epoch, on_chain = self.subnet(netuid).last_epoch, {one.hotkey: one for one in self.metagraph(netuid)}
-            for program in (one for one in programs if one["netuid"] == netuid and one["hotkey"] in on_chain):
-                neuron = on_chain[program["hotkey"]]
-                if program["role"] == "miner" and not neuron.axon:
-                    missing.append(f"the axon of {program['name']}")
-                elif program["role"] == "validator" and neuron.last_update < max(last_epoch, 1):
-                    missing.append(f"the weights of {program['name']}")
-        return ", ".join(missing) or "its next block"
-
-    def _states(self) -> dict[str, str]:
-        """The state of each process: first the nodes, then the neurons."""
-        status = json.loads(call(["--json", "status"], self._env, check=False))
-        return {one["name"]: one["state"] for one in status.get("nodes", []) + status.get("neurons", [])}
-
     def _reset(self) -> None:
         """The first call saves the network. Later calls restore the chain, and the processes that ran then."""
         if self._saved is None:
             self.checkpoint(SHARED)
-            self._saved = self._states(), dict(self._neurons)
+            self._saved = Saved(states(self._env), dict(self._neurons), self._may_crash | self._killed, self.timeout)
             return
-        before, neurons = self._saved
-        self._neurons = dict(neurons)
-        lost = {name: now for name, now in self._states().items() if now != before.get(name) == "running"}
-        # A revert needs all nodes, and a neuron that starts must find the reverted chain.
-        for are_neurons in (False, True):
-            if are_neurons:
-                self.revert(SHARED)
-            for name in (name for name in lost if (name in neurons) == are_neurons):
-                (self.resume if lost[name] == "paused" else self.restart)(name)
+        saved, now, self.timeout = self._saved, states(self._env), self._saved.timeout
+        lost = [name for name, state in now.items() if state != saved.states.get(name) == "running"]
 
+        def bring_back(names: Iterable[str]) -> None:
+            for name in names:
+                (self.resume if now[name] == "paused" else self.restart)(name)
 
-class Taonet:
-    """Starts networks, each with its own folder and ports. They end with the `with` block, or with the test."""
-
-    def __init__(self, folder: str | os.PathLike[str] = ".") -> None:
-        self.folder = Path(folder).absolute()
-        self.networks: list[Network] = []
-        self._sims: list[Sim] = []
-        self._saved_sims = 0
-        self._cleanup = ExitStack()
-
-    def __enter__(self) -> Taonet:
-        return self
-
-    def __exit__(self, *_: object) -> None:
-        self._cleanup.close()
-
-    def up(
-        self,
-        file: Source | None = None,
-        *options: str,
-        blocks: str = "manual",
-        env: Mapping[str, str] | None = None,
-        params: Mapping[str, Value] | None = None,
-        overrides: Mapping[str, Any] | None = None,
-        runtime: int | str | None = None,
-        timeout: float | None = None,
-    ) -> Network:
-        """Starts the network of a file or a dict, or the built-in one, and waits until all its programs work.
-
-        `file` is looked up in `folder`, which is that of the test, and then in the current one. `options` and `blocks`
-        are those of `taonet up`. `env` adds variables for the programs.
-
-        `params` sets parameters of the network and of all subnets, in the units of `Network.params`. `overrides`
-        changes the description by paths such as `subnet.0.miners.lazy.command`; `None` removes a key or an entry.
-        """
-        __tracebackhide__ = True
-        # Variables of the user's shell could name another network.
-        own = {key: value for key, value in os.environ.items() if key == "TAONET_LOG" or not key.startswith("TAONET_")}
-        # `python3` in a command is the Python of this test, also if its environment is not activated.
-        own["PATH"] = os.pathsep.join([os.path.dirname(sys.executable), *os.get_exec_path()])
-        own |= env or {}
-        own["TAONET_HOME"] = self._cleanup.enter_context(tempfile.TemporaryDirectory(prefix="taonet-"))
-        self._cleanup.callback(call, ["down"], own, check=False)
-        words: list[object] = ["--json", "up", "--detach", "--sdk-port", 0, "--blocks", blocks, *options]
-        if file is not None and (params or overrides or isinstance(file, Mapping)):
-            text, folder = self._write(file, params or {}, with_runtime(overrides, runtime))
-            written = Path(self._cleanup.enter_context(tempfile.TemporaryDirectory(prefix="taonet-")), "network.toml")
-            written.write_text(text, encoding="utf-8")
-            words += ["--setup", written, "--workdir", folder]
-        elif params or overrides:
-            raise invalid("the built-in network has no description to change", "Pass a file or a dict.")
-        else:
-            words += ["--runtime", runtime] if runtime else []
-            words += ["--setup", locate(self.folder, file)] if isinstance(file, (str, os.PathLike)) else []
-        self.networks.append(Network(json.loads(call(words, own, timeout=timeout))["network"], own))
-        self._cleanup.callback(self.networks[-1]._pipe.close)
-        self._cleanup.enter_context(shim_for(self.networks[-1].environment()))
-        return self.networks[-1]
-
-    def sim(
-        self,
-        file: Source,
-        *,
-        functions: Mapping[str, Function] | None = None,
-        params: Mapping[str, Value] | None = None,
-        overrides: Mapping[str, Any] | None = None,
-        runtime: int | str | None = None,
-    ) -> Sim:
-        """Like `up`, but starts a `Sim`. `functions` replace the programs of the neurons with these names."""
-        __tracebackhide__ = True
-        overrides = with_runtime(overrides, runtime)
-        sim = Sim(file, functions=functions, params=params, overrides=overrides, folder=self.folder)
-        self._sims.append(self._cleanup.enter_context(sim))
-        return sim
-
-    def _write(self, file: Source, params: Mapping[str, Value], overrides: Mapping[str, Any]) -> tuple[str, Path]:
-        """The text of the changed description, and the folder of its programs."""
-        __tracebackhide__ = True
-        with closing(Pipe()) as pipe:
-            description, folder = describe(pipe, self.folder, file, params, overrides)
-            drop_functions(description)
-            return pipe.ask("write", description=description), folder
-
-    def _reset(self) -> None:
-        """Saves the networks that are new, and restores the others."""
-        for network in self.networks:
-            network._reset()
-        for number, sim in enumerate(self._sims):
-            (sim.revert if number < self._saved_sims else sim.checkpoint)(SHARED)
-        self._saved_sims = len(self._sims)
-
-
-def with_runtime(overrides: Mapping[str, Any] | None, runtime: int | str | None) -> dict[str, Any]:
-    return {**(overrides or {}), **({"runtime": runtime} if runtime else {})}
+        # A revert needs all nodes, and only those. A neuron that starts must find the reverted chain.
+        bring_back([name for name in lost if name in self._nodes])
+        self.remove(*(name for name in now if name not in saved.states))
+        self.revert(SHARED)
+        self._neurons, self._may_crash, self._killed = dict(saved.neurons), set(saved.may_crash), set()
+        bring_back(name for name in lost if name not in self._nodes)

@@ -32,7 +32,7 @@ class Pipe:
         self._env, self._is_sim, self._has_ended = env, is_sim, False
         self._child: subprocess.Popen[bytes] | None = None
         self._lock = threading.RLock()
-        self._names: dict[str, str] = {}
+        self._names: dict[tuple[str, str], str] = {}
 
     def ask(self, request: str, /, **arguments: object) -> Any:
         """Sends a request such as `get.state.weights`, and returns its result."""
@@ -62,9 +62,9 @@ class Pipe:
 
     def name(self, name: str, uri: str) -> str:
         """Gives a key a name in all later answers. Returns its address."""
-        address: str = self.ask("name", name=name, uri=uri)
-        self._names.setdefault(name, uri)
-        return address
+        if (name, uri) not in self._names:
+            self._names[name, uri] = self.ask("name", name=name, uri=uri)
+        return self._names[name, uri]
 
     def close(self) -> None:
         if self._child:
@@ -80,6 +80,6 @@ class Pipe:
         self._end = weakref.finalize(self, end, child)
         # The child ends when its input closes. A forked process must not end the child of its parent.
         self._end.atexit = False
-        for name, uri in self._names.items():
+        for name, uri in self._names:
             self.ask("name", name=name, uri=uri)
         return child

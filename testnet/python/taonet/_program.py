@@ -6,7 +6,7 @@ import json
 import os
 import signal
 import subprocess
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from contextlib import suppress
 from functools import cache
 from importlib import metadata
@@ -21,7 +21,12 @@ class TaonetError(Exception):
 
     def __init__(self, name: str, sentence: str, remedy: str = "") -> None:
         super().__init__(name, sentence, remedy)
-        self.name, self.sentence, self.remedy = name, sentence, remedy
+        #: The name of the error.
+        self.name = name
+        #: What has happened.
+        self.sentence = sentence
+        #: What to do about it.
+        self.remedy = remedy
 
     def __str__(self) -> str:
         return f"{self.sentence}\ntry: {self.remedy}" if self.remedy else self.sentence
@@ -36,9 +41,14 @@ def program() -> str:
 
 
 def call(
-    words: Iterable[object], env: Mapping[str, str] | None = None, *, check: bool = True, timeout: float | None = None
+    words: Iterable[object],
+    env: Mapping[str, str] | None = None,
+    *,
+    check: bool = True,
+    timeout: float | None = None,
+    awaited: Callable[[], str] = lambda: "its command",
 ) -> str:
-    """Returns what a command prints. Without `check`, its exit code is ignored."""
+    """Returns what a command prints. Without `check`, its exit code is ignored. `awaited` explains a timeout."""
     __tracebackhide__ = True
     line = [program(), *map(str, words)]
     pipe = subprocess.PIPE
@@ -46,12 +56,13 @@ def call(
         try:
             stdout, stderr = child.communicate(timeout=timeout)
         except subprocess.TimeoutExpired:
+            sentence = f"after {timeout:g} s, the network still waits for {awaited()}"
             # After this signal a command cleans up: `dev` restores the way in which blocks are made.
             child.send_signal(signal.SIGINT)
             with suppress(subprocess.TimeoutExpired):
                 child.communicate(timeout=STOP_SECONDS)
-            sentence = f"`taonet {' '.join(line[1:])}` has not finished after {timeout} s"
-            raise TaonetError("Timeout", sentence, "Raise the timeout.") from None
+            remedy = "Read the logs, or raise the timeout. With wait=False, blocks and epochs wait for no neuron."
+            raise TaonetError("Timeout", sentence, remedy) from None
         finally:
             child.kill()
     if child.returncode == 0 or not check:

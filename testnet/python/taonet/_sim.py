@@ -15,7 +15,7 @@ from ._description import Function, Source, describe, entries, invalid, names_of
 from ._pipe import Pipe
 from ._program import TaonetError
 from ._rows import Score
-from ._units import Value
+from ._units import Amount, Duration, Value, seconds
 
 
 @dataclass(frozen=True)
@@ -102,12 +102,12 @@ class Sim(AnyNetwork):
     def __exit__(self, *_: object) -> None:
         self._pipe.close()
 
-    def blocks(self, count: int = 1, *, wait: bool = True, timeout: float | None = None) -> None:
+    def blocks(self, count: int = 1, *, wait: bool = True, timeout: Duration | None = None) -> None:
         """Makes blocks. Without `wait`, validators that are functions set no weights."""
         __tracebackhide__ = True
         self._advance({"height": self.height + positive(count)}, wait, timeout)
 
-    def epochs(self, count: int = 1, netuid: int = 1, *, wait: bool = True, timeout: float | None = None) -> None:
+    def epochs(self, count: int = 1, netuid: int = 1, *, wait: bool = True, timeout: Duration | None = None) -> None:
         """Makes blocks until this many epochs have run. `timeout` is checked after each validator's function."""
         __tracebackhide__ = True
         self._advance({"epoch": [netuid, self.subnet(netuid).epochs + positive(count)]}, wait, timeout)
@@ -131,15 +131,8 @@ class Sim(AnyNetwork):
         self._views.clear()
 
     def explain(self, netuid: int = 1) -> str:
-        """Where every number of the last epoch comes from; a good message for an assertion."""
         __tracebackhide__ = True
         return str(self._pipe.ask("sim.explain", netuid=netuid))
-
-    def report(self, file: str | os.PathLike[str], about: str = "") -> Path:
-        """Writes one HTML page with the plots and explanations of all blocks so far. It calls no function again."""
-        __tracebackhide__ = True
-        Path(file).write_text(self._pipe.ask("sim.report", about=about), encoding="utf-8")
-        return Path(file)
 
     def scores(self, netuid: int = 1) -> list[Score]:
         """What each validator's function has returned last."""
@@ -155,7 +148,7 @@ class Sim(AnyNetwork):
         __tracebackhide__ = True
         self._stop(names, True)
 
-    def restart(self, *names: str) -> None:
+    def restart(self, *names: str, timeout: Duration | None = None) -> None:
         """Lets stopped or crashed neurons work again."""
         __tracebackhide__ = True
         self._stop(names, False)
@@ -169,48 +162,58 @@ class Sim(AnyNetwork):
         self.restart(*names)
 
     def remove(self, *names: str) -> None:
-        """Ends neurons. As on every network, a UID stays until a newcomer takes it."""
         __tracebackhide__ = True
         self.kill(*names)
+        for name in names:
+            self._now.crashed.pop(name, None)
+            self._now.may_crash.discard(name)
 
     def add_miner(
-        self, name: str, *, function: Function, command: str | None = None, coldkey: str | None = None, netuid: int = 1
+        self,
+        name: str,
+        *,
+        command: str | None = None,
+        function: Function | None = None,
+        coldkey: str | None = None,
+        netuid: int = 1,
+        sdk: bool = False,
+        timeout: Duration | None = None,
     ) -> Neuron:
-        """Registers a miner, and waits until it has an axon. `command` is for a network of processes."""
         __tracebackhide__ = True
-        self._check_newcomer(name, netuid)
-        self.register(name, coldkey, netuid)
+        if not callable(function):
+            raise invalid(f"{name} needs a function, because a Sim runs no programs", "Pass function=....")
+        self._join(name, coldkey, netuid)
         self._enlist(name, netuid, function, None)
-        self.blocks(1)
+        self.blocks(1, timeout=timeout)
         return self.metagraph(netuid)[name]
 
     def add_validator(
         self,
         name: str,
         *,
-        tao: float,
+        tao: Amount,
+        command: str | None = None,
         function: Function | None = None,
         policy: str = "honest",
-        command: str | None = None,
         netuid: int = 1,
+        sdk: bool = False,
+        timeout: Duration | None = None,
     ) -> Neuron:
-        """Registers a validator, which stakes newly minted `tao` to itself. The next epoch gives it a permit."""
         __tracebackhide__ = True
-        self._check_newcomer(name, netuid)
-        self.register(name, None, netuid)
+        if command and not function:
+            raise invalid(f"{name} needs a function, because a Sim runs no programs", "Pass function=....")
+        self._join(name, None, netuid)
         self._enlist(name, netuid, function, policy)
         self.fund(name, tao)
         self.add_stake(name, name, tao, netuid)
         return self.metagraph(netuid)[name]
 
     def may_crash(self, *names: str) -> None:
-        """From now on, an exception in these neurons stops only them. Otherwise it fails the test at once."""
         __tracebackhide__ = True
-        self._now.may_crash.update(map(self._known, names))
+        self._now.may_crash.update(list(map(self._known, names)))
         self._views.clear()
 
     def crashed(self) -> list[str]:
-        """The neurons that have crashed and were not restarted."""
         return list(self._now.crashed)
 
     def _coldkey(self, name: str) -> str:
@@ -220,16 +223,13 @@ class Sim(AnyNetwork):
             self._pipe.name(f"{key[2:]}.cold", key)
         return key
 
-    def _known(self, name: str) -> str:
-        __tracebackhide__ = True
-        if name not in self._neurons:
-            raise TaonetError("NotFound", f"no neuron {name}", f"There are {', '.join(self._neurons):.500}.")
-        return name
-
-    def _check_newcomer(self, name: str, netuid: int) -> None:
+    def _join(self, name: str, coldkey: str | None, netuid: int) -> None:
+        """Registers a neuron, unless it has stopped and still has its UID."""
         __tracebackhide__ = True
         if netuid not in self._judges:
             raise invalid(f"subnet {netuid} has no functions, so {name} cannot join", "Give its neurons functions.")
+        if name not in self._now.stopped or name not in self.metagraph(netuid):
+            self.register(name, coldkey, netuid)
 
     def _stop(self, names: Any, is_stopped: bool) -> None:
         __tracebackhide__ = True
@@ -276,10 +276,10 @@ class Sim(AnyNetwork):
         if self._is_asking:
             raise invalid("a neuron's function cannot make blocks", "Send transactions from the test.")
 
-    def _advance(self, until: object, ask: bool, timeout: float | None) -> None:
+    def _advance(self, until: object, ask: bool, timeout: Duration | None) -> None:
         __tracebackhide__ = True
         self._check_not_asking()
-        started = time.monotonic()
+        started, limit = time.monotonic(), seconds(self._pipe, self.timeout if timeout is None else timeout)
         scores: list[tuple[int, list[tuple[int, float]]]] | None = None
         while answer := self._pipe.ask("sim.advance", until=until, ask=ask, scores=scores):
             asked, metagraphs = answer
@@ -290,8 +290,8 @@ class Sim(AnyNetwork):
             for number, name, netuid in asked:
                 if (own := self._validate(name, netuid)) is not None:
                     scores.append((number, own))
-                if timeout is not None and time.monotonic() - started > timeout:
-                    sentence = f"after {timeout} s, the Sim is at block {self.height}, and has just waited for {name}"
+                if limit is not None and time.monotonic() - started > limit:
+                    sentence = f"after {limit:g} s, the Sim is at block {self.height}, and has just waited for {name}"
                     raise TaonetError("Timeout", sentence, "Make its function faster, or raise the timeout.")
 
     def _validate(self, name: str, netuid: int) -> list[tuple[int, float]] | None:

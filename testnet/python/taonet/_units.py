@@ -1,26 +1,63 @@
-"""Converts parameters between the chain's integers and TAO, alpha and fractions."""
+"""Hands values to the program's readers, and converts the chain's integers to TAO, alpha and fractions.
+
+A string goes to the program as it is, so it means what it means in a flag or a file. A number gets the spelling that
+has only one meaning.
+"""
 
 from __future__ import annotations
 
+from datetime import timedelta
 from decimal import Decimal
+from numbers import Real
 from typing import Union
 
 from ._pipe import Pipe
 from ._program import TaonetError
 
+#: The value of a parameter: a number in TAO, alpha, blocks or as a fraction, or a text such as `"50%"`.
 Value = Union[bool, int, float, str]
+#: A number of TAO or alpha, or a text such as `"100 TAO"` or `"500 rao"`.
+Amount = Union[float, Decimal, str]
+#: A number of seconds, or a text such as `"1.5s"` or `"2min"`.
+Duration = Union[float, timedelta, str]
 
-# The integer that means 1 in each unit, and the units that end there.
+# The integer that means 1 in each unit.
 ONE = {"rao": 10**9, "alpha": 10**9, "millionths": 10**6, "thousandths": 10**3, "hundredths": 10**2}
 PARTS = {"part16": 2**16 - 1, "part63": 2**63 - 1, "part64": 2**64 - 1}
 
 
-def amount(number: float) -> str:
-    """An amount of TAO or alpha, rounded to whole base units."""
-    return f"{Decimal(str(number)):.9f}"
+def is_number(value: object) -> bool:
+    return isinstance(value, (Real, Decimal)) and not isinstance(value, bool)
+
+
+def decimal(number: object) -> Decimal:
+    """The number that a float prints as."""
+    return Decimal(str(float(number) if isinstance(number, Real) and "/" in str(number) else number))
+
+
+def amount(value: Amount) -> str:
+    """The text of an amount. A number is rounded to whole base units."""
+    return f"{decimal(value):.9f}" if is_number(value) else str(value)
+
+
+def seconds(pipe: Pipe, value: Duration | None) -> float | None:
+    __tracebackhide__ = True
+    if value is None:
+        return None
+    number = value.total_seconds() if isinstance(value, timedelta) else value
+    number = float(number) if is_number(number) else pipe.ask("millis", text=str(value)) / 1000
+    if not 0 <= number <= 10**6:
+        raise TaonetError("InvalidArgument", f"cannot wait for {value} s", "Use 0 to 1,000,000, or None.")
+    return float(number)
 
 
 def from_chain(unit: str, text: str) -> Value:
+    if one := PARTS.get(unit):
+        # The shortest fraction that is read as this integer: 32,767 is 0.5.
+        for scale in (10**digits for digits in range(15)):
+            numerator = -(-int(text) * scale // one)
+            if numerator * one // scale == int(text):
+                return float(numerator / scale)
     if one := (ONE | PARTS).get(unit):
         return int(text) / one
     if unit == "flag":
@@ -34,12 +71,12 @@ def to_chain(pipe: Pipe, name: str, value: Value) -> tuple[str, bool]:
     """The text of a value, and whether the parameter belongs to the whole network."""
     __tracebackhide__ = True
     unit, of_network = pipe.ask("unit", name=name)
-    one = (ONE | PARTS).get(unit)
-    if isinstance(value, (bool, str)):
-        return (str(value).lower() if isinstance(value, bool) else value), of_network
-    if unit in PARTS and not 0 <= value <= 1:
-        remedy = f'Use a fraction, or write the chain\'s integer as a string: "{value}".'
+    if not is_number(value):
+        return str(value), of_network
+    if unit in PARTS and not 0 <= float(value) <= 1:
+        remedy = f'Use a fraction, or write the chain\'s integer as a string: "{value} raw".'
         raise TaonetError("InvalidArgument", f"{name} is a fraction from 0 to 1, not {value}", remedy)
-    exact = Decimal(str(value))
-    # Half a unit is rounded down, as in the chain's defaults: 0.5 is 32,767.
-    return f"{(exact * one).to_integral_value('ROUND_HALF_DOWN') if one else exact:f}", of_network
+    text = amount(value) if unit in ("rao", "alpha") else f"{decimal(value):f}"
+    # Without a point, the number would be the chain's own integer.
+    is_scaled = unit in ONE or unit in PARTS or unit.startswith("fixed")
+    return text + ".0" * (is_scaled and "." not in text), of_network

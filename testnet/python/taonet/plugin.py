@@ -2,7 +2,7 @@
 
 Rules:
 1. The networks of a test end with it. Those of a module end with the module, and are reverted between its tests.
-2. A test fails if one of its neurons has ended by itself.
+2. A test fails if one of its neurons has ended by itself, unless the test has said that it may crash.
 3. The report of a failed test has the last lines of every process.
 """
 
@@ -13,7 +13,8 @@ from typing import Any
 
 import pytest
 
-from ._network import Network, Taonet
+from ._network import Network
+from ._starter import Taonet
 
 NETWORKS = pytest.StashKey[list[Network]]()
 SHARED = pytest.StashKey[list[Network]]()

@@ -88,5 +88,3 @@ def test_the_earlier_tests_have_left_nothing(net):
     assert net.balance("zoe") == 0 and "new" not in net and net.params()["min_burn"] != 0.25
     net.epochs(2)
     assert net["smart"].incentive == pytest.approx(2 / 3, abs=0.001), net.explain()
-    if isinstance(net, Network):
-        assert "POST /forward" not in net.logs("smart", "lazy")

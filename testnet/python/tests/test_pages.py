@@ -4,6 +4,7 @@ import importlib
 import json
 import re
 import subprocess
+import sys
 from pathlib import Path
 
 import kubernetes_validate
@@ -20,12 +21,24 @@ def vectors(name):
     return json.loads((ROOT / "vectors/keys" / name).read_text())["cases"]
 
 
+def test_the_reference_is_current():
+    generated = subprocess.check_output([sys.executable, "-X", "utf8", ROOT / "testnet/python/reference.py"])
+    remedy = "run: python3 testnet/python/reference.py > docs/book/python-reference.md"
+    assert generated == (ROOT / "docs/book/python-reference.md").read_bytes(), remedy
+
+
 def test_the_workflow_of_a_new_subnet_passes_with_the_test_of_the_readme(subnet):
     (subnet / "test_readme.py").write_text(code("README.md", "python")[0])
     steps = re.findall(r"- run: (?!pip )(.*)", (subnet / ".github/workflows/ci.yml").read_text())
     assert len(steps) == 3
     for step in steps:
         subprocess.run(step, shell=True, check=True)
+
+
+def test_the_examples_of_the_page_on_the_package_pass(subnet):
+    examples = "\n\n".join(["import operator, pytest", *code("docs/book/python-api.md", "python")])
+    (subnet / "test_page.py").write_text(examples.replace('"count": 64', '"count": 2'))
+    subprocess.run([sys.executable, "-m", "pytest", "-q", "test_page.py"], check=True)
 
 
 def test_the_commands_of_the_tutorial_work(subnet):

@@ -1,6 +1,8 @@
 """The generated miner and validator as programs: when they wait, lose their UIDs and have bugs."""
 
 import os
+import re
+import subprocess
 from pathlib import Path
 
 import pytest
@@ -56,7 +58,7 @@ def test_a_bug_in_score_fails_with_its_traceback(taonet, subnet):
 
 def test_a_timeout_says_what_it_waits_for(taonet, subnet):
     validator = subnet / "validator.py"
-    validator.write_text(validator.read_text().replace("if scores and", "if not Path('mute').exists() and scores and"))
+    validator.write_text(validator.read_text().replace("if scores:", "if scores and not Path('mute').exists():"))
     net = taonet.up("subnet.toml")
     Path("mute").touch()
     net.blocks(2)
@@ -66,3 +68,46 @@ def test_a_timeout_says_what_it_waits_for(taonet, subnet):
         net.epochs(1, timeout=1)
     assert failed.value.name == "Timeout"
     assert net.run("dev", "blocks")[0]["blocks"] == "manual"
+    net.timeout = "1s"
+    with pytest.raises(TaonetError, match="after 1 s.*the weights of judge"):
+        net.blocks(20)
+
+
+def test_a_start_that_times_out_names_the_neuron(taonet, subnet):
+    network = {
+        "network": {"authorities": 1},
+        "subnet": [{"name": "s", "miners": [{"name": "slow", "count": 7, "command": "sleep 600"}]}],
+    }
+    # On a busy computer, the node itself may need longer than a short timeout.
+    for timeout in (2, 6, 18, 54):
+        with pytest.raises(TaonetError) as failed:
+            taonet.up(network, timeout=timeout)
+        assert failed.value.name == "Timeout"
+        if "and 2 more" in failed.value.sentence:
+            break
+    assert "waits for the axon of slow-1, the axon of slow-2" in failed.value.sentence
+
+
+def test_a_neuron_may_crash_during_the_start(taonet, subnet):
+    net = taonet.up("subnet.toml", overrides={"subnet.0.miners.lazy.command": "exit 3"}, may_crash=["lazy"])
+    net.epochs(2)
+    assert net.crashed() == ["lazy"] and net["smart"].incentive == 1
+
+
+def test_epochs_run_while_the_validator_sets_no_weights_because_no_miner_scores(taonet, subnet):
+    validator = subnet / "validator.py"
+    validator.write_text(validator.read_text().replace("if scores:", "if any(scores.values()):"))
+    net = taonet.up("subnet.toml")
+    net.kill("smart", "lazy")
+    net.blocks(2, wait=False)
+    start = net.subnet()
+    net.epochs(2, wait=False)
+    assert net.subnet().epochs == start.epochs + 2 and net.events("WeightsSet", since=start.height + 1) == []
+
+
+def test_explain_shows_the_scores_of_your_validator_and_logs_have_no_line_for_each_request(taonet, subnet):
+    net = taonet.up("subnet.toml")
+    net.epochs(1)
+    shown = subprocess.check_output(["taonet", "explain", "scores"], env=net.environment(), text=True)
+    assert re.search(r"smart +1\.0", shown) and re.search(r"lazy +0\.5", shown), shown
+    assert "POST /forward" not in net.logs("smart", "lazy")

@@ -32,6 +32,7 @@ use std::{
 use taonet_chain::params::{self, Param, Scope};
 use taonet_node::{ApiError, cli::Global};
 use taonet_simulator::{HarnessError, harness::NetworkSpec, scenario::read_setup};
+use taonet_subnets::values;
 use toml::Table;
 
 /// The maximum length of a request. The scores of 256 validators for 4,096 miners take less than half of it.
@@ -51,6 +52,8 @@ enum Request {
     Write { description: Table },
     /// The unit of a parameter, and whether it belongs to the whole network.
     Unit { name: String },
+    /// Reads a duration.
+    Millis { text: String },
     /// Gives a key a name.
     Name { name: String, uri: String },
     /// Starts a simulated network.
@@ -111,6 +114,9 @@ impl Pipe<'_> {
                 })?;
                 Ok(json!([param.unit, matches!(param.scope, Scope::Network)]))
             }
+            (Request::Millis { text }, _) => values::millis(&text, None).map(Value::from).map_err(|error| {
+                ApiError::invalid(format!("invalid timeout: {error}"), "Or use a number of seconds.")
+            }),
             (Request::Name { name, uri }, sim) => {
                 let account = names::learn(&name, &uri)?;
                 if sim.is_none() {

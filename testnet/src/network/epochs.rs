@@ -31,7 +31,7 @@ use taonet_node::{
     ApiError, Client,
     proto::{Metagraph, Neuron, Production, Subnet, WatchEventsRequest},
 };
-use taonet_subnets::neurons::MinerPolicy;
+use taonet_subnets::{neurons::MinerPolicy, values};
 use tokio::{
     net::TcpStream,
     time::{Instant, sleep, timeout},
@@ -139,14 +139,13 @@ impl From<&Subnet> for Pool {
 /// How long a neuron may take to start working, or to send what a block waits for.
 pub(super) fn serving_timeout() -> Result<Duration, ApiError> {
     let Ok(text) = env::var(TIMEOUT_VARIABLE) else { return Ok(SERVING_TIMEOUT) };
-    let seconds = text.strip_suffix('s').and_then(|digits| digits.parse::<u32>().ok());
-    let invalid = || ApiError::invalid(format!("{TIMEOUT_VARIABLE} is no duration"), "Example: 300s");
-    seconds.map(|seconds| Duration::from_secs(seconds.into())).ok_or_else(invalid)
+    let invalid = |error| ApiError::invalid(format!("{TIMEOUT_VARIABLE}: {error}"), "Example: 5min");
+    values::millis(&text, None).map(Duration::from_millis).map_err(invalid)
 }
 
 /// Whether a neuron has ended that was declared to crash. Nothing waits for it, and nothing fails because of it.
 pub(super) fn has_crashed_as_declared(neuron: &NeuronRecord) -> bool {
-    let is_named = |names: String| names.split(',').any(|name| name.trim() == neuron.name);
+    let is_named = |names: String| values::list(&names).any(|name| name == neuron.name);
     env::var(MAY_CRASH_VARIABLE).is_ok_and(is_named) && !neuron.is_running()
 }
 

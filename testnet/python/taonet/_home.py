@@ -1,0 +1,79 @@
+"""The temporary home of a test's network. The network ends with this process, however this process ends.
+
+Rules:
+1. A janitor waits on a pipe whose other end only this process has. When that end closes, the janitor stops the
+   network and removes the home. It has its own session and is no child of this process, so a signal to the process
+   group or the process tree misses it.
+2. Each command on the network follows a lock of this process (`TAONET_SUPERVISOR`). So an unfinished `taonet up`
+   starts nothing behind the janitor's back.
+"""
+
+from __future__ import annotations
+
+import fcntl
+import os
+import shutil
+import subprocess
+import tempfile
+from collections.abc import Iterator, Mapping
+from contextlib import contextmanager, suppress
+from pathlib import Path
+
+from ._program import call, program
+
+# $0 is the program, and $1 the temporary folder. The janitor's output closes when it has finished.
+JANITOR = """
+trap '' HUP INT TERM
+exec 3<&0
+(
+    read -r line <&3
+    for network in "$TAONET_HOME"/*/; do "$0" down "$(basename "$network")" >/dev/null; done
+    rm -rf "$1"
+) &
+"""
+
+# The descriptors of the pipes and the locks. A forked process must not keep them open.
+HELD: set[int] = set()
+
+
+def release(*descriptors: int) -> None:
+    for descriptor in HELD.intersection(descriptors):
+        HELD.remove(descriptor)
+        os.close(descriptor)
+
+
+os.register_at_fork(after_in_child=lambda: release(*HELD))
+
+
+@contextmanager
+def temporary_home(env: Mapping[str, str]) -> Iterator[dict[str, str]]:
+    """Yields `env` with the variables of a new home. Other files of the network can go beside that home."""
+    folder, owner = Path(tempfile.mkdtemp(prefix="taonet-")), os.getpid()
+    env = {**env, "TAONET_HOME": str(folder / "home")}
+    lock = os.open(folder / "lock", os.O_CREAT | os.O_WRONLY, 0o600)
+    far_end, lifeline = os.pipe()
+    HELD.update((lock, lifeline))
+    janitor = None
+    try:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        line = ["/bin/sh", "-c", JANITOR, program(), str(folder)]
+        # The programs of the test may have a search path without `rm`.
+        own = env | {"PATH": os.pathsep.join([*os.get_exec_path(env), os.defpath])}
+        janitor = subprocess.Popen(
+            line, env=own, stdin=far_end, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, start_new_session=True
+        )
+        janitor.wait()
+        yield env | {"TAONET_SUPERVISOR": str(folder / "lock")}
+    finally:
+        if os.getpid() == owner:
+            # A line wakes the janitor even if a library has forked without telling Python.
+            os.write(lifeline, b"\n")
+            os.close(far_end)
+            release(lifeline, lock)
+            if janitor:
+                janitor.communicate()
+            if folder.exists():
+                # Somebody has killed the janitor.
+                with suppress(OSError):
+                    call(["down"], env, check=False)
+                shutil.rmtree(folder, ignore_errors=True)

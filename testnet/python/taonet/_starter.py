@@ -1,0 +1,142 @@
+"""Starts the networks of a test, and ends them."""
+
+from __future__ import annotations
+
+import os
+import re
+import sys
+from collections.abc import Iterable, Mapping
+from contextlib import ExitStack, closing
+from pathlib import Path
+from typing import Any
+
+from ._description import Function, Source, describe, drop_functions, invalid, locate
+from ._home import temporary_home
+from ._network import SHARED, Network, wait_for
+from ._pipe import Pipe
+from ._program import TaonetError
+from ._shim import shim_for
+from ._sim import Sim
+from ._units import Duration, Value, seconds
+
+
+class Taonet:
+    """Starts networks, each with its own folder and ports. They end with the `with` block, or with the test.
+
+    They also end, within seconds, if this process is killed.
+    """
+
+    def __init__(self, folder: str | os.PathLike[str] = ".") -> None:
+        """Outside pytest, write `with Taonet() as taonet:`."""
+        #: Where files are looked up, and where the commands of a dict start. In pytest, the folder of the test.
+        self.folder = Path(folder).absolute()
+        #: The networks that `up` has started.
+        self.networks: list[Network] = []
+        self._sims: list[Sim] = []
+        self._saved_sims = 0
+        self._cleanup = ExitStack()
+
+    def __enter__(self) -> Taonet:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self._cleanup.close()
+
+    def up(
+        self,
+        file: Source | None = None,
+        *options: str,
+        blocks: str = "manual",
+        env: Mapping[str, str] | None = None,
+        params: Mapping[str, Value] | None = None,
+        overrides: Mapping[str, Any] | None = None,
+        runtime: int | str | None = None,
+        state: str | os.PathLike[str] | None = None,
+        may_crash: Iterable[str] = (),
+        timeout: Duration | None = None,
+    ) -> Network:
+        """Starts the network of a file or a dict, or the built-in one, and waits until all its programs work.
+
+        `file` is looked up in `folder`, and then in the current folder. `options` and `blocks` are those of
+        `taonet up`. `env` adds variables for the programs. `runtime` is a number such as 495, or `"latest"`.
+
+        `params` sets parameters of the network and of all subnets, in the units of `AnyNetwork.params`. `overrides`
+        changes the description by paths such as `subnet.0.miners.lazy.command`; `None` removes a key or an entry.
+
+        `state` is a file of `Network.save`. The chain then continues from there, and `file` gives only the programs.
+        `may_crash` is that of `AnyNetwork`, for neurons that may crash already during the start.
+        """
+        __tracebackhide__ = True
+        if state is not None and params:
+            raise invalid("a saved network has its parameters already", "Change them with `set_param` after the start.")
+        if file is None and (params or overrides):
+            raise invalid("the built-in network has no description to change", "Pass a file or a dict.")
+        # Variables of the user's shell could name another network.
+        own = {key: value for key, value in os.environ.items() if key == "TAONET_LOG" or not key.startswith("TAONET_")}
+        # `python3` in a command is the Python of this test, also if its environment is not activated.
+        own["PATH"] = os.pathsep.join([os.path.dirname(sys.executable), *os.get_exec_path()])
+        own = self._cleanup.enter_context(temporary_home(own | dict(env or {})))
+        words: list[object] = ["up", "--detach", "--sdk-port", 0, "--blocks", blocks, *options]
+        words += [] if state is None else ["--state", locate(self.folder, state)]
+        folder, may_crash = self.folder, listed(may_crash)
+        with closing(Pipe()) as pipe:
+            limit = seconds(pipe, timeout)
+            if file is not None and (params or overrides or isinstance(file, Mapping)):
+                description, folder = describe(pipe, folder, file, params or {}, with_runtime(overrides, runtime))
+                drop_functions(description)
+                written = Path(own["TAONET_HOME"]).with_name("network.toml")
+                written.write_text(pipe.ask("write", description=description), encoding="utf-8")
+                words += ["--setup", written, "--workdir", folder]
+            else:
+                words += ["--runtime", runtime] if runtime else []
+                if isinstance(file, (str, os.PathLike)):
+                    words += ["--setup", locate(folder, file)]
+                    folder = locate(folder, file).parent
+        try:
+            record = wait_for(words, own, limit, may_crash)["network"]
+        except TaonetError as error:
+            # Those logs end with the temporary home.
+            sentence = re.sub(r"\n *the logs are kept in .*", "", error.sentence)
+            raise TaonetError(error.name, sentence, error.remedy) from None
+        # A scenario's programs start beside the network file that it names.
+        folders = (Path(one["workdir"]) for one in record["neurons"] if one["program"] and file is not None)
+        network = Network(record, own, next(folders, folder))
+        self.networks.append(network)
+        self._cleanup.callback(network._pipe.close)
+        self._cleanup.enter_context(shim_for(network.environment()))
+        network.may_crash(*may_crash)
+        return network
+
+    def sim(
+        self,
+        file: Source,
+        *,
+        functions: Mapping[str, Function] | None = None,
+        params: Mapping[str, Value] | None = None,
+        overrides: Mapping[str, Any] | None = None,
+        runtime: int | str | None = None,
+        may_crash: Iterable[str] = (),
+    ) -> Sim:
+        """Like `up`, but starts a `Sim`. `functions` replace the programs of the neurons with these names."""
+        __tracebackhide__ = True
+        overrides = with_runtime(overrides, runtime)
+        sim = Sim(file, functions=functions, params=params, overrides=overrides, folder=self.folder)
+        self._sims.append(self._cleanup.enter_context(sim))
+        sim.may_crash(*listed(may_crash))
+        return sim
+
+    def _reset(self) -> None:
+        """Saves the networks that are new, and restores the others."""
+        for network in self.networks:
+            network._reset()
+        for number, sim in enumerate(self._sims):
+            (sim.revert if number < self._saved_sims else sim.checkpoint)(SHARED)
+        self._saved_sims = len(self._sims)
+
+
+def listed(names: Iterable[str]) -> list[str]:
+    return [names] if isinstance(names, str) else list(names)
+
+
+def with_runtime(overrides: Mapping[str, Any] | None, runtime: int | str | None) -> dict[str, Any]:
+    return {**(overrides or {}), **({"runtime": runtime} if runtime else {})}
