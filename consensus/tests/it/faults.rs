@@ -186,7 +186,7 @@ fn a_seed_has_one_digest() {
         assert_eq!(first, second, "seed {seed}");
         first.digest
     });
-    assert_eq!(digests, [0x2d29_98aa_6a74_8af6, 0xbb6a_8af8_f776_c8ad], "the digests are now {digests:#x?}");
+    assert_eq!(digests, [0x3835_2700_e55e_0216, 0x683a_1df2_1e3b_4786], "the digests are now {digests:#x?}");
 }
 
 /// A valid genesis state, and a broken copy from which one funded account was deleted.

@@ -1,5 +1,7 @@
 //! The commands that show and stop the networks on this computer: `taonet ls`, `status`, `logs`, `accounts` and `down`.
 
+mod processor;
+
 use super::{
     lookup::{find, find_only},
     ui::{CliError, Outcome, Output, Table, block_on, failure_if, grouped, prefix, reader_gone},
@@ -13,6 +15,7 @@ use crate::network::{
     time::{Productions, mode_name},
 };
 use clap::Args;
+use processor::Processor;
 use serde_json::{Value, json};
 use std::{
     fs::{self, File},
@@ -173,6 +176,7 @@ impl Status {
         let (statuses, productions) =
             block_on(async { Ok((statuses(&record).await, Productions::ask(&record).await)) })?;
         let quorum = Quorum::of(&record, &statuses);
+        let processor = block_on(async { Ok(Processor::of(&record, &statuses, &productions).await) })?;
         let state = |node: &NodeRecord, status: &Option<proto::Status>| match NodeState::of(node.process) {
             _ if status.is_some() => "running",
             NodeState::Running => "silent",
@@ -189,7 +193,7 @@ impl Status {
         let value = json!({ "id": record.id, "well": is_healthy, "moving": quorum.suffices(), "reach": quorum,
             "blocks": productions.common().map(mode_name), "nodes": nodes.iter().map(node_json).collect::<Vec<_>>(),
             "neurons": record.neurons.iter().map(neuron_json).collect::<Vec<_>>(), "safe_mode_until": safe_mode,
-            "runtime": runtime });
+            "runtime": runtime, "processor": processor.name() });
         Output::from(global).result(&value, || {
             let nodes = Table::new(&nodes)
                 .text("NODE", |(node, ..)| &node.name)
@@ -208,7 +212,7 @@ impl Status {
                 .number("RSS", |neuron| megabytes(resident_bytes(neuron)))
                 .text("HOTKEY", |neuron| &neuron.hotkey);
             let (id, genesis) = (&record.id, prefix(&record.genesis));
-            let why_no_blocks = why_no_blocks(Some(quorum), &productions);
+            let why_no_blocks = why_no_blocks(Some(quorum), &productions) + &processor.line();
             let sdk = substrate(&record).map(|url| format!("   SDK {url}")).unwrap_or_default();
             let tables = crate::screen::with_colored_states(&format!("{nodes}{neurons}"));
             let notice =

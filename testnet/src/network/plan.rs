@@ -65,6 +65,11 @@ pub(super) const FORK: &str = "fork";
 /// The value of `Record::preset` for a network that comes from a network file.
 pub(super) const FILE: &str = "file";
 
+/// A preset with more nodes gets [`TIMING_OF_MANY`]: the work for a block grows with the square of their number.
+const MANY_NODES: u16 = 32;
+/// A block every second, and timeouts to match.
+const TIMING_OF_MANY: Timing = Timing { slot_ms: 1_000, propose_ms: 1_200, vote_ms: 600, ..Timing::DEV };
+
 /// The options of a new network. The default is a development network of four nodes and eight built-in neurons.
 #[derive(Clone, Debug)]
 pub struct Options {
@@ -410,6 +415,9 @@ pub(super) fn genesis(id: &str, options: &Options, neurons: &[NeuronRecord]) -> 
     // subnet in the next block, so remove the delay.
     if preset == Preset::Localnet && options.slot_ms > Some(genesis.timing.slot_ms) {
         genesis.params.remove("start_call_delay");
+    }
+    if authorities > MANY_NODES && options.setup.is_none() && genesis.timing == Timing::DEV {
+        genesis.timing = TIMING_OF_MANY;
     }
     genesis.timing.slot_ms = options.slot_ms.unwrap_or(genesis.timing.slot_ms);
     genesis.new_subnet.extend(options.tempo.map(|tempo| ("tempo".to_owned(), tempo.into())));

@@ -7,6 +7,9 @@
 //!
 //! The last two tests inject the faults with `taonet net`, and check what the command prints.
 
+#[cfg(target_os = "linux")]
+mod overload;
+
 use crate::home::{Home, TAONET, number, text};
 use serde_json::Value;
 use std::{collections::BTreeSet, fs, os::unix::fs::PermissionsExt, path::Path, time::Duration};

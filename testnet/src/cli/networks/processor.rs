@@ -1,0 +1,121 @@
+//! Finds out whether the processor is why the blocks of a network are late.
+//!
+//! Rules:
+//! 1. Nothing is measured while blocks are on time, or are made only on request.
+//! 2. Otherwise the nodes are watched for a second. A node is *busy* if, at least half of that time, one of its threads
+//!    for consensus runs or waits for a processor. A node that waits for its peers, a timeout or the disk is not busy.
+//! 3. The states of threads come from `/proc`. On other systems the answer is unknown.
+
+use crate::network::{
+    record::{NodeRecord, Record},
+    time::Productions,
+};
+use std::{
+    fs,
+    path::PathBuf,
+    time::{Duration, UNIX_EPOCH},
+};
+use taonet_node::proto::Status;
+use tokio::time::{sleep, timeout};
+
+/// Blocks are late if this many have taken two slots more than they should.
+const RECENT_BLOCKS: u64 = 8;
+
+/// How often the threads are looked at, and the time between two looks.
+const SAMPLES: usize = 20;
+const SAMPLE_INTERVAL: Duration = Duration::from_millis(50);
+
+/// The names of the threads for consensus, as `/proc` shows them.
+const THREADS: [&str; 2] = ["(driver)", "(network)"];
+
+/// A node that takes longer to tell the age of its blocks counts as late.
+const ANSWER_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// Whether the nodes get enough processor time.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Processor {
+    /// Blocks are on time, or are late for another reason.
+    Enough,
+    /// Blocks are late, and `busy` of all `nodes` are busy.
+    Limit { busy: usize, nodes: usize },
+    /// Blocks are late, and the system does not tell why.
+    Unknown,
+}
+
+impl Processor {
+    /// `statuses` has an entry for each node of `record`.
+    pub(super) async fn of(record: &Record, statuses: &[Option<Status>], modes: &Productions) -> Processor {
+        let answers =
+            record.nodes.iter().zip(statuses).filter_map(|(node, status)| Some((node, status.as_ref()?)));
+        let is_on_time = match answers.max_by_key(|(_, status)| status.height) {
+            _ if modes.is_held() || !record.nodes.iter().any(NodeRecord::is_running) => true,
+            Some((node, status)) => timeout(ANSWER_TIMEOUT, is_on_time(node, status)).await == Ok(Some(true)),
+            None => false,
+        };
+        if is_on_time { Processor::Enough } else { Processor::watch(&record.nodes).await }
+    }
+
+    async fn watch(nodes: &[NodeRecord]) -> Processor {
+        let mut watched: Vec<_> = nodes.iter().map(|node| (threads(node), 0)).collect();
+        if watched.iter().all(|(threads, _)| threads.is_empty()) {
+            return Processor::Unknown;
+        }
+        for _ in 0..SAMPLES {
+            sleep(SAMPLE_INTERVAL).await;
+            for (threads, runnable) in &mut watched {
+                let is_runnable = |file| fs::read_to_string(file).is_ok_and(|stat| stat.contains(") R "));
+                *runnable += usize::from(threads.iter().any(is_runnable));
+            }
+        }
+        match watched.iter().filter(|(_, runnable)| 2 * runnable >= SAMPLES).count() {
+            0 => Processor::Enough,
+            busy => Processor::Limit { busy, nodes: nodes.len() },
+        }
+    }
+
+    /// The word in JSON.
+    pub(super) fn name(self) -> &'static str {
+        match self {
+            Processor::Enough => "enough",
+            Processor::Limit { .. } => "limit",
+            Processor::Unknown => "unknown",
+        }
+    }
+
+    /// The line for the user; empty if there is nothing to say.
+    pub(super) fn line(self) -> String {
+        match self {
+            Processor::Enough => String::new(),
+            Processor::Limit { busy, nodes } => format!(
+                "the processor is the limit: blocks are late, and {busy} of {nodes} nodes are busy or wait for it\n\
+                 (end other programs, or start with fewer --nodes or slower --blocks)\n"
+            ),
+            Processor::Unknown => {
+                "blocks are late; whether the processor is the limit is unknown here\n".to_owned()
+            }
+        }
+    }
+}
+
+/// Whether the recent blocks have kept their slots. `None` if the node does not tell.
+async fn is_on_time(node: &NodeRecord, status: &Status) -> Option<bool> {
+    let client = node.connect().await.ok()?;
+    // A development network has a clock of its own.
+    let offset_ms = if status.dev { client.control().await.ok()?.offset_ms } else { 0 };
+    let now = u64::try_from(UNIX_EPOCH.elapsed().ok()?.as_millis()).ok()?.saturating_add_signed(offset_ms);
+    let first = status.height.saturating_sub(RECENT_BLOCKS).max(1);
+    let (blocks, since) = match client.block_at(first).await {
+        Ok(block) => (status.height.saturating_sub(first), block.timestamp_ms),
+        // A young fork does not have that block.
+        Err(_) => (0, status.timestamp_ms),
+    };
+    Some(now.saturating_sub(since) <= status.slot_ms.saturating_mul(blocks + 2))
+}
+
+/// The files in `/proc` with the states of a node's threads for consensus.
+fn threads(node: &NodeRecord) -> Vec<PathBuf> {
+    let tasks = node.process.and_then(|process| fs::read_dir(format!("/proc/{}/task", process.pid)).ok());
+    let files = tasks.into_iter().flatten().flatten().map(|task| task.path().join("stat"));
+    let is_wanted = |stat: String| THREADS.iter().any(|name| stat.contains(name));
+    files.filter(|file| fs::read_to_string(file).is_ok_and(is_wanted)).collect()
+}
