@@ -12,14 +12,14 @@
 //!    other questions still get their answers.
 
 use super::thinking::{self, Mode};
-use crate::{api_error::escaped, roles::protocol::exchange};
+use crate::{api_error::escaped, connections::locked, roles::protocol::exchange};
 use axum::{
     body::{Body, Bytes},
     http,
 };
 use futures::{StreamExt, stream};
 use serde_json::{Map, Value, json};
-use std::{sync::OnceLock, time::Duration};
+use std::{sync::Mutex, time::Duration};
 use taonet_subnets::neurons::{
     beliefs::{Belief, Beliefs, GAP, Question, subnets::BuiltIn, words},
     task::Task,
@@ -50,15 +50,22 @@ pub(crate) struct Endpoint {
     pub(crate) subnet: Option<&'static BuiltIn>,
     /// The fields of [`FIELDS_VARIABLE`].
     pub(super) fields: Map<String, Value>,
-    /// The mode in which the model first gave a guess. Later questions start there. It never changes, so that a
-    /// customer's prompt cannot slow down the answers to others.
-    mode: OnceLock<Mode>,
+    /// The mode with which questions begin, and whether the model has given a guess. From then on the mode never
+    /// changes, so that a customer's prompt cannot slow down the answers to others.
+    mode: Mutex<(Mode, bool)>,
 }
 
 impl Endpoint {
     /// A model on a subnet that is not built in.
     pub(crate) fn new(base: String, model: String, api_key: Option<String>) -> Endpoint {
-        Endpoint { base, model, api_key, subnet: None, fields: Map::new(), mode: OnceLock::new() }
+        Endpoint {
+            base,
+            model,
+            api_key,
+            subnet: None,
+            fields: Map::new(),
+            mode: Mutex::new((Mode::Plain, false)),
+        }
     }
 
     /// Reads a challenge, and checks the length of its questions.
@@ -96,15 +103,20 @@ impl Endpoint {
     }
 
     async fn ask(&self, question: &Question, deadline: Instant) -> Result<Belief, String> {
-        let first = self.mode.get().copied().unwrap_or(Mode::Plain);
+        let (first, is_settled) = *locked(&self.mode);
         for mode in Mode::ALL.into_iter().filter(|mode| *mode >= first) {
+            // A slow model may never have time for two requests, so the next question goes on from here.
+            self.advance(mode, false);
             let response = self.send(question, mode, deadline).await;
             let response = response.map_err(|error| match mode.reason() {
                 Some(reason) => format!("{error} (about the model: {reason})"),
                 None => error,
             })?;
             let status = response.status();
-            if mode == Mode::WithoutThoughts && mode != first && matches!(status.as_u16(), 400 | 422) {
+            if mode == Mode::WithoutThoughts
+                && (mode != first || !is_settled)
+                && matches!(status.as_u16(), 400 | 422)
+            {
                 continue;
             }
             let reply: Value = serde_json::from_slice(response.body()).unwrap_or_default();
@@ -125,15 +137,26 @@ impl Endpoint {
                     _ => format!("the reply names no option: {text}"),
                 });
             }
-            if self.mode.set(mode).is_ok() {
-                let reason = mode.reason().map(|reason| format!("; {reason}"));
-                tracing::info!("the model answers{}", reason.unwrap_or_default());
-            }
+            self.advance(mode, true);
             return Ok(belief);
         }
         Err(format!(
             "the model used all its tokens for thoughts; choose another model, or raise max_tokens in {FIELDS_VARIABLE}"
         ))
+    }
+
+    /// Notes that a question has reached `mode`, and whether the model gave a guess there.
+    fn advance(&self, mode: Mode, has_guessed: bool) {
+        let mut state = locked(&self.mode);
+        match (state.1, has_guessed) {
+            (true, _) => {}
+            (false, false) => state.0 = state.0.max(mode),
+            (false, true) => {
+                *state = (mode, true);
+                let reason = mode.reason().map(|reason| format!("; {reason}"));
+                tracing::info!("the model answers{}", reason.unwrap_or_default());
+            }
+        }
     }
 
     async fn send(
