@@ -105,7 +105,6 @@ fn invalid(what: &str) -> io::Error {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use rustix::fs::{CWD, FileType, Mode, mknodat};
     use std::os::unix::fs::{PermissionsExt, chown, symlink};
 
     #[test]
@@ -121,7 +120,9 @@ mod tests {
         assert_eq!(read_own(&file("own")).expect("readable"), "text");
         symlink(file("own"), file("link")).expect("a link");
         read_own(&file("link")).expect_err("a link");
-        mknodat(CWD, file("pipe"), FileType::Fifo, Mode::RUSR | Mode::WUSR, 0).expect("a pipe");
+        assert!(
+            std::process::Command::new("mkfifo").arg(file("pipe")).status().expect("mkfifo runs").success()
+        );
         assert_eq!(read_own(&file("pipe")).expect_err("a pipe").kind(), io::ErrorKind::InvalidData);
         File::create(file("long")).and_then(|long| long.set_len(MAX_DATA_BYTES + 1)).expect("a long file");
         assert_eq!(read_own(&file("long")).expect_err("too long").kind(), io::ErrorKind::InvalidData);

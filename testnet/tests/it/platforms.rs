@@ -1,13 +1,15 @@
 //! Tests what taonet does on systems that differ from the usual Linux, and with an outside model server.
 
-use crate::home::{Home, TAONET, nodes, text};
+#[cfg(target_os = "linux")]
+mod setup;
+
+use crate::home::{Home, nodes, text};
 use serde_json::{Value, json};
 use std::{
     fs,
     io::{BufRead, BufReader, Read, Write},
     net::{TcpListener, TcpStream},
     path::Path,
-    process::Command,
     thread,
     time::{Duration, Instant},
 };
@@ -25,17 +27,24 @@ assert prctl(22, word(2), struct.pack("HP", len(steps), ctypes.addressof(code)))
 os.execv(sys.argv[2], sys.argv[2:])
 "#;
 
+/// The program, on a system that lacks the system call with this number.
+#[cfg(target_os = "linux")]
+pub(crate) fn taonet_without(number: u16) -> std::process::Command {
+    crate::home::require_python();
+    let mut command = std::process::Command::new("python3");
+    command.args(["-c", WITHOUT_SYSTEM_CALL, &number.to_string(), crate::home::TAONET]);
+    command
+}
+
 #[test]
 #[cfg(target_os = "linux")]
 fn down_stops_a_network_on_a_kernel_without_pidfds() {
-    crate::home::require_python();
     // `pidfd_open` and `pidfd_send_signal`.
-    for number in ["434", "424"] {
+    for number in [434, 424] {
         let home = Home::new();
         let network = home.up(&["--nodes", "1", "--bare", "--blocks", "manual"]);
-        let mut down = Command::new("python3");
-        down.args(["-c", WITHOUT_SYSTEM_CALL, number, TAONET, "down"]).env("TAONET_HOME", home.0.path());
-        let output = down.output().expect("python3 runs");
+        let output = taonet_without(number).arg("down").env("TAONET_HOME", home.0.path()).output();
+        let output = output.expect("python3 runs");
         assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
         assert!(!crate::home::runs(&nodes(&network)[0]["process"]["pid"]));
     }
