@@ -233,8 +233,5 @@ mod book {
         Hyperparameters = "hyperparameters.md",
         Fees = "fees.md",
         EventsErrors = "events-errors.md",
-        Explaining = "explaining.md",
-        Time = "time.md",
-        LightClient = "light-client.md",
     }
 }
