@@ -7,7 +7,7 @@
 use crate::{
     ApiError, Client, Signer,
     client::Access,
-    config::{is_secret, load_key},
+    config::{is_secret, load_key, parse_secret},
     error::Error,
     proto,
 };
@@ -22,7 +22,7 @@ use std::{
 };
 pub(crate) use taonet_chain::roles::{Neuron, Rules, Subnet};
 use taonet_chain::{
-    AccountId, Call, Hash, Keypair, beacon,
+    AccountId, Call, Hash, Keypair, SigningKey, beacon,
     ledger::channels::Channel,
     roles::payments::{ChannelView, customer_key},
 };
@@ -349,8 +349,17 @@ pub(super) fn name(account: &AccountId) -> String {
 /// Loads the key, and creates a client for each node in `args`. The nodes do not have to be running yet.
 pub(super) fn open(args: &RoleArgs, access: &Access) -> Result<(Keypair, GrpcChain), Error> {
     let key = match args.key_file.to_str().filter(|text| is_secret(text) && !args.key_file.is_file()) {
-        Some(uri) => {
-            Keypair::from_uri(uri).map_err(|error| invalid(error, "Use a URI such as //Alice, or a seed."))?
+        Some(secret) => {
+            let remedy = "Use a URI such as //Alice, or a seed.";
+            match parse_secret(secret).map_err(|error| invalid(error, remedy))? {
+                SigningKey::Ed25519(key) => *key,
+                SigningKey::Sr25519(_) => {
+                    return Err(invalid(
+                        "a mnemonic gives an sr25519 key, which can only sign transactions",
+                        remedy,
+                    ));
+                }
+            }
         }
         None => load_key(&args.key_file)?,
     };

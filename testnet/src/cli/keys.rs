@@ -51,8 +51,16 @@ pub(super) fn folder() -> PathBuf {
 /// Saves a key under `name`. The key is the one that `from` names, or a new random key if `from` is `None`.
 pub(super) fn create(name: &str, from: Option<&str>) -> Result<NamedKey, ApiError> {
     if !is_name(name) {
-        return Err(ApiError::invalid(format!("invalid name `{name}`"), "Use letters, digits, `-` and `_`."));
+        return Err(ApiError::invalid(
+            format!("invalid name {}", names::quoted(name)),
+            "Use letters, digits, `-` and `_`.",
+        ));
     }
+    if names::is_secret(name) {
+        let remedy = "Choose a name, and give the secret with --seed.";
+        return Err(ApiError::invalid("the name of the key is 64 hex digits, like a secret seed", remedy));
+    }
+    let earlier = names::find_account(name);
     let key = match from {
         Some(text) => names::signing_key(text)?,
         None => Keypair::from_seed(entropy()?).into(),
@@ -78,8 +86,8 @@ pub(super) fn create(name: &str, from: Option<&str>) -> Result<NamedKey, ApiErro
         }
         _ => system(file.display(), &error),
     })?;
-    if let Some(uri) = names::development_uri(name) {
-        remark(format!("`{name}` now means this key; write {uri} for the development account"));
+    if let Some(earlier) = earlier.filter(|earlier| *earlier != key.account()) {
+        remark(format!("`{name}` now means this key; until now it meant the account {earlier}"));
     }
     Ok(NamedKey::new(name, key.account(), Some(&file)))
 }

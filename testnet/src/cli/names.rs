@@ -203,8 +203,13 @@ fn find(name: &str) -> Option<&'static Named> {
     search(|one| one.name == name).or_else(|| search(|one| one.name == uri))
 }
 
+/// The account that has this name, if any.
+pub(super) fn find_account(name: &str) -> Option<AccountId> {
+    find(name).map(|named| named.account)
+}
+
 /// The URI of the development account with this name, in any case.
-pub(super) fn development_uri(name: &str) -> Option<&'static str> {
+fn development_uri(name: &str) -> Option<&'static str> {
     DEV_ACCOUNTS.into_iter().find(|uri| uri.trim_start_matches('/').eq_ignore_ascii_case(name))
 }
 
@@ -338,13 +343,16 @@ fn account_of_key(text: &str) -> Result<AccountId, ApiError> {
     let place = if is_secret(text) { text.to_owned() } else { locate(text)? };
     match is_secret(&place) {
         true => signing_key(&place).map(|key| key.account()),
-        false => config::load_account(Path::new(&place)).map_err(keys::bad_file),
+        false => {
+            digits::check_file(Path::new(&place))?;
+            config::load_account(Path::new(&place)).map_err(keys::bad_file)
+        }
     }
 }
 
 /// Quotes a text for an error message. Hides the text if it may be a mistyped secret, because error messages end up in
 /// terminal histories and CI logs.
-fn quoted(text: &str) -> String {
+pub(super) fn quoted(text: &str) -> String {
     let digits = text.bytes().filter(u8::is_ascii_hexdigit).count();
     let has_words = text.split_whitespace().nth(3).is_some();
     // In a secret URI, a password follows three slashes.

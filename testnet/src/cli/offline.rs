@@ -195,9 +195,10 @@ pub(super) struct ConsensusMap {
     out: Option<PathBuf>,
 }
 
-fn fraction(text: &str) -> Result<f64, &'static str> {
-    let value = text.parse().ok().filter(|value| (0.0..=1.0).contains(value));
-    value.ok_or("expected a number from 0 to 1, such as 0.5")
+fn fraction(text: &str) -> Result<f64, taonet_subnets::Error> {
+    // A float holds every integer up to this exactly.
+    const ONE: u64 = 10u64.pow(15);
+    Ok(taonet_subnets::values::ratio(text, ONE)? as f64 / ONE as f64)
 }
 
 impl Lab {

@@ -21,7 +21,10 @@ use std::{
     num::{NonZeroUsize, ParseIntError},
     time::Duration,
 };
-use taonet_chain::{genesis::spellings, params::Param};
+use taonet_chain::{
+    genesis::spellings,
+    params::{Param, names},
+};
 use taonet_node::ApiError;
 use taonet_subnets::{
     Error,
@@ -169,6 +172,24 @@ pub(super) fn parameter(param: &Param, text: &str) -> Result<i128, ApiError> {
 /// Remarks on the integers of a genesis, a network file or a scenario.
 pub(super) fn remark_on_file(name: &str, text: &str, is_genesis: bool) {
     spellings::remarks(text, is_genesis).iter().for_each(|one| remark(format!("{name}, {one}")));
+    if !is_genesis && text.contains("set-param") {
+        remark_on_actions(name, &text.parse::<toml::Table>().unwrap_or_default().into());
+    }
+}
+
+/// Remarks on the values of a scenario's actions `set-param`, however deep they are nested.
+fn remark_on_actions(file: &str, value: &toml::Value) {
+    let of_action = |action: &toml::Value| {
+        let param = Param::by_name(names::own(action.get("name")?.as_str()?))?;
+        let value = action.get("value")?;
+        let text = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
+        param.remark(&text, param.read(&text).ok()?)
+    };
+    if let Some(text) = value.get("set-param").and_then(of_action) {
+        remark(format!("{file}: {text}"));
+    }
+    let fields = value.as_table().into_iter().flat_map(toml::Table::values);
+    fields.chain(value.as_array().into_iter().flatten()).for_each(|inner| remark_on_actions(file, inner));
 }
 
 /// Says on stderr how a value was read, unless the command has `--quiet`.

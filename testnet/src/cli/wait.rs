@@ -67,6 +67,7 @@ enum Goal {
 impl Wait {
     pub(super) fn run(mut self, global: &Global) -> Outcome {
         let output = Output::from(global);
+        names::only_reads();
         let needs_record = !matches!(self.goal, Goal::Block { .. });
         let mut record = needs_record.then(|| lookup::record(global)).flatten();
         let name = self.goal.neuron().map(str::to_owned);

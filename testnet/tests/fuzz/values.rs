@@ -177,7 +177,7 @@ fn fuzzed_texts_are_read_or_refused_by_every_reader() {
         if let Ok(units) = values::amount(&text, Currency::Tao) {
             assert_eq!(values::amount(&values::show_amount(units), Currency::Tao), Ok(units), "{text}");
         }
-        if let Ok(count) = values::count::<u32>(&text) {
+        if let Ok(count @ 1..) = values::count::<u32>(&text) {
             assert_eq!(values::millis(&text, Some(1)), Ok(count.into()), "{text}");
         }
         assert!(values::ratio(&text, 1_000).ok().is_none_or(|part| part <= 1_000), "{text}");

@@ -3,7 +3,8 @@
 use crate::home::{Home, TAONET, number, text};
 use serde_json::Value;
 use std::{fs, path::Path, process::Command};
-use taonet_chain::{AccountId, Keypair};
+use taonet_chain::{AccountId, DevOptions, Genesis, Keypair, genesis::runtime::read_toml};
+use taonet_consensus::Link;
 use taonet_node::{NodeFile, config, files};
 use taonet_simulator::{
     explain::{amount, grouped},
@@ -47,7 +48,7 @@ fn balance(home: &Home, account: &str) -> u64 {
 
 fn network(more: &[&str]) -> Home {
     let home = Home::new();
-    home.up(&[&["--bare", "--blocks", "instant", "--nodes", "1"], more].concat());
+    home.up(&[&["--bare", "--blocks", "instant"], more].concat());
     home
 }
 
@@ -58,14 +59,16 @@ fn secret_file(folder: &Path, name: &str, bytes: &[u8]) -> String {
 
 #[test]
 fn no_tao_goes_to_a_guessed_account() {
-    let home = network(&[]);
-    let (bob, before) = (Keypair::from_uri("//Bob").expect("a key"), balance(&home, "//Bob"));
-    let (public, seed) = (hex::encode(bob.account().0), hex::encode(bob.seed()));
-    says(&home, &format!("wallet transfer --to 0x{public} --amount 5"), true, &["the public key of //Bob"]);
-    says(&home, &format!("wallet transfer --to 0x{seed} --amount 2"), true, &["the secret seed of //Bob"]);
-    assert_eq!(balance(&home, "//Bob") - before, 7_000_000_000);
+    let home = network(&["--nodes", "1"]);
+    let (dave, before) = (Keypair::from_uri("//Dave").expect("a key"), balance(&home, "//Dave"));
+    let (public, seed) = (hex::encode(dave.account().0), hex::encode(dave.seed()));
+    says(&home, &format!("wallet transfer --to 0x{public} --amount 5"), true, &["the public key of //Dave"]);
+    says(&home, &format!("wallet transfer --to 0x{seed} --amount 2"), true, &["the secret seed of //Dave"]);
+    assert_eq!(balance(&home, "//Dave") - before, 7_000_000_000);
     assert_eq!(balance(&home, &format!("seed:0x{public}")), 0);
     says(&home, &format!("wallet create stolen --seed {public}"), false, &["not a secret seed"]);
+    let file = secret_file(home.0.path(), "dave.pub", public.as_bytes());
+    says(&home, &format!("wallet transfer --to {file} --amount 1"), false, &["not a secret seed"]);
 
     let digits = "17".repeat(32);
     let refusal =
@@ -78,20 +81,20 @@ fn no_tao_goes_to_a_guessed_account() {
     says(&home, &format!("wallet transfer --to {digits} --amount 1"), true, &["the public key of"]);
     assert_eq!(balance(&home, &AccountId([0x17; 32]).to_string()), 2_000_000_000);
 
-    says(&home, "wallet transfer --to //bob --amount 5", true, &["//bob is not //Bob"]);
-    assert_eq!(balance(&home, "bob") - before, 7_000_000_000);
+    says(&home, "wallet transfer --to //dave --amount 5", true, &["//dave is not //Dave"]);
+    assert_eq!(balance(&home, "dave") - before, 7_000_000_000);
     assert_eq!(
-        text(&json(&home, "wallet transfer -k bob --to //Zoe --amount 1"), "signer"),
-        bob.account().to_string()
+        text(&json(&home, "wallet transfer -k dave --to //Zoe --amount 1"), "signer"),
+        dave.account().to_string()
     );
     says(&home, "wallet balance //zoe", true, &["//zoe is not //Zoe"]);
-    assert_eq!(balance(&home, &format!("//Bob~({})", bob.account())), balance(&home, "//Bob"));
+    assert_eq!(balance(&home, &format!("//Dave~({})", dave.account())), balance(&home, "//Dave"));
 
     let words = WORDS.replace(' ', "~");
     says(&home, &format!("wallet transfer --to {words} --amount 1,000.0000~τ"), true, &[]);
     assert_eq!(balance(&home, OF_WORDS), 1_000_000_000_000);
     assert_eq!(
-        text(&json(&home, &format!("wallet transfer -k {words} --to bob --amount 1e-3")), "signer"),
+        text(&json(&home, &format!("wallet transfer -k {words} --to dave --amount 1e-3")), "signer"),
         OF_WORDS
     );
 }
@@ -137,6 +140,10 @@ fn keys_are_read_as_the_sdk_and_editors_write_them() {
     let encrypted = secret_file(folder, "coldkey", b"$NACL\xea\x24\xbb\x87");
     says(&home, &format!("wallet create k --seed {encrypted}"), false, &["is encrypted", "coldkeypub.txt"]);
 
+    says(&home, "wallet create bob", true, &["`bob` now means this key"]);
+    for secret in [hex::encode(bob.seed()), WORDS.replace(' ', "~")] {
+        assert!(!says(&home, &format!("wallet create {secret}"), false, &[]).contains(&secret[..5]));
+    }
     secret_file(&folder.join("keys"), "empty", b"");
     says(&home, "wallet list", true, &["a key is left out", "keys/empty", "utf16", OF_WORDS]);
     says(&home, "wallet create empty", false, &["Its file is empty"]);
@@ -149,7 +156,8 @@ fn flags_and_parameters_take_every_spelling() {
     let subnet =
         "name = 'mine'\nvalidators = [{ name = 'judge', stake = 1e3 }]\nminers = [{ name = 'm', count = 2 }]";
     let params = "{ subnet_moving_alpha = 1, admin_freeze_window = 0 }";
-    fs::write(&setup, format!("network.params = {params}\n[[subnet]]\n{subnet}\n")).expect("a file");
+    fs::write(&setup, format!("network.authorities = 1\nnetwork.params = {params}\n[[subnet]]\n{subnet}\n"))
+        .expect("a file");
     let home = network(&["--setup", &setup.display().to_string()]);
     let value = |name: &str| json(&home, &format!("hparams get {name}"))["parameters"][0]["value"].clone();
     assert_eq!(value("subnet_moving_alpha"), "1.0");
@@ -183,9 +191,15 @@ fn flags_and_parameters_take_every_spelling() {
 }
 
 #[test]
-fn a_fork_says_how_it_reads_an_integer() {
+fn a_fork_and_a_scenario_say_how_they_read_an_integer() {
     let home = Home::new();
-    let written = taonet_chain::Genesis::dev(taonet_chain::DevOptions::default()).to_toml();
+    let scenario = "schema = 1\nname = 'raw'\ntime.until.blocks = '1_0'\n\
+                    subnet = [{ name = 'mine', params.kappa = 50 }]\n\
+                    at = [{ block = 5, do.set-param = { subnet = 'mine', name = 'min_burn', value = 1 } }]\n\
+                    assert = [{ expr = 'supply_conserved()' }]\n";
+    let check = format!("scenario check {}", secret_file(home.0.path(), "raw.toml", scenario.as_bytes()));
+    says(&home, &check, true, &["line 4: kappa = 50 is read as", "min_burn = 1 is read as"]);
+    let written = Genesis::dev(DevOptions::default()).to_toml();
     let line = written.lines().find(|line| line.starts_with("balance = ")).expect("an account");
     let file =
         secret_file(home.0.path(), "fork.toml", written.replacen(line, "balance = 50000", 1).as_bytes());
@@ -198,11 +212,11 @@ fn files_take_every_spelling() {
     let setup =
         |network: &str, subnet: &str| read_setup(&format!("{network}\n[[subnet]]\nname = 'mine'\n{subnet}"));
     let plain = setup(
-        "network = { authorities = 1, slot_ms = 1500, link = { latency_ms = 40, loss_percent = 1 } }",
+        "network = { authorities = 1, slot_ms = 1500 }",
         "tempo = 1000\nstarted = true\ntao = '1000'\nvalidators = [{ name = 'a', stake = '0.5', count = 2 }]",
     );
     let loose = setup(
-        "network = { authorities = '1', slot_ms = '1.5s', link = { latency_ms = '0.04s', loss_percent = '1%' } }",
+        "network = { authorities = '1', slot_ms = '1.5s' }",
         "tempo = 1e3\nstarted = 'True'\ntao = '1,000 TAO'\nvalidators = [{ name = 'a', stake = 0.5, count = 2.0 }]",
     );
     assert_eq!(loose.expect("a network"), plain.expect("a network"));
@@ -210,6 +224,8 @@ fn files_take_every_spelling() {
         let (line, _, sentence) = setup("", subnet).expect_err(subnet).in_file();
         assert!(line == 4 && sentence.contains(says), "{line}: {sentence}");
     }
+    let link = read_toml::<Link>("latency_ms = '0.04s'\nloss_percent = 0.5", &[]);
+    assert_eq!(link, Ok(Link { loss_ppm: 5_000, ..Link::delay(40, 0) }));
     let literal = |text| expr::parse(text).unwrap_or_else(|error| panic!("{text}: {error}"));
     for (text, same) in
         [("50%", "0.5"), ("1e-3", "0.001"), ("1,000.0000 τ", "1000"), ("5 rao", "5e-9"), ("True", "true")]

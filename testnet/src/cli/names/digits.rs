@@ -3,7 +3,8 @@
 //!
 //! Rules:
 //! 1. `public:DIGITS` and `seed:DIGITS` say which it is.
-//! 2. Digits alone are a public key if that account has a name, or exists on the chain.
+//! 2. Digits alone are a public key if that account has a name, or exists on a network that was started here. A node
+//!    named with `--rpc` is never asked, because the question would show it what may be a secret.
 //! 3. They are a seed if the seed's account has a name, or signs this command. In a command that only reads, they are a
 //!    seed in all other cases too.
 //! 4. Otherwise they are refused. No message repeats them, because they may be a secret.
@@ -11,6 +12,7 @@
 use super::{GLOBAL, of_account, with_address};
 use crate::cli::{lookup, spellings::remark};
 use std::{
+    path::Path,
     sync::{
         Mutex, PoisonError,
         atomic::{AtomicBool, Ordering},
@@ -18,7 +20,7 @@ use std::{
     thread,
 };
 use taonet_chain::{AccountId, Code, Keypair};
-use taonet_node::{ApiError, client::BlockingClient, config::hex_bytes};
+use taonet_node::{ApiError, client::BlockingClient, config::hex_bytes, files};
 
 static ONLY_READS: AtomicBool = AtomicBool::new(false);
 /// The account whose seed was last used as a key.
@@ -29,14 +31,22 @@ pub(in crate::cli) fn only_reads() {
     ONLY_READS.store(true, Ordering::Relaxed);
 }
 
+fn check_secret(digits: [u8; 32]) -> Result<(), ApiError> {
+    let Some(name) = of_account(&AccountId(digits)) else { return Ok(()) };
+    let sentence = format!("these 64 hex digits are the public key of {name}, not a secret seed");
+    Err(ApiError::invalid(sentence, "Use its name instead."))
+}
+
 /// Checks digits that are used as a secret key.
 pub(super) fn check_seed(seed: [u8; 32]) -> Result<(), ApiError> {
-    if let Some(name) = of_account(&AccountId(seed)) {
-        let sentence = format!("these 64 hex digits are the public key of {name}, not a secret seed");
-        return Err(ApiError::invalid(sentence, "Name the key itself: its name, URI, file or seed."));
-    }
+    check_secret(seed)?;
     *SIGNER.lock().unwrap_or_else(PoisonError::into_inner) = Some(Keypair::from_seed(seed).account());
     Ok(())
+}
+
+/// Refuses a key file whose digits are a known public key, because they would be taken as a seed.
+pub(super) fn check_file(file: &Path) -> Result<(), ApiError> {
+    files::read(file).ok().and_then(|text| hex_bytes(text.trim())).map_or(Ok(()), check_secret)
 }
 
 /// The account that `text` names; `None` if the text has none of these forms.
@@ -67,9 +77,9 @@ pub(super) fn account(text: &str) -> Option<Result<AccountId, ApiError>> {
     Some(Ok(account))
 }
 
-/// Whether the chain knows the account; false if no node answers.
+/// Whether the local network knows the account; false if no node answers.
 fn exists(account: AccountId) -> bool {
-    let Some(global) = GLOBAL.get() else { return false };
+    let Some(global) = GLOBAL.get().filter(|global| global.rpc.is_empty()) else { return false };
     let fetch = move || {
         let client = BlockingClient::connect(&lookup::address(global)?, &global.access)?;
         client.ask(|client| client.account(&account))
