@@ -17,10 +17,10 @@ ARGUMENT = re.compile(r"^ {2}([<\[])\w")
 SUBCOMMAND = re.compile(r"^ {2}([a-z][\w-]*)")
 
 
-def run(program: Path, words: list[str]) -> "subprocess.CompletedProcess[str]":
+def run(program: Path, words: list[str], end: tuple[str, ...] = ("--help",)) -> "subprocess.CompletedProcess[str]":
     """Every command line ends in `--help`. If a command takes that as a value and runs, it finds no network."""
     environment = {"TAONET_HOME": os.devnull}
-    command = [str(program), *words, "--help"]
+    command = [str(program), *words, *end]
     return subprocess.run(command, capture_output=True, text=True, env=environment, stdin=subprocess.DEVNULL)
 
 
@@ -58,10 +58,11 @@ def described(program: Path, words: tuple[str, ...] = ()) -> Iterator[Fact]:
     subject = " ".join(("taonet", *words))
     yield subject, "exists"
     arguments = required = 0
-    help_text = run(program, [*words]).stdout
+    # Unlike `--help`, this lists every spelling of a command.
+    help_text = run(program, ["help", *words], end=()).stdout
     for heading, entry in entries(help_text):
         option, argument, command = OPTION.match(entry), ARGUMENT.match(entry), SUBCOMMAND.match(entry)
-        if heading == "Commands:" and command and command[1] != "help":
+        if heading.lower().endswith("commands:") and command and command[1] != "help":
             yield from described(program, (*words, command[1]))
             yield from ((subject, f"{alias} means {command[1]}") for alias in bracketed("alias(?:es)?", entry))
         elif heading == "Arguments:" and argument:

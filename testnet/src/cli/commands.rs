@@ -9,7 +9,7 @@
 //! 4. Every query about the state takes `--block`.
 
 use super::{
-    lookup, names,
+    lookup, names, remarks,
     session::{PlannedCall, Session, Signing},
     ui::{EXIT_INTERRUPTED, Outcome, Output, block_on, reader_gone},
 };
@@ -108,6 +108,11 @@ impl ChainCommand {
         self
     }
 
+    /// The full names of the command, without their aliases.
+    pub(super) fn names(&self) -> impl Iterator<Item = &str> {
+        self.names.iter().filter_map(|name| name.split('|').next())
+    }
+
     /// Builds the call that `signer` will sign. Fails if this command is not a transaction.
     pub(super) async fn plan(
         &self,
@@ -116,7 +121,16 @@ impl ChainCommand {
         signer: AccountId,
     ) -> Result<PlannedCall, ApiError> {
         match &self.action {
-            Action::Call(call) => Ok(call(matches, signer)?.into()),
+            Action::Call(call) => {
+                let call = call(matches, signer)?;
+                // The call has only the hash of the new coldkey.
+                if let (Call::AnnounceColdkeySwap { .. }, Ok(Some(new))) =
+                    (&call, matches.try_get_one::<String>("new_coldkey"))
+                {
+                    remarks::warn_of_hopeless_swap(session, signer, names::account(new)?).await;
+                }
+                Ok(call.into())
+            }
             Action::Plan(plan) => plan(session, matches, signer).await,
             Action::Local(_) | Action::Query(_) => {
                 Err(ApiError::invalid("not a transaction", "See `taonet tx`."))

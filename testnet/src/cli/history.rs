@@ -99,11 +99,17 @@ pub(super) async fn show(session: &Session, wanted: History) -> Result<(), ApiEr
     }
     let of = hotkey.as_ref().map(|hotkey| format!("{} on ", names::of(hotkey))).unwrap_or_default();
     let legend = if hotkey.is_some() { NEURON_LEGEND } else { SUBNET_LEGEND };
+    let is_chosen = |one: &proto::Neuron| hotkey.as_ref().is_none_or(|hotkey| *hotkey == one.hotkey);
+    let withheld = screens::withheld(&client.metagraph(netuid).await?, is_chosen);
     let value =
         json!({ "netuid": netuid, "hotkey": hotkey, "epochs": rows.iter().map(object).collect::<Vec<_>>() });
     session.output.result(&value, || match wanted.csv {
         true => csv(&rows),
-        false => format!("{of}subnet {netuid} {}, after each epoch\n{}\n{legend}", now.name, table(&rows)),
+        false => format!(
+            "{of}subnet {netuid} {}, after each epoch\n{}\n{legend}\n{withheld}",
+            now.name,
+            table(&rows)
+        ),
     });
     Ok(())
 }

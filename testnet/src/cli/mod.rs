@@ -13,6 +13,7 @@ mod dev;
 mod exit_code;
 mod explain;
 mod fork;
+mod help;
 mod history;
 mod keys;
 mod limits;
@@ -30,6 +31,7 @@ mod page;
 mod pipe;
 mod queries;
 mod questions;
+mod remarks;
 mod run;
 mod scenario;
 mod screens;
@@ -46,14 +48,14 @@ mod watch;
 
 use crate::network::wrap;
 use clap::{ArgMatches, CommandFactory, FromArgMatches, Parser, Subcommand};
-use std::{path::PathBuf, process::ExitCode};
+use std::{ffi::OsString, path::PathBuf, process::ExitCode};
 use taonet_node::{
     cli::{Global, NodeCommand},
     roles::{MinerArgs, ValidatorArgs, run_miner, run_validator},
 };
 use ui::{Outcome, Output};
 
-/// A lightweight reference network for subnets, with its own chain, in one binary
+/// A lightweight reference network for Bittensor subnets, in one binary
 #[derive(Debug, Parser)]
 #[command(name = "taonet", version, max_term_width = 100, arg_required_else_help = true)]
 struct Taonet {
@@ -101,7 +103,7 @@ enum Command {
     /// Control a development network: mine, warp, revert; mint, set parameters, impersonate
     #[command(subcommand)]
     Dev(dev::Dev),
-    /// Explain a miner's pay, a stake, a removal, an epoch, the halving, a price or an error
+    /// Explain a miner's pay, a stake, an epoch, a price, an error, or any word such as vtrust
     #[command(visible_alias = "x")]
     Explain(explain::Explain),
     /// Create your own subnet in Python or Rust, with a miner, a validator and tests
@@ -135,6 +137,8 @@ enum Command {
     /// Run a validator with built-in questions or with your own
     #[command(mut_arg("rpc", |rpc| rpc.required(false)))]
     Validator(ValidatorArgs),
+    /// Print the script with which a shell completes commands and options
+    Completions(help::Completions),
     /// Run a program, and stop it when its network stops
     #[command(hide = true)]
     Wrap {
@@ -155,9 +159,12 @@ pub fn run() -> ExitCode {
     let commands = chain_commands();
     let words = old_forms::arguments();
     let parse = || {
-        old_forms::add_to(commands::add_to(Taonet::command(), &commands))
-            .try_get_matches_from(&words)
-            .unwrap_or_else(|error| stdout::exit_with(&error))
+        let mut line = grammar(&commands, &words);
+        line.try_get_matches_from_mut(&words).unwrap_or_else(|error| {
+            let Some(tip) = help::tip(&line, &commands, &error) else { stdout::exit_with(&error) };
+            Output { json: words.iter().any(|word| word == "--json"), quiet: false }.error(&tip);
+            std::process::exit(tip.exit_code.into())
+        })
     };
     let matches = parse();
     old_forms::note_flags(&matches);
@@ -177,6 +184,11 @@ pub fn run() -> ExitCode {
         None => run_network_command(&matches, &global),
     };
     stdout::finish(outcome.unwrap_or_else(|error| Output::from(&global).error(&error)))
+}
+
+/// All commands and options. `words` are the arguments of this process.
+fn grammar(commands: &[commands::ChainCommand], words: &[OsString]) -> clap::Command {
+    help::add_to(old_forms::add_to(commands::add_to(Taonet::command(), commands)), commands, words)
 }
 
 fn run_network_command(matches: &ArgMatches, global: &Global) -> Outcome {
@@ -217,6 +229,7 @@ fn run_network_command(matches: &ArgMatches, global: &Global) -> Outcome {
         Command::Validator(mut validator) => names::for_role(&mut validator.role, global)
             .map(|()| run_validator(validator, &global.access, None)),
         Command::Wrap { folder, command } => Ok(wrap(&folder, &command)),
+        Command::Completions(completions) => completions.run(grammar(&chain_commands(), &[]), output),
         Command::Pipe => pipe::run(global),
         Command::Node(node) => Ok(node.run(&taonet_runtime::Subtensor)),
     }
@@ -237,7 +250,7 @@ mod tests {
     use taonet_chain::Call;
 
     fn line(commands: &[ChainCommand]) -> clap::Command {
-        commands::add_to(Taonet::command(), commands)
+        grammar(commands, &[])
     }
 
     /// Parses a command line as [`run`] does.

@@ -231,6 +231,9 @@ struct Events {
     /// Stop after this height
     #[arg(long, value_name = "HEIGHT")]
     to: Option<u64>,
+    /// Only the events of this block
+    #[arg(long, value_name = "HEIGHT", conflicts_with_all = ["from", "to"])]
+    block: Option<u64>,
     /// Only events with this name; can be repeated [default: all, but text output omits empty root claims]
     #[arg(long = "name", value_name = "NAME")]
     names: Vec<String>,
@@ -248,6 +251,7 @@ struct EventAt {
 }
 
 async fn events(session: &Session, wanted: Events) -> Result<(), ApiError> {
+    let wanted = Events { from: wanted.block.or(wanted.from), to: wanted.block.or(wanted.to), ..wanted };
     let is_wanted = |event: &proto::Event| {
         let is_notable = session.output.json || !screens::is_empty_claim(event);
         (wanted.names.is_empty() && is_notable || wanted.names.contains(&event.name))

@@ -10,7 +10,7 @@
 //!    networks.
 
 use super::{
-    keys, names, screens,
+    keys, names, remarks, screens,
     transactions::proxies,
     ui::{Output, amount, ask, system, wrap},
 };
@@ -332,7 +332,7 @@ impl Session {
         // `remove` deletes the secret's file if the commit fails. Errors are ignored: a leftover file is never read,
         // because files are looked up only for commits that are on the chain.
         let remove = || stored.iter().for_each(|file| drop(fs::remove_file(file)));
-        let submitted = signer.submit(call).await.inspect_err(|error| {
+        let submitted = signer.submit(call.clone()).await.inspect_err(|error| {
             // Keep the secret if the connection was lost, because the node may already have accepted the call.
             if !matches!(error.code, Code::Unknown | Code::Internal) {
                 remove();
@@ -356,6 +356,7 @@ impl Session {
             let _ = fs::remove_file(file);
         }
         print_executed(&self.client, self.output, executed.clone()).await;
+        remarks::print(self, signer.account(), &call, &executed).await;
         if executed.fee > 0
             && status.authorities.iter().any(|one| one.account == executed.signer)
             && self

@@ -1,6 +1,8 @@
 //! The command line must answer the common questions of users. Each test puts a real node into a confusing
 //! situation, and checks that the output explains that situation.
 
+mod remarks;
+
 use crate::home::{Home, TAONET, number};
 use serde_json::Value;
 use std::{
@@ -331,7 +333,7 @@ fn events_name_the_neuron_that_had_the_uid_in_their_block() {
     net.run("dev warp --epochs 1; dev mine 19");
     net.says("subnets register -u 1 -k //Bob -H //x1", &["block 40", "m2 lost UID 4"]);
     net.says("query events --from 1 --to 20", &[set, "m2 got 0.54"]);
-    net.says("query block 40", &["m1 got 1.6", "UID 4 got 0.54"]);
+    net.says("query block 40", &["m1 mined 1.6", "UID 4 mined 0.54"]);
 }
 
 #[test]
@@ -504,11 +506,13 @@ fn a_learner_is_told_what_a_healthy_network_does() {
     let paid: u64 = paid.iter().filter_map(|one| one["amount"].as_u64()).sum();
     assert!(text.starts_with(&format!("val-b earned dividends of {:.4} α", paid as f64 / 1e9)), "{text}");
 
-    // Nobody trades, so only the sales of root dividends move the price.
+    // No account trades, so only the chain moves the price: it buys with new TAO, and sells root dividends.
     let drift = net.json("explain price");
-    assert!(drift["prices"][1].as_f64() < drift["prices"][0].as_f64(), "{drift}");
+    let traded =
+        drift["chain_buys"].as_i64().zip(drift["root_dividends"].as_i64()).map(|(buys, root)| buys + root);
+    assert_eq!(drift["prices"][1].as_f64() > drift["prices"][0].as_f64(), traded > Some(0), "{drift}");
     assert!(drift["root_dividends"].as_i64() < Some(0) && drift["accounts"] == 0, "{drift}");
-    net.says("explain price", &["fell by", "for the stakers on root"]);
+    net.says("explain price", &["accounts traded nothing", "for the stakers on root", "if nobody buys"]);
     net.run("stake add -u 1 -H val-b -k //Bob --amount 200");
     net.says("explain price", &["rose by", "accounts bought for 199.8"]);
 

@@ -123,7 +123,7 @@ fn earnings(fields: &Map<String, Value>) -> Option<String> {
         let hotkey = fields.get("hotkeys").and_then(|all| all.get(uid.to_string()));
         let name =
             hotkey.map_or_else(|| format!("UID{JOINER}{uid}"), |hotkey| text(MINERS_PAID, "hotkeys", hotkey));
-        format!("{name}{JOINER}got{JOINER}{}", text(MINERS_PAID, "amounts", amount))
+        format!("{name}{JOINER}mined{JOINER}{}", text(MINERS_PAID, "amounts", amount))
     });
     Some(paid.reduce(|all, next| all + ", " + &next).unwrap_or_else(|| "no miner earned anything".into()))
 }
@@ -160,9 +160,9 @@ pub(in crate::cli) fn unit(event: &str, field: &str) -> Option<char> {
     }
 }
 
-/// A placeholder for a non-breaking space, such as the space between a number and its unit. Printable text never
-/// contains this character.
-const JOINER: &str = "\0";
+/// A placeholder for a non-breaking space, such as the space between a number and its unit. Unicode assigns no
+/// character to it.
+const JOINER: &str = "\u{ffff}";
 
 /// Formats the value of a field. Proportions, such as a take, are shown as decimals from 0 to 1.
 fn text(event: &str, field: &str, value: &Value) -> String {

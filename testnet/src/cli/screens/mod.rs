@@ -10,7 +10,7 @@ pub(super) use events::{add_hotkeys, event, fields, is_empty_claim, traded, unit
 pub(super) use governance::{governance, guard, proposal, safe_mode, safe_mode_notice};
 pub(super) use subnets::{
     incentive, lock_cost, mechanisms, metagraph, parameter_value, parameters, price, rating, scores, subnet,
-    subnet_identity, subnets, weights,
+    subnet_identity, subnets, weights, withheld,
 };
 
 use super::{

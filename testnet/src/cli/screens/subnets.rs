@@ -110,6 +110,7 @@ pub(in crate::cli) fn metagraph(metagraph: &proto::Metagraph) -> String {
     // For an axon on this computer, show only the port.
     let axon = |axon: &proto::Axon| match axon.ip.as_str() {
         "127.0.0.1" => format!(":{}", axon.port),
+        ip if ip.contains(':') => format!("[{ip}]:{}", axon.port),
         ip => format!("{ip}:{}", axon.port),
     };
     let split = metagraph.subnet.as_ref().map_or(&[][..], |subnet| &subnet.mechanism_split);
@@ -130,7 +131,23 @@ pub(in crate::cli) fn metagraph(metagraph: &proto::Metagraph) -> String {
                 mechanism's share is applied twice, as on the public network. `taonet explain epoch` shows \
                 the real pay.";
     let note = (split.len() > 1).then(|| wrap(&format!("{} mechanisms: ", split.len()), 14, note));
-    format!("{table}{}", note.unwrap_or_default())
+    format!("{table}{}{}", note.unwrap_or_default(), withheld(metagraph, |_| true))
+}
+
+/// A note for each chosen neuron whose incentive the chain withheld, because it belongs to the subnet's owner.
+pub(in crate::cli) fn withheld(
+    metagraph: &proto::Metagraph,
+    is_chosen: impl Fn(&proto::Neuron) -> bool,
+) -> String {
+    let Some(subnet) = &metagraph.subnet else { return String::new() };
+    let is_owners = |one: &proto::Neuron| one.coldkey == subnet.owner || one.hotkey == subnet.owner_hotkey;
+    let mined = metagraph.neurons.iter().filter(|one| incentive(one, &subnet.mechanism_split) > 0);
+    let note = |one: &proto::Neuron| {
+        let text =
+            "belongs to the subnet's owner. It did not receive what it mined: the chain withheld that alpha.";
+        wrap(&format!("UID {} ", one.uid), 2, text)
+    };
+    mined.filter(|one| is_owners(one) && is_chosen(one)).map(note).collect()
 }
 
 /// A neuron's share of the miners' pay, combined across all mechanisms. 65,535 means 100 %.

@@ -448,3 +448,11 @@ fn a_rating_compares_a_miner_with_the_best_and_says_why_it_scored_nothing() {
     }
     assert_eq!(rating(&scores, 4), None);
 }
+
+#[test]
+fn an_ipv6_axon_has_brackets_before_its_port() {
+    let mut example = example();
+    example.neurons.remove(0);
+    example.neurons[0].axon.as_mut().expect("an axon").ip = "::1".into();
+    assert!(metagraph(&example).contains("[::1]:41233"), "{}", metagraph(&example));
+}

@@ -135,7 +135,7 @@ struct AddStake {
 /// A price limit in TAO per alpha.
 #[derive(Args)]
 struct Limit {
-    /// The worst acceptable price, in TAO per alpha
+    /// The worst acceptable price of the pool, in TAO per alpha; the pool's fee comes on top
     #[arg(long = "limit-price", alias = "limit", value_name = "TAO")]
     price: Option<Tao>,
     /// Instead of failing, execute the part of the order that fits the limit

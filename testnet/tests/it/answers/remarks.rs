@@ -1,0 +1,92 @@
+//! A command that succeeds says what it also did, or left behind. An ordinary one says nothing more.
+
+use super::Net;
+
+impl Net {
+    #[track_caller]
+    fn has_no_note(&self, line: &str) {
+        let text = self.says(line, &[]);
+        assert!(!text.contains("note:") && !text.contains("warning:"), "{line}: {text}");
+    }
+
+    /// The price of subnet 1, times a factor.
+    fn price_times(&self, factor: f64) -> String {
+        let price = self.json("explain price -u 1 --buy 1")["price"].as_f64().expect("a price");
+        format!("{:.9}", price * factor)
+    }
+}
+
+#[test]
+fn trades_and_transfers_say_what_differs_from_the_order() {
+    let net = Net::new();
+    // Without emission the price stays between two commands.
+    net.set("registration_allowed false");
+    let buy = |amount: &str, factor| {
+        format!(
+            "stake add -u 1 -k //Bob -H val-b --amount {amount} --limit-price {}",
+            net.price_times(factor)
+        )
+    };
+    net.has_no_note(&buy("10", 1.1));
+    net.says(&buy("0.1", 1.0002), &["With the pool's fee, one alpha went for"]);
+    net.says(&(buy("1000", 1.01) + " --allow-partial"), &["of 1,000.0000 τ fitted the limit"]);
+    let sell = |amount: &str, factor| {
+        format!(
+            "stake remove -u 1 -k //Bob -H val-b --amount {amount} --limit-price {}",
+            net.price_times(factor)
+        )
+    };
+    net.has_no_note(&sell("1", 0.9));
+    net.says(&sell("0.1", 0.9998), &["With the pool's fee, one alpha went for"]);
+    net.says(&(sell("20", 0.999) + " --allow-partial"), &["of 20.0000 α fitted the limit"]);
+    net.says(
+        "stake move -u 1 -k //Bob --origin-hotkey val-b --dest-hotkey val-c --amount 5000",
+        &["so the call took no more"],
+    );
+    net.run("wallet associate-hotkey -k //Bob -H //idle");
+    net.says("stake add -u 1 -k //Bob -H //idle --amount 1", &["has no UID on subnet 1"]);
+    net.says("lock add -u 1 -k //Bob -H val-c --amount 5", &["no call ends a lock"]);
+    net.says("root claim -k //Bob --netuids 1", &["nothing was paid"]);
+
+    net.has_no_note("wallet transfer --to //Dave --amount 1");
+    net.says("wallet transfer --to val-b --amount 1", &["val-b is a hotkey", "it is not staked"]);
+    net.says("wallet transfer-all -k //Bob --to //Dave", &["//Bob still has stake on the subnets 1"]);
+}
+
+#[test]
+fn swaps_say_what_stays_with_the_old_key_and_what_cannot_be_finished() {
+    let net = Net::new();
+    net.says("wallet associate-hotkey -k //Bob -H val-b", &["nothing changed: val-b belongs to //Ferdie"]);
+    net.run("wallet transfer --to val-b --amount 2");
+    net.says(
+        "wallet swap-hotkey -k //Ferdie -H val-b --new-hotkey //next -u 1 --keep-stake",
+        &["the old key val-b keeps", "the stake with it on the subnets", "its own balance of"],
+    );
+    net.says(
+        "wallet swap-coldkey announce val-a -k //Bob --dry-run",
+        &["warning: as things are, the swap to val-a will fail"],
+    );
+    net.run("proxy add //Eve -k //Dave --type any; dev set-param coldkey_swap_delay 1");
+    let announced =
+        net.says("wallet swap-coldkey announce //fresh -k //Dave", &["can now make no other calls"]);
+    assert!(!announced.contains("warning"), "{announced}");
+    net.says("wallet swap-coldkey execute //fresh -k //Dave", &["the old key //Dave keeps", "proxies (1)"]);
+}
+
+#[test]
+fn tables_say_who_did_not_receive_its_amount() {
+    let net = Net::new();
+    net.run("subnets register -u 1 -k //Alice -H //own");
+    net.says("weights set -u 1 -k val-b --uids val-b,m1 --weights 1,1", &["is the signer's own"]);
+    net.says(
+        "stake child set -u 1 -k //Ferdie -H val-b --children m1 --proportions 0.1",
+        &["nothing changes until"],
+    );
+    net.all_vote("--uids m1,//own --weights 1,1");
+    net.epoch();
+    let withheld = "It did not receive what it mined";
+    net.says("subnets metagraph 1", &[withheld]);
+    net.says("history //own", &[withheld]);
+    assert!(!net.says("history m1", &[]).contains(withheld));
+    net.says("query events --block 20", &["IncentiveAlphaEmittedToMiners"]);
+}
