@@ -1,4 +1,5 @@
-//! Keeps text from doing anything but being read, in a terminal, a page, a table or a printed command.
+//! Keeps text from doing anything but being read, in a terminal, a page, a table or a printed command. Also
+//! names characters that cannot be seen.
 
 use std::borrow::Cow;
 
@@ -35,6 +36,26 @@ fn replaced(text: &str, which: fn(char) -> bool, with: fn(char) -> String) -> Co
         return text.into();
     }
     text.chars().map(|one| if which(one) { with(one) } else { one.into() }).collect::<String>().into()
+}
+
+/// What a web page or a word processor has put into the line around the byte `at`, if that may be why `text` is not
+/// TOML. The TOML reader's own messages do not name it, and some of it cannot be seen.
+pub fn pasted(text: &str, at: usize) -> Option<&'static str> {
+    let start = text.get(..at)?.rfind('\n').map_or(0, |end| end + 1);
+    let line = text[start..].lines().next()?;
+    let is_unseen =
+        |one: char| !one.is_ascii() && (one.is_whitespace() || is_control(one) || one == '\u{200b}');
+    let found = match line {
+        _ if line.starts_with("```") => "this line is a fence of Markdown; remove it",
+        _ if line.contains(['“', '”', '‘', '’', '„']) => {
+            "this line has typographic quotes; write straight ones"
+        }
+        _ if line.contains(is_unseen) => {
+            "this line has a no-break space or another unseen character; type it again"
+        }
+        _ => return None,
+    };
+    toml::de::DeTable::parse(text).is_err().then_some(found)
 }
 
 /// Quotes a word for the shell, if necessary.

@@ -380,7 +380,7 @@ fn token(text: &str) -> Result<String, String> {
     let Some(file) = text.strip_prefix('@') else { return Ok(text.to_owned()) };
     let read = files::read_text(file.as_ref(), files::MAX_FILE_BYTES)
         .map_err(|error| format!("{error}. {}", error.remedy()))?;
-    Ok(read.trim().to_owned())
+    if read.trim().is_empty() { Err(format!("{file} is empty")) } else { Ok(read.trim().to_owned()) }
 }
 
 /// Whether an address belongs to this computer.

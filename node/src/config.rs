@@ -274,6 +274,8 @@ impl NodeFile {
     pub fn load(file: &Path) -> Result<NodeFile, Error> {
         let text = read(file, "create the file; `taonet node --help` shows an example")?;
         taonet_chain::genesis::runtime::read_toml(&text, &[]).map_err(|(message, span)| {
+            let pasted = span.as_ref().and_then(|span| taonet_chain::text::pasted(&text, span.start));
+            let message = pasted.unwrap_or(&message);
             // Lines count from 1.
             let line =
                 span.map(|span| text.bytes().take(span.start).filter(|&byte| byte == b'\n').count() + 1);

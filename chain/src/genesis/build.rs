@@ -299,7 +299,9 @@ impl GenesisSubnet {
         }
         if neurons::count(state, self.netuid) >= usize::from(max) {
             let sentence = format!("the subnet has slots for only {max} neurons");
-            return Err(Error::genesis(field, sentence, "Remove neurons or raise max_allowed_uids."));
+            let remedy =
+                "Remove neurons, or raise max_allowed_uids: up to 256, or to 2500 with Null consensus.";
+            return Err(Error::genesis(field, sentence, remedy));
         }
         let registered_at = neuron.history.as_ref().map_or(height, |history| history.registered_at);
         let uid = registration::append(state, self.netuid, &neuron.hotkey, registered_at);

@@ -308,7 +308,8 @@ impl Genesis {
         let genesis = Genesis::parse(text).map_err(|(message, span)| {
             let before = span.and_then(|span| text.get(..span.start));
             let line = before.map(|before| before.matches('\n').count() + 1);
-            let sentence = message.trim_end_matches('.').replace('\n', "; ");
+            let pasted = before.and_then(|before| crate::text::pasted(text, before.len()));
+            let sentence = pasted.unwrap_or(&message).trim_end_matches('.').replace('\n', "; ");
             let remedy = "Correct this line; for an example, see the genesis.toml that `taonet up` writes.";
             Error::Genesis { line, field: String::new(), sentence, remedy }
         })?;

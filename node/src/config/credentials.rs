@@ -53,10 +53,14 @@ pub fn save_key(file: &Path, key: &Keypair) -> io::Result<()> {
 }
 
 pub(super) fn read_secret(file: &Path, if_missing: &str) -> Result<String, Error> {
-    let mode = fs::metadata(file).map_or(0, |metadata| metadata.permissions().mode() & 0o777);
+    let mode = fs::metadata(file)
+        .ok()
+        .filter(fs::Metadata::is_file)
+        .map_or(0, |about| about.permissions().mode() & 0o777);
     if mode & 0o077 != 0 {
         let sentence = format!("others can read this secret: its mode is {mode:04o}");
-        return Err(Error::config(file, sentence, format!("run `chmod 600 {}`", file.display())));
+        let word = taonet_chain::text::quoted(&file.to_string_lossy());
+        return Err(Error::config(file, sentence, format!("run `chmod 600 {word}`")));
     }
     read(file, if_missing)
 }

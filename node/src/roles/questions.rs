@@ -40,7 +40,7 @@ pub struct Questions {
     /// How many questions there are, in which form, and the first of them.
     pub summary: String,
     /// Another meaning that the file may have, and how to choose it.
-    pub remark: Option<&'static str>,
+    pub remark: Option<String>,
 }
 
 impl Questions {
@@ -65,18 +65,20 @@ impl Questions {
         let is_json =
             ["json", "jsonl", "ndjson"].contains(&&*extension) && text.trim_start().starts_with('{');
         let mut lines = Lines { text: String::new(), ended: 0, are_sentences };
+        let mut has_names = true;
         let form = if is_json || text.lines().any(|line| line.starts_with('{') && object(line).is_ok()) {
             lines.add_json(text)?;
             "JSON Lines"
         } else if let Some(separator) = table::separator(text, &extension, are_sentences) {
-            table::read(text, separator, &mut lines)?;
+            has_names = table::read(text, separator, &mut lines)?;
             if separator == '\t' { "TSV" } else { "CSV" }
         } else {
-            lines.text = without_header(text, are_sentences);
+            (lines.text, has_names) = (without_header(text, are_sentences), false);
             if text.contains('\t') { "TSV" } else { "plain lines" }
         };
         let summary = lines.summary(form)?;
-        Ok(Questions { remark: remark(&lines.text).filter(|_| !are_sentences), text: lines.text, summary })
+        let remark = if has_names || are_sentences { None } else { remark(&lines.text) };
+        Ok(Questions { remark, text: lines.text, summary })
     }
 }
 
@@ -88,18 +90,34 @@ fn without_header(text: &str, are_sentences: bool) -> String {
     if is_header && !are_sentences { text.replacen(first, "", 1) } else { text.to_owned() }
 }
 
-fn remark(text: &str) -> Option<&'static str> {
-    let mut lines = text.lines().map(str::trim).filter(|line| !line.is_empty());
-    if lines.clone().all(|line| line.matches('\t').count() > 1) {
-        return Some(
+/// Another meaning of a text that has been read without a header.
+fn remark(text: &str) -> Option<String> {
+    let (all, lines) = (pairs(text).ok()?, text.lines().map(str::trim));
+    let written = lines.clone().filter(|line| !line.is_empty());
+    let untabbed = (1..).zip(lines).find(|(_, line)| !line.is_empty() && !line.contains('\t'));
+    let asks = all.iter().filter(|(_, answer, input)| answer.ends_with('?') && !input.ends_with('?')).count();
+    let longer = all.iter().filter(|(_, answer, input)| answer.len() > 2 * input.len()).count();
+    Some(match untabbed {
+        _ if written.clone().all(|line| line.matches('\t').count() > 1) => {
             "every line has more than two columns, and all after the first count as the input; to choose \
-             columns, add a header with `answer` and `input`",
-        );
-    }
-    lines.all(|line| line.contains([',', ';']) && !line.contains('\t')).then_some(
-        "every line has a comma or a semicolon, but its first word counts as the answer; if this is CSV, \
-         add the header `answer,input`",
-    )
+             columns, add a header with `answer` and `input`"
+                .to_owned()
+        }
+        _ if written.clone().all(|line| line.contains([',', ';']) && !line.contains('\t')) => {
+            "every line has a comma or a semicolon, but its first word counts as the answer; if this is CSV, \
+             add the header `answer,input`"
+                .to_owned()
+        }
+        Some((number, _)) if written.clone().any(|line| line.contains('\t')) => {
+            format!("line {number} has no tab, unlike others, so its first word counts as its answer")
+        }
+        None if 2 * asks.max(longer) > all.len() => {
+            "the first column counts as the answer, but looks like the input; to change the order, add a \
+             header with `input` and `answer`"
+                .to_owned()
+        }
+        _ => return None,
+    })
 }
 
 /// The index of the cell that has the best of `names`.

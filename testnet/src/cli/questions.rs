@@ -31,7 +31,7 @@ pub(super) fn included(name: &str, text: &str, folder: &Path) -> Result<String, 
         let place = format!("{name}: line {}", text[..found.span.start].matches('\n').count() + 1);
         let questions = read(found.value, folder, subnet)
             .map_err(|(sentence, remedy)| CliError::usage(format!("{place}: {sentence}"), &remedy))?;
-        if let Some(text) = questions.remark {
+        if let Some(text) = &questions.remark {
             remark(&format!("{place}: in the questions, {text}"));
         }
         // The line end tells a single question from a path.

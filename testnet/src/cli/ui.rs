@@ -236,7 +236,7 @@ impl<'r, T> Table<'r, T> {
         title: &str,
         cell: impl Fn(&'r T) -> C,
     ) -> Table<'r, T> {
-        let cells = self.rows.iter().map(|row| cell(row).to_string());
+        let cells = self.rows.iter().map(|row| printable(&cell(row).to_string()));
         self.columns.push(Column { kind, cells: [title.to_owned()].into_iter().chain(cells).collect() });
         self
     }

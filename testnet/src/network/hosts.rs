@@ -125,10 +125,8 @@ fn record(home: &Home, options: &Options, hosts: &[String]) -> io::Result<Record
     let id = format!("lab-{}", hex::encode(&genesis.hash().0[..4]));
     let dir = home.create(&id).or_else(|error| home.path().join(&id).canonicalize().map_err(|_| error))?;
     files::check_own_folder(&dir)?;
-    // Write and then rename, because several nodes and neurons may start on this computer at the same time.
-    let written = dir.join(format!("genesis.{}", std::process::id()));
-    fs::write(&written, genesis.to_toml())?;
-    fs::rename(written, dir.join("genesis.toml"))?;
+    // Several nodes and neurons may start on this computer at the same time.
+    files::write(&dir.join("genesis.toml"), genesis.to_toml().as_bytes())?;
     let node = |(index, host): (u16, &String)| {
         let (name, uri) = (format!("n{index}"), DevOptions::authority_uri(index));
         let authority = plan::key(&uri)?.account();
@@ -199,7 +197,7 @@ async fn node_command(
         rpc: RpcSettings { address, substrate, insecure: true, ..RpcSettings::default() },
         ..NodeFile::default()
     };
-    fs::write(node.dir.join(FILE_NAME), file.to_toml())?;
+    files::write(&node.dir.join(FILE_NAME), file.to_toml().as_bytes())?;
     let mut command = taonet(record)?;
     command.arg("node").arg("--dir").arg(&node.dir);
     Ok(command)

@@ -304,9 +304,9 @@ pub async fn restart(network: &mut Record, index: usize) -> Result<(Client, u64)
         let check = "an earlier version of taonet stored the neuron's command without its folder";
         let (rpc, key) =
             (network.nodes.first().map_or("", |node| &node.rpc), neuron.log.with_file_name("key"));
-        let variables =
-            format!("TAONET_RPC={rpc} TAONET_KEY_FILE={} TAONET_NETUID={}", key.display(), neuron.netuid);
-        let remedy = format!("run it yourself: {variables} {}", program.escape_debug());
+        let key = taonet_chain::text::quoted(&key.to_string_lossy());
+        let variables = format!("TAONET_RPC={rpc} TAONET_KEY_FILE={key} TAONET_NETUID={}", neuron.netuid);
+        let remedy = format!("run it yourself: {variables} {}", taonet_chain::text::printable(program));
         return Err(ApiError { remedy, ..failure(&neuron.name, check) });
     }
     if neuron.program.is_some() && origin(neuron).ok().as_ref() != Some(&neuron.origin) {

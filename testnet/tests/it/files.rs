@@ -86,8 +86,10 @@ fn a_file_that_is_too_long_is_refused_with_the_limit() {
             &["big: it is too long: it has 1024 MiB", &format!("the limit is {limit} MiB")],
         );
     }
+    write(&home, "token", "\n");
+    refused(&home, "status --token @token", &["token is empty"]);
     refused(&home, "up --fork /dev/zero", &["the limit is 32 MiB"]);
-    write(&home, "data.csv", "1,2,3,4,5,6,7,8\n".repeat(2_000_000));
+    write(&home, "data.csv", "1,2,3,4,5,6,7,8\n".repeat(1_000));
     refused(&home, "up --fork data.csv", &["data.csv", "line 1"]);
 }
 
@@ -103,12 +105,13 @@ fn a_count_above_its_limit_is_refused() {
     let table = [
         (subnets(70_000, ""), "70000 subnets, and the limit is 4095"),
         (
-            subnets(1, &"{ name = \"m\", count = 4000 },".repeat(100_000)),
-            "400000000 neurons, and the limit is 4096",
+            subnets(1, &"{ name = \"m\", count = 4000 },".repeat(1_000)),
+            "4000000 neurons, and the limit is 4096",
         ),
-        (subnets(4_000, "{ name = \"m\", count = 256 }"), "1024000 neurons, and the limit is 65536"),
-        (subnets(4_000, "{ name = \"m\", uid = 255 }"), "1024000 neurons, and the limit is 65536"),
+        (subnets(1_000, "{ name = \"m\", count = 256 }"), "256000 neurons, and the limit is 65536"),
+        (subnets(1_000, "{ name = \"m\", uid = 255 }"), "256000 neurons, and the limit is 65536"),
         (subnets(100, "{ name = \"m#\", count = 256 }"), "all TAO is enough for 21000"),
+        (subnets(1, "{ name = \"m\", count = 257 }"), "up to 256, or to 2500 with Null consensus"),
     ];
     for (text, says) in table {
         write(&home, "s.toml", text);
@@ -186,6 +189,8 @@ fn usual_slips_get_a_hint() {
         ("up --setup", "slot_ms = 100\n", "`slot_ms` belongs under [network]"),
         ("up --setup", "[[subnet]]\nname = “mine”\n", "typographic quotes"),
         ("up --setup", "id = \"f\"\nsudo = \"a\"\n[[accounts]]\n", "pass it to `taonet up --fork`"),
+        ("up --setup", "seed\u{a0}= 1\n", "a no-break space"),
+        ("up --fork", "id\u{a0}= 1\n", "a no-break space"),
         ("up --fork", NETWORK, "pass it to --setup"),
         ("scenario check", NETWORK, "pass a network file to `taonet up --setup`"),
     ];

@@ -45,7 +45,8 @@ impl Row {
     }
 }
 
-/// The rows that are not empty, without the line `sep=;` that tells Excel the separator.
+/// The rows that are not empty. The comments at the top are left out, and so is the line `sep=;` that tells Excel the
+/// separator.
 fn rows(text: &str, separator: char, quoting: bool) -> impl Iterator<Item = Row> {
     let mut builder = ReaderBuilder::new();
     builder.delimiter(separator as u8).quoting(quoting).has_headers(false).flexible(true);
@@ -61,7 +62,8 @@ fn rows(text: &str, separator: char, quoting: bool) -> impl Iterator<Item = Row>
         (start, next_line) = (end, next_line + read.matches('\n').count());
         Some(Row { line, is_well_quoted: !quoting || is_well_quoted(written, &cells), cells })
     });
-    all.filter(|row| row.width() > 1 || row.width() == 1 && row.cell(0) != "sep=")
+    let is_comment = |row: &Row| row.width() == 1 && (row.cell(0) == "sep=" || row.cell(0).starts_with("# "));
+    all.filter(|row| row.width() > 0).skip_while(is_comment)
 }
 
 /// The library reads any text, also one in which an open quote swallows all later lines. So compare what it has read
@@ -122,8 +124,8 @@ fn ends_first_cell(line: &str, separator: char) -> bool {
         || word.split_once(separator).is_some_and(|parts| word == line || is_outside_number(parts))
 }
 
-/// Adds the questions of a table to `lines`.
-pub(super) fn read(text: &str, separator: char, lines: &mut Lines) -> Result<(), String> {
+/// Adds the questions of a table to `lines`. Returns whether the table has a header.
+pub(super) fn read(text: &str, separator: char, lines: &mut Lines) -> Result<bool, String> {
     // Spreadsheets quote the cells of TSV, but most programs do not.
     let quoting = separator != '\t' || rows(text, separator, true).all(|row| row.is_well_quoted);
     let header = header(text, separator, lines.are_sentences);
@@ -154,5 +156,5 @@ pub(super) fn read(text: &str, separator: char, lines: &mut Lines) -> Result<(),
             lines.add(line, row.cell(answer), row.cell(input))?;
         }
     }
-    Ok(())
+    Ok(header.is_some())
 }

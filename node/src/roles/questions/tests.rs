@@ -10,7 +10,7 @@ fn read(file: &str, text: &str) -> Result<Vec<[String; 2]>, String> {
     Ok(all.into_iter().map(|(_, answer, input)| [answer, input].map(str::to_owned)).collect())
 }
 
-const FORMS: [(&str, &str); 17] = [
+const FORMS: [(&str, &str); 18] = [
     ("q.txt", "Paris\tcapital of France?\nNew York\tbig, or \"not\"?\n"),
     ("q.txt", "Paris capital of France?\n\n  \"New York\" big, or \"not\"?"),
     ("q.txt", "ANSWER INPUT\nParis capital of France?\nNew York\tbig, or \"not\"?\n"),
@@ -26,6 +26,7 @@ const FORMS: [(&str, &str); 17] = [
     ("stdin", "\u{feff}answer,input\nParis, \"capital of France?\"\nNew York,\"big, or \"\"not\"\"?\"\n"),
     ("q.csv", "Cities;;\n\nid;text;label\n1;capital of France?;Paris\n2;big, or \"not\"?;New York\n"),
     ("q.csv", ",input,answer\n0,capital of France?,Paris\n1,\"big, or \"\"not\"\"?\",New York\n"),
+    ("q.tsv", "# Exported: 2026\nParis\tcapital of France?\nNew York\tbig, or \"not\"?\n"),
     ("q.jsonl", JSON),
     ("stdin", JSON),
 ];
@@ -68,6 +69,10 @@ fn an_answer_a_space_and_an_input_keep_their_meaning() {
     let remark = |text| Questions::read(text, "q".as_ref(), "qa").expect(text).remark;
     assert!(remark("New York,largest city").is_some_and(|remark| remark.contains("if this is CSV")));
     assert!(remark("1\tParis\tcapital").is_some_and(|remark| remark.contains("add a header")));
+    assert!(
+        remark("Paris\tcapital\nMy cities").is_some_and(|remark| remark.starts_with("line 2 has no tab"))
+    );
+    assert!(remark("capital?\tParis").is_some_and(|remark| remark.contains("looks like the input")));
     assert_eq!(remark("Paris capital of France?"), None);
 }
 

@@ -360,6 +360,10 @@ fn check_network(setup: &NetworkSpec) -> Valid {
             At::Value(format!("subnet.{}", setup.subnet(subnet).unwrap_or_default())),
             error.to_string(),
         ),
+        HarnessError::Genesis(taonet_chain::Error::Genesis { field, .. }) => {
+            let index = field.strip_prefix("subnets[").and_then(|rest| rest.split(']').next());
+            Invalid(At::Value(format!("subnet.{}", index.unwrap_or_default())), error.to_string())
+        }
         _ => Invalid(At::Value("subnet".to_owned()), error.to_string()),
     })
 }

@@ -9,7 +9,7 @@
 
 use crate::{HarnessError, harness::limits::check_sizes};
 use std::collections::BTreeMap;
-use taonet_chain::AccountId;
+use taonet_chain::{AccountId, text::pasted};
 use taonet_subnets::neurons::beliefs::subnets::{BUILT_IN, BuiltIn};
 use toml::{Table, Value};
 
@@ -116,6 +116,9 @@ pub fn remarks(text: &str) -> Vec<HarnessError> {
         participants
             .extend(neurons(subnet).map(|(place, neuron)| (format!("subnet.{index}.{place}"), neuron)));
     }
+    if text.trim().is_empty() {
+        found.push((String::new(), "the file is empty".to_owned()));
+    }
     let mut spellings = BTreeMap::new();
     for (path, participant) in participants {
         let name = name_of(participant);
@@ -133,7 +136,13 @@ pub fn remarks(text: &str) -> Vec<HarnessError> {
 
 fn on_subnet(subnet: &Value) -> Vec<Found> {
     let (name, mut found) = (name_of(subnet), Vec::new());
-    let plain = name.to_lowercase().replace('_', "-");
+    let words = name.split(|one: char| !one.is_alphanumeric()).filter(|word| !word.is_empty());
+    let plain = words.collect::<Vec<_>>().join("-").to_lowercase();
+    if name.is_empty() || name.trim() != name || name.starts_with('-') || name.contains('+') {
+        let sentence =
+            format!("commands may not find a subnet called {name:?}; use letters, digits and dashes");
+        found.push(("name".to_owned(), sentence));
+    }
     if let Some(meant) = BUILT_IN.iter().find(|one| one.name == plain && one.name != name) {
         let sentence = format!(
             "the subnet `{name}` does not run the built-in task `{0}`; for that, call it `{0}`",
@@ -175,6 +184,9 @@ pub fn is_like_path(questions: &str) -> bool {
 
 /// Rule 4: the hint for the TOML reader's `message` about the byte `at`.
 pub(super) fn hint(text: &str, at: usize, message: &str) -> Option<String> {
+    if let Some(found) = pasted(text, at) {
+        return Some(found.to_owned());
+    }
     let start = text.get(..at)?.rfind('\n').map_or(0, |end| end + 1);
     let line = text[start..].lines().next().unwrap_or_default().trim();
     let table = line.strip_prefix('[').and_then(|rest| rest.trim_start_matches('[').split(']').next());
@@ -185,6 +197,10 @@ pub(super) fn hint(text: &str, at: usize, message: &str) -> Option<String> {
         ["subnet", "account", "at", "assert", "validators", "miners", "trades"].contains(&last)
     };
     let knows = |key: &str| message.contains(&format!("`{key}`"));
+    let is_doubled = |name: &&str| file.get(*name).is_some_and(Value::is_array);
+    if let Some(name) = ["network", "time", "report", "fails_if"].into_iter().find(is_doubled) {
+        return Some(format!("write [{name}], with single brackets"));
+    }
     Some(match (table, unknown) {
         _ if file.contains_key("sudo") && file.contains_key("id") => {
             "this file is a genesis or a fork: pass it to `taonet up --fork`".to_owned()
@@ -202,14 +218,8 @@ pub(super) fn hint(text: &str, at: usize, message: &str) -> Option<String> {
         (Some(name), None) if is_list(name) && !line.starts_with("[[") => {
             format!("write [[{name}]], with double brackets")
         }
-        (Some(name @ ("network" | "time" | "report" | "fails_if")), _) if line.starts_with("[[") => {
-            format!("write [{name}], with single brackets")
-        }
         (None, None) if message.ends_with("expected a sequence") => {
             "write a list, in square brackets".to_owned()
-        }
-        _ if line.contains(['“', '”', '‘', '’', '„']) && file.is_empty() => {
-            "this line has typographic quotes; write straight ones".to_owned()
         }
         _ => return None,
     })
