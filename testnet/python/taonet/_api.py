@@ -53,6 +53,7 @@ class AnyNetwork(ABC):
     """A `Network` or a `Sim`. Amounts are in TAO and alpha, and proportions are from 0 to 1.
 
     A name means its coldkey where money moves, and its hotkey where a neuron is meant. Each transaction makes a block.
+    If there is no subnet 1, and only one subnet has neurons, the default `netuid` means that subnet.
     """
 
     def __init__(self, pipe: Pipe, neurons: Iterable[Any]) -> None:
@@ -60,6 +61,7 @@ class AnyNetwork(ABC):
         self.timeout: Duration | None = None
         self._pipe = pipe
         self._neurons: dict[str, Any] = {neuron["name"]: neuron for neuron in neurons}
+        self._netuids: set[int] = {neuron["netuid"] for neuron in self._neurons.values()}
 
     @abstractmethod
     def blocks(self, count: int = 1, *, wait: bool = True, timeout: Duration | None = None) -> None:
@@ -161,6 +163,7 @@ class AnyNetwork(ABC):
     def metagraph(self, netuid: int = 1) -> Metagraph:
         """The neurons of a subnet."""
         __tracebackhide__ = True
+        netuid = self._netuid(netuid)
         return from_rows(self._pipe.ask("get.metagraph", netuid=netuid))
 
     def __getitem__(self, name: str) -> Neuron:
@@ -180,6 +183,7 @@ class AnyNetwork(ABC):
     def subnet(self, netuid: int = 1) -> Subnet:
         """The price, the pool, the epochs and the cost of a registration."""
         __tracebackhide__ = True
+        netuid = self._netuid(netuid)
         return Subnet(**self._pipe.ask("get.state.subnet", netuid=netuid))
 
     def weights(self, netuid: int = 1, mechanism: int = 0) -> dict[str, dict[str, float]]:
@@ -202,17 +206,20 @@ class AnyNetwork(ABC):
     def stake(self, who: str, neuron: str | None = None, netuid: int = 1) -> float:
         """The alpha that a coldkey has staked to a neuron, by default to its own."""
         __tracebackhide__ = True
+        netuid = self._netuid(netuid)
         keys = {"coldkey": self._coldkey(who), "hotkey": self._hotkey(neuron or who)}
         return float(self._pipe.ask("get.state.stake", netuid=netuid, **keys))
 
     def stakes(self, netuid: int = 1) -> list[Stake]:
         """All stakes on a subnet."""
         __tracebackhide__ = True
+        netuid = self._netuid(netuid)
         return [Stake(*row) for row in self._pipe.ask("get.state.stakes", netuid=netuid)]
 
     def params(self, netuid: int | None = 1) -> dict[str, Value]:
         """The parameters of a subnet, or with `None` those of the network."""
         __tracebackhide__ = True
+        netuid = netuid and self._netuid(netuid)
         return {name: from_chain(unit, text) for name, unit, text in self._pipe.ask("get.state.params", netuid=netuid)}
 
     def events(self, name: str | None = None, since: int | None = None) -> list[Event]:
@@ -223,6 +230,7 @@ class AnyNetwork(ABC):
     def history(self, netuid: int = 1, epochs: int | None = None) -> list[EpochRow]:
         """One row for each neuron after each of the last epochs, oldest first. A node keeps 1,000 blocks."""
         __tracebackhide__ = True
+        netuid = self._netuid(netuid)
         return [
             EpochRow(epoch, height, price, *row[:2], *row[7:13])
             for height, epoch, price, rows in self._pipe.ask("get.history", netuid=netuid, epochs=epochs)
@@ -265,17 +273,20 @@ class AnyNetwork(ABC):
     def set_param(self, name: str, value: Value, netuid: int = 1) -> None:
         """Sets a parameter of a subnet or of the network, in the units of `params`. No rate limit applies."""
         __tracebackhide__ = True
+        netuid = self._netuid(netuid)
         text, of_network = to_chain(self._pipe, name, value)
         self.send("dev", "set-param", "network" if of_network else netuid, name, text)
 
     def set_weights(self, validator: str, scores: Mapping[Any, float], netuid: int = 1) -> None:
         """Sets a validator's weights from scores by name or UID. With commit-reveal, commits them."""
         __tracebackhide__ = True
+        netuid = self._netuid(netuid)
         self._set_weights(validator, by_uid(scores, uids_of(self.metagraph(netuid)), validator), netuid)
 
     def register(self, name: str, coldkey: str | None = None, netuid: int = 1) -> Neuron:
         """Buys a UID at the current price, and starts nothing. A coldkey without TAO gets 1,000 first."""
         __tracebackhide__ = True
+        netuid = self._netuid(netuid)
         owner = self._coldkey(coldkey or name)
         record = self._neurons.get(name)
         if record is None:
@@ -295,6 +306,16 @@ class AnyNetwork(ABC):
     @abstractmethod
     def _set_weights(self, validator: str, scores: list[tuple[int, float]], netuid: int) -> None: ...
 
+    def _netuid(self, netuid: int) -> int:
+        """In a network without subnet 1, the default netuid stands for the only subnet with neurons."""
+        if netuid == 1 and len(self._netuids) == 1 and netuid not in self._netuids:
+            try:
+                self._pipe.ask("get.state.subnet", netuid=netuid)
+            except TaonetError as error:
+                if error.name == "SubnetNotExists":
+                    return min(self._netuids)
+        return netuid
+
     def _known(self, name: str) -> str:
         __tracebackhide__ = True
         if name not in self._neurons:
@@ -303,10 +324,12 @@ class AnyNetwork(ABC):
 
     def _trade(self, verb: str, who: str, netuid: int, size: Amount, *more: str) -> None:
         __tracebackhide__ = True
+        netuid = self._netuid(netuid)
         self.send("stake", verb, "-k", self._coldkey(who), "-u", netuid, "--amount", amount(size), *more)
 
     def _matrix(self, kind: str, netuid: int, mechanism: int) -> dict[str, dict[str, float]]:
         __tracebackhide__ = True
+        netuid = self._netuid(netuid)
         rows = self._pipe.ask(f"get.state.{kind}", netuid=netuid, mechanism=mechanism)
         return {
             name: {rows[uid][0]: value / 65_535 for uid, value in row if value and uid < len(rows)}

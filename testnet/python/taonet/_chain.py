@@ -108,12 +108,15 @@ class Chain(GovernanceQueries):
         self._send("axon", "set", self.netuid, "--ip", ip, "--port", port)
 
     def set_weights(self, scores: Mapping[int, float]) -> bool:
-        """Sets this validator's weights from scores by UID, and waits for the block. `False` if it is too early."""
+        """Sets this validator's weights from scores by UID, and waits for the block.
+
+        `False` if it is too early: for the subnet's rate limit, or for a new validator, whose permit needs an epoch.
+        """
         uids, weights = (",".join(map(str, column)) for column in (scores.keys(), scores.values()))
         try:
             self._send("weights", "set", self.netuid, "--uids", uids, "--weights", weights)
         except TaonetError as error:
-            if error.name not in TOO_EARLY:
+            if error.name not in TOO_EARLY and not (error.name == "NeuronNoValidatorPermit" and self._is_new()):
                 raise
             return False
         return True
@@ -134,6 +137,12 @@ class Chain(GovernanceQueries):
             with open(f"{file}.new", "w", encoding="utf-8") as new:
                 json.dump(rows, new)
             os.replace(f"{file}.new", file)
+
+    def _is_new(self) -> bool:
+        """Whether no epoch has run since this neuron registered, or one has just given it a permit."""
+        last_epoch = self._ask("get.state.subnet", netuid=self.netuid)["last_epoch"]
+        own = (neuron for neuron in self.metagraph() if neuron.hotkey == self.hotkey)
+        return any(neuron.validator_permit or neuron.registered_at >= max(last_epoch, 1) for neuron in own)
 
     def _query(self, *words: object) -> Any:
         return repeat(lambda: json.loads(call(["--json", *words])))

@@ -97,6 +97,7 @@ class Network(GovernanceQueries, AnyNetwork):
     def epochs(self, count: int = 1, netuid: int = 1, *, wait: bool = True, timeout: Duration | None = None) -> None:
         """Makes blocks until this many epochs have run. With `wait`, each waits for the weights of your validators."""
         __tracebackhide__ = True
+        netuid = self._netuid(netuid)
         self._wait(["dev", "warp", "--epochs", count, "--netuid", netuid, *["--with-neurons"] * wait], timeout)
 
     def checkpoint(self, name: str) -> None:
@@ -125,11 +126,13 @@ class Network(GovernanceQueries, AnyNetwork):
     def scores(self, netuid: int = 1) -> list[Score]:
         """The scores of built-in validators, and those that your validators have reported with `report_scores`."""
         __tracebackhide__ = True
+        netuid = self._netuid(netuid)
         names = {neuron.uid: neuron.name for neuron in self.metagraph(netuid)}
         rows = ((row["validator"], row["miner"]) for row in self.run("explain", "scores", "--netuid", netuid))
         return [Score(name, names.get(one["uid"], str(one["uid"])), one["score"], one["why"]) for name, one in rows]
 
     def explain(self, netuid: int = 1) -> str:
+        netuid = self._netuid(netuid)
         return call(["explain", "epoch", "--netuid", netuid], self._env)
 
     def kill(self, *names: str) -> None:
@@ -169,6 +172,7 @@ class Network(GovernanceQueries, AnyNetwork):
         timeout: Duration | None = None,
     ) -> Neuron:
         __tracebackhide__ = True
+        netuid = self._netuid(netuid)
         options = ["--miner", *self._program(name, command, function, sdk)]
         options += ["--coldkey", coldkey.removesuffix(".cold")] if coldkey else []
         hotkey = self._add(name, netuid, options, timeout)
@@ -189,6 +193,7 @@ class Network(GovernanceQueries, AnyNetwork):
         timeout: Duration | None = None,
     ) -> Neuron:
         __tracebackhide__ = True
+        netuid = self._netuid(netuid)
         if command is None and function is None and policy == "honest":
             judges = (one for one in self._neurons.values() if (one.get("role"), one["netuid"]) == ("validator", netuid))
             command, sdk = next(((one["program"], one["sdk"]) for one in judges if one["program"]), (None, sdk))

@@ -110,6 +110,7 @@ class Sim(AnyNetwork):
     def epochs(self, count: int = 1, netuid: int = 1, *, wait: bool = True, timeout: Duration | None = None) -> None:
         """Makes blocks until this many epochs have run. `timeout` is checked after each validator's function."""
         __tracebackhide__ = True
+        netuid = self._netuid(netuid)
         self._advance({"epoch": [netuid, self.subnet(netuid).epochs + positive(count)]}, wait, timeout)
 
     def send(self, *words: object) -> Any:
@@ -132,10 +133,12 @@ class Sim(AnyNetwork):
 
     def explain(self, netuid: int = 1) -> str:
         __tracebackhide__ = True
+        netuid = self._netuid(netuid)
         return str(self._pipe.ask("sim.explain", netuid=netuid))
 
     def scores(self, netuid: int = 1) -> list[Score]:
         """What each validator's function has returned last."""
+        netuid = self._netuid(netuid)
         return [
             Score(validator, names[uid], score, "")
             for (of, validator), (names, scores) in self._now.scores.items()
@@ -180,6 +183,7 @@ class Sim(AnyNetwork):
         timeout: Duration | None = None,
     ) -> Neuron:
         __tracebackhide__ = True
+        netuid = self._netuid(netuid)
         if not callable(function):
             raise invalid(f"{name} needs a function, because a Sim runs no programs", "Pass function=....")
         self._join(name, coldkey, netuid)
@@ -200,6 +204,7 @@ class Sim(AnyNetwork):
         timeout: Duration | None = None,
     ) -> Neuron:
         __tracebackhide__ = True
+        netuid = self._netuid(netuid)
         if command and not function:
             raise invalid(f"{name} needs a function, because a Sim runs no programs", "Pass function=....")
         self._join(name, None, netuid)

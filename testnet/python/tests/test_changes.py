@@ -11,6 +11,13 @@ import pytest
 from taonet import Network, TaonetError
 
 SMART = {"command": "python3 miner.py", "function": lambda: 1}
+FRAGILE = """
+import os, taonet
+chain = taonet.Chain()
+for metagraph in chain.blocks():
+    assert not os.path.exists("crash")
+    chain.set_weights({1: 1, 2: 0.5})
+"""
 
 
 def judge(miners):
@@ -19,12 +26,10 @@ def judge(miners):
 
 @pytest.fixture(scope="module")
 def folder(tmp_path_factory):
-    """A new subnet. The program fragile.py is its validator, but it raises as soon as the file `crash` exists."""
+    """A new subnet. The program fragile.py is a validator that ignores permits, and raises if `crash` exists."""
     folder = tmp_path_factory.mktemp("changes") / "mood"
     subprocess.run(["taonet", "init", "--python", folder], check=True)
-    validator = (folder / "validator.py").read_text()
-    loop = "for metagraph in chain.blocks():\n"
-    (folder / "fragile.py").write_text(validator.replace(loop, f"{loop}        assert not Path('crash').exists()\n"))
+    (folder / "fragile.py").write_text(FRAGILE)
     return folder
 
 
@@ -32,6 +37,8 @@ def folder(tmp_path_factory):
 def net(request, taonet_module, folder):
     functions = {"validators.judge": judge, "miners.smart": SMART["function"], "miners.lazy": lambda: 0.5}
     overrides = {f"subnet.0.{path}.function": function for path, function in functions.items()}
+    # No test names this netuid, because the network has no other subnet.
+    overrides["subnet.0.netuid"] = 64
     net = getattr(taonet_module, request.param)(folder / "subnet.toml", overrides=overrides)
     net.epochs(2)
     return net
@@ -70,8 +77,8 @@ def test_a_test_adds_and_removes_neurons_with_their_programs(net):
 
 
 def test_a_newcomer_replaces_the_weakest_miner_which_runs_on(net):
-    full = {"max_allowed_validators": 4, "max_allowed_uids": 4, "immunity_period": 1, "min_non_immune_uids": 1}
-    for name, value in full.items():
+    full = {"min_allowed_uids": 2, "max_allowed_validators": 4, "max_allowed_uids": 4}
+    for name, value in (full | {"immunity_period": 1, "min_non_immune_uids": 1}).items():
         net.set_param(name, value)
     net.add_miner("filler", **SMART)
     net.epochs(2)
@@ -125,7 +132,7 @@ def test_the_report_is_one_call(net, tmp_path):
     net.epochs(1)
     page = net.report(tmp_path / "report.html", "Who earns?").read_text(encoding="utf-8")
     data = json.loads(re.search(r'<script id="recording"[^>]*>(.*?)</script>', page)[1])
-    epochs = data["recording"]["subnets"]["1"]["epochs"]
+    epochs = data["recording"]["subnets"]["64"]["epochs"]
     assert [epoch["index"] for epoch in epochs] == list(range(1, net.subnet().epochs + 1))
     shown = {neuron["name"]: neuron["incentive"] for neuron in epochs[-1]["neurons"]}
     assert shown == pytest.approx({neuron.name: neuron.incentive for neuron in net.metagraph()}, abs=0.001)
