@@ -3,6 +3,7 @@
 //! Rules:
 //! 1. The old database is only read. The new one is written to `<dir>.new`, and takes the place of the old one in one
 //!    atomic step. The old one stays as `<dir>.format-2`. If the process dies earlier, the next start begins again.
+//!    Where the file system cannot exchange two folders, three renames do it, and the next start mends a break.
 //! 2. The head keeps its height and its id, and gets the root of the converted state. So the headers up to that height
 //!    have roots that no state matches any more, and their blocks followed other rules. These blocks can be read, but
 //!    not executed or proven. Peers get a snapshot instead of them.
@@ -42,6 +43,8 @@ use taonet_consensus::WalEntry;
 pub(super) const FORMAT: u32 = 2;
 /// What the name of a database gets after its migration.
 const KEPT: &str = ".format-2";
+/// What the name of the old database gets while renames replace it.
+const REPLACED: &str = ".replaced";
 /// A batch is written when it has this many bytes.
 const BATCH_BYTES: usize = 1 << 20;
 /// The time between two lines about the progress.
@@ -49,6 +52,7 @@ const PROGRESS: Duration = Duration::from_secs(2);
 
 /// Migrates the database in `dir`, if it has format 2.
 pub(super) fn migrate(dir: &Path, genesis: &Genesis) -> Result<(), Error> {
+    mend_exchange(dir)?;
     let is_old = || stored_format(dir).is_some_and(|(format, _)| format == FORMAT);
     if !is_old() {
         return Ok(());
@@ -77,10 +81,29 @@ pub(super) fn migrate(dir: &Path, genesis: &Genesis) -> Result<(), Error> {
     drop((own, ahead));
     remove(&kept)?;
     fs::rename(&fresh, &kept).map_err(io)?;
-    renameat_with(CWD, &kept, CWD, dir, RenameFlags::EXCHANGE).map_err(|error| io(error.into()))?;
+    if renameat_with(CWD, &kept, CWD, dir, RenameFlags::EXCHANGE).is_err() {
+        let replaced = with_suffix(dir, REPLACED);
+        for (from, to) in [(dir, &replaced), (&kept, dir), (&replaced, &kept)] {
+            fs::rename(from, to).map_err(io)?;
+        }
+    }
     File::open(dir.join("..")).and_then(|parent| parent.sync_all()).map_err(io)?;
     tracing::info!("migrated at block {height}; the old database is kept as {}", kept.display());
     Ok(())
+}
+
+/// Undoes or finishes the renames of a migration that died between them (rule 1).
+fn mend_exchange(dir: &Path) -> Result<(), Error> {
+    // The migration renames the target of a link, which may now be missing.
+    let target = fs::read_link(dir).ok().zip(dir.parent()).map(|(target, parent)| parent.join(target));
+    let dir = target.as_deref().unwrap_or(dir);
+    let replaced = with_suffix(dir, REPLACED);
+    if !replaced.exists() {
+        return Ok(());
+    }
+    let _lock = lock(dir)?;
+    let to = if dir.exists() { with_suffix(dir, KEPT) } else { dir.into() };
+    fs::rename(&replaced, to).map_err(|error| Error::storage(&replaced, error))
 }
 
 /// Writes the database of a checkpoint to `to`, in today's format (rule 5).
@@ -117,7 +140,9 @@ impl Old {
         let mut furthest: Option<Old> = None;
         for other in others.filter(|other| other != dir) {
             let is_old = |dir: &PathBuf| stored_format(dir).is_some_and(|(format, _)| format == FORMAT);
-            let Some(found) = [other.clone(), with_suffix(&other, KEPT)].into_iter().find(is_old) else {
+            let Some(found) =
+                ["", KEPT, REPLACED].map(|suffix| with_suffix(&other, suffix)).into_iter().find(is_old)
+            else {
                 continue;
             };
             let old = match Old::open(&found, lock) {

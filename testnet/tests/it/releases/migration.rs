@@ -96,6 +96,28 @@ fn a_migration_that_is_killed_loses_nothing() {
 }
 
 #[test]
+#[cfg(target_os = "linux")]
+fn a_database_is_migrated_where_folders_cannot_be_exchanged() {
+    let stored = Stored::of(FIRST).with_free_ports();
+    let dir = stored.network.join("n0");
+    let old = contents(&dir.join("db"));
+    let renameat2 = if cfg!(target_arch = "x86_64") { 316 } else { 276 };
+    let mut command = crate::platforms::taonet_without(renameat2);
+    command.args(["node", "--dir", "."]).current_dir(&dir).stderr(Stdio::piped());
+    Node(command.spawn().expect("started")).wait_until_it_serves();
+    // Then the states in which a crash between the renames leaves the folders: before the last, and after the first.
+    for is_replaced in [true, false] {
+        assert!(contents(&dir.join("db.format-2")) == old, "the old database was changed");
+        fs::rename(dir.join("db.format-2"), dir.join("db.replaced")).expect("renamed");
+        if !is_replaced {
+            fs::rename(dir.join("db"), dir.join("db.format-2")).expect("renamed");
+        }
+        assert!(open(&dir).expect("it opens").head().height >= stored.height());
+    }
+    assert!(contents(&dir.join("db.format-2")) == old && !dir.join("db.replaced").exists());
+}
+
+#[test]
 fn a_node_that_was_behind_is_migrated_at_the_height_of_the_others() {
     for order in [["n0", "n1"], ["n1", "n0"]] {
         let stored = Stored::of(FIRST);
