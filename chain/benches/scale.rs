@@ -1,8 +1,6 @@
 //! Measures how long it takes to build a block, including its state root, on a very large network. The network has
 //! 1,028 subnets with 256 neurons each, and its state is in memory. To change the number of subnets, pass a number on
 //! the command line.
-//!
-//! Each result is also shown relative to a baseline: the time of one signature check, or of one copy of the state.
 
 /// Measures run times and counts CPU instructions.
 #[path = "../../subnets/benches/measure/mod.rs"]
@@ -11,12 +9,7 @@ pub mod measure;
 pub mod world;
 
 use std::hint::black_box;
-use taonet_chain::{
-    BlockContext, Call, Domain, Keypair, dispatch,
-    memory::MemoryChain,
-    state::{Overlay, tree::Tree},
-    step,
-};
+use taonet_chain::{BlockContext, Call, dispatch, memory::MemoryChain, state::Overlay, step};
 use taonet_subnets::amount::Tao;
 use world::World;
 
@@ -37,12 +30,6 @@ fn root_stake_change(chain: &MemoryChain) {
     black_box(chain.tree.root_with(&chain.tree.preview(&state.into_changes())));
 }
 
-fn root_at_start(chain: &MemoryChain) {
-    let name = format!("state root of {} entries at start", chain.state.len());
-    let (root, copy) = (|| Tree::of(&chain.state).root(), || chain.state.clone());
-    measure::row(&name, root, copy, |ratio| format!("{ratio:.1} copies of the state"));
-}
-
 fn grow(chain: &mut MemoryChain, height: u64) {
     while chain.head.height < height {
         chain.produce(Vec::new());
@@ -52,17 +39,12 @@ fn grow(chain: &mut MemoryChain, height: u64) {
 fn main() {
     let subnets = std::env::args().find_map(|argument| argument.parse().ok()).unwrap_or(1_028);
     eprintln!("building {subnets} subnets and 709 blocks");
-    let key = Keypair::from_seed([1; 32]);
-    let signature = key.sign(Domain::VOTE, &[]);
     let row = |name: &str, chain: &MemoryChain, work: fn(&MemoryChain)| {
-        let check = || key.account().verify(Domain::VOTE, &[], black_box(&signature));
-        let name = format!("block of {subnets} subnets, {name}");
-        measure::row(&name, || work(chain), check, |ratio| format!("{ratio:.0} signature checks"));
+        measure::time(&format!("block of {subnets} subnets, {name}"), || work(chain));
     };
     let mut chain = World { subnets, epochs_per_block: EPOCHS_PER_BLOCK }.build();
     grow(&mut chain, 10);
     row("quiet", &chain, block);
-    root_at_start(&chain);
     // All subnets were created at genesis, so their first epochs are all due in block 360. From then on, every block
     // runs the maximum number of epochs.
     grow(&mut chain, 359);
@@ -71,5 +53,4 @@ fn main() {
     // Each block picks five coldkeys at random, and claims their root dividends on all subnets.
     row("root claims", &chain, block);
     row("root claims and a new root stake", &chain, root_stake_change);
-    root_at_start(&chain);
 }

@@ -1,8 +1,5 @@
-//! Measures one epoch of a full subnet with random weights and bonds. In a dense subnet, every validator sets a weight
-//! for every miner. The other subnets have a random share of these weights.
-//!
-//! For a small subnet, the baseline is the naive implementation that the tests use as their oracle. That implementation
-//! is too slow for large subnets, so their baseline is an epoch of the small subnet (256 neurons).
+//! Measures one epoch of a full subnet with random weights and bonds. Every validator sets a weight for every miner.
+//! The baseline is the naive implementation that the tests use as their oracle.
 
 /// Helpers that measure running time and count instructions.
 pub mod measure;
@@ -14,9 +11,8 @@ use taonet_subnets::{
     yuma::{Ballot, Neuron, Output, Params, Row, Subnet, epoch, oracle},
 };
 
-/// The size of a subnet, as `(neurons, validators)`.
-const SMALL: (u16, u16) = (256, 64);
-const LARGE: (u16, u16) = (4_096, 256);
+/// The largest subnet under Yuma consensus, as `(neurons, validators)`.
+const FULL: (u16, u16) = (256, 64);
 const BLOCK: u64 = 5_000_000;
 const EMISSION: u64 = 360_000_000_000;
 
@@ -31,14 +27,13 @@ impl Numbers {
         mixed ^ (mixed >> 31)
     }
 
-    /// A row of random weights or bonds. Each miner is included with a probability of `percent`.
-    fn row(&mut self, (uids, validators): (u16, u16), percent: u64) -> Row {
-        let chosen = (validators..uids).filter(|_| self.next() % 100 < percent).collect::<Vec<_>>();
-        chosen.into_iter().map(|uid| (uid, self.next() as u16)).collect()
+    /// A row of random weights or bonds for all miners.
+    fn row(&mut self, (uids, validators): (u16, u16)) -> Row {
+        (validators..uids).map(|uid| (uid, self.next() as u16)).collect()
     }
 }
 
-fn subnet((uids, validators): (u16, u16), percent: u64, params: Params) -> (Subnet, Vec<Ballot>) {
+fn subnet((uids, validators): (u16, u16), params: Params) -> (Subnet, Vec<Ballot>) {
     let mut numbers = Numbers(1);
     let mut neurons = Vec::new();
     let mut ballots = Vec::new();
@@ -51,8 +46,7 @@ fn subnet((uids, validators): (u16, u16), percent: u64, params: Params) -> (Subn
             registered_at: 4_000_000,
             validator_permit: votes,
         });
-        let row =
-            |numbers: &mut Numbers| if votes { numbers.row((uids, validators), percent) } else { Row::new() };
+        let row = |numbers: &mut Numbers| if votes { numbers.row((uids, validators)) } else { Row::new() };
         let (weights, bonds) = (row(&mut numbers), row(&mut numbers));
         ballots.push(Ballot { last_update: BLOCK - 100, oldest_commit: None, weights, bonds });
     }
@@ -76,20 +70,16 @@ fn repeated(
     }
 }
 
-fn weights((_, ballots): &(Subnet, Vec<Ballot>)) -> f64 {
-    ballots.iter().map(|ballot| ballot.weights.len() as f64).sum()
-}
-
 /// A Null epoch of the largest subnet. Every neuron has stake, and the leader has a weight for every other neuron.
 fn null_row() {
-    let (mut subnet, ballots) = subnet((MAX_NULL_UIDS, 1), 100, Params::default());
+    let (mut subnet, ballots) = subnet((MAX_NULL_UIDS, 1), Params::default());
     subnet.neurons[0].alpha_stake = 1 << 54;
     let (mechanisms, budgets) = ([ballots], Budgets::halves(EMISSION));
     let fast = || null::epochs(black_box(&subnet), &mechanisms, None, BLOCK, budgets);
     let naive = || null::oracle::epoch(black_box(&subnet), &mechanisms[0], BLOCK, budgets);
     assert_eq!(fast().total.emission, naive().emission);
     let ratio = |ratio: f64| format!("{:.0} times as fast as the naive epoch", ratio.recip());
-    measure::row("epoch of 2,500 uids, Null consensus", fast, naive, ratio);
+    measure::row("epoch of 2,500 neurons, Null consensus", fast, naive, ratio);
 }
 
 fn main() {
@@ -101,24 +91,13 @@ fn main() {
         ("liquid alpha", Params { yuma3: true, liquid_alpha: true, bonds_penalty: 0, ..Params::default() }),
     ];
     for (formula, params) in &formulas {
-        let small = subnet(SMALL, 100, params.clone());
-        let (mut fast, mut naive) = (small.1.clone(), small.1.clone());
-        let output = epoch(&small.0, &mut fast, BLOCK, EMISSION);
-        assert_eq!((output, fast), (oracle::epoch(&small.0, &mut naive, BLOCK, EMISSION), naive));
-        let (fast, naive) = (repeated(epoch, &small), repeated(oracle::epoch, &small));
+        let full = subnet(FULL, params.clone());
+        let (mut fast, mut naive) = (full.1.clone(), full.1.clone());
+        let output = epoch(&full.0, &mut fast, BLOCK, EMISSION);
+        assert_eq!((output, fast), (oracle::epoch(&full.0, &mut naive, BLOCK, EMISSION), naive));
+        let (fast, naive) = (repeated(epoch, &full), repeated(oracle::epoch, &full));
         let ratio = |ratio: f64| format!("{:.0} times as fast as the naive epoch", ratio.recip());
-        measure::row(&format!("epoch of 256 uids, {formula}"), fast, naive, ratio);
-    }
-    let mut cases = Vec::from_iter(formulas.iter().map(|formula| ("dense".to_owned(), 100, formula)));
-    cases.extend(
-        [90, 50, 25, 6].map(|percent| (format!("{percent} % of the weights"), percent, &formulas[0])),
-    );
-    for (filling, percent, (formula, params)) in cases {
-        let (small, large) = (subnet(SMALL, 100, params.clone()), subnet(LARGE, percent, params.clone()));
-        let more = weights(&large) / weights(&small);
-        let ratio = |ratio: f64| format!("{:.1} times as long per weight as with 256 uids", ratio / more);
-        let name = format!("epoch of 4,096 uids, {filling}, {formula}");
-        measure::row(&name, repeated(epoch, &large), repeated(epoch, &small), ratio);
+        measure::row(&format!("epoch of 256 neurons, {formula}"), fast, naive, ratio);
     }
     null_row();
 }

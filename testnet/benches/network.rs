@@ -1,8 +1,7 @@
 //! Benchmarks whole networks of four nodes through the command line. All nodes and neurons are real processes.
 //!
-//! The benchmark takes about five minutes and prints rows for the result table of `make bench`. Costs are given as
-//! multiples of the time of one signature check, which `taonet load` measures. The load generator runs on the same
-//! computer as the nodes.
+//! The benchmark takes about three minutes and prints rows for the result table of `make bench`. The load generator
+//! runs on the same computer as the nodes.
 //!
 //! With the argument `contracts`, the benchmark instead measures block times while the default network runs the most
 //! expensive contracts. That takes about five minutes. Further arguments filter the contracts by a part of their name.
@@ -23,15 +22,13 @@ use taonet_chain::{
     ledger::params::Limits,
 };
 use taonet_node::{ApiError, client::Client};
-use taonet_testnet::load::{Spread, cores, verifications};
+use taonet_testnet::load::Spread;
 use tempfile::TempDir;
-
-const NODES: f64 = 4.0;
 
 /// The number of blocks in a day, at four blocks per second.
 const DAY: u32 = 345_600;
 
-/// A day's blocks are mined in this many batches. The block rate and the memory use are measured for each batch.
+/// A day's blocks are mined in this many batches. The block rate is measured for each batch.
 const PARTS: u32 = 8;
 
 /// For each contract, this many consecutive blocks are filled with calls to the contract.
@@ -90,10 +87,8 @@ fn main() {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime");
         return runtime.block_on(contracts(&Network::up("up -d"), names)).expect("the node answers");
     }
-    transfers("four nodes", &Network::up("up -d --bare"));
-    transfers("four nodes beside the neurons of `tour`", &Network::up("up -d --subnets tour"));
-    a_day("`tour`", &Network::up("up -d --subnets tour"));
-    a_day("the default subnets", &Network::up("up -d"));
+    transfers(&Network::up("up -d --bare"));
+    a_day(&Network::up("up -d"));
 }
 
 async fn contracts(network: &Network, names: &[String]) -> Result<(), ApiError> {
@@ -158,44 +153,25 @@ async fn time_blocks(client: &Client, name: &str, transactions: &[Transaction]) 
     Ok(())
 }
 
-fn transfers(name: &str, network: &Network) {
+fn transfers(network: &Network) {
     let round = &network.run("load --seconds 20 --depth 8")["round"];
-    let [rate, checks, wait] = ["per_second", "signature_checks_per_second", "wait_p99_ms"]
-        .map(|name| round[name].as_f64().expect("a number"));
-    // Each node checks every signature, on one core.
-    let allowed = checks * (cores() as f64 / NODES).min(1.0);
-    println!(
-        "| transfers through {name} | {:.0} % of the maximum at {:.0} µs per signature | {rate:.0} a second, 99 % \
-         final in {wait:.0} ms |",
-        100.0 * rate / allowed,
-        1e6 / checks
-    );
+    let [rate, wait] = ["per_second", "wait_p99_ms"].map(|name| round[name].as_f64().expect("a number"));
+    println!("| transfers through four nodes | | {rate:.0} a second, 99 % final in {wait:.0} ms |");
 }
 
-fn a_day(subnets: &str, network: &Network) {
-    let (blocks, fresh) = (f64::from(DAY / PARTS), network.memory());
-    let (mut rates, mut costs, mut memory) = (Vec::new(), Vec::new(), Vec::new());
+fn a_day(network: &Network) {
+    let (blocks, fresh, mut rates) = (f64::from(DAY / PARTS), network.memory(), Vec::new());
     for part in 1..=PARTS {
-        eprintln!("mining a day with {subnets}: part {part} of {PARTS}");
-        let (checks, start) = (verifications(2_500), Instant::now());
+        eprintln!("mining a day: part {part} of {PARTS}");
+        let start = Instant::now();
         network.run(&format!("dev warp --blocks {blocks}"));
-        let rate = blocks / start.elapsed().as_secs_f64();
-        rates.push(rate);
-        costs.push(checks / rate);
-        memory.push(network.memory());
+        rates.push(blocks / start.elapsed().as_secs_f64());
     }
     for node in network.up["network"]["nodes"].as_array().expect("nodes") {
         let log = fs::read_to_string(node["log"].as_str().expect("a path")).expect("a log");
         assert!(!log.contains("from a snapshot"), "{} did not execute every block", node["name"]);
     }
-    let (rate, cost) = (Spread::of(rates).median, Spread::of(costs).median);
-    println!(
-        "| a mined block on four nodes, with {subnets} | {cost:.1} signature checks | {rate:.0} a second |"
-    );
-    let (noon, night) = (memory[memory.len() / 2 - 1], memory[memory.len() - 1]);
-    let slope = (night - noon) * 1_048_576.0 / f64::from(DAY / 2);
-    println!(
-        "| memory of a node with {subnets}, new and after the blocks of a day | {slope:+.0} bytes a block in the \
-         second half | {fresh:.0} and {night:.0} MiB |"
-    );
+    let (rate, night) = (Spread::of(rates).median, network.memory());
+    println!("| mined blocks of the default network | | {rate:.0} a second |");
+    println!("| memory of a node, new and after the blocks of a day | | {fresh:.0} and {night:.0} MiB |");
 }

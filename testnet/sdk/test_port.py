@@ -1,7 +1,9 @@
 """The port as a node of the public network has it: its methods, their parameters, notices and errors."""
 
 import json
+import os
 import re
+import signal
 import urllib.request
 
 import bittensor as bt
@@ -179,3 +181,18 @@ def test_subscriptions_outlive_a_revert_and_report_the_new_branch(start):
             assert [heights(), heights()] == [{first + 1}, {first + 2}]
             network.taonet("dev revert before")
             assert heights() == {first}
+
+
+def test_an_instant_extrinsic_waits_for_no_slot_and_outlives_a_crash(start):
+    # A block that waited for its slot would take an hour.
+    network = start("--bare", "--nodes", "4", "--blocks", "3600s")
+    network.taonet("dev blocks instant")
+    substrate, payee = bt.Subtensor(network.url).substrate, Keypair.create_from_uri("//Eve//new").ss58_address
+    call = substrate.compose_call("Balances", "transfer_keep_alive", {"dest": payee, "value": 10**9})
+    for _ in range(3):
+        receipt = substrate.submit_extrinsic(substrate.create_signed_extrinsic(call, ALICE), wait_for_inclusion=True)
+    for node in network.record["nodes"]:
+        os.kill(node["process"]["pid"], signal.SIGKILL)
+    network.taonet("restart all")
+    assert post(network, "chain_getBlockHash") == receipt.block_hash
+    assert network.taonet(f"wallet balance {payee}")["balance"] == 3 * 10**9

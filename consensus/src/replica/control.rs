@@ -69,7 +69,7 @@ impl<S: Store> Replica<S> {
     }
 
     pub(super) fn set_production(&mut self, production: Production) {
-        if settings(&self.chain.store).dev {
+        if production != self.control.production && settings(&self.chain.store).dev {
             self.control.production = production;
             self.chain.store.keep_control(&self.control);
             self.must_sync = true;

@@ -38,8 +38,20 @@ pub fn row<A, B>(
         return println!("| {name} | {} instructions |", instructions(&file, work));
     }
     let rounds = [(); ROUNDS].map(|()| (seconds(&mut work), seconds(&mut yardstick)));
-    let milliseconds = median(rounds.map(|(work, _)| work)) * 1e3;
     let ratio = ratio(median(rounds.map(|(work, yardstick)| work / yardstick)));
+    show(name, &ratio, rounds.map(|(work, _)| work));
+}
+
+/// Prints a row without a yardstick.
+pub fn time<A>(name: &str, mut work: impl FnMut() -> A) {
+    match callgrind() {
+        Some(file) => println!("| {name} | {} instructions |", instructions(&file, work)),
+        None => show(name, "", [(); ROUNDS].map(|()| seconds(&mut work))),
+    }
+}
+
+fn show(name: &str, ratio: &str, seconds: [f64; ROUNDS]) {
+    let milliseconds = median(seconds) * 1e3;
     println!("| {name} | {ratio} | {milliseconds:.*} ms |", if milliseconds < 10.0 { 2 } else { 0 });
 }
 

@@ -33,9 +33,12 @@ use taonet_node::{
     proto::{Checkpoint, Control, Mined, Production, RevertRequest, mine_request::Until},
 };
 use taonet_subnets::neurons::Policy;
-use tokio::time::{Instant, sleep, timeout};
+use tokio::{
+    task::JoinSet,
+    time::{Instant, sleep, timeout},
+};
 
-/// The timeout for the nodes to reach the same block, and for a node to restart. Both normally take far less time.
+/// The timeout for the nodes to reach the same block, and for a node to revert. Both normally take far less time.
 const SYNC_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// How long a node may take to answer before it counts as absent.
@@ -183,23 +186,29 @@ impl TimeControl {
         self.nodes.len()
     }
 
+    /// Asks all nodes at once, and returns their answers in the order of the nodes. Even if one fails, it waits for all.
+    async fn ask_all<T: Send + 'static, F: Future<Output = Result<T, ApiError>> + Send + 'static>(
+        &self,
+        ask: impl Fn(Node) -> F,
+    ) -> Result<Vec<T>, ApiError> {
+        let mut requests = JoinSet::new();
+        for (index, answer) in self.nodes.iter().cloned().map(ask).enumerate() {
+            requests.spawn(async move { (index, answer.await) });
+        }
+        let mut answers = requests.join_all().await;
+        answers.sort_by_key(|(index, _)| *index);
+        answers.into_iter().map(|(_, answer)| answer).collect()
+    }
+
     /// Returns the name and the block production state of each node.
     pub async fn controls(&self) -> Result<Vec<(String, Control)>, ApiError> {
-        let mut all = Vec::new();
-        for node in &self.nodes {
-            all.push((node.record.name.clone(), node.client.control().await?));
-        }
-        Ok(all)
+        self.ask_all(|node| async move { Ok((node.record.name, node.client.control().await?)) }).await
     }
 
     /// Sets the production mode of all connected nodes. In manual mode, the nodes keep making blocks up to the height
     /// `horizon`.
     pub async fn produce(&self, production: Production, horizon: u64) -> Result<Vec<Control>, ApiError> {
-        let mut all = Vec::new();
-        for node in &self.nodes {
-            all.push(node.client.produce(production, horizon).await?);
-        }
-        Ok(all)
+        self.ask_all(|node| async move { node.client.produce(production, horizon).await }).await
     }
 
     /// Sets the production mode of all nodes. If a node is absent, nothing changes (rule 5).
@@ -227,6 +236,9 @@ impl TimeControl {
             return Err(disagreement("the nodes are on different branches"));
         }
         let height = held.iter().map(|control| control.started.max(control.height)).max().unwrap_or(0);
+        if held.iter().all(|control| control.height == height && control.hash == held[0].hash) {
+            return Ok(height);
+        }
         self.produce(Production::Manual, height).await?;
         // After interrupted mining, nodes may be thousands of blocks behind.
         let lowest = held.iter().map(|control| control.height).min().unwrap_or(height);
@@ -237,12 +249,11 @@ impl TimeControl {
 
     /// Restores a production mode on all nodes that can be reached (rule 4).
     pub async fn release(&self, before: Production) -> Result<(), ApiError> {
-        let mut left = Vec::new();
-        for node in &self.nodes {
-            if !matches!(timeout(ANSWER_TIMEOUT, node.client.produce(before, 0)).await, Ok(Ok(_))) {
-                left.push(node.record.name.as_str());
-            }
-        }
+        let unless_released = |node: Node| async move {
+            let answer = timeout(ANSWER_TIMEOUT, node.client.produce(before, 0)).await;
+            Ok((!matches!(answer, Ok(Ok(_)))).then_some(node.record.name))
+        };
+        let left = Vec::from_iter(self.ask_all(unless_released).await?.into_iter().flatten());
         if left.is_empty() {
             return Ok(());
         }
@@ -390,19 +401,18 @@ impl TimeControl {
     pub async fn checkpoint(&self, name: &str) -> Result<Checkpoint, ApiError> {
         self.need_all()?;
         let replace = self.checkpoints().await?.iter().all(|one| one.name != name);
-        let mut made = None;
-        for node in &self.nodes {
-            let one = node.client.checkpoint(name, replace).await.map_err(|error| of_node(node, error))?;
-            made.get_or_insert(one);
-        }
-        made.ok_or_else(ApiError::stopping)
+        let make = |node: Node| {
+            let name = name.to_owned();
+            async move { node.client.checkpoint(&name, replace).await.map_err(|error| of_node(&node, error)) }
+        };
+        self.ask_all(make).await?.into_iter().next().ok_or_else(ApiError::stopping)
     }
 
     /// The checkpoints that all nodes have.
     pub async fn checkpoints(&self) -> Result<Vec<Checkpoint>, ApiError> {
-        let mut common = self.client().checkpoints().await?;
-        for node in &self.nodes {
-            let own = node.client.checkpoints().await?;
+        let mut all = self.ask_all(|node| async move { node.client.checkpoints().await }).await?.into_iter();
+        let mut common = all.next().unwrap_or_default();
+        for own in all {
             common.retain(|one| own.iter().any(|other| (&other.name, &other.hash) == (&one.name, &one.hash)));
         }
         Ok(common)
@@ -420,12 +430,14 @@ impl TimeControl {
         let branches = self.controls().await?.into_iter().map(|(_, control)| control.branch);
         let branch = branches.max().unwrap_or(0).saturating_add(1);
         let offset_ms = clock_offset(target.clock_ms);
-        for dry_run in [true, false] {
-            for node in &self.nodes {
-                let request = RevertRequest { name: name.to_owned(), branch, offset_ms, dry_run };
-                node.client.revert(request).await.map_err(|error| of_node(node, error))?;
-            }
+        let revert = |node: Node, dry_run: bool| {
+            let request = RevertRequest { name: name.to_owned(), branch, offset_ms, dry_run };
+            async move { node.client.revert(request).await.map_err(|error| of_node(&node, error)) }
+        };
+        if self.nodes.len() > 1 {
+            self.ask_all(|node| revert(node, true)).await?;
         }
+        self.ask_all(|node| revert(node, false)).await?;
         for node in &self.nodes {
             let name = &node.record.name;
             let reverted = timeout(SYNC_TIMEOUT, reverted(node, branch)).await;
@@ -471,7 +483,7 @@ async fn pause_since(begun: Instant) {
     sleep(POLL_INTERVAL.min(begun.elapsed() / 8)).await;
 }
 
-/// Waits until a node has finished a revert, and is on `branch` or a later branch.
+/// Waits until a node is on `branch` or a later branch. A node of version 0.1.0 answers before it has reverted.
 async fn reverted(node: &Node, branch: u32) -> Result<Control, ApiError> {
     let begun = Instant::now();
     loop {

@@ -8,6 +8,7 @@ mod faults;
 mod files;
 mod forks;
 mod home;
+mod instant;
 mod layout;
 mod neurons;
 mod old_forms;

@@ -1,0 +1,147 @@
+"""Times what a test waits for, and prints rows for the table of `make bench`.
+
+The argument is the path of `taonet`. If Foundry's `anvil` is on the PATH, it does the same work in turns with taonet.
+Each figure is the median of five rounds, and each round has a new network.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+import shutil
+import socket
+import subprocess
+import sys
+import tempfile
+import time
+from collections.abc import Callable
+from functools import partial
+from http.client import HTTPConnection
+from statistics import median
+from typing import Any
+from urllib.parse import urlsplit
+
+from eth_account import Account
+
+# Both programs fund this development key.
+KEY = "0xac0974bec39a17e36ba4a6b4d238ff944bacb478cbed5efcae784d7bf4f2ff80"
+ROUNDS, TRANSFERS, BLOCKS = 5, 50, 1_000
+PATIENCE_SECONDS = 60
+
+START = "start, until it answers"
+SEND = f"{TRANSFERS} transactions, each waiting for its receipt"
+REVERT = "checkpoint and revert"
+MINE = f"mine {BLOCKS:,} blocks"
+
+Times = dict[str, float]
+
+
+def timed(work: Callable[[], object]) -> float:
+    begun = time.perf_counter()
+    work()
+    return time.perf_counter() - begun
+
+
+class Endpoint:
+    """One connection to Ethereum's JSON-RPC."""
+
+    def __init__(self, port: int) -> None:
+        self.connection = HTTPConnection("127.0.0.1", port, timeout=PATIENCE_SECONDS)
+
+    def ask(self, method: str, *params: object) -> Any:
+        body = json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": params})
+        self.connection.request("POST", "/", body, {"Content-Type": "application/json"})
+        reply = json.load(self.connection.getresponse())
+        assert "error" not in reply, f"{method}: {reply}"
+        return reply["result"]
+
+    def height(self) -> int:
+        return int(self.ask("eth_blockNumber"), 16)
+
+    def execute(self, transaction: str) -> None:
+        sent, end = self.ask("eth_sendRawTransaction", transaction), time.monotonic() + PATIENCE_SECONDS
+        while not (receipt := self.ask("eth_getTransactionReceipt", sent)):
+            assert time.monotonic() < end, "a transaction got no receipt"
+            time.sleep(0.0005)
+        assert receipt["status"] == "0x1"
+
+    def measure(self, go_back: Callable[[], object], mine: Callable[[], object]) -> Times:
+        fields = {"to": "0x" + "11" * 20, "value": 10**15, "gas": 100_000}
+        fields |= {"chainId": int(self.ask("eth_chainId"), 16), "gasPrice": 2 * int(self.ask("eth_gasPrice"), 16)}
+        signed = (Account.sign_transaction(fields | {"nonce": nonce}, KEY) for nonce in range(TRANSFERS))
+        raw = [one.raw_transaction.to_0x_hex() for one in signed]
+        times = {SEND: sum(timed(partial(self.execute, one)) for one in raw)}
+        times[REVERT], before = timed(go_back), self.height()
+        times[MINE] = timed(mine)
+        assert self.height() == before + BLOCKS
+        return times
+
+
+def anvil(program: str) -> Times:
+    with socket.socket() as free:
+        free.bind(("127.0.0.1", 0))
+        port = free.getsockname()[1]
+    begun = time.perf_counter()
+    with subprocess.Popen([program, "--silent", "--host", "127.0.0.1", "--port", str(port)]) as process:
+        try:
+            while True:
+                node = Endpoint(port)
+                try:
+                    node.height()
+                    break
+                except ConnectionRefusedError:
+                    assert process.poll() is None, "anvil has ended"
+                    time.sleep(0.002)
+            return {START: time.perf_counter() - begun} | node.measure(
+                lambda: node.ask("evm_revert", node.ask("evm_snapshot")), lambda: node.ask("anvil_mine", hex(BLOCKS))
+            )
+        finally:
+            process.terminate()
+
+
+def taonet(program: str, options: str) -> Times:
+    """Starts a network with these options. Only a bare one is measured further."""
+    with tempfile.TemporaryDirectory() as home:
+        environment = {name: value for name, value in os.environ.items() if not name.startswith("TAONET_")}
+
+        def run(command: str) -> Any:
+            words = [program, "--json", "--quiet", *command.split()]
+            return json.loads(subprocess.check_output(words, env=environment | {"TAONET_HOME": home}))
+
+        begun = time.perf_counter()
+        url = urlsplit(run(f"up -d --sdk-port 0 {options}")["ethereum"]["url"])
+        times = {START: time.perf_counter() - begun}
+        try:
+            if "--bare" in options and url.port:
+                times |= Endpoint(url.port).measure(
+                    lambda: (run("dev checkpoint a"), run("dev revert a")), lambda: run(f"dev mine {BLOCKS}")
+                )
+            return times
+        finally:
+            run("down")
+
+
+def medians(rounds: list[Times]) -> Times:
+    return {what: median(one[what] for one in rounds) for what in rounds[0]} if rounds else {}
+
+
+def rows(network: str, ours: Times, theirs: Times) -> None:
+    for what, seconds in ours.items():
+        ratio = f"{seconds / theirs[what]:.2f} times anvil's {theirs[what] * 1e3:.0f} ms" if theirs else ""
+        print(f"| {network}: {what} | {ratio} | {seconds * 1e3:.0f} ms |", flush=True)
+
+
+def main(program: str) -> None:
+    peer, ours, theirs = shutil.which("anvil"), [], []
+    if not peer:
+        print("anvil is not on the PATH, so nothing is compared with it", file=sys.stderr)
+    for _ in range(ROUNDS):
+        ours.append(taonet(program, "--bare --blocks instant --nodes 1"))
+        theirs += [anvil(peer)] if peer else []
+    rows("one node", medians(ours), medians(theirs))
+    for network, options in [("four nodes", "--bare --blocks instant"), ("the default network", "")]:
+        rows(network, medians([taonet(program, options) for _ in range(ROUNDS)]), {})
+
+
+if __name__ == "__main__":
+    main(sys.argv[1])
