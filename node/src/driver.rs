@@ -10,7 +10,7 @@
 //!    [`MAX_WAITING_REQUESTS`] limits the requests.
 //! 3. After each step, all actions of the replica have been carried out, and the metrics are up to date. As an
 //!    exception, three kinds of work are batched until the driver is idle: broadcasts of new transactions, verdicts on
-//!    gossiped transactions (accept, ignore or reject), and writes of blocks that need no `fsync`.
+//!    transactions and on messages that gossip does not forward, and writes of blocks that need no `fsync`.
 //! 4. After a store error or a violated consensus invariant, the thread unwinds to [`spawn`], and the replica is not
 //!    used again. The driver also stops if it cannot execute a decided block.
 //! 5. If `check_invariants` is set, the invariants of the economy are checked on the committed state when the node
@@ -362,7 +362,10 @@ impl Driver {
 
     async fn carry_out(&mut self, out: Vec<Outgoing>, mut origin: Origin) -> Result<(), Error> {
         let (mut rejection, mut halted) = (None, None);
-        let mut is_urgent = !matches!(origin, Origin::Client(_) | Origin::Network(Lane::Transactions, _));
+        let mut is_urgent = !matches!(
+            origin,
+            Origin::Client(_) | Origin::Network(Lane::Transactions, _) | Origin::Network(_, None)
+        );
         for outgoing in out {
             match outgoing {
                 Outgoing::Broadcast(Message::Transaction(new)) if matches!(origin, Origin::Client(_)) => {
@@ -385,7 +388,10 @@ impl Driver {
                     if let Acceptance::Reject(misbehavior) = verdict {
                         tracing::warn!("peer {from}: {misbehavior}");
                     }
-                    self.verdicts.push((from, id, verdict));
+                    // Do not wake the network for a valid message that it will not forward.
+                    if id.is_some() || verdict != Acceptance::Accept {
+                        self.verdicts.push((from, id, verdict));
+                    }
                     is_urgent |= matches!(verdict, Acceptance::Reject(_));
                 }
                 Outgoing::Penalty { peer, misbehavior } => {

@@ -58,8 +58,9 @@ pub(super) struct Up {
     #[arg(long, value_name = "NAMES", value_delimiter = ',', conflicts_with_all = ["preset", "setup", "fork"])]
     #[arg(value_parser = PossibleValuesParser::new(BUILT_IN.iter().map(|subnet| subnet.name).chain([TOUR])))]
     subnets: Vec<String>,
-    /// The number of nodes; each node is an authority and a process [default: 4, or 2 with --preset localnet]
-    #[arg(long, value_parser = clap::value_parser!(u16).range(1..=32))]
+    /// The number of nodes, up to 64; each node is an authority and a process. More than 32 make a block every second,
+    /// unless --blocks is given [default: 4, or 2 with --preset localnet]
+    #[arg(long, value_parser = clap::value_parser!(u16).range(1..=64))]
     nodes: Option<u16>,
     /// Keep the network running in the background (stop it with: taonet down)
     #[arg(long, short)]

@@ -335,7 +335,7 @@ about = "Then both work alike."
         let table = [
             ("tempo", "tmepo", "line 5, column 1: unknown field", "`tempo`?"),
             ("authorities = 1", "authorities = 0", "line 2, column 15: 0 authorities", "1 to 128"),
-            ("authorities = 1", "authorities = 40", "line 2, column 15: at most 32 nodes", ""),
+            ("authorities = 1", "authorities = 70", "line 2, column 15: at most 64 nodes", ""),
             ("authorities = 1", "slot_ms = 0", "line 2, column 11: invalid slot of 0 ms", ""),
             (
                 "authorities = 1",
@@ -404,9 +404,9 @@ do = { crash = "n0" }
             (BackendKind::Processes, FILE, 16, "use `command`"),
             (
                 BackendKind::Processes,
-                &without("magic").replace("authorities = 4", "authorities = 33"),
+                &without("magic").replace("authorities = 4", "authorities = 65"),
                 5,
-                "at most 32",
+                "at most 64",
             ),
             (BackendKind::Processes, &without("magic"), 0, ""),
         ];

@@ -10,7 +10,7 @@
 //! |---|---|
 //! | sim | faults of links and nodes, link settings, neurons that are programs |
 //! | cluster | neurons that are programs |
-//! | processes | link settings that are out of range, more than 32 nodes |
+//! | processes | link settings that are out of range, more than 64 nodes |
 
 pub mod slips;
 
@@ -44,7 +44,7 @@ use toml::{Table, Value};
 pub const MAX_BLOCKS: u64 = 7_200;
 
 /// The largest number of nodes that may run as processes. `taonet up` has the same limit.
-const MAX_PROCESSES: u16 = 32;
+const MAX_PROCESSES: u16 = 64;
 
 /// The longest slot, in milliseconds: an hour.
 const MAX_SLOT_MS: u64 = 3_600_000;
