@@ -140,7 +140,7 @@ EPOCH_BENCH := bench -q --locked -p taonet-subnets --features oracle --bench epo
 bench: wheel
 	@printf '| what | against a yardstick | here |\n|---|---|---|\n'
 	@$(CARGO) $(EPOCH_BENCH)
-	@$(CARGO) bench -q --locked --workspace --bench scale --bench network
+	@$(CARGO) bench -q --locked --workspace --bench scale --bench network --bench nodes
 	@sh scripts/test-python.sh bench
 
 # Only the rows of Python: the Sim, and 64 and 250 miners. ARGS chooses among pipe, sim and numbers of miners.
