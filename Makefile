@@ -134,14 +134,19 @@ scenarios: build
 mutations:
 	@sh scripts/mutations.sh $(ARGS)
 
-# Prints a table of speeds: each figure against a yardstick of the same run. It takes about ten minutes.
+# Prints the table behind docs/book/speed.md. It takes about ten minutes.
 EPOCH_BENCH := bench -q --locked -p taonet-subnets --features oracle --bench epoch
 
-bench: wheel
-	@printf '| what | against a yardstick | here |\n|---|---|---|\n'
+bench: wheel bench-instant
 	@$(CARGO) $(EPOCH_BENCH)
 	@$(CARGO) bench -q --locked --workspace --bench scale --bench network --bench nodes
 	@sh scripts/test-python.sh bench
+
+# Only what a test waits for: start, transactions, a revert and mining; beside Foundry's anvil, if it is on the PATH.
+.PHONY: bench-instant
+bench-instant: build
+	@printf '| what | in comparison | here |\n|---|---|---|\n'
+	@sh scripts/bench-instant.sh $(TARGET)/release/taonet
 
 # Only the rows of Python: the Sim, and 64 and 250 miners. ARGS chooses among pipe, sim and numbers of miners.
 .PHONY: bench-python
