@@ -92,7 +92,8 @@ fn reply(request: &Value) -> (u16, Value) {
     let thinks = request["chat_template_kwargs"]["enable_thinking"] != false;
     let thoughts = "\nThe word \"the\" is missing, so the correct answer is \"the";
     match text(request, "model") {
-        "hybrid" if !thinks => choice("stop", json!({ "content": answer })),
+        "hybrid" | "brief" if !thinks => choice("stop", json!({ "content": answer })),
+        "brief" => choice("stop", json!({ "content": "", "reasoning_content": thoughts })),
         "strict" if !thinks => refusal("unknown field"),
         "strict" if has_room => {
             choice("stop", json!({ "content": format!("<think>{thoughts}</think>{answer}") }))
@@ -130,8 +131,9 @@ fn a_miner_gets_answers_from_a_thinking_model_or_logs_why_not() {
     let fields = r#"TAONET_MODEL_FIELDS='{"temperature":null,"seed":7}'"#;
     let table = [
         ("hybrid", "", "hybrid", "the miner turns thinking off", true),
+        ("brief", "", "brief", "the miner turns thinking off", true),
         ("strict", "", "strict", "thinking cannot be turned off", true),
-        ("endless", "", "endless", "used all its tokens for thoughts", false),
+        ("endless", "", "endless", "wrote only thoughts", false),
         ("wordy", "", "wordy", "cut off before it names an option: Certainly", false),
         ("refused", "", "picky", "temperature does not support 0", false),
         ("mended", fields, "picky", "published on chain", true),

@@ -141,7 +141,7 @@ impl Endpoint {
             return Ok(belief);
         }
         Err(format!(
-            "the model used all its tokens for thoughts; choose another model, or raise max_tokens in {FIELDS_VARIABLE}"
+            "the model wrote only thoughts; choose another model, or raise max_tokens in {FIELDS_VARIABLE}"
         ))
     }
 

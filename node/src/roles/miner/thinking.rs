@@ -46,11 +46,14 @@ impl Mode {
     }
 }
 
-/// The text that a model wrote after its thoughts. `None` if it was cut off before it began to answer.
+/// The text that a model wrote after its thoughts. `None` if it wrote only thoughts.
 pub(super) fn answer(choice: &Value) -> Option<&str> {
     // Most servers put the thoughts into a field of their own, or hide them. Others leave them in the content.
     let content = choice["message"]["content"].as_str().unwrap_or_default();
     let after = content.rsplit("</think>").next().unwrap_or_default().trim();
     let text = if after.starts_with("<think>") { "" } else { after };
-    (!text.is_empty() || choice["finish_reason"] != "length").then_some(text)
+    let is_filled =
+        |field: &&str| choice["message"][*field].as_str().is_some_and(|text| !text.trim().is_empty());
+    let has_thought = ["content", "reasoning_content", "reasoning"].iter().any(is_filled);
+    (!text.is_empty() || !(has_thought || choice["finish_reason"] == "length")).then_some(text)
 }
