@@ -14,11 +14,13 @@ from ._governance import GovernanceQueries
 from ._pipe import Pipe
 from ._program import TaonetError, call
 
-# The errors of a node that restarts, and for how many seconds a neuron waits for it.
-INTERRUPTIONS = {"Reverted", "Stopping", "Unexpected", "Unreachable"}
+# The errors of a node that restarts or has lost a transaction, and for how many seconds a neuron tries again.
+INTERRUPTIONS = {"Dropped", "Reverted", "Stopping", "Unexpected", "Unreachable"}
 RESTART_SECONDS = 60
 # The errors of weights that the chain would accept later.
 TOO_EARLY = {"SettingWeightsTooFast", "CommittingWeightsTooFast", "TooManyUnrevealedCommits"}
+# The errors of weights for a UID that does not exist.
+NO_SUCH_UID = {"UidVecContainInvalidOne", "UidsLengthExceedUidsInSubNet"}
 
 
 @dataclass(frozen=True)
@@ -111,12 +113,15 @@ class Chain(GovernanceQueries):
         """Sets this validator's weights from scores by UID, and waits for the block.
 
         `False` if it is too early: for the subnet's rate limit, or for a new validator, whose permit needs an epoch.
+        Also `False` if a revert has taken back one of the UIDs since the last metagraph.
         """
         uids, weights = (",".join(map(str, column)) for column in (scores.keys(), scores.values()))
         try:
             self._send("weights", "set", self.netuid, "--uids", uids, "--weights", weights)
         except TaonetError as error:
-            if error.name not in TOO_EARLY and not (error.name == "NeuronNoValidatorPermit" and self._is_new()):
+            is_outdated = error.name in NO_SUCH_UID and self._last and all(uid in self._last for uid in scores)
+            is_new = error.name == "NeuronNoValidatorPermit" and self._is_new()
+            if not (error.name in TOO_EARLY or is_outdated or is_new):
                 raise
             return False
         return True
@@ -174,7 +179,7 @@ def repeat(request: Callable[[], Any]) -> Any:
         try:
             return request()
         except TaonetError as error:
-            if deadline is None or error.name == "Reverted":
+            if deadline is None or error.name in ("Dropped", "Reverted"):
                 deadline = time.monotonic() + RESTART_SECONDS
             if error.name not in INTERRUPTIONS or time.monotonic() > deadline:
                 raise

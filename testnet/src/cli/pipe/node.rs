@@ -4,6 +4,8 @@
 //! 1. The connection opens with the first request. After a failure of the node it closes, and the next request looks
 //!    for a node again. A read is repeated once, because the node may have restarted since the last request.
 //! 2. The node announces the next block on a stream, so waiting for a block takes no work.
+//! 3. A node drops a transaction without a receipt after a revert, or if a call without a fee has become invalid. The
+//!    sender learns of that, so that a neuron does not wait for hundreds of blocks.
 
 use super::{
     Answer,
@@ -19,11 +21,11 @@ use crate::cli::{
 use clap::ArgMatches;
 use serde_json::{Value, json};
 use std::{rc::Rc, time::Duration};
-use taonet_chain::{Code, Event};
-use taonet_node::{ApiError, Client, cli::Global, client::BlockingClient};
+use taonet_chain::{AccountId, Code, Event};
+use taonet_node::{ApiError, Client, cli::Global, client::BlockingClient, proto::Preparation};
 use tokio::time::sleep;
 
-/// How often the height is read if the node has no stream left.
+/// How often a pending transaction is checked, and how often the height is read if the node has no stream left.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 pub(super) struct Node<'a> {
@@ -103,13 +105,34 @@ impl<'a> Node<'a> {
                 let call = command.plan(&session, arguments, origin).await?.call;
                 names::require_trusted(&status)?;
                 confirm(global.yes, call.name(), &status)?;
-                let executed = client.signer(key).execute(call.clone()).await?;
+                let (before, signer) = (client.prepare(&origin).await?, client.signer(key));
+                let submitted = signer.submit(call.clone()).await?;
+                let executed = tokio::select! {
+                    biased;
+                    executed = client.wait_for_transaction(&submitted.id, submitted.wait_until) => executed?,
+                    error = dropped(client, &origin, &before) => return Err(error),
+                };
                 match executed.into_result() {
                     Ok(_) => Ok(Value::Null),
                     Err(error) => Err(session.with_advice(error, origin, call).await),
                 }
             })
         })
+    }
+}
+
+/// Waits until the node has lost the transaction that `signer` has sent after `before` (rule 3).
+async fn dropped(client: &Client, signer: &AccountId, before: &Preparation) -> ApiError {
+    loop {
+        sleep(POLL_INTERVAL).await;
+        match client.prepare(signer).await {
+            Ok(now) if now.branch != before.branch || now.nonce <= before.nonce => {
+                let sentence = "the node has dropped the transaction";
+                return ApiError::new(Code::Expired, "Dropped", sentence, "Send it again.");
+            }
+            // If the node is lost, the wait for the block fails.
+            _ => {}
+        }
     }
 }
 
