@@ -29,6 +29,7 @@ mod format2;
 mod open;
 mod reader;
 mod revert;
+mod saved;
 mod snapshot;
 
 #[cfg(test)]
@@ -40,6 +41,7 @@ pub(crate) use format2::NOT_RECORDED;
 pub(crate) use open::writer;
 pub use reader::{Entry, Reader, View};
 pub(crate) use revert::{Difference, Revert};
+pub use saved::Saved;
 
 use crate::Error;
 use cache::TableCache;

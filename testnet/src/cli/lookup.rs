@@ -104,10 +104,10 @@ fn address_in(record: &Record) -> Result<String, ApiError> {
         return Ok(node.rpc.clone());
     }
     let (name, state, hint) = match record.nodes.iter().any(|node| is_paused(&node)) {
-        true => ("NetworkPaused", "paused", "Resume it with `taonet net resume all`."),
-        false => ("NetworkDown", "not running", START),
+        true => ("NetworkPaused", "paused", "Resume it with `taonet net resume all`.".to_owned()),
+        false => ("NetworkDown", "not running", record.how_to_resume()),
     };
-    Err(ApiError::new(Code::NotFound, name, format!("{} is {state}", record.id), hint))
+    Err(ApiError::new(Code::NotFound, name, format!("{} is {state}", record.id), &hint))
 }
 
 fn accepts_connections(address: &str) -> bool {

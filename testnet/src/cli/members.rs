@@ -1,12 +1,14 @@
 //! `taonet net add` and `taonet net remove`: change the nodes and neurons of a running network.
 
 use super::{
-    networks::statuses,
+    networks::{statuses, why_no_blocks},
     ui::{CliError, Output, exact},
 };
 use crate::network::{
+    links::Quorum,
     members::{AddedNeuron, NewNeuron},
     record::Record,
+    time::Productions,
 };
 use clap::{ArgGroup, Args, Subcommand};
 use serde_json::json;
@@ -32,6 +34,9 @@ pub(super) enum Members {
 pub(super) struct Add {
     /// Its name [default for a node: the next of n0, n1, …]
     name: Option<String>,
+    /// Make the node an authority: appoint it, or stake for it and wait for the election
+    #[arg(long, conflicts_with = "neuron")]
+    authority: bool,
     /// Add a miner: fund its coldkey, register it, and start it
     #[arg(long, group = "neuron")]
     miner: bool,
@@ -74,9 +79,26 @@ impl Members {
 }
 
 impl Add {
+    async fn node(&self, record: &mut Record, output: Output) -> Result<(), CliError> {
+        let node = record.add_node(self.name.as_deref()).await?;
+        let (name, role) = (&node.name, if self.authority { "authority" } else { "node" });
+        if self.authority {
+            output.note(format!("{name} follows the chain; waiting until it is an authority"));
+            record.set_authority(name, true).await.map_err(|mut error| {
+                error.sentence += &format!("; {name} runs, but is no authority");
+                error
+            })?;
+        }
+        let height = node.connect().await?.status().await?.height;
+        let value = json!({ "id": record.id, "name": name, "role": role, "rpc": node.rpc, "height": height });
+        let what = if self.authority { "an authority" } else { "a node that follows the authorities" };
+        output.result(&value, || format!("added: {name}, {what}, at block {height}; RPC {}", node.rpc));
+        Ok(())
+    }
+
     async fn run(self, record: &mut Record, output: Output) -> Result<(), CliError> {
         if !self.miner && !self.validator {
-            return Err(CliError::usage("say what to add", "Use --miner or --validator."));
+            return self.node(record, output).await;
         }
         let mut new = NewNeuron::miner(self.name.unwrap_or_default());
         new.program = self.run.map(|command| (command, self.workdir.unwrap_or_else(|| ".".into())));
@@ -117,12 +139,28 @@ fn describe(added: &AddedNeuron, record: &Record) -> String {
 async fn remove(record: &mut Record, names: &[String], output: Output) -> Result<(), CliError> {
     let names: Vec<&str> = names.iter().map(|name| name.trim()).collect();
     let has_neuron = record.neurons.iter().any(|neuron| names.contains(&neuron.name.as_str()));
-    record.remove(&names).await?;
-    let height = statuses(record).await.iter().flatten().map(|status| status.height).max();
+    let endpoint = |record: &Record| {
+        record.nodes.iter().find(|node| node.substrate.is_some()).map(|one| one.name.clone())
+    };
+    let (before, mut screen) = (endpoint(record), output.screen());
+    screen.status(" removing; an elected authority leaves at the end of its era");
+    let removed = record.remove(&names).await;
+    screen.end_status();
+    removed?;
+    let statuses = statuses(record).await;
+    let height = statuses.iter().flatten().map(|status| status.height).max();
+    let moved = endpoint(record).filter(|now| Some(now) != before.as_ref());
+    // A node that has just restarted is not connected yet.
+    let quorum = (moved.is_none() && height.is_some()).then(|| Quorum::of(record, &statuses));
     output.result(&json!({ "id": record.id, "removed": names, "height": height }), || {
         let kept =
-            if has_neuron { "\na neuron keeps its UID and its stake until it is replaced" } else { "" };
-        format!("removed: {}{kept}", names.join(" "))
+            if has_neuron { "a neuron keeps its UID and its stake until it is replaced\n" } else { "" };
+        let moved = moved.map(|name| format!("{name} serves the SDK's endpoint now\n")).unwrap_or_default();
+        format!(
+            "removed: {}\n{kept}{moved}{}",
+            names.join(" "),
+            why_no_blocks(quorum, &Productions::default())
+        )
     });
     Ok(())
 }

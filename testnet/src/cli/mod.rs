@@ -13,6 +13,7 @@ mod dev;
 mod exit_code;
 mod explain;
 mod fork;
+mod globals;
 mod help;
 mod history;
 mod keys;
@@ -33,6 +34,7 @@ mod queries;
 mod questions;
 mod remarks;
 mod run;
+mod save;
 mod scenario;
 mod screens;
 mod session;
@@ -67,7 +69,7 @@ struct Taonet {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Start a network: nodes, subnets, validators and miners
+    /// Start or resume a network: nodes, subnets, validators and miners
     Up(up::Up),
     /// Run a program that uses the official SDK against a network, with timelocks
     Run(run::Run),
@@ -81,6 +83,8 @@ enum Command {
     Compare(compare::Compare),
     /// Stop a network that runs in the background
     Down(networks::Down),
+    /// Save a network to one file, for `taonet up --state`
+    Save(save::Save),
     /// List the networks on this computer
     Ls,
     /// Show the nodes and neurons of a network
@@ -193,9 +197,11 @@ fn grammar(commands: &[commands::ChainCommand], words: &[OsString]) -> clap::Com
 
 fn run_network_command(matches: &ArgMatches, global: &Global) -> Outcome {
     let command = Command::from_arg_matches(matches).unwrap_or_else(|error| error.exit());
+    let global = &globals::of_command(matches, global)?;
     let output = Output::from(global);
     match command {
-        Command::Up(up) => up.run(output),
+        Command::Up(up) => up.typed(matches, global)?.run(output),
+        Command::Save(save) => save.run(global),
         Command::Run(run) => run.run(global),
         Command::Ask(ask) => ask.run(global),
         Command::Gateway(gateway) => gateway.run(global),

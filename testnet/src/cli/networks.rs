@@ -1,5 +1,6 @@
 //! The commands that show and stop the networks on this computer: `taonet ls`, `status`, `logs`, `accounts` and `down`.
 
+mod members;
 mod processor;
 
 use super::{
@@ -15,6 +16,7 @@ use crate::network::{
     time::{Productions, mode_name},
 };
 use clap::Args;
+use members::Members;
 use processor::Processor;
 use serde_json::{Value, json};
 use std::{
@@ -78,7 +80,7 @@ pub(super) fn list(output: Output) -> Outcome {
 pub(super) struct Down {
     /// The network's id or a prefix of the id; optional if there is only one network
     id: Option<String>,
-    /// Keep the network's folder with its databases, logs and network.json
+    /// Keep the network's folder, so that `taonet up --name` resumes it
     #[arg(long)]
     keep: bool,
 }
@@ -98,6 +100,9 @@ impl Down {
         }
         let stopped = record.processes().iter().filter(|process| process.is_running()).count();
         if let Some(supervisor) = record.supervisor {
+            if self.keep {
+                record.keep().map_err(|error| super::ui::system("the network cannot be kept", &error))?;
+            }
             // The supervisor is the `taonet up` process, and it stops its own children. `Record::stop` below stops the
             // remaining processes.
             stop_all(&[supervisor]);
@@ -116,8 +121,8 @@ impl Down {
                 CliError::new(message, "Remove it yourself.")
             })?;
         }
-        let (id, kept) =
-            (&record.id, if self.keep { "; `taonet restart all` starts the network again" } else { "" });
+        let id = &record.id;
+        let kept = if self.keep { format!("; `taonet up --name {id}` resumes it") } else { String::new() };
         Output::from(global).result(&json!({ "id": id, "stopped": stopped, "kept": self.keep }), || {
             format!("{id}: {stopped} {} stopped{kept}", if stopped == 1 { "process" } else { "processes" })
         });
@@ -176,6 +181,7 @@ impl Status {
         let (statuses, productions) =
             block_on(async { Ok((statuses(&record).await, Productions::ask(&record).await)) })?;
         let quorum = Quorum::of(&record, &statuses);
+        let members = block_on(async { Ok(Members::of(&record, &statuses).await) })?;
         let processor = block_on(async { Ok(Processor::of(&record, &statuses, &productions).await) })?;
         let state = |node: &NodeRecord, status: &Option<proto::Status>| match NodeState::of(node.process) {
             _ if status.is_some() => "running",
@@ -191,7 +197,7 @@ impl Status {
         let safe_mode = newest.and_then(|status| status.safe_mode_until);
         let runtime = record.runtime().map(|runtime| runtime.number);
         let value = json!({ "id": record.id, "well": is_healthy, "moving": quorum.suffices(), "reach": quorum,
-            "blocks": productions.common().map(mode_name), "nodes": nodes.iter().map(node_json).collect::<Vec<_>>(),
+            "blocks": productions.common().map(mode_name), "nodes": nodes.iter().map(|node| node_json(node, &members)).collect::<Vec<_>>(),
             "neurons": record.neurons.iter().map(neuron_json).collect::<Vec<_>>(), "safe_mode_until": safe_mode,
             "runtime": runtime, "processor": processor.name() });
         Output::from(global).result(&value, || {
@@ -206,13 +212,15 @@ impl Status {
                 .text("RPC", |(node, ..)| &node.rpc);
             let neurons = Table::new(&record.neurons)
                 .text("NEURON", |neuron| &neuron.name)
+                .text("SUBNET", |neuron| members.subnet(neuron))
                 .text("ROLE", |neuron| &neuron.role)
                 .text("STATE", neuron_state)
                 .text("METHOD", |neuron| method(neuron).unwrap_or("-"))
                 .number("RSS", |neuron| megabytes(resident_bytes(neuron)))
                 .text("HOTKEY", |neuron| &neuron.hotkey);
             let (id, genesis) = (&record.id, prefix(&record.genesis));
-            let why_no_blocks = why_no_blocks(Some(quorum), &productions) + &processor.line();
+            let why_no_blocks =
+                members.notes(&record, why_no_blocks(Some(quorum), &productions) + &processor.line());
             let sdk = substrate(&record).map(|url| format!("   SDK {url}")).unwrap_or_default();
             let tables = crate::screen::with_colored_states(&format!("{nodes}{neurons}"));
             let notice =
@@ -229,18 +237,20 @@ pub(super) fn substrate(record: &Record) -> Option<&str> {
     record.nodes.iter().find_map(|node| node.substrate.as_deref())
 }
 
-fn node_json((node, state, status): &(&NodeRecord, &str, proto::Status)) -> Value {
+fn node_json((node, state, status): &(&NodeRecord, &str, proto::Status), members: &Members) -> Value {
     json!({
         "name": node.name, "state": state, "height": status.height, "hash": status.hash,
         "state_root": status.state_root, "peers": status.peers, "mempool": status.mempool,
         "rss_bytes": status.rss_bytes, "rpc": node.rpc, "substrate": node.substrate,
+        "authority": members.is_authority(node), "ended": node.why_ended(),
     })
 }
 
 fn neuron_json(neuron: &NeuronRecord) -> Value {
     json!({
         "name": neuron.name, "role": neuron.role, "state": neuron_state(neuron), "method": method(neuron),
-        "hotkey": neuron.hotkey, "rss_bytes": resident_bytes(neuron),
+        "hotkey": neuron.hotkey, "rss_bytes": resident_bytes(neuron), "netuid": neuron.netuid,
+        "ended": neuron.why_ended(),
     })
 }
 

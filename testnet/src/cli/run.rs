@@ -71,7 +71,7 @@ fn variables(network: &Record, neuron: Option<&str>) -> Result<BTreeMap<String, 
     // Without an endpoint the SDK would turn to the public network.
     let Some(url) = url.filter(|_| network.is_running()) else {
         let message = format!("{} is not running, or has no endpoint for the SDK", network.id);
-        return Err(CliError::new(message, "Start a network with `taonet up -d`."));
+        return Err(CliError::new(message, &network.how_to_resume()));
     };
     let of_sdk = match neuron {
         None => sdk::ENDPOINTS.map(|name| (name, url.clone())).into(),

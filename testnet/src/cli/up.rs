@@ -3,7 +3,9 @@
 //! The network is up when every node has the same block and the same state root. If the nodes do not reach agreement,
 //! the error names the node and the check that failed. By default, the command watches the network until Ctrl-C, and
 //! then removes the network. With `--detach`, the network keeps running after the command ends. With `--until-epoch`,
-//! the command ends with a report on the economy.
+//! the command ends with a report on the economy. A network with a name is kept, and `again.rs` resumes it.
+
+mod again;
 
 use super::{
     fork,
@@ -19,6 +21,7 @@ use crate::{
         neurons::TOUR,
         plan,
         record::{Home, Record},
+        state::StateFile,
         time::TimeControl,
     },
     screen::{Screen, program},
@@ -26,6 +29,7 @@ use crate::{
 use clap::{Args, builder::PossibleValuesParser};
 use serde_json::json;
 use std::{
+    cell::OnceCell,
     collections::BTreeSet,
     io::{self, Write},
     path::{Path, PathBuf},
@@ -46,6 +50,13 @@ const CORRECT: &str = "Correct the description and run it again.";
 
 #[derive(Debug, Args)]
 pub(super) struct Up {
+    /// Create the network with this name, or resume it if it exists. It is kept after Ctrl-C [default: a random name]
+    #[arg(long)]
+    name: Option<String>,
+    /// Start from a file of `taonet save`. Your own programs come from --setup or --run
+    #[arg(long, value_name = "FILE")]
+    #[arg(conflicts_with_all = ["preset", "runtime", "subnets", "nodes", "consensus", "fork", "until_epoch"])]
+    state: Option<PathBuf>,
     /// The genesis to start from
     #[arg(long, value_enum, default_value_t = plan::Preset::Dev)]
     preset: plan::Preset,
@@ -107,6 +118,23 @@ pub(super) struct Up {
     /// it needs no flags
     #[arg(long, value_name = "NAME=COMMAND", value_parser = own_program)]
     run: Vec<(String, String)>,
+    /// The options that were typed.
+    #[arg(skip)]
+    typed: Vec<String>,
+    #[arg(skip)]
+    source: Option<Source>,
+    /// The network's folder, once it is known.
+    #[arg(skip)]
+    dir: OnceCell<PathBuf>,
+}
+
+/// What the user is told about a network that is up.
+struct Start<'a> {
+    netuid: u16,
+    subnets: &'a [String],
+    ready_s: f64,
+    production: Option<Production>,
+    resumed: bool,
 }
 
 /// When the blocks of a new network are made.
@@ -156,12 +184,29 @@ impl Up {
                 }
                 signal = signals.next() => signal,
             };
-            screen.line(format!("{signal}: all processes stopped, nothing left behind"));
+            let kept = self.dir.get().filter(|dir| dir.exists()).and_then(|dir| dir.file_name());
+            screen.line(match kept {
+                Some(id) => {
+                    format!("{signal}: stopped; resume it with: {} up --name {}", program(), id.display())
+                }
+                None => format!("{signal}: all processes stopped, nothing left behind"),
+            });
             Ok(failure_if(self.until_epoch.is_some()))
         })
     }
 
     async fn start(&self, screen: &mut Screen, output: Output) -> Outcome {
+        if let Some(record) = self.name.as_deref().map(|name| Home::find().named(name)).transpose()?.flatten()
+        {
+            return self.resume(record, screen, output).await;
+        }
+        match &self.state {
+            Some(file) => self.restore(StateFile::read(file)?, screen, output).await,
+            None => self.create(screen, output).await,
+        }
+    }
+
+    async fn create(&self, screen: &mut Screen, output: Output) -> Outcome {
         let fork = match &self.fork {
             Some(source) => Some(fork::open(source, self.netuid, screen, output).await?),
             None => None,
@@ -181,8 +226,15 @@ impl Up {
                 output.line(&(), || "Imported #1".to_owned());
             }
         };
-        let mut network =
-            Running::start_showing(&home, (&options, self.runtime), screen, nodes_agree).await?;
+        let network = Running::start_showing(
+            &home,
+            (&options, self.runtime, self.name.as_deref()),
+            screen,
+            nodes_agree,
+        )
+        .await?;
+        self.remember(&network.record, None)?;
+        self.remark(&network.record, &options, screen);
         let numbered: Vec<(u16, &String)> = match &options.setup {
             Some(setup) => setup.numbered().map(|(netuid, subnet)| (netuid, &subnet.name)).collect(),
             None => (1..).zip(&names).collect(),
@@ -213,17 +265,30 @@ impl Up {
             let next = if production == Production::Manual { "taonet dev mine 1" } else { "any transaction" };
             screen.done("blocks", format!("paused at {height}; make the next one with: {next}"));
         }
-        let page = super::page::address(&network.record)?;
-        self.introduce(&network.record, netuid, &names, screen);
+        let start = Start { netuid, subnets: &names, ready_s, production: self.production(), resumed: false };
+        self.present(network, &start, screen, output).await
+    }
+
+    /// Introduces a network that is up, and then detaches or watches it.
+    async fn present(
+        &self,
+        mut network: Running,
+        start: &Start<'_>,
+        screen: &mut Screen,
+        output: Output,
+    ) -> Outcome {
+        let (page, detach) = (super::page::address(&network.record)?, self.detach || !network.is_owned());
+        self.introduce(&network.record, start, detach, screen);
         screen.line(format!(" See it live: {}\n", screen.bold(&page)));
         let (height, hash) = (network.agreement.height, &network.agreement.hash);
-        let value = json!({ "ready_s": ready_s, "height": height, "hash": hash, "page": page,
+        let value = json!({ "ready_s": start.ready_s, "height": height, "hash": hash, "page": page,
+            "resumed": start.resumed,
             "runtime": network.record.runtime().map(|runtime| runtime.number),
             "ethereum": self.ethereum(&network.record), "network": old_forms::with_binary(json!(network.record)) });
-        if output.json || self.detach {
+        if output.json || detach {
             output.line(&value, || network.record.id.clone());
         }
-        if self.detach {
+        if detach {
             network.detach();
             return Ok(ExitCode::SUCCESS);
         }
@@ -263,7 +328,7 @@ impl Up {
     fn options(&self, fork: Option<Fork>) -> Result<plan::Options, CliError> {
         let file = self.setup.as_deref().unwrap_or(Path::new("the description"));
         let wrong = |what: String, hint: &str| CliError::new(format!("{}: {what}", file.display()), hint);
-        let source = self.setup.as_deref().map(Source::read).transpose()?;
+        let source = self.source()?;
         let mut setup = source.as_ref().map(Source::setup).transpose()?;
         if let Some(runtime) = self.runtime {
             setup = setup.map(|setup| setup.with_runtime(runtime));
@@ -335,12 +400,13 @@ impl Up {
     }
 
     /// Prints the accounts and endpoints of the new network, and some commands to try.
-    fn introduce(&self, record: &Record, netuid: u16, subnets: &[String], screen: &mut Screen) {
+    fn introduce(&self, record: &Record, start: &Start<'_>, detach: bool, screen: &mut Screen) {
+        let Start { netuid, subnets, .. } = *start;
         let Some(first) = record.nodes.first() else { return };
         let program = program();
-        let blocks = match self.blocks {
-            Some(Pace::OnRequest(Production::Instant)) => "with every transaction".to_owned(),
-            Some(Pace::OnRequest(_)) => format!("manually: {program} dev mine 1"),
+        let blocks = match start.production {
+            Some(Production::Instant) => "with every transaction".to_owned(),
+            Some(Production::Manual) => format!("manually: {program} dev mine 1"),
             _ => format!("every {} ms", record.slot_ms),
         };
         screen.line(format!("\n{}", screen.bold(accounts_heading(record))));
@@ -378,8 +444,14 @@ impl Up {
         for words in ["status", &format!("wallet balance {alice}"), "logs -f"] {
             screen.line(format!("       {program} {words}"));
         }
-        let stop = if self.detach { format!("{program} down") } else { "Ctrl-C".to_owned() };
-        screen.line(format!(" Stop: {stop}, which also removes the network\n"));
+        screen.line(match (self.name.is_some(), detach) {
+            (true, true) => {
+                format!(" Stop: {program} down --keep {}; without --keep, it is removed\n", record.id)
+            }
+            (true, false) => " Stop: Ctrl-C, which keeps the network\n".to_owned(),
+            (false, true) => format!(" Stop: {program} down, which also removes the network\n"),
+            (false, false) => " Stop: Ctrl-C, which also removes the network\n".to_owned(),
+        });
     }
 }
 

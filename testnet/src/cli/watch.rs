@@ -25,9 +25,12 @@ use tokio::time::{sleep, timeout};
 /// After this many slots without a block, the status line reports that blocks have stopped.
 const SLOTS_WITHOUT_BLOCK: u64 = 4;
 
+/// How long another command may take to start the only node again.
+const RESTART_TIME: Duration = Duration::from_secs(1);
+
 /// Shows the network's progress until all nodes have ended. Then returns the error "all nodes have ended".
 pub(super) async fn until_all_end(network: &mut Running, screen: &mut Screen) -> CliError {
-    let (nodes, record) = (&network.nodes, &mut network.record);
+    let record = &mut network.record;
     let mut watch = Watch {
         record,
         screen,
@@ -40,14 +43,24 @@ pub(super) async fn until_all_end(network: &mut Running, screen: &mut Screen) ->
     loop {
         watch.report_processes();
         if watch.running().next().is_none() {
+            sleep(RESTART_TIME).await;
+            watch.report_processes();
+        }
+        if watch.running().next().is_none() {
             break;
         }
         let best = watch.highest_node().await;
-        watch.follow(best, &nodes[best].client).await;
+        let (address, access) = watch.record.nodes[best].api_access();
+        match access.lazy(&address) {
+            Ok(client) => watch.follow(best, &client).await,
+            Err(error) => return error.into(),
+        }
     }
-    let names: Vec<&str> = nodes.iter().map(|node| node.record.name.as_str()).collect();
+    let names: Vec<&str> = record.nodes.iter().map(|node| node.name.as_str()).collect();
     let (program, id, dir) = (program(), &record.id, record.dir.display());
-    let hint = format!("The folder is kept; {program} down {id} removes it. Logs: {dir}/n0/log");
+    let hint = format!(
+        "The folder {dir} is kept: {program} up --name {id} resumes it, and {program} down {id} removes it."
+    );
     CliError::new(format!("{}: all nodes have ended", names.join(" ")), &hint)
 }
 
@@ -75,6 +88,11 @@ impl Watch<'_> {
 
     /// Prints which processes have ended or restarted since the last call.
     fn report_processes(&mut self) {
+        if self.record.find_members() {
+            self.ended.clear();
+            let (nodes, neurons) = (self.record.nodes.len(), self.record.neurons.len());
+            self.screen.line(format!(" ✔ the network has changed; nodes: {nodes}, neurons: {neurons}"));
+        }
         self.record.find_restarted();
         for (index, node) in self.record.nodes.iter().enumerate() {
             let runs = node.is_running();

@@ -6,14 +6,17 @@
 //! 3. One change happens at a time: each locks the network's folder, and then reads the record again.
 
 mod neurons;
+mod nodes;
 
 pub use neurons::{AddedNeuron, NewNeuron};
+pub(super) use nodes::MAX_NODES;
 
 use super::{
+    Running,
     links::Quorum,
     node::{self, NodeState, failure, system_failure},
     plan::Preset,
-    process::Writers,
+    process::{Process, Writers},
     record::Record,
     sdk,
     time::TimeControl,
@@ -29,7 +32,10 @@ use taonet_node::{
     ApiError, Client,
     proto::{Production, mine_request::Until},
 };
-use taonet_simulator::harness::keys::{self, KeyName};
+use taonet_simulator::{
+    harness::keys::{self, KeyName},
+    scenario::read::slips::other_meaning,
+};
 use taonet_subnets::amount::Tao;
 use tokio::time::timeout;
 
@@ -49,7 +55,8 @@ impl Record {
     /// Stops nodes or neurons, and deletes their folders. A neuron keeps its UID until another takes it.
     ///
     /// # Errors
-    /// Fails before anything changes if a name is unknown.
+    /// Fails before anything changes if a name is unknown, or no node would remain. Also fails if an authority cannot
+    /// leave its seat.
     pub async fn remove(&mut self, names: &[&str]) -> Result<(), ApiError> {
         let _lock = self.lock()?;
         if let Some(name) = names.iter().find(|name| self.member_names().all(|known| known != **name)) {
@@ -57,11 +64,16 @@ impl Record {
             let sentence = format!("{} has no node or neuron {name}", self.id);
             return Err(ApiError::not_found(sentence, &format!("Name one of: {}", known.join(" "))));
         }
+        if self.nodes.iter().all(|node| names.contains(&node.name.as_str())) {
+            let remedy =
+                "Add another first with `taonet net add --authority`, or stop everything with `taonet down`.";
+            return Err(ApiError::invalid("a network needs a node", remedy));
+        }
         for name in names {
             if let Some(index) = self.neurons.iter().position(|neuron| neuron.name == *name) {
                 self.remove_neuron(index)?;
-            } else if self.nodes.iter().any(|node| node.name == *name) {
-                return Err(ApiError::invalid(format!("{name} is a node"), "Name a miner or a validator."));
+            } else if let Some(index) = self.nodes.iter().position(|node| node.name == *name) {
+                self.remove_node(index).await?;
             }
         }
         Ok(())
@@ -75,8 +87,13 @@ impl Record {
     }
 
     fn adopt(&mut self, read: Record) {
-        *self = Record { binary: self.binary.clone(), ..read };
+        let old = std::mem::replace(self, read);
+        self.binary = old.binary;
         self.find_processes(&Writers::below(&self.dir));
+        // A process that will detach the network holds the lock too, but nothing ends with it.
+        if self.supervisor == Some(Process::this()) {
+            self.supervisor = old.supervisor;
+        }
     }
 
     /// Rule 3. The folder is locked for as long as the returned file is open.
@@ -96,7 +113,14 @@ impl Record {
 
     fn check_new_name(&self, name: &str) -> Result<(), ApiError> {
         check_name(name).map_err(|why| ApiError::invalid(why, "Choose another name."))?;
-        if self.member_names().any(|known| known == name) {
+        if let Some(meaning) = other_meaning(name, 0) {
+            return Err(ApiError::invalid(
+                format!("the name `{name}` would mean {meaning}"),
+                "Choose another name.",
+            ));
+        }
+        // The folders of macOS ignore case.
+        if let Some(name) = self.member_names().find(|known| known.eq_ignore_ascii_case(name)) {
             let remedy = format!("Choose another name, or remove it first: taonet net remove {name}");
             return Err(ApiError::invalid(format!("{} already has {name}", self.id), &remedy));
         }
@@ -104,9 +128,37 @@ impl Record {
     }
 }
 
+impl Running {
+    /// Adds a node, as [`Record::add_node`] does, and makes it an authority if that is asked for.
+    ///
+    /// # Errors
+    /// Fails if the node does not start, or does not get its seat.
+    pub async fn add_node(&mut self, name: Option<&str>, as_authority: bool) -> Result<(), ApiError> {
+        let added = self.record.add_node(name).await?;
+        self.nodes.push(node::connect(&added).await?);
+        if as_authority { self.record.set_authority(&added.name, true).await } else { Ok(()) }
+    }
+
+    /// Removes nodes or neurons.
+    ///
+    /// # Errors
+    /// As [`Record::remove`].
+    pub async fn remove(&mut self, names: &[&str]) -> Result<(), ApiError> {
+        let removed = self.record.remove(names).await;
+        let left = &self.record.nodes;
+        self.nodes.retain_mut(|node| {
+            left.iter()
+                .find(|one| one.name == node.record.name)
+                .map(|one| node.record = one.clone())
+                .is_some()
+        });
+        removed
+    }
+}
+
 /// Checks the name of a node or a neuron, which is also the name of its folder.
 pub(super) fn check_name(name: &str) -> Result<(), String> {
-    if RESERVED.contains(&name) {
+    if RESERVED.iter().any(|reserved| reserved.eq_ignore_ascii_case(name)) {
         return Err(format!("the name `{name}` has another meaning"));
     }
     let rule = || format!("invalid name `{}`: use up to 64 letters, digits, - and _", name.escape_debug());

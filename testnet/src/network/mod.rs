@@ -6,6 +6,7 @@
 //!
 //! [`node`] also kills, pauses and restarts nodes. [`links`] slows down or cuts the links between nodes. [`time`]
 //! controls the block production of a development network. [`members`] adds and removes nodes and neurons.
+//! [`Running::resume`] starts a kept network again, and [`state`] saves a network to one file.
 //!
 //! [`hosts`] and [`kubernetes`] run the same network on several computers.
 //!
@@ -47,9 +48,11 @@
 //! ```
 
 pub mod backend;
+mod ended;
 pub mod epochs;
 pub(crate) mod failure;
 pub mod hosts;
+mod kept;
 pub mod kubernetes;
 pub mod links;
 pub(crate) mod localnet;
@@ -59,8 +62,10 @@ pub mod node;
 mod pace;
 pub mod plan;
 pub mod process;
+mod programs;
 pub mod record;
 pub(crate) mod sdk;
+pub mod state;
 #[cfg(test)]
 mod tests;
 pub mod time;
@@ -110,7 +115,7 @@ impl Drop for Running {
             return;
         }
         let left = self.record.stop();
-        if !self.keep_folder && left.is_empty() {
+        if !self.keep_folder && !self.record.is_kept() && left.is_empty() {
             // Ignore an error. If the folder cannot be removed, `taonet ls` shows the network as stopped.
             let _ = fs::remove_dir_all(&self.record.dir);
         }
@@ -125,20 +130,20 @@ impl Running {
     /// Returns the error of the first node or neuron that fails.
     pub async fn start(home: &Home, options: &Options) -> Result<Running, ApiError> {
         let mut screen = Screen::new(true);
-        Running::start_showing(home, (options, None), &mut screen, |_| {}).await
+        Running::start_showing(home, (options, None, None), &mut screen, |_| {}).await
     }
 
     /// Like [`Running::start`], with progress. Calls `nodes_agree` before the neurons start. A runtime replaces
-    /// that of a preset or a fork.
+    /// that of a preset or a fork, and a name the random id.
     pub(crate) async fn start_showing(
         home: &Home,
-        (options, runtime): (&Options, Option<&Runtime>),
+        (options, runtime, name): (&Options, Option<&Runtime>, Option<&str>),
         screen: &mut Screen,
         mut nodes_agree: impl FnMut(&Screen),
     ) -> Result<Running, ApiError> {
         loop {
             let attempt = wallet::Attempt::begin();
-            let mut network = Running::start_nodes(home, (options, runtime), screen).await?;
+            let mut network = Running::start_nodes(home, (options, runtime, name), screen).await?;
             nodes_agree(screen);
             network.start_neurons()?;
             for node in &network.nodes {
@@ -180,12 +185,12 @@ impl Running {
     /// Starts the nodes and waits until they agree.
     async fn start_nodes(
         home: &Home,
-        (options, runtime): (&Options, Option<&Runtime>),
+        (options, runtime, name): (&Options, Option<&Runtime>, Option<&str>),
         screen: &mut Screen,
     ) -> Result<Running, ApiError> {
         let mut attempt = 1;
         loop {
-            let mut network = Running::plan(home, (options, runtime), screen)?;
+            let mut network = Running::plan(home, (options, runtime, name), screen)?;
             let Err(error) = network.try_nodes(options, screen).await else { return Ok(network) };
             let first_unconnected = network.record.nodes.get(network.nodes.len());
             if attempt == PLANS || !first_unconnected.is_some_and(NodeRecord::found_port_taken) {
@@ -233,13 +238,10 @@ impl Running {
     /// Creates the folder and the record of a network, without starting any process.
     fn plan(
         home: &Home,
-        (options, runtime): (&Options, Option<&Runtime>),
+        (options, runtime, name): (&Options, Option<&Runtime>, Option<&str>),
         screen: &mut Screen,
     ) -> Result<Running, ApiError> {
-        let mut entropy = [0; 4];
-        getrandom::fill(&mut entropy)
-            .map_err(|error| system_failure("cannot generate a random name", &io::Error::other(error)))?;
-        let id = plan::id_from(entropy);
+        let (_, id) = new_id(home, name)?;
         let mut record =
             plan::make(home, &id, options, runtime).map_err(|error| planning_error(home, &error))?;
         record.supervisor = (!options.detached).then(Process::this);
@@ -250,7 +252,7 @@ impl Running {
             let _ = fs::remove_dir_all(&record.dir);
             system_failure("the network's folder cannot be written", &error)
         })?;
-        announce(&record, options.subnet_names().len(), screen);
+        announce(&record, options, screen);
         let (nodes, agreement) = (Vec::new(), Block::default());
         Ok(Running { record, nodes, agreement, lock: Some(lock), keep_folder: false })
     }
@@ -308,20 +310,43 @@ fn planning_error(home: &Home, error: &io::Error) -> ApiError {
     ApiError { remedy, ..system_failure(&what, error) }
 }
 
-fn announce(record: &Record, subnets: usize, screen: &mut Screen) {
-    let version = env!("CARGO_PKG_VERSION");
-    let name = record.id.rsplit_once('-').map_or("", |(name, _)| name);
+/// The id of a new network, and that of its genesis, which is unique even if the network has a name.
+fn new_id(home: &Home, name: Option<&str>) -> Result<(String, String), ApiError> {
+    let mut entropy = [0; 4];
+    getrandom::fill(&mut entropy)
+        .map_err(|error| system_failure("cannot generate a random name", &io::Error::other(error)))?;
+    match name {
+        Some(name) => {
+            home.check_free(name).map(|()| (name.to_owned(), format!("{name}.{}", hex::encode(entropy))))
+        }
+        None => Ok((plan::id_from(entropy), plan::id_from(entropy))),
+    }
+}
+
+pub(crate) fn title(record: &Record, screen: &mut Screen) {
+    let (version, name) = (env!("CARGO_PKG_VERSION"), kept::short_name(&record.id));
     let title =
         format!(" taonet {version}   network \"{name}\"   id {}   preset {}", record.id, record.preset);
     screen.line(format!("{}\n", screen.bold(&title)));
-    let (accounts, neurons) = (record.accounts.len(), record.neurons.len());
+}
+
+fn announce(record: &Record, options: &Options, screen: &mut Screen) {
+    title(record, screen);
+    let (accounts, subnets, started) =
+        (record.accounts.len(), options.subnet_names().len(), record.neurons.len());
+    let neurons = match &options.fork {
+        Some(fork) => fork.genesis.subnets.iter().map(|subnet| subnet.neurons.len()).sum(),
+        None if options.bare => Options { bare: false, ..options.clone() }.neuron_names().len(),
+        None => started,
+    };
+    let of_them = if neurons == started { String::new() } else { format!(" ({started} started)") };
     let subnet = match record.preset.as_str() {
         plan::FORK => "a forked subnet",
         preset if preset == Preset::Mainnet.name() => "no subnet",
         _ if subnets == 1 => "1 subnet",
         _ => &format!("{subnets} subnets"),
     };
-    screen.done("genesis", format!("{accounts} accounts, {subnet}, {neurons} neurons"));
+    screen.done("genesis", format!("{accounts} accounts, {subnet}, {neurons} neurons{of_them}"));
     if let Some(Runtime { number, month, .. }) = record.runtime() {
         let newer = match Runtime::LATEST.number {
             latest if latest > *number => format!("; for the newer {latest}, add --runtime latest"),

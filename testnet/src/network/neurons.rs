@@ -171,6 +171,11 @@ fn origin(neuron: &NeuronRecord) -> io::Result<String> {
     Ok(format!("{} {}.{:09}", file.ino(), file.ctime(), file.ctime_nsec()))
 }
 
+/// Whether the neuron is built in, or its command was stored in this very folder.
+pub(super) fn is_trusted(neuron: &NeuronRecord) -> bool {
+    neuron.program.is_none() || origin(neuron).is_ok_and(|origin| origin == neuron.origin)
+}
+
 /// Starts a miner or a validator, unless it has no program.
 pub(super) fn start(network: &Record, index: usize) -> io::Result<Option<Process>> {
     if network.neurons[index].is_idle() {
@@ -309,13 +314,16 @@ pub async fn restart(network: &mut Record, index: usize) -> Result<(Client, u64)
         let remedy = format!("run it yourself: {variables} {}", taonet_chain::text::printable(program));
         return Err(ApiError { remedy, ..failure(&neuron.name, check) });
     }
-    if neuron.program.is_some() && origin(neuron).ok().as_ref() != Some(&neuron.origin) {
+    if !is_trusted(neuron) {
         let check = "the network's folder is a copy, so the neuron's stored command is not trusted";
-        let remedy = "start a new network with taonet up".into();
+        let remedy = format!(
+            "after `taonet down --keep`, name the programs again: taonet up --name {} --setup FILE",
+            network.id
+        );
         return Err(ApiError { remedy, ..failure(&neuron.name, check) });
     }
     let node = network.nodes.iter().find(|node| NodeState::of(node.process) == NodeState::Running);
-    let none = || request_failure(ApiError::not_found("no node runs", "start the nodes: taonet restart all"));
+    let none = || request_failure(ApiError::not_found("no node runs", &network.how_to_resume()));
     let client = node.ok_or_else(none)?.connect().await.map_err(request_failure)?;
     let _lock = lock_for_restart(neuron)?;
     let nonce = replace_process(network, index, &client).await;

@@ -254,7 +254,10 @@ fn process(node: &NodeRecord) -> Result<Process, ApiError> {
 /// # Errors
 /// Fails if the node is not running, or does not end.
 pub fn kill(node: &NodeRecord) -> Result<(), ApiError> {
-    if process(node)?.kill() { Ok(()) } else { Err(stuck(&node.name, &node.log)) }
+    process(node)?
+        .kill()
+        .then(|| super::ended::note_kill(&node.log))
+        .ok_or_else(|| stuck(&node.name, &node.log))
 }
 
 /// Pauses a node (SIGSTOP); its connections stay open.

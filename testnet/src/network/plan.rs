@@ -5,6 +5,7 @@
 
 mod fork;
 pub(crate) mod limits;
+pub(super) mod nodes;
 
 pub use fork::Fork;
 
@@ -161,7 +162,7 @@ impl Options {
     }
 
     /// Whether the description lets the start wait for this neuron.
-    fn waits_for(&self, neuron: &NeuronRecord) -> bool {
+    pub(super) fn waits_for(&self, neuron: &NeuronRecord) -> bool {
         let mut subnets = self.setup.iter().flat_map(NetworkSpec::numbered);
         let Some((_, subnet)) = subnets.find(|(netuid, _)| *netuid == neuron.netuid || self.fork.is_some())
         else {
@@ -283,7 +284,8 @@ pub(super) fn make_with(
     neurons: Vec<NeuronRecord>,
     options: &Options,
 ) -> io::Result<Record> {
-    let id = &genesis.id.clone();
+    // The genesis of a network with a name has random digits after a dot.
+    let id = &genesis.id.split('.').next().unwrap_or_default().to_owned();
     // These are not part of `genesis`, because a network on several computers finds its chain by the genesis hash.
     for setting in [taonet_chain::extrinsic::header::SETTING, "all_precompiles"] {
         genesis.params.entry(setting.to_owned()).or_insert(true.into());

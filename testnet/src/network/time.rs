@@ -166,7 +166,7 @@ impl TimeControl {
         let sentence = format!("no node of {} answers: {}", record.id, list(&absent));
         let remedy = match absent.iter().any(|absent| absent.state != NodeState::Ended) {
             true => remedies(&absent),
-            false => "Start a network with `taonet up -d`.".to_owned(),
+            false => record.how_to_resume(),
         };
         Err(ApiError::not_found(sentence, &remedy))
     }

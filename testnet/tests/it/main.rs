@@ -9,6 +9,7 @@ mod files;
 mod forks;
 mod home;
 mod instant;
+mod kept;
 mod layout;
 mod neurons;
 mod old_forms;

@@ -145,6 +145,7 @@ impl Live {
     /// The record of the network, updated with any processes that were restarted.
     pub(super) fn record(&self) -> Record {
         let mut record = self.record.lock().unwrap_or_else(PoisonError::into_inner);
+        record.find_members();
         record.find_restarted();
         record.clone()
     }

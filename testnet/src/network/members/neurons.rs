@@ -2,15 +2,17 @@
 //!
 //! Rules:
 //! 1. The neuron has the keys that a network file would give it. A neuron of the development preset keeps its key.
-//! 2. Its coldkey pays for the registration, unless the hotkey has a UID already. On a full subnet it replaces a neuron.
-//! 3. If its program fails at the start, the neuron is removed again. It keeps its UID, so another attempt costs nothing.
+//! 2. Its coldkey pays for the registration, unless the hotkey has a UID already. On a full subnet it replaces one.
+//! 3. If its program fails at the start, the neuron is removed again. It keeps its UID for another attempt.
 
 use super::{Chain, remove_folder, signing_key, unwritable};
 use crate::network::{
     epochs,
     neurons::{self, VALIDATOR},
     node::{failure, stuck},
+    plan::limits::MAX_NEURON_PROCESSES,
     process::{Ports, stop_all},
+    programs,
     record::{NOT_AWAITED, NeuronRecord, OPENED, Record},
     sdk,
 };
@@ -134,6 +136,15 @@ impl Record {
         let netuid = chain.only_subnet(new.netuid).await?;
         let before = chain.client.metagraph(netuid).await?;
         let neuron = self.plan_neuron(new, netuid, &before)?;
+        if !neuron.is_idle()
+            && self.neurons.iter().filter(|one| !one.is_idle()).count() >= MAX_NEURON_PROCESSES
+        {
+            let sentence = format!("at most {MAX_NEURON_PROCESSES} miners and validators run as processes");
+            return Err(ApiError::invalid(
+                sentence,
+                "Remove one, or add this one without a program: --run \"\"",
+            ));
+        }
         let added = chain.register(&neuron, new.stake, &before).await?;
 
         remove_folder(&self.dir.join(&new.name)).map_err(unwritable)?;
@@ -194,8 +205,7 @@ impl Record {
         let is_colleague = |one: &&NeuronRecord| one.netuid == netuid && one.role == VALIDATOR;
         for other in self.neurons.iter().filter(is_colleague).filter(|_| new.is_validator) {
             neuron.timeout_ms = other.timeout_ms.or(neuron.timeout_ms);
-            neuron.questions =
-                fs::read_to_string(other.log.with_file_name("questions")).ok().or(neuron.questions);
+            neuron.questions = programs::questions(other).or(neuron.questions);
         }
         Ok(neuron)
     }

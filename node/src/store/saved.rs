@@ -1,0 +1,214 @@
+//! The state file of `taonet save`: a database in a form that does not depend on RocksDB.
+//!
+//! | bytes | content |
+//! |---|---|
+//! | 13 | `taonet state` and a line end |
+//! | 4 | the version of this layout, [`VERSION`] |
+//! | 4 + n | the description of the network, UTF-8 |
+//! | any | the entries, each: the column's place in [`COLUMNS`] (1), the key (4 + n), the value (4 + n) |
+//! | 32 | SHA-256 of all bytes before it |
+//!
+//! Rules:
+//! 1. Numbers are little endian. `4 + n` is a length, followed by that many bytes.
+//! 2. The entries are those of `columns.rs`, with the database's format among them. So a later release migrates them as
+//!    it migrates any database.
+//! 3. Votes and the snapshot for peers belong to one node, and are left out.
+
+use super::{
+    columns::{Column, FORMAT, encode, meta},
+    open::{lock, open_files, open_to_read},
+};
+use crate::{Error, files};
+use borsh::BorshDeserialize;
+use rocksdb::{IteratorMode, WriteBatch};
+use sha2::{Digest, Sha256};
+use std::{fs::File, iter, path::Path, sync::Arc};
+use taonet_chain::Head;
+use taonet_consensus::{Control, WalEntry};
+
+/// The size limit for a state file. A development network with its whole default history takes less than a tenth of it.
+const MAX_STATE_FILE_BYTES: u64 = 512 << 20;
+
+const MAGIC: &[u8] = b"taonet state\n";
+const VERSION: u32 = 1;
+
+/// The saved columns. Files name them by their places, so a new column goes to the end.
+const COLUMNS: [Column; 8] = [
+    Column::Meta,
+    Column::State,
+    Column::Blocks,
+    Column::Results,
+    Column::Heights,
+    Column::Index,
+    Column::Undo,
+    Column::SetChanges,
+];
+
+/// A database is restored in batches of about this many bytes.
+const BATCH_BYTES: usize = 1 << 20;
+
+/// The chain of one node, in memory.
+pub struct Saved {
+    /// What the caller says about the network.
+    pub description: String,
+    /// The last block.
+    pub head: Head,
+    /// How blocks were made, and the offset of the clock.
+    pub control: Control,
+    entries: Vec<u8>,
+}
+
+impl Saved {
+    /// The height of the database in `dir`, which no process may be writing. `None` if it cannot be read.
+    pub fn height_of(dir: &Path) -> Option<u64> {
+        let database = open_to_read(dir, iter::once(Column::Meta), Arc::new(File::open(dir).ok()?)).ok()?;
+        Some(database.get::<Head>(Column::Meta, meta::HEAD).ok()??.height)
+    }
+
+    /// Reads the database in `dir`, which no process may be writing.
+    ///
+    /// # Errors
+    /// Fails if the database is damaged, has another format, or is too large for a state file.
+    pub fn of_database(dir: &Path) -> Result<Saved, Error> {
+        // Readers need no lock, so any file serves as one.
+        let lock = File::open(dir).map_err(|error| Error::storage(dir, error))?;
+        let database = open_to_read(dir, COLUMNS.into_iter(), Arc::new(lock))?;
+        if database.get(Column::Meta, meta::FORMAT)? != Some(FORMAT) {
+            let remedy = "Resume the network once with `taonet up --name`, which migrates it.";
+            return Err(Error::config(dir, "another version of taonet wrote the database", remedy));
+        }
+        let mut entries = Vec::new();
+        for (place, column) in (0u8..).zip(COLUMNS) {
+            for entry in database.db.iterator_cf(database.column(column)?, IteratorMode::Start) {
+                let (key, value) = entry.map_err(|error| database.failed(&error))?;
+                if column != Column::Meta || *key != *meta::SNAPSHOT {
+                    entries.push(place);
+                    put(&mut entries, &key);
+                    put(&mut entries, &value);
+                }
+                check_size(dir, entries.len())?;
+            }
+        }
+        Saved::new(String::new(), entries).ok_or_else(|| database.corrupt(Column::Meta, "it cannot be read"))
+    }
+
+    fn new(description: String, entries: Vec<u8>) -> Option<Saved> {
+        let head = Head::try_from_slice(meta_value(&entries, meta::HEAD)?).ok()?;
+        let control = meta_value(&entries, meta::CONTROL).map(Control::try_from_slice).transpose().ok()?;
+        Some(Saved { description, head, control: control.unwrap_or_default(), entries })
+    }
+
+    /// Writes the state file in one step, and returns its size.
+    ///
+    /// # Errors
+    /// Fails if the file would be too large, or cannot be written.
+    pub fn write(self, file: &Path) -> Result<usize, Error> {
+        let mut start = [MAGIC, &VERSION.to_le_bytes()].concat();
+        put(&mut start, self.description.as_bytes());
+        let mut bytes = self.entries;
+        bytes.reserve_exact(start.len() + 32);
+        bytes.splice(..0, start);
+        bytes.extend(Sha256::digest(&bytes));
+        check_size(file, bytes.len())?;
+        files::write(file, &bytes).map_err(|error| {
+            let remedy = "Check that its folder exists, may be written, and has free space.";
+            Error::config(file, format!("cannot write the file: {error}"), remedy)
+        })?;
+        Ok(bytes.len())
+    }
+
+    /// Reads a state file.
+    ///
+    /// # Errors
+    /// Fails if the file is too large, is cut off or damaged, or comes from a newer release.
+    pub fn read(file: &Path) -> Result<Saved, Error> {
+        let mut bytes = files::read_bytes(file, MAX_STATE_FILE_BYTES)?;
+        let damaged = || {
+            let remedy = "Copy or save it again. It is binary, so no tool may change its line ends.";
+            Error::config(file, "the state file is cut off or damaged", remedy)
+        };
+        let newer =
+            || Error::config(file, "a newer version of taonet wrote this state file", "Upgrade taonet.");
+        if !bytes.starts_with(MAGIC.trim_ascii_end()) {
+            return Err(Error::config(
+                file,
+                "this is not a state file",
+                "Name a file that `taonet save` wrote.",
+            ));
+        }
+        let (body, sum) = bytes.split_last_chunk::<32>().ok_or_else(damaged)?;
+        if Sha256::digest(body)[..] != sum[..] {
+            return Err(damaged());
+        }
+        let (version, mut rest) =
+            body.strip_prefix(MAGIC).and_then(<[u8]>::split_first_chunk::<4>).ok_or_else(damaged)?;
+        if u32::from_le_bytes(*version) > VERSION {
+            return Err(newer());
+        }
+        let description = take(&mut rest).and_then(|text| String::from_utf8(text.to_vec()).ok());
+        let (description, start, end) =
+            (description.ok_or_else(damaged)?, body.len() - rest.len(), body.len());
+        let format = meta_value(rest, meta::FORMAT).and_then(|format| u32::try_from_slice(format).ok());
+        if format.ok_or_else(damaged)? > FORMAT {
+            return Err(newer());
+        }
+        while !rest.is_empty() {
+            entry(&mut rest).ok_or_else(damaged)?;
+        }
+        bytes.truncate(end);
+        bytes.drain(..start);
+        Saved::new(description, bytes).ok_or_else(damaged)
+    }
+
+    /// Creates the database `dir` of a node that has signed nothing at the next height.
+    ///
+    /// # Errors
+    /// Fails if the database cannot be written.
+    pub fn restore(&self, dir: &Path) -> Result<(), Error> {
+        let database = open_files(dir, true, Arc::new(lock(dir)?))?;
+        let (mut rest, mut batch) = (&self.entries[..], WriteBatch::default());
+        while let Some((column, key, value)) = entry(&mut rest) {
+            batch.put_cf(database.column(column)?, key, value);
+            if batch.size_in_bytes() >= BATCH_BYTES {
+                database.write(std::mem::take(&mut batch))?;
+            }
+        }
+        batch.put_cf(database.column(Column::Meta)?, meta::CONTROL, encode(&self.control));
+        // With an empty log, the node would assume that it has lost its votes.
+        batch.put_cf(database.column(Column::Log)?, 0u64.to_be_bytes(), encode(&WalEntry::Joined));
+        database.write(batch)?;
+        database.fsync_wal()
+    }
+}
+
+fn check_size(path: &Path, bytes: usize) -> Result<(), Error> {
+    if bytes as u64 <= MAX_STATE_FILE_BYTES {
+        return Ok(());
+    }
+    let sentence = format!("the chain and its history take more than {} MiB", MAX_STATE_FILE_BYTES >> 20);
+    Err(Error::config(path, sentence, "Stop the network with `taonet down --keep`, and copy its folder."))
+}
+
+fn put(all: &mut Vec<u8>, bytes: &[u8]) {
+    // Whatever is longer than 4 GiB fails the check of the size.
+    all.extend(u32::try_from(bytes.len()).unwrap_or(u32::MAX).to_le_bytes());
+    all.extend_from_slice(bytes);
+}
+
+fn take<'b>(rest: &mut &'b [u8]) -> Option<&'b [u8]> {
+    let (length, after) = rest.split_first_chunk()?;
+    let (bytes, after) = after.split_at_checked(u32::from_le_bytes(*length).try_into().ok()?)?;
+    *rest = after;
+    Some(bytes)
+}
+
+fn entry<'b>(rest: &mut &'b [u8]) -> Option<(Column, &'b [u8], &'b [u8])> {
+    let (place, after) = rest.split_first()?;
+    *rest = after;
+    Some((*COLUMNS.get(usize::from(*place))?, take(rest)?, take(rest)?))
+}
+
+fn meta_value<'b>(mut entries: &'b [u8], wanted: &[u8]) -> Option<&'b [u8]> {
+    let mut all = iter::from_fn(|| entry(&mut entries));
+    all.find(|(column, key, _)| *column == Column::Meta && *key == wanted).map(|(.., value)| value)
+}

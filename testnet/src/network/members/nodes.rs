@@ -1,0 +1,315 @@
+//! Adds nodes to a running network and removes them, authorities too.
+//!
+//! Rules:
+//! 1. A new node starts with a copy of another node's chain and checkpoints. So it has the same branch and clock, and
+//!    a revert still works.
+//! 2. Its key is the development key of its number, with which blocks can be mined.
+//! 3. In authority mode, governance appoints or dismisses it. In stake mode it stakes as much as the weakest authority
+//!    and becomes a candidate, or it withdraws; the change happens at the end of an era.
+//! 4. A node runs before it becomes an authority, and stops after it has ceased to be one.
+//! 5. If the node with the endpoint for the SDK is removed, another node takes the endpoint over.
+
+use super::{Chain, remove_folder, signing_key, unwritable};
+use crate::network::{
+    links::Faults,
+    neurons,
+    node::{self, NodeState, failure, stuck},
+    plan::nodes as folders,
+    process::{Ports, stop_all},
+    record::{NodeRecord, Record},
+    state::copy_folder,
+};
+use std::{fs, time::Duration};
+use taonet_chain::{AccountId, Authority, Call, DevOptions, Inner};
+use taonet_node::{
+    ApiError,
+    config::DATABASE_NAME,
+    proto::{Authorities, Production, Standing},
+};
+use taonet_subnets::amount::Tao;
+use tokio::time::timeout;
+
+/// The largest number of nodes that `taonet net add` and a state file allow, as many as `taonet up` starts.
+pub(in crate::network) const MAX_NODES: usize = 64;
+
+/// Nodes have the development keys with numbers below this.
+const KEYS: u16 = 128;
+
+/// A marker file in the folder of a node whose address the older neurons do not have.
+const ADDED: &str = "added";
+
+const STAKE: &str = "stake";
+
+impl Record {
+    /// Starts another node, and waits until it follows the chain. By default it is named `n` and its number.
+    ///
+    /// # Errors
+    /// Fails if the name is taken, no node runs, or the new node does not start.
+    pub async fn add_node(&mut self, name: Option<&str>) -> Result<NodeRecord, ApiError> {
+        let _lock = self.lock()?;
+        let chain = Chain::of(self).await?;
+        if self.nodes.len() >= MAX_NODES {
+            let sentence = format!("at most {MAX_NODES} nodes run as processes");
+            return Err(ApiError::invalid(sentence, "Remove a node, or simulate more with `taonet sim`."));
+        }
+        let number = self.free_number(name, &chain.client.authorities().await?)?;
+        let name = name.map_or_else(|| format!("n{number}"), str::to_owned);
+        self.check_new_name(&name)?;
+        let started = self.start_node(&name, &DevOptions::authority_uri(number)).await;
+        if started.is_err() {
+            match self.nodes.iter().position(|node| node.name == name) {
+                Some(index) => self.forget_node(index).map(drop)?,
+                None => remove_folder(&self.dir.join(&name)).map_err(unwritable)?,
+            }
+        }
+        started
+    }
+
+    /// The number in a name such as `n7`, or else the next one whose key no node and no authority has.
+    fn free_number(&self, name: Option<&str>, chain: &Authorities) -> Result<u16, ApiError> {
+        let has_node =
+            |number: &u16| self.nodes.iter().any(|node| node.uri == DevOptions::authority_uri(*number));
+        let is_free = |number: &u16| {
+            let account = signing_key(&DevOptions::authority_uri(*number), false).map(|key| key.account());
+            let is_chosen =
+                |one: &Standing| one.power > 0 && one.account.parse().ok() == account.clone().ok();
+            let is_named = name.is_none() && self.member_names().any(|one| one == format!("n{number}"));
+            !has_node(number) && !is_named && !chain.accounts.iter().any(is_chosen)
+        };
+        let named =
+            name.and_then(|name| name.strip_prefix('n')?.parse::<u16>().ok()).filter(|number| *number < KEYS);
+        let next = (0..KEYS).rev().find(has_node).map_or(0, |last| last + 1);
+        let mut numbers = named.into_iter().chain(next..KEYS).chain(0..next);
+        numbers
+            .find(is_free)
+            .ok_or_else(|| failure("the network", "all development keys for nodes are in use"))
+    }
+
+    async fn start_node(&mut self, name: &str, uri: &str) -> Result<NodeRecord, ApiError> {
+        let (source, saved) = self.copy_chain().await?;
+        let archive = source.settings().map_err(unwritable)?.storage.archive;
+        remove_folder(&self.dir.join(name)).map_err(unwritable)?;
+        let new = folders::write(&self.dir, (name, uri), (None, archive), &mut Ports::default());
+        let new = new.map_err(unwritable)?;
+        saved.restore(&new.dir.join(DATABASE_NAME))?;
+        let checkpoints = source.dir.join("checkpoints");
+        if checkpoints.is_dir() {
+            copy_folder(&checkpoints, &new.dir.join("checkpoints")).map_err(unwritable)?;
+        }
+        fs::write(new.dir.join(ADDED), "").map_err(unwritable)?;
+        self.nodes.push(new);
+        folders::introduce(&self.nodes, &[]).map_err(unwritable)?;
+        let started = node::restart(self, self.nodes.len() - 1).await?;
+        let source = node::connect(&source).await?;
+        let height = source.client.status().await?.height;
+        // The new node hears of transactions and mined blocks only through a connection.
+        let peers =
+            self.nodes.iter().filter(|node| NodeState::of(node.process) == NodeState::Running).count() - 1;
+        let connected = async {
+            while (started.client.status().await?.peers as usize) < peers {
+                tokio::time::sleep(Duration::from_millis(10)).await;
+            }
+            Ok::<_, ApiError>(())
+        };
+        let alone = |_| started.record.failure(format!("not connected to all nodes in {:?}", node::TIMEOUT));
+        timeout(node::TIMEOUT, connected).await.map_err(alone)??;
+        if height > saved.head.height {
+            node::agree(&[source, started.clone()], height, node::TIMEOUT).await?;
+        }
+        Ok(started.record)
+    }
+
+    /// Makes a node an authority, or ends that (rule 3). Returns when the change has happened.
+    ///
+    /// # Errors
+    /// Fails if the chain refuses the change, or makes no blocks.
+    pub async fn set_authority(&mut self, name: &str, wanted: bool) -> Result<(), ApiError> {
+        let _lock = self.lock()?;
+        let node = self.nodes.iter().find(|node| node.name == name);
+        let node =
+            node.ok_or_else(|| ApiError::not_found(format!("no node {name}"), "See `taonet status`."))?;
+        Chain::of(self).await?.set_authority(node, wanted).await
+    }
+
+    pub(super) async fn remove_node(&mut self, index: usize) -> Result<(), ApiError> {
+        let chain = Chain::of(self).await?;
+        chain.set_authority(&self.nodes[index], false).await?;
+        let height = chain.client.status().await?.height;
+        for other in self.nodes.iter().filter(|node| NodeState::of(node.process) == NodeState::Running) {
+            // A node behind a cut link stays behind.
+            let has_block = async { other.connect().await?.wait_for_height(height).await };
+            let _ = timeout(Duration::from_secs(5), has_block).await;
+        }
+        let gone = self.forget_node(index)?;
+        let faults = Faults::read(self).and_then(|faults| faults.write(self).map(|()| faults));
+        faults.map_err(unwritable)?.send(self).await?;
+        if let Some(url) = gone.substrate {
+            self.hand_over_endpoint(url).await?;
+        }
+        if self.nodes.iter().all(|node| node.dir.join(ADDED).exists()) {
+            // Some neurons have the address of no remaining node.
+            for index in 0..self.neurons.len() {
+                if self.neurons[index].is_running() {
+                    neurons::restart(self, index).await?;
+                }
+            }
+            self.nodes
+                .iter()
+                .try_for_each(|node| fs::remove_file(node.dir.join(ADDED)))
+                .map_err(unwritable)?;
+        }
+        Ok(())
+    }
+
+    fn forget_node(&mut self, index: usize) -> Result<NodeRecord, ApiError> {
+        let gone = self.nodes.remove(index);
+        self.write().map_err(unwritable)?;
+        if !stop_all(gone.process.as_slice()).is_empty() {
+            return Err(stuck(&gone.name, &gone.log));
+        }
+        folders::introduce(&self.nodes, &gone.p2p)
+            .and_then(|()| remove_folder(&gone.dir))
+            .map_err(unwritable)?;
+        Ok(gone)
+    }
+
+    /// Rule 5.
+    async fn hand_over_endpoint(&mut self, url: String) -> Result<(), ApiError> {
+        let free = (0..self.nodes.len()).filter(|index| self.nodes[*index].substrate.is_none());
+        let Some(index) =
+            free.min_by_key(|index| NodeState::of(self.nodes[*index].process) != NodeState::Running)
+        else {
+            return Ok(());
+        };
+        let address = url.trim_start_matches("ws://").parse().ok();
+        self.nodes[index].change_settings(|file| file.rpc.substrate = address).map_err(unwritable)?;
+        self.nodes[index].substrate = Some(url);
+        if NodeState::of(self.nodes[index].process) == NodeState::Running {
+            return node::restart(self, index).await.map(drop);
+        }
+        self.write().map_err(unwritable)
+    }
+}
+
+impl Chain {
+    async fn set_authority(&self, node: &NodeRecord, wanted: bool) -> Result<(), ApiError> {
+        let now = self.client.authorities().await?;
+        let own = now.accounts.iter().find(|one| one.account == node.authority).cloned().unwrap_or_default();
+        let others = now.accounts.iter().filter(|one| one.power > 0 && one.account != node.authority).count();
+        if !wanted && others == 0 {
+            let sentence = format!("{} is the last authority", node.name);
+            return Err(ApiError::invalid(sentence, "Add another first: taonet net add --authority"));
+        }
+        let (is_elected, is_appointed) = (
+            [&now.mode, &now.next_mode].contains(&&STAKE.to_owned()),
+            now.mode != STAKE || now.next_mode != STAKE,
+        );
+        if own.candidate_since.is_some() != wanted && (is_elected || !wanted) {
+            if is_elected {
+                self.check_seats(wanted, others).await?;
+            }
+            self.set_candidate(node, wanted, &now, &own).await?;
+        }
+        let appointed = || now.accounts.iter().filter(|one| one.appointed && one.account != node.authority);
+        if own.appointed != wanted && (is_appointed || !wanted && appointed().next().is_some()) {
+            // In stake mode, the power of an authority is its stake, not what it was appointed with.
+            let power = |one: &Standing| if now.mode == STAKE { 1 } else { one.power.max(1) };
+            let mut list: Vec<(&str, u64)> =
+                appointed().map(|one| (one.account.as_str(), power(one))).collect();
+            let least = list.iter().map(|(_, power)| *power).min().unwrap_or(1);
+            list.extend(wanted.then_some((node.authority.as_str(), least)));
+            let list = list.into_iter().map(|(account, power)| Ok(Authority { id: parse(account)?, power }));
+            self.govern(Call::SetAuthorities { authorities: list.collect::<Result<_, ApiError>>()? }).await?;
+        }
+        self.wait_for_seat(node, wanted).await
+    }
+
+    /// Checks that an election can have one authority more than `others`, or only those.
+    async fn check_seats(&self, wanted: bool, others: usize) -> Result<(), ApiError> {
+        let name = if wanted { "max_authorities" } else { "min_authorities" };
+        let limit = self.parameter(name).await?;
+        let seats = others as u64 + u64::from(wanted);
+        if if wanted { seats <= limit } else { seats >= limit } {
+            return Ok(());
+        }
+        let sentence = format!("the network would have {seats} authorities, but {name} is {limit}");
+        Err(ApiError::invalid(sentence, &format!("Change it first: taonet hparams set {name} {seats}")))
+    }
+
+    async fn parameter(&self, name: &str) -> Result<u64, ApiError> {
+        let found = self.client.parameters(None).await?.parameters.into_iter().find(|one| one.name == name);
+        found
+            .and_then(|one| one.value.parse().ok())
+            .ok_or_else(|| failure("the network", format!("no {name}")))
+    }
+
+    async fn set_candidate(
+        &self,
+        node: &NodeRecord,
+        wanted: bool,
+        now: &Authorities,
+        own: &Standing,
+    ) -> Result<(), ApiError> {
+        let key = signing_key(&node.uri, false)?;
+        let (hotkey, mut calls, mut amount) = (key.account(), Vec::new(), Tao::ZERO);
+        if wanted {
+            let weakest =
+                now.accounts.iter().filter(|one| one.power > 0).map(|one| one.stake).min().unwrap_or(0);
+            let needed = weakest.max(self.parameter("authority_min_stake").await?);
+            // One more TAO covers fees, and the least amount that can be staked.
+            amount = Tao::new(needed.saturating_sub(own.stake)).saturating_add(super::FEES);
+            calls.extend([Call::TryAssociateHotkey { hotkey }, Call::AddStake { hotkey, netuid: 0, amount }]);
+        }
+        calls.push(if wanted { Call::JoinAuthorities { hotkey } } else { Call::LeaveAuthorities { hotkey } });
+        self.fund(&[(hotkey, amount)]).await?;
+        self.send(key, calls).await
+    }
+
+    /// Makes a call of governance. On a development network, Alice can do that in the name of any account.
+    async fn govern(&self, call: Call) -> Result<(), ApiError> {
+        let (governance, alice) = (self.client.governance().await?, self.alice()?);
+        let account = parse(&governance.account)?;
+        let call = match Inner::new(call.clone()) {
+            _ if account == alice.account() => call,
+            Some(call) if self.is_dev && !governance.holders_govern => Call::DevImpersonate { account, call },
+            _ => {
+                let remedy = "Let governance send `taonet tx set-authorities`. A node without a seat needs no consent.";
+                return Err(ApiError::invalid("Alice does not govern this network any more", remedy));
+            }
+        };
+        self.send(alice, vec![call]).await
+    }
+
+    /// Waits until a node is an authority, or is none. A candidate that joins late is elected after the next era.
+    async fn wait_for_seat(&self, node: &NodeRecord, wanted: bool) -> Result<(), ApiError> {
+        for eras in 0.. {
+            let now = self.client.authorities().await?;
+            if now.accounts.iter().any(|one| one.account == node.authority && one.power > 0) == wanted {
+                break;
+            }
+            if eras == 2 {
+                let remedy = "`taonet authorities list` shows the candidates, and who is jailed.".into();
+                return Err(ApiError {
+                    remedy,
+                    ..failure(&node.name, "two elections have not changed its seat")
+                });
+            }
+            let last = now.last_block.max(now.height + 1);
+            if self.production().await? == Production::Interval {
+                let limit =
+                    node::TIMEOUT + Duration::from_millis(2 * (last - now.height) * self.record.slot_ms);
+                let Ok(block) = timeout(limit, self.client.wait_for_height(last)).await else {
+                    return Err(self.no_block(limit).await);
+                };
+                block?;
+            } else {
+                self.mine(last - now.height).await?;
+            }
+        }
+        Ok(())
+    }
+}
+
+fn parse(account: &str) -> Result<AccountId, ApiError> {
+    account.parse().map_err(|error| failure(account, error))
+}

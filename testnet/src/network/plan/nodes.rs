@@ -1,0 +1,99 @@
+//! The folders and addresses of nodes that come after the plan: added, restored or resumed ones.
+
+use super::{Options, PlannedNode, key};
+use crate::network::{process::Ports, record::NodeRecord};
+use std::{
+    io,
+    net::{Ipv4Addr, SocketAddr},
+    path::Path,
+};
+use taonet_node::{
+    config::{FILE_NAME, NEVER_SIGNED, NodeFile},
+    files,
+};
+
+/// Writes the folder of a node that has no peers yet, and whose database the caller restores. With `sdk_port`, the node
+/// gets an endpoint for the SDK.
+pub(in crate::network) fn write(
+    network: &Path,
+    (name, uri): (&str, &str),
+    (sdk_port, archive): (Option<u16>, bool),
+    ports: &mut Ports,
+) -> io::Result<NodeRecord> {
+    let mut reserve = |port| ports.reserve(port).map(|port| SocketAddr::from((Ipv4Addr::LOCALHOST, port)));
+    let (p2p, rpc) = (reserve(0)?, reserve(0)?);
+    let substrate = sdk_port.map(reserve).transpose()?;
+    let planned =
+        PlannedNode { name: name.to_owned(), uri: uri.to_owned(), key: key(uri)?, p2p, rpc, substrate };
+    let node = planned.write(network, &Options { archive, ..Options::default() }, &[])?;
+    std::fs::remove_file(node.dir.join(NEVER_SIGNED)).map(|()| node)
+}
+
+impl NodeRecord {
+    pub(in crate::network) fn settings(&self) -> io::Result<NodeFile> {
+        NodeFile::load(&self.dir.join(FILE_NAME)).map_err(io::Error::other)
+    }
+
+    /// Changes the node's settings for its next start. The file is written only if they differ.
+    pub(in crate::network) fn change_settings(&self, change: impl FnOnce(&mut NodeFile)) -> io::Result<()> {
+        let old = self.settings()?;
+        let mut new = old.clone();
+        change(&mut new);
+        if new == old { Ok(()) } else { files::replace(&self.dir.join(FILE_NAME), new.to_toml().as_bytes()) }
+    }
+}
+
+/// Lets every node dial all others from its next start on, and none of the addresses in `gone`.
+pub(in crate::network) fn introduce(nodes: &[NodeRecord], gone: &[String]) -> io::Result<()> {
+    nodes.iter().try_for_each(|node| {
+        node.change_settings(|file| {
+            file.p2p.peers.retain(|peer| !gone.contains(peer));
+            let others = nodes.iter().filter(|other| other.name != node.name).flat_map(|other| &other.p2p);
+            let new: Vec<String> = others.filter(|peer| !file.p2p.peers.contains(peer)).cloned().collect();
+            file.p2p.peers.extend(new);
+        })
+    })
+}
+
+/// Gives stopped nodes new ports where other programs have taken theirs. `sdk_port` is the one that the user prefers.
+pub(in crate::network) fn move_to_free_ports(
+    nodes: &mut [NodeRecord],
+    sdk_port: Option<u16>,
+    ports: &mut Ports,
+) -> io::Result<()> {
+    let (mut gone, mut endpoints) = (Vec::new(), 0);
+    for node in nodes.iter_mut() {
+        let mut file = node.settings()?;
+        let mut free = |old: SocketAddr, wanted: u16| match old.ip() == Ipv4Addr::LOCALHOST {
+            true => ports.reserve(wanted).map(|port| SocketAddr::new(old.ip(), port)),
+            false => Ok(old),
+        };
+        let rpc = free(file.rpc.address, file.rpc.address.port())?;
+        if rpc != file.rpc.address {
+            (file.rpc.address, node.rpc, node.metrics) =
+                (rpc, format!("http://{rpc}"), format!("http://{rpc}/metrics"));
+        }
+        if let Some(old) = file.rpc.substrate {
+            let wanted = sdk_port.map(|port| if port == 0 { 0 } else { port.saturating_add(endpoints) });
+            let new = free(old, wanted.unwrap_or(old.port()))?;
+            (file.rpc.substrate, node.substrate) = (Some(new), Some(format!("ws://{new}")));
+            endpoints += 1;
+        }
+        for listen in &mut file.p2p.listen {
+            let Some(port) = listen.strip_prefix("/ip4/127.0.0.1/tcp/").and_then(|port| port.parse().ok())
+            else {
+                continue;
+            };
+            let new = format!("/ip4/127.0.0.1/tcp/{}", ports.reserve(port)?);
+            let old = std::mem::replace(listen, new.clone());
+            for address in node.p2p.iter_mut().filter(|_| new != old) {
+                gone.push(std::mem::replace(
+                    address,
+                    address.replace(&format!("{old}/"), &format!("{new}/")),
+                ));
+            }
+        }
+        node.change_settings(|old| *old = file)?;
+    }
+    if gone.is_empty() { Ok(()) } else { introduce(nodes, &gone) }
+}
