@@ -273,7 +273,7 @@ async fn events(session: &Session, wanted: Events) -> Result<(), ApiError> {
             let at = EventAt { height, event };
             session.output.line(&at, || screens::event(&format!("{height:>8} "), &at.event));
         }
-        if height == last {
+        if height == last || super::stdout::has_failed() {
             break;
         }
     }

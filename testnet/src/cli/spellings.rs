@@ -194,7 +194,5 @@ fn remark_on_actions(file: &str, value: &toml::Value) {
 
 /// Says on stderr how a value was read, unless the command has `--quiet`.
 pub(super) fn remark(text: String) {
-    if !super::names::is_quiet() {
-        super::ui::remark(&text);
-    }
+    super::ui::remark(&text);
 }

@@ -140,10 +140,11 @@ pub(super) async fn reader_gone() {
     std::future::pending::<()>().await;
 }
 
-/// Prints a remark on the user's input to stderr, even with `--json`. A command makes each remark only once.
+/// Prints a remark on the user's input to stderr, even with `--json`, but not with `--quiet`. A command makes each
+/// remark only once.
 pub(super) fn remark(text: &str) {
     static MADE: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
-    if MADE.lock().is_ok_and(|mut made| made.insert(text.to_owned())) {
+    if !names::is_quiet() && MADE.lock().is_ok_and(|mut made| made.insert(text.to_owned())) {
         let _ = write!(io::stderr(), "{}", wrap("note: ", 6, text));
     }
 }

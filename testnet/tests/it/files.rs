@@ -128,7 +128,7 @@ fn a_count_above_its_limit_is_refused() {
         ("dev mine 1000000000000", "100000000"),
         ("dev warp --epochs 1000000000000", "1000000"),
         ("load --flood 1000000000000", "the limit is 4000000"),
-        ("load --seconds 1000000000000000000", "604800"),
+        ("load --seconds 1000000000", "604800"),
         ("load --tps inf", "from 0 to"),
     ];
     table.into_iter().for_each(|(words, says)| refused(&home, words, &[says]));
@@ -182,14 +182,16 @@ fn a_name_with_another_meaning_is_refused_for_processes_and_remarked_on_otherwis
 #[test]
 fn usual_slips_get_a_hint() {
     let home = Home::new();
+    // This command reads a file as `up --setup` does, but starts nothing if the file is accepted.
+    let setup = "export kubernetes --setup";
     let table = [
-        ("up --setup", "[subnet]\nname = \"mine\"\n", "write [[subnet]], with double brackets"),
-        ("up --setup", "[[network]]\nauthorities = 1\n", "write [network], with single brackets"),
-        ("up --setup", "[network]\nnodes = 1\n", "the number of nodes is `authorities`"),
-        ("up --setup", "slot_ms = 100\n", "`slot_ms` belongs under [network]"),
-        ("up --setup", "[[subnet]]\nname = “mine”\n", "typographic quotes"),
-        ("up --setup", "id = \"f\"\nsudo = \"a\"\n[[accounts]]\n", "pass it to `taonet up --fork`"),
-        ("up --setup", "seed\u{a0}= 1\n", "a no-break space"),
+        (setup, "[subnet]\nname = \"mine\"\n", "write [[subnet]], with double brackets"),
+        (setup, "[[network]]\nauthorities = 1\n", "write [network], with single brackets"),
+        (setup, "[network]\nnodes = 1\n", "the number of nodes is `authorities`"),
+        (setup, "link = { latency_ms = 5 }\n", "`link` belongs under [network]"),
+        (setup, "[[subnet]]\nname = “mine”\n", "typographic quotes"),
+        (setup, "id = \"f\"\nsudo = \"a\"\n[[accounts]]\n", "pass it to `taonet up --fork`"),
+        (setup, "seed\u{a0}= 1\n", "a no-break space"),
         ("up --fork", "id\u{a0}= 1\n", "a no-break space"),
         ("up --fork", NETWORK, "pass it to --setup"),
         ("scenario check", NETWORK, "pass a network file to `taonet up --setup`"),
@@ -224,7 +226,7 @@ fn a_validator_gets_the_questions_of_the_file_that_a_network_file_names() {
 #[cfg(target_os = "linux")]
 fn a_result_that_cannot_be_written_is_an_error() {
     let home = Home::new();
-    for words in ["scenario list", "scenario list --json", "--help", "--version", "help up", "wallet list"] {
+    for words in ["wallet list", "wallet list --json", "--help", "--version", "help up", "completions bash"] {
         let full = File::options().write(true).open("/dev/full").expect("a device");
         let output = command(&home, words).stdout(full).output().expect("taonet runs");
         assert_eq!(output.status.code(), Some(1), "{words}");
