@@ -249,10 +249,11 @@ pub(in crate::cli) fn parameters(answer: &proto::Parameters) -> String {
         }
         _ => one.who.clone(),
     };
+    let steps = Param::by_name(&one.name).map_or(one.unit.as_str(), |param| param.unit.text());
     let (label, unit) = match (is_raw(one), one.value.contains('.')) {
         (true, _) => ("unit", one.unit.clone()),
-        (false, false) => ("on the chain", format!("{}, in {}", one.value, one.unit)),
-        (false, true) => ("on the chain", format!("a number with {}", one.unit)),
+        (false, false) => ("on the chain", format!("{}, in {steps}", one.value)),
+        (false, true) => ("on the chain", format!("a number with {steps}")),
     };
     Fields::default()
         .add("parameter", format_args!("{} (number {}, {})", one.name, one.number, one.r#type))
