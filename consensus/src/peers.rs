@@ -33,7 +33,7 @@ use taonet_chain::AuthoritySet;
 /// authorities and configured peers together.
 pub(crate) const MAX_PEERS: usize = 512;
 
-/// How many authorities get the status at each heartbeat.
+/// How many authorities get the status at each heartbeat. If there are more, one is enough while blocks are decided.
 const STATUSES_PER_HEARTBEAT: usize = 3;
 
 /// How long a response may take: ten times the transfer time of a full response on a slow link.
@@ -147,13 +147,20 @@ impl Peers {
 
     /// The peers that get the status at this heartbeat: the next few authorities, and all strangers. The turns begin
     /// after `me`, so that nodes that start together do not all address the same peers.
-    pub(crate) fn status_receivers(&mut self, me: NodeId, authorities: &AuthoritySet) -> Vec<NodeId> {
+    pub(crate) fn status_receivers(
+        &mut self,
+        me: NodeId,
+        authorities: &AuthoritySet,
+        is_moving: bool,
+    ) -> Vec<NodeId> {
         let (mut turn, mut receivers): (Vec<_>, Vec<_>) =
             self.ids().partition(|id| authorities.power(id) > 0);
         let last = self.last_told.unwrap_or(me);
         let next = turn.partition_point(|id| *id <= last);
         turn.rotate_left(next);
-        turn.truncate(STATUSES_PER_HEARTBEAT);
+        if turn.len() > STATUSES_PER_HEARTBEAT {
+            turn.truncate(if is_moving { 1 } else { STATUSES_PER_HEARTBEAT });
+        }
         self.last_told = turn.last().copied();
         receivers.append(&mut turn);
         receivers.sort_unstable();
@@ -387,8 +394,9 @@ mod tests {
         let (mut all, authorities) = (peers(&[1; 8]), AuthoritySet::equal((0..7).map(node)));
         all.remove(&node(4));
         for expected in [[0, 5, 6, 7], [1, 2, 3, 7], [0, 5, 6, 7]] {
-            assert_eq!(all.status_receivers(node(4), &authorities), expected.map(node));
+            assert_eq!(all.status_receivers(node(4), &authorities, false), expected.map(node));
         }
+        assert_eq!(all.status_receivers(node(4), &authorities, true), [1, 7].map(node));
     }
 
     #[test]

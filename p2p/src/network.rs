@@ -17,7 +17,7 @@ use crate::{
     swarm_loop::{Behaviour, Command, SwarmLoop},
     transport::{self, Throttle},
 };
-use libp2p::{Swarm, swarm};
+use libp2p::{Swarm, core::upgrade::Version, swarm};
 use prometheus_client::registry::Registry;
 use std::{collections::HashMap, io, sync::Arc, thread};
 use taonet_chain::Keypair;
@@ -112,7 +112,10 @@ async fn start(
     let names = Names::of(&config.network)?;
     let links = FaultControl::new(config.link_faults)?;
     let behaviour = Behaviour::new(&key, &names, &config.limits)?;
-    let swarm_config = swarm::Config::with_tokio_executor().with_idle_connection_timeout(IDLE_TIME);
+    // Each direct message opens a stream. `V1Lazy` sends the message without waiting until the protocol is confirmed.
+    let swarm_config = swarm::Config::with_tokio_executor()
+        .with_idle_connection_timeout(IDLE_TIME)
+        .with_substream_upgrade_protocol_override(Version::V1Lazy);
     let throttle = Throttle::new(&config.limits);
     let transport = transport::build(&key, &links, Arc::clone(&throttle), config.limits.unread_time)?;
     let (commands, receiver) = mpsc::channel(COMMAND_QUEUE);

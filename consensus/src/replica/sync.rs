@@ -31,12 +31,14 @@ pub(super) struct ReceivedBlocks {
 impl<S: Store> Replica<S> {
     /// Sends our status to the peers whose turn it is, and requests blocks if we are behind.
     pub(super) fn heartbeat(&mut self) {
-        for peer in self.peers.status_receivers(self.me, &self.chain.head.authorities) {
+        let heartbeat = timing::heartbeat(&self.config.timing);
+        // A node that mines needs the heights of its followers, however fast they move.
+        let is_moving = self.now < self.current.entered.saturating_add(heartbeat) && !self.is_held();
+        for peer in self.peers.status_receivers(self.me, &self.chain.head.authorities, is_moving) {
             self.send_status(peer);
         }
         self.request_blocks();
-        let at = self.now.saturating_add(timing::heartbeat(&self.config.timing));
-        self.wake_at(at, Timer::Heartbeat);
+        self.wake_at(self.now.saturating_add(heartbeat), Timer::Heartbeat);
     }
 
     pub(super) fn send_statuses(&mut self) {
