@@ -662,6 +662,8 @@ fn commit_until_killed(dir: &Path) -> ! {
 #[test]
 fn a_torn_end_of_the_log_loses_its_end_and_nothing_else() {
     let mut fixture = Fixture::new();
+    // Block 0 is synced, so it cannot be torn. Opening the database again moves it out of the log.
+    drop(fixture.open());
     let mut store = fixture.open();
     for _ in 0..6 {
         fixture.commit(&mut store, &[WalEntry::Start]);
