@@ -196,42 +196,43 @@ impl Endpoint {
 
     /// Answers from a snapshot of the database.
     async fn read(self: &Arc<Self>, method: &str, params: &Value) -> Answer {
-        let is_slow = SLOW.contains(&method) || self.has_many_events(method, &params[0]).await?;
-        let (endpoint, method, params) = (Arc::clone(self), method.to_owned(), params.clone());
+        let request = Arc::new((Arc::clone(self), method.to_owned(), params.clone()));
         let client = CLIENT.try_with(|address| *address).ok().flatten();
-        let read = move |view: &View<'_>| {
-            Ok(endpoint.chain(view).and_then(|chain| endpoint.of_chain(&chain, &method, &params, client)))
+        // Returns `None` if the read may not be slow, but would be.
+        let read = move |view: &View<'_>, may_be_slow: bool| -> Answer<Option<Value>> {
+            let (endpoint, method, params) = &*request;
+            if !may_be_slow && endpoint.has_many_events(view, method, &params[0])? {
+                return Ok(None);
+            }
+            endpoint.of_chain(&endpoint.chain(view)?, method, params, client).map(Some)
         };
-        if !is_slow {
-            return self.reader.read(read).await?;
+        if !SLOW.contains(&method) {
+            let read = read.clone();
+            if let Some(answer) = self.reader.read(move |view| Ok(read(view, false))).await?? {
+                return Ok(answer);
+            }
         }
         let busy = |_| RpcError::new(-32005, "too many contract calls are waiting; try again later");
         let _waiting = self.slow.try_acquire().map_err(busy)?;
-        self.reader.read_slow(read).await?
+        Ok(self.reader.read_slow(move |view| Ok(read(view, true))).await??.unwrap_or_default())
     }
 
     /// Whether a request names a block or a receipt whose logs take long to hash and to convert to JSON.
-    async fn has_many_events(self: &Arc<Self>, method: &str, first: &Value) -> Answer<bool> {
-        let (block, transaction) = match method {
-            "eth_getBlockByHash" | "eth_getBlockByNumber" => (Block::any(first).ok(), None),
-            "eth_getTransactionReceipt" => (None, Some(hash(first)?)),
-            _ => return Ok(false),
-        };
-        let endpoint = Arc::clone(self);
-        let count = move |view: &View<'_>| -> Answer<usize> {
-            if let Some(at) = transaction.map(|hash| view.location_of(&hash)).transpose()?.flatten() {
-                let receipts = view.results(at.height)?.unwrap_or_default().receipts;
-                return Ok(receipts
-                    .get(at.position as usize)
-                    .map_or(0, |receipt| receipt.event_count as usize));
+    fn has_many_events(&self, view: &View<'_>, method: &str, first: &Value) -> Answer<bool> {
+        let count = match method {
+            "eth_getBlockByHash" | "eth_getBlockByNumber" => {
+                let Ok(block) = Block::any(first) else { return Ok(false) };
+                let Some(height) = self.chain(view)?.find(block)? else { return Ok(false) };
+                view.results(height)?.unwrap_or_default().events.iter().filter_map(blocks::as_log).count()
             }
-            let Some(height) = block.map(|block| endpoint.chain(view)?.find(block)).transpose()?.flatten()
-            else {
-                return Ok(0);
-            };
-            Ok(view.results(height)?.unwrap_or_default().events.iter().filter_map(blocks::as_log).count())
+            "eth_getTransactionReceipt" => {
+                let Some(at) = view.location_of(&hash(first)?)? else { return Ok(false) };
+                let receipts = view.results(at.height)?.unwrap_or_default().receipts;
+                receipts.get(at.position as usize).map_or(0, |receipt| receipt.event_count as usize)
+            }
+            _ => 0,
         };
-        Ok(self.reader.read(move |view| Ok(count(view))).await?? >= MANY_EVENTS)
+        Ok(count >= MANY_EVENTS)
     }
 
     fn chain<'a>(&'a self, view: &'a View<'a>) -> Answer<Chain<'a>> {

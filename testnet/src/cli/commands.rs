@@ -113,6 +113,12 @@ impl ChainCommand {
         self.names.iter().filter_map(|name| name.split('|').next())
     }
 
+    /// Whether one of `words` is a name or an alias of this command, without its group.
+    pub(super) fn is_named_in(&self, words: &[String]) -> bool {
+        let last = self.names.iter().filter_map(|name| name.rsplit(' ').next());
+        last.flat_map(|names| names.split('|')).any(|name| words.iter().any(|word| word == name))
+    }
+
     /// Builds the call that `signer` will sign. Fails if this command is not a transaction.
     pub(super) async fn plan(
         &self,

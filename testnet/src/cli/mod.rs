@@ -163,6 +163,9 @@ pub fn run() -> ExitCode {
     let commands = chain_commands();
     let words = old_forms::arguments();
     let parse = || {
+        if let Ok(matches) = short_grammar(&words).try_get_matches_from(&words) {
+            return matches;
+        }
         let mut line = grammar(&commands, &words);
         line.try_get_matches_from_mut(&words).unwrap_or_else(|error| {
             let Some(tip) = help::tip(&line, &commands, &error) else { stdout::exit_with(&error) };
@@ -193,6 +196,15 @@ pub fn run() -> ExitCode {
 /// All commands and options. `words` are the arguments of this process.
 fn grammar(commands: &[commands::ChainCommand], words: &[OsString]) -> clap::Command {
     help::add_to(old_forms::add_to(commands::add_to(Taonet::command(), commands)), commands, words)
+}
+
+/// The grammar without the chain's commands that `words` do not name. It accepts the same `words`, but only [`grammar`]
+/// can print help and errors. Building that takes longer than most commands run.
+fn short_grammar(words: &[OsString]) -> clap::Command {
+    let words = Vec::from_iter(words.iter().map(|word| word.to_string_lossy().replace('_', "-")));
+    let mut commands = chain_commands();
+    commands.retain(|command| command.is_named_in(&words));
+    old_forms::add_to(commands::add_to(Taonet::command(), &commands))
 }
 
 fn run_network_command(matches: &ArgMatches, global: &Global) -> Outcome {

@@ -51,6 +51,7 @@ pub mod backend;
 mod ended;
 pub mod epochs;
 pub(crate) mod failure;
+mod first_blocks;
 pub mod hosts;
 mod kept;
 pub mod kubernetes;
@@ -91,10 +92,6 @@ use time::TimeControl;
 /// The maximum number of attempts to start a network. The start is tried again only if another program has taken one of
 /// the planned ports.
 const PLANS: usize = 3;
-
-/// A new network mines its second block instead of waiting for the slot, which sets its clock ahead. If a slot has more
-/// milliseconds than this, the network counts as started at its first block instead.
-const FAST_SLOT_MS: u64 = 1_000;
 
 /// A running network. Dropping this value stops the network and removes its folder.
 pub struct Running {
@@ -145,7 +142,7 @@ impl Running {
             let attempt = wallet::Attempt::begin();
             let mut network = Running::start_nodes(home, (options, runtime, name), screen).await?;
             nodes_agree(screen);
-            network.start_neurons()?;
+            network.start_neurons_at_once(options).await?;
             for node in &network.nodes {
                 // While hundreds of programs start, this thread answers no ping, and a connection may close. One
                 // request fails because of that, and the next one connects again.
@@ -222,9 +219,7 @@ impl Running {
         let mut first = genesis + 1;
         screen.status(&format!(" waiting for block {first} on every node"));
         self.agreement = node::agree(&self.nodes, first, time_limit).await?;
-        let is_dev = self.nodes[0].client.status().await.map_err(node::request_failure)?.dev;
-        // The tests of the SDK wait for block 1 of a localnet.
-        if is_dev && self.record.slot_ms <= FAST_SLOT_MS && !options.is_localnet() {
+        if self.skips_slots(options).await? {
             first = genesis + node::HEIGHT;
             TimeControl::of(&self.record).await?.skip_to(first).await.map_err(node::request_failure)?;
             self.agreement = node::agree(&self.nodes, first, time_limit).await?;
