@@ -11,6 +11,8 @@ Only Python's standard library is needed.
 import hashlib
 import threading
 import time
+from functools import lru_cache
+from itertools import accumulate
 
 MAX_AGE_NS, MAX_AHEAD_NS = 10 * 10**9, 2 * 10**9
 
@@ -133,11 +135,18 @@ def hashed(data):
     return int.from_bytes(hashlib.sha512(data).digest(), "little") % ORDER
 
 
+@lru_cache(maxsize=64)
+def powers(one):
+    """The point times 1, 2, 4, and so on. The same few keys sign most requests."""
+    return list(accumulate(range(252), lambda power, _: add(power, power), initial=one))
+
+
 def multiply(s, h=0, other=ZERO):
     """The encoded point s * BASE + h * other."""
-    table, r = (ZERO, BASE, other, add(BASE, other)), ZERO
-    for bit in reversed(range(253)):
-        r = add(add(r, r), table[(s >> bit & 1) + 2 * (h >> bit & 1)])
+    r = ZERO
+    for factor, one in ((s, BASE), (h, other)):
+        for bit, power in enumerate(powers(one) if factor else ()):
+            r = add(r, power) if factor >> bit & 1 else r
     inverse = pow(r[2], -1, P)
     x, y = r[0] * inverse % P, r[1] * inverse % P
     return (y + (x % 2 << 255)).to_bytes(32, "little")

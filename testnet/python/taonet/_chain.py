@@ -82,9 +82,10 @@ class Chain(GovernanceQueries):
             raise TaonetError("NoNetwork", "no network has started this program", "taonet up --setup subnet.toml")
         #: The subnet.
         self.netuid = int(os.environ["TAONET_NETUID"])
-        #: This neuron's address. `chain.hotkey in metagraph` is false while the neuron has no UID.
-        self.hotkey: str = self._query("query", "account")["account"]
         self._pipes: dict[int, list[Pipe]] = {}
+        key = os.environ.get("TAONET_KEY") or os.environ.get("TAONET_KEY_FILE") or "//Alice"
+        #: This neuron's address. `chain.hotkey in metagraph` is false while the neuron has no UID.
+        self.hotkey: str = self._ask("signer", key=key)
         self._last: Metagraph | None = None
         # For each hotkey: how often it was scored, and how often above 0.
         self._rounds: dict[str | None, tuple[int, int]] = {}

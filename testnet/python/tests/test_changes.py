@@ -109,6 +109,17 @@ def test_another_crash_fails_with_its_traceback_and_the_test_can_continue(net, f
         net.may_crash("fragil")
 
 
+def test_a_validator_works_again_after_it_has_lost_its_permit(net):
+    net.add_validator("second", tao=100)
+    net.epochs(2)
+    net.set_param("max_allowed_validators", 1)
+    net.epochs(2)
+    assert not net["second"].validator_permit
+    net.set_param("max_allowed_validators", 2)
+    net.epochs(2)
+    assert net["second"].dividends > 0 and net.crashed() == []
+
+
 def test_values_have_the_forms_of_flags_and_files(net):
     address = net["smart"].coldkey
     for tao in ("1_000", "100 TAO", "500 rao", 0.1 + 0.2, Decimal("0.7"), Fraction(1, 4)):

@@ -23,7 +23,7 @@ def test_waiting_miners_start_no_process_and_keep_their_connections(taonet, subn
     net.epochs(2)
     incentives = {neuron.name: neuron.incentive for neuron in net.metagraph() if neuron.axon}
     assert incentives == pytest.approx({f"m-{number}": 1 / 8 for number in range(1, 9)}, abs=0.001)
-    assert sorted(Path("started").read_text().split()) == ["account"] * 8 + ["pipe"] * 8
+    assert Path("started").read_text().split() == ["pipe"] * 8
 
 
 def test_a_miner_survives_the_loss_of_its_uid(taonet, subnet):

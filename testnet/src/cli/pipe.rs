@@ -54,6 +54,8 @@ enum Request {
     Unit { name: String },
     /// Reads a duration.
     Millis { text: String },
+    /// The address of a key that can sign.
+    Signer { key: String },
     /// Gives a key a name.
     Name { name: String, uri: String },
     /// Starts a simulated network.
@@ -117,6 +119,7 @@ impl Pipe<'_> {
             (Request::Millis { text }, _) => values::millis(&text, None).map(Value::from).map_err(|error| {
                 ApiError::invalid(format!("invalid timeout: {error}"), "Or use a number of seconds.")
             }),
+            (Request::Signer { key }, _) => Ok(json!(names::signing_key(&key)?.account())),
             (Request::Name { name, uri }, sim) => {
                 let account = names::learn(&name, &uri)?;
                 if sim.is_none() {
