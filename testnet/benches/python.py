@@ -19,8 +19,8 @@ from taonet import Miner, Sim, Taonet
 IDLE_SECONDS = 20
 
 
-def row(what: str, aim: str, figure: str) -> None:
-    print(f"| {what} | {aim} | {figure} |", flush=True)
+def row(what: str, figure: str) -> None:
+    print(f"| {what} | | {figure} |", flush=True)
 
 
 def judge(miners: list[Miner]) -> dict[int, float]:
@@ -40,7 +40,7 @@ def pipe() -> None:
         started = time.perf_counter()
         heights = [sim.height for _ in range(5_000)]
         seconds = (time.perf_counter() - started) / len(heights)
-    row("a request from Python to the Sim's process, and back", "", f"{seconds * 1e6:.0f} µs")
+    row("a request from Python to the Sim's process, and back", f"{seconds * 1e6:.0f} µs")
 
 
 def simulation(validators: int, tempo: int) -> None:
@@ -52,7 +52,7 @@ def simulation(validators: int, tempo: int) -> None:
         assert all(neuron.incentive or neuron.dividends for neuron in sim.metagraph())
     what = f"Python Sim: 100 epochs of 256 neurons, {validators} of them validators, tempo {tempo}"
     figure = f"{seconds:.2f} s, {own:.2f} s of it in Python; start {ready - started:.2f} s"
-    row(what, f"{seconds / 2:.2f} of 2 s", figure)
+    row(what, figure)
 
 
 def processor_seconds(folder: Path, count: int) -> float:
@@ -82,17 +82,15 @@ def programs(count: int) -> None:
             net.epochs(2)
             seconds = time.perf_counter() - started
             paid = sum(neuron.incentive > 0 for neuron in net.metagraph())
-            aim = f"{seconds / 30:.2f} of 30 s" if count == 64 else ""
             figure = f"{seconds:.1f} s, {ready:.1f} s of it in `up`; {paid} are paid"
-            row(f"{count} Python miners: start and two epochs", aim, figure)
+            row(f"{count} Python miners: start and two epochs", figure)
 
             # The miners still read the last block.
             time.sleep(count / 50)
             before = processor_seconds(folder, count)
             time.sleep(IDLE_SECONDS)
             percent = (processor_seconds(folder, count) - before) / IDLE_SECONDS * 100
-            aim = f"{percent / 5:.2f} of 5 %" if count == 64 else ""
-            row(f"{count} Python miners while no block is made", aim, f"{percent:.1f} % of a core")
+            row(f"{count} Python miners while no block is made", f"{percent:.1f} % of a core")
 
 
 if __name__ == "__main__":
