@@ -461,7 +461,11 @@ impl Access {
             let remedy = "Pass a PEM file with --ca or in TAONET_CA: -----BEGIN CERTIFICATE----- ...";
             ApiError::invalid(sentence, remedy)
         };
-        let text = files::read_text(file, files::MAX_FILE_BYTES)?.into_bytes();
+        let text = files::read_text(file, files::MAX_FILE_BYTES).map_err(|error| match error {
+            Error::Config { sentence, .. } => unreadable(&sentence),
+            other => other.into(),
+        });
+        let text = text?.into_bytes();
         let found: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&text).collect();
         if found.map_err(|error| unreadable(&error))?.is_empty() {
             return Err(unreadable(&"the file contains no certificate"));

@@ -104,8 +104,8 @@ impl Init {
     fn name(&self) -> Result<Name, ApiError> {
         let folder = std::path::absolute(&self.folder).unwrap_or_default();
         let name = folder.file_name().unwrap_or(self.folder.as_os_str()).to_string_lossy();
-        // Folders are also called `my_subnet` or `My Subnet`.
-        Name::new(&name.to_lowercase().replace(['_', ' '], "-"))
+        // Folders are also called `my_subnet` or `my subnet`.
+        Name::new(&name.replace(['_', ' '], "-"))
     }
 
     fn origin(&self) -> Result<Dependency, ApiError> {
