@@ -73,6 +73,12 @@ impl Backoff {
         timeout.saturating_mul(1 << self.doublings)
     }
 
+    /// The heartbeat slows down too, or statuses would use up a slow processor. It stays one doubling behind, because a
+    /// proposal may also be late because it was lost and had to wait for a heartbeat.
+    pub(crate) fn heartbeat(&self, timing: &Timing) -> Time {
+        heartbeat(timing).max(self.lengthen(heartbeat(timing)) / 2)
+    }
+
     pub(crate) fn on_propose_timeout(&mut self, round: u32) {
         self.expired = Some(round);
     }
@@ -191,6 +197,7 @@ mod tests {
             backoff.on_proposal(round);
             backoff.on_proposal(round);
             assert_eq!(backoff.lengthen(1), 1 << (round - 1).min(MAX_DOUBLINGS));
+            assert_eq!(backoff.heartbeat(&TIMING), backoff.lengthen(1_000));
         }
         let factors = [0; 8].map(|_| {
             backoff.on_new_height();

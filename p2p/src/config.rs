@@ -100,7 +100,7 @@ pub(crate) const DIRECT_WAITING: usize = 256;
 
 /// A status is not sent to a peer that has not acknowledged this many direct messages. An overloaded peer thus gets
 /// statuses only as fast as it handles them.
-pub(crate) const STATUS_BACKLOG: usize = 4;
+pub(crate) const STATUS_BACKLOG: usize = 2;
 
 /// The maximum total length of the direct messages that are queued for one peer.
 pub(crate) const DIRECT_WAITING_BYTES: usize = 4 * MAX_MESSAGE_BYTES;

@@ -7,7 +7,6 @@ use crate::{
     snapshot::{INTERVAL, LIFE, MAX_SET_CHANGES, Position, SnapshotManifest, fit_chunks},
     store::{Store, is_first},
     tendermint::{Agreement, Input},
-    timing,
 };
 use std::{cmp::Ordering, vec};
 use taonet_chain::{
@@ -31,7 +30,7 @@ pub(super) struct ReceivedBlocks {
 impl<S: Store> Replica<S> {
     /// Sends our status to the peers whose turn it is, and requests blocks if we are behind.
     pub(super) fn heartbeat(&mut self) {
-        let heartbeat = timing::heartbeat(&self.config.timing);
+        let heartbeat = self.backoff.heartbeat(&self.config.timing);
         // A node that mines needs the heights of its followers, however fast they move.
         let is_moving = self.now < self.current.entered.saturating_add(heartbeat) && !self.is_held();
         for peer in self.peers.status_receivers(self.me, &self.chain.head.authorities, is_moving) {
@@ -156,7 +155,7 @@ impl<S: Store> Replica<S> {
         if self.received.is_some() || self.is_restoring() {
             return;
         }
-        let (height, heartbeat) = (self.height(), timing::heartbeat(&self.config.timing));
+        let (height, heartbeat) = (self.height(), self.backoff.heartbeat(&self.config.timing));
         // During the first heartbeat interval of a height, this node will probably decide the block without help. In
         // that interval, ask only peers that are at least two heights ahead.
         let is_early = self.now < self.current.entered.saturating_add(heartbeat);
