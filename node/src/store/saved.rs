@@ -22,7 +22,7 @@ use crate::{Error, files};
 use borsh::BorshDeserialize;
 use rocksdb::{IteratorMode, WriteBatch};
 use sha2::{Digest, Sha256};
-use std::{fs::File, iter, path::Path, sync::Arc};
+use std::{fs::File, io::Read, iter, path::Path, sync::Arc};
 use taonet_chain::Head;
 use taonet_consensus::{Control, WalEntry};
 
@@ -101,8 +101,20 @@ impl Saved {
     /// Writes the state file in one step, and returns its size.
     ///
     /// # Errors
-    /// Fails if the file would be too large, or cannot be written.
+    /// Fails if the file would be too large, cannot be written, or would replace a file of another kind.
     pub fn write(self, file: &Path) -> Result<usize, Error> {
+        let mut old = Vec::new();
+        if file.is_file() {
+            // If it cannot be read, writing it reports that.
+            let _ = File::open(file).and_then(|file| file.take(MAGIC.len() as u64).read_to_end(&mut old));
+        }
+        if !MAGIC.starts_with(&old) {
+            return Err(Error::config(
+                file,
+                "this file exists, and is not a state file",
+                "Choose another name.",
+            ));
+        }
         let mut start = [MAGIC, &VERSION.to_le_bytes()].concat();
         put(&mut start, self.description.as_bytes());
         let mut bytes = self.entries;

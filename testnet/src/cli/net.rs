@@ -14,7 +14,7 @@
 //! 7. `restart` starts all neurons before it waits for any of them, because a validator only works once its miners run.
 
 use super::{
-    lookup::find_only,
+    lookup::{find, find_only},
     members::Members,
     networks::{statuses, why_no_blocks},
     ui::{CliError, Outcome, Output, Table, block_on, prefix, system},
@@ -162,7 +162,8 @@ impl Processes {
 
 impl Net {
     pub(super) fn run(self, global: &Global) -> Outcome {
-        let record = find_only(global.network.as_deref())?;
+        let find = if matches!(self, Net::Members(Members::Add(_))) { find } else { find_only };
+        let record = find(global.network.as_deref())?;
         block_on(self.execute(record, Output::from(global), false)).map(|()| ExitCode::SUCCESS)
     }
 

@@ -197,7 +197,8 @@ impl Status {
         let safe_mode = newest.and_then(|status| status.safe_mode_until);
         let runtime = record.runtime().map(|runtime| runtime.number);
         let value = json!({ "id": record.id, "well": is_healthy, "moving": quorum.suffices(), "reach": quorum,
-            "blocks": productions.common().map(mode_name), "nodes": nodes.iter().map(|node| node_json(node, &members)).collect::<Vec<_>>(),
+            "blocks": productions.common().map(mode_name),
+            "nodes": nodes.iter().map(|node| node_json(node, &members)).collect::<Vec<_>>(),
             "neurons": record.neurons.iter().map(neuron_json).collect::<Vec<_>>(), "safe_mode_until": safe_mode,
             "runtime": runtime, "processor": processor.name() });
         Output::from(global).result(&value, || {

@@ -12,9 +12,13 @@ use std::{
 /// A state file of version 1, written by taonet 0.2.0. It must never be written again: later releases must open it.
 const FIXTURE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/releases/state-1.taonet");
 
+/// The last block of that file, and the state root after it.
+const HEIGHT: u64 = 30;
+const ROOT: &str = "f5dacdd272a155f81c68ca5a001de14383193e1e7e7865af46f27e2080eeca01";
+
 /// A program that leaves a mark in its folder, and publishes an axon.
 const PROGRAM: &str =
-    "touch marked-by-program; taonet axon set --ip 127.0.0.1 --port 9 --no-wait; exec tail -f /dev/null";
+    "touch marked-by-program; taonet axon set 1 --ip 127.0.0.1 --port 9 --no-wait && exec tail -f /dev/null";
 
 fn words(line: &str) -> Vec<&str> {
     ["--json"].into_iter().chain(line.split(' ')).collect()
@@ -172,6 +176,7 @@ fn neurons_join_and_leave_and_a_state_file_carries_them_without_their_commands()
     let file = other.0.path().join("a.taonet").display().to_string();
     let (saved, before) = (run(&home, &format!("save {file}")), head(&home));
     assert_eq!((number(&saved, "height"), text(&saved, "state_root").to_owned()), before);
+    refused(&home, &format!("save {setup}"), "is not a state file");
     let content = String::from_utf8_lossy(&fs::read(&file).expect("saved")).into_owned();
     assert!(!content.contains("marked-by-program") && !content.contains(&*home.0.path().to_string_lossy()));
 
@@ -198,6 +203,7 @@ fn neurons_join_and_leave_and_a_state_file_carries_them_without_their_commands()
     assert!(!mark.exists());
     assert_eq!(run(&other, &format!("up -d --name c --setup {setup}"))["resumed"], true);
     assert_eq!(status(&other)["well"], true);
+    assert_eq!(run(&other, "net add")["id"], "c", "the network that runs");
 }
 
 #[test]
@@ -233,9 +239,6 @@ fn the_first_state_file_opens_and_a_damaged_one_does_not() {
     assert_eq!(number(&run(&home, "dev mine 2"), "height"), HEIGHT + 2);
 }
 
-const HEIGHT: u64 = 0;
-const ROOT: &str = "";
-
 /// Waits until every node has a block that the authorities decide from now on, and checks that it is the same.
 fn agree_on_a_new_block(home: &Home) {
     let (height, all) = (head(home).0 + 2, nodes(&status(home)));
@@ -269,6 +272,8 @@ fn authorities_are_added_and_removed_under_both_kinds_of_consensus() {
             (&json!(1), &json!(true)),
             "{consensus}"
         );
+        let seats = run(&home, "authorities list");
+        assert_eq!(column(&seats, "accounts", "appointed"), json!([true]), "a removed node is not appointed");
         assert_eq!(now["nodes"][0]["substrate"], network["nodes"][0]["substrate"]);
 
         run(&home, "down --keep");

@@ -210,8 +210,12 @@ impl Chain {
             }
             self.set_candidate(node, wanted, &now, &own).await?;
         }
-        let appointed = || now.accounts.iter().filter(|one| one.appointed && one.account != node.authority);
-        if own.appointed != wanted && (is_appointed || !wanted && appointed().next().is_some()) {
+        // The appointed list matters in stake mode too, because governance may change the mode.
+        let is_dismissed = !wanted && own.appointed && !self.client.governance().await?.holders_govern;
+        if own.appointed != wanted && is_appointed || is_dismissed {
+            let rest = || now.accounts.iter().filter(|one| one.account != node.authority);
+            let is_alone = !rest().any(|one| one.appointed);
+            let appointed = || rest().filter(|one| one.appointed || is_alone && one.power > 0);
             // In stake mode, the power of an authority is its stake, not what it was appointed with.
             let power = |one: &Standing| if now.mode == STAKE { 1 } else { one.power.max(1) };
             let mut list: Vec<(&str, u64)> =
