@@ -40,6 +40,9 @@ use tokio::{
 /// How long a neuron may take to start working. The time of the blocks that the neuron needs is added.
 pub(super) const SERVING_TIMEOUT: Duration = Duration::from_secs(60);
 
+/// Programs that start together share the processor. Each group of so many adds one [`SERVING_TIMEOUT`].
+const PROGRAMS_PER_TIMEOUT: usize = 32;
+
 /// The environment variable whose duration replaces [`SERVING_TIMEOUT`].
 const TIMEOUT_VARIABLE: &str = "TAONET_NEURON_TIMEOUT";
 
@@ -162,7 +165,9 @@ pub async fn serving(node: &Node, record: &Record) -> Result<(), ApiError> {
 /// Like [`serving`], for neurons that were started after the block at `height`.
 pub(super) async fn serving_since(node: &Node, record: &Record, height: Option<u64>) -> Result<(), ApiError> {
     let failed = |error: ApiError| node.record.failure(format!("cannot read the neurons: {error}"));
-    let (started, patience) = (Instant::now(), serving_timeout()?);
+    let programs = record.neurons.iter().filter(|one| one.program.is_some() && !one.is_idle()).count();
+    let groups = u32::try_from(programs.div_ceil(PROGRAMS_PER_TIMEOUT)).unwrap_or(u32::MAX).max(1);
+    let (started, patience) = (Instant::now(), serving_timeout()?.saturating_mul(groups));
     let mut blocks = node.client.blocks(height).await.map_err(failed)?;
     // The signers of successful transactions, and for how many blocks each finished program has not been working.
     let (mut signers, mut finished_for) = (BTreeSet::new(), BTreeMap::<&str, u64>::new());
@@ -177,7 +182,11 @@ pub(super) async fn serving_since(node: &Node, record: &Record, height: Option<u
             late.retain(|one| !has_crashed_as_declared(one));
             let mut error = ended(record).next().map(has_ended);
             for neuron in &late {
-                let limit = patience + time_of_blocks(neuron, &metagraphs[&neuron.netuid], record.slot_ms);
+                let limit = patience.saturating_add(time_of_blocks(
+                    neuron,
+                    &metagraphs[&neuron.netuid],
+                    record.slot_ms,
+                ));
                 if finished_for.get(neuron.name.as_str()) > Some(&BLOCKS_AFTER_EXIT) {
                     error = error.or_else(|| Some(finished_early(neuron)));
                 } else if started.elapsed() > limit {
