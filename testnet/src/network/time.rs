@@ -186,7 +186,7 @@ impl TimeControl {
         self.nodes.len()
     }
 
-    /// Asks all nodes at once, and returns their answers in the order of the nodes. Even if one fails, it waits for all.
+    /// Asks all nodes at once, and returns their answers in the order of the nodes. Waits for all, even if one fails.
     async fn ask_all<T: Send + 'static, F: Future<Output = Result<T, ApiError>> + Send + 'static>(
         &self,
         ask: impl Fn(Node) -> F,
