@@ -33,7 +33,7 @@ const MORE: &str = "\
 /// The commands at the top, in groups. One that is missing here is shown in the last group.
 const GROUPS: [(&str, &str); 8] = [
     ("Run", "up down ls status logs save dev wait fork"),
-    ("Break", "net kill pause resume restart"),
+    ("Change", "net kill pause resume restart"),
     ("Look", "page top explain history accounts query"),
     ("Test", "init scenario compare run lab sim load conformance"),
     ("Serve", "miner validator ask gateway"),
