@@ -109,5 +109,5 @@ def test_explain_shows_the_scores_of_your_validator_and_logs_have_no_line_for_ea
     net = taonet.up("subnet.toml")
     net.epochs(1)
     shown = subprocess.check_output(["taonet", "explain", "scores"], env=net.environment(), text=True)
-    assert re.search(r"smart +1\.0", shown) and re.search(r"lazy +0\.5", shown), shown
+    assert re.search(r"smart +judge +\d+ 1\.0", shown) and re.search(r"lazy +judge +\d+ 0\.5", shown), shown
     assert "POST /forward" not in net.logs("smart", "lazy")
