@@ -173,7 +173,9 @@ fn repeats(commands: &[ChainCommand]) -> impl Iterator<Item = &str> {
 
 /// Each group with its commands.
 fn groups(line: &Command) -> impl Iterator<Item = (&'static str, Vec<&Command>)> {
-    let is_grouped = |name: &str| GROUPS.iter().any(|(_, names)| names.split(' ').any(|one| one == name));
+    let is_grouped = |name: &str| {
+        name == "help" || GROUPS.iter().any(|(_, names)| names.split(' ').any(|one| one == name))
+    };
     GROUPS.iter().enumerate().map(move |(at, (title, names))| {
         let is_rest = |command: &&Command| {
             at + 1 == GROUPS.len() && !command.is_hide_set() && !is_grouped(command.get_name())

@@ -143,8 +143,7 @@ pub(in crate::cli) fn withheld(
     let is_owners = |one: &proto::Neuron| one.coldkey == subnet.owner || one.hotkey == subnet.owner_hotkey;
     let mined = metagraph.neurons.iter().filter(|one| incentive(one, &subnet.mechanism_split) > 0);
     let note = |one: &proto::Neuron| {
-        let text =
-            "belongs to the subnet's owner. It did not receive what it mined: the chain withheld that alpha.";
+        let text = "is the subnet owner's. It did not receive what it mined: the chain withheld that alpha.";
         wrap(&format!("UID {} ", one.uid), 2, text)
     };
     mined.filter(|one| is_owners(one) && is_chosen(one)).map(note).collect()

@@ -85,6 +85,7 @@ fn a_subnet_with_its_metagraph() {
     UID HOTKEY    COLDKEY   STAKE(α) VAL VTRUST CONSENSUS INCENTIVE DIVIDENDS EMISSION(α) UPDATED AXON
       0 5FA9…TTpu 5GoN…gN3E 6,000.00 *   1.0000    0.0000    0.0000    0.6667        5.46       4
       1 5GoN…gN3E 5FA9…TTpu     0.00     0.0000    0.5000    1.0000    0.0000        8.20     143 :41233
+    UID 1 is the subnet owner's. It did not receive what it mined: the chain withheld that alpha.
     ");
 }
 
