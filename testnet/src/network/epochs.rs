@@ -3,7 +3,8 @@
 //! Rules of [`until`]:
 //! 1. The function waits until the requested epoch has run on every subnet, and all nodes have the block of that epoch.
 //!    A custom program (a user's own miner or validator) may start slowly. If the network has custom programs, epochs
-//!    are counted only from the moment when all neurons are working, and their committed weights can count.
+//!    are counted only from the moment when all neurons are working, and their committed weights can count. On a
+//!    slow computer, the first weights of the built-in subnets miss their epoch; then one of the next two is checked.
 //! 2. The function then checks the four conditions below, and lists the failed conditions in the [`Report`].
 //!    - The emission has added TAO to the pool, or has spent TAO on alpha.
 //!    - If the chain has bought alpha, the price has changed.
@@ -25,6 +26,7 @@ use std::{
     collections::{BTreeMap, BTreeSet},
     env, fmt,
     net::SocketAddr,
+    ops::RangeInclusive,
     time::Duration,
 };
 use taonet_node::{
@@ -396,7 +398,11 @@ pub async fn until(
         let read = async |name: &str| parameter(&first.client, *netuid, name).await.map_err(failed);
         let delay = read("commit_reveal_enabled").await? * read("reveal_period").await?;
         last = epoch.saturating_add(if has_programs { subnet.epochs + delay } else { 0 });
-        height = height.max(follow(first, subnet, last, limit, screen).await?);
+        let latest =
+            if has_programs || record.preset == plan::FILE { last } else { last.max(EPOCHS_TO_WEIGHTS) };
+        let ran;
+        (last, ran) = follow(first, subnet, last..=latest, limit, screen).await?;
+        height = height.max(ran);
     }
     let agreement = node::agree(nodes, height, EPOCH_TIMEOUT).await?;
     screen.done("finality", format!("epoch {last} is final on {0}/{0} nodes, block {height}", nodes.len()));
@@ -442,20 +448,21 @@ pub async fn until(
     })
 }
 
-/// Follows the epochs of the subnet on one node until `epoch` has run, and returns the height at which that epoch ran.
+/// Follows the epochs of the subnet on one node until one of `epochs` has paid its miners differently, or the last of
+/// them has run. Returns that epoch and its height.
 async fn follow(
     node: &Node,
     subnet: &Subnet,
-    epoch: u64,
+    epochs: RangeInclusive<u64>,
     limit: Duration,
     screen: &mut Screen,
-) -> Result<u64, ApiError> {
+) -> Result<(u64, u64), ApiError> {
     let failed = |error: ApiError| node.record.failure(format!("cannot watch the epochs: {error}"));
     let names = vec!["EpochRan".to_owned()];
     let request = WatchEventsRequest { from_height: Some(1), names, netuid: Some(subnet.netuid) };
     let mut stream = node.client.events(request).await.map_err(failed)?;
     let mut seen = 0;
-    while seen < epoch {
+    while seen < *epochs.end() {
         match timeout(limit, stream.message()).await {
             Ok(Ok(Some(block))) if !block.events.is_empty() => {
                 seen += block.events.len() as u64;
@@ -463,8 +470,15 @@ async fn follow(
                     &format!("epoch {seen}"),
                     format!("of {} ran in block {}", subnet.name, block.height),
                 );
-                if seen >= epoch {
-                    return Ok(block.height);
+                let pays_differently = async || {
+                    let neurons = node.client.metagraph(subnet.netuid as u16).await?.neurons;
+                    let paid = neurons.iter().map(|neuron| neuron.incentive).filter(|share| *share > 0);
+                    Ok(paid.collect::<BTreeSet<_>>().len() > 1)
+                };
+                if seen >= *epochs.end()
+                    || epochs.contains(&seen) && pays_differently().await.map_err(failed)?
+                {
+                    return Ok((seen, block.height));
                 }
             }
             Ok(Ok(Some(_))) => {}

@@ -25,11 +25,12 @@ const VARIABLES: &str = "\
 | `TAONET_SETUP` | the network file of a network on [several hosts](many-machines.md) |
 | `TAONET_SCORES_FILE` | set for a validator's program: where it may report its scores |
 | `TAONET_SDK_URL` | set for a program of the official SDK: the network for which it makes [timelocks](timelocks.md) |
-| `TAONET_NEURON_TIMEOUT` | how long a command [waits for a program](own-programs.md#when-it-counts-as-ready), such as `5min` |
+| `TAONET_NEURON_TIMEOUT` | how long a command [waits for a program](own-programs.md), such as `5min` |
 | `TAONET_MAY_CRASH` | the neurons whose end is no failure, with commas between them |
 | `TAONET_MODEL_FIELDS` | a JSON object with [fields for each request](market.md) of a miner that asks a model |
 | `OPENAI_BASE_URL`, `OPENAI_API_KEY` | the server and the key of a miner that asks a model |
 | `BT_DEFAULT_TOKEN_WALLET` | an address that [`taonet localnet`](localnet.md) funds |
+| `ROCKSDB_LIB_DIR`, `ROCKSDB_STATIC`, `ROCKSDB_FROM_SOURCE` | [which RocksDB a build uses](install.md#rocksdb) |
 | `NO_COLOR` | turns colors off |
 ";
 
