@@ -62,7 +62,10 @@ fn measure(count: u32) {
     let what = format!("an empty voted block at each of {count} nodes, with slots of {slot_ms} ms");
     match after.zip(before).map(|(after, before)| (after - before) / blocks as f64 / f64::from(count)) {
         Some(ms) => {
-            println!("| {what} | {:.1} times its signature checks | {ms:.1} ms, {rate} |", ms / signatures_ms)
+            println!(
+                "| {what} | {:.1} times its signature checks | {ms:.1} ms, {rate} |",
+                ms / signatures_ms
+            );
         }
         None => println!("| {what} | unknown | {rate} |"),
     }

@@ -136,7 +136,7 @@ impl<T: Clone + Send + Sync + 'static> TypedValueParser for Lenient<T> {
         let text = choice.as_ref().map_or(text, PossibleValue::get_name);
         self.run_own(arg, text.as_ref()).or_else(|refused| {
             // The standard library's "invalid digit found in string" says nothing about what is wanted.
-            let is_vague = refused.source().is_some_and(|source| source.is::<ParseIntError>());
+            let is_vague = refused.source().is_some_and(<dyn std::error::Error>::is::<ParseIntError>);
             match (self.respell)(text) {
                 Ok(plain) => {
                     self.run_own(arg, plain.as_ref()).map_err(|again| if is_vague { again } else { refused })

@@ -4,7 +4,9 @@
 
 use super::{groups, repeats};
 use crate::cli::{
-    chain_commands, grammar,
+    chain_commands,
+    commands::ChainCommand,
+    grammar,
     ui::{EXIT_INTERRUPTED, EXIT_USAGE},
 };
 use clap::{Arg, Command};
@@ -156,7 +158,7 @@ fn the_page_of_commands_is_current() {
         for top in group {
             walk(top.get_name(), top, &mut |name, command| {
                 let same = commands.iter().find(|one| one.names().any(|other| other == name));
-                let names = same.into_iter().flat_map(|one| one.names());
+                let names = same.into_iter().flat_map(ChainCommand::names);
                 let others: Vec<&str> = names.filter(|other| repeats.contains(other)).collect();
                 page += &section(name, command, &others);
             });
