@@ -263,7 +263,7 @@ describe('the page', () => {
     await paints('alpha_price', 'bad');
     await page.fill('#value', '61 %');
     await press('Set');
-    await shows('#parameter-doc', 'now 40000');
+    await shows('#parameter-doc', 'now 61 %');
     await press('Next epoch');
     for (const text of ['buys for 100.00 τ', 'sells for', 'kappa = 61 %']) await shows('#panel-events', text);
     await shows('#moment', `paid in block ${height + 20}`);

@@ -332,7 +332,7 @@ fn events_name_the_neuron_that_had_the_uid_in_their_block() {
     net.all_vote(weights);
     net.run("dev warp --epochs 1; dev mine 19");
     net.says("subnets register -u 1 -k //Bob -H //x1", &["block 40", "m2 lost UID 4"]);
-    net.says("query events --from 1 --to 20", &[set, "m2 got 0.54"]);
+    net.says("query events --from 1 --to 20", &[set, "m2 mined 0.54"]);
     net.says("query block 40", &["m1 mined 1.6", "UID 4 mined 0.54"]);
 }
 
