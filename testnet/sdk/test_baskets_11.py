@@ -1,4 +1,4 @@
-"""Baskets and the moves of stake of runtime 495, with SDK 11 and its btcli."""
+"""Baskets, moves of stake and dissolutions of runtime 495, with SDK 11 and its btcli."""
 
 import json
 from types import SimpleNamespace
@@ -94,3 +94,13 @@ def test_stake_moves_between_subnets(client, network):
     give = bt.calls.SubtensorModule.transfer_stake_and_hotkey(heir, network.other, network.val, 1, 1, 2**64 - 1)
     client.submit_call(give, STAKER).raise_for_failure()
     assert stake(client, network.val, 1, heir) == pytest.approx(moved, rel=0.01)
+
+
+@pytest.mark.parametrize(("runtime", "phases"), [("425", []), ("495", ["Finalization"])])
+def test_the_end_of_a_dissolution_has_its_event(start, runtime, phases):
+    network = start("--bare", "--nodes", "1", "--blocks", "instant", "--runtime", runtime)
+    network.taonet("tx dissolve-network -u 1")
+    with bt.Subtensor(network.url) as client:
+        events = client.query(("System", "Events"))
+    assert "NetworkRemoved" in [event["event_id"] for event in events]
+    assert [event["phase"] for event in events if event["event_id"] == "NetworkDissolveCleanupCompleted"] == phases

@@ -150,13 +150,21 @@ fn sum_pools(state: &mut Overlay<'_>, netuid: u16, before: Dissolution) {
     subnets::put_dissolution(state, netuid, &Dissolution { claims, summed_to, ..before });
 }
 
-/// Does one block's work on one ongoing dissolution. Subnets that still have unpaid stakers come first. Otherwise an
+/// The dissolution on which the next block works. Subnets that still have unpaid stakers come first. Otherwise an
 /// attacker could delay these payments by making the cleanup of another subnet take very long.
-pub(crate) fn continue_dissolution(state: &mut Overlay<'_>) -> Vec<Event> {
+fn next_dissolution(state: &dyn StateRead) -> Option<(u16, Dissolution)> {
     let is_paid = |(netuid, _): &(u16, _)| stakes::first_stakes(state, *netuid, 1).is_empty();
-    let Some((netuid, dissolution)) = subnets::dissolutions(state).into_iter().min_by_key(is_paid) else {
-        return Vec::new();
-    };
+    subnets::dissolutions(state).into_iter().min_by_key(is_paid)
+}
+
+/// Whether the dissolution of a subnet waits for that of another one.
+pub fn is_dissolution_pending(state: &dyn StateRead, netuid: u16) -> bool {
+    subnets::is_dissolving(state, netuid) && next_dissolution(state).is_some_and(|(next, _)| next != netuid)
+}
+
+/// Does one block's work on one ongoing dissolution.
+pub(crate) fn continue_dissolution(state: &mut Overlay<'_>) -> Vec<Event> {
+    let Some((netuid, dissolution)) = next_dissolution(state) else { return Vec::new() };
     let Dissolution { pot, claims, summed_to: None } = dissolution else {
         sum_pools(state, netuid, dissolution);
         return Vec::new();

@@ -25,7 +25,7 @@ pub(crate) use create::{check_price_signed, create_subnet, free_symbol};
 pub use dispatch::dispatch;
 pub(crate) use dispatch::{check_development, dispatch_at, try_call};
 pub(crate) use dissolve::continue_dissolution;
-pub use dissolve::subnet_slots;
+pub use dissolve::{is_dissolution_pending, subnet_slots};
 pub(crate) use entries::cost_of_fee_check;
 pub use entries::{can_have_entries, can_have_many_entries, count_entries};
 pub use extensions::restrictions::{max_fee, payer};

@@ -57,6 +57,8 @@ pub struct Runtime {
     pub commitments_end_with_uid: bool,
     /// A coldkey can own or stake to half as many hotkeys.
     pub fewer_hotkeys: bool,
+    /// The public network's tools get an event of its own when a dissolution is complete.
+    pub cleanup_event: bool,
 }
 
 /// The rules of June 2026, which the recorded vectors pin.
@@ -84,6 +86,7 @@ const R425: Runtime = Runtime {
     owner_without_stakers: false,
     commitments_end_with_uid: false,
     fewer_hotkeys: false,
+    cleanup_event: false,
 };
 
 const R495: Runtime = Runtime {
@@ -125,6 +128,7 @@ const R495: Runtime = Runtime {
     owner_without_stakers: true,
     commitments_end_with_uid: true,
     fewer_hotkeys: true,
+    cleanup_event: true,
 };
 
 impl Runtime {

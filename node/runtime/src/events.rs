@@ -8,6 +8,7 @@
 //! 4. `Sudo.sudo` succeeds even if its inner call fails, and so does an Ethereum transaction that reverts. The events
 //!    `Sudid` and `Executed` have the outcome.
 //! 5. An epoch has one `IncentiveAlphaEmittedToMiners` for each mechanism.
+//! 6. Under runtime 495, a block that completes a dissolution ends with `NetworkDissolveCleanupCompleted`.
 
 mod balances;
 mod convert;
@@ -26,7 +27,10 @@ use taonet_chain::{
         types::{FieldInfo, add_not_modelled, enum_type, public::H160, struct_type},
     },
     field_infos,
-    ledger::governance::{governance, safe_mode},
+    ledger::{
+        added_params::runtime,
+        governance::{governance, safe_mode},
+    },
     state::{StateRead, movements::Movement},
 };
 use taonet_node::substrate::BlockState;
@@ -40,16 +44,19 @@ const SUDO: u8 = 12;
 
 /// An event with its place in the block.
 pub(crate) struct EventRecord {
-    /// The index of the extrinsic; `None` in the block step.
-    extrinsic: Option<u32>,
-    /// The encoded event.
-    event: Vec<u8>,
+    /// The encoded phase and event.
+    bytes: Vec<u8>,
+}
+
+impl EventRecord {
+    fn new(phase: &Phase, event: &[u8]) -> EventRecord {
+        EventRecord { bytes: [&phase.encode(), event].concat() }
+    }
 }
 
 impl Encode for EventRecord {
     fn encode_to<O: Output + ?Sized>(&self, output: &mut O) {
-        self.extrinsic.map_or(Phase::Initialization, Phase::ApplyExtrinsic).encode_to(output);
-        output.write(&self.event);
+        output.write(&self.bytes);
         Vec::<Hash>::new().encode_to(output);
     }
 }
@@ -88,6 +95,7 @@ pub(crate) fn of_pallet(index: u8, module: &'static str) -> Type {
 /// The events of a block so far.
 #[derive(Default)]
 struct Records {
+    /// The index of the extrinsic; `None` in the block step.
     extrinsic: Option<u32>,
     all: Vec<EventRecord>,
     /// The pay of miners by netuid and index, for subnets with several mechanisms.
@@ -97,8 +105,12 @@ struct Records {
 }
 
 impl Records {
+    fn phase(&self) -> Phase {
+        self.extrinsic.map_or(Phase::Initialization, Phase::ApplyExtrinsic)
+    }
+
     fn add(&mut self, event: &Public) {
-        self.all.push(EventRecord { extrinsic: self.extrinsic, event: event.bytes() });
+        self.all.push(EventRecord::new(&self.phase(), &event.bytes()));
     }
 
     /// Adds the public network's form of an event of this network, if it has one.
@@ -108,8 +120,8 @@ impl Records {
             self.add(&Public::BatchWeightsFailed());
         }
         if let Event::ParamSet { netuid, setting } = *event {
-            let extrinsic = self.extrinsic;
-            self.all.extend(table::of_setting(netuid, setting).map(|event| EventRecord { extrinsic, event }));
+            let phase = self.phase();
+            self.all.extend(table::of_setting(netuid, setting).map(|event| EventRecord::new(&phase, &event)));
         } else if let Event::IncentiveAlphaEmittedToMiners { netuid, .. } = *event
             && self.mined.contains_key(&(netuid, netuid))
         {
@@ -150,6 +162,14 @@ pub(crate) fn of_block(
         let executed =
             Executed { transaction, receipt, events: receipt.events(&results.events), is_unreported_sudo };
         executed.report(&mut records, parts.next());
+    }
+    for event in &results.events {
+        if let Event::NetworkRemoved { netuid } = *event
+            && runtime(at.state).cleanup_event
+        {
+            let completed = Public::NetworkDissolveCleanupCompleted { netuid };
+            records.all.push(EventRecord::new(&Phase::Finalization, &completed.bytes()));
+        }
     }
     records.all
 }

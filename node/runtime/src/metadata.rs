@@ -331,7 +331,7 @@ mod tests {
             hex::encode(Sha256::digest(bytes))[..16].to_owned()
         });
         let help = "the metadata has changed: raise SPEC_VERSION in chain/src/extrinsic.rs and pin the new hash here";
-        assert_eq!(hash.join(" "), "e888404e3a3ba702 04fd59baf6e5f23c", "{help}");
+        assert_eq!(hash.join(" "), "7d9e76d5e364edaf 40f66b63c38f86a7", "{help}");
         assert_eq!(metadata(16, 250), None);
     }
 }

@@ -8,7 +8,7 @@ use super::{
 };
 use crate::{
     call::Field,
-    calls::{continue_dissolution, count_entries},
+    calls::{continue_dissolution, count_entries, is_dissolution_pending},
     execute::build,
     genesis::GenesisSubnet,
     ledger::{stakes::MAX_HOTKEYS, subnets::Dissolution},
@@ -395,7 +395,8 @@ fn a_dissolution_without_holders_does_not_delay_the_holders_of_another() {
         subnets::put_dissolution(&mut state, netuid, &Dissolution::default());
     }
     stakes::increase(&mut state, 3, &account("//b"), &account("//Eve"), Alpha::whole(1));
-    for netuid in [3, 2] {
+    for (netuid, pending) in [(3, [false, true, false]), (2, [false; 3])] {
+        assert_eq!([1, 2, 3].map(|netuid| is_dissolution_pending(&state, netuid)), pending);
         assert_eq!(continue_dissolution(&mut state), [Event::NetworkRemoved { netuid }]);
     }
 }

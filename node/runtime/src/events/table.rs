@@ -116,6 +116,7 @@ events! {
         121 VotingPowerTrackingDisableScheduled { netuid: u16, disable_at_block: u64 };
         122 VotingPowerTrackingDisabled { netuid: u16 };
         125 AddStakeBurn { netuid: u16, hotkey: AccountId, amount: u64, alpha: u64 };
+        126 NetworkDissolveCleanupCompleted { netuid: u16 };
         127 ColdkeySwapCleared { who: AccountId };
         128 TransactionFeePaidWithAlpha { who: AccountId, netuid: u16, alpha_fee: u64, tao_amount: u64 };
         131 AutoParentDelegationEnabledSet { hotkey: AccountId, enabled: bool };

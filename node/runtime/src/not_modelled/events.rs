@@ -69,7 +69,6 @@ events! {
         105 SubnetLeaseTerminated { beneficiary: AccountId, netuid: u16 };
         107 CommitRevealVersionSet(u16);
         124 SubnetLeaseDividendsDistributed { lease_id: u32, contributor: AccountId, alpha: u64 };
-        126 NetworkDissolveCleanupCompleted { netuid: u16 };
         129 BurnHalfLifeSet { netuid: u16, burn_half_life: u16 };
         130 BurnIncreaseMultSet { netuid: u16, burn_increase_mult: FixedU128 };
         133 StakeUnlocked { coldkey: AccountId, hotkey: AccountId, netuid: u16, amount: u64 };

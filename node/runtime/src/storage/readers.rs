@@ -7,6 +7,7 @@ use crate::BlockState;
 use taonet_chain::{
     AccountId, Hash,
     call::Field,
+    calls::is_dissolution_pending,
     contracts::Address,
     extrinsic::types::{
         FixedU128,
@@ -247,11 +248,12 @@ taonet_chain::public_types! {
     "pallet_subtensor::pallet" enum SubnetLifecycleState { Registered, Started, PendingDissolution, Dissolving }
 }
 
-/// The phase of a subnet. A dissolution starts at once here, so none is ever pending.
+/// The phase of a subnet.
 pub(super) fn lifecycle(at: &BlockState<'_>, netuid: u16) -> Option<SubnetLifecycleState> {
     let is_started =
         subnets::state_of(at.state, netuid)?.first_emission_block.is_some() || netuid == subnets::ROOT;
     Some(match subnets::is_dissolving(at.state, netuid) {
+        true if is_dissolution_pending(at.state, netuid) => SubnetLifecycleState::PendingDissolution,
         true => SubnetLifecycleState::Dissolving,
         false if is_started => SubnetLifecycleState::Started,
         false => SubnetLifecycleState::Registered,
