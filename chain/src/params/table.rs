@@ -422,6 +422,8 @@ params! {
         "How many mechanisms an owner can give a subnet.";
     1_104 split_rate_limit u64 = 360 / 360, 0..=18_446_744_073_709_551_615 Blocks Network Root, Open Free,
         ValueNotInBounds "Blocks that an owner must wait between two changes of the split of the subnet's alpha.";
+    1_105 takeover_age u64 = 2_629_800 / 2_629_800, 0..=18_446_744_073_709_551_615 Blocks Network Fixed, Open Free,
+        ValueNotInBounds "How old a subnet must be before conviction can replace its owner.";
 }
 
 impl NetworkParams {

@@ -6,7 +6,7 @@
 //!    are deferred to the next block. A subnet skips its epoch if one hotkey holds two of its UIDs. If an epoch that
 //!    needs a whole block is due, it comes first, and the limit is 1.
 //! 2. The pending alpha of all subnets that run an epoch is taken out of their state before any epoch pays out.
-//! 3. A subnet that is older than a year may get a new owner at each epoch. Hotkeys gain *conviction* from locked
+//! 3. A subnet older than `takeover_age` may get a new owner at each epoch. Hotkeys gain *conviction* from locked
 //!    stake. The owner can change once the total conviction reaches a tenth of the subnet's `alpha_out`. The hotkey
 //!    with the most conviction then becomes the owner hotkey, and its coldkey becomes the owner. In a tie, the hotkey
 //!    that sorts last wins. The winning hotkey is registered if it has no UID. Under runtime 495, that hotkey's own
@@ -31,9 +31,6 @@ use taonet_subnets::{
     fixed::U64F64,
     yuma::schedule::{Counters, EpochDecision},
 };
-
-/// The age in blocks that a subnet must reach before its owner can be replaced (365.25 days).
-pub(super) const SAFE_BLOCKS: u64 = 2_629_800;
 
 /// An owner can change only if the sum of all conviction reaches `alpha_out / QUORUM`.
 const QUORUM: u64 = 10;
@@ -130,7 +127,8 @@ pub(super) fn change_owner(
     block: u64,
 ) -> Option<Vec<Event>> {
     let subnet = subnets::subnet(state, netuid)?;
-    if lockable.is_zero() || block < subnet.registered_at.saturating_add(SAFE_BLOCKS) {
+    let safe_until = subnet.registered_at.saturating_add(added_params::network(state).takeover_age);
+    if lockable.is_zero() || block < safe_until {
         return None;
     }
     let convictions = locks::convictions(state, netuid, block);

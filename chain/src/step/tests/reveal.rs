@@ -11,7 +11,7 @@ use crate::{
     query,
     state::Overlay,
     step::{
-        epochs::{SAFE_BLOCKS, change_owner},
+        epochs::change_owner,
         payout::{Shared, share},
     },
     testing::{account, body, chain, change, dev_state, key, signed},
@@ -278,7 +278,7 @@ fn with_conviction(state: &mut Overlay<'_>) {
 
 /// The first block in which the subnet can get a new owner.
 fn year(state: &Overlay<'_>) -> u64 {
-    subnets::subnet(state, NETUID).map_or(0, |subnet| subnet.registered_at) + SAFE_BLOCKS
+    subnets::subnet(state, NETUID).map_or(0, |subnet| subnet.registered_at) + 2_629_800
 }
 
 #[test]

@@ -55,6 +55,7 @@ enum Read {
     Node(fn(&Current<'_>, &str) -> Option<f64>),
     Subnet(fn(&SubnetInfo) -> f64),
     SubnetExists,
+    Owner,
     /// A numeric fact about a coldkey.
     Account(fn(&dyn StateRead, &AccountId) -> f64),
     /// A numeric fact about a neuron. The function also gets all neurons of the subnet.
@@ -131,6 +132,7 @@ const FACTS: &[Fact] = &[
     Fact("neurons", "the number of neurons", Read::Subnet(|subnet| f64::from(subnet.neurons))),
     Fact("epochs", "the number of epochs that ran", Read::Subnet(|subnet| subnet.epochs.ran as f64)),
     Fact("exists", "whether the subnet exists", Read::SubnetExists),
+    Fact("owner", "the name of the subnet's owner, or `'none'`", Read::Owner),
     Fact(
         "issuance",
         "all TAO that exists",
@@ -215,7 +217,7 @@ impl Fact {
             Read::Network(_) | Read::State(_) => &[],
             Read::AtBlock | Read::Proposal(_) => &[Kind::Number],
             Read::Node(_) => &[Kind::Node],
-            Read::Subnet(_) | Read::SubnetExists => &[Kind::Subnet],
+            Read::Subnet(_) | Read::SubnetExists | Read::Owner => &[Kind::Subnet],
             Read::Account(_) | Read::Voice => &[Kind::Participant],
             Read::Neuron(_) | Read::NeuronIs(_) | Read::Hotkey(_) | Read::Block(_) => {
                 &[Kind::Subnet, Kind::Participant]
@@ -284,8 +286,8 @@ impl Current<'_> {
             (Read::Account(read), [Value::Text(who)]) => {
                 Value::Number(read(state, &self.view.account(who).ok()?))
             }
-            (Read::Subnet(_) | Read::SubnetExists, []) => self.of_subnet(read, first())?,
-            (Read::Subnet(_) | Read::SubnetExists, [Value::Text(subnet)]) => {
+            (Read::Subnet(_) | Read::SubnetExists | Read::Owner, []) => self.of_subnet(read, first())?,
+            (Read::Subnet(_) | Read::SubnetExists | Read::Owner, [Value::Text(subnet)]) => {
                 self.of_subnet(read, netuid(subnet)?)?
             }
             (_, [Value::Text(who)]) => self.of_neuron(read, first(), who)?,
@@ -299,6 +301,10 @@ impl Current<'_> {
         match read {
             Read::Subnet(read) => Some(Value::Number(subnet.as_ref().map_or(0.0, read))),
             Read::SubnetExists => Some(Value::Truth(subnet.is_some())),
+            Read::Owner => {
+                let owner = subnets::subnet(self.view.state(), netuid).and_then(|subnet| subnet.owner);
+                Some(Value::Text(owner.map_or("none".into(), |owner| self.view.name_of(&owner))))
+            }
             _ => None,
         }
     }

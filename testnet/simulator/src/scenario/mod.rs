@@ -89,6 +89,8 @@ const LATER: &[(&str, &str)] = &[
     ("buy-before-injection", include_str!("../../../scenarios/buy-before-injection.toml")),
     ("hotkey-limit", include_str!("../../../scenarios/hotkey-limit.toml")),
     ("commitment-ends", include_str!("../../../scenarios/commitment-ends.toml")),
+    ("takeover-by-leader", include_str!("../../../scenarios/takeover-by-leader.toml")),
+    ("reservoir", include_str!("../../../scenarios/reservoir.toml")),
 ];
 
 /// The file of a bundled scenario.
