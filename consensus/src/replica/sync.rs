@@ -157,8 +157,9 @@ impl<S: Store> Replica<S> {
         }
         let (height, heartbeat) = (self.height(), self.backoff.heartbeat(&self.config.timing));
         // During the first heartbeat interval of a height, this node will probably decide the block without help. In
-        // that interval, ask only peers that are at least two heights ahead.
-        let is_early = self.now < self.current.entered.saturating_add(heartbeat);
+        // that interval, ask only peers that are at least two heights ahead. The first block is different: a quorum may
+        // have decided it before this node was connected.
+        let is_early = self.now < self.current.entered.saturating_add(heartbeat) && !self.chain.is_new();
         let lead = if is_early && !self.is_held() { 2 } else { 1 };
         if let Some(peer) = self.peers.request_blocks(height, lead, self.now, &self.chain.head.authorities) {
             self.send(peer, Message::Fetch(height));

@@ -347,13 +347,17 @@ fn blocks_that_were_decided_in_the_meantime_are_skipped() {
 
 #[test]
 fn a_node_one_block_behind_waits_a_heartbeat_before_it_asks() {
-    let (source, blocks) = decided_chain(1);
+    let (source, mut blocks) = decided_chain(2);
     let mut node = TestReplica::started(4, 0);
     node.report(1, 2);
-    assert_eq!(asked(&node.out), None, "the node may still decide height 1 by itself");
+    assert_eq!(asked(&node.out), Some((node.id(1), 1)), "the first block is requested at once");
+    node.receive(1, Message::Blocks(vec![blocks.remove(0)]));
+    work(&mut node);
+    node.report(1, 3);
+    assert_eq!(asked(&node.out), None, "the node may still decide height 2 by itself");
     node.now += timing::heartbeat(&node.genesis.timing());
-    node.report(1, 2);
-    assert_eq!(asked(&node.out), Some((node.id(1), 1)));
+    node.report(1, 3);
+    assert_eq!(asked(&node.out), Some((node.id(1), 2)));
     node.receive(1, Message::Blocks(blocks));
     work(&mut node);
     assert_eq!(node.replica.chain.head, source.replica.chain.head);
