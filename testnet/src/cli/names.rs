@@ -31,12 +31,12 @@ use super::{
     lookup::{self, record},
     spellings::remark,
 };
-use crate::network::plan;
+use crate::network::{plan, wallet};
 use clap::{Arg, Command};
 use std::{
     any::TypeId,
     env,
-    path::Path,
+    path::{Path, PathBuf},
     sync::{
         Mutex, OnceLock, PoisonError,
         atomic::{AtomicBool, Ordering},
@@ -77,6 +77,8 @@ struct Named {
     account: AccountId,
     /// The URI of the account's key; `None` if the key is in a file or belongs to the official SDK.
     uri: Option<String>,
+    /// The file in a neuron's wallet that has the key, if the key belongs to the official SDK.
+    wallet: Option<PathBuf>,
 }
 
 /// Chooses the network whose names are used. Returns `true` if the command line must be parsed again. That happens if
@@ -111,10 +113,10 @@ fn known(global: &Global) -> Vec<Named> {
     let (uris, neurons) =
         record(global).map(|record| (record.names(), record.neurons)).or_else(of_file).unwrap_or_default();
     let plain = |name: &str, address: &str| {
-        Some(Named { name: name.into(), account: address.parse().ok()?, uri: None })
+        Some(Named { name: name.into(), account: address.parse().ok()?, uri: None, wallet: None })
     };
     let of_uri = |(name, uri): (String, String)| {
-        Some(Named { name, account: Keypair::from_uri(&uri).ok()?.account(), uri: Some(uri) })
+        Some(Named { name, account: Keypair::from_uri(&uri).ok()?.account(), uri: Some(uri), wallet: None })
     };
     let (own, _) = keys::list().unwrap_or_default();
     let own = own.iter().filter_map(|key| plain(&key.name, &key.account));
@@ -123,10 +125,13 @@ fn known(global: &Global) -> Vec<Named> {
         // If a hotkey works on several subnets, its processes are called `NAME-NETUID`. Accept `NAME` as well.
         let is_shared = all().any(|other| other.hotkey == neuron.hotkey && other.netuid != neuron.netuid);
         let common = neuron.name.strip_suffix(&format!("-{}", neuron.netuid)).filter(|_| is_shared);
-        common.into_iter().chain([neuron.name.as_str()]).filter_map(move |name| {
+        let hotkey = |name| {
             let uri = (neuron.sdk != Some(true)).then(|| neuron.uri.clone());
             Some(Named { uri, ..plain(name, &neuron.hotkey)? })
-        })
+        };
+        let of_sdk = wallet::named_keys(neuron).into_iter();
+        let of_sdk = of_sdk.map(|(name, account, wallet)| Named { name, account, uri: None, wallet });
+        common.and_then(hotkey).into_iter().chain(of_sdk).chain(hotkey(neuron.name.as_str()))
     });
     let dev = DEV_VALIDATORS.iter().map(|one| one.0).chain(DEV_MINERS.iter().map(|one| one.0));
     let dev = dev.map(|uri| (uri.trim_start_matches('/').to_owned(), uri.to_owned()));
@@ -135,6 +140,7 @@ fn known(global: &Global) -> Vec<Named> {
         name: name.into(),
         account,
         uri: None,
+        wallet: None,
     });
     let mut all: Vec<Named> = Vec::new();
     for one in own.chain(neurons).chain(others).chain(keyless) {
@@ -192,7 +198,12 @@ pub(super) fn learn(name: &str, uri: &str) -> Result<AccountId, ApiError> {
     let account = key(uri)?.account();
     let (all, _) = &mut *KNOWN.lock().unwrap_or_else(PoisonError::into_inner);
     if all.iter().all(|old| old.name != name) {
-        all.push(Box::leak(Box::new(Named { name: name.into(), account, uri: Some(uri.into()) })));
+        all.push(Box::leak(Box::new(Named {
+            name: name.into(),
+            account,
+            uri: Some(uri.into()),
+            wallet: None,
+        })));
     }
     Ok(account)
 }
@@ -286,6 +297,10 @@ pub(super) fn is_secret(text: &str) -> bool {
 
 /// Resolves the name of a key to the path of its file or to its URI.
 pub(super) fn locate(text: &str) -> Result<String, ApiError> {
+    if text.is_empty() {
+        let hint = "Look for a comma too many in a list, or for a variable that is not set.";
+        return Err(ApiError::new(Code::NotFound, "UnknownKey", "a key or an account is empty", hint));
+    }
     let own = keys::folder().join(text);
     if keys::is_name(text) && own.exists() {
         return Ok(own.display().to_string());
@@ -294,14 +309,15 @@ pub(super) fn locate(text: &str) -> Result<String, ApiError> {
         return Ok(text.to_owned());
     }
     let named = find(text).and_then(|named| named.uri.as_deref()).filter(|uri| uri.starts_with("//"));
-    let uri = named.or_else(|| development_uri(text)).ok_or_else(|| {
+    let wallet = || find(text)?.wallet.as_deref()?.to_str();
+    let place = named.or_else(wallet).or_else(|| development_uri(text)).ok_or_else(|| {
         let hint =
             "Use a name from `taonet wallet list` or `taonet status`, a file, a //URI, or 64 hex digits.";
         ApiError::new(Code::NotFound, "UnknownKey", format!("unknown key {}", quoted(text)), hint)
     })?;
     let reason = format!("`{text}` is a development key, whose secret is public");
     distrust(&reason, "Use an address, or one of your own keys in `taonet wallet list`.");
-    Ok(uri.to_owned())
+    Ok(place.to_owned())
 }
 
 /// The account that `text` names.
@@ -327,7 +343,7 @@ pub(super) fn account(text: &str) -> Result<AccountId, ApiError> {
             ))
         }
         // If `text` does not resolve to a key, look up the account by name. This is needed for neurons that use the
-        // official SDK, because `taonet` cannot derive their keys.
+        // official SDK and have their wallets on another computer.
         Err(_) => account_of_key(text).or_else(|error| {
             let named = find(text).ok_or(error)?;
             if ![HOLDERS, DEPOSITS].contains(&named.account) {
