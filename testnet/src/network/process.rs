@@ -16,6 +16,9 @@
 //! 6. Systems other than Linux have no `/proc`, so `ps.rs` asks `ps` and `lsof` there.
 
 pub(crate) mod ps;
+mod writers;
+
+pub use writers::Writers;
 
 use rustix::process::{Pid, Signal, WaitId, WaitIdOptions, WaitIdStatus, kill_process, waitid};
 use serde::{Deserialize, Serialize};
@@ -25,10 +28,7 @@ use std::{
     fs::{self, File},
     io,
     net::{Ipv4Addr, TcpListener, TcpStream},
-    os::unix::{
-        fs::{OpenOptionsExt, PermissionsExt},
-        process::CommandExt,
-    },
+    os::unix::{fs::OpenOptionsExt, process::CommandExt},
     path::{Path, PathBuf},
     process::{Command, Stdio},
     thread,
@@ -41,9 +41,6 @@ pub(super) const SUPERVISOR_VARIABLE: &str = "TAONET_SUPERVISOR";
 
 /// How long a process may take to stop; a node needs well under a second.
 pub const STOP_TIMEOUT: Duration = Duration::from_secs(5);
-
-/// The names of the files that only a network's own processes write to.
-const OWN_FILES: [&str; 3] = ["log", "db.lock", OWNER_LOCK];
 
 /// The file name of the owner lock.
 const OWNER_LOCK: &str = "supervisor.lock";
@@ -193,58 +190,6 @@ pub fn signal_name(number: i32) -> String {
     known.map_or_else(|| format!("signal {number}"), |(_, name)| (*name).to_owned())
 }
 
-/// The processes that have a network's log, database or owner lock open for writing (rule 2). The list comes from the
-/// kernel.
-#[derive(Clone, Debug, Default)]
-pub struct Writers(Vec<(PathBuf, Process)>);
-
-impl Writers {
-    /// Finds the writers of all network files under `folder`. `folder` is compared with paths from the kernel, so it
-    /// must be absolute and free of symbolic links.
-    pub fn below(folder: &Path) -> Writers {
-        let is_own = |file: &Path| {
-            let known = file.file_name().is_some_and(|name| OWN_FILES.iter().any(|known| name == *known));
-            known && folder.is_absolute() && file.starts_with(folder)
-        };
-        if !cfg!(target_os = "linux") {
-            let own: Vec<_> = ps::written_files().into_iter().filter(|(file, _)| is_own(file)).collect();
-            let stats = stats(own.iter().map(|(_, pid)| *pid));
-            let writer = |(file, pid)| Some((file, Process { pid, started: stats.get(&pid)?.started }));
-            return Writers(own.into_iter().filter_map(writer).collect());
-        }
-        let numbers = fs::read_dir("/proc").into_iter().flatten().flatten();
-        let numbers = numbers.filter_map(|entry| entry.file_name().to_str()?.parse().ok());
-        let mut all = Vec::new();
-        for process in numbers.filter_map(Process::of) {
-            // Only the files of this user's processes are visible.
-            for open in fs::read_dir(format!("/proc/{}/fd", process.pid)).into_iter().flatten().flatten() {
-                let Ok(file) = fs::read_link(open.path()) else { continue };
-                // The symlink in `/proc/PID/fd` has write permission only if the file was opened for writing.
-                let writes = || open.metadata().is_ok_and(|link| link.permissions().mode() & 0o200 != 0);
-                if is_own(&file) && writes() && process.is_running() {
-                    all.push((file, process));
-                }
-            }
-        }
-        Writers(all)
-    }
-
-    /// The oldest process that writes to one of these files.
-    pub fn of(&self, files: &[PathBuf]) -> Option<Process> {
-        let writers = self.0.iter().filter(|(file, _)| files.contains(file)).map(|(_, process)| *process);
-        writers.min_by_key(|process| (process.started, process.pid))
-    }
-
-    /// All writers except the current process.
-    pub fn others(&self) -> Vec<Process> {
-        let mut all: Vec<Process> = self.0.iter().map(|(_, process)| *process).collect();
-        all.sort_unstable_by_key(|process| process.pid);
-        all.dedup();
-        all.retain(|process| process.pid != std::process::id());
-        all
-    }
-}
-
 /// A file lock that the supervisor holds. The kernel releases the lock when the supervisor ends for any reason.
 #[derive(Debug)]
 pub struct OwnerLock {
@@ -262,6 +207,12 @@ impl OwnerLock {
         let file = File::options().write(true).create_new(true).mode(0o600).open(OwnerLock::file(dir))?;
         file.lock()?;
         Ok(OwnerLock { _locked: file })
+    }
+
+    /// Whether a process holds the lock of the network in `dir`.
+    pub(super) fn is_taken(dir: &Path) -> bool {
+        let path = OwnerLock::file(dir);
+        path.is_file() && File::open(path).is_ok_and(|file| file.try_lock_shared().is_err())
     }
 
     /// The path of the lock of the network in `dir`.

@@ -15,6 +15,7 @@
 use super::process::{OwnerLock, Process, SUPERVISOR_VARIABLE, Writers, stop_all};
 use serde::{Deserialize, Serialize};
 use std::{
+    cell::LazyCell,
     env,
     fs::{self, DirBuilder},
     io,
@@ -304,9 +305,15 @@ impl Record {
     /// Returns `NotFound` if the folder has no record, `PermissionDenied` if the folder belongs to another user, and
     /// `InvalidData` if the record is invalid.
     pub fn read(dir: &Path) -> io::Result<Record> {
+        Record::read_with_pids(dir).map(|(record, _)| record)
+    }
+
+    /// Like [`Record::read`]. Also returns the PIDs in the file, which may belong to any process.
+    fn read_with_pids(dir: &Path) -> io::Result<(Record, Vec<u32>)> {
         files::check_own_folder(dir)?;
         let text = files::read_own(&dir.join(FILE))?;
         let mut record: Record = serde_json::from_str(&text).map_err(invalid)?;
+        let pids = record.processes().iter().chain(&record.supervisor).map(|process| process.pid).collect();
         // Keep only the PIDs of ended processes. If a PID in the file is still in use, its process could be unrelated
         // to the network (rule 2). `find_processes` gets the network's running processes from the operating system
         // instead.
@@ -326,7 +333,7 @@ impl Record {
             neuron.log = part(&record.dir, &neuron.name)?.join("log");
             neuron.process = neuron.process.filter(ended);
         }
-        Ok(record)
+        Ok((record, pids))
     }
 
     /// Replaces the record in its folder atomically.
@@ -372,10 +379,14 @@ impl Record {
 
     /// Finds nodes and neurons that were restarted since the last call.
     pub fn find_restarted(&mut self) {
-        let neurons_run = self.neurons.iter().all(|one| one.is_running() || one.is_finished());
-        if !neurons_run || !self.nodes.iter().all(NodeRecord::is_running) {
+        if self.lacks_a_process() {
             self.find_processes(&Writers::below(&self.dir));
         }
+    }
+
+    fn lacks_a_process(&self) -> bool {
+        let neurons_run = self.neurons.iter().all(|one| one.is_running() || one.is_finished());
+        !neurons_run || !self.nodes.iter().all(NodeRecord::is_running)
     }
 
     /// Stops all processes of the network, and returns any processes that are still running afterwards.
@@ -444,10 +455,17 @@ impl Home {
 
     /// All networks with a valid record, sorted by id.
     pub fn records(&self) -> Vec<Record> {
-        let mut records: Vec<Record> = self.read().filter_map(|(_, record)| record.ok()).collect();
-        if let (false, Ok(home)) = (records.is_empty(), self.0.canonicalize()) {
-            let writers = Writers::below(&home);
-            records.iter_mut().for_each(|record| record.find_processes(&writers));
+        let (mut records, pids): (Vec<Record>, Vec<Vec<u32>>) =
+            self.folders().filter_map(|dir| Record::read_with_pids(&dir).ok()).unzip();
+        let home = self.0.canonicalize().unwrap_or_default();
+        // Asking about all processes of a computer takes longer than most commands, so the recorded ones come first.
+        let (recorded, all) =
+            (Writers::among(&home, &pids.concat()), LazyCell::new(|| Writers::below(&home)));
+        for record in &mut records {
+            record.find_processes(&recorded);
+            if record.lacks_a_process() || record.supervisor.is_none() && OwnerLock::is_taken(&record.dir) {
+                record.find_processes(&all);
+            }
         }
         records.sort_by(|a, b| a.id.cmp(&b.id));
         records
@@ -456,13 +474,12 @@ impl Home {
     /// Folders with an invalid record, each with the reason.
     pub fn refused(&self) -> Vec<(PathBuf, io::Error)> {
         let nothing_there = [io::ErrorKind::NotFound, io::ErrorKind::NotADirectory];
-        let why = |(dir, record): (PathBuf, io::Result<Record>)| Some((dir, record.err()?));
-        self.read().filter_map(why).filter(|(_, error)| !nothing_there.contains(&error.kind())).collect()
+        let why = |dir: PathBuf| Record::read(&dir).err().map(|error| (dir, error));
+        self.folders().filter_map(why).filter(|(_, error)| !nothing_there.contains(&error.kind())).collect()
     }
 
-    fn read(&self) -> impl Iterator<Item = (PathBuf, io::Result<Record>)> {
-        let entries = fs::read_dir(&self.0).into_iter().flatten().flatten();
-        entries.map(|entry| (entry.path(), Record::read(&entry.path())))
+    fn folders(&self) -> impl Iterator<Item = PathBuf> {
+        fs::read_dir(&self.0).into_iter().flatten().flatten().map(|entry| entry.path())
     }
 
     /// The path of the folder.

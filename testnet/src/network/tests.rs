@@ -6,7 +6,7 @@ use super::{
     node::{NodeState, connect, restart},
     plan::{Options, Preset, make},
     planning_error,
-    process::{Process, Writers, stop_all},
+    process::{OwnerLock, Process, Writers, stop_all},
     record::{Home, NeuronRecord, Record},
     time::{Absent, Productions, TimeControl, list, remedies},
 };
@@ -184,6 +184,25 @@ fn a_record_cannot_claim_a_foreign_process() {
     assert_eq!(read.processes(), [own], "the process that writes the log should be found");
     assert_eq!(read.stop(), []);
     assert!(!own.is_running() && stranger.kill());
+}
+
+#[test]
+fn a_home_finds_the_writer_of_a_log_whatever_pid_is_recorded() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let home = Home::at(folder.path());
+    let mut planned = Record { dir: home.create("one").expect("a folder"), ..record("http://127.0.0.1:1") };
+    fs::create_dir(planned.dir.join("n0")).expect("a folder");
+    let [own, stranger] =
+        ["n0/log", "notes"].map(|log| shell("exec tail -f /dev/null", &planned.dir.join(log)));
+    for recorded in [None, Some(stranger), Some(own)] {
+        (planned.supervisor, planned.nodes[0].process) = (Some(stranger), recorded);
+        planned.write().expect("written");
+        let found = home.records().remove(0);
+        assert_eq!((found.supervisor, found.processes()), (None, vec![own]));
+    }
+    let _lock = OwnerLock::take(&planned.dir).expect("a lock");
+    assert_eq!(home.records()[0].supervisor, Some(Process::this()));
+    assert_eq!(stop_all(&[own, stranger]), []);
 }
 
 #[test]

@@ -13,8 +13,11 @@ pub(crate) fn stats(pids: &[u32]) -> BTreeMap<u32, Stat> {
     if pids.is_empty() {
         return BTreeMap::new();
     }
-    let list: Vec<String> = pids.iter().map(u32::to_string).collect();
-    ps(&["-p", &list.join(",")])
+    ps(&["-p", &list(pids)])
+}
+
+fn list(pids: &[u32]) -> String {
+    pids.iter().map(u32::to_string).collect::<Vec<_>>().join(",")
 }
 
 /// The states of all processes.
@@ -22,10 +25,13 @@ pub(crate) fn all() -> BTreeMap<u32, Stat> {
     ps(&["-A"])
 }
 
-/// The files that this user's processes have open for writing, each with the PID.
-pub(super) fn written_files() -> Vec<(PathBuf, u32)> {
-    let user = rustix::process::geteuid().as_raw().to_string();
-    files_of_lsof(&output_of("lsof", &["-nPw", "-Fpan", "-u", &user]))
+/// The files that these processes, or all of this user, have open for writing, each with the PID.
+pub(super) fn written_files(pids: Option<&[u32]>) -> Vec<(PathBuf, u32)> {
+    let (option, which) = match pids {
+        Some(pids) => ("-p", list(pids)),
+        None => ("-u", rustix::process::geteuid().as_raw().to_string()),
+    };
+    files_of_lsof(&output_of("lsof", &["-nPw", "-Fpan", option, &which]))
 }
 
 /// The standard output of a program; empty if it cannot be started.

@@ -1,0 +1,76 @@
+//! Finds out which processes belong to a network ([`super`], rule 2).
+
+use super::{OWNER_LOCK, Process, ps, stats};
+use std::{
+    fs,
+    os::unix::fs::PermissionsExt,
+    path::{Path, PathBuf},
+};
+
+/// The names of the files that only a network's own processes write to.
+const OWN_FILES: [&str; 3] = ["log", "db.lock", OWNER_LOCK];
+
+/// The processes that have a network's log, database or owner lock open for writing. The list comes from the kernel.
+#[derive(Clone, Debug, Default)]
+pub struct Writers(Vec<(PathBuf, Process)>);
+
+impl Writers {
+    /// Finds the writers of all network files under `folder`. `folder` is compared with paths from the kernel, so it
+    /// must be absolute and free of symbolic links.
+    pub fn below(folder: &Path) -> Writers {
+        Writers::find(folder, None)
+    }
+
+    /// Like [`Writers::below`], but asks only about these processes, and may stop at the first file of each.
+    pub(in crate::network) fn among(folder: &Path, pids: &[u32]) -> Writers {
+        if pids.is_empty() { Writers::default() } else { Writers::find(folder, Some(pids)) }
+    }
+
+    fn find(folder: &Path, pids: Option<&[u32]>) -> Writers {
+        let is_own = |file: &Path| {
+            let known = file.file_name().is_some_and(|name| OWN_FILES.iter().any(|known| name == *known));
+            known && folder.is_absolute() && file.starts_with(folder)
+        };
+        if !cfg!(target_os = "linux") {
+            let own: Vec<_> = ps::written_files(pids).into_iter().filter(|(file, _)| is_own(file)).collect();
+            let stats = stats(own.iter().map(|(_, pid)| *pid));
+            let writer = |(file, pid)| Some((file, Process { pid, started: stats.get(&pid)?.started }));
+            return Writers(own.into_iter().filter_map(writer).collect());
+        }
+        let every_pid = || {
+            let entries = fs::read_dir("/proc").into_iter().flatten().flatten();
+            entries.filter_map(|entry| entry.file_name().to_str()?.parse().ok()).collect()
+        };
+        let mut all = Vec::new();
+        for process in pids.map_or_else(every_pid, <[u32]>::to_vec).into_iter().filter_map(Process::of) {
+            // Only the files of this user's processes are visible.
+            for open in fs::read_dir(format!("/proc/{}/fd", process.pid)).into_iter().flatten().flatten() {
+                let Ok(file) = fs::read_link(open.path()) else { continue };
+                // The symlink in `/proc/PID/fd` has write permission only if the file was opened for writing.
+                let writes = || open.metadata().is_ok_and(|link| link.permissions().mode() & 0o200 != 0);
+                if is_own(&file) && writes() && process.is_running() {
+                    all.push((file, process));
+                    if pids.is_some() {
+                        break;
+                    }
+                }
+            }
+        }
+        Writers(all)
+    }
+
+    /// The oldest process that writes to one of these files.
+    pub fn of(&self, files: &[PathBuf]) -> Option<Process> {
+        let writers = self.0.iter().filter(|(file, _)| files.contains(file)).map(|(_, process)| *process);
+        writers.min_by_key(|process| (process.started, process.pid))
+    }
+
+    /// All writers except the current process.
+    pub fn others(&self) -> Vec<Process> {
+        let mut all: Vec<Process> = self.0.iter().map(|(_, process)| *process).collect();
+        all.sort_unstable_by_key(|process| process.pid);
+        all.dedup();
+        all.retain(|process| process.pid != std::process::id());
+        all
+    }
+}
