@@ -7,6 +7,7 @@ import math
 import os
 import time
 from collections.abc import Callable, Iterator, Mapping
+from contextlib import suppress
 from dataclasses import dataclass
 from typing import Any
 
@@ -71,6 +72,15 @@ def from_rows(answer: Any) -> Metagraph:
     return Metagraph(height, epochs, price, [Neuron(*row) for row in rows])
 
 
+def checked_score(uid: int, score: float) -> float:
+    """A score as a float. It may be a `bool`, or a scalar of numpy or torch."""
+    __tracebackhide__ = True
+    with suppress(TypeError, ValueError):
+        if 0 <= float(score) < math.inf:
+            return abs(float(score))
+    raise TaonetError("InvalidArgument", f"UID {uid} has the score {score}", "Use 0 or more.")
+
+
 class Chain(GovernanceQueries):
     """The network that started this program. It signs as this neuron, and continues after a node has restarted.
 
@@ -114,9 +124,12 @@ class Chain(GovernanceQueries):
         """Sets this validator's weights from scores by UID, and waits for the block.
 
         `False` if it is too early: for the subnet's rate limit, or for a new validator, whose permit needs an epoch.
-        Also `False` if a revert has taken back one of the UIDs since the last metagraph.
+        Also `False` without any score, and if a revert has taken back one of the UIDs since the last metagraph.
         """
-        uids, weights = (",".join(map(str, column)) for column in (scores.keys(), scores.values()))
+        scores = {uid: checked_score(uid, score) for uid, score in scores.items()}
+        if not scores:
+            return False
+        uids, weights = (",".join(map(format, column)) for column in (scores.keys(), scores.values()))
         try:
             self._send("weights", "set", self.netuid, "--uids", uids, "--weights", weights)
         except TaonetError as error:

@@ -21,6 +21,13 @@ def end(child: subprocess.Popen[bytes]) -> None:
     child.wait()
 
 
+def number(value: Any) -> Any:
+    """The Python number in a scalar of numpy or torch."""
+    if not hasattr(value, "item"):
+        raise TypeError(f"taonet cannot use {value!r:.80}, which is a {type(value).__name__}")
+    return value.item()
+
+
 class Pipe:
     """The child starts with the first request, and ends with `close` or with this process.
 
@@ -40,7 +47,7 @@ class Pipe:
         message: object = arguments
         for word in reversed(request.split(".")):
             message = {word: message}
-        line = json.dumps(message, allow_nan=False).encode() + b"\n"
+        line = json.dumps(message, allow_nan=False, default=number).encode() + b"\n"
         with self._lock:
             child, reply = self._child or self._start(), b""
             assert child.stdin and child.stdout

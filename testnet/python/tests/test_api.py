@@ -3,6 +3,7 @@
 import subprocess
 from dataclasses import asdict
 
+import numpy
 import pytest
 from taonet import Network, TaonetError
 
@@ -39,6 +40,12 @@ def test_weights_bonds_scores_and_history(net):
     assert (rows[-1].height, rows[-1].name, rows[-1].incentive) == (subnet.last_epoch, "lazy", net["lazy"].incentive)
     assert asdict(rows[-1])["price"] == net.metagraph().price == subnet.price
     assert subnet.price == pytest.approx(subnet.pool_tao / subnet.pool_alpha)
+
+
+def test_counts_and_netuids_may_come_from_numpy(net):
+    one, before = numpy.int64(1), net.subnet().epochs
+    net.epochs(one, netuid=one)
+    assert {row.epoch for row in net.history(one, epochs=one)} == {before + 1}
 
 
 def test_money_moves_in_tao(net):

@@ -111,3 +111,18 @@ def test_explain_shows_the_scores_of_your_validator_and_logs_have_no_line_for_ea
     shown = subprocess.check_output(["taonet", "explain", "scores"], env=net.environment(), text=True)
     assert re.search(r"smart +judge +\d+ 1\.0", shown) and re.search(r"lazy +judge +\d+ 0\.5", shown), shown
     assert "POST /forward" not in net.logs("smart", "lazy")
+
+
+def test_a_validator_may_have_no_scores_yet_and_scores_of_any_numeric_type(taonet, subnet):
+    (subnet / "validator.py").write_text(
+        "import numpy, pytest, taonet\n"
+        "chain = taonet.Chain()\n"
+        "assert chain.set_weights({}) is False\n"
+        "for bad in (-1, numpy.nan, None):\n"
+        "    with pytest.raises(taonet.TaonetError, match=f'UID 1 has the score {bad}'):\n"
+        "        chain.set_weights({1: bad})\n"
+        "for _ in chain.blocks():\n"
+        "    chain.set_weights({0: -0.0, 1: True, numpy.int64(2): numpy.float32(0.25)})\n"
+    )
+    net = taonet.up("subnet.toml")
+    assert net.weights() == {"judge": pytest.approx({"smart": 0.8, "lazy": 0.2}, abs=0.001)}
