@@ -4,7 +4,7 @@ use super::{Done, name};
 use crate::cli::{screens, ui::amount};
 use taonet_chain::{
     AccountId, Call,
-    ledger::{neurons, stakes, subnets::ROOT},
+    ledger::{added_params::runtime, neurons, stakes, subnets::ROOT},
     state::StateRead,
 };
 
@@ -133,12 +133,16 @@ pub(super) fn before(state: &dyn StateRead, done: &Done) -> Vec<String> {
 pub(super) fn after(state: &dyn StateRead, Done { actor, call, .. }: &Done) -> Vec<String> {
     if let Some((hotkey, netuid, _)) = destination(call) {
         let uids = neurons::registrations(state, &hotkey);
-        let earns = uids.iter().any(|(on, _)| *on == netuid || netuid == ROOT);
-        let place = if netuid == ROOT { "any subnet".to_owned() } else { format!("subnet {netuid}") };
-        let hotkey = name(&hotkey);
-        return Vec::from_iter(
-            (!earns).then(|| format!("{hotkey} has no UID on {place}, so it earns no dividends of its own")),
-        );
+        let (is_member, hotkey) = (uids.iter().any(|(on, _)| *on == netuid), name(&hotkey));
+        let no_dividends =
+            |place: &str| format!("{hotkey} has no UID on {place}, so it earns no dividends of its own");
+        return Vec::from_iter(match netuid {
+            ROOT if !is_member && runtime(state).baskets => {
+                Some(format!("{hotkey} has no UID on root, so this stake gets no root dividends"))
+            }
+            ROOT => uids.is_empty().then(|| no_dividends("any subnet")),
+            _ => (!is_member).then(|| no_dividends(&format!("subnet {netuid}"))),
+        });
     }
     let (hotkey, only) = match call {
         Call::RemoveStakeFullLimit { hotkey, netuid, .. } => (hotkey, Some(*netuid)),

@@ -90,3 +90,10 @@ fn tables_say_who_did_not_receive_its_amount() {
     assert!(!net.says("history m1", &[]).contains(withheld));
     net.says("query events --block 20", &["IncentiveAlphaEmittedToMiners"]);
 }
+
+#[test]
+fn root_stake_without_a_basket_is_said_to_earn_nothing() {
+    let net = Net::with(&["--runtime", "495"]);
+    net.has_no_note("stake add -u 0 -k //Bob -H val-b --amount 1");
+    net.says("stake add -u 0 -k //Bob -H m1 --amount 1", &["m1 has no UID on root"]);
+}
