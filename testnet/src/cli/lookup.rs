@@ -147,7 +147,12 @@ impl Source {
 
     fn of_file(file: &Path) -> Result<Source, CliError> {
         let name = file.display().to_string();
-        let text = super::old_forms::file(&name, &read_text(file, files::MAX_FILE_BYTES)?);
+        let text = read_text(file, files::MAX_FILE_BYTES)?;
+        // Notes on a genesis would mislead, and hide the error that says what kind of file it is.
+        if text.lines().take_while(|line| !line.contains('[')).any(|line| line.starts_with("sudo =")) {
+            return Ok(Source::new(&name, &text));
+        }
+        let text = super::old_forms::file(&name, &text);
         // A pipe has no folder of its own.
         let is_in_folder = |folder: &&Path| *folder != Path::new("") && file.is_file();
         let folder = file.parent().filter(is_in_folder).unwrap_or(Path::new("."));
