@@ -134,7 +134,7 @@ scenarios: build
 mutations:
 	@sh scripts/mutations.sh $(ARGS)
 
-# Prints the table behind docs/book/speed.md. It takes about ten minutes.
+# Prints the table behind docs/book/speed.md. It takes about fifteen minutes.
 EPOCH_BENCH := bench -q --locked -p taonet-subnets --features oracle --bench epoch
 
 bench: wheel bench-instant
