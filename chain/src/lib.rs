@@ -99,7 +99,7 @@ error::errors! {
         NotAnAccount "not an address with SS58 prefix 42";
         Checksum "the address has a wrong checksum; check it for typing errors";
         Phrase "the part before // must be a seed of 64 hex digits, or empty for a development key";
-        SoftJunction "ed25519 keys have only hard junctions: write // instead of /";
+        SoftJunction "taonet derives keys only with hard junctions: write // instead of /";
         EmptyJunction "a junction is empty; write a name or a number after each //";
 
         // Extrinsics, and the bytes that an Ethereum wallet sent.

@@ -40,7 +40,7 @@ mod secrets;
 
 pub(crate) use credentials::{ApiCredentials, take_never_signed};
 pub use credentials::{NEVER_SIGNED, create_never_signed, load_key, save_key};
-pub use secrets::{hex_bytes, is_secret, load_account, load_signing_key, parse_secret};
+pub use secrets::{OF_SDK, hex_bytes, is_secret, load_account, load_signing_key, parse_secret};
 
 use crate::{
     Error,

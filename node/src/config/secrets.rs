@@ -1,7 +1,8 @@
 //! Reads a secret key in the forms that people have: a URI, a seed, a mnemonic, or a wallet file of the official SDK.
 //!
 //! Rules:
-//! 1. A URI or a seed gives an ed25519 key. A mnemonic gives the sr25519 key that the SDK derives from it.
+//! 1. A URI or a seed gives an ed25519 key. A mnemonic gives the sr25519 key that the SDK derives from it, and so
+//!    does a URI with [`OF_SDK`] before it.
 //! 2. A key file holds a seed or a mnemonic, or the JSON that the SDK writes. Only its owner may be able to read it.
 //! 3. No error repeats any part of a secret.
 
@@ -12,6 +13,9 @@ use ring::pbkdf2;
 use serde_json::Value;
 use std::{num::NonZeroU32, path::Path};
 use taonet_chain::{AccountId, Hash, Keypair, SigningKey, Sr25519Keypair, WalletKey};
+
+/// Stands before a URI that means the key of the official SDK: `sdk://Alice`.
+pub const OF_SDK: &str = "sdk:";
 
 /// The rounds of PBKDF2 that turn the entropy of a mnemonic into a seed.
 const ROUNDS: NonZeroU32 = NonZeroU32::new(2_048).expect("not zero");
@@ -40,7 +44,7 @@ fn is_mnemonic(phrase: &str) -> bool {
 /// Whether `text` is itself a secret, valid or not, and not the name of a key or of a file.
 pub fn is_secret(text: &str) -> bool {
     let (phrase, path) = split(text);
-    (phrase.is_empty() && !path.is_empty()) || hex_bytes(phrase).is_some() || is_mnemonic(phrase)
+    (["", OF_SDK].contains(&phrase) && !path.is_empty()) || hex_bytes(phrase).is_some() || is_mnemonic(phrase)
 }
 
 /// The key of a URI, a seed or a mnemonic. A derivation path such as `//hot` may follow each.
@@ -49,12 +53,15 @@ pub fn is_secret(text: &str) -> bool {
 /// A sentence that says what is wrong.
 pub fn parse_secret(text: &str) -> Result<SigningKey, String> {
     let (phrase, path) = split(text);
-    if !is_mnemonic(phrase) {
+    let uri = if phrase == OF_SDK && !path.is_empty() {
+        path.to_owned()
+    } else if is_mnemonic(phrase) {
+        let (path, password) = path.split_once("///").unwrap_or((path, ""));
+        hex::encode(seed_of_words(phrase, password)?) + path
+    } else {
         let key = Keypair::from_uri(&(phrase.to_lowercase() + path));
         return key.map(SigningKey::from).map_err(|error| error.to_string());
-    }
-    let (path, password) = path.split_once("///").unwrap_or((path, ""));
-    let uri = hex::encode(seed_of_words(phrase, password)?) + path;
+    };
     let key = Sr25519Keypair::from_uri(&uri).map_err(|error| error.to_string())?;
     sr25519(&key.secret()).ok_or_else(|| "it gives no valid key".to_owned())
 }

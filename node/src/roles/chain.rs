@@ -355,7 +355,7 @@ pub(super) fn open(args: &RoleArgs, access: &Access) -> Result<(Keypair, GrpcCha
                 SigningKey::Ed25519(key) => *key,
                 SigningKey::Sr25519(_) => {
                     return Err(invalid(
-                        "a mnemonic gives an sr25519 key, which can only sign transactions",
+                        "this is an sr25519 key of the official SDK, which can only sign transactions",
                         remedy,
                     ));
                 }

@@ -288,7 +288,7 @@ class AnyNetwork(ABC):
         __tracebackhide__ = True
         netuid = self._netuid(netuid)
         owner = self._coldkey(coldkey or name)
-        record = self._neurons.get(name)
+        record = self._record(name)
         if record is None:
             hotkey = f"{uri(name)}//hot"
             record = {"name": name, "uri": hotkey, "hotkey": self._pipe.name(name, hotkey), "coldkey_uri": owner}
@@ -337,13 +337,23 @@ class AnyNetwork(ABC):
             if row
         }
 
+    def _record(self, name: str) -> Any:
+        """A neuron, or None. One that works on several subnets has a record for each, called `NAME-NETUID`."""
+        if name in self._neurons:
+            return self._neurons[name]
+        hotkey = f"{uri(name)}//hot"
+        return next((one for one in self._neurons.values() if one["uri"] == hotkey), None)
+
     def _coldkey(self, name: str) -> str:
-        neuron = self._neurons.get(name.removesuffix(".cold"))
-        if neuron and neuron.get("sdk_coldkey"):
-            return str(Path(neuron["log"]).with_name("coldkey"))
-        return str(neuron["coldkey_uri"]) if neuron else uri(name.removesuffix(".cold"))
+        name = name.removesuffix(".cold")
+        if neuron := self._record(name):
+            return ("sdk:" if neuron.get("sdk_coldkey") else "") + str(neuron["coldkey_uri"])
+        key = uri(name)
+        # The program knows which of its two keys the owner of an SDK neuron has.
+        owns = any(one.get("sdk_coldkey") and one["coldkey_uri"] == key for one in self._neurons.values())
+        return name if owns else key
 
     def _hotkey(self, name: str) -> str:
-        if name in self._neurons:
-            return str(self._neurons[name]["hotkey"])
+        if neuron := self._record(name):
+            return str(neuron["hotkey"])
         return name if uri(name) == name else f"{uri(name)}//hot"

@@ -295,8 +295,8 @@ class Network(GovernanceQueries, AnyNetwork):
 
     def _set_weights(self, validator: str, scores: list[tuple[int, float]], netuid: int) -> None:
         __tracebackhide__ = True
-        neuron = self._neurons.get(validator, {"uri": validator})
-        key = Path(neuron["log"]).parent / "hotkeys/default" if neuron.get("sdk") else neuron["uri"]
+        neuron = self._record(validator) or {"uri": validator}
+        key = ("sdk:" if neuron.get("sdk") else "") + neuron["uri"]
         uids, weights = (",".join(str(pair[column]) for pair in scores) for column in (0, 1))
         self.send("weights", "set", "-u", netuid, "-k", key, "--uids", uids, "--weights", weights)
 

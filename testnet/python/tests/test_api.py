@@ -95,3 +95,30 @@ def test_the_earlier_tests_have_left_nothing(net):
     assert net.balance("zoe") == 0 and "new" not in net and net.params()["min_burn"] != 0.25
     net.epochs(2)
     assert net["smart"].incentive == pytest.approx(2 / 3, abs=0.001), net.explain()
+
+
+def test_names_mean_the_keys_of_the_sdk_where_neurons_have_them(taonet, tmp_path, capfd):
+    (tmp_path / "n.toml").write_text("""
+[[subnet]]
+name = "s"
+owner = "olga"
+validators = [
+    { name = "ann", stake = 100, command = false },
+    { name = "val", stake = 50, coldkey = "mallory", command = false },
+]
+miners = [{ name = "own", coldkey = "olga", command = false }]
+[[subnet]]
+name = "t"
+validators = [{ name = "ann", stake = 70, command = false }]
+""")
+    net = taonet.up(tmp_path / "n.toml")
+    assert (net.stake("mallory", "val"), net.stake("ann"), net.stake("ann", netuid=2)) == (50, 100, 70)
+    net.set_weights("ann", {"own": 1})
+    assert net.weights()["ann"] == {"own": 1}
+    net.remove("val")
+    net.transfer("bob", "mallory", 5)
+    assert net.balance("val") == net.balance("sdk://mallory") == 1_005
+    net.remove_stake("val", "val", 1)
+    assert "is read as" not in capfd.readouterr().err
+    net.balance("olga")
+    assert "sdk://olga" in capfd.readouterr().err

@@ -67,12 +67,12 @@ pub(super) fn create(name: &str, from: Option<&str>) -> Result<NamedKey, ApiErro
     };
     let secret = match (&key, from.unwrap_or_default()) {
         (SigningKey::Ed25519(key), _) => hex::encode(key.seed()),
-        // An sr25519 key is saved as it came: as a mnemonic, or as the SDK's JSON.
+        // An sr25519 key is saved as it came: as a mnemonic, a URI, or the SDK's JSON.
         (SigningKey::Sr25519(_), text) if names::is_secret(text) => text.to_owned(),
-        (SigningKey::Sr25519(_), text) => {
-            let source = names::locate(text)?;
-            files::read(Path::new(&source)).map_err(|error| system(&source, &error))?
-        }
+        (SigningKey::Sr25519(_), text) => match names::locate(text)? {
+            uri if names::is_secret(&uri) => uri,
+            file => files::read(Path::new(&file)).map_err(|error| system(&file, &error))?,
+        },
     };
     let (file, text) = (folder().join(name), format!("{}\n", secret.trim()));
     let saved = fs::create_dir_all(folder()).and_then(|()| files::create(&file, text.as_bytes(), 0o600));

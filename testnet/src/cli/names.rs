@@ -20,10 +20,13 @@
 //! 6. If this computer has no `network.json` for the network, the names come from the network file that `TAONET_SETUP`
 //!    points to.
 //! 7. The name of a development account means that account in any case: `bob` is `//Bob`, even if `//bob` is known.
+//! 8. A URI has an ed25519 account and an sr25519 account ([`twins`]).
 
 mod digits;
+mod twins;
 
 pub(super) use digits::only_reads;
+pub(super) use twins::serves_python;
 
 use super::{
     exit_code::CliError,
@@ -31,12 +34,13 @@ use super::{
     lookup::{self, record},
     spellings::remark,
 };
-use crate::network::{plan, wallet};
+use crate::network::{names, plan::Preset, record::Record};
 use clap::{Arg, Command};
 use std::{
     any::TypeId,
+    collections::BTreeSet,
     env,
-    path::{Path, PathBuf},
+    path::Path,
     sync::{
         Mutex, OnceLock, PoisonError,
         atomic::{AtomicBool, Ordering},
@@ -75,10 +79,8 @@ static UNTRUSTED: OnceLock<ApiError> = OnceLock::new();
 struct Named {
     name: String,
     account: AccountId,
-    /// The URI of the account's key; `None` if the key is in a file or belongs to the official SDK.
+    /// The URI of the account's key; `None` if the key is in a file.
     uri: Option<String>,
-    /// The file in a neuron's wallet that has the key, if the key belongs to the official SDK.
-    wallet: Option<PathBuf>,
 }
 
 /// Chooses the network whose names are used. Returns `true` if the command line must be parsed again. That happens if
@@ -108,47 +110,37 @@ pub(super) fn require_trusted(status: &Status) -> Result<(), ApiError> {
 fn known(global: &Global) -> Vec<Named> {
     let of_file = || {
         let options = lookup::from_environment(global.quiet)?;
-        Some((plan::names(&options), options.neurons().ok()?))
+        Some((names::of_genesis(&options), options.is_localnet(), options.neurons().ok()?))
     };
-    let (uris, neurons) =
-        record(global).map(|record| (record.names(), record.neurons)).or_else(of_file).unwrap_or_default();
+    let of_record =
+        |record: Record| (record.names(), record.preset == Preset::Localnet.name(), record.neurons);
+    let (uris, is_localnet, neurons) = record(global).map(of_record).or_else(of_file).unwrap_or_default();
+    let mut taken = BTreeSet::new();
+    let mut uris = names::with_neurons(uris, &neurons);
+    uris.retain(|(name, _)| taken.insert(name.clone()));
+    let funded = DEV_ACCOUNTS.iter().filter(|_| is_localnet).map(|uri| format!("{}{uri}", config::OF_SDK));
+    twins::IN_USE.get_or_init(|| uris.iter().map(|(_, uri)| uri.clone()).chain(funded).collect());
+
     let plain = |name: &str, address: &str| {
-        Some(Named { name: name.into(), account: address.parse().ok()?, uri: None, wallet: None })
+        Some(Named { name: name.into(), account: address.parse().ok()?, uri: None })
     };
     let of_uri = |(name, uri): (String, String)| {
-        Some(Named { name, account: Keypair::from_uri(&uri).ok()?.account(), uri: Some(uri), wallet: None })
+        Some(Named { name, account: config::parse_secret(&uri).ok()?.account(), uri: Some(uri) })
     };
     let (own, _) = keys::list().unwrap_or_default();
     let own = own.iter().filter_map(|key| plain(&key.name, &key.account));
-    let all = || neurons.iter();
-    let neurons = all().flat_map(|neuron| {
-        // If a hotkey works on several subnets, its processes are called `NAME-NETUID`. Accept `NAME` as well.
-        let is_shared = all().any(|other| other.hotkey == neuron.hotkey && other.netuid != neuron.netuid);
-        let common = neuron.name.strip_suffix(&format!("-{}", neuron.netuid)).filter(|_| is_shared);
-        let hotkey = |name| {
-            let uri = (neuron.sdk != Some(true)).then(|| neuron.uri.clone());
-            Some(Named { uri, ..plain(name, &neuron.hotkey)? })
-        };
-        let of_sdk = wallet::named_keys(neuron).into_iter();
-        let of_sdk = of_sdk.map(|(name, account, wallet)| Named { name, account, uri: None, wallet });
-        common.and_then(hotkey).into_iter().chain(of_sdk).chain(hotkey(neuron.name.as_str()))
+    let hotkeys = neurons.iter().flat_map(|neuron| {
+        let hotkey =
+            move |name| Some(Named { uri: Some(names::hotkey_uri(neuron)), ..plain(name, &neuron.hotkey)? });
+        names::of_neuron(neuron, &neurons).into_iter().filter_map(hotkey)
     });
     let dev = DEV_VALIDATORS.iter().map(|one| one.0).chain(DEV_MINERS.iter().map(|one| one.0));
     let dev = dev.map(|uri| (uri.trim_start_matches('/').to_owned(), uri.to_owned()));
     let others = uris.into_iter().chain(dev).chain(typed_uris()).filter_map(of_uri);
-    let keyless = [("holders", HOLDERS), ("deposits", DEPOSITS)].map(|(name, account)| Named {
-        name: name.into(),
-        account,
-        uri: None,
-        wallet: None,
-    });
-    let mut all: Vec<Named> = Vec::new();
-    for one in own.chain(neurons).chain(others).chain(keyless) {
-        if all.iter().all(|other| other.name != one.name) {
-            all.push(one);
-        }
-    }
-    all
+    let keyless = [("holders", HOLDERS), ("deposits", DEPOSITS)];
+    let keyless = keyless.map(|(name, account)| Named { name: name.into(), account, uri: None });
+    let mut taken = BTreeSet::new();
+    own.chain(hotkeys).chain(others).chain(keyless).filter(|one| taken.insert(one.name.clone())).collect()
 }
 
 /// The plain URIs on the command line, such as `//zoe`. Each URI serves as its own name. URIs with a seed or a password
@@ -195,15 +187,10 @@ fn search(is_wanted: impl Fn(&&Named) -> bool) -> Option<&'static Named> {
 
 /// Gives the key with this URI a name for the rest of this process, unless the name is taken. Returns its account.
 pub(super) fn learn(name: &str, uri: &str) -> Result<AccountId, ApiError> {
-    let account = key(uri)?.account();
+    let account = read_key(uri)?.account();
     let (all, _) = &mut *KNOWN.lock().unwrap_or_else(PoisonError::into_inner);
     if all.iter().all(|old| old.name != name) {
-        all.push(Box::leak(Box::new(Named {
-            name: name.into(),
-            account,
-            uri: Some(uri.into()),
-            wallet: None,
-        })));
+        all.push(Box::leak(Box::new(Named { name: name.into(), account, uri: Some(uri.into()) })));
     }
     Ok(account)
 }
@@ -226,9 +213,10 @@ fn development_uri(name: &str) -> Option<&'static str> {
 
 /// Remarks on a URI that differs from a known one only in case, because it is quite another key.
 fn check_case(uri: &str) {
+    let uri = uri.trim_start_matches(config::OF_SDK);
     let Some(own) = uri.strip_prefix("//").and_then(|path| path.split("//").next()) else { return };
     let root = |one: &Named| {
-        let uri = one.uri.as_deref().unwrap_or(&one.name);
+        let uri = one.uri.as_deref().unwrap_or(&one.name).trim_start_matches(config::OF_SDK);
         uri.strip_prefix("//").and_then(|path| path.split("//").next()).map(str::to_owned)
     };
     // The first of the spellings is the one that the network had before this command.
@@ -276,10 +264,15 @@ pub(super) fn key(text: &str) -> Result<Keypair, ApiError> {
 
 /// Like [`key`], but also accepts a mnemonic and the key file of an SDK wallet, which can sign transactions.
 pub(super) fn signing_key(text: &str) -> Result<SigningKey, ApiError> {
+    twins::check_signer(text);
+    read_key(text)
+}
+
+fn read_key(text: &str) -> Result<SigningKey, ApiError> {
     if !is_secret(text) {
         let place = locate(text)?;
         let of_file = || config::load_signing_key(Path::new(&place)).map_err(keys::bad_file);
-        return if is_secret(&place) { signing_key(&place) } else { of_file() };
+        return if is_secret(&place) { read_key(&place) } else { of_file() };
     }
     let key = config::parse_secret(text).map_err(|error| {
         let sentence = format!("invalid key {}: {error}", quoted(text));
@@ -308,9 +301,8 @@ pub(super) fn locate(text: &str) -> Result<String, ApiError> {
     if Path::new(text).exists() && !Path::new(text).is_dir() {
         return Ok(text.to_owned());
     }
-    let named = find(text).and_then(|named| named.uri.as_deref()).filter(|uri| uri.starts_with("//"));
-    let wallet = || find(text)?.wallet.as_deref()?.to_str();
-    let place = named.or_else(wallet).or_else(|| development_uri(text)).ok_or_else(|| {
+    let named = find(text).and_then(|named| named.uri.as_deref()).filter(|uri| names::is_development(uri));
+    let place = named.or_else(|| development_uri(text)).ok_or_else(|| {
         let hint =
             "Use a name from `taonet wallet list` or `taonet status`, a file, a //URI, or 64 hex digits.";
         ApiError::new(Code::NotFound, "UnknownKey", format!("unknown key {}", quoted(text)), hint)
@@ -323,6 +315,7 @@ pub(super) fn locate(text: &str) -> Result<String, ApiError> {
 /// The account that `text` names.
 pub(super) fn account(text: &str) -> Result<AccountId, ApiError> {
     let text = text.trim();
+    twins::check(text);
     // This is how `with_address` prints an account.
     let printed = text.strip_suffix(')').and_then(|text| text.rsplit_once(" (")?.1.parse().ok());
     if let Some(account) = printed.map(Ok).or_else(|| digits::account(text)) {
@@ -342,8 +335,7 @@ pub(super) fn account(text: &str) -> Result<AccountId, ApiError> {
                 "Copy the address again.",
             ))
         }
-        // If `text` does not resolve to a key, look up the account by name. This is needed for neurons that use the
-        // official SDK and have their wallets on another computer.
+        // If `text` does not resolve to a key, look up the account by name. Some accounts have no key.
         Err(_) => account_of_key(text).or_else(|error| {
             let named = find(text).ok_or(error)?;
             if ![HOLDERS, DEPOSITS].contains(&named.account) {
@@ -358,7 +350,7 @@ pub(super) fn account(text: &str) -> Result<AccountId, ApiError> {
 fn account_of_key(text: &str) -> Result<AccountId, ApiError> {
     let place = if is_secret(text) { text.to_owned() } else { locate(text)? };
     match is_secret(&place) {
-        true => signing_key(&place).map(|key| key.account()),
+        true => read_key(&place).map(|key| key.account()),
         false => {
             digits::check_file(Path::new(&place))?;
             config::load_account(Path::new(&place)).map_err(keys::bad_file)

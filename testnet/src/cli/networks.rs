@@ -142,7 +142,7 @@ pub(super) struct Accounts {
 /// The heading for the list of a network's accounts.
 pub(super) fn accounts_heading(record: &Record) -> &'static str {
     if record.preset == Preset::Localnet.name() {
-        return "Accounts (sr25519, as in btcli and the SDK; development only, never reuse)";
+        return "Accounts (sr25519, as in btcli and the SDK; development only, never reuse; in taonet: sdk://Bob)";
     }
     "Accounts (ed25519, development only, never reuse; btcli and the SDK use sr25519, so their addresses differ)"
 }

@@ -58,6 +58,7 @@ pub mod kubernetes;
 pub mod links;
 pub(crate) mod localnet;
 pub mod members;
+pub(crate) mod names;
 pub mod neurons;
 pub mod node;
 mod pace;

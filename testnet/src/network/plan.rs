@@ -10,7 +10,7 @@ pub(super) mod nodes;
 pub use fork::Fork;
 
 use super::{
-    localnet, neurons, node,
+    localnet, names, neurons, node,
     process::Ports,
     record::{AccountRecord, Home, NOT_AWAITED, NeuronRecord, NodeRecord, Record, SCHEMA},
     sdk,
@@ -292,28 +292,12 @@ pub(super) fn make_with(
     }
     let dir = home.create(id)?;
     let record = write(&dir, id, &genesis, neurons, options);
-    record.and_then(|record| record.add_names(names(options)).map(|()| record)).inspect_err(|_| {
-        // An incomplete folder is of no use.
-        let _ = fs::remove_dir_all(&dir);
-    })
-}
-
-/// The names and URIs of the keys in the genesis, including the keys of neurons that are not started.
-pub(crate) fn names(options: &Options) -> Vec<(String, String)> {
-    let mut names = Vec::new();
-    for neuron in (Options { bare: false, ..options.clone() }).neurons().unwrap_or_default() {
-        if neuron.coldkey_uri.strip_prefix("//") == Some(&neuron.name) {
-            names.push((format!("{}.cold", neuron.name), neuron.coldkey_uri));
-        }
-        names.push((neuron.name, neuron.uri));
-    }
-    for name in options.setup.iter().flat_map(NetworkSpec::participants) {
-        names.extend([
-            (name.to_owned(), format!("//{name}")),
-            (format!("{name}.hot"), format!("//{name}//hot")),
-        ]);
-    }
-    names
+    record.and_then(|record| record.add_names(names::of_genesis(options)).map(|()| record)).inspect_err(
+        |_| {
+            // An incomplete folder is of no use.
+            let _ = fs::remove_dir_all(&dir);
+        },
+    )
 }
 
 fn write(

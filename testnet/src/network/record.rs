@@ -361,8 +361,12 @@ impl Record {
     pub fn add_names(&self, mut names: Vec<(String, String)>) -> io::Result<()> {
         let known = self.names();
         names.retain(|name| !known.contains(name));
-        let text: String = known.iter().chain(&names).map(|(name, uri)| format!("{name} {uri}\n")).collect();
-        if names.is_empty() { Ok(()) } else { files::replace(&self.dir.join(NAMES), text.as_bytes()) }
+        if names.is_empty() { Ok(()) } else { self.write_names(&[known, names].concat()) }
+    }
+
+    pub(super) fn write_names(&self, names: &[(String, String)]) -> io::Result<()> {
+        let text: String = names.iter().map(|(name, uri)| format!("{name} {uri}\n")).collect();
+        files::replace(&self.dir.join(NAMES), text.as_bytes())
     }
 
     /// Finds the processes that write to the network's files.

@@ -262,7 +262,9 @@ impl StateFile {
                 .ok_or_else(|| format!("it has the name {name} twice"))?;
         }
         let is_plain = |(name, uri): &(String, String)| {
-            uri.starts_with("//") && !name.contains(char::is_whitespace) && !uri.contains(char::is_control)
+            super::names::is_development(uri)
+                && !name.contains(char::is_whitespace)
+                && !uri.contains(char::is_control)
         };
         if !names.iter().all(is_plain) {
             return Err("a name stands for something other than a development key".into());

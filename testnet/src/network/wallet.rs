@@ -23,7 +23,6 @@ use std::{
     sync::{Mutex, MutexGuard, PoisonError},
     time::Duration,
 };
-use taonet_chain::AccountId;
 use taonet_node::{ApiError, files};
 use tokio::{
     net::unix::pipe::Receiver,
@@ -51,23 +50,6 @@ static OPENERS: Mutex<BTreeSet<(PathBuf, String)>> = Mutex::new(BTreeSet::new())
 
 fn openers() -> MutexGuard<'static, BTreeSet<(PathBuf, String)>> {
     OPENERS.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
-/// The names of a neuron's sr25519 keys, each with its account and, on the neuron's computer, its file. The URIs of
-/// these keys would give `taonet` other accounts.
-pub(crate) fn named_keys(neuron: &NeuronRecord) -> Vec<(String, AccountId, Option<PathBuf>)> {
-    let [[cold, _], [hot, _]] = FILES;
-    let hotkey = neuron.account().ok().filter(|_| neuron.sdk == Some(true));
-    let has_own_coldkey = neuron.sdk_coldkey && neuron.coldkey_uri.strip_prefix("//") == Some(&neuron.name);
-    let coldkey = has_own_coldkey.then(|| neuron.coldkey()).flatten();
-    let named = |(suffix, account, file): (&str, Option<AccountId>, &str)| {
-        let file = neuron.log.is_absolute().then(|| neuron.log.with_file_name(file));
-        Some((format!("{}{suffix}", neuron.name), account?, file))
-    };
-    [("", hotkey, hot), (".hot", hotkey, hot), (".cold", coldkey, cold)]
-        .into_iter()
-        .filter_map(named)
-        .collect()
 }
 
 /// Writes the wallet of a neuron into its folder.

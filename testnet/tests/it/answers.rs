@@ -456,7 +456,7 @@ async fn a_public_network_needs_netuids_own_keys_and_limits() {
         net.refuses(&format!("{role} -u 1 -k val-a {rpc}"), &["secret is public"]);
         refuses(&format!("{role} -u tour"), "any owner can name a subnet `tour`");
     }
-    // `taonet` knows the name of a neuron that uses the official SDK, but does not have that neuron's key.
+    // The sr25519 key of a neuron in a network file is public too.
     let setup = net.0.0.path().join("subnet.toml");
     let text = include_str!("../../sdk/neurons/subnet.toml").replace("command =", "sdk = true, command =");
     fs::write(&setup, text).expect("a file");
@@ -464,7 +464,7 @@ async fn a_public_network_needs_netuids_own_keys_and_limits() {
     pay.args(format!("wallet transfer --to judge --amount 1 -k //Dave -y {rpc}").split(' '));
     pay.env("TAONET_SETUP", setup);
     let paid = pay.env("TAONET_HOME", net.0.0.path()).output().expect("taonet runs");
-    assert!(String::from_utf8_lossy(&paid.stderr).contains("`judge` is a name from"), "{paid:?}");
+    assert!(String::from_utf8_lossy(&paid.stderr).contains("`judge` is a development key"), "{paid:?}");
 
     net.run("wallet create m1");
     asks("wallet transfer --to m1 --amount 1");

@@ -1,5 +1,7 @@
 //! Commands and files take the values that people type, and never misread one silently.
 
+mod sdk_keys;
+
 use crate::home::{Home, TAONET, number, text};
 use serde_json::Value;
 use std::{fs, path::Path, process::Command};
@@ -55,25 +57,6 @@ fn network(more: &[&str]) -> Home {
 fn secret_file(folder: &Path, name: &str, bytes: &[u8]) -> String {
     files::create(&folder.join(name), bytes, 0o600).expect("a file");
     folder.join(name).display().to_string()
-}
-
-#[test]
-fn the_names_of_a_neuron_with_the_keys_of_the_sdk_mean_those_keys() {
-    let home = Home::new();
-    let file = home.0.path().join("n.toml");
-    let subnet = "[[subnet]]\nname = 's'\nvalidators = [{ name = 'ann', stake = 100, command = false }]";
-    fs::write(&file, format!("network.authorities = 1\n{subnet}")).expect("written");
-    home.up(&["--setup", &file.display().to_string(), "--blocks", "instant"]);
-    let metagraph = json(&home, "subnets metagraph -u 1");
-    let ann = &metagraph["neurons"][0];
-    let before = balance(&home, text(ann, "coldkey"));
-    says(&home, "wallet transfer --to ann.cold --amount 5", true, &["to ann.cold"]);
-    says(&home, "wallet transfer --to ann.hot --amount 2", true, &[]);
-    assert_eq!(balance(&home, text(ann, "coldkey")) - before, 5_000_000_000);
-    assert_eq!(balance(&home, text(ann, "hotkey")), 2_000_000_000);
-    says(&home, "stake remove -k ann.cold -H ann -u 1 --amount 1", true, &[]);
-    says(&home, "weights set -k ann -u 1 --uids 0 --weights 1", true, &["by ann"]);
-    says(&home, "weights set -k ann -u 1 --uids 0, --weights 1", false, &["a comma too many"]);
 }
 
 #[test]

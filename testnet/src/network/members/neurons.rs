@@ -7,7 +7,7 @@
 
 use super::{Chain, remove_folder, signing_key, unwritable};
 use crate::network::{
-    epochs,
+    epochs, names,
     neurons::{self, VALIDATOR},
     node::{failure, stuck},
     plan::limits::MAX_NEURON_PROCESSES,
@@ -153,7 +153,7 @@ impl Record {
             fs::write(neuron.log.with_file_name(NOT_AWAITED), "").map_err(unwritable)?;
         }
         let owner = new.coldkey.clone().unwrap_or_else(|| format!("{}.cold", new.name));
-        let names = [(new.name.clone(), neuron.uri.clone()), (owner, neuron.coldkey_uri.clone())];
+        let names = [(new.name.clone(), names::hotkey_uri(&neuron)), names::of_owner(&owner, &neuron, self)];
         self.add_names(names.into()).map_err(unwritable)?;
         self.neurons.push(neuron);
         let index = self.neurons.len() - 1;
@@ -211,6 +211,8 @@ impl Record {
     }
 
     pub(super) fn remove_neuron(&mut self, index: usize) -> Result<(), ApiError> {
+        let names = names::with_neurons(self.names(), &self.neurons[index..=index]);
+        self.write_names(&names).map_err(unwritable)?;
         // The record changes first, so that no other command takes the end of the process for a crash.
         let neuron = self.neurons.remove(index);
         self.write().map_err(unwritable)?;
