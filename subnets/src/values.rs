@@ -141,6 +141,7 @@ fn two_meanings(written: &str, separator: char) -> Error {
     let small = small.trim_end_matches('.');
     Error::Parse(match is_grouped(written, separator) {
         true => format!("`{written}` has two meanings; write `{whole}{fraction}` or `{small}`"),
+        false if whole == "0" => format!("`{written}` has a comma; write `{small}`"),
         false => format!("`{written}` has a comma; write `{small}` for a fraction, or `{whole}{fraction}`"),
     })
 }
@@ -189,7 +190,10 @@ pub fn amount(text: &str, currency: Currency) -> Result<u64, Error> {
     let prefixes = [('k', 3), ('K', 3), ('M', 6)];
     let scaled = prefixes.into_iter().find_map(|(prefix, power)| Some((power, rest.strip_prefix(prefix)?)));
     let (power, after) = scaled.map_or((0, rest), |(power, after)| (power, after.trim_start()));
-    if number.is_negative || (!before.is_empty() && !after.is_empty()) {
+    if number.is_negative {
+        return Err(Error::expected("an amount that is not negative"));
+    }
+    if !before.is_empty() && !after.is_empty() {
         return Err(Error::expected(FORM));
     }
     let unit = if after.is_empty() { before } else { after };

@@ -112,7 +112,10 @@ impl Compare {
     }
 
     fn cannot_run(&self, error: &HarnessError) -> CliError {
-        let hint = "Check that both runtimes have what the file and --set use.";
+        let hint = match error.to_string().contains("did not end") {
+            true => "Run fewer epochs, with --epochs.",
+            false => "Check that both runtimes have what the file and --set use.",
+        };
         CliError::usage(format!("{} cannot be compared: {error}", self.what), hint)
     }
 

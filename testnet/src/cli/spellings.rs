@@ -6,6 +6,7 @@
 //! 3. A choice may be written in any case.
 //! 4. An empty environment variable is the same as none.
 //! 5. Where a value could have been meant otherwise, a [`remark`] on stderr says how it was read.
+//! 6. A negative number is a value and no flag, so that the argument's parser can say what is wrong with it.
 
 use clap::{
     Arg, Command,
@@ -19,6 +20,7 @@ use std::{
     marker::PhantomData,
     net::SocketAddr,
     num::{NonZeroUsize, ParseIntError},
+    path::PathBuf,
     time::Duration,
 };
 use taonet_chain::{
@@ -48,6 +50,10 @@ fn lenient(arg: Arg) -> Arg {
         |name: &OsStr| name != NEVER_UNSET && env::var_os(name).is_some_and(|value| value.is_empty());
     let arg = if arg.get_env().is_some_and(is_empty) { arg.env(None) } else { arg };
     let (kind, is_list) = (arg.get_value_parser().type_id(), arg.get_value_delimiter().is_some());
+    let is_free_text =
+        arg.is_positional() && (kind == TypeId::of::<String>() || kind == TypeId::of::<PathBuf>());
+    let arg =
+        if arg.get_action().takes_values() && !is_free_text { arg.allow_negative_numbers(true) } else { arg };
     let has_choices = arg.get_value_parser().possible_values().is_some();
     let name = arg.get_value_names().and_then(<[_]>::first).map(ToString::to_string).unwrap_or_default();
     let integer: Respell = match name.as_str() {

@@ -60,6 +60,16 @@ fn secret_file(folder: &Path, name: &str, bytes: &[u8]) -> String {
 }
 
 #[test]
+fn a_refused_number_gets_a_remedy_that_fits() {
+    let home = Home::new();
+    says(&home, "wallet transfer --to bob --amount -5", false, &["invalid value '-5'", "negative"]);
+    says(&home, "dev mine -1", false, &["invalid value '-1'"]);
+    let refusal = says(&home, "wallet transfer --to bob --amount 0,5", false, &["write `0.5`"]);
+    assert!(!refusal.contains("`05`"), "{refusal}");
+    says(&home, "compare clipping --epochs 1e9", false, &["7200 blocks", "fewer epochs"]);
+}
+
+#[test]
 fn no_tao_goes_to_a_guessed_account() {
     let home = network(&["--nodes", "1"]);
     let (dave, before) = (Keypair::from_uri("//Dave").expect("a key"), balance(&home, "//Dave"));
