@@ -6,6 +6,7 @@ import json
 import os
 import signal
 import subprocess
+import sys
 from collections.abc import Callable, Iterable, Mapping
 from contextlib import suppress
 from functools import cache
@@ -48,7 +49,10 @@ def call(
     timeout: float | None = None,
     awaited: Callable[[], str] = lambda: "its command",
 ) -> str:
-    """Returns what a command prints. Without `check`, its exit code is ignored. `awaited` explains a timeout."""
+    """Returns what a command prints, and passes its notes on to stderr.
+
+    Without `check`, its exit code and its notes are ignored. `awaited` explains a timeout.
+    """
     __tracebackhide__ = True
     line = [program(), *map(str, words)]
     pipe = subprocess.PIPE
@@ -65,10 +69,13 @@ def call(
             raise TaonetError("Timeout", sentence, remedy) from None
         finally:
             child.kill()
-    if child.returncode == 0 or not check:
+    if not check:
         return stdout
     try:
-        error: Any = json.loads(stdout)["error"]
+        error: Any = json.loads(stdout)["error"] if child.returncode else None
     except (ValueError, LookupError, TypeError):
-        error = {"name": "CommandFailed", "sentence": (stdout + stderr).strip(), "remedy": ""}
-    raise TaonetError(error["name"], error["sentence"], error["remedy"])
+        raise TaonetError("CommandFailed", (stdout + stderr).strip()) from None
+    print(stderr, end="", file=sys.stderr)
+    if child.returncode:
+        raise TaonetError(error["name"], error["sentence"], error["remedy"])
+    return stdout

@@ -122,3 +122,17 @@ validators = [{ name = "ann", stake = 70, command = false }]
     assert "is read as" not in capfd.readouterr().err
     net.balance("olga")
     assert "sdk://olga" in capfd.readouterr().err
+    net.transfer("//mallory", "bob", 1)
+    assert "sdk://mallory" in capfd.readouterr().err
+
+
+@pytest.mark.parametrize("start", ["up", "sim"])
+def test_notes_say_how_the_input_was_read(start, taonet, tmp_path, capfd):
+    (tmp_path / "n.toml").write_text('[[subnet]]\nname = "Text"\nvalidators = [{ name = "ann", stake = 100 }]\n')
+    net = getattr(taonet, start)(tmp_path / "n.toml")
+    assert "`Text`" in capfd.readouterr().err
+    net.transfer("alice", "bob", 1)
+    net.epochs(1)
+    assert capfd.readouterr().err == ""
+    net.transfer("alice", "//bob", 1)
+    assert "//bob is not //Bob" in capfd.readouterr().err

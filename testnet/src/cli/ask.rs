@@ -75,7 +75,7 @@ impl Buyer {
     async fn connect(&self, global: &Global) -> Result<(Client, Market, AccountId), ApiError> {
         let client = global.access.connect(&lookup::address(global)?).await?;
         let (status, output) = (client.status().await?, Output::from(global));
-        let key = names::key(&session::key_name(self.key.clone(), &status, output)?)?;
+        let key = names::key(&names::as_ed25519(&session::key_name(self.key.clone(), &status, output)?))?;
         let payer = key.account();
         names::require_trusted(&status)?;
         session::confirm(global.yes, &format!("payments to miners by {payer}"), &status)?;

@@ -54,6 +54,7 @@ pub(super) struct ChainCommand {
     pub(super) action: Action,
     /// Whether the command takes `--block`.
     reads_state: bool,
+    needs_ed25519: bool,
 }
 
 /// The future that an asynchronous [`Action`] returns.
@@ -87,6 +88,7 @@ impl ChainCommand {
             about: "",
             arguments,
             reads_state: matches!(action, Action::Query(_)),
+            needs_ed25519: false,
             action,
         }
     }
@@ -100,6 +102,11 @@ impl ChainCommand {
     /// block.
     pub(super) fn without_block(self) -> ChainCommand {
         ChainCommand { reads_state: false, ..self }
+    }
+
+    /// Reads the signer's name as `taonet ask` does, which opens the channels.
+    pub(super) fn signed_by_payer(self) -> ChainCommand {
+        ChainCommand { needs_ed25519: true, ..self }
     }
 
     /// Adds more names for the command. `names` is a comma-separated list of full names, such as `stake add`.
@@ -162,9 +169,11 @@ impl ChainCommand {
             match &self.action {
                 Action::Query(run) => run(&session, matches).await,
                 _ => {
-                    session
-                        .sign(read(matches)?, async |signer| self.plan(&session, matches, signer).await)
-                        .await
+                    let mut signing: Signing = read(matches)?;
+                    if self.needs_ed25519 {
+                        signing.key = signing.key.as_deref().map(names::as_ed25519);
+                    }
+                    session.sign(signing, async |signer| self.plan(&session, matches, signer).await).await
                 }
             }
         };

@@ -26,7 +26,7 @@ mod digits;
 mod twins;
 
 pub(super) use digits::only_reads;
-pub(super) use twins::serves_python;
+pub(super) use twins::as_ed25519;
 
 use super::{
     exit_code::CliError,
@@ -67,6 +67,7 @@ use taonet_simulator::explain::Names;
 
 /// The options that choose the network.
 static GLOBAL: OnceLock<Global> = OnceLock::new();
+static SERVES_PYTHON: AtomicBool = AtomicBool::new(false);
 /// The names, and when they were last read.
 static KNOWN: Mutex<(Vec<&Named>, Option<Instant>)> = Mutex::new((Vec::new(), None));
 /// Set if a subnet name was parsed before the network was known. That name still has to be resolved.
@@ -91,9 +92,14 @@ pub(super) fn use_network(global: &Global) -> bool {
     UNRESOLVED.load(Ordering::Relaxed)
 }
 
-/// Whether the command has `--quiet`.
+/// Keeps the remarks on input, although the Python package passes `--quiet`.
+pub(super) fn serves_python() {
+    SERVES_PYTHON.store(true, Ordering::Relaxed);
+}
+
+/// Whether the user has passed `--quiet`.
 pub(super) fn is_quiet() -> bool {
-    GLOBAL.get().is_some_and(|global| global.quiet)
+    GLOBAL.get().is_some_and(|global| global.quiet) && !SERVES_PYTHON.load(Ordering::Relaxed)
 }
 
 /// Records that the command uses a name that is safe only on a development network.
@@ -113,7 +119,7 @@ fn known(global: &Global) -> Vec<Named> {
         Some((names::of_genesis(&options), options.is_localnet(), options.neurons().ok()?))
     };
     let of_record =
-        |record: Record| (record.names(), record.preset == Preset::Localnet.name(), record.neurons);
+        |record: Record| (record.exact_names(), record.preset == Preset::Localnet.name(), record.neurons);
     let (uris, is_localnet, neurons) = record(global).map(of_record).or_else(of_file).unwrap_or_default();
     let mut taken = BTreeSet::new();
     let mut uris = names::with_neurons(uris, &neurons);
@@ -416,7 +422,8 @@ pub(super) fn for_role(role: &mut RoleArgs, global: &Global) -> Result<(), CliEr
         role.rpc = vec![lookup::address(global)?];
     }
     if let Some(name) = role.key_file.to_str().filter(|text| !text.contains('/') && !is_secret(text)) {
-        role.key_file = locate(name)?.into();
+        let key = as_ed25519(name);
+        role.key_file = if is_secret(&key) { key } else { locate(name)? }.into();
     }
     // Contact a node only if rule 5 requires it, so that a miner or a validator can normally start before the nodes.
     if UNTRUSTED.get().is_some() {

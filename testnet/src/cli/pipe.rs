@@ -81,6 +81,7 @@ struct Pipe<'a> {
 
 /// Answers requests until the input ends.
 pub(super) fn run(global: &Global) -> Outcome {
+    names::serves_python();
     let mut pipe = Pipe { node: node::Node::new(global), sim: None, grammar: None };
     let mut input = io::stdin().lock();
     loop {

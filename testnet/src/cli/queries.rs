@@ -95,9 +95,7 @@ fn about_accounts() -> Vec<ChainCommand> {
         .about("The stakes of an account")
         .also("stake list"),
         query("channel", screens::channel, async |client, ChannelOf { payer, hotkey, netuid }| {
-            client
-                .channel(&Channel { payer: payer.account()?, payee: names::account(&hotkey)?, netuid })
-                .await
+            client.channel(&Channel { payer: payer.payer()?, payee: names::account(&hotkey)?, netuid }).await
         })
         .about("The payment channel from an account to a miner")
         .also("channel show"),
@@ -304,8 +302,16 @@ struct ChannelOf {
 
 impl Account {
     pub(super) fn account(self) -> Result<AccountId, ApiError> {
-        let name = self.account.or(self.key).or_else(keys::of_neuron);
-        names::account(name.as_deref().unwrap_or("//Alice"))
+        names::account(&self.text())
+    }
+
+    /// Only an ed25519 key can sign the vouchers of a channel.
+    fn payer(self) -> Result<AccountId, ApiError> {
+        names::account(&names::as_ed25519(&self.text()))
+    }
+
+    fn text(self) -> String {
+        self.account.or(self.key).or_else(keys::of_neuron).unwrap_or_else(|| "//Alice".into())
     }
 }
 

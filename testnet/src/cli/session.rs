@@ -64,7 +64,7 @@ pub(super) struct Signing {
         env = "TAONET_KEY",
         hide_env_values = true
     )]
-    key: Option<String>,
+    pub(super) key: Option<String>,
     /// Make the call in the name of this account, whose proxy the signer is
     #[arg(long, alias = "proxy", value_name = "ACCOUNT")]
     proxy_for: Option<String>,

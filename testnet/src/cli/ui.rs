@@ -143,15 +143,8 @@ pub(super) async fn reader_gone() {
 /// Prints a remark on the user's input to stderr, even with `--json`, but not with `--quiet`. A command makes each
 /// remark only once.
 pub(super) fn remark(text: &str) {
-    if !names::is_quiet() {
-        note_once(text);
-    }
-}
-
-/// Like [`remark`], but also with `--quiet`.
-pub(super) fn note_once(text: &str) {
     static MADE: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
-    if MADE.lock().is_ok_and(|mut made| made.insert(text.to_owned())) {
+    if !names::is_quiet() && MADE.lock().is_ok_and(|mut made| made.insert(text.to_owned())) {
         let _ = write!(io::stderr(), "{}", wrap("note: ", 6, text));
     }
 }

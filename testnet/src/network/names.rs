@@ -88,6 +88,6 @@ pub(crate) fn of_genesis(options: &Options) -> Names {
 /// The name of a new neuron's owner, with its URI. An owner whom the network knows already keeps their key.
 pub(super) fn of_owner(name: &str, neuron: &NeuronRecord, network: &Record) -> (String, String) {
     let uri = neuron.coldkey_uri.as_str();
-    let is_known = DEV_ACCOUNTS.contains(&uri) || network.names().iter().any(|(_, known)| known == uri);
+    let is_known = DEV_ACCOUNTS.contains(&uri) || network.exact_names().iter().any(|(_, known)| known == uri);
     (name.to_owned(), spelled(uri, neuron.sdk_coldkey && !is_known))
 }

@@ -32,7 +32,7 @@ use taonet_chain::{
 use taonet_node::{
     ApiError, Client,
     client::Access,
-    config::{DATABASE_NAME, FILE_NAME, NodeFile},
+    config::{DATABASE_NAME, FILE_NAME, NodeFile, OF_SDK},
     files,
 };
 
@@ -344,8 +344,14 @@ impl Record {
         files::replace(&self.dir.join(FILE), &serde_json::to_vec_pretty(self)?)
     }
 
-    /// The network's named accounts, as `(name, key URI)`.
+    /// The network's named accounts, as `(name, key URI)`. A URI does not tell whether its key is one of the SDK.
     pub fn names(&self) -> Vec<(String, String)> {
+        let plain = |(name, uri): (String, String)| (name, uri.trim_start_matches(OF_SDK).to_owned());
+        self.exact_names().into_iter().map(plain).collect()
+    }
+
+    /// Like [`Record::names`], with `sdk:` before the URI of an sr25519 key.
+    pub(crate) fn exact_names(&self) -> Vec<(String, String)> {
         let text = files::read_own(&self.dir.join(NAMES)).unwrap_or_default();
         let pairs = text
             .lines()
@@ -359,7 +365,7 @@ impl Record {
     /// # Errors
     /// Fails if the file of names cannot be written.
     pub fn add_names(&self, mut names: Vec<(String, String)>) -> io::Result<()> {
-        let known = self.names();
+        let known = self.exact_names();
         names.retain(|name| !known.contains(name));
         if names.is_empty() { Ok(()) } else { self.write_names(&[known, names].concat()) }
     }

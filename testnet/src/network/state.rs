@@ -178,7 +178,7 @@ impl Record {
             nodes,
             neurons: self.neurons.iter().map(SavedNeuron::of).collect(),
             accounts: self.accounts.clone(),
-            names: self.names(),
+            names: self.exact_names(),
         };
         saved.description = serde_json::to_string(&description).map_err(unwritable)?;
         let (height, state_root) = (saved.head.height, saved.head.state_root.to_string());

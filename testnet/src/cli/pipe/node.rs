@@ -39,7 +39,6 @@ impl<'a> Node<'a> {
     }
 
     fn with(&mut self, request: impl FnOnce(&BlockingClient) -> Answer) -> Answer {
-        crate::cli::names::serves_python();
         let client = match self.client.take() {
             Some(client) => client,
             None => BlockingClient::connect(&lookup::address(self.global)?, &self.global.access)?,

@@ -4,7 +4,7 @@
 use super::arguments::Subnet;
 use crate::cli::{
     commands::{ChainCommand, tx},
-    names::account,
+    names::{account, as_ed25519},
 };
 use clap::Args;
 use std::net::IpAddr;
@@ -257,7 +257,7 @@ struct SwapColdkey {
 pub(super) fn channels() -> Vec<ChainCommand> {
     vec![
         tx("collect-payment", |Collect { netuid, payer, voucher, limit_price }, _| {
-            let (payer, limit) = (account(&payer)?, limit_price.units());
+            let (payer, limit) = (account(&as_ed25519(&payer))?, limit_price.units());
             Ok(Call::CollectPayment { payer, netuid, voucher: voucher.into(), limit })
         })
         .about("Collect a customer's voucher and buy alpha with it; the miner's hotkey signs")
@@ -266,7 +266,8 @@ pub(super) fn channels() -> Vec<ChainCommand> {
             Ok(Call::CloseChannel { payee: account(&hotkey)?, netuid: subnet.netuid() })
         })
         .about("Start closing a channel; run this again after two tempos to get the unspent deposit back")
-        .also("channel close"),
+        .also("channel close")
+        .signed_by_payer(),
     ]
 }
 

@@ -211,7 +211,7 @@ impl Record {
     }
 
     pub(super) fn remove_neuron(&mut self, index: usize) -> Result<(), ApiError> {
-        let names = names::with_neurons(self.names(), &self.neurons[index..=index]);
+        let names = names::with_neurons(self.exact_names(), &self.neurons[index..=index]);
         self.write_names(&names).map_err(unwritable)?;
         // The record changes first, so that no other command takes the end of the process for a crash.
         let neuron = self.neurons.remove(index);

@@ -1,8 +1,10 @@
 //! A URI has an ed25519 account and an sr25519 account. A name means the one that is in use, or says which it means.
 
 use super::{balance, json, says};
-use crate::home::{Home, TAONET, text};
+use crate::home::{Home, TAONET, number, text};
 use std::{fs, process::Command};
+use taonet_chain::Keypair;
+use taonet_testnet::network::record;
 
 /// `//Bob` in Substrate's documentation.
 const BOB: &str = "5FHneW46xGXgs5mUiveU4sbTyGBzmstUspZC92UhjJM694ty";
@@ -132,4 +134,26 @@ fn the_accounts_that_a_localnet_prints_can_be_named() {
     }
     assert_eq!(text(&json(&home, "wallet transfer -k sdk://Bob --to sdk://Eve --amount 1"), "signer"), BOB);
     says(&home, "wallet balance sdk://bob", true, &["//bob is not //Bob"]);
+}
+
+#[test]
+fn where_only_ed25519_works_a_name_means_what_it_meant_in_0_1_0() {
+    let home = start(&OWNERS.replace("name = 's'", "name = 'text'"));
+    for (name, uri) in [("mallory", "//mallory"), ("ann.cold", "//ann")] {
+        let (before, note) = (balance(&home, uri), format!("`{name}` is read as {uri}"));
+        let said = says(&home, &format!("ask text a~___ -k {name}"), true, &[&note]);
+        assert_eq!(said.matches("note:").count(), 1, "{said}");
+        assert!(balance(&home, uri) < before);
+        says(&home, &format!("channel close -k {name} -H cat -u 1"), true, &[&note]);
+        assert!(number(&json(&home, &format!("channel show {name} -H cat -u 1")), "closes_at") > 0);
+        // A miner reads its key before its method.
+        says(&home, &format!("miner -u 1 -k {name} --method none"), false, &[&note, "unknown method"]);
+    }
+    for key in ["sdk://mallory", "val"] {
+        says(&home, &format!("ask text a~___ -k {key}"), false, &["sr25519"]);
+        says(&home, &format!("miner -u 1 -k {key} --method none"), false, &["sr25519"]);
+    }
+    let names = record::Home::at(home.0.path()).records()[0].names();
+    assert!(names.contains(&("mallory".into(), "//mallory".into())), "{names:?}");
+    assert!(names.iter().all(|(_, uri)| Keypair::from_uri(uri).is_ok()), "{names:?}");
 }
