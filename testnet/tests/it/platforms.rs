@@ -103,7 +103,8 @@ fn reply(request: &Value) -> (u16, Value) {
             choice("stop", json!({ "content": answer }))
         }
         "picky" => refusal("temperature does not support 0"),
-        "wordy" => choice("length", json!({ "content": "Certainly" })),
+        // Any word of the text can be drawn as an option. This word is not in the text.
+        "wordy" => choice("length", json!({ "content": "Okay" })),
         _ => choice("length", json!({ "content": "", "reasoning_content": thoughts })),
     }
 }
@@ -134,7 +135,7 @@ fn a_miner_gets_answers_from_a_thinking_model_or_logs_why_not() {
         ("brief", "", "brief", "the miner turns thinking off", true),
         ("strict", "", "strict", "thinking cannot be turned off", true),
         ("endless", "", "endless", "wrote only thoughts", false),
-        ("wordy", "", "wordy", "cut off before it names an option: Certainly", false),
+        ("wordy", "", "wordy", "cut off before it names an option: Okay", false),
         ("refused", "", "picky", "temperature does not support 0", false),
         ("mended", fields, "picky", "published on chain", true),
     ];
