@@ -14,6 +14,7 @@
 use super::{
     columns::{Column, Database, FORMAT, classify, encode, meta},
     format2,
+    lock::Lock,
     open::{open_to_read, remove, with_suffix},
     reader::View,
 };
@@ -22,8 +23,7 @@ use borsh::{BorshDeserialize, BorshSerialize};
 use rocksdb::checkpoint::Checkpoint;
 use std::{
     collections::BTreeSet,
-    fs::{self, File},
-    io,
+    fs, io,
     path::{Path, PathBuf},
     sync::Arc,
 };
@@ -128,8 +128,7 @@ impl Checkpoints {
     pub(crate) fn open(&self, info: CheckpointInfo) -> Result<Saved, Error> {
         let dir = self.folder(&info.name).join("db");
         let io = |error: io::Error| Error::storage(&dir, error);
-        // Readers need no lock, so any file serves as one.
-        let lock = Arc::new(File::open(&dir).map_err(io)?);
+        let lock = Lock::for_reader(&dir).map_err(io)?;
         let mut database = open_to_read(&dir, Column::all(), Arc::clone(&lock))?;
         match database.get(Column::Meta, meta::FORMAT)? {
             Some(FORMAT) => {}

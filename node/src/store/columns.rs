@@ -24,11 +24,11 @@
 //! 3. When a block is deleted, its entries stay in `heights` and `index` until a compaction drops them. Readers ignore
 //!    these entries.
 
+use super::lock::Lock;
 use crate::Error;
 use borsh::{BorshDeserialize, BorshSerialize};
 use rocksdb::{ColumnFamily, DB, ErrorKind, IteratorMode, PrefixRange, ReadOptions, WriteBatch};
 use std::{
-    fs::File,
     ops::Range,
     path::{Path, PathBuf},
     sync::{Arc, Mutex},
@@ -177,7 +177,7 @@ pub(super) struct Database {
     pub(super) pruned: Arc<Mutex<Pruned>>,
     /// The file lock that keeps other processes from opening the database. It is the last field, so that it is dropped
     /// after `db`.
-    pub(super) _lock: Arc<File>,
+    pub(super) _lock: Arc<Lock>,
 }
 
 impl Database {

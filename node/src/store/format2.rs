@@ -21,7 +21,8 @@ pub(super) use blocks::checkpoint_info;
 use super::{
     Reader,
     columns::{Column, Database, FORMAT as NEW_FORMAT, encode, meta},
-    open::{self, lock, open_files, open_to_read, remove, stored_format, with_suffix},
+    lock::Lock,
+    open::{self, open_files, open_to_read, remove, stored_format, with_suffix},
 };
 use crate::{Error, files};
 use rocksdb::{IteratorMode, WriteBatch};
@@ -63,7 +64,7 @@ pub(super) fn migrate(dir: &Path, genesis: &Genesis) -> Result<(), Error> {
     // The nodes of a network take turns, so that none renames a database while another reads it.
     let network = dir.ancestors().nth(2).unwrap_or(dir);
     let _turn = File::open(network).and_then(|folder| folder.lock().map(|()| folder)).map_err(io)?;
-    let lock = Arc::new(lock(dir)?);
+    let lock = Lock::take(dir)?;
     if !is_old() {
         return Ok(());
     }
@@ -101,13 +102,13 @@ fn mend_exchange(dir: &Path) -> Result<(), Error> {
     if !replaced.exists() {
         return Ok(());
     }
-    let _lock = lock(dir)?;
+    let _lock = Lock::take(dir)?;
     let to = if dir.exists() { with_suffix(dir, KEPT) } else { dir.into() };
     fs::rename(&replaced, to).map_err(|error| Error::storage(&replaced, error))
 }
 
 /// Writes the database of a checkpoint to `to`, in today's format (rule 5).
-pub(super) fn convert(from: &Path, to: &Path, lock: &Arc<File>) -> Result<(), Error> {
+pub(super) fn convert(from: &Path, to: &Path, lock: &Arc<Lock>) -> Result<(), Error> {
     Old::open(from, lock)?.convert(None, to, lock)
 }
 
@@ -118,7 +119,7 @@ struct Old {
 }
 
 impl Old {
-    fn open(dir: &Path, lock: &Arc<File>) -> Result<Old, Error> {
+    fn open(dir: &Path, lock: &Arc<Lock>) -> Result<Old, Error> {
         let database = open_to_read(dir, Column::all(), Arc::clone(lock))?;
         let head = database.get(Column::Meta, meta::HEAD)?;
         let head = head.ok_or_else(|| database.corrupt(Column::Meta, "the last block is missing"))?;
@@ -131,7 +132,7 @@ impl Old {
     }
 
     /// The old database of another node in `network` that continues this chain furthest (rule 3).
-    fn furthest_neighbour(&self, network: &Path, lock: &Arc<File>) -> Result<Option<Old>, Error> {
+    fn furthest_neighbour(&self, network: &Path, lock: &Arc<Lock>) -> Result<Option<Old>, Error> {
         let dir = &self.database.dir;
         let folders = fs::read_dir(network).map_err(|error| Error::storage(network, error))?.flatten();
         let folders =
@@ -154,9 +155,7 @@ impl Old {
                 }
             };
             let has_my_head = old.database.get::<u64>(Column::Heights, &self.head.id.0)?.is_some();
-            let is_running =
-                || File::open(with_suffix(&other, ".lock")).is_ok_and(|file| file.try_lock().is_err());
-            if found == other && is_running() {
+            if found == other && Lock::is_taken(&other) {
                 let sentence = "an earlier version of taonet still runs this node of the same network";
                 let remedy = "stop all nodes (taonet down --keep), then start them (taonet restart all)";
                 return Err(Error::config(&other, sentence, remedy));
@@ -171,7 +170,7 @@ impl Old {
     }
 
     /// Writes the new database to `to`. `ahead` has blocks that this database lacks.
-    fn convert(&self, ahead: Option<&Old>, to: &Path, lock: &Arc<File>) -> Result<(), Error> {
+    fn convert(&self, ahead: Option<&Old>, to: &Path, lock: &Arc<Lock>) -> Result<(), Error> {
         remove(to)?;
         fs::create_dir_all(to).map_err(|error| Error::storage(to, error))?;
         let database = Arc::new(open_files(to, true, Arc::clone(lock))?);

@@ -26,6 +26,7 @@ mod cache;
 mod checkpoint;
 mod columns;
 mod format2;
+mod lock;
 mod open;
 mod reader;
 mod revert;

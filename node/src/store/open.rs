@@ -16,16 +16,18 @@
 //! 6. This code calls only functions that exist in RocksDB 7.8, because the node links to the library of the Linux
 //!    distribution. With a newer library, it still writes files that 7.8 can read.
 
-use super::columns::{Column, Database, FORMAT, Pruned, classify, encode, meta};
+use super::{
+    columns::{Column, Database, FORMAT, Pruned, classify, encode, meta},
+    lock::Lock,
+};
 use crate::Error;
 use rocksdb::{
     BlockBasedIndexType, BlockBasedOptions, Cache, ColumnFamilyDescriptor, CompactionDecision, DB,
     DBCompressionType, DBRecoveryMode, DataBlockIndexType, LogLevel, Options, WriteBatch,
 };
 use std::{
-    fs::{self, File, TryLockError},
+    fs::{self, File},
     io,
-    os::unix::fs::OpenOptionsExt,
     path::{Path, PathBuf},
     sync::{Arc, Mutex, PoisonError},
 };
@@ -62,7 +64,7 @@ const OPEN_FILES: i32 = 256;
 
 /// Opens the database in `dir`, or creates it from `genesis`.
 pub(super) fn open(dir: &Path, genesis: &Genesis) -> Result<Database, Error> {
-    let lock = Arc::new(lock(dir)?);
+    let lock = Lock::take(dir)?;
     if !dir.exists() || dir.join(UNFINISHED).exists() {
         return create(dir, genesis, lock);
     }
@@ -84,20 +86,7 @@ pub(super) fn open(dir: &Path, genesis: &Genesis) -> Result<Database, Error> {
     Ok(database)
 }
 
-pub(super) fn lock(dir: &Path) -> Result<File, Error> {
-    let io = |error: io::Error| Error::storage(dir, format!("it cannot be locked: {error}"));
-    // Use mode 0600, because any user with read access to the file could take the lock.
-    let mut file = File::options();
-    file.write(true).create(true).truncate(true).mode(0o600);
-    let file = file.open(with_suffix(dir, ".lock")).map_err(io)?;
-    match file.try_lock() {
-        Ok(()) => Ok(file),
-        Err(TryLockError::WouldBlock) => Err(Error::InUse { dir: dir.into() }),
-        Err(TryLockError::Error(error)) => Err(io(error)),
-    }
-}
-
-fn create(dir: &Path, genesis: &Genesis, lock: Arc<File>) -> Result<Database, Error> {
+fn create(dir: &Path, genesis: &Genesis, lock: Arc<Lock>) -> Result<Database, Error> {
     let fresh = with_suffix(dir, ".new");
     let io = |error: io::Error| Error::storage(dir, error);
     let sync = |folder: &Path| File::open(folder).and_then(|folder| folder.sync_all()).map_err(io);
@@ -153,8 +142,7 @@ pub(super) fn write_block_zero(database: &Database, genesis: &Genesis) -> Result
 /// The format of the database in `dir`, and the version that wrote it, if that is recorded. Changes no file. Returns
 /// `None` if the database cannot be read.
 pub(super) fn stored_format(dir: &Path) -> Option<(u32, Option<String>)> {
-    // Readers need no lock, so any file serves as one.
-    let database = open_to_read(dir, [Column::Meta].into_iter(), Arc::new(File::open(dir).ok()?)).ok()?;
+    let database = open_to_read(dir, [Column::Meta].into_iter(), Lock::for_reader(dir).ok()?).ok()?;
     let format = database.get(Column::Meta, meta::FORMAT).ok()??;
     Some((format, database.get(Column::Meta, meta::WRITER).ok().flatten()))
 }
@@ -175,7 +163,7 @@ pub(super) fn check_genesis(database: &Database, expected: &Hash) -> Result<(), 
     }
 }
 
-pub(super) fn open_files(dir: &Path, create: bool, lock: Arc<File>) -> Result<Database, Error> {
+pub(super) fn open_files(dir: &Path, create: bool, lock: Arc<Lock>) -> Result<Database, Error> {
     let (cache, pruned) = (Cache::new_lru_cache(CACHE_BYTES), Arc::default());
     let columns = Column::all()
         .map(|column| ColumnFamilyDescriptor::new(column.name(), column_options(column, &cache, &pruned)));
@@ -188,7 +176,7 @@ pub(super) fn open_files(dir: &Path, create: bool, lock: Arc<File>) -> Result<Da
 pub(super) fn open_to_read(
     dir: &Path,
     columns: impl Iterator<Item = Column>,
-    lock: Arc<File>,
+    lock: Arc<Lock>,
 ) -> Result<Database, Error> {
     let db = DB::open_cf_for_read_only(&database_options(false), dir, columns.map(Column::name), false);
     Ok(Database {

@@ -16,13 +16,14 @@
 
 use super::{
     columns::{Column, FORMAT, encode, meta},
-    open::{lock, open_files, open_to_read},
+    lock::Lock,
+    open::{open_files, open_to_read},
 };
 use crate::{Error, files};
 use borsh::BorshDeserialize;
 use rocksdb::{IteratorMode, WriteBatch};
 use sha2::{Digest, Sha256};
-use std::{fs::File, io::Read, iter, path::Path, sync::Arc};
+use std::{fs::File, io::Read, iter, path::Path};
 use taonet_chain::Head;
 use taonet_consensus::{Control, WalEntry};
 
@@ -61,7 +62,7 @@ pub struct Saved {
 impl Saved {
     /// The height of the database in `dir`, which no process may be writing. `None` if it cannot be read.
     pub fn height_of(dir: &Path) -> Option<u64> {
-        let database = open_to_read(dir, iter::once(Column::Meta), Arc::new(File::open(dir).ok()?)).ok()?;
+        let database = open_to_read(dir, iter::once(Column::Meta), Lock::for_reader(dir).ok()?).ok()?;
         Some(database.get::<Head>(Column::Meta, meta::HEAD).ok()??.height)
     }
 
@@ -70,9 +71,8 @@ impl Saved {
     /// # Errors
     /// Fails if the database is damaged, has another format, or is too large for a state file.
     pub fn of_database(dir: &Path) -> Result<Saved, Error> {
-        // Readers need no lock, so any file serves as one.
-        let lock = File::open(dir).map_err(|error| Error::storage(dir, error))?;
-        let database = open_to_read(dir, COLUMNS.into_iter(), Arc::new(lock))?;
+        let lock = Lock::for_reader(dir).map_err(|error| Error::storage(dir, error))?;
+        let database = open_to_read(dir, COLUMNS.into_iter(), lock)?;
         if database.get(Column::Meta, meta::FORMAT)? != Some(FORMAT) {
             let remedy = "Resume the network once with `taonet up --name`, which migrates it.";
             return Err(Error::config(dir, "another version of taonet wrote the database", remedy));
@@ -177,7 +177,7 @@ impl Saved {
     /// # Errors
     /// Fails if the database cannot be written.
     pub fn restore(&self, dir: &Path) -> Result<(), Error> {
-        let database = open_files(dir, true, Arc::new(lock(dir)?))?;
+        let database = open_files(dir, true, Lock::take(dir)?)?;
         let (mut rest, mut batch) = (&self.entries[..], WriteBatch::default());
         while let Some((column, key, value)) = entry(&mut rest) {
             batch.put_cf(database.column(column)?, key, value);

@@ -73,6 +73,16 @@ impl Fixture {
 }
 
 #[test]
+fn a_closed_database_opens_while_another_thread_starts_programs() {
+    let fixture = Fixture::new();
+    let reopening = std::thread::spawn(move || (0..100).for_each(|_| drop(fixture.open())));
+    while !reopening.is_finished() {
+        Command::new("true").status().expect("it runs");
+    }
+    reopening.join().expect("it opens every time");
+}
+
+#[test]
 fn what_is_committed_is_there_after_reopening() {
     let mut fixture = Fixture::new();
     let mut store = fixture.open();
