@@ -48,6 +48,9 @@ const OWNER_LOCK: &str = "supervisor.lock";
 /// How often a stopping process is checked.
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
+/// The flag of Linux for a process that has not called `exec` since its `fork`.
+const PF_FORKNOEXEC: u64 = 0x40;
+
 /// A process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Process {
@@ -281,6 +284,8 @@ pub(crate) struct Stat {
     state: char,
     parent: u64,
     group: u64,
+    /// Whether the process was forked and has not loaded a program of its own since. Only Linux tells.
+    is_fork: bool,
     /// The processor time, in ticks of 10 ms.
     pub(crate) ticks: u64,
     threads: u64,
@@ -313,6 +318,7 @@ fn stat(pid: u32) -> Option<Stat> {
         state: fields.first()?.chars().next()?,
         parent,
         group,
+        is_fork: number(6).is_some_and(|flags| flags & PF_FORKNOEXEC != 0),
         ticks,
         threads: number(17)?,
         started: number(19)?,

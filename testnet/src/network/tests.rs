@@ -119,6 +119,24 @@ fn a_process_belongs_to_the_folder_whose_log_it_writes() {
 }
 
 #[test]
+#[cfg(target_os = "linux")]
+fn programs_that_another_thread_starts_do_not_belong_to_a_network() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let folder = folder.path().canonicalize().expect("a path");
+    let _open =
+        (OwnerLock::take(&folder).expect("a lock"), fs::File::create(folder.join("log")).expect("a log"));
+    // The search for the program takes place in the new process, and a long search path makes it last.
+    let search = format!("{}/usr/bin:/bin", "/none:".repeat(10_000));
+    let start =
+        move |_| assert!(Command::new("true").env("PATH", &search).status().expect("it runs").success());
+    let starting = std::thread::spawn(move || (0..50).for_each(start));
+    while !starting.is_finished() {
+        assert_eq!(Writers::below(&folder).others(), []);
+    }
+    starting.join().expect("all programs have run");
+}
+
+#[test]
 fn the_exit_code_of_a_child_process_is_known() {
     let folder = tempfile::tempdir().expect("a folder");
     let process = shell("exit 75", &folder.path().join("log"));

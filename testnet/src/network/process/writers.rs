@@ -1,7 +1,9 @@
 //! Finds out which processes belong to a network ([`super`], rule 2).
 
-use super::{OWNER_LOCK, Process, ps, stats};
+use super::{OWNER_LOCK, Process, ps, stat, stats};
+use rustix::fs::OFlags;
 use std::{
+    ffi::OsStr,
     fs,
     os::unix::fs::PermissionsExt,
     path::{Path, PathBuf},
@@ -48,7 +50,12 @@ impl Writers {
                 let Ok(file) = fs::read_link(open.path()) else { continue };
                 // The symlink in `/proc/PID/fd` has write permission only if the file was opened for writing.
                 let writes = || open.metadata().is_ok_and(|link| link.permissions().mode() & 0o200 != 0);
-                if is_own(&file) && writes() && process.is_running() {
+                // Look again at the end, because a program that was starting may have closed the file meanwhile.
+                let keeps = || {
+                    !is_passing_copy(process.pid, &open.file_name())
+                        && fs::read_link(open.path()).is_ok_and(|again| again == file)
+                };
+                if is_own(&file) && writes() && keeps() && process.is_running() {
                     all.push((file, process));
                     if pids.is_some() {
                         break;
@@ -73,4 +80,17 @@ impl Writers {
         all.retain(|process| process.pid != std::process::id());
         all
     }
+}
+
+/// Whether a process has this descriptor only until its program is loaded. A new process has copies of all files of its
+/// parent until then, even if it has nothing to do with the parent's network.
+fn is_passing_copy(pid: u32, descriptor: &OsStr) -> bool {
+    let folder = PathBuf::from(format!("/proc/{pid}"));
+    let about = fs::read_to_string(folder.join("fdinfo").join(descriptor)).unwrap_or_default();
+    let flags =
+        about.lines().find_map(|line| u32::from_str_radix(line.strip_prefix("flags:")?.trim(), 8).ok());
+    // During `exec`, the process is no longer marked as a fork, and has no command line yet.
+    let is_loading = || fs::read(folder.join("cmdline")).is_ok_and(|line| line.is_empty());
+    flags.is_some_and(|flags| flags & OFlags::CLOEXEC.bits() != 0)
+        && (stat(pid).is_some_and(|stat| stat.is_fork) || is_loading())
 }
