@@ -78,6 +78,11 @@ impl Stored {
             }
             fs::write(file, content).expect("written");
         }
+        // A closed connection keeps the kernel from giving its port to another test for a minute.
+        for listener in ports.values() {
+            let _client = listener.local_addr().and_then(TcpStream::connect).expect("connected");
+            listener.accept().expect("accepted");
+        }
         self
     }
 

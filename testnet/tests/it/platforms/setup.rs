@@ -5,7 +5,6 @@
 
 use std::{
     env, fs,
-    os::unix::fs::PermissionsExt,
     path::{Path, PathBuf},
     process::Command,
 };
@@ -44,9 +43,9 @@ impl System {
     }
 
     fn program(&self, name: &str, text: &str) {
-        let file = self.path("bin").join(name);
-        fs::write(&file, format!("#!/bin/sh\n{text}\n")).expect("written");
-        fs::set_permissions(file, fs::Permissions::from_mode(0o755)).expect("executable");
+        fs::write(self.path("text"), format!("#!/bin/sh\n{text}\n")).expect("written");
+        // A file cannot run while it is open for writing, and a process that another test starts may have it open.
+        self.sh(&format!("install -m 755 text bin/{name}"));
     }
 
     /// Whether set-up succeeds, what it says, and what it has asked `apt-get` to do.
