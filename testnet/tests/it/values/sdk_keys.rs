@@ -148,6 +148,16 @@ fn where_only_ed25519_works_a_name_means_what_it_meant_in_0_1_0() {
         assert!(number(&json(&home, &format!("channel show {name} -H cat -u 1")), "closes_at") > 0);
         // A miner reads its key before its method.
         says(&home, &format!("miner -u 1 -k {name} --method none"), false, &[&note, "unknown method"]);
+        let account = Keypair::from_uri(uri).expect("a key").account().to_string();
+        says(&home, &format!("validator -u 1 -k {name} --questions none"), false, &[&note, &account]);
+        let [hash, signature] = [32, 64].map(|bytes| "00".repeat(bytes));
+        let unsigned = serde_json::json!({"branch": 0, "total": 1, "question": hash, "signature": signature});
+        says(
+            &home,
+            &format!("channel collect -u 1 -k cat --limit-price 9 {name} {unsigned}"),
+            false,
+            &[&note],
+        );
     }
     for key in ["sdk://mallory", "val"] {
         says(&home, &format!("ask text a~___ -k {key}"), false, &["sr25519"]);
