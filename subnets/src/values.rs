@@ -41,6 +41,10 @@ impl<'t> Number<'t> {
             let has_one_comma = written.matches([',', '.']).count() == 1;
             return Err(if has_one_comma { two_meanings(written, ',') } else { Error::expected(form) });
         }
+        if rest.trim_start().starts_with(|one: char| one.is_ascii_digit()) {
+            let remedy = "write one number without spaces, as `1_000`, and a list with commas, as `1,2`";
+            return Err(Error::Parse(format!("a space between digits has two meanings; {remedy}")));
+        }
         let (power, rest) = split_exponent(rest);
         let fraction = fraction.replace('_', "");
         let all = whole.replace(['_', ','], "") + &fraction;

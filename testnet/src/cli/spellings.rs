@@ -37,6 +37,9 @@ use taonet_subnets::{
 /// An empty key of the gateway must not mean that it needs none.
 const NEVER_UNSET: &str = "TAONET_API_KEY";
 
+/// An empty item is not dropped, because `$A,$B` has one if a variable is not set.
+const EMPTY_ITEM: &str = "the list has an empty item; remove the comma, or put a list with spaces in quotes";
+
 /// Rewrites a value in the form that a plain parser reads.
 type Respell = fn(&str) -> Result<String, Error>;
 
@@ -143,13 +146,14 @@ impl<T: Clone + Send + Sync + 'static> TypedValueParser for Lenient<T> {
         self.run_own(arg, text.as_ref()).or_else(|refused| {
             // The standard library's "invalid digit found in string" says nothing about what is wanted.
             let is_vague = refused.source().is_some_and(<dyn std::error::Error>::is::<ParseIntError>);
+            let refuse =
+                |error: Error| (move |_: &str| Err::<T, _>(error.clone())).parse_ref(command, arg, value);
             match (self.respell)(text) {
+                _ if is_item && text.is_empty() => refuse(Error::Parse(EMPTY_ITEM.into())),
                 Ok(plain) => {
                     self.run_own(arg, plain.as_ref()).map_err(|again| if is_vague { again } else { refused })
                 }
-                Err(error) if is_vague => {
-                    (move |_: &str| Err::<T, _>(error.clone())).parse_ref(command, arg, value)
-                }
+                Err(error) if is_vague => refuse(error),
                 Err(_) => Err(refused),
             }
         })

@@ -42,7 +42,7 @@ fn an_amount_has_many_spellings() {
         ("1,5", "write `1.5` for a fraction, or `15`"),
         ("0,500", "write `0.5`"),
         ("1.000,50", "expected an amount"),
-        ("1 000", "expected an amount"),
+        ("1 000", "without spaces, as `1_000`"),
         ("5 alpha", "in TAO, not in alpha"),
         ("0.5 rao", "too many decimals"),
         ("1e-10", "too many decimals"),

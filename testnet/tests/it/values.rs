@@ -66,6 +66,14 @@ fn a_refused_number_gets_a_remedy_that_fits() {
     says(&home, "dev mine -1", false, &["invalid value '-1'"]);
     let refusal = says(&home, "wallet transfer --to bob --amount 0,5", false, &["write `0.5`"]);
     assert!(!refusal.contains("`05`"), "{refusal}");
+    for line in ["wallet transfer --to bob --amount 1~000", "dev mine 1\u{202f}000"] {
+        says(&home, line, false, &["two meanings", "`1_000`"]);
+    }
+    for line in
+        ["weights set 1 --uids 1,2 --weights 1,2,", "up --subnets text,", "lab consensus-map --cabal 1,,2"]
+    {
+        says(&home, line, false, &["empty item; remove the comma"]);
+    }
     says(&home, "compare clipping --epochs 1e9", false, &["7200 blocks", "fewer epochs"]);
 }
 
