@@ -14,7 +14,7 @@ die() { say "$1"; say "what to do: $2"; exit 1; }
 
 has_compiler() { echo 'int main(void) { return 0; }' | cc -x c - -o "$scratch/program" 2>/dev/null; }
 # Asks the build script, so that this script and every build agree. Its reasons are left in $scratch/why.
-has_rocksdb() { OUT_DIR=$scratch "$scratch/find-rocksdb" >/dev/null 2>"$scratch/why"; }
+has_rocksdb() { OUT_DIR=$scratch CARGO_PKG_VERSION=$version "$scratch/find-rocksdb" >/dev/null 2>"$scratch/why"; }
 has_test_tools() {
     python3 -c 'import sys; sys.exit(sys.version_info < (3, 9))' 2>/dev/null && command -v ps >/dev/null &&
         tar -tf testnet/tests/releases/0.1.0/stored.tar.xz >/dev/null 2>&1

@@ -31,12 +31,12 @@ python3 -m venv "$work/pip"
 with_pip() { "$work/pip/bin/pip" install --no-cache-dir "git+$url"; }
 with_cargo() { cargo install --locked --git "$url" --root "$work/cargo"; }
 
-# The function $1 must fail with the remedy, before it compiles tokio or the node.
+# The function $1 must fail with the remedy, before it compiles the node.
 refuses() {
     say "$1, and a RocksDB that is too old"
     ! (export ROCKSDB_LIB_DIR="$work/old"; "$1") > "$work/log" 2>&1 || die "it was installed"
     if ! grep -q 'older than 7.8' "$work/log" || ! grep -q 'apt-get install librocksdb-dev' "$work/log" ||
-        grep -Eq 'Compiling (tokio|taonet-node) ' "$work/log"; then
+        grep -q 'Compiling taonet-node' "$work/log"; then
         cat "$work/log" >&2
         die "the build did not stop with the remedy"
     fi
@@ -52,6 +52,7 @@ assert (pathlib.Path(program.__file__).parent / "v1/node.proto").is_file()' "$1/
 
 echo 'int nothing;' | cc -shared -x c - -o "$work/old/librocksdb.so"
 refuses with_pip
+[ "$(grep -c 'Compiling ' "$work/log")" = 1 ] || die "pip compiled other packages before it looked for RocksDB"
 # This only makes cargo's checkout. It must be older than what pip compiles, or cargo would compile that again.
 cargo install --git "$url" no-such-package >/dev/null 2>&1 || true
 

@@ -25,6 +25,8 @@ def compiled(root: Path) -> str:
     """Compiles the program, and returns its path."""
     if shutil.which("cargo") is None:
         raise SystemExit("taonet needs Rust to be built: install it from https://rustup.rs, or install a wheel")
+    # Cargo would come to this package late, so a missing RocksDB would show only after minutes.
+    cargo_build(root, "--package", "librocksdb-sys")
     return cargo_build(root, "--package", "taonet-testnet", "--bin", "taonet")[0]
 
 

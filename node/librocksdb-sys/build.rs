@@ -6,8 +6,6 @@
 //!    compiled for this user. With `ROCKSDB_FROM_SOURCE`, only the last is tried.
 //! 3. A library works if `probe.rs` links with it and runs. Linking is not enough: a RocksDB may lack Snappy, or
 //!    bring jemalloc along. A build for another platform cannot run the probe, and takes the first library.
-//! 4. For the package in `early`, this program only looks, and only until it has succeeded once. Each further run would
-//!    compile everything again that depends on `libc`.
 
 use std::{
     env, fs, io,
@@ -30,6 +28,9 @@ struct Library {
 }
 
 fn main() -> ExitCode {
+    for name in VARIABLES {
+        println!("cargo:rerun-if-env-changed={name}");
+    }
     let is_native = env::var_os("HOST") == env::var_os("TARGET");
     let mut reasons = String::new();
     for library in candidates() {
@@ -38,10 +39,11 @@ fn main() -> ExitCode {
             reasons += &format!("  {place}: {error}\n");
             continue;
         }
-        match variable("CARGO_MANIFEST_LINKS") {
-            Some(_) => library.tell_cargo(),
-            // Rule 4.
-            None => println!("cargo:rerun-if-changed=lib.rs"),
+        if let Some(folder) = &library.folder {
+            println!("cargo:rustc-link-search=native={}", folder.display());
+        }
+        for name in library.names() {
+            println!("cargo:rustc-link-lib={name}");
         }
         return ExitCode::SUCCESS;
     }
@@ -70,8 +72,7 @@ fn candidates() -> Vec<Library> {
         all.extend(homebrew.map(|folder| Library { folder: Some(folder), is_static: false }));
     }
     let cache = variable("XDG_CACHE_HOME").or_else(|| Some(variable("HOME")?.join(".cache")));
-    let version = include_str!("Cargo.toml").lines().find_map(|line| line.strip_prefix("version = "));
-    let version = version.unwrap_or_default().trim_matches('"');
+    let version = env::var("CARGO_PKG_VERSION").unwrap_or_default();
     let compiled = cache.map(|cache| cache.join(format!("taonet/rocksdb-{version}")));
     let compiled = compiled.filter(|folder| folder.join("librocksdb.a").is_file());
     all.extend(compiled.map(|folder| Library { folder: Some(folder), is_static: true }));
@@ -79,18 +80,6 @@ fn candidates() -> Vec<Library> {
 }
 
 impl Library {
-    fn tell_cargo(&self) {
-        for name in VARIABLES {
-            println!("cargo:rerun-if-env-changed={name}");
-        }
-        if let Some(folder) = &self.folder {
-            println!("cargo:rustc-link-search=native={}", folder.display());
-        }
-        for name in self.names() {
-            println!("cargo:rustc-link-lib={name}");
-        }
-    }
-
     /// What to link, in the form of rustc's `-l`.
     fn names(&self) -> Vec<&'static str> {
         let is_apple =

@@ -177,8 +177,7 @@ fn the_simulator_reaches_only_pure_crates() {
     let tree = tree(&["--package", "taonet-simulator", "--edges", "normal,build"]);
     let names: BTreeSet<&str> = tree.iter().filter_map(|line| line.split(' ').next()).collect();
     assert!(PURE.iter().all(|pure| names.contains(pure)), "{names:?}");
-    let need_rocksdb = ["taonet-node", "librocksdb-sys", "rustc-std-workspace-core"];
-    for shell in SHELL_ONLY.iter().chain(&need_rocksdb).chain(&["taonet-p2p"]) {
+    for shell in SHELL_ONLY.iter().chain(&["taonet-node", "taonet-p2p", "librocksdb-sys"]) {
         assert!(!names.contains(shell), "the simulator would compile {shell}");
     }
 }

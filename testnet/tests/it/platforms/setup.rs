@@ -91,20 +91,6 @@ fn a_compiled_rocksdb_and_that_of_homebrew_are_found() {
 }
 
 #[test]
-fn cargo_install_names_an_old_rocksdb_at_its_start() {
-    let system = System::new();
-    let mut install = Command::new(env!("CARGO"));
-    install.args(["install", "--locked", "--offline", "--jobs", "1", "--color", "never"]);
-    install.args(["--path", env!("CARGO_MANIFEST_DIR"), "--root"]).arg(system.path("root"));
-    install.env("CARGO_TARGET_DIR", system.path("target"));
-    install.env("ROCKSDB_LIB_DIR", system.path("old")).env_remove("ROCKSDB_STATIC");
-    let output = install.output().expect("cargo runs");
-    let said = String::from_utf8_lossy(&output.stderr);
-    assert!(!output.status.success() && said.contains("apt-get install librocksdb-dev"), "{said}");
-    assert!((1..=10).contains(&said.matches("Compiling ").count()), "{said}");
-}
-
-#[test]
 fn an_old_rust_is_named() {
     let system = System::new();
     system.program("rustc", "echo rustc 1.75.0");
