@@ -1,36 +1,69 @@
-//! One run that uses every extension, with the state root and the receipts that version 0.1.0 computed for it. Nodes
-//! execute stored blocks again, so these results must never change.
+//! For each release, one run that uses the extensions that it added, with the state root and the receipts that it
+//! computed. Nodes execute stored blocks again, so these results must never change.
 
 use super::*;
 use crate::{
+    ProxyType, beacon,
     block::list_root,
+    call::Field,
+    calls::COMMIT_REVEAL_VERSION,
     contracts::{self, Address, Message},
+    drand,
     ethereum::{DEV_CHAIN_ID, DEV_KEYS, keccak},
     event::ProposalStatus,
-    ledger::{channels::Channel, governance::HOLDERS, proposals, swaps::coldkey_hash},
+    extrinsic::header,
+    genesis::{GenesisSubnet, ParamText},
+    ledger::{
+        channels::Channel, collateral, governance::HOLDERS, proposals, proxies::call_hash,
+        swaps::coldkey_hash,
+    },
     roles::payments::ChannelView,
     testing::extrinsic,
 };
 use CallError::*;
 use parity_scale_codec::{Compact, Encode};
-
-const STATE_ROOT: &str = "6fc79aae39ba6e90d3ec3d40a8b8e51d2fb59bd364582635ee063ac61dcc40ce";
-const RECEIPTS: &str = "f1187d27e5b9837e7ac6e71b3b66c2b2e055d8a593fd62ad54cb9c51e316a5a9";
-
-/// The version of the metadata of 0.1.0.
-const SPEC_VERSION: u32 = 5;
+use taonet_subnets::{registration::work::Challenge, yuma::submission::WeightsPayload};
 
 struct Run {
     chain: MemoryChain,
+    /// The version of the release's metadata.
+    spec_version: u32,
     /// The root of the receipts of each block.
     receipts: Vec<Hash>,
+    /// The events of this part that [`Run::saw`] has not passed yet.
+    events: Vec<Event>,
 }
 
 impl Run {
+    fn through(genesis: &Genesis, spec_version: u32, parts: &[fn(&mut Run)]) -> Run {
+        let chain = MemoryChain::new(genesis).expect("the genesis builds");
+        let mut run = Run { chain, spec_version, receipts: Vec::new(), events: Vec::new() };
+        for part in parts {
+            run.events.clear();
+            part(&mut run);
+            assert_eq!(violations(&run.chain.state), []);
+        }
+        run
+    }
+
+    /// The state root, and the root of all receipts.
+    fn roots(&self) -> [String; 2] {
+        [self.chain.head.state_root, list_root(&self.receipts)].map(|hash| hex::encode(hash.0))
+    }
+
     fn block(&mut self, transactions: Vec<Transaction>) -> Vec<Receipt> {
         let (block, _) = self.chain.build(self.chain.draft(transactions));
         self.receipts.push(block.header.receipts_root);
-        self.chain.apply(&block).expect("other nodes accept the block").receipts
+        let outcome = self.chain.apply(&block).expect("other nodes accept the block");
+        self.events.extend(outcome.events);
+        outcome.receipts
+    }
+
+    /// Checks that such an event has happened, after the one that was last looked for.
+    #[track_caller]
+    fn saw(&mut self, is_it: impl Fn(&Event) -> bool) {
+        let Some(at) = self.events.iter().position(is_it) else { panic!("not in {:?}", self.events) };
+        self.events.drain(..=at);
     }
 
     fn wait(&mut self, blocks: u64) {
@@ -66,8 +99,13 @@ impl Run {
     }
 
     #[track_caller]
+    fn set_on(&mut self, netuid: u16, param: ParamId, value: i128) {
+        self.ok("//Alice", Call::SetParam { netuid: Some(netuid), param, value });
+    }
+
+    #[track_caller]
     fn extrinsic(&mut self, signer: &str, call: &[u8]) -> Result<(), CallError> {
-        self.include(extrinsic(&self.chain, signer, SPEC_VERSION, call))
+        self.include(extrinsic(&self.chain, signer, self.spec_version, call))
     }
 }
 
@@ -187,12 +225,180 @@ fn governance(run: &mut Run) {
 }
 
 #[test]
-fn a_run_with_every_extension_has_the_results_of_the_release() {
-    let mut run = Run { chain: chain(), receipts: Vec::new() };
-    for extension in [contracts, extrinsics, channels, guards, safe_mode, key_swaps, governance] {
-        extension(&mut run);
+fn the_extensions_of_0_1_0_have_its_results() {
+    let parts = [contracts, extrinsics, channels, guards, safe_mode, key_swaps, governance];
+    let roots = [
+        "6fc79aae39ba6e90d3ec3d40a8b8e51d2fb59bd364582635ee063ac61dcc40ce",
+        "f1187d27e5b9837e7ac6e71b3b66c2b2e055d8a593fd62ad54cb9c51e316a5a9",
+    ];
+    assert_eq!(Run::through(&released_genesis(), 5, &parts).roots(), roots);
+}
+
+/// The development network as the releases created it.
+fn released_genesis() -> Genesis {
+    Genesis::dev(DevOptions::default())
+}
+
+fn weights(netuid: u16, uid: u16) -> Call {
+    Call::SetWeights { netuid, uids: vec![3, uid], values: vec![1, 3], version_key: 0 }
+}
+
+fn collateral(run: &mut Run) {
+    let (netuid, hotkey) = (1, account("//bonded"));
+    let locked = |run: &Run| collateral::of_hotkey(&run.chain.state, netuid, &hotkey).map(|one| one.locked);
+    run.set_on(netuid, ParamId::collateral_lock_share, 52_428);
+    run.ok("//Eve", Call::BurnedRegister { netuid, hotkey });
+    run.saw(|event| matches!(event, Event::CollateralLocked { .. }));
+    run.ok("//Eve", Call::AddCollateral { netuid, hotkey, alpha: Alpha::whole(20), limit: u64::MAX });
+    run.ok("//Eve", Call::SetMinCollateral { netuid, hotkey, min_locked: Alpha::whole(2) });
+    let before = locked(run);
+    for validator in ["//val-a", "//val-b", "//val-c"] {
+        run.ok(validator, weights(netuid, 8));
     }
-    assert_eq!(violations(&run.chain.state), []);
-    let found = [run.chain.head.state_root, list_root(&run.receipts)].map(|hash| hex::encode(hash.0));
-    assert_eq!(found, [STATE_ROOT, RECEIPTS]);
+    run.wait(20);
+    assert!(locked(run) < before, "mining releases collateral");
+}
+
+fn proof_of_work(run: &mut Run) {
+    for (param, value) in
+        [(ParamId::min_difficulty, 100), (ParamId::difficulty, 100), (ParamId::pow_registration_allowed, 1)]
+    {
+        run.set_on(1, param, value);
+    }
+    let (hotkey, work_block) = (account("//worker"), run.chain.head.height);
+    let challenge = Challenge::new(1, &run.chain.head.id.0, &hotkey.0, &account(NOBODY).0);
+    let (nonce, seal) = challenge.solve(200, 0..u64::MAX).expect("a solution");
+    run.ok(NOBODY, Call::PowRegister { netuid: 1, work_block, nonce, work: Hash(seal), hotkey });
+}
+
+fn null_consensus(run: &mut Run) {
+    run.set_on(2, ParamId::epoch_consensus, 1);
+    run.ok("//val-a", weights(2, 4));
+    assert!(epochs::weights(&run.chain.state, 2, 0).contains(&(4, 3)), "the weights are not scaled");
+    run.wait(20);
+    run.saw(|event| {
+        matches!(event, Event::IncentiveAlphaEmittedToMiners { netuid: 2, amounts } if amounts[4] > amounts[3])
+    });
+}
+
+fn baskets(run: &mut Run) {
+    let hotkey = account("//val-b");
+    run.ok("//Alice", Call::DevSetMovingPrice { netuid: 1, price: 2 << 32 });
+    run.ok("//Eve", Call::AddStake { hotkey, netuid: ROOT, amount: Tao::whole(10_000) });
+    run.wait(25);
+    run.saw(|event| matches!(event, Event::BasketDeposited { .. }));
+    run.ok("//Dave", Call::StakeIntoBasket { hotkey, amount: Tao::whole(5) });
+    run.ok("//Eve", Call::ClaimRootWithHotkey { hotkey });
+    run.saw(|event| matches!(event, Event::BasketClaimed { .. }));
+    run.ok("//Ferdie", Call::ClaimRoot { subnets: [].into() });
+    run.saw(|event| matches!(event, Event::BasketClaimed { .. }));
+}
+
+fn stake_moves(run: &mut Run) {
+    let (origin_hotkey, destination_hotkey) = (account("//val-b"), account("//val-c"));
+    let (origin_netuid, destination_netuid, amount) = (1, 2, Alpha::whole(3));
+    let limited = Call::MoveStakeLimit {
+        origin_hotkey,
+        destination_hotkey,
+        origin_netuid,
+        destination_netuid,
+        amount,
+        limit: 500_000_000,
+        allow_partial: true,
+    };
+    run.ok("//Ferdie", limited);
+    let given = Call::TransferStakeAndHotkey {
+        destination_coldkey: account("//Eve"),
+        origin_hotkey,
+        destination_hotkey,
+        origin_netuid,
+        destination_netuid,
+        amount,
+        min_received: Alpha::ZERO,
+    };
+    run.ok("//Ferdie", given);
+}
+
+fn proxies(run: &mut Run) {
+    let (real, delegate, force_proxy_type) = (account("//Ferdie"), account("//Dave"), None);
+    let nested = |call| Inner::nested(call).expect("an ordinary call");
+    let stake = Call::AddStake { hotkey: account("//val-a"), netuid: 1, amount: Tao::whole(1) };
+    run.ok("//Ferdie", Call::AddProxy { delegate, proxy_type: ProxyType::Staking, delay: 0 });
+    run.ok("//Ferdie", Call::SetRealPaysFee { delegate, pays_fee: true });
+    for (call, error) in [(stake, None), (send(delegate, 1), Some(ProxyFiltered))] {
+        run.ok("//Dave", Call::Proxy { real, force_proxy_type, call: nested(call) });
+        run.saw(|event| *event == Event::ProxyExecuted { real, error });
+    }
+    let (delegate, call) = (account("//Eve"), send(delegate, 2));
+    run.ok("//Ferdie", Call::AddProxy { delegate, proxy_type: ProxyType::Transfer, delay: 1 });
+    run.ok("//Eve", Call::Announce { real, call_hash: call_hash(&call) });
+    run.ok("//Two", Call::ProxyAnnounced { delegate, real, force_proxy_type, call: nested(call) });
+    run.saw(|event| *event == Event::ProxyExecuted { real, error: None });
+    run.ok("//Two", Call::CreatePure { proxy_type: ProxyType::Any, delay: 0, index: 7 });
+}
+
+/// Weights in the chain's own format and in that of the SDK, and a commitment.
+fn timelocks(run: &mut Run) {
+    let (netuid, mechanism, version) = (1, 0, COMMIT_REVEAL_VERSION);
+    run.set_on(netuid, ParamId::commit_reveal_enabled, 1);
+    run.wait(21 - run.chain.head.height % 20);
+    let round = run.chain.head.height + 22;
+    let payload = |hotkey| {
+        WeightsPayload { hotkey: Some(account(hotkey).0), uids: vec![5], values: vec![9], version_key: 0 }
+            .encode()
+    };
+    let for_sdk = |payload: &[u8]| drand::seal(&[1; 32], payload).expect("a ciphertext");
+    let commit = beacon::seal(&beacon::round_key(&run.chain.genesis(), round), &[1; 32], &payload("//val-a"));
+    run.ok("//val-a", Call::CommitTimelockedWeights { netuid, mechanism, commit, round, version });
+    let commit = ([7u8, 118], netuid, mechanism, for_sdk(&payload("//val-b")), round, version).encode();
+    assert_eq!(run.extrinsic("//val-b", &commit), Ok(()));
+    let fields = vec![Field::Timelocked { encrypted: for_sdk(b"an answer"), round }];
+    run.ok("//m1", Call::SetCommitment { netuid, fields });
+    run.wait(40);
+    run.saw(|event| matches!(event, Event::CommitmentRevealed { .. }));
+    for uid in [0, 1] {
+        assert_eq!(epochs::weights(&run.chain.state, netuid, uid), [(5, u16::MAX)]);
+    }
+}
+
+/// Since 0.2.0, the sudo key is root only inside `Sudo.sudo`, and a batch reports each call.
+fn batches(run: &mut Run) {
+    let transfer = |rao: u64| ([5u8, 3, 0], account("//Eve"), Compact(rao)).encode();
+    let of_root = ([19u8, 7], 1u16, 5u64).encode();
+    let sudo = [&[12, 0], &of_root[..]].concat();
+    assert_eq!(run.extrinsic("//Alice", &of_root), Err(BadOrigin));
+    for mode in [0, 2, 4] {
+        let batch = |rao| [vec![11, mode, 3 << 2], transfer(1), transfer(rao), sudo.clone()].concat();
+        assert_eq!(run.extrinsic("//Alice", &batch(2)), Ok(()));
+        run.saw(|event| *event == Event::Sudid { error: None });
+        run.saw(|event| *event == Event::BatchCompleted);
+        assert_eq!(run.extrinsic("//Alice", &batch(u64::MAX)).is_ok(), mode != 2);
+    }
+}
+
+#[test]
+fn the_extensions_of_0_2_0_have_its_results() {
+    let mut genesis = released_genesis();
+    genesis.params.insert("runtime".to_owned(), ParamText::from(495));
+    genesis.params.insert(header::SETTING.to_owned(), ParamText("true".to_owned()));
+    genesis.subnets.push(GenesisSubnet { netuid: 2, ..genesis.subnets[0].clone() });
+    let parts = [
+        collateral,
+        proof_of_work,
+        null_consensus,
+        baskets,
+        stake_moves,
+        proxies,
+        timelocks,
+        batches,
+        contracts,
+    ];
+    let run = Run::through(&genesis, 6, &parts);
+    let roots = [
+        "a8d25c4d3d75bf744a124446638c79ad7ec35c0e5da099984d3c6b6dfa172b5b",
+        "94f75986d33bcfcc0d335cde304589ef31a3a4554f7e4501be1b7dc52a0ac15c",
+    ];
+    assert_eq!(run.roots(), roots);
+    let last_block = "064091d381a661f79a30840b705e0d56ee62298d04b62a6e335399c458120475";
+    assert_eq!(hex::encode(run.chain.head.id.0), last_block);
 }
