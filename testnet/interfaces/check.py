@@ -28,7 +28,8 @@ def recorded(part: str) -> set[Fact]:
 
 
 def api(options: argparse.Namespace) -> rust_api.Api:
-    return rust_api.Api(options.rustdoc or rust_api.document(options.source))
+    options.rustdoc = options.rustdoc or rust_api.document(options.source)
+    return rust_api.Api(options.rustdoc)
 
 
 def offered(part: str, options: argparse.Namespace) -> set[Fact]:
@@ -39,7 +40,7 @@ def offered(part: str, options: argparse.Namespace) -> set[Fact]:
         # What only one of two runs shows depends on timing.
         return outputs.shortened(outputs.facts(options.program) & outputs.facts(options.program))
     if part == "rust":
-        return api(options).facts(under_every_path=False)
+        return api(options).shown()
     return protobuf.facts(options.source) if part == "protobuf" else python_api.facts(options.source)
 
 
@@ -71,9 +72,14 @@ def holds(part: str, options: argparse.Namespace) -> bool:
     lost = missing(part, promised, options)
     if lost:
         print(f"{part}: a release offered this, and today's taonet does not:\n{facts.text(lost)}")
+        print("Keep the old form working: CONTRIBUTING.md says where old forms live.")
     else:
         print(f"{part}: all {len(promised)} released facts hold")
-    return not lost
+    literals = api(options).new_literals(promised) if part == "rust" else []
+    for path in literals:
+        print(f"rust: the new struct {path} can be written as a literal, so it could never get another field.")
+        print("Make it pub(crate) or #[non_exhaustive], or give it a private field.")
+    return not lost and not literals
 
 
 def main() -> None:
@@ -97,7 +103,7 @@ def main() -> None:
         for part in parts:
             record(part, options)
     elif not all([holds(part, options) for part in parts]):
-        sys.exit("Keep the old form working: docs/book/upgrade.md says where old forms live.")
+        sys.exit(1)
 
 
 if __name__ == "__main__":

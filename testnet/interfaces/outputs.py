@@ -1,4 +1,4 @@
-"""What commands answer: the exit codes, the JSON fields with their types, some values, and the names of the metrics.
+"""What commands answer: the exit codes, the JSON fields with their types, some values, metrics and methods.
 
 The commands of `session.txt` run on a real network, in a temporary folder.
 """
@@ -53,11 +53,21 @@ def metrics(status: Any) -> Iterator[str]:
         yield from re.findall(r"^# TYPE (taonet_.*)", page.read().decode(), re.MULTILINE)
 
 
+def methods(status: Any) -> list[str]:
+    """The JSON-RPC methods on the port of the SDK."""
+    direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    url = status["nodes"][0]["substrate"].replace("ws", "http", 1)
+    body = b'{"jsonrpc":"2.0","id":1,"method":"rpc_methods"}'
+    with direct.open(urllib.request.Request(url, body, {"Content-Type": "application/json"}), timeout=TIMEOUT) as page:
+        return list(json.load(page)["result"]["methods"])
+
+
 def session(program: Path, folder: str) -> Iterator[Fact]:
     previous: Any = {}
     for line in Path(__file__).with_name("session.txt").read_text("utf-8").splitlines():
-        if line == "metrics":
-            yield from ((line, name) for name in metrics(previous)) if "nodes" in previous else []
+        if line in ("metrics", "methods"):
+            read = metrics if line == "metrics" else methods
+            yield from ((line, name) for name in read(previous)) if "nodes" in previous else []
         elif line and not line.startswith("#"):
             command = line.lstrip("!= ")
             words = [str(previous.get(word[1:-1])) if word[0] == "{" else word for word in command.split()]

@@ -6,6 +6,8 @@ Rules:
 2. An enum may get a variant, and a trait a method with a default.
 3. A struct or a variant that users can write as a literal may not get a field. The messages and services that are
    generated from the protobuf files may grow.
+4. So a new public struct must not be such a struct.
+5. What is `#[doc(hidden)]` is not recorded, and is free of rule 4. What a release has shown stays, even if hidden.
 """
 
 import json
@@ -26,6 +28,7 @@ FORMAT = 57
 # The marker traits of the compiler, except for Send and Sync, and traits whose names say nothing to users.
 IGNORED_TRAITS = {"Freeze", "RefUnwindSafe", "StructuralPartialEq", "Unpin", "UnsafeUnpin", "UnwindSafe"}
 GENERATED = "taonet.v1.rs"
+OPTIONS = "-Z unstable-options --output-format json --document-hidden-items --cap-lints allow"
 
 # An item of rustdoc, together with the crate whose index it refers to.
 Item = tuple[dict[str, Any], Any]
@@ -40,8 +43,7 @@ def document(source: Path) -> Path:
     # Only rustdoc gets RUSTC_BOOTSTRAP, which unlocks its JSON. If cargo got it, dependencies would compile again.
     with tempfile.TemporaryDirectory() as folder:
         wrapper = Path(folder, "rustdoc")
-        options = "-Z unstable-options --output-format json --document-hidden-items --cap-lints allow"
-        wrapper.write_text(f'#!/bin/sh\n[ "$1" = -vV ] || set -- "$@" {options}\nRUSTC_BOOTSTRAP=1 exec rustdoc "$@"\n')
+        wrapper.write_text(f'#!/bin/sh\n[ "$1" = -vV ] || set -- "$@" {OPTIONS}\nRUSTC_BOOTSTRAP=1 exec rustdoc "$@"\n')
         wrapper.chmod(0o755)
         command = [
             os.environ.get("CARGO", "cargo"),
@@ -67,6 +69,15 @@ def listed(items: Iterable[str], opening: str = "<", closing: str = ">") -> str:
     return f"{opening}{inside}{closing}" if inside else ""
 
 
+def is_hidden(item: Any) -> bool:
+    return {"other": "#[doc(hidden)]"} in item["attrs"]
+
+
+def is_literal(fact: str) -> bool:
+    """Whether a fact of a struct says that users can write it as a literal."""
+    return fact == "unit" or fact.startswith("{")
+
+
 class Api:
     """The public items of all crates of the workspace."""
 
@@ -84,6 +95,7 @@ class Api:
         # Pairs of a name under which an item is exported, and the name in its definition.
         self.renamed: set[tuple[str, str]] = set()
         self.paths: list[tuple[str, Item]] = []
+        self.hidden_paths: set[str] = set()
         for name, crate in self.crates.items():
             self.walk(name, (crate, crate["index"][str(crate["root"])]))
 
@@ -94,44 +106,52 @@ class Api:
         entry = crate["paths"].get(str(number))
         return self.defined.get((tuple(entry["path"]), entry["kind"])) if entry else None
 
-    def exports(self, parent: Item) -> Iterator[tuple[str, Item]]:
-        """The names in a module, or the variants of an enum."""
+    def exports(self, parent: Item) -> Iterator[tuple[str, Item, bool]]:
+        """The names in a module, or the variants of an enum, and whether each is hidden."""
         crate, (_, inner) = parent[0], kind_of(parent[1]["inner"])
         for item in (crate["index"][str(number)] for number in inner.get("items", inner.get("variants"))):
             use = item["inner"].get("use")
             target = use and self.find(crate, use["id"])
             if not use:
-                yield item["name"], (crate, item)
+                yield item["name"], (crate, item), is_hidden(item)
             elif not target:
-                yield use["name"], (crate, item)
+                yield use["name"], (crate, item), is_hidden(item)
             elif use["is_glob"]:
-                yield from self.exports(target)
+                yield from ((name, one, hidden or is_hidden(item)) for name, one, hidden in self.exports(target))
             else:
                 self.renamed.add((use["name"], target[1]["name"]))
-                yield use["name"], target
+                yield use["name"], target, is_hidden(item) or is_hidden(target[1])
 
     def walk(self, path: str, item: Item, parents: tuple[int, ...] = ()) -> None:
         self.paths.append((path, item))
         # A module may export itself.
         if "module" in item[1]["inner"] and id(item[1]) not in parents:
-            for name, child in self.exports(item):
+            for name, child, hidden in self.exports(item):
+                if hidden or path in self.hidden_paths:
+                    self.hidden_paths.add(f"{path}::{name}")
                 self.walk(f"{path}::{name}", child, (*parents, id(item[1])))
 
-    def facts(self, under_every_path: bool) -> set[Fact]:
-        """All facts. A recording lists the members of a type only under its shortest path."""
+    def shown(self) -> set[Fact]:
+        """The facts to record. The members of a type stand only under its shortest path."""
         found: set[Fact] = set()
         seen = set()
         for path, (crate, item) in sorted(self.paths, key=lambda entry: (entry[0].count("::"), entry[0])):
-            first, *members = Writer(self, crate).describe(item)
-            found.add((path, first))
-            if under_every_path or id(item) not in seen:
-                found.update((path, member) for member in members)
-            seen.add(id(item))
+            if path not in self.hidden_paths:
+                facts = Writer(crate, with_hidden=False).describe(item)
+                found.update((path, fact) for fact in (facts[:1] if id(item) in seen else facts))
+                seen.add(id(item))
         return found
+
+    def new_literals(self, recorded: set[Fact]) -> list[str]:
+        """The structs that users can write as a literal, and could not in any release."""
+        items = {path: id(item) for path, (_, item) in self.paths if "struct" in item["inner"]}
+        released = {items.get(path) for path, fact in recorded if is_literal(fact)}
+        literals = (path for path, fact in self.shown() if path in items and is_literal(fact))
+        return sorted(path for path in literals if items[path] not in released)
 
     def missing(self, recorded: set[Fact]) -> set[Fact]:
         """The recorded facts that no longer hold."""
-        today = self.facts(under_every_path=True)
+        today = {(path, fact) for path, (crate, item) in self.paths for fact in Writer(crate).describe(item)}
         by_subject = defaultdict(list)
         for subject, fact in today:
             by_subject[subject].append(re.findall(r"\w+|\S", fact))
@@ -149,11 +169,12 @@ class Api:
 class Writer:
     """Writes the items of one crate as text."""
 
-    def __init__(self, api: Api, crate: dict[str, Any]) -> None:
-        self.api, self.crate = api, crate
+    def __init__(self, crate: dict[str, Any], with_hidden: bool = True) -> None:
+        self.crate, self.with_hidden = crate, with_hidden
 
     def items(self, numbers: Iterable["int | None"]) -> list[Any]:
-        return [self.crate["index"][str(number)] for number in numbers if number is not None]
+        items = (self.crate["index"][str(number)] for number in numbers if number is not None)
+        return [item for item in items if self.with_hidden or not is_hidden(item) or "struct_field" in item["inner"]]
 
     def describe(self, item: Any) -> list[str]:
         """What the item is, followed by its members."""
@@ -187,7 +208,7 @@ class Writer:
         """The fields of a struct, or of the variant `name`. A list of them all says that users can write a literal."""
         shape, inner = kind_of(kind_of(item["inner"])[1]["kind"])
         if inner is None:
-            return [name or "unit"]
+            return [] if not name and "non_exhaustive" in item["attrs"] else [name or "unit"]
         fields = self.items(inner if shape == "tuple" else inner["fields"])
         facts = [f"{name}.{field['name']}: {self.type(field['inner']['struct_field'])}" for field in fields]
         is_private = None in inner if shape == "tuple" else inner["has_stripped_fields"]

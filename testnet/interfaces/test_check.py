@@ -1,0 +1,64 @@
+"""Tests the check of the Rust API on a small crate. Like that check, it needs the rustdoc of Rust 1.95."""
+
+import os
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+from rust_api import OPTIONS
+
+RELEASE = """
+pub struct Open { pub a: u8 }
+#[non_exhaustive] pub struct Closed { pub a: u8 }
+"""
+HIDDEN = "#[doc(hidden)] pub fn helper() {} impl Open { #[doc(hidden)] pub fn helper() {} }"
+
+
+class AfterARelease(unittest.TestCase):
+    def setUp(self):
+        root = tempfile.TemporaryDirectory()
+        self.addCleanup(root.cleanup)
+        self.folder = Path(root.name, "testnet/interfaces")
+        shutil.copytree(Path(__file__).parent, self.folder, ignore=shutil.ignore_patterns("released"))
+        self.check(RELEASE + HIDDEN, 0, "recorded", "--record", "1.0.0")
+
+    def check(self, source, code, says, *options):
+        (self.folder / "taonet_small.rs").write_text(source)
+        rustdoc = ["rustdoc", "taonet_small.rs", "--edition", "2024", *OPTIONS.split()]
+        subprocess.run(rustdoc, cwd=self.folder, env={**os.environ, "RUSTC_BOOTSTRAP": "1"}, check=True)
+        line = [sys.executable, "-B", "check.py", "rust", "--rustdoc", "doc", *options]
+        done = subprocess.run(line, cwd=self.folder, capture_output=True, text=True, check=False)
+        self.assertIn(says, done.stdout, done.stderr)
+        self.assertEqual(done.returncode, code, done.stdout)
+
+    def test_a_new_literal_is_refused(self):
+        for new in [
+            "pub struct New { pub a: u8 }",
+            "pub struct New(pub u8);",
+            "pub struct New;",
+            "#[doc(hidden)] pub mod inner { pub struct New(pub u8); } pub use inner::New;",
+        ]:
+            self.check(RELEASE + new, 1, "taonet_small::New can be written as a literal")
+        self.check(RELEASE.replace("#[non_exhaustive]", ""), 1, "taonet_small::Closed can be written as a literal")
+
+    def test_other_new_structs_are_accepted_and_hidden_items_may_go(self):
+        new = """
+            #[non_exhaustive] pub struct A { pub a: u8 }
+            #[non_exhaustive] pub struct B;
+            pub struct C { pub a: u8, b: u8 }
+            pub(crate) struct D(pub u8);
+            #[doc(hidden)] pub struct E(pub u8);
+            #[doc(hidden)] pub mod inner { pub struct F(pub u8); }
+        """
+        self.check(RELEASE + new, 0, "facts hold")
+
+    def test_a_released_literal_may_get_a_new_name_but_no_field(self):
+        self.check(RELEASE.replace("Open", "Ajar") + "#[doc(hidden)] pub use Ajar as Open;", 0, "facts hold")
+        self.check(RELEASE.replace("Open {", "Open { pub b: u8,"), 1, "taonet_small::Open\n  {a}")
+
+
+if __name__ == "__main__":
+    unittest.main()
