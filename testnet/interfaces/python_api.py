@@ -42,7 +42,7 @@ def definition(parent: str, node: ast.stmt, private: dict[str, ast.ClassDef]) ->
         subject = f"{parent}.{node.name}"
         yield subject, "class"
         bases = [ast.unparse(base) for base in node.bases]
-        yield from ((subject, f"is a {base}") for base in bases if base not in private)
+        yield from ((subject, f"is a {base}") for base in bases)
         for member in [*node.body, *(one for base in bases if base in private for one in private[base].body)]:
             yield from definition(subject, member, private)
         if fields := [(ast.unparse(one.target), one.value) for one in node.body if isinstance(one, ast.AnnAssign)]:
