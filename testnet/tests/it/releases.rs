@@ -30,8 +30,13 @@ fn releases() -> Vec<String> {
     let entries = fs::read_dir(folder("")).expect("the fixtures").flatten();
     let found = entries.filter(|entry| entry.path().join("stored.tar.xz").exists());
     let names: Vec<String> = found.map(|entry| entry.file_name().to_string_lossy().into_owned()).collect();
-    assert!(names.len() >= 2, "{names:?}");
+    assert!(names.len() >= 3, "{names:?}");
     names
+}
+
+/// The releases that could name, grow and save a network.
+fn releases_with_names() -> impl Iterator<Item = String> {
+    releases().into_iter().filter(|release| ![FIRST, "0.1.0"].contains(&release.as_str()))
 }
 
 /// The unpacked fixtures of a release.
@@ -58,6 +63,32 @@ impl Stored {
         }
         let reported = fs::read(home.0.path().join("reported.json")).expect("the answers");
         Stored { home, network, reported: serde_json::from_slice(&reported).expect("JSON") }
+    }
+
+    /// Puts the network with this name in the place of the kept one.
+    fn named(release: &str, name: &str) -> Stored {
+        let stored = Stored::of(release);
+        fs::remove_dir_all(&stored.network).expect("removed");
+        let network = stored.home.0.path().join(name);
+        fs::rename(stored.home.0.path().join("named").join(name), &network).expect("moved");
+        Stored { network, ..stored }
+    }
+
+    /// Executes the blocks of the first node again, compares their results, and returns the height.
+    fn replay(&self) -> u64 {
+        let config = Config::load(&self.network.join("n0")).expect("node.toml, the key and the genesis");
+        let store =
+            RocksStore::open(&config.database(), &config.genesis, config.history()).expect("it opens");
+        let mut chain = MemoryChain::new(&config.genesis).expect("block 0");
+        for committed in store.blocks_from(chain.head.height + 1) {
+            let height = committed.block.header.height;
+            let outcome =
+                chain.apply(&committed.block).unwrap_or_else(|error| panic!("block {height}: {error}"));
+            let results = store.reader().read(|view| view.results(height)).expect("read").expect("kept");
+            assert_eq!((outcome.receipts, outcome.events), (results.receipts, results.events));
+        }
+        assert_eq!(chain.head, store.head());
+        chain.head.height
     }
 
     /// Replaces the ports of the kept network by free ones.
@@ -195,7 +226,7 @@ fn a_kept_network_has_its_values_and_goes_on() {
             differences(&request.to_string(), old, &stored.ethereum(request), &mut found);
             assert_eq!(found, [""; 0]);
         }
-        finish_what_was_begun(&stored);
+        finish_what_was_begun(&stored, &release);
         stored.run("dev revert before");
         stored.compare("checkpoint", "");
         stored.agree_on(stored.pay());
@@ -203,8 +234,8 @@ fn a_kept_network_has_its_values_and_goes_on() {
     }
 }
 
-/// Uses the key file, the announced swap and the commits that the release left.
-fn finish_what_was_begun(stored: &Stored) {
+/// Uses the key file, the announcements and the commits that the release left.
+fn finish_what_was_begun(stored: &Stored, release: &str) {
     stored.run("tx transfer --to saved --amount 2");
     stored.run("tx transfer --to //New --amount 1 --key saved");
     stored.run("tx swap-coldkey-announced //Successor --key //Leaving");
@@ -216,6 +247,12 @@ fn finish_what_was_begun(stored: &Stored) {
         stored.run(&format!("query events --from {} --to {height}", stored.height() + 1)).to_string();
     assert!(events.contains("TimelockedWeightsRevealed"), "{events}");
     stored.run("explain epoch --netuid 2");
+    if releases_with_names().any(|one| one == release) {
+        assert_eq!(events.matches("\"TimelockedWeightsRevealed").count(), 2, "both formats open: {events}");
+        assert!(events.contains("CommitmentRevealed"), "{events}");
+        stored.run("proxy execute //Rich --key //Two -- transfer --to //Bob --amount 1");
+        assert!(stored.run("root claim --key //Rich").to_string().contains("BasketClaimed"));
+    }
 }
 
 fn neurons_work(stored: &Stored) {
@@ -235,18 +272,29 @@ fn neurons_work(stored: &Stored) {
 fn stored_blocks_execute_to_their_headers() {
     for release in releases().iter().filter(|release| *release != FIRST) {
         let stored = Stored::of(release);
-        let config = Config::load(&stored.network.join("n0")).expect("node.toml, the key and the genesis");
-        let store =
-            RocksStore::open(&config.database(), &config.genesis, config.history()).expect("it opens");
-        let mut chain = MemoryChain::new(&config.genesis).expect("block 0");
-        for committed in store.blocks_from(1) {
-            let height = committed.block.header.height;
-            let outcome =
-                chain.apply(&committed.block).unwrap_or_else(|error| panic!("block {height}: {error}"));
-            let results = store.reader().read(|view| view.results(height)).expect("read").expect("kept");
-            assert_eq!((outcome.receipts, outcome.events), (results.receipts, results.events));
+        assert_eq!(stored.replay(), stored.height());
+    }
+    for release in releases_with_names() {
+        for name in ["grown", "forked"] {
+            Stored::named(&release, name).replay();
         }
-        assert_eq!((chain.head.height, chain.head), (stored.height(), store.head()));
+    }
+}
+
+#[test]
+fn a_grown_network_resumes_with_its_file_and_starts_from_its_saved_state() {
+    for release in releases_with_names() {
+        let stored = Stored::named(&release, "grown").with_free_ports();
+        let setup = folder(&release).join("network.toml");
+        for (option, file) in [("--setup", setup), ("--state", stored.home.0.path().join("grown.taonet"))] {
+            stored.home.json(&["up", "-d", "--json", "--name", "grown", option, &file.to_string_lossy()]);
+            stored.compare("grown", "");
+            stored.agree_on(number(&stored.run("dev mine 2"), "height"));
+            let status = stored.run("status");
+            let late = status["neurons"].as_array().and_then(|all| all.last()).expect("neurons");
+            assert_eq!([text(late, "name"), text(late, "state")], ["late", "running"]);
+            stored.run("down grown");
+        }
     }
 }
 

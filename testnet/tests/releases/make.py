@@ -3,18 +3,22 @@
 The result is `stored.tar.xz` in the release's folder:
 
     home/           TAONET_HOME, with a key file and a network that was kept after the commands of story.txt
+    named/grown/    a network of network.toml that has gained a node and a miner (since 0.2.0)
+    grown.taonet    what `taonet save` wrote for it
+    named/forked/   a fork that has made blocks (since 0.2.0)
     fork.toml       what `taonet fork` printed
     story.toml      what `taonet scenario new` wrote
     reported.json   commands, each with what the released program answered
 
-The fixtures of 6c52541 were written by the next commit, c036c0e. It has the same formats, and uses the system's
-RocksDB.
+This script and story.txt are for the newest release; fixtures are never made again. Those of 6c52541 were written by
+the next commit, c036c0e. It has the same formats, and uses the system's RocksDB.
 """
 
 import json
 import os
 import re
 import shlex
+import shutil
 import signal
 import subprocess
 import sys
@@ -25,12 +29,14 @@ import urllib.request
 from pathlib import Path
 
 from async_substrate_interface.sync_substrate import SubstrateInterface
+from bittensor_drand import encrypt_at_round, get_encrypted_commit_v2
 from bittensor_wallet import Keypair
 from eth_account import Account
+from eth_utils import keccak
 
 HERE = Path(__file__).resolve().parent
 PROGRAM, RELEASE = Path(sys.argv[1]).resolve(), HERE / sys.argv[2]
-IS_FIRST = RELEASE.name == "6c52541"
+SENDER = Account.from_key("11" * 32)
 PLACES = {
     "netuid": ["0", "1", "2"],
     "coldkey": [f"//{name}" for name in "Alice Two Dave Rich New Renewed Leaving Disputing".split()],
@@ -38,7 +44,7 @@ PLACES = {
     "block": [],
     "height": [],
 }
-reported = {"kept": [], "checkpoint": [], "ethereum": [], "setup": [], "fork": [], "scenario": []}
+reported = {"kept": [], "checkpoint": [], "ethereum": [], "setup": [], "fork": [], "grown": [], "scenario": []}
 
 
 def taonet(line, fails=False):
@@ -73,8 +79,7 @@ def ethereum(method, *params):
 def step_set(*words):
     netuid = f"--netuid {words[0]}" if words[0].isdigit() else ""
     for name, value in (word.split("=") for word in words if "=" in word):
-        first = f"dev set-param {words[0] if netuid else 'network'} {name} {value}"
-        taonet(first if IS_FIRST else f"dev set-param {name} {value} {netuid}")
+        taonet(f"dev set-param {name} {value} {netuid}")
 
 
 def step_checkpoint():
@@ -99,27 +104,43 @@ def step_extrinsics():
     PLACES["coldkey"].append(signer.ss58_address)
 
 
+def step_timelocks() -> None:
+    """Seals weights and two commitments for round 1, as the SDK does under the shim. They open in later blocks."""
+    signer, height = Keypair.create_from_uri("//Wallet"), taonet("query status")["height"]
+    weights, used = get_encrypted_commit_v2([1], [9], 0, height, 0, 0, 20, 0, height, 1, -1e12, signer.public_key)
+    assert used == 1
+    commit = {"mecid": 0, "commit": weights, "reveal_round": height + 20, "commit_reveal_version": 4}
+    sealed = encrypt_at_round(b"an answer", 1)[0][2:-8]
+    fields = [{"TimelockEncrypted": {"encrypted": sealed, "reveal_round": height + wait}} for wait in (3, 20)]
+    with SubstrateInterface(network["nodes"][0]["substrate"]) as chain:
+        for call in [
+            chain.compose_call("SubtensorModule", "commit_timelocked_mechanism_weights", commit | {"netuid": 2}),
+            chain.compose_call("Commitments", "set_commitment", {"netuid": 2, "info": {"fields": [fields]}}),
+        ]:
+            assert chain.submit_extrinsic(chain.create_signed_extrinsic(call, signer), True).is_success
+
+
+def send(nonce: int, **fields: object) -> dict:
+    """Sends an Ethereum transaction, and returns its receipt."""
+    price, chain = int(ethereum("eth_gasPrice"), 16), int(ethereum("eth_chainId"), 16)
+    signed = SENDER.sign_transaction(fields | {"nonce": nonce, "gas": 300_000, "gasPrice": price, "chainId": chain})
+    sent = ethereum("eth_sendRawTransaction", signed.raw_transaction.to_0x_hex())
+    while not (receipt := ethereum("eth_getTransactionReceipt", sent)):
+        time.sleep(0.05)
+    assert receipt["status"] == "0x1", receipt
+    return receipt
+
+
 def step_contract():
     """Deploys a contract that stores and logs the word with which it is called, and calls it."""
-    signer = Account.from_key("11" * 32)
-    taonet(f"dev fund {signer.address} 100")
-
-    def send(nonce, **fields):
-        price, chain = int(ethereum("eth_gasPrice"), 16), int(ethereum("eth_chainId"), 16)
-        signed = signer.sign_transaction(fields | {"nonce": nonce, "gas": 300_000, "gasPrice": price, "chainId": chain})
-        sent = ethereum("eth_sendRawTransaction", signed.raw_transaction.to_0x_hex())
-        while not (receipt := ethereum("eth_getTransactionReceipt", sent)):
-            time.sleep(0.05)
-        assert receipt["status"] == "0x1", receipt
-        return receipt
-
+    taonet(f"dev fund {SENDER.address} 100")
     code = "6000358060005560005260206000a000"
     address = send(0, data=f"0x6f{code}60005260106010f3")["contractAddress"]
     called = send(1, to=bytes.fromhex(address[2:]), data=f"0x{42:064x}")
     for request in [
         ["eth_getCode", address, "latest"],
         ["eth_getStorageAt", address, "0x0", "latest"],
-        ["eth_getTransactionCount", signer.address, "latest"],
+        ["eth_getTransactionCount", SENDER.address, "latest"],
         ["eth_getTransactionReceipt", called["transactionHash"]],
     ]:
         reported["ethereum"].append([request, ethereum(*request)])
@@ -135,9 +156,8 @@ def step_lag():
 
 def tell_story():
     for line in (HERE / "story.txt").read_text().splitlines():
-        if not line or line.startswith("#") or (IS_FIRST and line.startswith("+")):
+        if not line or line.startswith("#"):
             continue
-        line = line.removeprefix("+")
         print(line, file=sys.stderr)
         if line.startswith("@"):
             name, *words = line[1:].split()
@@ -150,22 +170,57 @@ def tell_story():
                 PLACES["block"].append(taonet("query status")["height"])
 
 
+def fork() -> bytes:
+    return subprocess.check_output([PROGRAM, "fork", network["nodes"][0]["substrate"], "--netuid", "1"])
+
+
 def keep_network():
     global network
-    network = taonet("up --detach --nodes 2" + ("" if IS_FIRST else " --subnets tour --sdk-port 0"))["network"]
+    network = taonet("up --detach --nodes 2 --runtime latest --subnets tour --sdk-port 0")["network"]
     try:
         # The neurons work for some epochs. Then they end, so that only the story makes blocks.
         while not any(neuron["emission"] for neuron in taonet("query metagraph 1")["neurons"][3:]):
             time.sleep(1)
-        if not IS_FIRST:
-            taonet("ask tour --wait --miners 5")
+        taonet("ask tour --wait --miners 5")
         for neuron in network["neurons"]:
             os.kill(neuron["process"]["pid"], signal.SIGKILL)
         taonet("dev blocks instant")
         tell_story()
-        if not IS_FIRST:
-            fork = [PROGRAM, "fork", network["nodes"][0]["substrate"], "--netuid", "1"]
-            Path("fork.toml").write_bytes(subprocess.check_output(fork))
+        Path("fork.toml").write_bytes(fork())
+    finally:
+        taonet("down --keep")
+
+
+def keep_fork() -> None:
+    """Keeps a fork with more alpha in its reservoir than fits its pool. A transaction logs `getSwapState`."""
+    global network
+    table, file = "[subnets.params]\n", Path("reservoir.toml")
+    file.write_text(Path("fork.toml").read_text().replace(table, f'{table}alpha_reservoir = "{10**16}"\n'))
+    network = taonet(f"up -d --name forked --fork {file} --nodes 1 --bare --sdk-port 0 --blocks instant")["network"]
+    try:
+        taonet(f"dev fund {SENDER.address} 100")
+        selector = keccak(b"getSwapState(uint16)")[:4].hex()
+        receipt = send(0, data=f"0x63{selector}5f526001602052" + "5f5f6024601c6108085afa" + "3d5f5f3e3d5fa0")
+        assert len(receipt["logs"][0]["data"]) == 2 + 5 * 64, receipt
+        assert b"alpha_reservoir" in fork()
+        taonet("dev warp --epochs 1")
+    finally:
+        taonet("down --keep forked")
+        file.unlink()
+
+
+def grow_network() -> None:
+    global network
+    network = taonet(f"up --detach --name grown --sdk-port 0 --setup {RELEASE / 'network.toml'}")["network"]
+    try:
+        taonet("net add --authority")
+        taonet("net add late --miner --policy greedy --netuid 1")
+        taonet("net remove quick")
+        taonet("dev blocks manual")
+        height = taonet("dev mine 15")["height"]
+        for line in ["query metagraph 1", "query authorities", "query stakes late.cold", f"query block {height}"]:
+            record("grown", line)
+        taonet("save grown.taonet")
     finally:
         taonet("down --keep")
 
@@ -188,8 +243,10 @@ def pack(folder):
             if file.name.startswith("LOG") or file.name == "log":
                 continue
             if file.suffix == ".json":
-                file.write_text(file.read_text().replace(f"{folder}/", ""))
-            assert not file.is_file() or folder.encode() not in file.read_bytes(), file
+                file.write_text(file.read_text().replace(f"{folder}/", "").replace(str(RELEASE), "."))
+            for path in (folder, HERE, PROGRAM, f"{Path.home()}/"):
+                assert not file.is_file() or str(path).encode() not in file.read_bytes(), (file, path)
+            assert not file.is_symlink(), file
             entry = archive.gettarinfo(file)
             entry.uid, entry.gid, entry.uname, entry.gname, entry.mtime = 0, 0, "", "", 0
             with open(file if entry.isfile() else os.devnull, "rb") as content:
@@ -203,10 +260,12 @@ with tempfile.TemporaryDirectory() as temporary:
     os.environ["TAONET_HOME"] = f"{Path.cwd()}/home"
     taonet("wallet create saved")
     keep_network()
-    if not IS_FIRST:
-        os.environ["TAONET_HOME"] = f"{Path.cwd()}/other"
-        start_from("fork", "--fork fork.toml --nodes 1 --bare --sdk-port 0 --blocks manual")
-    os.rmdir("other")
+    os.environ["TAONET_HOME"] = f"{Path.cwd()}/other"
+    start_from("fork", "--fork fork.toml --nodes 1 --bare --sdk-port 0 --blocks manual")
+    shutil.rmtree("other")
+    os.environ["TAONET_HOME"] = f"{Path.cwd()}/named"
+    grow_network()
+    keep_fork()
     subprocess.run([PROGRAM, "scenario", "new", "story", "--like", "clipping"], check=True)
     record("scenario", "scenario run story.toml")
     pack(str(Path.cwd()))
