@@ -17,8 +17,6 @@ pub mod load;
 pub mod network;
 #[cfg(feature = "processes")]
 pub mod screen;
-#[cfg(feature = "processes")]
-mod shim;
 
 #[doc(hidden)]
 mod old_names;

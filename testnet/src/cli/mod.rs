@@ -6,54 +6,30 @@
 //! The exit code is 0 on success, 1 on failure, 2 for wrong usage, and 130 after Ctrl-C. `taonet node` has additional
 //! exit codes, which its help lists.
 
-mod ask;
-mod commands;
-mod compare;
-mod dev;
-mod exit_code;
-mod explain;
-mod fork;
-mod globals;
+mod chain;
 mod help;
-mod history;
-mod keys;
-mod limits;
-mod load;
-mod localnet;
-mod lookup;
-mod machines;
-mod members;
-mod names;
-mod net;
+mod input;
 mod networks;
 mod offline;
-mod old_forms;
-mod page;
+mod output;
 mod pipe;
-mod queries;
-mod questions;
-mod remarks;
-mod run;
-mod save;
-mod scenario;
-mod screens;
-mod session;
-mod sim;
-mod spellings;
-mod stdout;
-mod strings;
-mod transactions;
-mod ui;
-mod up;
-mod wait;
-mod watch;
 
 use crate::network::wrap;
+use chain::{ask, commands, explain, queries, transactions, wait, wallet};
 use clap::{ArgMatches, CommandFactory, FromArgMatches, Parser, Subcommand};
-use std::{ffi::OsString, path::PathBuf, process::ExitCode};
+use input::{globals, names::Names, old_forms};
+use networks::{dev, load, localnet, machines, net, page, run, save, status, up};
+use offline::{compare, conformance, fork, init, lab, scenario, sim};
+use output::{stdout, ui};
+use std::{
+    ffi::OsString,
+    path::PathBuf,
+    process::ExitCode,
+    sync::{OnceLock, atomic::Ordering},
+};
 use taonet_node::{
     cli::{Global, NodeCommand},
-    roles::{MinerArgs, ValidatorArgs, run_miner, run_validator},
+    roles::{MinerArgs, ValidatorArgs, run_miner, run_validator, use_names},
 };
 use ui::{Outcome, Output};
 
@@ -82,13 +58,13 @@ enum Command {
     /// Run a scenario or a fork under two runtimes, or with a changed parameter, and show who gains and who loses
     Compare(compare::Compare),
     /// Stop a network that runs in the background
-    Down(networks::Down),
+    Down(status::Down),
     /// Save a network to one file, for `taonet up --state`
     Save(save::Save),
     /// List the networks on this computer
     Ls,
     /// Show the nodes and neurons of a network
-    Status(networks::Status),
+    Status(status::Status),
     /// Print the URL of a network's live web page
     Page(page::Page),
     /// Show a network live in the terminal
@@ -101,9 +77,9 @@ enum Command {
     /// Wait for an axon, weights, an epoch or a block
     Wait(wait::Wait),
     /// Show the logs of a network's processes
-    Logs(networks::Logs),
+    Logs(status::Logs),
     /// Show the funded development accounts
-    Accounts(networks::Accounts),
+    Accounts(status::Accounts),
     /// Control a development network: mine, warp, revert; mint, set parameters, impersonate
     #[command(subcommand)]
     Dev(dev::Dev),
@@ -111,10 +87,10 @@ enum Command {
     #[command(visible_alias = "x")]
     Explain(explain::Explain),
     /// Create your own subnet in Python or Rust, with a miner, a validator and tests
-    Init(offline::Init),
+    Init(init::Init),
     /// Run experiments with the incentive mechanism
     #[command(subcommand)]
-    Lab(offline::Lab),
+    Lab(lab::Lab),
     /// Simulate networks in one process and inject faults
     #[command(subcommand)]
     Sim(sim::Sim),
@@ -125,7 +101,7 @@ enum Command {
     Scenario(scenario::Scenario),
     /// Check the implementation against a directory of golden test vectors
     #[command(subcommand)]
-    Conformance(offline::Conformance),
+    Conformance(conformance::Conformance),
     /// Run one node or neuron of a network that spans several computers
     Start(machines::Start),
     /// Export a network or a job to another system
@@ -162,11 +138,12 @@ enum Command {
 pub fn run() -> ExitCode {
     let commands = chain_commands();
     let words = old_forms::arguments();
+    let names = Names::new(&words);
     let parse = || {
-        if let Ok(matches) = short_grammar(&words).try_get_matches_from(&words) {
+        if let Ok(matches) = short_grammar(&words, names).try_get_matches_from(&words) {
             return matches;
         }
-        let mut line = grammar(&commands, &words);
+        let mut line = grammar(&commands, &words, names);
         line.try_get_matches_from_mut(&words).unwrap_or_else(|error| {
             let Some(tip) = help::tip(&line, &commands, &error) else { stdout::exit_with(&error) };
             Output { json: words.iter().any(|word| word == "--json"), quiet: false }.error(&tip);
@@ -176,65 +153,75 @@ pub fn run() -> ExitCode {
     let matches = parse();
     old_forms::note_flags(&matches);
     let global = Global::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
-    let matches = if names::use_network(&global) { parse() } else { matches };
+    // The Python package passes `--quiet`, and yet shows the remarks on input.
+    ui::IS_QUIET.store(global.quiet && matches.subcommand_name() != Some("pipe"), Ordering::Relaxed);
+    name_accounts_in_logs(names);
+    let matches = if names.use_network(&global) { parse() } else { matches };
     let is_query = |(one, _): (&commands::ChainCommand, _)| matches!(one.action, commands::Action::Query(_));
     if commands::typed(&commands, &matches).is_some_and(is_query)
         || matches.subcommand_name() == Some("explain")
     {
-        names::only_reads();
+        names.only_reads();
     }
     let outcome = match commands::typed(&commands, &matches) {
         Some((command, arguments)) => {
             let makes_blocks = matches.subcommand_name() == Some("dev");
-            command.run(arguments, &global, makes_blocks)
+            command.run(arguments, names, makes_blocks)
         }
-        None => run_network_command(&matches, &global),
+        None => run_network_command(&matches, names),
     };
     stdout::finish(outcome.unwrap_or_else(|error| Output::from(&global).error(&error)))
 }
 
+/// Gives the names to miners, validators and customers, which take only a plain function.
+fn name_accounts_in_logs(names: Names) {
+    static NAMES: OnceLock<Names> = OnceLock::new();
+    NAMES.get_or_init(|| names);
+    use_names(|account| NAMES.get()?.of_account(account));
+}
+
 /// All commands and options. `words` are the arguments of this process.
-fn grammar(commands: &[commands::ChainCommand], words: &[OsString]) -> clap::Command {
-    help::add_to(old_forms::add_to(commands::add_to(Taonet::command(), commands)), commands, words)
+fn grammar(commands: &[commands::ChainCommand], words: &[OsString], names: Names) -> clap::Command {
+    help::add_to(old_forms::add_to(commands::add_to(Taonet::command(), commands, names)), commands, words)
 }
 
 /// The grammar without the chain's commands that `words` do not name. It accepts the same `words`, but only [`grammar`]
 /// can print help and errors. Building that takes longer than most commands run.
-fn short_grammar(words: &[OsString]) -> clap::Command {
+fn short_grammar(words: &[OsString], names: Names) -> clap::Command {
     let words = Vec::from_iter(words.iter().map(|word| word.to_string_lossy().replace('_', "-")));
     let mut commands = chain_commands();
     commands.retain(|command| command.is_named_in(&words));
-    old_forms::add_to(commands::add_to(Taonet::command(), &commands))
+    old_forms::add_to(commands::add_to(Taonet::command(), &commands, names))
 }
 
-fn run_network_command(matches: &ArgMatches, global: &Global) -> Outcome {
+fn run_network_command(matches: &ArgMatches, names: Names) -> Outcome {
     let command = Command::from_arg_matches(matches).unwrap_or_else(|error| error.exit());
-    let global = &globals::of_command(matches, global)?;
+    let global = &globals::of_command(matches, names.global())?;
     let output = Output::from(global);
     match command {
         Command::Up(up) => up.typed(matches, global)?.run(output),
         Command::Save(save) => save.run(global),
         Command::Run(run) => run.run(global),
-        Command::Ask(ask) => ask.run(global),
-        Command::Gateway(gateway) => gateway.run(global),
+        Command::Ask(ask) => ask.run(names),
+        Command::Gateway(gateway) => gateway.run(names),
         Command::Fork(fork) => fork.run(output),
         Command::Compare(compare) => compare.run(output),
         Command::Down(down) => down.run(global),
-        Command::Ls => networks::list(output),
+        Command::Ls => status::list(output),
         Command::Status(status) => status.run(global),
         Command::Page(page) => page.run(global),
         Command::Top(top) => top.run(global),
         Command::Net(net) => net.run(global),
         Command::Processes(processes) => processes.run(global),
-        Command::Wait(wait) => wait.run(global),
+        Command::Wait(wait) => wait.run(names),
         Command::Start(start) => start.run(output),
         Command::Export(export) => export.run(Taonet::command(), output),
         Command::Localnet(localnet) => localnet.run(output),
         Command::Join(join) => join.run(output),
         Command::Logs(logs) => logs.run(global),
         Command::Accounts(accounts) => accounts.run(global),
-        Command::Dev(dev) => dev.run(global),
-        Command::Explain(explain) => explain.run(global),
+        Command::Dev(dev) => dev.run(global, names),
+        Command::Explain(explain) => explain.run(names),
         Command::Init(init) => init.run(output),
         Command::Lab(lab) => lab.run(output),
         Command::Sim(sim) => sim.run(output),
@@ -242,33 +229,31 @@ fn run_network_command(matches: &ArgMatches, global: &Global) -> Outcome {
         Command::Scenario(scenario) => scenario.run(output),
         Command::Conformance(conformance) => conformance.run(output),
         Command::Miner(mut miner) => {
-            names::for_role(&mut miner.role, global).map(|()| run_miner(miner, &global.access, None))
+            names.for_role(&mut miner.role).map(|()| run_miner(miner, &global.access, None))
         }
-        Command::Validator(mut validator) => names::for_role(&mut validator.role, global)
-            .map(|()| run_validator(validator, &global.access, None)),
+        Command::Validator(mut validator) => {
+            names.for_role(&mut validator.role).map(|()| run_validator(validator, &global.access, None))
+        }
         Command::Wrap { folder, command } => Ok(wrap(&folder, &command)),
-        Command::Completions(completions) => completions.run(grammar(&chain_commands(), &[]), output),
-        Command::Pipe => pipe::run(global),
+        Command::Completions(completions) => completions.run(grammar(&chain_commands(), &[], names), output),
+        Command::Pipe => pipe::run(names),
         Command::Node(node) => Ok(node.run(&taonet_runtime::Subtensor)),
     }
 }
 
 /// The commands of wallets, queries and transactions.
 fn chain_commands() -> Vec<commands::ChainCommand> {
-    [offline::wallet_commands(), queries::commands(), transactions::commands()]
-        .into_iter()
-        .flatten()
-        .collect()
+    [wallet::commands(), queries::commands(), transactions::commands()].into_iter().flatten().collect()
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{commands::ChainCommand, *};
+    use super::{chain::commands::ChainCommand, *};
     use crate::screen::WIDTH;
     use taonet_chain::Call;
 
     fn line(commands: &[ChainCommand]) -> clap::Command {
-        grammar(commands, &[])
+        grammar(commands, &[], Names::new(&[]))
     }
 
     /// Parses a command line as [`run`] does.

@@ -14,12 +14,18 @@ mod report;
 mod sim;
 
 use super::{
-    Taonet, chain_commands,
-    commands::{self, Action, ChainCommand},
-    lookup::Source,
-    names,
-    session::Signing,
-    ui::{Outcome, system},
+    Taonet,
+    chain::{
+        commands::{self, Action, ChainCommand},
+        signing::Signing,
+    },
+    chain_commands,
+    input::{
+        lookup::Source,
+        names::{self, Names},
+        questions,
+    },
+    output::ui::{Outcome, system},
 };
 use clap::{ArgMatches, Args, Command, CommandFactory, parser::ValueSource};
 use serde::Deserialize;
@@ -30,7 +36,7 @@ use std::{
     process::ExitCode,
 };
 use taonet_chain::params::{self, Param, Scope};
-use taonet_node::{ApiError, cli::Global};
+use taonet_node::ApiError;
 use taonet_simulator::{HarnessError, harness::NetworkSpec, scenario::read_setup};
 use taonet_subnets::values;
 use toml::Table;
@@ -72,17 +78,17 @@ enum Request {
     Sim(sim::Control),
 }
 
-struct Pipe<'a> {
-    node: node::Node<'a>,
+struct Pipe {
+    names: Names,
+    node: node::Node,
     sim: Option<sim::Simulation>,
     /// The command line. It is built for the first transaction.
     grammar: Option<(Vec<ChainCommand>, Command)>,
 }
 
 /// Answers requests until the input ends.
-pub(super) fn run(global: &Global) -> Outcome {
-    names::serves_python();
-    let mut pipe = Pipe { node: node::Node::new(global), sim: None, grammar: None };
+pub(super) fn run(names: Names) -> Outcome {
+    let mut pipe = Pipe { names, node: node::Node::new(names), sim: None, grammar: None };
     let mut input = io::stdin().lock();
     loop {
         let mut line = Vec::new();
@@ -106,7 +112,7 @@ pub(super) fn run(global: &Global) -> Outcome {
     }
 }
 
-impl Pipe<'_> {
+impl Pipe {
     fn answer(&mut self, request: Request) -> Answer {
         match (request, &mut self.sim) {
             (Request::Read { file }, _) => read(&file),
@@ -120,19 +126,19 @@ impl Pipe<'_> {
             (Request::Millis { text }, _) => values::millis(&text, None).map(Value::from).map_err(|error| {
                 ApiError::invalid(format!("invalid timeout: {error}"), "Or use a number of seconds.")
             }),
-            (Request::Signer { key }, _) => Ok(json!(names::signing_key(&key)?.account())),
+            (Request::Signer { key }, _) => Ok(json!(self.names.signing_key(&key)?.account())),
             (Request::Name { name, uri }, sim) => {
-                let account = names::learn(&name, &uri)?;
+                let account = self.names.learn(&name, &uri)?;
                 if sim.is_none() {
                     self.node.remember(name, uri);
                 }
                 Ok(json!(account))
             }
             (Request::Simulate { description }, sim) => {
-                Ok(sim.insert(sim::Simulation::new(checked(&description)?.1)?).neurons())
+                Ok(sim.insert(sim::Simulation::new(checked(&description)?.1, self.names)?).neurons())
             }
             (Request::Send { words }, sim) => {
-                let (all, line) = self.grammar.get_or_insert_with(grammar);
+                let (all, line) = self.grammar.get_or_insert_with(|| grammar(self.names));
                 let matches = parse(line, words)?;
                 let signs =
                     |(one, _): &(&ChainCommand, _)| matches!(one.action, Action::Call(_) | Action::Plan(_));
@@ -145,7 +151,7 @@ impl Pipe<'_> {
                 }
             }
             (Request::Next { netuid, height }, _) => self.node.next(netuid, height),
-            (Request::Get(get), Some(sim)) => get.from(sim),
+            (Request::Get(get), Some(sim)) => get.from(sim, self.names),
             (Request::Get(get), None) => self.node.get(&get),
             (Request::Report { about }, Some(sim)) => Ok(sim.report(about).map_err(of_harness)?.into()),
             (Request::Report { about }, None) => self.node.report(about),
@@ -157,9 +163,9 @@ impl Pipe<'_> {
     }
 }
 
-fn grammar() -> (Vec<ChainCommand>, Command) {
+fn grammar(names: Names) -> (Vec<ChainCommand>, Command) {
     let all = chain_commands();
-    let line = commands::add_to(Taonet::command(), &all).no_binary_name(true);
+    let line = commands::add_to(Taonet::command(), &all, names).no_binary_name(true);
     (all, line)
 }
 
@@ -198,7 +204,7 @@ fn read(file: &Path) -> Answer {
 
 /// The text of a description, and its network. Nobody has seen that text, so an error quotes its line.
 fn checked(description: &Table) -> Result<(String, NetworkSpec), ApiError> {
-    let text = super::questions::included("the description", &description.to_string(), Path::new("."));
+    let text = questions::included("the description", &description.to_string(), Path::new("."));
     let text = text.map_err(|error| error.error)?;
     let setup = read_setup(&text).map_err(|error| {
         let (line, _, sentence) = error.in_file();

@@ -14,16 +14,17 @@
 //! 6. While programs of the official SDK sleep, blocks are mined without waiting for the slot (`pace.rs`), unless the
 //!    scenario names a block time or has faults.
 
-use crate::network::{
-    Options, Running, epochs,
-    failure::with_kept_logs,
+use super::{
+    Options, Running,
+    blocks::{
+        pace::{self, Pace},
+        time::TimeControl,
+        waiting,
+    },
     links::{Change, Faults, Quorum},
     node,
-    pace::{self, Pace},
-    record::{Home, NodeRecord},
-    sdk,
-    time::TimeControl,
-    waiting, wallet,
+    programs::{failure::with_kept_logs, sdk, serving, wallet},
+    stored::record::{Home, NodeRecord},
 };
 use std::{collections::VecDeque, fs, path::Path, time::Duration};
 use taonet_chain::{
@@ -191,11 +192,11 @@ impl ProcessBackend {
         let expected = first_miners(self.chain.setup());
         let waiting = async {
             while !self.have_published(&expected).await.map_err(HarnessError::backend)? {
-                if let Some(ended) = epochs::ended(&self.network.record).next() {
+                if let Some(ended) = serving::ended(&self.network.record).next() {
                     let error = wallet::check(&self.network.record)
                         .await
                         .err()
-                        .unwrap_or_else(|| epochs::has_ended(ended));
+                        .unwrap_or_else(|| serving::has_ended(ended));
                     return Err(HarnessError::backend(with_kept_logs(&self.network.record, error)));
                 }
                 sleep(POLL_INTERVAL).await;

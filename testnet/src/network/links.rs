@@ -11,7 +11,7 @@
 
 use super::{
     node::{NodeState, system_failure},
-    record::{NodeRecord, Record},
+    stored::record::{NodeRecord, Record},
 };
 use serde::Serialize;
 use std::{collections::BTreeMap, fmt, io, time::Duration};

@@ -9,33 +9,24 @@ mod neurons;
 mod nodes;
 
 pub use neurons::{AddedNeuron, NewNeuron};
-pub(super) use nodes::MAX_NODES;
 
 use super::{
     Running,
+    blocks::time::TimeControl,
+    key,
     links::Quorum,
     node::{self, NodeState, failure, system_failure},
     plan::Preset,
     process::{Process, Writers},
-    record::Record,
-    sdk,
-    time::TimeControl,
+    stored::{folders::check_name, record::Record},
 };
-use std::{
-    fs::{self, File},
-    io,
-    path::Path,
-    time::Duration,
-};
+use std::{fs::File, time::Duration};
 use taonet_chain::{AccountId, Call, Code, SigningKey, WalletKey, keys::DEV_ACCOUNTS};
 use taonet_node::{
     ApiError, Client,
     proto::{Production, mine_request::Until},
 };
-use taonet_simulator::{
-    harness::keys::{self, KeyName},
-    scenario::read::slips::other_meaning,
-};
+use taonet_simulator::scenario::read::slips::other_meaning;
 use taonet_subnets::amount::Tao;
 use tokio::time::timeout;
 
@@ -47,9 +38,6 @@ const FEES: Tao = Tao::whole(1);
 
 /// How many slots a transaction may take, in addition to [`node::TIMEOUT`].
 const SLOTS: u64 = 4;
-
-/// Names that mean something else: a word of `taonet kill`, and a file in the network's folder.
-const RESERVED: [&str; 2] = ["all", "names"];
 
 impl Record {
     /// Stops nodes or neurons, and deletes their folders. A neuron keeps its UID until another takes it.
@@ -156,30 +144,9 @@ impl Running {
     }
 }
 
-/// Checks the name of a node or a neuron, which is also the name of its folder.
-pub(super) fn check_name(name: &str) -> Result<(), String> {
-    if RESERVED.iter().any(|reserved| reserved.eq_ignore_ascii_case(name)) {
-        return Err(format!("the name `{name}` has another meaning"));
-    }
-    let rule = || format!("invalid name `{}`: use up to 64 letters, digits, - and _", name.escape_debug());
-    keys::uri(name, KeyName::Hot).map(drop).ok_or_else(rule)
-}
-
-pub(super) fn unwritable(error: impl Into<io::Error>) -> ApiError {
-    system_failure("the network's folder cannot be written", &error.into())
-}
-
-/// Removes a folder, if it exists.
-pub(super) fn remove_folder(dir: &Path) -> io::Result<()> {
-    match fs::remove_dir_all(dir) {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
-        result => result,
-    }
-}
-
 /// The sr25519 or ed25519 key of a URI.
 fn signing_key(uri: &str, of_sdk: bool) -> Result<SigningKey, ApiError> {
-    let key = sdk::key(uri, of_sdk).map_err(|error| failure(uri, error))?;
+    let key = key::of_uri(uri, of_sdk).map_err(|error| failure(uri, error))?;
     let key = match of_sdk {
         true => WalletKey::from_secret(&key.secret).map(SigningKey::Sr25519),
         false => Some(taonet_chain::Keypair::from_seed(key.seed).into()),

@@ -48,47 +48,38 @@
 //! ```
 
 pub mod backend;
-mod ended;
-pub mod epochs;
-pub(crate) mod failure;
-mod first_blocks;
-pub mod hosts;
-mod kept;
-pub mod kubernetes;
+mod blocks;
+mod key;
 pub mod links;
-pub(crate) mod localnet;
 pub mod members;
-pub(crate) mod names;
 pub mod neurons;
 pub mod node;
-mod pace;
 pub mod plan;
 pub mod process;
-mod programs;
-pub mod record;
-pub(crate) mod sdk;
-pub mod state;
+pub(crate) mod programs;
+pub(crate) mod remote;
+pub(crate) mod stored;
 #[cfg(test)]
 mod tests;
-pub mod time;
-pub(crate) mod user_home;
-mod waiting;
-pub(crate) mod wallet;
-mod wrapper;
 
+pub use blocks::{epochs, time};
 pub use plan::{Fork, Options};
-pub use wrapper::wrap;
+pub use programs::wrapper::wrap;
+pub use remote::{hosts, kubernetes};
+pub use stored::{record, state};
 
 use crate::screen::Screen;
+use blocks::{pace, time::TimeControl};
 use links::Faults;
 use node::{Node, failure, system_failure};
 use plan::Preset;
 use process::{OwnerLock, Process};
+use programs::{failure, serving, wallet};
 use record::{Home, NeuronRecord, NodeRecord, Record};
 use std::{fs, io, time::Duration};
+use stored::kept;
 use taonet_chain::params::runtimes::Runtime;
 use taonet_node::{ApiError, proto::Block};
-use time::TimeControl;
 
 /// The maximum number of attempts to start a network. The start is tried again only if another program has taken one of
 /// the planned ports.
@@ -154,7 +145,7 @@ impl Running {
             }
             screen.status(" waiting until all miners and validators work");
             let since = Some(network.agreement.height);
-            let serving = epochs::serving_since(&network.nodes[0], &network.record, since);
+            let serving = serving::serving_since(&network.nodes[0], &network.record, since);
             match network.hurrying(options, serving).await {
                 Ok(()) => return Ok(network),
                 Err(error) if error.name == wallet::OPENED_WALLET && attempt.has_learned() => {

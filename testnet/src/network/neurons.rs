@@ -2,7 +2,7 @@
 //!
 //! Rules:
 //! 1. A network description ([`NetworkSpec`]) gives each neuron its name, keys, subnet and policy.
-//! 2. A neuron may be a user's own *custom program*, which may use the official SDK ([`super::sdk`]). Only a scenario
+//! 2. A neuron may be a user's own *custom program*, which may use the official SDK ([`super::programs::sdk`]). Only a scenario
 //!    can run trading accounts, or miners that join later. Outside a scenario, a description with either is refused.
 //! 3. Each neuron has a folder with its key (mode 0600) and its log. If neurons on two subnets have the same name, the
 //!    netuid is appended to each name.
@@ -18,8 +18,10 @@
 use super::{
     node::{NodeState, failure, not_running, request_failure, stuck, system_failure},
     process::{Ports, Process, stop_all, wait_until},
-    record::{FINISHED, KILLED, NeuronRecord, NodeRecord, OPENED, RESTARTING, Record, UNDECIDED, taonet},
-    sdk, user_home, wallet, wrapper,
+    programs::{sdk, shim, user_home, wallet, wrapper},
+    stored::record::{
+        FINISHED, KILLED, NeuronRecord, NodeRecord, OPENED, RESTARTING, Record, UNDECIDED, taonet,
+    },
 };
 use rustix::process::Signal;
 use std::{
@@ -48,7 +50,7 @@ use taonet_subnets::{
     neurons::{MinerPolicy, registry::AnyTask},
 };
 
-pub use super::wrapper::wrap;
+pub use super::programs::wrapper::wrap;
 
 /// The roles of neurons. Each role name is also a subcommand: `taonet validator`, `taonet miner`.
 pub(super) const VALIDATOR: &str = "validator";
@@ -209,7 +211,7 @@ pub(super) fn command(network: &Record, index: usize) -> io::Result<std::process
             if neuron.sdk == Some(true) || neuron.is_marked(UNDECIDED) {
                 user_home::prepare(network, neuron)?;
             }
-            command.env(wrapper::DIR_VARIABLE, dir).envs(crate::shim::environment(network)?);
+            command.env(wrapper::DIR_VARIABLE, dir).envs(shim::environment(network)?);
             // Turn off Python's output buffering. Remove `TAONET_KEY`, which holds the user's key, so that the program
             // signs with the neuron's key.
             command.env("PYTHONUNBUFFERED", "1").env_remove("TAONET_KEY");

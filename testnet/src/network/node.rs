@@ -13,17 +13,17 @@
 
 use super::{
     process::{Process, stop_all},
-    record::{NodeRecord, Record, taonet},
+    stored::record::{NodeRecord, Record, taonet},
 };
 use std::{
     fmt,
     fs::{self, File},
-    io::{self, ErrorKind},
+    io::{self, ErrorKind, Write},
     path::Path,
     time::Duration,
 };
 use taonet_chain::Code;
-use taonet_node::{ApiError, client::Client, error::EXIT_IN_USE, proto::Block, telemetry::last_lines};
+use taonet_node::{ApiError, client::Client, error::EXIT_IN_USE, files, proto::Block, telemetry::last_lines};
 use tokio::time::{sleep, timeout};
 
 /// A new network counts as up at this height. With slots of more than a second, one block less is enough.
@@ -254,10 +254,7 @@ fn process(node: &NodeRecord) -> Result<Process, ApiError> {
 /// # Errors
 /// Fails if the node is not running, or does not end.
 pub fn kill(node: &NodeRecord) -> Result<(), ApiError> {
-    process(node)?
-        .kill()
-        .then(|| super::ended::note_kill(&node.log))
-        .ok_or_else(|| stuck(&node.name, &node.log))
+    process(node)?.kill().then(|| note_kill(&node.log)).ok_or_else(|| stuck(&node.name, &node.log))
 }
 
 /// Pauses a node (SIGSTOP); its connections stay open.
@@ -298,4 +295,12 @@ pub async fn restart(record: &mut Record, index: usize) -> Result<Node, ApiError
     record.nodes[index].process = Some(process);
     record.write().map_err(system)?;
     connect(&record.nodes[index]).await
+}
+
+pub(super) const KILLED: &str = "killed by `taonet kill` (SIGKILL)";
+
+/// Notes in the log of a process that `taonet kill` has ended it.
+pub(super) fn note_kill(log: &Path) {
+    // Without the line, `taonet status` still says that it was a signal.
+    let _ = files::append(log).and_then(|mut log| writeln!(log, "{KILLED}"));
 }

@@ -10,19 +10,22 @@ pub(super) mod nodes;
 pub use fork::Fork;
 
 use super::{
-    localnet, names, neurons, node,
+    neurons, node,
     process::Ports,
-    record::{AccountRecord, Home, NOT_AWAITED, NeuronRecord, NodeRecord, Record, SCHEMA},
-    sdk,
+    programs::sdk,
+    stored::{
+        names::{Names, spelled},
+        record::{AccountRecord, Home, NOT_AWAITED, NeuronRecord, NodeRecord, Record, SCHEMA},
+    },
 };
 use std::{
     collections::BTreeMap,
-    fs, io,
+    env, fs, io,
     net::{Ipv4Addr, SocketAddr},
     path::{Path, PathBuf},
 };
 use taonet_chain::{
-    ConsensusMode, Genesis, Keypair, Sr25519Keypair, Timing,
+    AccountId, ConsensusMode, Genesis, Keypair, Sr25519Keypair, Timing,
     ethereum::{self, DEV_KEYS},
     genesis::{DevOptions, GenesisAccount, MainnetOptions},
     keys::DEV_ACCOUNTS,
@@ -292,12 +295,10 @@ pub(super) fn make_with(
     }
     let dir = home.create(id)?;
     let record = write(&dir, id, &genesis, neurons, options);
-    record.and_then(|record| record.add_names(names::of_genesis(options)).map(|()| record)).inspect_err(
-        |_| {
-            // An incomplete folder is of no use.
-            let _ = fs::remove_dir_all(&dir);
-        },
-    )
+    record.and_then(|record| record.add_names(names_in_genesis(options)).map(|()| record)).inspect_err(|_| {
+        // An incomplete folder is of no use.
+        let _ = fs::remove_dir_all(&dir);
+    })
 }
 
 fn write(
@@ -368,10 +369,10 @@ pub(super) fn genesis(id: &str, options: &Options, neurons: &[NeuronRecord]) -> 
     let mut genesis = match (&options.fork, &options.setup, preset) {
         (Some(fork), ..) => fork.genesis(authorities, neurons, options.setup.as_ref()).map_err(invalid)?,
         (_, Some(setup), _) => setup.genesis().map_err(invalid)?,
-        (.., Preset::Localnet) if options.slot_ms >= Some(Timing::MAINNET.slot_ms) => localnet::fund_wallet(
-            Genesis::localnet_image(String::new(), authorities, Timing::MAINNET.slot_ms),
-        )?,
-        (.., Preset::Localnet) => localnet::fund_wallet(Genesis::localnet(String::new(), authorities))?,
+        (.., Preset::Localnet) if options.slot_ms >= Some(Timing::MAINNET.slot_ms) => {
+            fund_wallet(Genesis::localnet_image(String::new(), authorities, Timing::MAINNET.slot_ms))?
+        }
+        (.., Preset::Localnet) => fund_wallet(Genesis::localnet(String::new(), authorities))?,
         _ => {
             let genesis = Genesis::dev(DevOptions { authorities, consensus, ..Default::default() });
             neurons::with_subnets(genesis, &options.subnets).map_err(invalid)?
@@ -505,4 +506,38 @@ fn accounts(genesis: &Genesis, options: &Options) -> io::Result<Vec<AccountRecor
     let is_listed =
         |one: &io::Result<AccountRecord>| !is_localnet || !one.as_ref().is_ok_and(|one| one.balance_rao == 0);
     DEV_ACCOUNTS.iter().map(one).filter(is_listed).collect()
+}
+
+const WALLET: &str = "BT_DEFAULT_TOKEN_WALLET";
+
+/// As the image does, gives 1,000,000 TAO to the address in the variable `BT_DEFAULT_TOKEN_WALLET`.
+pub(super) fn fund_wallet(mut genesis: Genesis) -> io::Result<Genesis> {
+    let Some(text) = env::var_os(WALLET).filter(|text| !text.is_empty()) else { return Ok(genesis) };
+    let account: Option<AccountId> = text.to_str().and_then(|text| text.parse().ok());
+    let account = account.ok_or_else(|| invalid(format!("{WALLET} is not an SS58 address")))?;
+    genesis.accounts.retain(|other| other.account != account);
+    genesis.accounts.push(GenesisAccount { account, balance: Tao::whole(1_000_000) });
+    Ok(genesis)
+}
+
+/// The names in the genesis, including those of neurons that are not started.
+pub(crate) fn names_in_genesis(options: &Options) -> Names {
+    let mut names = Names::new();
+    for neuron in (Options { bare: false, ..options.clone() }).neurons().unwrap_or_default() {
+        if neuron.coldkey_uri.strip_prefix("//") == Some(&neuron.name) {
+            names.push((format!("{}.cold", neuron.name), neuron.coldkey_uri));
+        }
+        names.push((neuron.name, neuron.uri));
+    }
+    let Some(setup) = &options.setup else { return names };
+    let neurons = options.neurons().unwrap_or_default();
+    for name in setup.participants() {
+        let uri = format!("//{name}");
+        let owns = |of_sdk| neurons.iter().any(|one| one.coldkey_uri == uri && one.sdk_coldkey == of_sdk);
+        let has_other_role =
+            DEV_ACCOUNTS.contains(&uri.as_str()) || setup.subnets.iter().any(|subnet| subnet.owner == name);
+        names.push((name.to_owned(), spelled(&uri, owns(true) && !owns(false) && !has_other_role)));
+        names.push((format!("{name}.hot"), format!("{uri}//hot")));
+    }
+    names
 }

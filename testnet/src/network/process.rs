@@ -330,7 +330,7 @@ fn stat(pid: u32) -> Option<Stat> {
 /// another program takes a port before the node starts, the node exits with `EXIT_IN_USE` (75), and the network is
 /// planned again.
 #[derive(Debug, Default)]
-pub(super) struct Ports(Vec<TcpListener>);
+pub(crate) struct Ports(Vec<TcpListener>);
 
 impl Ports {
     /// Reserves the wanted port, or any free port if the wanted port is taken or 0. Also opens and closes a connection

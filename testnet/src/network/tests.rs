@@ -1,14 +1,14 @@
 //! Tests of records, processes, plans, links and block production. They need no running network.
 
 use super::{
+    blocks::time::{self, Absent, Productions, TimeControl, list, remedies},
     links::{Change, Faults, Quorum},
     neurons::{self, of_setup},
     node::{NodeState, connect, restart},
     plan::{Options, Preset, make},
     planning_error,
     process::{OwnerLock, Process, Writers, stop_all},
-    record::{Home, NeuronRecord, Record},
-    time::{Absent, Productions, TimeControl, list, remedies},
+    stored::record::{Home, NeuronRecord, Record},
 };
 use rustix::process::Signal;
 use serde_json::json;
@@ -399,7 +399,7 @@ fn descriptions_that_need_a_scenario_are_refused() {
 
 #[test]
 fn a_warp_keeps_a_validator_active_unless_it_is_or_will_be_offline() {
-    let stays = |policy| super::time::stays_online(Some(policy), 200);
+    let stays = |policy| time::stays_online(Some(policy), 200);
     assert_eq!(["lazy:3", "cabal:offline", "offline:100..200"].map(stays), [true; 3]);
     assert_eq!(["offline", "lazy:3+offline:100..201", "offline:300..400"].map(stays), [false; 3]);
 }

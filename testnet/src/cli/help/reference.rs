@@ -4,10 +4,9 @@
 
 use super::{groups, repeats};
 use crate::cli::{
-    chain_commands,
-    commands::ChainCommand,
-    grammar,
-    ui::{EXIT_INTERRUPTED, EXIT_USAGE},
+    chain::commands::ChainCommand,
+    chain_commands, grammar,
+    output::ui::{EXIT_INTERRUPTED, EXIT_USAGE},
 };
 use clap::{Arg, Command};
 use std::{collections::BTreeMap, env, fs, path::Path};
@@ -110,7 +109,7 @@ fn walk(name: &str, command: &Command, visit: &mut impl FnMut(&str, &Command)) {
 }
 
 fn built() -> Command {
-    let mut line = grammar(&chain_commands(), &[]);
+    let mut line = grammar(&chain_commands(), &[], crate::cli::Names::new(&[]));
     line.build();
     line
 }

@@ -1,65 +1,166 @@
-//! What `taonet status` says about nodes and neurons beyond their processes: seats, subnets, and why they have ended.
+//! `taonet net add` and `taonet net remove`: change the nodes and neurons of a running network.
 
-use super::ANSWER_TIMEOUT;
+use super::status::{statuses, why_no_blocks};
 use crate::{
-    cli::ui::wrap,
-    network::record::{NeuronRecord, NodeRecord, Record},
+    cli::output::ui::{CliError, Output, exact},
+    network::{
+        links::Quorum,
+        members::{AddedNeuron, NewNeuron},
+        record::Record,
+        time::Productions,
+    },
 };
-use taonet_node::proto::{Status, Subnet};
-use tokio::time::timeout;
+use clap::{ArgGroup, Args, Subcommand};
+use serde_json::json;
+use std::path::PathBuf;
+use taonet_subnets::amount::Tao;
 
-/// What the node with the highest block knows.
-pub(super) struct Members {
-    /// The accounts of the authorities; `None` if no node answers.
-    authorities: Option<Vec<String>>,
-    subnets: Vec<Subnet>,
+#[derive(Debug, Subcommand)]
+pub(crate) enum Members {
+    /// Add a node, a miner or a validator to the running network
+    Add(Add),
+    /// Stop nodes or neurons for good, and delete their folders
+    ///
+    /// An authority first leaves the set of authorities. A neuron keeps its UID until another neuron takes it.
+    Remove {
+        /// The names of nodes or neurons
+        #[arg(required = true, value_delimiter = ',')]
+        names: Vec<String>,
+    },
+}
+
+#[derive(Debug, Args)]
+#[command(group = ArgGroup::new("neuron").requires("name"))]
+pub(crate) struct Add {
+    /// Its name [default for a node: the next of n0, n1, …]
+    name: Option<String>,
+    /// Make the node an authority: appoint it, or stake for it and wait for the election
+    #[arg(long, conflicts_with = "neuron")]
+    authority: bool,
+    /// Add a miner: fund its coldkey, register it, and start it
+    #[arg(long, group = "neuron")]
+    miner: bool,
+    /// Add a validator: fund its coldkey, register it, stake, and start it
+    #[arg(long, group = "neuron")]
+    validator: bool,
+    /// The neuron's subnet; optional if there is only one
+    #[arg(long, short = 'u', requires = "neuron")]
+    netuid: Option<u16>,
+    /// Run your own program, as with `taonet up --run`; with "" nothing runs
+    #[arg(long, value_name = "COMMAND", requires = "neuron")]
+    run: Option<String>,
+    /// Run the program in this folder [default: the current folder]
+    #[arg(long, value_name = "FOLDER", requires = "run")]
+    workdir: Option<PathBuf>,
+    /// The program uses the official SDK, so it needs sr25519 keys [default: if its file imports bittensor]
+    #[arg(long, requires = "run")]
+    sdk: bool,
+    /// What a built-in neuron does, as in a network file: greedy, or copier:val-a
+    #[arg(long, requires = "neuron", conflicts_with = "run")]
+    policy: Option<String>,
+    /// The participant whose coldkey owns the hotkey; sybils share one [default: NAME]
+    #[arg(long, value_name = "NAME", requires = "neuron")]
+    coldkey: Option<String>,
+    /// The TAO that the coldkey stakes to the hotkey [default: 100 for a new validator]
+    #[arg(long, value_name = "TAO", requires = "neuron")]
+    stake: Option<Tao>,
+    /// Do not wait for the neuron's first transaction, now or before a block
+    #[arg(long, requires = "neuron")]
+    no_wait: bool,
 }
 
 impl Members {
-    pub(super) async fn of(record: &Record, statuses: &[Option<Status>]) -> Members {
-        let answered =
-            record.nodes.iter().zip(statuses).filter_map(|(node, one)| Some((node, one.as_ref()?)));
-        let Some((node, status)) = answered.max_by_key(|(_, status)| status.height) else {
-            return Members { authorities: None, subnets: Vec::new() };
-        };
-        let subnets =
-            timeout(ANSWER_TIMEOUT, async { node.connect().await.ok()?.subnets().await.ok() }).await;
-        Members {
-            authorities: Some(status.authorities.iter().map(|one| one.account.clone()).collect()),
-            subnets: subnets.ok().flatten().unwrap_or_default().subnets,
+    pub(crate) async fn run(self, mut record: Record, output: Output) -> Result<(), CliError> {
+        match self {
+            Members::Add(add) => add.run(&mut record, output).await,
+            Members::Remove { names } => remove(&mut record, &names, output).await,
         }
     }
+}
 
-    pub(super) fn is_authority(&self, node: &NodeRecord) -> Option<bool> {
-        self.authorities.as_ref().map(|all| all.contains(&node.authority))
-    }
-
-    /// The number of a neuron's subnet, and its name.
-    pub(super) fn subnet(&self, neuron: &NeuronRecord) -> String {
-        let known = self.subnets.iter().find(|subnet| subnet.netuid == u32::from(neuron.netuid));
-        known.map_or_else(|| neuron.netuid.to_string(), |subnet| format!("{} {}", subnet.netuid, subnet.name))
-    }
-
-    /// The lines below the tables. They end with `about_blocks`, unless no node runs.
-    pub(super) fn notes(&self, record: &Record, about_blocks: String) -> String {
-        let is_stopped = !record.nodes.iter().any(NodeRecord::is_running);
-        let nodes = record.nodes.iter().map(|one| (&one.name, one.why_ended()));
-        let neurons = record.neurons.iter().map(|one| (&one.name, one.why_ended()));
-        let mut notes: Vec<(String, Vec<&str>)> = Vec::new();
-        let followers = record.nodes.iter().filter(|node| self.is_authority(node) == Some(false));
-        let followers =
-            followers.map(|one| (&one.name, Some("following the chain, without a seat as authority".into())));
-        for (name, note) in
-            followers.chain(nodes).chain(neurons).filter_map(|(name, note)| Some((name, note?)))
-        {
-            match notes.iter_mut().find(|(old, _)| *old == note) {
-                Some((_, names)) => names.push(name),
-                None => notes.push((note, vec![name])),
-            }
+impl Add {
+    async fn node(&self, record: &mut Record, output: Output) -> Result<(), CliError> {
+        let node = record.add_node(self.name.as_deref()).await?;
+        let (name, role) = (&node.name, if self.authority { "authority" } else { "node" });
+        if self.authority {
+            output.note(format!("{name} follows the chain; waiting until it is an authority"));
+            record.set_authority(name, true).await.map_err(|mut error| {
+                error.sentence += &format!("; {name} runs, but is no authority");
+                error
+            })?;
         }
-        let lines = notes.iter().map(|(note, names)| wrap("", 2, &format!("{}: {note}", names.join(" "))));
-        let last =
-            if is_stopped { format!("No node runs. {}\n", record.how_to_resume()) } else { about_blocks };
-        lines.chain([last]).collect()
+        let height = node.connect().await?.status().await?.height;
+        let value = json!({ "id": record.id, "name": name, "role": role, "rpc": node.rpc, "height": height });
+        let what = if self.authority { "an authority" } else { "a node that follows the authorities" };
+        output.result(&value, || format!("added: {name}, {what}, at block {height}; RPC {}", node.rpc));
+        Ok(())
     }
+
+    async fn run(self, record: &mut Record, output: Output) -> Result<(), CliError> {
+        if !self.miner && !self.validator {
+            return self.node(record, output).await;
+        }
+        let mut new = NewNeuron::miner(self.name.unwrap_or_default());
+        new.program = self.run.map(|command| (command, self.workdir.unwrap_or_else(|| ".".into())));
+        (new.is_validator, new.netuid, new.sdk, new.no_wait) =
+            (self.validator, self.netuid, self.sdk, self.no_wait);
+        (new.policy, new.coldkey, new.stake) = (self.policy, self.coldkey, self.stake);
+        let mut screen = output.screen();
+        screen.status(&format!(" registering {}, and waiting until it works", new.name));
+        let added = record.add_neuron(&new).await;
+        screen.end_status();
+        let added = added?;
+        let mut value = json!(added);
+        value["id"] = json!(record.id);
+        output.result(&value, || describe(&added, record));
+        Ok(())
+    }
+}
+
+fn describe(added: &AddedNeuron, record: &Record) -> String {
+    let AddedNeuron { name, role, netuid, uid, .. } = added;
+    let replaced = added.replaced.as_ref().map(|old| match record.member_names().any(|name| name == old) {
+        true => {
+            format!("it replaced {old}, which stays in the network without a UID: taonet net remove {old}")
+        }
+        false => format!("it replaced {old}"),
+    });
+    let lines = [
+        Some(format!("added: {name}, {role} with UID {uid} on subnet {netuid}")),
+        (!added.registered).then(|| "it had this UID already".to_owned()),
+        replaced,
+        (added.funded > 0).then(|| format!("its coldkey was given {} τ", exact(added.funded))),
+        (added.staked > 0)
+            .then(|| format!("it staked {} τ; permits are given at each epoch", exact(added.staked))),
+    ];
+    lines.into_iter().flatten().collect::<Vec<_>>().join("\n")
+}
+
+async fn remove(record: &mut Record, names: &[String], output: Output) -> Result<(), CliError> {
+    let names: Vec<&str> = names.iter().map(|name| name.trim()).collect();
+    let has_neuron = record.neurons.iter().any(|neuron| names.contains(&neuron.name.as_str()));
+    let endpoint = |record: &Record| {
+        record.nodes.iter().find(|node| node.substrate.is_some()).map(|one| one.name.clone())
+    };
+    let (before, mut screen) = (endpoint(record), output.screen());
+    screen.status(" removing; an elected authority leaves at the end of its era");
+    let removed = record.remove(&names).await;
+    screen.end_status();
+    removed?;
+    let statuses = statuses(record).await;
+    let height = statuses.iter().flatten().map(|status| status.height).max();
+    let moved = endpoint(record).filter(|now| Some(now) != before.as_ref());
+    // A node that has just restarted is not connected yet.
+    let quorum = (moved.is_none() && height.is_some()).then(|| Quorum::of(record, &statuses));
+    output.result(&json!({ "id": record.id, "removed": names, "height": height }), || {
+        let kept =
+            if has_neuron { "a neuron keeps its UID and its stake until it is replaced\n" } else { "" };
+        let moved = moved.map(|name| format!("{name} serves the SDK's endpoint now\n")).unwrap_or_default();
+        format!(
+            "removed: {}\n{kept}{moved}{}",
+            names.join(" "),
+            why_no_blocks(quorum, &Productions::default())
+        )
+    });
+    Ok(())
 }

@@ -13,35 +13,40 @@ use super::{
     report,
 };
 use crate::cli::{
-    commands::ChainCommand,
-    lookup, names,
-    session::{Session, confirm, key_name},
-    ui::reader_gone,
+    chain::{
+        commands::ChainCommand,
+        session::Session,
+        signing::{confirm, key_name},
+    },
+    input::{lookup, names::Names},
+    output::ui::reader_gone,
 };
 use clap::ArgMatches;
-use serde_json::{Value, json};
+use serde_json::Value;
 use std::{rc::Rc, time::Duration};
 use taonet_chain::{AccountId, Code, Event};
-use taonet_node::{ApiError, Client, cli::Global, client::BlockingClient, proto::Preparation};
+use taonet_node::{ApiError, Client, client::BlockingClient, proto::Preparation};
 use tokio::time::sleep;
 
 /// How often a pending transaction is checked, and how often the height is read if the node has no stream left.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
-pub(super) struct Node<'a> {
-    global: &'a Global,
+pub(super) struct Node {
+    names: Names,
     client: Option<BlockingClient>,
 }
 
-impl<'a> Node<'a> {
-    pub(super) fn new(global: &'a Global) -> Node<'a> {
-        Node { global, client: None }
+impl Node {
+    pub(super) fn new(names: Names) -> Node {
+        Node { names, client: None }
     }
 
     fn with(&mut self, request: impl FnOnce(&BlockingClient) -> Answer) -> Answer {
         let client = match self.client.take() {
             Some(client) => client,
-            None => BlockingClient::connect(&lookup::address(self.global)?, &self.global.access)?,
+            None => {
+                BlockingClient::connect(&lookup::address(self.names.global())?, &self.names.global().access)?
+            }
         };
         let answer = request(&client);
         let is_lost =
@@ -51,30 +56,31 @@ impl<'a> Node<'a> {
     }
 
     pub(super) fn get(&mut self, get: &Get) -> Answer {
-        let was_connected = self.client.is_some();
-        match self.with(|client| get.from(client)) {
-            Err(_) if was_connected && self.client.is_none() => self.with(|client| get.from(client)),
+        let (was_connected, names) = (self.client.is_some(), self.names);
+        match self.with(|client| get.from(client, names)) {
+            Err(_) if was_connected && self.client.is_none() => self.with(|client| get.from(client, names)),
             answer => answer,
         }
     }
 
     /// Stores a name with the network, so that other commands show it too.
     pub(super) fn remember(&self, name: String, uri: String) {
-        if let Some(record) = lookup::record(self.global) {
+        if let Some(record) = lookup::record(self.names.global()) {
             // If the name cannot be stored, other commands show the address instead.
             let _ = record.add_names(vec![(name, uri)]);
         }
     }
 
     pub(super) fn report(&mut self, about: String) -> Answer {
-        let global = self.global;
+        let names = self.names;
         // The node may have restarted since the last request.
         self.client = None;
-        self.with(|client| report::of_node(client, global, about).map(Value::from))
+        self.with(|client| report::of_node(client, names, about).map(Value::from))
     }
 
     /// The metagraph, as soon as the last block is not at `height`.
     pub(super) fn next(&mut self, netuid: u16, height: Option<u64>) -> Answer {
+        let names = self.names;
         self.with(|client| {
             if let Some(height) = height {
                 client.ask(|client| async move {
@@ -84,7 +90,7 @@ impl<'a> Node<'a> {
                     }
                 })?;
             }
-            Ok(json!(client.metagraph(netuid)?))
+            Ok(client.metagraph(netuid)?.json(names))
         })
     }
 
@@ -95,16 +101,16 @@ impl<'a> Node<'a> {
         arguments: &ArgMatches,
         key: Option<String>,
     ) -> Answer {
-        let global = self.global;
+        let names = self.names;
         self.with(|client| {
             client.ask(|client| async move {
-                let session = Session::new(client.clone(), global, false, Rc::default());
+                let session = Session::new(client.clone(), names, false, Rc::default());
                 let status = client.status().await?;
-                let key = names::signing_key(&key_name(key, &status, session.output)?)?;
+                let key = names.signing_key(&key_name(key, &status, session.output)?)?;
                 let origin = key.account();
                 let call = command.plan(&session, arguments, origin).await?.call;
-                names::require_trusted(&status)?;
-                confirm(global.yes, call.name(), &status)?;
+                names.require_trusted(&status)?;
+                confirm(names.global().yes, call.name(), &status)?;
                 let (before, signer) = (client.prepare(&origin).await?, client.signer(key));
                 let submitted = signer.submit(call.clone()).await?;
                 let executed = tokio::select! {
@@ -179,10 +185,10 @@ impl Chain for BlockingClient {
         self.ask(|client| async move { client.past_events(client.status().await?.height, &all).await })
     }
 
-    fn state(&self, get: &OfState) -> Answer {
+    fn state(&self, get: &OfState, names: Names) -> Answer {
         let height = self.ask(Client::status)?.height;
         let state = self.state_after(height);
-        let answer = get.from(&state, height);
+        let answer = get.from(&state, height, names);
         state.finish().and(answer)
     }
 }

@@ -1,8 +1,8 @@
 //! What the Python package reads. The same code answers for a node and for a simulated network.
 
 use super::Answer;
-use crate::cli::{names, screens};
-use serde::{Deserialize, Serialize};
+use crate::cli::{chain::screens, input::names::Names};
+use serde::Deserialize;
 use serde_json::{Map, Value, json};
 use std::net::{IpAddr, SocketAddr};
 use taonet_chain::{
@@ -58,16 +58,16 @@ pub(super) trait Chain {
     fn history(&self, netuid: u16, epochs: usize) -> Result<Vec<Metagraph>, ApiError>;
     /// The first block that is kept, and all events since.
     fn events(&self) -> Result<(u64, Vec<(u64, Event)>), ApiError>;
-    fn state(&self, get: &OfState) -> Answer;
+    fn state(&self, get: &OfState, names: Names) -> Answer;
 }
 
 impl Get {
-    pub(super) fn from(&self, chain: &impl Chain) -> Answer {
+    pub(super) fn from(&self, chain: &impl Chain, names: Names) -> Answer {
         match self {
-            Get::Metagraph { netuid } => Ok(json!(chain.metagraph(*netuid)?)),
+            Get::Metagraph { netuid } => Ok(chain.metagraph(*netuid)?.json(names)),
             Get::History { netuid, epochs } => {
                 let all = chain.history(*netuid, epochs.unwrap_or(usize::MAX))?;
-                Ok(all.iter().rev().map(|one| json!(one)).collect())
+                Ok(all.into_iter().rev().map(|one| one.json(names)).collect())
             }
             Get::Events { name, since } => {
                 let (first, events) = chain.events()?;
@@ -79,16 +79,16 @@ impl Get {
                 let all = recent.map(|(height, event)| (height, named(event)));
                 let wanted = all.filter(|(_, (own, _))| name.as_ref().is_none_or(|name| name == own));
                 Ok(wanted
-                    .map(|(height, (name, fields))| json!([height, name, readable(&name, fields)]))
+                    .map(|(height, (name, fields))| json!([height, name, readable(&name, fields, names)]))
                     .collect())
             }
-            Get::State(get) => chain.state(get),
+            Get::State(get) => chain.state(get, names),
         }
     }
 }
 
 impl OfState {
-    pub(super) fn from(&self, state: &dyn StateRead, height: u64) -> Answer {
+    pub(super) fn from(&self, state: &dyn StateRead, height: u64, names: Names) -> Answer {
         let subnet = |netuid: &u16| query::subnet(state, *netuid).ok_or(CallError::SubnetNotExists);
         Ok(match self {
             OfState::Height {} => height.into(),
@@ -109,17 +109,15 @@ impl OfState {
                 let read =
                     if matches!(self, OfState::Weights { .. }) { epochs::weights } else { epochs::bonds };
                 let all = (0..).zip(neurons::neurons(state, *netuid));
-                all.map(|(uid, one)| json!([names::of(&one.hotkey.to_string()), read(state, index, uid)]))
-                    .collect()
+                all.map(|(uid, one)| json!([names.show(&one.hotkey), read(state, index, uid)])).collect()
             }
             OfState::Balance { account } => {
-                whole(accounts::balance(state, &names::account(account)?).units()).into()
+                whole(accounts::balance(state, &names.account(account)?).units()).into()
             }
             OfState::Stake { netuid, coldkey, hotkey } => {
                 subnet(netuid)?;
                 whole(
-                    stakes::stake(state, *netuid, &names::account(hotkey)?, &names::account(coldkey)?)
-                        .units(),
+                    stakes::stake(state, *netuid, &names.account(hotkey)?, &names.account(coldkey)?).units(),
                 )
                 .into()
             }
@@ -130,7 +128,12 @@ impl OfState {
                     rows.extend(stakes::stakers(state, *netuid, &hotkey).into_iter().map(
                         |(coldkey, alpha)| {
                             let alpha = whole(alpha.units());
-                            json!([participant(&coldkey), participant(&hotkey), alpha, alpha * price])
+                            json!([
+                                participant(&coldkey, names),
+                                participant(&hotkey, names),
+                                alpha,
+                                alpha * price
+                            ])
                         },
                     ));
                 }
@@ -145,10 +148,8 @@ impl OfState {
 }
 
 /// The participant whose key this is: `ann` for `ann.cold` and `//ann`. Otherwise the address.
-fn participant(account: &AccountId) -> String {
-    let address = account.to_string();
-    let name = names::of(&address).trim_start_matches("//");
-    name.trim_end_matches(".cold").trim_end_matches(".hot").to_owned()
+fn participant(account: &AccountId, names: Names) -> String {
+    names.show(account).trim_start_matches("//").trim_end_matches(".cold").trim_end_matches(".hot").to_owned()
 }
 
 /// The public name of an event, and its fields.
@@ -162,39 +163,44 @@ pub(super) fn named(event: &Event) -> (String, Map<String, Value>) {
     (event.public_name().unwrap_or(name), fields)
 }
 
-fn readable(event: &str, fields: Map<String, Value>) -> Map<String, Value> {
-    fn convert(value: Value, is_amount: bool) -> Value {
+fn readable(event: &str, fields: Map<String, Value>, names: Names) -> Map<String, Value> {
+    fn convert(value: Value, is_amount: bool, names: Names) -> Value {
         match value {
-            Value::Array(all) => all.into_iter().map(|one| convert(one, is_amount)).collect(),
+            Value::Array(all) => all.into_iter().map(|one| convert(one, is_amount, names)).collect(),
             Value::String(text) => {
-                text.parse::<AccountId>().map_or(text, |account| participant(&account)).into()
+                text.parse::<AccountId>().map_or(text, |account| participant(&account, names)).into()
             }
             other => other.as_u64().filter(|_| is_amount).map_or(other, |units| whole(units).into()),
         }
     }
     let field = |(name, value): (String, Value)| {
-        let value = convert(value, screens::unit(event, &name).is_some());
+        let value = convert(value, screens::unit(event, &name).is_some(), names);
         (name, value)
     };
     fields.into_iter().map(field).collect()
 }
 
 /// The height, the number of epochs, the price and the neurons. Like a [`Row`], it has the order of the Python class.
-#[derive(Serialize)]
-pub(super) struct Metagraph(u64, u64, f64, Vec<Row>);
+pub(super) struct Metagraph(u64, u64, f64, Vec<proto::Neuron>);
+
+impl Metagraph {
+    pub(super) fn json(self, names: Names) -> Value {
+        json!([self.0, self.1, self.2, Vec::from_iter(self.3.into_iter().map(|neuron| row(neuron, names)))])
+    }
+}
 
 /// The UID, name, hotkey and coldkey; the permit, last update and axon; the stake and emission; the incentive,
 /// dividends, consensus and trust; the block of the registration, and whether the neuron is active.
 type Row = (u32, String, String, String, bool, u64, Option<String>, f64, f64, f64, f64, f64, f64, u64, bool);
 
-fn row(neuron: proto::Neuron) -> Row {
+fn row(neuron: proto::Neuron, names: Names) -> Row {
     let share = |part: u32| f64::from(part) / f64::from(u16::MAX);
     let address = |axon: proto::Axon| {
         Some(SocketAddr::new(axon.ip.parse::<IpAddr>().ok()?, axon.port.try_into().ok()?).to_string())
     };
     (
         neuron.uid,
-        names::of(&neuron.hotkey).to_owned(),
+        names.of(&neuron.hotkey).to_owned(),
         neuron.hotkey,
         neuron.coldkey,
         neuron.validator_permit,
@@ -215,7 +221,7 @@ impl From<proto::Metagraph> for Metagraph {
     fn from(answer: proto::Metagraph) -> Metagraph {
         let subnet = answer.subnet.unwrap_or_default();
         let price = whole(subnet.pool.unwrap_or_default().price);
-        Metagraph(subnet.height, subnet.epochs, price, answer.neurons.into_iter().map(row).collect())
+        Metagraph(subnet.height, subnet.epochs, price, answer.neurons)
     }
 }
 
@@ -258,7 +264,7 @@ impl Snapshot {
             active: info.active,
             ..Default::default()
         };
-        let neurons = self.neurons.iter().map(message).map(row).collect();
+        let neurons = self.neurons.iter().map(message).collect();
         Metagraph(self.height, self.subnet.epochs.ran, whole(self.subnet.pool.price.rao), neurons)
     }
 }

@@ -1,13 +1,16 @@
 //! The HTML report of a test. A simulated network records itself; the past of a node is read back here.
 
 use super::of_harness;
-use crate::cli::{explain::execute, lookup, names};
+use crate::cli::{
+    chain::explain::execute,
+    input::{lookup, names::Names},
+};
 use serde_json::{Value, json};
 use taonet_chain::{Code, Hash, ledger::subnets::ROOT, query};
-use taonet_node::{ApiError, Client, cli::Global, client::BlockingClient};
+use taonet_node::{ApiError, Client, client::BlockingClient};
 use taonet_simulator::{
     HarnessError,
-    explain::{Names, epoch::epoch},
+    explain::{self, epoch::epoch},
     harness::NetworkSpec,
     scenario::{
         self, BackendKind, Report,
@@ -42,9 +45,9 @@ impl Run {
 }
 
 /// The report of the last blocks of a node.
-pub(super) fn of_node(client: &BlockingClient, global: &Global, about: String) -> Result<String, ApiError> {
-    let (status, names, mut recording) =
-        (client.ask(Client::status)?, names::all(global), Recording::default());
+pub(super) fn of_node(client: &BlockingClient, names: Names, about: String) -> Result<String, ApiError> {
+    let global = names.global();
+    let (status, names, mut recording) = (client.ask(Client::status)?, names.all(), Recording::default());
     for height in status.height.saturating_sub(BLOCKS) + 1..=status.height {
         match record_block(client, height, &names, &mut recording) {
             // The node no longer has that block or its state.
@@ -65,7 +68,7 @@ pub(super) fn of_node(client: &BlockingClient, global: &Global, about: String) -
 fn record_block(
     client: &BlockingClient,
     height: u64,
-    names: &Names,
+    names: &explain::Names,
     recording: &mut Recording,
 ) -> Result<(), ApiError> {
     let (events, state) = (client.raw_block(height)?.events, client.state_after(height));

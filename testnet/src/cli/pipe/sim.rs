@@ -16,8 +16,8 @@ use super::{
     report,
 };
 use crate::cli::{
-    commands::{Action, ChainCommand},
-    names,
+    chain::commands::{Action, ChainCommand},
+    input::names::Names,
 };
 use clap::ArgMatches;
 use serde::Deserialize;
@@ -112,6 +112,7 @@ enum Step {
 }
 
 pub(super) struct Simulation {
+    names: Names,
     /// The network at block 0.
     first: Sim,
     genesis: Hash,
@@ -159,16 +160,16 @@ fn neurons(setup: &NetworkSpec) -> Vec<(u16, &str, &str, &str)> {
 
 impl Simulation {
     /// Starts the network, and gives its keys the names that they have on a network of processes.
-    pub(super) fn new(setup: NetworkSpec) -> Result<Simulation, ApiError> {
+    pub(super) fn new(setup: NetworkSpec, names: Names) -> Result<Simulation, ApiError> {
         let first = Sim::new(setup, &BTreeMap::new()).map_err(of_harness)?;
         for (_, name, owner, _) in neurons(first.setup()) {
-            names::learn(name, &uri(name, KeyName::Hot)?)?;
+            names.learn(name, &uri(name, KeyName::Hot)?)?;
             if owner == name {
-                names::learn(&format!("{name}.cold"), &uri(name, KeyName::Cold)?)?;
+                names.learn(&format!("{name}.cold"), &uri(name, KeyName::Cold)?)?;
             }
         }
         for name in first.setup().participants() {
-            names::learn(name, &uri(name, KeyName::Cold)?)?;
+            names.learn(name, &uri(name, KeyName::Cold)?)?;
         }
         let now = World {
             sim: first.clone(),
@@ -182,6 +183,7 @@ impl Simulation {
         };
         let genesis = first.genesis().hash();
         Ok(Simulation {
+            names,
             first,
             genesis,
             now,
@@ -195,7 +197,7 @@ impl Simulation {
     pub(super) fn neurons(&self) -> Value {
         let record = |(netuid, name, owner, role): (u16, &str, &str, &str)| {
             json!({
-                "name": name, "netuid": netuid, "role": role, "hotkey": names::account(name).ok(),
+                "name": name, "netuid": netuid, "role": role, "hotkey": self.names.account(name).ok(),
                 "uri": keys::uri(name, KeyName::Hot), "coldkey_uri": keys::uri(owner, KeyName::Cold),
             })
         };
@@ -213,8 +215,8 @@ impl Simulation {
             let remedy = "Use a method such as `register` or `set_weights`, or a network of processes.";
             return Err(ApiError::invalid("this command reads from a node, and a Sim has none", remedy));
         };
-        let key = names::key(key.as_deref().unwrap_or("//Alice"))?;
-        let call = call(arguments, key.account())?;
+        let key = self.names.key(key.as_deref().unwrap_or("//Alice"))?;
+        let call = call(arguments, key.account(), self.names)?;
         Ok(json!(self.now.send(key, call)?))
     }
 
@@ -231,10 +233,10 @@ impl Simulation {
                 Value::Null
             }
             Control::Register { netuid, coldkey, hotkey } => {
-                let (key, hotkey) = (names::key(&coldkey)?, names::account(&hotkey)?);
+                let (key, hotkey) = (self.names.key(&coldkey)?, self.names.account(&hotkey)?);
                 for account in [key.account(), hotkey] {
                     let address = account.to_string();
-                    let name = names::of(&address).trim_end_matches(".cold");
+                    let name = self.names.of(&address).trim_end_matches(".cold");
                     now.sim.name(account, name);
                     self.first.name(account, name);
                 }
@@ -246,7 +248,7 @@ impl Simulation {
                 json!(now.send(key, call)?)
             }
             Control::SetWeights { netuid, hotkey, scores } => {
-                let (key, weights) = (names::key(&hotkey)?, functions::scaled(&scores));
+                let (key, weights) = (self.names.key(&hotkey)?, functions::scaled(&scores));
                 let call = functions::weights_call(&now.sim, &self.genesis, netuid, key.account(), weights);
                 json!(now.send(key, call)?)
             }
@@ -268,7 +270,7 @@ impl Simulation {
     }
 
     fn enlist(&mut self, name: String, netuid: u16, policy: Option<String>) -> Result<bool, ApiError> {
-        let key = names::key(&uri(&name, KeyName::Hot)?)?;
+        let key = self.names.key(&uri(&name, KeyName::Hot)?)?;
         let member = Member { name, netuid, key, is_stopped: false };
         let Some(policy) = policy else {
             self.now.functions.add_miner(member);
@@ -280,7 +282,7 @@ impl Simulation {
             return Err(ApiError::invalid("functions do not pay each other", "Leave out the policy `pays`."));
         }
         let policy =
-            policy.try_map(|name| names::account(&uri(&name, KeyName::Hot)?).map(|hotkey| hotkey.0))?;
+            policy.try_map(|name| self.names.account(&uri(&name, KeyName::Hot)?).map(|hotkey| hotkey.0))?;
         let asks = policy.asks();
         self.now.functions.add_validator(member, policy);
         Ok(asks)
@@ -322,7 +324,7 @@ impl Simulation {
                 let neurons: Vec<_> =
                     subnet.neurons.iter().map(|one| (one.hotkey, one.axon.is_some())).collect();
                 if self.told.get(&netuid) != Some(&neurons) {
-                    changed.insert(netuid, now.metagraph(netuid)?);
+                    changed.insert(netuid, now.metagraph(netuid)?.json(self.names));
                     self.told.insert(netuid, neurons);
                 }
             }
@@ -460,7 +462,7 @@ impl Chain for Simulation {
         Ok((1, blocks.flat_map(|(height, all)| all.iter().map(|event| (*height, event.clone()))).collect()))
     }
 
-    fn state(&self, get: &OfState) -> Answer {
-        get.from(self.now.sim.state(), self.now.sim.height())
+    fn state(&self, get: &OfState, names: Names) -> Answer {
+        get.from(self.now.sim.state(), self.now.sim.height(), names)
     }
 }

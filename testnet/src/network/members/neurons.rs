@@ -5,16 +5,19 @@
 //! 2. Its coldkey pays for the registration, unless the hotkey has a UID already. On a full subnet it replaces one.
 //! 3. If its program fails at the start, the neuron is removed again. It keeps its UID for another attempt.
 
-use super::{Chain, remove_folder, signing_key, unwritable};
+use super::{Chain, signing_key};
 use crate::network::{
-    epochs, names,
+    key,
     neurons::{self, VALIDATOR},
     node::{failure, stuck},
     plan::limits::MAX_NEURON_PROCESSES,
     process::{Ports, stop_all},
-    programs,
-    record::{NOT_AWAITED, NeuronRecord, OPENED, Record},
-    sdk,
+    programs::{assignment, sdk, serving},
+    stored::{
+        folders::{remove_folder, unwritable},
+        names,
+        record::{NOT_AWAITED, NeuronRecord, OPENED, Record},
+    },
 };
 use serde::Serialize;
 use std::{fs, path::PathBuf};
@@ -162,7 +165,7 @@ impl Record {
         drop(lock);
         let neuron = &self.neurons[index];
         let mut works =
-            async { epochs::serving_again(&chain.client, neuron, started?.1, self.slot_ms).await }.await;
+            async { serving::serving_again(&chain.client, neuron, started?.1, self.slot_ms).await }.await;
         if neuron.is_marked(OPENED) {
             let remedy = "add it under another name with --sdk, which gives it sr25519 keys".into();
             works =
@@ -185,7 +188,7 @@ impl Record {
         let described = new.described(subnet.subnet.as_ref().map_or("", |subnet| &subnet.name));
         let mut neuron = described.map_err(|why| ApiError::invalid(why, "See `taonet net add --help`."))?;
         neuron.netuid = netuid;
-        let account = |uri: &str| sdk::account(uri).map(|account| account.to_string()).unwrap_or_default();
+        let account = |uri: &str| key::account(uri).map(|account| account.to_string()).unwrap_or_default();
         let uri = format!("//{}", new.name);
         let of_preset =
             subnet.neurons.iter().find(|one| neuron.sdk != Some(true) && one.hotkey == account(&uri));
@@ -205,7 +208,7 @@ impl Record {
         let is_colleague = |one: &&NeuronRecord| one.netuid == netuid && one.role == VALIDATOR;
         for other in self.neurons.iter().filter(is_colleague).filter(|_| new.is_validator) {
             neuron.timeout_ms = other.timeout_ms.or(neuron.timeout_ms);
-            neuron.questions = programs::questions(other).or(neuron.questions);
+            neuron.questions = assignment::questions(other).or(neuron.questions);
         }
         Ok(neuron)
     }

@@ -9,15 +9,17 @@
 //! 4. A node runs before it becomes an authority, and stops after it has ceased to be one.
 //! 5. If the node with the endpoint for the SDK is removed, another node takes the endpoint over.
 
-use super::{Chain, remove_folder, signing_key, unwritable};
+use super::{Chain, signing_key};
 use crate::network::{
     links::Faults,
     neurons,
     node::{self, NodeState, failure, stuck},
-    plan::nodes as folders,
+    plan::{limits::MAX_NODES, nodes as folders},
     process::{Ports, stop_all},
-    record::{NodeRecord, Record},
-    state::copy_folder,
+    stored::{
+        folders::{copy_folder, remove_folder, unwritable},
+        record::{NodeRecord, Record},
+    },
 };
 use std::{fs, time::Duration};
 use taonet_chain::{AccountId, Authority, Call, DevOptions, Inner};
@@ -28,9 +30,6 @@ use taonet_node::{
 };
 use taonet_subnets::amount::Tao;
 use tokio::time::timeout;
-
-/// The largest number of nodes that `taonet net add` and a state file allow, as many as `taonet up` starts.
-pub(in crate::network) const MAX_NODES: usize = 64;
 
 /// Nodes have the development keys with numbers below this.
 const KEYS: u16 = 128;

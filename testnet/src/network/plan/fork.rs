@@ -10,9 +10,10 @@
 //! 4. The parameters, the accounts and the block time of a network file apply. Its pool, owner and stakes do not.
 
 use crate::network::{
+    key,
     neurons::{self, MINER, VALIDATOR, neuron},
-    record::NeuronRecord,
-    sdk,
+    programs::sdk,
+    stored::record::NeuronRecord,
 };
 use std::{cmp::Reverse, collections::BTreeMap};
 use taonet_chain::{
@@ -128,7 +129,7 @@ impl Fork {
         neurons: &[NeuronRecord],
         setup: Option<&NetworkSpec>,
     ) -> Result<Genesis, String> {
-        let account = |uri: &str| sdk::account(uri).map_err(|error| error.to_string());
+        let account = |uri: &str| key::account(uri).map_err(|error| error.to_string());
         let mut genesis = self.genesis.clone();
         genesis.authorities.clear();
         for index in 0..authorities {

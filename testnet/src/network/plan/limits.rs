@@ -29,3 +29,6 @@ impl Options {
         }
     }
 }
+
+/// The largest number of nodes that `taonet net add` and a state file allow, as many as `taonet up` starts.
+pub(crate) const MAX_NODES: usize = 64;

@@ -1,7 +1,7 @@
 //! The folders and addresses of nodes that come after the plan: added, restored or resumed ones.
 
 use super::{Options, PlannedNode, key};
-use crate::network::{process::Ports, record::NodeRecord};
+use crate::network::{process::Ports, stored::record::NodeRecord};
 use std::{
     io,
     net::{Ipv4Addr, SocketAddr},
@@ -14,7 +14,7 @@ use taonet_node::{
 
 /// Writes the folder of a node that has no peers yet, and whose database the caller restores. With `sdk_port`, the node
 /// gets an endpoint for the SDK.
-pub(in crate::network) fn write(
+pub(crate) fn write(
     network: &Path,
     (name, uri): (&str, &str),
     (sdk_port, archive): (Option<u16>, bool),
@@ -30,12 +30,12 @@ pub(in crate::network) fn write(
 }
 
 impl NodeRecord {
-    pub(in crate::network) fn settings(&self) -> io::Result<NodeFile> {
+    pub(crate) fn settings(&self) -> io::Result<NodeFile> {
         NodeFile::load(&self.dir.join(FILE_NAME)).map_err(io::Error::other)
     }
 
     /// Changes the node's settings for its next start. The file is written only if they differ.
-    pub(in crate::network) fn change_settings(&self, change: impl FnOnce(&mut NodeFile)) -> io::Result<()> {
+    pub(crate) fn change_settings(&self, change: impl FnOnce(&mut NodeFile)) -> io::Result<()> {
         let old = self.settings()?;
         let mut new = old.clone();
         change(&mut new);
@@ -44,7 +44,7 @@ impl NodeRecord {
 }
 
 /// Lets every node dial all others from its next start on, and none of the addresses in `gone`.
-pub(in crate::network) fn introduce(nodes: &[NodeRecord], gone: &[String]) -> io::Result<()> {
+pub(crate) fn introduce(nodes: &[NodeRecord], gone: &[String]) -> io::Result<()> {
     nodes.iter().try_for_each(|node| {
         node.change_settings(|file| {
             file.p2p.peers.retain(|peer| !gone.contains(peer));
@@ -56,7 +56,7 @@ pub(in crate::network) fn introduce(nodes: &[NodeRecord], gone: &[String]) -> io
 }
 
 /// Gives stopped nodes new ports where other programs have taken theirs. `sdk_port` is the one that the user prefers.
-pub(in crate::network) fn move_to_free_ports(
+pub(crate) fn move_to_free_ports(
     nodes: &mut [NodeRecord],
     sdk_port: Option<u16>,
     ports: &mut Ports,

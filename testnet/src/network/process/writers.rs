@@ -24,7 +24,7 @@ impl Writers {
     }
 
     /// Like [`Writers::below`], but asks only about these processes, and may stop at the first file of each.
-    pub(in crate::network) fn among(folder: &Path, pids: &[u32]) -> Writers {
+    pub(crate) fn among(folder: &Path, pids: &[u32]) -> Writers {
         if pids.is_empty() { Writers::default() } else { Writers::find(folder, Some(pids)) }
     }
 

@@ -1,0 +1,400 @@
+//! `taonet ask` buys answers from miners, and `taonet gateway` lets other programs buy answers over HTTP.
+
+use super::signing;
+use crate::{
+    cli::{
+        input::{keys, lookup, names::Names},
+        output::{
+            table::Table,
+            ui::{self, Outcome, Output, Signals, amount, block_on, exact, shorten, without_control_codes},
+        },
+    },
+    network::neurons::TOUR,
+};
+use clap::Args;
+use serde::Serialize;
+use serde_json::{Value, json};
+use std::{cmp::Reverse, collections::BTreeSet, net::SocketAddr, process::ExitCode};
+use taonet_chain::{AccountId, ledger::channels::Channel};
+use taonet_node::{
+    ApiError, Client,
+    proto::{self, Production},
+    roles::{self, BuyerArgs, Market, Purchase},
+};
+use taonet_simulator::explain;
+use taonet_subnets::neurons::{
+    beliefs::{Belief, Example, GAP, Question, WHOLE, subnets::BuiltIn},
+    task::{Order, Task},
+    tour::{Challenge, Point, Tour},
+};
+
+/// The number of places in a random challenge for the subnet `tour`. Its miners search for the shortest round trip
+/// through the places. With `taonet ask see+hear+tour`, each place is given as four digits: two for x, and two for y.
+/// The subnet `see` reads each digit from an image, and the subnet `hear` recognizes the same digit in a recording.
+const PLACES: usize = 12;
+
+const EXAMPLES: &str = "\
+Examples:
+  taonet ask see                        recognize a written digit from the test set
+  taonet ask text \"off with her ___\"    fill in the missing word
+  taonet ask see+hear                   recognize a digit from an image and a recording
+  taonet ask see+hear+tour              recognize coordinates, then plan a round trip";
+
+#[derive(Debug, Args)]
+#[command(after_help = EXAMPLES)]
+pub(crate) struct Ask {
+    /// The name or netuid of a subnet; join several subnets with +
+    #[arg(value_name = "SUBNET")]
+    subnets: String,
+    /// The input: a text, hex digits, or points such as [[1,2],[3,4],...] [default: a random example]
+    input: Option<String>,
+    /// Wait until the miners have collected the payments, and show how much alpha the payments bought
+    #[arg(long)]
+    wait: bool,
+    #[command(flatten)]
+    buyer: Buyer,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Gateway {
+    /// The address to listen on; port 0 takes a free port
+    #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1:8402")]
+    listen: SocketAddr,
+    /// Serve only clients that send this key
+    #[arg(long, value_name = "KEY", env = "TAONET_API_KEY", hide_env_values = true)]
+    api_key: Option<String>,
+    #[command(flatten)]
+    buyer: Buyer,
+}
+
+#[derive(Debug, Args)]
+struct Buyer {
+    /// The key that pays: a name, //URI, seed or file [default: //Alice, on development networks only]
+    #[arg(long, short, value_name = "KEY", env = "TAONET_KEY", hide_env_values = true)]
+    key: Option<String>,
+    #[command(flatten)]
+    limits: BuyerArgs,
+}
+
+impl Buyer {
+    async fn connect(&self, names: Names) -> Result<(Client, Market, AccountId), ApiError> {
+        let global = names.global();
+        let client = global.access.connect(&lookup::address(global)?).await?;
+        let (status, output) = (client.status().await?, Output::from(global));
+        let key = names.key(&names.as_ed25519(&signing::key_name(self.key.clone(), &status, output)?))?;
+        let payer = key.account();
+        names.require_trusted(&status)?;
+        signing::confirm(global.yes, &format!("payments to miners by {payer}"), &status)?;
+        if status.dev && client.control().await.is_ok_and(|now| now.production() == Production::Manual) {
+            output.warn(
+                "blocks are made manually: to confirm a deposit, run `taonet dev mine 1` in another window",
+            );
+        } else if !status.dev {
+            output.note("the first payment to each miner must wait until its deposit is in a block");
+        }
+        Ok((client.clone(), Market::new(client, key, self.limits), payer))
+    }
+}
+
+impl Gateway {
+    pub(crate) fn run(self, names: Names) -> Outcome {
+        let global = names.global();
+        block_on(async {
+            let mut signals = Signals::listen()?;
+            let (_, market, payer) = self.buyer.connect(names).await?;
+            let gateway = roles::Gateway::bind(market, self.listen, self.api_key.as_deref()).await?;
+            let url = format!("http://{}/v1", gateway.address);
+            Output::from(global).line(&json!({ "url": url, "payer": payer }), || format!("serving at {url}"));
+            tokio::select! {
+                () = gateway.serve() => (),
+                _ = signals.next() => (),
+            }
+            Ok(ExitCode::SUCCESS)
+        })
+    }
+}
+
+/// The result of `taonet ask`.
+#[derive(Default, Serialize)]
+struct Report {
+    questions: Vec<Question>,
+    /// The correct answers. They are known only if the questions were drawn from a test set.
+    truths: Vec<String>,
+    /// For each question, the combined answer of the miners. A belief is a list of guesses, each with its probability.
+    beliefs: Vec<Belief>,
+    trip: Option<Trip>,
+    purchases: Vec<Purchase>,
+    subnets: Vec<Effect>,
+}
+
+/// The shortest round trip that a miner found.
+#[derive(Serialize)]
+struct Trip {
+    places: Value,
+    order: Vec<u16>,
+    length: u64,
+    #[serde(skip)]
+    challenge: Challenge,
+}
+
+/// The effect of the payments on a subnet. Amounts are in base units.
+#[derive(Default, Serialize)]
+struct Effect {
+    netuid: u16,
+    name: String,
+    paid: u64,
+    /// The alpha that the payments will buy at the current price. If `collected_at` is set, the field holds the alpha
+    /// that the payments actually bought.
+    alpha: u64,
+    alpha_price: u64,
+    collected_at: Option<u64>,
+}
+
+impl Ask {
+    pub(crate) fn run(self, names: Names) -> Outcome {
+        let global = names.global();
+        block_on(async {
+            let (client, market, payer) = self.buyer.connect(names).await?;
+            let (output, subnets) = (Output::from(global), market.subnets(&self.subnets).await?);
+            let start = client.status().await?.height;
+            let mut report = self.buy(&market, &subnets).await?;
+            let has_no_gap = self.input.as_ref().is_some_and(|input| !input.contains(GAP));
+            if has_no_gap && subnets[0].1 == "text" && report.beliefs == [Belief::default()] {
+                output.note(format!("the built-in miners only fill gaps: write {GAP} for the missing word"));
+            }
+            if self.wait {
+                output.note("waiting for the miners to collect the payments; they do so before each epoch");
+                if client.control().await.is_ok_and(|now| now.production() != Production::Interval) {
+                    output.warn(
+                        "blocks are made on request: run `taonet dev blocks interval` in another window",
+                    );
+                }
+            }
+            for (netuid, name) in subnets {
+                let mut effect = Effect { netuid, name, ..Effect::default() };
+                effect.measure(&client, payer, &report.purchases, self.wait.then_some(start)).await?;
+                report.subnets.push(effect);
+            }
+            output.result(&report, || report.text(&names.all()));
+            Ok(ExitCode::SUCCESS)
+        })
+    }
+
+    async fn buy(&self, market: &Market, subnets: &[(u16, String)]) -> Result<Report, ApiError> {
+        let (tours, experts): (Vec<_>, Vec<_>) = subnets.iter().cloned().partition(|(_, name)| name == TOUR);
+        let mut report = Report::default();
+        if !experts.is_empty() {
+            let count = if tours.is_empty() { 1 } else { 4 * PLACES };
+            (report.questions, report.truths) = match self.input.clone() {
+                Some(input) if count == 1 => (vec![Question { input, options: Vec::new() }], Vec::new()),
+                Some(_) => {
+                    return Err(ApiError::invalid(
+                        "this subnet chooses the places itself, and takes no input",
+                        "Leave out the input.",
+                    ));
+                }
+                None => examples(&experts, count)?.into_iter().map(|one| (one.question, one.truth)).unzip(),
+            };
+            if count > 1 && report.truths.iter().any(|truth| truth.parse::<u16>().is_err()) {
+                return Err(ApiError::invalid(
+                    "`tour` can only be combined with subnets that recognize digits",
+                    "Use see+hear+tour.",
+                ));
+            }
+            (report.beliefs, report.purchases) = market.beliefs(&experts, &report.questions).await?;
+        }
+        if let Some((netuid, _)) = tours.first() {
+            let challenge = match &self.input {
+                Some(input) => Tour::read_challenge(input),
+                None if experts.is_empty() => Ok(Challenge::draw(random(usize::MAX)? as u64, PLACES)),
+                None => Challenge::new(report.beliefs.chunks(4).map(place).collect()),
+            };
+            let challenge = challenge.map_err(|error| ApiError::invalid(error, "Correct the input."))?;
+            let order = Order::new::<Tour>(&netuid.to_string(), &challenge);
+            let (purchases, places) =
+                (market.buy(&order).await?, order.challenge.parse().unwrap_or_default());
+            let best = purchases.iter().filter_map(|purchase| round_trip(purchase, &challenge)).min();
+            report.trip = best.map(|(length, order)| Trip { places, order, length, challenge });
+            report.purchases.extend(purchases);
+        }
+        Ok(report)
+    }
+}
+
+fn random(end: usize) -> Result<usize, ApiError> {
+    Ok(keys::entropy()?.iter().fold(0, |number, byte| number << 8 | usize::from(*byte)) % end)
+}
+
+/// Draws random examples from the test sets. With several subnets, each example combines one input per subnet. The
+/// combined inputs have the same correct answer, such as a written 7 and a spoken 7.
+fn examples(subnets: &[(u16, String)], count: usize) -> Result<Vec<Example>, ApiError> {
+    let none = || {
+        ApiError::invalid("taonet has no example input for these subnets", "Add an input, or ask see+hear.")
+    };
+    let sets: Option<Vec<_>> =
+        subnets.iter().map(|(_, name)| Some(BuiltIn::named(name)?.test_set())).collect();
+    let sets = sets.ok_or_else(none)?;
+    let example = |_| {
+        let mut example = sets[0][random(sets[0].len())?].clone();
+        for set in &sets[1..] {
+            let same: Vec<&Example> = set.iter().filter(|other| other.truth == example.truth).collect();
+            let other = same.get(random(same.len().max(1))?).ok_or_else(none)?;
+            example.question.input.extend([" ", &other.question.input]);
+        }
+        Ok(example)
+    };
+    (0..count).map(example).collect()
+}
+
+/// The place that four digits describe: two for x, and two for y.
+fn place(digits: &[Belief]) -> Point {
+    let digit =
+        |at: usize| (0..10).max_by_key(|digit: &u16| digits[at].share(&digit.to_string())).unwrap_or(0);
+    Point { x: 10 * digit(0) + digit(1), y: 10 * digit(2) + digit(3) }
+}
+
+/// Returns the length of the round trip in a miner's answer, and the order of its places. Returns `None` if the answer
+/// is invalid.
+fn round_trip(purchase: &Purchase, challenge: &Challenge) -> Option<(u64, Vec<u16>)> {
+    let order = Tour::read_answer(&purchase.answer.as_ref()?.to_string()).ok()?;
+    challenge.fault(&order).is_none().then(|| (challenge.length(&order), order))
+}
+
+impl Effect {
+    /// Estimates how much alpha the payments will buy. If `wait_from` is set, also watches the blocks after that height
+    /// until the miners have collected the payments. The real amount then replaces the estimate. Stops waiting after
+    /// two tempos.
+    async fn measure(
+        &mut self,
+        client: &Client,
+        payer: AccountId,
+        purchases: &[Purchase],
+        wait_from: Option<u64>,
+    ) -> Result<(), ApiError> {
+        let (netuid, subnet) = (self.netuid, client.subnet(self.netuid).await?);
+        let paid: Vec<_> =
+            purchases.iter().filter(|one| one.netuid == netuid && !one.price.is_zero()).collect();
+        let fee = client.channel(&Channel { payer, payee: payer, netuid }).await?.fee;
+        self.paid = paid.iter().map(|purchase| purchase.price.units()).sum();
+        self.alpha_price = subnet.pool.map_or(0, |pool| pool.price);
+        let proceeds = self.paid.saturating_sub(fee * paid.len() as u64);
+        self.alpha = (proceeds as f64 * 1e9 / self.alpha_price.max(1) as f64) as u64;
+
+        let Some(start) = wait_from else { return Ok(()) };
+        let mut payees: BTreeSet<AccountId> = paid.iter().map(|purchase| purchase.hotkey).collect();
+        let (mut blocks, mut alpha) = (client.blocks(Some(start + 1)).await?, 0);
+        while let Some(block) = blocks.message().await?
+            && block.height <= subnet.height + 2 * u64::from(subnet.tempo)
+        {
+            for payment in collections(&block).filter(|one| (one.payer, one.netuid) == (payer, netuid)) {
+                payees.remove(&payment.payee);
+                alpha += payment.alpha;
+            }
+            if payees.is_empty() {
+                (self.alpha, self.collected_at) = (alpha, Some(block.height));
+                break;
+            }
+        }
+        Ok(())
+    }
+}
+
+/// The fields of the event `PaymentCollected`.
+#[derive(serde::Deserialize)]
+pub(crate) struct Collection {
+    pub(crate) netuid: u16,
+    payer: AccountId,
+    pub(crate) payee: AccountId,
+    pub(crate) amount: u64,
+    alpha: u64,
+}
+
+/// The payments that miners collected in a block.
+pub(crate) fn collections(block: &proto::Block) -> impl Iterator<Item = Collection> {
+    let events = block.events.iter().filter(|event| event.name == "PaymentCollected");
+    events.filter_map(|event| serde_json::from_str(&event.fields_json).ok())
+}
+
+impl Report {
+    fn text(&self, names: &explain::Names) -> String {
+        let mut lines = Vec::new();
+        if let [question] = &self.questions[..] {
+            for (index, Effect { name, .. }) in self.subnets.iter().enumerate() {
+                lines.extend(BuiltIn::named(name).map(|subnet| subnet.question.to_owned()));
+                lines.push(picture(name, &question.part(index, self.subnets.len()).input));
+            }
+        }
+        let table = Table::new(&self.purchases)
+            .text("MINER", |one| names.of(&one.hotkey))
+            .text("METHOD", |one| &one.method)
+            .number("INCENTIVE", |one| format!("{:.2}", f64::from(one.incentive) / 65_535.0))
+            .number("PRICE τ", |one| amount(one.price.units()))
+            .text("ANSWER", |one| self.answer(one));
+        lines.push(table.to_string());
+        if !self.beliefs.is_empty() {
+            lines.push(format!("together   {}", self.summary(&self.beliefs)));
+        }
+        if let [truth] = &self.truths[..] {
+            lines.push(format!("truth      {truth}"));
+        }
+        if let Some(Trip { places, order, length, .. }) = &self.trip {
+            let stops: Vec<String> = order.iter().map(|at| places[usize::from(*at)].to_string()).collect();
+            let text = format!("length {length}: {}", stops.join(" "));
+            lines.push(ui::wrap("trip       ", 11, &text).trim_end().to_owned());
+        }
+        for Effect { name, paid, alpha, alpha_price, collected_at, .. } in &self.subnets {
+            let (alpha, price) = (amount(*alpha), amount(*alpha_price));
+            let effect = match collected_at {
+                Some(block) => format!("by block {block} the miners collected it and bought {alpha} α"),
+                None => format!("the miners will collect it, and buy about {alpha} α at {price} τ"),
+            };
+            lines.push(format!("paid       {} τ to {}; {effect}", exact(*paid), without_control_codes(name)));
+        }
+        let deposits: u64 = self.purchases.iter().map(|purchase| purchase.deposit.units()).sum();
+        if deposits > 0 {
+            lines.push(format!(
+                "deposited  {} τ in channels; `taonet channel close` returns the unspent part",
+                exact(deposits)
+            ));
+        }
+        lines.join("\n")
+    }
+
+    fn answer(&self, purchase: &Purchase) -> String {
+        match (&purchase.error, self.trip.as_ref().and_then(|trip| round_trip(purchase, &trip.challenge))) {
+            (Some(error), _) => error.clone(),
+            (_, Some((length, _))) => format!("length {length}"),
+            _ => shorten(&self.summary(&purchase.beliefs()), 48, false),
+        }
+    }
+
+    /// Formats the best guesses for a single question. For several questions, reports how many answers are correct.
+    fn summary(&self, beliefs: &[Belief]) -> String {
+        if self.truths.len() > 1 {
+            let right =
+                beliefs.iter().zip(&self.truths).filter(|(belief, truth)| belief.best() == Some(truth));
+            return format!("{} of {} digits right", right.count(), self.truths.len());
+        }
+        let mut shares: Vec<(&str, u64)> = beliefs.iter().take(1).flat_map(Belief::shares).collect();
+        shares.sort_by_key(|(_, share)| Reverse(*share));
+        let likely = shares.iter().take(3).filter(|(_, share)| share * 100 >= WHOLE);
+        let shown: Vec<String> = likely
+            .map(|(guess, share)| format!("{} ({} %)", without_control_codes(guess), share * 100 / WHOLE))
+            .collect();
+        if shown.is_empty() { "no guess".to_owned() } else { shown.join("  ") }
+    }
+}
+
+/// Formats an input for the terminal: images and measurements become shades of gray, and text stays text.
+fn picture(subnet: &str, input: &str) -> String {
+    let width = match (subnet, input.split_once(' ')) {
+        ("see-hear", Some((see, hear))) => return [picture("see", see), picture("hear", hear)].join("\n"),
+        ("see", _) => 8,
+        ("hear", _) => 13,
+        ("health", _) => 10,
+        _ => return ui::wrap("  ", 2, input),
+    };
+    let shade = |level: u32| ["  ", "░░", "▒▒", "▓▓", "██"][(level as usize + 2) / 4];
+    let pixels: Vec<&str> = input.chars().filter_map(|digit| digit.to_digit(16)).map(shade).collect();
+    pixels.chunks(width).map(|row| format!("  {}\n", row.concat().trim_end())).collect()
+}

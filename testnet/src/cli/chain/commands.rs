@@ -1,0 +1,332 @@
+//! Declares, parses and runs the commands for queries, transactions and wallets.
+//!
+//! Rules:
+//! 1. A command is declared once, with its names, help text, arguments and action. Queries are declared in
+//!    `queries.rs`, transactions in `transactions/`, and the commands that need no node in `wallet.rs`.
+//! 2. Every query is a subcommand of `taonet query`, and every transaction a subcommand of `taonet tx`. Most of these
+//!    commands also have a second name: for example, `taonet tx add-stake` is also `taonet stake add`.
+//! 3. Every name is also accepted with `_` instead of `-`.
+//! 4. Every query about the state takes `--block`.
+
+use super::{
+    effects,
+    session::{PlannedCall, Session},
+    signing::Signing,
+};
+use crate::cli::{
+    input::{lookup, names::Names, spellings},
+    output::ui::{EXIT_INTERRUPTED, Outcome, Output, block_on, reader_gone},
+};
+use clap::{ArgMatches, Args, Command};
+use serde::Serialize;
+use serde_json::Value;
+use std::{cell::OnceCell, pin::Pin, process::ExitCode, rc::Rc};
+use taonet_chain::{AccountId, Call};
+use taonet_node::{ApiError, Client, proto::SubmitTransactionReply};
+
+/// The groups of commands with their help texts. In a name, `|` separates aliases.
+const GROUPS: [(&str, &str); 20] = [
+    ("wallet|w", "Keys, balances and transfers"),
+    ("wallet swap-coldkey", "Replace the signing coldkey with another coldkey after a delay"),
+    ("stake|st", "Stake TAO to hotkeys, unstake, and show stakes"),
+    ("stake child|children", "Delegate stake weight to other hotkeys"),
+    ("lock|conviction", "Lock stake to gain conviction, and show locks"),
+    ("collateral", "A miner's collateral: lock more, or set a floor. `taonet explain stake` shows it"),
+    ("root", "The root network: membership, takes, dividends"),
+    ("authorities|authority", "The authorities that make blocks: list, join, leave, unjail"),
+    ("subnets|s|subnet", "Show and create subnets, and register neurons"),
+    ("subnets mechanisms|mech", "Show and configure the incentive mechanisms of a subnet"),
+    ("weights", "Set, commit and show the weights of validators"),
+    ("axon", "Publish a miner's address and commitments"),
+    ("channel", "Payment channels from customers to miners: show, collect, close"),
+    ("hparams|hp|sudo", "Show and set the parameters of a subnet or of the network"),
+    ("governance|gov", "Show who governs the network; make proposals and vote on them"),
+    ("proxy", "Let other keys act for an account, with limited rights"),
+    ("guard", "Protect a coldkey against theft: set a daily limit, and a rescuer who can freeze the key"),
+    ("safe-mode", "Stop all movement of value for a limited time"),
+    ("query|q", "Query a node"),
+    ("tx", "Sign and send any transaction"),
+];
+
+/// The declaration of a command.
+pub(crate) struct ChainCommand {
+    /// The full names of the command, such as `stake add`, where `stake` is the group. In a name, `|` separates
+    /// aliases.
+    names: Vec<String>,
+    about: &'static str,
+    arguments: fn(Command) -> Command,
+    pub(crate) action: Action,
+    /// Whether the command takes `--block`.
+    reads_state: bool,
+    needs_ed25519: bool,
+}
+
+/// The future that an asynchronous [`Action`] returns.
+type Task<'a, T> = Pin<Box<dyn Future<Output = Result<T, ApiError>> + 'a>>;
+
+/// What a command does with its arguments.
+#[allow(clippy::type_complexity)] // each type is used once, here
+pub(crate) enum Action {
+    /// Works without a node.
+    Local(Box<dyn Fn(Output, &ArgMatches, Names) -> Result<(), ApiError>>),
+    /// Asks a node and prints the answer.
+    Query(Box<dyn for<'a> Fn(&'a Session, &'a ArgMatches) -> Task<'a, ()>>),
+    /// Builds a call for the signer.
+    Call(Box<dyn Fn(&ArgMatches, AccountId, Names) -> Result<Call, ApiError>>),
+    /// Queries a node, and then builds a call for the signer.
+    Plan(Box<dyn for<'a> Fn(&'a Session, &'a ArgMatches, AccountId) -> Task<'a, PlannedCall>>),
+}
+
+impl ChainCommand {
+    /// Creates a command. If `name` has no group, the command goes into `query` or `tx`.
+    fn new<T: Args>(name: &str, action: Action) -> ChainCommand {
+        let (group, arguments): (_, fn(Command) -> Command) = match action {
+            Action::Local(_) | Action::Query(_) => ("query", T::augment_args),
+            Action::Call(_) | Action::Plan(_) => {
+                ("tx", |command| Signing::augment_args(T::augment_args(command)))
+            }
+        };
+        let name = if name.contains(' ') { name.to_owned() } else { format!("{group} {name}") };
+        ChainCommand {
+            names: vec![name],
+            about: "",
+            arguments,
+            reads_state: matches!(action, Action::Query(_)),
+            needs_ed25519: false,
+            action,
+        }
+    }
+
+    /// Sets the help text.
+    pub(crate) fn about(self, about: &'static str) -> ChainCommand {
+        ChainCommand { about, ..self }
+    }
+
+    /// Removes the option `--block`. Use this if a query does not read the state, or has its own argument for the
+    /// block.
+    pub(crate) fn without_block(self) -> ChainCommand {
+        ChainCommand { reads_state: false, ..self }
+    }
+
+    /// Reads the signer's name as `taonet ask` does, which opens the channels.
+    pub(crate) fn signed_by_payer(self) -> ChainCommand {
+        ChainCommand { needs_ed25519: true, ..self }
+    }
+
+    /// Adds more names for the command. `names` is a comma-separated list of full names, such as `stake add`.
+    pub(crate) fn also(mut self, names: &str) -> ChainCommand {
+        self.names.extend(names.split(", ").map(str::to_owned));
+        self
+    }
+
+    /// The full names of the command, without their aliases.
+    pub(crate) fn names(&self) -> impl Iterator<Item = &str> {
+        self.names.iter().filter_map(|name| name.split('|').next())
+    }
+
+    /// Whether one of `words` is a name or an alias of this command, without its group.
+    pub(crate) fn is_named_in(&self, words: &[String]) -> bool {
+        let last = self.names.iter().filter_map(|name| name.rsplit(' ').next());
+        last.flat_map(|names| names.split('|')).any(|name| words.iter().any(|word| word == name))
+    }
+
+    /// Builds the call that `signer` will sign. Fails if this command is not a transaction.
+    pub(crate) async fn plan(
+        &self,
+        session: &Session,
+        matches: &ArgMatches,
+        signer: AccountId,
+    ) -> Result<PlannedCall, ApiError> {
+        match &self.action {
+            Action::Call(call) => {
+                let call = call(matches, signer, session.names)?;
+                // The call has only the hash of the new coldkey.
+                if let (Call::AnnounceColdkeySwap { .. }, Ok(Some(new))) =
+                    (&call, matches.try_get_one::<String>("new_coldkey"))
+                {
+                    effects::warn_of_hopeless_swap(session, signer, session.names.account(new)?).await;
+                }
+                Ok(call.into())
+            }
+            Action::Plan(plan) => plan(session, matches, signer).await,
+            Action::Local(_) | Action::Query(_) => {
+                Err(ApiError::invalid("not a transaction", "See `taonet tx`."))
+            }
+        }
+    }
+
+    /// Runs the command. After Ctrl-C, a query exits with code 0, and any other command exits with code 130.
+    pub(crate) fn run(&self, matches: &ArgMatches, names: Names, makes_blocks: bool) -> Outcome {
+        let global = names.global();
+        let output = Output::from(global);
+        let submitted = Rc::new(OnceCell::new());
+        let work = async {
+            if let Action::Local(run) = &self.action {
+                return run(output, matches, names);
+            }
+            let mut client = global.access.connect(&lookup::address(global)?).await?;
+            if self.reads_state
+                && let Some(height) = read::<BlockOption>(matches)?.after_block
+            {
+                client = client.at(height);
+            }
+            let session = Session::new(client, names, makes_blocks, Rc::clone(&submitted));
+            match &self.action {
+                Action::Query(run) => run(&session, matches).await,
+                _ => {
+                    let mut signing: Signing = read(matches)?;
+                    if self.needs_ed25519 {
+                        signing.key = signing.key.as_deref().map(|text| names.as_ed25519(text));
+                    }
+                    session.sign(signing, async |signer| self.plan(&session, matches, signer).await).await
+                }
+            }
+        };
+        let interrupted = async {
+            if let Action::Query(_) = self.action {
+                tokio::select! {
+                    _ = tokio::signal::ctrl_c() => {}
+                    () = reader_gone() => {}
+                }
+                return ExitCode::SUCCESS;
+            }
+            let _ = tokio::signal::ctrl_c().await;
+            if let Some(id) = submitted.get() {
+                let reply = SubmitTransactionReply { id: id.to_string() };
+                let text =
+                    "stopped waiting: the transaction is submitted and will be executed with the next block";
+                output.result(&reply, || format!("{text}\n  taonet query tx {id}"));
+            }
+            ExitCode::from(EXIT_INTERRUPTED)
+        };
+        block_on(async {
+            tokio::select! {
+                result = work => Ok(result.map(|()| ExitCode::SUCCESS)?),
+                code = interrupted => Ok(code),
+            }
+        })
+    }
+}
+
+/// The option `--block` of a query.
+#[derive(Args)]
+struct BlockOption {
+    /// Show the state after this block, which must be among the last 1,000 [default: the last block]
+    #[arg(long = "block", value_name = "HEIGHT")]
+    after_block: Option<u64>,
+}
+
+/// A command that needs no node.
+pub(crate) fn local<T: Args>(
+    name: &str,
+    run: impl Fn(Output, T, Names) -> Result<(), ApiError> + 'static,
+) -> ChainCommand {
+    let run = move |output, matches: &ArgMatches, names| run(output, read(matches)?, names);
+    ChainCommand::new::<T>(name, Action::Local(Box::new(run)))
+}
+
+/// A query that fetches one value and prints it.
+pub(crate) fn query<T: Args, V: Serialize + 'static>(
+    name: &str,
+    text: fn(&V, Names) -> String,
+    fetch: impl AsyncFn(&Client, T, Names) -> Result<V, ApiError> + Copy + 'static,
+) -> ChainCommand {
+    let json = |value: &V, _| serde_json::to_value(value).unwrap_or_default();
+    query_part(name, text, json, fetch)
+}
+
+/// Like [`query`], but the function `json` builds the JSON output from the node's answer.
+pub(crate) fn query_part<T: Args, V: 'static>(
+    name: &str,
+    text: fn(&V, Names) -> String,
+    json: fn(&V, Names) -> Value,
+    fetch: impl AsyncFn(&Client, T, Names) -> Result<V, ApiError> + Copy + 'static,
+) -> ChainCommand {
+    stream(name, async move |session: &Session, arguments: T| {
+        let answer = fetch(&session.client, arguments, session.names).await?;
+        session.output.result(&json(&answer, session.names), || text(&answer, session.names));
+        Ok(())
+    })
+}
+
+/// A query whose function `run` prints the output.
+pub(crate) fn stream<T: Args>(
+    name: &str,
+    run: impl AsyncFn(&Session, T) -> Result<(), ApiError> + Copy + 'static,
+) -> ChainCommand {
+    let action = Action::Query(Box::new(move |session, matches| {
+        Box::pin(async move { run(session, read(matches)?).await })
+    }));
+    ChainCommand::new::<T>(name, action)
+}
+
+/// A transaction whose call depends only on the arguments and the signer.
+pub(crate) fn tx<T: Args>(
+    name: &str,
+    call: impl Fn(T, AccountId, Names) -> Result<Call, ApiError> + 'static,
+) -> ChainCommand {
+    let call = move |matches: &ArgMatches, signer, names| call(read(matches)?, signer, names);
+    ChainCommand::new::<T>(name, Action::Call(Box::new(call)))
+}
+
+/// A transaction that must query the node before it can build its call.
+pub(crate) fn plan_tx<T: Args>(
+    name: &str,
+    plan: impl AsyncFn(&Session, T, AccountId) -> Result<PlannedCall, ApiError> + Copy + 'static,
+) -> ChainCommand {
+    let action = Action::Plan(Box::new(move |session, matches, signer| {
+        Box::pin(async move { plan(session, read(matches)?, signer).await })
+    }));
+    ChainCommand::new::<T>(name, action)
+}
+
+/// Reads the arguments of a command. Clap has already validated them.
+pub(crate) fn read<T: Args>(matches: &ArgMatches) -> Result<T, ApiError> {
+    T::from_arg_matches(matches).map_err(|error| ApiError::invalid(error, "See --help."))
+}
+
+/// Adds the groups and their commands to the command line.
+pub(crate) fn add_to(mut line: Command, commands: &[ChainCommand], names: Names) -> Command {
+    for (name, about) in GROUPS {
+        let group = Command::new("").about(about).subcommand_required(true).arg_required_else_help(true);
+        line = insert(line, name, &group);
+    }
+    for command in commands {
+        let empty =
+            if command.reads_state { BlockOption::augment_args(Command::new("")) } else { Command::new("") };
+        let arguments = (command.arguments)(empty).about(command.about).long_about(None::<&str>);
+        line = command.names.iter().fold(line, |line, name| insert(line, name, &arguments));
+    }
+    names.for_subnets(spellings::add_to(line))
+}
+
+/// Adds `command` below `parent`. `name` is a path such as `stake child|children`: the last word gives the command's
+/// name and aliases, and the earlier words are the names of the groups.
+fn insert(parent: Command, name: &str, command: &Command) -> Command {
+    if let Some((group, name)) = name.split_once(' ') {
+        let enter = |child: Command| match child.get_name() == group {
+            true => insert(child, name, command),
+            false => child,
+        };
+        return parent.mut_subcommands(enter);
+    }
+    let names: Vec<String> = name.split('|').map(str::to_owned).collect();
+    let with_underscores = names.iter().filter(|name| name.contains('-')).map(|name| name.replace('-', "_"));
+    let command = command.clone().name(&names[0]).aliases(with_underscores);
+    parent.subcommand(command.visible_aliases(&names[1..]))
+}
+
+/// Finds the command that the user typed, and its arguments.
+pub(crate) fn typed<'c, 'm>(
+    commands: &'c [ChainCommand],
+    mut matches: &'m ArgMatches,
+) -> Option<(&'c ChainCommand, &'m ArgMatches)> {
+    let mut typed = Vec::new();
+    while let Some((name, inner)) = matches.subcommand() {
+        typed.push(name);
+        matches = inner;
+    }
+    let typed = typed.join(" ");
+    let is_typed = |name: &String| name.split('|').next() == Some(&typed);
+    Some((commands.iter().find(|command| command.names.iter().any(is_typed))?, matches))
+}

@@ -1,0 +1,166 @@
+//! What a successful transaction also did, or left behind, where its signer would not expect it.
+//!
+//! Rules:
+//! 1. A remark comes from the transaction's events, or from the states before and after its block.
+//! 2. Remarks go to stderr. They never change the result: if a state cannot be read, there is no remark.
+
+mod keys;
+mod stakes;
+
+use super::{proxied, session::Session};
+use crate::cli::{
+    input::names::Names,
+    output::ui::{grouped, wrap},
+};
+use taonet_chain::{
+    AccountId, Call, ConsensusMode,
+    ledger::{accounts, children, neurons, stakes as ledger_stakes, subnets},
+    params::ParamId,
+    query,
+    state::StateRead,
+};
+use taonet_node::proto::ExecutedTransaction;
+
+pub(crate) use keys::warn_of_hopeless_swap;
+
+/// A call that succeeded, and the account for which it was made.
+struct Done {
+    names: Names,
+    actor: AccountId,
+    call: Call,
+    executed: ExecutedTransaction,
+}
+
+/// Finds remarks in a state.
+type Rule = fn(&dyn StateRead, &Done) -> Vec<String>;
+
+/// The rules for a call: one for the state before its block, and one for the state after it.
+fn rules(call: &Call) -> [Option<Rule>; 2] {
+    use Call::*;
+    let (before, after): (Option<Rule>, Option<Rule>) = match call {
+        AddStake { .. } | AddStakeLimit { .. } | RemoveStakeFullLimit { .. } => (None, Some(stakes::after)),
+        UnstakeAll { .. } | UnstakeAllAlpha { .. } => (None, Some(stakes::after)),
+        _ if stakes::source(call).is_some() => (Some(stakes::before), Some(stakes::after)),
+        SwapHotkey { .. } | SwapHotkeyV2 { .. } | SwapColdkey { .. } | SwapColdkeyAnnounced { .. } => {
+            (Some(keys::before), Some(keys::after))
+        }
+        AnnounceColdkeySwap { .. } | TryAssociateHotkey { .. } => (None, Some(keys::after)),
+        Transfer { .. } | TransferKeepAlive { .. } | TransferAll { .. } => (None, Some(transfers)),
+        SetChildren { .. } | RootRegister { .. } | JoinAuthorities { .. } => (None, Some(delegations)),
+        SetWeights { .. } | SetMechanismWeights { .. } | ServeAxonTls { .. } => (None, Some(publications)),
+        _ => (None, None),
+    };
+    [before, after]
+}
+
+/// Prints the remarks about a transaction.
+pub(crate) async fn print(session: &Session, signer: AccountId, call: &Call, executed: &ExecutedTransaction) {
+    if session.output.quiet {
+        return;
+    }
+    let (actor, call) = match proxied::innermost(signer, call) {
+        (_, Call::DevImpersonate { account, call }) => (*account, call.call()),
+        innermost => innermost,
+    };
+    let done = || Done { names: session.names, actor, call: call.clone(), executed: executed.clone() };
+    let mut remarks = stakes::of_trade(&done());
+    remarks.extend(always(call).map(str::to_owned));
+    for (rule, height) in rules(call).into_iter().zip([executed.height.saturating_sub(1), executed.height]) {
+        let (Some(rule), done) = (rule, done()) else { continue };
+        remarks.extend(
+            session.read_at(Some(height), move |state, _| rule(state, &done)).await.unwrap_or_default(),
+        );
+    }
+    for remark in remarks {
+        session.output.warn(wrap("note: ", 6, &remark).trim_end());
+    }
+}
+
+/// What a call does every time.
+fn always(call: &Call) -> Option<&'static str> {
+    Some(match call {
+        Call::LockStake { .. } => "no call ends a lock: the alpha becomes free only as the lock decays",
+        Call::TrimSubnet { .. } => "the remaining neurons were numbered anew, so their UIDs may have changed",
+        Call::TrimNullUids { .. } => {
+            "the last neurons took the free UIDs, and all waiting commits were cancelled"
+        }
+        Call::RegisterNetwork { .. } | Call::RegisterNetworkWithIdentity { .. } => {
+            "the subnet has no trades and no emission until its owner runs `taonet subnets start`"
+        }
+        Call::SetParam { param, .. } | Call::DevSetParam { param, .. } => match *param {
+            ParamId::tempo => "the count of blocks to the next epoch has begun again",
+            ParamId::mechanism_count => "if the number changed, all mechanisms now have equal shares",
+            _ => return None,
+        },
+        _ => return None,
+    })
+}
+
+fn transfers(state: &dyn StateRead, Done { actor, call, names, .. }: &Done) -> Vec<String> {
+    let (Call::Transfer { to, .. } | Call::TransferKeepAlive { to, .. } | Call::TransferAll { to, .. }) =
+        call
+    else {
+        return Vec::new();
+    };
+    let owner = ledger_stakes::owner(state, to).filter(|owner| owner != to);
+    let mut remarks = Vec::from_iter(owner.map(|owner| {
+        let (to, owner) = (names.show(to), names.show(&owner));
+        format!("{to} is a hotkey. The TAO is in its own balance: it is not staked, and not with its coldkey {owner}")
+    }));
+    if matches!(call, Call::TransferAll { .. }) {
+        remarks.extend(
+            keys::holdings(state, actor).map(|what| format!("{} still has {what}", names.show(actor))),
+        );
+    } else if accounts::balance(state, actor).is_zero() {
+        remarks.push(format!(
+            "{} is empty now; a rest below the existential deposit is destroyed",
+            names.show(actor)
+        ));
+    }
+    remarks
+}
+
+fn delegations(state: &dyn StateRead, Done { call, names, .. }: &Done) -> Vec<String> {
+    Vec::from_iter(match call {
+        Call::SetChildren { hotkey, netuid, .. } => children::pending(state, *netuid, hotkey).map(|pending| {
+            format!("nothing changes until the first epoch after block {}", grouped(pending.cool_down))
+        }),
+        Call::RootRegister { hotkey } => {
+            let lends = |netuid: &u16| {
+                let owner = subnets::subnet(state, *netuid).and_then(|subnet| subnet.owner_hotkey);
+                owner.is_some_and(|owner| children::children(state, *netuid, hotkey) == [(u64::MAX, owner)])
+            };
+            let count = subnets::netuids(state).into_iter().filter(lends).count();
+            (count > 0).then(|| {
+                format!(
+                    "{} lends all its stake weight to the owners of subnets ({count} of them), and can lose its \
+                     permits there. To take it back: taonet stake child revoke",
+                    names.show(hotkey)
+                )
+            })
+        }
+        _ => (query::authorities(state).next_mode != ConsensusMode::Stake).then(|| {
+            "governance appoints the authorities of this network, so a candidate is not elected. To change that: \
+             taonet authorities set-mode stake"
+                .to_owned()
+        }),
+    })
+}
+
+fn publications(state: &dyn StateRead, Done { actor, call, .. }: &Done) -> Vec<String> {
+    Vec::from_iter(match call {
+        Call::SetWeights { netuid, uids, .. } | Call::SetMechanismWeights { netuid, uids, .. } => {
+            let is_owner =
+                subnets::subnet(state, *netuid).is_some_and(|one| one.owner_hotkey == Some(*actor));
+            let own = neurons::uid(state, *netuid, actor).filter(|uid| uids.contains(uid) && !is_owner);
+            own.map(|uid| format!("UID {uid} is the signer's own, and Yuma consensus ignores such a weight"))
+        }
+        Call::ServeAxonTls { netuid, certificate, .. } => {
+            let stored = neurons::certificate(state, *netuid, actor);
+            let is_stored = stored.is_some_and(|one| certificate.get(1..) == Some(&one.public_key[..]));
+            (!is_stored)
+                .then(|| "the axon is published, but the chain ignored the invalid certificate".to_owned())
+        }
+        _ => None,
+    })
+}

@@ -1,0 +1,515 @@
+//! `taonet explain`: explains payments, prices and other results, using the state of the chain.
+//!
+//! The data comes from a node's public API; [`taonet_simulator::explain`] computes the explanation.
+
+mod market;
+mod terms;
+
+use super::{screens, signing::print_executed};
+use crate::{
+    cli::{
+        input::{
+            keys,
+            lookup::{self, address},
+            names::Names,
+        },
+        output::ui::{CliError, Outcome, Output},
+    },
+    network::record::NeuronRecord,
+};
+use clap::{Args, Subcommand, builder::PossibleValuesParser};
+use market::OneTrade;
+use serde_json::json;
+use std::{fmt::Display, path::Path, process::ExitCode};
+use taonet_chain::{AccountId, Event, Genesis, Hash, Network, memory::MemoryChain, query, state::StateRead};
+use taonet_node::{
+    Client,
+    client::{BlockingClient, PastState},
+    files, proto,
+    roles::{MinerScore, read_scores},
+};
+use taonet_simulator::{
+    HarnessError,
+    explain::{
+        self, BlockTrace, Record, baskets, collateral,
+        epoch::{Epoch, Neuron, epoch},
+        removal, screen, stake,
+    },
+};
+
+#[derive(Debug, Args)]
+#[command(arg_required_else_help = true)]
+pub(crate) struct Explain {
+    #[command(subcommand)]
+    what: Option<Topic>,
+    /// Instead of a command: a word such as vtrust, a parameter such as kappa, or the name of an error
+    term: Vec<String>,
+    /// Explain as of this block, which must be among the last 1,000 [default: the last block]
+    #[arg(long, global = true, value_name = "HEIGHT")]
+    block: Option<u64>,
+}
+
+#[derive(Debug, Subcommand)]
+enum Topic {
+    /// Explain a miner's or validator's pay in the last epoch, and show the validators' scores
+    #[command(visible_aliases = ["miner", "validator"])]
+    Neuron {
+        /// The name or UID of the neuron
+        neuron: String,
+        #[command(flatten)]
+        epoch: OneEpoch,
+    },
+    /// The payments of the last epoch: stake, weights, consensus, bonds, dividends
+    Epoch {
+        /// Only this neuron, by its name or UID
+        #[arg(long, value_name = "NEURON")]
+        uid: Option<String>,
+        #[command(flatten)]
+        epoch: OneEpoch,
+    },
+    /// A validator's weight for a miner: how much of it counted in the last epoch, and why
+    Weight(Pair),
+    /// How the last epoch changed a validator's bond with a miner, and what the bond earned
+    Bond(Pair),
+    /// One kind of payment in the last epoch: how it is computed, and who received it
+    Payment {
+        /// The kind of payment
+        #[arg(value_parser = PossibleValuesParser::new(screen::PAYMENT_KINDS.map(|kind| kind.word)))]
+        kind: String,
+        /// The subnet [default: the first subnet]
+        #[arg(long, short = 'u')]
+        netuid: Option<u16>,
+    },
+    /// How the built-in validators on this computer score the miners, and why
+    Scores(Neurons),
+    /// What was paid for a stake, what it would sell for, and which events changed it
+    Stake {
+        /// A coldkey, or one of its hotkeys [default: the neuron that runs this program, or //Alice]
+        account: Option<String>,
+    },
+    /// Who stakes with a validator, and how much
+    #[command(visible_alias = "nominators")]
+    Stakers {
+        /// The validator's hotkey
+        hotkey: String,
+    },
+    /// Which neuron and which subnet will be removed next, and the reasons for past removals
+    Removal(Neurons),
+    /// The TAO and alpha that a block emitted, subnet by subnet
+    Emission {
+        /// Show the formulas too
+        #[arg(long)]
+        formulas: bool,
+    },
+    /// When the next halving comes, and what it changes
+    Halving,
+    /// Why the price of alpha moves, or what a trade would do to it
+    Price(OneTrade),
+    /// The effects of a transaction (including calls to contracts), or why it failed
+    Transaction {
+        /// The id of the transaction, or its Ethereum hash
+        #[arg(value_parser = |text: &str| Hash::from_hex(text).ok_or("a hash has 64 hex digits"))]
+        hash: Hash,
+    },
+    /// An error: its meaning, what to do, and which calls raise it
+    Error {
+        /// The error's number, its name or a part of its name, or a kind such as rate_limited
+        word: String,
+    },
+}
+
+#[derive(Debug, Args)]
+struct OneEpoch {
+    /// The subnet [default: the neuron's subnet, or 1]
+    #[arg(long, short = 'u')]
+    netuid: Option<u16>,
+    /// The mechanism of the subnet
+    #[arg(long, default_value_t = 0)]
+    mechanism: usize,
+    /// Show the formulas too
+    #[arg(long)]
+    formulas: bool,
+}
+
+#[derive(Debug, Args)]
+struct Pair {
+    /// The name or UID of the validator
+    validator: String,
+    /// The name or UID of the miner
+    miner: String,
+    #[command(flatten)]
+    epoch: OneEpoch,
+}
+
+#[derive(Debug, Args)]
+struct Neurons {
+    /// The name or UID of a neuron [default: all]
+    neuron: Option<String>,
+    /// The subnet [default: the neuron's subnet, or 1]
+    #[arg(long, short = 'u')]
+    netuid: Option<u16>,
+}
+
+impl Explain {
+    /// The exit code is 1 if there is nothing to explain, or if the explanation differs from what the chain did.
+    pub(crate) fn run(self, names: Names) -> Outcome {
+        let global = names.global();
+        let node = || Node::connect(names, self.block);
+        let Some(what) = self.what else {
+            let topics = Topic::augment_subcommands(clap::Command::new("explain"));
+            let topics: Vec<&str> = topics.get_subcommands().map(clap::Command::get_name).collect();
+            return terms::explain(&self.term.join(" "), &topics, global.into()).map(|()| ExitCode::SUCCESS);
+        };
+        match what {
+            Topic::Stakers { hotkey } => node()?.stakers(&hotkey)?,
+            Topic::Error { word } => error(&word, global.into())?,
+            Topic::Neuron { neuron, epoch } => node()?.epoch(&epoch, Some(&neuron))?,
+            Topic::Epoch { uid, epoch } => node()?.epoch(&epoch, uid.as_deref())?,
+            Topic::Weight(pair) => node()?.pair(&pair, screen::weight)?,
+            Topic::Bond(pair) => node()?.pair(&pair, screen::bond)?,
+            Topic::Payment { kind, netuid } => {
+                node()?.payment(&kind, names.netuid(netuid))?;
+            }
+            Topic::Scores(of) => node()?.scores(&of)?,
+            Topic::Stake { account } => node()?.stake(account)?,
+            Topic::Removal(of) => node()?.removal(&of)?,
+            Topic::Emission { formulas } => node()?.emission(formulas)?,
+            Topic::Transaction { hash } => node()?.client.ask(async |client| {
+                print_executed(client, names, client.transaction(&hash).await?).await;
+                Ok::<_, taonet_node::ApiError>(())
+            })?,
+            Topic::Halving => node()?.halving()?,
+            Topic::Price(trade) => node()?.price(&trade)?,
+        }
+        Ok(ExitCode::SUCCESS)
+    }
+}
+
+fn error(word: &str, output: Output) -> Result<(), CliError> {
+    let errors = explain::error::explain(word);
+    if errors.is_empty() {
+        let hint = "Use the error's number or name from a failed command, or a kind such as rate_limited.";
+        return Err(CliError::new(format!("no error matches `{word}`"), hint));
+    }
+    output.result(&errors, || screen::errors(&errors).trim_end().to_owned());
+    Ok(())
+}
+
+/// The error for an explanation that differs from what the chain did.
+fn disagreement(what: impl Display) -> CliError {
+    let hint = "Compare the versions of this program and of the node (taonet query status). If they are the same, this \
+                is a bug: report it.";
+    CliError::new(what, hint)
+}
+
+/// Executes a block again, starting from the state before the block.
+pub(crate) fn execute(client: &BlockingClient, block: u64) -> Result<(PastState<'_>, BlockTrace), CliError> {
+    let raw = client.raw_block(block)?;
+    let network = Network { genesis: raw.committed.block.header.genesis, branch: 0 };
+    let record = Record { block: raw.committed.block, receipts: raw.receipts, events: raw.events };
+    let (before, after) = (client.state_after(block.saturating_sub(1)), client.state_after(block));
+    let trace = explain::trace(&network, &before, &after, &record);
+    // A failed read of the state also makes `trace` fail. Check for read errors first, so that the user sees the real
+    // cause.
+    before.finish()?;
+    after.finish()?;
+    Ok((before, trace.map_err(disagreement)?))
+}
+
+/// The connection to a node, and the height of the block to explain.
+struct Node {
+    names: Names,
+    output: Output,
+    client: BlockingClient,
+    height: u64,
+    /// Whether the user chose the block with `--block`.
+    is_past: bool,
+}
+
+/// Returns a hint that tells the user how to wait for the next epoch of the subnet.
+fn wait_for_epoch(subnet: &proto::Subnet) -> String {
+    let Some(next) = subnet.next_epoch_block else {
+        return "No epoch is scheduled: choose another subnet.".into();
+    };
+    format!(
+        "Wait for the next epoch: `taonet query block {next} --wait`, or `taonet dev warp --epochs 1 -u {}`.",
+        subnet.netuid
+    )
+}
+
+impl Node {
+    /// Connects to the node, and warns if its version differs from the version of this program.
+    fn connect(names: Names, block: Option<u64>) -> Result<Node, CliError> {
+        let global = names.global();
+        let (client, output) =
+            (BlockingClient::connect(&address(global)?, &global.access)?, Output::from(global));
+        let (status, own) = (client.ask(Client::status)?, env!("CARGO_PKG_VERSION"));
+        if status.version != own {
+            let versions =
+                format!("the node has version {}, but this program has version {own}", status.version);
+            output.note(format!("warning: {versions}; explanations may fail"));
+        }
+        Ok(Node { names, output, client, height: block.unwrap_or(status.height), is_past: block.is_some() })
+    }
+
+    /// Calls `read` with the state after the block that is being explained.
+    fn read<T>(&self, read: impl FnOnce(&dyn StateRead) -> T) -> Result<T, CliError> {
+        let state = self.client.state_after(self.height);
+        let value = read(&state);
+        Ok(state.finish().map(|()| value)?)
+    }
+
+    /// Resolves the arguments to a netuid and a hotkey.
+    fn find(
+        &self,
+        netuid: Option<u16>,
+        neuron: Option<&str>,
+    ) -> Result<(Option<u16>, Option<AccountId>), CliError> {
+        let Some(text) = neuron else { return Ok((netuid, None)) };
+        let (netuid, hotkey) =
+            self.client.ask(async |client| self.names.neuron(&client.at(self.height), netuid, text).await)?;
+        Ok((netuid, Some(hotkey)))
+    }
+
+    fn past_events(&self, numbers: &[u8]) -> Result<(u64, Vec<(u64, Event)>), CliError> {
+        let mut screen = self.output.screen();
+        screen.status(" reading past blocks");
+        let events = self.client.ask(|client| client.past_events(self.height, numbers));
+        screen.end_status();
+        Ok(events?)
+    }
+
+    fn last_epoch(&self, netuid: u16, mechanism: usize) -> Result<(proto::Subnet, Epoch), CliError> {
+        let subnet = self.client.ask(async |client| client.at(self.height).subnet(netuid).await)?;
+        if subnet.last_epoch_block <= subnet.registered_at {
+            let message = format!("subnet {netuid} has had no epoch up to block {}", self.height);
+            return Err(CliError::new(message, &wait_for_epoch(&subnet)));
+        }
+        let (before, trace) = execute(&self.client, subnet.last_epoch_block)?;
+        let explained = epoch(&trace, &before, netuid, mechanism, &self.names.all());
+        before.finish()?;
+        let explained = explained.map_err(|error| match error {
+            HarnessError::NoMechanism(..) => {
+                CliError::new(error, "Leave out --mechanism to use mechanism 0.")
+            }
+            _ => disagreement(error),
+        })?;
+        Ok((subnet, explained))
+    }
+
+    fn pair(&self, pair: &Pair, text: fn(&Epoch, &Neuron, &Neuron, bool) -> String) -> Result<(), CliError> {
+        let (netuid, miner) = self.find(pair.epoch.netuid, Some(&pair.miner))?;
+        let (netuid, validator) = self.find(netuid, Some(&pair.validator))?;
+        let (_, epoch) = self.last_epoch(self.names.netuid(netuid), pair.epoch.mechanism)?;
+        let neuron = |hotkey: Option<AccountId>| {
+            let (address, netuid) = (hotkey.unwrap_or_default().to_string(), epoch.netuid);
+            epoch.neurons.iter().find(|neuron| neuron.hotkey == address).ok_or_else(|| {
+                let message =
+                    format!("{} had no UID in the last epoch of subnet {netuid}", self.names.of(&address));
+                CliError::new(message, &format!("`taonet explain epoch -u {netuid}` shows who took part."))
+            })
+        };
+        let (validator, miner) = (neuron(validator)?, neuron(miner)?);
+        let value = json!({
+            "block": epoch.block, "netuid": epoch.netuid, "rules": epoch.rules, "validator": validator, "miner": miner,
+            "weight": validator.weights.iter().find(|weight| weight.uid == miner.uid),
+        });
+        self.output.result(&value, || text(&epoch, validator, miner, pair.epoch.formulas));
+        Ok(())
+    }
+
+    fn payment(&self, word: &str, netuid: u16) -> Result<(), CliError> {
+        let (_, epoch) = self.last_epoch(netuid, 0)?;
+        for kind in screen::PAYMENT_KINDS.iter().filter(|kind| kind.word == word) {
+            let value = json!({
+                "block": epoch.block, "netuid": netuid, "pending": epoch.pending, "sum": (kind.sum)(&epoch.sums),
+                "payments": kind.payments(&epoch), "unearned": epoch.unearned,
+            });
+            self.output.result(&value, || screen::payment(&epoch, kind));
+        }
+        Ok(())
+    }
+
+    fn epoch(&self, wanted: &OneEpoch, neuron: Option<&str>) -> Result<(), CliError> {
+        let (netuid, hotkey) = self.find(wanted.netuid, neuron)?;
+        let netuid = self.names.netuid(netuid);
+        let (subnet, explained) = self.last_epoch(netuid, wanted.mechanism)?;
+        let Some(address) = hotkey.map(|hotkey| hotkey.to_string()) else {
+            self.output.result(&explained, || screen::epoch(&explained, wanted.formulas));
+            return Ok(());
+        };
+        let is_registered =
+            self.client.ask(async |client| self.names.uid(&client.at(self.height), netuid, &address).await);
+        let Some(neuron) = explained.neurons.iter().find(|neuron| neuron.hotkey == address) else {
+            is_registered?;
+            let message = format!(
+                "{} registered after the last epoch, so it cannot be paid before the next epoch",
+                self.names.of(&address)
+            );
+            return Err(CliError::new(message, &wait_for_epoch(&subnet)));
+        };
+        if is_registered.is_err() {
+            self.output.note(format!(
+                "the neuron has lost its UID since this epoch: taonet explain removal {}",
+                self.names.of(&address)
+            ));
+        }
+        let payments: Vec<_> =
+            explained.payments.iter().filter(|paid| paid.uid == Some(neuron.uid)).collect();
+        let ignored = explained.neurons.iter().flat_map(|voter| {
+            let own = voter.ignored.iter().filter(|one| one.uid == neuron.uid);
+            own.map(|one| json!({ "validator": voter.name, "weight": one.weight, "because": one.because }))
+        });
+        let all = if self.is_past { Vec::new() } else { self.ask_validators(netuid, None) };
+        let scores: Vec<_> = all.iter().filter(|(_, score)| score.hotkey == hotkey).cloned().collect();
+        let rating = scores.first().and_then(|(_, own)| screens::rating(&all, own.uid));
+        let value = json!({
+            "block": explained.block, "netuid": netuid, "index": explained.index, "rules": explained.rules,
+            "neuron": neuron, "payments": payments, "ignored": ignored.collect::<Vec<_>>(),
+            "scores": scores_json(&scores), "rating": rating,
+        });
+        self.output.result(&value, || {
+            let mut explained = explained.clone();
+            explained.neurons[neuron.uid].summary.extend(rating.map(|rating| format!(" {rating}")));
+            let text = screen::neuron(&explained, neuron.uid, wanted.formulas).unwrap_or_default();
+            let heading =
+                format!("The validators' current scores (all miners: taonet explain scores -u {netuid})");
+            if !scores.is_empty() {
+                format!("{text}\n{heading}\n{}", screens::scores(&scores, self.names))
+            } else if self.is_past && neuron.weights.is_empty() && !self.validators(netuid).is_empty() {
+                format!(
+                    "{text}\nThe validators' current scores for each miner: taonet explain scores -u {netuid}"
+                )
+            } else {
+                text
+            }
+        });
+        Ok(())
+    }
+
+    /// Lists the validators of a subnet that run on this computer and show their scores. A built-in validator serves
+    /// them, and a custom program writes them into a file.
+    fn validators(&self, netuid: u16) -> Vec<NeuronRecord> {
+        let neurons = lookup::record(self.names.global()).into_iter().flat_map(|record| record.neurons);
+        neurons
+            .filter(|one| one.netuid == netuid)
+            .filter(|one| one.scores.is_some() || one.scores_file().exists())
+            .collect()
+    }
+
+    /// Asks the validators for their scores. If `only` is set, keeps only the scores of that miner. Returns
+    /// each score with the name of its validator.
+    fn ask_validators(&self, netuid: u16, only: Option<AccountId>) -> Vec<(String, MinerScore)> {
+        let mut all = Vec::new();
+        for validator in self.validators(netuid) {
+            let name = &validator.name;
+            let scores = match &validator.scores {
+                Some(url) => self.client.ask(|_| read_scores(url)),
+                None => reported_scores(&validator.scores_file()),
+            };
+            match scores {
+                Ok(scores) => all.extend(scores.into_iter().map(|score| (name.clone(), score))),
+                Err(error) => self
+                    .output
+                    .note(format!("{name} does not show its scores; see `taonet status` ({error})")),
+            }
+        }
+        all.retain(|(_, score)| only.is_none() || score.hotkey == only);
+        all.sort_by_key(|(_, score)| score.uid);
+        all
+    }
+
+    fn scores(&self, of: &Neurons) -> Result<(), CliError> {
+        if self.is_past {
+            let hint = "See the weights of that block: taonet weights show --block HEIGHT";
+            return Err(CliError::new("validators keep only their current scores", hint));
+        }
+        let (netuid, hotkey) = self.find(of.netuid, of.neuron.as_deref())?;
+        let scores = self.ask_validators(self.names.netuid(netuid), hotkey);
+        if scores.is_empty() {
+            let hint = "Your own validator reports its scores with `chain.report_scores`, or in the file \
+                        $TAONET_SCORES_FILE. A built-in one scores the miners that have published an address.";
+            return Err(CliError::new("no validator on this computer has matching scores yet", hint));
+        }
+        self.output.result(&scores_json(&scores), || screens::scores(&scores, self.names));
+        Ok(())
+    }
+
+    fn stake(&self, account: Option<String>) -> Result<(), CliError> {
+        let account = self.names.account(account.or_else(keys::of_neuron).as_deref().unwrap_or("//Alice"))?;
+        let (first, events) = self.past_events(&[&stake::EVENTS[..], &stake::NEWER_EVENTS].concat())?;
+        let mut genesis = None;
+        if first == 1 {
+            let file = Genesis::from_toml(&self.client.ask(Client::genesis)?.toml);
+            genesis = Some(file.and_then(|file| MemoryChain::new(&file)).map_err(disagreement)?.state);
+        }
+        let names = self.names.all();
+        let (explained, shares, locked) = self.read(|state| {
+            let info = query::account(state, &account);
+            let coldkey = info.owner.filter(|_| info.stakes.is_empty()).unwrap_or(account);
+            let genesis = genesis.as_ref().map(|state| state as &dyn StateRead);
+            let explained = stake::stake(state, genesis, &events, &coldkey, &names);
+            (explained, baskets::shares(state, &coldkey), collateral::collateral(state, &coldkey, &names))
+        })?;
+        let mut json = serde_json::json!(explained);
+        json["baskets"] = serde_json::json!(shares);
+        json["collateral"] = serde_json::json!(locked);
+        self.output.result(&json, || {
+            let gap = if shares.is_empty() { "" } else { "\n" };
+            let shares = screen::shares(&shares, &|hotkey| names.of(hotkey));
+            let locked = screen::collateral(&locked);
+            format!("{}{gap}{shares}{locked}", screen::stake(&explained, (first, self.height)))
+        });
+        Ok(())
+    }
+
+    fn removal(&self, of: &Neurons) -> Result<(), CliError> {
+        let (netuid, of) = self.find(of.netuid, of.neuron.as_deref())?;
+        let (first, events) = self.past_events(&removal::EVENTS)?;
+        let left = events.iter().rev().find_map(|(_, event)| match event {
+            Event::NeuronRemoved { netuid, hotkey, .. } if Some(*hotkey) == of => Some(*netuid),
+            _ => None,
+        });
+        let (netuid, names) = (self.names.netuid(netuid.or(left)), self.names.all());
+        let explained = self.read(|state| removal::removal(state, self.height, netuid, &events, &names))?;
+        let name = of.map(|hotkey| names.of(&hotkey));
+        self.output.result(&explained, || {
+            screen::removal(&explained, (first, self.height), of.zip(name.as_deref()))
+        });
+        Ok(())
+    }
+
+    fn emission(&self, formulas: bool) -> Result<(), CliError> {
+        if self.height == 0 {
+            let message = "block 0 is the genesis, which has no emission";
+            return Err(CliError::new(message, "Use one of the last 1,000 blocks."));
+        }
+        let (before, trace) = execute(&self.client, self.height)?;
+        let explained = explain::emission::emission(&trace, &before);
+        before.finish()?;
+        let explained = explained.map_err(disagreement)?.named(&self.names.all());
+        let rules = explain::emission::NewerRules::of(&trace);
+        let mut value = serde_json::json!(explained);
+        for (key, more) in serde_json::json!(rules).as_object().into_iter().flatten() {
+            value[key] = more.clone();
+        }
+        self.output.result(&value, || screen::emission_with(&explained, &rules, formulas));
+        Ok(())
+    }
+
+    fn halving(&self) -> Result<(), CliError> {
+        let explained =
+            self.read(|state| explain::emission::halving(state, self.height))?.map_err(disagreement)?;
+        self.output.result(&explained, || screen::halving(&explained));
+        Ok(())
+    }
+}
+
+fn reported_scores(file: &Path) -> Result<Vec<MinerScore>, String> {
+    let text = files::read(file).map_err(|error| error.to_string())?;
+    serde_json::from_str(&text).map_err(|error| format!("{}: {error}", file.display()))
+}
+
+fn scores_json(scores: &[(String, MinerScore)]) -> serde_json::Value {
+    scores.iter().map(|(validator, score)| json!({ "validator": validator, "miner": score })).collect()
+}

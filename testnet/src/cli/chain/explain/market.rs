@@ -1,0 +1,82 @@
+//! `taonet explain price` and `taonet explain stakers`.
+
+use super::Node;
+use crate::cli::output::{
+    table::Table,
+    ui::{CliError, amount},
+};
+use clap::Args;
+use taonet_simulator::explain::{self, drift::drift, price::Order, screen, stakers::stakers};
+use taonet_subnets::amount::Tao;
+
+/// The numbers of blocks over which a price is explained: the first for which the node has the state and the subnet.
+const SPANS: [u64; 5] = [100, 50, 20, 5, 1];
+
+#[derive(Debug, Args)]
+#[command(group = clap::ArgGroup::new("order"))]
+pub(super) struct OneTrade {
+    /// The subnet [default: the first subnet]
+    #[arg(long, short = 'u')]
+    netuid: Option<u16>,
+    /// Explain a purchase of alpha with this amount of TAO
+    #[arg(long, value_name = "TAO", group = "order")]
+    buy: Option<Tao>,
+    /// Explain a sale of this amount of alpha
+    #[arg(long, value_name = "ALPHA", group = "order")]
+    sell: Option<Tao>,
+    /// Trade only up to this price, in TAO per alpha
+    #[arg(long, value_name = "PRICE", requires = "order")]
+    limit: Option<Tao>,
+}
+
+fn no_subnet(netuid: u16) -> CliError {
+    CliError::new(format!("there is no subnet {netuid}"), "`taonet subnets list` shows all subnets.")
+}
+
+impl Node {
+    pub(super) fn price(&self, trade: &OneTrade) -> Result<(), CliError> {
+        let (netuid, limit) = (self.names.netuid(trade.netuid), trade.limit.map(Tao::units));
+        let order = match (trade.buy, trade.sell) {
+            (Some(tao), _) => Order::Buy(tao.units()),
+            (None, Some(alpha)) => Order::Sell(alpha.units()),
+            (None, None) => return self.drift(netuid),
+        };
+        let explained = self.read(|state| explain::price::price(state, self.height, netuid, order, limit))?;
+        let explained = explained.ok_or_else(|| no_subnet(netuid))?;
+        self.output.result(&explained, || screen::price(&explained));
+        Ok(())
+    }
+
+    fn drift(&self, netuid: u16) -> Result<(), CliError> {
+        let created =
+            self.client.ask(async |client| client.at(self.height).subnet(netuid).await)?.registered_at;
+        let starts = SPANS.map(|span| self.height.saturating_sub(span).max(created));
+        let explained = self.read(|after| {
+            starts.into_iter().chain([self.height]).find_map(|from| {
+                let before = self.client.state_after(from);
+                drift([&before, after], (from, self.height), netuid).filter(|_| before.finish().is_ok())
+            })
+        })?;
+        let explained = explained.ok_or_else(|| no_subnet(netuid))?;
+        self.output.result(&explained, || screen::drift(&explained));
+        Ok(())
+    }
+
+    pub(super) fn stakers(&self, hotkey: &str) -> Result<(), CliError> {
+        let (hotkey, names) = (self.names.account(hotkey)?, self.names.all());
+        let all = self.read(|state| stakers(state, &hotkey, &names))?;
+        self.output.result(&all, || match all.is_empty() {
+            true => format!("nobody stakes with {}", names.of(&hotkey)),
+            false => Table::new(&all)
+                .number("NETUID", |one| one.netuid)
+                .address("COLDKEY", self.names, |one| &one.coldkey)
+                .number("STAKE", |one| {
+                    format!("{} {}", amount(one.stake), if one.netuid == 0 { "τ" } else { "α" })
+                })
+                .number("SHARE", |one| format!("{:.2} %", one.share * 100.0))
+                .text("ROLE", |one| if one.is_owner { "owner" } else { "nominator" })
+                .to_string(),
+        });
+        Ok(())
+    }
+}

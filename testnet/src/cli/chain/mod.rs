@@ -1,0 +1,15 @@
+//! The commands that talk to one node: queries, transactions and explanations.
+
+pub(crate) mod ask;
+pub(crate) mod commands;
+pub(crate) mod effects;
+pub(crate) mod explain;
+pub(crate) mod history;
+pub(crate) mod proxied;
+pub(crate) mod queries;
+pub(crate) mod screens;
+pub(crate) mod session;
+pub(crate) mod signing;
+pub(crate) mod transactions;
+pub(crate) mod wait;
+pub(crate) mod wallet;

@@ -1,0 +1,67 @@
+//! Calls that a proxy makes, as with the option `--proxy-for` of every transaction.
+//!
+//! Rules:
+//! 1. The chain uses a delegate's first grant unless the call names a type. These commands name a type that allows the
+//!    call, so the user need not.
+//! 2. A transaction through a proxy succeeds even if its inner call fails. The command then fails with that error.
+
+use super::{
+    screens,
+    session::{PlannedCall, Session},
+};
+use taonet_chain::{
+    AccountId, Call, CallError, Inner, ProxyType,
+    ledger::proxies::{self, Grant},
+};
+use taonet_node::{ApiError, proto};
+
+/// Turns a call of `real` into a call of its proxy `delegate`.
+pub(crate) async fn through(
+    session: &Session,
+    (real, delegate): (AccountId, AccountId),
+    plan: PlannedCall,
+) -> Result<PlannedCall, ApiError> {
+    let (force_proxy_type, call) = with_type(session, (real, delegate), plan.call).await?;
+    Ok(PlannedCall { call: Call::Proxy { real, force_proxy_type, call }, ..plan })
+}
+
+/// Wraps a call, and chooses the type with the shortest delay among those that allow it (rule 1).
+pub(crate) async fn with_type(
+    session: &Session,
+    (real, delegate): (AccountId, AccountId),
+    call: Call,
+) -> Result<(Option<ProxyType>, Inner), ApiError> {
+    let fitting =
+        grants(session, real, delegate).await?.into_iter().filter(|one| one.proxy_type.allows(&call));
+    let best = fitting.min_by_key(|one| one.delay).map(|one| one.proxy_type);
+    let refused =
+        || ApiError::invalid("a proxy cannot make a development call", "Make it without --proxy-for.");
+    Ok((best, Inner::nested(call).ok_or_else(refused)?))
+}
+
+pub(crate) async fn grants(
+    session: &Session,
+    real: AccountId,
+    delegate: AccountId,
+) -> Result<Vec<Grant>, ApiError> {
+    let all = session.read(move |state, _| proxies::grants(state, &real)).await?;
+    Ok(all.into_iter().filter(|grant| grant.delegate == delegate).collect())
+}
+
+/// The call behind all proxies, and the account that makes it.
+pub(crate) fn innermost(signer: AccountId, call: &Call) -> (AccountId, &Call) {
+    match call {
+        Call::Proxy { real, call, .. } | Call::ProxyAnnounced { real, call, .. } => {
+            innermost(*real, call.call())
+        }
+        _ => (signer, call),
+    }
+}
+
+/// The error of a call behind a proxy, given the events of the transaction (rule 2).
+pub(crate) fn inner_error(events: &[proto::Event]) -> Option<ApiError> {
+    events.iter().filter(|event| event.name == "ProxyExecuted").find_map(|event| {
+        let name = screens::fields(event).remove("error")?;
+        CallError::ALL.iter().find(|error| name == error.name()).map(|error| ApiError::from(*error))
+    })
+}

@@ -1,0 +1,607 @@
+//! Declares the queries and their arguments.
+
+use super::{
+    commands::{ChainCommand, query, query_part, stream},
+    history, screens,
+    session::Session,
+    signing::print_executed,
+};
+use crate::cli::{
+    input::{
+        keys,
+        names::{self, Names},
+    },
+    output::{stdout, ui::exact},
+};
+use clap::Args;
+use serde::Serialize;
+use serde_json::{Value, json};
+use std::path::PathBuf;
+use taonet_chain::{
+    AccountId, Genesis, Hash,
+    ledger::{accounts, added_params::runtime, channels::Channel},
+    state::StateRead,
+};
+use taonet_node::{
+    ApiError, Client,
+    client::LightClient,
+    config::{TrustedBlock, load_genesis},
+    proto,
+};
+use taonet_simulator::explain;
+
+/// Returns all query commands.
+pub(crate) fn commands() -> Vec<ChainCommand> {
+    [about_the_chain(), about_accounts(), about_subnets(), about_governance()].into_iter().flatten().collect()
+}
+
+fn about_the_chain() -> Vec<ChainCommand> {
+    vec![
+        query("status", screens::status, async |client, (), _| client.status().await)
+            .about("The node, its network and its height")
+            .without_block(),
+        query(
+            "genesis",
+            |genesis: &proto::Genesis, _| genesis.toml.clone(),
+            async |client, (), _| client.genesis().await,
+        )
+        .about("The genesis file")
+        .without_block(),
+        stream("block", block).about("A block with its transactions and events").without_block(),
+        stream("transaction|tx", transaction).about("An executed transaction").without_block(),
+        stream("events", events).about("Events, block by block, until Ctrl-C").without_block(),
+        stream("proof", prove)
+            .about("A value of the state, verified against the signatures of the authorities")
+            .without_block(),
+        query("economy", screens::economy, async |client, (), _| client.economy().await)
+            .about("The economy: issuance, emission, the cost of a new subnet"),
+        query("authorities", screens::authorities, async |client, (), _| client.authorities().await)
+            .about("The authorities that make blocks, the candidates, and who is jailed")
+            .also("authorities list"),
+    ]
+}
+
+fn about_governance() -> Vec<ChainCommand> {
+    vec![
+        query("governance|proposals", screens::governance, async |client, (), _| client.governance().await)
+            .about("Who governs, the guardian, and the proposals of holders")
+            .also("governance list"),
+        query("proposal", screens::proposal, async |client, Proposal { number }, _| {
+            client.proposal(number).await
+        })
+        .about("A proposal: its calls, its votes, and what it would change")
+        .also("governance show"),
+        query("safe-mode", screens::safe_mode, async |client, (), _| client.governance().await)
+            .about("Whether the network is in safe mode, and who can turn safe mode on")
+            .also("safe-mode show"),
+        query("guard", screens::guard, async |client, of: Account, names| {
+            client.coldkey(&of.account(names)?).await
+        })
+        .about("A coldkey's theft protection, and how much of its daily limit is left")
+        .also("guard show"),
+    ]
+}
+
+#[derive(Args)]
+struct Proposal {
+    /// The number of the proposal
+    number: u32,
+}
+
+fn about_accounts() -> Vec<ChainCommand> {
+    vec![
+        query("account|balance", screens::account, async |client, of: Account, names| {
+            client.account(&of.account(names)?).await
+        })
+        .about("Balance, nonce, hotkeys and stakes of an account")
+        .also("wallet balance|overview"),
+        query_part(
+            "stakes",
+            screens::stakes_of,
+            |account, _| json!(account.stakes),
+            async |client, of: Account, names| client.account(&of.account(names)?).await,
+        )
+        .about("The stakes of an account")
+        .also("stake list"),
+        query("channel", screens::channel, async |client, ChannelOf { payer, hotkey, netuid }, names| {
+            client
+                .channel(&Channel { payer: payer.payer(names)?, payee: names.account(&hotkey)?, netuid })
+                .await
+        })
+        .about("The payment channel from an account to a miner")
+        .also("channel show"),
+        query("coldkey", screens::coldkey, async |client, of: Account, names| {
+            client.coldkey(&of.account(names)?).await
+        })
+        .about("Settings of a coldkey: claim type, automatic stake, locks, pending swap, identity")
+        .also("wallet show|get-identity|swap-check, stake auto, lock show"),
+        query("hotkey|children|takes", screens::hotkey, async |client, of: Hotkey, names| {
+            client.hotkey(&of.account(names)?, of.netuid).await
+        })
+        .about("A hotkey's take rates, children, parents and commitments")
+        .also("stake child show|get, root get-take"),
+        stream("claims|root-claims", claims)
+            .about("The root dividends that an account can claim")
+            .also("root claims"),
+        stream("baskets", baskets)
+            .about("The baskets of root validators: their holdings, value and shares")
+            .also("root baskets"),
+    ]
+}
+
+fn about_subnets() -> Vec<ChainCommand> {
+    vec![
+        query("subnets", screens::subnets, async |client, (), _| client.subnets().await)
+            .about("All subnets")
+            .also("subnets list"),
+        query_part("subnet", screens::subnet, metagraph_json, async |client, of: Subnet, names| {
+            client.metagraph(of.netuid(names)).await
+        })
+        .about("A subnet: its pool, settings and neurons")
+        .also("subnets show"),
+        query_part("metagraph", screens::metagraph, metagraph_json, async |client, of: Subnet, names| {
+            client.metagraph(of.netuid(names)).await
+        })
+        .about("The neurons of a subnet")
+        .also("subnets metagraph"),
+        stream("history", history::show)
+            .about("The history of a subnet or a neuron, with one row per epoch, as a table or as CSV")
+            .also("history, subnets history"),
+        query_part("alpha-price", screens::price, price_json, async |client, of: Subnet, names| {
+            client.subnet(of.netuid(names)).await
+        })
+        .about("The price of a subnet's alpha")
+        .also("subnets price"),
+        query_part("weights", screens::weights, |(weights, _), _| json!(weights), weights)
+            .about("The weights of a subnet")
+            .also("weights show"),
+        query("commits", screens::commits, async |client, of: Commits, names| {
+            let hotkey = of.hotkey.as_deref().map(|text| names.account(text)).transpose()?;
+            client.commits(of.subnet.netuid(names), of.mechanism, hotkey.as_ref()).await
+        })
+        .about("Weight commits that are not revealed yet")
+        .also("weights commits"),
+        query_part("mechanisms", screens::mechanisms, mechanisms_json, async |client, of: Subnet, names| {
+            client.subnet(of.netuid(names)).await
+        })
+        .about("The emission shares of a subnet's mechanisms")
+        .also("subnets mechanisms show|count|emissions"),
+        query("locks|conviction", screens::locks, async |client, of: Subnet, names| {
+            client.locks(of.netuid(names)).await
+        })
+        .about("The locked stake on a subnet, and the resulting conviction")
+        .also("subnets conviction, lock list"),
+        query_part(
+            "subnet-identity",
+            screens::subnet_identity,
+            identity_json,
+            async |client, of: Subnet, names| client.subnet(of.netuid(names)).await,
+        )
+        .about("The identity of a subnet")
+        .also("subnets get-identity"),
+        query("hyperparameters", screens::parameters, async |client, of: Parameters, _| {
+            client.parameters(of.netuid()).await
+        })
+        .about("The parameters of a subnet, or of the network")
+        .also("hparams list"),
+        query("subnets hyperparameters", screens::parameters, async |client, of: Subnet, names| {
+            client.parameters(Some(of.netuid(names))).await
+        })
+        .about("The parameters of a subnet"),
+        query("hparams get", screens::parameters, parameter).about("One parameter"),
+        query_part(
+            "burn-cost|subnet-create-cost",
+            screens::lock_cost,
+            lock_cost_json,
+            async |client, (), _| client.economy().await,
+        )
+        .about("The cost of a new subnet")
+        .also("subnets burn-cost|create-cost|lock-cost"),
+    ]
+}
+
+#[derive(Args)]
+struct Block {
+    /// Height or hash [default: the last block]
+    #[arg(value_name = "HEIGHT|HASH")]
+    block: Option<String>,
+    /// Wait until the node has the block at this height
+    #[arg(long)]
+    wait: bool,
+}
+
+async fn block(session: &Session, wanted: Block) -> Result<(), ApiError> {
+    let (client, text) = (&session.client, wanted.block.unwrap_or_default());
+    let mut block = match (taonet_subnets::values::count(&text), Hash::from_hex(&text)) {
+        _ if text.is_empty() => client.last_block().await,
+        (Ok(height), _) => {
+            if wanted.wait {
+                session.warn_if_no_block_comes(height).await;
+                client.wait_for_height(height).await?;
+            }
+            client.block_at(height).await
+        }
+        (_, Some(hash)) => client.block_with_hash(&hash).await,
+        _ => Err(ApiError::invalid(format!("invalid block `{text}`"), "Use a height, or 64 hex digits.")),
+    }?;
+    screens::add_hotkeys(client, session.output, Some(block.height), &mut block.events).await;
+    session.output.result(&block, || screens::block(&block, session.names));
+    Ok(())
+}
+
+#[derive(Args)]
+struct TransactionId {
+    /// The id of the transaction: 64 hex digits
+    #[arg(value_parser = |text: &str| Hash::from_hex(text).ok_or("an id has 64 hex digits"))]
+    id: Hash,
+}
+
+async fn transaction(session: &Session, wanted: TransactionId) -> Result<(), ApiError> {
+    let executed = session.client.transaction(&wanted.id).await?;
+    print_executed(&session.client, session.names, executed).await;
+    Ok(())
+}
+
+#[derive(Args)]
+struct Events {
+    /// The first height [default: the next block]
+    #[arg(long, value_name = "HEIGHT")]
+    from: Option<u64>,
+    /// Stop after this height
+    #[arg(long, value_name = "HEIGHT")]
+    to: Option<u64>,
+    /// Only the events of this block
+    #[arg(long, value_name = "HEIGHT", conflicts_with_all = ["from", "to"])]
+    block: Option<u64>,
+    /// Only events with this name; can be repeated [default: all, but text output omits empty root claims]
+    #[arg(long = "name", value_name = "NAME")]
+    names: Vec<String>,
+    /// Only events of this subnet
+    #[arg(long, short = 'u')]
+    netuid: Option<u16>,
+}
+
+/// An event with the height of its block.
+#[derive(Serialize)]
+struct EventAt {
+    height: u64,
+    #[serde(flatten)]
+    event: proto::Event,
+}
+
+async fn events(session: &Session, wanted: Events) -> Result<(), ApiError> {
+    let wanted = Events { from: wanted.block.or(wanted.from), to: wanted.block.or(wanted.to), ..wanted };
+    let is_wanted = |event: &proto::Event| {
+        let is_notable = session.output.json || !screens::is_empty_claim(event);
+        (wanted.names.is_empty() && is_notable || wanted.names.contains(&event.name))
+            && (wanted.netuid.is_none() || wanted.netuid.map(u32::from) == event.netuid)
+    };
+    let last = wanted.to.unwrap_or(u64::MAX);
+    if wanted.from.is_some_and(|first| first > last) {
+        return Ok(());
+    }
+    session.warn_if_no_block_comes(last).await;
+    // Subscribe to blocks rather than to events. The event stream skips blocks that have no events, so the loop might
+    // never see the height `last`.
+    let mut blocks = session.client.blocks(wanted.from).await?;
+    while let Some(block) = blocks.message().await?.filter(|block| block.height <= last) {
+        let height = block.height;
+        let mut events: Vec<_> = block.events.into_iter().filter(is_wanted).collect();
+        screens::add_hotkeys(&session.client, session.output, Some(height), &mut events).await;
+        for event in events {
+            let at = EventAt { height, event };
+            session.output.line(&at, || screens::event(&format!("{height:>8} "), &at.event, session.names));
+        }
+        if height == last || stdout::has_failed() {
+            break;
+        }
+    }
+    Ok(())
+}
+
+#[derive(Args)]
+pub(crate) struct Account {
+    /// An address, or a key's name, URI or file [default: the neuron that runs this program, or //Alice]
+    #[arg(value_name = "ACCOUNT")]
+    account: Option<String>,
+    /// The same value, given as an option
+    #[arg(long, short, alias = "ss58-address", value_name = "KEY", conflicts_with = "account", hide = true)]
+    key: Option<String>,
+}
+
+#[derive(Args)]
+struct ChannelOf {
+    #[command(flatten)]
+    payer: Account,
+    /// The miner
+    #[arg(long, short = 'H', value_name = "ACCOUNT")]
+    hotkey: String,
+    /// The subnet
+    #[arg(long, short = 'u', value_name = "N")]
+    netuid: u16,
+}
+
+impl Account {
+    pub(crate) fn account(self, names: Names) -> Result<AccountId, ApiError> {
+        names.account(&self.text())
+    }
+
+    /// Only an ed25519 key can sign the vouchers of a channel.
+    fn payer(self, names: Names) -> Result<AccountId, ApiError> {
+        names.account(&names.as_ed25519(&self.text()))
+    }
+
+    fn text(self) -> String {
+        self.account.or(self.key).or_else(keys::of_neuron).unwrap_or_else(|| "//Alice".into())
+    }
+}
+
+#[derive(Args)]
+struct Hotkey {
+    /// An address, or a key's name, URI or file
+    #[arg(value_name = "HOTKEY", required_unless_present = "hotkey")]
+    positional: Option<String>,
+    /// The same value, given as an option
+    #[arg(long, short = 'H', alias = "hotkey-ss58", value_name = "ACCOUNT")]
+    #[arg(conflicts_with = "positional", hide = true)]
+    hotkey: Option<String>,
+    /// Only on this subnet
+    #[arg(long, short = 'u')]
+    netuid: Option<u16>,
+}
+
+impl Hotkey {
+    fn account(&self, names: Names) -> Result<AccountId, ApiError> {
+        // Clap requires one of the two arguments.
+        names.account(self.positional.as_ref().or(self.hotkey.as_ref()).map_or("", String::as_str))
+    }
+}
+
+async fn claims(session: &Session, of: Account) -> Result<(), ApiError> {
+    let key = of.account(session.names)?;
+    let answer = (session.client.account(&key).await?, session.client.coldkey(&key).await?);
+    let read =
+        move |state: &dyn StateRead, _| runtime(state).baskets.then(|| explain::baskets::shares(state, &key));
+    let shares = session.read_at(Some(answer.0.height), read).await?;
+    let mut json = claims_json(&answer);
+    json["baskets"] = json!(shares.as_deref().unwrap_or_default());
+    session.output.result(&json, || match shares.as_deref() {
+        None => screens::claims(&answer, session.names),
+        Some([]) => "nothing to claim\n".into(),
+        Some(shares) => explain::screen::shares(shares, &|key| session.names.show(key)),
+    });
+    Ok(())
+}
+
+async fn baskets(session: &Session, (): ()) -> Result<(), ApiError> {
+    let height = session.client.subnets().await?.height;
+    let read = |state: &dyn StateRead, _| runtime(state).baskets.then(|| explain::baskets::baskets(state));
+    let Some(all) = session.read_at(Some(height), read).await? else {
+        let remedy =
+            "`taonet root claims` shows its root dividends. Baskets need `taonet up --runtime latest`.";
+        return Err(ApiError::not_found("the runtime of this network has no baskets", remedy));
+    };
+    let text = || explain::screen::baskets(&all, &|key| session.names.show(key));
+    session.output.result(&json!({ "height": height, "baskets": all }), text);
+    Ok(())
+}
+
+fn claims_json((account, coldkey): &(proto::Account, proto::Coldkey)) -> Value {
+    let claim =
+        |of: &proto::Stake| json!({ "netuid": of.netuid, "hotkey": of.hotkey, "alpha": of.claimable });
+    let claims: Vec<Value> = screens::claimable(account).map(claim).collect();
+    json!({ "height": account.height, "account": account.account, "claim_type": coldkey.claim_type,
+        "keep_netuids": coldkey.keep_netuids, "claims": claims })
+}
+
+fn metagraph_json(metagraph: &proto::Metagraph, names: Names) -> Value {
+    let mut value = json!(metagraph);
+    for (uid, neuron) in metagraph.neurons.iter().enumerate() {
+        value["neurons"][uid]["name"] = names.get(&neuron.hotkey).into();
+    }
+    value
+}
+
+fn mechanisms_json(subnet: &proto::Subnet, _: Names) -> Value {
+    let split = &subnet.mechanism_split;
+    json!({ "height": subnet.height, "netuid": subnet.netuid, "count": split.len(), "split": split })
+}
+
+fn identity_json(subnet: &proto::Subnet, _: Names) -> Value {
+    let identity = &subnet.identity_json;
+    json!({ "height": subnet.height, "netuid": subnet.netuid, "identity_json": identity })
+}
+
+fn lock_cost_json(economy: &proto::Economy, _: Names) -> Value {
+    json!({ "height": economy.height, "lock_cost": economy.lock_cost })
+}
+
+fn price_json(subnet: &proto::Subnet, _: Names) -> Value {
+    let pool = subnet.pool.clone().unwrap_or_default();
+    json!({ "height": subnet.height, "netuid": subnet.netuid, "price": pool.price,
+        "moving_price": pool.moving_price })
+}
+
+#[derive(Args)]
+struct Subnet {
+    /// Short for --netuid
+    #[arg(value_name = "NETUID", hide = true)]
+    positional: Option<u16>,
+    /// The subnet [default: the first subnet]
+    #[arg(long = "netuid", short = 'u')]
+    named: Option<u16>,
+}
+
+impl Subnet {
+    fn netuid(&self, names: Names) -> u16 {
+        names.netuid(self.named.or(self.positional))
+    }
+}
+
+#[derive(Args)]
+struct Weights {
+    #[command(flatten)]
+    subnet: Subnet,
+    /// The mechanism, if the subnet has several
+    #[arg(long, visible_alias = "mechid", alias = "mecid", default_value_t = 0)]
+    mechanism: u8,
+    /// Only the weights of this validator, by its name or UID
+    #[arg(long, value_name = "NEURON")]
+    uid: Option<String>,
+}
+
+/// Fetches the weights. Also fetches the neurons at the same height, so that the UIDs can be shown as names.
+async fn weights(
+    client: &Client,
+    of: Weights,
+    names: Names,
+) -> Result<(proto::Weights, Vec<proto::Neuron>), ApiError> {
+    let netuid = of.subnet.netuid(names);
+    let uid = match &of.uid {
+        Some(text) => Some(names.uid(client, netuid, text).await?),
+        None => None,
+    };
+    let weights = client.weights(netuid, of.mechanism, uid).await?;
+    let neurons = client.at(weights.height).metagraph(netuid).await?.neurons;
+    Ok((weights, neurons))
+}
+
+#[derive(Args)]
+struct Commits {
+    #[command(flatten)]
+    subnet: Subnet,
+    /// The mechanism, if the subnet has several
+    #[arg(long, visible_alias = "mechid", alias = "mecid", default_value_t = 0)]
+    mechanism: u8,
+    /// Only commits of this hotkey
+    #[arg(long, short = 'H', alias = "hotkey-ss58", value_name = "ACCOUNT")]
+    hotkey: Option<String>,
+}
+
+#[derive(Args)]
+struct Parameters {
+    /// Short for --netuid
+    #[arg(value_name = "NETUID", hide = true)]
+    positional: Option<u16>,
+    /// The subnet [default: the parameters of the whole network]
+    #[arg(long = "netuid", short = 'u', value_name = "NETUID", conflicts_with = "positional")]
+    named: Option<u16>,
+}
+
+impl Parameters {
+    fn netuid(&self) -> Option<u16> {
+        self.named.or(self.positional)
+    }
+}
+
+#[derive(Args)]
+struct Parameter {
+    /// The name of the parameter
+    name: String,
+    #[command(flatten)]
+    of: Parameters,
+}
+
+async fn parameter(client: &Client, wanted: Parameter, _: Names) -> Result<proto::Parameters, ApiError> {
+    let mut answer = client.parameters(wanted.of.netuid()).await?;
+    let name = wanted.name.replace('-', "_");
+    answer.parameters.retain(|parameter| parameter.name == taonet_chain::params::names::own(&name));
+    if answer.parameters.is_empty() {
+        let hint = names::parameter_hint(&name) + " Add --netuid for a subnet.";
+        return Err(ApiError::not_found(format!("unknown parameter `{name}`"), &hint));
+    }
+    Ok(answer)
+}
+
+/// The keyword in `query proof balance ACCOUNT`. It takes the place of a raw state key.
+const BALANCE: &str = "balance";
+
+#[derive(Args)]
+struct Proof {
+    /// A raw key of the state in hexadecimal, or the word `balance`
+    #[arg(value_name = "KEY|balance")]
+    what: String,
+    /// The account whose balance is proved: an address, or a key's name, URI or file
+    #[arg(value_name = "ACCOUNT", required_if_eq("what", BALANCE))]
+    account: Option<String>,
+    /// Prove the value as of this block, which must be among the last 1,000 [default: the last block]
+    #[arg(long = "block", alias = "height")]
+    height: Option<u64>,
+    /// The trusted genesis file [default: fetch the genesis from the node, and print its hash]
+    #[arg(long, value_name = "FILE")]
+    genesis: Option<PathBuf>,
+    /// Trust this block, instead of verifying every change of authorities since the genesis
+    #[arg(long, value_name = "HEIGHT:HASH")]
+    trust: Option<TrustedBlock>,
+}
+
+#[derive(Serialize)]
+struct Report {
+    key: String,
+    /// The value in hexadecimal, or `None` if the key has no value.
+    value: Option<String>,
+    /// The balance in RAO, if the user asked for a balance.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    balance: Option<u64>,
+    height: u64,
+    hash: String,
+    timestamp_ms: u64,
+    state_root: String,
+    genesis: String,
+    /// The genesis or the block from which the verification started.
+    trusted: String,
+}
+
+/// Fetches the value, verifies its proof and prints it.
+async fn prove(session: &Session, wanted: Proof) -> Result<(), ApiError> {
+    let key = match (wanted.what.as_str(), &wanted.account) {
+        (BALANCE, Some(account)) => accounts::balance_key(&session.names.account(account)?),
+        (text, _) => hex::decode(text.trim_start_matches("0x")).map_err(|error| {
+            let hint = "Write the key in hexadecimal, or use `balance ACCOUNT`.";
+            ApiError::invalid(format!("invalid key `{text}`: {error}"), hint)
+        })?,
+    };
+    let client = session.client.clone();
+    let (genesis, source) = match &wanted.genesis {
+        Some(file) => (load_genesis(file)?, "file"),
+        None => {
+            let genesis = Genesis::from_toml(&client.genesis().await?.toml);
+            (genesis.map_err(ApiError::invalid_genesis)?, "node")
+        }
+    };
+    let (mut light, trusted) = match wanted.trust {
+        Some(block) => (LightClient::at_block(client, genesis.hash(), block), format!("block {block}")),
+        None => {
+            let trusted = format!("genesis {} (from the {source})", genesis.hash());
+            (LightClient::at_genesis(client, &genesis)?, trusted)
+        }
+    };
+    let proven = light.value(&key, wanted.height).await?;
+    let value = proven.value.as_deref();
+    let balance = accounts::balance_of_value(value).filter(|_| wanted.what == BALANCE);
+    let report = Report {
+        key: hex::encode(&key),
+        value: value.map(hex::encode),
+        balance: balance.map(taonet_subnets::amount::Tao::units),
+        height: proven.header.height,
+        hash: proven.header.id().to_string(),
+        timestamp_ms: proven.header.timestamp_ms,
+        state_root: proven.header.state_root.to_string(),
+        genesis: genesis.hash().to_string(),
+        trusted,
+    };
+    session.output.result(&report, || text(&report));
+    Ok(())
+}
+
+fn text(report: &Report) -> String {
+    let value = match (&report.balance, &report.value) {
+        (Some(balance), _) => format!("balance     {} τ", exact(*balance)),
+        (None, Some(value)) => format!("value       {value}"),
+        (None, None) => "value       none: the proof shows that the key has no value".into(),
+    };
+    format!(
+        "{value}\nkey         {}\nafter       block {} ({})\nstate root  {}\nproven from {}\n",
+        report.key, report.height, report.hash, report.state_root, report.trusted
+    )
+}

@@ -1,0 +1,239 @@
+//! Formats accounts: their balances, stakes, locks, claims and commits, and the settings of coldkeys and hotkeys.
+
+use crate::cli::{
+    input::names::Names,
+    output::{
+        table::{Fields, Table},
+        ui::{amount, exact, grouped, ratio, share},
+    },
+};
+use serde_json::Value;
+use taonet_chain::ledger::stakes::DEFAULT_TAKE;
+use taonet_node::proto;
+
+pub(crate) fn account(account: &proto::Account, names: Names) -> String {
+    let mut lines = Fields::new(names)
+        .add("account", &account.account)
+        .add("balance", format_args!("{} τ", exact(account.balance)))
+        .add("nonce", account.nonce);
+    if !account.owner.is_empty() {
+        lines = lines.add("owned by", &account.owner);
+    }
+    let lines = account.hotkeys.iter().fold(lines, |lines, hotkey| lines.add("hotkey", hotkey)).0;
+    if account.stakes.is_empty() { lines } else { format!("{lines}\n{}", stakes(&account.stakes, names)) }
+}
+
+/// The stakes that an account owns. For a hotkey, it also says how to see the stakes with it.
+pub(crate) fn stakes_of(account: &proto::Account, names: Names) -> String {
+    let name = names.of(&account.account);
+    let stakers = format!("Who stakes with the hotkey {name}: taonet explain stakers {name}\n");
+    match (account.owner.is_empty(), account.stakes.is_empty()) {
+        (true, _) => stakes(&account.stakes, names),
+        (false, true) => {
+            format!("{name} owns no stake; its coldkey is {}.\n{stakers}", names.of(&account.owner))
+        }
+        (false, false) => stakes(&account.stakes, names) + &stakers,
+    }
+}
+
+fn stakes(stakes: &[proto::Stake], names: Names) -> String {
+    if stakes.is_empty() {
+        return "no stake\n".into();
+    }
+    let table = Table::new(stakes)
+        .number("NETUID", |stake| stake.netuid)
+        .address("HOTKEY", names, |stake| &stake.hotkey)
+        .number("STAKE(α)", |stake| amount(stake.alpha))
+        .number("IF SOLD NOW(τ)", |stake| amount(stake.proceeds));
+    format!("{table}For the cost and history of these stakes: taonet explain stake ACCOUNT\n")
+}
+
+pub(crate) fn coldkey(coldkey: &proto::Coldkey, names: Names) -> String {
+    let mut lines = Fields::new(names)
+        .add("coldkey", &coldkey.coldkey)
+        .add("dividends", claim_type(&coldkey.claim_type, &coldkey.keep_netuids));
+    for stake in &coldkey.auto_stakes {
+        lines = lines
+            .add("auto-stake", format_args!("to {} on subnet {}", names.of(&stake.hotkey), stake.netuid));
+    }
+    if coldkey.accepts_locked_alpha {
+        lines = lines.add("locked alpha", "accepted from others");
+    }
+    lines = super::governance::with_guard(lines, coldkey);
+    if let Some(swap) = &coldkey.swap {
+        let state = match (swap.disputed, swap.executable_at > coldkey.height + 1) {
+            (true, _) => "disputed or frozen: only the sudo account can resolve this".into(),
+            (_, true) => format!("possible from block {}", grouped(swap.executable_at)),
+            (_, false) => "possible now".into(),
+        };
+        lines = lines.add("swap", state);
+        if !swap.disputed {
+            lines = lines.add("", format_args!("to {}", swap.new_coldkey_hash));
+        }
+    }
+    if let Some(identity) = &coldkey.identity_json {
+        lines = lines.add_texts(identity);
+    }
+    if coldkey.locks.is_empty() {
+        lines.0
+    } else {
+        format!("{}\n{}", lines.0, lock_table(&coldkey.locks, names))
+    }
+}
+
+fn claim_type(claim_type: &str, keep: &[u32]) -> String {
+    let netuids: Vec<String> = keep.iter().map(u32::to_string).collect();
+    match (claim_type, keep) {
+        ("keep", []) => "kept as stake".into(),
+        ("keep", _) => format!("kept as stake on subnets {}; sold on all others", netuids.join(", ")),
+        _ => "sold, and staked on root".into(),
+    }
+}
+
+pub(crate) fn hotkey(hotkey: &proto::Hotkey, names: Names) -> String {
+    let owner = if hotkey.owner.is_empty() { "nobody" } else { &hotkey.owner };
+    let take = match hotkey.take {
+        Some(take) => format!("the owner keeps {} of the dividends", share(take)),
+        None => format!("the owner keeps {} of the dividends (the default)", share(DEFAULT_TAKE.into())),
+    };
+    let new = if hotkey.lends_to_new_subnets {
+        "if it is on root, this hotkey lends its stake weight to the owners of new subnets"
+    } else {
+        "this hotkey lends no stake weight to the owners of new subnets"
+    };
+    let mut lines = Fields::new(names)
+        .add("hotkey", &hotkey.hotkey)
+        .add("owned by", owner)
+        .add("take", take)
+        .add("new subnets", new);
+    if !hotkey.owner.is_empty() && hotkey.subnets.iter().all(|subnet| subnet.uid.is_none()) {
+        lines = lines.add_wrapped(
+            "no UID",
+            &format!("to see whether it lost a UID: taonet explain removal {}", names.of(&hotkey.hotkey)),
+        );
+    }
+    hotkey.subnets.iter().fold(lines.0, |text, subnet| format!("{text}\n{}", on_subnet(subnet, names)))
+}
+
+fn on_subnet(subnet: &proto::HotkeyOnSubnet, names: Names) -> String {
+    let uid = subnet.uid.map_or_else(|| "no UID".into(), |uid| format!("UID {uid}"));
+    let part = |link: &proto::Link| ratio(link.proportion, u64::MAX);
+    let unit = if subnet.netuid == 0 { "τ" } else { "α" };
+    let mut lines = Fields::new(names)
+        .add("subnet", format_args!("{}, {uid}, {} {unit} staked", subnet.netuid, amount(subnet.stake)))
+        .add("childkey take", share(subnet.childkey_take));
+    for child in &subnet.children {
+        lines = lines.add("child", format_args!("{} to {}", part(child), names.of(&child.hotkey)));
+    }
+    for parent in &subnet.parents {
+        lines = lines.add("parent", format_args!("{} from {}", part(parent), names.of(&parent.hotkey)));
+    }
+    if let Some(pending) = &subnet.pending {
+        let none = if pending.children.is_empty() { "none, " } else { "" };
+        let after = grouped(pending.cool_down);
+        lines = lines.add("new children", format_args!("{none}from the first epoch after block {after}"));
+        for child in &pending.children {
+            lines = lines.add("", format_args!("{} to {}", part(child), names.of(&child.hotkey)));
+        }
+    }
+    if let Some(commitment) = &subnet.commitment_json {
+        lines = lines.add("committed", published(commitment));
+    }
+    lines.0
+}
+
+/// Formats the fields of a commitment. Printable text stays text, and other bytes become hexadecimal.
+fn published(json: &str) -> String {
+    let value: Value = serde_json::from_str(json).unwrap_or_default();
+    let bytes =
+        |data: &Value| match String::from_utf8(serde_json::from_value(data.clone()).unwrap_or_default()) {
+            Ok(text) if !text.contains(char::is_control) => format!("\"{text}\""),
+            Ok(text) => hex::encode(text),
+            Err(error) => hex::encode(error.as_bytes()),
+        };
+    let field = |field: &Value| match field.as_object().and_then(|field| field.iter().next()) {
+        Some((kind, data)) => match kind.as_str() {
+            "raw" | "big_raw" => bytes(data),
+            "timelocked" => format!("a timelock for round {}", data["round"]),
+            "not_revealed" => format!("a timelock for round {} that could not be opened", data["round"]),
+            _ => format!("{kind} {}", data.as_str().unwrap_or_default()),
+        },
+        None if field == "empty" => "nothing".into(),
+        None => "reset of bonds".into(),
+    };
+    let fields: Vec<String> = value["fields"].as_array().into_iter().flatten().map(field).collect();
+    format!("{} in block {}", fields.join(", "), value["block"])
+}
+
+pub(crate) fn locks(locks: &proto::Locks, names: Names) -> String {
+    if locks.locks.is_empty() && locks.convictions.is_empty() {
+        return format!("nothing is locked on subnet {}\n", locks.netuid);
+    }
+    let convictions = Table::new(&locks.convictions)
+        .address("HOTKEY", names, |one| &one.hotkey)
+        .number("CONVICTION(α)", |one| amount(one.conviction));
+    format!("{convictions}\n{}", lock_table(&locks.locks, names))
+}
+
+fn lock_table(locks: &[proto::Lock], names: Names) -> Table<'_, proto::Lock> {
+    Table::new(locks)
+        .number("NETUID", |lock| lock.netuid)
+        .address("LOCKED BY", names, |lock| &lock.coldkey)
+        .address("FOR HOTKEY", names, |lock| &lock.hotkey)
+        .number("LOCKED(α)", |lock| amount(lock.mass))
+        .number("FREE(α)", |lock| amount(lock.available))
+        .number("CONVICTION", |lock| amount(lock.conviction))
+        .text("MODE", |lock| if lock.perpetual { "perpetual" } else { "decaying" })
+}
+
+/// The stakes with root dividends that can be claimed.
+pub(crate) fn claimable(account: &proto::Account) -> impl Iterator<Item = &proto::Stake> {
+    account.stakes.iter().filter(|stake| stake.claimable > 0)
+}
+
+pub(crate) fn claims((account, coldkey): &(proto::Account, proto::Coldkey), names: Names) -> String {
+    let lines = Fields::new(names)
+        .add("account", &account.account)
+        .add("dividends", claim_type(&coldkey.claim_type, &coldkey.keep_netuids));
+    let claims: Vec<&proto::Stake> = claimable(account).collect();
+    if claims.is_empty() {
+        return lines.add("to claim", "nothing").0;
+    }
+    let table = Table::new(&claims)
+        .number("NETUID", |stake| stake.netuid)
+        .address("HOTKEY", names, |stake| &stake.hotkey)
+        .number("TO CLAIM(α)", |stake| amount(stake.claimable));
+    format!("{}\n{table}", lines.0)
+}
+
+pub(crate) fn commits(commits: &proto::Commits, names: Names) -> String {
+    let plural = if commits.reveal_period == 1 { "" } else { "s" };
+    let lines = Fields::new(names)
+        .add("subnet", format_args!("{}, mechanism {}", commits.netuid, commits.mechanism))
+        .add("epoch", grouped(commits.epoch))
+        .add("hidden for", format_args!("{} epoch{plural}", commits.reveal_period));
+    let by_hash = commits.by_hash.iter().map(|commit| {
+        let at = commit.epoch.saturating_add(commits.reveal_period);
+        let reveal = match at.cmp(&commits.epoch) {
+            std::cmp::Ordering::Less => "expired".into(),
+            std::cmp::Ordering::Equal => "now".into(),
+            std::cmp::Ordering::Greater => format!("in epoch {at}"),
+        };
+        (&commit.hotkey, commit.epoch, commit.block, reveal, commit.hash.as_str())
+    });
+    let timelocked = commits.timelocked.iter().map(|commit| {
+        let reveal = format!("automatic, from block {}", commit.round);
+        (&commit.hotkey, commit.epoch, commit.block, reveal, "")
+    });
+    let rows: Vec<_> = by_hash.chain(timelocked).collect();
+    if rows.is_empty() {
+        return format!("{}\nno commits\n", lines.0);
+    }
+    let table = Table::new(&rows)
+        .address("HOTKEY", names, |row| row.0)
+        .number("EPOCH", |row| row.1)
+        .number("BLOCK", |row| row.2)
+        .text("REVEAL", |row| &row.3)
+        .address("HASH", names, |row| row.4);
+    format!("{}\n{table}", lines.0)
+}

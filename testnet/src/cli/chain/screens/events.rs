@@ -1,0 +1,257 @@
+//! Formats events. Accounts are shown by name, and amounts in τ (TAO) and α (alpha). Events that move money or reassign
+//! UIDs are written as sentences.
+
+use crate::cli::{
+    input::names::Names,
+    output::ui::{Output, exact, printable, ratio, wrap},
+};
+use serde_json::{Map, Value, json};
+use std::collections::{BTreeMap, btree_map::Entry};
+use taonet_chain::ethereum::{Address, keccak};
+use taonet_node::{Client, proto};
+
+const MINERS_PAID: &str = "IncentiveAlphaEmittedToMiners";
+
+/// The sentence template for each event, with field names in braces. If an event has no template, or a required field
+/// is missing or null, the event is shown as a list of fields instead.
+const SENTENCES: [(&str, &str); 20] = [
+    ("Transfer", "{from} sent {amount} to {to}"),
+    (
+        "StakeAdded",
+        "{coldkey} bought {alpha_out} for {tao_in}, at {price}, with {hotkey} on subnet {netuid}; pool fee {fee}",
+    ),
+    (
+        "StakeRemoved",
+        "{coldkey} sold {alpha_in} for {tao_out}, at {price}, from {hotkey} on subnet {netuid}; pool fee {fee}",
+    ),
+    ("EthereumExecuted", "{from} called {to} and used {gas_used} gas. {reason}"),
+    ("ContractCreated", "{address} has the account {account}"),
+    ("ContractLog", "{address} {log}"),
+    ("PricePaid", "{who} paid {amount} in addition to the fee"),
+    (
+        "ProxyAdded",
+        "{delegatee} is a proxy of {delegator}, of the type {proxy_type} and with a delay of {delay}",
+    ),
+    ("ProxyRemoved", "{delegatee} is no longer a proxy of {delegator} of the type {proxy_type}"),
+    ("ProxyExecuted", "a proxy acted for {real}{failure}"),
+    ("FeePaidBy", "{who} paid the fee"),
+    ("NeuronRegistered", "{hotkey} got UID {uid} on subnet {netuid}"),
+    ("NeuronRemoved", "{hotkey} lost UID {uid} on subnet {netuid} to {replaced_by}; its score was {score}"),
+    (
+        "NetworkPruned",
+        "subnet {netuid} ({name}) was removed when {by} created a subnet; its moving price was {moving_price}",
+    ),
+    ("WeightsSet", "{hotkey} (UID {uid}) set weights on subnet {netuid}, mechanism {mechanism}"),
+    (MINERS_PAID, "on subnet {netuid}: {earnings}"),
+    ("RootClaimed", "{coldkey} got {tao} of root stake and kept {alpha}"),
+    ("BasketDeposited", "root dividends worth {tao} entered the basket of {hotkey}"),
+    ("BasketStakedIn", "{coldkey} paid {tao} for shares worth {value} in the basket of {hotkey}"),
+    ("BasketClaimed", "{coldkey} got {tao} of root stake from the basket of {hotkey}"),
+];
+
+pub(crate) fn fields(event: &proto::Event) -> Map<String, Value> {
+    serde_json::from_str(&event.fields_json).unwrap_or_default()
+}
+
+/// Returns the amounts of TAO and alpha in a purchase or a sale.
+pub(crate) fn traded(fields: &Map<String, Value>) -> Option<(u64, u64)> {
+    let amount = |names: [&str; 2]| names.iter().find_map(|name| fields.get(*name)?.as_u64());
+    amount(["tao_in", "tao_out"]).zip(amount(["alpha_out", "alpha_in"]))
+}
+
+/// Whether an event is a claim of root dividends whose amounts are all 0. Most blocks have such events.
+pub(crate) fn is_empty_claim(event: &proto::Event) -> bool {
+    event.name == "RootClaimed" && fields(event).values().filter_map(Value::as_u64).all(|amount| amount == 0)
+}
+
+/// Rewrites the events of a transaction to show Ethereum addresses instead of accounts. An account is replaced only if
+/// its Ethereum address appears in one of the events.
+pub(super) fn with_addresses(events: &[proto::Event]) -> Vec<proto::Event> {
+    let values = events.iter().flat_map(|event| fields(event).into_values());
+    let addresses = values.filter_map(|value| Address::from_hex(value.as_str()?));
+    let addresses: BTreeMap<_, _> =
+        addresses.map(|one| (one.account().to_string(), one.to_string())).collect();
+    let mut events = events.to_vec();
+    for event in events.iter_mut().filter(|event| event.name != "ContractCreated") {
+        let parts = event.fields_json.split('"').map(|part| addresses.get(part).map_or(part, String::as_str));
+        event.fields_json = parts.collect::<Vec<_>>().join("\"");
+    }
+    events
+}
+
+/// Adds hotkeys to events that identify neurons only by UID. Does nothing if the output is JSON. `height` is the block
+/// of the events, or `None` for a dry run. A UID is skipped if its hotkey changed in that block. No hotkeys are
+/// added if the node no longer has the block's state.
+pub(crate) async fn add_hotkeys(
+    client: &Client,
+    output: Output,
+    height: Option<u64>,
+    events: &mut [proto::Event],
+) {
+    let mut subnets = BTreeMap::new();
+    let has_uids = |event: &&mut proto::Event| ["WeightsSet", MINERS_PAID].contains(&event.name.as_str());
+    for event in events.iter_mut().filter(|event| !output.json && has_uids(event)) {
+        let Some(netuid) = event.netuid.and_then(|netuid| u16::try_from(netuid).ok()) else { continue };
+        let hotkeys = match subnets.entry(netuid) {
+            Entry::Occupied(known) => known.into_mut(),
+            Entry::Vacant(new) => new.insert(hotkeys(client, height, netuid).await.unwrap_or_default()),
+        };
+        let mut fields = fields(event);
+        match fields.get("uid").and_then(Value::as_u64) {
+            Some(uid) => fields.extend(hotkeys.get(&uid).map(|hotkey| ("hotkey".into(), json!(hotkey)))),
+            None => fields.extend([("hotkeys".into(), json!(hotkeys))]),
+        }
+        event.fields_json = Value::Object(fields).to_string();
+    }
+}
+
+/// Maps UIDs to hotkeys. Omits any UID whose hotkey changed in the block at `height`.
+async fn hotkeys(client: &Client, height: Option<u64>, netuid: u16) -> Option<BTreeMap<u64, String>> {
+    let neurons = async |height: Option<u64>| {
+        let client = height.map_or_else(|| client.clone(), |height| client.at(height));
+        Some(client.metagraph(netuid).await.ok()?.neurons)
+    };
+    let (before, after) = (neurons(height.map(|one| one.saturating_sub(1))).await?, neurons(height).await?);
+    let kept = before.into_iter().zip(after).filter(|(before, after)| before.hotkey == after.hotkey);
+    Some(kept.map(|(neuron, _)| (neuron.uid.into(), neuron.hotkey)).collect())
+}
+
+/// Lists the miners that earned something in an epoch, and how much each earned.
+fn earnings(fields: &Map<String, Value>, names: Names) -> Option<String> {
+    let paid = fields.get("amounts")?.as_array()?.iter().enumerate().filter(|(_, amount)| **amount != 0);
+    let paid = paid.map(|(uid, amount)| {
+        let hotkey = fields.get("hotkeys").and_then(|all| all.get(uid.to_string()));
+        let name = hotkey.map_or_else(
+            || format!("UID{JOINER}{uid}"),
+            |hotkey| text(MINERS_PAID, "hotkeys", hotkey, names),
+        );
+        format!("{name}{JOINER}mined{JOINER}{}", text(MINERS_PAID, "amounts", amount, names))
+    });
+    Some(paid.reduce(|all, next| all + ", " + &next).unwrap_or_else(|| "no miner earned anything".into()))
+}
+
+/// Describes a contract's log, if the log is an ERC-20 `Transfer`.
+fn token_transfer(log: &Map<String, Value>) -> Option<String> {
+    let [kind, from, to] = log.get("topics")?.as_array()?.as_slice() else { return None };
+    let units = u128::from_str_radix(log.get("data")?.as_str()?.strip_prefix("0x")?, 16).ok()?;
+    let (from, to) = (from.as_str()?.get(24..)?, to.as_str()?.get(24..)?);
+    let is_transfer = *kind == keccak(b"Transfer(address,address,uint256)").to_string();
+    is_transfer.then(|| format!("reports a transfer of {units} token units from 0x{from} to 0x{to}"))
+}
+
+/// The token symbol of a field, if the field is an amount.
+pub(crate) fn unit(event: &str, field: &str) -> Option<char> {
+    match (event, field) {
+        // The calls of a proposal are shown like events, so `event` can also be the name of a call.
+        (call, "amount")
+            if call.contains("_stake") && !call.starts_with("add_") || call.ends_with("_alpha") =>
+        {
+            Some('α')
+        }
+        ("AlphaRecycled" | "AlphaBurned" | "StakeLocked", "amount")
+        | ("StakeRemoved", "fee")
+        | ("CollateralLocked" | "MinCollateralSet", "locked" | "total_locked" | "min_locked")
+        | (_, "alpha" | "alpha_in" | "alpha_out" | "amounts" | "incentive" | "score") => Some('α'),
+        (
+            _,
+            "tao" | "tao_in" | "tao_out" | "amount" | "fee" | "refund" | "stake" | "burned" | "moving_price",
+        ) => Some('τ'),
+        ("BasketStakedIn", "value")
+        | (_, "deposit" | "free" | "voice" | "quorum" | "ayes" | "nays" | "daily") => Some('τ'),
+        _ => None,
+    }
+}
+
+/// A placeholder for a non-breaking space, such as the space between a number and its unit. Unicode assigns no
+/// character to it.
+const JOINER: &str = "\u{ffff}";
+
+/// Formats the value of a field. Proportions, such as a take, are shown as decimals from 0 to 1.
+fn text(event: &str, field: &str, value: &Value, names: Names) -> String {
+    match (value, value.as_u64()) {
+        (_, Some(number)) => match (field, unit(event, field)) {
+            (_, Some(unit)) => format!("{}{JOINER}{unit}", exact(number)),
+            ("take" | "split", _) => ratio(number, u16::MAX.into()),
+            ("children", _) => ratio(number, u64::MAX),
+            _ => number.to_string(),
+        },
+        (Value::String(text), _) => printable(names.of(text)),
+        (Value::Array(items), _) => {
+            format!(
+                "[{}]",
+                items.iter().map(|item| text(event, field, item, names)).collect::<Vec<_>>().join(", ")
+            )
+        }
+        (Value::Null, _) => "none".into(),
+        _ => {
+            printable(&value.to_string().split('"').map(|text| names.of(text)).collect::<Vec<_>>().join("\""))
+        }
+    }
+}
+
+/// If the fields have a parameter and its value, shows the value as people think of it.
+fn show_setting(fields: &mut Map<String, Value>) {
+    let text = |field: &str| fields.get(field)?.as_str();
+    if let Some(shown) =
+        text("param").zip(text("value")).map(|(name, value)| super::parameter_value(name, value))
+    {
+        fields.insert("value".to_owned(), shown.replace(' ', "").into());
+    }
+}
+
+/// Formats an event, with `label` at the start of its line.
+pub(crate) fn event(label: &str, event: &proto::Event, names: Names) -> String {
+    let mut fields = fields(event);
+    show_setting(&mut fields);
+    let field = |name: &str| match (name, traded(&fields)) {
+        ("log", _) => token_transfer(&fields),
+        ("failure", _) => {
+            Some(fields.get("error")?.as_str().map_or(String::new(), |name| format!(", and failed: {name}")))
+        }
+        ("earnings", _) => earnings(&fields, names),
+        ("price", Some((tao, alpha))) => Some(format!("{:.4}{JOINER}τ", tao as f64 / alpha.max(1) as f64)),
+        _ => fields
+            .get(name)
+            .filter(|value| !value.is_null())
+            .map(|value| text(&event.name, name, value, names)),
+    };
+    let sentence = SENTENCES.iter().find(|(name, _)| *name == event.name).and_then(|(_, sentence)| {
+        let parts = sentence.split(['{', '}']).enumerate();
+        parts.map(|(index, part)| if index % 2 == 0 { Some(part.to_owned()) } else { field(part) }).collect()
+    });
+    let listed = || {
+        fields
+            .iter()
+            .map(|(name, value)| format!("{name}={} ", text(&event.name, name, value, names)))
+            .collect()
+    };
+    let text: String = sentence.unwrap_or_else(listed);
+    wrap(&format!("{label}  {} ", event.name), label.len() + 6, &text).replace(JOINER, " ")
+}
+
+pub(super) fn events(events: &[proto::Event], names: Names) -> String {
+    events.iter().map(|one| event("", one, names)).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_amount_of_every_event_has_its_unit() {
+        let rows =
+            include_str!("../../../../../docs/book/events.md").lines().filter(|line| line.starts_with("| "));
+        let mut amounts = 0;
+        for row in rows {
+            let mut quoted = row.split('`').skip(1).step_by(2);
+            let Some(event) = quoted.next() else { continue };
+            for (field, kind) in quoted.filter_map(|field| field.split_once(": ")) {
+                let expected =
+                    [("Tao", 'τ'), ("Alpha", 'α')].into_iter().find(|(name, _)| kind.contains(name));
+                assert_eq!(unit(event, field), expected.map(|(_, unit)| unit), "{event} {field}");
+                amounts += usize::from(expected.is_some());
+            }
+        }
+        assert!(amounts > 25, "too few amounts were found in events.md");
+    }
+}

@@ -1,0 +1,177 @@
+//! Formats the answers of nodes as text. With `--json`, commands print JSON and do not use this module's formats.
+
+mod accounts;
+mod events;
+mod governance;
+mod subnets;
+
+pub(crate) use accounts::{account, claimable, claims, coldkey, commits, hotkey, locks, stakes_of};
+pub(crate) use events::{add_hotkeys, event, fields, is_empty_claim, traded, unit};
+pub(crate) use governance::{governance, guard, proposal, safe_mode, safe_mode_notice};
+pub(crate) use subnets::{
+    incentive, lock_cost, mechanisms, metagraph, parameter_value, parameters, price, rating, scores, subnet,
+    subnet_identity, subnets, weights, withheld,
+};
+
+use crate::cli::{
+    input::names::Names,
+    output::{
+        table::{Fields, Table},
+        ui::{amount, exact, grouped, shorten},
+    },
+};
+use events::events;
+use std::{
+    fmt::Write,
+    time::{Duration, UNIX_EPOCH},
+};
+use taonet_node::proto;
+
+pub(crate) fn status(status: &proto::Status, names: Names) -> String {
+    let proto::Status { network, era, consensus_mode, .. } = status;
+    let kind = if status.dev { "development" } else { "network" };
+    let authorities: Vec<String> =
+        status.authorities.iter().map(|authority| shorten(names.of(&authority.account), 13, true)).collect();
+    let last_block = grouped(status.era_last_block);
+    Fields::new(names)
+        .add("node", format_args!("{} (taonet {})", status.name, status.version))
+        .add("network", format_args!("{network} ({kind}, genesis {})", shorten(&status.genesis, 16, true)))
+        .add("height", grouped(status.height))
+        .add("block", &status.hash)
+        .add("state root", &status.state_root)
+        .add("round", status.round)
+        .add("peers", status.peers)
+        .add("mempool", status.mempool)
+        .add("memory", format_args!("{} MiB", status.rss_bytes >> 20))
+        .add("slot", format_args!("{} ms", status.slot_ms))
+        .add("safe mode", governance::safe_mode_state(status.safe_mode_until, status.height))
+        .add("authorities", authorities.join(" "))
+        .add("era", format_args!("{era} in {consensus_mode} mode; the next is chosen in block {last_block}"))
+        .0
+}
+
+fn date(timestamp_ms: u64) -> String {
+    /// The last second of the year 9999. The date format cannot show a later time.
+    const LAST: u64 = 253_402_300_799;
+    httpdate::fmt_http_date(UNIX_EPOCH + Duration::from_secs((timestamp_ms / 1_000).min(LAST)))
+}
+
+pub(crate) fn block(block: &proto::Block, names: Names) -> String {
+    let mut text = Fields::new(names)
+        .add("block", grouped(block.height))
+        .add("hash", &block.hash)
+        .add("parent", &block.parent)
+        .add("time", date(block.timestamp_ms))
+        .add("proposer", &block.proposer)
+        .add("round", block.round)
+        .add("state root", &block.state_root)
+        .add("signed by", format_args!("{} of the authorities", block.signers.len()))
+        .0;
+    if !block.transactions.is_empty() {
+        let table = Table::new(&block.transactions)
+            .number("#", |transaction| transaction.position)
+            .address("TRANSACTION", names, |transaction| &transaction.id)
+            .address("SIGNER", names, |transaction| &transaction.signer)
+            .text("CALL", |transaction| &transaction.call)
+            .text("RESULT", |transaction| transaction.error.as_ref().map_or("ok", |error| &error.name));
+        let _ = write!(text, "\n{table}");
+    }
+    let notable: Vec<_> = block.events.iter().filter(|event| !is_empty_claim(event)).cloned().collect();
+    if !notable.is_empty() {
+        text.push_str("\nEvents\n");
+    }
+    text + &events(&notable, names)
+}
+
+pub(crate) fn executed(executed: &proto::ExecutedTransaction, names: Names) -> String {
+    let lines = Fields::new(names)
+        .add("call", format_args!("{} by {}", executed.call, names.of(&executed.signer)))
+        .add("transaction", &executed.id)
+        .add("block", format_args!("{} (position {})", grouped(executed.height), executed.position))
+        .add("fee", format_args!("{} τ", exact(executed.fee)));
+    let lines = price_paid(&executed.events)
+        .iter()
+        .fold(lines, |lines, price| lines.add("price", format_args!("{} τ", exact(*price))));
+    let lines = match &executed.error {
+        None => lines.add("result", "ok"),
+        Some(error) => lines
+            .add("result", format_args!("{} ({}, {})", error.name, error.number, error.code))
+            .add("", &error.sentence)
+            .add("try", &error.remedy),
+    };
+    lines.0 + &events(&events::with_addresses(&executed.events), names)
+}
+
+pub(crate) fn forecast(call: &str, forecast: &proto::Forecast, names: Names) -> String {
+    let price = price_paid(&forecast.events).map(|price| format!("a price of {} τ and ", exact(price)));
+    format!("{call} would succeed now, for {}a fee of {} τ\n", price.unwrap_or_default(), exact(forecast.fee))
+        + &events(&forecast.events, names)
+        + &forecast.preview.as_ref().map(|one| governance::preview(one, names)).unwrap_or_default()
+}
+
+/// Adds up the `PricePaid` events of a transaction. These are charges in addition to the transaction fee.
+pub(crate) fn price_paid(events: &[proto::Event]) -> Option<u64> {
+    let paid = events.iter().filter(|event| event.name == "PricePaid");
+    paid.filter_map(|event| fields(event).get("amount")?.as_u64()).reduce(u64::saturating_add)
+}
+
+pub(crate) fn economy(economy: &proto::Economy, names: Names) -> String {
+    Fields::new(names)
+        .add("issuance", format_args!("{} τ", amount(economy.issuance)))
+        .add("staked", format_args!("{} τ", amount(economy.staked)))
+        .add("block reward", format_args!("{} τ", amount(economy.block_emission)))
+        .add("subnets", economy.subnets)
+        .add("subnet cost", format_args!("{} τ", exact(economy.lock_cost)))
+        .add("sudo", &economy.sudo)
+        .0
+}
+
+pub(crate) fn channel(channel: &proto::Channel, _: Names) -> String {
+    let (account, balance, collected) = (&channel.account, exact(channel.balance), exact(channel.collected));
+    let closing = channel
+        .closes_at
+        .map(|block| format!("\nclosing    the payer can withdraw in block {block} or later"));
+    format!(
+        "account    {account}\nbalance    {balance} τ\ncollected  {collected} τ{}",
+        closing.unwrap_or_default()
+    )
+}
+
+pub(crate) fn authorities(answer: &proto::Authorities, names: Names) -> String {
+    let mode = match answer.mode == answer.next_mode {
+        true => answer.mode.clone(),
+        false => format!("{} (changes to {} in the next era)", answer.mode, answer.next_mode),
+    };
+    let (last, left) = (grouped(answer.last_block), answer.last_block.saturating_sub(answer.height));
+    let lines = Fields::new(names)
+        .add("mode", mode)
+        .add("era", format_args!("{}, from block {}", answer.era, grouped(answer.first_block)))
+        .add("next era", format_args!("chosen in block {last} (in {left})"));
+    let total: u128 = answer.accounts.iter().map(|one| u128::from(one.power)).sum();
+    let power = |one: &proto::Standing| match (u128::from(one.power) * 1_000).checked_div(total) {
+        Some(part) if one.power > 0 => format!("{}.{} %", part / 10, part % 10),
+        _ => "-".into(),
+    };
+    let table = Table::new(&answer.accounts)
+        .address("ACCOUNT", names, |one| &one.account)
+        .number("POWER", power)
+        .number("ROOT STAKE(τ)", |one| amount(one.stake))
+        .number("MISSED", |one| one.missed_slots)
+        .text("STATUS", standing);
+    format!("{}\n{table}", lines.0)
+}
+
+fn standing(one: &proto::Standing) -> String {
+    let jail = one.jail.as_ref();
+    let jail = jail.map(|jail| format!("jailed until {} ({})", grouped(jail.until), jail.cause));
+    let words = [
+        (one.power > 0).then(|| "authority".to_owned()),
+        one.appointed.then(|| "appointed".to_owned()),
+        one.candidate_since.map(|_| "candidate".to_owned()),
+        jail,
+    ];
+    words.into_iter().flatten().collect::<Vec<_>>().join(", ")
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,295 @@
+//! Formats subnets: their pools, neurons, weights and parameters.
+
+use crate::cli::{
+    input::names::Names,
+    output::{
+        table::{Fields, Table},
+        ui::{amount, compact, exact, grouped, printable, ratio, share, wrap},
+    },
+};
+use taonet_chain::params::Param;
+use taonet_node::{proto, roles::MinerScore};
+use taonet_simulator::explain::screen::SLOW_MOVING_PRICE;
+
+pub(crate) fn subnets(answer: &proto::Subnets, _: Names) -> String {
+    // The root network has no emission of its own.
+    let emission = |subnet: &proto::Subnet| match (subnet.netuid, subnet.emits, subnet.emission_enabled) {
+        (0, ..) => "",
+        _ if gets_little_tao(subnet) => "little TAO",
+        (_, true, true) => "on",
+        (_, true, false) => "alpha only",
+        (_, false, _) => "off",
+    };
+    let table = Table::new(&answer.subnets)
+        .number("NETUID", |subnet| subnet.netuid)
+        .text("NAME", name)
+        .number("PRICE(τ)", |subnet| amount(pool(subnet).price))
+        .number("MOVING(τ)", |subnet| amount(pool(subnet).moving_price))
+        .number("POOL(τ)", |subnet| compact(pool(subnet).tao))
+        .number("POOL(α)", |subnet| compact(pool(subnet).alpha))
+        .number("NEURONS", |subnet| format!("{}/{}", subnet.neurons, subnet.max_neurons))
+        .number("REGISTER(τ)", |subnet| amount(if subnet.netuid == 0 { 0 } else { subnet.burn }))
+        .number("TEMPO", |subnet| subnet.tempo)
+        .text("EMISSION", emission);
+    let note =
+        answer.subnets.iter().any(gets_little_tao).then(|| wrap("little TAO: ", 12, SLOW_MOVING_PRICE));
+    format!("{table}{}", note.unwrap_or_default())
+}
+
+/// Whether a subnet's moving price is below half of its current price. Such a subnet gets little TAO, because its share
+/// of the emission depends on the moving price. The moving price is capped at 1 TAO, so this check applies the same cap
+/// to the current price.
+fn gets_little_tao(subnet: &proto::Subnet) -> bool {
+    let pool = pool(subnet);
+    subnet.emits && subnet.emission_enabled && pool.moving_price < pool.price.min(1_000_000_000) / 2
+}
+
+fn name(subnet: &proto::Subnet) -> String {
+    format!("{} {}", subnet.name, subnet.symbol).trim().to_owned()
+}
+
+/// The pool of a subnet. Nodes always send this field.
+fn pool(subnet: &proto::Subnet) -> proto::Pool {
+    subnet.pool.clone().unwrap_or_default()
+}
+
+pub(crate) fn subnet(metagraph: &proto::Metagraph, names: Names) -> String {
+    let Some(subnet) = &metagraph.subnet else { return String::new() };
+    let owner = if subnet.owner.is_empty() { "nobody" } else { &subnet.owner };
+    let (pool, last) = (pool(subnet), subnet.last_block.unwrap_or_default());
+    let (price, moving_price) = (amount(pool.price), amount(pool.moving_price));
+    let (tao_in, alpha_in) = (amount(last.tao_in), amount(last.alpha_in));
+    let (bought, alpha_out) = (amount(last.bought), amount(last.alpha_out));
+    let lines = Fields::new(names)
+        .add("subnet", format_args!("{} {}", subnet.netuid, name(subnet)))
+        .add("owner", owner)
+        .add("price", format_args!("{price} τ   (moving {moving_price} τ)"))
+        .add("pool", format_args!("{} τ, {} α", amount(pool.tao), amount(pool.alpha)))
+        .add("alpha out", format_args!("{} α are outside the pool, mostly as stake", amount(pool.alpha_out)))
+        .add(
+            "last block",
+            format_args!(
+                "the chain added {tao_in} τ and {alpha_in} α to the pool, bought alpha for {bought} τ,"
+            ),
+        )
+        .add("", format_args!("and emitted {alpha_out} α for miners, validators and the owner"))
+        .add("epochs", epochs(subnet))
+        .add("registration", format_args!("{} τ", exact(subnet.burn)))
+        .add("neurons", format_args!("{} of {}", subnet.neurons, subnet.max_neurons));
+    let lines = why_no_emission(subnet).iter().fold(lines, |lines, reason| lines.add("no emission", reason));
+    let lines =
+        if gets_little_tao(subnet) { lines.add_wrapped("little TAO", SLOW_MOVING_PRICE) } else { lines };
+    format!("{}\n{}", lines.0, self::metagraph(metagraph, names))
+}
+
+fn epochs(subnet: &proto::Subnet) -> String {
+    let pending = subnet.pending.unwrap_or_default();
+    let parts = [pending.miners, pending.validators, pending.root, pending.owner];
+    let pending = amount(parts.into_iter().fold(0, u64::saturating_add));
+    let next = match subnet.next_epoch_block {
+        Some(block) => {
+            format!("next at block {} (in {})", grouped(block), block.saturating_sub(subnet.height))
+        }
+        None => "none scheduled".into(),
+    };
+    format!("{} run, tempo {}, {next}; {pending} α is waiting to be paid", subnet.epochs, subnet.tempo)
+}
+
+/// Lists the reasons why a subnet does not emit. Each reason includes the command that fixes the problem.
+fn why_no_emission(subnet: &proto::Subnet) -> Vec<String> {
+    let netuid = subnet.netuid;
+    let sudo = |name| format!("sudo can run `taonet hparams set {name} true --netuid {netuid}`");
+    let checks = [
+        (subnet.started, format!("not started: its owner can run `taonet subnets start -u {netuid}`")),
+        (subnet.emission_enabled, format!("no share of TAO: {}", sudo("emission_enabled"))),
+        (subnet.emits || !subnet.started, format!("registration is off: {}", sudo("registration_allowed"))),
+    ];
+    let failed = checks.into_iter().filter(|(holds, _)| !holds && netuid != 0);
+    failed.map(|(_, reason)| reason).collect()
+}
+
+pub(crate) fn metagraph(metagraph: &proto::Metagraph, names: Names) -> String {
+    let height = metagraph.subnet.as_ref().map_or(0, |subnet| subnet.height);
+    // For an axon on this computer, show only the port.
+    let axon = |axon: &proto::Axon| match axon.ip.as_str() {
+        "127.0.0.1" => format!(":{}", axon.port),
+        ip if ip.contains(':') => format!("[{ip}]:{}", axon.port),
+        ip => format!("{ip}:{}", axon.port),
+    };
+    let split = metagraph.subnet.as_ref().map_or(&[][..], |subnet| &subnet.mechanism_split);
+    let table = Table::new(&metagraph.neurons)
+        .number("UID", |neuron| neuron.uid)
+        .address("HOTKEY", names, |neuron| &neuron.hotkey)
+        .address("COLDKEY", names, |neuron| &neuron.coldkey)
+        .number("STAKE(α)", |neuron| compact(neuron.stake))
+        .text("VAL", |neuron| if validates(neuron) { "*" } else { "" })
+        .number("VTRUST", |neuron| share(neuron.validator_trust))
+        .number("CONSENSUS", |neuron| share(neuron.consensus))
+        .number("INCENTIVE", |neuron| share(incentive(neuron, split)))
+        .number("DIVIDENDS", |neuron| share(neuron.dividends))
+        .number("EMISSION(α)", |neuron| compact(neuron.emission))
+        .number("UPDATED", |neuron| height.saturating_sub(neuron.last_update))
+        .address("AXON", names, |neuron| neuron.axon.as_ref().map(axon).unwrap_or_default());
+    let note = "INCENTIVE is a weighted mean over the mechanisms. EMISSION is less than the real pay, because each \
+                mechanism's share is applied twice, as on the public network. `taonet explain epoch` shows \
+                the real pay.";
+    let note = (split.len() > 1).then(|| wrap(&format!("{} mechanisms: ", split.len()), 14, note));
+    format!("{table}{}{}", note.unwrap_or_default(), withheld(metagraph, |_| true))
+}
+
+/// A note for each chosen neuron whose incentive the chain withheld, because it belongs to the subnet's owner.
+pub(crate) fn withheld(metagraph: &proto::Metagraph, is_chosen: impl Fn(&proto::Neuron) -> bool) -> String {
+    let Some(subnet) = &metagraph.subnet else { return String::new() };
+    let is_owners = |one: &proto::Neuron| one.coldkey == subnet.owner || one.hotkey == subnet.owner_hotkey;
+    let mined = metagraph.neurons.iter().filter(|one| incentive(one, &subnet.mechanism_split) > 0);
+    let note = |one: &proto::Neuron| {
+        let text = "is the subnet owner's. It did not receive what it mined: the chain withheld that alpha.";
+        wrap(&format!("UID {} ", one.uid), 2, text)
+    };
+    mined.filter(|one| is_owners(one) && is_chosen(one)).map(note).collect()
+}
+
+/// A neuron's share of the miners' pay, combined across all mechanisms. 65,535 means 100 %.
+pub(crate) fn incentive(neuron: &proto::Neuron, split: &[u32]) -> u32 {
+    let parts = neuron.mechanism_incentives.iter().zip(split);
+    let parts = parts.map(|(incentive, part)| incentive.saturating_mul(*part)).reduce(u32::saturating_add);
+    parts.map_or(neuron.incentive, |sum| sum / u32::from(u16::MAX))
+}
+
+pub(crate) fn weights((weights, neurons): &(proto::Weights, Vec<proto::Neuron>), names: Names) -> String {
+    let name = |uid: u32| {
+        let name = neurons.get(uid as usize).and_then(|neuron| names.get(&neuron.hotkey));
+        name.map_or_else(|| uid.to_string(), str::to_owned)
+    };
+    let line = |row: &proto::WeightsRow| {
+        let total: u64 = row.values.iter().map(|&value| u64::from(value)).sum();
+        let part = |(uid, value): (&u32, &u32)| format!("{}:{} ", name(*uid), ratio((*value).into(), total));
+        wrap(
+            &format!("{} → ", name(row.uid)),
+            8,
+            &row.uids.iter().zip(&row.values).map(part).collect::<String>(),
+        )
+    };
+    match weights.rows.is_empty() {
+        true => "no weights; `taonet weights commits` lists weights that are not revealed yet".into(),
+        false => weights.rows.iter().map(line).collect(),
+    }
+}
+
+/// Explains the score of the miner `uid`, and compares it with the best score in `scores`. Returns `None` if no
+/// validator has queried the miner.
+pub(crate) fn rating(scores: &[(String, MinerScore)], uid: u16) -> Option<String> {
+    let of = |uid| scores.iter().map(|(_, miner)| miner).filter(move |miner| miner.uid == uid);
+    let mean = |uid| of(uid).map(|miner| miner.score).sum::<f64>() / of(uid).count() as f64;
+    let last = of(uid).max_by(|a, b| a.last_score.total_cmp(&b.last_score))?;
+    let (own, best) = (mean(uid), scores.iter().map(|(_, miner)| mean(miner.uid)).fold(0.0, f64::max));
+    let rank = match own {
+        _ if own < best => format!(", and the best miner's score is {best:.4}"),
+        0.0 => String::new(),
+        _ => ", the best of all miners".to_owned(),
+    };
+    let cause = match last.last_score {
+        0.0 if last.why.contains("baseline") => {
+            " Its last answers scored 0, because they were no better than those of the subnet's simplest method.".into()
+        }
+        0.0 => format!(" Its last round scored 0: {}.", printable(&last.why)),
+        _ => String::new(),
+    };
+    Some(format!("Its average score from the validators is {own:.4}{rank}.{cause}"))
+}
+
+/// Formats the scores of miners as a table. Each score comes with the name of its validator.
+pub(crate) fn scores(scores: &[(String, MinerScore)], names: Names) -> String {
+    let name = |miner: &MinerScore| miner.hotkey.and_then(|hotkey| names.get(&hotkey.to_string()));
+    let table = Table::new(scores)
+        .uncut()
+        .text("MINER", |(_, miner)| name(miner).map_or_else(|| miner.uid.to_string(), str::to_owned))
+        .text("METHOD", |(_, miner)| printable(&miner.method))
+        .text("VALIDATOR", |(validator, _)| validator)
+        .number("ROUNDS", |(_, miner)| miner.asked)
+        .number("SCORE", |(_, miner)| format!("{:.4}", miner.score))
+        .text("LAST ANSWER", |(_, miner)| printable(&miner.why));
+    let has_baseline = scores.iter().any(|(_, miner)| miner.why.contains("baseline"));
+    let baseline = if has_baseline {
+        "Loss is 0 for a confident right answer, 1 for an empty answer, and 2 for a confident wrong answer.\n\
+         Baseline is the loss of the subnet's simplest method. A miner must beat the baseline to score."
+    } else {
+        ""
+    };
+    format!(
+        "{table}SCORE is an average over the rounds; an honest validator bases its weights on this score.\n{baseline}"
+    )
+}
+
+/// The value of a parameter as people think of it. `text` is the value as a node sends it.
+pub(crate) fn parameter_value(name: &str, text: &str) -> String {
+    Param::by_name(name).map_or_else(|| text.to_owned(), |param| param.display_shown(text))
+}
+
+pub(crate) fn parameters(answer: &proto::Parameters, names: Names) -> String {
+    let shown = |one: &proto::Parameter, text: &str| parameter_value(&one.name, text);
+    let range = |one: &proto::Parameter| format!("{}..{}", shown(one, &one.min), shown(one, &one.max));
+    // A share and an amount show their own unit.
+    let is_raw = |one: &proto::Parameter| shown(one, &one.max) == one.max && !one.max.contains('.');
+    let [one] = answer.parameters.as_slice() else {
+        return Table::new(&answer.parameters)
+            .uncut()
+            .text("NAME", |one| &one.name)
+            .number("VALUE", |one| shown(one, &one.value))
+            .number("DEFAULT", |one| shown(one, &one.default_value))
+            .text("RANGE", range)
+            .text("UNIT", |one| if is_raw(one) { one.unit.as_str() } else { "" })
+            .text("SET BY", |one| &one.who)
+            .to_string();
+    };
+    let set_by = match (&one.owner_min, &one.owner_max) {
+        (Some(min), Some(max)) if (min, max) != (&one.min, &one.max) => {
+            format!("{}, from {} to {}; root, in the full range", one.who, shown(one, min), shown(one, max))
+        }
+        _ => one.who.clone(),
+    };
+    let steps = Param::by_name(&one.name).map_or(one.unit.as_str(), |param| param.unit.text());
+    let (label, unit) = match (is_raw(one), one.value.contains('.')) {
+        (true, _) => ("unit", one.unit.clone()),
+        (false, false) => ("on the chain", format!("{}, in {steps}", one.value)),
+        (false, true) => ("on the chain", format!("a number with {steps}")),
+    };
+    Fields::new(names)
+        .add("parameter", format_args!("{} (number {}, {})", one.name, one.number, one.r#type))
+        .add("value", shown(one, &one.value))
+        .add(label, unit)
+        .add("default", shown(one, &one.default_value))
+        .add("range", range(one))
+        .add("set by", set_by)
+        .add("meaning", &one.doc)
+        .0
+}
+
+pub(crate) fn price(subnet: &proto::Subnet, _: Names) -> String {
+    let pool = pool(subnet);
+    let (price, moving_price) = (amount(pool.price), amount(pool.moving_price));
+    format!("1 α of subnet {} = {price} τ   (moving {moving_price} τ)", subnet.netuid)
+}
+
+pub(crate) fn lock_cost(economy: &proto::Economy, _: Names) -> String {
+    let (cost, block) = (exact(economy.lock_cost), grouped(economy.height + 1));
+    format!("a new subnet costs {cost} τ in block {block}")
+}
+
+pub(crate) fn mechanisms(subnet: &proto::Subnet, _: Names) -> String {
+    let rows: Vec<_> = subnet.mechanism_split.iter().enumerate().collect();
+    Table::new(&rows).number("MECHANISM", |row| row.0).number("EMISSION", |row| share(*row.1)).to_string()
+}
+
+pub(crate) fn subnet_identity(subnet: &proto::Subnet, names: Names) -> String {
+    let lines = Fields::new(names).add("subnet", subnet.netuid);
+    match &subnet.identity_json {
+        Some(json) => lines.add_texts(json).0,
+        None => lines.add("identity", "not set").0,
+    }
+}
+
+/// Whether a neuron has a permit, and is not a miner that got one only through the stake that it earned.
+fn validates(neuron: &proto::Neuron) -> bool {
+    neuron.validator_permit && (neuron.validator_trust > 0 || neuron.incentive == 0)
+}

@@ -1,0 +1,115 @@
+//! A command's connection to a node, and the call that it plans.
+
+use crate::cli::{
+    input::names::Names,
+    output::ui::{Output, system},
+};
+use std::{cell::OnceCell, fs, io::ErrorKind, path::PathBuf, rc::Rc};
+use taonet_chain::{Call, Hash, state::StateRead};
+use taonet_node::{ApiError, Client, client::BlockingClient, proto::Production};
+
+/// A connection to a node, together with the command's settings for output and signing.
+pub(crate) struct Session {
+    pub(crate) client: Client,
+    pub(crate) output: Output,
+    pub(crate) names: Names,
+    /// Whether the command mines a block for its own transaction. This matters only if blocks are made manually.
+    pub(crate) makes_blocks: bool,
+    /// The transaction that the command waits for.
+    pub(crate) submitted: Rc<OnceCell<Hash>>,
+}
+
+/// A call that is ready to be signed, and any secrets that the call creates or reveals. A *secret* is the weights and
+/// the salt of a commit in commit-reveal.
+#[derive(Debug)]
+pub(crate) struct PlannedCall {
+    pub(crate) call: Call,
+    /// The secret of a commit. It is stored before the call is submitted.
+    pub(crate) secret: Option<SecretFile>,
+    /// The files that hold the secrets revealed by the call. These files are removed once the call is executed.
+    pub(crate) revealed: Vec<PathBuf>,
+}
+
+impl From<Call> for PlannedCall {
+    fn from(call: Call) -> PlannedCall {
+        PlannedCall { call, secret: None, revealed: Vec::new() }
+    }
+}
+
+/// The file that stores the secret of a commit. The file is named after the committed hash.
+#[derive(Debug)]
+pub(crate) struct SecretFile {
+    pub(crate) path: PathBuf,
+    pub(crate) text: String,
+}
+
+impl SecretFile {
+    /// Writes the file and returns its path. Returns `None` if the file already exists from an earlier commit with the
+    /// same hash.
+    pub(crate) fn store(self) -> Result<Option<PathBuf>, ApiError> {
+        let written = fs::create_dir_all(self.path.with_file_name(""))
+            .and_then(|()| taonet_node::files::create(&self.path, self.text.as_bytes(), 0o600));
+        match written {
+            Ok(()) => Ok(Some(self.path)),
+            Err(error) if error.kind() == ErrorKind::AlreadyExists => Ok(None),
+            Err(error) => Err(system(self.path.display(), &error)),
+        }
+    }
+}
+
+impl Session {
+    pub(crate) fn new(
+        client: Client,
+        names: Names,
+        makes_blocks: bool,
+        submitted: Rc<OnceCell<Hash>>,
+    ) -> Session {
+        Session { client, output: names.global().into(), names, makes_blocks, submitted }
+    }
+
+    /// Calls `read` with the node's latest state and the height of that state.
+    pub(crate) async fn read<T: Send + 'static>(
+        &self,
+        read: impl FnOnce(&dyn StateRead, u64) -> T + Send + 'static,
+    ) -> Result<T, ApiError> {
+        self.read_at(None, read).await
+    }
+
+    /// Like [`Session::read`], with the state after the block at `height` if there is one.
+    pub(crate) async fn read_at<T: Send + 'static>(
+        &self,
+        height: Option<u64>,
+        read: impl FnOnce(&dyn StateRead, u64) -> T + Send + 'static,
+    ) -> Result<T, ApiError> {
+        let (address, access) = (self.client.address().to_owned(), &self.names.global().access);
+        let done = tokio::task::spawn_blocking(move || {
+            let client = BlockingClient::connect(&address, access)?;
+            let height = height.map_or_else(|| client.ask(Client::status).map(|status| status.height), Ok)?;
+            let state = client.state_after(height);
+            let value = read(&state, height);
+            state.finish().map(|()| value)
+        });
+        done.await.map_err(|_| ApiError::stopping())?
+    }
+
+    /// Warns if the block at `height` will not be made until somebody requests it.
+    pub(crate) async fn warn_if_no_block_comes(&self, height: u64) {
+        let Ok(now) = self.client.control().await else { return };
+        if now.production() != Production::Interval && now.horizon.max(now.height) < height {
+            let missing = if height == u64::MAX { 1 } else { height - now.height };
+            self.output.warn(format!(
+                "blocks are made on request: run `taonet dev mine {missing}` in another window"
+            ));
+        }
+    }
+
+    /// The value of a parameter of a subnet, or of the network.
+    pub(crate) async fn parameter(&self, netuid: Option<u16>, name: &str) -> Result<String, ApiError> {
+        let parameters = self.client.parameters(netuid).await?.parameters;
+        let found = parameters.into_iter().find(|parameter| parameter.name == name);
+        found.map(|parameter| parameter.value).ok_or_else(|| {
+            let hint = "Check that the node has the same version as this program.";
+            ApiError::not_found(format!("the node does not know the parameter `{name}`"), hint)
+        })
+    }
+}

@@ -1,0 +1,403 @@
+//! Signs and submits the transaction of a command, and waits for its receipt.
+//!
+//! Rules:
+//! 1. A dry run precedes every transaction. Before signing, the user sees what the transaction costs, and is warned if
+//!    a trade has a large price impact.
+//! 2. If a call fails, the hint in the error message gives concrete numbers from the state. Examples are the number of
+//!    blocks to wait, or the allowed range of a value.
+//! 3. A command that waits for a block warns the user if blocks are made only on request.
+//! 4. Other traders can move a price after the user has seen it. So a trade needs a price limit, except on development
+//!    networks.
+
+use super::{
+    effects, proxied, screens,
+    session::{PlannedCall, SecretFile, Session},
+};
+use crate::cli::{
+    input::{keys, names::Names},
+    networks::dev,
+    output::ui::{Output, amount, ask, wrap},
+};
+use clap::Args;
+use std::fs;
+use taonet_chain::{
+    AccountId, Call, CallError, Code,
+    ledger::subnets::ROOT,
+    params::{rules::Payout, runtimes::Runtime},
+};
+use taonet_node::{
+    ApiError, Client, Signer,
+    client::Submitted,
+    proto::{Event, ExecutedTransaction, Production, Status, SubmitTransactionReply},
+};
+use taonet_simulator::explain;
+use taonet_subnets::amount::Tao;
+
+/// The account that signs on development networks if no key is given.
+const DEFAULT_KEY: &str = "//Alice";
+
+/// The user is warned if a trade loses more than this share of its value to price impact and the pool's fee.
+const NOTABLE_LOSS: f64 = 0.03;
+
+/// How a transaction is signed and sent.
+#[derive(Clone, Debug, Default, Args)]
+#[command(next_help_heading = "Signing")]
+pub(crate) struct Signing {
+    /// The key that signs: a name, //URI, seed or file [default: the key of the neuron that runs this program; on
+    /// development networks //Alice]
+    #[arg(
+        long,
+        short,
+        alias = "wallet-name",
+        value_name = "KEY",
+        env = "TAONET_KEY",
+        hide_env_values = true
+    )]
+    pub(crate) key: Option<String>,
+    /// Make the call in the name of this account, whose proxy the signer is
+    #[arg(long, alias = "proxy", value_name = "ACCOUNT")]
+    proxy_for: Option<String>,
+    /// Pay this amount in addition to the fee, so that the transaction goes ahead of other pending transactions
+    #[arg(long, value_name = "TAO")]
+    tip: Option<Tao>,
+    /// Show what would happen on the current state, without sending the transaction
+    #[arg(long)]
+    dry_run: bool,
+    /// Do not wait until the transaction is executed
+    #[arg(long, conflicts_with = "wait")]
+    no_wait: bool,
+    /// Wait until the transaction is executed (the default)
+    #[arg(long, visible_alias = "wait-for-inclusion", alias = "wait-for-finalization", hide = true)]
+    wait: bool,
+}
+
+/// Returns the key that the user named, or else the default key.
+pub(crate) fn key_name(named: Option<String>, status: &Status, output: Output) -> Result<String, ApiError> {
+    match named.or_else(keys::of_neuron) {
+        Some(text) => Ok(text),
+        None if status.dev => {
+            output.note(format!("signing with the development key {DEFAULT_KEY} (change it with --key)"));
+            Ok(DEFAULT_KEY.to_owned())
+        }
+        None => Err(ApiError::invalid("no key to sign with", "Pass one with --key or in TAONET_KEY.")),
+    }
+}
+
+/// Prints the receipt of a transaction.
+pub(crate) async fn print_executed(client: &Client, names: Names, mut executed: ExecutedTransaction) {
+    let output = Output::from(names.global());
+    screens::add_hotkeys(client, output, Some(executed.height), &mut executed.events).await;
+    output.result(&executed, || screens::executed(&executed, names));
+}
+
+/// Asks the user to confirm before signing. Does not ask on development networks, or if `yes` is set.
+pub(crate) fn confirm(yes: bool, what: &str, status: &Status) -> Result<(), ApiError> {
+    if yes || status.dev {
+        return Ok(());
+    }
+    match ask(&format!("{what}\nSign this on the network {}?", status.network)) {
+        Some(true) => Ok(()),
+        Some(false) => Err(not_confirmed("not signed")),
+        None => Err(not_confirmed("cannot ask for the required confirmation without a terminal")),
+    }
+}
+
+/// Checks whether a call is a trade without a price limit. If so, returns the command-line option that sets the limit.
+fn missing_limit(call: &Call) -> Option<&'static str> {
+    match call {
+        Call::AddStake { netuid, .. }
+        | Call::RemoveStake { netuid, .. }
+        | Call::RemoveStakeFullLimit { netuid, limit: None, .. }
+        | Call::AddStakeBurn { netuid, limit: None, .. } => (*netuid != ROOT).then_some("--limit-price"),
+        Call::SwapStake { .. } => Some("--limit-price"),
+        Call::MoveStake { origin_netuid, destination_netuid, min_received, .. }
+        | Call::TransferStakeAndHotkey { origin_netuid, destination_netuid, min_received, .. }
+        | Call::TransferStake { origin_netuid, destination_netuid, min_received, .. } => {
+            (origin_netuid != destination_netuid && min_received.units() == 0).then_some("--min-received")
+        }
+        Call::UnstakeAll { min_received, .. } | Call::UnstakeAllAlpha { min_received, .. } => {
+            (min_received.units() == 0).then_some("--min-received")
+        }
+        _ => call
+            .inner_calls()?
+            .calls
+            .iter()
+            .filter(|_| !call.is_development())
+            .find_map(|inner| missing_limit(inner.call())),
+    }
+}
+
+fn not_confirmed(sentence: &str) -> ApiError {
+    ApiError::new(Code::PolicyViolation, "NotConfirmed", sentence, "Use --yes to sign without confirmation.")
+}
+
+impl Session {
+    /// Calls `plan` with the signer's account to get the call. Then signs and submits the call, and prints the result.
+    pub(crate) async fn sign(
+        &self,
+        signing: Signing,
+        plan: impl AsyncFnOnce(AccountId) -> Result<PlannedCall, ApiError>,
+    ) -> Result<(), ApiError> {
+        let status = self.client.status().await?;
+        let key = self.names.signing_key(&key_name(signing.key.clone(), &status, self.output)?)?;
+        if status.dev && !signing.dry_run {
+            self.names.remember();
+        }
+        let origin = key.account();
+        let plan = match signing.proxy_for.as_deref().map(|text| self.names.account(text)).transpose()? {
+            Some(real) => proxied::through(self, (real, origin), plan(real).await?).await?,
+            None => plan(origin).await?,
+        };
+        self.names.require_trusted(&status)?;
+        if let Some(option) = missing_limit(&plan.call).filter(|_| !status.dev && !signing.dry_run) {
+            let sentence = "this trade has no limit, and others can move the price before it is executed";
+            let hint = format!("Set one with {option}. --dry-run shows the result at the current price.");
+            return Err(ApiError::invalid(sentence, &hint));
+        }
+        let call = plan.call.clone();
+        let signer = self.client.signer(key).with_tip(signing.tip.unwrap_or(Tao::ZERO));
+        match self.send(&signer, plan, &signing, &status).await {
+            Err(error) => Err(self.with_advice(error, origin, call).await),
+            done => done,
+        }
+    }
+
+    /// Adds concrete numbers to the remedy of a call's error (rule 2). If the node no longer answers, the remedy stays
+    /// as it is.
+    pub(crate) async fn with_advice(&self, error: ApiError, origin: AccountId, call: Call) -> ApiError {
+        let Some(known) = u16::try_from(error.number).ok().and_then(CallError::from_number) else {
+            return error;
+        };
+        // Only the proxy's own call can tell how long an announcement must still wait.
+        let (origin, call) =
+            if known == CallError::Unannounced { (origin, &call) } else { proxied::innermost(origin, &call) };
+        let call = call.clone();
+        let advice = self
+            .read(move |state, height| explain::error::advice(state, height, &origin, &call, known))
+            .await;
+        ApiError { remedy: advice.unwrap_or(error.remedy), ..error }
+    }
+
+    /// Shows what a transaction will do, and then submits it unless `--dry-run` is given.
+    async fn send(
+        &self,
+        signer: &Signer,
+        plan: PlannedCall,
+        signing: &Signing,
+        status: &Status,
+    ) -> Result<(), ApiError> {
+        let (actor, call) = proxied::innermost(signer.account(), &plan.call);
+        // Skip the dry run for a registration by proof of work. The proof expires within three blocks, which can take
+        // less than a second. Such a registration has no price to show anyway.
+        if matches!(call, Call::Register { .. }) && status.dev && !signing.dry_run {
+            return self.submit(signer, plan, signing, status).await;
+        }
+        self.warn_of_lost_dividends(&actor, call).await?;
+        self.warn_of_unfair_payout(call).await?;
+        let forecast = self.client.dry_run(&signer.sign(plan.call.clone()).await?).await;
+        let mut forecast = forecast.and_then(|forecast| {
+            forecast
+                .error
+                .clone()
+                .map(Into::into)
+                .or_else(|| proxied::inner_error(&forecast.events))
+                .map_or(Ok(forecast), Err)
+        });
+        if let Ok(forecast) = &mut forecast {
+            screens::add_hotkeys(&self.client, self.output, None, &mut forecast.events).await;
+        }
+        // A failed dry run does not stop the command, because pending transactions may change the state so that the
+        // call succeeds.
+        let events = forecast.as_ref().map(|forecast| forecast.events.as_slice());
+        if matches!((call, events), (Call::UnstakeAll { .. }, Ok([]))) && status.mempool == 0 {
+            let hint = "Name the hotkey with -H; `taonet stake list ACCOUNT` shows the stakes.";
+            return Err(ApiError::not_found("the signer has no sellable stake with this hotkey", hint));
+        }
+        let loses_much = self.warn_of_price_impact(events.unwrap_or_default()).await?;
+        if signing.dry_run {
+            let forecast = forecast?;
+            self.output.result(&forecast, || screens::forecast(call.name(), &forecast, self.names));
+            return Ok(());
+        }
+        if let Some(price) = screens::price_paid(events.unwrap_or_default()) {
+            self.output.note(format!("this costs about {} τ in addition to the fee", amount(price)));
+        }
+        if loses_much && status.dev && !self.names.global().yes && ask("Trade anyway?") == Some(false) {
+            return Err(not_confirmed("not signed"));
+        }
+        let effect = match &forecast {
+            Ok(forecast) => screens::forecast(call.name(), forecast, self.names),
+            Err(error) => format!("{} would fail now: {error}\n", call.name()),
+        };
+        confirm(
+            self.names.global().yes,
+            &format!("{effect}The signer is {}.", self.names.with_address(&signer.account().to_string())),
+            status,
+        )?;
+        self.submit(signer, plan, signing, status).await
+    }
+
+    async fn submit(
+        &self,
+        signer: &Signer,
+        plan: PlannedCall,
+        signing: &Signing,
+        status: &Status,
+    ) -> Result<(), ApiError> {
+        let PlannedCall { call, secret, revealed } = plan;
+        let stored = secret.map(SecretFile::store).transpose()?.flatten();
+        // `remove` deletes the secret's file if the commit fails. Errors are ignored: a leftover file is never read,
+        // because files are looked up only for commits that are on the chain.
+        let remove = || stored.iter().for_each(|file| drop(fs::remove_file(file)));
+        let submitted = signer.submit(call.clone()).await.inspect_err(|error| {
+            // Keep the secret if the connection was lost, because the node may already have accepted the call.
+            if !matches!(error.code, Code::Unknown | Code::Internal) {
+                remove();
+            }
+        })?;
+        if let Some(file) = &stored {
+            self.output.note(format!("this file stores the weights until the reveal: {}", file.display()));
+        }
+        if signing.no_wait {
+            let reply = SubmitTransactionReply { id: submitted.id.to_string() };
+            self.output
+                .result(&reply, || format!("submitted; see the result with\n  taonet query tx {}", reply.id));
+            return Ok(());
+        }
+        let mut executed = self.wait(submitted, status).await?;
+        executed.error =
+            executed.error.or(proxied::inner_error(&executed.events).map(|error| error.to_detail()));
+        let executed = executed.into_result().inspect_err(|_| remove())?;
+        for file in revealed {
+            // The secret is public now, so a leftover file does no harm.
+            let _ = fs::remove_file(file);
+        }
+        print_executed(&self.client, self.names, executed.clone()).await;
+        effects::print(self, signer.account(), &call, &executed).await;
+        if executed.fee > 0
+            && status.authorities.iter().any(|one| one.account == executed.signer)
+            && self
+                .client
+                .block_at(executed.height)
+                .await
+                .is_ok_and(|block| block.proposer == executed.signer)
+            && self.author_gets_fees().await
+        {
+            self.output.note(format!(
+                "{} proposed this block and so got the fee back",
+                self.names.of(&executed.signer)
+            ));
+        }
+        Ok(())
+    }
+
+    /// Whether the network's runtime pays fees to the author of a block.
+    async fn author_gets_fees(&self) -> bool {
+        let Ok(network) = self.client.parameters(None).await else { return false };
+        let runtime = network.parameters.iter().find(|param| param.name == "runtime");
+        !runtime.and_then(|param| Runtime::parse(&param.value).ok()).is_some_and(|one| one.recycled_fees)
+    }
+
+    /// Warns if the trades in these events lose more than [`NOTABLE_LOSS`] compared with the current prices. Returns
+    /// `true` if they do.
+    async fn warn_of_price_impact(&self, events: &[Event]) -> Result<bool, ApiError> {
+        let (mut lost, mut spent, mut sold) = (0.0, 0.0, 0.0);
+        for event in events {
+            let netuid = event.netuid.and_then(|netuid| u16::try_from(netuid).ok());
+            let Some(((tao, alpha), netuid)) = screens::traded(&screens::fields(event)).zip(netuid) else {
+                continue;
+            };
+            let price = self.client.subnet(netuid).await?.pool.unwrap_or_default().price;
+            let (tao, worth) = (tao as f64 / 1e9, alpha as f64 / 1e9 * price as f64 / 1e9);
+            lost += (tao - worth).abs();
+            if event.name == "StakeAdded" { spent += tao } else { sold += worth }
+        }
+        // Moving stake emits both a sale and a purchase. Take the larger side, so that the moved value counts only
+        // once.
+        let whole = f64::max(spent, sold);
+        let loses_much = lost > whole * NOTABLE_LOSS;
+        if loses_much {
+            let text = format!(
+                "this trade moves the price, and therefore loses {:.1} % ({lost:.4} τ) compared with the \
+                 current price. A smaller trade loses less.",
+                lost / whole * 100.0
+            );
+            self.output.warn(wrap("warning: ", 9, &text).trim_end());
+        }
+        Ok(loses_much)
+    }
+
+    /// Waits until a transaction is executed. If blocks are made manually, mines a block or tells the user to mine one.
+    async fn wait(&self, submitted: Submitted, status: &Status) -> Result<ExecutedTransaction, ApiError> {
+        let _ = self.submitted.set(submitted.id);
+        let control = if status.dev { self.client.control().await.ok() } else { None };
+        let branch = control.as_ref().map(|control| control.branch);
+        let no_block_comes =
+            control.is_some_and(|now| now.production() == Production::Manual && now.horizon <= now.height);
+        if no_block_comes && self.makes_blocks {
+            dev::make_block(self.client.address()).await?;
+        } else if no_block_comes {
+            self.output.warn("blocks are made manually: run `taonet dev mine 1` in another window");
+        }
+        match (self.client.wait_for_transaction(&submitted.id, submitted.wait_until).await, branch) {
+            (Err(error), Some(branch)) if matches!(error.code, Code::Unknown | Code::Internal) => {
+                Err(dev::reverted(&self.client, branch).await.unwrap_or(error))
+            }
+            (result, _) => result,
+        }
+    }
+
+    /// Warns if the call takes stake out of the root network while the signer has unclaimed root dividends. Those
+    /// dividends would be lost.
+    async fn warn_of_lost_dividends(&self, signer: &AccountId, call: &Call) -> Result<(), ApiError> {
+        let leaves_root = match call {
+            Call::RemoveStake { netuid, .. }
+            | Call::RemoveStakeLimit { netuid, .. }
+            | Call::RemoveStakeFullLimit { netuid, .. }
+            | Call::MoveStake { origin_netuid: netuid, .. }
+            | Call::MoveStakeLimit { origin_netuid: netuid, .. }
+            | Call::TransferStakeAndHotkey { origin_netuid: netuid, .. }
+            | Call::TransferStake { origin_netuid: netuid, .. }
+            | Call::SwapStake { origin_netuid: netuid, .. }
+            | Call::SwapStakeLimit { origin_netuid: netuid, .. } => *netuid == ROOT,
+            Call::UnstakeAll { .. } => true,
+            _ => false,
+        };
+        if !leaves_root || self.payout().await?.is_some_and(Payout::owes_former_stakers) {
+            return Ok(());
+        }
+        let stakes = self.client.account(signer).await?.stakes;
+        let claimable = stakes.iter().filter(|stake| stake.claimable > 0);
+        let mut netuids: Vec<String> = claimable.map(|stake| stake.netuid.to_string()).collect();
+        netuids.dedup();
+        if !netuids.is_empty() {
+            self.output.note(format!(
+                "warning: unclaimed root dividends are lost when stake leaves root. Claim them on these subnets \
+                 first (`taonet root claim`): {}",
+                netuids.join(", ")
+            ));
+        }
+        Ok(())
+    }
+
+    /// The network's `payout_rule`; `None` if this program does not know it.
+    async fn payout(&self) -> Result<Option<Payout>, ApiError> {
+        Ok(Payout::from_name(&self.parameter(None, "payout_rule").await?))
+    }
+
+    /// Warns if a call dissolves a subnet while `payout_rule` is not `fair`. In that case the chain uses the public
+    /// network's payout rule, which lets last-minute buyers take TAO from the subnet's other alpha holders.
+    async fn warn_of_unfair_payout(&self, call: &Call) -> Result<(), ApiError> {
+        let dissolves = |call: &Call| matches!(call, Call::DissolveNetwork { .. });
+        let proposes =
+            matches!(call, Call::Propose { calls } if calls.iter().any(|one| dissolves(one.call())));
+        if (dissolves(call) || proposes) && self.payout().await?.is_some_and(Payout::counts_worthless_shares)
+        {
+            self.output.note(
+                "warning: when a subnet is dissolved, last-minute buyers and owners of worthless stake can take TAO \
+                 from the other alpha holders. To prevent that, first set `payout_rule` to `fair`",
+            );
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,296 @@
+//! Transactions that publish data about an account, swap keys, or use payment channels. Key swaps are specified in
+//! `peripherals.md`.
+
+use super::arguments::Subnet;
+use crate::cli::chain::commands::{ChainCommand, tx};
+use clap::Args;
+use std::net::IpAddr;
+use taonet_chain::{
+    AxonInfo, Call, Hash, PrometheusInfo,
+    call::{Field, Identity, Voucher},
+    ledger::swaps::coldkey_hash,
+};
+use taonet_subnets::amount::Tao;
+
+/// The commands for axons, commitments, identities and hotkey ownership.
+pub(super) fn commands() -> Vec<ChainCommand> {
+    vec![
+        tx("serve-axon|serve-axon-tls", |Axon { endpoint, protocol, certificate }, _, _| {
+            let ((ip, ip_type), Endpoint { subnet, port, version, .. }) = (endpoint.ip(), endpoint);
+            let axon = AxonInfo { version, ip, port, ip_type, protocol };
+            Ok(match certificate {
+                None => Call::ServeAxon { netuid: subnet.netuid(), axon },
+                Some(Bytes(certificate)) => Call::ServeAxonTls { netuid: subnet.netuid(), axon, certificate },
+            })
+        })
+        .about("Publish the address of a hotkey's axon; the hotkey signs")
+        .also("axon set"),
+        tx("serve-prometheus", |endpoint: Endpoint, _, _| {
+            let ((ip, ip_type), Endpoint { subnet, port, version, .. }) = (endpoint.ip(), endpoint);
+            let prometheus = PrometheusInfo { version, ip, port, ip_type };
+            Ok(Call::ServePrometheus { netuid: subnet.netuid(), prometheus })
+        })
+        .about("Publish the address of a hotkey's Prometheus metrics; the hotkey signs")
+        .also("axon prometheus"),
+        tx("set-commitment", |Commitment { subnet, data, hex, hash, reset_bonds }, _, _| {
+            let texts = data.into_iter().map(|text| Field::Raw(text.into_bytes()));
+            let bytes = hex.into_iter().map(|Bytes(bytes)| Field::Raw(bytes));
+            let hashes = hash.into_iter().map(Field::Hash);
+            let reset = reset_bonds.then_some(Field::ResetBonds);
+            let fields = texts.chain(bytes).chain(hashes).chain(reset).collect();
+            Ok(Call::SetCommitment { netuid: subnet.netuid(), fields })
+        })
+        .about("Publish a commitment; the hotkey signs")
+        .also("axon commit"),
+        tx(
+            "set-identity",
+            |AccountIdentity { name, url, github_repo, image, discord, description, additional }, _, _| {
+                let identity = Identity { name, url, github_repo, image, discord, description, additional };
+                Ok(Call::SetIdentity { identity: identity.into() })
+            },
+        )
+        .about("Set the signer's on-chain identity")
+        .also("wallet set-identity"),
+        tx("associate-hotkey|try-associate-hotkey", |OneHotkey { hotkey }, _, names| {
+            Ok(Call::TryAssociateHotkey { hotkey: names.account(&hotkey)? })
+        })
+        .about("Claim an unowned hotkey")
+        .also("wallet associate-hotkey"),
+    ]
+}
+
+/// A network address that a neuron publishes.
+#[derive(Args)]
+struct Endpoint {
+    #[command(flatten)]
+    subnet: Subnet,
+    /// The public address; loopback works on development networks
+    #[arg(long, visible_alias = "external-ip")]
+    ip: IpAddr,
+    /// The port
+    #[arg(long, visible_alias = "external-port")]
+    port: u16,
+    /// The version of the software
+    #[arg(long, default_value_t = 0)]
+    version: u32,
+}
+
+impl Endpoint {
+    /// The IP address as a number, and its version: 4 or 6.
+    fn ip(&self) -> (u128, u8) {
+        match self.ip {
+            IpAddr::V4(ip) => (u32::from(ip).into(), 4),
+            IpAddr::V6(ip) => (u128::from(ip), 6),
+        }
+    }
+}
+
+#[derive(Args)]
+struct Axon {
+    #[command(flatten)]
+    endpoint: Endpoint,
+    /// The protocol of the axon; each subnet defines its own numbers
+    #[arg(long, default_value_t = 0)]
+    protocol: u8,
+    /// The axon's certificate, as hex digits: one byte for the algorithm, then the public key
+    #[arg(long, value_name = "HEX", value_parser = bytes)]
+    certificate: Option<Bytes>,
+}
+
+#[derive(Args)]
+struct Commitment {
+    #[command(flatten)]
+    subnet: Subnet,
+    /// A text; can be repeated
+    #[arg(long, value_name = "TEXT")]
+    data: Vec<String>,
+    /// Bytes, as hex digits; can be repeated
+    #[arg(long, value_name = "HEX", value_parser = bytes)]
+    hex: Vec<Bytes>,
+    /// The hash of data that is published elsewhere; can be repeated
+    #[arg(long, value_name = "HASH", value_parser = hash)]
+    hash: Vec<Hash>,
+    /// Clear all bonds to this miner, if the subnet allows it
+    #[arg(long)]
+    reset_bonds: bool,
+}
+
+/// The bytes of one argument. The wrapper is needed because clap reads a `Vec` as a list of arguments.
+#[derive(Clone)]
+struct Bytes(Vec<u8>);
+
+fn bytes(text: &str) -> Result<Bytes, String> {
+    hex::decode(text.trim_start_matches("0x"))
+        .map(Bytes)
+        .map_err(|error| format!("invalid hex digits: {error}"))
+}
+
+fn hash(text: &str) -> Result<Hash, &'static str> {
+    Hash::from_hex(text.trim_start_matches("0x")).ok_or("a hash has 64 hex digits")
+}
+
+#[derive(Args)]
+#[command(next_help_heading = "Identity")]
+struct AccountIdentity {
+    /// Name
+    #[arg(long, alias = "id-name", default_value = "", hide_default_value = true, value_name = "TEXT")]
+    name: String,
+    /// Website
+    #[arg(long, alias = "web-url", default_value = "", hide_default_value = true, value_name = "URL")]
+    url: String,
+    /// Source code
+    #[arg(long, alias = "github", default_value = "", hide_default_value = true, value_name = "URL")]
+    github_repo: String,
+    /// Link to a picture
+    #[arg(long, alias = "image-url", default_value = "", hide_default_value = true, value_name = "URL")]
+    image: String,
+    /// Discord name
+    #[arg(long, default_value = "", hide_default_value = true, value_name = "TEXT")]
+    discord: String,
+    /// Description
+    #[arg(long, default_value = "", hide_default_value = true, value_name = "TEXT")]
+    description: String,
+    /// Additional information
+    #[arg(long, default_value = "", hide_default_value = true, value_name = "TEXT")]
+    additional: String,
+}
+
+#[derive(Args)]
+struct OneHotkey {
+    /// The hotkey
+    #[arg(long, short = 'H', alias = "hotkey-ss58", value_name = "ACCOUNT")]
+    hotkey: String,
+}
+
+/// The commands that replace hotkeys and coldkeys.
+pub(super) fn swaps() -> Vec<ChainCommand> {
+    vec![
+        tx(
+            "swap-hotkey|swap-hotkey-v2",
+            |SwapHotkey { hotkey, new_hotkey, netuid, keep_stake }, _, names| {
+                let (hotkey, new_hotkey) = (names.account(&hotkey)?, names.account(&new_hotkey)?);
+                Ok(match keep_stake {
+                    false => Call::SwapHotkey { hotkey, new_hotkey, netuid },
+                    true => Call::SwapHotkeyV2 { hotkey, new_hotkey, netuid, keep_stake },
+                })
+            },
+        )
+        .about("Replace one of the signer's hotkeys by another one")
+        .also("wallet swap-hotkey"),
+        tx("announce-coldkey-swap", |NewColdkey { new_coldkey }, _, names| {
+            Ok(Call::AnnounceColdkeySwap { new_coldkey_hash: coldkey_hash(&names.account(&new_coldkey)?) })
+        })
+        .about("Announce the coldkey that will replace the signer")
+        .also("wallet swap-coldkey announce"),
+        tx("accept-coldkey-swap", |Coldkey { coldkey }, _, names| {
+            Ok(Call::AcceptColdkeySwap { old_coldkey: names.account(&coldkey)? })
+        })
+        .about("Accept the announced swap of a coldkey; the new coldkey signs")
+        .also("wallet swap-coldkey accept"),
+        tx("swap-coldkey-announced", |NewColdkey { new_coldkey }, _, names| {
+            Ok(Call::SwapColdkeyAnnounced { new_coldkey: names.account(&new_coldkey)? })
+        })
+        .about("Replace the signer by the announced coldkey")
+        .also("wallet swap-coldkey execute"),
+        tx("dispute-coldkey-swap", |(), _, _| Ok(Call::DisputeColdkeySwap))
+            .about("Dispute a coldkey swap you did not announce; this freezes the signer's account")
+            .also("wallet swap-coldkey dispute"),
+        tx("clear-coldkey-swap|clear-coldkey-swap-announcement", |(), _, _| {
+            Ok(Call::ClearColdkeySwapAnnouncement)
+        })
+        .about("Withdraw the signer's announcement of a coldkey swap")
+        .also("wallet swap-coldkey clear"),
+        tx("reset-coldkey-swap", |Coldkey { coldkey }, _, names| {
+            Ok(Call::ResetColdkeySwap { coldkey: names.account(&coldkey)? })
+        })
+        .about("Cancel an announced coldkey swap, even if it is disputed; the sudo account signs")
+        .also("wallet swap-coldkey reset"),
+        tx("swap-coldkey", |SwapColdkey { old_coldkey, new_coldkey }, _, names| {
+            let (old_coldkey, new_coldkey) = (names.account(&old_coldkey)?, names.account(&new_coldkey)?);
+            Ok(Call::SwapColdkey { old_coldkey, new_coldkey })
+        })
+        .about("Replace a coldkey immediately; the sudo account signs"),
+    ]
+}
+
+#[derive(Args)]
+struct SwapHotkey {
+    /// The hotkey to replace
+    #[arg(long, short = 'H', visible_alias = "old-hotkey", value_name = "ACCOUNT")]
+    hotkey: String,
+    /// The new hotkey
+    #[arg(long, alias = "dest-hotkey", value_name = "ACCOUNT")]
+    new_hotkey: String,
+    /// Only on this subnet
+    #[arg(long, short = 'u')]
+    netuid: Option<u16>,
+    /// Leave stake and dividends with the old hotkey
+    #[arg(long)]
+    keep_stake: bool,
+}
+
+#[derive(Args)]
+struct NewColdkey {
+    /// The new coldkey
+    #[arg(value_name = "NEW_COLDKEY")]
+    new_coldkey: String,
+}
+
+#[derive(Args)]
+struct Coldkey {
+    /// The coldkey
+    #[arg(value_name = "COLDKEY")]
+    coldkey: String,
+}
+
+#[derive(Args)]
+struct SwapColdkey {
+    /// The coldkey to replace
+    #[arg(long, value_name = "ACCOUNT")]
+    old_coldkey: String,
+    /// The new coldkey
+    #[arg(long, value_name = "ACCOUNT")]
+    new_coldkey: String,
+}
+
+/// The commands for payment channels.
+pub(super) fn channels() -> Vec<ChainCommand> {
+    vec![
+        tx("collect-payment", |Collect { netuid, payer, voucher, limit_price }, _, names| {
+            let (payer, limit) = (names.account(&names.as_ed25519(&payer))?, limit_price.units());
+            Ok(Call::CollectPayment { payer, netuid, voucher: voucher.into(), limit })
+        })
+        .about("Collect a customer's voucher and buy alpha with it; the miner's hotkey signs")
+        .also("channel collect"),
+        tx("close-channel", |Close { subnet, hotkey }, _, names| {
+            Ok(Call::CloseChannel { payee: names.account(&hotkey)?, netuid: subnet.netuid() })
+        })
+        .about("Start closing a channel; run this again after two tempos to get the unspent deposit back")
+        .also("channel close")
+        .signed_by_payer(),
+    ]
+}
+
+#[derive(Args)]
+struct Collect {
+    /// The subnet
+    #[arg(long, short = 'u', value_name = "N")]
+    netuid: u16,
+    /// The customer
+    payer: String,
+    /// The customer's last voucher, as JSON
+    #[arg(value_parser = |text: &str| serde_json::from_str::<Voucher>(text))]
+    voucher: Voucher,
+    /// The highest acceptable price, in TAO per alpha
+    #[arg(long, value_name = "TAO")]
+    limit_price: Tao,
+}
+
+#[derive(Args)]
+struct Close {
+    #[command(flatten)]
+    subnet: Subnet,
+    /// The miner
+    #[arg(long, short = 'H', value_name = "ACCOUNT")]
+    hotkey: String,
+}

@@ -1,0 +1,105 @@
+//! The arguments that several transactions share: a subnet, a hotkey, a switch and a fraction.
+
+use crate::cli::input::names::Names;
+use clap::{Args, ValueEnum};
+use std::str::FromStr;
+use taonet_chain::AccountId;
+use taonet_node::ApiError;
+use taonet_subnets::{Error, amount::RAO_PER_TAO, values};
+
+/// A subnet, as a positional argument or as an option.
+#[derive(Clone, Debug, Args)]
+pub(super) struct Subnet {
+    /// Short for --netuid
+    #[arg(value_name = "NETUID", hide = true, conflicts_with = "named")]
+    positional: Option<u16>,
+    /// The subnet
+    #[arg(long = "netuid", short = 'u', required = true)]
+    named: Option<u16>,
+}
+
+impl Subnet {
+    pub(super) fn netuid(&self) -> u16 {
+        // Clap requires one of the two arguments.
+        self.positional.or(self.named).unwrap_or_default()
+    }
+}
+
+#[derive(Clone, Debug, Args)]
+pub(super) struct Hotkey {
+    /// The hotkey [default: the signer]
+    #[arg(long, short = 'H', alias = "hotkey-ss58", value_name = "ACCOUNT")]
+    hotkey: Option<String>,
+}
+
+impl Hotkey {
+    pub(super) fn or(&self, signer: AccountId, names: Names) -> Result<AccountId, ApiError> {
+        account_or(self.hotkey.as_ref(), signer, names)
+    }
+}
+
+#[derive(Args)]
+pub(super) struct HotkeyOnSubnet {
+    #[command(flatten)]
+    pub(super) subnet: Subnet,
+    #[command(flatten)]
+    pub(super) hotkey: Hotkey,
+}
+
+/// Resolves `name` to an account. Without a name, returns the signer.
+pub(super) fn account_or(
+    name: Option<&String>,
+    signer: AccountId,
+    names: Names,
+) -> Result<AccountId, ApiError> {
+    name.map_or(Ok(signer), |name| names.account(name))
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub(super) enum Switch {
+    #[value(aliases = ["true", "yes", "1"])]
+    On,
+    #[value(aliases = ["false", "no", "0"])]
+    Off,
+}
+
+/// A fraction from 0 to 1, stored in billionths. It is written as `0.18` or `18%`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Fraction(pub(super) u64);
+
+impl Fraction {
+    /// Multiplies `whole` by this fraction, and rounds down.
+    pub(super) fn of(self, whole: u64) -> u64 {
+        // A fraction is at most 1, so the result is at most `whole`.
+        (u128::from(whole) * u128::from(self.0) / u128::from(RAO_PER_TAO)) as u64
+    }
+
+    /// Converts the fraction to a `u16` in which 65,535 means 1. Rounds down.
+    pub(super) fn of_u16(self) -> u16 {
+        self.of(u16::MAX.into()) as u16
+    }
+}
+
+impl FromStr for Fraction {
+    type Err = Error;
+
+    fn from_str(text: &str) -> Result<Fraction, Error> {
+        values::ratio(text.trim_matches([' ', '[', ']']), RAO_PER_TAO).map(Fraction)
+    }
+}
+
+/// Splits `whole` in the proportions of `parts`, so that the shares add up to exactly `whole`. Shares are rounded down,
+/// and the leftover units go to the first non-zero parts, one unit each. Returns `None` if all parts are 0.
+pub(super) fn divide(parts: &[Fraction], whole: u16) -> Option<Vec<u16>> {
+    let sum = parts.iter().fold(0u64, |sum, part| sum.saturating_add(part.0));
+    // Each share is at most `whole`, because no part is larger than the sum.
+    let share =
+        |part: &Fraction| Some((u128::from(whole) * u128::from(part.0)).checked_div(sum.into())? as u16);
+    let mut shares: Vec<u16> = parts.iter().map(share).collect::<Option<_>>()?;
+    let mut left = whole.saturating_sub(shares.iter().fold(0, |sum, share| sum.saturating_add(*share)));
+    for (share, _) in shares.iter_mut().zip(parts).filter(|(_, part)| part.0 > 0) {
+        let more = left.min(1);
+        (*share, left) = (share.saturating_add(more), left.saturating_sub(more));
+    }
+    Some(shares)
+}

@@ -1,0 +1,46 @@
+//! Transactions that publish something for contracts: the Ethereum address of a neuron, and voting power.
+
+use super::arguments::Subnet;
+use crate::cli::chain::commands::{ChainCommand, tx};
+use clap::Args;
+use taonet_chain::{Call, ethereum::Address};
+use taonet_node::ApiError;
+
+pub(super) fn commands() -> Vec<ChainCommand> {
+    vec![
+        tx("associate-evm-key", |Associate { subnet, address, block_number, signature }, _, _| {
+            let signature = hex::decode(signature.trim_start_matches("0x")).map_err(|_| {
+                ApiError::invalid("the signature is not hexadecimal", "Give its 65 bytes as 130 hex digits.")
+            })?;
+            Ok(Call::AssociateEvmKey { netuid: subnet.netuid(), evm_key: address, block_number, signature })
+        })
+        .about("Associate an Ethereum address with a neuron; the hotkey signs"),
+        tx("enable-voting-power-tracking", |subnet: Subnet, _, _| {
+            Ok(Call::EnableVotingPowerTracking { netuid: subnet.netuid() })
+        })
+        .about("Track the voting power of a subnet's validators, for contracts; the owner signs"),
+        tx("disable-voting-power-tracking", |subnet: Subnet, _, _| {
+            Ok(Call::DisableVotingPowerTracking { netuid: subnet.netuid() })
+        })
+        .about("Stop tracking voting power after 100,800 blocks; the owner signs"),
+    ]
+}
+
+#[derive(Args)]
+struct Associate {
+    #[command(flatten)]
+    subnet: Subnet,
+    /// The Ethereum address
+    #[arg(long, alias = "evm-key", value_name = "HEX", value_parser = parse_address)]
+    address: Address,
+    /// The block number in the signed message; any number will do
+    #[arg(long, value_name = "N", default_value_t = 0)]
+    block_number: u64,
+    /// The address's EIP-191 signature of the hotkey and the Keccak-256 hash of the block number
+    #[arg(long, value_name = "HEX")]
+    signature: String,
+}
+
+fn parse_address(text: &str) -> Result<Address, &'static str> {
+    Address::from_hex(text).ok_or("expected 0x and 40 hex digits, with a valid checksum if the case is mixed")
+}

@@ -1,0 +1,412 @@
+//! Transactions for parameters, authorities, governance, safe mode, guards and development networks.
+
+use super::arguments::Hotkey;
+use crate::cli::{
+    chain::{
+        commands::{self, ChainCommand, plan_tx, tx, typed},
+        session::{PlannedCall, Session},
+    },
+    input::{
+        names::{self, Names},
+        spellings,
+    },
+};
+use clap::{Args, ValueEnum, parser::ValueSource};
+use taonet_chain::{
+    AccountId, Authority, Call, ConsensusMode, Inner,
+    ledger::governance::HOLDERS,
+    params::{Param, Scope},
+};
+use taonet_node::ApiError;
+use taonet_subnets::{amount::Tao, values};
+
+/// The argument that selects the whole network instead of a subnet.
+const WHOLE_NETWORK: &str = "network";
+
+/// The commands for parameters, authorities and development networks.
+pub(super) fn commands() -> Vec<ChainCommand> {
+    vec![
+        tx("set-param|set-hyperparameter", |SetParam { name, value, netuid }, _, _| {
+            set_param(&name, &value, netuid)
+        })
+        .about("Set a parameter; the subnet's owner or the sudo account signs")
+        .also("hparams set"),
+        tx("sudo-set-alpha-values", |AlphaValues { netuid, low, high }, _, _| {
+            Ok(Call::SetAlphaValues { netuid, low, high })
+        })
+        .about("Set alpha_low and alpha_high for liquid alpha; the subnet's owner or the sudo account signs"),
+        tx("join-authorities", |hotkey: Hotkey, signer, names| {
+            Ok(Call::JoinAuthorities { hotkey: hotkey.or(signer, names)? })
+        })
+        .about("Make a hotkey a candidate for authority; the hotkey or its coldkey signs")
+        .also("authorities join"),
+        tx("leave-authorities", |hotkey: Hotkey, signer, names| {
+            Ok(Call::LeaveAuthorities { hotkey: hotkey.or(signer, names)? })
+        })
+        .about("Withdraw a hotkey's candidacy; the hotkey or its coldkey signs")
+        .also("authorities leave"),
+        tx("unjail-authority", |hotkey: Hotkey, signer, names| {
+            Ok(Call::UnjailAuthority { authority: hotkey.or(signer, names)? })
+        })
+        .about("Free a jailed authority; the authority or its coldkey signs")
+        .also("authorities unjail"),
+        tx("set-authorities", |SetAuthorities { authorities }, _, names| {
+            let authorities =
+                authorities.iter().map(|text| authority(text, names)).collect::<Result<_, _>>()?;
+            Ok(Call::SetAuthorities { authorities })
+        })
+        .about("Replace the list of authorities; the sudo account signs")
+        .also("authorities set"),
+        tx("set-consensus-mode", |SetMode { mode }, _, _| Ok(Call::SetConsensusMode { mode }))
+            .about("Set whether authorities are appointed or elected by stake; the sudo account signs")
+            .also("authorities set-mode|set-consensus-mode"),
+        tx("dev-fund", |Fund { account: to, amount }, _, names| {
+            Ok(Call::DevFund { account: names.account(&to)?, amount })
+        })
+        .about("Mint TAO for an account; on development networks")
+        .also("dev fund"),
+        tx("dev-set-param", dev_set_param)
+            .about("Set any parameter at any time; on development networks")
+            .also("dev set-param"),
+        plan_tx("dev-impersonate", impersonate)
+            .about("Make any call as another account, without its key; on development networks")
+            .also("dev impersonate"),
+    ]
+}
+
+#[derive(Args)]
+struct SetParam {
+    /// The name of the parameter, as in `taonet hparams list`
+    #[arg(value_name = "NAME")]
+    name: String,
+    /// The new value, such as 720, true, 50% or 0.5TAO
+    #[arg(allow_hyphen_values = true)]
+    value: String,
+    /// The subnet, if the parameter belongs to a subnet
+    #[arg(long, short = 'u')]
+    netuid: Option<u16>,
+}
+
+fn set_param(name: &str, value: &str, netuid: Option<u16>) -> Result<Call, ApiError> {
+    let name = name.replace('-', "_");
+    let (own, value) = taonet_chain::params::names::own_setting(&name, value);
+    let param = Param::by_name(own).ok_or_else(|| {
+        ApiError::invalid(format!("unknown parameter `{name}`"), &names::parameter_hint(&name))
+    })?;
+    match (param.scope, netuid) {
+        (Scope::Network, Some(_)) => {
+            let hint = "Leave out the subnet.";
+            Err(ApiError::invalid(format!("`{name}` belongs to the whole network"), hint))
+        }
+        (Scope::Subnet | Scope::UserSubnet, None) => {
+            let hint = "Name the subnet with --netuid.";
+            Err(ApiError::invalid(format!("`{name}` belongs to a subnet"), hint))
+        }
+        _ => {
+            let value = spellings::parameter(param, value)?;
+            Ok(Call::SetParam { netuid, param: param.id, value })
+        }
+    }
+}
+
+#[derive(Args)]
+struct AlphaValues {
+    /// The subnet
+    #[arg(long, short = 'u')]
+    netuid: u16,
+    /// The lowest rate: 0.7, 70%, or an integer where 65535 means 1
+    #[arg(long, value_parser = bond_rate)]
+    low: u16,
+    /// The highest rate
+    #[arg(long, value_parser = bond_rate)]
+    high: u16,
+}
+
+fn bond_rate(text: &str) -> Result<u16, taonet_subnets::Error> {
+    let part = || values::ratio(text, u16::MAX.into()).map(|part| part as u16);
+    text.parse().or_else(|_| part())
+}
+
+#[derive(Args)]
+struct SetAuthorities {
+    /// An authority and its voting power, which is 1 by default; repeat the option for each authority
+    #[arg(long = "authority", value_name = "ACCOUNT[=POWER]", required = true)]
+    authorities: Vec<String>,
+}
+
+fn authority(text: &str, names: Names) -> Result<Authority, ApiError> {
+    let (name, power) = text.split_once('=').unwrap_or((text, "1"));
+    let invalid =
+        |_| ApiError::invalid(format!("invalid power `{power}`"), "Use ACCOUNT=NUMBER, or ACCOUNT alone.");
+    Ok(Authority { power: values::count(power).map_err(invalid)?, id: names.account(name)? })
+}
+
+#[derive(Args)]
+struct SetMode {
+    /// `authority` (governance names the authorities) or `stake` (they are elected by root stake)
+    #[arg(value_name = "MODE")]
+    mode: ConsensusMode,
+}
+
+#[derive(Args)]
+struct Fund {
+    /// The account
+    account: String,
+    /// The amount, in TAO
+    amount: Tao,
+}
+
+#[derive(Args)]
+struct DevSetParam {
+    #[command(flatten)]
+    setting: SetParam,
+    /// The third argument, if the command is written as `SUBNET NAME VALUE` or `network NAME VALUE`
+    #[arg(hide = true, allow_negative_numbers = true, conflicts_with = "netuid")]
+    third: Option<String>,
+}
+
+fn dev_set_param(
+    DevSetParam { setting, third }: DevSetParam,
+    _: AccountId,
+    names: Names,
+) -> Result<Call, ApiError> {
+    let SetParam { name, value, netuid } = match third {
+        None => setting,
+        Some(value) => {
+            let netuid = (setting.name != WHOLE_NETWORK).then(|| names.subnet(&setting.name)).transpose();
+            let invalid =
+                |hint: String| ApiError::invalid(format!("invalid subnet `{}`", setting.name), &hint);
+            SetParam { netuid: netuid.map_err(invalid)?, name: setting.value, value }
+        }
+    };
+    match set_param(&name, &value, netuid)? {
+        Call::SetParam { netuid, param, value } => Ok(Call::DevSetParam { netuid, param, value }),
+        call => Ok(call),
+    }
+}
+
+#[derive(Args)]
+pub(super) struct Impersonate {
+    /// The account to act as; its key is not needed
+    account: String,
+    /// The transaction, in the syntax of `taonet tx`
+    #[arg(last = true, required = true, value_name = "TRANSACTION")]
+    words: Vec<String>,
+}
+
+async fn impersonate(session: &Session, other: Impersonate, _: AccountId) -> Result<PlannedCall, ApiError> {
+    let account = session.names.account(&other.account)?;
+    let plan = inner_plan(session, &other.words, account).await?;
+    let call = Inner::new(plan.call).ok_or_else(|| {
+        let sentence = "a development call or a proposal cannot be made as another account";
+        ApiError::invalid(sentence, "Make it directly, and sign it with --key.")
+    })?;
+    Ok(PlannedCall { call: Call::DevImpersonate { account, call }, ..plan })
+}
+
+/// Parses the command line of a wrapped transaction, and builds its call as if `account` were the signer.
+pub(super) async fn inner_plan(
+    session: &Session,
+    words: &[String],
+    account: AccountId,
+) -> Result<PlannedCall, ApiError> {
+    let commands = super::commands();
+    let line = inner_line(&commands, words, session.names)?;
+    let (command, matches) = typed(&commands, &line).ok_or_else(ApiError::stopping)?;
+    command.plan(session, matches, account).await
+}
+
+/// Parses the command line of a transaction that is wrapped in `propose` or `impersonate`. Refuses options for signing,
+/// such as `--key`, because they belong to the outer command.
+pub(super) fn inner_line(
+    commands: &[ChainCommand],
+    words: &[String],
+    names: Names,
+) -> Result<clap::ArgMatches, ApiError> {
+    let line = commands::add_to(clap::Command::new("taonet"), commands, names);
+    let words = ["taonet", "tx"].into_iter().chain(words.iter().map(String::as_str));
+    let line = line.try_get_matches_from(words).map_err(|error| {
+        let text = error.to_string();
+        let sentence = text.lines().next().unwrap_or_default().trim_start_matches("error: ");
+        ApiError::invalid(sentence, "Use the same syntax as in `taonet tx`; see `taonet tx --help`.")
+    })?;
+    let given = |id: &str| {
+        let matches = typed(commands, &line).map(|(_, matches)| matches);
+        matches.is_some_and(|matches| matches.value_source(id) == Some(ValueSource::CommandLine))
+    };
+    match ["key", "proxy_for", "tip", "dry_run", "no_wait", "wait"].iter().find(|id| given(id)) {
+        Some(option) => {
+            let sentence = format!("`--{}` belongs to the outer command", option.replace('_', "-"));
+            Err(ApiError::invalid(sentence, "Write it before the `--`."))
+        }
+        None => Ok(line),
+    }
+}
+
+/// The word that separates the transactions of a proposal on the command line.
+const AND: &str = "and";
+
+/// The commands for proposals, votes and the handover of governance.
+pub(super) fn proposal_commands() -> Vec<ChainCommand> {
+    vec![
+        plan_tx("propose", propose)
+            .about("Propose transactions for the holders to vote on; --dry-run shows their effect")
+            .also("governance propose"),
+        tx("vote|vote-as-hotkey", |Vote { proposal, side, hotkey }, _, names| {
+            let aye = side == Choice::Aye;
+            Ok(match hotkey {
+                Some(hotkey) => Call::VoteAsHotkey { proposal, hotkey: names.account(&hotkey)?, aye },
+                None => Call::Vote { proposal, aye },
+            })
+        })
+        .about("Vote on a proposal, or change a vote")
+        .also("governance vote"),
+        tx("withdraw-proposal", |Number { proposal }, _, _| Ok(Call::WithdrawProposal { proposal }))
+            .about("End a proposal; its proposer signs")
+            .also("governance withdraw"),
+        tx("veto-proposal", |Number { proposal }, _, _| Ok(Call::VetoProposal { proposal }))
+            .about("End a proposal; the guardian signs")
+            .also("governance veto"),
+        tx("hand-over", |HandOver { to }, _, names| {
+            Ok(Call::HandOver { to: if to == "holders" { HOLDERS } else { names.account(&to)? } })
+        })
+        .about("Offer governance to another key or to the holders; governance signs")
+        .also("governance hand-over"),
+        tx("accept-governance", |(), _, _| Ok(Call::AcceptGovernance))
+            .about("Accept an offer to take over governance")
+            .also("governance accept"),
+        tx("set-guardian", |Guardian { guardian, .. }, _, names| {
+            Ok(Call::SetGuardian {
+                guardian: guardian.as_deref().map(|name| names.account(name)).transpose()?,
+            })
+        })
+        .about("Name the key that can veto proposals and enter safe mode; governance signs")
+        .also("governance set-guardian"),
+    ]
+}
+
+/// The commands for safe mode and for guards. A guard protects a coldkey with a daily spending limit and a rescuer key.
+pub(super) fn protection() -> Vec<ChainCommand> {
+    vec![
+        tx("enter-safe-mode", |(), _, _| Ok(Call::EnterSafeMode))
+            .about("Stop all calls that move value, for a limited time; governance or the guardian signs")
+            .also("safe-mode enter"),
+        tx("leave-safe-mode", |(), _, _| Ok(Call::LeaveSafeMode))
+            .about("End safe mode early; governance signs")
+            .also("safe-mode leave"),
+        plan_tx("set-guard", set_guard)
+            .about(
+                "Set a daily spending limit or a rescuer key; weaker protection applies only after a delay",
+            )
+            .also("guard set"),
+        tx("remove-guard", |(), _, _| Ok(Call::SetGuard { daily: None, rescuer: None }))
+            .about("Remove the signer's limit and rescuer, after a delay")
+            .also("guard remove"),
+        tx("freeze-coldkey", |Freeze { coldkey }, _, names| {
+            Ok(Call::FreezeColdkey { coldkey: names.account(&coldkey)? })
+        })
+        .about("Freeze a stolen coldkey until governance steps in; the coldkey or its rescuer signs")
+        .also("guard freeze"),
+    ]
+}
+
+#[derive(Args)]
+struct Propose {
+    /// A note for the voters; it is added as a remark and has no effect
+    #[arg(long, value_name = "TEXT")]
+    note: Option<String>,
+    /// The transactions in the syntax of `taonet tx`, separated by the word `and`
+    #[arg(last = true, required = true, value_name = "TRANSACTION")]
+    words: Vec<String>,
+}
+
+async fn propose(session: &Session, proposal: Propose, _: AccountId) -> Result<PlannedCall, ApiError> {
+    let mut calls = Vec::new();
+    for words in proposal.words.split(|word| word == AND) {
+        calls.push(inner_plan(session, words, HOLDERS).await?.call);
+    }
+    calls.extend(proposal.note.map(|note| Call::Remark { bytes: note.into() }));
+    let calls = calls.into_iter().map(Inner::new).collect::<Option<_>>().ok_or_else(|| {
+        let sentence = "a proposal cannot contain a development call or another proposal";
+        ApiError::invalid(sentence, "Propose a governance call, such as `set-param`.")
+    })?;
+    Ok(Call::Propose { calls }.into())
+}
+
+#[derive(Args)]
+struct Vote {
+    /// The number of the proposal
+    proposal: u32,
+    /// A vote for or against the proposal
+    #[arg(value_name = "VOTE")]
+    side: Choice,
+    /// Vote with the stake that is locked to this hotkey, instead of the signer's own locked stake
+    #[arg(long, short = 'H', value_name = "ACCOUNT")]
+    hotkey: Option<String>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
+enum Choice {
+    #[value(alias = "yes")]
+    Aye,
+    #[value(alias = "no")]
+    Nay,
+}
+
+#[derive(Args)]
+struct Number {
+    /// The number of the proposal
+    proposal: u32,
+}
+
+#[derive(Args)]
+struct HandOver {
+    /// An account, or `holders`; name the signer's own account to withdraw an offer
+    to: String,
+}
+
+#[derive(Args)]
+#[group(required = true, multiple = false)]
+struct Guardian {
+    /// The new guardian
+    #[arg(value_name = "ACCOUNT")]
+    guardian: Option<String>,
+    /// Remove the guardian
+    #[arg(long)]
+    none: bool,
+}
+
+#[derive(Args)]
+#[group(required = true)]
+struct SetGuard {
+    /// The maximum amount that the account can spend in a day, including trades, fees and tips [default: unchanged]
+    #[arg(long, value_name = "TAO")]
+    daily: Option<Tao>,
+    /// A second key whose only power is to freeze the signer's account [default: unchanged]
+    #[arg(long, value_name = "ACCOUNT")]
+    rescuer: Option<String>,
+    /// Remove the limit
+    #[arg(long, conflicts_with = "daily")]
+    no_limit: bool,
+    /// Remove the rescuer
+    #[arg(long, conflicts_with = "rescuer")]
+    no_rescuer: bool,
+}
+
+async fn set_guard(session: &Session, new: SetGuard, signer: AccountId) -> Result<PlannedCall, ApiError> {
+    let old = session.client.coldkey(&signer).await?.guard.and_then(|guard| guard.terms).unwrap_or_default();
+    let daily = new.daily.or(old.daily.map(Tao::new)).filter(|_| !new.no_limit);
+    let rescuer = new.rescuer.or(old.rescuer).filter(|_| !new.no_rescuer);
+    Ok(Call::SetGuard {
+        daily,
+        rescuer: rescuer.as_deref().map(|name| session.names.account(name)).transpose()?,
+    }
+    .into())
+}
+
+#[derive(Args)]
+struct Freeze {
+    /// The coldkey
+    #[arg(value_name = "ACCOUNT")]
+    coldkey: String,
+}

@@ -1,0 +1,145 @@
+//! Commands for what a subnet can choose under runtime 495: collateral, proof of work, and the way back from Null
+//! consensus (miners.md).
+
+use super::{
+    arguments::{HotkeyOnSubnet, Subnet},
+    work::{Sealer, solve},
+};
+use crate::cli::{
+    chain::{
+        commands::{ChainCommand, plan_tx, tx},
+        session::{PlannedCall, Session},
+    },
+    input::limits,
+};
+use clap::Args;
+use std::{num::NonZeroUsize, thread};
+use taonet_chain::{
+    AccountId, Call, CallError, Hash,
+    ledger::{added_params, neurons, params, subnets, work},
+    state::StateRead,
+};
+use taonet_node::ApiError;
+use taonet_subnets::{
+    amount::{Alpha, Tao},
+    collateral::limit_price,
+};
+
+pub(super) fn commands() -> Vec<ChainCommand> {
+    vec![
+        plan_tx("add-collateral", add)
+            .about("Lock more of a hotkey's alpha as collateral; free stake first, then bought alpha")
+            .also("collateral add"),
+        tx("set-min-collateral", |Floor { on, amount }, signer, names| {
+            Ok(Call::SetMinCollateral {
+                netuid: on.subnet.netuid(),
+                hotkey: on.hotkey.or(signer, names)?,
+                min_locked: amount,
+            })
+        })
+        .about("Set the floor that a hotkey's earnings keep its collateral at")
+        .also("collateral set-min"),
+        plan_tx("pow-register", async |session: &Session, ByWork { on, threads }, signer| {
+            register_by_work(session, &on, threads, signer).await
+        })
+        .about("Register a hotkey of the signer by proof of work, without any TAO"),
+        tx("trim-null|sudo-trim-null-uids-batch", |Trim { subnet, target }, _, _| {
+            Ok(Call::TrimNullUids { netuid: subnet.netuid(), target })
+        })
+        .about(
+            "Remove up to 64 neurons of a subnet with Null consensus; repeat it until the target is reached",
+        )
+        .also("subnets trim-null"),
+    ]
+}
+
+#[derive(Args)]
+struct Add {
+    #[command(flatten)]
+    on: HotkeyOnSubnet,
+    /// The alpha to lock
+    #[arg(long, value_name = "ALPHA")]
+    amount: Alpha,
+    /// The highest price of one bought alpha, in TAO [default: 5 % above the current price]
+    #[arg(long = "limit-price", alias = "limit", value_name = "TAO")]
+    limit: Option<Tao>,
+}
+
+async fn add(
+    session: &Session,
+    Add { on, amount, limit }: Add,
+    signer: AccountId,
+) -> Result<PlannedCall, ApiError> {
+    let (netuid, hotkey) = (on.subnet.netuid(), on.hotkey.or(signer, session.names)?);
+    let price =
+        move |state: &dyn StateRead, _| subnets::state_of(state, netuid).unwrap_or_default().pool.price();
+    let limit = match limit {
+        Some(limit) => limit.units(),
+        None => limit_price(session.read(price).await?),
+    };
+    Ok(Call::AddCollateral { netuid, hotkey, alpha: amount, limit }.into())
+}
+
+#[derive(Args)]
+struct Floor {
+    #[command(flatten)]
+    on: HotkeyOnSubnet,
+    /// The floor, in alpha; 0 removes it
+    #[arg(long, value_name = "ALPHA")]
+    amount: Alpha,
+}
+
+#[derive(Args)]
+struct Trim {
+    #[command(flatten)]
+    subnet: Subnet,
+    /// The number of UIDs at which the trim ends
+    #[arg(long, value_name = "COUNT")]
+    target: u16,
+}
+
+#[derive(Args)]
+struct ByWork {
+    #[command(flatten)]
+    on: HotkeyOnSubnet,
+    /// The number of threads [default: one for each core]
+    #[arg(long, value_name = "COUNT", value_parser = limits::some_threads)]
+    threads: Option<NonZeroUsize>,
+}
+
+/// Searches for a proof of work, and makes the call that submits it.
+pub(super) async fn register_by_work(
+    session: &Session,
+    on: &HotkeyOnSubnet,
+    threads: Option<NonZeroUsize>,
+    coldkey: AccountId,
+) -> Result<PlannedCall, ApiError> {
+    let (netuid, hotkey) = (on.subnet.netuid(), on.hotkey.or(coldkey, session.names)?);
+    let difficulty = session.read(move |state, _| difficulty(state, netuid, &hotkey)).await??;
+    let threads = threads.or(thread::available_parallelism().ok()).map_or(1, NonZeroUsize::get);
+    let found = solve(session, Sealer::Current { netuid, hotkey, coldkey }, difficulty, threads).await?;
+    let (work_block, nonce, work) = (found.block_number, found.nonce, Hash(found.seal));
+    Ok(Call::PowRegister { netuid, work_block, nonce, work, hotkey }.into())
+}
+
+/// The difficulty of a registration, or the reason why a search would be in vain.
+fn difficulty(state: &dyn StateRead, netuid: u16, hotkey: &AccountId) -> Result<u64, ApiError> {
+    if !added_params::runtime(state).work_registration {
+        return Err(CallError::NeedsNewerRuntime.into());
+    }
+    if !subnets::exists(state, netuid) {
+        return Err(CallError::SubnetNotExists.into());
+    }
+    if !work::is_accepted(state, netuid) {
+        let remedy = format!(
+            "Pay to register, or let the subnet's owner run `taonet hparams set pow_registration_allowed true \
+             --netuid {netuid}`."
+        );
+        return Err(ApiError { remedy, ..CallError::SubNetRegistrationDisabled.into() });
+    }
+    if neurons::uid(state, netuid, hotkey).is_some() {
+        return Err(CallError::HotKeyAlreadyRegisteredInSubNet.into());
+    }
+    let values = params::subnet(state, netuid);
+    Ok(work::rule(&values).effective(values.difficulty))
+}

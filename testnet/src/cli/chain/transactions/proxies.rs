@@ -1,0 +1,349 @@
+//! The commands for proxies.
+
+use super::{arguments::account_or, governance::inner_plan};
+use crate::cli::{
+    chain::{
+        commands::{ChainCommand, local, plan_tx, stream, tx},
+        proxied::{grants, with_type},
+        queries::Account,
+        session::{PlannedCall, Session},
+    },
+    input::names::Names,
+    output::{
+        table::{Fields, Table},
+        ui::{Output, exact, wrap},
+    },
+};
+use clap::Args;
+use serde::Serialize;
+use taonet_chain::{
+    AccountId, Call, CallError, Hash, ProxyType,
+    call::SMALL_TRANSFER,
+    ledger::{
+        accounts::{self, EXISTENTIAL_DEPOSIT},
+        proxies::{self, Grant},
+    },
+    params::ParamId,
+    state::StateRead,
+};
+use taonet_node::ApiError;
+
+/// Returns the commands of the group `proxy`.
+pub(super) fn commands() -> Vec<ChainCommand> {
+    vec![
+        tx("add-proxy", |Add { delegate, proxy_type, delay }, _, names| {
+            Ok(Call::AddProxy { delegate: names.account(&delegate)?, proxy_type, delay })
+        })
+        .about("Let another key make calls of one type for the signer; reserves a deposit")
+        .also("proxy add"),
+        stream("proxies", list)
+            .about("The proxies of an account, the accounts that it acts for, and announced calls")
+            .without_block()
+            .also("proxy list"),
+        local("proxy types", types).about("The types of proxies, and the calls that each may make"),
+        plan_tx("remove-proxy", remove).about("Remove a proxy, and free its deposit").also("proxy remove"),
+        tx("remove-proxies", |(), _, _| Ok(Call::RemoveProxies))
+            .about("Remove all proxies of the signer")
+            .also("proxy remove-all"),
+        tx("set-real-pays-fee", |PayFees { delegate, stop }, _, names| {
+            Ok(Call::SetRealPaysFee { delegate: names.account(&delegate)?, pays_fee: !stop })
+        })
+        .about("Pay the fees of the calls that a proxy makes for the signer")
+        .also("proxy pay-fees"),
+        plan_tx("announce", announce)
+            .about("Announce a transaction; a proxy with a delay must do so")
+            .also("proxy announce"),
+        plan_tx("proxy-announced", execute)
+            .about("Make an announced transaction after the delay; anybody can sign")
+            .also("proxy execute"),
+        tx("remove-announcement", |Announced { other, call_hash }, _, names| {
+            Ok(Call::RemoveAnnouncement { real: names.account(&other)?, call_hash })
+        })
+        .about("Withdraw an announcement; the proxy signs and names the real account")
+        .also("proxy withdraw"),
+        tx("reject-announcement", |Announced { other, call_hash }, _, names| {
+            Ok(Call::RejectAnnouncement { delegate: names.account(&other)?, call_hash })
+        })
+        .about("Reject an announcement; the real account signs and names the proxy")
+        .also("proxy reject"),
+        tx("create-pure", |Create { proxy_type, delay, index }, _, _| {
+            Ok(Call::CreatePure { proxy_type, delay, index })
+        })
+        .about("Create an account without a key, with the signer as its proxy")
+        .also("proxy create-pure"),
+        plan_tx("kill-pure", kill)
+            .about("Give up the pure account that --proxy-for names, and free its deposit")
+            .also("proxy kill-pure"),
+        tx("poke-deposit", |(), _, _| Ok(Call::PokeDeposit))
+            .about("Bring the signer's deposits up to date; their rates never change here"),
+    ]
+}
+
+fn parse_type(text: &str) -> Result<ProxyType, String> {
+    let is_named = |one: &ProxyType| one.name().eq_ignore_ascii_case(&text.replace(['-', '_'], ""));
+    let in_use = ProxyType::ALL.iter().filter(|one| !one.is_deprecated()).map(|one| one.name());
+    let unknown = || format!("expected one of {}", Vec::from_iter(in_use).join(", "));
+    ProxyType::ALL.iter().copied().find(is_named).ok_or_else(unknown)
+}
+
+fn parse_hash(text: &str) -> Result<Hash, &'static str> {
+    Hash::from_hex(text).ok_or("expected 64 hex digits")
+}
+
+#[derive(Args)]
+struct Add {
+    /// The account that may act for the signer
+    #[arg(value_name = "ACCOUNT")]
+    delegate: String,
+    /// What it may do, such as staking; see `taonet proxy types`
+    #[arg(long = "type", alias = "proxy-type", value_name = "TYPE", value_parser = parse_type)]
+    proxy_type: ProxyType,
+    /// How long in advance it must announce each call
+    #[arg(long, value_name = "BLOCKS", default_value_t = 0)]
+    delay: u32,
+}
+
+#[derive(Args)]
+struct Remove {
+    /// The proxy
+    #[arg(value_name = "ACCOUNT")]
+    delegate: String,
+    /// Its type, if it has several
+    #[arg(long = "type", alias = "proxy-type", value_name = "TYPE", value_parser = parse_type)]
+    proxy_type: Option<ProxyType>,
+    /// Its delay, if it has several
+    #[arg(long, value_name = "BLOCKS")]
+    delay: Option<u32>,
+}
+
+async fn remove(session: &Session, which: Remove, signer: AccountId) -> Result<PlannedCall, ApiError> {
+    let mut found = grants(session, signer, session.names.account(&which.delegate)?).await?;
+    found.retain(|one| which.proxy_type.is_none_or(|wanted| wanted == one.proxy_type));
+    found.retain(|one| which.delay.is_none_or(|wanted| wanted == one.delay));
+    match found[..] {
+        [] => Err(CallError::NotFound.into()),
+        [Grant { delegate, proxy_type, delay }] => {
+            Ok(Call::RemoveProxy { delegate, proxy_type, delay }.into())
+        }
+        _ => Err(ApiError::invalid(
+            format!("{} is a proxy of the signer {} times", which.delegate, found.len()),
+            "Choose one with --type and --delay; `taonet proxy list` shows them.",
+        )),
+    }
+}
+
+#[derive(Args)]
+struct PayFees {
+    /// The proxy
+    #[arg(value_name = "ACCOUNT")]
+    delegate: String,
+    /// Let the proxy pay again
+    #[arg(long)]
+    stop: bool,
+}
+
+#[derive(Args)]
+struct ForReal {
+    /// The real account
+    #[arg(value_name = "ACCOUNT")]
+    real: String,
+    /// The transaction, in the syntax of `taonet tx`
+    #[arg(last = true, required = true, value_name = "TRANSACTION")]
+    words: Vec<String>,
+}
+
+#[derive(Args)]
+struct Execute {
+    /// The proxy that announced the transaction [default: the signer]
+    #[arg(long, value_name = "ACCOUNT")]
+    delegate: Option<String>,
+    #[command(flatten)]
+    transaction: ForReal,
+}
+
+#[derive(Args)]
+struct Announced {
+    /// The other party of the announcement
+    #[arg(value_name = "ACCOUNT")]
+    other: String,
+    /// The hash that `taonet proxy list` shows
+    #[arg(value_name = "HASH", value_parser = parse_hash)]
+    call_hash: Hash,
+}
+
+async fn announce(session: &Session, later: ForReal, _: AccountId) -> Result<PlannedCall, ApiError> {
+    let real = session.names.account(&later.real)?;
+    let call = inner_plan(session, &later.words, real).await?.call;
+    Ok(Call::Announce { real, call_hash: proxies::call_hash(&call) }.into())
+}
+
+async fn execute(session: &Session, now: Execute, signer: AccountId) -> Result<PlannedCall, ApiError> {
+    let (real, delegate) = (
+        session.names.account(&now.transaction.real)?,
+        account_or(now.delegate.as_ref(), signer, session.names)?,
+    );
+    let plan = inner_plan(session, &now.transaction.words, real).await?;
+    let (force_proxy_type, call) = with_type(session, (real, delegate), plan.call).await?;
+    Ok(PlannedCall { call: Call::ProxyAnnounced { delegate, real, force_proxy_type, call }, ..plan })
+}
+
+#[derive(Args)]
+struct Create {
+    /// What the signer may do for the new account; with any other type, it can never be given up
+    #[arg(long = "type", alias = "proxy-type", value_name = "TYPE", value_parser = parse_type, default_value = "any")]
+    proxy_type: ProxyType,
+    /// How long in advance the signer must announce each call
+    #[arg(long, value_name = "BLOCKS", default_value_t = 0)]
+    delay: u32,
+    /// A number that is part of the new address
+    #[arg(long, value_name = "N", default_value_t = 0)]
+    index: u16,
+}
+
+#[derive(Args)]
+struct Kill {
+    /// The account that created the pure account
+    #[arg(long, value_name = "ACCOUNT")]
+    spawner: String,
+    /// The `height` of the event PureCreated
+    #[arg(long)]
+    height: u32,
+    /// The `ext_index` of that event
+    #[arg(long, value_name = "N")]
+    ext_index: u32,
+    /// The `proxy_type` of that event
+    #[arg(long = "type", alias = "proxy-type", value_name = "TYPE", value_parser = parse_type, default_value = "any")]
+    proxy_type: ProxyType,
+    /// The `disambiguation_index` of that event
+    #[arg(long, value_name = "N", default_value_t = 0)]
+    index: u16,
+    /// Go on even if the account holds TAO or stake, which is then lost
+    #[arg(long)]
+    abandon_funds: bool,
+}
+
+async fn kill(session: &Session, kill: Kill, pure: AccountId) -> Result<PlannedCall, ApiError> {
+    let Kill { spawner, height, ext_index, proxy_type, index, abandon_funds } = kill;
+    let spawner = session.names.account(&spawner)?;
+    if (proxies::Pure { spawner, height, ext_index, proxy_type, index }).account() != pure {
+        let remedy = "Name the pure account with --proxy-for, and give the values of its event PureCreated.";
+        return Err(ApiError { remedy: remedy.into(), ..CallError::NoPermission.into() });
+    }
+    let held = session.client.account(&pure).await?;
+    if !abandon_funds && (held.balance > EXISTENTIAL_DEPOSIT.units() || !held.stakes.is_empty()) {
+        let sentence = "the pure account still holds TAO or stake, and nobody could reach it afterwards";
+        return Err(ApiError::invalid(sentence, "Move it away first, or add --abandon-funds."));
+    }
+    Ok(Call::KillPure { spawner, proxy_type, index, height, ext_index }.into())
+}
+
+/// What `proxy list` shows. Amounts are in RAO.
+#[derive(Serialize)]
+struct Listing {
+    account: AccountId,
+    reserved: u64,
+    /// The grants that the account has given or got.
+    proxies: Vec<GrantRow>,
+    /// The announcements that were made by the account or for it.
+    announcements: Vec<AnnouncementRow>,
+}
+
+#[derive(Serialize)]
+struct GrantRow {
+    real: AccountId,
+    delegate: AccountId,
+    proxy_type: ProxyType,
+    delay: u32,
+    real_pays_fee: bool,
+}
+
+#[derive(Serialize)]
+struct AnnouncementRow {
+    real: AccountId,
+    delegate: AccountId,
+    call_hash: Hash,
+    height: u64,
+}
+
+fn listing(state: &dyn StateRead, account: AccountId) -> Listing {
+    let grant = |(real, Grant { delegate, proxy_type, delay })| {
+        let real_pays_fee = proxies::real_pays_fee(state, &real, &delegate);
+        GrantRow { real, delegate, proxy_type, delay, real_pays_fee }
+    };
+    let grants = proxies::all_grants(state).filter(|(real, one)| [*real, one.delegate].contains(&account));
+    let announced = proxies::all_announcements(state).filter(|(by, one)| [*by, one.real].contains(&account));
+    let announced = announced.map(|(delegate, one)| AnnouncementRow {
+        real: one.real,
+        delegate,
+        call_hash: one.call_hash,
+        height: one.height,
+    });
+    let reserved = accounts::reserved(state, &account).units();
+    Listing { account, reserved, proxies: grants.map(grant).collect(), announcements: announced.collect() }
+}
+
+async fn list(session: &Session, of: Account) -> Result<(), ApiError> {
+    let account = of.account(session.names)?;
+    let all = session.read(move |state, _| listing(state, account)).await?;
+    session.output.result(&all, || {
+        let head = Fields::new(session.names)
+            .add("account", account)
+            .add("reserved", format_args!("{} τ", exact(all.reserved)))
+            .0;
+        let table = Table::new(&all.proxies)
+            .uncut()
+            .address("PROXY", session.names, |row| row.delegate)
+            .address("ACTS FOR", session.names, |row| row.real)
+            .text("TYPE", |row| row.proxy_type.name())
+            .number("DELAY", |row| row.delay)
+            .text("FEES", |row| if row.real_pays_fee { "real account" } else { "proxy" });
+        let table = if all.proxies.is_empty() { "no proxies\n".into() } else { table.to_string() };
+        let announced = all.announcements.iter().map(|one| {
+            let [delegate, real] = [one.delegate, one.real].map(|account| account.to_string());
+            let (delegate, real) = (session.names.of(&delegate), session.names.of(&real));
+            format!(
+                "\n{delegate} announced a call for {real} in block {}:\n  {}\n",
+                one.height, one.call_hash
+            )
+        });
+        format!("{head}\n{table}{}", String::from_iter(announced))
+    });
+    Ok(())
+}
+
+/// A type of proxy with the names of its calls.
+#[derive(Serialize)]
+struct TypeRow {
+    name: &'static str,
+    calls: Vec<&'static str>,
+}
+
+fn types(output: Output, (): (), _: Names) -> Result<(), ApiError> {
+    // Some calls are allowed only with certain arguments, so these stand in for the calls with empty arguments.
+    let example = |call: Call, proxy_type: ProxyType| match call {
+        Call::SetParam { netuid, value, .. } => Call::SetParam { netuid, param: ParamId::tempo, value },
+        Call::AddProxy { delegate, delay, .. } => Call::AddProxy { delegate, proxy_type, delay },
+        Call::RemoveProxy { delegate, delay, .. } => Call::RemoveProxy { delegate, proxy_type, delay },
+        call => call,
+    };
+    let row = |&one: &ProxyType| {
+        let calls = Call::one_of_each().filter(|call| !call.is_development()).map(|call| example(call, one));
+        TypeRow {
+            name: one.name(),
+            calls: calls.filter(|call| one.allows(call)).map(|call| call.name()).collect(),
+        }
+    };
+    let rows: Vec<TypeRow> = ProxyType::ALL.iter().map(row).filter(|row| !row.calls.is_empty()).collect();
+    output.result(&rows, || {
+        let line = |row: &TypeRow| {
+            let calls = if row.name == "Any" { "every call".into() } else { row.calls.join(", ") };
+            wrap(&format!("{:<24}", row.name), 24, &calls)
+        };
+        let small = exact(SMALL_TRANSFER);
+        format!(
+            "{}\nSmallTransfer moves less than {small} τ or α in a call.\n",
+            String::from_iter(rows.iter().map(line))
+        )
+    });
+    Ok(())
+}

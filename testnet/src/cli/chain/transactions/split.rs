@@ -1,0 +1,129 @@
+//! The commands that show and set how a subnet's alpha is divided (emission.md section 12).
+
+use super::arguments::Subnet;
+use crate::cli::{
+    chain::{
+        commands::{ChainCommand, plan_tx, query},
+        session::{PlannedCall, Session},
+    },
+    input::names::Names,
+    output::table::Table,
+};
+use clap::Args;
+use serde::Serialize;
+use taonet_chain::{
+    AccountId, Call, CallError,
+    params::{Param, runtimes::Runtime},
+};
+use taonet_node::{ApiError, Client, proto::Parameters};
+use taonet_subnets::emission::split::{Split, WHOLE};
+
+pub(super) fn commands() -> Vec<ChainCommand> {
+    vec![
+        query("emission-split", text, show)
+            .about("Show how a subnet's alpha is divided")
+            .also("subnets split"),
+        plan_tx("set-subnet-emission-weights|set-subnet-emission-weights-v2", plan)
+            .about("Set how a subnet's alpha is divided; miners get the rest; the subnet's owner signs")
+            .also("subnets set-split"),
+    ]
+}
+
+#[derive(Args)]
+pub(super) struct SetSplit {
+    #[command(flatten)]
+    subnet: Subnet,
+    /// The part that is burned, such as 5%; with --recycle at most 33% [default: as it is]
+    #[arg(long, value_name = "PERCENT", value_parser = part)]
+    burn: Option<u64>,
+    /// The part that is recycled, so that it can be emitted again [default: as it is]
+    #[arg(long, value_name = "PERCENT", value_parser = part)]
+    recycle: Option<u64>,
+    /// The owner's part, at most 33% [default: as it is]
+    #[arg(long, value_name = "PERCENT", value_parser = part)]
+    owner: Option<u64>,
+    /// The part of validators and root, at most 50% [default: as it is]
+    #[arg(long, alias = "validator", value_name = "PERCENT", value_parser = part)]
+    validators: Option<u64>,
+}
+
+fn part(text: &str) -> Result<u64, &'static str> {
+    let parsed =
+        Param::by_name("split_owner").filter(|_| text.ends_with('%')).and_then(|param| param.parse(text));
+    parsed.and_then(|part| u64::try_from(part).ok()).ok_or("use 0% to 100%, with the percent sign")
+}
+
+impl SetSplit {
+    /// Makes the call that changes `current`.
+    pub(super) fn of(&self, current: Split) -> Call {
+        let mut parts = current.parts();
+        for (part, new) in parts.iter_mut().zip([self.burn, self.recycle, self.owner, self.validators]) {
+            *part = new.unwrap_or(*part);
+        }
+        parts[4] = rest(&parts[..4]);
+        Call::SetEmissionSplit { netuid: self.subnet.netuid(), slots: (0..).zip(parts).collect() }
+    }
+}
+
+fn rest(parts: &[u64]) -> u64 {
+    parts.iter().copied().fold(WHOLE, u64::saturating_sub)
+}
+
+async fn plan(session: &Session, wanted: SetSplit, _: AccountId) -> Result<PlannedCall, ApiError> {
+    Ok(wanted.of(read(&session.client, wanted.subnet.netuid()).await?).into())
+}
+
+/// The split of a subnet. If the runtime has no splits, this is the split that equals the owner's cut.
+async fn read(client: &Client, netuid: u16) -> Result<Split, ApiError> {
+    if netuid == 0 {
+        return Err(CallError::EmissionWeightsNotSettableOnRoot.into());
+    }
+    let (network, subnet) = (client.parameters(None).await?, client.parameters(Some(netuid)).await?);
+    let value = |of: &Parameters, name: &str| {
+        let text = &of.parameters.iter().find(|param| param.name == name)?.value;
+        u64::try_from(Param::by_name(name)?.parse(text)?).ok()
+    };
+    let runtime = value(&network, "runtime").and_then(|number| u32::try_from(number).ok());
+    if !runtime.is_some_and(|number| Runtime::up_to(number).owner_split) {
+        let cut =
+            value(&network, "subnet_owner_cut").filter(|_| value(&subnet, "owner_cut_enabled") == Some(1));
+        return Ok(Split::with_owner_cut(cut.and_then(|cut| cut.try_into().ok()).unwrap_or(0)));
+    }
+    let names = ["split_burn", "split_recycle", "split_owner", "split_validator"];
+    let parts @ [burn, recycle, owner, validator] = names.map(|name| value(&subnet, name).unwrap_or(0));
+    Ok(Split { burn, recycle, owner, validator, miner: rest(&parts) })
+}
+
+/// A split in fractions. `weights` are its exact parts, in (2^64 - 1)ths.
+#[derive(Serialize)]
+struct Shown {
+    netuid: u16,
+    burn: f64,
+    recycle: f64,
+    owner: f64,
+    validator: f64,
+    miner: f64,
+    weights: [u64; 5],
+}
+
+async fn show(client: &Client, subnet: Subnet, _: Names) -> Result<Shown, ApiError> {
+    let netuid = subnet.netuid();
+    let weights = read(client, netuid).await?.parts();
+    let [burn, recycle, owner, validator, miner] = weights.map(|part| part as f64 / WHOLE as f64);
+    Ok(Shown { netuid, burn, recycle, owner, validator, miner, weights })
+}
+
+fn text(split: &Shown, _: Names) -> String {
+    let Shown { burn, recycle, owner, validator, miner, .. } = *split;
+    let parts = [
+        ("burned", burn),
+        ("recycled", recycle),
+        ("owner", owner),
+        ("validators and root", validator),
+        ("miners", miner),
+    ];
+    Table::new(&parts)
+        .text("FOR", |(name, _)| name)
+        .number("PART", |(_, part)| format!("{:.2} %", part * 100.0))
+        .to_string()
+}

@@ -1,0 +1,313 @@
+//! Transactions that create and manage subnets, and register neurons (registration.md).
+//!
+//! To register by proof of work (registration.md section 5), all cores search for a nonce whose hash meets the
+//! difficulty. That hash is called the *seal*.
+//! 1. The chain accepts only solutions for its latest blocks, so all threads switch to each new block immediately.
+//!    Switching loses no work, because every nonce has the same chance of being a solution.
+//! 2. A node knows the final hash of a block only once the next block is decided. So `register-pow` waits for the next
+//!    block before it submits a solution. `register --pow`, the proof of runtime 495, need not wait.
+
+use super::{
+    arguments::{Fraction, Hotkey, HotkeyOnSubnet, Subnet, account_or, divide},
+    miners::register_by_work,
+    work::{Sealer, Solution, solve},
+};
+use crate::cli::{
+    chain::{
+        commands::{ChainCommand, plan_tx, tx},
+        session::{PlannedCall, Session},
+    },
+    input::{limits, names::Names},
+};
+use clap::Args;
+use std::{num::NonZeroUsize, thread};
+use taonet_chain::{AccountId, Call, Code, Hash, call::SubnetIdentity, ledger::subnets::ROOT, params::Param};
+use taonet_node::ApiError;
+use taonet_subnets::{amount::Tao, yuma::mechanisms::WHOLE};
+
+/// The commands that create subnets and register neurons.
+pub(super) fn commands() -> Vec<ChainCommand> {
+    vec![
+        tx(
+            "register-network|register-subnet|register-network-with-identity",
+            |NewSubnet { hotkey, identity }, signer, names| {
+                let (hotkey, identity) =
+                    (account_or(hotkey.as_ref(), signer, names)?, SubnetIdentity::from(identity));
+                Ok(match identity == SubnetIdentity::default() {
+                    true => Call::RegisterNetwork { hotkey },
+                    false => Call::RegisterNetworkWithIdentity { hotkey, identity: Some(identity.into()) },
+                })
+            },
+        )
+        .about("Create a subnet at its current lock cost")
+        .also("subnets create"),
+        tx("start-call", |subnet: Subnet, _, _| Ok(Call::StartCall { netuid: subnet.netuid() }))
+            .about("Start a subnet, which enables its emission and the trading of its alpha")
+            .also("subnets start"),
+        plan_tx("burned-register|register-limit", register)
+            .about("Register a hotkey on a subnet at the current price")
+            .also("subnets register"),
+        tx("root-register", |hotkey: Hotkey, signer, names| {
+            Ok(Call::RootRegister { hotkey: hotkey.or(signer, names)? })
+        })
+        .about("Register a hotkey on the root network")
+        .also("root register"),
+        plan_tx("register|register-pow", register_pow)
+            .about("Register the signer as a hotkey by proof of work")
+            .also("subnets register-pow|pow-register"),
+    ]
+}
+
+/// The commands that administer a subnet.
+pub(super) fn administration() -> Vec<ChainCommand> {
+    vec![
+        tx("set-subnet-identity", |NamedSubnet { subnet, identity }, _, _| {
+            let identity = SubnetIdentity::from(identity).into();
+            Ok(Call::SetSubnetIdentity { netuid: subnet.netuid(), identity })
+        })
+        .about("Set a subnet's on-chain identity; its owner signs")
+        .also("subnets set-identity"),
+        tx("update-symbol", |Symbol { subnet, symbol }, _, _| {
+            Ok(Call::UpdateSymbol { netuid: subnet.netuid(), symbol })
+        })
+        .about("Change the symbol of a subnet's alpha; its owner signs")
+        .also("subnets set-symbol|update-symbol"),
+        tx("set-owner-hotkey|set-sn-owner-hotkey", |on: HotkeyOnSubnet, signer, names| {
+            Ok(Call::SetOwnerHotkey { netuid: on.subnet.netuid(), hotkey: on.hotkey.or(signer, names)? })
+        })
+        .about("Set the hotkey of a subnet's owner")
+        .also("subnets set-owner-hotkey|owner-hotkey"),
+        tx("trim-subnet|sudo-trim-to-max-allowed-uids", |Trim { subnet, max_n }, _, _| {
+            Ok(Call::TrimSubnet { netuid: subnet.netuid(), max_n })
+        })
+        .about("Remove the lowest-earning neurons of a subnet; its owner signs")
+        .also("subnets trim"),
+        tx("trigger-epoch", |subnet: Subnet, _, _| Ok(Call::TriggerEpoch { netuid: subnet.netuid() }))
+            .about("Request an early epoch; the subnet's owner signs")
+            .also("subnets trigger-epoch"),
+        tx("set-mechanism-count", |MechanismCount { subnet, count }, _, _| {
+            let param = Param::by_name("mechanism_count").map(|param| param.id);
+            let param = param
+                .ok_or_else(|| ApiError::invalid("unknown parameter `mechanism_count`", "Update taonet."))?;
+            Ok(Call::SetParam { netuid: Some(subnet.netuid()), param, value: count.into() })
+        })
+        .about("Set the number of a subnet's mechanisms; its owner signs")
+        .also("subnets mechanisms set"),
+        tx(
+            "set-mechanism-split|set-mechanism-emission-split",
+            |MechanismSplit { subnet, parts, even }, _, _| {
+                let hint = "Set at least one value of --parts above 0, or use --even.";
+                let split =
+                    || divide(&parts, WHOLE).ok_or_else(|| ApiError::invalid("all parts are 0", hint));
+                let split = if even { None } else { Some(split()?) };
+                Ok(Call::SetMechanismSplit { netuid: subnet.netuid(), split })
+            },
+        )
+        .about("Set the emission shares of a subnet's mechanisms; its owner signs")
+        .also("subnets mechanisms split|split-emissions"),
+        tx("dissolve-network|root-dissolve-network", |subnet: Subnet, _, _| {
+            Ok(Call::DissolveNetwork { netuid: subnet.netuid() })
+        })
+        .about("Dissolve a subnet; the sudo account signs")
+        .also("subnets dissolve"),
+    ]
+}
+
+#[derive(Args)]
+struct NewSubnet {
+    /// The owner's hotkey, which gets UID 0 [default: the signer]
+    #[arg(long, short = 'H', value_name = "ACCOUNT")]
+    hotkey: Option<String>,
+    #[command(flatten)]
+    identity: IdentityArgs,
+}
+
+#[derive(Args)]
+struct NamedSubnet {
+    #[command(flatten)]
+    subnet: Subnet,
+    #[command(flatten)]
+    identity: IdentityArgs,
+}
+
+#[derive(Args)]
+#[command(next_help_heading = "Identity")]
+struct IdentityArgs {
+    /// Name
+    #[arg(long, visible_alias = "name", default_value = "", hide_default_value = true, value_name = "TEXT")]
+    subnet_name: String,
+    /// Source code
+    #[arg(long, default_value = "", hide_default_value = true, value_name = "URL")]
+    github_repo: String,
+    /// Contact of the owner
+    #[arg(long, default_value = "", hide_default_value = true, value_name = "TEXT")]
+    subnet_contact: String,
+    /// Website
+    #[arg(long, default_value = "", hide_default_value = true, value_name = "URL")]
+    subnet_url: String,
+    /// Discord name
+    #[arg(long, default_value = "", hide_default_value = true, value_name = "TEXT")]
+    discord: String,
+    /// Description
+    #[arg(long, default_value = "", hide_default_value = true, value_name = "TEXT")]
+    description: String,
+    /// Link to a logo
+    #[arg(long, default_value = "", hide_default_value = true, value_name = "URL")]
+    logo_url: String,
+    /// Additional information
+    #[arg(long, default_value = "", hide_default_value = true, value_name = "TEXT")]
+    additional: String,
+}
+
+impl From<IdentityArgs> for SubnetIdentity {
+    fn from(args: IdentityArgs) -> SubnetIdentity {
+        let IdentityArgs { subnet_name, github_repo, subnet_contact, subnet_url, .. } = args;
+        let IdentityArgs { discord, description, logo_url, additional, .. } = args;
+        SubnetIdentity {
+            subnet_name,
+            github_repo,
+            subnet_contact,
+            subnet_url,
+            discord,
+            description,
+            logo_url,
+            additional,
+        }
+    }
+}
+
+#[derive(Args)]
+struct Symbol {
+    #[command(flatten)]
+    subnet: Subnet,
+    /// One of the known symbols that no other subnet has
+    #[arg(long, value_name = "SYMBOL")]
+    symbol: String,
+}
+
+#[derive(Args)]
+struct Trim {
+    #[command(flatten)]
+    subnet: Subnet,
+    /// The new number of UIDs
+    #[arg(long, visible_alias = "max", value_name = "COUNT")]
+    max_n: u16,
+}
+
+#[derive(Args)]
+struct MechanismCount {
+    #[command(flatten)]
+    subnet: Subnet,
+    /// The number of mechanisms
+    #[arg(long, visible_alias = "mech-count")]
+    count: u8,
+}
+
+#[derive(Args)]
+struct MechanismSplit {
+    #[command(flatten)]
+    subnet: Subnet,
+    /// The share of each mechanism, separated by commas; the shares are scaled to add up to 1
+    #[arg(long, visible_alias = "split", value_name = "PART")]
+    #[arg(value_delimiter = ',', required_unless_present = "even")]
+    parts: Vec<Fraction>,
+    /// Give all mechanisms equal shares
+    #[arg(long, conflicts_with = "parts")]
+    even: bool,
+}
+
+#[derive(Args)]
+pub(super) struct Register {
+    #[command(flatten)]
+    on: HotkeyOnSubnet,
+    /// The highest price, in TAO [default: the current price]
+    #[arg(long = "limit-price", alias = "limit", value_name = "TAO")]
+    limit: Option<Tao>,
+    /// Pay with a proof of work instead of TAO, if the subnet allows it
+    #[arg(long, conflicts_with = "limit")]
+    pow: bool,
+}
+
+impl Register {
+    /// Builds the call. `price` is the current registration price, which serves as the limit if the user gave none. A
+    /// limit is needed because other registrations can raise the price a hundredfold within the same block.
+    pub(super) fn at(&self, signer: AccountId, price: Tao, names: Names) -> Result<Call, ApiError> {
+        let (netuid, hotkey) = (self.on.subnet.netuid(), self.on.hotkey.or(signer, names)?);
+        Ok(match self.limit {
+            // Registration on root has no price (registration.md section 6).
+            None if netuid == ROOT => Call::RootRegister { hotkey },
+            limit => Call::RegisterLimit { netuid, hotkey, limit: limit.unwrap_or(price) },
+        })
+    }
+}
+
+async fn register(session: &Session, on: Register, signer: AccountId) -> Result<PlannedCall, ApiError> {
+    if on.pow {
+        return register_by_work(session, &on.on, None, signer).await;
+    }
+    let netuid = on.on.subnet.netuid();
+    let mut price = Tao::ZERO;
+    if on.limit.is_none() && netuid != ROOT {
+        price = Tao::new(session.client.subnet(netuid).await?.burn);
+    }
+    on.at(signer, price, session.names).map(PlannedCall::from)
+}
+
+#[derive(Args)]
+pub(super) struct RegisterPow {
+    #[command(flatten)]
+    subnet: Subnet,
+    /// The owner of the hotkey [default: the signer]
+    #[arg(long, value_name = "ACCOUNT")]
+    coldkey: Option<String>,
+    /// The number of threads [default: one for each core]
+    #[arg(long, visible_alias = "num-processes", value_name = "COUNT", value_parser = limits::some_threads)]
+    threads: Option<NonZeroUsize>,
+}
+
+impl RegisterPow {
+    /// Makes the call that submits `solution`.
+    pub(super) fn with(
+        &self,
+        signer: AccountId,
+        solution: &Solution,
+        names: Names,
+    ) -> Result<Call, ApiError> {
+        let Solution { block_number, nonce, seal } = *solution;
+        let (netuid, coldkey) = (self.subnet.netuid(), account_or(self.coldkey.as_ref(), signer, names)?);
+        Ok(Call::Register { netuid, block_number, nonce, work: Hash(seal), coldkey })
+    }
+}
+
+async fn register_pow(
+    session: &Session,
+    on: RegisterPow,
+    signer: AccountId,
+) -> Result<PlannedCall, ApiError> {
+    let netuid = on.subnet.netuid();
+    let disabled = |sentence: &str, command: &str| {
+        let hint = format!(
+            "Pay to register (`taonet subnets register`), or let the sudo account run `taonet hparams set \
+             {command}`. Under runtime 495, use `taonet subnets register --pow`."
+        );
+        Err(ApiError::new(Code::Disabled, "WorkDoesNotPay", sentence, &hint))
+    };
+    if session.parameter(None, "pow_registration").await? != "true" {
+        return disabled("proof-of-work registration is disabled", "pow_registration true");
+    }
+    if netuid == ROOT || session.parameter(Some(netuid), "registration_rule").await? != "interval" {
+        let sentence = format!("proof-of-work registration is disabled on subnet {netuid}");
+        return disabled(&sentence, "registration_rule interval --netuid NETUID");
+    }
+    let difficulty = session.parameter(Some(netuid), "difficulty").await?;
+    let difficulty = difficulty.parse().map_err(|_| {
+        let hint = "Check that the node has the same version as this program.";
+        ApiError::invalid(format!("invalid difficulty `{difficulty}`"), hint)
+    })?;
+    // Reject an invalid coldkey now, before the search begins.
+    account_or(on.coldkey.as_ref(), signer, session.names)?;
+    let threads = on.threads.or(thread::available_parallelism().ok()).map_or(1, NonZeroUsize::get);
+    let solution = solve(session, Sealer::Historic { hotkey: signer }, difficulty, threads).await?;
+    session.client.wait_for_height(solution.block_number.saturating_add(1)).await?;
+    Ok(on.with(signer, &solution, session.names)?.into())
+}

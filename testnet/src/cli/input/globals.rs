@@ -1,0 +1,54 @@
+//! The global options that choose a network or a node, on commands that do not simply ask a node.
+//!
+//! Rules:
+//! 1. A command that works on a whole network of this computer finds it by the address of any of its nodes, too. If no
+//!    network has that node, the command fails instead of working on another network.
+//! 2. If such an option has no effect on a command, the command says so and goes on, because scripts pass the same
+//!    options to every command. `up` has its own rules.
+//! 3. Variables of the environment are defaults, so they cause neither an error nor a note.
+
+use super::lookup;
+use crate::cli::output::ui::{CliError, Output};
+use clap::{ArgMatches, parser::ValueSource};
+use taonet_node::cli::Global;
+
+/// The commands of rule 1. They take the credentials of the nodes from the network's folder.
+const OF_A_NETWORK: &str = "down status page top net kill pause resume restart logs accounts save dev";
+
+/// The commands that use neither a network of this computer nor a node's API.
+const OF_NONE: &str = "fork compare ls init lab sim scenario conformance start export localnet join node";
+
+/// Applies the rules to the command that was typed.
+pub(crate) fn of_command(matches: &ArgMatches, global: &Global) -> Result<Global, CliError> {
+    let (mut global, name) = (global.clone(), matches.subcommand_name().unwrap_or_default());
+    let is_typed = |option: &str| matches.value_source(option) == Some(ValueSource::CommandLine);
+    let is_in = |list: &str| list.split(' ').any(|one| one == name);
+    let unused: &[&str] = match name {
+        "node" => &["network", "rpc", "token", "ca"],
+        _ if is_in(OF_NONE) => &["network", "rpc", "token", "ca", "insecure"],
+        _ if is_in(OF_A_NETWORK) => &["token", "ca", "insecure"],
+        _ => &[],
+    };
+    for option in unused.iter().filter(|option| is_typed(option)) {
+        Output::from(&global).warn(format!("--{option} has no effect on `taonet {name}`"));
+    }
+    let by_network = global.network.clone().filter(|network| network.contains(':'));
+    let by_rpc = global.rpc.first().cloned().filter(|_| is_typed("rpc"));
+    let Some(address) = by_rpc.or(by_network).filter(|_| is_in(OF_A_NETWORK)) else { return Ok(global) };
+    let record =
+        lookup::record(&Global { rpc: vec![address.clone()], ..Global::default() }).ok_or_else(|| {
+            let message = format!(
+                "`taonet {name}` works on a network of this computer, and none has the node {address}"
+            );
+            CliError::usage(
+                message,
+                "Name one from `taonet ls` with --network. For any node: taonet query status",
+            )
+        })?;
+    let named = global.network.as_ref().filter(|network| is_typed("network") && !network.contains(':'));
+    if named.is_some_and(|named| !record.id.starts_with(named.as_str())) {
+        return Err(CliError::usage("--network and --rpc name two networks", "Leave out one of them."));
+    }
+    global.network = Some(record.id);
+    Ok(global)
+}

@@ -1,0 +1,299 @@
+//! Finds the network that a command refers to. The user can give a network id, a node's address, or a network file.
+
+use super::questions;
+use crate::{
+    cli::output::{
+        exit_code::{CliError, EXIT_USAGE},
+        ui::remark,
+    },
+    network::{
+        Options, hosts,
+        node::NodeState,
+        record::{Home, NodeRecord, Record},
+    },
+    screen::Screen,
+};
+use std::{
+    env, io,
+    net::{TcpStream, ToSocketAddrs},
+    path::{Path, PathBuf},
+    sync::Once,
+    time::Duration,
+};
+use taonet_chain::Code;
+use taonet_node::{ApiError, cli::Global, files};
+use taonet_simulator::{
+    HarnessError,
+    harness::NetworkSpec,
+    scenario::read::{named_setup, network_tables, read_setup, slips, with_network},
+};
+
+/// A short timeout is enough, because a node on this computer accepts a connection immediately or not at all.
+const CONNECT_TIMEOUT: Duration = Duration::from_millis(300);
+
+/// The hint that is shown if no network is running.
+const START: &str =
+    "See `taonet ls`, start a network with `taonet up -d`, or name a node with --rpc http://host:port.";
+
+/// Finds the network whose id is `name` or begins with `name`. If several match and only one of them runs, returns the
+/// running one.
+pub(crate) fn find(name: Option<&str>) -> Result<Record, ApiError> {
+    find_by(name, choose)
+}
+
+/// Like [`find`], but fails if several networks match, even if only one of them runs. Commands that stop or remove a
+/// network use this function.
+pub(crate) fn find_only(name: Option<&str>) -> Result<Record, ApiError> {
+    find_by(name, only)
+}
+
+fn find_by(
+    name: Option<&str>,
+    choose: fn(Vec<Record>, &str) -> Result<Record, Vec<String>>,
+) -> Result<Record, ApiError> {
+    let home = Home::find();
+    choose(home.records(), name.unwrap_or_default()).map_err(|fitting| {
+        if fitting.is_empty() {
+            let what = name.map_or("no network".to_owned(), |name| format!("no network `{name}`"));
+            let sentence = format!("{what} in {}", home.path().display());
+            return ApiError::new(Code::NotFound, "NetworkDown", sentence, START);
+        }
+        let sentence = format!("several networks match: {}", fitting.join(", "));
+        ApiError::new(Code::InvalidArgument, "WhichNetwork", sentence, "Name one with --network.")
+    })
+}
+
+/// Like [`only`], but prefers running networks to stopped networks. An id that equals `name` always wins.
+fn choose(mut records: Vec<Record>, name: &str) -> Result<Record, Vec<String>> {
+    records.retain(|record| record.id.starts_with(name));
+    if records.iter().all(|record| record.id != name) && records.iter().any(Record::is_running) {
+        records.retain(Record::is_running);
+    }
+    only(records, name)
+}
+
+/// Returns the network that matches `name`. If none or several match, returns the ids of the matching networks.
+fn only(mut records: Vec<Record>, name: &str) -> Result<Record, Vec<String>> {
+    if let Some(exact) = records.iter().position(|record| record.id == name) {
+        return Ok(records.swap_remove(exact));
+    }
+    records.retain(|record| record.id.starts_with(name));
+    match records.len() {
+        1 => Ok(records.remove(0)),
+        _ => Err(records.into_iter().map(|record| record.id).collect()),
+    }
+}
+
+/// Returns the address of the node to query. Uses `--rpc` if it is given. Otherwise picks the network's first node that
+/// accepts connections and is not paused.
+pub(crate) fn address(global: &Global) -> Result<String, ApiError> {
+    if let Some(first) = global.rpc.first() {
+        return Ok(global.rpc.iter().find(|rpc| accepts_connections(rpc)).unwrap_or(first).clone());
+    }
+    match &global.network {
+        Some(address) if address.contains(':') => Ok(address.clone()),
+        name => address_in(&find(name.as_deref())?),
+    }
+}
+
+fn address_in(record: &Record) -> Result<String, ApiError> {
+    // The kernel still accepts connections for a paused node, but the node does not answer them.
+    let is_paused = |node: &&NodeRecord| NodeState::of(node.process) == NodeState::Paused;
+    let mut others = record.nodes.iter().filter(|node| !is_paused(node));
+    if let Some(node) = others.find(|node| accepts_connections(&node.rpc)) {
+        return Ok(node.rpc.clone());
+    }
+    let (name, state, hint) = match record.nodes.iter().any(|node| is_paused(&node)) {
+        true => ("NetworkPaused", "paused", "Resume it with `taonet net resume all`.".to_owned()),
+        false => ("NetworkDown", "not running", record.how_to_resume()),
+    };
+    Err(ApiError::new(Code::NotFound, name, format!("{} is {state}", record.id), &hint))
+}
+
+fn accepts_connections(address: &str) -> bool {
+    let socket = address.split_once("://").map_or(address, |(_, socket)| socket).trim_end_matches('/');
+    let mut sockets = socket.to_socket_addrs().into_iter().flatten();
+    sockets.any(|socket| TcpStream::connect_timeout(&socket, CONNECT_TIMEOUT).is_ok())
+}
+
+/// Returns the record (`network.json`) of the selected network, if that network is on this computer.
+pub(crate) fn record(global: &Global) -> Option<Record> {
+    let address = global.rpc.first().or(global.network.as_ref().filter(|name| name.contains(':')));
+    let Some(address) = address else { return find(global.network.as_deref()).ok() };
+    let socket = |url: &str| url.trim_end_matches('/').rsplit('/').next().map(str::to_owned);
+    let has_node = |record: &Record| record.nodes.iter().any(|node| socket(&node.rpc) == socket(address));
+    Home::find().records().into_iter().filter(has_node).max_by_key(Record::is_running)
+}
+
+/// The text of a scenario or of a network file. `name` is the file's path, or the name of a bundled scenario.
+#[derive(Debug)]
+pub(crate) struct Source {
+    pub(crate) name: String,
+    /// If the scenario names a network file, the text includes the tables of that file.
+    pub(crate) text: String,
+    /// The folder of the file that describes the network.
+    pub(crate) folder: PathBuf,
+}
+
+impl Source {
+    pub(crate) fn invalid(&self, error: &HarnessError) -> CliError {
+        let hint = "Correct this line of the file and try again.";
+        CliError::usage(format!("{}: {error}", self.name), hint)
+    }
+
+    pub(crate) fn new(name: &str, text: &str) -> Source {
+        Source { name: name.to_owned(), text: text.to_owned(), folder: ".".into() }
+    }
+
+    fn of_file(file: &Path) -> Result<Source, CliError> {
+        let name = file.display().to_string();
+        let text = read_text(file, files::MAX_FILE_BYTES)?;
+        // Notes on a genesis would mislead, and hide the error that says what kind of file it is.
+        if text.lines().take_while(|line| !line.contains('[')).any(|line| line.starts_with("sudo =")) {
+            return Ok(Source::new(&name, &text));
+        }
+        let text = super::old_forms::file(&name, &text);
+        // A pipe has no folder of its own.
+        let is_in_folder = |folder: &&Path| *folder != Path::new("") && file.is_file();
+        let folder = file.parent().filter(is_in_folder).unwrap_or(Path::new("."));
+        super::spellings::remark_on_file(&name, &text, false);
+        slips::remarks(&text).iter().for_each(|slip| remark(&format!("{name}: {slip}")));
+        Ok(Source { text: questions::included(&name, &text, folder)?, name, folder: folder.into() })
+    }
+
+    pub(crate) fn read(file: &Path) -> Result<Source, CliError> {
+        let source = Source::of_file(file)?;
+        let Some(named) = named_setup(&source.text) else { return Ok(source) };
+        let network = Source::of_file(&source.folder.join(named))?;
+        let tables = network_tables(&network.text).map_err(|error| network.invalid(&error))?;
+        let text = with_network(&source.text, &tables).map_err(|error| source.invalid(&error))?;
+        Ok(Source { text, folder: network.folder, ..source })
+    }
+
+    /// Parses the network that the text describes, for a network of processes.
+    pub(crate) fn setup(&self) -> Result<NetworkSpec, CliError> {
+        let setup = read_setup(&self.text).map_err(|error| self.invalid(&error))?;
+        slips::clashes(&self.text).first().map_or(Ok(setup), |clash| Err(self.invalid(clash)))
+    }
+}
+
+/// Reads a file that the user has named.
+pub(crate) fn read_text(file: &Path, limit: u64) -> Result<String, CliError> {
+    files::read_text(file, limit).map_err(|error| CliError { error: error.into(), exit_code: EXIT_USAGE })
+}
+
+pub(crate) fn cannot_read(path: &Path, error: &io::Error) -> CliError {
+    let message = format!("cannot read {}: {error}", path.display());
+    CliError::usage(message, "Name a readable text file.")
+}
+
+/// Reads a network file, and returns its options and its text.
+pub(crate) fn network_file(file: &Path, workdir: Option<PathBuf>) -> Result<(Options, String), CliError> {
+    let source = Source::read(file)?;
+    let options = hosts::options(source.setup()?, workdir.unwrap_or(source.folder));
+    let wrong =
+        |what| CliError::usage(format!("{}: {what}", file.display()), "Correct the file and run it again.");
+    Ok((options.map_err(wrong)?, source.text))
+}
+
+/// Reads the network file that `TAONET_SETUP` names. If the file cannot be read, only prints a warning, because
+/// commands also work without the file.
+pub(crate) fn from_environment(quiet: bool) -> Option<Options> {
+    static WARNED: Once = Once::new();
+    let file = env::var_os(hosts::SETUP).filter(|file| !file.is_empty())?;
+    let warn = |error: CliError| {
+        WARNED.call_once(|| {
+            Screen::new(quiet).line(format!(
+                "warning: cannot read names from {}: {}",
+                hosts::SETUP,
+                error.error
+            ));
+        });
+    };
+    network_file(file.as_ref(), None).map(|(options, _)| options).map_err(warn).ok()
+}
+
+#[cfg(test)]
+pub(crate) mod tests {
+    use super::*;
+    use crate::network::{process::Process, record::SCHEMA};
+    use std::{net::TcpListener, process::Command};
+
+    /// The record of a network whose nodes do not run.
+    pub(crate) fn record(id: &str, nodes: usize) -> Record {
+        let node = |index: usize| NodeRecord {
+            name: format!("n{index}"),
+            process: None,
+            dir: PathBuf::new(),
+            rpc: "http://127.0.0.1:1".into(),
+            metrics: String::new(),
+            substrate: None,
+            p2p: Vec::new(),
+            authority: String::new(),
+            uri: String::new(),
+            log: PathBuf::new(),
+        };
+        Record {
+            schema: SCHEMA,
+            id: id.into(),
+            preset: "dev".into(),
+            genesis: String::new(),
+            dir: PathBuf::new(),
+            binary: PathBuf::new(),
+            supervisor: None,
+            slot_ms: 250,
+            nodes: (0..nodes).map(node).collect(),
+            neurons: Vec::new(),
+            accounts: Vec::new(),
+        }
+    }
+
+    #[test]
+    fn a_network_is_found_by_the_beginning_of_its_id_and_the_running_one_first() {
+        let up = |id: &str| {
+            let mut record = record(id, 1);
+            record.nodes[0].process = Some(Process::this());
+            record
+        };
+        let found = |name: &str, records: Vec<Record>| choose(records, name).map(|record| record.id);
+        assert_eq!(found("", vec![up("a")]), Ok("a".into()));
+        assert_eq!(
+            found("", vec![up("a"), record("b", 1)]),
+            Ok("a".into()),
+            "the running network is preferred"
+        );
+        assert_eq!(found("", vec![record("b", 1)]), Ok("b".into()), "a stopped network is found too");
+        assert_eq!(found("", vec![]), Err(vec![]));
+        assert_eq!(found("b", vec![up("a")]), Err(vec![]));
+        assert_eq!(found("", vec![up("a"), up("b")]), Err(vec!["a".into(), "b".into()]));
+        assert_eq!(found("quiet-f", vec![up("loud-owl"), up("quiet-falcon")]), Ok("quiet-falcon".into()));
+        assert_eq!(found("dev", vec![up("dev"), up("dev-2")]), Ok("dev".into()));
+        let only_one = only(vec![up("a"), record("b", 1)], "").map(|record| record.id);
+        assert_eq!(only_one, Err(vec!["a".into(), "b".into()]), "`only` does not prefer the running network");
+    }
+
+    #[test]
+    fn the_first_node_that_accepts_connections_and_is_not_paused_is_asked() {
+        let listen = || TcpListener::bind("127.0.0.1:0").expect("a port");
+        let address =
+            |listener: &TcpListener| format!("http://{}", listener.local_addr().expect("an address"));
+        let (first, second) = (listen(), listen());
+        let global = Global { rpc: vec!["http://127.0.0.1:1".into(), address(&first)], ..Global::default() };
+        assert_eq!(super::address(&global), Ok(address(&first)));
+
+        let log = tempfile::NamedTempFile::new().expect("a file");
+        let paused = Process::start(Command::new("tail").args(["-f", "/dev/null"]), log.path())
+            .expect("the process starts");
+        assert!(paused.pause());
+        let mut network = record("dev", 2);
+        (network.nodes[0].process, network.nodes[0].rpc) = (Some(paused), address(&first));
+        network.nodes[1].rpc = address(&second);
+        assert_eq!(address_in(&network), Ok(address(&second)));
+        drop(second);
+        assert_eq!(address_in(&network).expect_err("no node answers").name, "NetworkPaused");
+        network.nodes[0].process = None;
+        drop(first);
+        assert_eq!(address_in(&network).expect_err("no node runs").name, "NetworkDown");
+        assert!(paused.kill());
+    }
+}

@@ -1,0 +1,11 @@
+//! Reads what the user types and names: values, keys, accounts, networks and files.
+
+pub(crate) mod globals;
+pub(crate) mod keys;
+pub(crate) mod limits;
+pub(crate) mod lookup;
+pub(crate) mod names;
+pub(crate) mod old_forms;
+pub(crate) mod questions;
+pub(crate) mod spellings;
+pub(crate) mod toml_strings;

@@ -1,0 +1,515 @@
+//! Resolves the names of keys, accounts, neurons and subnets. Command arguments and command output use the same names.
+//!
+//! A key can be given as a secret URI (`//Alice`, `//Alice//hot`), a seed of 64 hex digits, a file with a seed, or a
+//! name. The name can belong to a neuron (`m5`), a development account (`alice`), or a key from `taonet wallet create`.
+//! Transactions can also be signed with a mnemonic, or with a key file from a wallet of the Bittensor SDK. An account
+//! can be given in any of these forms, as an SS58 address, or as a public key ([`digits`]).
+//!
+//! Rules:
+//! 1. Names come from the user's keys, the network's neurons, and the development accounts. A plain URI such as
+//!    `//zoe`, which has no seed and no password, also becomes a name once a transaction has used it. If an account has
+//!    several names, the output shows the first name, and arguments accept any of them.
+//! 2. A name stands for one account. If two accounts have the same name, only the first account keeps the name, and the
+//!    output shows the address of the second.
+//! 3. An argument that accepts a netuid or a UID also accepts the name of the subnet or the neuron.
+//! 4. A command loads the names of its network on first use. If a long-running command finds an account without a name,
+//!    it reloads the names, at most once a second.
+//! 5. Untrusted names are those of subnets (an owner can choose any name), of development keys (their secrets are
+//!    public), and of accounts in a network's files. A command that uses such a name refuses to sign, except on a
+//!    development network.
+//! 6. If this computer has no `network.json` for the network, the names come from the network file that `TAONET_SETUP`
+//!    points to.
+//! 7. The name of a development account means that account in any case: `bob` is `//Bob`, even if `//bob` is known.
+//! 8. A URI has an ed25519 account and an sr25519 account ([`two_accounts`]).
+
+mod digits;
+pub(crate) mod known;
+mod two_accounts;
+
+use super::{
+    keys,
+    lookup::{self, record},
+    spellings::remark,
+};
+use crate::{cli::output::exit_code::CliError, network::stored::names};
+use clap::{Arg, Command};
+use known::Named;
+use std::{
+    any::TypeId,
+    collections::BTreeSet,
+    ffi::OsString,
+    path::Path,
+    sync::{
+        Mutex, OnceLock, PoisonError,
+        atomic::{AtomicBool, Ordering},
+    },
+    thread,
+    time::Instant,
+};
+use taonet_chain::{
+    AccountId, CallError, Code, Genesis, Keypair, SigningKey,
+    ethereum::Address,
+    keys::DEV_ACCOUNTS,
+    ledger::governance::{DEPOSITS, HOLDERS},
+};
+use taonet_node::{
+    ApiError, Client, cli::Global, client::BlockingClient, config, files, proto::Status, roles::RoleArgs,
+};
+use taonet_simulator::explain;
+
+/// The names that one command knows. They last as long as the process, because parsers and threads use them.
+#[derive(Clone, Copy)]
+pub(crate) struct Names(&'static Shared);
+
+#[derive(Default)]
+struct Shared {
+    /// The arguments of the command.
+    words: Vec<String>,
+    global: OnceLock<Global>,
+    /// The names, and when they were last read.
+    known: Mutex<(Vec<&'static Named>, Option<Instant>)>,
+    /// Whether the name of a subnet was parsed before the network was known.
+    unresolved: AtomicBool,
+    /// The error for the first untrusted name that the command has used (rule 5).
+    untrusted: OnceLock<ApiError>,
+    only_reads: AtomicBool,
+    /// The account whose seed was last used as a key.
+    signer: Mutex<Option<AccountId>>,
+    /// The URIs of the keys that the network uses.
+    in_use: OnceLock<BTreeSet<String>>,
+    /// The URI that [`Names::as_ed25519`] has chosen. It needs no second note.
+    chosen: OnceLock<String>,
+}
+
+impl Names {
+    /// The names for a command with these arguments.
+    pub(crate) fn new(words: &[OsString]) -> Names {
+        let words = words.iter().map(|word| word.to_string_lossy().into_owned()).collect();
+        Names(Box::leak(Box::new(Shared { words, ..Shared::default() })))
+    }
+
+    /// Chooses the network whose names are used. Returns `true` if the command line must be parsed again: it has
+    /// the name of a subnet, and the first parse did not know which network to ask.
+    pub(crate) fn use_network(self, global: &Global) -> bool {
+        self.0.global.get_or_init(|| global.clone());
+        self.0.unresolved.load(Ordering::Relaxed)
+    }
+
+    /// The options that choose the network.
+    pub(crate) fn global(self) -> &'static Global {
+        self.0.global.get_or_init(Global::default)
+    }
+
+    /// Records that the command uses a name that is safe only on a development network.
+    fn distrust(self, reason: &str, remedy: &str) {
+        let sentence = format!("this is not a development network, and {reason}");
+        self.0.untrusted.get_or_init(|| ApiError::invalid(sentence, remedy));
+    }
+
+    /// Fails if the command has used an untrusted name (rule 5), unless `status` comes from a development network.
+    pub(crate) fn require_trusted(self, status: &Status) -> Result<(), ApiError> {
+        self.0.untrusted.get().filter(|_| !status.dev).cloned().map_or(Ok(()), Err)
+    }
+
+    /// Adds the plain URIs of this command line to the network's names, so that later commands can show them as names.
+    pub(crate) fn remember(self) {
+        let mut typed = known::typed_uris(&self.0.words);
+        typed.retain(|(name, _)| {
+            self.find(name).is_some_and(|one| one.uri.is_some() && self.of(&one.account.to_string()) == *name)
+        });
+        if !typed.is_empty()
+            && let Some(record) = record(self.global())
+        {
+            // If the names cannot be stored, later commands show the addresses instead.
+            let _ = record.add_names(typed);
+        }
+    }
+
+    /// Returns all names of the network as the table that `taonet explain` uses.
+    pub(crate) fn all(self) -> explain::Names {
+        known::table(self.global(), &self.0.words)
+    }
+
+    /// Finds the first account that `is_wanted` accepts. If there is none, reads the names again (rule 4).
+    fn search(self, is_wanted: impl Fn(&&Named) -> bool) -> Option<&'static Named> {
+        self.0.global.get()?;
+        let (all, read_at) = &mut *self.0.known.lock().unwrap_or_else(PoisonError::into_inner);
+        if !all.iter().any(&is_wanted) && read_at.is_none_or(|at| at.elapsed().as_secs() > 0) {
+            let (read, in_use) = known::read(self.global(), &self.0.words);
+            self.0.in_use.get_or_init(|| in_use);
+            for one in read {
+                if all.iter().all(|old| old.name != one.name) {
+                    all.push(Box::leak(Box::new(one)));
+                }
+            }
+            *read_at = Some(Instant::now());
+        }
+        all.iter().copied().find(is_wanted)
+    }
+
+    /// Gives the key with this URI a name for the rest of this process, unless the name is taken. Returns its account.
+    pub(crate) fn learn(self, name: &str, uri: &str) -> Result<AccountId, ApiError> {
+        let account = self.read_key(uri)?.account();
+        let (all, _) = &mut *self.0.known.lock().unwrap_or_else(PoisonError::into_inner);
+        if all.iter().all(|old| old.name != name) {
+            all.push(Box::leak(Box::new(Named { name: name.into(), account, uri: Some(uri.into()) })));
+        }
+        Ok(account)
+    }
+
+    /// Finds an account by its name. A known URI may be written without its slashes.
+    fn find(self, name: &str) -> Option<&'static Named> {
+        let uri = development_uri(name).map_or_else(|| format!("//{name}"), str::to_owned);
+        self.search(|one| one.name == name).or_else(|| self.search(|one| one.name == uri))
+    }
+
+    /// The account that has this name, if any.
+    pub(crate) fn find_account(self, name: &str) -> Option<AccountId> {
+        self.find(name).map(|named| named.account)
+    }
+
+    /// Remarks on a URI that differs from a known one only in case, because it is quite another key.
+    fn check_case(self, uri: &str) {
+        let uri = uri.trim_start_matches(config::OF_SDK);
+        let Some(own) = uri.strip_prefix("//").and_then(|path| path.split("//").next()) else { return };
+        let root = |one: &Named| {
+            let uri = one.uri.as_deref().unwrap_or(&one.name).trim_start_matches(config::OF_SDK);
+            uri.strip_prefix("//").and_then(|path| path.split("//").next()).map(str::to_owned)
+        };
+        // The first of the spellings is the one that the network had before this command.
+        let of_network = || {
+            self.0.words.iter().find(|word| word.contains(uri))?;
+            self.search(|one| root(one).is_some_and(|root| root.eq_ignore_ascii_case(own))).and_then(root)
+        };
+        let first = development_uri(own).map(|uri| uri[2..].to_owned()).or_else(of_network);
+        if let Some(known) = first.filter(|known| known != own) {
+            remark(format!("//{own} is not //{known}: in a URI, another case gives another key"));
+        }
+    }
+
+    pub(crate) fn of_account(self, account: &AccountId) -> Option<&'static str> {
+        self.search(|one| one.account == *account).map(|one| one.name.as_str())
+    }
+
+    /// The name of an address, if it has one.
+    pub(crate) fn get(self, address: &str) -> Option<&'static str> {
+        self.of_account(&address.parse().ok()?)
+    }
+
+    /// Returns the name of an address, or `address` itself if it has no name.
+    pub(crate) fn of(self, address: &str) -> &str {
+        self.get(address).unwrap_or(address)
+    }
+
+    /// Like [`Names::of`], for an account.
+    pub(crate) fn show(self, account: &AccountId) -> String {
+        self.of_account(account).map_or_else(|| account.to_string(), str::to_owned)
+    }
+
+    /// Formats an address as `NAME (ADDRESS)` if it has a name.
+    pub(crate) fn with_address(self, address: &str) -> String {
+        self.get(address).map_or_else(|| address.to_owned(), |name| format!("{name} ({address})"))
+    }
+
+    /// The ed25519 key that `text` names.
+    pub(crate) fn key(self, text: &str) -> Result<Keypair, ApiError> {
+        match self.signing_key(text)? {
+            SigningKey::Ed25519(key) => Ok(*key),
+            SigningKey::Sr25519(_) => {
+                let sentence =
+                    "this sr25519 key of the official SDK can be used only to sign transactions on a node";
+                let remedy = "Use another key; `taonet wallet create` makes one.";
+                Err(ApiError::new(Code::InvalidArgument, "BadKeyFile", sentence, remedy))
+            }
+        }
+    }
+
+    /// Like [`Names::key`], but also accepts a mnemonic and the key file of an SDK wallet, which can sign transactions.
+    pub(crate) fn signing_key(self, text: &str) -> Result<SigningKey, ApiError> {
+        self.check_signer(text);
+        self.read_key(text)
+    }
+
+    fn read_key(self, text: &str) -> Result<SigningKey, ApiError> {
+        if !is_secret(text) {
+            let place = self.locate(text)?;
+            let of_file = || config::load_signing_key(Path::new(&place)).map_err(keys::bad_file);
+            return if is_secret(&place) { self.read_key(&place) } else { of_file() };
+        }
+        let key = config::parse_secret(text).map_err(|error| {
+            let sentence = format!("invalid key {}: {error}", quoted(text));
+            ApiError::invalid(sentence, "Use a URI such as //Alice, 64 hex digits, or a mnemonic.")
+        })?;
+        self.check_case(text.trim());
+        config::hex_bytes(text.trim()).map_or(Ok(()), |seed| self.check_seed(seed))?;
+        Ok(key)
+    }
+
+    /// Resolves the name of a key to the path of its file or to its URI.
+    pub(crate) fn locate(self, text: &str) -> Result<String, ApiError> {
+        if text.is_empty() {
+            let hint = "Look for a comma too many in a list, or for a variable that is not set.";
+            return Err(ApiError::new(Code::NotFound, "UnknownKey", "a key or an account is empty", hint));
+        }
+        let own = keys::folder().join(text);
+        if keys::is_name(text) && own.exists() {
+            return Ok(own.display().to_string());
+        }
+        if Path::new(text).exists() && !Path::new(text).is_dir() {
+            return Ok(text.to_owned());
+        }
+        let named =
+            self.find(text).and_then(|named| named.uri.as_deref()).filter(|uri| names::is_development(uri));
+        let place = named.or_else(|| development_uri(text)).ok_or_else(|| {
+            let hint =
+                "Use a name from `taonet wallet list` or `taonet status`, a file, a //URI, or 64 hex digits.";
+            ApiError::new(Code::NotFound, "UnknownKey", format!("unknown key {}", quoted(text)), hint)
+        })?;
+        let reason = format!("`{text}` is a development key, whose secret is public");
+        self.distrust(&reason, "Use an address, or one of your own keys in `taonet wallet list`.");
+        Ok(place.to_owned())
+    }
+
+    /// The account that `text` names.
+    pub(crate) fn account(self, text: &str) -> Result<AccountId, ApiError> {
+        let text = text.trim();
+        self.check_both(text);
+        // This is how `with_address` prints an account.
+        let printed = text.strip_suffix(')').and_then(|text| text.rsplit_once(" (")?.1.parse().ok());
+        if let Some(account) = printed.map(Ok).or_else(|| self.of_digits(text)) {
+            return account;
+        }
+        if text.len() == 42 && text.starts_with("0x") {
+            let invalid =
+                || ApiError::invalid(format!("invalid Ethereum address {}", quoted(text)), "Copy it again.");
+            return Address::from_hex(text).map(|address| address.account()).ok_or_else(invalid);
+        }
+        match text.parse() {
+            Ok(account) => Ok(account),
+            // A text of this length is a misspelled address, not a name.
+            Err(error)
+                if text.len() > 40
+                    && !is_secret(text)
+                    && self.locate(text).is_err()
+                    && !text.contains('/') =>
+            {
+                Err(ApiError::invalid(
+                    format!("invalid account {}: {error}", quoted(text)),
+                    "Copy the address again.",
+                ))
+            }
+            // If `text` does not resolve to a key, look up the account by name. Some accounts have no key.
+            Err(_) => self.account_of_key(text).or_else(|error| {
+                let named = self.find(text).ok_or(error)?;
+                if ![HOLDERS, DEPOSITS].contains(&named.account) {
+                    self.distrust(&format!("`{text}` is a name from a network's file"), "Use the address.");
+                }
+                Ok(named.account)
+            }),
+        }
+    }
+
+    /// The account of a key. Its file need not have the secret.
+    fn account_of_key(self, text: &str) -> Result<AccountId, ApiError> {
+        let place = if is_secret(text) { text.to_owned() } else { self.locate(text)? };
+        match is_secret(&place) {
+            true => self.read_key(&place).map(|key| key.account()),
+            false => {
+                self.check_file(Path::new(&place))?;
+                config::load_account(Path::new(&place)).map_err(keys::bad_file)
+            }
+        }
+    }
+
+    /// Resolves a number or the name of a neuron to a UID.
+    pub(crate) async fn uid(self, client: &Client, netuid: u16, text: &str) -> Result<u16, ApiError> {
+        if let Ok(uid) = text.parse() {
+            return Ok(uid);
+        }
+        let hotkey = self.account(text)?;
+        let subnets = client.hotkey(&hotkey, Some(netuid)).await?.subnets;
+        subnets
+            .first()
+            .and_then(|one| u16::try_from(one.uid?).ok())
+            .ok_or_else(|| no_uid(self.of(&hotkey.to_string()), netuid))
+    }
+
+    /// Resolves a UID or the name of a neuron to a netuid and a hotkey. If `netuid` is `None`, a UID refers to the first
+    /// subnet, and a name refers to the first subnet on which the neuron is registered.
+    pub(crate) async fn neuron(
+        self,
+        client: &Client,
+        netuid: Option<u16>,
+        text: &str,
+    ) -> Result<(Option<u16>, AccountId), ApiError> {
+        let Ok(uid) = text.parse::<u16>() else {
+            let hotkey = self.account(text)?;
+            let slots = client.account(&hotkey).await?.registrations;
+            let first =
+                slots.iter().filter_map(|slot| u16::try_from(slot.netuid).ok()).find(|netuid| *netuid > 0);
+            return Ok((netuid.or(first), hotkey));
+        };
+        let netuid = self.netuid(netuid);
+        let neurons = client.metagraph(netuid).await?.neurons;
+        let neuron = neurons.get(usize::from(uid)).ok_or_else(|| {
+            let hint = format!("Use a name, or a UID below {}.", neurons.len());
+            ApiError::not_found(format!("subnet {netuid} has no UID {uid}"), &hint)
+        })?;
+        Ok((Some(netuid), self.account(&neuron.hotkey)?))
+    }
+
+    /// Completes the arguments of a miner or a validator: resolves the name of its key, and uses the running network if no
+    /// node is given.
+    pub(crate) fn for_role(self, role: &mut RoleArgs) -> Result<(), CliError> {
+        let global = self.global();
+        if role.rpc.is_empty() {
+            role.rpc = vec![lookup::address(global)?];
+        }
+        if let Some(name) = role.key_file.to_str().filter(|text| !text.contains('/') && !is_secret(text)) {
+            let key = self.as_ed25519(name);
+            role.key_file = if is_secret(&key) { key } else { self.locate(name)? }.into();
+        }
+        // Contact a node only if rule 5 requires it, so that a miner or a validator can normally start before the nodes.
+        if self.0.untrusted.get().is_some() {
+            let status =
+                |address: &String| BlockingClient::connect(address, &global.access)?.ask(Client::status);
+            let first = status(&role.rpc[0]);
+            self.require_trusted(
+                &role.rpc[1..].iter().fold(first, |found, next| found.or_else(|_| status(next)))?,
+            )?;
+        }
+        Ok(())
+    }
+
+    /// Makes every netuid argument also accept the name of a subnet.
+    pub(crate) fn for_subnets(self, command: Command) -> Command {
+        // In these two commands, the netuid refers to a subnet of another network.
+        if ["up", "fork"].contains(&command.get_name()) {
+            return command;
+        }
+        let is_netuid = |arg: &Arg| {
+            let is_positional = arg.get_value_names().is_some_and(|names| names == ["NETUID"]);
+            let is_named = arg.get_long().is_some_and(|long| long.contains("netuid"));
+            (is_positional || is_named) && arg.get_value_parser().type_id() == TypeId::of::<u16>()
+        };
+        let parser = move |text: &str| self.subnet(text);
+        let command = command.mut_args(|arg| match arg.get_long() {
+            _ if !is_netuid(&arg) => arg,
+            None | Some("netuid") => arg.value_parser(parser).value_name("SUBNET"),
+            Some(_) => arg.value_parser(parser),
+        });
+        command.mut_subcommands(|command| self.for_subnets(command))
+    }
+
+    /// The subnet that a command means. If it names none: subnet 1, or the first subnet of a genesis that lacks subnet 1.
+    pub(crate) fn netuid(self, named: Option<u16>) -> u16 {
+        let first = || {
+            let text = files::read_own(&record(self.0.global.get()?)?.dir.join("genesis.toml")).ok()?;
+            let netuids = Genesis::from_toml(&text).ok()?.subnets.into_iter().map(|subnet| subnet.netuid);
+            netuids.min_by_key(|netuid| *netuid != 1)
+        };
+        named.or_else(first).unwrap_or(1)
+    }
+
+    /// Resolves a number or the name of a subnet to a netuid.
+    pub(crate) fn subnet(self, text: &str) -> Result<u16, String> {
+        let text = text.trim_matches([' ', '[', ']']);
+        if text.bytes().all(|byte| byte.is_ascii_digit()) {
+            return text.parse().map_err(|_| "expected a number up to 65535, or a name".into());
+        }
+        let Some(global) = self.0.global.get() else {
+            self.0.unresolved.store(true, Ordering::Relaxed);
+            return Ok(0);
+        };
+        self.distrust(&format!("any owner can name a subnet `{text}`"), "Use the netuid.");
+        let fetch =
+            || BlockingClient::connect(&lookup::address(global)?, &global.access)?.ask(Client::subnets);
+        // `BlockingClient` runs its own tokio runtime, which is not allowed inside an async task. The caller may be such a
+        // task, so use a new thread.
+        let answer = thread::spawn(fetch).join().unwrap_or_else(|_| Err(ApiError::stopping()));
+        let all = answer.map_err(|error| format!("{error}. {}", error.remedy))?.subnets;
+        let found: Vec<_> = all.iter().filter(|subnet| subnet.name == text).collect();
+        match found.as_slice() {
+            [one] => u16::try_from(one.netuid).map_err(|error| error.to_string()),
+            [] => Err("no subnet has this name; `taonet subnets list` shows all subnets".into()),
+            // Subnet names are not unique, because an owner can choose any name.
+            _ => Err("several subnets have this name; use the number from `taonet subnets list`".into()),
+        }
+    }
+}
+
+/// The URI of the development account with this name, in any case.
+fn development_uri(name: &str) -> Option<&'static str> {
+    DEV_ACCOUNTS.into_iter().find(|uri| uri.trim_start_matches('/').eq_ignore_ascii_case(name))
+}
+
+/// Whether `text` is a secret, and not the name of a file that only looks like one.
+pub(crate) fn is_secret(text: &str) -> bool {
+    config::is_secret(text) && (!Path::new(text).is_file() || config::parse_secret(text).is_ok())
+}
+
+/// Quotes a text for an error message. Hides the text if it may be a mistyped secret, because error messages end up in
+/// terminal histories and CI logs.
+pub(crate) fn quoted(text: &str) -> String {
+    let digits = text.bytes().filter(u8::is_ascii_hexdigit).count();
+    let has_words = text.split_whitespace().nth(3).is_some();
+    // In a secret URI, a password follows three slashes.
+    if digits >= 48 || has_words || text.contains("///") { "(not shown)".into() } else { format!("`{text}`") }
+}
+
+fn no_uid(name: &str, netuid: u16) -> ApiError {
+    let sentence = format!("{name} has no UID on subnet {netuid}");
+    let remedy = format!("Register it, or check whether it was removed: taonet explain removal {name}");
+    ApiError { sentence, remedy, ..CallError::HotKeyNotRegisteredInSubNet.into() }
+}
+
+/// What to do about the unknown name of a parameter.
+pub(crate) fn parameter_hint(name: &str) -> String {
+    let right = taonet_chain::params::names::similar(name).filter(|right| *right != name);
+    let question = right.map(|right| format!("Did you mean `{right}`? ")).unwrap_or_default();
+    question + "List the parameters with `taonet hparams list`."
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const ALICE: &str = "5FA9nQDVg267DEd8m1ZypXLBnvN7SFxYwV7ndqSYGiN9TTpu";
+    const DEV_SEED: &str = "fac7959dbfe72f052e5a0c3c8d6530f202b02fd8f9f5ca3580ec8deb7797479e";
+
+    #[test]
+    fn an_account_has_many_names() {
+        for text in [ALICE, "//Alice", "alice", "Alice", &format!("{DEV_SEED}//Alice")] {
+            assert_eq!(Names::new(&[]).account(text).expect(text).to_string(), ALICE);
+        }
+    }
+
+    #[test]
+    fn a_typing_error_in_an_address_is_noticed() {
+        let error = Names::new(&[])
+            .account("5FA9nQDVg267DEd8m1ZypXLBnvN7SFxYwV7ndqSYGiN9TTpv")
+            .expect_err("wrong checksum");
+        assert!(error.sentence.contains("checksum"), "{error}");
+    }
+
+    #[test]
+    fn a_secret_with_a_typing_error_is_not_repeated() {
+        let words = "bottom drive obey lake curtain smoke basket hold race lonely fit wal";
+        for text in
+            [&DEV_SEED[1..], &format!("{DEV_SEED}0"), &DEV_SEED.replace('f', "g"), words, "//Alice///pass"]
+        {
+            for error in [
+                Names::new(&[]).key(text).map(drop).expect_err(text),
+                Names::new(&[]).account(text).map(drop).expect_err(text),
+            ] {
+                let repeats = error.sentence.contains(&text[..12]) || error.sentence.contains("pass");
+                assert!(!repeats && error.sentence.contains("not shown"), "{error}");
+            }
+        }
+    }
+
+    #[test]
+    fn an_unknown_key_has_a_name_for_programs() {
+        assert_eq!(Names::new(&[]).key("nobody-has-this-name").expect_err("no such key").name, "UnknownKey");
+    }
+}

@@ -1,0 +1,209 @@
+//! Lets every argument of the command line take all spellings of its kind of value ([`values`]).
+//!
+//! Rules:
+//! 1. An argument's own parser reads the text first. If it refuses a number, it gets the number again in plain digits.
+//! 2. The items of a list may have spaces around them, and the list may have brackets, as Python prints it.
+//! 3. A choice may be written in any case.
+//! 4. An empty environment variable is the same as none.
+//! 5. Where a value could have been meant otherwise, a [`remark`] on stderr says how it was read.
+//! 6. A negative number is a value and no flag, so that the argument's parser can say what is wrong with it.
+
+use crate::cli::output::ui;
+use clap::{
+    Arg, Command,
+    builder::{PossibleValue, TypedValueParser, ValueParser},
+};
+use std::{
+    any::TypeId,
+    env,
+    error::Error as _,
+    ffi::{OsStr, OsString},
+    marker::PhantomData,
+    net::SocketAddr,
+    num::{NonZeroUsize, ParseIntError},
+    path::PathBuf,
+    time::Duration,
+};
+use taonet_chain::{
+    genesis::spellings,
+    params::{Param, names},
+};
+use taonet_node::ApiError;
+use taonet_subnets::{
+    Error,
+    amount::{Alpha, Tao},
+    values,
+};
+
+/// An empty key of the gateway must not mean that it needs none.
+const NEVER_UNSET: &str = "TAONET_API_KEY";
+
+/// An empty item is not dropped, because `$A,$B` has one if a variable is not set.
+const EMPTY_ITEM: &str = "the list has an empty item; remove the comma, or put a list with spaces in quotes";
+
+/// Rewrites a value in the form that a plain parser reads.
+type Respell = fn(&str) -> Result<String, Error>;
+
+/// Applies the rules to a command and its subcommands.
+pub(crate) fn add_to(command: Command) -> Command {
+    command.mut_args(lenient).mut_subcommands(add_to)
+}
+
+fn lenient(arg: Arg) -> Arg {
+    let is_empty =
+        |name: &OsStr| name != NEVER_UNSET && env::var_os(name).is_some_and(|value| value.is_empty());
+    let arg = if arg.get_env().is_some_and(is_empty) { arg.env(None) } else { arg };
+    let (kind, is_list) = (arg.get_value_parser().type_id(), arg.get_value_delimiter().is_some());
+    let is_free_text =
+        arg.is_positional() && (kind == TypeId::of::<String>() || kind == TypeId::of::<PathBuf>());
+    let arg =
+        if arg.get_action().takes_values() && !is_free_text { arg.allow_negative_numbers(true) } else { arg };
+    let has_choices = arg.get_value_parser().possible_values().is_some();
+    let name = arg.get_value_names().and_then(<[_]>::first).map(ToString::to_string).unwrap_or_default();
+    let integer: Respell = match name.as_str() {
+        "MS" => |text| Ok(values::millis(text, Some(1))?.to_string()),
+        "PERCENT" => |text| count(text.trim_end_matches('%')),
+        "BLOCKS" => |text| count(text.trim_end_matches("blocks")),
+        _ => count,
+    };
+    match kind {
+        _ if kind == TypeId::of::<u8>() => wrap::<u8>(arg, integer),
+        _ if kind == TypeId::of::<u16>() => wrap::<u16>(arg, integer),
+        _ if kind == TypeId::of::<u32>() => wrap::<u32>(arg, integer),
+        _ if kind == TypeId::of::<u64>() => wrap::<u64>(arg, integer),
+        _ if kind == TypeId::of::<usize>() => wrap::<usize>(arg, integer),
+        _ if kind == TypeId::of::<NonZeroUsize>() => wrap::<NonZeroUsize>(arg, integer),
+        _ if kind == TypeId::of::<f64>() => wrap::<f64>(arg, decimal),
+        _ if kind == TypeId::of::<SocketAddr>() => wrap::<SocketAddr>(arg, address),
+        _ if kind == TypeId::of::<String>() && (is_list || has_choices) => {
+            wrap::<String>(arg, |text| Ok(text.to_owned()))
+        }
+        _ if kind == TypeId::of::<Tao>() && name == "ALPHA" => {
+            arg.value_parser(|text: &str| text.parse().map(|alpha: Alpha| Tao::new(alpha.units())))
+        }
+        _ if kind == TypeId::of::<bool>() && arg.get_env().is_some() => arg.value_parser(values::boolean),
+        _ if kind != TypeId::of::<bool>() && has_choices => arg.ignore_case(true),
+        _ => arg,
+    }
+}
+
+fn count(text: &str) -> Result<String, Error> {
+    values::count(text).map(|count: i128| count.to_string())
+}
+
+fn decimal(text: &str) -> Result<String, Error> {
+    const PLACES: u32 = 18;
+    let digits = values::factor(text)?.times(10u128.pow(PLACES));
+    digits
+        .map(|digits| values::show_decimal(digits, PLACES))
+        .ok_or_else(|| Error::expected("a smaller number"))
+}
+
+fn address(text: &str) -> Result<String, Error> {
+    Ok(text.strip_prefix("localhost:").map_or_else(|| text.to_owned(), |port| format!("127.0.0.1:{port}")))
+}
+
+fn wrap<T: Clone + Send + Sync + 'static>(arg: Arg, respell: Respell) -> Arg {
+    let own = arg.get_value_parser().clone();
+    arg.value_parser(Lenient::<T> { own, respell, value: PhantomData })
+}
+
+/// The parser of an argument, with rules 1 to 3 in front of it.
+#[derive(Clone)]
+struct Lenient<T> {
+    own: ValueParser,
+    respell: Respell,
+    value: PhantomData<T>,
+}
+
+impl<T: Clone + Send + Sync + 'static> Lenient<T> {
+    /// Clap runs a [`ValueParser`] only as a part of a command. So this makes one that has just this argument.
+    fn run_own(&self, arg: Option<&Arg>, text: &OsStr) -> Result<T, clap::Error> {
+        let alone = Arg::new("value").value_parser(self.own.clone()).required(true);
+        let alone = alone.value_names(arg.and_then(Arg::get_value_names).unwrap_or_default().to_vec());
+        let (alone, words) = match arg.and_then(Arg::get_long) {
+            Some(long) => {
+                let mut word = OsString::from(format!("--{long}="));
+                word.push(text);
+                (alone.long(long.to_owned()), vec![word])
+            }
+            None => (alone, vec!["--".into(), text.to_owned()]),
+        };
+        let mut matches = Command::new("").no_binary_name(true).arg(alone).try_get_matches_from(words)?;
+        matches.remove_one("value").ok_or_else(|| clap::Error::new(clap::error::ErrorKind::InvalidValue))
+    }
+}
+
+impl<T: Clone + Send + Sync + 'static> TypedValueParser for Lenient<T> {
+    type Value = T;
+
+    fn parse_ref(&self, command: &Command, arg: Option<&Arg>, value: &OsStr) -> Result<T, clap::Error> {
+        let Some(text) = value.to_str().map(str::trim) else { return self.run_own(arg, value) };
+        // An IPv6 address has brackets of its own.
+        let is_item = arg.is_some_and(|arg| arg.get_value_delimiter().is_some()) && !text.contains(':');
+        let text = if is_item { text.trim_matches(['[', ']', ' ']) } else { text };
+        let choice = self.possible_values().and_then(|mut all| all.find(|choice| choice.matches(text, true)));
+        let text = choice.as_ref().map_or(text, PossibleValue::get_name);
+        self.run_own(arg, text.as_ref()).or_else(|refused| {
+            // The standard library's "invalid digit found in string" says nothing about what is wanted.
+            let is_vague = refused.source().is_some_and(<dyn std::error::Error>::is::<ParseIntError>);
+            let refuse =
+                |error: Error| (move |_: &str| Err::<T, _>(error.clone())).parse_ref(command, arg, value);
+            match (self.respell)(text) {
+                _ if is_item && text.is_empty() => refuse(Error::Parse(EMPTY_ITEM.into())),
+                Ok(plain) => {
+                    self.run_own(arg, plain.as_ref()).map_err(|again| if is_vague { again } else { refused })
+                }
+                Err(error) if is_vague => refuse(error),
+                Err(_) => Err(refused),
+            }
+        })
+    }
+
+    fn possible_values(&self) -> Option<Box<dyn Iterator<Item = PossibleValue> + '_>> {
+        self.own.possible_values()
+    }
+}
+
+/// Reads a duration in which a number without a unit is seconds.
+pub(crate) fn seconds(text: &str) -> Result<Duration, Error> {
+    values::millis(text, Some(1_000)).map(Duration::from_millis)
+}
+
+/// Reads the value of a parameter.
+pub(crate) fn parameter(param: &Param, text: &str) -> Result<i128, ApiError> {
+    let value = param.read(text).map_err(|error| {
+        let sentence = format!("invalid value `{text}` for `{param}`: {error}");
+        ApiError::invalid(sentence, "See its range with `taonet hparams list`.")
+    })?;
+    param.remark(text, value).into_iter().for_each(remark);
+    Ok(value)
+}
+
+/// Remarks on the integers of a genesis, a network file or a scenario.
+pub(crate) fn remark_on_file(name: &str, text: &str, is_genesis: bool) {
+    spellings::remarks(text, is_genesis).iter().for_each(|one| remark(format!("{name}, {one}")));
+    if !is_genesis && text.contains("set-param") {
+        remark_on_actions(name, &text.parse::<toml::Table>().unwrap_or_default().into());
+    }
+}
+
+/// Remarks on the values of a scenario's actions `set-param`, however deep they are nested.
+fn remark_on_actions(file: &str, value: &toml::Value) {
+    let of_action = |action: &toml::Value| {
+        let param = Param::by_name(names::own(action.get("name")?.as_str()?))?;
+        let value = action.get("value")?;
+        let text = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
+        param.remark(&text, param.read(&text).ok()?)
+    };
+    if let Some(text) = value.get("set-param").and_then(of_action) {
+        remark(format!("{file}: {text}"));
+    }
+    let fields = value.as_table().into_iter().flat_map(toml::Table::values);
+    fields.chain(value.as_array().into_iter().flatten()).for_each(|inner| remark_on_actions(file, inner));
+}
+
+/// Says on stderr how a value was read, unless the command has `--quiet`.
+pub(crate) fn remark(text: String) {
+    ui::remark(&text);
+}

@@ -1,0 +1,477 @@
+//! `taonet dev`: controls the time and the block production of a development network.
+//!
+//! Rules for commands that pause the network:
+//! 1. When the command ends, it restores the previous block production mode, even after an error or a signal.
+//! 2. A signal stops mining or waiting immediately. A checkpoint or a revert takes only seconds, and is never
+//!    interrupted.
+//!
+//! A halving happens when enough TAO has been issued. In a young network, that takes millions of blocks. As a shortcut,
+//! `--until-halving` mints most of the missing TAO for the account [`HOLDER`], and mines only the last [`LAST`] blocks.
+//! `--no-mint` turns the shortcut off.
+
+use crate::{
+    cli::{
+        input::{limits, lookup::find, names::Names},
+        output::{
+            table::Table,
+            ui::{CliError, EXIT_INTERRUPTED, Outcome, Output, Signals, amount, block_on, prefix},
+        },
+    },
+    network::{
+        record::{Home, NodeRecord, Record},
+        time::{TimeControl, mode_name},
+    },
+    screen::Screen,
+};
+use clap::{Args, Subcommand};
+use serde_json::{Value, json};
+use std::{
+    process::ExitCode,
+    time::{Duration, Instant},
+};
+use taonet_chain::{Call, Code, Keypair, keys::DEV_ACCOUNTS};
+use taonet_node::{
+    ApiError, Client,
+    cli::Global,
+    proto::{Epochs, Mined, Production, mine_request::Until},
+};
+use taonet_subnets::{
+    amount::{MAX_SUPPLY, RAO_PER_TAO, Tao},
+    halving::halvings,
+};
+use tokio::time::{sleep, timeout};
+
+/// The subcommands of `taonet dev` that control time. The subcommands that send transactions are in
+/// `transactions/governance.rs`.
+#[derive(Debug, Subcommand)]
+pub(crate) enum Dev {
+    /// Mine and execute blocks as fast as this computer can
+    Mine {
+        /// The number of blocks
+        #[arg(value_name = "N", value_parser = clap::value_parser!(u64).range(1..=limits::MAX_BLOCKS))]
+        blocks: u64,
+        /// Wait for miners and validators before each block; before each epoch, wait until your validators set weights
+        #[arg(long)]
+        with_neurons: bool,
+    },
+    /// Mine a number of epochs or blocks, or mine until the next halving
+    Warp(Warp),
+    /// Save the state, clock and pending transactions under a name
+    Checkpoint {
+        /// Letters, digits, dashes and underscores
+        name: String,
+    },
+    /// Go back to a checkpoint; the checkpoint can be used again
+    Revert {
+        /// The name of the checkpoint
+        name: String,
+    },
+    /// List the checkpoints
+    Checkpoints,
+    /// Show or set the block production mode
+    Blocks {
+        /// The mode: interval (a block in every slot), manual (blocks only from `taonet dev mine` and `warp`), or
+        /// instant (a block whenever a transaction is pending)
+        #[arg(value_parser = production)]
+        mode: Option<Production>,
+    },
+}
+
+fn production(name: &str) -> Result<Production, &'static str> {
+    let mut all = [Production::Interval, Production::Manual, Production::Instant].into_iter();
+    all.find(|production| mode_name(*production).eq_ignore_ascii_case(name))
+        .ok_or("expected interval, manual or instant")
+}
+
+impl Dev {
+    pub(crate) fn run(self, global: &Global, names: Names) -> Outcome {
+        let (record, output) = (find(global.network.as_deref())?, Output::from(global));
+        let mut screen = output.screen();
+        let (value, text) = block_on(async {
+            let time_control = TimeControl::of(&record).await?;
+            let result = self.execute(&time_control, &record, &mut screen, names).await;
+            screen.end_status();
+            result
+        })?;
+        output.result(&value, || text);
+        Ok(ExitCode::SUCCESS)
+    }
+
+    /// Runs the command, and returns its result as JSON and as text.
+    async fn execute(
+        self,
+        time_control: &TimeControl,
+        record: &Record,
+        screen: &mut Screen,
+        names: Names,
+    ) -> Result<(Value, String), CliError> {
+        match self {
+            Dev::Mine { blocks, with_neurons } => {
+                mine(time_control, Until::Blocks(blocks), false, with_neurons.then_some(record), screen).await
+            }
+            Dev::Warp(warp) => {
+                let with_neurons = warp.with_neurons.then_some(record);
+                let (mut value, mut text) =
+                    mine(time_control, warp.until(names), !warp.no_mint, with_neurons, screen).await?;
+                if warp.length.until_halving {
+                    let emission = time_control.client().economy().await?.block_emission;
+                    let (now, before) = (amount(emission), amount(2 * emission));
+                    value["block_emission"] = emission.into();
+                    text += &format!(
+                        "\nthe halving has happened: a block now mints {now} τ instead of {before} τ"
+                    );
+                }
+                Ok((value, text))
+            }
+            Dev::Checkpoint { name } => {
+                let made = paused(time_control, async |_| Ok(time_control.checkpoint(&name).await?)).await?;
+                let text = format!(
+                    "{name}: block {} on {}",
+                    made.height,
+                    counted(time_control.count() as u64, "node")
+                );
+                Ok((json!(made), text))
+            }
+            Dev::Revert { name } => {
+                let to = restored(time_control, async |_| Ok(time_control.revert(&name).await?)).await?;
+                let text = format!("back at {name}: block {}, root {}…", to.height, prefix(&to.state_root));
+                Ok((json!(to), text))
+            }
+            Dev::Checkpoints => {
+                let all = time_control.checkpoints().await?;
+                let table = Table::new(&all)
+                    .text("NAME", |one| &one.name)
+                    .number("BLOCK", |one| one.height)
+                    .text("ROOT", |one| prefix(&one.state_root))
+                    .number("PENDING TRANSACTIONS", |one| one.transactions);
+                let text = match all.is_empty() {
+                    true => "no checkpoints; make one with: taonet dev checkpoint NAME".to_owned(),
+                    false => table.to_string(),
+                };
+                Ok((json!(all), text))
+            }
+            Dev::Blocks { mode } => blocks(time_control, mode, screen).await,
+        }
+    }
+}
+
+/// Pauses the network, runs `work`, and then restores the block production mode.
+async fn paused<T>(
+    time_control: &TimeControl,
+    work: impl AsyncFnOnce(&mut Signals) -> Result<T, CliError>,
+) -> Result<T, CliError> {
+    restored(time_control, async |signals| {
+        or_signal(signals, async { Ok(time_control.hold().await?) }).await?;
+        work(signals).await
+    })
+    .await
+}
+
+/// Runs `work`, which may change the block production mode, and then restores the mode.
+async fn restored<T>(
+    time_control: &TimeControl,
+    work: impl AsyncFnOnce(&mut Signals) -> Result<T, CliError>,
+) -> Result<T, CliError> {
+    let mut signals = Signals::listen()?;
+    let before = time_control.production().await?;
+    let done = work(&mut signals).await;
+    match (done, time_control.release(before).await) {
+        (done, Ok(())) => done,
+        (Ok(_), Err(still_paused)) => Err(still_paused.into()),
+        (Err(failed), Err(still_paused)) => {
+            let sentence = format!("{}; {still_paused}", failed.error);
+            Err(CliError { error: ApiError { sentence, ..still_paused }, ..failed })
+        }
+    }
+}
+
+/// Runs `work` until it finishes or a signal arrives.
+async fn or_signal<T>(
+    signals: &mut Signals,
+    work: impl Future<Output = Result<T, CliError>>,
+) -> Result<T, CliError> {
+    tokio::select! {
+        done = work => done,
+        signal = signals.next() => {
+            let message = format!("{signal}: stopped before the end; the blocks mined so far are kept");
+            let error = CliError::new(message, "See the current height: taonet status");
+            Err(CliError { exit_code: EXIT_INTERRUPTED, ..error })
+        }
+    }
+}
+
+/// Waits for a stopped node to restart. Returns the error `Reverted` if the network was reverted to a checkpoint in the
+/// meantime. Every revert changes the node's branch number. `branch` is the number from before the node stopped.
+pub(crate) async fn reverted(client: &Client, branch: u32) -> Option<ApiError> {
+    const RESTART_TIME: Duration = Duration::from_secs(10);
+    let on_another_branch = async {
+        while !client.control().await.is_ok_and(|control| control.branch != branch) {
+            sleep(Duration::from_millis(20)).await;
+        }
+    };
+    timeout(RESTART_TIME, on_another_branch).await.ok()?;
+    let sentence = "the network went back to a checkpoint while the transaction was pending";
+    Some(ApiError::new(
+        Code::Expired,
+        "Reverted",
+        sentence,
+        "Check the current state, and send the transaction again if it is still needed.",
+    ))
+}
+
+/// Mines one block, so that a pending transaction is executed. `address` is the node that received the transaction.
+pub(crate) async fn make_block(address: &str) -> Result<(), ApiError> {
+    let is_there = |node: &NodeRecord| node.api_access().0 == address;
+    let found = Home::find().records().into_iter().find(|record| record.nodes.iter().any(is_there));
+    let mut record = found.ok_or_else(|| {
+        let sentence = "the transaction waits for a block that must be made manually on another computer";
+        ApiError::not_found(sentence, "Run `taonet dev mine 1` there.")
+    })?;
+    // `TimeControl` mines on the first node in `record.nodes`. Move the node at `address` to the front, because the
+    // other nodes may not have the transaction yet.
+    record.nodes.sort_by_key(|node| !is_there(node));
+    let time_control = TimeControl::of(&record).await?;
+    let work = async {
+        let mined = time_control.mine(Until::Blocks(1), |_| {}).await?;
+        Ok(time_control.wait_for_all(mined.height, TimeControl::time_limit(1), |_| {}).await?)
+    };
+    let made = paused(&time_control, async |signals| or_signal(signals, work).await).await;
+    made.map_err(|error| error.error)
+}
+
+async fn mine(
+    time_control: &TimeControl,
+    until: Until,
+    may_mint: bool,
+    with_neurons: Option<&Record>,
+    screen: &mut Screen,
+) -> Result<(Value, String), CliError> {
+    for absent in time_control.absent() {
+        screen.line(format!("{absent}; it will catch up on the mined blocks later. {}", absent.remedy()));
+    }
+    let work = async {
+        let goal = Goal::new(&until, may_mint, time_control, screen).await?;
+        let started = Instant::now();
+        let mut show = |mined: &Mined, waiting: Option<&str>| {
+            screen.long_progress(waiting.unwrap_or(&goal.progress(mined, started.elapsed().as_secs_f64())));
+        };
+        let mined = match with_neurons {
+            Some(record) => time_control.mine_with_neurons(record, goal.blocks.max(1), show).await?,
+            None => time_control.mine(until, |mined| show(mined, None)).await?,
+        };
+        let mined_s = started.elapsed().as_secs_f64();
+        let show = |last: u64| {
+            screen.long_progress(&format!(" block {}: the slowest node is at block {last}", mined.height));
+        };
+        time_control.wait_for_all(mined.height, TimeControl::time_limit(mined.blocks), show).await?;
+        Ok((mined, goal.minted, mined_s, started.elapsed().as_secs_f64()))
+    };
+    let (mined, minted, mined_s, all_s) =
+        paused(time_control, async |signals| or_signal(signals, work).await).await?;
+    let rate = |seconds: f64| mined.blocks as f64 / seconds.max(0.001);
+    let (blocks, height, nodes) = (mined.blocks, mined.height, time_control.count());
+    let value = json!({
+        "blocks": blocks, "height": height, "hash": mined.hash, "state_root": mined.state_root,
+        "timestamp_ms": mined.timestamp_ms, "nodes": nodes, "minted": minted,
+        "mined_s": mined_s, "everywhere_s": all_s,
+        "mined_per_s": rate(mined_s), "everywhere_per_s": rate(all_s),
+    });
+    let (all, blocks, nodes) = (rate(all_s), counted(blocks, "block"), counted(nodes as u64, "node"));
+    let text = format!("{blocks}, now at {height} on {nodes} in {all_s:.1} s: {all:.0} blocks a second");
+    Ok((value, text))
+}
+
+async fn blocks(
+    time_control: &TimeControl,
+    mode: Option<Production>,
+    screen: &mut Screen,
+) -> Result<(Value, String), CliError> {
+    match mode {
+        Some(mode) => time_control.produce_everywhere(mode).await?,
+        None => time_control.absent().iter().for_each(|absent| screen.line(absent)),
+    }
+    let nodes = time_control.controls().await?;
+    let values = nodes.iter().map(|(name, control)| {
+        json!({
+            "node": name, "blocks": mode_name(control.production()), "height": control.height,
+            "hash": control.hash, "clock_ms": control.clock_ms, "offset_ms": control.offset_ms,
+            "branch": control.branch,
+        })
+    });
+    let lines = nodes.iter().map(|(name, control)| {
+        let (mode, height, branch) = (mode_name(control.production()), control.height, control.branch);
+        let ahead = control.offset_ms as f64 / 1_000.0;
+        format!("{name}  {mode:<8}  block {height:<8}  clock {ahead:+.1} s  branch {branch}")
+    });
+    Ok((json!(values.collect::<Vec<_>>()), lines.collect::<Vec<_>>().join("\n")))
+}
+
+/// The threshold for a long run: mining more blocks than this takes minutes.
+const MANY: u64 = 5_000;
+
+/// After `--until-halving` has minted TAO, the halving is this many blocks away.
+const LAST: u64 = 100;
+
+/// The account that receives the TAO minted by `--until-halving`. This account never trades.
+const HOLDER: &str = "//halving";
+
+#[derive(Debug, Args)]
+#[group(required = true, multiple = false)]
+struct Length {
+    /// Mine this number of epochs of the subnet
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..=limits::MAX_EPOCHS))]
+    epochs: Option<u64>,
+    /// Mine this number of blocks
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..=limits::MAX_BLOCKS))]
+    blocks: Option<u64>,
+    /// Mine until the block emission halves; if that would take hours, mint the missing TAO first
+    #[arg(long)]
+    until_halving: bool,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Warp {
+    #[command(flatten)]
+    length: Length,
+    /// The subnet to which --epochs refers [default: the first subnet]
+    #[arg(long, short = 'u')]
+    netuid: Option<u16>,
+    /// Mint nothing: mine every block until the halving, even if it takes hours
+    #[arg(long, conflicts_with_all = ["epochs", "blocks"])]
+    no_mint: bool,
+    /// Wait for miners and validators before each block; before each epoch, wait until your validators set weights
+    #[arg(long, conflicts_with = "until_halving")]
+    with_neurons: bool,
+}
+
+impl Warp {
+    fn until(&self, names: Names) -> Until {
+        match (self.length.epochs, self.length.blocks) {
+            (Some(count), _) => Until::Epochs(Epochs { netuid: names.netuid(self.netuid).into(), count }),
+            (None, Some(count)) => Until::Blocks(count),
+            (None, None) => Until::Halving(true),
+        }
+    }
+}
+
+struct Goal {
+    /// The approximate number of blocks to mine.
+    blocks: u64,
+    /// The TAO that was minted to reach a halving sooner, in RAO.
+    minted: u64,
+}
+
+impl Goal {
+    /// Computes how many blocks to mine on a paused network. If a halving is far away and `may_mint` is set, mints the
+    /// missing TAO first.
+    async fn new(
+        until: &Until,
+        may_mint: bool,
+        time_control: &TimeControl,
+        screen: &mut Screen,
+    ) -> Result<Goal, ApiError> {
+        let client = time_control.client();
+        let blocks = match until {
+            Until::Blocks(count) => *count,
+            Until::Epochs(Epochs { netuid, count }) => {
+                let subnet = client.subnet(u16::try_from(*netuid).unwrap_or_default()).await?;
+                let next = subnet.next_epoch_block.unwrap_or_default().saturating_sub(subnet.height);
+                next + u64::from(subnet.tempo) * count.saturating_sub(1)
+            }
+            Until::Halving(_) => {
+                let economy = client.economy().await?;
+                let (missing, emission) = (missing(economy.issuance), economy.block_emission.max(1));
+                let blocks = missing / emission;
+                if may_mint && blocks > MANY {
+                    let minted = missing - LAST * emission;
+                    mint(time_control, minted).await?;
+                    let whole = minted / RAO_PER_TAO;
+                    screen.line(format!(
+                        "the next halving is {blocks} blocks away, but it depends only on how much TAO exists:\n\
+                         minted {whole} τ for {HOLDER}, so the halving is in {LAST} blocks; --no-mint mints nothing"
+                    ));
+                    return Ok(Goal { blocks: LAST, minted });
+                }
+                blocks
+            }
+        };
+        if blocks > MANY {
+            screen.line(format!("{blocks} blocks to mine; Ctrl-C stops mining and keeps the mined blocks"));
+        }
+        Ok(Goal { blocks, minted: 0 })
+    }
+
+    fn progress(&self, mined: &Mined, seconds: f64) -> String {
+        let speed = mined.blocks as f64 / seconds.max(0.001);
+        let left = duration(self.blocks.saturating_sub(mined.blocks) as f64 / speed.max(0.001));
+        let (height, blocks, all) = (mined.height, mined.blocks, self.blocks.max(mined.blocks));
+        format!(" block {height} · {blocks} of {all} mined · {speed:.0} blocks a second · {left} left")
+    }
+}
+
+/// The TAO that must still be issued before the next halving, in RAO.
+fn missing(issued: u64) -> u64 {
+    let threshold = MAX_SUPPLY - (MAX_SUPPLY >> (halvings(issued) + 1));
+    threshold.saturating_sub(issued)
+}
+
+/// Submits a transaction that mints TAO in the next block.
+async fn mint(time_control: &TimeControl, amount: u64) -> Result<(), ApiError> {
+    let key =
+        |uri| Keypair::from_uri(uri).map_err(|error| ApiError::invalid(error, "This is a bug: report it."));
+    let (signer, account) = (key(DEV_ACCOUNTS[0])?, key(HOLDER)?.account());
+    let call = Call::DevFund { account, amount: Tao::new(amount) };
+    time_control.client().signer(signer).submit(call).await.map(drop)
+}
+
+/// Formats a count with its noun: `1 node`, `4 nodes`.
+fn counted(count: u64, noun: &str) -> String {
+    format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
+}
+
+/// Formats a duration with one unit: `45 s`, `12 min`, `22 h`.
+fn duration(seconds: f64) -> String {
+    match seconds {
+        seconds if seconds < 100.0 => format!("{seconds:.0} s"),
+        seconds if seconds < 6_000.0 => format!("{:.0} min", seconds / 60.0),
+        seconds => format!("{:.0} h", seconds / 3_600.0),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_warp_has_one_goal() {
+        let until = |epochs, blocks, until_halving| {
+            Warp {
+                length: Length { epochs, blocks, until_halving },
+                netuid: Some(2),
+                no_mint: false,
+                with_neurons: false,
+            }
+            .until(Names::new(&[]))
+        };
+        assert_eq!(until(Some(3), None, false), Until::Epochs(Epochs { netuid: 2, count: 3 }));
+        assert_eq!(until(None, Some(9), false), Until::Blocks(9));
+        assert_eq!(until(None, None, true), Until::Halving(true));
+    }
+
+    #[test]
+    fn the_next_halving_comes_when_half_of_the_rest_exists() {
+        let half = MAX_SUPPLY / 2;
+        assert_eq!(missing(0), half);
+        assert_eq!(missing(half - 1), 1);
+        assert_eq!(missing(half), half / 2);
+    }
+
+    #[test]
+    fn progress_shows_the_goal_the_speed_and_the_time_left() {
+        let goal = Goal { blocks: 8_495_000, minted: 0 };
+        let mined = Mined { blocks: 1_000, height: 1_100, ..Mined::default() };
+        let text = goal.progress(&mined, 10.0);
+        assert_eq!(text, " block 1100 · 1000 of 8495000 mined · 100 blocks a second · 24 h left");
+        assert_eq!([duration(7.0), duration(600.0)], ["7 s", "10 min"]);
+    }
+}

@@ -1,0 +1,136 @@
+//! `taonet load`: sends traffic through a network, and reports the throughput and the bottleneck.
+//!
+//! ```sh
+//! taonet load                                   # as many transfers as the network accepts, for ten seconds
+//! taonet load --tps 500 --mix transfer=80,stake=15,weights=5
+//! taonet load --flood 100000                    # all at once: do blocks still come on time?
+//! ```
+
+use crate::{
+    cli::{
+        input::{limits, lookup::find, spellings},
+        output::ui::{self, CliError, Outcome, Output, failure_if, system},
+    },
+    load::{self, Arrival, Length, Load as Engine, Mix, Plan, Round, Target},
+    screen::Screen,
+};
+use clap::Args;
+use serde_json::json;
+use taonet_consensus::mempool::MAX_PER_ACCOUNT;
+use taonet_node::{ApiError, cli::Global, proto::Production};
+
+/// The number of blocks to wait before the measurement starts. The transaction queues fill up during these blocks.
+const WARM_UP: usize = 8;
+
+#[derive(Debug, Args)]
+pub(crate) struct Load {
+    /// Transactions per second [default: as many as the network accepts]
+    #[arg(long, value_name = "N", value_parser = rate)]
+    tps: Option<f64>,
+    /// The proportions of the kinds of transactions: transfer, stake and weights
+    #[arg(long, value_name = "KIND=PART,...", default_value_t)]
+    mix: Mix,
+    /// The length of the measurement: seconds, or a duration such as 1.5s or 2min
+    #[arg(long, value_name = "S", default_value = "10", value_parser = length)]
+    seconds: std::time::Duration,
+    /// Send this number of transactions as fast as possible, and check that blocks come on time
+    #[arg(long, value_name = "N", conflicts_with_all = ["tps", "seconds", "depth"])]
+    flood: Option<usize>,
+    /// The number of sending accounts, in addition to the accounts of --from
+    #[arg(long, value_name = "N", default_value_t = 200, value_parser = clap::value_parser!(u16).range(1..=10_000))]
+    accounts: u16,
+    /// The number of pending transactions per account
+    #[arg(long, value_name = "N", default_value_t = 16,
+        value_parser = clap::value_parser!(u16).range(1..=MAX_PER_ACCOUNT as i64))]
+    depth: u16,
+    /// The secret URI of an account that funds the senders; can be repeated [default: the ten development accounts]
+    #[arg(long, value_name = "URI")]
+    from: Vec<String>,
+}
+
+fn rate(text: &str) -> Result<f64, &'static str> {
+    let rate = text.trim().replace('_', "").parse().ok().filter(|rate: &f64| (0.0..=1e9).contains(rate));
+    rate.ok_or("expected transactions per second, from 0 to 1000000000")
+}
+
+fn length(text: &str) -> Result<std::time::Duration, String> {
+    let (length, limit) = (spellings::seconds(text), limits::MAX_LOAD_SECONDS);
+    let length = length.map_err(|error| error.to_string())?;
+    (length.as_secs() <= limit).then_some(length).ok_or_else(|| format!("it is not in 0..={limit} seconds"))
+}
+
+impl Load {
+    /// Sends the transactions and prints the report. The exit code is 1 if blocks were late during a flood.
+    pub(crate) fn run(self, global: &Global) -> Outcome {
+        if let Some(count) = self.flood {
+            load::check_count(count).map_err(|error| CliError { error, exit_code: ui::EXIT_USAGE })?;
+        }
+        let target = if global.rpc.is_empty() {
+            Target::from(&find(global.network.as_deref())?)
+        } else {
+            let nodes = global.rpc.iter().map(|address| (address.clone(), global.access.clone()));
+            Target { nodes: nodes.collect(), pids: Vec::new() }
+        };
+        let output = Output::from(global);
+        let mut screen = output.screen();
+        let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build();
+        let runtime = runtime.map_err(|error| system("cannot start the runtime", &error))?;
+        let round = runtime.block_on(self.send(target, &mut screen));
+        screen.end_status();
+        let round = round.map_err(|error| match error.downcast_ref::<ApiError>() {
+            Some(error) => error.clone().into(),
+            None => CliError::new(error, "See `taonet status`, or use --from to choose funded accounts."),
+        })?;
+        let on_time = round.on_time();
+        let value = json!({ "mix": self.mix.to_string(), "on_time": on_time, "round": round });
+        output.result(&value, || {
+            let on_time = if on_time { "blocks came on time" } else { "blocks did NOT come on time" };
+            let flood = self.flood.map_or_else(String::new, |_| format!("\n  {on_time}"));
+            format!("{}, {round}{flood}", self.mix)
+        });
+        Ok(failure_if(self.flood.is_some() && !on_time))
+    }
+
+    async fn send(&self, target: Target, screen: &mut Screen) -> load::Outcome<Round> {
+        if let Some((address, access)) = target.nodes.first()
+            && access.lazy(address)?.control().await.is_ok_and(|now| now.production() == Production::Manual)
+        {
+            screen.line("blocks are made manually: run `taonet dev blocks interval` in another window");
+        }
+        let payers = if self.from.is_empty() { Engine::development_payers() } else { self.from.clone() };
+        let nodes = target.nodes.len();
+        let engine = Engine::prepare(target, &payers, self.accounts.into(), &self.mix).await?;
+        let accounts = engine.accounts();
+        screen.done("accounts", format!("{accounts} with a balance, on {nodes} nodes; {}", self.mix));
+        if let count @ 1.. = engine.neurons() {
+            screen.done(
+                "neurons",
+                format!("{count} accounts stay registered on subnet 1, which raises its registration cost"),
+            );
+        }
+        let mut watch = |arrival: &Arrival, pending| screen.status(&status(arrival, pending));
+        let round = engine.run(self.plan(&engine), &mut watch).await?;
+        screen.done("sent", format!("{} in {} blocks", round.transactions, round.blocks));
+        Ok(round)
+    }
+
+    fn plan(&self, engine: &Engine) -> Plan {
+        if let Some(count) = self.flood {
+            return Plan { depth: MAX_PER_ACCOUNT, rate: None, length: Length::Transactions(count) };
+        }
+        let measured = (self.seconds.as_millis() as u64).div_ceil(engine.slot_ms().max(1)).max(1);
+        let measured = usize::try_from(measured).unwrap_or(usize::MAX);
+        Plan {
+            depth: self.depth.into(),
+            rate: self.tps,
+            length: Length::Blocks { warm_up: WARM_UP, measured },
+        }
+    }
+}
+
+/// The status line after each block.
+fn status(arrival: &Arrival, pending: usize) -> String {
+    let (height, count) = (arrival.height, arrival.waits.len());
+    let latency = arrival.waits.iter().sum::<f64>() / count.max(1) as f64;
+    format!(" block {height}   {count} transactions   latency {latency:.2} s   {pending} pending")
+}

@@ -1,0 +1,249 @@
+//! The commands that spread work over several computers: `taonet start`, `export` and `join`.
+//!
+//! A storm (a simulation with random faults) or an experiment can be split into shards, which run as separate
+//! processes. Rules:
+//! 1. A command with `--shard` does its part of the work, and prints one line of JSON.
+//! 2. `join` combines these lines, and prints the same result as the command without `--shard`. `join` needs one line
+//!    from every shard, and all lines must come from the same command.
+//! 3. `join` ignores other lines and duplicate shards, because its input may be Kubernetes logs. Such logs contain
+//!    other output, and Kubernetes may run a pod twice.
+
+use crate::{
+    cli::{
+        input::lookup::{network_file, read_text},
+        offline::{
+            lab::print_map,
+            sim::{self, Partial, ShardResult},
+        },
+        output::ui::{CliError, Outcome, Output, block_on, system},
+    },
+    network::{
+        hosts,
+        kubernetes::{Manifests, yaml},
+        record::Home,
+    },
+};
+use clap::{Args, Subcommand};
+use serde_json::json;
+use std::{collections::BTreeMap, env, io, os::unix::process::CommandExt, path::PathBuf, process::ExitCode};
+use taonet_chain::text::printable_json;
+use taonet_node::files::MAX_DATA_BYTES;
+use taonet_simulator::lab;
+
+#[derive(Debug, Args)]
+pub(crate) struct Start {
+    /// The name of a node (n0, n1, …) or of a neuron in the network file
+    name: String,
+    /// The network file; use the same file on every computer
+    #[arg(long, value_name = "FILE", env = hosts::SETUP, hide_env_values = true)]
+    setup: PathBuf,
+    /// The host names or IPv4 addresses of the computers that run n0, n1, …
+    #[arg(long, required = true, value_delimiter = ',', value_parser = host)]
+    hosts: Vec<String>,
+    /// The port of a miner [default: a free one]
+    #[arg(long)]
+    port: Option<u16>,
+    /// The folder in which your own program starts [default: the folder of the network file]
+    #[arg(long, value_name = "FOLDER")]
+    workdir: Option<PathBuf>,
+    /// Accept the risk: the network's keys are public, so anyone who can reach a node controls the network
+    #[arg(long)]
+    insecure: bool,
+}
+
+fn host(text: &str) -> Result<String, &'static str> {
+    let is_plain = text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b".-_".contains(&byte));
+    (is_plain && !text.is_empty())
+        .then(|| text.to_owned())
+        .ok_or("use a name or an IPv4 address, without a port")
+}
+
+impl Start {
+    /// Replaces this process with the process of the node or neuron.
+    pub(crate) fn run(self, output: Output) -> Outcome {
+        if !self.insecure {
+            let message =
+                "everybody who reaches these nodes controls the network, because its keys are public";
+            return Err(CliError::usage(
+                message,
+                "Run the nodes only in a private network, and pass --insecure to accept the risk.",
+            ));
+        }
+        let (options, _) = network_file(&self.setup, self.workdir)?;
+        let file = self.setup.canonicalize().unwrap_or(self.setup);
+        let (home, member) = (Home::find(), (self.name.as_str(), self.port.unwrap_or(0)));
+        block_on(async {
+            let command = hosts::command(&home, &options, &self.hosts, member, &mut output.screen()).await;
+            let error =
+                command.map_or_else(|error| error, |mut command| command.env(hosts::SETUP, file).exec());
+            if error.kind() == io::ErrorKind::InvalidInput {
+                return Err(CliError::usage(error, "See `taonet start --help`."));
+            }
+            Err(system(format!("cannot start {} in {}", self.name, home.path().display()), &error).into())
+        })
+    }
+}
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum Export {
+    /// Print the manifests for a network file, or for a Job that runs a simulation or an experiment in shards
+    Kubernetes(Kubernetes),
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Kubernetes {
+    /// The network file
+    #[arg(long, value_name = "FILE", required_unless_present = "shards", conflicts_with_all = ["shards", "words"])]
+    setup: Option<PathBuf>,
+    /// The prefix of the name of every Kubernetes object
+    #[arg(long, default_value = "taonet")]
+    name: String,
+    /// The container image that contains taonet
+    #[arg(long, default_value = concat!("localhost/taonet:", env!("CARGO_PKG_VERSION")))]
+    image: String,
+    /// The image that contains taonet and your own programs; the programs start in the image's working directory
+    #[arg(long, value_name = "IMAGE")]
+    programs_image: Option<String>,
+    /// The number of pods of a Job
+    #[arg(long, value_name = "N", requires = "words", value_parser = clap::value_parser!(u16).range(1..))]
+    shards: Option<u16>,
+    /// The command of the Job: sim storm …, or lab consensus-map …
+    #[arg(last = true, value_name = "COMMAND")]
+    words: Vec<String>,
+}
+
+impl Export {
+    /// Prints the manifests. `parser` is the top-level clap parser of `taonet`, and is used to validate the command of
+    /// a Job.
+    pub(crate) fn run(self, parser: clap::Command, output: Output) -> Outcome {
+        let Export::Kubernetes(Kubernetes { setup, name, image, programs_image, shards, words }) = self;
+        let manifests = Manifests { name, image, programs_image };
+        let objects = if let Some(file) = setup {
+            let (options, text) = network_file(&file, None)?;
+            manifests.network(&options, &text)
+        } else {
+            let line = ["taonet"].into_iter().chain(words.iter().map(String::as_str)).chain(["--shard=0/1"]);
+            parser.try_get_matches_from(line).map_err(|error| {
+                let text = error.to_string();
+                let why = text.lines().next().unwrap_or_default().trim_start_matches("error: ");
+                CliError::usage(
+                    format!("the Job could not run: {why}"),
+                    "After `--`, write `sim storm` or `lab consensus-map`.",
+                )
+            })?;
+            manifests.job(&words, shards.unwrap_or(1))
+        };
+        let objects =
+            objects.map_err(|what| CliError::usage(what, "See `taonet export kubernetes --help`."))?;
+        output.result(&json!({ "apiVersion": "v1", "kind": "List", "items": objects }), || {
+            printable_json(&yaml(&objects)).into_owned()
+        });
+        Ok(ExitCode::SUCCESS)
+    }
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Join {
+    /// Files with the output of the shards [default: the standard input]
+    files: Vec<PathBuf>,
+    /// Write the picture of an experiment to this file as SVG
+    #[arg(long, value_name = "FILE.svg")]
+    out: Option<PathBuf>,
+}
+
+impl Join {
+    pub(crate) fn run(self, output: Output) -> Outcome {
+        let files = if self.files.is_empty() { vec![PathBuf::from("/dev/stdin")] } else { self.files };
+        let mut results = String::new();
+        for file in &files {
+            let text = read_text(file, MAX_DATA_BYTES)?;
+            results.extend(
+                text.lines().filter(|line| line.trim_start().starts_with('{')).flat_map(|line| [line, "\n"]),
+            );
+        }
+        match joined(&results)? {
+            Partial::Storms { report, seconds } => sim::print(&report, seconds, output),
+            Partial::Trials { question, sums } => {
+                print_map(&lab::Answer::of(&question, &sums), self.out.as_deref(), output)?;
+            }
+            Partial::Failed { sentence, remedy } => return Err(CliError::new(sentence, &remedy)),
+        }
+        Ok(ExitCode::SUCCESS)
+    }
+}
+
+/// Adds up the results of all shards in `text`. If a shard failed, returns the first failure.
+fn joined(text: &str) -> Result<Partial, CliError> {
+    let wrong = |message: String| CliError::usage(message, "Pass the output of every shard of one command.");
+    let lines: Vec<ShardResult> = text.lines().filter_map(|line| serde_json::from_str(line).ok()).collect();
+    if let Some(pair) = lines.windows(2).find(|pair| pair[0].work != pair[1].work) {
+        return Err(wrong(format!(
+            "the shards come from different commands: {}; {}",
+            pair[0].work, pair[1].work
+        )));
+    }
+    let count = lines.first().map_or(0, |line| line.shard.count);
+    let results: BTreeMap<usize, Partial> =
+        lines.into_iter().map(|line| (line.shard.index, line.result)).collect();
+    if let Some(missing) = (0..count).find(|index| !results.contains_key(index)) {
+        return Err(wrong(format!(
+            "shard {missing}/{count} is missing; shards in the input: {}",
+            results.len()
+        )));
+    }
+    let add = |mut sum: Partial, next| {
+        match (&mut sum, next) {
+            (Partial::Storms { report, seconds }, Partial::Storms { report: more, seconds: other }) => {
+                report.add(&more);
+                *seconds = seconds.max(other);
+            }
+            (Partial::Trials { sums, .. }, Partial::Trials { sums: more, .. }) => {
+                sums.iter_mut().zip(more).for_each(|(sum, more)| *sum = sum.saturating_add(more));
+            }
+            (Partial::Failed { .. }, _) => {}
+            (_, failed) => return failed,
+        }
+        sum
+    };
+    results
+        .into_values()
+        .reduce(add)
+        .ok_or_else(|| wrong("the input contains no result from any shard".to_owned()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use sim::Shard;
+    use taonet_simulator::sim::storm::Report;
+
+    fn line(index: usize, work: &str, result: Partial) -> String {
+        json!(ShardResult { shard: Shard { index, count: 2 }, work: work.to_owned(), result }).to_string()
+            + "\n"
+    }
+
+    fn storm(index: usize, work: &str) -> String {
+        line(index, work, Partial::Storms { report: Report { runs: 1, ..Report::default() }, seconds: 1.0 })
+    }
+
+    #[test]
+    fn each_shard_counts_once_and_a_failure_is_the_result() {
+        let repeated = storm(1, "a") + "other text\n" + &storm(0, "a") + &storm(1, "a");
+        assert!(matches!(joined(&repeated), Ok(Partial::Storms { report: Report { runs: 2, .. }, .. })));
+        for index in [0, 1] {
+            let failed = line(index, "a", Partial::Failed { sentence: String::new(), remedy: String::new() });
+            assert!(matches!(joined(&(failed + &storm(1 - index, "a"))), Ok(Partial::Failed { .. })));
+        }
+    }
+
+    #[test]
+    fn missing_and_foreign_shards_are_refused() {
+        for (text, says) in [
+            (String::new(), "no result"),
+            (storm(0, "a"), "shard 1/2 is missing"),
+            (storm(0, "a") + &storm(1, "b"), "different commands"),
+        ] {
+            assert!(joined(&text).expect_err(says).error.sentence.contains(says), "{says}");
+        }
+    }
+}

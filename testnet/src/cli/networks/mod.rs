@@ -1,0 +1,14 @@
+//! The commands that start, show, change and stop networks of processes.
+
+pub(crate) mod dev;
+pub(crate) mod load;
+pub(crate) mod localnet;
+pub(crate) mod machines;
+pub(crate) mod members;
+pub(crate) mod net;
+pub(crate) mod page;
+pub(crate) mod run;
+pub(crate) mod save;
+pub(crate) mod status;
+pub(crate) mod up;
+pub(crate) mod watch;

@@ -1,0 +1,546 @@
+//! `taonet net`: injects faults into a running network and removes them.
+//!
+//! Rules:
+//! 1. The commands find a running network through its `network.json`.
+//! 2. A command returns only after its fault has taken effect. Every command says whether the nodes can still make
+//!    blocks.
+//! 3. `heal` waits until all running nodes agree on a new block. If blocks are made only on request, there might be
+//!    no new block, so `heal` waits for agreement on the latest block.
+//!
+//! Rules for `kill`, `pause`, `resume` and `restart`:
+//! 4. Before it changes anything, the command checks that the action is possible for every named process.
+//! 5. `all` selects only the processes that the action would change. The other processes are listed as unchanged.
+//! 6. If the action fails for one process, the command continues with the others.
+//! 7. `restart` starts all neurons before it waits for any of them, because a validator only works once its miners run.
+
+use super::{
+    members::Members,
+    status::{statuses, why_no_blocks},
+};
+use crate::{
+    cli::{
+        input::{
+            lookup::{find, find_only},
+            old_forms,
+        },
+        output::{
+            table::Table,
+            ui::{CliError, Outcome, Output, block_on, prefix, system},
+        },
+    },
+    network::{
+        links::{Change, Faults, Quorum},
+        neurons,
+        node::{self, Node, NodeState},
+        process::Process,
+        programs::serving,
+        record::{NodeRecord, Record},
+        time::{Productions, mode_name},
+    },
+    screen::Screen,
+};
+use clap::{Args, Subcommand};
+use serde_json::{Value, json};
+use std::{process::ExitCode, time::Instant};
+use taonet_consensus::{Link, LinkStatus};
+use taonet_node::{cli::Global, proto::Status};
+use taonet_subnets::values;
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum Net {
+    /// Show the nodes and every link with a fault
+    Show,
+    #[command(flatten)]
+    Members(Members),
+    #[command(flatten)]
+    Processes(Processes),
+    /// Cut every link between groups of nodes: partition n0,n1 / n2,n3
+    ///
+    /// Nodes that are not named form one more group. A new partition replaces the previous partition.
+    Partition {
+        /// The groups, separated by /
+        #[arg(required = true, value_name = "NODES [/ NODES]...")]
+        groups: Vec<String>,
+    },
+    /// Open every cut or muted link, and wait until all nodes agree again
+    Heal {
+        /// Remove latency, jitter and loss too
+        #[arg(long)]
+        all: bool,
+    },
+    /// Make the link between two nodes slow, lossy or cut, in both directions
+    Link(LinkArgs),
+}
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum Processes {
+    /// Kill nodes or neurons immediately, like a power failure (SIGKILL)
+    Kill(Names),
+    /// Pause nodes or neurons (SIGSTOP); their connections stay open
+    Pause(Names),
+    /// Resume paused nodes or neurons (SIGCONT)
+    Resume(Names),
+    /// Restart nodes or neurons; running ones are stopped first
+    Restart(Names),
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Names {
+    /// The names of nodes or neurons (n0 val-a …), or `all`; in `taonet net`, `all` selects only the nodes
+    #[arg(required = true)]
+    names: Vec<String>,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct LinkArgs {
+    /// The first end of the link: a node, or `all`
+    from: String,
+    /// The other end of the link: a node, or `all`
+    #[arg(default_value = "all")]
+    to: String,
+    /// The delay of the link, such as 40ms; latency plus jitter must not exceed 1s
+    #[arg(long, value_parser = time)]
+    latency: Option<u64>,
+    /// The random variation of the latency
+    #[arg(long, value_parser = time)]
+    jitter: Option<u64>,
+    /// The share of packets that are lost and sent again, at most 50%
+    #[arg(long, value_parser = loss, value_name = "PERCENT")]
+    loss: Option<u32>,
+    /// Cut the connection
+    #[arg(long, group = "status")]
+    cut: bool,
+    /// Hold back the messages that FROM sends; FROM still receives messages
+    #[arg(long, group = "status")]
+    mute: bool,
+    /// Reopen a link that is cut or muted
+    #[arg(long, group = "status")]
+    open: bool,
+    /// Change only the direction FROM → TO
+    #[arg(long)]
+    one_way: bool,
+    /// The random seed for jitter and loss
+    #[arg(long)]
+    seed: Option<u64>,
+}
+
+/// Parses a duration such as `40ms` or `0.5s`, and returns it in milliseconds.
+fn time(text: &str) -> Result<u64, taonet_subnets::Error> {
+    let millis = values::millis(text, None)?;
+    (millis <= 60_000)
+        .then_some(millis)
+        .ok_or_else(|| taonet_subnets::Error::expected("a time up to a minute, such as 40ms or 0.5s"))
+}
+
+/// Parses a percentage such as `1%` or `1`, and returns it in millionths.
+fn loss(text: &str) -> Result<u32, &'static str> {
+    let ppm =
+        values::factor(text.trim_end_matches('%')).ok().and_then(|percent| percent.times_rounded(10_000));
+    ppm.filter(|ppm| *ppm <= 1_000_000)
+        .and_then(|ppm| u32::try_from(ppm).ok())
+        .ok_or("expected a loss from 0% to 100%, such as 0.5%")
+}
+
+impl Processes {
+    /// Runs `taonet kill`, `pause`, `resume` or `restart`. Here `all` includes the neurons, whereas in `taonet net` it
+    /// means only the nodes.
+    pub(crate) fn run(self, global: &Global) -> Outcome {
+        let (record, command) = (find_only(global.network.as_deref())?, Net::Processes(self));
+        block_on(command.execute(record, Output::from(global), true)).map(|()| ExitCode::SUCCESS)
+    }
+
+    async fn apply(
+        self,
+        record: &mut Record,
+        with_neurons: bool,
+        output: Output,
+    ) -> Result<String, CliError> {
+        let (action, names) = match self {
+            Processes::Kill(names) => (Action::Kill, names),
+            Processes::Pause(names) => (Action::Pause, names),
+            Processes::Resume(names) => (Action::Resume, names),
+            Processes::Restart(names) => (Action::Restart, names),
+        };
+        let done = action.run(record, &names.names, with_neurons, &mut output.screen()).await;
+        if action == Action::Resume {
+            // Send the link settings again, because a paused node has missed any changes.
+            read(record)?.send(record).await?;
+        }
+        done
+    }
+}
+
+impl Net {
+    pub(crate) fn run(self, global: &Global) -> Outcome {
+        let find = if matches!(self, Net::Members(Members::Add(_))) { find } else { find_only };
+        let record = find(global.network.as_deref())?;
+        block_on(self.execute(record, Output::from(global), false)).map(|()| ExitCode::SUCCESS)
+    }
+
+    async fn execute(self, mut record: Record, output: Output, with_neurons: bool) -> Result<(), CliError> {
+        // Do not report a missing quorum after `resume` or `restart`, because the nodes have not reconnected yet.
+        let starts_nodes = matches!(self, Net::Processes(Processes::Resume(_) | Processes::Restart(_)));
+        let done = match self {
+            Net::Show => String::new(),
+            Net::Members(members) => return members.run(record, output).await,
+            Net::Processes(processes) => processes.apply(&mut record, with_neurons, output).await?,
+            Net::Partition { groups } => cut(&record, &groups).await?,
+            Net::Heal { all } => heal(&record, all, output).await?,
+            Net::Link(link) => change(&record, link).await?,
+        };
+        let (faults, statuses) = (read(&record)?, statuses(&record).await);
+        let (quorum, productions) = (Quorum::of(&record, &statuses), Productions::ask(&record).await);
+        let mut value = as_json(&record, &faults, &statuses, quorum, &done);
+        value["blocks"] = json!(productions.common().map(mode_name));
+        output.result(&value, || {
+            let what = if done.is_empty() { show(&record, &faults, &statuses) } else { done.clone() + "\n" };
+            what + &why_no_blocks((!starts_nodes).then_some(quorum), &productions)
+        });
+        Ok(())
+    }
+}
+
+fn read(record: &Record) -> Result<Faults, CliError> {
+    Ok(Faults::read(record).map_err(|error| system("links.toml", &error))?)
+}
+
+/// Stores the link settings and sends them to the running nodes. Returns a note that lists the nodes that are not
+/// running.
+async fn apply(record: &Record, faults: &Faults) -> Result<String, CliError> {
+    faults.write(record).map_err(|error| system("links.toml", &error))?;
+    let absent = faults.send(record).await?;
+    if absent.is_empty() {
+        return Ok(String::new());
+    }
+    Ok(format!("\nnot running: {}; these nodes get the change when they start", absent.join(" ")))
+}
+
+async fn cut(record: &Record, groups: &[String]) -> Result<String, CliError> {
+    let groups = partition(record, groups)?;
+    let mut faults = read(record)?;
+    faults.partition(&groups, record.nodes.len());
+    let later = apply(record, &faults).await?;
+    let sides: Vec<String> = groups.iter().map(|group| named(record, group)).collect();
+    Ok(format!("cut: {}{later}", sides.join(" / ")))
+}
+
+async fn heal(record: &Record, all: bool, output: Output) -> Result<String, CliError> {
+    let mut faults = if all { Faults::default() } else { read(record)? };
+    faults.open(record.nodes.len());
+    let started = Instant::now();
+    let later = apply(record, &faults).await?;
+    let mut nodes = Vec::new();
+    for node in record.nodes.iter().filter(|node| NodeState::of(node.process) == NodeState::Running) {
+        let client = node.connect().await.map_err(|error| node.failure(error))?;
+        nodes.push(Node { record: node.clone(), client });
+    }
+    if nodes.len() * 3 <= record.nodes.len() * 2 {
+        return Ok(format!("healed; too few nodes are running to make blocks{later}"));
+    }
+    let mut height = 0;
+    for node in &nodes {
+        let status = node.client.status().await.map_err(|error| node.record.failure(error))?;
+        height = height.max(status.height);
+    }
+    let agreed = if Productions::ask(record).await.is_held() {
+        output.note("healed; waiting until all nodes are connected");
+        node::connected(&nodes).await?;
+        // Block 0 needs no check, because nodes compare their genesis when they connect.
+        if height > 0 {
+            node::agree(&nodes, height, node::TIMEOUT).await?;
+        }
+        format!("are connected at block {height}")
+    } else {
+        output.note("healed; waiting for the next block on every node");
+        let agreement = node::agree(&nodes, height + 1, node::TIMEOUT).await?;
+        format!("agree again on block {}, state root {}", agreement.height, prefix(&agreement.state_root))
+    };
+    let seconds = started.elapsed().as_secs_f64();
+    Ok(format!("healed: {} nodes {agreed}, after {seconds:.1} s{later}", nodes.len()))
+}
+
+async fn change(record: &Record, args: LinkArgs) -> Result<String, CliError> {
+    let status = match (args.cut, args.mute, args.open) {
+        (true, ..) => Some(LinkStatus::Cut),
+        (_, true, _) => Some(LinkStatus::Mute),
+        (.., true) => Some(LinkStatus::Open),
+        _ => None,
+    };
+    let change = Change { status, latency_ms: args.latency, jitter_ms: args.jitter, loss_ppm: args.loss };
+    if change == Change::default() && args.seed.is_none() {
+        let hint = "Use one or more of: --latency 40ms --jitter 10ms --loss 1% --cut --mute --open";
+        return Err(CliError::new("nothing to change", hint));
+    }
+    // Muting both directions would be a cut.
+    let one_way = args.one_way || status == Some(LinkStatus::Mute);
+    let (from, to) = (select(record, &[args.from])?, select(record, &[args.to])?);
+    if from.iter().all(|one| to == [*one]) {
+        let hint = "Name two nodes: taonet net link n0 n1 --cut";
+        return Err(CliError::new("a node has no link with itself", hint));
+    }
+    let mut faults = read(record)?;
+    faults.seed = args.seed.unwrap_or(faults.seed);
+    for &one in &from {
+        for &other in to.iter().filter(|&&other| other != one) {
+            faults.change(one, other, &change);
+            if !one_way {
+                faults.change(other, one, &change);
+            }
+        }
+    }
+    faults.check().map_err(|error| CliError::new(error, "Choose smaller values."))?;
+    let later = apply(record, &faults).await?;
+    let links = links(record, &faults);
+    Ok(if links.is_empty() { "no link has a fault".to_owned() } else { links.join("\n") } + &later)
+}
+
+fn show(record: &Record, faults: &Faults, statuses: &[Option<Status>]) -> String {
+    let connected = |status: &Status| {
+        let nodes = record.nodes.iter().filter(|node| status.connected.contains(&node.authority));
+        nodes.map(|node| node.name.as_str()).collect::<Vec<_>>().join(" ")
+    };
+    let rows: Vec<(&NodeRecord, Status)> =
+        record.nodes.iter().zip(statuses.iter().map(|status| status.clone().unwrap_or_default())).collect();
+    let table = Table::new(&rows)
+        .text("NODE", |(node, _)| &node.name)
+        .text("STATE", |(node, _)| NodeState::of(node.process).name())
+        .number("HEIGHT", |(_, status)| status.height)
+        .number("PEERS", |(_, status)| status.peers)
+        .text("CONNECTED TO", |(_, status)| connected(status));
+    let links = links(record, faults).into_iter().map(|line| line + "\n");
+    table.to_string() + &links.collect::<String>()
+}
+
+/// Returns a line for each link with a fault. Two directions with the same faults share a line.
+fn links(record: &Record, faults: &Faults) -> Vec<String> {
+    let line = |((from, to), link): ((usize, usize), Link)| {
+        let both = faults.link(to, from) == link;
+        if both && to < from {
+            return None;
+        }
+        let arrow = if both { "↔" } else { "→" };
+        let (from, to) = (&record.nodes.get(from)?.name, &record.nodes.get(to)?.name);
+        Some(format!("{from} {arrow} {to}  {}", describe(&link)))
+    };
+    faults.faulty_links().filter_map(line).collect()
+}
+
+/// Describes the faults of a link: `latency 40 ms ± 10 ms, loss 1 %`.
+fn describe(link: &Link) -> String {
+    let (latency, jitter) = (link.latency_ms, link.jitter_ms);
+    let parts = [
+        (link.status != LinkStatus::Open).then(|| name(link.status).to_owned()),
+        (latency + jitter > 0).then(|| format!("latency {latency} ms ± {jitter} ms")),
+        (link.loss_ppm > 0).then(|| format!("loss {} %", f64::from(link.loss_ppm) / 10_000.0)),
+    ];
+    parts.into_iter().flatten().collect::<Vec<_>>().join(", ")
+}
+
+fn name(status: LinkStatus) -> &'static str {
+    match status {
+        LinkStatus::Open => "open",
+        LinkStatus::Mute => "mute",
+        LinkStatus::Cut => "cut",
+    }
+}
+
+fn as_json(
+    record: &Record,
+    faults: &Faults,
+    statuses: &[Option<Status>],
+    quorum: Quorum,
+    done: &str,
+) -> Value {
+    let node = |(node, status): (&NodeRecord, &Option<Status>)| {
+        let (height, peers) = (status.as_ref().map(|s| s.height), status.as_ref().map(|s| s.peers));
+        json!({ "name": node.name, "state": NodeState::of(node.process).name(), "process": node.process,
+            "height": height, "peers": peers })
+    };
+    let link = |((from, to), link): ((usize, usize), Link)| {
+        let link = json!({
+            "from": record.nodes.get(from).map(|node| &node.name),
+            "to": record.nodes.get(to).map(|node| &node.name),
+            "status": name(link.status),
+            "latency_ms": link.latency_ms,
+            "jitter_ms": link.jitter_ms,
+            "loss_ppm": link.loss_ppm,
+        });
+        old_forms::with_keys(link, old_forms::LINK)
+    };
+    json!({
+        "id": record.id,
+        "done": done,
+        "seed": faults.seed,
+        "nodes": record.nodes.iter().zip(statuses).map(node).collect::<Vec<_>>(),
+        "links": faults.faulty_links().map(link).collect::<Vec<_>>(),
+        "reach": quorum,
+        "moving": quorum.suffices(),
+    })
+}
+
+/// What a command does to the processes of nodes and neurons.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Action {
+    Kill,
+    Pause,
+    Resume,
+    Restart,
+}
+
+impl Action {
+    fn past(self) -> &'static str {
+        match self {
+            Action::Kill => "killed",
+            Action::Pause => "paused",
+            Action::Resume => "resumed",
+            Action::Restart => "restarted",
+        }
+    }
+
+    /// Whether the action changes a process that is in this state.
+    fn changes(self, state: NodeState) -> bool {
+        match self {
+            Action::Kill => state != NodeState::Ended,
+            Action::Pause => state == NodeState::Running,
+            Action::Resume => state == NodeState::Paused,
+            Action::Restart => true,
+        }
+    }
+
+    /// Applies the action and returns a summary. On failure, the summary is part of the error. If `with_neurons` is
+    /// set, `all` includes the neurons.
+    async fn run(
+        self,
+        record: &mut Record,
+        names: &[String],
+        with_neurons: bool,
+        screen: &mut Screen,
+    ) -> Result<String, CliError> {
+        let (chosen, unchanged) = self.choose(record, names, with_neurons)?;
+        let (mut done, mut failed, mut starting) = (Vec::new(), None, Vec::new());
+        for index in chosen {
+            let result = match (self, index.checked_sub(record.nodes.len())) {
+                (Action::Kill, None) => node::kill(&record.nodes[index]),
+                (Action::Pause, None) => node::pause(&record.nodes[index]),
+                (Action::Resume, None) => node::resume(&record.nodes[index]).await.map(drop),
+                (Action::Restart, None) => node::restart(record, index).await.map(drop),
+                (Action::Kill, Some(neuron)) => neurons::kill(&record.neurons[neuron]),
+                (Action::Pause, Some(neuron)) => neurons::pause(&record.neurons[neuron]),
+                (Action::Resume, Some(neuron)) => {
+                    record.neurons[neuron].process.iter().for_each(Process::resume);
+                    Ok(())
+                }
+                (Action::Restart, Some(neuron)) => {
+                    neurons::restart(record, neuron).await.map(|started| starting.push((neuron, started)))
+                }
+            };
+            match result {
+                Ok(()) => done.push(index),
+                Err(failure) => failed = failed.or(Some(failure)),
+            }
+        }
+        for (index, (client, nonce)) in starting {
+            let neuron = &record.neurons[index];
+            screen.status(&format!(" waiting until {} works", neuron.name));
+            if let Err(failure) = serving::serving_again(&client, neuron, nonce, record.slot_ms).await {
+                done.retain(|one| *one != record.nodes.len() + index);
+                failed = failed.or(Some(failure));
+            }
+            screen.end_status();
+        }
+        let done = if done.is_empty() { "none".to_owned() } else { named(record, &done) };
+        let summary = format!("{}: {done}{}", self.past(), left_as_they_are(record, &unchanged));
+        let Some(mut error) = failed else { return Ok(summary) };
+        // The summary goes between the message and the log lines below it.
+        let end = error.sentence.find('\n').unwrap_or(error.sentence.len());
+        error.sentence.insert_str(end, &format!("\n{summary}"));
+        Err(error.into())
+    }
+
+    /// Returns two lists of indices: the processes to change, and the processes to leave unchanged (rules 4 and 5). The
+    /// indices refer to `record.members()`, which lists the nodes and then the neurons.
+    fn choose(
+        self,
+        record: &Record,
+        names: &[String],
+        with_neurons: bool,
+    ) -> Result<(Vec<usize>, Vec<usize>), CliError> {
+        let members: Vec<_> = record.members().collect();
+        let all = if with_neurons { members.len() } else { record.nodes.len() };
+        let chosen = select_of(record, names, members.len(), all)?;
+        let state = |index: &usize| NodeState::of(members[*index].1);
+        if split(names).any(|name| name == "all") {
+            return Ok(chosen.into_iter().partition(|index| self.changes(state(index))));
+        }
+        match chosen.iter().find(|index| self != Action::Restart && state(index) == NodeState::Ended) {
+            Some(&ended) => Err(node::not_running(members[ended].0, members[ended].2).into()),
+            None => Ok((chosen, Vec::new())),
+        }
+    }
+}
+
+fn left_as_they_are(record: &Record, indices: &[usize]) -> String {
+    let left = indices.iter().filter_map(|index| record.members().nth(*index));
+    let left: Vec<_> =
+        left.map(|(name, process, _)| format!("{name} ({})", NodeState::of(process).name())).collect();
+    if left.is_empty() { String::new() } else { format!("\nleft as they are: {}", left.join(" ")) }
+}
+
+fn split(names: &[String]) -> impl Iterator<Item = &str> {
+    names.iter().flat_map(|names| names.split(',')).filter(|name| !name.is_empty())
+}
+
+/// Resolves a list of node names, which may contain `all`, to indices.
+fn select(record: &Record, names: &[String]) -> Result<Vec<usize>, CliError> {
+    select_of(record, names, record.nodes.len(), record.nodes.len())
+}
+
+/// Resolves names to indices in the network's members, which are the nodes followed by the neurons. Only the first
+/// `known` members can be named. The name "all" selects the members `0..all`.
+fn select_of(record: &Record, names: &[String], known: usize, all: usize) -> Result<Vec<usize>, CliError> {
+    let kind = if known > record.nodes.len() { "node or neuron" } else { "node" };
+    let mut selected = Vec::new();
+    for name in split(names) {
+        if name == "all" {
+            selected.extend(0..all);
+            continue;
+        }
+        let index = record.member_names().take(known).position(|one| one == name);
+        selected.push(index.ok_or_else(|| {
+            let all = named(record, &(0..known).collect::<Vec<_>>());
+            CliError::new(
+                format!("{} has no {kind} {name}", record.id),
+                &format!("Use `all`, or one of: {all}"),
+            )
+        })?);
+    }
+    selected.sort_unstable();
+    selected.dedup();
+    Ok(selected)
+}
+
+/// Parses groups of nodes such as `n0,n1 / n2,n3`. Nodes that are not named form one more group.
+fn partition(record: &Record, words: &[String]) -> Result<Vec<Vec<usize>>, CliError> {
+    let mut groups = Vec::new();
+    for group in words.join(" ").split('/') {
+        let names: Vec<String> = group.split_whitespace().map(str::to_owned).collect();
+        groups.push(select(record, &names)?);
+    }
+    let named = groups.concat();
+    groups.push((0..record.nodes.len()).filter(|node| !named.contains(node)).collect());
+    groups.retain(|group| !group.is_empty());
+    let twice = groups.concat().len() != record.nodes.len();
+    if twice || groups.len() < 2 {
+        let message = if twice { "a node is in two groups" } else { "a partition needs at least two groups" };
+        return Err(CliError::new(message, "Example: taonet net partition n0,n1 / n2,n3"));
+    }
+    Ok(groups)
+}
+
+/// Joins the names of the nodes and neurons with these indices.
+fn named(record: &Record, nodes: &[usize]) -> String {
+    nodes.iter().filter_map(|&index| record.member_names().nth(index)).collect::<Vec<_>>().join(" ")
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,174 @@
+//! `taonet page`: the web server for the live page, which shows a network in a browser. The page's files are in
+//! `testnet/page`, and `docs/book/page.md` describes the API.
+//!
+//! Rules:
+//! 1. The server is one of the network's processes, and stops when the network stops. The server listens on loopback
+//!    only.
+//! 2. The server keeps no history and does nothing between requests. It handles only one read request at a time.
+//! 3. The server's address and token are in a file that only the current user can read.
+//!
+//! [`read`] collects the data, and [`commands`] runs the commands behind the buttons. [`top`] uses both modules to show
+//! the page in a terminal.
+
+mod commands;
+mod frame;
+mod read;
+mod top;
+
+pub(crate) use top::Top;
+
+use crate::{
+    cli::{
+        chain::screens,
+        input::{keys::entropy, lookup::find},
+        output::ui::{Outcome, Output, block_on, system},
+    },
+    network::{
+        process::Writers,
+        record::{Record, taonet},
+    },
+};
+use clap::Args;
+use read::Live;
+use serde::Serialize;
+use serde_json::json;
+use std::{
+    fs::{self, File},
+    io,
+    net::{Ipv4Addr, TcpListener},
+    os::{
+        fd::{AsFd, OwnedFd},
+        unix::process::CommandExt,
+    },
+    process::ExitCode,
+    str::FromStr,
+    sync::Arc,
+};
+use taonet_node::{ApiError, cli::Global, files, page::Request};
+use taonet_simulator::scenario::report::{HTML, SCRIPT, STYLE, for_page};
+use tokio::{sync::Semaphore, task::spawn_blocking};
+
+/// The server's folder, inside the folder of its network.
+const FOLDER: &str = ".page";
+
+/// How many commands may run at the same time. More than one is needed: while one command waits for a block, another
+/// must be able to heal the network.
+const MAX_COMMANDS: usize = 4;
+
+#[derive(Debug, Args)]
+pub(crate) struct Page {
+    /// Run the server; standard input is its listening socket
+    #[arg(long, hide = true)]
+    serve: bool,
+}
+
+impl Page {
+    pub(crate) fn run(self, global: &Global) -> Outcome {
+        let record = find(global.network.as_deref())?;
+        if self.serve {
+            return block_on(serve(record));
+        }
+        let url = address(&record)?;
+        Output::from(global).result(&json!({ "url": url }), || url.clone());
+        Ok(ExitCode::SUCCESS)
+    }
+}
+
+/// The address of a network's page, with its token. Starts the server if it is not running yet.
+pub(crate) fn address(record: &Record) -> Result<String, ApiError> {
+    let (folder, token) = (record.dir.join(FOLDER), hex::encode(&entropy()?[..16]));
+    let start = || {
+        fs::create_dir_all(&folder)?;
+        files::check_own_folder(&folder)?;
+        // The lock prevents two concurrent commands from each starting a server.
+        let lock = File::open(&folder)?;
+        lock.lock()?;
+        let (log, file) = (folder.join("log"), folder.join("url"));
+        if log.exists() && !Writers::below(&folder).others().is_empty() {
+            return files::read_own(&file);
+        }
+        // Bind the socket before the server starts, so that clients can connect immediately.
+        let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
+        let url = format!("http://{}/#{token}", listener.local_addr()?);
+        files::replace(&file, url.as_bytes())?;
+        let (mut server, log) = (taonet(record)?, files::append(&log)?);
+        commands::for_network(&mut server, record).args(["page", "--serve"]).process_group(0);
+        server.stdin(OwnedFd::from(listener)).stdout(log.try_clone()?).stderr(log).spawn()?;
+        Ok(url)
+    };
+    start().map_err(|error| system("cannot start the page's web server", &error))
+}
+
+async fn serve(record: Record) -> Outcome {
+    let open = || {
+        let url = files::read_own(&record.dir.join(FOLDER).join("url"))?;
+        let (_, token) = url.split_once('#').ok_or(io::ErrorKind::InvalidData)?;
+        let listener = TcpListener::from(io::stdin().as_fd().try_clone_to_owned()?);
+        listener.local_addr()?;
+        listener.set_nonblocking(true)?;
+        Ok((tokio::net::TcpListener::from_std(listener)?, token.to_owned()))
+    };
+    let (listener, token) = open().map_err(|error| system("cannot serve the page", &error))?;
+    let live = Arc::new(Live::new(record)?);
+    let script = [SCRIPT, include_str!("../../../page/live.js")].concat();
+    let files = [
+        ("/", "text/html", HTML),
+        ("/page.css", "text/css", STYLE),
+        ("/page.js", "text/javascript", &script),
+    ];
+    let (reads, commands) = (Arc::new(Semaphore::new(1)), Arc::new(Semaphore::new(MAX_COMMANDS)));
+    let api = async |request: Request| {
+        let queue = Arc::clone(if request.method == "GET" { &reads } else { &commands });
+        let (permit, live) = (queue.acquire_owned().await, Arc::clone(&live));
+        // Move the permit into the task, because the task keeps running even if the client disconnects.
+        let work = spawn_blocking(move || {
+            let _permit = permit;
+            answer(&live, &request)
+        });
+        work.await.map_err(|error| system("the request failed", &error.into()))?
+    };
+    taonet_node::page::serve(&listener, &token, &files, api).await;
+    Ok(ExitCode::SUCCESS)
+}
+
+fn answer(live: &Live, request: &Request) -> Result<String, ApiError> {
+    let (netuid, block) = (number(request, "netuid"), |name| number(request, name));
+    Ok(match (request.method.as_str(), request.path.as_str()) {
+        ("GET", "/api/network") => encoded(&live.network()),
+        ("GET", "/api/blocks") => encoded(&live.blocks(netuid?, block("from")?, block("to")?)?),
+        ("GET", "/api/epoch") => encoded(&live.epoch(netuid?, block("block")?)?),
+        ("GET", "/api/parameters") => encoded(&with_shown(&live.parameters(netuid?)?)),
+        ("POST", "/api/command") => encoded(&commands::run(live, &request.body)?),
+        _ => {
+            let remedy =
+                "Use GET /api/network, /api/blocks, /api/epoch or /api/parameters, or POST /api/command.";
+            return Err(ApiError::not_found("unknown path", remedy));
+        }
+    })
+}
+
+/// Adds to each parameter its value and its range as people think of them.
+fn with_shown(answer: &taonet_node::proto::Parameters) -> serde_json::Value {
+    let mut json = serde_json::to_value(answer).unwrap_or_default();
+    for (index, one) in answer.parameters.iter().enumerate() {
+        let [value, min, max] =
+            [&one.value, &one.min, &one.max].map(|text| screens::parameter_value(&one.name, text));
+        json["parameters"][index]["shown"] = serde_json::json!({ "value": value, "min": min, "max": max });
+    }
+    json
+}
+
+fn encoded(value: &impl Serialize) -> String {
+    for_page(&serde_json::to_string(value).unwrap_or_default())
+}
+
+fn number<T: FromStr>(request: &Request, name: &str) -> Result<T, ApiError> {
+    let value =
+        request.query.split('&').find_map(|pair| pair.strip_prefix(name)?.strip_prefix('=')?.parse().ok());
+    value.ok_or_else(|| {
+        ApiError::invalid(
+            format!("`{name}` is missing or invalid"),
+            "Add it to the URL's query string as a number.",
+        )
+    })
+}

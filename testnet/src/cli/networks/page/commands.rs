@@ -1,0 +1,166 @@
+//! Runs the commands that the user triggers with a button on the live page, or with a key in `taonet top`.
+//!
+//! Rules:
+//! 1. Each command runs as a new `taonet` process, without a shell. A button therefore has the same effect as typing
+//!    the command.
+//! 2. A command must match a pattern in [`READS`] or [`CHANGES`]. In a pattern, `_` matches any word that is neither an
+//!    option nor a path, and `//_` matches a development key. These patterns prevent a request from choosing a file,
+//!    another node, or a stored key.
+//! 3. The commands in [`CHANGES`] run only on a development network.
+
+use super::read::Live;
+use crate::{
+    cli::output::ui::{block_on, system},
+    network::record::{Record, taonet},
+};
+use rustix::process::{Pid, Signal, kill_process};
+use serde::Serialize;
+use std::{
+    pin::pin,
+    process::{Command, Stdio},
+    time::Duration,
+};
+use taonet_chain::Code;
+use taonet_node::ApiError;
+use tokio::time::timeout;
+
+const READS: [&str; 16] = [
+    "explain epoch --netuid _ --block _",
+    "explain neuron _ --netuid _ --block _",
+    "explain weight _ _ --netuid _ --block _",
+    "explain bond _ _ --netuid _ --block _",
+    "explain payment _ --netuid _ --block _",
+    "explain transaction _",
+    "explain scores --netuid _",
+    "explain emission --block _",
+    "explain price --netuid _",
+    "explain price --netuid _ --buy _",
+    "query block _",
+    "governance list",
+    "governance show _",
+    "safe-mode show",
+    "guard show _",
+    "guard show //_",
+];
+
+const CHANGES: [&str; 17] = [
+    "dev blocks _",
+    "dev mine _",
+    "dev warp --epochs _ -u _",
+    "dev checkpoint _",
+    "dev revert _",
+    "dev set-param _ _ _",
+    "net partition _",
+    "net heal",
+    "net link _ _ --cut",
+    "net link _ _ --open",
+    "net kill _",
+    "net restart _",
+    "net resume _",
+    "stake add -k //_ -H _ -u _ --amount _",
+    "stake remove -k //_ -H _ -u _ --amount _",
+    "dev impersonate //_ -- add-stake -H _ -u _ --amount _",
+    "dev impersonate //_ -- remove-stake -H _ -u _ --amount _",
+];
+
+/// A command that runs longer than this gets SIGINT. If the command is still running after twice this time, it is
+/// killed.
+const COMMAND_TIME: Duration = Duration::from_secs(50);
+
+/// The result of a command.
+#[derive(Debug, Serialize)]
+pub(super) struct Printed {
+    /// Whether the exit code was 0.
+    ok: bool,
+    /// The command's stderr, followed by its stdout.
+    pub(super) text: String,
+}
+
+/// Makes a `taonet` command use the network of `record`, whatever the environment variables say.
+pub(super) fn for_network<'c>(command: &'c mut Command, record: &Record) -> &'c mut Command {
+    command.current_dir(&record.dir).envs(record.dir.parent().map(|home| ("TAONET_HOME", home)));
+    for name in ["TAONET_RPC", "TAONET_KEY", "TAONET_KEY_FILE"] {
+        command.env_remove(name);
+    }
+    command.args(["--network", &record.id])
+}
+
+/// Runs a command line such as `dev mine 1`, which omits the leading `taonet`.
+pub(super) fn run(live: &Live, line: &str) -> Result<Printed, ApiError> {
+    check(line, live.is_dev())?;
+    let (record, failed) = (live.record(), |error| system("the command did not finish", &error));
+    let mut command = taonet(&record).map_err(failed)?;
+    for_network(&mut command, &record).args(line.split(' '));
+    command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
+    let work = async {
+        let child = tokio::process::Command::from(command).kill_on_drop(true).spawn()?;
+        let pid = child.id().and_then(|id| Pid::from_raw(id.cast_signed()));
+        let mut output = pin!(child.wait_with_output());
+        if let Ok(output) = timeout(COMMAND_TIME, &mut output).await {
+            return output;
+        }
+        pid.map_or(Ok(()), |pid| kill_process(pid, Signal::INT))?;
+        timeout(COMMAND_TIME, output).await?
+    };
+    let output = block_on(async { Ok(work.await.map_err(failed)?) }).map_err(|error| error.error)?;
+    let text = String::from_utf8_lossy(&[output.stderr, output.stdout].concat()).trim_end().to_owned();
+    Ok(Printed { ok: output.status.success(), text })
+}
+
+/// Whether a command line is allowed and changes nothing.
+pub(super) fn only_reads(line: &str) -> bool {
+    check(line, false).is_ok()
+}
+
+fn check(line: &str, is_dev: bool) -> Result<(), ApiError> {
+    let is_value = |word: &str| {
+        let is_plain = word.chars().all(|letter| letter.is_ascii_alphanumeric() || "-_.,%".contains(letter));
+        is_plain && (1..=256).contains(&word.len()) && !word.starts_with('-')
+    };
+    let fits = |(form, word): (&str, &str)| match form.strip_suffix('_') {
+        Some(start) => word.strip_prefix(start).is_some_and(is_value),
+        None => form == word,
+    };
+    let words = line.split(' ');
+    let has = |form: &&str| {
+        form.split(' ').count() == words.clone().count() && form.split(' ').zip(words.clone()).all(fits)
+    };
+    let sentence = match CHANGES.iter().any(has) {
+        true if is_dev => return Ok(()),
+        true => "only a development network can be changed from here",
+        false if READS.iter().any(has) => return Ok(()),
+        false => "this command, or a value in it, is not allowed here",
+    };
+    Err(ApiError::new(Code::PolicyViolation, "NotAllowed", sentence, "Run it in a shell."))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_listed_forms_run_and_changes_only_on_development_networks() {
+        let chapter = include_str!("../../../../../docs/book/page.md");
+        for form in READS.iter().chain(&CHANGES) {
+            let line = form.replace('_', "1");
+            assert_eq!((check(&line, true), check(&line, false).is_ok()), (Ok(()), READS.contains(form)));
+            assert!(chapter.contains(form), "page.md does not list `{form}`");
+        }
+        for line in [
+            "",
+            "down",
+            "keep reboot",
+            "dev mine",
+            "dev mine ",
+            "dev mine 1 --rpc elsewhere",
+            "dev mine -nother",
+            "dev mine 1;id",
+            "dev mine 1\n",
+            "dev checkpoint ../x",
+            "stake add -k savings -H a -u 1 --amount 1",
+            "stake add -k //etc/key -H a -u 1 --amount 1",
+        ] {
+            assert!(check(line, true).is_err(), "{line}");
+        }
+    }
+}

@@ -1,0 +1,378 @@
+//! Reads the data that the live page and `taonet top` show. The data comes from the public API of the nodes.
+//!
+//! Rules:
+//! 1. The chain is read from the node with the highest block.
+//! 2. No request can cause an unbounded amount of work.
+//! 3. Amounts are in TAO and alpha, not in base units. Scenario reports use the same units.
+
+use crate::{
+    cli::{chain::explain::execute, input::names::known, output::ui::system},
+    network::{
+        links::Quorum,
+        node::NodeState,
+        record::{NeuronRecord, NodeRecord, Record},
+        time::mode_name,
+    },
+};
+use serde::Serialize;
+use std::{
+    cell::LazyCell,
+    collections::{BTreeMap, BTreeSet},
+    sync::{Mutex, OnceLock, PoisonError},
+    time::Duration,
+};
+use taonet_chain::{AccountId, Code, Event, Receipt, ledger::subnets, query::Price};
+use taonet_consensus::LinkStatus;
+use taonet_node::{ApiError, Client, cli::Global, client::BlockingClient, config::load_genesis, proto};
+use taonet_p2p::NodeFaults;
+use taonet_simulator::{
+    explain::{self, epoch::epoch, whole},
+    scenario::record::{EpochRecord, Mark, Participant, marks},
+};
+use taonet_subnets::neurons::beliefs::subnets::BuiltIn;
+use tokio::time::timeout;
+
+/// A node that does not answer in this time is shown as silent.
+const ANSWER_TIME: Duration = Duration::from_secs(2);
+/// The maximum number of blocks in one answer.
+pub(super) const MAX_BLOCKS: u64 = 240;
+/// The maximum number of marks in one answer. A mark is a notable event that the price chart shows.
+const MAX_MARKS: usize = 20;
+/// The price is read at every height that is a multiple of this number, and before and after each mark.
+const PRICE_STEP: u64 = 20;
+
+/// A network that is running on this computer.
+pub(super) struct Live {
+    record: Mutex<Record>,
+    is_dev: OnceLock<bool>,
+    runtime: Option<u16>,
+}
+
+#[derive(Clone, Debug, Default, Serialize)]
+pub(super) struct Network {
+    pub(super) id: String,
+    pub(super) dev: bool,
+    pub(super) runtime: Option<u16>,
+    pub(super) height: u64,
+    pub(super) branch: u32,
+    pub(super) slot_ms: u64,
+    pub(super) production: &'static str,
+    /// What is wrong, if anything: the nodes have no quorum, or the chain cannot be read.
+    pub(super) problem: Option<String>,
+    pub(super) safe_mode_until: Option<u64>,
+    pub(super) holders_govern: bool,
+    pub(super) proposals: Vec<Proposal>,
+    pub(super) checkpoints: Vec<String>,
+    pub(super) nodes: Vec<Node>,
+    pub(super) links: Vec<LinkRow>,
+    pub(super) subnets: Vec<Subnet>,
+    pub(super) participants: BTreeMap<String, Participant>,
+    /// The secret URI of a funded account. This account signs the trades that the user makes on the page or in
+    /// `taonet top`.
+    pub(super) trader: String,
+}
+
+#[derive(Clone, Debug, Serialize)]
+pub(super) struct Node {
+    pub(super) name: String,
+    pub(super) state: &'static str,
+    pub(super) height: u64,
+}
+
+#[derive(Clone, Debug, Serialize)]
+pub(super) struct LinkRow {
+    pub(super) from: String,
+    pub(super) to: String,
+    pub(super) state: &'static str,
+    latency_ms: u64,
+}
+
+#[derive(Clone, Debug, Default, Serialize)]
+pub(super) struct Subnet {
+    pub(super) netuid: u16,
+    pub(super) name: String,
+    /// The question that the miners answer, if the subnet is built in.
+    pub(super) question: Option<&'static str>,
+    pub(super) registered_at: u64,
+    pub(super) price: f64,
+    pub(super) emission: f64,
+    pub(super) tempo: u32,
+    pub(super) last_epoch: u64,
+    pub(super) next_epoch: Option<u64>,
+}
+
+#[derive(Clone, Debug, Default, Serialize)]
+pub(super) struct Proposal {
+    pub(super) number: u32,
+    pub(super) status: String,
+    pub(super) calls: Vec<String>,
+    pub(super) ayes: f64,
+    pub(super) nays: f64,
+}
+
+/// A range of blocks, with the prices and marks of one subnet.
+#[derive(Debug, Default, Serialize)]
+pub(super) struct Blocks {
+    blocks: Vec<Block>,
+    pub(super) prices: Vec<(u64, f64)>,
+    pub(super) marks: Vec<Mark>,
+}
+
+#[derive(Debug, Serialize)]
+struct Block {
+    height: u64,
+    transactions: usize,
+    epoch: bool,
+}
+
+/// A connection to a node that has answered, together with its answers.
+struct Reached {
+    client: BlockingClient,
+    status: proto::Status,
+    faults: NodeFaults,
+}
+
+impl Live {
+    pub(super) fn new(mut record: Record) -> Result<Live, ApiError> {
+        // Read the path of this program now. If a rebuild replaces the binary later, `current_exe` returns an unusable
+        // path.
+        record.binary =
+            std::env::current_exe().map_err(|error| system("cannot find this program", &error))?;
+        let runtime = record.runtime().map(|runtime| runtime.number);
+        Ok(Live { record: Mutex::new(record), is_dev: OnceLock::new(), runtime })
+    }
+
+    /// The record of the network, updated with any processes that were restarted.
+    pub(super) fn record(&self) -> Record {
+        let mut record = self.record.lock().unwrap_or_else(PoisonError::into_inner);
+        record.find_members();
+        record.find_restarted();
+        record.clone()
+    }
+
+    pub(super) fn is_dev(&self) -> bool {
+        let genesis = || load_genesis(&self.record().dir.join("genesis.toml"));
+        *self.is_dev.get_or_init(|| genesis().is_ok_and(|genesis| genesis.dev))
+    }
+
+    pub(super) fn network(&self) -> Network {
+        let record = self.record();
+        let reached: Vec<_> = record.nodes.iter().map(reach).collect();
+        let node = |(node, reached): (&NodeRecord, &Option<Reached>)| Node {
+            name: node.name.clone(),
+            state: match NodeState::of(node.process) {
+                NodeState::Running if reached.is_none() => "silent",
+                state => state.name(),
+            },
+            height: reached.as_ref().map_or(0, |one| one.status.height),
+        };
+        let participant = |neuron: &NeuronRecord| {
+            let method = neuron.program.as_ref().map(|_| "own program".to_owned()).or(neuron.method.clone());
+            (neuron.name.clone(), Participant { role: neuron.role.clone(), method })
+        };
+        let pairs = (0..reached.len()).flat_map(|from| (from + 1..reached.len()).map(move |to| (from, to)));
+        let newest = reached.iter().flatten().max_by_key(|one| one.status.height);
+        let mut network = Network {
+            id: record.id.clone(),
+            dev: self.is_dev(),
+            runtime: self.runtime,
+            slot_ms: record.slot_ms,
+            production: mode_name(proto::Production::Interval),
+            nodes: record.nodes.iter().zip(&reached).map(node).collect(),
+            links: pairs.map(|(from, to)| link(&record.nodes, &reached, from, to)).collect(),
+            participants: record.neurons.iter().map(participant).collect(),
+            trader: record.accounts.first().map(|account| account.uri.clone()).unwrap_or_default(),
+            safe_mode_until: newest.and_then(|one| one.status.safe_mode_until),
+            ..Network::default()
+        };
+        if network.links.iter().any(|link| link.state != "open") {
+            let statuses: Vec<_> = reached.iter().map(|one| Some(one.as_ref()?.status.clone())).collect();
+            let quorum = Quorum::of(&record, &statuses);
+            network.problem = (!quorum.suffices()).then(|| format!("no quorum, so no blocks: {quorum}"));
+        }
+        if let Err(error) = highest(reached).and_then(|client| read_chain(&client, &mut network)) {
+            network.problem = Some(error.sentence);
+        }
+        network
+    }
+
+    fn names(&self) -> explain::Names {
+        known::table(&Global { network: Some(self.record().id), ..Global::default() }, &[])
+    }
+
+    fn client(&self) -> Result<BlockingClient, ApiError> {
+        highest(self.record().nodes.iter().map(reach).collect())
+    }
+
+    /// Reads the blocks `from..=to`. Skips blocks that the node no longer has.
+    pub(super) fn blocks(&self, netuid: u16, from: u64, to: u64) -> Result<Blocks, ApiError> {
+        if to.checked_sub(from).is_none_or(|more| more >= MAX_BLOCKS) {
+            let remedy = format!("Ask for 1 to {MAX_BLOCKS} blocks.");
+            return Err(ApiError::invalid(format!("cannot read the blocks {from} to {to}"), &remedy));
+        }
+        let (client, names) = (self.client()?, LazyCell::new(|| self.names()));
+        let mut all = Blocks::default();
+        for height in from.max(1)..=to {
+            let raw = match client.raw_block(height) {
+                Err(error) if error.code == Code::NotFound => continue,
+                raw => raw?,
+            };
+            let epoch = raw
+                .events
+                .iter()
+                .any(|one| matches!(one, Event::EpochRan { netuid: of, .. } if *of == netuid));
+            all.blocks.push(Block { height, transactions: raw.receipts.len(), epoch });
+            all.marks.extend(block_marks(netuid, height, &raw.receipts, &raw.events, &|account| {
+                names.of(account)
+            }));
+            shorten(&mut all.marks);
+        }
+        let regular = (from..=to).filter(|height| height % PRICE_STEP == 0).chain([to]);
+        let marked = all.marks.iter().flat_map(|mark| [mark.block - 1, mark.block]);
+        let price = |height| {
+            let pool = subnets::state_of(&client.state_after(height), netuid)?.pool;
+            Some((height, whole(Price::from(pool.price()).rao)))
+        };
+        all.prices = regular.chain(marked).collect::<BTreeSet<_>>().into_iter().filter_map(price).collect();
+        Ok(all)
+    }
+
+    /// Explains the epoch that ran in `block`, as `taonet explain epoch` does.
+    pub(super) fn epoch(&self, netuid: u16, block: u64) -> Result<EpochRecord, ApiError> {
+        let client = self.client()?;
+        let (before, trace) = execute(&client, block).map_err(|error| error.error)?;
+        let explained = epoch(&trace, &before, netuid, 0, &self.names());
+        before.finish()?;
+        let remedy = "Ask for the block of an epoch: `last_epoch` of a subnet, or `previous` of an epoch.";
+        Ok((&explained.map_err(|error| ApiError::not_found(error, remedy))?).into())
+    }
+
+    pub(super) fn parameters(&self, netuid: u16) -> Result<proto::Parameters, ApiError> {
+        self.client()?.ask(|client| client.parameters(Some(netuid)))
+    }
+}
+
+/// Reduces the marks to [`MAX_MARKS`]. Drops the marks of contract calls first, so that trades and other events are
+/// kept. If too many remain, drops the oldest marks.
+fn shorten(marks: &mut Vec<Mark>) {
+    let surplus = marks.len().saturating_sub(MAX_MARKS);
+    let calls = marks.extract_if(.., |mark| mark.kind == "call").take(surplus).count();
+    marks.drain(..surplus - calls);
+}
+
+/// The marks of a block for one subnet. Each mark has a command that shows its details. Every Ethereum transaction gets
+/// at least one mark.
+fn block_marks(
+    netuid: u16,
+    block: u64,
+    receipts: &[Receipt],
+    events: &[Event],
+    name_of: &dyn Fn(&AccountId) -> String,
+) -> Vec<Mark> {
+    let of_events = |events: &[Event], command: String, has_failed: bool| {
+        let mut marks = marks(block, events, name_of);
+        marks.retain(|mark| mark.netuid.is_none_or(|of| of == netuid));
+        if let (true, Some(Event::EthereumExecuted { from, to, .. })) = (marks.is_empty(), events.last()) {
+            let outcome = if has_failed { " and fails" } else { "" };
+            let text = format!("{:.10}… calls {:.10}…{outcome}", from.to_string(), to.to_string());
+            marks.push(Mark { block, netuid: None, kind: "call", text, command: None });
+        }
+        marks
+            .into_iter()
+            .map(move |mark| Mark { command: mark.command.or_else(|| Some(command.clone())), ..mark })
+    };
+    let own = receipts.first().and_then(|first| events.get(..first.first_event as usize)).unwrap_or(events);
+    let of_transactions = receipts.iter().flat_map(|one| {
+        of_events(one.events(events), format!("explain transaction {}", one.transaction), one.result.is_err())
+    });
+    of_events(own, format!("query block {block}"), false).chain(of_transactions).collect()
+}
+
+fn reach(node: &NodeRecord) -> Option<Reached> {
+    if NodeState::of(node.process) != NodeState::Running {
+        return None;
+    }
+    let (address, access) = node.api_access();
+    let client = BlockingClient::connect(&address, &access).ok()?;
+    let ask = async |client: &Client| {
+        timeout(ANSWER_TIME, async { tokio::join!(client.status(), client.links()) }).await
+    };
+    let (status, faults) = client.ask(ask).ok()?;
+    // The request for `links` fails outside development networks, because only development nodes can simulate link
+    // faults.
+    Some(Reached { client, status: status.ok()?, faults: faults.unwrap_or_default() })
+}
+
+fn highest(reached: Vec<Option<Reached>>) -> Result<BlockingClient, ApiError> {
+    let best = reached.into_iter().flatten().max_by_key(|one| one.status.height);
+    let remedy = "Start them with `taonet net restart all`.";
+    Ok(best.ok_or_else(|| ApiError::new(Code::Unknown, "NetworkDown", "no node answers", remedy))?.client)
+}
+
+/// The state of the link between two nodes. The link is open if both nodes answer and are connected, and neither node
+/// has cut or muted it.
+fn link(nodes: &[NodeRecord], reached: &[Option<Reached>], from: usize, to: usize) -> LinkRow {
+    let ends = [(from, to), (to, from)].map(|(own, other)| {
+        let (own, peer) = (reached[own].as_ref()?, &nodes[other].authority);
+        Some((own.faults.link(&peer.parse().ok()?), own.status.connected.contains(peer)))
+    });
+    let has = |status| ends.iter().flatten().any(|(faults, _)| faults.status == status);
+    let state = match ends {
+        _ if has(LinkStatus::Cut) => "cut",
+        _ if has(LinkStatus::Mute) => "mute",
+        [Some((_, true)), Some((_, true))] => "open",
+        _ => "down",
+    };
+    let latency_ms = ends.iter().flatten().map(|(faults, _)| faults.latency_ms).max().unwrap_or(0);
+    LinkRow { from: nodes[from].name.clone(), to: nodes[to].name.clone(), state, latency_ms }
+}
+
+fn read_chain(client: &BlockingClient, network: &mut Network) -> Result<(), ApiError> {
+    if network.dev {
+        let control = client.ask(Client::control)?;
+        (network.branch, network.production) = (control.branch, mode_name(control.production()));
+        network.checkpoints = client.ask(Client::checkpoints)?.into_iter().map(|one| one.name).collect();
+    }
+    let subnet = |subnet: proto::Subnet| {
+        Some(Subnet {
+            netuid: subnet.netuid.try_into().ok().filter(|netuid| *netuid != subnets::ROOT)?,
+            question: BuiltIn::named(&subnet.name).map(|known| known.question),
+            name: subnet.name,
+            registered_at: subnet.registered_at,
+            price: whole(subnet.pool?.price),
+            emission: subnet.last_block.map_or(0.0, |new| whole(new.tao_in.saturating_add(new.bought))),
+            tempo: subnet.tempo,
+            last_epoch: subnet.last_epoch_block,
+            next_epoch: subnet.next_epoch_block,
+        })
+    };
+    let proposal = |proto::ProposalSummary { number, status, calls, ayes, nays, .. }| Proposal {
+        number,
+        status,
+        calls,
+        ayes: whole(ayes),
+        nays: whole(nays),
+    };
+    let governance = client.ask(Client::governance)?;
+    network.holders_govern = governance.holders_govern;
+    network.proposals = governance.proposals.into_iter().map(proposal).collect();
+    let all = client.ask(Client::subnets)?;
+    (network.height, network.subnets) = (all.height, all.subnets.into_iter().filter_map(subnet).collect());
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn contract_calls_are_dropped_before_trades() {
+        let mark = |block, kind| Mark { block, netuid: None, kind, text: String::new(), command: None };
+        for (kind, oldest) in [("call", [0, 2]), ("sell", [1, 2])] {
+            let mut marks = vec![mark(0, "buy")];
+            marks.extend((1..).take(MAX_MARKS).map(|block| mark(block, kind)));
+            shorten(&mut marks);
+            assert_eq!((marks.len(), [marks[0].block, marks[1].block]), (MAX_MARKS, oldest));
+        }
+    }
+}

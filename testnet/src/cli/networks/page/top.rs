@@ -1,0 +1,345 @@
+//! `taonet top`: the live page in a terminal.
+//!
+//! Rules:
+//! 1. Separate threads read the keyboard, poll the nodes and run commands. A hanging node therefore never blocks
+//!    keyboard input.
+//! 2. Some keys trigger a command that is destructive or needs a value. Such a key only writes its command into the
+//!    prompt, and the user confirms with Enter.
+//! 3. Without a terminal, or with `--json`, `taonet top` prints the current state once and exits.
+
+use super::{
+    commands,
+    frame::{HELP, Overview, TABS, View},
+    read::{Live, MAX_BLOCKS},
+};
+use crate::cli::{
+    input::lookup::find,
+    output::ui::{CliError, Outcome, Output, Signals, block_on, system},
+};
+use clap::Args;
+use std::{
+    io::{self, IsTerminal, Write},
+    process::ExitCode,
+    sync::{
+        Arc,
+        mpsc::{Receiver, RecvTimeoutError, SyncSender, channel, sync_channel},
+    },
+    thread,
+    time::Duration,
+};
+use taonet_chain::Code;
+use taonet_node::{ApiError, cli::Global};
+use termion::{
+    cursor::HideCursor, event::Key, input::TermRead, raw::IntoRawMode, screen::IntoAlternateScreen,
+};
+
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
+const KEPT_EPOCHS: usize = 12;
+const KEPT_PRICES: usize = 60;
+const KEPT_MARKS: usize = 100;
+
+#[derive(Debug, Args)]
+pub(crate) struct Top {
+    /// The subnet to show first [default: the one with the lowest number]
+    #[arg(long, short = 'u')]
+    netuid: Option<u16>,
+}
+
+enum Update {
+    Key(Key),
+    Polled(Box<Overview>),
+    /// A command, and what it printed.
+    Printed(String, String),
+    End,
+}
+
+/// An action that a key press triggers. Keys that only change the view have no action.
+#[derive(Debug, PartialEq, Eq)]
+enum KeyAction {
+    Run(String),
+    Show(u16),
+    Quit,
+}
+
+impl Top {
+    pub(crate) fn run(self, global: &Global) -> Outcome {
+        let live = Live::new(find(global.network.as_deref())?)?;
+        let mut view = View::default();
+        view.seen.netuid = self.netuid.unwrap_or_default();
+        let mut screen = Output::from(global).screen();
+        screen.status(" Loading …");
+        let first = poll(&live, &mut view.seen);
+        screen.end_status();
+        first?;
+        if let Some(netuid) = self.netuid.filter(|netuid| *netuid != view.seen.netuid) {
+            return Err(CliError::new(
+                format!("there is no subnet {netuid}"),
+                "`taonet subnets list` shows all subnets.",
+            ));
+        }
+        if global.json || !io::stdin().is_terminal() || !io::stdout().is_terminal() {
+            Output::from(global).result(&view.seen, || view.text());
+        } else {
+            interact(&Arc::new(live), view).map_err(|error| system("cannot use the terminal", &error))?;
+        }
+        Ok(ExitCode::SUCCESS)
+    }
+}
+
+/// Adds new blocks and epochs to `seen`, and drops old or reverted entries.
+fn poll(live: &Live, seen: &mut Overview) -> Result<(), ApiError> {
+    let before = std::mem::replace(&mut seen.network, live.network());
+    let Some(subnet) = seen.subnet().or(seen.network.subnets.first()).cloned() else { return Ok(()) };
+    let (netuid, height) = (subnet.netuid, seen.network.height);
+    let is_far = height.abs_diff(before.height) > MAX_BLOCKS;
+    if is_far || netuid != seen.netuid || before.branch != seen.network.branch {
+        *seen = Overview { netuid, network: seen.network.clone(), ..Overview::default() };
+    }
+    if is_far && before.height > 0 {
+        // The height has jumped, so `taonet dev warp` is probably running. Reading blocks now would slow that command
+        // down.
+        return Ok(());
+    }
+    let from = seen.prices.last().map_or(0, |(block, _)| *block).max(height.saturating_sub(MAX_BLOCKS)) + 1;
+    if from <= height {
+        let new = live.blocks(netuid, from, height)?;
+        append(&mut seen.prices, new.prices, KEPT_PRICES);
+        append(&mut seen.marks, new.marks, KEPT_MARKS);
+    }
+    let (mut block, mut new) = (subnet.last_epoch, Vec::new());
+    while block > seen.epochs.last().map_or(0, |epoch| epoch.block) && new.len() < KEPT_EPOCHS {
+        match live.epoch(netuid, block) {
+            Err(error) if error.code == Code::NotFound => break,
+            epoch => new.insert(0, epoch?),
+        }
+        block = new[0].previous;
+    }
+    append(&mut seen.epochs, new, KEPT_EPOCHS);
+    Ok(())
+}
+
+fn append<T>(list: &mut Vec<T>, new: Vec<T>, kept: usize) {
+    list.extend(new);
+    list.drain(..list.len().saturating_sub(kept));
+}
+
+fn keep_polling(live: &Live, mut seen: Overview, chosen: &Receiver<u16>, messages: &SyncSender<Update>) {
+    while messages.send(Update::Polled(Box::new(seen.clone()))).is_ok() {
+        match chosen.recv_timeout(POLL_INTERVAL) {
+            Ok(netuid) => {
+                seen = Overview { netuid: chosen.try_iter().last().unwrap_or(netuid), ..Overview::default() }
+            }
+            Err(RecvTimeoutError::Timeout) => {}
+            Err(RecvTimeoutError::Disconnected) => return,
+        }
+        if let Err(error) = poll(live, &mut seen) {
+            seen.network.problem = Some(error.sentence);
+        }
+    }
+}
+
+fn interact(live: &Arc<Live>, mut view: View) -> io::Result<()> {
+    let ((sender, messages), (choose, chosen)) = (sync_channel(16), channel());
+    let mut terminal = HideCursor::from(io::stdout().into_raw_mode()?.into_alternate_screen()?);
+    let (keys, signals, polls) = (sender.clone(), sender.clone(), sender.clone());
+    thread::spawn(move || {
+        let pressed = io::stdin().keys().map_while(Result::ok).map(Update::Key);
+        pressed.chain([Update::End]).all(|message| keys.send(message).is_ok())
+    });
+    thread::spawn(move || {
+        block_on(async { Ok(Signals::listen()?.next().await) }).map(|_| signals.send(Update::End))
+    });
+    let (polled, seen) = (Arc::clone(live), view.seen.clone());
+    thread::spawn(move || keep_polling(&polled, seen, &chosen, &polls));
+    let has_colors = taonet_node::telemetry::wants_color();
+    let mut running = Vec::new();
+    for message in messages {
+        match message {
+            Update::End => break,
+            Update::Polled(seen) => view.update(*seen),
+            Update::Printed(command, text) => {
+                running.retain(|other| *other != command);
+                view.show_result(&command, &text);
+            }
+            Update::Key(key) => match press(&mut view, key) {
+                Some(KeyAction::Quit) => break,
+                Some(KeyAction::Show(netuid)) => drop(choose.send(netuid)),
+                // Holding a key down repeats the key press, so ignore a command that is already running.
+                Some(KeyAction::Run(command)) if !running.contains(&command) => {
+                    if !commands::only_reads(&command) {
+                        view.follow();
+                    }
+                    view.show_result(&command, "…");
+                    running.push(command.clone());
+                    let (live, sender) = (Arc::clone(live), sender.clone());
+                    thread::spawn(move || {
+                        let text = commands::run(&live, &command)
+                            .map_or_else(|error| error.sentence, |done| done.text);
+                        sender.send(Update::Printed(command, text))
+                    });
+                }
+                _ => {}
+            },
+        }
+        let (width, height) = termion::terminal_size().ok().filter(|size| size.0 > 0).unwrap_or((80, 24));
+        (view.width, view.height) = (width.into(), height.into());
+        terminal.write_all(view.screen(has_colors).as_bytes())?;
+        terminal.flush()?;
+    }
+    Ok(())
+}
+
+fn press(view: &mut View, key: Key) -> Option<KeyAction> {
+    if let Some((step, answer)) = view.step.as_mut().filter(|_| key != Key::Ctrl('c')) {
+        match (key, *step) {
+            (Key::Char('\n') | Key::Right, step) => view.show_step(step + 1),
+            (Key::Left, step) => view.show_step(step.saturating_sub(1)),
+            (Key::Char(letter @ 'a'..='c'), _) => *answer = Some(letter as usize - 'a' as usize),
+            (Key::Esc | Key::Char('q' | 'l'), _) => view.follow(),
+            _ => {}
+        }
+        return None;
+    }
+    match (key, &mut view.prompt) {
+        (Key::Ctrl('c'), _) => return Some(KeyAction::Quit),
+        (Key::Char('\n'), Some(_)) => {
+            return view.prompt.take().map(|line| KeyAction::Run(line.trim().to_owned()));
+        }
+        (Key::Char(letter), Some(line)) => line.push(letter),
+        (Key::Backspace, Some(line)) => drop(line.pop()),
+        (Key::Esc, Some(_)) => view.prompt = None,
+        (Key::Up, _) => view.scroll(0, -1),
+        (Key::Down, _) => view.scroll(0, 1),
+        (Key::PageUp, _) => view.scroll(0, -10),
+        (Key::PageDown, _) => view.scroll(0, 10),
+        (Key::Left, _) => view.scroll(-1, 0),
+        (Key::Right, _) => view.scroll(1, 0),
+        _ if view.pager.take().is_some() => {}
+        (Key::Char('q'), _) => return Some(KeyAction::Quit),
+        (Key::Char('?'), _) => view.pager = Some((HELP.to_owned(), (0, 0))),
+        (Key::Char('i'), _) => view.show_step(0),
+        (Key::Char(','), _) => view.move_epoch(-1),
+        (Key::Char('.'), _) => view.move_epoch(1),
+        (Key::Char('l'), _) => view.follow(),
+        (Key::Char('\t'), _) => (view.tab, view.cursor) = ((view.tab + 1) % TABS.len(), (0, 0)),
+        (Key::Char(digit @ '1'..='8'), _) => {
+            (view.tab, view.cursor) = (digit as usize - '1' as usize, (0, 0));
+        }
+        (Key::Char(letter @ ('[' | ']')), _) => {
+            let subnets = &view.seen.network.subnets;
+            let shown = subnets.iter().position(|subnet| subnet.netuid == view.seen.netuid)?;
+            let step = if letter == ']' { 1 } else { subnets.len() - 1 };
+            return Some(KeyAction::Show(subnets[(shown + step) % subnets.len()].netuid));
+        }
+        (Key::Char(letter), _) => {
+            let command = if letter == '\n' { view.chosen_command()? } else { command(&view.seen, letter)? };
+            if " nech".contains(letter) || commands::only_reads(&command) {
+                return Some(KeyAction::Run(command));
+            }
+            view.prompt = Some(command);
+        }
+        _ => {}
+    }
+    None
+}
+
+fn command(seen: &Overview, key: char) -> Option<String> {
+    let Overview { network, netuid, .. } = seen;
+    Some(match key {
+        'x' => seen.explain_command("epoch")?,
+        'g' => "guard show ".to_owned(),
+        'w' => format!("explain scores --netuid {netuid}"),
+        ' ' if network.production == "interval" => "dev blocks manual".to_owned(),
+        ' ' => "dev blocks interval".to_owned(),
+        'n' => "dev mine 1".to_owned(),
+        'e' => format!("dev warp --epochs 1 -u {netuid}"),
+        'c' => {
+            let mut names = (1..).map(|number| format!("c{number}"));
+            format!("dev checkpoint {}", names.find(|name| !network.checkpoints.contains(name))?)
+        }
+        'b' => format!("dev revert {}", network.checkpoints.last().map_or("", String::as_str)),
+        'p' => {
+            let half = network.nodes.iter().take(network.nodes.len() / 2).map(|node| node.name.as_str());
+            format!("net partition {}", half.collect::<Vec<_>>().join(","))
+        }
+        'h' => "net heal".to_owned(),
+        's' => format!("dev set-param {netuid} kappa 60%"),
+        't' | 'T' => {
+            let (verb, first) = (if key == 't' { "add" } else { "remove" }, *seen.validators().first()?);
+            let hotkey =
+                if network.participants.contains_key(&first.name) { &first.name } else { &first.hotkey };
+            let (trader, order) = (&network.trader, format!("-H {hotkey} -u {netuid} --amount 100"));
+            match network.production {
+                "manual" => format!("dev impersonate {trader} -- {verb}-stake {order}"),
+                _ => format!("stake {verb} -k {trader} {order}"),
+            }
+        }
+        _ => return None,
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::cli::networks::page::{frame::tests::view, read::Proposal};
+    use taonet_simulator::scenario::{self, bundled, start};
+
+    fn keys(view: &mut View, text: &str) -> Vec<KeyAction> {
+        let key = |letter| match letter {
+            '↓' => Key::Down,
+            '→' => Key::Right,
+            '⎋' => Key::Esc,
+            letter => Key::Char(letter),
+        };
+        text.chars().filter_map(|letter| press(view, key(letter))).collect()
+    }
+
+    #[test]
+    fn keys_explain_what_is_chosen_and_ask_before_they_destroy() {
+        let mut view = view();
+        view.seen.network.proposals = vec![Proposal { number: 7, ..Proposal::default() }];
+        view.seen.epochs[0].paid = vec![("Owner", 1.0, "owner")];
+        for (pressed, command) in [
+            ("↓\n", "explain neuron 254 --netuid 1 --block 20"),
+            ("2→→\n", "explain weight 0 3 --netuid 1 --block 20"),
+            ("3\n", "explain bond 0 1 --netuid 1 --block 20"),
+            ("4\n", "explain payment owner --netuid 1 --block 20"),
+            ("8\n", "governance list"),
+            ("↓\n", "safe-mode show"),
+            ("↓\n", "governance show 7"),
+            ("g//Bob\n", "guard show //Bob"),
+            ("6\n⎋n", "dev mine 1"),
+            ("↓↓\n\n", "net kill n0"),
+            ("bq1\n", "dev revert q1"),
+        ] {
+            assert_eq!(keys(&mut view, pressed), [KeyAction::Run(command.to_owned())]);
+        }
+        assert_eq!(keys(&mut view, "?qq"), [KeyAction::Quit]);
+    }
+
+    #[test]
+    fn a_past_epoch_and_its_story_stay_while_new_epochs_come() {
+        let checked = scenario::read(bundled("clipping").expect("a bundled scenario")).expect("a valid file");
+        let mut backend = start(&checked).expect("the backend starts");
+        let recording =
+            scenario::run(&checked, &mut *backend, &mut |_| ()).expect("the scenario runs").recording;
+        let mut view = view();
+        let newer = view.seen.clone();
+        view.seen.epochs.clone_from(&recording.subnets[&1].epochs);
+        for (pressed, texts) in [
+            (",,,,,,,,,,,,", ["epoch 1, not live", "[1:Neurons]"]),
+            (".i", ["In epoch 2,", "[2:Weights]"]),
+            ("\n", ["2 of 5", "VOTE"]),
+            ("\n", ["friend gave 1.000 to crony", "1.00>0.00"]),
+            ("\n", ["4 of 5", "EARNED"]),
+            ("\na", ["✘ Stake gives", "Owner"]),
+            ("b", ["✔ Yes", "5 of 5"]),
+            ("⎋", ["epoch 0, no next", "q quit"]),
+        ] {
+            assert_eq!(keys(&mut view, pressed), []);
+            view.update(newer.clone());
+            let screen = view.screen(false);
+            assert!(texts.iter().all(|text| screen.contains(text)), "{texts:?}: {screen:?}");
+        }
+    }
+}

@@ -1,0 +1,93 @@
+//! `taonet run`: starts a program of the user in the environment of a running network.
+
+use crate::{
+    cli::{
+        input::lookup,
+        output::{
+            exit_code::{CliError, Outcome, system},
+            ui::Output,
+        },
+    },
+    network::{
+        programs::{sdk, shim, user_home},
+        record::Record,
+    },
+};
+use clap::Args;
+use serde_json::json;
+use std::{
+    collections::BTreeMap,
+    ffi::OsString,
+    os::unix::process::CommandExt,
+    process::{Command, ExitCode},
+};
+use taonet_node::cli::Global;
+
+#[derive(Debug, Args)]
+pub(crate) struct Run {
+    /// Also name this neuron's wallet, subnet and axon port in the SDK's variables, and let the program find the
+    /// network's wallets by name
+    #[arg(long, value_name = "NAME")]
+    neuron: Option<String>,
+    /// The program and its arguments [default: print the variables instead]
+    #[arg(value_name = "COMMAND", trailing_var_arg = true)]
+    command: Vec<OsString>,
+}
+
+impl Run {
+    /// Replaces this process with the program, which so gets the terminal and the signals, and chooses the exit code.
+    pub(crate) fn run(self, global: &Global) -> Outcome {
+        let network = match (lookup::record(global), global.rpc.is_empty()) {
+            (Some(network), _) => network,
+            (None, true) => lookup::find(global.network.as_deref())?,
+            (None, false) => {
+                let hint = "Name a network of `taonet ls` with --network.";
+                return Err(CliError::usage("--rpc names no network of this computer", hint));
+            }
+        };
+        let variables = variables(&network, self.neuron.as_deref())?;
+        let Some((program, arguments)) = self.command.split_first() else {
+            let all: BTreeMap<_, _> =
+                variables.iter().map(|(name, value)| (name, value.to_string_lossy())).collect();
+            let lines =
+                all.iter().map(|(name, value)| format!("export {name}='{}'", value.replace('\'', r"'\''")));
+            Output::from(global)
+                .result(&json!({ "environment": all }), || lines.collect::<Vec<_>>().join("\n"));
+            return Ok(ExitCode::SUCCESS);
+        };
+        // `HOME` is not among the printed variables, because a shell that evaluates them would lose its own.
+        let neuron = network.neurons.iter().find(|one| Some(&one.name) == self.neuron.as_ref());
+        let home = neuron.map(|neuron| user_home::prepare(&network, neuron)).transpose();
+        let home = home.map_err(|error| system("the neuron's home cannot be written", &error))?;
+        let error = Command::new(program)
+            .args(arguments)
+            .envs(variables)
+            .envs(home.map(|home| ("HOME", home)))
+            .exec();
+        let hint = "Name a program on the search path, as in `taonet run -- python3 validator.py`.";
+        Err(CliError::usage(format!("cannot run {}: {error}", program.display()), hint))
+    }
+}
+
+fn variables(network: &Record, neuron: Option<&str>) -> Result<BTreeMap<String, OsString>, CliError> {
+    let shim = shim::environment(network).map_err(|error| system("the shim cannot be written", &error))?;
+    let url = shim.iter().find(|(name, _)| *name == shim::URL).map(|(_, url)| url.clone());
+    // Without an endpoint the SDK would turn to the public network.
+    let Some(url) = url.filter(|_| network.is_running()) else {
+        let message = format!("{} is not running, or has no endpoint for the SDK", network.id);
+        return Err(CliError::new(message, &network.how_to_resume()));
+    };
+    let of_sdk = match neuron {
+        None => sdk::ENDPOINTS.map(|name| (name, url.clone())).into(),
+        Some(name) => {
+            let mut with_wallet = network.neurons.iter().filter(|one| one.program.is_some());
+            let neuron = with_wallet.find(|one| one.name == name).ok_or_else(|| {
+                let message = format!("{} has no neuron `{name}` with a wallet", network.id);
+                CliError::usage(message, "Give that neuron `command = false` in the network file.")
+            })?;
+            sdk::environment(network, neuron)
+        }
+    };
+    let all = shim.into_iter().chain(of_sdk).chain([("TAONET_NETWORK", network.id.clone().into())]);
+    Ok(all.map(|(name, value)| (name.to_owned(), value)).collect())
+}

@@ -1,0 +1,43 @@
+//! `taonet save` writes a network to one file, from which `taonet up --state` starts it anywhere.
+
+use crate::cli::{
+    input::lookup::find,
+    output::ui::{Outcome, Output, Signals, block_on, prefix},
+};
+use clap::Args;
+use serde_json::json;
+use std::{path::PathBuf, process::ExitCode};
+use taonet_chain::text::quoted;
+use taonet_node::cli::Global;
+
+#[derive(Debug, Args)]
+pub(crate) struct Save {
+    /// The file to write. It gets the chain and the development keys, but no command and none of your own keys
+    file: PathBuf,
+}
+
+impl Save {
+    pub(crate) fn run(self, global: &Global) -> Outcome {
+        let mut record = find(global.network.as_deref())?;
+        let written = block_on(async {
+            // A signal must not end this process while it has paused a node.
+            let _signals = Signals::listen()?;
+            Ok(record.save(&self.file).await?)
+        })?;
+        let file = self.file.to_string_lossy();
+        let mut value = json!(written);
+        (value["id"], value["file"]) = (json!(record.id), json!(file));
+        let has_programs = record.neurons.iter().any(|neuron| neuron.program.is_some() && !neuron.is_idle());
+        Output::from(global).result(&value, || {
+            let (height, root, size) = (written.height, prefix(&written.state_root), written.bytes.div_ceil(1_000));
+            let programs = if has_programs { " --setup NETWORK-FILE" } else { "" };
+            format!(
+                "{file}: {} at block {height}, root {root}…, {size} kB; without pending transactions and checkpoints\n\
+                 start from it with: taonet up --state {}{programs}",
+                record.id,
+                quoted(&file)
+            )
+        });
+        Ok(ExitCode::SUCCESS)
+    }
+}

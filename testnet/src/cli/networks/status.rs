@@ -1,0 +1,381 @@
+//! The commands that show and stop the networks on this computer: `taonet ls`, `status`, `logs`, `accounts` and `down`.
+
+mod members;
+mod processor;
+
+use crate::{
+    cli::{
+        chain::screens,
+        input::lookup::{find, find_only},
+        output::{
+            stdout,
+            table::Table,
+            ui::{self, CliError, Outcome, Output, block_on, failure_if, grouped, prefix, reader_gone},
+        },
+    },
+    network::{
+        links::Quorum,
+        node::NodeState,
+        plan::Preset,
+        process::stop_all,
+        record::{AccountRecord, Home, NeuronRecord, NodeRecord, Record},
+        time::{Productions, mode_name},
+    },
+};
+use clap::Args;
+use members::Members;
+use processor::Processor;
+use serde_json::{Value, json};
+use std::{
+    fs::{self, File},
+    io::{self, Read, Seek, SeekFrom, Write},
+    process::ExitCode,
+    time::Duration,
+};
+use taonet_node::{cli::Global, proto, telemetry::last_lines};
+use tokio::{
+    signal::ctrl_c,
+    time::{sleep, timeout},
+};
+
+/// A node that does not answer in this time is shown as silent.
+const ANSWER_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// On a terminal, `taonet down` asks for confirmation before it deletes a network that is older than this.
+const WORTH_KEEPING: Duration = Duration::from_secs(600);
+
+/// How often `taonet logs --follow` reads the files.
+const FOLLOW_INTERVAL: Duration = Duration::from_millis(200);
+
+/// Lists every network that has a `network.json`.
+pub(crate) fn list(output: Output) -> Outcome {
+    let home = Home::find();
+    let records = home.records();
+    for (dir, error) in home.refused() {
+        let error = format!("{}: cannot use its network.json: {error}", dir.display());
+        let _ = write!(io::stderr(), "{}", CliError::new(error, "Remove the folder if it is yours."));
+    }
+    let state = |record: &Record| {
+        let processes = record.processes();
+        match processes.iter().filter(|process| process.is_running()).count() {
+            0 => "stopped",
+            all if all == processes.len() => "running",
+            _ => "degraded",
+        }
+    };
+    let json = |record: &Record| {
+        let rpc: Vec<&String> = record.nodes.iter().map(|node| &node.rpc).collect();
+        json!({ "id": record.id, "state": state(record), "preset": record.preset, "dir": record.dir, "rpc": rpc,
+            "substrate": substrate(record), "neurons": record.neurons.len() })
+    };
+    output.result(&records.iter().map(json).collect::<Vec<_>>(), || match records.is_empty() {
+        true => format!("no networks in {}; start one with: taonet up", home.path().display()),
+        false => Table::new(&records)
+            .text("NETWORK", |record| &record.id)
+            .text("STATE", state)
+            .text("PRESET", |record| &record.preset)
+            .number("NODES", |record| record.nodes.len())
+            .number("NEURONS", |record| record.neurons.len())
+            .text("RPC", |record| record.nodes.first().map_or("", |node| &node.rpc))
+            .text("SDK", |record| substrate(record).unwrap_or("-"))
+            .to_string(),
+    });
+    Ok(ExitCode::SUCCESS)
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Down {
+    /// The network's id or a prefix of the id; optional if there is only one network
+    id: Option<String>,
+    /// Keep the network's folder, so that `taonet up --name` resumes it
+    #[arg(long)]
+    keep: bool,
+}
+
+impl Down {
+    /// Stops the processes of the network and removes its folder.
+    pub(crate) fn run(self, global: &Global) -> Outcome {
+        let mut record = find_only(self.id.as_deref().or(global.network.as_deref()))?;
+        let age = fs::metadata(record.dir.join("genesis.toml")).and_then(|file| file.modified());
+        let is_old = age.is_ok_and(|made| made.elapsed().is_ok_and(|age| age > WORTH_KEEPING));
+        let question = format!("Delete {} with all its blocks?", record.id);
+        if is_old && !self.keep && !global.yes && ui::ask(&question) == Some(false) {
+            return Err(CliError::new(
+                "the network was not stopped",
+                "Use --keep to stop the network without deleting its blocks.",
+            ));
+        }
+        let stopped = record.processes().iter().filter(|process| process.is_running()).count();
+        if let Some(supervisor) = record.supervisor {
+            if self.keep {
+                record.keep().map_err(|error| ui::system("the network cannot be kept", &error))?;
+            }
+            // The supervisor is the `taonet up` process, and it stops its own children. `Record::stop` below stops the
+            // remaining processes.
+            stop_all(&[supervisor]);
+        }
+        let left: Vec<String> = record.stop().iter().map(|process| process.pid.to_string()).collect();
+        if !left.is_empty() {
+            let message = format!("these processes of {} did not exit: {}", record.id, left.join(" "));
+            return Err(CliError::new(
+                message,
+                "Check whether a stuck disk or a debugger blocks them, and try again.",
+            ));
+        }
+        if !self.keep && record.dir.exists() {
+            fs::remove_dir_all(&record.dir).map_err(|error| {
+                let message = format!("cannot remove {}: {error}", record.dir.display());
+                CliError::new(message, "Remove it yourself.")
+            })?;
+        }
+        let id = &record.id;
+        let kept = if self.keep { format!("; `taonet up --name {id}` resumes it") } else { String::new() };
+        Output::from(global).result(&json!({ "id": id, "stopped": stopped, "kept": self.keep }), || {
+            format!("{id}: {stopped} {} stopped{kept}", if stopped == 1 { "process" } else { "processes" })
+        });
+        Ok(ExitCode::SUCCESS)
+    }
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Accounts {
+    /// The network's id or a prefix of the id
+    id: Option<String>,
+    /// Show the seeds too
+    #[arg(long)]
+    seeds: bool,
+}
+
+/// The heading for the list of a network's accounts.
+pub(crate) fn accounts_heading(record: &Record) -> &'static str {
+    if record.preset == Preset::Localnet.name() {
+        return "Accounts (sr25519, as in btcli and the SDK; development only, never reuse; in taonet: sdk://Bob)";
+    }
+    "Accounts (ed25519, development only, never reuse; btcli and the SDK use sr25519, so their addresses differ)"
+}
+
+impl Accounts {
+    pub(crate) fn run(self, global: &Global) -> Outcome {
+        let record = find(self.id.as_deref().or(global.network.as_deref()))?;
+        let line = |account: &AccountRecord| match self.seeds {
+            true => format!("{}\n            seed 0x{}", account_line(account), account.seed),
+            false => account_line(account),
+        };
+        Output::from(global).result(&record.accounts, || {
+            let lines: Vec<String> = record.accounts.iter().map(line).collect();
+            format!("{}\n{}", accounts_heading(&record), lines.join("\n"))
+        });
+        Ok(ExitCode::SUCCESS)
+    }
+}
+
+/// Formats an account as one line, with its balance and purpose.
+pub(crate) fn account_line(account: &AccountRecord) -> String {
+    let tao = grouped(account.balance_rao / 1_000_000_000);
+    format!("  {:<9} {} {tao:>11} τ  {}", account.uri, account.address, account.purpose)
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Status {
+    /// The network's id or a prefix of the id
+    id: Option<String>,
+}
+
+impl Status {
+    /// Shows every node and neuron. The exit code is 1 if any of them is neither running nor finished.
+    pub(crate) fn run(self, global: &Global) -> Outcome {
+        let record = find(self.id.as_deref().or(global.network.as_deref()))?;
+        let (statuses, productions) =
+            block_on(async { Ok((statuses(&record).await, Productions::ask(&record).await)) })?;
+        let quorum = Quorum::of(&record, &statuses);
+        let members = block_on(async { Ok(Members::of(&record, &statuses).await) })?;
+        let processor = block_on(async { Ok(Processor::of(&record, &statuses, &productions).await) })?;
+        let state = |node: &NodeRecord, status: &Option<proto::Status>| match NodeState::of(node.process) {
+            _ if status.is_some() => "running",
+            NodeState::Running => "silent",
+            other => other.name(),
+        };
+        let nodes = record.nodes.iter().zip(statuses);
+        let nodes: Vec<_> =
+            nodes.map(|(node, status)| (node, state(node, &status), status.unwrap_or_default())).collect();
+        let is_healthy = nodes.iter().all(|(_, state, _)| *state == "running")
+            && record.neurons.iter().all(|neuron| neuron_state(neuron) == "running" || neuron.is_finished());
+        let newest = nodes.iter().map(|(.., status)| status).max_by_key(|status| status.height);
+        let safe_mode = newest.and_then(|status| status.safe_mode_until);
+        let runtime = record.runtime().map(|runtime| runtime.number);
+        let value = json!({ "id": record.id, "well": is_healthy, "moving": quorum.suffices(), "reach": quorum,
+            "blocks": productions.common().map(mode_name),
+            "nodes": nodes.iter().map(|node| node_json(node, &members)).collect::<Vec<_>>(),
+            "neurons": record.neurons.iter().map(neuron_json).collect::<Vec<_>>(), "safe_mode_until": safe_mode,
+            "runtime": runtime, "processor": processor.name() });
+        Output::from(global).result(&value, || {
+            let nodes = Table::new(&nodes)
+                .text("NODE", |(node, ..)| &node.name)
+                .text("STATE", |(_, state, _)| state)
+                .number("HEIGHT", |(.., status)| status.height)
+                .text("BLOCK", |(.., status)| prefix(&status.hash))
+                .text("ROOT", |(.., status)| prefix(&status.state_root))
+                .number("PEERS", |(.., status)| status.peers)
+                .number("RSS", |(.., status)| megabytes(status.rss_bytes))
+                .text("RPC", |(node, ..)| &node.rpc);
+            let neurons = Table::new(&record.neurons)
+                .text("NEURON", |neuron| &neuron.name)
+                .text("SUBNET", |neuron| members.subnet(neuron))
+                .text("ROLE", |neuron| &neuron.role)
+                .text("STATE", neuron_state)
+                .text("METHOD", |neuron| method(neuron).unwrap_or("-"))
+                .number("RSS", |neuron| megabytes(resident_bytes(neuron)))
+                .text("HOTKEY", |neuron| &neuron.hotkey);
+            let (id, genesis) = (&record.id, prefix(&record.genesis));
+            let why_no_blocks =
+                members.notes(&record, why_no_blocks(Some(quorum), &productions) + &processor.line());
+            let sdk = substrate(&record).map(|url| format!("   SDK {url}")).unwrap_or_default();
+            let tables = crate::screen::with_colored_states(&format!("{nodes}{neurons}"));
+            let notice = safe_mode.map(|until| screens::safe_mode_notice(until) + "\n").unwrap_or_default();
+            let runtime = runtime.map(|number| format!("   runtime {number}")).unwrap_or_default();
+            format!("network {id}   genesis {genesis}…{runtime}{sdk}\n{notice}{tables}{why_no_blocks}")
+        });
+        Ok(failure_if(!is_healthy))
+    }
+}
+
+/// The address to which the official SDK and btcli connect.
+pub(crate) fn substrate(record: &Record) -> Option<&str> {
+    record.nodes.iter().find_map(|node| node.substrate.as_deref())
+}
+
+fn node_json((node, state, status): &(&NodeRecord, &str, proto::Status), members: &Members) -> Value {
+    json!({
+        "name": node.name, "state": state, "height": status.height, "hash": status.hash,
+        "state_root": status.state_root, "peers": status.peers, "mempool": status.mempool,
+        "rss_bytes": status.rss_bytes, "rpc": node.rpc, "substrate": node.substrate,
+        "authority": members.is_authority(node), "ended": node.why_ended(),
+    })
+}
+
+fn neuron_json(neuron: &NeuronRecord) -> Value {
+    json!({
+        "name": neuron.name, "role": neuron.role, "state": neuron_state(neuron), "method": method(neuron),
+        "hotkey": neuron.hotkey, "rss_bytes": resident_bytes(neuron), "netuid": neuron.netuid,
+        "ended": neuron.why_ended(),
+    })
+}
+
+fn neuron_state(neuron: &NeuronRecord) -> &'static str {
+    match NodeState::of(neuron.process) {
+        _ if neuron.is_killed() => "killed",
+        _ if neuron.is_idle() => "no program",
+        _ if neuron.is_finished() => "finished",
+        state => state.name(),
+    }
+}
+
+fn method(neuron: &NeuronRecord) -> Option<&str> {
+    neuron.method.as_deref().or(neuron.program.as_ref().filter(|_| !neuron.is_idle()).map(|_| "own"))
+}
+
+fn resident_bytes(neuron: &NeuronRecord) -> u64 {
+    neuron.process.map_or(0, |process| process.resident_bytes())
+}
+
+/// Explains why the network makes no blocks, or makes blocks only on request. Returns an empty string if blocks are
+/// made normally.
+pub(crate) fn why_no_blocks(quorum: Option<Quorum>, productions: &Productions) -> String {
+    let quorum = quorum.filter(|quorum| !quorum.suffices());
+    let missing = quorum.map(|quorum| format!("no quorum: {quorum}\n"));
+    let manual = productions.sentence().map(|sentence| sentence + "\n");
+    missing.into_iter().chain(manual).collect()
+}
+
+/// Asks every node for its status. The entry is `None` if the node does not answer.
+pub(crate) async fn statuses(record: &Record) -> Vec<Option<proto::Status>> {
+    let mut statuses = Vec::new();
+    for node in &record.nodes {
+        let status = async { node.connect().await.ok()?.status().await.ok() };
+        statuses.push(match NodeState::of(node.process) {
+            NodeState::Paused => None,
+            _ => timeout(ANSWER_TIMEOUT, status).await.ok().flatten(),
+        });
+    }
+    statuses
+}
+
+fn megabytes(bytes: u64) -> String {
+    format!("{}M", bytes / 1_000_000)
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Logs {
+    /// Show only the logs of these processes: n0, val-a, m1, …
+    names: Vec<String>,
+    /// Keep showing new lines
+    #[arg(long, short)]
+    follow: bool,
+    /// Show at most the last N lines of each log
+    #[arg(long, short = 'l', default_value_t = 20)]
+    lines: usize,
+}
+
+impl Logs {
+    /// Prints the last lines of each log. With `--follow`, also prints new lines until the network stops.
+    pub(crate) fn run(self, global: &Global) -> Outcome {
+        let record = find(global.network.as_deref())?;
+        let mut logs = self.open(&record);
+        if logs.is_empty() {
+            let message = format!("no such process in {}", record.id);
+            return Err(CliError::new(message, "`taonet status` shows the names."));
+        }
+        let json = global.json;
+        let shown = logs
+            .iter_mut()
+            .all(|(name, log)| print_log(name, &last_lines(log, self.lines).unwrap_or_default(), json));
+        if self.follow && shown {
+            block_on(async {
+                tokio::select! {
+                    () = follow(&record, &mut logs, json) => {}
+                    () = reader_gone() => {}
+                    _ = ctrl_c() => {}
+                }
+                Ok(())
+            })?;
+        }
+        Ok(ExitCode::SUCCESS)
+    }
+
+    fn open(&self, record: &Record) -> Vec<(String, File)> {
+        let is_wanted = |name: &str| self.names.is_empty() || self.names.iter().any(|wanted| wanted == name);
+        let wanted = record.members().filter(|(name, ..)| is_wanted(name));
+        wanted.filter_map(|(name, _, log)| Some((name.to_owned(), File::open(log).ok()?))).collect()
+    }
+}
+
+/// Prints new lines until the network stops or stdout is closed.
+async fn follow(record: &Record, logs: &mut [(String, File)], json: bool) {
+    while record.is_running() {
+        sleep(FOLLOW_INTERVAL).await;
+        if !logs.iter_mut().all(|(name, log)| print_log(name, &new_lines(log).unwrap_or_default(), json)) {
+            return;
+        }
+    }
+}
+
+/// Reads the lines that were added since the last call. If the log was truncated, reads it from the beginning.
+fn new_lines(log: &mut File) -> io::Result<Vec<String>> {
+    if log.metadata()?.len() < log.stream_position()? {
+        log.seek(SeekFrom::Start(0))?;
+    }
+    let mut added = Vec::new();
+    log.read_to_end(&mut added)?;
+    Ok(String::from_utf8_lossy(&added).lines().map(str::to_owned).collect())
+}
+
+/// Prints lines. Returns `false` if nothing more can be printed.
+fn print_log(name: &str, lines: &[String], json: bool) -> bool {
+    lines.iter().all(|line| {
+        stdout::print(&match json {
+            true => taonet_chain::text::printable_json(&json!({ "name": name, "line": line }).to_string())
+                .into_owned(),
+            false => crate::screen::for_terminal(&format!("{name:<6} {line}"), true),
+        })
+    })
+}

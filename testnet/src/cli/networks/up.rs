@@ -1,0 +1,520 @@
+//! `taonet up` starts a network and watches it.
+//!
+//! The network is up when every node has the same block and the same state root. If the nodes do not reach agreement,
+//! the error names the node and the check that failed. By default, the command watches the network until Ctrl-C, and
+//! then removes the network. With `--detach`, the network keeps running after the command ends. With `--until-epoch`,
+//! the command ends with a report on the economy. A network with a name is kept, and `again.rs` resumes it.
+
+mod existing;
+
+use super::{
+    status::{account_line, accounts_heading, substrate},
+    watch,
+};
+use crate::{
+    cli::{
+        input::{limits, lookup::Source, old_forms},
+        offline::fork,
+        output::ui::{CliError, Outcome, Output, Signals, block_on, failure_if},
+    },
+    network::{
+        Fork, Running, epochs,
+        neurons::TOUR,
+        plan,
+        programs::{failure, serving},
+        record::{Home, Record},
+        state::StateFile,
+        time::TimeControl,
+    },
+    screen::{Screen, program},
+};
+use clap::{Args, builder::PossibleValuesParser};
+use serde_json::json;
+use std::{
+    cell::OnceCell,
+    collections::BTreeSet,
+    io::{self, Write},
+    path::{Path, PathBuf},
+    process::ExitCode,
+};
+use taonet_chain::{
+    ConsensusMode,
+    ethereum::{DEV_CHAIN_ID, DEV_KEYS},
+    genesis::{DEV_NETUID, LOCALNET_CHAIN_ID, LOCALNET_KEYS},
+    params::runtimes::Runtime,
+};
+use taonet_node::{ApiError, proto::Production};
+use taonet_simulator::harness::spec::{SDK_SLOT_MS, SDK_TEMPO};
+use taonet_subnets::neurons::beliefs::subnets::{BUILT_IN, BuiltIn};
+
+/// The remedy for an invalid network file.
+const CORRECT: &str = "Correct the description and run it again.";
+
+#[derive(Debug, Args)]
+pub(crate) struct Up {
+    /// Create the network with this name, or resume it if it exists. It is kept after Ctrl-C [default: a random name]
+    #[arg(long)]
+    name: Option<String>,
+    /// Start from a file of `taonet save`. Your own programs come from --setup or --run
+    #[arg(long, value_name = "FILE")]
+    #[arg(conflicts_with_all = ["preset", "runtime", "subnets", "nodes", "consensus", "fork", "until_epoch"])]
+    state: Option<PathBuf>,
+    /// The genesis to start from
+    #[arg(long, value_enum, default_value_t = plan::Preset::Dev)]
+    preset: plan::Preset,
+    /// The release of the public network whose rules apply: its number, such as 495, or `latest` [default: that of the
+    /// file or the fork, otherwise 425]
+    #[arg(long, value_parser = Runtime::parse)]
+    runtime: Option<&'static Runtime>,
+    /// The built-in subnets to start [default: text,hear,see]. If --bare is set, or --run lists only neurons of `tour`,
+    /// the default is `tour`
+    #[arg(long, value_name = "NAMES", value_delimiter = ',', conflicts_with_all = ["preset", "setup", "fork"])]
+    #[arg(value_parser = PossibleValuesParser::new(BUILT_IN.iter().map(|subnet| subnet.name).chain([TOUR])))]
+    subnets: Vec<String>,
+    /// The number of nodes, up to 64; each node is an authority and a process. More than 32 make a block every second,
+    /// unless --blocks is given [default: 4, or 2 with --preset localnet]
+    #[arg(long, value_parser = clap::value_parser!(u16).range(1..=64))]
+    nodes: Option<u16>,
+    /// Keep the network running in the background (stop it with: taonet down)
+    #[arg(long, short)]
+    detach: bool,
+    /// Run until all nodes have finalized this epoch of the subnets, check the economy, print a report, and stop
+    #[arg(long, value_name = "N", conflicts_with_all = ["detach", "preset"])]
+    #[arg(value_parser = clap::value_parser!(u64).range(1..=limits::MAX_EPOCHS))]
+    until_epoch: Option<u64>,
+    /// How authorities are chosen: `authority` (appointed by governance) or `stake` (elected at the end of every era)
+    #[arg(long, value_name = "MODE", default_value_t)]
+    consensus: ConsensusMode,
+    /// When blocks are made: manual (by `taonet dev`), instant (for each transaction), an interval such as 12s, or sdk.
+    /// `sdk` means one block per second and tempo 100, which suits programs that use the official SDK. A forked
+    /// subnet keeps its own tempo [default: 250ms]
+    #[arg(long, value_name = "WHEN", value_parser = Pace::parse)]
+    blocks: Option<Pace>,
+    /// Start nodes only, without miners and validators
+    #[arg(long, conflicts_with_all = ["preset", "until_epoch"])]
+    bare: bool,
+    /// Keep all history [default: keep the last 12,000 blocks, and the states of the last 1,000; a localnet
+    /// keeps all]
+    #[arg(long)]
+    archive: bool,
+    /// The port for the official SDK and btcli, if it is free; 0 takes any free port
+    #[arg(long, value_name = "PORT", default_value_t = plan::Options::default().sdk_port)]
+    sdk_port: u16,
+    /// Start the network from a network file or a scenario; the file's programs run in the file's folder
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["preset", "nodes", "consensus"])]
+    setup: Option<PathBuf>,
+    /// Run the programs of --setup in this folder instead
+    #[arg(long, value_name = "FOLDER", requires = "setup")]
+    workdir: Option<PathBuf>,
+    /// Start from a copy of another network's subnet. Pass a file with the output of `taonet fork`, or a node's URL
+    /// together with --netuid, such as wss://entrypoint-finney.opentensor.ai:443 --netuid 64. In a fork, --run names
+    /// neurons by UID: 12=COMMAND. With --setup, the file's neurons take the places of the fork's
+    #[arg(long, value_name = "URL|FILE", conflicts_with_all = ["preset", "until_epoch", "consensus"])]
+    fork: Option<String>,
+    /// The subnet to fork [default: the subnet in the file]
+    #[arg(long, short = 'u', value_name = "N", requires = "fork")]
+    netuid: Option<u16>,
+    /// Run your own program, in any language, in place of a neuron such as text-1 or m1. The program gets TAONET_RPC,
+    /// TAONET_KEY_FILE and TAONET_NETUID in its environment. If the program calls `taonet`, those commands sign with
+    /// the neuron's key. It also gets the official SDK's variables (BT_…) and a wallet with the neuron's keys, so
+    /// it needs no flags
+    #[arg(long, value_name = "NAME=COMMAND", value_parser = own_program)]
+    run: Vec<(String, String)>,
+    /// The options that were typed.
+    #[arg(skip)]
+    typed: Vec<String>,
+    #[arg(skip)]
+    source: Option<Source>,
+    /// The network's folder, once it is known.
+    #[arg(skip)]
+    dir: OnceCell<PathBuf>,
+}
+
+/// What the user is told about a network that is up.
+struct Start<'a> {
+    netuid: u16,
+    subnets: &'a [String],
+    ready_s: f64,
+    production: Option<Production>,
+    resumed: bool,
+}
+
+/// When the blocks of a new network are made.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Pace {
+    OnRequest(Production),
+    Every(u64),
+    Sdk,
+}
+
+impl Pace {
+    fn parse(text: &str) -> Result<Pace, String> {
+        match (text.trim().to_lowercase().as_str(), taonet_subnets::values::millis(text, None)) {
+            ("manual", _) => Ok(Pace::OnRequest(Production::Manual)),
+            ("instant", _) => Ok(Pace::OnRequest(Production::Instant)),
+            ("sdk", _) => Ok(Pace::Sdk),
+            (_, Ok(slot_ms @ 1..)) => Ok(Pace::Every(slot_ms)),
+            (_, Err(error)) if text.starts_with(|first: char| first.is_ascii_digit()) => {
+                Err(error.to_string())
+            }
+            _ => Err("use manual, instant, sdk, or a time such as 250ms or 12s".to_owned()),
+        }
+    }
+}
+
+/// Parses the name of a neuron and its command: `m1=python3 miner.py`.
+fn own_program(text: &str) -> Result<(String, String), &'static str> {
+    let parts = text.split_once('=').filter(|(name, command)| !name.is_empty() && !command.trim().is_empty());
+    let (name, command) = parts.ok_or("use the neuron's name and a command: m1='python3 miner.py'")?;
+    Ok((name.to_owned(), command.to_owned()))
+}
+
+impl Up {
+    pub(crate) fn run(self, output: Output) -> Outcome {
+        if self.preset == plan::Preset::Mainnet && self.blocks.is_some() {
+            let message = "the mainnet preset always makes a block every 12 s";
+            return Err(CliError::usage(message, "Leave out --blocks or --preset."));
+        }
+        let mut screen = output.screen();
+        block_on(async {
+            let mut signals = Signals::listen()?;
+            // A signal cancels `start`. That drops the network, which stops its processes.
+            let signal = tokio::select! {
+                outcome = self.start(&mut screen, output) => {
+                    screen.end_status();
+                    return outcome;
+                }
+                signal = signals.next() => signal,
+            };
+            let kept = self.dir.get().filter(|dir| dir.exists()).and_then(|dir| dir.file_name());
+            screen.line(match kept {
+                Some(id) => {
+                    format!("{signal}: stopped; resume it with: {} up --name {}", program(), id.display())
+                }
+                None => format!("{signal}: all processes stopped, nothing left behind"),
+            });
+            Ok(failure_if(self.until_epoch.is_some()))
+        })
+    }
+
+    async fn start(&self, screen: &mut Screen, output: Output) -> Outcome {
+        if let Some(record) = self.name.as_deref().map(|name| Home::find().named(name)).transpose()?.flatten()
+        {
+            return self.resume(record, screen, output).await;
+        }
+        match &self.state {
+            Some(file) => self.restore(StateFile::read(file)?, screen, output).await,
+            None => self.create(screen, output).await,
+        }
+    }
+
+    async fn create(&self, screen: &mut Screen, output: Output) -> Outcome {
+        let fork = match &self.fork {
+            Some(source) => Some(fork::open(source, self.netuid, screen, output).await?),
+            None => None,
+        };
+        let forked = fork.as_ref().map(|fork| fork.netuid);
+        let options = self.options(fork)?;
+        let first = options.setup.as_ref().and_then(|setup| Some(setup.numbered().next()?.0));
+        let netuid = forked.or(first).unwrap_or(DEV_NETUID);
+        if let (Some(fork), Some(setup)) = (&options.fork, &options.setup) {
+            fork::announce(fork, setup, screen);
+        }
+        let (home, names, mut ready_s) = (Home::find(), options.subnet_names(), 0.0);
+        let nodes_agree = |screen: &Screen| {
+            ready_s = screen.seconds();
+            if options.is_localnet() && !output.json {
+                // The tests of the SDK and of btcli wait for this line.
+                output.line(&(), || "Imported #1".to_owned());
+            }
+        };
+        let network = Running::start_showing(
+            &home,
+            (&options, self.runtime, self.name.as_deref()),
+            screen,
+            nodes_agree,
+        )
+        .await?;
+        self.remember(&network.record, None)?;
+        self.remark(&network.record, &options, screen);
+        let numbered: Vec<(u16, &String)> = match &options.setup {
+            Some(setup) => setup.numbered().map(|(netuid, subnet)| (netuid, &subnet.name)).collect(),
+            None => (1..).zip(&names).collect(),
+        };
+        for netuid in network.record.netuids() {
+            let neurons = network.record.neurons.iter().filter(|neuron| neuron.netuid == netuid).count();
+            let question =
+                numbered.iter().find(|one| one.0 == netuid).and_then(|(_, name)| BuiltIn::named(name));
+            let text = question.map_or(format!("{neurons} neurons serving, emission on"), |subnet| {
+                format!("{}, {neurons} neurons: {}", subnet.name, subnet.question)
+            });
+            screen.done(&format!("subnet {netuid}"), text);
+        }
+        if let Some(epoch) = self.until_epoch {
+            let report = self.until(&network, &options, (epoch, ready_s), screen).await;
+            screen.end_status();
+            let report = report.map_err(|error| failure::with_kept_logs(&network.record, error))?;
+            let code = print_report(&report, output);
+            if !report.problems.is_empty() {
+                screen.line(failure::keep_logs(&network.record));
+            }
+            return Ok(code);
+        }
+        if let Some(Pace::OnRequest(production)) = self.blocks {
+            let control = TimeControl::of(&network.record).await?;
+            let height = control.hold().await?;
+            control.produce(production, 0).await?;
+            let next = if production == Production::Manual { "taonet dev mine 1" } else { "any transaction" };
+            screen.done("blocks", format!("paused at {height}; make the next one with: {next}"));
+        }
+        let start = Start { netuid, subnets: &names, ready_s, production: self.production(), resumed: false };
+        self.present(network, &start, screen, output).await
+    }
+
+    /// Introduces a network that is up, and then detaches or watches it.
+    async fn present(
+        &self,
+        mut network: Running,
+        start: &Start<'_>,
+        screen: &mut Screen,
+        output: Output,
+    ) -> Outcome {
+        let (page, detach) = (super::page::address(&network.record)?, self.detach || !network.is_owned());
+        self.introduce(&network.record, start, detach, screen);
+        screen.line(format!(" See it live: {}\n", screen.bold(&page)));
+        let (height, hash) = (network.agreement.height, &network.agreement.hash);
+        let value = json!({ "ready_s": start.ready_s, "height": height, "hash": hash, "page": page,
+            "resumed": start.resumed,
+            "runtime": network.record.runtime().map(|runtime| runtime.number),
+            "ethereum": self.ethereum(&network.record), "network": old_forms::with_binary(json!(network.record)) });
+        if output.json || detach {
+            output.line(&value, || network.record.id.clone());
+        }
+        if detach {
+            network.detach();
+            return Ok(ExitCode::SUCCESS);
+        }
+        let error = watch::until_all_end(&mut network, screen).await;
+        // Keep the network's folder, so that the nodes can be started again.
+        network.keep_folder();
+        Err(error)
+    }
+
+    /// Runs the epochs of --until-epoch. Mines their blocks if the nodes make blocks only on request.
+    async fn until(
+        &self,
+        network: &Running,
+        options: &plan::Options,
+        (epoch, ready_s): (u64, f64),
+        screen: &mut Screen,
+    ) -> Result<epochs::Report, ApiError> {
+        let record = &network.record;
+        let report = async {
+            tokio::select! {
+                report = epochs::until(&network.nodes, record, epoch, ready_s, screen) => report,
+                ended = serving::until_one_ends(record) => Err(ended),
+            }
+        };
+        let Some(Pace::OnRequest(_)) = self.blocks else { return network.hurrying(options, report).await };
+        let mine = async {
+            let control = TimeControl::of(record).await?;
+            control.hold().await?;
+            control.mine_with_neurons(record, u64::MAX, |_, _| {}).await
+        };
+        tokio::select! {
+            report = report => report,
+            Err(error) = mine => Err(error),
+        }
+    }
+
+    fn options(&self, fork: Option<Fork>) -> Result<plan::Options, CliError> {
+        let file = self.setup.as_deref().unwrap_or(Path::new("the description"));
+        let wrong = |what: String, hint: &str| CliError::new(format!("{}: {what}", file.display()), hint);
+        let source = self.source()?;
+        let mut setup = source.as_ref().map(Source::setup).transpose()?;
+        if let Some(runtime) = self.runtime {
+            setup = setup.map(|setup| setup.with_runtime(runtime));
+        }
+        let default = if self.preset == plan::Preset::Localnet { 2 } else { 4 };
+        let nodes = self.nodes.unwrap_or(default);
+        let (slot_ms, tempo) = match self.blocks {
+            Some(Pace::Every(slot_ms)) => (Some(slot_ms), None),
+            Some(Pace::Sdk) => (Some(SDK_SLOT_MS), Some(SDK_TEMPO)),
+            Some(Pace::OnRequest(_)) | None => (None, None),
+        };
+        let mut options = plan::Options {
+            preset: self.preset,
+            subnets: self.subnets(),
+            nodes,
+            setup,
+            folder: self.workdir.clone().or(source.map(|source| source.folder)).unwrap_or_else(|| ".".into()),
+            sdk_port: self.sdk_port,
+            fork,
+            archive: self.archive,
+            consensus: self.consensus,
+            slot_ms,
+            tempo,
+            bare: self.bare,
+            detached: self.detach,
+            ..plan::Options::default()
+        };
+        options.check().and_then(|()| options.check_processes()).map_err(|what| wrong(what, CORRECT))?;
+        options.programs.extend(self.run.iter().cloned());
+        options.check().map_err(|what| {
+            let hint = match options.neuron_names().join(" ") {
+                _ if self.fork.is_some() => {
+                    "Name a UID of the forked subnet: 12='python3 miner.py'.".to_owned()
+                }
+                names if names.is_empty() => "Leave out --run: this network has no neurons.".to_owned(),
+                names => format!("Name one of: {names}"),
+            };
+            CliError::new(what, &hint)
+        })?;
+        Ok(options)
+    }
+
+    fn subnets(&self) -> Vec<String> {
+        let mut seen = BTreeSet::new();
+        if !self.subnets.is_empty() {
+            return self.subnets.iter().filter(|name| seen.insert(*name)).cloned().collect();
+        }
+        let of_tour = plan::Options::default().neuron_names();
+        let runs_on_tour = !self.run.is_empty() && self.run.iter().all(|(name, _)| of_tour.contains(name));
+        match self.bare || runs_on_tour || self.fork.is_some() || self.preset != plan::Preset::Dev {
+            true => vec![TOUR.to_owned()],
+            false => ["text", "hear", "see"].map(str::to_owned).into(),
+        }
+    }
+
+    /// The endpoint, chain id and funded keys for Ethereum tools. Returns `None` if the genesis does not fund these
+    /// keys.
+    fn ethereum(&self, record: &Record) -> Option<serde_json::Value> {
+        let first = record.nodes.first()?;
+        let (url, chain_id, keys) = match record.preset.as_str() {
+            "dev" => (first.rpc.clone(), DEV_CHAIN_ID, DEV_KEYS),
+            "localnet" => {
+                (first.substrate.as_ref()?.replacen("ws", "http", 1), LOCALNET_CHAIN_ID, LOCALNET_KEYS)
+            }
+            _ => return None,
+        };
+        let accounts = keys.map(|(address, key)| json!({ "address": address, "key": key }));
+        Some(json!({ "url": url, "chain_id": chain_id, "accounts": accounts }))
+    }
+
+    /// Prints the accounts and endpoints of the new network, and some commands to try.
+    fn introduce(&self, record: &Record, start: &Start<'_>, detach: bool, screen: &mut Screen) {
+        let Start { netuid, subnets, .. } = *start;
+        let Some(first) = record.nodes.first() else { return };
+        let program = program();
+        let blocks = match start.production {
+            Some(Production::Instant) => "with every transaction".to_owned(),
+            Some(Production::Manual) => format!("manually: {program} dev mine 1"),
+            _ => format!("every {} ms", record.slot_ms),
+        };
+        screen.line(format!("\n{}", screen.bold(accounts_heading(record))));
+        record.accounts.iter().take(5).for_each(|account| screen.line(account_line(account)));
+        screen.line(format!("  … all of them, with seeds: {program} accounts --seeds"));
+        screen.line(format!("\n RPC      {}      Metrics  {}", first.rpc, first.metrics));
+        if let Some(url) = substrate(record) {
+            screen.line(format!(" SDK      {url}         (for bittensor and btcli)"));
+        }
+        if let Some(evm) = self.ethereum(record) {
+            let text = |value: &serde_json::Value| value.as_str().unwrap_or_default().to_owned();
+            let (url, id) = (text(&evm["url"]), &evm["chain_id"]);
+            screen.line(format!(" EVM      {url}      chain id {id}, and two funded keys:"));
+            (0..2)
+                .for_each(|index| screen.line(format!("          {}", text(&evm["accounts"][index]["key"]))));
+        }
+        screen.line(format!(" Folder   {}\n Blocks   {blocks}", record.dir.display()));
+        let subnet = match record.neurons.is_empty() && self.fork.is_none() {
+            true => "subnets list".to_owned(),
+            false => format!("subnets show -u {netuid}"),
+        };
+        let sells = |name: &&String| BuiltIn::named(name).is_some() && !self.bare;
+        let ask = subnets
+            .iter()
+            .filter(sells)
+            .max_by_key(|name| *name == "see")
+            .map(|name| format!("ask {name}\n       {program} "));
+        screen.line(format!("\n Try:  {program} {}{subnet}", ask.unwrap_or_default()));
+        // The SDK and `taonet` derive different accounts from //Alice, and a localnet funds only the SDK's account. So
+        // for a localnet, show the address instead of the URI.
+        let alice = record.accounts.first().map_or("", |alice| match record.preset.as_str() {
+            "localnet" => alice.address.as_str(),
+            _ => alice.uri.as_str(),
+        });
+        for words in ["status", &format!("wallet balance {alice}"), "logs -f"] {
+            screen.line(format!("       {program} {words}"));
+        }
+        screen.line(match (self.name.is_some(), detach) {
+            (true, true) => {
+                format!(" Stop: {program} down --keep {}; without --keep, it is removed\n", record.id)
+            }
+            (true, false) => " Stop: Ctrl-C, which keeps the network\n".to_owned(),
+            (false, true) => format!(" Stop: {program} down, which also removes the network\n"),
+            (false, false) => " Stop: Ctrl-C, which also removes the network\n".to_owned(),
+        });
+    }
+}
+
+fn print_report(report: &epochs::Report, output: Output) -> ExitCode {
+    output.line(&old_forms::with_keys(json!(report), old_forms::EPOCHS), || report.to_string());
+    for problem in &report.problems {
+        let hint = format!(
+            "start the network with -d instead of --until-epoch, then run: {} explain epoch",
+            program()
+        );
+        let _ = write!(io::stderr(), "{}", CliError::new(problem, &hint));
+    }
+    failure_if(!report.problems.is_empty())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::cli::output::ui::EXIT_USAGE;
+    use clap::FromArgMatches;
+    use std::fs;
+
+    fn up(words: &[&str]) -> Up {
+        let line = Up::augment_args(clap::Command::new("up").no_binary_name(true));
+        Up::from_arg_matches(&line.get_matches_from(words)).expect("valid arguments")
+    }
+
+    #[test]
+    fn the_mainnet_preset_has_its_own_pace() {
+        let output = Output { json: false, quiet: true };
+        let refused = up(&["--preset", "mainnet", "--blocks", "manual"]).run(output).expect_err("a conflict");
+        assert_eq!(refused.exit_code, EXIT_USAGE);
+    }
+
+    #[test]
+    fn one_word_suits_programs_of_the_sdk() {
+        let pace =
+            |words: &[&str]| up(words).options(None).map(|one| (one.nodes, one.slot_ms, one.tempo)).ok();
+        assert_eq!(pace(&["--blocks", "sdk"]), Some((4, Some(1_000), Some(100))));
+        assert_eq!(pace(&["--preset", "localnet", "--blocks", "12s"]), Some((2, Some(12_000), None)));
+        assert_eq!(up(&[]).sdk_port, 9944, "the SDK looks for a local network there");
+    }
+
+    #[test]
+    fn errors_in_a_description_name_its_file() {
+        let folder = tempfile::tempdir().expect("a folder");
+        let file = folder.path().join("lab.toml").display().to_string();
+        let up = up(&["--setup", &file]);
+        let late = "[[subnet]]\nname = \"s\"\nminers = [{ name = \"m\", joins = 3 }]\n";
+        let table = [
+            ("[network]\nauthorities = 0\n", "line 2, column 15: 0 authorities cannot make blocks"),
+            ("[network]\nauthorites = 1\n", "line 2, column 1: unknown field `authorites`"),
+            (late, "m joins later, which needs a scenario"),
+        ];
+        for (text, says) in table {
+            fs::write(&file, text).expect("written");
+            let error = up.options(None).expect_err(text).error;
+            assert!(error.sentence.starts_with(&format!("{file}: {says}")), "{error}");
+            assert!(error.remedy.starts_with("Correct "), "{error:?}");
+        }
+        fs::write(&file, "[network]\nauthorities = 1\n").expect("written");
+        assert_eq!(up.options(None).map(|options| options.node_count()).ok(), Some(1));
+    }
+}

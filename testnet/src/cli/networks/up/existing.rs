@@ -1,0 +1,290 @@
+//! `taonet up` for a chain that exists already: a network that is resumed, or a state file.
+//!
+//! Rules:
+//! 1. An option either has its effect, or says what is true already, or is refused. So the command that created a
+//!    network also resumes it.
+//! 2. A network with a name stores the options that decided its genesis, to compare them when it is resumed.
+
+use super::{CORRECT, Pace, Start, Up};
+use crate::{
+    cli::{
+        input::lookup::Source,
+        networks::status::substrate,
+        output::ui::{CliError, Outcome, Output, system},
+    },
+    network::{
+        Running, plan,
+        record::{Home, Record},
+        state::StateFile,
+        time::{Productions, TimeControl},
+    },
+    screen::Screen,
+};
+use clap::{ArgMatches, parser::ValueSource};
+use std::collections::BTreeMap;
+use taonet_chain::genesis::DEV_NETUID;
+use taonet_consensus::Production as Stored;
+use taonet_node::{cli::Global, files, proto::Production};
+use taonet_simulator::harness::spec::SDK_SLOT_MS;
+
+/// The file of rule 2.
+const CREATED: &str = "created.json";
+
+/// The options that only the creation of a network can follow.
+const FIXED: [&str; 10] =
+    ["preset", "runtime", "nodes", "subnets", "consensus", "bare", "archive", "fork", "netuid", "state"];
+
+/// The global options that name a node, which `up` does not use.
+const OF_NODES: [&str; 4] = ["rpc", "token", "ca", "insecure"];
+
+type Values = BTreeMap<String, String>;
+
+impl Up {
+    /// Notes which options were typed, and takes `--network` for `--name`. Variables of the environment do not count.
+    pub(crate) fn typed(mut self, matches: &ArgMatches, global: &Global) -> Result<Up, CliError> {
+        let ids = matches.subcommand().into_iter().map(|(_, own)| own).chain([matches]).flat_map(|one| {
+            one.ids().filter(move |id| one.value_source(id.as_str()) == Some(ValueSource::CommandLine))
+        });
+        self.typed = ids.map(ToString::to_string).collect();
+        if let Some(option) = OF_NODES.into_iter().find(|option| self.has(option)) {
+            let message =
+                format!("--{option} has no effect on `up`, which chooses the addresses of its nodes");
+            return Err(CliError::usage(message, "Leave it out. To copy another network, use --fork."));
+        }
+        let network = global.network.clone().filter(|_| self.has("network"));
+        if self.name.is_some() && network.is_some() && self.name != network {
+            return Err(CliError::usage("--name and --network name two networks", "Leave out one of them."));
+        }
+        self.name = self.name.or(network);
+        let twice =
+            self.run.iter().enumerate().find(|(at, one)| self.run[..*at].iter().any(|old| old.0 == one.0));
+        if let Some((_, (name, _))) = twice {
+            return Err(CliError::usage(
+                format!("--run names {name} twice"),
+                "Give each neuron one program.",
+            ));
+        }
+        self.source = self.source()?;
+        Ok(self)
+    }
+
+    /// The file of `--setup`. It is read once, because it may be a pipe.
+    pub(super) fn source(&self) -> Result<Option<Source>, CliError> {
+        match &self.source {
+            Some(Source { name, text, folder }) => {
+                Ok(Some(Source { folder: folder.clone(), ..Source::new(name, text) }))
+            }
+            None => self.setup.as_deref().map(Source::read).transpose(),
+        }
+    }
+
+    fn has(&self, option: &str) -> bool {
+        self.typed.iter().any(|typed| typed == option)
+    }
+
+    /// Says where the new network differs from what the options ask for.
+    pub(super) fn remark(&self, record: &Record, options: &plan::Options, screen: &mut Screen) {
+        let url = substrate(record).unwrap_or_default();
+        if self.has("sdk_port") && self.sdk_port != 0 && !url.ends_with(&format!(":{}", self.sdk_port)) {
+            screen.line(format!(" port {} is taken, so the SDK's endpoint is {url}", self.sdk_port));
+        }
+        let Some(setup) = &options.setup else { return };
+        if self.workdir.is_some() && (self.bare || !setup.has_programs()) {
+            screen
+                .line(" --workdir has no effect: it is for the programs of the file, and none of them runs");
+        }
+        if setup.network.link != taonet_simulator::sim::Link::default() {
+            screen.line(" the file's `link` applies to scenarios only; here, use `taonet net link`");
+        }
+    }
+
+    /// The values of the options of rule 2.
+    fn values(&self, state: Option<&StateFile>) -> Result<Values, CliError> {
+        let source = self.source()?.filter(|_| self.state.is_none());
+        let setup = source.as_ref().map(Source::setup).transpose()?;
+        let flag = |is_set: bool| is_set.then(String::new);
+        let is_preset = setup.is_none() && self.fork.is_none() && self.state.is_none();
+        let all = [
+            ("preset", is_preset.then(|| self.preset.name().to_owned())),
+            ("runtime", self.runtime.map(|runtime| runtime.number.to_string())),
+            ("nodes", self.nodes.map(|nodes| nodes.to_string())),
+            ("subnets", is_preset.then(|| self.subnets().join(","))),
+            ("consensus", is_preset.then(|| self.consensus.to_string())),
+            ("bare", flag(self.bare)),
+            ("archive", flag(self.archive)),
+            ("fork", self.fork.clone()),
+            ("netuid", self.netuid.map(|netuid| netuid.to_string())),
+            ("blocks", (self.blocks == Some(Pace::Sdk)).then(|| "sdk".to_owned())),
+            ("state", state.map(|file| file.saved.head.id.to_string())),
+            ("setup", setup.and_then(|setup| setup.genesis().ok()).map(|genesis| genesis.hash().to_string())),
+        ];
+        Ok(all.into_iter().filter_map(|(option, value)| Some((option.to_owned(), value?))).collect())
+    }
+
+    /// Rule 2.
+    pub(super) fn remember(&self, record: &Record, values: Option<Values>) -> Result<(), CliError> {
+        self.dir.get_or_init(|| record.dir.clone());
+        if self.name.is_none() {
+            return Ok(());
+        }
+        let text = serde_json::json!(values.map_or_else(|| self.values(None), Ok)?).to_string();
+        let written = files::replace(&record.dir.join(CREATED), text.as_bytes()).and_then(|()| record.keep());
+        Ok(written.map_err(|error| system("the network's folder cannot be written", &error))?)
+    }
+
+    /// Rule 1. Returns whether the network is known to come from the file of `--setup`.
+    fn check_resume(&self, record: &Record) -> Result<bool, CliError> {
+        let (id, is_running) = (&record.id, record.is_running());
+        let refuse = |why: String| {
+            let hint =
+                format!("Leave the option out, choose another name, or start afresh: taonet down {id}");
+            Err(CliError::usage(format!("{id} exists already, {why}"), &hint))
+        };
+        let stored = files::read_own(&record.dir.join(CREATED)).unwrap_or_default();
+        let stored: Values = serde_json::from_str(&stored).unwrap_or_default();
+        let wanted = self.values(self.state.as_deref().map(StateFile::read).transpose()?.as_ref())?;
+        let runtime = record.runtime().map(|runtime| runtime.number.to_string()).unwrap_or_default();
+        let now = [
+            ("preset", record.preset.clone()),
+            ("runtime", runtime),
+            ("nodes", record.nodes.len().to_string()),
+        ];
+        let is_typed =
+            |option: &&str| self.has(option) && (*option != "blocks" || wanted.contains_key(*option));
+        for option in FIXED.into_iter().chain(["blocks"]).filter(is_typed) {
+            let (value, old) = (wanted.get(option), stored.get(option));
+            let present = now.iter().find(|(name, _)| *name == option).map(|(_, value)| value);
+            if value == old || present.is_some() && value == present {
+                continue;
+            }
+            return refuse(match present.or(old) {
+                Some(count) if option == "nodes" => format!("with {count} nodes; `taonet net add` adds one"),
+                _ if option == "state" => "and was not started from this state file".to_owned(),
+                Some(old) => format!("with --{option} {old}"),
+                None => format!("and --{option} cannot change it"),
+            });
+        }
+        if stored.contains_key("setup") && wanted.contains_key("setup") && stored["setup"] != wanted["setup"]
+        {
+            return refuse("and the file of --setup now describes another genesis".to_owned());
+        }
+        if self.until_epoch.is_some() {
+            return refuse("and --until-epoch needs a new network".to_owned());
+        }
+        if self.slot_ms().is_some_and(|slot_ms| slot_ms != record.slot_ms) {
+            return refuse(format!("and its genesis has a block time of {} ms", record.slot_ms));
+        }
+        let url = substrate(record).unwrap_or_default();
+        if is_running
+            && self.has("sdk_port")
+            && self.sdk_port != 0
+            && !url.ends_with(&format!(":{}", self.sdk_port))
+        {
+            return refuse(format!("and runs with the SDK's endpoint at {url}"));
+        }
+        Ok(stored.contains_key("setup"))
+    }
+
+    fn slot_ms(&self) -> Option<u64> {
+        match self.blocks? {
+            Pace::Every(slot_ms) => Some(slot_ms),
+            Pace::Sdk => Some(SDK_SLOT_MS),
+            Pace::OnRequest(_) => None,
+        }
+    }
+
+    pub(super) fn production(&self) -> Option<Production> {
+        self.blocks.map(|pace| {
+            if let Pace::OnRequest(production) = pace { production } else { Production::Interval }
+        })
+    }
+
+    /// The options that apply to a chain that exists.
+    fn programs(&self) -> Result<plan::Options, CliError> {
+        let source = self.source()?;
+        let options = plan::Options {
+            setup: source.as_ref().map(Source::setup).transpose()?,
+            folder: self.workdir.clone().or(source.map(|source| source.folder)).unwrap_or_else(|| ".".into()),
+            sdk_port: self.sdk_port,
+            archive: self.archive,
+            bare: self.bare,
+            detached: self.detach,
+            ..plan::Options::default()
+        };
+        let file = self.setup.as_deref().unwrap_or("the description".as_ref());
+        options.check().map_err(|what| CliError::new(format!("{}: {what}", file.display()), CORRECT))?;
+        Ok(plan::Options { programs: self.run.iter().cloned().collect(), ..options })
+    }
+
+    pub(super) async fn resume(&self, record: Record, screen: &mut Screen, output: Output) -> Outcome {
+        let is_from_file = self.check_resume(&record)?;
+        let (mut options, was_running) = (self.programs()?, record.is_running());
+        options.setup = options.setup.filter(|_| !self.bare);
+        self.dir.get_or_init(|| record.dir.clone());
+        crate::network::title(&record, screen);
+        let sdk_port = self.has("sdk_port").then_some(self.sdk_port);
+        let network = Running::resume_showing(record, &options, sdk_port, screen).await?;
+        if let Some(wanted) = self.production() {
+            // Only a development network has a way of making blocks that could differ.
+            let now = Productions::ask(&network.record).await;
+            if now.common() != Some(wanted) && (wanted != Production::Interval || now.is_held()) {
+                let control = TimeControl::of(&network.record).await?;
+                control.hold().await?;
+                control.produce(wanted, 0).await?;
+            }
+        }
+        if self.setup.is_some() && !is_from_file {
+            screen.line(" the chain exists already, so only the programs of the file apply");
+        }
+        screen.done(
+            "resumed",
+            if was_running { "it was running already, and goes on" } else { "where it had stopped" },
+        );
+        self.remark(&network.record, &options, screen);
+        self.present_again(network, true, screen, output).await
+    }
+
+    pub(super) async fn restore(&self, mut file: StateFile, screen: &mut Screen, output: Output) -> Outcome {
+        let slot_ms = file.genesis.timing().slot_ms;
+        if self.blocks == Some(Pace::Sdk) || self.slot_ms().is_some_and(|wanted| wanted != slot_ms) {
+            let message = "the block time and the tempo belong to the saved chain";
+            return Err(CliError::usage(message, &format!("Use --blocks manual, instant or {slot_ms}ms.")));
+        }
+        match self.production() {
+            Some(Production::Interval) => file.saved.control.production = Stored::Interval,
+            Some(_) if !file.genesis.is_dev() => {
+                return Err(CliError::usage(
+                    "the saved chain is not a development network",
+                    "Leave out --blocks.",
+                ));
+            }
+            Some(Production::Manual) => file.saved.control.production = Stored::Manual { horizon: 0 },
+            Some(Production::Instant) => file.saved.control.production = Stored::Instant,
+            None => {}
+        }
+        if self.bare && (self.setup.is_some() || !self.run.is_empty()) {
+            return Err(CliError::usage(
+                "--bare starts no programs",
+                "Leave out --bare, or --setup and --run.",
+            ));
+        }
+        let (options, values) = (self.programs()?, self.values(Some(&file))?);
+        let network = Running::restore(&Home::find(), (file, self.name.as_deref()), &options, screen).await?;
+        self.remember(&network.record, Some(values))?;
+        self.remark(&network.record, &options, screen);
+        self.present_again(network, false, screen, output).await
+    }
+
+    async fn present_again(
+        &self,
+        network: Running,
+        resumed: bool,
+        screen: &mut Screen,
+        output: Output,
+    ) -> Outcome {
+        let production = Productions::ask(&network.record).await.common();
+        let netuid = network.record.netuids().first().copied().unwrap_or(DEV_NETUID);
+        let start = Start { netuid, subnets: &[], ready_s: screen.seconds(), production, resumed };
+        self.present(network, &start, screen, output).await
+    }
+}

@@ -1,0 +1,231 @@
+//! Shows the progress of a network while `taonet up` runs. The output has a status line, a line for each epoch, and a
+//! line whenever a process ends or restarts.
+
+use super::status::statuses;
+use crate::{
+    cli::{
+        chain::ask::collections,
+        output::ui::{CliError, exact, without_control_codes},
+    },
+    network::{Running, links::Quorum, node::NodeState, programs::serving, record::Record},
+    screen::{Screen, program},
+};
+use std::{
+    cmp::Reverse,
+    collections::{BTreeMap, BTreeSet},
+    time::Duration,
+};
+use taonet_chain::genesis::DEV_NETUID;
+use taonet_node::{
+    client::Client,
+    proto::{Block, Metagraph, Neuron, Subnet},
+};
+use tokio::time::{sleep, timeout};
+
+/// After this many slots without a block, the status line reports that blocks have stopped.
+const SLOTS_WITHOUT_BLOCK: u64 = 4;
+
+/// How long another command may take to start the only node again.
+const RESTART_TIME: Duration = Duration::from_secs(1);
+
+/// Shows the network's progress until all nodes have ended. Then returns the error "all nodes have ended".
+pub(crate) async fn until_all_end(network: &mut Running, screen: &mut Screen) -> CliError {
+    let record = &mut network.record;
+    let mut watch = Watch {
+        record,
+        screen,
+        ended: BTreeSet::new(),
+        ended_neurons: BTreeSet::new(),
+        epochs: BTreeMap::new(),
+        revenue: BTreeMap::new(),
+        height: 0,
+    };
+    loop {
+        watch.report_processes();
+        if watch.running().next().is_none() {
+            sleep(RESTART_TIME).await;
+            watch.report_processes();
+        }
+        if watch.running().next().is_none() {
+            break;
+        }
+        let best = watch.highest_node().await;
+        let (address, access) = watch.record.nodes[best].api_access();
+        match access.lazy(&address) {
+            Ok(client) => watch.follow(best, &client).await,
+            Err(error) => return error.into(),
+        }
+    }
+    let names: Vec<&str> = record.nodes.iter().map(|node| node.name.as_str()).collect();
+    let (program, id, dir) = (program(), &record.id, record.dir.display());
+    let hint = format!(
+        "The folder {dir} is kept: {program} up --name {id} resumes it, and {program} down {id} removes it."
+    );
+    CliError::new(format!("{}: all nodes have ended", names.join(" ")), &hint)
+}
+
+struct Watch<'a> {
+    record: &'a mut Record,
+    screen: &'a mut Screen,
+    /// The indices of the nodes that are not running.
+    ended: BTreeSet<usize>,
+    /// The names of the neurons that are not running.
+    ended_neurons: BTreeSet<String>,
+    /// The last epoch that was shown, by subnet.
+    epochs: BTreeMap<u16, u64>,
+    /// The RAO that each miner has collected from customers since the last epoch was shown. The keys are the netuid and
+    /// the hotkey.
+    revenue: BTreeMap<u16, BTreeMap<String, u64>>,
+    /// The height of the last block.
+    height: u64,
+}
+
+impl Watch<'_> {
+    /// The indices of the running nodes.
+    fn running(&self) -> impl Iterator<Item = usize> {
+        (0..self.record.nodes.len()).filter(|index| !self.ended.contains(index))
+    }
+
+    /// Prints which processes have ended or restarted since the last call.
+    fn report_processes(&mut self) {
+        if self.record.find_members() {
+            self.ended.clear();
+            let (nodes, neurons) = (self.record.nodes.len(), self.record.neurons.len());
+            self.screen.line(format!(" ✔ the network has changed; nodes: {nodes}, neurons: {neurons}"));
+        }
+        self.record.find_restarted();
+        for (index, node) in self.record.nodes.iter().enumerate() {
+            let runs = node.is_running();
+            if !runs && self.ended.insert(index) {
+                let restart = format!("{} net restart {}", program(), node.name);
+                self.screen.line(format!(" ✘ {} has ended; start it again with: {restart}", node.name));
+            } else if runs && self.ended.remove(&index) {
+                self.screen.line(format!(" ✔ {} is back", node.name));
+            }
+        }
+        for neuron in &self.record.neurons {
+            if NodeState::of(neuron.process) != NodeState::Ended && self.ended_neurons.remove(&neuron.name) {
+                self.screen.line(format!(" ✔ {} is back", neuron.name));
+            }
+        }
+        for neuron in serving::ended(self.record).filter(|neuron| !neuron.is_restarting()) {
+            if self.ended_neurons.insert(neuron.name.clone()) {
+                self.screen.line(format!(" ✘ {}", serving::has_ended(neuron)));
+            }
+        }
+    }
+
+    /// The index of the first node that has the highest block.
+    async fn highest_node(&self) -> usize {
+        let statuses = statuses(self.record).await;
+        let heights = statuses.iter().enumerate().filter_map(|(index, s)| Some((s.as_ref()?.height, index)));
+        let best = heights.max_by_key(|&(height, index)| (height, Reverse(index)));
+        best.map_or_else(|| self.running().next().unwrap_or_default(), |(_, index)| index)
+    }
+
+    /// Follows the blocks of one node until its stream ends or another node is ahead.
+    async fn follow(&mut self, index: usize, client: &Client) {
+        let limit = Duration::from_millis((SLOTS_WITHOUT_BLOCK * self.record.slot_ms).max(1_000));
+        let is_paused = NodeState::of(self.record.nodes[index].process) == NodeState::Paused;
+        let blocks = if is_paused { None } else { client.blocks(None).await.ok() };
+        let Some(mut blocks) = blocks else {
+            self.no_block().await;
+            return sleep(limit).await;
+        };
+        loop {
+            match timeout(limit, blocks.message()).await {
+                Ok(Ok(Some(block))) => self.block(client, &block).await,
+                Ok(_) => return,
+                Err(_) => {
+                    self.no_block().await;
+                    if self.highest_node().await != index {
+                        return;
+                    }
+                }
+            }
+            self.report_processes();
+        }
+    }
+
+    async fn block(&mut self, client: &Client, block: &Block) {
+        let mut netuids = self.record.netuids();
+        netuids.extend(netuids.is_empty().then_some(DEV_NETUID));
+        for paid in collections(block).filter(|paid| netuids.contains(&paid.netuid)) {
+            *self.revenue.entry(paid.netuid).or_default().entry(paid.payee.to_string()).or_default() +=
+                paid.amount;
+        }
+        let mut subnets = Vec::new();
+        for netuid in netuids {
+            // Ignore a missing subnet, so that the status line still shows the blocks.
+            let metagraph = client.metagraph(netuid).await.unwrap_or_default();
+            let subnet = metagraph.subnet.clone().unwrap_or_default();
+            if subnet.epochs > self.epochs.insert(netuid, subnet.epochs).unwrap_or_default() {
+                let revenue = self.revenue.remove(&netuid).unwrap_or_default();
+                self.screen.line(epoch_line(&metagraph, &subnet, self.record, &revenue));
+            }
+            subnets.push(subnet);
+        }
+        let (height, subnet) = (block.height, subnets.swap_remove(0));
+        self.height = height;
+        let line = status_line(height, &subnet, self.running().count(), self.record);
+        self.screen.status(&line);
+    }
+
+    async fn no_block(&mut self) {
+        let quorum = Quorum::of(self.record, &statuses(self.record).await);
+        let why = if quorum.suffices() { String::new() } else { format!(": {quorum}") };
+        self.screen.status(&format!(" no block since block {}{why}", self.height));
+    }
+}
+
+/// Formats an epoch: ` epoch 3   see   α 1.2511 τ  see-3 nearest .58  …`. The line lists the miners with their methods
+/// and incentives, highest first. A second line shows what the miners collected from customers.
+fn epoch_line(
+    metagraph: &Metagraph,
+    subnet: &Subnet,
+    record: &Record,
+    revenue: &BTreeMap<String, u64>,
+) -> String {
+    let miner = |neuron: &Neuron| {
+        let known = record.neurons.iter().find(|known| known.hotkey == neuron.hotkey)?;
+        let is_own = known.program.is_some() && !known.is_idle() && known.role == "miner";
+        let method = known.method.clone().or(is_own.then(|| "own".to_owned()))?;
+        Some((neuron.incentive, known.name.clone(), method))
+    };
+    let mut miners: Vec<_> = metagraph.neurons.iter().filter_map(miner).collect();
+    miners.sort_by(|a, b| b.cmp(a));
+    let shown = miners.iter().map(|(incentive, name, method)| {
+        let share = format!("{:.2}", f64::from(*incentive) / 65_535.0);
+        format!("{name} {method} {}", share.trim_start_matches('0'))
+    });
+    let shown: Vec<String> = shown.collect();
+    let name = if record.netuids().len() > 1 {
+        format!("{:<5} ", without_control_codes(&subnet.name))
+    } else {
+        String::new()
+    };
+    let line = format!(" epoch {:<3} {name}α {:.4} τ  {}", subnet.epochs, price(subnet), shown.join("  "));
+    let paid = record.neurons.iter().rev().filter_map(|one| Some((&one.name, revenue.get(&one.hotkey)?)));
+    let paid: String = paid.map(|(miner, rao)| format!("  {miner} {} τ", exact(*rao))).collect();
+    if paid.is_empty() { line } else { format!("{line}\n{:1$}revenue{paid}", "", 13 + name.len()) }
+}
+
+fn status_line(height: u64, subnet: &Subnet, running: usize, record: &Record) -> String {
+    let left = subnet.next_epoch_block.unwrap_or(height).saturating_sub(height);
+    let seconds = (left * record.slot_ms) as f64 / 1_000.0;
+    let neurons = record.neurons.iter().filter(|neuron| neuron.is_running() || neuron.is_finished());
+    let resident: u64 = record.nodes.iter().filter_map(|node| node.process).map(|p| p.resident_bytes()).sum();
+    format!(
+        " block {height} · epoch {} in {seconds:.1}s · α {:.4} τ · {running}/{} nodes · {}/{} neurons · rss {} MB",
+        subnet.epochs + 1,
+        price(subnet),
+        record.nodes.len(),
+        neurons.count(),
+        record.neurons.len(),
+        resident / 1_000_000,
+    )
+}
+
+fn price(subnet: &Subnet) -> f64 {
+    subnet.pool.as_ref().map_or(0.0, |pool| pool.price as f64 / 1e9)
+}

@@ -1,0 +1,232 @@
+//! `taonet compare` runs a scenario or a fork twice, under two runtimes or with changed parameters, and prints who
+//! gains and who loses. The exit code is 0 whatever the result is.
+
+use super::{
+    fork::{self, bar},
+    scenario::{backend_kind, sources, write, write_report},
+};
+use crate::{
+    cli::{
+        input::spellings,
+        output::{
+            table::Table,
+            ui::{CliError, Outcome, Output, block_on, grouped, printable, wrap},
+        },
+    },
+    network::backend,
+    screen::Screen,
+};
+use clap::Args;
+use std::{fmt::Write, fs, path::PathBuf, process::ExitCode};
+use taonet_chain::params::runtimes::Runtime;
+use taonet_node::files;
+use taonet_simulator::{
+    HarnessError,
+    compare::{self, Comparison, Row, Setting, Variant, html::html},
+    scenario::{BackendKind, Checked, Report, file::Until, read::read},
+};
+
+/// A table on the screen has this many of the rows that rise most, and as many of those that fall most.
+const SHOWN: usize = 10;
+
+/// The epochs of a fork that are compared by default.
+const EPOCHS: u64 = 5;
+
+#[derive(Debug, Args)]
+pub(crate) struct Compare {
+    /// A scenario (its file, or the name of a bundled one), a file from `taonet fork`, or a node's URL with --netuid
+    what: String,
+    /// Two runtimes to compare, such as 425,495. One runtime is compared with the one that the scenario or the fork
+    /// has; with --set, both runs follow it [default without --set: the newest runtime and the one before]
+    #[arg(long, value_name = "N[,N]", value_delimiter = ',', value_parser = Runtime::parse)]
+    runtime: Vec<&'static Runtime>,
+    /// Change a parameter in the second run, such as kappa=60%, or tour.kappa=60% for one subnet; repeatable
+    #[arg(long, value_name = "NAME=VALUE")]
+    set: Vec<Setting>,
+    /// The subnet of a fork [default: the subnet in the file]
+    #[arg(long, short = 'u', value_name = "N")]
+    netuid: Option<u16>,
+    /// How many epochs to run [default: 5 of a fork; a scenario runs to its end]
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
+    epochs: Option<u64>,
+    /// Override the backend of a scenario: sim, cluster or processes
+    #[arg(long, value_name = "BACKEND", value_parser = backend_kind)]
+    on: Option<BackendKind>,
+    /// Override the seed of a scenario
+    #[arg(long)]
+    seed: Option<u64>,
+    /// Write index.html and comparison.json to this folder, and the reports of a scenario's two runs
+    #[arg(long, value_name = "FOLDER")]
+    report: Option<PathBuf>,
+}
+
+/// A comparison, with the scenario and the report of each run if it is not of a fork.
+type Compared = (Comparison, Vec<(Checked, Report)>);
+
+impl Compare {
+    pub(crate) fn run(self, output: Output) -> Outcome {
+        self.set.iter().filter_map(Setting::remark).for_each(spellings::remark);
+        let mut screen = output.screen();
+        let compared =
+            if self.is_fork() { self.fork(&mut screen, output) } else { self.scenario(&mut screen) };
+        screen.end_status();
+        let (comparison, runs) = compared?;
+        let written = self.write_files(&comparison, &runs);
+        if written.is_ok() || !output.json {
+            output.result(&comparison, || text(&comparison));
+        }
+        written.map_err(|message| CliError::usage(message, "Choose another folder with --report."))?;
+        self.report
+            .iter()
+            .for_each(|folder| output.note(format!("report: {}", folder.join("index.html").display())));
+        Ok(ExitCode::SUCCESS)
+    }
+
+    /// A genesis has the key `sudo`, which no scenario has. The start of a fork is enough, because it may be cut short.
+    fn is_fork(&self) -> bool {
+        let is_of_genesis = |line: &str| line.starts_with("# A fork of") || line.starts_with("sudo = \"");
+        let is_genesis =
+            |text: String| text.lines().take_while(|line| !line.starts_with('[')).any(is_of_genesis);
+        self.what.contains("://")
+            || fs::metadata(&self.what).is_ok_and(|file| file.is_file())
+                // A file that is too long even for a fork gets the error of a fork, whose limit is higher.
+                && files::read_text(self.what.as_ref(), files::MAX_DATA_BYTES).map_or(true, is_genesis)
+    }
+
+    /// The two runs of something that has the runtime `own`.
+    fn variants(&self, own: &'static Runtime) -> Result<[Variant; 2], CliError> {
+        let before_latest = Runtime::ALL.iter().nth_back(1).unwrap_or(Runtime::FIRST);
+        let (before, after) = match (self.runtime.as_slice(), self.set.is_empty()) {
+            ([], true) => (before_latest, Runtime::LATEST),
+            ([], false) => (own, own),
+            ([after], true) => (own, *after),
+            ([both], false) => (*both, *both),
+            ([before, after], _) => (*before, *after),
+            _ => {
+                return Err(CliError::usage(
+                    "more than two runtimes are named",
+                    "Name two, as in --runtime 425,495.",
+                ));
+            }
+        };
+        if before == after && self.set.is_empty() {
+            let message =
+                format!("both runs would follow runtime {}, with the same parameters", after.number);
+            return Err(CliError::usage(
+                message,
+                "Name two runtimes, as in --runtime 425,495, or add --set NAME=VALUE.",
+            ));
+        }
+        Ok([Variant::new(before, Vec::new()), Variant::new(after, self.set.clone())])
+    }
+
+    fn cannot_run(&self, error: &HarnessError) -> CliError {
+        let hint = match error.to_string().contains("did not end") {
+            true => "Run fewer epochs, with --epochs.",
+            false => "Check that both runtimes have what the file and --set use.",
+        };
+        CliError::usage(format!("{} cannot be compared: {error}", self.what), hint)
+    }
+
+    fn fork(&self, screen: &mut Screen, output: Output) -> Result<Compared, CliError> {
+        if self.on.is_some() || self.seed.is_some() {
+            return Err(CliError::usage("a fork has no backend and no seed", "Leave out --on and --seed."));
+        }
+        let fork = block_on(fork::open(&self.what, self.netuid, screen, output))?;
+        let (variants, epochs) = (self.variants(fork.genesis.runtime())?, self.epochs.unwrap_or(EPOCHS));
+        let compared =
+            compare::fork(&fork.genesis, fork.netuid, epochs, &variants, &mut progress(&variants, screen));
+        Ok((compared.map_err(|error| self.cannot_run(&error))?, Vec::new()))
+    }
+
+    fn scenario(&self, screen: &mut Screen) -> Result<Compared, CliError> {
+        if self.netuid.is_some() {
+            return Err(CliError::usage("--netuid chooses the subnet of a fork", "Leave out --netuid."));
+        }
+        let Ok([source]) = <[_; 1]>::try_from(sources(std::slice::from_ref(&self.what))?) else {
+            return Err(CliError::usage(format!("{} has several scenarios", self.what), "Name one file."));
+        };
+        let mut checked = read(&source.text).map_err(|error| source.invalid(&error))?;
+        let scenario = &mut checked.scenario;
+        (scenario.seed, scenario.on) = (self.seed.unwrap_or(scenario.seed), self.on.unwrap_or(scenario.on));
+        scenario.time.until = self.epochs.map_or(scenario.time.until, Until::Epochs);
+        let variants = self.variants(Runtime::of_params(&scenario.network.params))?;
+        let start = |checked: &Checked| backend::start(checked, &source.folder);
+        let compared = compare::scenario(&checked, &variants, &start, &mut progress(&variants, screen));
+        let (comparison, runs) = compared.map_err(|error| self.cannot_run(&error))?;
+        Ok((comparison, runs.into()))
+    }
+
+    fn write_files(&self, comparison: &Comparison, runs: &[(Checked, Report)]) -> Result<(), String> {
+        let Some(folder) = &self.report else { return Ok(()) };
+        for (name, (checked, report)) in ["before", "after"].into_iter().zip(runs) {
+            write_report(&folder.join(name), checked, report)?;
+        }
+        write(
+            folder,
+            "comparison.json",
+            &(serde_json::to_string_pretty(comparison).unwrap_or_default() + "\n"),
+        )?;
+        write(folder, "index.html", &html(comparison, !runs.is_empty()))
+    }
+}
+
+/// Shows how far a run is. The second run is as long as the first, so it gets a bar.
+fn progress(variants: &[Variant; 2], screen: &mut Screen) -> impl FnMut(usize, u64) {
+    let mut length = 0;
+    move |run, blocks| {
+        length = if run == 0 { blocks } else { length };
+        if blocks.is_multiple_of(10) {
+            let bar = if run == 0 { String::new() } else { bar(blocks, length) };
+            screen.long_progress(&format!(" run {} of 2, {}: block {blocks} {bar}", run + 1, variants[run]));
+        }
+    }
+}
+
+fn text(comparison: &Comparison) -> String {
+    let Comparison { name, before, after, blocks, coldkeys, subnets, notes, .. } = comparison;
+    let mut text = format!("{name}, {} blocks\n  before: {before}\n  after:  {after}\n\n", grouped(*blocks));
+    text += &wrap("", 0, &comparison.summary());
+    for (verdict, expr) in comparison.flipped() {
+        text += &wrap("", 2, &format!("An assertion {verdict}: {expr}"));
+    }
+    text += "\nWhat each coldkey gained during a run, in τ, with alpha at its last price\n";
+    text += &ends("COLDKEY", coldkeys);
+    for subnet in subnets {
+        let _ = write!(text, "\n{}\n{}", printable(&subnet.title()), table("TOTAL", &subnet.totals()));
+        let _ = write!(text, "\nWhat each neuron earned, in α\n{}", ends("UID, NEURON", &subnet.neurons));
+    }
+    if !notes.is_empty() {
+        text.push('\n');
+    }
+    notes.iter().fold(text, |text, note| text + &wrap("", 0, note))
+}
+
+/// A table of ranked rows. Of many rows, it has only the first and the last.
+fn ends(whose: &str, rows: &[Row]) -> String {
+    if rows.len() <= 2 * SHOWN {
+        return table(whose, rows);
+    }
+    let rising = rows.iter().take(SHOWN).filter(|row| row.has_changed() && row.change > 0);
+    let falling = rows[rows.len() - SHOWN..].iter().filter(|row| row.has_changed() && row.change < 0);
+    let shown: Vec<Row> = rising.chain(falling).cloned().collect();
+    let (others, same) = (rows.len() - shown.len(), rows.iter().filter(|row| !row.has_changed()).count());
+    match shown.is_empty() {
+        true => format!("All {others} are unchanged.\n"),
+        false => format!(
+            "{}{others} more, {same} of them unchanged: see --report or --json\n",
+            table(whose, &shown)
+        ),
+    }
+}
+
+fn table(whose: &str, rows: &[Row]) -> String {
+    let mut table = Table::new(rows).text(whose, |row| printable(&row.title()));
+    if rows.iter().any(|row| !row.role.is_empty()) {
+        table = table.text(" ROLE", |row| format!(" {}", row.role));
+    }
+    for (place, title) in ["  BEFORE", "  AFTER", "  CHANGE", "  PERCENT"].into_iter().enumerate() {
+        table = table.number(title, |row| format!("  {}", row.cells()[place]));
+    }
+    table.to_string()
+}

@@ -1,0 +1,183 @@
+//! `taonet fork` writes the genesis file of a fork. `taonet up --fork` and `taonet compare` open a fork with [`open`].
+//!
+//! Whenever a fork is made or opened, a warning says what is known to differ from its source.
+
+use crate::{
+    cli::{
+        input::{spellings, toml_strings},
+        output::ui::{CliError, Outcome, Output, block_on, grouped, printable, wrap},
+    },
+    network::Fork,
+    screen::Screen,
+};
+use clap::Args;
+use serde_json::json;
+use std::{path::Path, process::ExitCode};
+use taonet_chain::{
+    Genesis,
+    genesis::fork::{KEY, check_whole_subnets},
+    params::runtimes::Runtime,
+};
+use taonet_node::{ApiError, files, substrate::Progress};
+use taonet_runtime::fork_subnet_with;
+use taonet_simulator::harness::NetworkSpec;
+
+/// A warning names this many of the items that are not modelled. The file has all.
+const NAMED: usize = 24;
+
+/// The columns of a progress bar.
+const BAR: usize = 24;
+
+#[derive(Debug, Args)]
+pub(crate) struct ForkCommand {
+    /// A node of the other network, such as wss://entrypoint-finney.opentensor.ai:443
+    url: String,
+    /// The subnet
+    #[arg(long, short = 'u')]
+    netuid: u16,
+}
+
+impl ForkCommand {
+    pub(crate) fn run(self, output: Output) -> Outcome {
+        let genesis = block_on(read(&self.url, self.netuid, &mut output.screen()))?;
+        warn(&genesis, output);
+        let mut plain = genesis.clone();
+        plain.params.remove(KEY);
+        let mut value = json!(plain);
+        value[KEY] = json!(genesis.fork());
+        output.result(&value, || toml_strings::escaped(genesis.to_toml()));
+        Ok(ExitCode::SUCCESS)
+    }
+}
+
+/// `[██████░░░░░░]`.
+pub(crate) fn bar(done: u64, all: u64) -> String {
+    let full = (done.min(all) * BAR as u64).checked_div(all).unwrap_or(0) as usize;
+    format!("[{}{}]", "█".repeat(full), "░".repeat(BAR - full))
+}
+
+async fn read(url: &str, netuid: u16, screen: &mut Screen) -> Result<Genesis, CliError> {
+    let progress = &mut |now: &Progress| {
+        let (done, wanted) = (now.done as u64, now.wanted as u64);
+        if let Some((wait, reason)) = &now.waiting {
+            screen.line(format!(" waiting {:.1} s: {reason}", wait.as_secs_f64()));
+        }
+        // The first request of a fork may ask only for the runtime, which says nothing about the length.
+        if wanted <= 1 {
+            return;
+        }
+        let (bar, done, wanted) = (bar(done, wanted), grouped(done), grouped(wanted));
+        screen
+            .long_progress(&format!(" reading subnet {netuid} {bar} {done} of {wanted} values found so far"));
+    };
+    let genesis = fork_subnet_with(url, netuid, progress).await;
+    screen.end_status();
+    let genesis = genesis?;
+    let (height, runtime) = (grouped(genesis.height), genesis.runtime().number);
+    screen.done("fork", format!("subnet {netuid} after block {height}, under runtime {runtime}"));
+    Ok(genesis)
+}
+
+/// Reads the subnet that will be forked. `source` is a node's URL or a file.
+pub(crate) async fn open(
+    source: &str,
+    netuid: Option<u16>,
+    screen: &mut Screen,
+    output: Output,
+) -> Result<Fork, CliError> {
+    let genesis = match (source.contains("://"), netuid) {
+        (true, Some(netuid)) => read(source, netuid, screen).await?,
+        (true, None) => {
+            let message = "no subnet was named";
+            return Err(CliError::usage(message, "Add --netuid, as in --netuid 64."));
+        }
+        (false, _) => of_file(source)?,
+    };
+    warn(&genesis, output);
+    Fork::new(genesis, netuid).ok_or_else(|| {
+        CliError::new(
+            format!("{source} has no subnet with neurons, or lacks the requested subnet"),
+            "Choose an existing subnet with --netuid.",
+        )
+    })
+}
+
+fn of_file(file: &str) -> Result<Genesis, CliError> {
+    if !Path::new(file).exists() {
+        let message = format!("{file}: cannot be read: there is no such file");
+        return Err(CliError::new(message, "Name a file, or a node with ws:// or wss://."));
+    }
+    let text = files::read_text(file.as_ref(), files::MAX_DATA_BYTES).map_err(ApiError::from)?;
+    spellings::remark_on_file(file, &text, true);
+    let whole = Genesis::from_toml(&text).and_then(|genesis| check_whole_subnets(&genesis).map(|()| genesis));
+    whole.map_err(|error| {
+        let is_of_setup = |line: &str| {
+            let key = line.trim_start_matches([' ', '[']).split([' ', '=', '.', ']']).next();
+            matches!(key, Some("network" | "subnet" | "schema"))
+        };
+        let hint = match text.lines().any(is_of_setup) && !text.contains("\nsudo") {
+            true => "This is a network file or a scenario: pass it to --setup.",
+            false => "Correct the file, or fork the subnet again.",
+        };
+        CliError::new(format!("{file}: {error}"), hint)
+    })
+}
+
+fn warn(genesis: &Genesis, output: Output) {
+    for warning in warnings(genesis) {
+        output.warn(wrap("warning: ", 9, &printable(&warning)).trim_end());
+    }
+}
+
+fn warnings(genesis: &Genesis) -> Vec<String> {
+    let own = genesis.runtime().number;
+    let Some(record) = genesis.fork() else {
+        let unknown = format!(
+            "This file does not say which runtime its source ran. The fork follows runtime {own}. To get the \
+             source's rules, fork the subnet again."
+        );
+        return Vec::from_iter((genesis.height > 0).then_some(unknown));
+    };
+    let (theirs, latest) = (record.source_runtime, Runtime::LATEST.number);
+    let mut all = Vec::new();
+    if theirs != u32::from(own) {
+        let newer = if theirs > latest.into() {
+            format!(", and the newest that taonet has is {latest}")
+        } else {
+            String::new()
+        };
+        all.push(format!(
+            "The source ran runtime {theirs}{newer}. The fork follows runtime {own}, so it can pay other amounts."
+        ));
+    }
+    if theirs > latest.into() && record.not_modelled.is_empty() {
+        all.push(
+            "The source has no storage that is new to taonet, but its rules may have changed.".to_owned(),
+        );
+    } else if !record.not_modelled.is_empty() {
+        let named = record.not_modelled[..record.not_modelled.len().min(NAMED)].join(", ");
+        let more = record.not_modelled.len().saturating_sub(NAMED);
+        let more = if more > 0 {
+            format!(", and {more} more in `not_modelled` of the fork's file")
+        } else {
+            String::new()
+        };
+        all.push(format!("This storage of the source is not modelled: {named}{more}."));
+    }
+    all.into_iter().chain(record.notes).collect()
+}
+
+/// Says which places the neurons of a network file take, and which parameters the file changes.
+pub(crate) fn announce(fork: &Fork, setup: &NetworkSpec, screen: &mut Screen) {
+    let places = fork.places(setup).unwrap_or_default();
+    let places: Vec<String> = places.iter().map(|(name, uid)| format!("{name} is UID {uid}")).collect();
+    let subnets = setup.genesis().map(|genesis| genesis.subnets).unwrap_or_default();
+    let of_subnet = subnets.iter().take(setup.subnets.len()).flat_map(|subnet| &subnet.params);
+    let params = setup.network.params.iter().chain(of_subnet);
+    let params: Vec<String> = params.map(|(name, value)| format!("{name} = {}", value.0)).collect();
+    for (title, list) in [("replaced", places), ("changed", params)] {
+        if !list.is_empty() {
+            screen.done(title, list.join(", "));
+        }
+    }
+}

@@ -1,0 +1,111 @@
+//! `taonet init` writes a new subnet.
+
+use crate::{
+    cli::{
+        input::old_forms,
+        output::ui::{Outcome, Output},
+    },
+    init::{self, Dependency, Name},
+    screen::program,
+};
+use clap::Args;
+use serde_json::json;
+use std::{env, path::PathBuf, process::ExitCode};
+use taonet_chain::text::quoted;
+use taonet_node::ApiError;
+
+#[derive(Debug, Args)]
+pub(crate) struct Init {
+    /// The folder to create; the subnet is named after this folder
+    #[arg(default_value = "my-subnet")]
+    folder: PathBuf,
+    /// Write the subnet in Python instead of Rust
+    #[arg(long, conflicts_with_all = ["path", "git"])]
+    python: bool,
+    /// Depend on this checkout of taonet [default: the one that contains either this program or the current folder]
+    #[arg(long, value_name = "CHECKOUT", conflicts_with = "git")]
+    path: Option<PathBuf>,
+    /// Use taonet from a git repository
+    #[arg(long, value_name = "URL")]
+    git: Option<String>,
+    /// The commit or tag of the repository [default: the newest]
+    #[arg(long, requires = "git")]
+    rev: Option<String>,
+    #[arg(long, hide = true, conflicts_with_all = ["python", "git"])]
+    offline: bool,
+}
+
+impl Init {
+    /// Writes the crate. Nothing is compiled.
+    pub(crate) fn run(self, output: Output) -> Outcome {
+        if self.python {
+            return self.python(output);
+        }
+        let (name, origin) = (self.name()?, self.origin()?);
+        let files = match &origin {
+            Dependency::Checkout(from) if self.offline => old_forms::init_offline(&self.folder, &name, from)?,
+            _ => init::write(&self.folder, init::skeleton(&name, &origin))?,
+        };
+        if !init::prune_locks(&self.folder) {
+            output.note(
+                "the first `cargo test` downloads packages and updates Cargo.lock; after that, you can use --locked",
+            );
+        }
+        let (from, value) = match &origin {
+            _ if self.offline => ("copied into the crate".to_owned(), json!({ "vendored": true })),
+            Dependency::Checkout(folder) => (format!("from {}", folder.display()), json!({ "path": folder })),
+            Dependency::Git { url, rev } => {
+                let at = rev.as_ref().map_or(String::new(), |rev| format!(" at {rev}"));
+                (format!("from {url}{at}"), json!({ "git": url, "rev": rev }))
+            }
+        };
+        let folder = self.folder.display();
+        let mut screen = output.screen();
+        screen.done("subnet", format!("{name}, a crate of {} files", files.len()));
+        screen.done("taonet", from);
+        let value =
+            json!({ "name": name.to_string(), "folder": self.folder, "taonet": value, "files": files });
+        output.result(&value, || folder.to_string());
+        output.note(format!(
+            "\nnext:  cd {} && cargo test\n       {} scenario run {}\n\
+             then:  {folder}/src/task.rs (edit it to define your task)",
+            quoted(&folder.to_string()),
+            program(),
+            quoted(&self.folder.join("scenarios").to_string_lossy())
+        ));
+        Ok(ExitCode::SUCCESS)
+    }
+
+    fn python(&self, output: Output) -> Outcome {
+        let (name, folder) = (self.name()?, self.folder.display());
+        let files = init::write(&self.folder, init::python_skeleton(&name))?;
+        output.screen().done("subnet", format!("{name}, {} files", files.len()));
+        let value = json!({ "name": name.to_string(), "folder": self.folder, "files": files });
+        output.result(&value, || folder.to_string());
+        output.note(format!(
+            "\nnext:  cd {} && pytest\n       {} up --setup subnet.toml\n\
+             then:  miner.py and validator.py (edit them to define your task)",
+            quoted(&folder.to_string()),
+            program()
+        ));
+        Ok(ExitCode::SUCCESS)
+    }
+
+    fn name(&self) -> Result<Name, ApiError> {
+        let folder = std::path::absolute(&self.folder).unwrap_or_default();
+        let name = folder.file_name().unwrap_or(self.folder.as_os_str()).to_string_lossy();
+        // Folders are also called `my_subnet` or `my subnet`.
+        Name::new(&name.replace(['_', ' '], "-"))
+    }
+
+    fn origin(&self) -> Result<Dependency, ApiError> {
+        match (&self.path, &self.git) {
+            (Some(folder), _) => Dependency::checkout(folder),
+            (None, Some(url)) => Ok(Dependency::Git { url: url.clone(), rev: self.rev.clone() }),
+            (None, None) => {
+                let near = [env::current_exe(), env::current_dir()];
+                Dependency::around(near.iter().flatten().map(PathBuf::as_path))
+            }
+        }
+    }
+}

@@ -1,0 +1,124 @@
+//! `taonet lab` runs experiments with the incentive mechanism.
+
+use super::sim::{Partial, Shard};
+use crate::{
+    cli::{
+        input::limits,
+        output::ui::{CliError, Outcome, Output},
+    },
+    screen::Screen,
+};
+use clap::{Args, Subcommand};
+use std::{
+    io::{IsTerminal, stdout},
+    path::{Path, PathBuf},
+    process::ExitCode,
+    sync::Mutex,
+};
+use taonet_node::{files, telemetry::wants_color};
+use taonet_simulator::lab::{self, Question, answer, kappa};
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum Lab {
+    /// Run Monte Carlo trials: how much emission does an honest majority keep if a cabal rates only itself?
+    ConsensusMap(ConsensusMap),
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct ConsensusMap {
+    /// The values of kappa to try; kappa is the share of stake that must support a weight
+    #[arg(long, value_delimiter = ',', default_value = "0.4,0.5,0.6", value_parser = fraction)]
+    kappa: Vec<f64>,
+    /// The shares of the stake to try for the cabal, in percent [default: 5 to 70 in steps of 5]
+    #[arg(long, value_delimiter = ',', value_name = "PERCENT", value_parser = clap::value_parser!(u32).range(0..=100))]
+    cabal: Vec<u32>,
+    /// The number of trials for each combination of parameters
+    #[arg(long, default_value_t = Question::default().trials)]
+    #[arg(value_parser = clap::value_parser!(u32).range(1..=100_000))]
+    trials: u32,
+    /// The number of epochs in each trial
+    #[arg(long, default_value_t = Question::default().epochs)]
+    #[arg(value_parser = clap::value_parser!(u32).range(1..=10_000))]
+    epochs: u32,
+    /// The number of validators; there are equally many miners
+    #[arg(long, default_value_t = Question::default().validators)]
+    #[arg(value_parser = clap::value_parser!(u16).range(2..=1_024))]
+    validators: u16,
+    /// The random seed: the same seed gives the same map
+    #[arg(long, default_value_t = Question::default().seed)]
+    seed: u64,
+    /// The number of threads [default: one for each core]; the result does not depend on it
+    #[arg(long, value_parser = limits::threads)]
+    threads: Option<usize>,
+    /// Do only one part of the work, such as 0/4, and print a line for `taonet join`
+    #[arg(long, value_name = "I/N", conflicts_with = "out")]
+    shard: Option<Shard>,
+    /// Write the picture to this file as SVG
+    #[arg(long, value_name = "FILE.svg")]
+    out: Option<PathBuf>,
+}
+
+fn fraction(text: &str) -> Result<f64, taonet_subnets::Error> {
+    // A float holds every integer up to this exactly.
+    const ONE: u64 = 10u64.pow(15);
+    Ok(taonet_subnets::values::ratio(text, ONE)? as f64 / ONE as f64)
+}
+
+impl Lab {
+    pub(crate) fn run(self, output: Output) -> Outcome {
+        let Lab::ConsensusMap(map) = self;
+        map.run(output)
+    }
+}
+
+impl ConsensusMap {
+    fn run(self, output: Output) -> Outcome {
+        let default = Question::default();
+        let question = Question {
+            kappas: self.kappa.iter().map(|&value| kappa(value)).collect(),
+            cabals: if self.cabal.is_empty() { default.cabals.clone() } else { self.cabal },
+            trials: self.trials,
+            epochs: self.epochs,
+            validators: self.validators,
+            seed: self.seed,
+            ..default
+        };
+        let screen = Mutex::new(output.screen());
+        let progress = |done: usize, all: usize| {
+            // Update the status line once per percent, and only if no other thread is printing.
+            let percent = done * 100 / all;
+            if percent != (done - 1) * 100 / all
+                && let Ok(mut screen) = screen.try_lock()
+            {
+                screen.status(&format!(" {done} of {all} trials ({percent} %)"));
+            }
+        };
+        if let Some(shard) = self.shard {
+            let sums = lab::sums(&question, (shard.index, shard.count), self.threads, &progress);
+            screen.into_inner().iter_mut().for_each(Screen::end_status);
+            shard.print(format!("{question:?}"), Partial::Trials { question, sums });
+            return Ok(ExitCode::SUCCESS);
+        }
+        let answer = answer(&question, self.threads, &progress);
+        if let Ok(mut screen) = screen.lock() {
+            let cells = question.kappas.len() * question.cabals.len() * question.agreements.len();
+            let (trials, seconds) = (question.trials as usize * cells, screen.seconds());
+            screen.line(format!(" {trials} trials in {seconds:.1} s"));
+        }
+        print_map(&answer, self.out.as_deref(), output)?;
+        Ok(ExitCode::SUCCESS)
+    }
+}
+
+/// Prints the result of an experiment, and writes its picture to `out`.
+pub(crate) fn print_map(answer: &lab::Answer, out: Option<&Path>, output: Output) -> Result<(), CliError> {
+    if let Some(file) = out {
+        files::write(file, lab::svg(answer).as_bytes()).map_err(|error| {
+            let message = format!("cannot write {}: {error}", file.display());
+            CliError::new(message, "Name a file in a folder that exists, on a disk with free space.")
+        })?;
+    }
+    output
+        .result(answer, || lab::text(answer, stdout().is_terminal() && wants_color()).trim_end().to_owned());
+    Ok(())
+}

@@ -1,0 +1,9 @@
+//! The commands that need no running network.
+
+pub(crate) mod compare;
+pub(crate) mod conformance;
+pub(crate) mod fork;
+pub(crate) mod init;
+pub(crate) mod lab;
+pub(crate) mod scenario;
+pub(crate) mod sim;

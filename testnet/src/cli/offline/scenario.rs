@@ -1,0 +1,563 @@
+//! `taonet scenario`: runs scenarios and writes their reports. A scenario is a file that describes a network, events
+//! and assertions.
+//!
+//! The exit code is 0 if all assertions held, 1 if an assertion failed, and 2 if a scenario could not run. A scenario
+//! can also describe, in its `fails_if` table, a change that should make it fail. `--broken` applies that change. The
+//! exit code is then 1 if any scenario still passes.
+
+use crate::{
+    cli::{
+        input::lookup::{Source, cannot_read},
+        output::ui::{CliError, EXIT_USAGE, Outcome, Output, failure_if, remark},
+    },
+    network::backend,
+    screen::{Screen, program},
+};
+use clap::{Args, Subcommand};
+use serde_json::{Value, json};
+use std::{
+    collections::BTreeSet,
+    fs, io,
+    path::{Path, PathBuf},
+    process::ExitCode,
+    time::Instant,
+};
+use taonet_chain::{
+    params::runtimes::Runtime,
+    text::{printable_json, quoted},
+};
+use taonet_node::files;
+use taonet_simulator::{
+    HarnessError,
+    scenario::{
+        BackendKind, Checked, Report, broken, bundled,
+        file::nearest,
+        library, name_runtime,
+        read::{of_change, read, slips::clashes},
+        report::{Case, Page, csv, html, index, junit},
+        run::{CheckResult, distinct},
+    },
+};
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum Scenario {
+    /// List the bundled scenarios
+    List,
+    /// Create a scenario file from a bundled scenario
+    New {
+        /// The name of the scenario: lower-case letters, digits and dashes; the file is NAME.toml
+        name: String,
+        /// The bundled scenario to copy
+        #[arg(long, default_value = "first-epoch")]
+        like: String,
+    },
+    /// Check scenario files without running them
+    Check {
+        /// Files, folders, or names of bundled scenarios
+        #[arg(required = true)]
+        which: Vec<String>,
+        /// Override the backend of the scenario file
+        #[arg(long, value_name = "BACKEND", value_parser = backend_kind)]
+        on: Option<BackendKind>,
+    },
+    /// Run scenarios and check their assertions
+    Run(Run),
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Run {
+    /// Files, folders, or names of bundled scenarios [default: all bundled ones]
+    which: Vec<String>,
+    /// Override the backend of the scenario file: sim (one chain in this process), cluster (many replicas over a
+    /// simulated network) or processes (real nodes)
+    #[arg(long, value_name = "BACKEND", value_parser = backend_kind)]
+    on: Option<BackendKind>,
+    /// Override the seed of the scenario file
+    #[arg(long)]
+    seed: Option<u64>,
+    /// Override the runtime of the scenario file: its number, or `latest`
+    #[arg(long, value_parser = Runtime::parse)]
+    runtime: Option<&'static Runtime>,
+    /// Change each scenario as its `fails_if` table describes; the changed scenario must fail
+    #[arg(long)]
+    broken: bool,
+    /// Write a JUnit report for continuous integration to this file
+    #[arg(long, value_name = "FILE.xml")]
+    junit: Option<PathBuf>,
+    /// Write an HTML page and CSV tables for each scenario to this folder, with an index.html
+    #[arg(long, value_name = "FOLDER")]
+    report: Option<PathBuf>,
+    /// The folder for the reports and logs of failed scenarios
+    #[arg(long, value_name = "FOLDER", default_value = "scenario-failures")]
+    bundle: PathBuf,
+}
+
+pub(crate) fn backend_kind(name: &str) -> Result<BackendKind, serde_json::Error> {
+    serde_json::from_value(name.into())
+}
+
+impl Scenario {
+    pub(crate) fn run(self, output: Output) -> Outcome {
+        match self {
+            Scenario::List => Ok(list(output)),
+            Scenario::New { name, like } => new(&name, &like, output),
+            Scenario::Check { which, on } => check(&which, on, output),
+            Scenario::Run(run) => run.run(output),
+        }
+    }
+}
+
+fn list(output: Output) -> ExitCode {
+    let all = library().filter_map(|(_, text)| Some(read(text).ok()?.scenario));
+    let all: Vec<_> = all.map(|one| (one.name.get_ref().clone(), one.on, one.about)).collect();
+    let value =
+        |(name, on, about): &(String, BackendKind, String)| json!({ "name": name, "on": on, "about": about });
+    output.result(&all.iter().map(value).collect::<Vec<_>>(), || {
+        let line = |(name, on, about): &(String, BackendKind, String)| {
+            let first_sentence = about.split_inclusive(". ").next().unwrap_or(about).trim();
+            format!("{name:<30} {on:<9} {first_sentence}\n")
+        };
+        all.iter().map(line).collect()
+    });
+    ExitCode::SUCCESS
+}
+
+fn new(name: &str, like: &str, output: Output) -> Outcome {
+    let unknown = || CliError::new(format!("no bundled scenario `{like}`"), "See `taonet scenario list`.");
+    let text = name_runtime(bundled(like).ok_or_else(unknown)?, Runtime::LATEST);
+    let text = text.replacen(&format!("name = \"{like}\""), &format!("name = \"{name}\""), 1);
+    read(&text).map_err(|error| CliError::new(error.in_file().2, "Choose another name."))?;
+    let file = PathBuf::from(format!("{name}.toml"));
+    files::create(&file, text.as_bytes(), 0o666).map_err(|error| {
+        let hint = match error.kind() {
+            io::ErrorKind::AlreadyExists => "Choose another name, or move the existing file.",
+            _ => "Run this in a writable folder on a disk with free space.",
+        };
+        CliError::new(cannot_write(&file, &error), hint)
+    })?;
+    output.result(&json!({ "file": file }), || file.display().to_string());
+    Ok(ExitCode::SUCCESS)
+}
+
+fn check(which: &[String], on: Option<BackendKind>, output: Output) -> Outcome {
+    let sources = sources(which)?;
+    let refused = |source: &Source| Some((source.name.clone(), check_one(&source.text, on).err()?.in_file()));
+    let errors: Vec<_> = sources.iter().filter_map(refused).collect();
+    for source in sources.iter().filter(|source| errors.iter().all(|(file, _)| *file != source.name)) {
+        clashes(&source.text).iter().for_each(|clash| remark(&format!("{}: {clash}", source.name)));
+    }
+    let mut values = Vec::<Value>::new();
+    for (file, (line, column, sentence)) in &errors {
+        values.push(json!({ "file": file, "line": line, "column": column, "sentence": sentence }));
+    }
+    let subnets = sources.iter().flat_map(|source| read(&source.text)).flat_map(|checked| {
+        let changed = broken(&checked).and_then(Result::ok);
+        [checked].into_iter().chain(changed).flat_map(|one| one.scenario.subnets)
+    });
+    let mut commands = BTreeSet::new();
+    for subnet in subnets {
+        commands.extend(subnet.validators.into_iter().filter_map(|one| one.command));
+        commands.extend(subnet.miners.into_iter().filter_map(|one| one.command));
+    }
+    commands.iter().for_each(|command| output.note(format!("a run would execute {command:?}")));
+    output.result(&json!({ "checked": sources.len(), "refused": values, "commands": commands }), || {
+        let line = |(file, (line, column, sentence)): &(_, (_, _, _))| {
+            format!("{file}:{line}:{column}: {sentence}\n")
+        };
+        match (errors.len(), sources.len()) {
+            (0, 1) => "1 scenario is valid".to_owned(),
+            (0, count) => format!("{count} scenarios are valid"),
+            _ => errors.iter().map(line).collect(),
+        }
+    });
+    Ok(ExitCode::from(if errors.is_empty() { 0 } else { EXIT_USAGE }))
+}
+
+/// Checks that a scenario can run on its backend, both as it is written and with the change that its `fails_if` table
+/// describes.
+fn check_one(text: &str, on: Option<BackendKind>) -> Result<(), HarnessError> {
+    let check = |mut checked: Checked| {
+        checked.scenario.on = on.unwrap_or(checked.scenario.on);
+        backend::check(&checked)
+    };
+    let checked = read(text)?;
+    let changed = broken(&checked);
+    check(checked)?;
+    match changed {
+        Some(changed) => check(changed?).map_err(|error| of_change(text, &error)),
+        None => Ok(()),
+    }
+}
+
+/// A scenario to run, with its file.
+struct Job {
+    source: Source,
+    checked: Checked,
+}
+
+/// The result of a scenario.
+struct Finished {
+    file: String,
+    name: String,
+    about: String,
+    seconds: f64,
+    result: Result<Report, String>,
+}
+
+impl Run {
+    fn run(self, output: Output) -> Outcome {
+        let mut screen = output.screen();
+        let (mut all, mut unwritten) = (Vec::new(), None);
+        for job in self.jobs()? {
+            let finished = self.execute(&job, &mut screen);
+            screen.end_status();
+            if !output.json {
+                output.result(&(), || self.summary(&job, &finished));
+            }
+            // If a report cannot be written, keep the error until the end, so that the other scenarios still run.
+            unwritten = unwritten.or(self.write_files(&job, &finished).err());
+            all.push(finished);
+        }
+        if output.json {
+            output.result(&all.iter().map(Finished::as_json).collect::<Vec<_>>(), String::new);
+        }
+        unwritten = unwritten.or(self.write_index(&all, output).err());
+        if let Some(file) = &self.junit {
+            let cases: Vec<Case> = all.iter().flat_map(Finished::cases).collect();
+            let written =
+                files::write(file, junit(&cases).as_bytes()).map_err(|error| cannot_write(file, &error));
+            unwritten = unwritten.or(written.err());
+        }
+        if let Some(message) = unwritten {
+            let hint =
+                "Choose another place with --report, --junit or --bundle. Everything else was written.";
+            return Err(CliError::usage(message, hint));
+        }
+        let as_expected =
+            |one: &Finished| one.result.as_ref().is_ok_and(|report| report.held() != self.broken);
+        Ok(match all.iter().any(|one| one.result.is_err()) {
+            true => ExitCode::from(EXIT_USAGE),
+            false => failure_if(!all.iter().all(as_expected)),
+        })
+    }
+
+    fn jobs(&self) -> Result<Vec<Job>, CliError> {
+        let mut jobs = Vec::new();
+        for source in sources(&self.which)? {
+            let mut checked = read(&source.text).map_err(|error| source.invalid(&error))?;
+            if self.broken {
+                let changed = broken(&checked).ok_or_else(|| {
+                    let hint =
+                        "Add [fails_if] with `path`, `to` and `about` to the file, or leave out --broken.";
+                    let message = format!("{} has no `fails_if` table", source.name);
+                    CliError::usage(message, hint)
+                })?;
+                checked = changed.map_err(|error| source.invalid(&error))?;
+            }
+            checked.scenario.seed = self.seed.unwrap_or(checked.scenario.seed);
+            checked.scenario.on = self.on.unwrap_or(checked.scenario.on);
+            if let Some(runtime) = self.runtime {
+                let setup = checked.scenario.setup().with_runtime(runtime);
+                (checked.scenario.network, checked.scenario.subnets) = (setup.network, setup.subnets);
+            }
+            jobs.push(Job { source, checked });
+        }
+        distinct(jobs.iter().map(|job| job.checked.scenario.name.get_ref().as_str())).map_err(|error| {
+            CliError::usage(error, "Give each file a different `name`, or run them separately.")
+        })?;
+        Ok(jobs)
+    }
+
+    fn execute(&self, job: &Job, screen: &mut Screen) -> Finished {
+        let (checked, started) = (&job.checked, Instant::now());
+        let name = checked.scenario.name.get_ref().clone();
+        let mut progress = |height: u64| {
+            if height.is_multiple_of(10) {
+                screen.status(&format!(" {name}: block {height}"));
+            }
+        };
+        let result = loop {
+            let attempt = crate::network::programs::wallet::Attempt::begin();
+            let result = backend::start(checked, &job.source.folder).and_then(|mut backend| {
+                taonet_simulator::scenario::run(checked, &mut *backend, &mut progress)
+            });
+            if result.is_ok() || !attempt.has_learned() {
+                break result.map_err(|error| error.to_string());
+            }
+        };
+        let (file, about) = (job.source.name.clone(), checked.scenario.about.clone());
+        Finished { file, about, seconds: started.elapsed().as_secs_f64(), result, name }
+    }
+
+    fn summary(&self, job: &Job, finished: &Finished) -> String {
+        let Finished { file, name, seconds, result, .. } = finished;
+        let report = match result {
+            Err(error) => return format!("✘ {name:<30} could not run: {error}"),
+            Ok(report) => report,
+        };
+        let (mark, word) = match (report.held(), self.broken) {
+            (true, false) => ('✔', "held"),
+            (true, true) => ('✘', "held"),
+            (false, true) => ('✔', "fails as expected"),
+            (false, false) => ('✘', "FAILED"),
+        };
+        let (backend, height) = (report.layer.to_string(), report.height);
+        let root: String = report.root.to_string().chars().take(8).collect();
+        let mut text = format!(
+            "{mark} {name:<30} {word:<7} {backend:<9} {height:>5} blocks {seconds:>7.2}s  root {root}\n{report}"
+        );
+        if report.held()
+            && self.broken
+            && let Some(change) = &job.checked.scenario.fails_if
+        {
+            let to = change.to.as_ref().map_or_else(|| "removed".to_owned(), |to| format!("set to {to}"));
+            let path = &change.path;
+            text += &format!("    all assertions hold, but at least one should fail with `{path}` {to}\n");
+        }
+        if report.held() == self.broken {
+            text += &format!("    run it again: {}\n", self.again(file, report));
+        }
+        text
+    }
+
+    /// Writes the report if `--report` asks for it. If the result was unexpected, also writes the files that are needed
+    /// to reproduce the run.
+    fn write_files(&self, job: &Job, finished: &Finished) -> Result<(), String> {
+        let Ok(report) = &finished.result else { return Ok(()) };
+        if let Some(folder) = &self.report {
+            write_report(&folder.join(&finished.name), &job.checked, report)?;
+        }
+        if report.held() != self.broken {
+            return Ok(());
+        }
+        let folder = self.bundle.join(&finished.name);
+        write_report(&folder, &job.checked, report)?;
+        // Write the original scenario, without the `fails_if` change. If this run used `--broken`, the command in
+        // `again.txt` also has `--broken`, and applies the change again.
+        write(&folder, "scenario.toml", &job.source.text)?;
+        // If the scenario runs custom programs, `again.txt` must name the original file, because the programs are in
+        // that file's folder.
+        let original =
+            fs::canonicalize(&job.source.name).ok().filter(|_| job.checked.scenario.setup().has_programs());
+        let file = original.unwrap_or_else(|| "scenario.toml".into());
+        write(&folder, "again.txt", &(self.again(&file.to_string_lossy(), report) + "\n"))?;
+        write(&folder, "trace.txt", &(report.trace.join("\n") + "\n"))?;
+        let logs = folder.join("logs");
+        report.logs.iter().try_for_each(|(name, text)| write(&logs, &format!("{name}.log"), text))
+    }
+
+    /// Writes the page that lists the reports, if `--report` is given.
+    fn write_index(&self, all: &[Finished], output: Output) -> Result<(), String> {
+        let Some(folder) = &self.report else { return Ok(()) };
+        let runs = all.iter().map(|one| (&*one.name, &*one.about, one.result.as_ref().map(Report::held)));
+        write(folder, "index.html", &index(runs.collect()))?;
+        output.note(format!("reports: {}", folder.join("index.html").display()));
+        Ok(())
+    }
+
+    /// The command that repeats this run of a scenario.
+    fn again(&self, file: &str, report: &Report) -> String {
+        let broken = if self.broken { " --broken" } else { "" };
+        let (program, file) = (program(), quoted(file));
+        let runtime =
+            self.runtime.map(|runtime| format!(" --runtime {}", runtime.number)).unwrap_or_default();
+        format!("{program} scenario run {file} --on {} --seed {}{runtime}{broken}", report.layer, report.seed)
+    }
+}
+
+/// Formats the values that an assertion has read: `height = 3`.
+fn facts(finding: &CheckResult, separator: &str) -> String {
+    let facts = finding.facts.iter().map(|(fact, value)| format!("{fact} = {value}"));
+    facts.collect::<Vec<_>>().join(separator)
+}
+
+impl Finished {
+    fn as_json(&self) -> Value {
+        match &self.result {
+            Ok(report) => {
+                json!({ "file": self.file, "held": report.held(), "seconds": self.seconds, "report": report })
+            }
+            Err(error) => json!({ "file": self.file, "scenario": self.name, "error": error }),
+        }
+    }
+
+    /// Converts the assertions to JUnit test cases.
+    fn cases(&self) -> Vec<Case> {
+        let case = |name: &str, failure, error| Case {
+            suite: self.name.clone(),
+            name: name.to_owned(),
+            seconds: self.seconds,
+            failure,
+            error,
+        };
+        let of = |finding: &CheckResult| {
+            let failure = format!("{} ({})\n{}", finding.expr, finding.found(), facts(finding, "\n"));
+            case(&finding.expr, (!finding.held).then_some(failure), None)
+        };
+        match &self.result {
+            Err(error) => vec![case("run", None, Some(error.clone()))],
+            Ok(report) => report.findings.iter().map(of).collect(),
+        }
+    }
+}
+
+/// Reads the scenarios in the given files and folders, or the bundled scenarios with the given names. If `which` is
+/// empty, returns all bundled scenarios.
+pub(crate) fn sources(which: &[String]) -> Result<Vec<Source>, CliError> {
+    if which.is_empty() {
+        let source = |(name, text): &(&str, &str)| Source::new(name, text);
+        return Ok(library().map(source).collect());
+    }
+    let mut found = Vec::new();
+    for name in which {
+        match (bundled(name), Path::new(name)) {
+            (_, path) if path.is_dir() => found.extend(folder(path)?),
+            (_, path) if path.exists() => found.push(Source::read(path)?),
+            (Some(text), _) => found.push(Source::new(name, text)),
+            (None, path) if path.with_extension("toml").is_file() => {
+                found.push(Source::read(&path.with_extension("toml"))?);
+            }
+            (None, _) => {
+                let hint = format!("Use a file, a folder, or a name from `{} scenario list`.", program());
+                let hint = match nearest(name, library().map(|(name, _)| *name)) {
+                    Some(right) => format!("Did you mean `{right}`? {hint}"),
+                    None => hint,
+                };
+                return Err(CliError::usage(format!("no scenario `{name}`"), &hint));
+            }
+        }
+    }
+    Ok(found)
+}
+
+fn folder(path: &Path) -> Result<Vec<Source>, CliError> {
+    let entries = fs::read_dir(path).map_err(|error| cannot_read(path, &error))?;
+    let mut files: Vec<PathBuf> = entries.filter_map(|entry| Some(entry.ok()?.path())).collect();
+    files.retain(|file| file.extension().is_some_and(|extension| extension == "toml"));
+    // macOS leaves such files beside those that it copies to other systems.
+    files.retain(|file| !file.file_name().is_some_and(|name| name.as_encoded_bytes().starts_with(b"._")));
+    files.sort();
+    if files.is_empty() {
+        let message = format!("no scenario in {}", path.display());
+        return Err(CliError::usage(message, "Name a folder with .toml files."));
+    }
+    files.iter().map(|file| Source::read(file)).collect()
+}
+
+fn cannot_write(path: &Path, error: &io::Error) -> String {
+    format!("cannot write {}: {error}", path.display())
+}
+
+pub(crate) fn write_report(folder: &Path, checked: &Checked, report: &Report) -> Result<(), String> {
+    let page = serde_json::to_string(&Page::new(&checked.scenario, report)).unwrap_or_default();
+    write(folder, "report.html", &html(&page))?;
+    write(folder, "report.json", &(serde_json::to_string_pretty(report).unwrap_or_default() + "\n"))?;
+    csv(&report.recording).iter().try_for_each(|(name, table)| write(folder, name, table))
+}
+
+pub(crate) fn write(folder: &Path, name: &str, text: &str) -> Result<(), String> {
+    let file = folder.join(name);
+    let text = if name.ends_with(".json") { printable_json(text) } else { text.into() };
+    let written = fs::create_dir_all(folder).and_then(|()| files::write(&file, text.as_bytes()));
+    written.map_err(|error| cannot_write(&file, &error))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const VALID: &str = "schema = 1\nname = \"true\"\ntime = { until = { blocks = 2 } }\n\
+                         network = { authorities = 1 }\n\
+                         [[assert]]\nexpr = \"height() == 2\"\n\
+                         [fails_if]\npath = \"seed\"\nto = 9\nabout = \"This change has no effect.\"\n";
+
+    fn run(folder: &Path, broken: bool, report: PathBuf) -> Run {
+        let file = folder.join("a scenario.toml");
+        fs::write(&file, VALID).expect("writing succeeds");
+        Run {
+            runtime: None,
+            which: vec![file.display().to_string()],
+            on: None,
+            seed: None,
+            broken,
+            junit: Some(folder.join("verdict.xml")),
+            report: Some(report),
+            bundle: folder.join("bundle"),
+        }
+    }
+
+    #[test]
+    fn a_change_without_effect_is_reported_with_the_files_to_run_it_again() {
+        let folder = tempfile::tempdir().expect("a folder");
+        let run = run(folder.path(), true, folder.path().join("report"));
+        let job = run.jobs().expect("the scenario is valid").remove(0);
+        let finished = run.execute(&job, &mut Screen::new(true));
+        let text = run.summary(&job, &finished);
+        assert!(text.contains("hold, but at least one should fail with `seed` set to 9"), "{text}");
+        assert!(text.contains("a scenario.toml' --on sim --seed 9 --broken\n"), "{text}");
+        run.write_files(&job, &finished).expect("writing succeeds");
+        let left = |name| fs::read_to_string(folder.path().join("bundle/true").join(name)).expect(name);
+        assert_eq!(left("scenario.toml"), VALID);
+        assert!(left("again.txt").ends_with("scenario run scenario.toml --on sim --seed 9 --broken\n"));
+    }
+
+    #[test]
+    fn a_report_that_cannot_be_written_loses_no_verdict() {
+        let folder = tempfile::tempdir().expect("a folder");
+        let run = run(folder.path(), false, folder.path().join("a scenario.toml"));
+        let verdict = folder.path().join("verdict.xml");
+        run.run(Output { json: false, quiet: true }).expect_err("the report's path is a file, not a folder");
+        let verdict = fs::read_to_string(verdict).expect("the JUnit report exists");
+        assert!(verdict.contains("tests=\"1\" failures=\"0\" errors=\"0\""), "{verdict}");
+    }
+
+    #[test]
+    fn a_scenario_that_cannot_run_is_rejected_before_it_does() {
+        let crashes = VALID.to_owned() + "[[at]]\nblock = 1\ndo = { crash = \"n0\" }\n";
+        check_one(&crashes, Some(BackendKind::Cluster)).expect("a cluster has nodes");
+        let check_one = |text: &str| check_one(text, None);
+        check_one(&crashes).expect_err("the backend `sim` has no nodes");
+        check_one(VALID).expect("the scenario is valid");
+        let slow = VALID.replace("authorities = 1", "link = { latency_ms = 100000 }");
+        let error = check_one(&format!("on = \"processes\"\n{slow}")).expect_err("the link is too slow");
+        assert!(
+            matches!(error.in_file(), (5, _, sentence) if sentence.contains("latency and jitter together")),
+            "{error}"
+        );
+        let subnet = "[[subnet]]\nname = \"tour\"\nminers = [{ name = \"m\", policy = \"oropt\" }]\n";
+        let error = check_one(&(VALID.to_owned() + subnet)).expect_err("no such method").to_string();
+        assert_eq!(error, "line 13, column 34: there is no method `oropt`; did you mean `or-opt`?");
+        let change = subnet.replace("oropt", "or-opt");
+        let text =
+            VALID.replace("\"seed\"\nto = 9", "\"subnet.0.miners.0.policy\"\nto = \"oropt\"") + &change;
+        let error = check_one(&text).expect_err("no such method after the change");
+        assert!(matches!(error.in_file(), (9, 6, _)), "{error}");
+    }
+
+    #[test]
+    fn a_word_is_quoted_for_the_shell() {
+        let table =
+            [("clipping", "clipping"), ("./a b.toml", "'./a b.toml'"), ("it's", r"'it'\''s'"), ("", "''")];
+        for (word, shell) in table {
+            assert_eq!(quoted(word), shell);
+        }
+    }
+
+    #[test]
+    fn a_file_is_found_without_its_extension() {
+        let folder = tempfile::tempdir().expect("a folder");
+        fs::write(folder.path().join("mine.toml"), "text").expect("writing succeeds");
+        let found = sources(&[folder.path().join("mine").display().to_string()]).expect("the file");
+        assert_eq!(found[0].text, "text");
+    }
+
+    #[test]
+    fn an_unknown_name_is_answered_with_the_nearest_one() {
+        let error = sources(&["cliping".to_owned()]).expect_err("no such scenario").error;
+        assert_eq!(error.sentence, "no scenario `cliping`");
+        assert!(error.remedy.starts_with("Did you mean `clipping`?"), "{error:?}");
+        let folder = tempfile::tempdir().expect("a folder");
+        let error = sources(&[folder.path().display().to_string()]).expect_err("the folder is empty").error;
+        assert_eq!(error.remedy, "Name a folder with .toml files.");
+    }
+}

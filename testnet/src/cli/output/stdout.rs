@@ -1,0 +1,53 @@
+//! The only writer of results to stdout.
+//!
+//! Rules:
+//! 1. A result that cannot be written is an error, which is reported at once. The command goes on, so that it leaves
+//!    nothing half done, and then [`finish`] gives it an exit code above 0.
+//! 2. A reader that has closed the pipe, as `head` does, is no error.
+
+use super::exit_code::CliError;
+use std::{
+    io::{self, Write},
+    process::ExitCode,
+    sync::atomic::{AtomicBool, Ordering::Relaxed},
+};
+
+static HAS_FAILED: AtomicBool = AtomicBool::new(false);
+
+/// Prints a text with a final newline. Returns `false` if nothing more can be printed.
+pub(crate) fn print(text: &str) -> bool {
+    let (mut out, end) = (io::stdout().lock(), if text.ends_with('\n') { "" } else { "\n" });
+    // After a failure, later results would leave a gap in the output.
+    !has_failed() && is_written(write!(out, "{text}{end}").and_then(|()| out.flush()))
+}
+
+fn is_written(result: io::Result<()>) -> bool {
+    let Err(error) = result else { return true };
+    if error.kind() != io::ErrorKind::BrokenPipe {
+        HAS_FAILED.store(true, Relaxed);
+        let remedy =
+            "Free some disk space, or send the output elsewhere. What the command has changed stays changed.";
+        let _ =
+            write!(io::stderr(), "{}", CliError::new(format!("cannot write the result: {error}"), remedy));
+    }
+    false
+}
+
+/// Whether a result was lost.
+pub(crate) fn has_failed() -> bool {
+    HAS_FAILED.load(Relaxed)
+}
+
+/// The exit code of a command that would end with `code`.
+pub(crate) fn finish(code: ExitCode) -> ExitCode {
+    if has_failed() && code == ExitCode::SUCCESS { ExitCode::FAILURE } else { code }
+}
+
+/// Prints the help, the version or the error of the command line, and exits.
+pub(crate) fn exit_with(error: &clap::Error) -> ! {
+    if error.use_stderr() {
+        error.exit();
+    }
+    is_written(error.print().and_then(|()| io::stdout().flush()));
+    std::process::exit(i32::from(has_failed()))
+}

@@ -1,0 +1,292 @@
+//! Checks that a network's economy is healthy after some epochs.
+//!
+//! Rules of [`until`]:
+//! 1. The function waits until the requested epoch has run on every subnet, and all nodes have the block of that epoch.
+//!    A custom program (a user's own miner or validator) may start slowly. If the network has custom programs, epochs
+//!    are counted only from the moment when all neurons are working, and their committed weights can count. On a
+//!    slow computer, the first weights of the built-in subnets miss their epoch; then one of the next two is checked.
+//! 2. The function then checks the four conditions below, and lists the failed conditions in the [`Report`].
+//!    - The emission has added TAO to the pool, or has spent TAO on alpha.
+//!    - If the chain has bought alpha, the price has changed.
+//!    - Every custom miner has earned something.
+//!    - At least two miners earn different amounts. If the network comes from a network file, it is enough that one
+//!      miner earns something.
+
+pub use crate::network::programs::serving::{
+    ended, has_ended, none_ended, open_axon, serving, serving_again, until_one_ends,
+};
+
+use crate::{
+    network::{
+        neurons::VALIDATOR,
+        node::{self, Node},
+        plan,
+        programs::serving::{EPOCHS_TO_WEIGHTS, parameter},
+        stored::record::{AccountRecord, NeuronRecord, Record},
+    },
+    screen::Screen,
+};
+use serde::Serialize;
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fmt,
+    ops::RangeInclusive,
+    time::Duration,
+};
+use taonet_node::{
+    ApiError,
+    proto::{Neuron, Subnet, WatchEventsRequest},
+};
+use tokio::time::timeout;
+
+/// How long an epoch may take on a busy computer, in addition to the time of its blocks.
+const EPOCH_TIMEOUT: Duration = Duration::from_secs(120);
+
+/// The report of `taonet up --until-epoch`.
+#[derive(Debug, Serialize)]
+pub struct Report {
+    /// The id of the network.
+    pub id: String,
+    /// Seconds from the start of the program until all nodes had the same block 2.
+    pub ready_s: f64,
+    /// The status of each node at the block in which the epoch ran.
+    pub nodes: Vec<NodeReport>,
+    /// The funded accounts.
+    pub accounts: Vec<AccountRecord>,
+    /// The names of the neurons, by hotkey.
+    pub names: BTreeMap<String, String>,
+    /// The first subnet.
+    pub subnet: SubnetReport,
+    /// The other subnets.
+    pub more_subnets: Vec<SubnetReport>,
+    /// The problems; empty if the economy works.
+    pub problems: Vec<String>,
+}
+
+/// The status of a node at the block in which the epoch ran.
+#[derive(Debug, Serialize)]
+#[allow(missing_docs)]
+pub struct NodeReport {
+    pub name: String,
+    pub peers: u32,
+    pub height: u64,
+    pub hash: String,
+    pub state_root: String,
+    pub rss_bytes: u64,
+}
+
+/// A subnet at the start of the network and after the epoch.
+#[derive(Debug, Serialize)]
+pub struct SubnetReport {
+    /// The number of the subnet.
+    pub netuid: u32,
+    /// How many epochs have run.
+    pub epochs: u64,
+    /// The pool at the start of the network.
+    pub pool_before: Pool,
+    /// The pool after the epoch.
+    pub pool_after: Pool,
+    /// The TAO that the emission has added to the pool since genesis, in RAO.
+    pub tao_injected: u64,
+    /// The TAO that the chain itself has spent on alpha since genesis, in RAO.
+    pub tao_bought: u64,
+    /// The neurons.
+    pub metagraph: Vec<Neuron>,
+}
+
+/// A pool at one height.
+#[derive(Clone, Debug, Serialize)]
+pub struct Pool {
+    /// The height.
+    pub height: u64,
+    /// The TAO reserve, in RAO.
+    pub tao: u64,
+    /// The alpha reserve, in base units.
+    pub alpha: u64,
+    /// The price of one alpha, in RAO.
+    pub price: u64,
+}
+
+impl From<&Subnet> for Pool {
+    fn from(subnet: &Subnet) -> Pool {
+        let pool = subnet.pool.clone().unwrap_or_default();
+        Pool { height: subnet.height, tao: pool.tao, alpha: pool.alpha, price: pool.price }
+    }
+}
+
+/// Waits until epoch number `epoch` is final on all nodes, and returns the report.
+///
+/// # Errors
+/// Fails if a node has stopped, is late, or has a different block.
+pub async fn until(
+    nodes: &[Node],
+    record: &Record,
+    epoch: u64,
+    ready_s: f64,
+    screen: &mut Screen,
+) -> Result<Report, ApiError> {
+    let first = &nodes[0];
+    let failed = |error: ApiError| first.record.failure(format!("cannot read the subnet: {error}"));
+    let (mut before, mut height, mut last) = (Vec::new(), 0, epoch);
+    let has_programs = record.neurons.iter().any(|neuron| neuron.program.is_some());
+    for netuid in record.netuids() {
+        before.push((netuid, first.client.subnet(netuid).await.map_err(failed)?));
+    }
+    for (netuid, subnet) in &before {
+        let limit = EPOCH_TIMEOUT + Duration::from_millis(u64::from(subnet.tempo) * record.slot_ms);
+        let read = async |name: &str| parameter(&first.client, *netuid, name).await.map_err(failed);
+        let delay = read("commit_reveal_enabled").await? * read("reveal_period").await?;
+        last = epoch.saturating_add(if has_programs { subnet.epochs + delay } else { 0 });
+        let latest =
+            if has_programs || record.preset == plan::FILE { last } else { last.max(EPOCHS_TO_WEIGHTS) };
+        let ran;
+        (last, ran) = follow(first, subnet, last..=latest, limit, screen).await?;
+        height = height.max(ran);
+    }
+    let agreement = node::agree(nodes, height, EPOCH_TIMEOUT).await?;
+    screen.done("finality", format!("epoch {last} is final on {0}/{0} nodes, block {height}", nodes.len()));
+    let mut subnets = Vec::new();
+    for (netuid, before) in before {
+        let metagraph = first.client.metagraph(netuid).await.map_err(failed)?;
+        let after = metagraph.subnet.clone().unwrap_or_default();
+        subnets.push(SubnetReport {
+            netuid: netuid.into(),
+            epochs: after.epochs,
+            pool_before: Pool::from(&before),
+            pool_after: Pool::from(&after),
+            tao_injected: after.tao_injected,
+            tao_bought: after.tao_bought,
+            metagraph: metagraph.neurons,
+        });
+    }
+    let mut reports = Vec::new();
+    for node in nodes {
+        let status = node.client.status().await.map_err(failed)?;
+        reports.push(NodeReport {
+            name: node.record.name.clone(),
+            peers: status.peers,
+            height: agreement.height,
+            hash: agreement.hash.clone(),
+            state_root: agreement.state_root.clone(),
+            rss_bytes: status.rss_bytes,
+        });
+    }
+    let problems = subnets.iter().flat_map(|subnet| problems(subnet, record)).collect();
+    let mut subnets = subnets.into_iter();
+    let subnet = subnets.next().ok_or_else(|| first.record.failure("the network has no neurons"))?;
+    let accounts = record.accounts.clone();
+    Ok(Report {
+        id: record.id.clone(),
+        ready_s,
+        nodes: reports,
+        accounts,
+        names: record.neurons.iter().map(|one| (one.hotkey.clone(), one.name.clone())).collect(),
+        subnet,
+        more_subnets: subnets.collect(),
+        problems,
+    })
+}
+
+/// Follows the epochs of the subnet on one node until one of `epochs` has paid its miners differently, or the last of
+/// them has run. Returns that epoch and its height.
+async fn follow(
+    node: &Node,
+    subnet: &Subnet,
+    epochs: RangeInclusive<u64>,
+    limit: Duration,
+    screen: &mut Screen,
+) -> Result<(u64, u64), ApiError> {
+    let failed = |error: ApiError| node.record.failure(format!("cannot watch the epochs: {error}"));
+    let names = vec!["EpochRan".to_owned()];
+    let request = WatchEventsRequest { from_height: Some(1), names, netuid: Some(subnet.netuid) };
+    let mut stream = node.client.events(request).await.map_err(failed)?;
+    let mut seen = 0;
+    while seen < *epochs.end() {
+        match timeout(limit, stream.message()).await {
+            Ok(Ok(Some(block))) if !block.events.is_empty() => {
+                seen += block.events.len() as u64;
+                screen.done(
+                    &format!("epoch {seen}"),
+                    format!("of {} ran in block {}", subnet.name, block.height),
+                );
+                let pays_differently = async || {
+                    let neurons = node.client.metagraph(subnet.netuid as u16).await?.neurons;
+                    let paid = neurons.iter().map(|neuron| neuron.incentive).filter(|share| *share > 0);
+                    Ok(paid.collect::<BTreeSet<_>>().len() > 1)
+                };
+                if seen >= *epochs.end()
+                    || epochs.contains(&seen) && pays_differently().await.map_err(failed)?
+                {
+                    return Ok((seen, block.height));
+                }
+            }
+            Ok(Ok(Some(_))) => {}
+            Ok(_) => return Err(node.record.failure("the node stopped before the epoch ran")),
+            Err(_) => return Err(node.record.failure(format!("no epoch ran in {limit:?}"))),
+        }
+    }
+    Err(node.record.failure("epoch numbers start at 1"))
+}
+
+fn problems(subnet: &SubnetReport, record: &Record) -> Vec<String> {
+    let miners: BTreeMap<&str, &NeuronRecord> = record
+        .neurons
+        .iter()
+        .filter(|known| known.role != VALIDATOR)
+        .map(|known| (known.hotkey.as_str(), known))
+        .collect();
+    let is_miner = |neuron: &&Neuron| miners.contains_key(neuron.hotkey.as_str());
+    let paid = subnet.metagraph.iter().filter(is_miner).map(|neuron| neuron.incentive);
+    let different: BTreeSet<u32> = paid.filter(|&incentive| incentive > 0).collect();
+    let mut problems = Vec::new();
+    if subnet.tao_injected + subnet.tao_bought == 0 {
+        problems.push("the emission neither added TAO to the pool nor bought alpha".to_owned());
+    }
+    let (found, expected) = (different.len(), if record.preset == plan::FILE { 1 } else { 2 });
+    if found < expected {
+        problems.push(format!(
+            "the miners have {found} distinct non-zero incentives; expected at least {expected}"
+        ));
+    }
+    for neuron in subnet.metagraph.iter().filter(|neuron| neuron.incentive == 0) {
+        let own =
+            miners.get(neuron.hotkey.as_str()).filter(|known| known.program.is_some() && !known.is_idle());
+        problems.extend(own.map(|known| format!("{} earned nothing in the last epoch", known.name)));
+    }
+    // The emission adds TAO and alpha to the pool at the current price, which leaves the price unchanged. So expect a
+    // new price only if the chain has bought alpha.
+    if subnet.tao_bought > 0 && subnet.pool_before.price == subnet.pool_after.price {
+        problems
+            .push(format!("the price has not moved: {:.9} τ per α", subnet.pool_after.price as f64 / 1e9));
+    }
+    problems.iter().map(|problem| format!("subnet {}: {problem}", subnet.netuid)).collect()
+}
+
+/// One line for each node and each neuron.
+impl fmt::Display for Report {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        writeln!(f, "{} was up in {:.2} s", self.id, self.ready_s)?;
+        for node in &self.nodes {
+            let start = |hash: &str| hash.get(..8).unwrap_or_default().to_owned();
+            let (hash, root) = (start(&node.hash), start(&node.state_root));
+            let memory = node.rss_bytes / 1_000_000;
+            writeln!(
+                f,
+                "  {}  block {} {hash}  root {root}  {} peers  {memory} MB",
+                node.name, node.height, node.peers
+            )?;
+        }
+        for subnet in [&self.subnet].into_iter().chain(&self.more_subnets) {
+            let [before, after] =
+                [&subnet.pool_before, &subnet.pool_after].map(|pool| pool.price as f64 / 1e9);
+            writeln!(f, "subnet {}: price {before:.4} → {after:.4} τ per α", subnet.netuid)?;
+            for neuron in &subnet.metagraph {
+                let (incentive, dividends) =
+                    (f64::from(neuron.incentive) / 65_535.0, f64::from(neuron.dividends) / 65_535.0);
+                let (uid, name) = (neuron.uid, self.names.get(&neuron.hotkey).unwrap_or(&neuron.hotkey));
+                writeln!(f, "  uid {uid}  incentive {incentive:.4}  dividends {dividends:.4}  {name}")?;
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,53 @@
+//! Mines the first blocks of a new development network, so that its start waits for no slot.
+
+use super::time::{TimeControl, stays_online};
+use crate::network::{
+    Options, Running, neurons::VALIDATOR, node::request_failure, stored::record::NeuronRecord,
+};
+use std::time::Duration;
+use taonet_node::ApiError;
+use tokio::time::{sleep, timeout};
+
+/// Each mined block sets the network's clock ahead by up to a slot. So nothing is mined if a slot has more milliseconds
+/// than this, and the network counts as started at its first block.
+const FAST_SLOT_MS: u64 = 1_000;
+
+/// How long a block is held back for the miners. The addresses of slower miners get into later blocks.
+const MINERS_TIME: Duration = Duration::from_secs(1);
+
+/// The pause between two looks at the mempool.
+const POLL_INTERVAL: Duration = Duration::from_millis(4);
+
+impl Running {
+    /// Whether the start may mine blocks instead of waiting for their slots.
+    pub(crate) async fn skips_slots(&self, options: &Options) -> Result<bool, ApiError> {
+        // The tests of the SDK wait for block 1 of a localnet.
+        let is_fast = self.record.slot_ms <= FAST_SLOT_MS && !options.is_localnet() && !options.held;
+        Ok(is_fast && self.nodes[0].client.status().await.map_err(request_failure)?.dev)
+    }
+
+    /// Starts all neurons. If they are built in, mines a block as soon as all miners have sent their addresses.
+    pub(crate) async fn start_neurons_at_once(&mut self, options: &Options) -> Result<(), ApiError> {
+        let publishes = |one: &&NeuronRecord| {
+            one.role != VALIDATOR && one.is_awaited() && stays_online(one.policy.as_deref(), 0)
+        };
+        let miners = self.record.neurons.iter().filter(publishes).count() as u64;
+        let has_own_program = self.record.neurons.iter().any(|one| one.program.is_some());
+        if miners == 0 || has_own_program || !self.skips_slots(options).await? {
+            return self.start_neurons();
+        }
+        let control = TimeControl::of(&self.record).await.map_err(request_failure)?;
+        let height = control.hold().await.map_err(request_failure)?;
+        self.start_neurons()?;
+        let all_sent = async {
+            while control.client().status().await.is_ok_and(|status| status.mempool < miners) {
+                sleep(POLL_INTERVAL).await;
+            }
+        };
+        // The caller goes on waiting for the miners, and reports those that fail.
+        let _ = timeout(MINERS_TIME, all_sent).await;
+        // With many neurons, starting them can take so long that the first connections have closed.
+        let control = TimeControl::of(&self.record).await.map_err(request_failure)?;
+        control.skip_to(height + 1).await.map_err(request_failure)
+    }
+}

@@ -1,0 +1,7 @@
+//! When a development network makes its blocks, and what they wait for.
+
+pub mod epochs;
+pub(crate) mod first_blocks;
+pub(crate) mod pace;
+pub mod time;
+pub(crate) mod waiting;

@@ -1,0 +1,223 @@
+//! Makes blocks as fast as programs of the official SDK can follow.
+//!
+//! Such a program sleeps for seconds, looks at the height, and sets weights about once in a tempo. The blocks between
+//! two of its weights are of no use to it, but it cannot sign a transaction while they rush by.
+//!
+//! Rules:
+//! 1. A block comes after a slot, or earlier if no running neuron needs the time. A neuron that has a transaction
+//!    waiting needs none.
+//! 2. A miner needs the time until its first transaction is in a block.
+//! 3. A validator that does not use the SDK needs the time of every block.
+//! 4. A validator that uses the SDK needs the time while it computes ([`QUIET`]), and while its weights are *due*: a
+//!    tempo and the rate limit have passed since its last weights.
+//! 5. If an epoch will wait for weights, they are also due in the last [`LAST_BLOCKS`] blocks before it, because a
+//!    program may need new blocks to notice the epoch.
+
+use super::{
+    time::TimeControl,
+    waiting::{before_block, has_submitted},
+};
+use crate::network::{
+    neurons::VALIDATOR,
+    node::{NodeState, request_failure},
+    programs::serving::parameter,
+    stored::record::{NeuronRecord, Record},
+};
+use std::{
+    collections::{BTreeMap, VecDeque},
+    future::pending,
+    time::Duration,
+};
+use taonet_node::{
+    ApiError, Client,
+    proto::{Mined, Neuron, Production, Subnet, mine_request::Until},
+};
+use tokio::time::{Instant, sleep, sleep_until};
+
+/// See rule 5.
+pub(crate) const LAST_BLOCKS: u64 = 20;
+
+/// A program does not compute if it has used at most one tick of processor time, 10 ms, for this long.
+const QUIET: Duration = Duration::from_millis(250);
+
+/// The most blocks that are mined at once. A validator may wake meanwhile, and SDK 9 signs weights that last only
+/// eight blocks.
+const BATCH: u64 = 4;
+
+/// The shortest time for a block, and how often the neurons are checked.
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
+
+/// Whether a network runs a program of the official SDK.
+pub(crate) fn has_sdk_programs(record: &Record) -> bool {
+    record.neurons.iter().any(|neuron| neuron.sdk == Some(true) && !neuron.is_idle())
+}
+
+/// Decides when the next block comes.
+#[derive(Default)]
+pub(crate) struct Pace {
+    /// Whether rule 5 applies.
+    epochs_wait: bool,
+    /// The rate limit for weights, by netuid.
+    rate_limits: BTreeMap<u16, u64>,
+    /// The processor time of each validator at recent moments, by name.
+    ticks: BTreeMap<String, VecDeque<(Instant, u64)>>,
+}
+
+impl Pace {
+    /// The pace for a caller that makes each epoch wait for weights.
+    pub(crate) fn before_waiting_epochs() -> Pace {
+        Pace { epochs_wait: true, ..Pace::default() }
+    }
+
+    /// Waits until the next block may come. Returns how many blocks may come early; 0 after a slot.
+    pub(crate) async fn wait(&mut self, client: &Client, record: &Record) -> Result<u64, ApiError> {
+        // Each neuron that may need time, and how many blocks may pass while it sleeps.
+        let (started, mut needs) = (Instant::now(), Vec::new());
+        let running = record.neurons.iter().filter(|one| NodeState::of(one.process) == NodeState::Running);
+        for neuron in running {
+            if neuron.role == VALIDATOR {
+                let of_sdk = neuron.sdk == Some(true);
+                needs.push((neuron, if of_sdk { self.until_due(client, neuron).await? } else { 0 }));
+            } else if neuron.is_awaited() && client.account(&neuron.account()?).await?.nonce == 0 {
+                needs.push((neuron, 0));
+            }
+        }
+        'poll: while started.elapsed() < Duration::from_millis(record.slot_ms) {
+            sleep(POLL_INTERVAL).await;
+            let mut blocks = BATCH;
+            for (neuron, spare) in &needs {
+                if *spare > 0 && !self.computes(neuron) {
+                    blocks = blocks.min(*spare);
+                } else if has_submitted(client, neuron).await? {
+                    blocks = 1;
+                } else {
+                    continue 'poll;
+                }
+            }
+            return Ok(blocks);
+        }
+        Ok(0)
+    }
+
+    async fn until_due(&mut self, client: &Client, validator: &NeuronRecord) -> Result<u64, ApiError> {
+        let netuid = validator.netuid;
+        // The subnet may have been dissolved.
+        let metagraph = client.metagraph(netuid).await.unwrap_or_default();
+        let on_chain = metagraph.neurons.iter().find(|one| one.hotkey == validator.hotkey);
+        let Some((subnet, on_chain)) = metagraph.subnet.as_ref().zip(on_chain) else { return Ok(BATCH) };
+        let rate_limit = match self.rate_limits.get(&netuid) {
+            Some(known) => *known,
+            None => parameter(client, netuid, "weights_set_rate_limit").await?,
+        };
+        self.rate_limits.insert(netuid, rate_limit);
+        Ok(until_due(subnet, on_chain, rate_limit, self.epochs_wait))
+    }
+
+    fn computes(&mut self, neuron: &NeuronRecord) -> bool {
+        let (now, earlier) = (Instant::now(), self.ticks.entry(neuron.name.clone()).or_default());
+        let Some(ticks) = neuron.process.and_then(|wrapper| wrapper.ticks_of_sleeping_program()) else {
+            earlier.clear();
+            return true;
+        };
+        while earlier.get(1).is_some_and(|(at, _)| now - *at >= QUIET) {
+            earlier.pop_front();
+        }
+        earlier.push_back((now, ticks));
+        earlier.front().is_none_or(|(at, then)| now - *at < QUIET || ticks.abs_diff(*then) > 1)
+    }
+}
+
+/// The number of blocks until the weights of a validator are due (rules 4 and 5).
+fn until_due(subnet: &Subnet, validator: &Neuron, rate_limit: u64, epochs_wait: bool) -> u64 {
+    let usual = validator.last_update.saturating_add(rate_limit.max(subnet.tempo.into())).saturating_add(1);
+    let is_missing = validator.last_update < subnet.last_epoch_block.max(validator.registered_at + 1);
+    let epoch = subnet.next_epoch_block.filter(|_| epochs_wait && is_missing);
+    epoch.map_or(usual, |epoch| usual.min(epoch.saturating_sub(LAST_BLOCKS))).saturating_sub(subnet.height)
+}
+
+/// Runs `work` while blocks come at this pace. Afterwards, and if blocks cannot be mined, they come once in a slot.
+pub(crate) async fn during<T>(
+    record: &Record,
+    work: impl Future<Output = Result<T, ApiError>>,
+) -> Result<T, ApiError> {
+    let Ok(mut control) = TimeControl::of(record).await else { return work.await };
+    // Repeated weights would look like the validators' own.
+    control.validators.clear();
+    let mine = async || {
+        let mut pace = Pace::default();
+        control.hold().await?;
+        loop {
+            let started = Instant::now();
+            let blocks = pace.wait(control.client(), record).await?.max(1);
+            let height = control.mine(Until::Blocks(blocks), |_| {}).await?.height;
+            control.wait_for_all(height, TimeControl::time_limit(blocks), |_| {}).await?;
+            sleep_until(started + POLL_INTERVAL * blocks as u32).await;
+        }
+    };
+    let blocks = async {
+        // A program may have mined a block itself, or stopped a node. If that matters, `work` fails.
+        let _: Result<(), ApiError> = mine().await;
+        let _ = control.release(Production::Interval).await;
+        pending().await
+    };
+    let done = tokio::select! { done = work => done, never = blocks => never }?;
+    control.release(Production::Interval).await.map(|()| done)
+}
+
+impl TimeControl {
+    /// Mines the given number of blocks on a held network, and waits for the neurons before each block.
+    /// `progress` receives the blocks mined so far. While a block is delayed, `progress` also receives a message with
+    /// the reason. Fails if a neuron has ended or is late.
+    pub async fn mine_with_neurons(
+        &self,
+        record: &Record,
+        blocks: u64,
+        mut progress: impl FnMut(&Mined, Option<&str>),
+    ) -> Result<Mined, ApiError> {
+        let (mut mined, mut record) = (Mined::default(), record.clone());
+        let mut pace = (blocks > LAST_BLOCKS && has_sdk_programs(&record)).then(Pace::before_waiting_epochs);
+        let slot = Duration::from_millis(if pace.is_some() { 0 } else { record.slot_ms });
+        for blocks in 1..=blocks {
+            if let Some(pace) = &mut pace {
+                record.find_restarted();
+                pace.wait(self.client(), &record).await.map_err(request_failure)?;
+            }
+            before_block(self.client(), &mut record, Some(slot), |text| progress(&mined, Some(text))).await?;
+            mined = Mined {
+                blocks,
+                ..self.mine_one_for(&self.without_crashed(&record)).await.map_err(request_failure)?
+            };
+            progress(&mined, None);
+        }
+        Ok(mined)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn weights_are_due_after_a_tempo_and_before_an_epoch_that_waits() {
+        let table = [
+            (150, 50, 0, false, 1),
+            (151, 50, 0, false, 0),
+            (151, 50, 120, false, 20),
+            (179, 90, 0, true, 1),
+            (180, 90, 0, true, 0),
+            (180, 90, 0, false, 11),
+            (180, 100, 0, true, 21),
+        ];
+        for (height, last_update, rate_limit, epochs_wait, left) in table {
+            let (last_epoch_block, next_epoch_block) = (100, Some(200));
+            let subnet =
+                Subnet { height, tempo: 100, last_epoch_block, next_epoch_block, ..Subnet::default() };
+            let validator = Neuron { last_update, ..Neuron::default() };
+            assert_eq!(
+                until_due(&subnet, &validator, rate_limit, epochs_wait),
+                left,
+                "{height} {last_update}"
+            );
+        }
+    }
+}

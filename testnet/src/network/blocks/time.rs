@@ -1,0 +1,504 @@
+//! Controls block production on all nodes of a development network (see `taonet_consensus::control`).
+//!
+//! Rules:
+//! 1. *Holding* pauses the network. First, each node is told not to start a new height. Then all nodes finish the
+//!    highest height that any node has started. Afterwards all nodes have the same last block, and no vote is in
+//!    transit.
+//! 2. *Mining* makes blocks on request. The first node builds the blocks, and the other nodes fetch them. A node that
+//!    is down catches up later.
+//! 3. Every node makes a *checkpoint* at the same block. *Reverting* restores that state and its clock on every node.
+//!    Each revert starts a new *branch* of the chain, with a higher number.
+//! 4. A command restores the previous production mode when it ends, even after an error or a signal. The command
+//!    refuses to start if the nodes have different modes, because there would be no single mode to restore.
+//! 5. The production mode changes on all nodes or on none. A change is refused while a node is down, because that node
+//!    would not learn of the change.
+//!
+//! With `--with-neurons`, each block waits for the neurons (`waiting.rs`).
+
+use crate::network::{
+    neurons::VALIDATOR,
+    node::{Node, NodeState},
+    programs::serving,
+    stored::record::{NodeRecord, Record},
+};
+use std::{
+    fmt,
+    time::{Duration, SystemTime, UNIX_EPOCH},
+};
+use taonet_chain::Code;
+use taonet_node::{
+    ApiError,
+    client::Client,
+    proto::{Checkpoint, Control, Mined, Production, RevertRequest, mine_request::Until},
+};
+use taonet_subnets::neurons::Policy;
+use tokio::{
+    task::JoinSet,
+    time::{Instant, sleep, timeout},
+};
+
+/// The timeout for the nodes to reach the same block, and for a node to revert. Both normally take far less time.
+const SYNC_TIMEOUT: Duration = Duration::from_secs(60);
+
+/// How long a node may take to answer before it counts as absent.
+const ANSWER_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// A shorter timeout, for requests whose answers are only shown to the user.
+const STATUS_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// The longest pause before a node is asked for its height again.
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
+
+/// The lowest expected sync speed, in blocks per second. It is used to compute timeouts.
+const SLOWEST_SYNC: u64 = 50;
+
+/// The name of a production mode in `taonet dev blocks`.
+pub fn mode_name(production: Production) -> &'static str {
+    match production {
+        Production::Interval => "interval",
+        Production::Manual => "manual",
+        Production::Instant => "instant",
+    }
+}
+
+/// The production modes of nodes, by name.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Productions(pub Vec<(String, Production)>);
+
+impl Productions {
+    /// Asks all running nodes for their modes. Only the nodes of a development network have a mode.
+    pub async fn ask(record: &Record) -> Productions {
+        let mode =
+            async |node: &NodeRecord| Some(node.connect().await.ok()?.control().await.ok()?.production());
+        let mut all = Vec::new();
+        for node in record.nodes.iter().filter(|node| NodeState::of(node.process) == NodeState::Running) {
+            if let Ok(Some(production)) = timeout(STATUS_TIMEOUT, mode(node)).await {
+                all.push((node.name.clone(), production));
+            }
+        }
+        Productions(all)
+    }
+
+    /// The mode that all nodes share. Returns `None` if the modes differ, or if no node answered.
+    pub fn common(&self) -> Option<Production> {
+        let (_, first) = self.0.first()?;
+        self.0.iter().all(|(_, other)| other == first).then_some(*first)
+    }
+
+    /// Whether at least one node makes blocks only on request.
+    pub fn is_held(&self) -> bool {
+        self.0.iter().any(|(_, production)| *production != Production::Interval)
+    }
+
+    /// Returns a line that tells the user the production mode and how to change it. Returns `None` if blocks come
+    /// automatically.
+    pub fn sentence(&self) -> Option<String> {
+        let how = match self.common() {
+            _ if !self.is_held() => return None,
+            Some(Production::Manual) => "by hand (taonet dev mine, taonet dev blocks interval)".to_owned(),
+            Some(_) => "one for each transaction (taonet dev blocks interval)".to_owned(),
+            None => format!("not the same on all nodes: {} (taonet dev blocks interval)", self.each()),
+        };
+        Some(format!("blocks: {how}"))
+    }
+
+    /// Lists the mode of each node: `n0 interval, n1 manual`.
+    pub fn each(&self) -> String {
+        let one = |(name, production): &(String, Production)| format!("{name} {}", mode_name(*production));
+        self.0.iter().map(one).collect::<Vec<_>>().join(", ")
+    }
+}
+
+/// A node that is stopped, paused, or does not answer.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Absent {
+    pub(crate) name: String,
+    /// The state of its process. `Running` means that the process runs but does not answer.
+    pub(crate) state: NodeState,
+}
+
+impl Absent {
+    /// The command that resumes or restarts the node.
+    pub fn remedy(&self) -> String {
+        let back = if self.state == NodeState::Paused { "resume" } else { "restart" };
+        format!("taonet net {back} {}", self.name)
+    }
+}
+
+impl fmt::Display for Absent {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let what = match self.state {
+            NodeState::Running => "does not answer",
+            NodeState::Paused => "is paused",
+            NodeState::Ended => "does not run",
+        };
+        write!(f, "{} {what}", self.name)
+    }
+}
+
+/// The connections to all nodes of a development network.
+///
+/// Every method fails if a node cannot be reached.
+#[allow(clippy::missing_errors_doc)]
+pub struct TimeControl {
+    pub(crate) nodes: Vec<Node>,
+    pub(crate) absent: Vec<Absent>,
+    /// The hotkeys of the working validators. Mining leaves validators no time to set weights, so the mining node keeps
+    /// these validators from becoming inactive.
+    pub(crate) validators: Vec<String>,
+}
+
+impl TimeControl {
+    /// Connects to the nodes of a network. Fails if no node answers, or if the network is not a development network.
+    pub async fn of(record: &Record) -> Result<TimeControl, ApiError> {
+        let (mut nodes, mut absent) = (Vec::new(), Vec::new());
+        for node in &record.nodes {
+            match connect(node).await? {
+                Ok(client) => nodes.push(Node { record: node.clone(), client }),
+                Err(state) => absent.push(Absent { name: node.name.clone(), state }),
+            }
+        }
+        if let Some(first) = nodes.first() {
+            let validators = working_validators(record, first.client.control().await?.height);
+            return Ok(TimeControl { nodes, absent, validators });
+        }
+        let sentence = format!("no node of {} answers: {}", record.id, list(&absent));
+        let remedy = match absent.iter().any(|absent| absent.state != NodeState::Ended) {
+            true => remedies(&absent),
+            false => record.how_to_resume(),
+        };
+        Err(ApiError::not_found(sentence, &remedy))
+    }
+
+    /// The nodes that are stopped, paused, or do not answer.
+    pub fn absent(&self) -> &[Absent] {
+        &self.absent
+    }
+
+    /// The connection to the node that mines.
+    pub fn client(&self) -> &Client {
+        &self.nodes[0].client
+    }
+
+    /// The number of connected nodes.
+    pub fn count(&self) -> usize {
+        self.nodes.len()
+    }
+
+    /// Asks all nodes at once, and returns their answers in the order of the nodes. Waits for all, even if one fails.
+    async fn ask_all<T: Send + 'static, F: Future<Output = Result<T, ApiError>> + Send + 'static>(
+        &self,
+        ask: impl Fn(Node) -> F,
+    ) -> Result<Vec<T>, ApiError> {
+        let mut requests = JoinSet::new();
+        for (index, answer) in self.nodes.iter().cloned().map(ask).enumerate() {
+            requests.spawn(async move { (index, answer.await) });
+        }
+        let mut answers = requests.join_all().await;
+        answers.sort_by_key(|(index, _)| *index);
+        answers.into_iter().map(|(_, answer)| answer).collect()
+    }
+
+    /// Returns the name and the block production state of each node.
+    pub async fn controls(&self) -> Result<Vec<(String, Control)>, ApiError> {
+        self.ask_all(|node| async move { Ok((node.record.name, node.client.control().await?)) }).await
+    }
+
+    /// Sets the production mode of all connected nodes. In manual mode, the nodes keep making blocks up to the height
+    /// `horizon`.
+    pub async fn produce(&self, production: Production, horizon: u64) -> Result<Vec<Control>, ApiError> {
+        self.ask_all(|node| async move { node.client.produce(production, horizon).await }).await
+    }
+
+    /// Sets the production mode of all nodes. If a node is absent, nothing changes (rule 5).
+    pub async fn produce_everywhere(&self, production: Production) -> Result<(), ApiError> {
+        self.need_all()?;
+        self.produce(production, 0).await.map(drop)
+    }
+
+    /// The production mode that all nodes share. Fails if their modes differ.
+    pub async fn production(&self) -> Result<Production, ApiError> {
+        let all = self.controls().await?;
+        let all = Productions(all.into_iter().map(|(name, control)| (name, control.production())).collect());
+        all.common().ok_or_else(|| {
+            let sentence = format!("blocks are not made the same way on all nodes: {}", all.each());
+            let remedy = "Choose one way for all: `taonet dev blocks interval`, or `manual`.";
+            ApiError::new(Code::PolicyViolation, "NodesDiffer", sentence, remedy)
+        })
+    }
+
+    /// Holds the network (rule 1), and returns the height at which all nodes have stopped. The caller must call
+    /// [`TimeControl::release`] afterwards, even after an error.
+    pub async fn hold(&self) -> Result<u64, ApiError> {
+        let held = self.produce(Production::Manual, 0).await?;
+        if held.windows(2).any(|pair| pair[0].branch != pair[1].branch) {
+            return Err(disagreement("the nodes are on different branches"));
+        }
+        let height = held.iter().map(|control| control.started.max(control.height)).max().unwrap_or(0);
+        if held.iter().all(|control| control.height == height && control.hash == held[0].hash) {
+            return Ok(height);
+        }
+        self.produce(Production::Manual, height).await?;
+        // After interrupted mining, nodes may be thousands of blocks behind.
+        let lowest = held.iter().map(|control| control.height).min().unwrap_or(height);
+        self.wait_for_all(height, TimeControl::time_limit(height - lowest), |_| {}).await?;
+        self.produce(Production::Manual, 0).await?;
+        Ok(height)
+    }
+
+    /// Restores a production mode on all nodes that can be reached (rule 4).
+    pub async fn release(&self, before: Production) -> Result<(), ApiError> {
+        let unless_released = |node: Node| async move {
+            let answer = timeout(ANSWER_TIMEOUT, node.client.produce(before, 0)).await;
+            Ok((!matches!(answer, Ok(Ok(_)))).then_some(node.record.name))
+        };
+        let left = Vec::from_iter(self.ask_all(unless_released).await?.into_iter().flatten());
+        if left.is_empty() {
+            return Ok(());
+        }
+        let sentence = format!("cannot restore the block production mode of {}", left.join(", "));
+        let remedy = format!("When all nodes run again, use `taonet dev blocks {}`.", mode_name(before));
+        Err(ApiError::new(Code::Internal, "StillHeld", sentence, &remedy))
+    }
+
+    /// Mines blocks on a held network, and calls `progress` with each progress report of the node.
+    pub async fn mine(&self, until: Until, progress: impl FnMut(&Mined)) -> Result<Mined, ApiError> {
+        self.mine_for(&self.validators, until, progress).await
+    }
+
+    /// Like [`TimeControl::mine`], but keeps only these validators active.
+    async fn mine_for(
+        &self,
+        validators: &[String],
+        until: Until,
+        mut progress: impl FnMut(&Mined),
+    ) -> Result<Mined, ApiError> {
+        let mut stream = self.client().mine(until, validators).await?;
+        while let Some(mined) = stream.message().await? {
+            if mined.done {
+                return Ok(mined);
+            }
+            progress(&mined);
+        }
+        Err(ApiError::stopping())
+    }
+
+    /// Mines up to `height`, unless the network has come so far. Afterwards it makes a block in every slot.
+    pub(crate) async fn skip_to(&self, height: u64) -> Result<(), ApiError> {
+        let missing = height.saturating_sub(self.hold().await?);
+        // Authorities without development keys cannot mine. They make these blocks in their slots.
+        if missing > 0 && self.mine(Until::Blocks(missing), |_| {}).await.is_ok() {
+            self.wait_for_all(height, TimeControl::time_limit(missing), |_| {}).await?;
+        }
+        self.release(Production::Interval).await
+    }
+
+    /// Mines a block, and waits until all nodes have it, because neurons connect to different nodes.
+    pub(crate) async fn mine_one(&self) -> Result<Mined, ApiError> {
+        self.mine_one_for(&self.validators).await
+    }
+
+    pub(crate) async fn mine_one_for(&self, validators: &[String]) -> Result<Mined, ApiError> {
+        let mined = self.mine_for(validators, Until::Blocks(1), |_| {}).await?;
+        self.wait_for_all(mined.height, TimeControl::time_limit(1), |_| {}).await.map(|()| mined)
+    }
+
+    /// The working validators, without those that have crashed since this command began. They must become inactive.
+    pub(crate) fn without_crashed(&self, record: &Record) -> Vec<String> {
+        let crashed = record.neurons.iter().filter(|one| serving::has_crashed_as_declared(one));
+        let crashed: Vec<&String> = crashed.map(|one| &one.hotkey).collect();
+        self.validators.iter().filter(|hotkey| !crashed.contains(hotkey)).cloned().collect()
+    }
+
+    /// Waits until all nodes have the same block at `height`. Meanwhile, calls `progress` with the height of the
+    /// slowest node. Fails if a node is late or has a different block.
+    pub async fn wait_for_all(
+        &self,
+        height: u64,
+        time_limit: Duration,
+        mut progress: impl FnMut(u64),
+    ) -> Result<(), ApiError> {
+        let begun = Instant::now();
+        loop {
+            let mut slowest = (u64::MAX, "");
+            for node in &self.nodes {
+                slowest = slowest.min((node.client.status().await?.height, node.record.name.as_str()));
+            }
+            let (lowest, name) = slowest;
+            if lowest >= height {
+                return self.compare(height).await;
+            }
+            progress(lowest);
+            if begun.elapsed() > time_limit {
+                return Err(late(name, height, lowest, time_limit));
+            }
+            pause_since(begun).await;
+        }
+    }
+
+    async fn compare(&self, height: u64) -> Result<(), ApiError> {
+        // Block 0 needs no check, because the nodes compared their genesis when they connected.
+        if height == 0 {
+            return Ok(());
+        }
+        let expected = self.client().block_at(height).await?.hash;
+        for node in &self.nodes {
+            let hash = node.client.block_at(height).await?.hash;
+            if hash != expected {
+                let name = &node.record.name;
+                let sentence =
+                    format!("block {height} of {name} is {hash}, but the first node has {expected}");
+                return Err(disagreement(sentence));
+            }
+        }
+        Ok(())
+    }
+
+    /// How long the other nodes may take to fetch this number of mined blocks.
+    pub fn time_limit(blocks: u64) -> Duration {
+        SYNC_TIMEOUT + Duration::from_secs(blocks / SLOWEST_SYNC)
+    }
+
+    pub(crate) fn need_all(&self) -> Result<(), ApiError> {
+        if self.absent.is_empty() {
+            return Ok(());
+        }
+        let sentence = format!("{}, and all nodes must take part", list(&self.absent));
+        Err(ApiError::new(Code::PolicyViolation, "NodesMissing", sentence, &remedies(&self.absent)))
+    }
+
+    /// Makes a checkpoint on every node of a held network. If only some of the nodes already have a checkpoint with
+    /// this name, replaces those incomplete checkpoints.
+    pub async fn checkpoint(&self, name: &str) -> Result<Checkpoint, ApiError> {
+        self.need_all()?;
+        let replace = self.checkpoints().await?.iter().all(|one| one.name != name);
+        let make = |node: Node| {
+            let name = name.to_owned();
+            async move { node.client.checkpoint(&name, replace).await.map_err(|error| of_node(&node, error)) }
+        };
+        self.ask_all(make).await?.into_iter().next().ok_or_else(ApiError::stopping)
+    }
+
+    /// The checkpoints that all nodes have.
+    pub async fn checkpoints(&self) -> Result<Vec<Checkpoint>, ApiError> {
+        let mut all = self.ask_all(|node| async move { node.client.checkpoints().await }).await?.into_iter();
+        let mut common = all.next().unwrap_or_default();
+        for own in all {
+            common.retain(|one| own.iter().any(|other| (&other.name, &other.hash) == (&one.name, &one.hash)));
+        }
+        Ok(common)
+    }
+
+    /// Reverts every node to a checkpoint, regardless of the node's current height or branch. This also reunites nodes
+    /// on different branches. If a node cannot open the checkpoint, no node is reverted.
+    pub async fn revert(&self, name: &str) -> Result<Checkpoint, ApiError> {
+        self.need_all()?;
+        let known = self.checkpoints().await?;
+        let target = known.into_iter().find(|one| one.name == name).ok_or_else(|| {
+            let sentence = format!("not every node has a checkpoint `{name}`");
+            ApiError::not_found(sentence, "List the usable checkpoints with `taonet dev checkpoints`.")
+        })?;
+        let branches = self.controls().await?.into_iter().map(|(_, control)| control.branch);
+        let branch = branches.max().unwrap_or(0).saturating_add(1);
+        let offset_ms = clock_offset(target.clock_ms);
+        let revert = |node: Node, dry_run: bool| {
+            let request = RevertRequest { name: name.to_owned(), branch, offset_ms, dry_run };
+            async move { node.client.revert(request).await.map_err(|error| of_node(&node, error)) }
+        };
+        if self.nodes.len() > 1 {
+            self.ask_all(|node| revert(node, true)).await?;
+        }
+        self.ask_all(|node| revert(node, false)).await?;
+        for node in &self.nodes {
+            let name = &node.record.name;
+            let reverted = timeout(SYNC_TIMEOUT, reverted(node, branch)).await;
+            let control = reverted.unwrap_or_else(|_| Err(late(name, target.height, 0, SYNC_TIMEOUT)))?;
+            if control.hash != target.hash {
+                return Err(disagreement(format!("{name} continues with the wrong block {}", control.hash)));
+            }
+        }
+        Ok(target)
+    }
+}
+
+/// The hotkeys of the running validators. Excludes a validator if its policy takes it offline after `height`.
+fn working_validators(record: &Record, height: u64) -> Vec<String> {
+    let running = record.neurons.iter().filter(|one| NodeState::of(one.process) == NodeState::Running);
+    let working = running.filter(|one| one.role == VALIDATOR && stays_online(one.policy.as_deref(), height));
+    working.map(|one| one.hotkey.clone()).collect()
+}
+
+pub(crate) fn stays_online(policy: Option<&str>, height: u64) -> bool {
+    let offline = policy.and_then(|text| text.parse::<Policy<String>>().ok()?.offline);
+    offline.is_none_or(|blocks| blocks.end <= height)
+}
+
+/// Connects to a node. If the node does not answer, returns the state of its process instead.
+async fn connect(node: &NodeRecord) -> Result<Result<Client, NodeState>, ApiError> {
+    if NodeState::of(node.process) == NodeState::Paused {
+        return Ok(Err(NodeState::Paused));
+    }
+    let asked = async {
+        let Ok(client) = node.connect().await else { return Ok(None) };
+        client.control().await.map(|_| Some(client))
+    };
+    match timeout(ANSWER_TIMEOUT, asked).await {
+        Ok(Ok(Some(client))) => Ok(Ok(client)),
+        Ok(Err(error)) => Err(error),
+        Ok(Ok(None)) | Err(_) => Ok(Err(NodeState::of(node.process))),
+    }
+}
+
+/// Pauses between two requests of a wait that began at `begun`. Most waits are short, so the first pauses are too.
+async fn pause_since(begun: Instant) {
+    sleep(POLL_INTERVAL.min(begun.elapsed() / 8)).await;
+}
+
+/// Waits until a node is on `branch` or a later branch. A node of version 0.1.0 answers before it has reverted.
+async fn reverted(node: &Node, branch: u32) -> Result<Control, ApiError> {
+    let begun = Instant::now();
+    loop {
+        match node.client.control().await {
+            Ok(control) if control.branch >= branch => return Ok(control),
+            _ if node.record.is_running() => pause_since(begun).await,
+            _ => {
+                let (name, log) = (&node.record.name, node.record.log.display());
+                let sentence = format!("{name} ended during the revert");
+                let remedy =
+                    format!("Read {log}, run `taonet net restart {name}`, and revert all nodes again.");
+                return Err(ApiError::new(Code::Internal, "NodeEnded", sentence, &remedy));
+            }
+        }
+    }
+}
+
+/// The offset to add to the system clock so that it shows `clock_ms` now.
+fn clock_offset(clock_ms: u64) -> i64 {
+    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+    let wall = i64::try_from(since.as_millis()).unwrap_or(i64::MAX);
+    i64::try_from(clock_ms).unwrap_or(i64::MAX).saturating_sub(wall)
+}
+
+/// Adds the name of a node to its error.
+fn of_node(node: &Node, error: ApiError) -> ApiError {
+    ApiError { sentence: format!("{}: {}", node.record.name, error.sentence), ..error }
+}
+
+fn disagreement(sentence: impl fmt::Display) -> ApiError {
+    let remedy = "Revert all nodes to a checkpoint: `taonet dev checkpoints`, `taonet dev revert NAME`. Unless a \
+                  node failed earlier, this is a bug: keep the network's folder for a bug report.";
+    ApiError::new(Code::Internal, "Disagreement", sentence, remedy)
+}
+
+fn late(name: &str, height: u64, at: u64, time_limit: Duration) -> ApiError {
+    let sentence = format!("{name} did not reach block {height} within {time_limit:?}; it is at block {at}");
+    ApiError::new(Code::Internal, "NodeLate", sentence, "See `taonet status` and `taonet logs`.")
+}
+
+pub(crate) fn list(absent: &[Absent]) -> String {
+    absent.iter().map(Absent::to_string).collect::<Vec<_>>().join(", ")
+}
+
+pub(crate) fn remedies(absent: &[Absent]) -> String {
+    absent.iter().map(Absent::remedy).collect::<Vec<_>>().join("; ")
+}

@@ -1,0 +1,157 @@
+//! In scenarios and with `--with-neurons`, each block waits for the neurons, so that the neurons take part in every
+//! epoch. A *custom* neuron is a user's own program.
+//!
+//! 1. A block waits until every running validator has submitted a transaction, but for at most one slot. In a long
+//!    run, a sleeping validator of the official SDK is left out (`pace.rs`).
+//! 2. The last block before an epoch waits until every custom validator has submitted weights for that epoch. A
+//!    scenario waits only for a validator's first weights. Later weights might never arrive, because the scenario may
+//!    cut links.
+//! 3. If a custom miner has been registered for at least [`BLOCKS_TO_SERVE`] blocks, a block waits until the miner has
+//!    submitted its axon, or any other first transaction.
+//! 4. No block waits for a neuron that is paused, was killed, has finished, or has crashed as `TAONET_MAY_CRASH`
+//!    allows. If a neuron has ended in another way, mining fails. Other commands may pause, kill and restart neurons
+//!    while a block waits.
+
+use crate::network::{
+    neurons::VALIDATOR,
+    node::{NodeState, request_failure},
+    programs::{
+        failure::of_program,
+        serving::{
+            BLOCKS_TO_SERVE, finished_early, has_crashed_as_declared, lack, none_ended, serving_timeout,
+        },
+        wallet,
+    },
+    stored::record::{NeuronRecord, Record},
+};
+use std::{collections::BTreeMap, time::Duration};
+use taonet_chain::AccountId;
+use taonet_node::{ApiError, client::Client, proto::Metagraph};
+use tokio::time::{Instant, sleep};
+
+/// How often the mempool is polled. The API has no stream of pending transactions.
+const MEMPOOL_INTERVAL: Duration = Duration::from_millis(10);
+
+/// Waits until the next block may be made. `slot` is the limit of rule 1. A scenario passes `None`, because each of its
+/// blocks takes its own time.
+pub(crate) async fn before_block(
+    client: &Client,
+    record: &mut Record,
+    slot: Option<Duration>,
+    mut waiting: impl FnMut(&str),
+) -> Result<(), ApiError> {
+    let (started, patience, in_scenario) = (Instant::now(), serving_timeout()?, slot.is_none());
+    let is_excused = |one: &NeuronRecord| {
+        one.is_killed() || has_crashed_as_declared(one) || NodeState::of(one.process) == NodeState::Paused
+    };
+    let mut metagraphs = BTreeMap::new();
+    for (index, neuron) in record.neurons.clone().iter().enumerate().filter(|(_, one)| one.is_awaited()) {
+        // If the subnet was dissolved, there is no metagraph and nothing to wait for.
+        if neuron.program.is_some() && !metagraphs.contains_key(&neuron.netuid) {
+            metagraphs.insert(neuron.netuid, client.metagraph(neuron.netuid).await.ok());
+        }
+        let metagraph = neuron.program.as_ref().and_then(|_| metagraphs[&neuron.netuid].as_ref());
+        let mut missing = metagraph.and_then(|metagraph| missing(neuron, metagraph, in_scenario));
+        if missing.is_some() && has_done_its_part(client, neuron).await.map_err(request_failure)? {
+            missing = None;
+        }
+        let is_awaited = || missing.is_some() || neuron.role == VALIDATOR && Some(started.elapsed()) < slot;
+        while is_awaited() && !is_excused(&record.neurons[index]) {
+            let is_finished = neuron.is_finished();
+            if has_submitted(client, neuron).await.map_err(request_failure)? {
+                break;
+            }
+            check(record, in_scenario).await?;
+            if is_finished {
+                let is_fine =
+                    missing.is_none() || has_done_its_part(client, neuron).await.map_err(request_failure)?;
+                is_fine.then_some(()).ok_or_else(|| finished_early(neuron))?;
+                break;
+            }
+            if let Some(missing) = missing {
+                if started.elapsed() > patience {
+                    let check =
+                        format!("it has {missing} after {patience:?}, so the next block cannot be made");
+                    return Err(of_program(neuron, check));
+                }
+                waiting(&format!(" waiting for {}, which has {missing}", neuron.name));
+            }
+            sleep(MEMPOOL_INTERVAL).await;
+        }
+    }
+    check(record, in_scenario).await
+}
+
+/// Rule 4. A scenario also fails if a program has opened a wallet with the wrong keys, and then starts again.
+async fn check(record: &mut Record, in_scenario: bool) -> Result<(), ApiError> {
+    let ended = none_ended(record, |one| !one.is_killed());
+    if in_scenario {
+        wallet::check(record).await?;
+    }
+    ended
+}
+
+/// Says what a custom program must still submit before the next block (rules 2 and 3).
+fn missing(neuron: &NeuronRecord, metagraph: &Metagraph, in_scenario: bool) -> Option<&'static str> {
+    let subnet = metagraph.subnet.as_ref()?;
+    let on_chain = metagraph.neurons.iter().find(|one| one.hotkey == neuron.hotkey)?;
+    if neuron.role != VALIDATOR {
+        let is_due = subnet.height >= on_chain.registered_at + BLOCKS_TO_SERVE;
+        return (is_due && on_chain.axon.is_none()).then_some(lack(neuron));
+    }
+    let since = if in_scenario { 0 } else { subnet.last_epoch_block };
+    let has_weights = on_chain.last_update >= since.max(on_chain.registered_at + 1);
+    // An epoch in block N runs before that block's transactions, so the weights must be in block N - 1. The next block
+    // is N - 1 when the current height is N - 2.
+    let is_due = subnet.next_epoch_block == Some(subnet.height + 2);
+    (is_due && on_chain.validator_permit && !has_weights).then_some("set no weights for the next epoch")
+}
+
+/// Whether a miner, or a validator that has finished, has had a transaction in a block. The coldkey counts only for a
+/// finished program.
+async fn has_done_its_part(client: &Client, neuron: &NeuronRecord) -> Result<bool, ApiError> {
+    let has_sent = async |account: AccountId| client.account(&account).await.map(|one| one.nonce > 0);
+    match neuron.coldkey().filter(|_| neuron.is_finished()) {
+        Some(coldkey) => Ok(has_sent(neuron.account()?).await? || has_sent(coldkey).await?),
+        None => Ok(neuron.role != VALIDATOR && has_sent(neuron.account()?).await?),
+    }
+}
+
+/// Whether a transaction of the neuron is in the node's mempool. A custom program may sign with its coldkey too.
+pub(crate) async fn has_submitted(client: &Client, neuron: &NeuronRecord) -> Result<bool, ApiError> {
+    let coldkey = neuron.program.as_ref().and_then(|_| neuron.coldkey());
+    for account in coldkey.into_iter().chain([neuron.account()?]) {
+        if client.prepare(&account).await?.nonce > client.account(&account).await?.nonce {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use taonet_node::proto::{Neuron, Subnet};
+
+    #[test]
+    fn only_the_last_block_before_an_epoch_needs_the_weights_of_that_epoch() {
+        let keys = ("//judge".to_owned(), String::new());
+        let judge = crate::network::neurons::neuron("judge", keys, 1, VALIDATOR).expect("a neuron");
+        let table = [
+            (37, 19, false, false),
+            (38, 19, false, true),
+            (38, 20, false, false),
+            (39, 19, false, false),
+            (38, 19, true, false),
+            (38, 0, true, true),
+        ];
+        for (height, last_update, in_scenario, waits) in table {
+            let subnet =
+                Subnet { height, last_epoch_block: 20, next_epoch_block: Some(40), ..Subnet::default() };
+            let hotkey = judge.hotkey.clone();
+            let neuron = Neuron { hotkey, last_update, validator_permit: true, ..Neuron::default() };
+            let metagraph = Metagraph { subnet: Some(subnet), neurons: vec![neuron] };
+            assert_eq!(missing(&judge, &metagraph, in_scenario).is_some(), waits, "{height} {last_update}");
+        }
+    }
+}

@@ -1,0 +1,28 @@
+//! The two keys of a URI: the ed25519 key that taonet derives, and the sr25519 key that the official SDK derives.
+
+use taonet_chain::{AccountId, Keypair, Sr25519Keypair};
+
+/// A key as wallets store it.
+pub(super) struct Key {
+    pub(super) account: AccountId,
+    pub(super) secret: Vec<u8>,
+    pub(super) seed: [u8; 32],
+}
+
+/// The sr25519 or ed25519 key of a URI.
+pub(super) fn of_uri(uri: &str, of_sdk: bool) -> Result<Key, taonet_chain::Error> {
+    if of_sdk {
+        let key = Sr25519Keypair::from_uri(uri)?;
+        return Ok(Key { account: key.account(), secret: key.secret().to_vec(), seed: key.seed() });
+    }
+    Keypair::from_uri(uri).map(|key| Key {
+        account: key.account(),
+        secret: key.seed().to_vec(),
+        seed: key.seed(),
+    })
+}
+
+/// The ed25519 account of a URI, which is the account that `taonet` uses.
+pub(super) fn account(uri: &str) -> Result<AccountId, taonet_chain::Error> {
+    Ok(of_uri(uri, false)?.account)
+}

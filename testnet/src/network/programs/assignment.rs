@@ -1,0 +1,132 @@
+//! Gives the neurons of a resumed or restored network the programs of a network file and of `--run`.
+//!
+//! Rules:
+//! 1. Neurons are matched by name and role. They keep their keys, because the chain knows them by those.
+//! 2. The file decides what a neuron runs: a command, or a built-in policy with its questions.
+
+use super::sdk;
+use crate::network::{
+    Options, neurons,
+    process::Ports,
+    stored::{
+        folders::remove_folder,
+        record::{NOT_AWAITED, NeuronRecord},
+    },
+};
+use std::{collections::BTreeMap, env, fs, io, path::Path};
+
+/// What the options say about the neurons of a network.
+pub(crate) struct Programs {
+    /// The neurons that they describe, by their places in the network.
+    pub(crate) described: BTreeMap<usize, NeuronRecord>,
+    /// The names of the file's neurons that the network does not have.
+    pub(crate) missing: Vec<String>,
+}
+
+impl Programs {
+    pub(crate) fn of(options: &Options, known: &[NeuronRecord]) -> Result<Programs, String> {
+        let of_file = options
+            .setup
+            .clone()
+            .map(|setup| Options { folder: options.folder.clone(), ..Options::of(setup) });
+        let mut all = of_file.map(|options| options.neurons()).transpose()?.unwrap_or_default();
+        let place =
+            |new: &NeuronRecord| known.iter().position(|old| old.name == new.name && old.role == new.role);
+        let missing: Vec<String> =
+            all.iter().filter(|new| place(new).is_none()).map(|new| new.name.clone()).collect();
+        if !all.is_empty() && missing.len() == all.len() {
+            return Err(format!("the network has none of the file's neurons: {}", missing.join(" ")));
+        }
+        for (name, command) in &options.programs {
+            let old = known.iter().find(|old| old.name == *name);
+            let old =
+                old.ok_or_else(|| format!("the network has no neuron {name} that a program could replace"))?;
+            let workdir = env::current_dir().and_then(fs::canonicalize).map_err(|error| error.to_string())?;
+            let mut new = [NeuronRecord {
+                program: Some(command.clone()),
+                workdir,
+                sdk: None,
+                questions: questions(old),
+                ..old.clone()
+            }];
+            sdk::choose_keys(&mut new, false)?;
+            all.retain(|other| other.name != *name);
+            all.extend(new);
+        }
+        let pairs: Vec<(usize, &NeuronRecord)> =
+            all.iter().filter_map(|new| Some((place(new)?, new))).collect();
+        let mut described = BTreeMap::new();
+        for &(index, new) in &pairs {
+            let mut neuron = with_work_of(&known[index], new)?;
+            // A policy names other neurons by their hotkeys.
+            for (index, other) in &pairs {
+                neuron.policy =
+                    neuron.policy.map(|policy| policy.replace(&other.hotkey, &known[*index].hotkey));
+            }
+            described.insert(index, neuron);
+        }
+        Ok(Programs { described, missing })
+    }
+
+    /// What the user should know about the neurons that were left out.
+    pub(crate) fn note(&self) -> Option<String> {
+        let names = Some(self.missing.join(" ")).filter(|names| !names.is_empty())?;
+        Some(format!(" in the file, but not in the network: {names}; `taonet net add` registers a neuron"))
+    }
+}
+
+fn with_work_of(old: &NeuronRecord, new: &NeuronRecord) -> Result<NeuronRecord, String> {
+    let (name, is_built_in) = (&old.name, new.program.is_none());
+    if is_built_in && old.sdk == Some(true) {
+        return Err(format!("{name} is registered with keys of the SDK, which a built-in neuron cannot use"));
+    }
+    if new.sdk == Some(true) && old.sdk != Some(true) && !new.is_idle() {
+        return Err(format!(
+            "the program of {name} uses the SDK, but {name} is registered with ed25519 keys"
+        ));
+    }
+    Ok(NeuronRecord {
+        program: new.program.clone(),
+        workdir: new.workdir.clone(),
+        method: new.method.clone().filter(|_| is_built_in),
+        policy: new.policy.clone().filter(|_| is_built_in),
+        timeout_ms: new.timeout_ms.filter(|_| is_built_in),
+        questions: new.questions.clone(),
+        sdk: old.sdk.filter(|_| !is_built_in),
+        scores: None,
+        axon_port: None,
+        ..old.clone()
+    })
+}
+
+/// The questions of a validator. Once it has a folder, they are there.
+pub(crate) fn questions(neuron: &NeuronRecord) -> Option<String> {
+    match neuron.log.parent() {
+        Some(dir) => fs::read_to_string(dir.join("questions")).ok(),
+        None => neuron.questions.clone(),
+    }
+}
+
+/// Whether a neuron runs what `new` describes.
+pub(crate) fn is_same(old: &NeuronRecord, new: &NeuronRecord) -> bool {
+    (&old.program, &old.workdir, &old.method, &old.policy, old.timeout_ms)
+        == (&new.program, &new.workdir, &new.method, &new.policy, new.timeout_ms)
+        && (new.program.is_some() || questions(old) == new.questions)
+}
+
+/// Writes the folder of a neuron anew. Its log stays.
+pub(crate) fn write(
+    neuron: NeuronRecord,
+    is_awaited: bool,
+    network: &Path,
+    ports: &mut Ports,
+) -> io::Result<NeuronRecord> {
+    let dir = network.join(&neuron.name);
+    let log = fs::read(dir.join("log")).unwrap_or_default();
+    remove_folder(&dir)?;
+    let neuron = neurons::write(neuron, network, ports)?;
+    if !is_awaited {
+        fs::write(dir.join(NOT_AWAITED), "")?;
+    }
+    fs::write(&neuron.log, log).map(|()| neuron)
+}

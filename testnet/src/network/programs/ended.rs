@@ -1,0 +1,75 @@
+//! Why a node or a neuron has ended, as far as its log tells.
+//!
+//! Only the parent of a process learns which signal ended it, and that parent has usually ended itself. But a process
+//! logs its errors and its orderly end, and `taonet kill` adds a line. If the log has none of these, it was a signal.
+
+use super::wrapper::ENDED;
+use crate::network::{
+    node::KILLED,
+    process::{Process, signal_name},
+    stored::record::{NeuronRecord, NodeRecord},
+};
+use std::{fs::File, path::Path};
+use taonet_node::telemetry::last_lines;
+
+const STOPPED: &str = "asked to stop (SIGTERM or SIGINT)";
+
+/// How many lines from the end of a log are searched.
+const LINES: usize = 200;
+
+impl NodeRecord {
+    /// Why the node has ended; `None` if it runs.
+    pub fn why_ended(&self) -> Option<String> {
+        let by_signal = || match self.process.as_ref().and_then(Process::signal_that_ended) {
+            Some(number) => format!("ended by {}", signal_name(number)),
+            None => {
+                "ended by a signal and logged no error: SIGKILL (kill -9, no memory, no power) or a crash"
+                    .into()
+            }
+        };
+        (!self.is_running()).then(|| of_log(&lines(&self.log)).unwrap_or_else(by_signal))
+    }
+}
+
+impl NeuronRecord {
+    /// Why the neuron has ended; `None` if it runs, has finished, or has left no reason.
+    pub fn why_ended(&self) -> Option<String> {
+        if self.is_running() || self.is_finished() {
+            return None;
+        }
+        if self.is_killed() {
+            return Some(KILLED.to_owned());
+        }
+        let log = lines(&self.log);
+        match &log[..] {
+            [.., before, last] if last.starts_with(ENDED) => {
+                Some(format!("{last}, after: {}", before.trim()))
+            }
+            [last] if last.starts_with(ENDED) => Some(last.clone()),
+            _ if self.program.is_some() => None,
+            // A built-in neuron logs no start, so only the end of the log is known to belong to its last run.
+            _ => of_log(&log[log.len().saturating_sub(6)..]),
+        }
+    }
+}
+
+fn lines(log: &Path) -> Vec<String> {
+    File::open(log).and_then(|mut log| last_lines(&mut log, LINES)).unwrap_or_default()
+}
+
+/// The last reason that a log gives, unless the process has started again after it.
+fn of_log(log: &[String]) -> Option<String> {
+    for (index, line) in
+        log.iter().enumerate().rev().take_while(|(_, line)| !line.contains("serves clients on"))
+    {
+        if line.starts_with("error: ") || line.contains("panicked at") {
+            let more = log[index + 1..].iter().take(4).take_while(|line| !line.starts_with("try: "));
+            return Some(more.fold(line.clone(), |text, line| text + " " + line.trim()));
+        } else if line == KILLED {
+            return Some(line.clone());
+        } else if line.ends_with(" stopping") {
+            return Some(STOPPED.to_owned());
+        }
+    }
+    None
+}

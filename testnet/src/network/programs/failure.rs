@@ -1,0 +1,165 @@
+//! What a user is told about a neuron that fails, and the logs that stay after a failed start.
+//!
+//! Rules:
+//! 1. The error shows the neuron's refused transactions, which the nodes have logged ([`refusals`]).
+//! 2. It shows the last Python traceback of the program's latest run. If there is none, it shows the last lines.
+//! 3. A network that fails to start is removed, but its logs are kept in `logs/ID` beside the networks. Only the logs
+//!    of the last [`KEPT`] failures stay.
+
+use super::{sdk, wallet, wrapper::ENDED};
+use crate::network::{
+    node::failure,
+    stored::record::{NeuronRecord, OPENED, Record},
+};
+use std::{
+    fmt,
+    fs::{self, DirBuilder, File},
+    io,
+    os::unix::fs::DirBuilderExt,
+    path::{Path, PathBuf},
+};
+use taonet_node::{ApiError, refusals, telemetry::last_lines};
+
+/// The number of failed starts whose logs are kept.
+const KEPT: usize = 10;
+
+/// How many lines from the end of a log are searched.
+const SEARCHED_LINES: usize = 5_000;
+
+/// How many refused transactions, lines of a traceback, and other lines are shown.
+const SHOWN_REFUSALS: usize = 5;
+const SHOWN_TRACEBACK: usize = 30;
+const SHOWN_LINES: usize = 20;
+
+/// Builds the error for a neuron that failed a check. The remedy is addressed to the author of the neuron's program.
+pub(crate) fn of_program(neuron: &NeuronRecord, check: impl fmt::Display) -> ApiError {
+    let (refused, log) = (refused(neuron), lines(&neuron.log));
+    let mut text = check.to_string();
+    let mut section = |title: &str, lines: &[String]| {
+        if !lines.is_empty() {
+            text = lines.iter().fold(format!("{text}\n  {title}:"), |text, line| text + "\n    " + line);
+        }
+    };
+    section("its refused transactions", last(&refused, SHOWN_REFUSALS));
+    let run = latest_run(&log);
+    match traceback(run) {
+        Some((traceback, after)) => {
+            section("its last traceback", last(traceback, SHOWN_TRACEBACK));
+            section("its last lines", last(after, 3));
+        }
+        None => section("its last lines", last(run, if refused.is_empty() { SHOWN_LINES } else { 5 })),
+    }
+    let error = failure(&neuron.name, text);
+    ApiError { remedy: remedy(neuron, &error.sentence, &refused), ..error }
+}
+
+fn remedy(neuron: &NeuronRecord, shown: &str, refused: &[String]) -> String {
+    let restart = format!("if the network still runs, `taonet restart {}` starts it again", neuron.name);
+    let netuid = |line: &String| line.split_once(": ")?.0.split_once(" on subnet ")?.1.parse::<u16>().ok();
+    let other = refused.iter().rev().filter_map(netuid).find(|netuid| ![0, neuron.netuid].contains(netuid));
+    match (sdk::remedy(shown), &neuron.program, other) {
+        (Some(remedy), ..) => remedy.to_owned(),
+        (_, _, Some(other)) => format!(
+            "the program uses subnet {other}, but {} is on subnet {}; write `netuid = {other}` under [[subnet]] in \
+             the network file, or give the program the other netuid",
+            neuron.name, neuron.netuid
+        ),
+        _ if neuron.is_marked(OPENED) => wallet::DECLARE.to_owned(),
+        (_, Some(program), _) if !neuron.is_killed() => format!("correct the program `{program}`; {restart}"),
+        _ => restart,
+    }
+}
+
+fn lines(log: &Path) -> Vec<String> {
+    File::open(log).and_then(|mut log| last_lines(&mut log, SEARCHED_LINES)).unwrap_or_default()
+}
+
+fn last(lines: &[String], count: usize) -> &[String] {
+    &lines[lines.len().saturating_sub(count)..]
+}
+
+/// The neuron's refused transactions, oldest first, and each kind once.
+fn refused(neuron: &NeuronRecord) -> Vec<String> {
+    let network = neuron.log.ancestors().nth(2).and_then(|dir| Record::read(dir).ok());
+    let (coldkey, mut all) = (neuron.coldkey().unwrap_or_default(), Vec::<String>::new());
+    for line in network.iter().flat_map(|network| &network.nodes).flat_map(|node| lines(&node.log)) {
+        let parts = line.split_once(refusals::MARK).and_then(|(_, rest)| rest.split_once(": "));
+        let text = match parts {
+            Some((refusals::UNKNOWN, text)) => format!("(perhaps of another program) {text}"),
+            Some((signer, text)) if signer == neuron.hotkey || signer == coldkey.to_string() => {
+                text.to_owned()
+            }
+            _ => continue,
+        };
+        all.retain(|old| old.split(" | ").next() != text.split(" | ").next());
+        all.push(text);
+    }
+    all
+}
+
+/// The lines that a program has written since it was last started.
+fn latest_run(log: &[String]) -> &[String] {
+    let earlier =
+        log.split_last().and_then(|(_, before)| before.iter().rposition(|line| line.starts_with(ENDED)));
+    &log[earlier.map_or(0, |end| end + 1)..]
+}
+
+/// The last traceback with its exception, and the lines after it. The library `rich` draws a frame around a traceback.
+fn traceback(log: &[String]) -> Option<(&[String], &[String])> {
+    let from = &log[log.iter().rposition(|line| line.contains("Traceback (most recent call last)"))?..];
+    let is_frame = |line: &&String| line.starts_with([' ', '\t', '│', '╰']);
+    Some(from.split_at(from.len().min(from[1..].iter().take_while(is_frame).count() + 2)))
+}
+
+/// Keeps the logs of a network that is about to be removed, and says in `error` where they are.
+pub(crate) fn with_kept_logs(record: &Record, mut error: ApiError) -> ApiError {
+    if error.name != wallet::OPENED_WALLET {
+        error.sentence += &format!("\n  {}", keep_logs(record));
+    }
+    error
+}
+
+/// Keeps the logs of a network (rule 3), and returns a sentence that says where.
+pub(crate) fn keep_logs(record: &Record) -> String {
+    match copy_logs(record) {
+        Ok(folder) => format!("the logs are kept in {}", folder.display()),
+        Err(error) => format!("the logs could not be kept: {error}"),
+    }
+}
+
+fn copy_logs(record: &Record) -> io::Result<PathBuf> {
+    let all = record.dir.with_file_name("logs");
+    let folder = all.join(&record.id);
+    DirBuilder::new().recursive(true).mode(0o700).create(&folder)?;
+    for (name, _, log) in record.members().filter(|(.., log)| log.is_file()) {
+        fs::copy(log, folder.join(format!("{name}.log")))?;
+    }
+    // Only a folder with the log of a first node was made here.
+    let made = |folder: PathBuf| Some((fs::metadata(folder.join("n0.log")).ok()?.modified().ok()?, folder));
+    let mut kept: Vec<_> = fs::read_dir(all)?.flatten().filter_map(|entry| made(entry.path())).collect();
+    kept.sort();
+    for (_, old) in kept.iter().rev().skip(KEPT) {
+        // Another failed start may be removing it too.
+        let _ = fs::remove_dir_all(old);
+    }
+    Ok(folder)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_traceback_is_the_last_one_of_the_latest_run() {
+        let head = "Traceback (most recent call last):";
+        let found = |lines: &[&str]| {
+            let log: Vec<String> = lines.iter().map(|line| (*line).to_owned()).collect();
+            traceback(latest_run(&log)).map(|(traceback, after)| (traceback.join("|"), after.len()))
+        };
+        let two = [head, "  File a", "KeyError: 1", head, "  File b", "OSError: 2", "noise", ENDED];
+        assert_eq!(found(&two), Some((format!("{head}|  File b|OSError: 2"), 2)));
+        assert_eq!(found(&[head, "  File a", "KeyError: 1", ENDED, "a new run", ENDED]), None);
+        assert_eq!(found(&[head]), Some((head.to_owned(), 0)));
+        assert_eq!(found(&[]), None);
+    }
+}

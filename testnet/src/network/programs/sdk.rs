@@ -1,0 +1,193 @@
+//! Provides keys, funded accounts and environment variables for `btcli` and for programs that use the official SDK
+//! (`bittensor`).
+//!
+//! Rules:
+//! 1. A neuron may run a user's own *custom program*. Such a neuron has a wallet ([`super::wallet`]).
+//! 2. A neuron normally has ed25519 keys. A program that uses the SDK gets sr25519 keys instead, derived from the same
+//!    URIs. The reason is that `Axon` and `Dendrite` accept only sr25519, and older SDK releases support no other key
+//!    type. In both cases, the genesis registers the keys that the neuron actually uses.
+//! 3. The description can declare `sdk = true` or `false`. Otherwise a neuron has the SDK's keys if its command names a
+//!    Python file that imports `bittensor`, or if the start does not wait for it. Any other program is *undecided*: it
+//!    gets them if it opens its wallet.
+//! 4. The SDK derives an sr25519 key from `//Alice`, whereas `taonet` derives an ed25519 key. These keys have different
+//!    accounts, and the genesis gives both accounts the same balance. The other development URIs are treated in the
+//!    same way.
+//! 5. In a scenario, only the hotkey is sr25519. The coldkey stays ed25519, because the scenario runner signs with it.
+//!    A scenario also omits the extra accounts of rule 4, so that real nodes and the simulator start with the same
+//!    issuance.
+
+use super::wallet;
+use crate::network::{
+    key::{self, account},
+    stored::record::{NeuronRecord, Record},
+};
+use std::{ffi::OsString, path::Path};
+use taonet_chain::{AccountId, Genesis, genesis::GenesisAccount, keys::DEV_ACCOUNTS};
+use taonet_simulator::harness::NetworkSpec;
+
+/// The port at which the SDK looks for a local network.
+pub(crate) const PORT: u16 = 9944;
+
+/// The address on which the programs listen.
+const LOCALHOST: &str = "127.0.0.1";
+
+/// Whether a command names a Python file that imports the SDK, as in `python miner.py` or `python -m neurons.miner`.
+fn imports_sdk(command: &str, folder: &Path) -> bool {
+    let imports = |line: &str| {
+        let line = line.trim_start();
+        line.starts_with("import bittensor") || line.starts_with("from bittensor")
+    };
+    let files = command.split_whitespace().flat_map(|word| [word.to_owned(), word.replace('.', "/") + ".py"]);
+    let texts = files
+        .filter(|file| file.ends_with(".py"))
+        .filter_map(|file| taonet_node::files::read(&folder.join(file)).ok());
+    texts.into_iter().any(|text| text.lines().any(imports))
+}
+
+/// `Some(true)` if a command is known to use the SDK.
+fn found(command: &str, folder: &Path) -> Option<bool> {
+    (wallet::is_opened_by(command, folder) || imports_sdk(command, folder)).then_some(true)
+}
+
+/// What a description says about the keys of a neuron (rule 3).
+pub(crate) fn stated(sdk: Option<bool>, command: Option<&str>, is_awaited: bool) -> Option<bool> {
+    sdk.or(command.filter(|command| command.is_empty() || !is_awaited).map(|_| true))
+}
+
+/// Sets `sdk` for every custom program in a description that is not undecided (rule 3). The programs start in `folder`.
+pub(crate) fn declared(mut setup: NetworkSpec, folder: &Path) -> NetworkSpec {
+    let declare = |sdk: &mut Option<bool>, command: Option<&str>, is_awaited| {
+        *sdk = stated(*sdk, command, is_awaited).or_else(|| found(command?, folder));
+    };
+    for subnet in &mut setup.subnets {
+        let awaited: Vec<bool> = subnet.miners.iter().map(|one| subnet.waits_for(&one.name)).collect();
+        subnet.validators.iter_mut().for_each(|one| declare(&mut one.sdk, one.command.as_deref(), true));
+        for (one, is_awaited) in subnet.miners.iter_mut().zip(awaited) {
+            declare(&mut one.sdk, one.command.as_deref(), is_awaited);
+        }
+    }
+    setup
+}
+
+/// Chooses ed25519 or sr25519 keys for each neuron (rules 2, 3 and 5).
+pub(crate) fn choose_keys(all: &mut [NeuronRecord], in_scenario: bool) -> Result<(), String> {
+    for index in 0..all.len() {
+        let neuron = &mut all[index];
+        let Some(program) = &neuron.program else {
+            if neuron.sdk.take() == Some(true) {
+                return Err(format!("{} has `sdk = true` but no custom program", neuron.name));
+            }
+            continue;
+        };
+        neuron.sdk = neuron.sdk.or_else(|| found(program, &neuron.workdir));
+        let of_sdk = neuron.sdk == Some(true);
+        neuron.sdk_coldkey = of_sdk && !in_scenario;
+        let new = key::of_uri(&neuron.uri, of_sdk).map_err(|error| error.to_string())?.account.to_string();
+        let old = std::mem::replace(&mut neuron.hotkey, new.clone());
+        // A validator's policy can name other neurons by their hotkeys, so replace the old hotkey in all policies.
+        for policy in all.iter_mut().filter_map(|other| other.policy.as_mut()) {
+            *policy = policy.replace(&old, &new);
+        }
+    }
+    for one in all.iter().filter(|one| one.sdk == Some(true)) {
+        if let Some(other) = all.iter().find(|other| other.uri == one.uri && other.sdk != one.sdk) {
+            let (one, other) = (&one.name, &other.name);
+            return Err(format!(
+                "{one} uses the official SDK and {other} does not, so they cannot share a hotkey"
+            ));
+        }
+    }
+    Ok(())
+}
+
+/// Adds the sr25519 accounts of rule 4 to the genesis, and registers the sr25519 keys of the neurons that use the SDK.
+pub(crate) fn add_to(
+    genesis: &mut Genesis,
+    neurons: &[NeuronRecord],
+    in_scenario: bool,
+) -> Result<(), taonet_chain::Error> {
+    for uri in DEV_ACCOUNTS.into_iter().filter(|_| !in_scenario) {
+        copy_balance(genesis, account(uri)?, key::of_uri(uri, true)?.account);
+    }
+    for neuron in neurons.iter().filter(|neuron| neuron.sdk == Some(true)) {
+        let hotkeys = (account(&neuron.uri)?, key::of_uri(&neuron.uri, true)?.account);
+        let coldkeys =
+            (account(&neuron.coldkey_uri)?, key::of_uri(&neuron.coldkey_uri, neuron.sdk_coldkey)?.account);
+        change_keys(genesis, hotkeys, coldkeys);
+        copy_balance(genesis, coldkeys.0, coldkeys.1);
+    }
+    Ok(())
+}
+
+/// Replaces a hotkey everywhere in the genesis. Wherever the hotkey is paired with `old_coldkey`, also replaces the
+/// coldkey. Nominators keep their coldkeys.
+pub(crate) fn change_keys(
+    genesis: &mut Genesis,
+    (old_hotkey, new_hotkey): (AccountId, AccountId),
+    (old_coldkey, new_coldkey): (AccountId, AccountId),
+) {
+    let change = |hotkey: &mut AccountId, coldkey: &mut AccountId| {
+        if *hotkey == old_hotkey {
+            *hotkey = new_hotkey;
+            *coldkey = if *coldkey == old_coldkey { new_coldkey } else { *coldkey };
+        }
+    };
+    if let Some(mut record) = genesis.fork() {
+        record.change_hotkey(&old_hotkey, &new_hotkey);
+        genesis.set_fork(&record);
+    }
+    genesis.root.stakes.iter_mut().for_each(|stake| change(&mut stake.hotkey, &mut stake.coldkey));
+    for subnet in &mut genesis.subnets {
+        change(&mut subnet.owner_hotkey, &mut subnet.owner);
+        subnet.neurons.iter_mut().for_each(|neuron| change(&mut neuron.hotkey, &mut neuron.coldkey));
+        subnet.stakes.iter_mut().for_each(|stake| change(&mut stake.hotkey, &mut stake.coldkey));
+        for link in subnet.history.iter_mut().flat_map(|history| &mut history.children) {
+            change(&mut link.parent, &mut link.coldkey);
+            link.child = if link.child == old_hotkey { new_hotkey } else { link.child };
+        }
+    }
+}
+
+/// Gives a new account the same balance as the account `from`.
+fn copy_balance(genesis: &mut Genesis, from: AccountId, account: AccountId) {
+    let find = |wanted| genesis.accounts.iter().find(|one| one.account == wanted);
+    if let (Some(&GenesisAccount { balance, .. }), None) = (find(from), find(account)) {
+        genesis.accounts.push(GenesisAccount { account, balance });
+    }
+}
+
+/// Returns a remedy if a program's log shows that the SDK ran without the shim.
+pub(crate) fn remedy(log: &str) -> Option<&'static str> {
+    let signs = ["checkip.amazonaws.com", "ExternalIPNotFound", "encrypted for the public drand beacon"];
+    signs.iter().any(|words| log.contains(words)).then_some(
+        "the program ran without taonet's shim, which Python loads from PYTHONPATH; add to that variable instead of \
+         replacing it (PYTHONPATH=$PYTHONPATH:src), and do not start Python with -I, -E or -S",
+    )
+}
+
+/// The variables in which the releases of the SDK and of btcli look for their network.
+pub(crate) const ENDPOINTS: [&str; 4] =
+    ["BT_NETWORK", "BT_SUBTENSOR_NETWORK", "BT_SUBTENSOR_CHAIN_ENDPOINT", "BT_CHAIN_ENDPOINT"];
+
+/// The environment variables that configure btcli and the SDK. Some settings have several names, to cover all SDK
+/// releases.
+pub(crate) fn environment(network: &Record, neuron: &NeuronRecord) -> Vec<(&'static str, OsString)> {
+    let endpoint = network.nodes.iter().find_map(|node| node.substrate.clone()).unwrap_or_default();
+    let mut all: Vec<(&str, OsString)> =
+        ENDPOINTS.into_iter().map(|name| (name, endpoint.clone().into())).collect();
+    all.extend([
+        ("BT_WALLET_PATH", network.dir.clone().into()),
+        ("BT_WALLET", neuron.name.clone().into()),
+        ("BT_WALLET_NAME", neuron.name.clone().into()),
+        ("BT_WALLET_HOTKEY", "default".into()),
+        ("BT_AXON_IP", LOCALHOST.into()),
+        ("BT_AXON_EXTERNAL_IP", LOCALHOST.into()),
+        ("BT_LOGGING_LOGGING_DIR", network.dir.join(&neuron.name).into()),
+        // Without this variable, newer releases ignore a program's command-line arguments and their defaults.
+        ("BT_NO_PARSE_CLI_ARGS", "false".into()),
+        ("BT_NETUID", neuron.netuid.to_string().into()),
+        ("NETUID", neuron.netuid.to_string().into()),
+    ]);
+    all.extend(neuron.axon_port.map(|port| ("BT_AXON_PORT", port.to_string().into())));
+    all
+}

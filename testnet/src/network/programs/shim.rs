@@ -1,0 +1,48 @@
+//! Gives Python programs the *shim*, which lets the official SDK use timelocks on this network and work without
+//! internet. Its source is in `testnet/shim`, and is part of this program.
+
+use crate::network::stored::record::Record;
+use std::{
+    env,
+    ffi::OsString,
+    fs, io,
+    path::{self, PathBuf},
+};
+use taonet_node::files;
+
+/// The files of the shim. Python runs the second one, which imports the first.
+const FILES: [(&str, &str); 2] = [
+    ("taonet_shim.py", include_str!("../../../shim/taonet_shim.py")),
+    ("sitecustomize.py", include_str!("../../../shim/sitecustomize.py")),
+];
+
+/// The variable that names the network's endpoint for the SDK.
+pub(crate) const URL: &str = "TAONET_SDK_URL";
+
+/// Writes the shim into the folder of the network, unless it is there already. Returns its folder.
+pub(crate) fn write(network: &Record) -> io::Result<PathBuf> {
+    let folder = path::absolute(network.dir.join(".shim"))?;
+    fs::create_dir_all(&folder)?;
+    for (name, source) in FILES {
+        let file = folder.join(name);
+        if files::read(&file).ok().as_deref() != Some(source) {
+            files::replace(&file, source.as_bytes())?;
+        }
+    }
+    Ok(folder)
+}
+
+/// Writes the shim, and returns the variables that make Python load it. The user's own `PYTHONPATH` follows the shim.
+pub(crate) fn environment(network: &Record) -> io::Result<Vec<(&'static str, OsString)>> {
+    let folder = write(network)?;
+    let own = env::var_os("PYTHONPATH").filter(|own| !own.is_empty());
+    let own = own.iter().flat_map(env::split_paths).filter(|one| *one != folder);
+    let all = env::join_paths([folder.clone()].into_iter().chain(own)).map_err(|_| {
+        io::Error::other(format!(
+            "PYTHONPATH cannot name {}; choose a TAONET_HOME without a colon",
+            folder.display()
+        ))
+    })?;
+    let url = network.nodes.iter().find_map(|node| node.substrate.clone());
+    Ok([("PYTHONPATH", all)].into_iter().chain(url.map(|url| (URL, url.into()))).collect())
+}

@@ -1,0 +1,174 @@
+//! The wallet of a custom program, and how a network learns that a program needs it.
+//!
+//! Rules:
+//! 1. The neuron's folder doubles as a wallet with the files and fields that `btcli` writes, unencrypted and with mode
+//!    0600. A derived key has no `secretPhrase`. The SDK's wallet path is the folder of the network.
+//! 2. If nothing says whether a program uses the SDK ([`super::sdk`]), it starts with ed25519 keys, and its wrapper
+//!    watches the wallet. Only Linux can do that.
+//! 3. If such a program opens the wallet, the start fails with [`OPENED_WALLET`]. This process remembers the command,
+//!    and the caller starts again ([`Attempt`]). This time the neuron gets sr25519 keys.
+
+use crate::network::{
+    key,
+    node::failure,
+    stored::record::{NeuronRecord, OPENED, Record, UNDECIDED},
+};
+use serde_json::json;
+use std::{
+    collections::BTreeSet,
+    fs::{self, File},
+    io::{self, Read, Write},
+    os::unix::fs::OpenOptionsExt,
+    path::{Path, PathBuf},
+    sync::{Mutex, MutexGuard, PoisonError},
+    time::Duration,
+};
+use taonet_node::{ApiError, files};
+use tokio::{
+    net::unix::pipe::Receiver,
+    time::{Instant, sleep},
+};
+
+/// The path of the hotkey's file inside a wallet.
+pub(crate) const HOTKEY_FILE: &str = "hotkeys/default";
+
+/// The file with the secret of each key, and the file without it: first the coldkey's, then the hotkey's.
+const FILES: [[&str; 2]; 2] = [["coldkey", "coldkeypub.txt"], [HOTKEY_FILE, "hotkeys/defaultpub.txt"]];
+
+/// The name of the error of rule 3.
+pub(crate) const OPENED_WALLET: &str = "OpenedWallet";
+
+/// What to do if the network cannot start again by itself.
+pub(crate) const DECLARE: &str =
+    "it has opened its wallet, which has ed25519 keys; write `sdk = true` beside its command";
+
+/// How long the other programs may take to open their wallets too, so that one new start serves them all.
+const GRACE: Duration = Duration::from_secs(3);
+
+/// The folders and commands of the programs that have opened their wallets.
+static OPENERS: Mutex<BTreeSet<(PathBuf, String)>> = Mutex::new(BTreeSet::new());
+
+fn openers() -> MutexGuard<'static, BTreeSet<(PathBuf, String)>> {
+    OPENERS.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+/// Writes the wallet of a neuron into its folder.
+pub(crate) fn write(dir: &Path, neuron: &NeuronRecord) -> io::Result<()> {
+    let write = |name: &str, value: &serde_json::Value| {
+        let mut file = File::options().write(true).create_new(true).mode(0o600).open(dir.join(name))?;
+        file.write_all(value.to_string().as_bytes())
+    };
+    let hex = |bytes: &[u8]| json!(format!("0x{}", hex::encode(bytes)));
+    fs::create_dir(dir.join("hotkeys"))?;
+    let keys = [(&neuron.coldkey_uri, neuron.sdk_coldkey), (&neuron.uri, neuron.sdk == Some(true))];
+    for ([secret_file, public_file], (uri, of_sdk)) in FILES.into_iter().zip(keys) {
+        let key =
+            key::of_uri(uri, of_sdk).map_err(|error| io::Error::new(io::ErrorKind::InvalidInput, error))?;
+        let public = hex(&key.account.0);
+        let mut value =
+            json!({ "accountId": public, "publicKey": public, "ss58Address": key.account.to_string() });
+        if !of_sdk {
+            // Type 0 is ed25519. Omit the field for sr25519 keys, because older SDK releases refuse a key file with
+            // this field.
+            value["cryptoType"] = json!(0);
+        }
+        write(public_file, &value)?;
+        (value["privateKey"], value["secretSeed"]) = (hex(&key.secret), hex(&key.seed));
+        write(secret_file, &value)?;
+    }
+    Ok(())
+}
+
+/// Whether this command has opened its wallet in an earlier start.
+pub(crate) fn is_opened_by(command: &str, folder: &Path) -> bool {
+    folder.canonicalize().is_ok_and(|folder| openers().contains(&(folder, command.to_owned())))
+}
+
+/// Fails if a program has opened a wallet with the wrong keys (rule 3).
+pub(crate) async fn check(record: &Record) -> Result<(), ApiError> {
+    let opened = || record.neurons.iter().filter(|neuron| neuron.is_marked(OPENED));
+    if opened().next().is_none() {
+        return Ok(());
+    }
+    let may_follow =
+        |one: &NeuronRecord| one.is_marked(UNDECIDED) && !one.is_marked(OPENED) && one.is_running();
+    let started = Instant::now();
+    while started.elapsed() < GRACE && record.neurons.iter().any(may_follow) {
+        sleep(GRACE / 100).await;
+    }
+    let opened: Vec<&NeuronRecord> = opened().collect();
+    openers().extend(opened.iter().filter_map(|one| Some((one.workdir.clone(), one.program.clone()?))));
+    let names: Vec<&str> = opened.iter().map(|one| one.name.as_str()).collect();
+    let error = failure(&names.join(" "), "opened a wallet of the SDK");
+    Err(ApiError {
+        name: OPENED_WALLET.into(),
+        remedy: "write `sdk = true` beside the command".into(),
+        ..error
+    })
+}
+
+/// One attempt to run a network.
+pub(crate) struct Attempt(usize);
+
+impl Attempt {
+    pub(crate) fn begin() -> Attempt {
+        Attempt(openers().len())
+    }
+
+    /// Whether another attempt would give some program other keys.
+    pub(crate) fn has_learned(&self) -> bool {
+        openers().len() > self.0
+    }
+}
+
+/// The wrapper's watch over a wallet (rule 2).
+pub(crate) struct Watch {
+    dir: PathBuf,
+    events: File,
+}
+
+impl Watch {
+    /// Starts watching the wallet in `dir`, if its program is undecided.
+    pub(crate) fn start(dir: &Path) -> Option<Watch> {
+        let events = dir.join(UNDECIDED).exists().then(|| opens(dir))?;
+        let events = events.inspect_err(|error| {
+            eprintln!(
+                "cannot watch the wallet ({error}); if the program uses the SDK, it needs `sdk = true`"
+            );
+        });
+        Some(Watch { dir: dir.into(), events: events.ok()? })
+    }
+
+    pub(crate) async fn until_opened(&self) {
+        // Tokio waits for the events as for a pipe. An error only ends the watch.
+        if let Ok(events) = self.events.try_clone().and_then(Receiver::from_file_unchecked) {
+            let _ = events.readable().await;
+        }
+    }
+
+    /// Leaves the marker if the wallet was opened.
+    pub(crate) fn end(mut self) {
+        if self.events.read(&mut [0; 1_024]).is_ok_and(|bytes| bytes > 0) {
+            eprintln!("note for this program: {DECLARE}");
+            if let Err(error) = files::replace(&self.dir.join(OPENED), &[]) {
+                eprintln!("cannot write into {}: {error}", self.dir.display());
+            }
+        }
+    }
+}
+
+/// A file that can be read once somebody has opened a file of the wallet.
+#[cfg(target_os = "linux")]
+fn opens(dir: &Path) -> io::Result<File> {
+    use rustix::fs::inotify::{CreateFlags, WatchFlags, add_watch, init};
+    let events = init(CreateFlags::CLOEXEC | CreateFlags::NONBLOCK)?;
+    for file in FILES.as_flattened() {
+        add_watch(&events, dir.join(file), WatchFlags::OPEN)?;
+    }
+    Ok(events.into())
+}
+
+#[cfg(not(target_os = "linux"))]
+fn opens(_: &Path) -> io::Result<File> {
+    Err(io::ErrorKind::Unsupported.into())
+}

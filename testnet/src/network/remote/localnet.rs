@@ -1,0 +1,95 @@
+//! A stand-in for the container image `subtensor-localnet`: one node with the genesis of that image.
+//!
+//! Rules:
+//! 1. The network has a fixed name. So every start has the same genesis hash, and finds the blocks of the last start.
+//! 2. If a port is taken, the start fails, because the clients know no other.
+
+use crate::network::{
+    Options, Running,
+    node::{self, system_failure},
+    plan::{self, Preset, fund_wallet},
+    planning_error,
+    process::{OwnerLock, Process},
+    stored::record::Home,
+};
+use std::{
+    fs,
+    net::{Ipv4Addr, SocketAddr},
+};
+use taonet_chain::{Code, Genesis, Timing, params::runtimes::Runtime};
+use taonet_node::{ApiError, proto::Block};
+
+/// The name of the network.
+const ID: &str = "localnet";
+
+/// The choices of a start.
+#[derive(Clone, Copy)]
+pub(crate) struct Choices {
+    pub(crate) has_fast_blocks: bool,
+    /// Whether the chain of the last start continues.
+    pub(crate) continues: bool,
+    /// Whether other computers and all web pages can use the ports.
+    pub(crate) is_open: bool,
+    /// The first of the two ports.
+    pub(crate) port: u16,
+    /// The runtime of a new chain; `None` for the first one.
+    pub(crate) runtime: Option<&'static Runtime>,
+}
+
+/// Starts the node, and waits until it answers. The folder stays when the network stops.
+pub(crate) async fn start(home: &Home, choices: Choices) -> Result<Running, ApiError> {
+    let system = |error| system_failure("the network's folder cannot be written", &error);
+    let refuse =
+        |sentence, remedy| Err(ApiError::new(Code::InvalidArgument, "CommandFailed", sentence, remedy));
+    let slot_ms = if choices.has_fast_blocks { Timing::DEV.slot_ms } else { Timing::MAINNET.slot_ms };
+    let mut record = match home.records().into_iter().find(|record| record.id == ID) {
+        Some(last) if last.is_running() => {
+            return refuse("the localnet is running already", "Stop it with: taonet down localnet");
+        }
+        Some(last) if choices.continues && last.slot_ms != slot_ms => {
+            return refuse(
+                "the kept chain has another block time",
+                "Swap True and False, or leave out --no-purge.",
+            );
+        }
+        Some(last)
+            if choices.continues && choices.runtime.is_some_and(|named| last.runtime() != Some(named)) =>
+        {
+            return refuse("the kept chain has another runtime", "Leave out --runtime or --no-purge.");
+        }
+        Some(last) if choices.continues => last,
+        last => {
+            last.map(|last| fs::remove_dir_all(last.dir)).transpose().map_err(system)?;
+            let (preset, slot_ms) = (Preset::Localnet, Some(slot_ms));
+            let options = Options { preset, slot_ms, nodes: 1, sdk_port: 0, ..Options::default() };
+            let genesis = Genesis::localnet_image(ID.to_owned(), 1, options.slot_ms.unwrap_or_default());
+            let genesis = genesis.with_runtime(choices.runtime.unwrap_or(Runtime::FIRST));
+            let made =
+                fund_wallet(genesis).and_then(|genesis| plan::make_with(home, genesis, Vec::new(), &options));
+            made.map_err(|error| planning_error(home, &error))?
+        }
+    };
+    // The lock of the last start is still there, if there was one.
+    let _ = fs::remove_file(OwnerLock::file(&record.dir));
+    let lock = Some(OwnerLock::take(&record.dir).map_err(system)?);
+    record.supervisor = Some(Process::this());
+    let mut network =
+        Running { record, nodes: Vec::new(), agreement: Block::default(), lock, keep_folder: true };
+    let record = &mut network.record;
+    node::set_arguments(&record.nodes[0].dir, &arguments(choices)).map_err(system)?;
+    record.nodes[0].substrate = Some(format!("ws://{}:{}", Ipv4Addr::LOCALHOST, choices.port));
+    let started = node::start(record, &record.nodes[0]);
+    record.nodes[0].process = Some(started.map_err(|error| system_failure("the node cannot start", &error))?);
+    record.write().map_err(system)?;
+    network.nodes.push(node::connect(&network.record.nodes[0]).await?);
+    Ok(network)
+}
+
+fn arguments(Choices { is_open, port, .. }: Choices) -> Vec<String> {
+    let host = if is_open { Ipv4Addr::UNSPECIFIED } else { Ipv4Addr::LOCALHOST };
+    let ports = [port, port + 1].map(|port| format!("--substrate={}", SocketAddr::from((host, port))));
+    // Behind a container engine, all clients have the same address.
+    let open = ["--insecure", "--rpc-cors=all", "--connections-per-address=512"];
+    let open = open.into_iter().filter(|_| is_open).map(str::to_owned);
+    ports.into_iter().chain(open).collect()
+}

@@ -1,0 +1,261 @@
+//! Networks with names, and resuming a network that was kept.
+//!
+//! Rules:
+//! 1. A name is the network's id and the name of its folder. A network with a name is kept when it stops.
+//! 2. A resumed network keeps its ports, unless other programs have taken them.
+//! 3. A stored command is never run from a copy of the folder. The options can name the programs again.
+//! 4. If the network runs already, only its nodes and neurons that have ended are started, and no program changes.
+
+use super::{
+    folders::unwritable,
+    record::{Home, NOT_AWAITED, Record},
+};
+use crate::{
+    network::{
+        Options, Running,
+        links::Faults,
+        neurons,
+        node::{self, Node, NodeState},
+        plan,
+        process::{OwnerLock, Ports, Process},
+        programs::{
+            assignment::{self, Programs},
+            serving,
+        },
+    },
+    screen::Screen,
+};
+use std::{fs, io};
+use taonet_node::{ApiError, proto::Block};
+
+/// A marker file in the folder of a network that stays when its processes end.
+const KEPT: &str = "kept";
+
+/// The names of folders that lie beside those of the networks.
+const RESERVED: [&str; 2] = ["keys", "logs"];
+
+/// The two words of a random id, or the whole of another id.
+pub(crate) fn short_name(id: &str) -> &str {
+    let is_random =
+        |(_, end): &(&str, &str)| end.len() == 6 && end.bytes().all(|byte| byte.is_ascii_hexdigit());
+    id.rsplit_once('-').filter(is_random).map_or(id, |(name, _)| name)
+}
+
+impl Home {
+    /// The network with this id, or with this name in front of its random digits.
+    ///
+    /// # Errors
+    /// Fails if the name is invalid, or several networks have it.
+    pub fn named(&self, name: &str) -> Result<Option<Record>, ApiError> {
+        let mut all = self.records();
+        if let Some(exact) = all.iter().position(|record| record.id == name) {
+            return Ok(Some(all.swap_remove(exact)));
+        }
+        all.retain(|record| short_name(&record.id) == name);
+        if all.len() > 1 {
+            let ids: Vec<String> = all.into_iter().map(|record| record.id).collect();
+            let sentence = format!("several networks are named {name}: {}", ids.join(", "));
+            return Err(ApiError::invalid(sentence, "Use the whole id."));
+        }
+        if all.is_empty() { self.check_free(name).map(|()| None) } else { Ok(all.pop()) }
+    }
+
+    pub(crate) fn check_free(&self, name: &str) -> Result<(), ApiError> {
+        let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-_".contains(&byte);
+        let sentence =
+            if !(1..=40).contains(&name.len()) || !name.bytes().all(is_plain) || name.starts_with('-') {
+                format!("invalid name `{}`: use up to 40 letters, digits, - and _", name.escape_debug())
+            } else if RESERVED.iter().any(|reserved| reserved.eq_ignore_ascii_case(name)) {
+                format!("the name `{name}` is that of another folder in {}", self.path().display())
+            } else if fs::symlink_metadata(self.path().join(name)).is_ok() {
+                format!("{} exists already", self.path().join(name).display())
+            } else {
+                return Ok(());
+            };
+        Err(ApiError::invalid(sentence, "Choose another name; `taonet ls` lists the networks."))
+    }
+}
+
+impl Record {
+    /// Lets the network's folder stay when the process that started the network ends.
+    pub(crate) fn keep(&self) -> io::Result<()> {
+        fs::write(self.dir.join(KEPT), "")
+    }
+
+    pub(crate) fn is_kept(&self) -> bool {
+        self.dir.join(KEPT).exists()
+    }
+
+    /// Rules 2 and 3.
+    fn prepare(
+        &mut self,
+        options: &Options,
+        sdk_port: Option<u16>,
+        screen: &mut Screen,
+    ) -> Result<(), ApiError> {
+        let programs = Programs::of(options, &self.neurons);
+        let programs =
+            programs.map_err(|why| ApiError::invalid(why, "Name the programs of this network."))?;
+        programs.note().into_iter().for_each(|note| screen.line(note));
+        let mut changed = programs.described;
+        changed.retain(|index, new| {
+            !assignment::is_same(&self.neurons[*index], new) || !neurons::is_trusted(&self.neurons[*index])
+        });
+        let unknown = self.neurons.iter().enumerate().filter(|(index, _)| !changed.contains_key(index));
+        let unknown = unknown.filter(|(_, one)| !one.is_idle() && !neurons::is_trusted(one));
+        let unknown: Vec<&str> = unknown.map(|(_, one)| one.name.as_str()).collect();
+        if let Some(first) = unknown.first() {
+            let names = unknown.join(" ");
+            let sentence =
+                format!("the network's folder is a copy, so the stored commands are not trusted: {names}");
+            let remedy = format!("Name them again, with --setup FILE or --run {first}=COMMAND.");
+            return Err(ApiError::invalid(sentence, &remedy));
+        }
+        let ports = &mut Ports::default();
+        if self.is_running() {
+            let Some(one) = changed.values().next() else { return Ok(()) };
+            let sentence = format!("{} is running, with another program as {}", self.id, one.name);
+            return Err(ApiError::invalid(
+                sentence,
+                &format!("Stop it first: taonet down --keep {}", self.id),
+            ));
+        }
+        plan::nodes::move_to_free_ports(&mut self.nodes, sdk_port, ports).map_err(unwritable)?;
+        for (index, neuron) in self.neurons.iter_mut().enumerate() {
+            if let Some(new) = changed.remove(&index) {
+                let is_awaited = !neuron.is_marked(NOT_AWAITED) && options.waits_for(&new);
+                *neuron = assignment::write(new, is_awaited, &self.dir, ports).map_err(unwritable)?;
+                continue;
+            }
+            neuron.axon_port =
+                neuron.axon_port.map(|port| ports.reserve_plain(port)).transpose().map_err(unwritable)?;
+            let port = |url: &String| url.strip_suffix("/scores")?.rsplit(':').next()?.parse().ok();
+            if let Some(port) = neuron.scores.as_ref().and_then(port) {
+                neuron.scores =
+                    Some(format!("http://127.0.0.1:{}/scores", ports.reserve(port).map_err(unwritable)?));
+            }
+        }
+        Ok(())
+    }
+}
+
+impl Running {
+    /// Like [`Running::start`], but the network has this name, and is kept when it stops.
+    ///
+    /// # Errors
+    /// Also fails if the name is invalid or taken.
+    pub async fn start_named(home: &Home, name: &str, options: &Options) -> Result<Running, ApiError> {
+        let network =
+            Running::start_showing(home, (options, None, Some(name)), &mut Screen::new(true), |_| {}).await?;
+        network.record.keep().map_err(unwritable).map(|()| network)
+    }
+
+    /// Starts a kept network again. Of the options, only the programs apply (`setup`, `folder`, `programs`), with
+    /// `detached` and `binary`. If the network was running already, it outlives the returned value.
+    ///
+    /// # Errors
+    /// Fails if there is no such network, or a node or neuron does not start.
+    pub async fn resume(home: &Home, name: &str, options: &Options) -> Result<Running, ApiError> {
+        let none = || ApiError::not_found(format!("no network `{name}`"), "`taonet ls` lists the networks.");
+        Running::resume_showing(home.named(name)?.ok_or_else(none)?, options, None, &mut Screen::new(true))
+            .await
+    }
+
+    pub(crate) async fn resume_showing(
+        mut record: Record,
+        options: &Options,
+        sdk_port: Option<u16>,
+        screen: &mut Screen,
+    ) -> Result<Running, ApiError> {
+        record.binary.clone_from(&options.binary);
+        let folder = record.lock()?;
+        record.prepare(options, sdk_port, screen)?;
+        let (nodes, agreement, was_running) = (Vec::new(), Block::default(), record.is_running());
+        let mut network = match was_running {
+            true => Running { record, nodes, agreement, lock: None, keep_folder: true },
+            false => Running::own(record, options, true)?,
+        };
+        network.start_ended_nodes(screen).await?;
+        drop(folder);
+        network.start_ended_neurons(!was_running, screen).await.map(|()| network)
+    }
+
+    /// Whether the network ends with this value.
+    pub(crate) fn is_owned(&self) -> bool {
+        self.lock.is_some()
+    }
+
+    /// Takes charge of a network whose processes do not run.
+    pub(crate) fn own(mut record: Record, options: &Options, keep_folder: bool) -> Result<Running, ApiError> {
+        // The lock of the last start is still there, if there was one.
+        let _ = fs::remove_file(OwnerLock::file(&record.dir));
+        let lock = Some(OwnerLock::take(&record.dir).map_err(unwritable)?);
+        record.supervisor = (!options.detached).then(Process::this);
+        let network = Running { record, nodes: Vec::new(), agreement: Block::default(), lock, keep_folder };
+        network.record.write().map_err(unwritable).map(|()| network)
+    }
+
+    /// Starts the nodes that do not run, and waits until all have the same block, unless a fault prevents that.
+    pub(crate) async fn start_ended_nodes(&mut self, screen: &mut Screen) -> Result<(), ApiError> {
+        let mut started = Vec::new();
+        // One at a time, because a node that migrates its database reads those of its neighbours.
+        for index in 0..self.record.nodes.len() {
+            let node = self.record.nodes[index].clone();
+            match NodeState::of(node.process) {
+                NodeState::Paused => {}
+                NodeState::Running => self.nodes.push(node::connect(&node).await?),
+                NodeState::Ended => {
+                    self.nodes.push(node::restart(&mut self.record, index).await?);
+                    started.push(node.name);
+                }
+            }
+        }
+        if !started.is_empty() {
+            screen.done("nodes", format!("{} started", started.join(" ")));
+        }
+        for Node { client, .. } in &self.nodes {
+            let status = client.status().await?;
+            if status.height >= self.agreement.height {
+                let (height, hash, state_root) = (status.height, status.hash, status.state_root);
+                self.agreement = Block { height, hash, state_root, ..Block::default() };
+            }
+        }
+        let has_faults =
+            Faults::read(&self.record).is_ok_and(|faults| faults.faulty_links().next().is_some());
+        let (all, height) = (self.record.nodes.len(), self.agreement.height);
+        if has_faults || self.nodes.len() < all {
+            screen.line(" the network still has faults: see `taonet net show`");
+        } else if height > 0 {
+            screen.status(&format!(" waiting for block {height} on every node"));
+            node::connected(&self.nodes).await?;
+            node::agree(&self.nodes, height, node::TIMEOUT).await?;
+            let root = self.agreement.state_root.get(..4).unwrap_or_default();
+            screen.done("consensus", format!("{all}/{all} nodes at block {height}, same state root {root}…"));
+        }
+        Ok(())
+    }
+
+    /// Starts the neurons that do not run, and waits until they work.
+    pub(crate) async fn start_ended_neurons(
+        &mut self,
+        finished_too: bool,
+        screen: &mut Screen,
+    ) -> Result<(), ApiError> {
+        let mut started = Vec::new();
+        for index in 0..self.record.neurons.len() {
+            let neuron = &self.record.neurons[index];
+            if !neuron.is_running() && !neuron.is_idle() && (finished_too || !neuron.is_finished()) {
+                started.push((index, neurons::restart(&mut self.record, index).await?.1));
+            }
+        }
+        let Some(first) = self.nodes.first().filter(|_| !started.is_empty()) else { return Ok(()) };
+        screen.status(" waiting until all miners and validators work");
+        // While hundreds of programs start, this thread answers no ping, so the old connection may have closed.
+        let client = first.record.connect().await?;
+        for &(index, nonce) in &started {
+            serving::serving_again(&client, &self.record.neurons[index], nonce, self.record.slot_ms).await?;
+        }
+        screen.done("neurons", format!("{} started", started.len()));
+        Ok(())
+    }
+}

@@ -1,0 +1,7 @@
+//! What a network keeps on disk.
+
+pub(crate) mod folders;
+pub(crate) mod kept;
+pub(crate) mod names;
+pub mod record;
+pub mod state;

@@ -1,0 +1,68 @@
+//! The names of a network's keys, each with its URI. The URI of an sr25519 key begins with `sdk:`.
+//!
+//! Rules:
+//! 1. `NAME` and `NAME.hot` are the hotkey that a neuron really has, and `NAME.cold` is its coldkey.
+//! 2. A hotkey that works on several subnets has the processes `NAME-NETUID`. The names of rule 1 work for it too.
+//! 3. A participant who only owns neurons with the SDK's keys has an sr25519 key. Any other has an ed25519 key.
+//! 4. A neuron keeps its names when it is removed, because it keeps its UID.
+
+use super::record::{NeuronRecord, Record};
+use std::collections::BTreeMap;
+use taonet_chain::keys::DEV_ACCOUNTS;
+use taonet_node::config::OF_SDK;
+
+/// Names with their URIs. Output shows the first name of an account.
+pub(crate) type Names = Vec<(String, String)>;
+
+pub(crate) fn spelled(uri: &str, of_sdk: bool) -> String {
+    if of_sdk { format!("{OF_SDK}{uri}") } else { uri.to_owned() }
+}
+
+/// Whether a URI has no seed of its own. A network's files may name only such keys.
+pub(crate) fn is_development(uri: &str) -> bool {
+    uri.strip_prefix(OF_SDK).unwrap_or(uri).starts_with("//")
+}
+
+pub(crate) fn hotkey_uri(neuron: &NeuronRecord) -> String {
+    spelled(&neuron.uri, neuron.sdk == Some(true))
+}
+
+fn coldkey_uri(neuron: &NeuronRecord) -> String {
+    spelled(&neuron.coldkey_uri, neuron.sdk_coldkey)
+}
+
+/// What a neuron is called (rule 2).
+pub(crate) fn of_neuron<'a>(neuron: &'a NeuronRecord, all: &[NeuronRecord]) -> Vec<&'a str> {
+    let is_shared = |name: &&str| {
+        neuron.uri == format!("//{name}//hot")
+            || all.iter().any(|other| other.hotkey == neuron.hotkey && other.netuid != neuron.netuid)
+    };
+    let common = neuron.name.strip_suffix(&format!("-{}", neuron.netuid)).filter(is_shared);
+    common.into_iter().chain([neuron.name.as_str()]).collect()
+}
+
+/// Applies rule 1: corrects the names that `names` has, and appends the others.
+pub(crate) fn with_neurons(mut names: Names, neurons: &[NeuronRecord]) -> Names {
+    let mut own = Names::new();
+    for neuron in neurons {
+        for name in of_neuron(neuron, neurons) {
+            own.extend([(name.to_owned(), hotkey_uri(neuron)), (format!("{name}.hot"), hotkey_uri(neuron))]);
+            own.push((format!("{name}.cold"), coldkey_uri(neuron)));
+        }
+    }
+    let mut new: BTreeMap<String, String> = own.iter().cloned().collect();
+    for (name, uri) in &mut names {
+        if let Some(right) = new.remove(name) {
+            *uri = right;
+        }
+    }
+    names.extend(own.into_iter().filter(|(name, _)| new.remove(name).is_some()));
+    names
+}
+
+/// The name of a new neuron's owner, with its URI. An owner whom the network knows already keeps their key.
+pub(crate) fn of_owner(name: &str, neuron: &NeuronRecord, network: &Record) -> (String, String) {
+    let uri = neuron.coldkey_uri.as_str();
+    let is_known = DEV_ACCOUNTS.contains(&uri) || network.exact_names().iter().any(|(_, known)| known == uri);
+    (name.to_owned(), spelled(uri, neuron.sdk_coldkey && !is_known))
+}

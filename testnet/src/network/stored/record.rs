@@ -1,0 +1,514 @@
+//! The records of the networks on this computer. Each network has a folder below `~/.taonet` (or `TAONET_HOME`), and
+//! its record is the file `network.json` in that folder.
+//!
+//! The record has all endpoints, keys and processes, so that tools need not guess ports. The keys are development keys,
+//! which are public.
+//!
+//! A folder may be a copy, or may come from another person, so the file is not trusted:
+//! 1. The file is read only from a folder that the current user owns. The paths in the file are ignored, and rebuilt
+//!    from that folder.
+//! 2. The process ids in the file are not trusted either. The operating system reports which processes belong to the
+//!    network ([`Writers`]).
+//! 3. The file may contain the command of a user's own miner or validator (a *custom program*). That command is never
+//!    run if the network's folder is a copy.
+
+use crate::network::{
+    key,
+    process::{OwnerLock, Process, SUPERVISOR_VARIABLE, Writers, stop_all},
+};
+use serde::{Deserialize, Serialize};
+use std::{
+    cell::LazyCell,
+    env,
+    fs::{self, DirBuilder},
+    io,
+    net::UdpSocket,
+    os::unix::fs::DirBuilderExt,
+    path::{Component, Path, PathBuf},
+    process::Command,
+};
+use taonet_chain::{
+    AccountId,
+    genesis::{ParamTexts, runtime::read_toml},
+    params::runtimes::Runtime,
+};
+use taonet_node::{
+    ApiError, Client,
+    client::Access,
+    config::{DATABASE_NAME, FILE_NAME, NodeFile, OF_SDK},
+    files,
+};
+
+/// The version of the file format.
+pub const SCHEMA: u32 = 1;
+
+const FILE: &str = "network.json";
+
+/// The file with the names of accounts. Each line has a name, a space, and the URI of the account's key.
+const NAMES: &str = "names";
+
+/// Empty marker files in a neuron's folder. `taonet kill` and `taonet restart` write them before they end the neuron's
+/// process. The markers are files rather than fields of the record, because a running command reads the record only
+/// once and would miss a changed field.
+pub(crate) const KILLED: &str = "killed";
+pub(crate) const RESTARTING: &str = "restarting";
+/// The program has exited with code 0.
+pub(crate) const FINISHED: &str = "finished";
+/// The description says `wait = false`.
+pub(crate) const NOT_AWAITED: &str = "not-awaited";
+/// Nothing says whether the program uses the official SDK.
+pub(crate) const UNDECIDED: &str = "undecided";
+/// The undecided program has opened its wallet.
+pub(crate) const OPENED: &str = "opened-wallet";
+
+/// A network on this computer.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Record {
+    /// The version of the file format: [`SCHEMA`].
+    pub schema: u32,
+    /// The unique id, also the name of the folder.
+    pub id: String,
+    /// The preset from which the genesis was made.
+    pub preset: String,
+    /// The hash of the genesis, in hexadecimal.
+    pub genesis: String,
+    /// The folder of the network.
+    pub dir: PathBuf,
+    /// The path of the program `taonet` that runs the network's processes. An empty path means the current executable.
+    #[serde(skip)]
+    pub binary: PathBuf,
+    /// The process that started the network, if it still runs in the foreground.
+    pub supervisor: Option<Process>,
+    /// Milliseconds between two blocks.
+    pub slot_ms: u64,
+    /// The nodes.
+    pub nodes: Vec<NodeRecord>,
+    /// The miners and validators.
+    pub neurons: Vec<NeuronRecord>,
+    /// The funded accounts.
+    pub accounts: Vec<AccountRecord>,
+}
+
+/// A node.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct NodeRecord {
+    /// `n0`, `n1`, …
+    pub name: String,
+    /// Its process, once started.
+    pub process: Option<Process>,
+    /// The folder with the node's configuration, key and database.
+    pub dir: PathBuf,
+    /// gRPC endpoint, an `http://` URL.
+    pub rpc: String,
+    /// Prometheus page, an `http://` URL.
+    pub metrics: String,
+    /// The Substrate endpoint for the official SDK and btcli, a `ws://` URL, if the node has one.
+    #[serde(default)]
+    pub substrate: Option<String>,
+    /// The addresses on which the node listens for peers.
+    pub p2p: Vec<String>,
+    /// The SS58 address of the authority account with which the node signs blocks.
+    pub authority: String,
+    /// The secret URI of that authority.
+    pub uri: String,
+    /// Its log file.
+    pub log: PathBuf,
+}
+
+impl NodeRecord {
+    /// Whether its process exists, even if it is paused.
+    pub fn is_running(&self) -> bool {
+        self.process.is_some_and(|process| process.is_running())
+    }
+
+    /// The address and the credentials with which clients reach the node. They come from the node's configuration file,
+    /// because an operator may have added a token or a certificate since the network was planned. If that file cannot
+    /// be read, returns `self.rpc` without credentials.
+    ///
+    /// A malicious configuration could name any secret file as the token file, and the client would send that file's
+    /// contents to the configured address. To prevent that leak, the configuration is used only if the address belongs
+    /// to this computer.
+    pub fn api_access(&self) -> (String, Access) {
+        let is_here = |file: &NodeFile| UdpSocket::bind((file.rpc.address.ip(), 0)).is_ok();
+        let settings = NodeFile::load(&self.dir.join(FILE_NAME)).ok().filter(is_here);
+        let api_access = settings.and_then(|file| file.api_access(&self.dir).ok());
+        api_access.unwrap_or_else(|| (self.rpc.clone(), Access::default()))
+    }
+
+    /// Connects to the node.
+    ///
+    /// # Errors
+    /// Fails if the node does not answer, or if its certificate is not valid for its address.
+    pub async fn connect(&self) -> Result<Client, ApiError> {
+        let (address, access) = self.api_access();
+        access.connect(&address).await
+    }
+}
+
+/// A miner or validator process.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct NeuronRecord {
+    /// `val-a`, `m1`, …
+    pub name: String,
+    /// `validator` or `miner`.
+    pub role: String,
+    /// The subnet.
+    pub netuid: u16,
+    /// The SS58 address of the hotkey.
+    pub hotkey: String,
+    /// The secret URI of the hotkey.
+    pub uri: String,
+    /// The secret URI of the coldkey.
+    #[serde(default)]
+    pub coldkey_uri: String,
+    /// Whether the hotkey is an sr25519 key instead of an ed25519 key. Programs that use the official SDK need sr25519.
+    #[serde(default)]
+    pub sdk: Option<bool>,
+    /// Whether the coldkey is an sr25519 key instead of an ed25519 key.
+    #[serde(default)]
+    pub sdk_coldkey: bool,
+    /// A free port for the axon of a custom program.
+    #[serde(default)]
+    pub axon_port: Option<u16>,
+    /// The method of a built-in miner. If the miner's policy changes the method later, this is the initial method.
+    pub method: Option<String>,
+    /// The behavior policy of a built-in neuron.
+    #[serde(default)]
+    pub policy: Option<String>,
+    /// How long a built-in validator waits for an answer, in milliseconds.
+    #[serde(default)]
+    pub timeout_ms: Option<u64>,
+    /// The custom questions of a validator. They are written into its folder, not into the record.
+    #[serde(skip)]
+    pub questions: Option<String>,
+    /// The shell command of the custom program, if one replaces the built-in neuron. It is empty if nothing runs.
+    #[serde(default)]
+    pub program: Option<String>,
+    /// The folder in which the custom program starts.
+    #[serde(default)]
+    pub workdir: PathBuf,
+    /// A fingerprint of the neuron's original folder. A copy of the folder has a different fingerprint, and the custom
+    /// program is not started there (rule 3).
+    #[serde(default)]
+    pub origin: String,
+    /// The `http://` URL at which a validator serves its scores and the reasons for them.
+    pub scores: Option<String>,
+    /// Its process, once started.
+    pub process: Option<Process>,
+    /// Its log file.
+    pub log: PathBuf,
+}
+
+impl NeuronRecord {
+    /// The file in which a custom validator reports its scores.
+    pub fn scores_file(&self) -> PathBuf {
+        self.log.with_file_name("scores.json")
+    }
+
+    /// Whether its process exists, even if it is paused.
+    pub fn is_running(&self) -> bool {
+        self.process.is_some_and(|process| process.is_running())
+    }
+
+    /// Whether `taonet kill` has ended the neuron.
+    pub fn is_killed(&self) -> bool {
+        self.is_marked(KILLED)
+    }
+
+    /// Whether the neuron has a wallet and no program.
+    pub fn is_idle(&self) -> bool {
+        self.program.as_deref() == Some("")
+    }
+
+    /// Whether the neuron has nothing left to do: it has no program, or its program has exited with code 0.
+    pub fn is_finished(&self) -> bool {
+        self.is_idle() || self.is_marked(FINISHED)
+    }
+
+    /// Whether the neuron is expected to send a transaction.
+    pub(crate) fn is_awaited(&self) -> bool {
+        !self.is_idle() && !self.is_marked(NOT_AWAITED)
+    }
+
+    pub(crate) fn is_marked(&self, marker: &str) -> bool {
+        self.log.with_file_name(marker).exists()
+    }
+
+    pub(crate) fn coldkey(&self) -> Option<AccountId> {
+        key::of_uri(&self.coldkey_uri, self.sdk_coldkey).ok().map(|key| key.account)
+    }
+
+    /// Whether `taonet restart` is replacing the neuron's process. While that command runs, it holds a lock on the
+    /// marker file.
+    pub fn is_restarting(&self) -> bool {
+        let path = self.log.with_file_name(RESTARTING);
+        path.is_file() && fs::File::open(path).is_ok_and(|file| file.try_lock_shared().is_err())
+    }
+
+    /// The nonce of the neuron's next transaction. Pending transactions in the node's mempool are taken into account.
+    pub(crate) async fn next_nonce(&self, client: &Client) -> Result<u64, ApiError> {
+        Ok(client.prepare(&self.account()?).await?.nonce)
+    }
+
+    pub(crate) fn account(&self) -> Result<AccountId, ApiError> {
+        self.hotkey.parse().map_err(|error| ApiError::invalid(error, "Start a new network."))
+    }
+}
+
+/// A funded account.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct AccountRecord {
+    /// The secret URI.
+    pub uri: String,
+    /// The SS58 address.
+    pub address: String,
+    /// The 32-byte seed in hexadecimal. This is the secret key.
+    pub seed: String,
+    /// The balance at genesis, in RAO.
+    pub balance_rao: u64,
+    /// What the account is for, such as `sudo`.
+    pub purpose: String,
+}
+
+impl Record {
+    /// The runtime whose rules the network follows; `None` if its genesis cannot be read.
+    pub fn runtime(&self) -> Option<&'static Runtime> {
+        #[derive(Deserialize)]
+        struct File {
+            #[serde(default)]
+            params: ParamTexts,
+        }
+        let text = fs::read_to_string(self.dir.join("genesis.toml")).ok()?;
+        Some(Runtime::of_params(&read_toml::<File>(&text, &["params"]).ok()?.params))
+    }
+
+    /// The name, process and log of each node, and then of each neuron.
+    pub fn members(&self) -> impl Iterator<Item = (&str, Option<Process>, &Path)> {
+        let nodes = self.nodes.iter().map(|one| (one.name.as_str(), one.process, one.log.as_path()));
+        nodes.chain(self.neurons.iter().map(|one| (one.name.as_str(), one.process, one.log.as_path())))
+    }
+
+    /// The names of the network's [members](Record::members).
+    pub fn member_names(&self) -> impl Iterator<Item = &str> {
+        self.members().map(|(name, ..)| name)
+    }
+
+    /// The netuids of the subnets that have neurons in this record, in ascending order.
+    pub fn netuids(&self) -> Vec<u16> {
+        let mut netuids: Vec<u16> = self.neurons.iter().map(|neuron| neuron.netuid).collect();
+        netuids.sort_unstable();
+        netuids.dedup();
+        netuids
+    }
+
+    /// Reads the record of the network in `dir`. Call [`Record::find_processes`] afterwards to fill in the running
+    /// processes.
+    ///
+    /// # Errors
+    /// Returns `NotFound` if the folder has no record, `PermissionDenied` if the folder belongs to another user, and
+    /// `InvalidData` if the record is invalid.
+    pub fn read(dir: &Path) -> io::Result<Record> {
+        Record::read_with_pids(dir).map(|(record, _)| record)
+    }
+
+    /// Like [`Record::read`]. Also returns the PIDs in the file, which may belong to any process.
+    fn read_with_pids(dir: &Path) -> io::Result<(Record, Vec<u32>)> {
+        files::check_own_folder(dir)?;
+        let text = files::read_own(&dir.join(FILE))?;
+        let mut record: Record = serde_json::from_str(&text).map_err(invalid)?;
+        let pids = record.processes().iter().chain(&record.supervisor).map(|process| process.pid).collect();
+        // Keep only the PIDs of ended processes. If a PID in the file is still in use, its process could be unrelated
+        // to the network (rule 2). `find_processes` gets the network's running processes from the operating system
+        // instead.
+        let ended = |process: &Process| !process.is_running();
+        record.dir = dir.canonicalize()?;
+        // Use the folder's name as the id, because the file in a copied folder still has the id of the original.
+        if let Some(name) = record.dir.file_name() {
+            record.id = name.to_string_lossy().into_owned();
+        }
+        record.supervisor = None;
+        for node in &mut record.nodes {
+            node.dir = part(&record.dir, &node.name)?;
+            node.log = node.dir.join("log");
+            node.process = node.process.filter(ended);
+        }
+        for neuron in &mut record.neurons {
+            neuron.log = part(&record.dir, &neuron.name)?.join("log");
+            neuron.process = neuron.process.filter(ended);
+        }
+        Ok((record, pids))
+    }
+
+    /// Replaces the record in its folder atomically.
+    ///
+    /// # Errors
+    /// Fails if the file cannot be written.
+    pub fn write(&self) -> io::Result<()> {
+        files::replace(&self.dir.join(FILE), &serde_json::to_vec_pretty(self)?)
+    }
+
+    /// The network's named accounts, as `(name, key URI)`. A URI does not tell whether its key is one of the SDK.
+    pub fn names(&self) -> Vec<(String, String)> {
+        let plain = |(name, uri): (String, String)| (name, uri.trim_start_matches(OF_SDK).to_owned());
+        self.exact_names().into_iter().map(plain).collect()
+    }
+
+    /// Like [`Record::names`], with `sdk:` before the URI of an sr25519 key.
+    pub(crate) fn exact_names(&self) -> Vec<(String, String)> {
+        let text = files::read_own(&self.dir.join(NAMES)).unwrap_or_default();
+        let pairs = text
+            .lines()
+            .filter(|line| !line.contains(char::is_control))
+            .filter_map(|line| line.split_once(' '));
+        pairs.map(|(name, uri)| (name.to_owned(), uri.to_owned())).collect()
+    }
+
+    /// Adds the names that are not stored yet.
+    ///
+    /// # Errors
+    /// Fails if the file of names cannot be written.
+    pub fn add_names(&self, mut names: Vec<(String, String)>) -> io::Result<()> {
+        let known = self.exact_names();
+        names.retain(|name| !known.contains(name));
+        if names.is_empty() { Ok(()) } else { self.write_names(&[known, names].concat()) }
+    }
+
+    pub(crate) fn write_names(&self, names: &[(String, String)]) -> io::Result<()> {
+        let text: String = names.iter().map(|(name, uri)| format!("{name} {uri}\n")).collect();
+        files::replace(&self.dir.join(NAMES), text.as_bytes())
+    }
+
+    /// Finds the processes that write to the network's files.
+    pub fn find_processes(&mut self, writers: &Writers) {
+        self.supervisor = writers.of(&[OwnerLock::file(&self.dir)]).or(self.supervisor);
+        for node in &mut self.nodes {
+            let lock = node.dir.join(DATABASE_NAME).with_extension("lock");
+            node.process = writers.of(&[node.log.clone(), lock]).or(node.process);
+        }
+        for neuron in &mut self.neurons {
+            neuron.process = writers.of(std::slice::from_ref(&neuron.log)).or(neuron.process);
+        }
+    }
+
+    /// Finds nodes and neurons that were restarted since the last call.
+    pub fn find_restarted(&mut self) {
+        if self.lacks_a_process() {
+            self.find_processes(&Writers::below(&self.dir));
+        }
+    }
+
+    fn lacks_a_process(&self) -> bool {
+        let neurons_run = self.neurons.iter().all(|one| one.is_running() || one.is_finished());
+        !neurons_run || !self.nodes.iter().all(NodeRecord::is_running)
+    }
+
+    /// Stops all processes of the network, and returns any processes that are still running afterwards.
+    pub fn stop(&mut self) -> Vec<Process> {
+        self.find_processes(&Writers::below(&self.dir));
+        stop_all(&self.processes());
+        // Also stop any other process that writes to the logs. These are children of custom programs.
+        stop_all(&Writers::below(&self.dir).others())
+    }
+
+    /// Lists all processes. The neurons come first, because they must stop before the nodes.
+    pub fn processes(&self) -> Vec<Process> {
+        let neurons = self.neurons.iter().filter_map(|neuron| neuron.process);
+        neurons.chain(self.nodes.iter().filter_map(|node| node.process)).collect()
+    }
+
+    /// Whether any node or neuron of the network is running.
+    pub fn is_running(&self) -> bool {
+        self.processes().iter().any(Process::is_running)
+    }
+}
+
+/// The folder of a node or a neuron. Fails if the name or a symbolic link leads out of the network's folder.
+fn part(dir: &Path, name: &str) -> io::Result<PathBuf> {
+    let part = dir.join(name);
+    if !Path::new(name).components().eq([Component::Normal(name.as_ref())]) {
+        return Err(invalid(format!("invalid name `{}`", name.escape_debug())));
+    }
+    match files::check_own_folder(&part) {
+        Err(error) if error.kind() != io::ErrorKind::NotFound => Err(invalid(format!("{name}: {error}"))),
+        _ => Ok(part),
+    }
+}
+
+fn invalid(error: impl Into<Box<dyn std::error::Error + Send + Sync>>) -> io::Error {
+    io::Error::new(io::ErrorKind::InvalidData, error)
+}
+
+/// The folder of all networks.
+#[derive(Clone, Debug)]
+pub struct Home(PathBuf);
+
+impl Home {
+    /// Uses `TAONET_HOME` unless it is empty, and otherwise `~/.taonet`. Without a home directory, uses `./.taonet`.
+    pub fn find() -> Home {
+        let chosen = env::var_os("TAONET_HOME").filter(|home| !home.is_empty()).map(PathBuf::from);
+        let default = || env::home_dir().map(|home| home.join(".taonet"));
+        Home(chosen.or_else(default).unwrap_or_else(|| PathBuf::from(".taonet")))
+    }
+
+    /// Uses `dir` as the folder of all networks.
+    pub fn at(dir: impl Into<PathBuf>) -> Home {
+        Home(dir.into())
+    }
+
+    /// Creates the folder of a new network, without access for other users.
+    ///
+    /// # Errors
+    /// Returns `AlreadyExists` if there is a network with this id. Also fails if the folder cannot be created.
+    pub fn create(&self, id: &str) -> io::Result<PathBuf> {
+        fs::create_dir_all(&self.0)?;
+        let dir = self.0.canonicalize()?.join(id);
+        DirBuilder::new().mode(0o700).create(&dir)?;
+        Ok(dir)
+    }
+
+    /// All networks with a valid record, sorted by id.
+    pub fn records(&self) -> Vec<Record> {
+        let (mut records, pids): (Vec<Record>, Vec<Vec<u32>>) =
+            self.folders().filter_map(|dir| Record::read_with_pids(&dir).ok()).unzip();
+        let home = self.0.canonicalize().unwrap_or_default();
+        // Asking about all processes of a computer takes longer than most commands, so the recorded ones come first.
+        let (recorded, all) =
+            (Writers::among(&home, &pids.concat()), LazyCell::new(|| Writers::below(&home)));
+        for record in &mut records {
+            record.find_processes(&recorded);
+            if record.lacks_a_process() || record.supervisor.is_none() && OwnerLock::is_taken(&record.dir) {
+                record.find_processes(&all);
+            }
+        }
+        records.sort_by(|a, b| a.id.cmp(&b.id));
+        records
+    }
+
+    /// Folders with an invalid record, each with the reason.
+    pub fn refused(&self) -> Vec<(PathBuf, io::Error)> {
+        let nothing_there = [io::ErrorKind::NotFound, io::ErrorKind::NotADirectory];
+        let why = |dir: PathBuf| Record::read(&dir).err().map(|error| (dir, error));
+        self.folders().filter_map(why).filter(|(_, error)| !nothing_there.contains(&error.kind())).collect()
+    }
+
+    fn folders(&self) -> impl Iterator<Item = PathBuf> {
+        fs::read_dir(&self.0).into_iter().flatten().flatten().map(|entry| entry.path())
+    }
+
+    /// The path of the folder.
+    pub fn path(&self) -> &Path {
+        &self.0
+    }
+}
+
+/// Prepares a `taonet` command for a process of this network. The process will end with the network's supervisor.
+pub(crate) fn taonet(network: &Record) -> io::Result<Command> {
+    let own = network.binary == PathBuf::new();
+    let mut command = Command::new(if own { env::current_exe()? } else { network.binary.clone() });
+    if network.supervisor.is_some_and(|supervisor| supervisor.is_running()) {
+        command.env(SUPERVISOR_VARIABLE, OwnerLock::file(&network.dir));
+    } else {
+        command.env_remove(SUPERVISOR_VARIABLE);
+    }
+    Ok(command)
+}

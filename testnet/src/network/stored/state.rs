@@ -1,0 +1,360 @@
+//! Saves a network to one file, and starts a network from it. [`Saved`] defines the file's layout.
+//!
+//! Rules:
+//! 1. The file has one node's chain, and a [`Description`]: the genesis, and the names and keys of nodes and neurons.
+//! 2. It has no command, path or address. A neuron that ran a custom program gets one from the options, or has none.
+//! 3. The names in it become folders, so they are checked as those of `taonet net add` are.
+//! 4. A running node is paused while its files are copied. The copy is what a crash would leave, which is consistent.
+
+use super::{
+    folders::{check_name, copy_folder, remove_folder, unwritable},
+    record::{AccountRecord, Home, NOT_AWAITED, NeuronRecord, NodeRecord, Record, SCHEMA},
+};
+use crate::{
+    network::{
+        self, Options, Running, key,
+        neurons::{self, MINER, VALIDATOR},
+        node::NodeState,
+        plan::{
+            self,
+            limits::{MAX_NEURON_PROCESSES, MAX_NODES},
+        },
+        process::{Ports, Process},
+        programs::{
+            assignment::{self, Programs},
+            failure,
+        },
+    },
+    screen::Screen,
+};
+use serde::{Deserialize, Serialize};
+use std::{
+    collections::BTreeSet,
+    fs, io,
+    path::Path,
+    time::{SystemTime, UNIX_EPOCH},
+};
+use taonet_chain::Genesis;
+use taonet_consensus::Production;
+use taonet_node::{
+    ApiError,
+    config::{DATABASE_NAME, load_key},
+    store::Saved,
+};
+
+/// The largest number of neurons in a state file, with those that have no program.
+const MAX_SAVED_NEURONS: usize = 4_096;
+
+/// What a state file says about its network. A new field needs a default, so that older files still open.
+#[derive(Serialize, Deserialize)]
+struct Description {
+    /// The version of taonet that wrote the file.
+    writer: String,
+    preset: String,
+    genesis: String,
+    archive: bool,
+    nodes: Vec<SavedNode>,
+    neurons: Vec<SavedNeuron>,
+    accounts: Vec<AccountRecord>,
+    names: Vec<(String, String)>,
+}
+
+#[derive(Serialize, Deserialize)]
+struct SavedNode {
+    name: String,
+    uri: String,
+    has_endpoint: bool,
+}
+
+#[derive(Serialize, Deserialize)]
+struct SavedNeuron {
+    name: String,
+    role: String,
+    netuid: u16,
+    uri: String,
+    coldkey_uri: String,
+    sdk: Option<bool>,
+    sdk_coldkey: bool,
+    is_built_in: bool,
+    is_awaited: bool,
+    method: Option<String>,
+    policy: Option<String>,
+    timeout_ms: Option<u64>,
+    questions: Option<String>,
+}
+
+impl SavedNeuron {
+    fn of(neuron: &NeuronRecord) -> SavedNeuron {
+        let NeuronRecord {
+            name,
+            role,
+            netuid,
+            uri,
+            coldkey_uri,
+            sdk,
+            sdk_coldkey,
+            method,
+            policy,
+            timeout_ms,
+            ..
+        } = neuron.clone();
+        let (is_built_in, is_awaited) = (neuron.program.is_none(), !neuron.is_marked(NOT_AWAITED));
+        let questions = assignment::questions(neuron);
+        SavedNeuron {
+            name,
+            role,
+            netuid,
+            uri,
+            coldkey_uri,
+            sdk,
+            sdk_coldkey,
+            is_built_in,
+            is_awaited,
+            method,
+            policy,
+            timeout_ms,
+            questions,
+        }
+    }
+
+    /// Rule 2.
+    fn record(&self) -> Result<NeuronRecord, String> {
+        if ![MINER, VALIDATOR].contains(&self.role.as_str()) {
+            return Err(format!("{} is neither a miner nor a validator", self.name));
+        }
+        let key = key::of_uri(&self.uri, self.sdk == Some(true)).map_err(|error| error.to_string())?;
+        Ok(NeuronRecord {
+            hotkey: key.account.to_string(),
+            sdk: self.sdk,
+            sdk_coldkey: self.sdk_coldkey,
+            program: (!self.is_built_in).then(String::new),
+            method: self.method.clone(),
+            policy: self.policy.clone(),
+            timeout_ms: self.timeout_ms,
+            questions: self.questions.clone(),
+            ..neurons::neuron(
+                &self.name,
+                (self.uri.clone(), self.coldkey_uri.clone()),
+                self.netuid,
+                &self.role,
+            )?
+        })
+    }
+}
+
+/// What [`Record::save`] has written.
+#[derive(Clone, Debug, Serialize)]
+#[non_exhaustive]
+pub struct Written {
+    /// The size of the file.
+    pub bytes: usize,
+    /// The last block in it.
+    pub height: u64,
+    /// The state root after that block.
+    pub state_root: String,
+}
+
+impl Record {
+    /// Writes the network, running or stopped, to a state file. Pending transactions and checkpoints are not saved.
+    ///
+    /// # Errors
+    /// Fails if the chain cannot be read, is too large, or the file cannot be written.
+    pub async fn save(&mut self, file: &Path) -> Result<Written, ApiError> {
+        let _lock = self.lock()?;
+        let (source, mut saved) = self.copy_chain().await?;
+        let mut nodes = Vec::new();
+        for node in &self.nodes {
+            let key = load_key(&node.dir.join(node.settings().map_err(unwritable)?.key))?;
+            if key::account(&node.uri).ok() != Some(key.account()) {
+                let sentence =
+                    format!("{} has a key of your own, and a state file holds no such secret", node.name);
+                return Err(ApiError::invalid(
+                    sentence,
+                    "Use `taonet down --keep`, and copy the network's folder.",
+                ));
+            }
+            nodes.push(SavedNode {
+                name: node.name.clone(),
+                uri: node.uri.clone(),
+                has_endpoint: node.substrate.is_some(),
+            });
+        }
+        let description = Description {
+            writer: env!("CARGO_PKG_VERSION").to_owned(),
+            preset: self.preset.clone(),
+            genesis: fs::read_to_string(self.dir.join("genesis.toml")).map_err(unwritable)?,
+            archive: source.settings().map_err(unwritable)?.storage.archive,
+            nodes,
+            neurons: self.neurons.iter().map(SavedNeuron::of).collect(),
+            accounts: self.accounts.clone(),
+            names: self.exact_names(),
+        };
+        saved.description = serde_json::to_string(&description).map_err(unwritable)?;
+        let (height, state_root) = (saved.head.height, saved.head.state_root.to_string());
+        Ok(Written { bytes: saved.write(file)?, height, state_root })
+    }
+
+    /// The node with the highest block, and its chain (rule 4). A running node is preferred. The caller holds the lock.
+    pub(crate) async fn copy_chain(&self) -> Result<(NodeRecord, Saved), ApiError> {
+        let runs = |node: &NodeRecord| NodeState::of(node.process) == NodeState::Running;
+        let (any_runs, mut best) = (self.nodes.iter().any(runs), None::<(Option<u64>, &NodeRecord)>);
+        for node in self.nodes.iter().filter(|node| runs(node) || !any_runs) {
+            let height = match any_runs {
+                true => Some(node.connect().await?.status().await?.height),
+                false => Saved::height_of(&node.dir.join(DATABASE_NAME)),
+            };
+            best = best.filter(|(highest, _)| *highest >= height).or(Some((height, node)));
+        }
+        let (_, node) =
+            best.ok_or_else(|| ApiError::not_found("the network has no node", "Start a new one."))?;
+        let (copy, process) = (self.dir.join(".copy"), node.process.filter(|_| any_runs));
+        remove_folder(&copy).map_err(unwritable)?;
+        let paused = process.filter(Process::pause);
+        let copied = copy_folder(&node.dir.join(DATABASE_NAME), &copy);
+        paused.iter().for_each(Process::resume);
+        let saved = copied.map_err(unwritable).and_then(|()| Ok(Saved::of_database(&copy)?));
+        remove_folder(&copy).map_err(unwritable)?;
+        Ok((node.clone(), saved?))
+    }
+}
+
+/// A state file that has been read and checked.
+pub(crate) struct StateFile {
+    pub(crate) saved: Saved,
+    pub(crate) genesis: Genesis,
+    description: Description,
+    neurons: Vec<NeuronRecord>,
+}
+
+impl StateFile {
+    pub(crate) fn read(file: &Path) -> Result<StateFile, ApiError> {
+        let saved = Saved::read(file)?;
+        StateFile::of(saved).map_err(|why| {
+            let sentence = format!("{}: the state file is invalid: {why}", file.display());
+            ApiError::invalid(sentence, "Save the network again with `taonet save`.")
+        })
+    }
+
+    fn of(saved: Saved) -> Result<StateFile, String> {
+        let description: Description =
+            serde_json::from_str(&saved.description).map_err(|error| error.to_string())?;
+        let Description { nodes, neurons, names, .. } = &description;
+        if !(1..=MAX_NODES).contains(&nodes.len()) || neurons.len() > MAX_SAVED_NEURONS {
+            return Err(format!("it may have 1 to {MAX_NODES} nodes, and {MAX_SAVED_NEURONS} neurons"));
+        }
+        let mut seen = BTreeSet::new();
+        for name in nodes.iter().map(|one| &one.name).chain(neurons.iter().map(|one| &one.name)) {
+            check_name(name)?;
+            seen.insert(name.to_lowercase())
+                .then_some(())
+                .ok_or_else(|| format!("it has the name {name} twice"))?;
+        }
+        let is_plain = |(name, uri): &(String, String)| {
+            super::names::is_development(uri)
+                && !name.contains(char::is_whitespace)
+                && !uri.contains(char::is_control)
+        };
+        if !names.iter().all(is_plain) {
+            return Err("a name stands for something other than a development key".into());
+        }
+        let neurons = neurons.iter().map(SavedNeuron::record).collect::<Result<_, _>>()?;
+        let genesis = Genesis::from_toml(&description.genesis).map_err(|error| error.to_string())?;
+        Ok(StateFile { saved, genesis, description, neurons })
+    }
+
+    /// Writes the folders of the nodes and neurons.
+    fn write(self, dir: &Path, id: &str, options: &Options) -> Result<Record, ApiError> {
+        let StateFile { mut saved, genesis, description, neurons } = self;
+        fs::write(dir.join("genesis.toml"), &description.genesis).map_err(unwritable)?;
+        // This computer's clock may show an earlier time than that of the last block.
+        let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_millis();
+        let behind = i128::from(saved.head.timestamp_ms) - i128::try_from(now).unwrap_or_default();
+        if genesis.is_dev() {
+            saved.control.offset_ms = saved.control.offset_ms.max(behind.try_into().unwrap_or_default());
+        }
+        let (ports, mut nodes, mut sdk_port) = (&mut Ports::default(), Vec::new(), options.sdk_port);
+        for one in &description.nodes {
+            let settings = (one.has_endpoint.then_some(sdk_port), description.archive || options.archive);
+            sdk_port = sdk_port.saturating_add(u16::from(one.has_endpoint && sdk_port != 0));
+            let node = plan::nodes::write(dir, (&one.name, &one.uri), settings, ports).map_err(unwritable)?;
+            saved.restore(&node.dir.join(DATABASE_NAME))?;
+            nodes.push(node);
+        }
+        plan::nodes::introduce(&nodes, &[]).map_err(unwritable)?;
+        let neurons =
+            neurons.into_iter().zip(&description.neurons).filter(|_| !options.bare).map(|(neuron, old)| {
+                let is_awaited = old.is_awaited && options.waits_for(&neuron);
+                assignment::write(neuron, is_awaited, dir, ports)
+            });
+        let record = Record {
+            neurons: neurons.collect::<io::Result<_>>().map_err(unwritable)?,
+            schema: SCHEMA,
+            id: id.to_owned(),
+            preset: description.preset,
+            genesis: genesis.hash().to_string(),
+            dir: dir.into(),
+            binary: options.binary.clone(),
+            supervisor: None,
+            slot_ms: genesis.timing().slot_ms,
+            nodes,
+            accounts: description.accounts,
+        };
+        record.add_names(description.names).map_err(unwritable).map(|()| record)
+    }
+}
+
+impl Running {
+    /// Starts a new network from a state file. Of the options, only the programs apply (`setup`, `folder`, `programs`),
+    /// with `bare`, `archive`, `sdk_port`, `detached` and `binary`. Blocks are made as they were in the saved network.
+    ///
+    /// # Errors
+    /// Fails if the file is invalid, the programs do not fit it, or a node or neuron does not start.
+    pub async fn start_from(home: &Home, file: &Path, options: &Options) -> Result<Running, ApiError> {
+        Running::restore(home, (StateFile::read(file)?, None), options, &mut Screen::new(true)).await
+    }
+
+    pub(crate) async fn restore(
+        home: &Home,
+        (mut file, name): (StateFile, Option<&str>),
+        options: &Options,
+        screen: &mut Screen,
+    ) -> Result<Running, ApiError> {
+        let programs = Programs::of(options, &file.neurons);
+        let programs =
+            programs.map_err(|why| ApiError::invalid(why, "Name the programs of the saved network."))?;
+        let (id, _) = network::new_id(home, name)?;
+        let without =
+            file.neurons.iter().enumerate().filter(|(index, _)| !programs.described.contains_key(index));
+        let without: Vec<&str> =
+            without.filter(|(_, one)| one.is_idle()).map(|(_, one)| one.name.as_str()).collect();
+        let without =
+            Some(without.join(" ")).filter(|names| !names.is_empty() && !options.bare).map(|names| {
+                format!(
+                    " registered, but without a program: {names}; name their programs with --setup or --run"
+                )
+            });
+        let notes = [programs.note(), without];
+        programs.described.into_iter().for_each(|(index, neuron)| file.neurons[index] = neuron);
+        if file.neurons.iter().filter(|one| !one.is_idle()).count() > MAX_NEURON_PROCESSES && !options.bare {
+            let sentence = format!("at most {MAX_NEURON_PROCESSES} miners and validators run as processes");
+            return Err(ApiError::invalid(sentence, "Start only the nodes, with --bare."));
+        }
+        if let Production::Manual { horizon } = &mut file.saved.control.production {
+            *horizon = 0;
+        }
+        let (height, writer) = (file.saved.head.height, file.description.writer.clone());
+        let dir = home.create(&id).map_err(|error| network::planning_error(home, &error))?;
+        let made = file.write(&dir, &id, options).and_then(|record| Running::own(record, options, false));
+        let mut network = made.inspect_err(|_| drop(fs::remove_dir_all(&dir)))?;
+        network::title(&network.record, screen);
+        screen.done("state", format!("block {height}, saved by taonet {}", writer.escape_debug()));
+        notes.into_iter().flatten().for_each(|note| screen.line(note));
+        let started = async {
+            network.start_ended_nodes(screen).await?;
+            network.start_ended_neurons(true, screen).await
+        };
+        let started = started.await;
+        started.map_err(|error| failure::with_kept_logs(&network.record, error))?;
+        Ok(network)
+    }
+}
