@@ -334,8 +334,8 @@ impl Names {
             .ok_or_else(|| no_uid(self.of(&hotkey.to_string()), netuid))
     }
 
-    /// Resolves a UID or the name of a neuron to a netuid and a hotkey. If `netuid` is `None`, a UID refers to the first
-    /// subnet, and a name refers to the first subnet on which the neuron is registered.
+    /// Resolves a UID or the name of a neuron to a netuid and a hotkey. If `netuid` is `None`, a UID refers to the
+    /// first subnet, and a name refers to the first subnet on which the neuron is registered.
     pub(crate) async fn neuron(
         self,
         client: &Client,
@@ -358,8 +358,8 @@ impl Names {
         Ok((Some(netuid), self.account(&neuron.hotkey)?))
     }
 
-    /// Completes the arguments of a miner or a validator: resolves the name of its key, and uses the running network if no
-    /// node is given.
+    /// Completes the arguments of a miner or a validator: resolves the name of its key, and uses the running network if
+    /// no node is given.
     pub(crate) fn for_role(self, role: &mut RoleArgs) -> Result<(), CliError> {
         let global = self.global();
         if role.rpc.is_empty() {
@@ -369,7 +369,8 @@ impl Names {
             let key = self.as_ed25519(name);
             role.key_file = if is_secret(&key) { key } else { self.locate(name)? }.into();
         }
-        // Contact a node only if rule 5 requires it, so that a miner or a validator can normally start before the nodes.
+        // Contact a node only if rule 5 requires it, so that a miner or a validator can normally start before the
+        // nodes.
         if self.0.untrusted.get().is_some() {
             let status =
                 |address: &String| BlockingClient::connect(address, &global.access)?.ask(Client::status);
@@ -401,7 +402,8 @@ impl Names {
         command.mut_subcommands(|command| self.for_subnets(command))
     }
 
-    /// The subnet that a command means. If it names none: subnet 1, or the first subnet of a genesis that lacks subnet 1.
+    /// The subnet that a command means. If it names none: subnet 1, or the first subnet of a genesis that lacks subnet
+    /// 1.
     pub(crate) fn netuid(self, named: Option<u16>) -> u16 {
         let first = || {
             let text = files::read_own(&record(self.0.global.get()?)?.dir.join("genesis.toml")).ok()?;
@@ -424,8 +426,8 @@ impl Names {
         self.distrust(&format!("any owner can name a subnet `{text}`"), "Use the netuid.");
         let fetch =
             || BlockingClient::connect(&lookup::address(global)?, &global.access)?.ask(Client::subnets);
-        // `BlockingClient` runs its own tokio runtime, which is not allowed inside an async task. The caller may be such a
-        // task, so use a new thread.
+        // `BlockingClient` runs its own tokio runtime, which is not allowed inside an async task. The caller may be
+        // such a task, so use a new thread.
         let answer = thread::spawn(fetch).join().unwrap_or_else(|_| Err(ApiError::stopping()));
         let all = answer.map_err(|error| format!("{error}. {}", error.remedy))?.subnets;
         let found: Vec<_> = all.iter().filter(|subnet| subnet.name == text).collect();

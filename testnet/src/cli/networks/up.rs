@@ -3,7 +3,7 @@
 //! The network is up when every node has the same block and the same state root. If the nodes do not reach agreement,
 //! the error names the node and the check that failed. By default, the command watches the network until Ctrl-C, and
 //! then removes the network. With `--detach`, the network keeps running after the command ends. With `--until-epoch`,
-//! the command ends with a report on the economy. A network with a name is kept, and `again.rs` resumes it.
+//! the command ends with a report on the economy. A network with a name is kept, and `existing.rs` resumes it.
 
 mod existing;
 

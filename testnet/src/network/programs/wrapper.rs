@@ -2,9 +2,9 @@
 //!
 //! Rules:
 //! 1. A custom program runs in a shell under a wrapper process (`taonet wrap`), in its own process group. If the
-//!    wrapper is stopped or its supervisor ends ([`crate::network::process::follow_supervisor`]), the whole group gets SIGTERM.
-//!    SIGKILL follows after [`STOP_TIMEOUT`]. If the program exits by itself, the wrapper kills the rest of the group
-//!    and returns the program's exit code.
+//!    wrapper is stopped or its supervisor ends ([`crate::network::process::follow_supervisor`]), the whole group gets
+//!    SIGTERM. SIGKILL follows after [`STOP_TIMEOUT`]. If the program exits by itself, the wrapper kills the rest of
+//!    the group and returns the program's exit code.
 //! 2. The wrapper cannot catch SIGSTOP or SIGKILL in order to forward them, so substitute signals are used. SIGUSR1
 //!    pauses the group and the wrapper, SIGCONT resumes both, and SIGUSR2 kills the group.
 //! 3. The wrapper gives the program its home ([`user_home`]), watches its wallet ([`Watch`]), and marks the neuron as
@@ -34,8 +34,8 @@ pub(crate) const DIR_VARIABLE: &str = "TAONET_NEURON_DIR";
 /// The beginning of the wrapper's last line in the log.
 pub(crate) const ENDED: &str = "the program has ended";
 
-/// How long a custom program may take to stop. This must be shorter than [`crate::network::process::STOP_TIMEOUT`], after which
-/// the wrapper itself is killed.
+/// How long a custom program may take to stop. This must be shorter than [`crate::network::process::STOP_TIMEOUT`],
+/// after which the wrapper itself is killed.
 const STOP_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// `taonet wrap`: runs `command` in `folder` until it ends or the wrapper is stopped.
