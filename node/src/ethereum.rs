@@ -7,7 +7,7 @@
 //! 2. A request costs the client nothing, but a contract call can take as long as executing a whole block. So contract
 //!    calls run one at a time, as *slow reads* ([`StateReader::read_slow`]). Searching the logs is a slow read too, and
 //!    so is reading a block or a receipt with many logs.
-//! 3. Arguments are checked, never adjusted or ignored ([`arguments`]).
+//! 3. An argument is refused if the answer might be to another question than the client asks ([`arguments`]).
 
 mod arguments;
 mod blocks;
@@ -305,11 +305,7 @@ impl Endpoint {
 
 /// The answer of a method whose first argument is a block; `null` if the chain has no such block.
 fn of_block(chain: &Chain<'_>, method: &str, params: &Value) -> Answer {
-    let block = match method {
-        "eth_getBlockReceipts" if !params[0].is_null() => Block::any(&params[0]),
-        _ if method.contains("Hash") => Block::hashed(&params[0]),
-        _ => Block::numbered(&params[0]),
-    };
+    let block = if method.contains("Hash") { Block::hashed(&params[0]) } else { Block::any(&params[0]) };
     if method.ends_with("AndIndex") {
         let index: usize = number(take::<2>(params)?[1])?;
         let is_uncle = method.starts_with("eth_getUncle");

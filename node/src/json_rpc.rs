@@ -1,7 +1,8 @@
 //! The messages of JSON-RPC: requests, responses, errors and notifications.
 
-use crate::{Error, api_error::ApiError};
+use crate::{Error, api_error::ApiError, connections::locked};
 use serde_json::{Value, json};
+use std::{collections::BTreeSet, sync::Mutex};
 use tokio_tungstenite::tungstenite::Bytes;
 
 /// The maximum number of requests in a batch.
@@ -9,6 +10,14 @@ const MAX_BATCH: usize = 1_024;
 
 /// The public network's message for a refused transaction.
 pub(crate) const REFUSED: &str = "Invalid Transaction";
+
+/// Logs how the node reads an irregular request. Each text is logged once, so that no client can fill the log.
+pub(crate) fn note(text: &'static str) {
+    static LOGGED: Mutex<BTreeSet<&str>> = Mutex::new(BTreeSet::new());
+    if locked(&LOGGED).insert(text) {
+        tracing::warn!("an irregular JSON-RPC request: {text}");
+    }
+}
 
 /// A JSON-RPC error object.
 #[derive(Clone, Debug)]

@@ -92,15 +92,14 @@ def test_each_of_subtensors_methods_answers(manual, sign):
     assert sum(details.values()) == int(post(manual, "payment_queryInfo", [sign(ALICE)])["partialFee"]) > 0
 
 
-def test_a_parameter_is_never_ignored(manual):
+def test_a_parameter_that_may_name_a_block_is_never_ignored(manual):
     first, second = post(manual, "chain_getBlockHash", [[1, "0x2"]])
     assert post(manual, "chain_getBlockHash", {"hash": 1}) == post(manual, "chain_getHead", [1]) == first != second
     assert post(manual, "chain_getHeader", {"hash": second})["parentHash"] == first
     for method, params, code in [
         ("chain_getBlockHash", {"number": 1}, -32602),
-        ("chain_getBlockHash", [1, 2], -32602),
+        ("chain_getHeader", [None, first], -32602),
         ("chain_getBlockHash", [-1], -32602),
-        ("chain_getFinalizedHead", [first], -32602),
         ("state_getMetadata", ["0x12"], -32602),
         ("state_getRuntimeVersion", ["0x" + "12" * 32], 4003),
         ("state_getKeysPaged", ["0x", 1001], 4002),

@@ -328,7 +328,7 @@ print(w3.is_connected(), token.functions.symbol().call(), token.events.Transfer.
       [request('eth_sendRawTransaction', '0x03c0'), /types 0, 1 and 2/],
       [request('eth_call', { data: '0x5b5a545f56', gas: '0xfffff' }), /OutOfGas/],
       [request('eth_estimateGas', { data: '0x5b5a54505f56' }), /more than 3125000 .* --blocks 1s/],
-      [request('eth_call', {}, huge), /header not found/], [request('eth_feeHistory', huge, 'latest'), /at most/],
+      [request('eth_call', {}, huge), /header not found/], [request('eth_feeHistory', 1, 1, [101]), /at most/],
       [request('eth_call', { data: '00'.repeat(65_536) }), /exceeds/],
     ]) assert.match((await (await post(body)).json()).error.message, error);
     const long = request('eth_call', { data: '0x620800005ffd' });

@@ -1,36 +1,44 @@
-//! Reads the arguments of Ethereum's methods. Nothing is guessed: an argument that is not understood is an error.
+//! Reads the arguments of Ethereum's methods. An irregular form that has only one meaning is accepted, with a
+//! [`note`]. Anything else that is not understood is an error.
 //!
 //! Like the public network's nodes, the endpoint also takes a quantity as a JSON number or with leading zeros.
 
-use crate::json_rpc::{Answer, RpcError};
+use crate::json_rpc::{Answer, RpcError, note};
 use serde_json::Value;
 use taonet_chain::{Hash, contracts::Address};
 
 /// The `N` parameters of a request. Those that the client left out at the end are `null`.
 pub(super) fn take<const N: usize>(params: &Value) -> Answer<[&Value; N]> {
     match params {
-        Value::Array(list) if list.len() > N => {
-            Err(RpcError::params(format!("too many arguments, want at most {N}")))
+        Value::Array(list) if list.len() > N => note(SURPLUS),
+        Value::Array(_) | Value::Null => {}
+        Value::Object(named) if named.is_empty() => {}
+        _ if N == 0 => note(SURPLUS),
+        _ => {
+            return Err(RpcError::params("Ethereum's methods take their arguments by position; send a list"));
         }
-        Value::Array(_) | Value::Null => Ok(std::array::from_fn(|index| &params[index])),
-        Value::Object(named) if named.is_empty() => Ok([&Value::Null; N]),
-        _ => Err(RpcError::params("Ethereum's methods take their arguments by position; send a list")),
     }
+    Ok(std::array::from_fn(|index| &params[index]))
 }
 
-/// The fields `names` of an object, which must have no others. `what` is the object's name in an error.
+const SURPLUS: &str = "an argument that the method does not have is ignored";
+
+/// The fields `names` of an object. `what` is the object's name in an error.
 pub(super) fn fields<'a, const N: usize>(
     value: &'a Value,
     what: &str,
     names: [&str; N],
 ) -> Answer<[&'a Value; N]> {
-    let object = value.as_object().ok_or_else(|| RpcError::params(format!("{what} must be an object")))?;
-    let is_unknown = |(name, value): &(&String, &Value)| !value.is_null() && !names.contains(&name.as_str());
-    if let Some((name, _)) = object.iter().find(is_unknown) {
-        let (name, names) = (String::from_iter(name.chars().take(64)), names.join(", "));
-        return Err(RpcError::params(format!("{what} cannot have the field `{name}`; use only {names}")));
+    require(value.is_object() || value.is_null(), &format!("{what} must be an object"))?;
+    if has_other_fields(value, &names) {
+        note("an unknown field of a transaction, a filter or a block is ignored");
     }
     Ok(names.map(|name| &value[name]))
+}
+
+pub(super) fn has_other_fields(value: &Value, names: &[&str]) -> bool {
+    let mut all = value.as_object().into_iter().flatten();
+    all.any(|(name, value)| !value.is_null() && !names.contains(&name.as_str()))
 }
 
 pub(super) fn require(holds: bool, otherwise: &str) -> Answer<()> {
@@ -41,15 +49,18 @@ pub(super) fn optional<T>(value: &Value, read: impl Fn(&Value) -> Answer<T>) -> 
     (!value.is_null()).then(|| read(value)).transpose()
 }
 
-/// The items of a list; `null` counts as an empty list.
-pub(super) fn list<T>(value: &Value, what: &str, read: impl Fn(&Value) -> Answer<T>) -> Answer<Vec<T>> {
-    require(value.is_array() || value.is_null(), &format!("{what} must be a list"))?;
-    value.as_array().into_iter().flatten().map(read).collect()
+/// The items of a list. `null` counts as an empty list, and another value as a list of one.
+pub(super) fn list<T>(value: &Value, read: impl Fn(&Value) -> Answer<T>) -> Answer<Vec<T>> {
+    match value {
+        Value::Array(items) => items.iter().map(read).collect(),
+        one => optional(one, read).map(Vec::from_iter),
+    }
 }
 
 pub(super) fn flag(value: &Value) -> Answer<bool> {
     let text = "the second argument must be true for whole transactions, or false for their hashes";
-    value.as_bool().ok_or_else(|| RpcError::params(text))
+    require(value.is_boolean() || value.is_null(), text)?;
+    Ok(*value == true)
 }
 
 fn digits(value: &Value) -> Option<&str> {
@@ -58,7 +69,10 @@ fn digits(value: &Value) -> Option<&str> {
 }
 
 fn decoded<T: TryFrom<Vec<u8>>>(value: &Value, otherwise: &str) -> Answer<T> {
-    let bytes = digits(value).and_then(|digits| hex::decode(digits).ok());
+    let bytes = digits(value).or(value.as_str()).and_then(|digits| hex::decode(digits).ok());
+    if bytes.is_some() && digits(value).is_none() {
+        note("hex digits are read although they lack their 0x");
+    }
     bytes.and_then(|bytes| bytes.try_into().ok()).ok_or_else(|| RpcError::params(otherwise))
 }
 
@@ -71,7 +85,12 @@ pub(super) fn address(value: &Value) -> Answer<Address> {
 }
 
 pub(super) fn hash(value: &Value) -> Answer<Hash> {
-    decoded(value, "a hash, a topic or a word must be 0x and 64 hex digits").map(Hash)
+    let hash = slot(value)
+        .map_err(|_| RpcError::params("a hash, a topic or a word must be 0x and 64 hex digits"))?;
+    if digits(value).is_some_and(|digits| digits.len() < 64) {
+        note("a hash, a topic or a word with fewer than 64 hex digits gets leading zeros");
+    }
+    Ok(hash)
 }
 
 /// The index of a storage word, which may lack its leading zeros.
@@ -100,7 +119,7 @@ pub(super) enum Block {
 
 impl Block {
     /// Reads a number or a tag.
-    pub(super) fn numbered(value: &Value) -> Answer<Block> {
+    fn numbered(value: &Value) -> Answer<Block> {
         let text =
             "a block must be 0x and at most 16 hex digits, or earliest, latest, safe, finalized or pending";
         match value.as_str() {

@@ -6,12 +6,12 @@ use super::{
     logs::MAX_SEARCHED,
 };
 use crate::{
-    json_rpc::{Answer, RpcError},
+    json_rpc::{Answer, RpcError, note},
     rpc::StoredBlock,
 };
 use serde_json::{Value, json};
 
-/// The maximum number of blocks that `eth_feeHistory` can be asked for. As the execution API allows, the answer starts
+/// The maximum number of blocks in an answer of `eth_feeHistory`. As the execution API allows, the answer starts
 /// later if older blocks are not kept, or if reading them is too much work.
 const MAX_FEE_HISTORY: u64 = 1_024;
 /// The maximum number of percentiles in `eth_feeHistory`.
@@ -20,12 +20,21 @@ const MAX_PERCENTILES: usize = 100;
 pub(super) fn history(chain: &Chain<'_>, params: &Value) -> Answer {
     let [count, newest, percentiles] = take(params)?;
     let count: u64 = number(count)?;
-    require(count <= MAX_FEE_HISTORY, &format!("ask for at most {MAX_FEE_HISTORY} blocks"))?;
+    if count > MAX_FEE_HISTORY {
+        note("eth_feeHistory answers for fewer blocks than it is asked for");
+    }
     let percentiles = read_percentiles(percentiles)?;
     let (genesis, base) = (&chain.context.genesis, chain.gas_price());
-    let end = chain.height(Block::numbered(newest)?)?.saturating_add(1);
+    let newest = match Block::any(newest)? {
+        Block::Number(height) if height > chain.head.height => {
+            note("eth_feeHistory ends at the last block, although it is asked for a later one");
+            Block::Latest
+        }
+        newest => newest,
+    };
+    let end = chain.height(newest)?.saturating_add(1);
     let (mut ratios, mut rewards, mut searched) = (Vec::new(), Vec::new(), 0);
-    for height in (end.saturating_sub(count).max(genesis.height)..end).rev() {
+    for height in (end.saturating_sub(count.min(MAX_FEE_HISTORY)).max(genesis.height)..end).rev() {
         let mut paid = Vec::new();
         if height > genesis.height {
             let stored = match StoredBlock::read(chain.view, height) {
@@ -60,7 +69,7 @@ fn read_percentiles(value: &Value) -> Answer<Vec<f64>> {
     let read = |one: &Value| {
         one.as_f64().filter(|share| (0.0..=100.0).contains(share)).ok_or_else(|| RpcError::params(wrong()))
     };
-    let all = list(value, "the percentiles", read)?;
+    let all = list(value, read)?;
     require(all.len() <= MAX_PERCENTILES && all.is_sorted(), &wrong())?;
     Ok(all)
 }

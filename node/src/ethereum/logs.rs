@@ -1,12 +1,11 @@
-//! Searches the logs of contracts. A range must consist of blocks that exist, so that an indexer never takes a block as
-//! read before the chain has made it.
+//! Searches the logs of contracts, in those blocks of a range that exist.
 
 use super::{
     arguments::{Block, address, fields, hash, list, optional, require},
     blocks::{Chain, Log, as_log},
 };
 use crate::{
-    json_rpc::{Answer, RpcError},
+    json_rpc::{Answer, RpcError, note},
     rpc::StoredBlock,
 };
 use serde_json::Value;
@@ -19,7 +18,7 @@ use taonet_chain::{Hash, contracts::Address};
 pub(super) const MAX_SEARCHED: usize = 200_000;
 /// The number of logs at which `eth_getLogs` stops searching and asks for a smaller range.
 const MAX_LOGS: usize = 10_000;
-/// The maximum number of addresses and topics that a search for logs can name, in total.
+/// The maximum number of addresses and topics that a filter or a subscription can name, in total.
 const MAX_CHOICES: usize = 1_024;
 
 /// Which logs a client wants.
@@ -40,25 +39,35 @@ impl Query {
         let both = "cannot specify both blockHash and fromBlock/toBlock, choose one or the other";
         require(block.is_null() || from.is_null() && to.is_null(), both)?;
         let block = optional(block, Block::hashed)?.unwrap_or(Block::Latest);
-        let end = |value| optional(value, Block::numbered).map(|end| end.unwrap_or(block));
+        let end = |value| optional(value, Block::any).map(|end| end.unwrap_or(block));
         let (from, to) = (end(from)?, end(to)?);
-        if let (Block::Number(first), Block::Number(last)) = (from, to) {
-            require(first <= last, REVERSED)?;
-        }
         let choices = |value: &Value| -> Answer<BTreeSet<Hash>> {
             // A `null` among the choices matches every topic.
-            let choices = one_or_many(value, |topic| optional(topic, hash))?;
+            let choices = list(value, |topic| optional(topic, hash))?;
             Ok(choices.into_iter().collect::<Option<_>>().unwrap_or_default())
         };
-        let addresses = BTreeSet::from_iter(one_or_many(addresses, address)?);
-        let topics = list(topics, "topics", choices)?;
+        let addresses = BTreeSet::from_iter(list(addresses, address)?);
+        let topics = list(topics, choices)?;
         require(topics.len() <= 4, "a log has at most 4 topics; put alternatives into an inner list")?;
-        let count = addresses.len() + topics.iter().map(BTreeSet::len).sum::<usize>();
+        Ok(Query { from, to, addresses, topics })
+    }
+
+    /// Checks a query that the node is to keep, for a filter or a subscription.
+    pub(super) fn check_for_watch(&self) -> Answer<()> {
+        match (self.from, self.to) {
+            (Block::Hash(_), _) | (_, Block::Hash(_)) => {
+                return Err(RpcError::params("only eth_getLogs takes blockHash"));
+            }
+            (Block::Number(first), Block::Number(last)) => {
+                require(first <= last, "invalid block range params: fromBlock is after toBlock")?;
+            }
+            _ => {}
+        }
+        let count = self.addresses.len() + self.topics.iter().map(BTreeSet::len).sum::<usize>();
         require(
             count <= MAX_CHOICES,
             &format!("a filter can name at most {MAX_CHOICES} addresses and topics"),
-        )?;
-        Ok(Query { from, to, addresses, topics })
+        )
     }
 
     fn matches(&self, (address, topics, _): &Log<'_>) -> bool {
@@ -74,10 +83,13 @@ impl Query {
             Block::Number(height) => Ok(height),
             _ => chain.height(block),
         };
-        let (first, last, head) = (height(self.from)?, height(self.to)?, chain.head.height);
-        let ahead = format!("block range extends beyond current head block, which is {head}");
-        require(first.max(last) <= head, &ahead)?;
-        require(first <= last, REVERSED)?;
+        let (first, last) = (height(self.from)?, height(self.to)?);
+        if first > last || last > chain.head.height {
+            note(
+                "a range of logs that is reversed or ends after the last block has only the blocks that exist",
+            );
+        }
+        let last = last.min(chain.head.height);
         let first = first.max(chain.context.genesis.height.saturating_add(1));
         let (mut found, mut searched) = (Vec::new(), 0);
         for height in first..=last {
@@ -112,15 +124,5 @@ impl Query {
             found.extend(one.logs.iter().filter(|(_, log)| self.matches(log)).map(|log| one.log(log)));
         }
         Ok(found)
-    }
-}
-
-const REVERSED: &str = "invalid block range params: fromBlock is after toBlock";
-
-/// The items of a list, or a single item.
-fn one_or_many<T>(value: &Value, read: impl Fn(&Value) -> Answer<T>) -> Answer<Vec<T>> {
-    match value {
-        Value::Array(items) => items.iter().map(read).collect(),
-        one => optional(one, read).map(Vec::from_iter),
     }
 }

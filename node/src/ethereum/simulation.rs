@@ -2,12 +2,14 @@
 //!
 //! Rules:
 //! 1. The message runs as the first transaction after the given block, without the work at the start of a block.
-//! 2. Every field of the request has an effect, or is refused. With a price of gas, the sender must be able to pay.
+//! 2. Every known field has an effect, or is refused. With a price of gas, the sender must be able to pay.
 //! 3. `gas` is an upper limit, and so is the gas of a block.
 //! 4. Errors begin with go-ethereum's words, which wallets and libraries match on.
 
 use super::{
-    arguments::{Block, address, bytes, fields, hash, list, number, optional, require, slot, take},
+    arguments::{
+        Block, address, bytes, fields, has_other_fields, hash, list, number, optional, require, slot, take,
+    },
     blocks::{Chain, quantity},
 };
 use crate::{
@@ -35,7 +37,8 @@ pub(super) const LOW_GAS: &str = "intrinsic gas too low";
 
 /// The answer to `eth_call`, or to `eth_estimateGas`.
 pub(super) fn answer(chain: &Chain<'_>, history: &History, params: &Value, is_estimate: bool) -> Answer {
-    let [call, block, overrides] = take(params)?;
+    let [call, block, overrides, of_block] = take(params)?;
+    require(of_block.is_null(), "too many arguments, want at most 3: the block cannot be overridden")?;
     let (mut message, nonce) = message(call, chain_id(chain.view).unwrap_or(0))?;
     let (overrides, height) = (read_overrides(overrides)?, chain.height(Block::any(block)?)?);
     let stored = history.state(chain.view, height)?;
@@ -141,7 +144,7 @@ fn message(call: &Value, chain_id: u64) -> Answer<(Message, Option<u64>)> {
     require(max_fee.is_none_or(|most| tip <= most), HIGH_TIP)?;
     let entry = |entry: &Value| {
         let [owner, keys] = fields(entry, "an entry of accessList", ["address", "storageKeys"])?;
-        Ok((address(owner)?, list(keys, "storageKeys", hash)?))
+        Ok((address(owner)?, list(keys, hash)?))
     };
     let message = Message {
         kind: if is_dynamic { TransactionType::DynamicFee } else { TransactionType::Legacy },
@@ -153,7 +156,7 @@ fn message(call: &Value, chain_id: u64) -> Answer<(Message, Option<u64>)> {
         gas_limit: optional(gas, number)?.or(optional(gas_limit, number)?).unwrap_or(u64::MAX),
         max_fee: max_fee.or(optional(price, number)?).unwrap_or(0),
         max_priority_fee: tip,
-        access_list: list(access_list, "accessList", entry)?,
+        access_list: list(access_list, entry)?,
         ..Message::default()
     };
     Ok((message, optional(nonce, number)?))
@@ -162,6 +165,8 @@ fn message(call: &Value, chain_id: u64) -> Answer<(Message, Option<u64>)> {
 fn read_overrides(overrides: &Value) -> Answer<Vec<(Address, Override)>> {
     let read = |(owner, change): (&String, &Value)| {
         let names = ["balance", "nonce", "code", "state", "stateDiff"];
+        let others = format!("a state override can have only the fields {}", names.join(", "));
+        require(!has_other_fields(change, &names), &others)?;
         let [balance, nonce, code, all, some] = fields(change, "a state override", names)?;
         require(all.is_null() || some.is_null(), "a state override cannot have both state and stateDiff")?;
         let change = Override {

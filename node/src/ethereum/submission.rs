@@ -10,7 +10,7 @@ use super::{
 use crate::{
     connections::locked,
     driver::Request,
-    json_rpc::{Answer, RpcError, hex_text},
+    json_rpc::{Answer, RpcError, hex_text, note},
 };
 use serde_json::Value;
 use std::{collections::VecDeque, sync::Arc};
@@ -65,6 +65,10 @@ impl Endpoint {
             locked(&self.filters.accepted).add(hash, transaction);
             return Ok(hex_text(&hash.0).into());
         };
+        if matches!(error, Error::Known) {
+            note("a transaction that is sent again gets its hash, and not the error `already known`");
+            return Ok(hex_text(&hash.0).into());
+        }
         let next = self.context.ask(|reply| Request::NextNonce { account, reply }).await?;
         // A transaction behind a gap does not count for the next nonce.
         let is_rival =
@@ -109,7 +113,6 @@ impl Endpoint {
 /// nonce is waiting.
 fn wording(error: Error, replaces: bool) -> (&'static str, &'static str) {
     let words = match error {
-        Error::Known => "already known",
         Error::Invalid(InvalidTransaction::NonceUsed(_)) => "nonce too low",
         Error::Invalid(InvalidTransaction::NonceAhead(_)) => "nonce too high",
         Error::Invalid(InvalidTransaction::CannotPayFee { .. }) => NO_FUNDS,

@@ -48,7 +48,7 @@ pub(super) struct Watch {
 impl Topic {
     pub(super) fn logs(filter: &Value) -> Answer<Topic> {
         let query = Query::read(filter)?;
-        require(!matches!(query.from, Block::Hash(_)), "only eth_getLogs takes blockHash")?;
+        query.check_for_watch()?;
         Ok(Topic::Logs(Arc::new(query)))
     }
 }

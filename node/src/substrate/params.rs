@@ -3,13 +3,13 @@
 //! Rules:
 //! 1. Parameters come as a list, or as an object with Substrate's names, in `snake_case` or `camelCase`. `null` stands
 //!    for a parameter that is absent.
-//! 2. A parameter that the method does not have is an error. A Substrate node ignores it, and then often answers for
-//!    another block than the client meant.
+//! 2. A parameter that the method does not have is ignored, as on a Substrate node. But it is an error if it may name
+//!    the method's block, because the answer would be for another block than the client meant.
 
 use super::{errors, subtensor};
 use crate::{
     api_error::quoted,
-    json_rpc::{Answer, RpcError, parse_hex},
+    json_rpc::{Answer, RpcError, note, parse_hex},
 };
 use serde_json::Value;
 use taonet_chain::{AccountId, Hash};
@@ -87,23 +87,36 @@ impl<'a> Params<'a> {
             errors::params(format!("{reason}; the method is {called}({})", names.replace(' ', ", ")))
         };
         let mut values: Vec<_> = names.split_whitespace().map(|name| (name, &Value::Null)).collect();
+        let ignore = |may_be_block: bool, reason: String| {
+            if may_be_block && matches!(names.rsplit([' ', '|']).next(), Some("hash" | "at")) {
+                return Err(wrong(reason));
+            }
+            note("a parameter that the method does not have is ignored");
+            Ok(())
+        };
         match &request["params"] {
             Value::Null => {}
-            Value::Array(given) if has_no_more_than(given, values.len()) => {
+            Value::Array(given) => {
                 values.iter_mut().zip(given).for_each(|((_, value), given)| *value = given);
+                // SDK 9 sometimes repeats the block hash at the end.
+                let last = values.last().map(|(_, value)| *value);
+                for extra in given.iter().skip(values.len()) {
+                    if !extra.is_null() && Some(extra) != last {
+                        ignore(as_hash(extra).is_some(), "there are too many parameters".to_owned())?;
+                    }
+                }
             }
-            Value::Array(_) => return Err(wrong("there are too many parameters".to_owned())),
             Value::Object(given) => {
                 for (key, given) in given {
                     match values.iter_mut().find(|(name, _)| is_called(name, key)) {
-                        None => return Err(wrong(format!("there is no parameter {}", quoted(key)))),
+                        None => ignore(!given.is_null(), format!("there is no parameter {}", quoted(key)))?,
                         Some(_) if given.is_null() => {}
                         Some((_, value)) if value.is_null() => *value = given,
                         Some((name, _)) => return Err(wrong(format!("`{name}` is given twice"))),
                     }
                 }
             }
-            _ => return Err(wrong("`params` must be a list or an object".to_owned())),
+            _ => ignore(true, "`params` must be a list or an object".to_owned())?,
         }
         Ok(Params { method: aliases.split(' ').next().unwrap_or(aliases), values })
     }
@@ -158,12 +171,6 @@ impl<'a> Params<'a> {
 
 const HEX: &str = "bytes, written as hex digits";
 
-/// Whether a list says nothing after its first `count` values. SDK 9 sometimes repeats the block hash at the end.
-fn has_no_more_than(given: &[Value], count: usize) -> bool {
-    let last = count.checked_sub(1).and_then(|index| given.get(index)).filter(|last| as_hash(last).is_some());
-    given.iter().skip(count).all(|extra| extra.is_null() || Some(extra) == last)
-}
-
 /// Whether `key` is a spelling of the parameter that has these names.
 fn is_called(names: &str, key: &str) -> bool {
     let camel_case = |name: &str| {
@@ -214,8 +221,9 @@ mod tests {
         for params in [
             json!(["0x01", 5, "0x02"]),
             json!(["0x01", 5, "0x02", null, null]),
+            json!(["0x01", 5, "0x02", null, true]),
             json!({ "count": 5, "prefix": "0x01", "start_key": "0x02" }),
-            json!({ "count": 5, "prefix": "0x01", "startKey": "0x02", "hash": null }),
+            json!({ "count": 5, "prefix": "0x01", "startKey": "0x02", "hash": null, "at": null }),
         ] {
             assert_eq!(read(params), Ok(json!(["0x01", 5, "0x02", null])));
         }
@@ -226,10 +234,17 @@ mod tests {
     }
 
     #[test]
-    fn a_parameter_that_is_not_understood_is_an_error() {
+    fn a_method_without_a_block_ignores_other_parameters() {
+        for params in [json!(["1".repeat(64)]), json!({ "at": 1 }), json!("")] {
+            assert!(Params::read(&json!({ "method": "system_chain", "params": params })).is_ok());
+        }
+    }
+
+    #[test]
+    fn a_parameter_that_may_name_another_block_is_an_error() {
         for (params, reason) in [
-            (json!(["0x01", 5, null, null, 7]), "too many parameters"),
-            (json!({ "at": null }), "there is no parameter"),
+            (json!(["0x01", 5, null, null, "1".repeat(64)]), "too many parameters"),
+            (json!({ "at": "0x01" }), "there is no parameter"),
             (json!({ "startkey": "0x02" }), "state_getKeysPagedAt(prefix, count, start_key, hash)"),
             (json!({ "startKey": "0x02", "start_key": "0x03" }), "given twice"),
             (json!("0x01"), "a list or an object"),

@@ -109,7 +109,7 @@ fn valid_requests(node: &Handle) -> Vec<(&'static str, Value)> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn no_argument_is_ignored() {
+async fn every_argument_is_checked() {
     let fixture = Fixture::new("arguments");
     let node = funded(&fixture).await;
     let plain = "web3_clientVersion net_listening net_peerCount net_version eth_accounts eth_blobBaseFee \
@@ -120,16 +120,56 @@ async fn no_argument_is_ignored() {
     {
         let list = params.as_array().expect("a list");
         let longer = Value::from_iter(list.iter().cloned().chain(["0x0".into()]));
-        assert_refused(&node, method, &longer, -32602, "too many arguments");
-        assert_refused(&node, method, &json!({ "block": "latest" }), -32602, "");
         for index in 0..list.len() {
+            assert_refused(&node, method, &json!({ "block": "latest" }), -32602, "");
             let mut wrong = params.clone();
             wrong[index] = "nonsense".into();
             assert_refused(&node, method, &wrong, -32602, "");
         }
-        let answer = ask(&node, method, &params);
+        let is_call = ["eth_call", "eth_estimateGas"].contains(&method);
+        let answer = ask(&node, method, if is_call { &params } else { &longer });
         assert!(answer.get("result").is_some(), "{method}: {answer}");
     }
+    node.stop().await.expect("stopped");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn irregular_forms_get_the_answer_of_the_regular_one() {
+    let fixture = Fixture::new("irregular");
+    let node = funded(&fixture).await;
+    let result = |method, params: &Value| {
+        let answer = ask(&node, method, params);
+        assert!(answer.get("result").is_some(), "{method} {params}: {answer}");
+        answer["result"].clone()
+    };
+    // This code logs the topic 1.
+    let logs = |one: &mut Message| {
+        (one.to, one.gas_limit, one.input) = (None, 200_000, vec![0x60, 1, 0x5f, 0x5f, 0xa1])
+    };
+    let sent = json!([result("eth_sendRawTransaction", &signed(0, logs))]);
+    let signer = node.client().expect("a client").signer(key("//Alice"));
+    signer.execute(Call::Remark { bytes: Vec::new() }).await.expect("executed");
+    let receipt = result("eth_getTransactionReceipt", &sent);
+    let (hash, height, far) = (&receipt["blockHash"], &receipt["blockNumber"], "0xffffff");
+    assert!(receipt["logs"][0].is_object(), "{receipt}");
+    for (filter, logs) in [
+        (json!({ "fromBlock": "0x0", "toBlock": far }), &receipt["logs"]),
+        (json!({ "fromBlock": hash, "topics": "0x1", "limit": 5 }), &receipt["logs"]),
+        (json!({ "fromBlock": far }), &json!([])),
+        (json!({ "fromBlock": height, "toBlock": "0x0" }), &json!([])),
+    ] {
+        assert_eq!(result("eth_getLogs", &json!([filter])), *logs, "{filter}");
+    }
+    for (method, irregular, regular) in [
+        ("eth_chainId", json!({ "block": "latest" }), json!([])),
+        ("eth_getBalance", json!([&ALICE[2..]]), json!([ALICE, "latest"])),
+        ("eth_getBlockByNumber", json!([hash]), json!([height, false])),
+        ("eth_feeHistory", json!([far, height]), json!(["0x400", height])),
+        ("eth_call", json!([{ "data": "60015ff3", "customData": {} }]), json!([{ "data": "0x60015ff3" }])),
+    ] {
+        assert_eq!(result(method, &irregular), result(method, &regular), "{method}");
+    }
+    assert!(result("eth_feeHistory", &json!(["0x1", far]))["gasUsedRatio"][0].is_number());
     node.stop().await.expect("stopped");
 }
 
@@ -139,29 +179,20 @@ async fn impossible_arguments_are_refused() {
     let node = funded(&fixture).await;
     let (far, precompile) = ("0xffffff", format!("0x{:040x}", 0x805));
     let invalid = [
-        ("eth_getLogs", json!([{ "fromBlock": "0x1", "toBlock": "0x0" }]), "fromBlock is after toBlock"),
-        ("eth_getLogs", json!([{ "toBlock": "earliest" }]), "fromBlock is after toBlock"),
-        ("eth_getLogs", json!([{ "fromBlock": "0x0", "toBlock": far }]), "beyond current head"),
-        ("eth_getLogs", json!([{ "fromBlock": far }]), "beyond current head"),
         ("eth_getLogs", json!([{ "fromBlock": "0x0", "blockHash": word(1) }]), "cannot specify both"),
         ("eth_getLogs", json!([{ "topics": [null, null, null, null, null] }]), "at most 4 topics"),
-        ("eth_getLogs", json!([{ "topics": word(1) }]), "must be a list"),
-        ("eth_getLogs", json!([{ "topics": ["0x01"] }]), "64 hex digits"),
-        ("eth_getLogs", json!([{ "from": "0x0" }]), "the field `from`"),
-        ("eth_getLogs", json!([]), "must be an object"),
+        ("eth_getLogs", json!([1]), "must be an object"),
         ("eth_newFilter", json!([{ "blockHash": word(1) }]), "only eth_getLogs"),
         ("eth_newFilter", json!([{ "fromBlock": "0x2", "toBlock": "0x1" }]), "fromBlock is after toBlock"),
-        ("eth_getBalance", json!([&ALICE[2..]]), "0x and 40 hex digits"),
+        ("eth_getBalance", json!([&ALICE[..40]]), "0x and 40 hex digits"),
         ("eth_getBalance", json!([ALICE, "0x+1"]), "a block must be"),
         ("eth_getBalance", json!([ALICE, { "blockNumber": "0x1", "blockHash": word(1) }]), "either"),
-        ("eth_getBlockByNumber", json!(["latest"]), "true for whole transactions"),
-        ("eth_getBlockByNumber", json!([word(0), false]), "a block must be"),
-        ("eth_getTransactionReceipt", json!(["0x1234"]), "64 hex digits"),
-        ("eth_feeHistory", json!(["0x401", "latest"]), "at most 1024"),
+        ("eth_getBlockByNumber", json!(["latest", 1]), "true for whole transactions"),
         ("eth_feeHistory", json!(["0x1", "latest", [50, 10]]), "ascending"),
         ("eth_feeHistory", json!(["0x1", "latest", [101]]), "0 to 100"),
         ("eth_call", json!([{ "data": "0x00", "input": "0x01" }]), "not equal"),
         ("eth_call", json!([{ "gasPrice": "0x0", "maxFeePerGas": "0x0" }]), "both gasPrice"),
+        ("eth_call", json!([{}, null, null, { "number": "0x1" }]), "too many arguments"),
         ("eth_call", json!([{ "chainId": "0x1" }]), "chainId does not match"),
         ("eth_call", json!([{ "type": "0x4" }]), "type not supported"),
         ("eth_call", json!([{ "blobVersionedHashes": [word(1)] }]), "type not supported"),
@@ -171,11 +202,7 @@ async fn impossible_arguments_are_refused() {
             json!([{}, null, { ALICE: { "state": {}, "stateDiff": {} } }]),
             "both state and stateDiff",
         ),
-        (
-            "eth_call",
-            json!([{}, null, { ALICE: { "movePrecompileToAddress": ALICE } }]),
-            "cannot have the field",
-        ),
+        ("eth_call", json!([{}, null, { ALICE: { "movePrecompileToAddress": ALICE } }]), "only the fields"),
         ("eth_call", json!([{}, null, { precompile: { "code": "0x00" } }]), "precompile"),
     ];
     for (method, params, words) in invalid {
@@ -184,7 +211,6 @@ async fn impossible_arguments_are_refused() {
     let failing = [
         ("eth_getLogs", json!([{ "blockHash": word(1) }]), "not found"),
         ("eth_getBalance", json!([ALICE, far]), "header not found"),
-        ("eth_feeHistory", json!(["0x1", far]), "header not found"),
         ("eth_getFilterChanges", json!(["0x1"]), "filter not found"),
         ("eth_call", json!([{ "gas": "0x1" }]), "intrinsic gas too low"),
         ("eth_call", json!([{ "gasPrice": "0x1" }]), "less than block base fee"),
@@ -207,10 +233,10 @@ async fn a_refused_transaction_has_the_words_of_go_ethereum() {
     let node = funded(&fixture).await;
     // The gap before its nonce keeps this transaction in the mempool.
     let hash = ask(&node, "eth_sendRawTransaction", &signed(1, |_| {}))["result"].clone();
+    assert_eq!(ask(&node, "eth_sendRawTransaction", &signed(1, |_| {}))["result"], hash, "sent again");
     let waiting = ask(&node, "eth_getTransactionByHash", &json!([hash]))["result"].clone();
     assert_eq!((&waiting["nonce"], waiting.get("blockHash")), (&json!("0x1"), Some(&Value::Null)));
     let table = [
-        (signed(1, |_| {}), "already known"),
         (signed(1, |message| message.value = 1), "replacement transaction underpriced"),
         (signed(1_000, |_| {}), "nonce too high"),
         (

@@ -114,7 +114,7 @@ assert.deepEqual(await changes(blocks), [kept, ...lost].map((one) => one.blockHa
 await polled.until(5);
 await subscribed.until(2);
 await taonet("dev", "revert", "before");
-await assert.rejects(http.getLogs({ fromBlock: lost[1].blockNumber }), /beyond current head/);
+assert.deepEqual(await http.getLogs({ fromBlock: lost[1].blockNumber }), []);
 const again = [await ping(6), await ping(7), await ping(8)];
 assert.deepEqual(await pings(), [[4, true], [5, true], [6, false], [7, false], [8, false]]);
 assert.deepEqual(await changes(blocks), again.map((one) => one.blockHash));
