@@ -285,3 +285,38 @@ fn the_numbers_of_the_screens_are_read_back() {
         }
     }
 }
+
+#[test]
+fn the_keys_of_a_networks_names_are_derived_once() {
+    let home = Home::new();
+    let network = home.up(&["--bare", "--nodes", "1", "--blocks", "instant"]);
+    let [names, kept] = ["names", "names.accounts"].map(|file| Path::new(text(&network, "dir")).join(file));
+    let [zed, zoe, yan] =
+        ["//Zed", "//Zoe", "//Yan"].map(|uri| Keypair::from_uri(uri).expect("a key").account());
+    let shows = |account, name| {
+        says(&home, &format!("wallet balance {account}"), true, &[&format!("{name} ({account})")])
+    };
+    json(&home, "wallet transfer --to //Zed --amount 1");
+    shows(zed, "//Zed");
+
+    // A command that derived the key of //Zed again would undo this.
+    let read = |file| fs::read_to_string(file).expect("a file");
+    fs::write(&kept, read(&kept).replace(&hex::encode(zed.0), &hex::encode(zoe.0))).expect("written");
+    fs::write(&names, read(&names) + "yan //Yan\n").expect("written");
+    shows(yan, "yan");
+    shows(zoe, "//Zed");
+    assert_eq!(balance(&home, "Zed"), 1_000_000_000, "an argument must not depend on that file");
+
+    fs::write(&kept, &read(&kept)[..100]).expect("written");
+    shows(zed, "//Zed");
+}
+
+#[test]
+fn a_wait_does_not_ignore_a_wrong_subnet_in_the_environment() {
+    let home = network(&["--nodes", "1"]);
+    let mut wait = Command::new(TAONET);
+    wait.args(["wait", "epoch", "0"]).env("TAONET_HOME", home.0.path()).env("TAONET_NETUID", "2x");
+    let output = wait.output().expect("taonet runs");
+    let said = String::from_utf8_lossy(&output.stderr);
+    assert!(!output.status.success() && said.contains("invalid TAONET_NETUID"), "{said}");
+}

@@ -160,7 +160,10 @@ impl Wait {
 /// Returns `TAONET_NETUID`, or else the first subnet. If the hotkey is registered only on other subnets,
 /// returns the first of those subnets instead.
 async fn default_netuid(client: &Client, hotkey: Option<AccountId>, names: Names) -> Result<u16, ApiError> {
-    let own = env::var("TAONET_NETUID").ok().and_then(|text| text.parse().ok());
+    let text = env::var("TAONET_NETUID").ok().filter(|text| !text.is_empty());
+    let own = text.map(|text| names.subnet(&text)).transpose().map_err(|why| {
+        ApiError::invalid(format!("invalid TAONET_NETUID: {why}"), "Correct the variable, or pass --netuid.")
+    })?;
     let own = names.netuid(own);
     let Some(hotkey) = hotkey else { return Ok(own) };
     let slots = client.account(&hotkey).await?.registrations;

@@ -31,20 +31,21 @@ use super::{
     lookup::{self, record},
     spellings::remark,
 };
-use crate::{cli::output::exit_code::CliError, network::stored::names};
+use crate::{
+    cli::output::exit_code::CliError,
+    network::stored::{accounts::Named, names},
+};
 use clap::{Arg, Command};
-use known::Named;
+use known::Known;
 use std::{
     any::TypeId,
-    collections::BTreeSet,
     ffi::OsString,
     path::Path,
     sync::{
-        Mutex, OnceLock, PoisonError,
+        Mutex, MutexGuard, OnceLock, PoisonError,
         atomic::{AtomicBool, Ordering},
     },
     thread,
-    time::Instant,
 };
 use taonet_chain::{
     AccountId, CallError, Code, Genesis, Keypair, SigningKey,
@@ -66,8 +67,7 @@ struct Shared {
     /// The arguments of the command.
     words: Vec<String>,
     global: OnceLock<Global>,
-    /// The names, and when they were last read.
-    known: Mutex<(Vec<&'static Named>, Option<Instant>)>,
+    known: Mutex<Known>,
     /// Whether the name of a subnet was parsed before the network was known.
     unresolved: AtomicBool,
     /// The error for the first untrusted name that the command has used (rule 5).
@@ -75,8 +75,6 @@ struct Shared {
     only_reads: AtomicBool,
     /// The account whose seed was last used as a key.
     signer: Mutex<Option<AccountId>>,
-    /// The URIs of the keys that the network uses.
-    in_use: OnceLock<BTreeSet<String>>,
     /// The URI that [`Names::as_ed25519`] has chosen. It needs no second note.
     chosen: OnceLock<String>,
 }
@@ -115,7 +113,9 @@ impl Names {
     pub(crate) fn remember(self) {
         let mut typed = known::typed_uris(&self.0.words);
         typed.retain(|(name, _)| {
-            self.find(name).is_some_and(|one| one.uri.is_some() && self.of(&one.account.to_string()) == *name)
+            let is_shown =
+                |one: Named| one.uri.is_some() && self.search(|first| first.key == one.key) == Some(one);
+            self.find(name).is_some_and(is_shown) && !self.known().in_use.contains(&name.as_str())
         });
         if !typed.is_empty()
             && let Some(record) = record(self.global())
@@ -131,64 +131,61 @@ impl Names {
     }
 
     /// Finds the first account that `is_wanted` accepts. If there is none, reads the names again (rule 4).
-    fn search(self, is_wanted: impl Fn(&&Named) -> bool) -> Option<&'static Named> {
-        self.0.global.get()?;
-        let (all, read_at) = &mut *self.0.known.lock().unwrap_or_else(PoisonError::into_inner);
-        if !all.iter().any(&is_wanted) && read_at.is_none_or(|at| at.elapsed().as_secs() > 0) {
-            let (read, in_use) = known::read(self.global(), &self.0.words);
-            self.0.in_use.get_or_init(|| in_use);
-            for one in read {
-                if all.iter().all(|old| old.name != one.name) {
-                    all.push(Box::leak(Box::new(one)));
-                }
-            }
-            *read_at = Some(Instant::now());
+    fn search(self, is_wanted: impl Fn(&Named) -> bool) -> Option<Named<'static>> {
+        let (global, mut known) = (self.0.global.get()?, self.known());
+        let found = known.find(&is_wanted);
+        if found.is_some() || known.read_at.is_some_and(|at| at.elapsed().as_secs() == 0) {
+            return found;
         }
-        all.iter().copied().find(is_wanted)
+        known.read(global, &self.0.words);
+        known.find(is_wanted)
+    }
+
+    fn known(self) -> MutexGuard<'static, Known> {
+        self.0.known.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Gives the key with this URI a name for the rest of this process, unless the name is taken. Returns its account.
     pub(crate) fn learn(self, name: &str, uri: &str) -> Result<AccountId, ApiError> {
         let account = self.read_key(uri)?.account();
-        let (all, _) = &mut *self.0.known.lock().unwrap_or_else(PoisonError::into_inner);
-        if all.iter().all(|old| old.name != name) {
-            all.push(Box::leak(Box::new(Named { name: name.into(), account, uri: Some(uri.into()) })));
-        }
+        self.known().add(Named::line(account, name, uri));
         Ok(account)
     }
 
     /// Finds an account by its name. A known URI may be written without its slashes.
-    fn find(self, name: &str) -> Option<&'static Named> {
+    fn find(self, name: &str) -> Option<Named<'static>> {
         let uri = development_uri(name).map_or_else(|| format!("//{name}"), str::to_owned);
         self.search(|one| one.name == name).or_else(|| self.search(|one| one.name == uri))
     }
 
     /// The account that has this name, if any.
     pub(crate) fn find_account(self, name: &str) -> Option<AccountId> {
-        self.find(name).map(|named| named.account)
+        self.find(name)?.account()
     }
 
     /// Remarks on a URI that differs from a known one only in case, because it is quite another key.
     fn check_case(self, uri: &str) {
-        let uri = uri.trim_start_matches(config::OF_SDK);
-        let Some(own) = uri.strip_prefix("//").and_then(|path| path.split("//").next()) else { return };
-        let root = |one: &Named| {
-            let uri = one.uri.as_deref().unwrap_or(&one.name).trim_start_matches(config::OF_SDK);
-            uri.strip_prefix("//").and_then(|path| path.split("//").next()).map(str::to_owned)
-        };
+        fn root(uri: &str) -> Option<&str> {
+            uri.strip_prefix(config::OF_SDK).unwrap_or(uri).strip_prefix("//")?.split('/').next()
+        }
+        let Some(own) = root(uri) else { return };
         // The first of the spellings is the one that the network had before this command.
         let of_network = || {
-            self.0.words.iter().find(|word| word.contains(uri))?;
-            self.search(|one| root(one).is_some_and(|root| root.eq_ignore_ascii_case(own))).and_then(root)
+            self.0.words.iter().find(|word| word.contains(uri.trim_start_matches(config::OF_SDK)))?;
+            let is_alike = |root: &str| root.eq_ignore_ascii_case(own);
+            let first = self.search(|one| root(one.uri.unwrap_or(one.name)).is_some_and(is_alike))?;
+            first.uri.or(Some(first.name))
         };
-        let first = development_uri(own).map(|uri| uri[2..].to_owned()).or_else(of_network);
-        if let Some(known) = first.filter(|known| known != own) {
+        if let Some(known) =
+            development_uri(own).or_else(of_network).and_then(root).filter(|known| *known != own)
+        {
             remark(format!("//{own} is not //{known}: in a URI, another case gives another key"));
         }
     }
 
     pub(crate) fn of_account(self, account: &AccountId) -> Option<&'static str> {
-        self.search(|one| one.account == *account).map(|one| one.name.as_str())
+        let key = hex::encode(account.0);
+        self.search(|one| one.key == key).map(|one| one.name)
     }
 
     /// The name of an address, if it has one.
@@ -258,8 +255,7 @@ impl Names {
         if Path::new(text).exists() && !Path::new(text).is_dir() {
             return Ok(text.to_owned());
         }
-        let named =
-            self.find(text).and_then(|named| named.uri.as_deref()).filter(|uri| names::is_development(uri));
+        let named = self.find(text).and_then(|named| named.uri).filter(|uri| names::is_development(uri));
         let place = named.or_else(|| development_uri(text)).ok_or_else(|| {
             let hint =
                 "Use a name from `taonet wallet list` or `taonet status`, a file, a //URI, or 64 hex digits.";
@@ -300,11 +296,11 @@ impl Names {
             }
             // If `text` does not resolve to a key, look up the account by name. Some accounts have no key.
             Err(_) => self.account_of_key(text).or_else(|error| {
-                let named = self.find(text).ok_or(error)?;
-                if ![HOLDERS, DEPOSITS].contains(&named.account) {
+                let account = self.find_account(text).ok_or(error)?;
+                if ![HOLDERS, DEPOSITS].contains(&account) {
                     self.distrust(&format!("`{text}` is a name from a network's file"), "Use the address.");
                 }
-                Ok(named.account)
+                Ok(account)
             }),
         }
     }

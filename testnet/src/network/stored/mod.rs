@@ -1,5 +1,6 @@
 //! What a network keeps on disk.
 
+pub(crate) mod accounts;
 pub(crate) mod folders;
 pub(crate) mod kept;
 pub(crate) mod names;

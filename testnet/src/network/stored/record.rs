@@ -45,7 +45,7 @@ pub const SCHEMA: u32 = 1;
 const FILE: &str = "network.json";
 
 /// The file with the names of accounts. Each line has a name, a space, and the URI of the account's key.
-const NAMES: &str = "names";
+pub(super) const NAMES: &str = "names";
 
 /// Empty marker files in a neuron's folder. `taonet kill` and `taonet restart` write them before they end the neuron's
 /// process. The markers are files rather than fields of the record, because a running command reads the record only
@@ -375,7 +375,10 @@ impl Record {
 
     pub(crate) fn write_names(&self, names: &[(String, String)]) -> io::Result<()> {
         let text: String = names.iter().map(|(name, uri)| format!("{name} {uri}\n")).collect();
-        files::replace(&self.dir.join(NAMES), text.as_bytes())
+        files::replace(&self.dir.join(NAMES), text.as_bytes())?;
+        // Derive the new keys now, so that no later command waits for them.
+        self.named_accounts();
+        Ok(())
     }
 
     /// Finds the processes that write to the network's files.

@@ -8,12 +8,14 @@ use crate::{
     network::{
         plan::{self, Preset},
         record::Record,
-        stored::names,
+        stored::{
+            accounts::{Named, lines},
+            names,
+        },
     },
 };
-use std::collections::BTreeSet;
+use std::{collections::HashSet, time::Instant};
 use taonet_chain::{
-    AccountId,
     genesis::{DEV_MINERS, DEV_VALIDATORS},
     keys::DEV_ACCOUNTS,
     ledger::governance::{DEPOSITS, HOLDERS},
@@ -21,56 +23,90 @@ use taonet_chain::{
 use taonet_node::{cli::Global, config};
 use taonet_simulator::explain;
 
-/// An account with a name.
-pub(super) struct Named {
-    pub(super) name: String,
-    pub(super) account: AccountId,
-    /// The URI of the account's key; `None` if the key is in a file.
-    pub(super) uri: Option<String>,
+/// The names that a command has read or learned. A name can stand several times, and only its first place counts.
+#[derive(Default)]
+pub(super) struct Known {
+    pub(super) all: Vec<Named<'static>>,
+    /// The URIs of the keys that the network uses.
+    pub(super) in_use: Vec<&'static str>,
+    pub(super) read_at: Option<Instant>,
 }
 
-/// Reads the names. Also returns the URIs of the keys that the network uses.
-pub(super) fn read(global: &Global, words: &[String]) -> (Vec<Named>, BTreeSet<String>) {
-    let of_file = || {
-        let options = lookup::from_environment(global.quiet)?;
-        Some((plan::names_in_genesis(&options), options.is_localnet(), options.neurons().ok()?))
-    };
-    let of_record =
-        |record: Record| (record.exact_names(), record.preset == Preset::Localnet.name(), record.neurons);
-    let (uris, is_localnet, neurons) = record(global).map(of_record).or_else(of_file).unwrap_or_default();
-    let mut taken = BTreeSet::new();
-    let mut uris = names::with_neurons(uris, &neurons);
-    uris.retain(|(name, _)| taken.insert(name.clone()));
-    let funded = DEV_ACCOUNTS.iter().filter(|_| is_localnet).map(|uri| format!("{}{uri}", config::OF_SDK));
-    let in_use = uris.iter().map(|(_, uri)| uri.clone()).chain(funded).collect();
+impl Known {
+    pub(super) fn find(&self, is_wanted: impl Fn(&Named) -> bool) -> Option<Named<'static>> {
+        let counts = |one: &Named| self.all.iter().find(|first| first.name == one.name) == Some(one);
+        self.all.iter().find(|one| is_wanted(one) && counts(one)).copied()
+    }
 
-    let plain = |name: &str, address: &str| {
-        Some(Named { name: name.into(), account: address.parse().ok()?, uri: None })
-    };
-    let of_uri = |(name, uri): (String, String)| {
-        Some(Named { name, account: config::parse_secret(&uri).ok()?.account(), uri: Some(uri) })
-    };
-    let (own, _) = keys::list().unwrap_or_default();
-    let own = own.iter().filter_map(|key| plain(&key.name, &key.account));
-    let hotkeys = neurons.iter().flat_map(|neuron| {
-        let hotkey =
-            move |name| Some(Named { uri: Some(names::hotkey_uri(neuron)), ..plain(name, &neuron.hotkey)? });
-        names::of_neuron(neuron, &neurons).into_iter().filter_map(hotkey)
-    });
-    let dev = DEV_VALIDATORS.iter().map(|one| one.0).chain(DEV_MINERS.iter().map(|one| one.0));
-    let dev = dev.map(|uri| (uri.trim_start_matches('/').to_owned(), uri.to_owned()));
-    let others = uris.into_iter().chain(dev).chain(typed_uris(words)).filter_map(of_uri);
-    let keyless = [("holders", HOLDERS), ("deposits", DEPOSITS)];
-    let keyless = keyless.map(|(name, account)| Named { name: name.into(), account, uri: None });
-    let mut taken = BTreeSet::new();
-    (
-        own.chain(hotkeys)
-            .chain(others)
-            .chain(keyless)
-            .filter(|one| taken.insert(one.name.clone()))
-            .collect(),
-        in_use,
-    )
+    pub(super) fn add(&mut self, lines: String) -> &[Named<'static>] {
+        let old = self.all.len();
+        self.all.extend(lines.leak().lines().filter_map(Named::parse));
+        &self.all[old..]
+    }
+
+    /// Adds the names that are new since the last call.
+    pub(super) fn read(&mut self, global: &Global, words: &[String]) {
+        let Lines { first, network, last, is_localnet } = Lines::read(global, words);
+        if self.read_at.replace(Instant::now()).is_some() {
+            let old: HashSet<&str> = self.all.iter().map(|one| one.name).collect();
+            let is_new = |line: &&str| Named::parse(line).is_some_and(|one| !old.contains(one.name));
+            self.add([first, network, last].concat().split_inclusive('\n').filter(is_new).collect());
+            return;
+        }
+        self.add(first);
+        self.in_use = self.add(network).iter().filter_map(|one| one.uri).collect();
+        self.add(last);
+        if is_localnet {
+            self.in_use.extend(DEV_ACCOUNTS.map(|uri| &*format!("{}{uri}", config::OF_SDK).leak()));
+        }
+    }
+}
+
+/// The lines of all names, in the order in which they count.
+struct Lines {
+    /// The user's keys, and the hotkeys of the neurons.
+    first: String,
+    network: String,
+    /// The neurons of development networks, typed URIs, and accounts without a key.
+    last: String,
+    is_localnet: bool,
+}
+
+impl Lines {
+    fn read(global: &Global, words: &[String]) -> Lines {
+        let of_file = || {
+            let options = lookup::from_environment(global.quiet)?;
+            let neurons = options.neurons().ok()?;
+            let uris = names::with_neurons(plan::names_in_genesis(&options), &neurons);
+            Some((lines(&uris, ""), options.is_localnet(), neurons))
+        };
+        let of_record =
+            |one: Record| (one.named_accounts(), one.preset == Preset::Localnet.name(), one.neurons);
+        let (network, is_localnet, neurons) =
+            record(global).map(of_record).or_else(of_file).unwrap_or_default();
+        let line = |address: &str, name, uri: &str| Some(Named::line(address.parse().ok()?, name, uri));
+        let (own, _) = keys::list().unwrap_or_default();
+        let mut first: String = own.iter().filter_map(|key| line(&key.account, &key.name, "")).collect();
+        for neuron in &neurons {
+            let hotkey = |name| line(&neuron.hotkey, name, &names::hotkey_uri(neuron));
+            first.extend(names::of_neuron(neuron, &neurons).into_iter().filter_map(hotkey));
+        }
+        let dev = DEV_VALIDATORS.iter().map(|one| one.0).chain(DEV_MINERS.iter().map(|one| one.0));
+        let dev = dev.map(|uri| (uri.trim_start_matches('/').to_owned(), uri.to_owned()));
+        let mut last = lines(&Vec::from_iter(dev.chain(typed_uris(words))), "");
+        last.extend([Named::line(HOLDERS, "holders", ""), Named::line(DEPOSITS, "deposits", "")]);
+        Lines { first, network, last, is_localnet }
+    }
+}
+
+/// All names, as the table that explanations use.
+pub(crate) fn table(global: &Global, words: &[String]) -> explain::Names {
+    let Lines { first, network, last, .. } = Lines::read(global, words);
+    let (text, mut taken, mut table) =
+        ([first, network, last].concat(), HashSet::new(), explain::Names::default());
+    let all = Vec::from_iter(text.lines().filter_map(Named::parse).filter(|one| taken.insert(one.name)));
+    all.iter().rev().for_each(|one| table.add(one.account(), one.name));
+    table
 }
 
 /// The plain URIs on the command line, such as `//zoe`. Each URI serves as its own name. URIs with a seed or a password
@@ -79,11 +115,4 @@ pub(super) fn typed_uris(words: &[String]) -> Vec<(String, String)> {
     let words = words.iter().flat_map(|word| word.split([',', '='])).map(str::trim);
     let uris = words.filter(|word| word.strip_prefix("//").is_some_and(keys::is_name));
     uris.map(|uri| (uri.to_owned(), uri.to_owned())).collect()
-}
-
-/// All names, as the table that explanations use.
-pub(crate) fn table(global: &Global, words: &[String]) -> explain::Names {
-    let mut names = explain::Names::default();
-    read(global, words).0.iter().rev().for_each(|one| names.add(Some(one.account), &one.name));
-    names
 }

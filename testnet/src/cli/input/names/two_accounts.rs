@@ -5,8 +5,11 @@
 //! 2. `sdk://ann` and `ann.cold` have one meaning, and get no note. Neither does the key that signs by default.
 //! 3. Where only an ed25519 key works, the name of an owner, `ann.cold` and `ann.hot` mean that key, with a note.
 
-use super::{Names, known::Named};
-use crate::cli::{input::keys, output::ui};
+use super::Names;
+use crate::{
+    cli::{input::keys, output::ui},
+    network::stored::accounts::Named,
+};
 use std::env;
 use taonet_chain::keys::DEV_ACCOUNTS;
 use taonet_node::config::OF_SDK;
@@ -14,7 +17,7 @@ use taonet_node::config::OF_SDK;
 impl Names {
     /// Applies rule 3: replaces a name by a URI, and leaves any other text as it is.
     pub(crate) fn as_ed25519(self, text: &str) -> String {
-        let is_of_sdk = |named: &Named| named.uri.as_ref().is_some_and(|uri| uri.starts_with(OF_SDK));
+        let is_of_sdk = |named: &Named| named.uri.is_some_and(|uri| uri.starts_with(OF_SDK));
         // A key file of that name comes first.
         let place = self.find(text).filter(|named| is_of_sdk(named)).and_then(|_| self.locate(text).ok());
         let has_both = |uri: &&str| text.contains('.') || uri.strip_prefix("//") == Some(text);
@@ -23,7 +26,7 @@ impl Names {
         };
         ui::remark(&format!(
             "`{text}` is read as {uri}, because this command needs an ed25519 key; elsewhere it means {OF_SDK}{uri}, \
-         which is another account"
+             which is another account"
         ));
         self.0.chosen.get_or_init(|| uri.to_owned());
         uri.to_owned()
@@ -41,17 +44,17 @@ impl Names {
             return;
         }
         let Some(uri) = self.uri_of(text) else { return };
-        let (kind, twin) = match uri.strip_prefix(OF_SDK) {
+        let (kind, other) = match uri.strip_prefix(OF_SDK) {
             Some(plain) => ("sr25519", plain.to_owned()),
             None => ("ed25519", format!("{OF_SDK}{uri}")),
         };
-        if self.0.in_use.get().is_none() {
+        if self.known().read_at.is_none() {
             // A search that fails reads the network's names.
             self.search(|_| false);
         }
-        if self.0.in_use.get().is_some_and(|all| all.contains(&twin)) {
+        if self.known().in_use.contains(&other.as_str()) {
             ui::remark(&format!(
-                "`{text}` is read as the {kind} key {uri}; this network also uses {twin}, which is another account"
+                "`{text}` is read as the {kind} key {uri}; this network also uses {other}, which is another account"
             ));
         }
     }
@@ -61,7 +64,7 @@ impl Names {
         if !keys::is_name(text) {
             return text.starts_with("//").then_some(text);
         }
-        let uri = self.find(text).map(|named| named.uri.as_deref().unwrap_or(&named.name))?;
+        let uri = self.find(text).map(|named| named.uri.unwrap_or(named.name))?;
         uri.split_once("//")?.1.eq_ignore_ascii_case(text).then_some(uri)
     }
 }

@@ -1,0 +1,72 @@
+//! The account behind each name of a network. Deriving thousands of keys takes seconds, so a file keeps the results.
+//!
+//! The file has a line for each [`Named`]. It ends with a hash of what it was made from, and is made again if that has
+//! changed.
+
+use super::{
+    names,
+    record::{NAMES, Record},
+};
+use std::{
+    collections::{HashMap, HashSet},
+    hash::{BuildHasher, BuildHasherDefault, DefaultHasher},
+};
+use taonet_chain::AccountId;
+use taonet_node::{config, files};
+
+/// No node or neuron can have this name.
+const FILE: &str = "names.accounts";
+
+/// An account with a name.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) struct Named<'a> {
+    /// The public key in hexadecimal.
+    pub(crate) key: &'a str,
+    pub(crate) name: &'a str,
+    /// The URI of the account's key; `None` if the key is in a file.
+    pub(crate) uri: Option<&'a str>,
+}
+
+impl Named<'_> {
+    pub(crate) fn line(account: AccountId, name: &str, uri: &str) -> String {
+        format!("{}{name}\t{uri}\n", hex::encode(account.0))
+    }
+
+    pub(crate) fn parse(line: &str) -> Option<Named<'_>> {
+        let (key, rest) = line.split_at_checked(64)?;
+        let (name, uri) = rest.split_once('\t')?;
+        Some(Named { key, name, uri: (!uri.is_empty()).then_some(uri) })
+    }
+
+    pub(crate) fn account(self) -> Option<AccountId> {
+        config::hex_bytes(self.key).map(AccountId)
+    }
+}
+
+/// The lines of names and their URIs. No key of the lines `earlier` is derived again.
+pub(crate) fn lines(names: &[(String, String)], earlier: &str) -> String {
+    let earlier: HashMap<_, _> = earlier.lines().filter_map(Named::parse).map(|one| (one.uri, one)).collect();
+    let line = |(name, uri): &(String, String)| match earlier.get(&Some(uri.as_str())) {
+        Some(one) => Some(format!("{}{name}\t{uri}\n", one.key)),
+        None => Some(Named::line(config::parse_secret(uri).ok()?.account(), name, uri)),
+    };
+    let mut taken = HashSet::new();
+    names.iter().filter(|(name, _)| taken.insert(name)).filter_map(line).collect()
+}
+
+impl Record {
+    /// The lines of the network's names.
+    pub(crate) fn named_accounts(&self) -> String {
+        let read = |file| files::read_own(&self.dir.join(file)).unwrap_or_default();
+        let source = (read(NAMES), names::with_neurons(Vec::new(), &self.neurons));
+        let hash = format!("{:016x}\n", BuildHasherDefault::<DefaultHasher>::new().hash_one(source));
+        let earlier = read(FILE);
+        if earlier.ends_with(&hash) {
+            return earlier;
+        }
+        let text = lines(&names::with_neurons(self.exact_names(), &self.neurons), &earlier) + &hash;
+        // Without the file, the next command only takes longer.
+        let _ = files::replace(&self.dir.join(FILE), text.as_bytes());
+        text
+    }
+}
