@@ -431,8 +431,8 @@ pub(crate) fn sources(which: &[String]) -> Result<Vec<Source>, CliError> {
 }
 
 fn folder(path: &Path) -> Result<Vec<Source>, CliError> {
-    let entries = fs::read_dir(path).map_err(|error| cannot_read(path, &error))?;
-    let mut files: Vec<PathBuf> = entries.filter_map(|entry| Some(entry.ok()?.path())).collect();
+    let files = fs::read_dir(path).and_then(|all| all.map(|entry| Ok(entry?.path())).collect());
+    let mut files: Vec<PathBuf> = files.map_err(|error| cannot_read(path, &error))?;
     files.retain(|file| file.extension().is_some_and(|extension| extension == "toml"));
     // macOS leaves such files beside those that it copies to other systems.
     files.retain(|file| !file.file_name().is_some_and(|name| name.as_encoded_bytes().starts_with(b"._")));

@@ -7,6 +7,7 @@
 
 use super::exit_code::CliError;
 use std::{
+    fmt::Display,
     io::{self, Write},
     process::ExitCode,
     sync::atomic::{AtomicBool, Ordering::Relaxed},
@@ -24,13 +25,16 @@ pub(crate) fn print(text: &str) -> bool {
 fn is_written(result: io::Result<()>) -> bool {
     let Err(error) = result else { return true };
     if error.kind() != io::ErrorKind::BrokenPipe {
-        HAS_FAILED.store(true, Relaxed);
-        let remedy =
-            "Free some disk space, or send the output elsewhere. What the command has changed stays changed.";
-        let _ =
-            write!(io::stderr(), "{}", CliError::new(format!("cannot write the result: {error}"), remedy));
+        fail(error, "Free some disk space, or send the output elsewhere.");
     }
     false
+}
+
+/// Reports that a result is lost (rule 1).
+pub(super) fn fail(cause: impl Display, remedy: &str) {
+    HAS_FAILED.store(true, Relaxed);
+    let remedy = format!("{remedy} What the command has changed stays changed.");
+    let _ = write!(io::stderr(), "{}", CliError::new(format!("cannot write the result: {cause}"), &remedy));
 }
 
 /// Whether a result was lost.

@@ -13,7 +13,7 @@ pub(crate) use super::exit_code::{CliError, EXIT_INTERRUPTED, EXIT_USAGE, Outcom
 pub(crate) use taonet_node::error::wrap;
 pub(crate) use taonet_simulator::explain::{amount, grouped};
 
-use super::stdout::print;
+use super::stdout::{self, print};
 use crate::screen::{Screen, for_terminal};
 use serde::Serialize;
 use serde_json::{Map, Value, json};
@@ -75,7 +75,7 @@ impl Output {
     /// Prints `value` as JSON if `--json` is given, and otherwise prints `text`.
     pub(crate) fn result(self, value: &impl Serialize, text: impl FnOnce() -> String) {
         if self.json {
-            print(&printable_json(&serde_json::to_string_pretty(&as_json(value)).unwrap_or_default()));
+            print_json(value, |json| format!("{json:#}"));
         } else {
             print(&for_terminal(&text(), io::stdout().is_terminal()));
         }
@@ -84,7 +84,7 @@ impl Output {
     /// Like [`Output::result`], but prints the JSON on a single line. Use this for a stream of results.
     pub(crate) fn line(self, value: &impl Serialize, text: impl FnOnce() -> String) {
         if self.json {
-            print(&printable_json(&as_json(value).to_string()));
+            print_json(value, Value::to_string);
         } else {
             self.result(value, text);
         }
@@ -156,12 +156,15 @@ pub(crate) fn remark(text: &str) {
     }
 }
 
-/// Converts a value to JSON. Some fields, such as `fields_json`, hold JSON inside a string. This function parses those
-/// strings, and removes the suffix `_json` from the field names.
-fn as_json(value: &impl Serialize) -> Value {
-    unfold(serde_json::to_value(value).unwrap_or_default())
+fn print_json(value: &impl Serialize, text: fn(&Value) -> String) {
+    match serde_json::to_value(value) {
+        Ok(json) => drop(print(&printable_json(&text(&unfold(json))))),
+        Err(error) => stdout::fail(error, "Leave out --json."),
+    }
 }
 
+/// Some fields, such as `fields_json`, hold JSON inside a string. Parses those strings, and removes the suffix `_json`
+/// from the field names.
 fn unfold(value: Value) -> Value {
     let field = |(name, value): (String, Value)| {
         let inner = name.strip_suffix("_json").zip(value.as_str());
@@ -337,6 +340,6 @@ mod tests {
         let value =
             json!({ "events": [{ "name": "Transfer", "fields_json": "{\"amount\":5}" }], "x_json": 1 });
         let expected = json!({ "events": [{ "name": "Transfer", "fields": { "amount": 5 } }], "x_json": 1 });
-        assert_eq!(as_json(&value), expected);
+        assert_eq!(unfold(value), expected);
     }
 }
