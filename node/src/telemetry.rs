@@ -85,10 +85,13 @@ impl FormatTime for LogFormat {
 
 /// Starts writing logs to stderr. Only the first call in a process has an effect.
 pub fn init_logging(filter: &str, format: LogFormat) {
-    let named = env::var(LOG_VARIABLE).ok().and_then(|named| named.parse::<Targets>().ok());
+    let parse = |text: &str| {
+        let parsed = text.parse::<Targets>();
+        parsed.inspect_err(|error| eprintln!("warning: the log filter {text:?} is ignored: {error}")).ok()
+    };
+    let named = env::var(LOG_VARIABLE).ok().and_then(|named| parse(&named));
     let format = if named.is_some() { LogFormat::Full } else { format };
-    let filter =
-        named.or_else(|| filter.parse().ok()).unwrap_or_else(|| Targets::new().with_default(Level::INFO));
+    let filter = named.or_else(|| parse(filter)).unwrap_or_else(|| Targets::new().with_default(Level::INFO));
     let ansi = wants_color() && io::IsTerminal::is_terminal(&io::stderr());
     let lines = tracing_subscriber::fmt::layer().with_writer(io::stderr).with_ansi(ansi);
     let lines = lines.with_timer(format).with_target(format == LogFormat::Full);

@@ -105,11 +105,13 @@ fn model_object(id: &str) -> Value {
 }
 
 async fn complete(market: &Market, body: &[u8]) -> Result<Response, ApiError> {
-    let request: Value = serde_json::from_slice(body).unwrap_or_default();
-    let (model, input) = request["model"].as_str().zip(last_message(&request)).ok_or_else(|| {
-        let remedy = r#"Send {"model":"text","messages":[{"role":"user","content":"off with her ___"}]}."#;
-        ApiError::invalid("the request needs a model and a user message", remedy)
-    })?;
+    let remedy = r#"Send {"model":"text","messages":[{"role":"user","content":"off with her ___"}]}."#;
+    let request: Value = serde_json::from_slice(body)
+        .map_err(|error| ApiError::invalid(format!("the request is not JSON: {error}"), remedy))?;
+    let (model, input) = request["model"]
+        .as_str()
+        .zip(last_message(&request))
+        .ok_or_else(|| ApiError::invalid("the request needs a model and a user message", remedy))?;
     let choices = if request["n"].is_null() { Some(1) } else { request["n"].as_u64() };
     let choices = choices.filter(|n| (1..=MAX_CHOICES).contains(n)).ok_or_else(|| {
         ApiError::invalid(format!("`n` is no number from 1 to {MAX_CHOICES}"), "Leave `n` out.")

@@ -81,9 +81,15 @@ impl MinerArgs {
                     "Choose a subnet such as `text`.",
                 ));
             }
-            let base = endpoint.or_else(|| base_url(&env::var("OPENAI_BASE_URL").ok()?).ok());
-            let base =
-                base.ok_or_else(|| invalid("the model has no server URL", "Pass the URL with --endpoint."))?;
+            let base = match (endpoint, env::var("OPENAI_BASE_URL")) {
+                (Some(base), _) => base,
+                (None, Ok(text)) if !text.is_empty() => {
+                    base_url(&text).map_err(|remedy| invalid("OPENAI_BASE_URL is no URL", remedy))?
+                }
+                (None, _) => {
+                    return Err(invalid("the model has no server URL", "Pass the URL with --endpoint."));
+                }
+            };
             policy.method = model.unwrap_or_else(|| "default".to_owned());
             let mut endpoint = Endpoint::new(base, policy.method.clone(), env::var("OPENAI_API_KEY").ok());
             endpoint.subnet = BuiltIn::named(subnet);

@@ -49,7 +49,23 @@ impl Questions {
     /// # Errors
     /// What is wrong, beginning with the line if the fault is in one.
     pub fn read(text: &str, file: &Path, subnet: &str) -> Result<Questions, String> {
-        let (text, are_sentences) = (text.trim_start_matches('\u{feff}'), subnet == SENTENCES);
+        let text = text.trim_start_matches('\u{feff}');
+        let read = Questions::read_any_form(text, file, subnet == SENTENCES);
+        // A quoted question may have fences of its own, so only the first line and that of an error count.
+        let first = text.lines().take_while(|line| line.trim().is_empty()).count() + 1;
+        let wrong = read.as_ref().err().and_then(|error| error.split([' ', ':', ',']).nth(1)?.parse().ok());
+        let fence = (1..)
+            .zip(text.lines())
+            .find(|&(number, line)| (number == first || Some(number) == wrong) && is_fence(line));
+        let Some((number, _)) = fence else { return read };
+        let sentence = format!("line {number}: this line is a fence of Markdown; remove both fences");
+        match read {
+            Ok(questions) => Ok(Questions { remark: Some(sentence), ..questions }),
+            Err(_) => Err(sentence),
+        }
+    }
+
+    fn read_any_form(text: &str, file: &Path, are_sentences: bool) -> Result<Questions, String> {
         let words = if are_sentences { text.split_whitespace().count() } else { 0 };
         for (count, what) in [(text.lines().count(), "lines"), (words, "words")] {
             if count > MAX_QUESTIONS_IN_FILE {
@@ -80,6 +96,10 @@ impl Questions {
         let remark = if has_names || are_sentences { None } else { remark(&lines.text) };
         Ok(Questions { remark, text: lines.text, summary })
     }
+}
+
+fn is_fence(line: &str) -> bool {
+    ["```", "~~~"].iter().any(|fence| line.trim_start().starts_with(fence))
 }
 
 /// Empties a first line such as `ANSWER INPUT`.

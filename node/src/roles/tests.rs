@@ -306,7 +306,10 @@ async fn the_next_node_takes_over_from_a_lost_one() {
         let block = clients[1].block_at(head.height).await;
         block.is_ok_and(|block| block.hash == head.hash.to_string())
     };
-    while !of_second(follower.next().await).await {}
+    let moved = async { while !of_second(follower.next().await).await {} };
+    tokio::time::timeout(std::time::Duration::from_secs(120), moved)
+        .await
+        .expect("a block of the second node");
     assert!(!chain.subnet(1).await.expect("the second node is read").neurons.is_empty());
     second.stop().await.expect("stopped");
 }

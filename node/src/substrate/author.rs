@@ -91,7 +91,8 @@ impl Endpoint {
         let era = extrinsic::era(&bytes).map_err(invalid)?;
         let endpoint = Arc::clone(self);
         let birth = move |view: &View<'_>| {
-            let height = era.map_or(0, |era| era.birth(view.head().map_or(0, |head| head.height)));
+            let last = view.head()?.height;
+            let height = era.map_or(0, |era| era.birth(last));
             Ok((height, blocks::hash(view, &endpoint.context, height)?))
         };
         let (birth, birth_hash) = self.read(birth).await?;

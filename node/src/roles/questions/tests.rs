@@ -135,3 +135,17 @@ fn fuzzed_questions_are_read_or_refused() {
         }
     });
 }
+
+#[test]
+fn a_fence_of_markdown_is_named() {
+    for (file, text) in FORMS {
+        for (open, close) in [("```", "```"), ("```csv", "```"), ("~~~ text", "~~~")] {
+            let error = read(file, &format!("\n{open}\n{text}\n{close}\n")).expect_err(text);
+            assert!(error.starts_with("line 2: this line is a fence of Markdown"), "{error}");
+        }
+    }
+    assert!(read("q.txt", "Paris capital?\n```\n").is_err_and(|error| error.contains("fence")));
+    let remark = |text, subnet| Questions::read(text, "q.csv".as_ref(), subnet).expect(text).remark;
+    assert!(remark("```\noff with her head\n```\n", "text").is_some_and(|text| text.contains("fence")));
+    assert_eq!(remark("answer,input\n2,\"what is\n```\n1 + 1\n```\n\"\n", "qa"), None);
+}
