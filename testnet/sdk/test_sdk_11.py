@@ -125,6 +125,7 @@ def test_neurons_among_built_in_ones(start):
         # Both earn, and the built-in miners answer the validator too. A late answer only delays that.
         seen = set()
         while not seen >= {"dividends", "incentive", 3, 4, 5, 6, 7}:
+            assert client.block < block + 2_000, seen
             assert client.wait_for_epoch(1).netuid == 1
             neurons = client.subnets.metagraph(1).neurons
             seen |= {name for uid, name in [(0, "dividends"), (3, "incentive")] if getattr(neurons[uid], name) > 0}

@@ -233,7 +233,7 @@ if CLIENT == 11:
         client.publish(*({"TimelockEncrypted": form} for form in forms))
         assert client.payloads() == [] and client.query("Drand.Pulses", sealed.reveal_round) is None
         while client.query("Timestamp.Now") < sealed.reveal_at.timestamp() * 1000:
-            net.run("dev", "mine", 200)
+            assert net.run("dev", "mine", 200)["height"] < 100_000
         assert client.payloads() == [b"by the clock"] * 2
         assert client.query("Commitments.CommitmentOf", 1, HOTKEY) is None
         signature = client.query("Drand.Pulses", sealed.reveal_round)["signature"]

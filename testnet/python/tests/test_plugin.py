@@ -28,7 +28,7 @@ def test_the_validator_survives_a_rate_limit_and_a_miner_that_never_finishes(tao
     net = taonet.up(network)
     while net.logs("judge", lines=1000).count("{1: 1.0, 2: 0}") < 3:
         net.check()
-        net.run("dev", "mine", 1)
+        assert net.run("dev", "mine", 1)["height"] < 10_000
 
 
 def test_the_validator_survives_a_chunk_of_negative_size(taonet, subnet):

@@ -5,7 +5,7 @@
 //! unchanged files are not rewritten, so only the first run needs a full build. Cargo downloads nothing, because taonet
 //! already uses all of the crate's dependencies.
 
-use crate::home::{Home, TAONET, number, require_python, runs, text};
+use crate::home::{Home, TAONET, number, require_python, runs, text, until};
 use serde_json::Value;
 use std::{
     collections::BTreeSet,
@@ -114,9 +114,7 @@ fn a_custom_program_gets_its_settings_and_ends_with_the_network() {
     up.kill().expect("it runs");
     up.wait().expect("it ends");
     let everybody = || processes.iter().map(|pid| (*pid).to_owned()).chain(pids(network)).collect::<Vec<_>>();
-    while everybody().iter().any(runs) {
-        std::thread::yield_now();
-    }
+    until("all processes end", || !everybody().iter().any(runs));
 }
 
 /// The ids of all processes of a network.

@@ -1,6 +1,6 @@
 //! Users' files as people save them, names that mean something else, limits, failed writes, and text that stays text.
 
-use crate::home::{Home, TAONET, text};
+use crate::home::{Home, TAONET, text, until};
 use std::{
     fs::{self, File},
     process::{Command, Output, Stdio},
@@ -214,9 +214,7 @@ fn a_validator_gets_the_questions_of_the_file_that_a_network_file_names() {
     let network = home.up(&["--setup", &home.0.path().join("n.toml").to_string_lossy()]);
     // The start has waited for the validator, which reads its questions first.
     let log = || fs::read_to_string(text(&network["neurons"][0], "log")).expect("a log");
-    while !log().contains("questions") {
-        home.json(&["wait", "block", "--json"]);
-    }
+    until("the questions are logged", || log().contains("questions"));
     let expected = "2 questions with 2 different answers (TSV); the first has the answer \"New York\" and the \
                     input \"largest city?\"";
     assert!(log().contains(expected), "{}", log());

@@ -7,6 +7,7 @@ use std::{
     net::TcpListener,
     process::{Child, Command, Output, Stdio},
     sync::LazyLock,
+    time::{Duration, Instant},
 };
 use tempfile::TempDir;
 
@@ -62,6 +63,16 @@ impl Drop for Home {
         for network in networks.as_array().into_iter().flatten() {
             self.taonet(&["down", network["id"].as_str().unwrap_or_default()]);
         }
+    }
+}
+
+/// Polls until `is_reached`. Fails the test after a time that no working program needs.
+#[track_caller]
+pub(crate) fn until(what: &str, mut is_reached: impl FnMut() -> bool) {
+    let started = Instant::now();
+    while !is_reached() {
+        assert!(started.elapsed() < Duration::from_secs(180), "waited in vain until {what}");
+        std::thread::sleep(Duration::from_millis(1));
     }
 }
 

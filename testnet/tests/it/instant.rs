@@ -1,7 +1,7 @@
 //! Tests that instant blocks wait for no slot, that a receipt outlives a crash, and that a revert restarts nothing.
 //! `testnet/sdk/test_port.py` does the same with extrinsics and subscriptions.
 
-use crate::home::{Home, nodes, number, text};
+use crate::home::{Home, nodes, number, text, until};
 use serde_json::{Value, json};
 use std::{
     fs,
@@ -54,8 +54,9 @@ fn pay(node: &Value, nonce: u64) -> Value {
     let raw =
         contracts::sign(Hash::from_hex(DEV_KEYS[0].1).expect("a key").0, nonce, message).expect("a key");
     let hash = ethereum(node, "eth_sendRawTransaction", &format!("0x{}", hex::encode(raw)).into());
-    let mut receipts = std::iter::repeat_with(|| ethereum(node, "eth_getTransactionReceipt", &hash));
-    receipts.find(|receipt| !receipt.is_null()).expect("a receipt")
+    let receipt = || ethereum(node, "eth_getTransactionReceipt", &hash);
+    until("the receipt comes", || !receipt().is_null());
+    receipt()
 }
 
 #[test]

@@ -144,8 +144,9 @@ fn top_takes_keys_from_a_terminal_and_restores_it() {
     let mut press_and_see = |key: &str, expected: &str| {
         keyboard.write_all(key.as_bytes()).expect("typed");
         let mut screen = BufReader::new(&keyboard).bytes().map(|byte| byte.expect("top runs"));
-        let mut seen = Vec::new();
+        let (mut seen, started) = (Vec::new(), std::time::Instant::now());
         while !seen.ends_with(expected.as_bytes()) {
+            assert!(started.elapsed().as_secs() < 180, "top does not show {expected}");
             seen.push(screen.next().expect("more output"));
         }
     };

@@ -116,16 +116,13 @@ fn a_revert_reunites_nodes_that_diverged() {
     mine(&home, 1);
 }
 
-/// Reverts one node and waits until it runs again.
-fn go_back_alone(address: &str, name: &str) {
+/// Reverts one node.
+pub(crate) fn go_back_alone(address: &str, name: &str) {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime");
     runtime.block_on(async {
         let client = taonet_node::Client::connect(address).await.expect("it answers");
         let request = RevertRequest { name: name.to_owned(), branch: 1, ..RevertRequest::default() };
         client.revert(request).await.expect("the node reverts");
-        while client.control().await.map_or(0, |control| control.branch) == 0 {
-            tokio::task::yield_now().await;
-        }
     });
 }
 

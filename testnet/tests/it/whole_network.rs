@@ -16,7 +16,7 @@
 //! write-ahead log and new table files, and shrinks at each compaction. A growth rate is therefore meaningful only over
 //! many compactions.
 
-use crate::home::{Home, TAONET, interrupt, nodes, number, ps, runs, text};
+use crate::home::{Home, TAONET, interrupt, nodes, number, ps, runs, text, until};
 use serde_json::Value;
 use std::{
     env, fs,
@@ -223,11 +223,11 @@ fn a_directory_of_another_network_is_refused() {
 /// Waits until a restarted node takes connections; fails as soon as its process has ended.
 fn wait_until_it_listens(node: &Value, process: &mut Restarted) {
     let address = text(node, "rpc").trim_start_matches("http://").to_owned();
-    while std::net::TcpStream::connect(&address).is_err() {
+    until("the node listens", || {
         let ended = process.0.try_wait().expect("the process's status");
         assert!(ended.is_none(), "{} ended with {ended:?}", text(node, "name"));
-        std::thread::yield_now();
-    }
+        std::net::TcpStream::connect(&address).is_ok()
+    });
 }
 
 /// Copies a folder recursively.

@@ -69,7 +69,9 @@ fn a_migration_that_is_killed_loses_nothing() {
             let size: u64 = files.filter_map(|file| Some(file.metadata().ok()?.len())).sum();
             if dir.join("db.new/CURRENT").exists() { size } else { 0 }
         };
+        let started = std::time::Instant::now();
         while written() < bytes && !dir.join("db.format-2").exists() {
+            assert!(started.elapsed().as_secs() < 180, "the migration does not advance");
             assert!(node.0.try_wait().expect("a process").is_none(), "the node has ended");
             std::thread::yield_now();
         }
