@@ -193,6 +193,12 @@ fn without_detail(status: &Status) -> ApiError {
             let sentence = format!("the request or its answer is too long: {text}");
             ApiError::new(Kind::LimitExceeded, "TooLarge", sentence, "Send or request less data at a time.")
         }
+        // Only a status that this process has made of a failed connection has a source.
+        _ if status.source().is_some() => {
+            let sentence = format!("the connection to the node was lost ({text})");
+            let remedy = "`taonet status` says whether the node has ended, and why.";
+            ApiError::new(Kind::Unknown, "Unexpected", sentence, remedy)
+        }
         code => {
             let remedy = "See the node's log (`taonet logs`).";
             ApiError::new(Kind::Unknown, "Unexpected", format!("{code}: {text}"), remedy)

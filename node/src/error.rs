@@ -26,6 +26,16 @@ pub fn report(what: &str, remedy: &str) -> String {
     wrap("error: ", 7, what) + &wrap("try:   ", 7, remedy)
 }
 
+/// What to try if this message tells of a full disk. RocksDB's errors and those in a log are known only as text.
+#[doc(hidden)]
+pub fn remedy_for_full_disk(message: &str) -> Option<&'static str> {
+    let signs = ["No space left on device", "uota exceeded", "MiB are free on the disk"];
+    let is_full = signs.iter().any(|sign| message.contains(sign));
+    is_full.then_some(
+        "The disk is full: free some space first. `taonet up -d --name NAME` starts nodes that have ended.",
+    )
+}
+
 /// Prints the error that ends a process, if there is one, and returns the exit code.
 pub(crate) fn exit_code(result: Result<(), Error>) -> ExitCode {
     let Err(error) = result else { return ExitCode::SUCCESS };
@@ -143,6 +153,9 @@ impl Error {
             }
             Error::NoSpace { .. } => {
                 "free some disk space and start the node again: it continues after its last block"
+            }
+            Error::Storage { detail, .. } if remedy_for_full_disk(detail).is_some() => {
+                "the disk is full: free some space, then start again"
             }
             Error::Storage { .. } => {
                 "check that the directory exists, is writable and is on a healthy disk, then start again"

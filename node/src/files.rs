@@ -13,6 +13,7 @@ mod text;
 mod write;
 
 pub use text::{MAX_DATA_BYTES, MAX_FILE_BYTES, decode, read_bytes, read_text};
+pub(crate) use write::remove_abandoned;
 pub use write::{create, write};
 
 use rustix::{fs::OFlags, process::geteuid};

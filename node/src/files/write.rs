@@ -1,7 +1,7 @@
 //! Writes a file in one step: it has all of its new contents, or it is as it was before.
 //!
 //! The contents go into a temporary file in the same folder, which then takes the file's name. Any failure is an error,
-//! and removes the temporary file.
+//! and removes the temporary file. Its writer locks it, so one without a lock was left by a process that was killed.
 
 use std::{
     fs::{self, File},
@@ -72,7 +72,29 @@ fn temporary(beside: &Path, mode: u32) -> io::Result<(File, PathBuf)> {
         let path = beside.with_file_name(name);
         match File::options().write(true).create_new(true).mode(mode).open(&path) {
             Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {}
-            opened => return Ok((opened?, path)),
+            opened => {
+                let file = opened?;
+                // Until it is locked, it may be removed as abandoned. That never happens where locks do not work.
+                if file.lock().is_err() || path.exists() {
+                    return Ok((file, path));
+                }
+            }
+        }
+    }
+}
+
+/// Removes the temporary files that killed processes have left beside a file. One that cannot be removed does no harm.
+pub(crate) fn remove_abandoned(beside: &Path) {
+    let folder = fs::canonicalize(beside).unwrap_or_else(|_| beside.into()).with_file_name(".");
+    for entry in fs::read_dir(folder).into_iter().flatten().flatten() {
+        let name = entry.file_name();
+        let numbers = name.to_str().and_then(|name| name.strip_prefix(".taonet-")?.strip_suffix(".new"));
+        if numbers.is_some_and(|numbers| numbers.split('-').all(|number| number.parse::<u64>().is_ok()))
+            && entry.file_type().is_ok_and(|kind| kind.is_file())
+            && let Ok(file) = File::open(entry.path())
+            && file.try_lock().is_ok()
+        {
+            let _ = fs::remove_file(entry.path());
         }
     }
 }

@@ -15,7 +15,7 @@
 //! 3. Votes and the snapshot for peers belong to one node, and are left out.
 
 use super::{
-    columns::{Column, FORMAT, encode, meta},
+    columns::{Column, Database, FORMAT, encode, meta},
     lock::Lock,
     open::{open_files, open_to_read},
 };
@@ -62,8 +62,15 @@ pub struct Saved {
 impl Saved {
     /// The height of the database in `dir`, which no process may be writing. `None` if it cannot be read.
     pub fn height_of(dir: &Path) -> Option<u64> {
+        Saved::branch_and_height_of(dir).map(|(_, height)| height)
+    }
+
+    /// Like [`Saved::height_of`], with the number of the branch.
+    #[doc(hidden)]
+    pub fn branch_and_height_of(dir: &Path) -> Option<(u32, u64)> {
         let database = open_to_read(dir, iter::once(Column::Meta), Lock::for_reader(dir).ok()?).ok()?;
-        Some(database.get::<Head>(Column::Meta, meta::HEAD).ok()??.height)
+        let head = database.get::<Head>(Column::Meta, meta::HEAD).ok()??;
+        Some((database.get(Column::Meta, meta::BRANCH).ok()?.unwrap_or(0), head.height))
     }
 
     /// Reads the database in `dir`, which no process may be writing.
@@ -71,25 +78,24 @@ impl Saved {
     /// # Errors
     /// Fails if the database is damaged, has another format, or is too large for a state file.
     pub fn of_database(dir: &Path) -> Result<Saved, Error> {
-        let lock = Lock::for_reader(dir).map_err(|error| Error::storage(dir, error))?;
-        let database = open_to_read(dir, COLUMNS.into_iter(), lock)?;
-        if database.get(Column::Meta, meta::FORMAT)? != Some(FORMAT) {
-            let remedy = "Resume the network once with `taonet up --name`, which migrates it.";
-            return Err(Error::config(dir, "another version of taonet wrote the database", remedy));
-        }
-        let mut entries = Vec::new();
-        for (place, column) in (0u8..).zip(COLUMNS) {
-            for entry in database.db.iterator_cf(database.column(column)?, IteratorMode::Start) {
-                let (key, value) = entry.map_err(|error| database.failed(&error))?;
-                if column != Column::Meta || *key != *meta::SNAPSHOT {
-                    entries.push(place);
-                    put(&mut entries, &key);
-                    put(&mut entries, &value);
-                }
-                check_size(dir, entries.len())?;
-            }
-        }
+        let (database, mut entries) = (open_source(dir)?, Vec::new());
+        for_each_entry(&database, |place, key, value| {
+            entries.push(place);
+            put(&mut entries, key);
+            put(&mut entries, value);
+            check_size(dir, entries.len())
+        })?;
         Saved::new(String::new(), entries).ok_or_else(|| database.corrupt(Column::Meta, "it cannot be read"))
+    }
+
+    /// Like [`Saved::of_database`] followed by [`Saved::restore`], for a chain of any size. Returns its height.
+    #[doc(hidden)]
+    pub fn copy_database(from: &Path, to: &Path) -> Result<u64, Error> {
+        let (source, mut new) = (open_source(from)?, NewDatabase::create(to)?);
+        for_each_entry(&source, |place, key, value| new.put(COLUMNS[usize::from(place)], key, value))?;
+        let head = source.get::<Head>(Column::Meta, meta::HEAD)?;
+        let head = head.ok_or_else(|| source.corrupt(Column::Meta, "the last block is missing"))?;
+        new.finish().map(|()| head.height)
     }
 
     fn new(description: String, entries: Vec<u8>) -> Option<Saved> {
@@ -117,11 +123,19 @@ impl Saved {
         }
         let mut start = [MAGIC, &VERSION.to_le_bytes()].concat();
         put(&mut start, self.description.as_bytes());
+        let control = encode(&self.control);
+        if meta_value(&self.entries, meta::CONTROL).is_some_and(|stored| stored != control) {
+            // The caller has changed it. A reader takes the first entry with this key.
+            start.push(0);
+            put(&mut start, meta::CONTROL);
+            put(&mut start, &control);
+        }
         let mut bytes = self.entries;
         bytes.reserve_exact(start.len() + 32);
         bytes.splice(..0, start);
         bytes.extend(Sha256::digest(&bytes));
         check_size(file, bytes.len())?;
+        files::remove_abandoned(file);
         files::write(file, &bytes).map_err(|error| {
             let remedy = "Check that its folder exists, may be written, and has free space.";
             Error::config(file, format!("cannot write the file: {error}"), remedy)
@@ -177,19 +191,65 @@ impl Saved {
     /// # Errors
     /// Fails if the database cannot be written.
     pub fn restore(&self, dir: &Path) -> Result<(), Error> {
-        let database = open_files(dir, true, Lock::take(dir)?)?;
-        let (mut rest, mut batch) = (&self.entries[..], WriteBatch::default());
+        let (mut rest, mut new) = (&self.entries[..], NewDatabase::create(dir)?);
         while let Some((column, key, value)) = entry(&mut rest) {
-            batch.put_cf(database.column(column)?, key, value);
-            if batch.size_in_bytes() >= BATCH_BYTES {
-                database.write(std::mem::take(&mut batch))?;
+            new.put(column, key, value)?;
+        }
+        new.put(Column::Meta, meta::CONTROL, &encode(&self.control))?;
+        new.finish()
+    }
+}
+
+fn open_source(dir: &Path) -> Result<Database, Error> {
+    let lock = Lock::for_reader(dir).map_err(|error| Error::storage(dir, error))?;
+    let database = open_to_read(dir, COLUMNS.into_iter(), lock)?;
+    if database.get(Column::Meta, meta::FORMAT)? != Some(FORMAT) {
+        let remedy = "Resume the network once with `taonet up --name`, which migrates it.";
+        return Err(Error::config(dir, "another version of taonet wrote the database", remedy));
+    }
+    Ok(database)
+}
+
+/// Calls `visit` with the column's place, the key and the value of each entry that is saved.
+fn for_each_entry(
+    database: &Database,
+    mut visit: impl FnMut(u8, &[u8], &[u8]) -> Result<(), Error>,
+) -> Result<(), Error> {
+    for (place, column) in (0u8..).zip(COLUMNS) {
+        for entry in database.db.iterator_cf(database.column(column)?, IteratorMode::Start) {
+            let (key, value) = entry.map_err(|error| database.failed(&error))?;
+            if column != Column::Meta || *key != *meta::SNAPSHOT {
+                visit(place, &key, &value)?;
             }
         }
-        batch.put_cf(database.column(Column::Meta)?, meta::CONTROL, encode(&self.control));
+    }
+    Ok(())
+}
+
+/// A database that is being filled.
+struct NewDatabase {
+    database: Database,
+    batch: WriteBatch,
+}
+
+impl NewDatabase {
+    fn create(dir: &Path) -> Result<NewDatabase, Error> {
+        Ok(NewDatabase { database: open_files(dir, true, Lock::take(dir)?)?, batch: WriteBatch::default() })
+    }
+
+    fn put(&mut self, column: Column, key: &[u8], value: &[u8]) -> Result<(), Error> {
+        self.batch.put_cf(self.database.column(column)?, key, value);
+        if self.batch.size_in_bytes() >= BATCH_BYTES {
+            self.database.write(std::mem::take(&mut self.batch))?;
+        }
+        Ok(())
+    }
+
+    fn finish(mut self) -> Result<(), Error> {
         // With an empty log, the node would assume that it has lost its votes.
-        batch.put_cf(database.column(Column::Log)?, 0u64.to_be_bytes(), encode(&WalEntry::Joined));
-        database.write(batch)?;
-        database.fsync_wal()
+        self.put(Column::Log, &0u64.to_be_bytes(), &encode(&WalEntry::Joined))?;
+        self.database.write(self.batch)?;
+        self.database.fsync_wal()
     }
 }
 
@@ -198,7 +258,11 @@ fn check_size(path: &Path, bytes: usize) -> Result<(), Error> {
         return Ok(());
     }
     let sentence = format!("the chain and its history take more than {} MiB", MAX_STATE_FILE_BYTES >> 20);
-    Err(Error::config(path, sentence, "Stop the network with `taonet down --keep`, and copy its folder."))
+    Err(Error::config(
+        path,
+        sentence,
+        "Stop the network with `taonet down --keep`, and then copy its folder with `cp -R`.",
+    ))
 }
 
 fn put(all: &mut Vec<u8>, bytes: &[u8]) {
@@ -223,4 +287,26 @@ fn entry<'b>(rest: &mut &'b [u8]) -> Option<(Column, &'b [u8], &'b [u8])> {
 fn meta_value<'b>(mut entries: &'b [u8], wanted: &[u8]) -> Option<&'b [u8]> {
     let mut all = iter::from_fn(|| entry(&mut entries));
     all.find(|(column, key, _)| *column == Column::Meta && *key == wanted).map(|(.., value)| value)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use taonet_chain::{DevOptions, Genesis};
+
+    #[test]
+    fn a_chain_that_is_too_large_for_a_state_file_is_copied() {
+        let folder = tempfile::tempdir().expect("a folder");
+        let (from, to) = (folder.path().join("from"), folder.path().join("to"));
+        let database =
+            crate::store::open::open(&from, &Genesis::dev(DevOptions::default())).expect("created");
+        let (value, last) = (vec![7_u8; 16 << 20], MAX_STATE_FILE_BYTES >> 24);
+        for height in 0..=last {
+            database.put(Column::Undo, &height.to_be_bytes(), &value).expect("written");
+        }
+        drop(database);
+        assert_eq!(Saved::copy_database(&from, &to).expect("copied"), 0);
+        let copied = open_source(&to).and_then(|copy| copy.get(Column::Undo, &last.to_be_bytes()));
+        assert!(copied.expect("readable") == Some(value));
+    }
 }

@@ -225,21 +225,21 @@ impl Quorum {
             let reaches_account = |account: &String| {
                 account == own || (status.connected.contains(account) && !is_cut(own, account))
             };
-            let reached: Vec<u64> = status
-                .authorities
-                .iter()
-                .filter(|authority| reaches_account(&authority.account) && is_running(&authority.account))
-                .map(|authority| authority.power)
-                .collect();
-            Quorum {
-                authorities: reached.len(),
-                all_authorities: status.authorities.len(),
-                power: reached.iter().fold(0, |sum, power| sum.saturating_add(*power)),
-                all_power: status.authorities.iter().fold(0, |sum, one| sum.saturating_add(one.power)),
-            }
+            let is_reached = |account: &String| reaches_account(account) && is_running(account);
+            Quorum::count(status.authorities.iter().map(|one| (one.power, is_reached(&one.account))))
         };
         let all = statuses.iter().flatten().map(reaches).max_by_key(|quorum| quorum.power);
         all.unwrap_or(Quorum { all_authorities: record.nodes.len(), ..Quorum::default() })
+    }
+
+    /// Counts authorities: the power of each, and whether it is reached.
+    pub(crate) fn count(seats: impl Iterator<Item = (u64, bool)>) -> Quorum {
+        seats.fold(Quorum::default(), |sum, (power, is_reached)| Quorum {
+            authorities: sum.authorities + usize::from(is_reached),
+            all_authorities: sum.all_authorities + 1,
+            power: sum.power.saturating_add(if is_reached { power } else { 0 }),
+            all_power: sum.all_power.saturating_add(power),
+        })
     }
 
     /// Whether the reached authorities have enough power to make blocks.

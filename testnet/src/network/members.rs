@@ -12,7 +12,10 @@ pub use neurons::{AddedNeuron, NewNeuron};
 
 use super::{
     Running,
-    blocks::time::TimeControl,
+    blocks::{
+        health::{Health, with_quorum},
+        time::TimeControl,
+    },
     key,
     links::Quorum,
     node::{self, NodeState, failure, system_failure},
@@ -169,6 +172,7 @@ impl Chain {
             let sentence = format!("no node of {} runs", record.id);
             return Err(ApiError::new(Code::NotFound, "NetworkDown", sentence, &record.how_to_resume()));
         };
+        Health::of(record).await.missed_revert.map_or(Ok(()), Err)?;
         let client = node.connect().await?;
         Ok(Chain { record: record.clone(), is_dev: client.status().await?.dev, client })
     }
@@ -215,10 +219,9 @@ impl Chain {
         }
         let limit = node::TIMEOUT + Duration::from_millis(SLOTS * self.record.slot_ms);
         for one in submitted {
-            match timeout(limit, self.client.wait_for_transaction(&one.id, one.wait_until)).await {
-                Ok(executed) => drop(executed?.into_result()?),
-                Err(_) => return Err(self.no_block(limit).await),
-            }
+            self.wait(limit, self.client.wait_for_transaction(&one.id, one.wait_until))
+                .await?
+                .into_result()?;
         }
         Ok(())
     }
@@ -226,7 +229,7 @@ impl Chain {
     /// Mines blocks on the node that has the transactions, and restores the way in which blocks are made.
     async fn mine(&self, blocks: u64) -> Result<(), ApiError> {
         let control = TimeControl::of(&self.record).await?;
-        let before = control.production().await?;
+        let before = control.will_restore().await?;
         let mined = async {
             control.hold().await?;
             let mined = control.mine(Until::Blocks(blocks), |_| {}).await?;
@@ -236,8 +239,16 @@ impl Chain {
         control.release(before).await.and(mined)
     }
 
-    async fn no_block(&self, limit: Duration) -> ApiError {
+    /// Waits for something that needs blocks.
+    async fn wait<T>(
+        &self,
+        limit: Duration,
+        work: impl Future<Output = Result<T, ApiError>>,
+    ) -> Result<T, ApiError> {
+        if let Ok(done) = timeout(limit, with_quorum(&self.record.dir, &[&self.client], work)).await {
+            return done;
+        }
         let quorum = Quorum::of(&self.record, &[self.client.status().await.ok()]);
-        failure("the network", format!("no block came in {limit:?}: {quorum}"))
+        Err(failure("the network", format!("no block came in {limit:?}: {quorum}")))
     }
 }

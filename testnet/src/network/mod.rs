@@ -48,7 +48,7 @@
 //! ```
 
 pub mod backend;
-mod blocks;
+pub(crate) mod blocks;
 mod key;
 pub mod links;
 pub mod members;
@@ -77,7 +77,10 @@ use process::{OwnerLock, Process};
 use programs::{failure, serving, wallet};
 use record::{Home, NeuronRecord, NodeRecord, Record};
 use std::{fs, io, time::Duration};
-use stored::kept;
+use stored::{
+    folders::remove_folder,
+    kept::{self, Named},
+};
 use taonet_chain::params::runtimes::Runtime;
 use taonet_node::{ApiError, proto::Block};
 
@@ -106,7 +109,7 @@ impl Drop for Running {
         let left = self.record.stop();
         if !self.keep_folder && !self.record.is_kept() && left.is_empty() {
             // Ignore an error. If the folder cannot be removed, `taonet ls` shows the network as stopped.
-            let _ = fs::remove_dir_all(&self.record.dir);
+            let _ = remove_folder(&self.record.dir);
         }
     }
 }
@@ -126,7 +129,7 @@ impl Running {
     /// that of a preset or a fork, and a name the random id.
     pub(crate) async fn start_showing(
         home: &Home,
-        (options, runtime, name): (&Options, Option<&Runtime>, Option<&str>),
+        (options, runtime, name): (&Options, Option<&Runtime>, Option<Named<'_>>),
         screen: &mut Screen,
         mut nodes_agree: impl FnMut(&Screen),
     ) -> Result<Running, ApiError> {
@@ -174,7 +177,7 @@ impl Running {
     /// Starts the nodes and waits until they agree.
     async fn start_nodes(
         home: &Home,
-        (options, runtime, name): (&Options, Option<&Runtime>, Option<&str>),
+        (options, runtime, name): (&Options, Option<&Runtime>, Option<Named<'_>>),
         screen: &mut Screen,
     ) -> Result<Running, ApiError> {
         let mut attempt = 1;
@@ -225,16 +228,18 @@ impl Running {
     /// Creates the folder and the record of a network, without starting any process.
     fn plan(
         home: &Home,
-        (options, runtime, name): (&Options, Option<&Runtime>, Option<&str>),
+        (options, runtime, name): (&Options, Option<&Runtime>, Option<Named<'_>>),
         screen: &mut Screen,
     ) -> Result<Running, ApiError> {
         let (_, id) = new_id(home, name)?;
-        let mut record =
+        let (mut record, _unfinished) =
             plan::make(home, &id, options, runtime).map_err(|error| planning_error(home, &error))?;
         record.supervisor = (!options.detached).then(Process::this);
         // Write the record before any process starts, so that `taonet down` can find the processes even if this process
         // is killed.
-        let lock = OwnerLock::take(&record.dir).and_then(|lock| record.write().map(|()| lock));
+        let lock = Named::write_origin(name, &record.dir)
+            .and_then(|()| OwnerLock::take(&record.dir))
+            .and_then(|lock| record.write().map(|()| lock));
         let lock = lock.map_err(|error| {
             let _ = fs::remove_dir_all(&record.dir);
             system_failure("the network's folder cannot be written", &error)
@@ -293,17 +298,18 @@ fn planning_error(home: &Home, error: &io::Error) -> ApiError {
         return ApiError { remedy, ..failure("invalid options for a network", error) };
     }
     let what = format!("cannot create the network's folder in {}", home.path().display());
-    let remedy = "choose another place with TAONET_HOME, or check permissions and free space there".into();
+    let remedy =
+        "choose another place with TAONET_HOME, or check permissions and free some space there".into();
     ApiError { remedy, ..system_failure(&what, error) }
 }
 
 /// The id of a new network, and that of its genesis, which is unique even if the network has a name.
-fn new_id(home: &Home, name: Option<&str>) -> Result<(String, String), ApiError> {
+fn new_id(home: &Home, name: Option<Named<'_>>) -> Result<(String, String), ApiError> {
     let mut entropy = [0; 4];
     getrandom::fill(&mut entropy)
         .map_err(|error| system_failure("cannot generate a random name", &io::Error::other(error)))?;
     match name {
-        Some(name) => {
+        Some(Named { name, .. }) => {
             home.check_free(name).map(|()| (name.to_owned(), format!("{name}.{}", hex::encode(entropy))))
         }
         None => Ok((plan::id_from(entropy), plan::id_from(entropy))),

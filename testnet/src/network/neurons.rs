@@ -19,7 +19,7 @@
 use super::{
     node::{NodeState, failure, not_running, request_failure, stuck, system_failure},
     process::{Ports, Process, stop_all, wait_until},
-    programs::{sdk, shim, user_home, wallet, wrapper},
+    programs::{sdk, shim, wallet, wrapper},
     stored::record::{
         FINISHED, KILLED, NeuronRecord, NodeRecord, OPENED, RESTARTING, Record, UNDECIDED, taonet,
     },
@@ -210,7 +210,7 @@ pub(super) fn command(network: &Record, index: usize) -> io::Result<std::process
                 command.env("PATH", path);
             }
             if neuron.sdk == Some(true) || neuron.is_marked(UNDECIDED) {
-                user_home::prepare(network, neuron)?;
+                network.prepare_home(neuron)?;
             }
             command.env(wrapper::DIR_VARIABLE, dir).envs(shim::environment(network)?);
             // Turn off Python's output buffering. Remove `TAONET_KEY`, which holds the user's key, so that the program

@@ -23,7 +23,14 @@ use std::{
     time::Duration,
 };
 use taonet_chain::Code;
-use taonet_node::{ApiError, client::Client, error::EXIT_IN_USE, files, proto::Block, telemetry::last_lines};
+use taonet_node::{
+    ApiError,
+    client::Client,
+    error::{EXIT_IN_USE, remedy_for_full_disk},
+    files,
+    proto::Block,
+    telemetry::last_lines,
+};
 use tokio::time::{sleep, timeout};
 
 /// A new network counts as up at this height. With slots of more than a second, one block less is enough.
@@ -46,7 +53,10 @@ const LOG_LINES: usize = 20;
 pub(super) fn failure(name: &str, check: impl fmt::Display) -> ApiError {
     let remedy =
         "Run the command again. While a network exists, `taonet status` and `taonet logs` show more.";
-    ApiError::new(Code::Unknown, "CommandFailed", format!("{name}: {check}"), remedy)
+    let sentence = format!("{name}: {check}");
+    // Of a log, only the last lines belong to this failure.
+    let remedy = sentence.lines().rev().take(5).find_map(remedy_for_full_disk).unwrap_or(remedy);
+    ApiError::new(Code::Unknown, "CommandFailed", sentence, remedy)
 }
 
 /// Like [`failure`], but appends the last lines of a process's log to the message.
@@ -226,7 +236,7 @@ async fn block_of(node: &Node, height: u64, time_limit: Duration) -> Result<Bloc
     match timeout(time_limit, node.client.wait_for_height(height)).await {
         Ok(result) => result.map_err(failed)?,
         Err(_) => {
-            let at = node.client.status().await.map_or(0, |status| status.height);
+            let at = node.client.status().await.map_err(failed)?.height;
             let check = format!("did not reach block {height} within {time_limit:?}; it is at block {at}");
             return Err(node.record.failure(check));
         }

@@ -267,7 +267,7 @@ pub(super) fn make(
     id: &str,
     options: &Options,
     runtime: Option<&Runtime>,
-) -> io::Result<Record> {
+) -> io::Result<(Record, fs::File)> {
     options.check().and_then(|()| options.check_processes()).map_err(invalid)?;
     let neurons = options.neurons().map_err(invalid)?;
     let mut genesis = genesis(id, options, &neurons)?;
@@ -280,25 +280,27 @@ pub(super) fn make(
     make_with(home, genesis, neurons, options)
 }
 
-/// Writes the folder of a network with this genesis.
+/// Writes the folder of a network with this genesis. Also returns the lock of [`Home::create_locked`].
 pub(super) fn make_with(
     home: &Home,
     mut genesis: Genesis,
     neurons: Vec<NeuronRecord>,
     options: &Options,
-) -> io::Result<Record> {
+) -> io::Result<(Record, fs::File)> {
     // The genesis of a network with a name has random digits after a dot.
     let id = &genesis.id.split('.').next().unwrap_or_default().to_owned();
     // These are not part of `genesis`, because a network on several computers finds its chain by the genesis hash.
     for setting in [taonet_chain::extrinsic::header::SETTING, "all_precompiles"] {
         genesis.params.entry(setting.to_owned()).or_insert(true.into());
     }
-    let dir = home.create(id)?;
+    let (dir, lock) = home.create_locked(id)?;
     let record = write(&dir, id, &genesis, neurons, options);
-    record.and_then(|record| record.add_names(names_in_genesis(options)).map(|()| record)).inspect_err(|_| {
-        // An incomplete folder is of no use.
-        let _ = fs::remove_dir_all(&dir);
-    })
+    record
+        .and_then(|record| record.add_names(names_in_genesis(options)).map(|()| (record, lock)))
+        .inspect_err(|_| {
+            // An incomplete folder is of no use.
+            let _ = fs::remove_dir_all(&dir);
+        })
 }
 
 fn write(

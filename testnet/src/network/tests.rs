@@ -36,6 +36,13 @@ async fn stranger() -> (TcpListener, String) {
     (listener, address)
 }
 
+fn wait_for_end(process: Process) {
+    assert!(
+        (0..30).any(|_| super::process::wait_until(|| !process.is_running())),
+        "the process does not end"
+    );
+}
+
 /// The record of a network with one stopped node at the address `rpc`.
 fn record(rpc: &str) -> Record {
     let node = json!({
@@ -65,9 +72,7 @@ async fn a_node_whose_port_was_taken_says_so_by_its_exit_code() {
         exit.args(["-c", &format!("echo Address already in use; exit {code}")]);
         let mut node = record(&address).nodes[0].clone();
         let process = Process::start(&mut exit, &folder.path().join("log")).expect("sh runs");
-        while process.is_running() {
-            tokio::task::yield_now().await;
-        }
+        wait_for_end(process);
         node.process = Some(process);
         assert!(connect(&node).await.is_err(), "connecting to an ended node should fail");
         assert_eq!(node.found_port_taken(), taken, "{code}");
@@ -140,10 +145,7 @@ fn programs_that_another_thread_starts_do_not_belong_to_a_network() {
 fn the_exit_code_of_a_child_process_is_known() {
     let folder = tempfile::tempdir().expect("a folder");
     let process = shell("exit 75", &folder.path().join("log"));
-    assert!({
-        while process.is_running() {}
-        true
-    });
+    wait_for_end(process);
     assert_eq!((process.exit_code(), process.exit_code()), (Some(75), Some(75)));
     assert_eq!(Process::this().exit_code(), None);
 }
@@ -256,7 +258,8 @@ fn a_plan_that_fails_leaves_no_folder() {
     let subnet = SubnetSpec::named("tour").validator(validator).miner(MinerSpec::new("m", ""));
     let options = Options::of(NetworkSpec { subnets: vec![subnet], ..NetworkSpec::default() });
     let folder = tempfile::tempdir().expect("a folder");
-    let made = make(&Home::at(folder.path()), "quiet-falcon-7f3a12", &options, None);
+    let made =
+        make(&Home::at(folder.path()), "quiet-falcon-7f3a12", &options, None).map(|(record, _)| record);
     made.expect_err("the validator has the same name as a node");
     assert_eq!(fs::read_dir(folder.path()).expect("the home").count(), 0);
 }
@@ -304,7 +307,8 @@ fn a_program_of_the_sdk_has_a_wallet_whose_keys_are_registered() {
     let script = home.path().join("miner.py");
     fs::write(&script, "import os\nimport bittensor as bt\n").expect("written");
     let plan = |id: &str, command: &str, sdk| {
-        let record = make(&Home::at(home.path()), id, &Options::of(with_program(command, sdk)), None);
+        let record = make(&Home::at(home.path()), id, &Options::of(with_program(command, sdk)), None)
+            .map(|(record, _)| record);
         let record = record.expect("a plan");
         let genesis = fs::read_to_string(record.dir.join("genesis.toml")).expect("its genesis");
         let read = |name: &str| fs::read_to_string(record.dir.join("m").join(name)).expect(name);
@@ -362,7 +366,8 @@ fn a_program_of_the_sdk_has_one_hotkey_everywhere() {
 fn a_localnet_has_the_accounts_of_the_sdk_and_an_endpoint_on_two_nodes() {
     let home = tempfile::tempdir().expect("a folder");
     let options = Options { preset: Preset::Localnet, nodes: 3, ..Options::default() };
-    let record = make(&Home::at(home.path()), "local", &options, None).expect("a plan");
+    let record =
+        make(&Home::at(home.path()), "local", &options, None).map(|(record, _)| record).expect("a plan");
     let alice = &record.accounts[0];
     assert_eq!(alice.address, "5GrwvaEF5zXb26Fz9rcQpDWS57CtERHpNehXCPcNoHGKutQY");
     assert_eq!((alice.purpose.as_str(), alice.balance_rao), ("sudo", 1_000_000_000_000_000));

@@ -24,25 +24,25 @@ fn words(line: &str) -> Vec<&str> {
     ["--json"].into_iter().chain(line.split(' ')).collect()
 }
 
-fn run(home: &Home, line: &str) -> Value {
+pub(crate) fn run(home: &Home, line: &str) -> Value {
     home.json(&words(line))
 }
 
 /// Runs a command that must fail, and checks its message.
 #[track_caller]
-fn refused(home: &Home, line: &str, says: &str) {
+pub(crate) fn refused(home: &Home, line: &str, says: &str) {
     let output = home.taonet(&line.split(' ').collect::<Vec<_>>());
     let talk = String::from_utf8_lossy(&output.stderr).split_whitespace().collect::<Vec<_>>().join(" ");
     assert!(!output.status.success() && talk.contains(says), "taonet {line}: {talk}");
 }
 
 /// The status, also of a network that is not well.
-fn status(home: &Home) -> Value {
+pub(crate) fn status(home: &Home) -> Value {
     serde_json::from_slice(&home.taonet(&["status", "--json"]).stdout).expect("JSON")
 }
 
 /// One field of each node or neuron.
-fn column(status: &Value, list: &str, field: &str) -> Value {
+pub(crate) fn column(status: &Value, list: &str, field: &str) -> Value {
     status[list].as_array().expect("a list").iter().map(|one| one[field].clone()).collect()
 }
 

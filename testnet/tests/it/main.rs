@@ -1,5 +1,6 @@
 //! Integration tests: the style of the sources, the dependencies, and whole processes.
 
+mod accidents;
 mod answers;
 mod authors;
 mod commands;

@@ -199,3 +199,31 @@ fn blocks_do_not_wait_for_a_sleeping_validator_of_the_sdk() {
     let blocks = &user.json("dev blocks")[0];
     assert!(number(blocks, "offset_ms") > 0 && blocks["blocks"] == "interval", "{blocks}");
 }
+
+#[test]
+fn a_stopped_network_has_no_link_and_no_file_of_a_program_is_lost() {
+    let user = User::with(FAST, "miners = [{ name = 'm', command = 'sh saves.sh', sdk = true }]");
+    let (own, dir) = (user.home.path().join("settings"), user.networks.0.path().join("a"));
+    fs::write(&own, "old").expect("written");
+    user.write(
+        "saves.sh",
+        &format!("echo new > ~/next; mv ~/next ~/settings; {BY_NAME}; exec tail -f /dev/null"),
+    );
+    let has_links =
+        || !Command::new("find").arg(&dir).args(["-type", "l"]).output().expect("it runs").stdout.is_empty();
+    user.json(&format!("{UP} --name a"));
+    assert!(has_links());
+    user.json("kill m");
+    assert!(!has_links());
+    assert!(user.taonet("run --neuron m true").status.success() && has_links());
+    let talk = |line: &str| String::from_utf8(user.taonet(line).stderr).expect("text");
+    assert!(talk("down --keep").contains("m/home/settings") && !has_links());
+    // Version 0.2.0 has left its links.
+    std::os::unix::fs::symlink(user.home.path().join(".ssh"), dir.join("m/home/.ssh")).expect("a link");
+    user.json("ls");
+    assert!(!has_links());
+
+    let saved = user.home.path().join(".taonet/saved.files/a-m-1/settings");
+    assert!(talk("down").contains(&*saved.to_string_lossy()) && !dir.exists());
+    assert_eq!([own, saved].map(|file| fs::read_to_string(file).expect("it is there")), ["old", "new\n"]);
+}

@@ -4,6 +4,7 @@ use super::signing;
 use crate::{
     cli::{
         input::{keys, lookup, names::Names},
+        networks::stalled,
         output::{
             table::Table,
             ui::{self, Outcome, Output, Signals, amount, block_on, exact, shorten, without_control_codes},
@@ -157,7 +158,7 @@ impl Ask {
             let (client, market, payer) = self.buyer.connect(names).await?;
             let (output, subnets) = (Output::from(global), market.subnets(&self.subnets).await?);
             let start = client.status().await?.height;
-            let mut report = self.buy(&market, &subnets).await?;
+            let mut report = stalled::needing_blocks(global, &client, self.buy(&market, &subnets)).await?;
             let has_no_gap = self.input.as_ref().is_some_and(|input| !input.contains(GAP));
             if has_no_gap && subnets[0].1 == "text" && report.beliefs == [Belief::default()] {
                 output.note(format!("the built-in miners only fill gaps: write {GAP} for the missing word"));
@@ -172,7 +173,12 @@ impl Ask {
             }
             for (netuid, name) in subnets {
                 let mut effect = Effect { netuid, name, ..Effect::default() };
-                effect.measure(&client, payer, &report.purchases, self.wait.then_some(start)).await?;
+                stalled::needing_blocks(
+                    global,
+                    &client,
+                    effect.measure(&client, payer, &report.purchases, self.wait.then_some(start)),
+                )
+                .await?;
                 report.subnets.push(effect);
             }
             output.result(&report, || report.text(&names.all()));

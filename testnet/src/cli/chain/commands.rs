@@ -15,6 +15,7 @@ use super::{
 };
 use crate::cli::{
     input::{lookup, names::Names, spellings},
+    networks::stalled,
     output::ui::{EXIT_INTERRUPTED, Outcome, Output, block_on, reader_gone},
 };
 use clap::{ArgMatches, Args, Command};
@@ -178,7 +179,14 @@ impl ChainCommand {
                     if self.needs_ed25519 {
                         signing.key = signing.key.as_deref().map(|text| names.as_ed25519(text));
                     }
-                    session.sign(signing, async |signer| self.plan(&session, matches, signer).await).await
+                    let signed =
+                        session.sign(signing, async |signer| self.plan(&session, matches, signer).await);
+                    match stalled::needing_blocks(global, &session.client, signed).await {
+                        Err(error) if submitted.get().is_some() => {
+                            Err(stalled::with_fate(error, &session.client, submitted.get()).await)
+                        }
+                        done => done,
+                    }
                 }
             }
         };

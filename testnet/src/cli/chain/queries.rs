@@ -11,6 +11,7 @@ use crate::cli::{
         keys,
         names::{self, Names},
     },
+    networks::stalled,
     output::{stdout, ui::exact},
 };
 use clap::Args;
@@ -217,7 +218,8 @@ async fn block(session: &Session, wanted: Block) -> Result<(), ApiError> {
         (Ok(height), _) => {
             if wanted.wait {
                 session.warn_if_no_block_comes(height).await;
-                client.wait_for_height(height).await?;
+                stalled::awaiting_blocks(session.names.global(), client, client.wait_for_height(height))
+                    .await?;
             }
             client.block_at(height).await
         }
@@ -284,7 +286,14 @@ async fn events(session: &Session, wanted: Events) -> Result<(), ApiError> {
     // Subscribe to blocks rather than to events. The event stream skips blocks that have no events, so the loop might
     // never see the height `last`.
     let mut blocks = session.client.blocks(wanted.from).await?;
-    while let Some(block) = blocks.message().await?.filter(|block| block.height <= last) {
+    let mut next = async || {
+        let block = async { Ok(blocks.message().await?) };
+        match wanted.to {
+            Some(_) => stalled::awaiting_blocks(session.names.global(), &session.client, block).await,
+            None => block.await,
+        }
+    };
+    while let Some(block) = next().await?.filter(|block| block.height <= last) {
         let height = block.height;
         let mut events: Vec<_> = block.events.into_iter().filter(is_wanted).collect();
         screens::add_hotkeys(&session.client, session.output, Some(height), &mut events).await;

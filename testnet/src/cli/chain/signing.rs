@@ -15,7 +15,7 @@ use super::{
 };
 use crate::cli::{
     input::{keys, names::Names},
-    networks::dev,
+    networks::{dev, stalled},
     output::ui::{Output, amount, ask, wrap},
 };
 use clap::Args;
@@ -254,7 +254,11 @@ impl Session {
             if !matches!(error.code, Code::Unknown | Code::Internal) {
                 remove();
             }
-        })?;
+        });
+        let submitted = match submitted {
+            Ok(submitted) => submitted,
+            Err(error) => return Err(stalled::with_fate(error, &self.client, None).await),
+        };
         if let Some(file) = &stored {
             self.output.note(format!("this file stores the weights until the reveal: {}", file.display()));
         }

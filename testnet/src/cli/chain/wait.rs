@@ -6,7 +6,8 @@
 //!    fails if any neuron has ended, unless it has finished or `taonet kill` ended it. However, if a neuron's program
 //!    started the command, no neurons are checked during the wait for an epoch. A neuron that is being restarted does
 //!    not count as ended.
-//! 3. After `--timeout` seconds the command fails with the error `Timeout`.
+//! 3. After `--timeout` seconds the command fails with the error `Timeout`. It fails earlier if no block can come
+//!    for another reason than a partition.
 //! 4. If `--rpc` names a node that has not started yet, the command waits for the node. This wait counts toward
 //!    `--timeout`.
 
@@ -18,6 +19,7 @@ use crate::{
             names::Names,
             spellings,
         },
+        networks::stalled,
         output::ui::{CliError, Outcome, Output, block_on},
     },
     network::{programs::serving, record::NeuronRecord},
@@ -25,10 +27,10 @@ use crate::{
 };
 use clap::{Args, Subcommand};
 use serde_json::{Value, json};
-use std::{env, process::ExitCode, time::Duration};
+use std::{env, future::pending, pin::pin, process::ExitCode, time::Duration};
 use taonet_chain::{AccountId, Code};
 use taonet_node::{ApiError, Client, cli::Global, proto::Production};
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, sleep};
 
 /// How often the command checks the processes and the timeout while no new block arrives.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
@@ -99,6 +101,8 @@ impl Wait {
                 one.hotkey == hotkey && one.netuid == netuid || any_counts && !one.is_killed()
             };
             let mut heads = client.heads(None).await?;
+            let mut stalled =
+                pin!(stalled::awaiting_blocks(global, &client, pending::<Result<(), ApiError>>()));
             loop {
                 if let Some(record) = &mut record {
                     serving::none_ended(record, counts)?;
@@ -120,8 +124,10 @@ impl Wait {
                     self.goal.text(),
                     screen.seconds()
                 ));
-                if let Ok(head) = timeout(POLL_INTERVAL, heads.message()).await {
-                    head.map_err(ApiError::from)?.ok_or_else(ApiError::stopping)?;
+                tokio::select! {
+                    head = heads.message() => drop(head.map_err(ApiError::from)?.ok_or_else(ApiError::stopping)?),
+                    Err(error) = &mut stalled => return Err(error.into()),
+                    () = sleep(POLL_INTERVAL) => {}
                 }
             }
         });

@@ -2,8 +2,8 @@
 //!
 //! Rules for commands that pause the network:
 //! 1. When the command ends, it restores the previous block production mode, even after an error or a signal.
-//! 2. A signal stops mining or waiting immediately. A checkpoint or a revert takes only seconds, and is never
-//!    interrupted.
+//! 2. A signal stops mining or waiting immediately. A checkpoint or a revert takes only seconds, and only SIGKILL
+//!    interrupts it.
 //!
 //! A halving happens when enough TAO has been issued. In a young network, that takes millions of blocks. As a shortcut,
 //! `--until-halving` mints most of the missing TAO for the account [`HOLDER`], and mines only the last [`LAST`] blocks.
@@ -18,6 +18,7 @@ use crate::{
         },
     },
     network::{
+        blocks::health::Health,
         record::{Home, NodeRecord, Record},
         time::{TimeControl, mode_name},
     },
@@ -135,7 +136,13 @@ impl Dev {
             Dev::Revert { name } => {
                 let to = restored(time_control, async |_| Ok(time_control.revert(&name).await?)).await?;
                 let text = format!("back at {name}: block {}, root {}…", to.height, prefix(&to.state_root));
-                Ok((json!(to), text))
+                let mut value = json!(to);
+                let warnings = seat_warnings(time_control, record).await?;
+                if !warnings.is_empty() {
+                    Screen::new(false).line(format!("warning: {}", warnings.join("\n")));
+                    value["warnings"] = json!(warnings);
+                }
+                Ok((value, text))
             }
             Dev::Checkpoints => {
                 let all = time_control.checkpoints().await?;
@@ -153,6 +160,13 @@ impl Dev {
             Dev::Blocks { mode } => blocks(time_control, mode, screen).await,
         }
     }
+}
+
+/// A revert brings back the authorities of its time, but no removed node.
+async fn seat_warnings(time_control: &TimeControl, record: &Record) -> Result<Vec<String>, ApiError> {
+    let seats = time_control.client().status().await?.authorities;
+    let is_vacant = seats.iter().any(|seat| record.vacancy(&seat.account, &[]).is_some());
+    Ok(if is_vacant { Health::of(record).await.warnings() } else { Vec::new() })
 }
 
 /// Pauses the network, runs `work`, and then restores the block production mode.
@@ -173,7 +187,7 @@ async fn restored<T>(
     work: impl AsyncFnOnce(&mut Signals) -> Result<T, CliError>,
 ) -> Result<T, CliError> {
     let mut signals = Signals::listen()?;
-    let before = time_control.production().await?;
+    let before = time_control.will_restore().await?;
     let done = work(&mut signals).await;
     match (done, time_control.release(before).await) {
         (done, Ok(())) => done,
@@ -206,10 +220,15 @@ pub(crate) async fn reverted(client: &Client, branch: u32) -> Option<ApiError> {
     const RESTART_TIME: Duration = Duration::from_secs(10);
     let on_another_branch = async {
         while !client.control().await.is_ok_and(|control| control.branch != branch) {
+            let has_ended = |node: &NodeRecord| node.rpc == client.address() && !node.is_running();
+            if Home::find().records().iter().any(|record| record.nodes.iter().any(has_ended)) {
+                return None;
+            }
             sleep(Duration::from_millis(20)).await;
         }
+        Some(())
     };
-    timeout(RESTART_TIME, on_another_branch).await.ok()?;
+    timeout(RESTART_TIME, on_another_branch).await.ok()??;
     let sentence = "the network went back to a checkpoint while the transaction was pending";
     Some(ApiError::new(
         Code::Expired,

@@ -75,7 +75,11 @@ impl Load {
         let mut screen = output.screen();
         let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build();
         let runtime = runtime.map_err(|error| system("cannot start the runtime", &error))?;
-        let round = runtime.block_on(self.send(target, &mut screen));
+        let round = runtime.block_on(async {
+            let (address, access) = target.nodes.first().cloned().unwrap_or_default();
+            let sent = async { Ok(self.send(target, &mut screen).await) };
+            super::stalled::awaiting_blocks(global, &access.lazy(&address)?, sent).await?
+        });
         screen.end_status();
         let round = round.map_err(|error| match error.downcast_ref::<ApiError>() {
             Some(error) => error.clone().into(),

@@ -81,7 +81,7 @@ impl Members {
 impl Add {
     async fn node(&self, record: &mut Record, output: Output) -> Result<(), CliError> {
         let node = record.add_node(self.name.as_deref()).await?;
-        let (name, role) = (&node.name, if self.authority { "authority" } else { "node" });
+        let name = &node.name;
         if self.authority {
             output.note(format!("{name} follows the chain; waiting until it is an authority"));
             record.set_authority(name, true).await.map_err(|mut error| {
@@ -89,9 +89,11 @@ impl Add {
                 error
             })?;
         }
-        let height = node.connect().await?.status().await?.height;
+        let status = node.connect().await?.status().await?;
+        let has_seat = self.authority || status.authorities.iter().any(|one| one.account == node.authority);
+        let (height, role) = (status.height, if has_seat { "authority" } else { "node" });
         let value = json!({ "id": record.id, "name": name, "role": role, "rpc": node.rpc, "height": height });
-        let what = if self.authority { "an authority" } else { "a node that follows the authorities" };
+        let what = if has_seat { "an authority" } else { "a node that follows the authorities" };
         output.result(&value, || format!("added: {name}, {what}, at block {height}; RPC {}", node.rpc));
         Ok(())
     }

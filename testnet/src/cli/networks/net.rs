@@ -29,6 +29,7 @@ use crate::{
         },
     },
     network::{
+        blocks::health::Health,
         links::{Change, Faults, Quorum},
         neurons,
         node::{self, Node, NodeState},
@@ -43,7 +44,7 @@ use clap::{Args, Subcommand};
 use serde_json::{Value, json};
 use std::{process::ExitCode, time::Instant};
 use taonet_consensus::{Link, LinkStatus};
-use taonet_node::{cli::Global, proto::Status};
+use taonet_node::{ApiError, cli::Global, proto::Status};
 use taonet_subnets::values;
 
 #[derive(Debug, Subcommand)]
@@ -236,6 +237,9 @@ async fn heal(record: &Record, all: bool, output: Output) -> Result<String, CliE
     }
     if nodes.len() * 3 <= record.nodes.len() * 2 {
         return Ok(format!("healed; too few nodes are running to make blocks{later}"));
+    }
+    if let Some(problem) = Health::of(record).await.problem() {
+        return Err(ApiError { sentence: format!("the links are healed, but {problem}"), ..problem }.into());
     }
     let mut height = 0;
     for node in &nodes {

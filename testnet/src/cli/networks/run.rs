@@ -9,7 +9,7 @@ use crate::{
         },
     },
     network::{
-        programs::{sdk, shim, user_home},
+        programs::{sdk, shim},
         record::Record,
     },
 };
@@ -57,7 +57,7 @@ impl Run {
         };
         // `HOME` is not among the printed variables, because a shell that evaluates them would lose its own.
         let neuron = network.neurons.iter().find(|one| Some(&one.name) == self.neuron.as_ref());
-        let home = neuron.map(|neuron| user_home::prepare(&network, neuron)).transpose();
+        let home = neuron.map(|neuron| network.prepare_home(neuron)).transpose();
         let home = home.map_err(|error| system("the neuron's home cannot be written", &error))?;
         let error = Command::new(program)
             .args(arguments)

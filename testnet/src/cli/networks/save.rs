@@ -20,7 +20,7 @@ impl Save {
     pub(crate) fn run(self, global: &Global) -> Outcome {
         let mut record = find(global.network.as_deref())?;
         let written = block_on(async {
-            // A signal must not end this process while it has paused a node.
+            // A signal must not end this process while it has temporary files.
             let _signals = Signals::listen()?;
             Ok(record.save(&self.file).await?)
         })?;

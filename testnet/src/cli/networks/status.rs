@@ -14,11 +14,14 @@ use crate::{
         },
     },
     network::{
+        blocks::health::Health,
         links::Quorum,
         node::NodeState,
         plan::Preset,
         process::stop_all,
+        programs::user_home,
         record::{AccountRecord, Home, NeuronRecord, NodeRecord, Record},
+        stored::folders::remove_folder,
         time::{Productions, mode_name},
     },
 };
@@ -54,6 +57,9 @@ pub(crate) fn list(output: Output) -> Outcome {
     for (dir, error) in home.refused() {
         let error = format!("{}: cannot use its network.json: {error}", dir.display());
         let _ = write!(io::stderr(), "{}", CliError::new(error, "Remove the folder if it is yours."));
+    }
+    for id in home.unfinished() {
+        output.warn(format!("a killed command has left the folder {id}; `taonet down {id}` removes it"));
     }
     let state = |record: &Record| {
         let processes = record.processes();
@@ -92,10 +98,32 @@ pub(crate) struct Down {
     keep: bool,
 }
 
+/// Removes the unfinished folder with this name, or without a name the only one if there is no network.
+fn remove_unfinished(name: Option<&str>) -> Result<Option<String>, CliError> {
+    let home = Home::find();
+    let id = match (name, &home.unfinished()[..]) {
+        (Some(name), _) => name.to_owned(),
+        (None, [only]) if home.records().is_empty() => only.clone(),
+        (None, _) => return Ok(None),
+    };
+    let removed =
+        home.remove_unfinished(&id).map_err(|error| ui::system(format!("cannot remove {id}"), &error))?;
+    Ok(removed.then_some(id))
+}
+
 impl Down {
     /// Stops the processes of the network and removes its folder.
     pub(crate) fn run(self, global: &Global) -> Outcome {
-        let mut record = find_only(self.id.as_deref().or(global.network.as_deref()))?;
+        let name = self.id.as_deref().or(global.network.as_deref());
+        if !self.keep
+            && let Some(id) = remove_unfinished(name)?
+        {
+            let value = json!({ "id": id, "stopped": 0, "kept": false });
+            Output::from(global)
+                .result(&value, || format!("{id}: removed the folder that a killed command had left"));
+            return Ok(ExitCode::SUCCESS);
+        }
+        let mut record = find_only(name)?;
         let age = fs::metadata(record.dir.join("genesis.toml")).and_then(|file| file.modified());
         let is_old = age.is_ok_and(|made| made.elapsed().is_ok_and(|age| age > WORTH_KEEPING));
         let question = format!("Delete {} with all its blocks?", record.id);
@@ -122,8 +150,10 @@ impl Down {
                 "Check whether a stuck disk or a debugger blocks them, and try again.",
             ));
         }
-        if !self.keep && record.dir.exists() {
-            fs::remove_dir_all(&record.dir).map_err(|error| {
+        if self.keep {
+            record.homes().for_each(|home| user_home::warn_of_files(&home));
+        } else {
+            remove_folder(&record.dir).map_err(|error| {
                 let message = format!("cannot remove {}: {error}", record.dir.display());
                 CliError::new(message, "Remove it yourself.")
             })?;
@@ -182,12 +212,15 @@ pub(crate) struct Status {
 }
 
 impl Status {
-    /// Shows every node and neuron. The exit code is 1 if any of them is neither running nor finished.
+    /// Shows every node and neuron. The exit code is 1 if any of them is neither running nor finished, or if
+    /// the network has another problem than a partition.
     pub(crate) fn run(self, global: &Global) -> Outcome {
         let record = find(self.id.as_deref().or(global.network.as_deref()))?;
         let (statuses, productions) =
             block_on(async { Ok((statuses(&record).await, Productions::ask(&record).await)) })?;
         let quorum = Quorum::of(&record, &statuses);
+        let health = block_on(async { Ok(Health::of(&record).await) })?;
+        let (is_sound, warnings) = (health.problem().is_none(), health.warnings());
         let members = block_on(async { Ok(Members::of(&record, &statuses).await) })?;
         let processor = block_on(async { Ok(Processor::of(&record, &statuses, &productions).await) })?;
         let state = |node: &NodeRecord, status: &Option<proto::Status>| match NodeState::of(node.process) {
@@ -203,7 +236,8 @@ impl Status {
         let newest = nodes.iter().map(|(.., status)| status).max_by_key(|status| status.height);
         let safe_mode = newest.and_then(|status| status.safe_mode_until);
         let runtime = record.runtime().map(|runtime| runtime.number);
-        let value = json!({ "id": record.id, "well": is_healthy, "moving": quorum.suffices(), "reach": quorum,
+        let value = json!({ "id": record.id, "well": is_healthy && is_sound, "warnings": warnings,
+            "moving": quorum.suffices(), "reach": quorum,
             "blocks": productions.common().map(mode_name),
             "nodes": nodes.iter().map(|node| node_json(node, &members)).collect::<Vec<_>>(),
             "neurons": record.neurons.iter().map(neuron_json).collect::<Vec<_>>(), "safe_mode_until": safe_mode,
@@ -227,15 +261,16 @@ impl Status {
                 .number("RSS", |neuron| megabytes(resident_bytes(neuron)))
                 .text("HOTKEY", |neuron| &neuron.hotkey);
             let (id, genesis) = (&record.id, prefix(&record.genesis));
-            let why_no_blocks =
-                members.notes(&record, why_no_blocks(Some(quorum), &productions) + &processor.line());
+            let warnings: String = warnings.iter().map(|line| ui::wrap("", 2, line)).collect();
+            let blocks = why_no_blocks(is_sound.then_some(quorum), &productions);
+            let why_no_blocks = members.notes(&record, warnings + &blocks + &processor.line());
             let sdk = substrate(&record).map(|url| format!("   SDK {url}")).unwrap_or_default();
             let tables = crate::screen::with_colored_states(&format!("{nodes}{neurons}"));
             let notice = safe_mode.map(|until| screens::safe_mode_notice(until) + "\n").unwrap_or_default();
             let runtime = runtime.map(|number| format!("   runtime {number}")).unwrap_or_default();
             format!("network {id}   genesis {genesis}…{runtime}{sdk}\n{notice}{tables}{why_no_blocks}")
         });
-        Ok(failure_if(!is_healthy))
+        Ok(failure_if(!is_healthy || health.healed().problem().is_some()))
     }
 }
 

@@ -15,7 +15,7 @@ use crate::{
     cli::{
         input::{limits, lookup::Source, old_forms},
         offline::fork,
-        output::ui::{CliError, Outcome, Output, Signals, block_on, failure_if},
+        output::ui::{CliError, EXIT_INTERRUPTED, Outcome, Output, Signals, block_on, failure_if},
     },
     network::{
         Fork, Running, epochs,
@@ -31,7 +31,7 @@ use crate::{
 use clap::{Args, builder::PossibleValuesParser};
 use serde_json::json;
 use std::{
-    cell::OnceCell,
+    cell::{Cell, OnceCell},
     collections::BTreeSet,
     io::{self, Write},
     path::{Path, PathBuf},
@@ -128,6 +128,9 @@ pub(crate) struct Up {
     /// The network's folder, once it is known.
     #[arg(skip)]
     dir: OnceCell<PathBuf>,
+    /// Whether the start is complete. From then on, a signal is the usual way to end the command.
+    #[arg(skip)]
+    is_up: Cell<bool>,
 }
 
 /// What the user is told about a network that is up.
@@ -193,7 +196,11 @@ impl Up {
                 }
                 None => format!("{signal}: all processes stopped, nothing left behind"),
             });
-            Ok(failure_if(self.until_epoch.is_some()))
+            Ok(if self.is_up.get() {
+                failure_if(self.until_epoch.is_some())
+            } else {
+                EXIT_INTERRUPTED.into()
+            })
         })
     }
 
@@ -228,14 +235,11 @@ impl Up {
                 output.line(&(), || "Imported #1".to_owned());
             }
         };
-        let network = Running::start_showing(
-            &home,
-            (&options, self.runtime, self.name.as_deref()),
-            screen,
-            nodes_agree,
-        )
-        .await?;
-        self.remember(&network.record, None)?;
+        let origin = self.origin(None)?;
+        let network =
+            Running::start_showing(&home, (&options, self.runtime, self.named(&origin)), screen, nodes_agree)
+                .await?;
+        self.remember(&network.record)?;
         self.remark(&network.record, &options, screen);
         let numbered: Vec<(u16, &String)> = match &options.setup {
             Some(setup) => setup.numbered().map(|(netuid, subnet)| (netuid, &subnet.name)).collect(),
@@ -261,9 +265,7 @@ impl Up {
             return Ok(code);
         }
         if let Some(Pace::OnRequest(production)) = self.blocks {
-            let control = TimeControl::of(&network.record).await?;
-            let height = control.hold().await?;
-            control.produce(production, 0).await?;
+            let height = TimeControl::of(&network.record).await?.switch_to(production).await?;
             let next = if production == Production::Manual { "taonet dev mine 1" } else { "any transaction" };
             screen.done("blocks", format!("paused at {height}; make the next one with: {next}"));
         }
@@ -280,6 +282,7 @@ impl Up {
         output: Output,
     ) -> Outcome {
         let (page, detach) = (super::page::address(&network.record)?, self.detach || !network.is_owned());
+        self.is_up.set(true);
         self.introduce(&network.record, start, detach, screen);
         screen.line(format!(" See it live: {}\n", screen.bold(&page)));
         let (height, hash) = (network.agreement.height, &network.agreement.hash);
@@ -308,6 +311,7 @@ impl Up {
         (epoch, ready_s): (u64, f64),
         screen: &mut Screen,
     ) -> Result<epochs::Report, ApiError> {
+        self.is_up.set(true);
         let record = &network.record;
         let report = async {
             tokio::select! {

@@ -48,5 +48,6 @@ impl From<ApiError> for CliError {
 /// Converts an error of the operating system to an [`ApiError`].
 pub(crate) fn system(what: impl Display, error: &io::Error) -> ApiError {
     let hint = "Check the permissions and limits (`ulimit -a`) of this user.";
+    let hint = taonet_node::error::remedy_for_full_disk(&error.to_string()).unwrap_or(hint);
     ApiError::new(Code::Internal, "System", format!("{what}: {error}"), hint)
 }

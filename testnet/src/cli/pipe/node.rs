@@ -19,6 +19,7 @@ use crate::cli::{
         signing::{confirm, key_name},
     },
     input::{lookup, names::Names},
+    networks::stalled,
     output::ui::reader_gone,
 };
 use clap::ArgMatches;
@@ -113,9 +114,14 @@ impl Node {
                 confirm(names.global().yes, call.name(), &status)?;
                 let (before, signer) = (client.prepare(&origin).await?, client.signer(key));
                 let submitted = signer.submit(call.clone()).await?;
-                let executed = tokio::select! {
+                let executed = client.wait_for_transaction(&submitted.id, submitted.wait_until);
+let executed = stalled::needing_blocks(names.global(), client, executed);
+let executed = tokio::select! {
                     biased;
-                    executed = client.wait_for_transaction(&submitted.id, submitted.wait_until) => executed?,
+                    executed = executed => match executed {
+                        Ok(executed) => executed,
+                        Err(error) => return Err(stalled::with_fate(error, client, Some(&submitted.id)).await),
+                    },
                     error = dropped(client, &origin, &before) => return Err(error),
                 };
                 match executed.into_result() {

@@ -5,7 +5,7 @@ use crate::network::{
     Options, Running, neurons::VALIDATOR, node::request_failure, stored::record::NeuronRecord,
 };
 use std::time::Duration;
-use taonet_node::ApiError;
+use taonet_node::{ApiError, proto::Production};
 use tokio::time::{sleep, timeout};
 
 /// Each mined block sets the network's clock ahead by up to a slot. So nothing is mined if a slot has more milliseconds
@@ -37,6 +37,7 @@ impl Running {
             return self.start_neurons();
         }
         let control = TimeControl::of(&self.record).await.map_err(request_failure)?;
+        control.will_release(Production::Interval)?;
         let height = control.hold().await.map_err(request_failure)?;
         self.start_neurons()?;
         let all_sent = async {

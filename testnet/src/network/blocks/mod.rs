@@ -2,6 +2,8 @@
 
 pub mod epochs;
 pub(crate) mod first_blocks;
+pub(crate) mod health;
+pub(crate) mod held;
 pub(crate) mod pace;
 pub mod time;
 pub(crate) mod waiting;

@@ -15,7 +15,7 @@
 
 use super::{
     time::TimeControl,
-    waiting::{before_block, has_submitted},
+    waiting::{before_block, has_submitted, metagraph},
 };
 use crate::network::{
     neurons::VALIDATOR,
@@ -101,8 +101,7 @@ impl Pace {
 
     async fn until_due(&mut self, client: &Client, validator: &NeuronRecord) -> Result<u64, ApiError> {
         let netuid = validator.netuid;
-        // The subnet may have been dissolved.
-        let metagraph = client.metagraph(netuid).await.unwrap_or_default();
+        let Some(metagraph) = metagraph(client, netuid).await? else { return Ok(BATCH) };
         let on_chain = metagraph.neurons.iter().find(|one| one.hotkey == validator.hotkey);
         let Some((subnet, on_chain)) = metagraph.subnet.as_ref().zip(on_chain) else { return Ok(BATCH) };
         let rate_limit = match self.rate_limits.get(&netuid) {
@@ -145,6 +144,7 @@ pub(crate) async fn during<T>(
     control.validators.clear();
     let mine = async || {
         let mut pace = Pace::default();
+        control.will_release(Production::Interval)?;
         control.hold().await?;
         loop {
             let started = Instant::now();
@@ -160,8 +160,9 @@ pub(crate) async fn during<T>(
         let _ = control.release(Production::Interval).await;
         pending().await
     };
-    let done = tokio::select! { done = work => done, never = blocks => never }?;
-    control.release(Production::Interval).await.map(|()| done)
+    let done = tokio::select! { done = work => done, never = blocks => never };
+    let released = control.release(Production::Interval).await;
+    done.and_then(|done| released.map(|()| done))
 }
 
 impl TimeControl {

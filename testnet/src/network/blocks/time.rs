@@ -9,12 +9,19 @@
 //! 3. Every node makes a *checkpoint* at the same block. *Reverting* restores that state and its clock on every node.
 //!    Each revert starts a new *branch* of the chain, with a higher number.
 //! 4. A command restores the previous production mode when it ends, even after an error or a signal. The command
-//!    refuses to start if the nodes have different modes, because there would be no single mode to restore.
+//!    refuses to start if the nodes have different modes, because there would be no single mode to restore. If it is
+//!    killed, the next command restores the mode (`held.rs`).
 //! 5. The production mode changes on all nodes or on none. A change is refused while a node is down, because that node
 //!    would not learn of the change.
 //!
 //! With `--with-neurons`, each block waits for the neurons (`waiting.rs`).
 
+pub use super::held::mode_name;
+
+use super::{
+    health::{Health, with_quorum},
+    held::Held,
+};
 use crate::network::{
     neurons::VALIDATOR,
     node::{Node, NodeState},
@@ -23,6 +30,7 @@ use crate::network::{
 };
 use std::{
     fmt,
+    path::Path,
     time::{Duration, SystemTime, UNIX_EPOCH},
 };
 use taonet_chain::Code;
@@ -51,15 +59,6 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// The lowest expected sync speed, in blocks per second. It is used to compute timeouts.
 const SLOWEST_SYNC: u64 = 50;
-
-/// The name of a production mode in `taonet dev blocks`.
-pub fn mode_name(production: Production) -> &'static str {
-    match production {
-        Production::Interval => "interval",
-        Production::Manual => "manual",
-        Production::Instant => "instant",
-    }
-}
 
 /// The production modes of nodes, by name.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -213,12 +212,45 @@ impl TimeControl {
     /// Sets the production mode of all nodes. If a node is absent, nothing changes (rule 5).
     pub async fn produce_everywhere(&self, production: Production) -> Result<(), ApiError> {
         self.need_all()?;
-        self.produce(production, 0).await.map(drop)
+        // This mode replaces the one that another command would restore.
+        Held::remove(self.dir())?;
+        self.will_release(production)?;
+        self.produce(production, 0).await?;
+        Held::remove(self.dir())
+    }
+
+    /// The folder of the network.
+    fn dir(&self) -> &Path {
+        self.nodes[0].record.dir.parent().unwrap_or(Path::new(""))
+    }
+
+    /// Notes the mode that this command will pass to [`TimeControl::release`].
+    pub(crate) fn will_release(&self, mode: Production) -> Result<(), ApiError> {
+        Held::write(self.dir(), mode)
+    }
+
+    /// Notes and returns the mode that the network has when no command holds it (rule 4).
+    pub(crate) async fn will_restore(&self) -> Result<Production, ApiError> {
+        let mode = match Held::read(self.dir()) {
+            Some(held) => held.mode,
+            None => self.production().await?,
+        };
+        self.will_release(mode).map(|()| mode)
+    }
+
+    /// Stops all nodes at the same block, and then sets their mode.
+    pub(crate) async fn switch_to(&self, mode: Production) -> Result<u64, ApiError> {
+        self.will_release(mode)?;
+        let height = self.hold().await;
+        self.release(mode).await.and(height)
     }
 
     /// The production mode that all nodes share. Fails if their modes differ.
     pub async fn production(&self) -> Result<Production, ApiError> {
-        let all = self.controls().await?;
+        let mut all = self.controls().await?;
+        // A revert leaves a node in manual mode, so the nodes that have missed it have the network's mode.
+        let oldest = all.iter().map(|(_, control)| control.branch).min();
+        all.retain(|(_, control)| Some(control.branch) == oldest);
         let all = Productions(all.into_iter().map(|(name, control)| (name, control.production())).collect());
         all.common().ok_or_else(|| {
             let sentence = format!("blocks are not made the same way on all nodes: {}", all.each());
@@ -232,6 +264,9 @@ impl TimeControl {
     pub async fn hold(&self) -> Result<u64, ApiError> {
         let held = self.produce(Production::Manual, 0).await?;
         if held.windows(2).any(|pair| pair[0].branch != pair[1].branch) {
+            if let Some(record) = Record::with_processes(self.dir()) {
+                Health::of(&record).await.missed_revert.map_or(Ok(()), Err)?;
+            }
             return Err(disagreement("the nodes are on different branches"));
         }
         let height = held.iter().map(|control| control.started.max(control.height)).max().unwrap_or(0);
@@ -246,15 +281,19 @@ impl TimeControl {
         Ok(height)
     }
 
-    /// Restores a production mode on all nodes that can be reached (rule 4).
+    /// Restores a production mode on all nodes that can be reached (rule 4). If another command holds the network, that
+    /// command does it at its end.
     pub async fn release(&self, before: Production) -> Result<(), ApiError> {
+        if Held::by_another(self.dir()) {
+            return Ok(());
+        }
         let unless_released = |node: Node| async move {
             let answer = timeout(ANSWER_TIMEOUT, node.client.produce(before, 0)).await;
             Ok((!matches!(answer, Ok(Ok(_)))).then_some(node.record.name))
         };
         let left = Vec::from_iter(self.ask_all(unless_released).await?.into_iter().flatten());
         if left.is_empty() {
-            return Ok(());
+            return Held::remove(self.dir());
         }
         let sentence = format!("cannot restore the block production mode of {}", left.join(", "));
         let remedy = format!("When all nodes run again, use `taonet dev blocks {}`.", mode_name(before));
@@ -285,6 +324,7 @@ impl TimeControl {
 
     /// Mines up to `height`, unless the network has come so far. Afterwards it makes a block in every slot.
     pub(crate) async fn skip_to(&self, height: u64) -> Result<(), ApiError> {
+        self.will_release(Production::Interval)?;
         let missing = height.saturating_sub(self.hold().await?);
         // Authorities without development keys cannot mine. They make these blocks in their slots.
         if missing > 0 && self.mine(Until::Blocks(missing), |_| {}).await.is_ok() {
@@ -311,8 +351,18 @@ impl TimeControl {
     }
 
     /// Waits until all nodes have the same block at `height`. Meanwhile, calls `progress` with the height of the
-    /// slowest node. Fails if a node is late or has a different block.
+    /// slowest node. Fails if a node is late, has no quorum, or has a different block.
     pub async fn wait_for_all(
+        &self,
+        height: u64,
+        time_limit: Duration,
+        progress: impl FnMut(u64),
+    ) -> Result<(), ApiError> {
+        let clients = Vec::from_iter(self.nodes.iter().map(|node| &node.client));
+        with_quorum(self.dir(), &clients, self.poll_all(height, time_limit, progress)).await
+    }
+
+    async fn poll_all(
         &self,
         height: u64,
         time_limit: Duration,

@@ -25,7 +25,7 @@ use crate::network::{
     stored::record::{NeuronRecord, Record},
 };
 use std::{collections::BTreeMap, time::Duration};
-use taonet_chain::AccountId;
+use taonet_chain::{AccountId, Code};
 use taonet_node::{ApiError, client::Client, proto::Metagraph};
 use tokio::time::{Instant, sleep};
 
@@ -48,7 +48,8 @@ pub(crate) async fn before_block(
     for (index, neuron) in record.neurons.clone().iter().enumerate().filter(|(_, one)| one.is_awaited()) {
         // If the subnet was dissolved, there is no metagraph and nothing to wait for.
         if neuron.program.is_some() && !metagraphs.contains_key(&neuron.netuid) {
-            metagraphs.insert(neuron.netuid, client.metagraph(neuron.netuid).await.ok());
+            metagraphs
+                .insert(neuron.netuid, metagraph(client, neuron.netuid).await.map_err(request_failure)?);
         }
         let metagraph = neuron.program.as_ref().and_then(|_| metagraphs[&neuron.netuid].as_ref());
         let mut missing = metagraph.and_then(|metagraph| missing(neuron, metagraph, in_scenario));
@@ -80,6 +81,14 @@ pub(crate) async fn before_block(
         }
     }
     check(record, in_scenario).await
+}
+
+/// The metagraph of a subnet; `None` if the subnet was dissolved.
+pub(super) async fn metagraph(client: &Client, netuid: u16) -> Result<Option<Metagraph>, ApiError> {
+    match client.metagraph(netuid).await {
+        Err(error) if error.code == Code::SubnetNotExists => Ok(None),
+        answer => answer.map(Some),
+    }
 }
 
 /// Rule 4. A scenario also fails if a program has opened a wallet with the wrong keys, and then starts again.
@@ -132,6 +141,15 @@ pub(crate) async fn has_submitted(client: &Client, neuron: &NeuronRecord) -> Res
 mod tests {
     use super::*;
     use taonet_node::proto::{Neuron, Subnet};
+
+    #[tokio::test]
+    async fn a_failed_request_is_no_dissolved_subnet() {
+        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("a port");
+        let address = listener.local_addr().expect("an address").to_string();
+        let client = taonet_node::client::Access::default().lazy(&address).expect("a client");
+        tokio::spawn(async move { while listener.accept().await.is_ok() {} });
+        metagraph(&client, 1).await.expect_err("the connection closes");
+    }
 
     #[test]
     fn only_the_last_block_before_an_epoch_needs_the_weights_of_that_epoch() {

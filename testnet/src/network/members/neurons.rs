@@ -208,13 +208,13 @@ impl Record {
         let is_colleague = |one: &&NeuronRecord| one.netuid == netuid && one.role == VALIDATOR;
         for other in self.neurons.iter().filter(is_colleague).filter(|_| new.is_validator) {
             neuron.timeout_ms = other.timeout_ms.or(neuron.timeout_ms);
-            neuron.questions = assignment::questions(other).or(neuron.questions);
+            neuron.questions = assignment::questions(other)?.or(neuron.questions);
         }
         Ok(neuron)
     }
 
     pub(super) fn remove_neuron(&mut self, index: usize) -> Result<(), ApiError> {
-        let names = names::with_neurons(self.exact_names(), &self.neurons[index..=index]);
+        let names = names::with_neurons(self.read_names().map_err(unwritable)?, &self.neurons[index..=index]);
         self.write_names(&names).map_err(unwritable)?;
         // The record changes first, so that no other command takes the end of the process for a crash.
         let neuron = self.neurons.remove(index);

@@ -3,7 +3,8 @@
 //! Rules:
 //! 1. A new node starts with a copy of another node's chain and checkpoints. So it has the same branch and clock, and
 //!    a revert still works.
-//! 2. Its key is the development key of its number, with which blocks can be mined.
+//! 2. Its key is the development key of its number, with which blocks can be mined. A node with the name of a vacant
+//!    seat takes that seat.
 //! 3. In authority mode, governance appoints or dismisses it. In stake mode it stakes as much as the weakest authority
 //!    and becomes a candidate, or it withdraws; the change happens at the end of an era.
 //! 4. A node runs before it becomes an authority, and stops after it has ceased to be one.
@@ -11,6 +12,7 @@
 
 use super::{Chain, signing_key};
 use crate::network::{
+    blocks::health::Health,
     links::Faults,
     neurons,
     node::{self, NodeState, failure, stuck},
@@ -19,6 +21,7 @@ use crate::network::{
     stored::{
         folders::{copy_folder, remove_folder, unwritable},
         record::{NodeRecord, Record},
+        seats::KEYS,
     },
 };
 use std::{fs, time::Duration};
@@ -27,12 +30,10 @@ use taonet_node::{
     ApiError,
     config::DATABASE_NAME,
     proto::{Authorities, Production, Standing},
+    store::Saved,
 };
 use taonet_subnets::amount::Tao;
 use tokio::time::timeout;
-
-/// Nodes have the development keys with numbers below this.
-const KEYS: u16 = 128;
 
 /// A marker file in the folder of a node whose address the older neurons do not have.
 const ADDED: &str = "added";
@@ -51,7 +52,11 @@ impl Record {
             let sentence = format!("at most {MAX_NODES} nodes run as processes");
             return Err(ApiError::invalid(sentence, "Remove a node, or simulate more with `taonet sim`."));
         }
-        let number = self.free_number(name, &chain.client.authorities().await?)?;
+        let vacancies = Health::of(self).await.vacancies();
+        let number = match vacancies.iter().find(|seat| Some(seat.name.as_str()) == name) {
+            Some(seat) => seat.number,
+            None => self.free_number(name, &chain.client.authorities().await?)?,
+        };
         let name = name.map_or_else(|| format!("n{number}"), str::to_owned);
         self.check_new_name(&name)?;
         let started = self.start_node(&name, &DevOptions::authority_uri(number)).await;
@@ -85,12 +90,13 @@ impl Record {
     }
 
     async fn start_node(&mut self, name: &str, uri: &str) -> Result<NodeRecord, ApiError> {
-        let (source, saved) = self.copy_chain().await?;
+        let source = self.furthest_node().await?;
         let archive = source.settings().map_err(unwritable)?.storage.archive;
         remove_folder(&self.dir.join(name)).map_err(unwritable)?;
         let new = folders::write(&self.dir, (name, uri), (None, archive), &mut Ports::default());
         let new = new.map_err(unwritable)?;
-        saved.restore(&new.dir.join(DATABASE_NAME))?;
+        let copied =
+            self.read_chain(&source, |copy| Saved::copy_database(copy, &new.dir.join(DATABASE_NAME)))?;
         let checkpoints = source.dir.join("checkpoints");
         if checkpoints.is_dir() {
             copy_folder(&checkpoints, &new.dir.join("checkpoints")).map_err(unwritable)?;
@@ -112,7 +118,7 @@ impl Record {
         };
         let alone = |_| started.record.failure(format!("not connected to all nodes in {:?}", node::TIMEOUT));
         timeout(node::TIMEOUT, connected).await.map_err(alone)??;
-        if height > saved.head.height {
+        if height > copied {
             node::agree(&[source, started.clone()], height, node::TIMEOUT).await?;
         }
         Ok(started.record)
@@ -139,6 +145,7 @@ impl Record {
             let has_block = async { other.connect().await?.wait_for_height(height).await };
             let _ = timeout(Duration::from_secs(5), has_block).await;
         }
+        self.note_removal(&self.nodes[index]).map_err(unwritable)?;
         let gone = self.forget_node(index)?;
         let faults = Faults::read(self).and_then(|faults| faults.write(self).map(|()| faults));
         faults.map_err(unwritable)?.send(self).await?;
@@ -301,10 +308,7 @@ impl Chain {
             if self.production().await? == Production::Interval {
                 let limit =
                     node::TIMEOUT + Duration::from_millis(2 * (last - now.height) * self.record.slot_ms);
-                let Ok(block) = timeout(limit, self.client.wait_for_height(last)).await else {
-                    return Err(self.no_block(limit).await);
-                };
-                block?;
+                self.wait(limit, self.client.wait_for_height(last)).await?;
             } else {
                 self.mine(last - now.height).await?;
             }

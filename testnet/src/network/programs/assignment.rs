@@ -14,6 +14,7 @@ use crate::network::{
     },
 };
 use std::{collections::BTreeMap, env, fs, io, path::Path};
+use taonet_node::ApiError;
 
 /// What the options say about the neurons of a network.
 pub(crate) struct Programs {
@@ -46,7 +47,7 @@ impl Programs {
                 program: Some(command.clone()),
                 workdir,
                 sdk: None,
-                questions: questions(old),
+                questions: questions(old).map_err(|error| error.sentence)?,
                 ..old.clone()
             }];
             sdk::choose_keys(&mut new, false)?;
@@ -100,10 +101,15 @@ fn with_work_of(old: &NeuronRecord, new: &NeuronRecord) -> Result<NeuronRecord, 
 }
 
 /// The questions of a validator. Once it has a folder, they are there.
-pub(crate) fn questions(neuron: &NeuronRecord) -> Option<String> {
-    match neuron.log.parent() {
-        Some(dir) => fs::read_to_string(dir.join("questions")).ok(),
-        None => neuron.questions.clone(),
+pub(crate) fn questions(neuron: &NeuronRecord) -> Result<Option<String>, ApiError> {
+    let Some(file) = neuron.log.parent().map(|dir| dir.join("questions")) else {
+        return Ok(neuron.questions.clone());
+    };
+    match fs::read_to_string(&file) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+        read => read
+            .map(Some)
+            .map_err(|error| ApiError::invalid(format!("{}: {error}", file.display()), "Repair the file.")),
     }
 }
 
@@ -111,7 +117,7 @@ pub(crate) fn questions(neuron: &NeuronRecord) -> Option<String> {
 pub(crate) fn is_same(old: &NeuronRecord, new: &NeuronRecord) -> bool {
     (&old.program, &old.workdir, &old.method, &old.policy, old.timeout_ms)
         == (&new.program, &new.workdir, &new.method, &new.policy, new.timeout_ms)
-        && (new.program.is_some() || questions(old) == new.questions)
+        && (new.program.is_some() || questions(old).is_ok_and(|old| old == new.questions))
 }
 
 /// Writes the folder of a neuron anew. Its log stays.

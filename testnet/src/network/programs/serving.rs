@@ -224,7 +224,12 @@ fn works(neuron: &NeuronRecord, metagraph: &Metagraph, signers: &BTreeSet<String
 pub(crate) async fn parameter(client: &Client, netuid: u16, name: &str) -> Result<u64, ApiError> {
     let all = client.parameters(Some(netuid)).await?.parameters;
     let value = all.into_iter().find(|one| one.name == name).unwrap_or_default().value;
-    Ok(value.parse().unwrap_or((value == "true").into()))
+    value.parse().or_else(|_| value.parse::<bool>().map(u64::from)).map_err(|_| {
+        ApiError::not_found(
+            format!("the node has no value for `{name}`"),
+            "Restart it with this version of taonet.",
+        )
+    })
 }
 
 /// The time of the blocks that a neuron needs to start working. A validator needs some epochs before it sets weights.

@@ -6,17 +6,24 @@
 //! 2. `.bittensor` is no link. Its `wallets` are those of the network's neurons, and `default` is the neuron's own.
 //! 3. What the program has created directly in its home moves to the user's home when the program ends, unless that
 //!    name is taken there.
+//! 4. The links are removed when the program ends or the network stops, because a copy of the folder may follow them.
+//! 5. What is still in the home when its folder is removed moves to [`SAVED`], with a warning.
 
-use crate::network::stored::record::{NeuronRecord, Record};
 use std::{
-    env, fs, io,
-    os::unix::fs::symlink,
+    env, fs,
+    io::{self, Write},
+    os::unix::fs::{DirBuilderExt, symlink},
     path::{Path, PathBuf},
     process::Command,
 };
+use taonet_chain::text::printable;
+use taonet_node::files::check_own_folder;
 
 const FOLDER: &str = "home";
 const OF_SDK: &str = ".bittensor";
+
+/// A folder in `~/.taonet`, or else beside the networks. No network can have its name.
+const SAVED: &str = "saved.files";
 
 /// The folder that the program of the neuron in `dir` gets as its `HOME`.
 pub(crate) fn of(dir: &Path) -> PathBuf {
@@ -29,13 +36,16 @@ fn link(target: &Path, at: &Path) -> io::Result<()> {
 }
 
 /// Creates the home of a neuron, or adds the links that it lacks. Returns the home.
-pub(crate) fn prepare(network: &Record, neuron: &NeuronRecord) -> io::Result<PathBuf> {
-    let home = of(&network.dir.join(&neuron.name));
+pub(crate) fn prepare<'n>(
+    network: &Path,
+    neuron: &'n str,
+    with_wallet: impl Iterator<Item = &'n str>,
+) -> io::Result<PathBuf> {
+    let home = of(&network.join(neuron));
     let wallets = home.join(OF_SDK).join("wallets");
     fs::create_dir_all(&wallets)?;
-    let names = network.neurons.iter().filter(|one| one.program.is_some()).map(|one| one.name.as_str());
-    for (name, folder) in names.map(|name| (name, name)).chain([("default", neuron.name.as_str())]) {
-        if network.dir.join(folder).exists() {
+    for (name, folder) in with_wallet.map(|name| (name, name)).chain([("default", neuron)]) {
+        if network.join(folder).exists() {
             link(&Path::new("../../../..").join(folder), &wallets.join(name))?;
         }
     }
@@ -46,15 +56,97 @@ pub(crate) fn prepare(network: &Record, neuron: &NeuronRecord) -> io::Result<Pat
     entries.try_for_each(|entry| link(&entry.path(), &home.join(entry.file_name()))).map(|()| home)
 }
 
-/// Hands new entries over to the user's home (rule 3).
-pub(crate) fn hand_over(home: &Path) {
-    let Some(users) = env::home_dir().filter(|users| users.is_dir()) else { return };
-    for entry in fs::read_dir(home).into_iter().flatten().flatten() {
-        let to = users.join(entry.file_name());
-        let is_link = entry.file_type().is_ok_and(|kind| kind.is_symlink());
-        if entry.file_name() != OF_SDK && !is_link && fs::symlink_metadata(&to).is_err() {
-            // `mv` also moves between file systems, and reports its errors in the log.
-            let _ = Command::new("mv").arg("-n").args([entry.path(), to]).status();
+/// The entries of a folder. A link has none, because a copied network could lead anywhere with it.
+fn entries(folder: &Path) -> impl Iterator<Item = PathBuf> + use<> {
+    let entries = check_own_folder(folder).and_then(|()| fs::read_dir(folder));
+    entries.into_iter().flatten().flatten().map(|entry| entry.path())
+}
+
+fn is_our_link(entry: &Path) -> bool {
+    fs::read_link(entry).is_ok_and(|target| target.is_absolute() && target.file_name() == entry.file_name())
+}
+
+fn warn(text: &str) {
+    // The terminal may have closed.
+    let _ = writeln!(io::stderr(), "warning: {}", printable(text));
+}
+
+/// Removes the links that [`prepare`] has made.
+pub(crate) fn unlink(home: &Path) {
+    let wallets =
+        entries(home).filter(|entry| entry.ends_with(OF_SDK)).flat_map(|sdk| entries(&sdk.join("wallets")));
+    let wallets =
+        wallets.filter(|entry| fs::read_link(entry).is_ok_and(|target| target.starts_with("../../../..")));
+    for link in wallets.chain(entries(home).filter(|entry| is_our_link(entry))) {
+        if let Err(error) = fs::remove_file(&link)
+            && error.kind() != io::ErrorKind::NotFound
+        {
+            warn(&format!("cannot remove the link {}: {error}", link.display()));
         }
     }
+}
+
+/// What the program has put into its home.
+fn own_files(home: &Path) -> Vec<PathBuf> {
+    entries(home).filter(|entry| !entry.ends_with(OF_SDK) && !is_our_link(entry)).collect()
+}
+
+/// `mv` also moves between file systems, and prints its errors.
+fn moved(from: &Path, to: &Path) -> bool {
+    Command::new("mv").arg("-n").args([from, to]).status().is_ok() && fs::symlink_metadata(from).is_err()
+}
+
+/// Hands new entries over to the user's home, and removes the links (rules 3 and 4).
+pub(super) fn hand_over(home: &Path) {
+    unlink(home);
+    let Some(users) = env::home_dir().filter(|users| users.is_dir()) else { return };
+    for file in own_files(home) {
+        let to = users.join(file.file_name().unwrap_or_default());
+        if !file.is_symlink() && fs::symlink_metadata(&to).is_err() {
+            moved(&file, &to);
+        }
+    }
+    warn_of_files(home);
+}
+
+/// Names the files that have not reached the user's home.
+pub(crate) fn warn_of_files(home: &Path) {
+    for file in own_files(home) {
+        warn(&format!("a program has saved {}, which is not in your own home", file.display()));
+    }
+}
+
+/// Saves the files of programs from the folder of a neuron or a network (rule 5).
+pub(crate) fn rescue_below(dir: &Path) -> io::Result<()> {
+    let neurons =
+        entries(dir).chain([dir.into()]).filter(|one| !one.is_symlink() && of(one).join(OF_SDK).is_dir());
+    for neuron in neurons.filter(|neuron| !own_files(&of(neuron)).is_empty()) {
+        let folder = new_folder_for(&neuron)?;
+        for file in own_files(&of(&neuron)) {
+            let to = folder.join(file.file_name().unwrap_or_default());
+            if !moved(&file, &to) {
+                return Err(io::Error::other(format!(
+                    "a program has saved {}, which cannot be moved",
+                    file.display()
+                )));
+            }
+            warn(&format!("what a program has saved in its home is now at {}", to.display()));
+        }
+    }
+    Ok(())
+}
+
+/// Creates `NETWORK-NEURON-1` in [`SAVED`], or the folder with the next free number.
+fn new_folder_for(neuron: &Path) -> io::Result<PathBuf> {
+    let network = neuron.parent().unwrap_or(neuron);
+    let [id, name] = [network, neuron].map(|dir| dir.file_name().unwrap_or_default().display());
+    let create = |all: PathBuf| {
+        let folder =
+            (1..u32::MAX).map(|number| all.join(format!("{id}-{name}-{number}"))).find(|one| !one.exists());
+        let folder = folder.ok_or(io::ErrorKind::AlreadyExists)?;
+        fs::DirBuilder::new().recursive(true).mode(0o700).create(&folder).map(|()| folder)
+    };
+    // The folder of the networks may be a temporary one, and the user's home may be read-only.
+    let in_home = env::home_dir().and_then(|users| create(users.join(".taonet").join(SAVED)).ok());
+    in_home.map_or_else(|| create(network.with_file_name(SAVED)), Ok)
 }

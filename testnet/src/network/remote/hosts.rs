@@ -18,7 +18,10 @@ use crate::{
         plan::{self, Options, invalid},
         process::Ports,
         programs::sdk,
-        stored::record::{Home, NodeRecord, Record, SCHEMA, taonet},
+        stored::{
+            folders::remove_folder,
+            record::{Home, NodeRecord, Record, SCHEMA, taonet},
+        },
     },
     screen::Screen,
 };
@@ -99,9 +102,7 @@ pub async fn command(
         return Err(invalid(format!("the network has no node or neuron {name}; it has only {known}")));
     };
     let dir = record.dir.join(name);
-    if dir.exists() {
-        fs::remove_dir_all(&dir)?;
-    }
+    remove_folder(&dir)?;
     let neuron = &mut record.neurons[index];
     *neuron = neurons::write(neuron.clone(), &record.dir, &mut Ports::default())?;
     neuron.axon_port = Some(port).filter(|port| *port != 0).or(neuron.axon_port);

@@ -42,7 +42,7 @@ pub(crate) async fn start(home: &Home, choices: Choices) -> Result<Running, ApiE
     let refuse =
         |sentence, remedy| Err(ApiError::new(Code::InvalidArgument, "CommandFailed", sentence, remedy));
     let slot_ms = if choices.has_fast_blocks { Timing::DEV.slot_ms } else { Timing::MAINNET.slot_ms };
-    let mut record = match home.records().into_iter().find(|record| record.id == ID) {
+    let (mut record, unfinished) = match home.records().into_iter().find(|record| record.id == ID) {
         Some(last) if last.is_running() => {
             return refuse("the localnet is running already", "Stop it with: taonet down localnet");
         }
@@ -57,7 +57,7 @@ pub(crate) async fn start(home: &Home, choices: Choices) -> Result<Running, ApiE
         {
             return refuse("the kept chain has another runtime", "Leave out --runtime or --no-purge.");
         }
-        Some(last) if choices.continues => last,
+        Some(last) if choices.continues => (last, None),
         last => {
             last.map(|last| fs::remove_dir_all(last.dir)).transpose().map_err(system)?;
             let (preset, slot_ms) = (Preset::Localnet, Some(slot_ms));
@@ -66,7 +66,7 @@ pub(crate) async fn start(home: &Home, choices: Choices) -> Result<Running, ApiE
             let genesis = genesis.with_runtime(choices.runtime.unwrap_or(Runtime::FIRST));
             let made =
                 fund_wallet(genesis).and_then(|genesis| plan::make_with(home, genesis, Vec::new(), &options));
-            made.map_err(|error| planning_error(home, &error))?
+            made.map(|(record, lock)| (record, Some(lock))).map_err(|error| planning_error(home, &error))?
         }
     };
     // The lock of the last start is still there, if there was one.
@@ -81,6 +81,7 @@ pub(crate) async fn start(home: &Home, choices: Choices) -> Result<Running, ApiE
     let started = node::start(record, &record.nodes[0]);
     record.nodes[0].process = Some(started.map_err(|error| system_failure("the node cannot start", &error))?);
     record.write().map_err(system)?;
+    drop(unfinished);
     network.nodes.push(node::connect(&network.record.nodes[0]).await?);
     Ok(network)
 }

@@ -9,10 +9,12 @@
 use super::{
     folders::unwritable,
     record::{Home, NOT_AWAITED, Record},
+    unfinished::RESERVED,
 };
 use crate::{
     network::{
         Options, Running,
+        blocks::{health::Health, held::Held, time::TimeControl},
         links::Faults,
         neurons,
         node::{self, Node, NodeState},
@@ -25,14 +27,29 @@ use crate::{
     },
     screen::Screen,
 };
-use std::{fs, io};
-use taonet_node::{ApiError, proto::Block};
+use std::{fs, io, path::Path};
+use taonet_node::{ApiError, files, proto::Block};
 
 /// A marker file in the folder of a network that stays when its processes end.
 const KEPT: &str = "kept";
 
-/// The names of folders that lie beside those of the networks.
-const RESERVED: [&str; 2] = ["keys", "logs"];
+/// The file with the options that a network with a name was created with.
+pub(crate) const CREATED: &str = "created.json";
+
+/// The name of a new network, and what it is created from.
+#[derive(Clone, Copy)]
+pub(crate) struct Named<'a> {
+    pub(crate) name: &'a str,
+    /// The text of [`CREATED`].
+    pub(crate) origin: &'a str,
+}
+
+impl Named<'_> {
+    /// This comes before the record, so that the same command resumes a start that was killed.
+    pub(crate) fn write_origin(named: Option<Named<'_>>, dir: &Path) -> io::Result<()> {
+        named.map_or(Ok(()), |named| files::replace(&dir.join(CREATED), named.origin.as_bytes()))
+    }
+}
 
 /// The two words of a random id, or the whole of another id.
 pub(crate) fn short_name(id: &str) -> &str {
@@ -67,7 +84,9 @@ impl Home {
                 format!("invalid name `{}`: use up to 40 letters, digits, - and _", name.escape_debug())
             } else if RESERVED.iter().any(|reserved| reserved.eq_ignore_ascii_case(name)) {
                 format!("the name `{name}` is that of another folder in {}", self.path().display())
-            } else if fs::symlink_metadata(self.path().join(name)).is_ok() {
+            } else if fs::symlink_metadata(self.path().join(name)).is_ok()
+                && !self.unfinished().iter().any(|one| one == name)
+            {
                 format!("{} exists already", self.path().join(name).display())
             } else {
                 return Ok(());
@@ -145,8 +164,13 @@ impl Running {
     /// # Errors
     /// Also fails if the name is invalid or taken.
     pub async fn start_named(home: &Home, name: &str, options: &Options) -> Result<Running, ApiError> {
-        let network =
-            Running::start_showing(home, (options, None, Some(name)), &mut Screen::new(true), |_| {}).await?;
+        let network = Running::start_showing(
+            home,
+            (options, None, Some(Named { name, origin: "{}" })),
+            &mut Screen::new(true),
+            |_| {},
+        )
+        .await?;
         network.record.keep().map_err(unwritable).map(|()| network)
     }
 
@@ -223,9 +247,17 @@ impl Running {
         let has_faults =
             Faults::read(&self.record).is_ok_and(|faults| faults.faulty_links().next().is_some());
         let (all, height) = (self.record.nodes.len(), self.agreement.height);
+        let is_split = Health::of(&self.record).await.missed_revert.is_some();
+        if let Some(held) = Held::read(&self.record.dir).filter(Held::is_abandoned)
+            && !is_split
+            && self.nodes.len() == all
+        {
+            TimeControl::of(&self.record).await?.release(held.mode).await?;
+        }
+        Health::of(&self.record).await.warnings().iter().for_each(|line| screen.line(format!(" {line}")));
         if has_faults || self.nodes.len() < all {
             screen.line(" the network still has faults: see `taonet net show`");
-        } else if height > 0 {
+        } else if height > 0 && !is_split {
             screen.status(&format!(" waiting for block {height} on every node"));
             node::connected(&self.nodes).await?;
             node::agree(&self.nodes, height, node::TIMEOUT).await?;
@@ -249,6 +281,10 @@ impl Running {
             }
         }
         let Some(first) = self.nodes.first().filter(|_| !started.is_empty()) else { return Ok(()) };
+        // Without blocks a neuron may never work, and a network that fails to start could not be repaired.
+        if Health::of(&self.record).await.problem().is_some() {
+            return Ok(());
+        }
         screen.status(" waiting until all miners and validators work");
         // While hundreds of programs start, this thread answers no ping, so the old connection may have closed.
         let client = first.record.connect().await?;

@@ -5,4 +5,6 @@ pub(crate) mod folders;
 pub(crate) mod kept;
 pub(crate) mod names;
 pub mod record;
+pub(crate) mod seats;
 pub mod state;
+pub(crate) mod unfinished;

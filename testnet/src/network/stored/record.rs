@@ -15,6 +15,7 @@
 use crate::network::{
     key,
     process::{OwnerLock, Process, SUPERVISOR_VARIABLE, Writers, stop_all},
+    programs::user_home,
 };
 use serde::{Deserialize, Serialize};
 use std::{
@@ -311,6 +312,13 @@ impl Record {
         Record::read_with_pids(dir).map(|(record, _)| record)
     }
 
+    /// The network in `dir` as it is now; `None` if it has been removed.
+    pub(crate) fn with_processes(dir: &Path) -> Option<Record> {
+        let mut record = Record::read(dir).ok()?;
+        record.find_restarted();
+        Some(record)
+    }
+
     /// Like [`Record::read`]. Also returns the PIDs in the file, which may belong to any process.
     fn read_with_pids(dir: &Path) -> io::Result<(Record, Vec<u32>)> {
         files::check_own_folder(dir)?;
@@ -355,12 +363,22 @@ impl Record {
 
     /// Like [`Record::names`], with `sdk:` before the URI of an sr25519 key.
     pub(crate) fn exact_names(&self) -> Vec<(String, String)> {
-        let text = files::read_own(&self.dir.join(NAMES)).unwrap_or_default();
+        self.read_names().unwrap_or_default()
+    }
+
+    /// The names for a caller that stores them again, and would lose them if an unreadable file counted as empty.
+    pub(crate) fn read_names(&self) -> io::Result<Vec<(String, String)>> {
+        let text = match files::read_own(&self.dir.join(NAMES)) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => String::new(),
+            read => read.map_err(|error| {
+                io::Error::new(error.kind(), format!("its file `{NAMES}` cannot be read: {error}"))
+            })?,
+        };
         let pairs = text
             .lines()
             .filter(|line| !line.contains(char::is_control))
             .filter_map(|line| line.split_once(' '));
-        pairs.map(|(name, uri)| (name.to_owned(), uri.to_owned())).collect()
+        Ok(pairs.map(|(name, uri)| (name.to_owned(), uri.to_owned())).collect())
     }
 
     /// Adds the names that are not stored yet.
@@ -368,7 +386,7 @@ impl Record {
     /// # Errors
     /// Fails if the file of names cannot be written.
     pub fn add_names(&self, mut names: Vec<(String, String)>) -> io::Result<()> {
-        let known = self.exact_names();
+        let known = self.read_names()?;
         names.retain(|name| !known.contains(name));
         if names.is_empty() { Ok(()) } else { self.write_names(&[known, names].concat()) }
     }
@@ -410,7 +428,20 @@ impl Record {
         self.find_processes(&Writers::below(&self.dir));
         stop_all(&self.processes());
         // Also stop any other process that writes to the logs. These are children of custom programs.
-        stop_all(&Writers::below(&self.dir).others())
+        let left = stop_all(&Writers::below(&self.dir).others());
+        self.homes().for_each(|home| user_home::unlink(&home));
+        left
+    }
+
+    /// The folders that custom programs get as their `HOME`.
+    pub(crate) fn homes(&self) -> impl Iterator<Item = PathBuf> {
+        self.neurons.iter().map(|neuron| user_home::of(&self.dir.join(&neuron.name)))
+    }
+
+    /// Creates the home of a neuron, or adds the links that it lacks. Returns the home.
+    pub(crate) fn prepare_home(&self, neuron: &NeuronRecord) -> io::Result<PathBuf> {
+        let with_wallet = self.neurons.iter().filter(|one| one.program.is_some());
+        user_home::prepare(&self.dir, &neuron.name, with_wallet.map(|one| one.name.as_str()))
     }
 
     /// Lists all processes. The neurons come first, because they must stop before the nodes.
@@ -482,6 +513,10 @@ impl Home {
             if record.lacks_a_process() || record.supervisor.is_none() && OwnerLock::is_taken(&record.dir) {
                 record.find_processes(&all);
             }
+            // Killed processes leave their links, and so did version 0.2.0.
+            if !record.is_running() && !OwnerLock::is_taken(&record.dir) {
+                record.homes().for_each(|home| user_home::unlink(&home));
+            }
         }
         records.sort_by(|a, b| a.id.cmp(&b.id));
         records
@@ -494,7 +529,7 @@ impl Home {
         self.folders().filter_map(why).filter(|(_, error)| !nothing_there.contains(&error.kind())).collect()
     }
 
-    fn folders(&self) -> impl Iterator<Item = PathBuf> {
+    pub(super) fn folders(&self) -> impl Iterator<Item = PathBuf> {
         fs::read_dir(&self.0).into_iter().flatten().flatten().map(|entry| entry.path())
     }
 

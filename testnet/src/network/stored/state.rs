@@ -4,22 +4,30 @@
 //! 1. The file has one node's chain, and a [`Description`]: the genesis, and the names and keys of nodes and neurons.
 //! 2. It has no command, path or address. A neuron that ran a custom program gets one from the options, or has none.
 //! 3. The names in it become folders, so they are checked as those of `taonet net add` are.
-//! 4. A running node is paused while its files are copied. The copy is what a crash would leave, which is consistent.
+//! 4. A network that could not go on from the file is not saved.
 
 use super::{
-    folders::{check_name, copy_folder, remove_folder, unwritable},
+    folders::{check_name, copy_database, remove_folder, unwritable},
+    kept::Named,
     record::{AccountRecord, Home, NOT_AWAITED, NeuronRecord, NodeRecord, Record, SCHEMA},
+    seats::Vacancy,
 };
 use crate::{
     network::{
-        self, Options, Running, key,
+        self, Options, Running,
+        blocks::{
+            health::{Health, no_quorum},
+            held::Held,
+        },
+        key,
+        links::Quorum,
         neurons::{self, MINER, VALIDATOR},
         node::NodeState,
         plan::{
             self,
             limits::{MAX_NEURON_PROCESSES, MAX_NODES},
         },
-        process::{Ports, Process},
+        process::Ports,
         programs::{
             assignment::{self, Programs},
             failure,
@@ -39,6 +47,7 @@ use taonet_consensus::Production;
 use taonet_node::{
     ApiError,
     config::{DATABASE_NAME, load_key},
+    proto,
     store::Saved,
 };
 
@@ -84,7 +93,7 @@ struct SavedNeuron {
 }
 
 impl SavedNeuron {
-    fn of(neuron: &NeuronRecord) -> SavedNeuron {
+    fn of(neuron: &NeuronRecord) -> Result<SavedNeuron, ApiError> {
         let NeuronRecord {
             name,
             role,
@@ -99,8 +108,8 @@ impl SavedNeuron {
             ..
         } = neuron.clone();
         let (is_built_in, is_awaited) = (neuron.program.is_none(), !neuron.is_marked(NOT_AWAITED));
-        let questions = assignment::questions(neuron);
-        SavedNeuron {
+        let questions = assignment::questions(neuron)?;
+        Ok(SavedNeuron {
             name,
             role,
             netuid,
@@ -114,7 +123,7 @@ impl SavedNeuron {
             policy,
             timeout_ms,
             questions,
-        }
+        })
     }
 
     /// Rule 2.
@@ -161,7 +170,15 @@ impl Record {
     /// Fails if the chain cannot be read, is too large, or the file cannot be written.
     pub async fn save(&mut self, file: &Path) -> Result<Written, ApiError> {
         let _lock = self.lock()?;
-        let (source, mut saved) = self.copy_chain().await?;
+        Health::of(self).await.missed_revert.map_or(Ok(()), Err)?;
+        let (source, held) = (self.furthest_node().await?, Held::read(&self.dir));
+        let mut saved = self.read_chain(&source, Saved::of_database)?;
+        match held.or_else(|| Held::read(&self.dir)).map(|held| held.mode) {
+            Some(proto::Production::Interval) => saved.control.production = Production::Interval,
+            Some(proto::Production::Instant) => saved.control.production = Production::Instant,
+            Some(proto::Production::Manual) | None => {}
+        }
+        self.check_seats(&saved)?;
         let mut nodes = Vec::new();
         for node in &self.nodes {
             let key = load_key(&node.dir.join(node.settings().map_err(unwritable)?.key))?;
@@ -170,7 +187,7 @@ impl Record {
                     format!("{} has a key of your own, and a state file holds no such secret", node.name);
                 return Err(ApiError::invalid(
                     sentence,
-                    "Use `taonet down --keep`, and copy the network's folder.",
+                    "Use `taonet down --keep`, and then copy the network's folder with `cp -R`.",
                 ));
             }
             nodes.push(SavedNode {
@@ -185,36 +202,50 @@ impl Record {
             genesis: fs::read_to_string(self.dir.join("genesis.toml")).map_err(unwritable)?,
             archive: source.settings().map_err(unwritable)?.storage.archive,
             nodes,
-            neurons: self.neurons.iter().map(SavedNeuron::of).collect(),
+            neurons: self.neurons.iter().map(SavedNeuron::of).collect::<Result<_, _>>()?,
             accounts: self.accounts.clone(),
-            names: self.exact_names(),
+            names: self.read_names().map_err(unwritable)?,
         };
         saved.description = serde_json::to_string(&description).map_err(unwritable)?;
         let (height, state_root) = (saved.head.height, saved.head.state_root.to_string());
         Ok(Written { bytes: saved.write(file)?, height, state_root })
     }
 
-    /// The node with the highest block, and its chain (rule 4). A running node is preferred. The caller holds the lock.
-    pub(crate) async fn copy_chain(&self) -> Result<(NodeRecord, Saved), ApiError> {
+    /// Fails if too many seats of a chain are vacant for a quorum.
+    fn check_seats(&self, saved: &Saved) -> Result<(), ApiError> {
+        let seats =
+            saved.head.authorities.iter().map(|one| (one.power, self.vacancy(&one.id.to_string(), &[])));
+        let seats: Vec<_> = seats.collect();
+        let quorum = Quorum::count(seats.iter().map(|(power, vacancy)| (*power, vacancy.is_none())));
+        let remedies = Vec::from_iter(seats.iter().flat_map(|(_, vacancy)| vacancy).map(Vacancy::remedy));
+        if quorum.suffices() { Ok(()) } else { Err(no_quorum(quorum, &remedies)) }
+    }
+
+    /// The node with the highest block of the newest branch. A running node is preferred; those must share a branch.
+    pub(crate) async fn furthest_node(&self) -> Result<NodeRecord, ApiError> {
         let runs = |node: &NodeRecord| NodeState::of(node.process) == NodeState::Running;
-        let (any_runs, mut best) = (self.nodes.iter().any(runs), None::<(Option<u64>, &NodeRecord)>);
+        let (any_runs, mut best) = (self.nodes.iter().any(runs), None);
         for node in self.nodes.iter().filter(|node| runs(node) || !any_runs) {
-            let height = match any_runs {
-                true => Some(node.connect().await?.status().await?.height),
-                false => Saved::height_of(&node.dir.join(DATABASE_NAME)),
+            let place = match any_runs {
+                true => Some((0, node.connect().await?.status().await?.height)),
+                false => Saved::branch_and_height_of(&node.dir.join(DATABASE_NAME)),
             };
-            best = best.filter(|(highest, _)| *highest >= height).or(Some((height, node)));
+            best = best.filter(|(furthest, _)| *furthest >= place).or(Some((place, node.clone())));
         }
-        let (_, node) =
-            best.ok_or_else(|| ApiError::not_found("the network has no node", "Start a new one."))?;
-        let (copy, process) = (self.dir.join(".copy"), node.process.filter(|_| any_runs));
-        remove_folder(&copy).map_err(unwritable)?;
-        let paused = process.filter(Process::pause);
-        let copied = copy_folder(&node.dir.join(DATABASE_NAME), &copy);
-        paused.iter().for_each(Process::resume);
-        let saved = copied.map_err(unwritable).and_then(|()| Ok(Saved::of_database(&copy)?));
-        remove_folder(&copy).map_err(unwritable)?;
-        Ok((node.clone(), saved?))
+        best.map(|(_, node)| node)
+            .ok_or_else(|| ApiError::not_found("the network has no node", "Start a new one."))
+    }
+
+    /// Calls `read` with a copy of a node's database. The caller holds the lock.
+    pub(crate) fn read_chain<T>(
+        &self,
+        node: &NodeRecord,
+        read: impl FnOnce(&Path) -> Result<T, taonet_node::Error>,
+    ) -> Result<T, ApiError> {
+        let copy = self.dir.join(".copy");
+        let copied = copy_database(&node.dir.join(DATABASE_NAME), &copy);
+        let result = copied.map_err(unwritable).and_then(|()| Ok(read(&copy)?));
+        remove_folder(&copy).map_err(unwritable).and(result)
     }
 }
 
@@ -310,12 +341,13 @@ impl Running {
     /// # Errors
     /// Fails if the file is invalid, the programs do not fit it, or a node or neuron does not start.
     pub async fn start_from(home: &Home, file: &Path, options: &Options) -> Result<Running, ApiError> {
-        Running::restore(home, (StateFile::read(file)?, None), options, &mut Screen::new(true)).await
+        Running::restore(home, StateFile::read(file)?, None, options, &mut Screen::new(true)).await
     }
 
     pub(crate) async fn restore(
         home: &Home,
-        (mut file, name): (StateFile, Option<&str>),
+        mut file: StateFile,
+        name: Option<Named<'_>>,
         options: &Options,
         screen: &mut Screen,
     ) -> Result<Running, ApiError> {
@@ -343,9 +375,13 @@ impl Running {
             *horizon = 0;
         }
         let (height, writer) = (file.saved.head.height, file.description.writer.clone());
-        let dir = home.create(&id).map_err(|error| network::planning_error(home, &error))?;
-        let made = file.write(&dir, &id, options).and_then(|record| Running::own(record, options, false));
+        let (dir, lock) = home.create_locked(&id).map_err(|error| network::planning_error(home, &error))?;
+        let made = Named::write_origin(name, &dir)
+            .map_err(unwritable)
+            .and_then(|()| file.write(&dir, &id, options))
+            .and_then(|record| Running::own(record, options, false));
         let mut network = made.inspect_err(|_| drop(fs::remove_dir_all(&dir)))?;
+        drop(lock);
         network::title(&network.record, screen);
         screen.done("state", format!("block {height}, saved by taonet {}", writer.escape_debug()));
         notes.into_iter().flatten().for_each(|note| screen.line(note));

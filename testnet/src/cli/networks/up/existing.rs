@@ -13,9 +13,12 @@ use crate::{
         output::ui::{CliError, Outcome, Output, system},
     },
     network::{
-        Running, plan,
+        Running,
+        blocks::health::Health,
+        plan,
         record::{Home, Record},
         state::StateFile,
+        stored::kept::{CREATED, Named},
         time::{Productions, TimeControl},
     },
     screen::Screen,
@@ -26,9 +29,6 @@ use taonet_chain::genesis::DEV_NETUID;
 use taonet_consensus::Production as Stored;
 use taonet_node::{cli::Global, files, proto::Production};
 use taonet_simulator::harness::spec::SDK_SLOT_MS;
-
-/// The file of rule 2.
-const CREATED: &str = "created.json";
 
 /// The options that only the creation of a network can follow.
 const FIXED: [&str; 10] =
@@ -121,15 +121,26 @@ impl Up {
         Ok(all.into_iter().filter_map(|(option, value)| Some((option.to_owned(), value?))).collect())
     }
 
-    /// Rule 2.
-    pub(super) fn remember(&self, record: &Record, values: Option<Values>) -> Result<(), CliError> {
+    /// What a network with a name stores about its creation (rule 2).
+    pub(super) fn origin(&self, state: Option<&StateFile>) -> Result<String, CliError> {
+        Ok(if self.name.is_some() {
+            serde_json::json!(self.values(state)?).to_string()
+        } else {
+            String::new()
+        })
+    }
+
+    pub(super) fn named<'a>(&'a self, origin: &'a str) -> Option<Named<'a>> {
+        self.name.as_deref().map(|name| Named { name, origin })
+    }
+
+    /// Keeps a network that has started, if it has a name.
+    pub(super) fn remember(&self, record: &Record) -> Result<(), CliError> {
         self.dir.get_or_init(|| record.dir.clone());
         if self.name.is_none() {
             return Ok(());
         }
-        let text = serde_json::json!(values.map_or_else(|| self.values(None), Ok)?).to_string();
-        let written = files::replace(&record.dir.join(CREATED), text.as_bytes()).and_then(|()| record.keep());
-        Ok(written.map_err(|error| system("the network's folder cannot be written", &error))?)
+        Ok(record.keep().map_err(|error| system("the network's folder cannot be written", &error))?)
     }
 
     /// Rule 1. Returns whether the network is known to come from the file of `--setup`.
@@ -159,6 +170,9 @@ impl Up {
             }
             return refuse(match present.or(old) {
                 Some(count) if option == "nodes" => format!("with {count} nodes; `taonet net add` adds one"),
+                None if stored.is_empty() => {
+                    format!("and has no record of the --{option} that it was created with")
+                }
                 _ if option == "state" => "and was not started from this state file".to_owned(),
                 Some(old) => format!("with --{option} {old}"),
                 None => format!("and --{option} cannot change it"),
@@ -229,8 +243,11 @@ impl Up {
             let now = Productions::ask(&network.record).await;
             if now.common() != Some(wanted) && (wanted != Production::Interval || now.is_held()) {
                 let control = TimeControl::of(&network.record).await?;
-                control.hold().await?;
-                control.produce(wanted, 0).await?;
+                // A network with a problem cannot be held, and must still start so that it can be repaired.
+                match Health::of(&network.record).await.problem() {
+                    Some(_) => control.release(wanted).await?,
+                    None => drop(control.switch_to(wanted).await?),
+                }
             }
         }
         if self.setup.is_some() && !is_from_file {
@@ -268,9 +285,9 @@ impl Up {
                 "Leave out --bare, or --setup and --run.",
             ));
         }
-        let (options, values) = (self.programs()?, self.values(Some(&file))?);
-        let network = Running::restore(&Home::find(), (file, self.name.as_deref()), &options, screen).await?;
-        self.remember(&network.record, Some(values))?;
+        let (options, origin) = (self.programs()?, self.origin(Some(&file))?);
+        let network = Running::restore(&Home::find(), file, self.named(&origin), &options, screen).await?;
+        self.remember(&network.record)?;
         self.remark(&network.record, &options, screen);
         self.present_again(network, false, screen, output).await
     }

@@ -1,0 +1,60 @@
+//! Ends a command's wait for a block that cannot come, on a network of this computer.
+
+use crate::{
+    cli::input::{keys, lookup},
+    network::blocks::health::{self, Health},
+};
+use taonet_chain::Hash;
+use taonet_node::{ApiError, Client, cli::Global};
+
+/// Runs `work`, which needs blocks of this node.
+pub(crate) async fn needing_blocks<T>(
+    global: &Global,
+    client: &Client,
+    work: impl Future<Output = Result<T, ApiError>>,
+) -> Result<T, ApiError> {
+    unless(global, |health| health.why_no_block(client.address()), work).await
+}
+
+/// Like [`needing_blocks`], for a command whose purpose is to wait. It outlasts a partition.
+pub(crate) async fn awaiting_blocks<T>(
+    global: &Global,
+    client: &Client,
+    work: impl Future<Output = Result<T, ApiError>>,
+) -> Result<T, ApiError> {
+    unless(global, |health| health.healed().why_no_block(client.address()), work).await
+}
+
+async fn unless<T>(
+    global: &Global,
+    cause: impl Fn(Health) -> Option<ApiError>,
+    work: impl Future<Output = Result<T, ApiError>>,
+) -> Result<T, ApiError> {
+    tokio::select! {
+        biased;
+        done = work => done,
+        // The program of a neuron must outlast every fault.
+        error = health::lasting(|| lookup::record(global), cause), if keys::of_neuron().is_none() => Err(error),
+    }
+}
+
+/// Whether a request has failed because its node has ended, or the connection to it.
+fn is_lost(error: &ApiError) -> bool {
+    ["Unexpected", "Unreachable", "Stopping"].contains(&error.name.as_str())
+}
+
+/// Adds to an error what has become of the transaction that was being sent.
+pub(crate) async fn with_fate(mut error: ApiError, client: &Client, id: Option<&Hash>) -> ApiError {
+    if is_lost(&error) {
+        let what = if client.status().await.is_ok() { &error.sentence } else { "the node ended" };
+        error.sentence = format!("{what}; the transaction may have been executed");
+        let check = id.map_or("check the state".to_owned(), |id| format!("run `taonet query tx {id}`"));
+        error.remedy =
+            format!("`taonet status` says why a node has ended. Before you send it again, {check}.");
+    } else if let Some(id) = id
+        && [health::NO_QUORUM, "StillHeld"].contains(&error.name.as_str())
+    {
+        error.sentence += &format!("; the transaction {id} stays pending");
+    }
+    error
+}

@@ -1,0 +1,50 @@
+//! Seats of authorities that have no node, as after a revert to a time before `taonet net remove`.
+
+use super::record::{NodeRecord, Record};
+use std::io::{self, Write};
+use taonet_chain::{DevOptions, Keypair};
+use taonet_node::files;
+
+/// Nodes have the development keys with numbers below this.
+pub(crate) const KEYS: u16 = 128;
+
+/// The file with the account and the name of each node that was removed.
+const REMOVED: &str = "removed.txt";
+
+/// A seat with a development key and without a node.
+pub(crate) struct Vacancy {
+    /// The number of the key.
+    pub(crate) number: u16,
+    /// A node that is added with this name takes the seat.
+    pub(crate) name: String,
+}
+
+impl Vacancy {
+    pub(crate) fn remedy(&self) -> String {
+        format!("{0} has a seat as authority, but no node: `taonet net add {0}`", self.name)
+    }
+}
+
+impl Record {
+    pub(crate) fn note_removal(&self, node: &NodeRecord) -> io::Result<()> {
+        writeln!(files::append(&self.dir.join(REMOVED))?, "{} {}", node.authority, node.name)
+    }
+
+    /// The seat of this authority, if it is vacant. A node among `connected` may have been started by hand.
+    pub(crate) fn vacancy(&self, account: &str, connected: &[String]) -> Option<Vacancy> {
+        if self.nodes.iter().any(|node| node.authority == account) {
+            return None;
+        }
+        let removed = files::read_own(&self.dir.join(REMOVED)).unwrap_or_default();
+        let old = removed.lines().rev().find_map(|line| line.strip_prefix(account)?.strip_prefix(' '));
+        if old.is_none() && connected.iter().any(|one| one == account) {
+            return None;
+        }
+        let key = |number: u16| Keypair::from_uri(&DevOptions::authority_uri(number));
+        let number =
+            (0..KEYS).find(|number| key(*number).is_ok_and(|key| key.account().to_string() == account))?;
+        let mut names =
+            old.map(str::to_owned).into_iter().chain([format!("n{number}"), format!("seat-{number}")]);
+        Some(Vacancy { number, name: names.find(|name| self.member_names().all(|taken| taken != name))? })
+    }
+}
