@@ -8,14 +8,13 @@
 //! 4. A subnet that is copied from another network gets its first emission block and its moving price from its recorded
 //!    history instead ([`super::history`]).
 
-use super::{Genesis, GenesisNeuron, GenesisSubnet, ParamText, ParamTexts, Timing, runtime::is_stored_value};
+use super::{Genesis, GenesisNeuron, GenesisSubnet, ParamText, ParamTexts, Timing, extras};
 use crate::{
     Error,
     authority::{AuthoritySet, ConsensusMode, MAX_AUTHORITIES},
     block::Head,
     calls::{MAX_UIDS, create_subnet, free_symbol},
     crypto::AccountId,
-    extrinsic::header::SETTING,
     ledger::{
         accounts,
         added_params::{self, Place},
@@ -68,7 +67,7 @@ impl Genesis {
         self.add_root_stakes(&mut state)?;
         self.elect_leaders(&mut state);
         // A fork copies the members of root.
-        if !self.params.contains_key("fork") {
+        if !extras::FORK.is_in(&self.params) {
             crate::ledger::baskets::seat_validators(&mut state);
         }
         crate::ledger::burned::start(&mut state);
@@ -151,25 +150,13 @@ impl Genesis {
 
     fn add_params(&self, state: &mut Overlay<'_>) -> Result<(), Error> {
         let mut network = NetworkParams::fresh();
-        let mut texts = self.params.clone();
-        texts.remove(super::fork::KEY);
-        match texts.remove(SETTING).as_ref().map(|text| text.0.as_str()) {
-            Some("true") => blocks::init_substrate_hashes(state),
-            Some("false") | None => {}
-            Some(_) => {
-                return Err(Error::genesis(
-                    format!("params.{SETTING}"),
-                    "it is no flag",
-                    "write true or false",
-                ));
-            }
+        if extras::SUBSTRATE_HASHES.read(&self.params, "params")? {
+            blocks::init_substrate_hashes(state);
         }
-        set_params(state, (Place::Network, "params"), &texts, |id, value| network.set(id, value))?;
+        set_params(state, Place::Network, "params", &self.params, |id, value| network.set(id, value))?;
         params::put_network(state, &network);
         let mut new = SubnetParams::fresh();
-        set_params(state, (Place::NewSubnet, "new_subnet"), &self.new_subnet, |id, value| {
-            new.set(id, value)
-        })?;
+        set_params(state, Place::NewSubnet, "new_subnet", &self.new_subnet, |id, value| new.set(id, value))?;
         check_slots(&new, false, "new_subnet")?;
         params::put_new_subnet(state, &new);
         let last_lock = Tao::new(network.network_min_lock);
@@ -179,8 +166,8 @@ impl Genesis {
 
     fn add_subnets(&self, state: &mut Overlay<'_>) -> Result<(), Error> {
         let mut values = SubnetParams::ROOT;
-        let place = (Place::Subnet(ROOT), "root.params");
-        set_params(state, place, &self.root.params, |id, value| values.set(id, value))?;
+        let place = Place::Subnet(ROOT);
+        set_params(state, place, "root.params", &self.root.params, |id, value| values.set(id, value))?;
         check_slots(&values, false, "root.params")?;
         let root = Subnet {
             name: "root".to_owned(),
@@ -243,9 +230,9 @@ impl GenesisSubnet {
         }
         let mut values = params::new_subnet(state);
         added_params::start_subnet(state, self.netuid);
-        let place = (Place::Subnet(self.netuid), &*format!("{field}.params"));
-        set_params(state, place, &self.params, |id, value| values.set(id, value))?;
-        check_slots(&values, null::is_null(state, self.netuid), place.1)?;
+        let (place, table) = (Place::Subnet(self.netuid), format!("{field}.params"));
+        set_params(state, place, &table, &self.params, |id, value| values.set(id, value))?;
+        check_slots(&values, null::is_null(state, self.netuid), &table)?;
         values.subtoken_enabled |= self.started;
         let subnet = Subnet {
             name: self.name.clone(),
@@ -363,11 +350,12 @@ fn set_owner(
 /// Sets parameters by name. Added parameters go into the state, and the others to `set`.
 fn set_params(
     state: &mut Overlay<'_>,
-    (place, field): (Place, &str),
+    place: Place,
+    field: &str,
     texts: &ParamTexts,
     mut set: impl FnMut(ParamId, i128) -> bool,
 ) -> Result<(), Error> {
-    for (name, ParamText(text)) in texts.iter().filter(|(name, _)| !is_stored_value(place, name)) {
+    for (name, ParamText(text)) in texts.iter().filter(|(name, _)| !extras::is_extra(place, name)) {
         let field = format!("{field}.{name}");
         let (own, text) = names::own_setting(name, text);
         if own != name && texts.contains_key(own) {

@@ -2,8 +2,7 @@
 //! and neurons have no field.
 //!
 //! Rules:
-//! 1. [`Genesis`] and the histories cannot get more fields, because programs build them with literals. So in memory the
-//!    table is an entry of [`Genesis::params`], as the hex of its Borsh encoding. The genesis hash covers it there.
+//! 1. In memory, the table is an entry of [`Genesis::params`] (`extras.rs`).
 //! 2. The file of a fork begins with a comment that announces its last line. A file with the first but not the second
 //!    was cut short.
 //! 3. State that the genesis's runtime does not have is not restored. So a fork can run under another runtime.
@@ -11,7 +10,8 @@
 mod restore;
 
 use super::{
-    Genesis, GenesisAccount, ParamText,
+    Genesis, GenesisAccount,
+    extras::FORK,
     history::{is_default, text},
     runtime,
     spellings::{self, located},
@@ -33,7 +33,7 @@ use std::ops::Range;
 use taonet_subnets::{amount::Alpha, yuma::Row};
 
 /// The name of the table, and of its entry in [`Genesis::params`].
-pub const KEY: &str = "fork";
+pub const KEY: &str = FORK.key;
 
 const FIRST_LINE: &str =
     "# A fork of a subnet. The file is whole if it has the line \"# The end of the fork.\"";
@@ -201,13 +201,13 @@ impl ForkRecord {
 impl Genesis {
     /// The table `[fork]`; `None` if this is no fork, or a fork of version 0.1.0.
     pub fn fork(&self) -> Option<ForkRecord> {
-        borsh::from_slice(&hex::decode(&self.params.get(KEY)?.0).ok()?).ok()
+        borsh::from_slice(&hex::decode(FORK.read(&self.params, "params").ok()?).ok()?).ok()
     }
 
     /// Sets the table `[fork]`.
     pub fn set_fork(&mut self, record: &ForkRecord) {
         // Writing into a vector cannot fail.
-        self.params.insert(KEY.to_owned(), ParamText(hex::encode(borsh::to_vec(record).unwrap_or_default())));
+        FORK.write(&mut self.params, hex::encode(borsh::to_vec(record).unwrap_or_default()));
     }
 
     /// Adds an account to a fork, unless it is there. Its TAO comes out of the burn account while that has enough, so
@@ -231,7 +231,7 @@ impl Genesis {
             fork: ForkRecord,
         }
         let (fork, mut rest) = (self.fork()?, self.clone());
-        rest.params.remove(KEY);
+        FORK.remove(&mut rest.params);
         let table = toml::to_string(&Table { fork }).ok()?;
         Some(format!("{FIRST_LINE}\n{}\n{table}\n{LAST_LINE}\n", rest.to_toml()))
     }

@@ -11,6 +11,8 @@
 //!    and the [`history`] of each subnet. These fields affect the genesis hash only if they are present.
 
 mod build;
+#[doc(hidden)]
+pub mod extras;
 pub mod fork;
 pub mod history;
 mod localnet;
@@ -22,7 +24,7 @@ use crate::{
     Error,
     authority::{Authority, ConsensusMode},
     crypto::{AccountId, Domain, Hash},
-    extrinsic::header::{self, SubstrateHeader},
+    extrinsic::header::SubstrateHeader,
     ledger::params::{Limits, decimal},
 };
 use borsh::BorshSerialize;
@@ -66,7 +68,7 @@ pub struct Genesis {
     /// candidates in the first election, and need stake on root. A candidate that no coldkey owns becomes its own
     /// owner.
     pub authorities: Vec<GenesisAuthority>,
-    /// Parameters of the network that differ from the defaults, and the setting [`header::SETTING`].
+    /// Parameters of the network that differ from the defaults, and settings such as `substrate_hashes`.
     #[serde(default)]
     pub params: ParamTexts,
     /// Parameters of new subnets that differ from the defaults.
@@ -331,7 +333,7 @@ impl Genesis {
 
     /// Whether the ids of blocks are [in Substrate's form](crate::extrinsic::header).
     pub fn has_substrate_hashes(&self) -> bool {
-        self.params.get(header::SETTING).is_some_and(|text| text.0 == "true")
+        extras::SUBSTRATE_HASHES.read(&self.params, "params") == Ok(true)
     }
 
     /// The header that the tools of the public network read for the genesis. The state contains the genesis hash, so

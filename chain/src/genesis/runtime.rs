@@ -6,11 +6,11 @@
 //! 2. A parameter of a rule that the runtime lacks is an error, because it would silently do nothing.
 //! 3. If the runtime has splits, a subnet that names no part of its split gets the one that equals its owner's cut. The
 //!    public network converted its subnets in the same way.
-//! 4. A copy of another network also names what the emission has stored there, as raw integers: `emission_gate_bar`
-//!    among the network's parameters, and `tao_reservoir`, `alpha_reservoir` and `owner_cut_accrued` among a subnet's.
+//! 4. A copy of another network also names what the emission has stored there (`extras.rs`).
 
 use super::{
     Genesis, GenesisSubnet, ParamText, ParamTexts,
+    extras::{ALPHA_RESERVOIR, GATE_BAR, OF_SUBNET, OWNER_CUT, TAO_RESERVOIR},
     spellings::{self, Located, located},
 };
 use crate::{
@@ -25,7 +25,7 @@ use crate::{
     state::Overlay,
 };
 use serde::de::DeserializeOwned;
-use std::{ops::Range, str::FromStr};
+use std::ops::Range;
 use taonet_subnets::{
     amount::{Alpha, Tao},
     fixed::{U64F64, U96F32},
@@ -38,18 +38,6 @@ use toml::{
 
 /// The name of the parameter, and of the key in a file.
 pub const KEY: &str = "runtime";
-
-const BAR: &str = "emission_gate_bar";
-const OF_SUBNET: [&str; 3] = ["tao_reservoir", "alpha_reservoir", "owner_cut_accrued"];
-
-/// Whether `name` is a stored value of rule 4, rather than a parameter.
-pub(super) fn is_stored_value(place: Place, name: &str) -> bool {
-    match place {
-        Place::Network => name == BAR,
-        Place::Subnet(netuid) => netuid != subnets::ROOT && OF_SUBNET.contains(&name),
-        Place::NewSubnet => false,
-    }
-}
 
 impl Runtime {
     /// The runtime that the parameters of a network name; the first one if they name no valid one.
@@ -71,7 +59,7 @@ impl Runtime {
 
     fn has_name(&self, name: &str) -> bool {
         match name {
-            BAR => self.emission_gate,
+            _ if name == GATE_BAR.key => self.emission_gate,
             _ if OF_SUBNET.contains(&name) => self.reservoirs && self.owner_split,
             _ => Param::by_name(name).is_none_or(|param| self.has(param.id)),
         }
@@ -126,7 +114,7 @@ impl Genesis {
 
     /// Adds the splits and the stored values of the emission (rules 3 and 4). The subnets must be in the state.
     pub(super) fn add_emission(&self, state: &mut Overlay<'_>) -> Result<(), Error> {
-        emission::set_gate_bar(state, U64F64::from_bits(number(&self.params, "params", BAR)?));
+        emission::set_gate_bar(state, U64F64::from_bits(GATE_BAR.read(&self.params, "params")?));
         let has_splits = self.runtime().owner_split;
         if has_splits && !names_split(&self.new_subnet) {
             let is_enabled = params::new_subnet(state).owner_cut_enabled;
@@ -155,14 +143,15 @@ impl Genesis {
 
 impl GenesisSubnet {
     fn add_stored_values(&self, state: &mut Overlay<'_>, field: &str) -> Result<(), Error> {
-        let [tao, alpha, cut] = OF_SUBNET.map(|name| number::<u64>(&self.params, field, name));
+        let [tao, alpha, cut] =
+            [TAO_RESERVOIR, ALPHA_RESERVOIR, OWNER_CUT].map(|extra| extra.read(&self.params, field));
         let reservoir = Reservoir { tao: Tao::new(tao?), alpha: Alpha::new(alpha?) };
         if reservoir != Reservoir::default() {
             let account = accounts::subnet_account(self.netuid);
             let is_minted = issuance::mint(state, reservoir.tao) == reservoir.tao;
             if !is_minted || accounts::deposit(state, &account, reservoir.tao).is_err() {
                 let (field, sentence) =
-                    (format!("{field}.tao_reservoir"), "the issuance would exceed its cap");
+                    (format!("{field}.{}", TAO_RESERVOIR.key), "the issuance would exceed its cap");
                 return Err(Error::genesis(field, sentence, "Use a smaller amount."));
             }
             emission::put_reservoir(state, self.netuid, &reservoir);
@@ -188,14 +177,6 @@ fn convert_cut(state: &mut Overlay<'_>, place: Place, is_enabled: bool) -> Resul
 /// The error for a value that a call would be refused for.
 fn refused(field: &str, error: CallError) -> Error {
     Error::genesis(field, error.sentence().trim_end_matches('.').to_lowercase(), error.remedy())
-}
-
-/// The stored value `name`; 0 if `params` do not have it.
-fn number<N: FromStr + Default>(params: &ParamTexts, field: &str, name: &str) -> Result<N, Error> {
-    let Some(ParamText(text)) = params.get(name) else { return Ok(N::default()) };
-    let invalid =
-        |_| Error::genesis(format!("{field}.{name}"), format!("invalid value {text}"), "Write an integer.");
-    text.parse().map_err(invalid)
 }
 
 /// Reads a TOML file whose parameters are in the table at `path`. The key `runtime` may also be in any table on the

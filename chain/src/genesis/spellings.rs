@@ -169,7 +169,7 @@ fn remark(keys: &[String], written: &str, is_genesis: bool) -> Option<String> {
         let value = if is_genesis { param.parse(written) } else { param.read(written).ok() };
         return param.remark(written, value?);
     }
-    let is_amount = is_genesis && AMOUNTS.contains(&key.as_str()) && keys[0] != super::fork::KEY;
+    let is_amount = is_genesis && AMOUNTS.contains(&key.as_str()) && keys[0] != super::extras::FORK.key;
     let units = written.parse::<u64>().ok().filter(|units| is_amount && *units > 0)?;
     let whole = values::show_amount(units);
     Some(format!(

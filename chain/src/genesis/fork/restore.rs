@@ -49,7 +49,7 @@ impl Genesis {
     pub(in crate::genesis) fn restore_fork(&self, state: &mut Overlay<'_>) -> Result<(), Error> {
         match self.fork() {
             Some(record) => record.restore(state),
-            None if self.params.contains_key(KEY) => Err(invalid("netuid", "the table cannot be read")),
+            None if super::FORK.is_in(&self.params) => Err(invalid("netuid", "the table cannot be read")),
             None => Ok(()),
         }
     }

@@ -1,0 +1,70 @@
+//! The entries among the parameters of a genesis that are no parameters.
+//!
+//! The structs of a genesis cannot get more fields, because programs build them with literals. So newer data is text in
+//! their maps of parameters, where the genesis hash covers it. Only this file knows the keys.
+
+use super::{ParamText, ParamTexts};
+use crate::{Error, extrinsic::header, ledger::added_params::Place, params::ROOT};
+use std::{fmt::Display, marker::PhantomData, str::FromStr};
+
+/// An entry with a value of type `T`.
+pub struct Extra<T> {
+    pub(super) key: &'static str,
+    remedy: &'static str,
+    value: PhantomData<T>,
+}
+
+const INTEGER: &str = "Write an integer.";
+
+/// Whether the ids of blocks are in Substrate's form.
+pub const SUBSTRATE_HASHES: Extra<bool> = Extra::new(header::SETTING, "Write true or false.");
+/// The table `[fork]`, as the hex of its Borsh encoding.
+pub const FORK: Extra<String> = Extra::new("fork", "Fork the subnet again.");
+/// The bar of the emission gate, with 64 fraction bits.
+pub const GATE_BAR: Extra<u128> = Extra::new("emission_gate_bar", INTEGER);
+/// The RAO that wait to enter a subnet's pool.
+pub const TAO_RESERVOIR: Extra<u64> = Extra::new("tao_reservoir", INTEGER);
+/// The alpha that waits to enter a subnet's pool.
+pub const ALPHA_RESERVOIR: Extra<u64> = Extra::new("alpha_reservoir", INTEGER);
+/// All alpha that a subnet has set aside for its owner.
+pub const OWNER_CUT: Extra<u64> = Extra::new("owner_cut_accrued", INTEGER);
+
+pub(super) const OF_SUBNET: [&str; 3] = [TAO_RESERVOIR.key, ALPHA_RESERVOIR.key, OWNER_CUT.key];
+
+/// Whether `key` names one of these entries at `place`.
+pub(super) fn is_extra(place: Place, key: &str) -> bool {
+    match place {
+        Place::Network => [SUBSTRATE_HASHES.key, FORK.key, GATE_BAR.key].contains(&key),
+        Place::Subnet(netuid) => netuid != ROOT && OF_SUBNET.contains(&key),
+        Place::NewSubnet => false,
+    }
+}
+
+impl<T: FromStr + Display + Default + PartialEq> Extra<T> {
+    const fn new(key: &'static str, remedy: &'static str) -> Extra<T> {
+        Extra { key, remedy, value: PhantomData }
+    }
+
+    /// Whether `params` have the entry.
+    pub fn is_in(&self, params: &ParamTexts) -> bool {
+        params.contains_key(self.key)
+    }
+
+    /// The value; its type's default if `params` lack the entry. An error calls these parameters `field`.
+    pub fn read(&self, params: &ParamTexts, field: &str) -> Result<T, Error> {
+        let Some(ParamText(text)) = params.get(self.key) else { return Ok(T::default()) };
+        let field = format!("{field}.{}", self.key);
+        text.parse().map_err(|_| Error::genesis(field, format!("invalid value {text}"), self.remedy))
+    }
+
+    /// Sets the value. The default has no entry, so that it changes no genesis hash.
+    pub fn write(&self, params: &mut ParamTexts, value: T) {
+        self.remove(params);
+        params.extend((value != T::default()).then(|| (self.key.to_owned(), value.into())));
+    }
+
+    /// Removes the entry.
+    pub fn remove(&self, params: &mut ParamTexts) {
+        params.remove(self.key);
+    }
+}
