@@ -13,6 +13,8 @@
 //! every parameter is one number.
 
 pub mod names;
+#[doc(hidden)]
+pub mod revisions;
 pub mod rules;
 pub mod runtimes;
 mod table;

@@ -6,6 +6,7 @@ use crate::{
     extrinsic::{Extrinsic, TRANSACTION_VERSION, blake2_256},
     ledger::{accounts, tables},
     memory::MemoryChain,
+    params::{revisions::Revision, runtimes::Runtime},
     state::{MemoryState, Overlay},
 };
 use parity_scale_codec::{Compact, Encode};
@@ -29,9 +30,9 @@ pub(crate) fn chain() -> MemoryChain {
     MemoryChain::new(&Genesis::dev(DevOptions::default())).expect("the preset builds")
 }
 
-/// The dev genesis under the newest runtime.
+/// The dev genesis under the newest runtime and revision.
 pub(crate) fn latest_genesis() -> Genesis {
-    Genesis::dev(DevOptions::default()).with_runtime(crate::params::runtimes::Runtime::LATEST)
+    Genesis::dev(DevOptions::default()).with_runtime(Runtime::LATEST).with_revision(Revision::LATEST)
 }
 
 /// A dev chain under the newest runtime, at block 0.

@@ -75,7 +75,7 @@ use crate::{
     calls::count_entries,
     error::ensure,
     ethereum::{Address, GAS_PER_COST, keccak, recover},
-    ledger::contracts,
+    ledger::{contracts, params::is_revision_key},
     params::ParamId,
     state::StateRead,
 };
@@ -241,6 +241,9 @@ impl Metered<'_> {
 
 impl StateRead for Metered<'_> {
     fn get(&self, key: &[u8]) -> Option<Vec<u8>> {
+        if is_revision_key(key) {
+            return self.state.get(key);
+        }
         self.pay(READ_GAS).ok()?;
         self.state.get(key).filter(|value| self.pay(value.len() as u64 / 4).is_ok())
     }

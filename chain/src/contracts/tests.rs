@@ -3,6 +3,7 @@
 //! A getter must return the same value as [`query`] or the native call. Any other function must change the ledger
 //! exactly as its native call does. The test fails if any function is left unchecked.
 
+mod corrections;
 #[allow(dead_code, reason = "these tests need only a part of it")]
 #[path = "../../tests/fuzz/engine.rs"]
 mod fuzzing;

@@ -45,6 +45,7 @@ impl Genesis {
     pub fn build(&self) -> Result<(Head, Changes), Error> {
         let empty = MemoryState::default();
         let mut state = Overlay::new(&empty);
+        params::init_revision(&mut state, extras::REVISION.read(&self.params, "params")?);
         self.check_id()?;
         self.check_timing()?;
         self.check_runtime()?;

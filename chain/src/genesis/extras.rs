@@ -4,18 +4,27 @@
 //! their maps of parameters, where the genesis hash covers it. Only this file knows the keys.
 
 use super::{ParamText, ParamTexts};
-use crate::{Error, extrinsic::header, ledger::added_params::Place, params::ROOT};
+use crate::{
+    Error,
+    extrinsic::header,
+    ledger::added_params::Place,
+    params::{ROOT, revisions::Revision},
+};
 use std::{fmt::Display, marker::PhantomData, str::FromStr};
 
 /// An entry with a value of type `T`.
 pub struct Extra<T> {
-    pub(super) key: &'static str,
+    /// Its name in files.
+    pub key: &'static str,
     remedy: &'static str,
     value: PhantomData<T>,
 }
 
 const INTEGER: &str = "Write an integer.";
 
+/// The revision of the rules.
+pub const REVISION: Extra<Revision> =
+    Extra::new("revision", "Update taonet, or name one of these for a new network.");
 /// Whether the ids of blocks are in Substrate's form.
 pub const SUBSTRATE_HASHES: Extra<bool> = Extra::new(header::SETTING, "Write true or false.");
 /// The table `[fork]`, as the hex of its Borsh encoding.
@@ -34,13 +43,13 @@ pub(super) const OF_SUBNET: [&str; 3] = [TAO_RESERVOIR.key, ALPHA_RESERVOIR.key,
 /// Whether `key` names one of these entries at `place`.
 pub(super) fn is_extra(place: Place, key: &str) -> bool {
     match place {
-        Place::Network => [SUBSTRATE_HASHES.key, FORK.key, GATE_BAR.key].contains(&key),
+        Place::Network => [REVISION.key, SUBSTRATE_HASHES.key, FORK.key, GATE_BAR.key].contains(&key),
         Place::Subnet(netuid) => netuid != ROOT && OF_SUBNET.contains(&key),
         Place::NewSubnet => false,
     }
 }
 
-impl<T: FromStr + Display + Default + PartialEq> Extra<T> {
+impl<T: FromStr<Err: Display> + Display + Default + PartialEq> Extra<T> {
     const fn new(key: &'static str, remedy: &'static str) -> Extra<T> {
         Extra { key, remedy, value: PhantomData }
     }
@@ -54,7 +63,7 @@ impl<T: FromStr + Display + Default + PartialEq> Extra<T> {
     pub fn read(&self, params: &ParamTexts, field: &str) -> Result<T, Error> {
         let Some(ParamText(text)) = params.get(self.key) else { return Ok(T::default()) };
         let field = format!("{field}.{}", self.key);
-        text.parse().map_err(|_| Error::genesis(field, format!("invalid value {text}"), self.remedy))
+        text.parse().map_err(|why| Error::genesis(field, format!("invalid value {text}: {why}"), self.remedy))
     }
 
     /// Sets the value. The default has no entry, so that it changes no genesis hash.

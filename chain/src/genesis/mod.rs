@@ -9,6 +9,8 @@
 //!    subnets. [`Genesis::localnet`] equals the container image `subtensor-localnet`.
 //! 6. A network can continue from the state of another network. The genesis then contains the old network's last height
 //!    and the [`history`] of each subnet. These fields affect the genesis hash only if they are present.
+//! 7. The presets name no revision, so their hashes still open the chains that programs have stored. What starts a new
+//!    network adds the newest one to `params`, as `revision`.
 
 mod build;
 #[doc(hidden)]
@@ -26,6 +28,7 @@ use crate::{
     crypto::{AccountId, Domain, Hash},
     extrinsic::header::SubstrateHeader,
     ledger::params::{Limits, decimal},
+    params::revisions::Revision,
 };
 use borsh::BorshSerialize;
 use serde::{Deserialize, Deserializer, Serialize};
@@ -329,6 +332,14 @@ impl Genesis {
     pub fn hash(&self) -> Hash {
         let header = self.substrate_header();
         if self.has_substrate_hashes() { header.hash() } else { header.state_root }
+    }
+
+    /// The same network under another revision of the rules.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_revision(mut self, revision: Revision) -> Genesis {
+        extras::REVISION.write(&mut self.params, revision);
+        self
     }
 
     /// Whether the ids of blocks are [in Substrate's form](crate::extrinsic::header).

@@ -10,7 +10,7 @@
 
 use super::{
     Genesis, GenesisSubnet, ParamText, ParamTexts,
-    extras::{ALPHA_RESERVOIR, GATE_BAR, OF_SUBNET, OWNER_CUT, TAO_RESERVOIR},
+    extras::{ALPHA_RESERVOIR, GATE_BAR, OF_SUBNET, OWNER_CUT, REVISION, TAO_RESERVOIR},
     spellings::{self, Located, located},
 };
 use crate::{
@@ -179,8 +179,8 @@ fn refused(field: &str, error: CallError) -> Error {
     Error::genesis(field, error.sentence().trim_end_matches('.').to_lowercase(), error.remedy())
 }
 
-/// Reads a TOML file whose parameters are in the table at `path`. The key `runtime` may also be in any table on the
-/// way there, and becomes a parameter. Values may have any of their [`spellings`].
+/// Reads a TOML file whose parameters are in the table at `path`. The keys `runtime` and `revision` may also be in any
+/// table on the way there. Values may have any of their [`spellings`].
 ///
 /// # Errors
 /// The message, and the bytes of the file that it is about.
@@ -191,15 +191,25 @@ pub fn read_toml<T: DeserializeOwned>(
     spellings::read(|| as_parameter(text, DeTable::parse(text).map_err(located)?, path))
 }
 
-/// Moves the key `runtime` into the table at `path`.
+/// Moves the keys `runtime` and `revision` into the table at `path`.
 pub(super) fn as_parameter<'t>(
     text: &str,
     mut file: Spanned<DeTable<'t>>,
     path: &[&'static str],
 ) -> Result<Spanned<DeTable<'t>>, Located> {
-    let mut table = file.get_mut();
+    move_key(text, file.get_mut(), path, KEY)?;
+    move_key(text, file.get_mut(), path, REVISION.key)?;
+    Ok(file)
+}
+
+fn move_key(
+    text: &str,
+    mut table: &mut DeTable<'_>,
+    path: &[&'static str],
+    wanted: &str,
+) -> Result<(), Located> {
     for name in path {
-        let moved = table.remove_entry(KEY);
+        let moved = table.remove_entry(wanted);
         let span = moved.as_ref().map_or(0..0, |(key, _)| key.span());
         if moved.is_some() && !table.contains_key(*name) {
             let empty = Spanned::new(span.clone(), DeValue::Table(DeTable::new()));
@@ -209,12 +219,12 @@ pub(super) fn as_parameter<'t>(
         if let Some((key, value)) = moved {
             let written =
                 |value: &Spanned<DeValue<'_>>| text.get(value.span()).map(|text| text.trim_matches('"'));
-            if inner.get(KEY).is_some_and(|other| written(other) != written(&value)) {
-                return Err(("two different runtimes are named; remove one".to_owned(), Some(span)));
+            if inner.get(wanted).is_some_and(|other| written(other) != written(&value)) {
+                return Err((format!("two different {wanted}s are named; remove one"), Some(span)));
             }
             inner.insert(key, value);
         }
         table = inner;
     }
-    Ok(file)
+    Ok(())
 }

@@ -5,7 +5,10 @@ use crate::{
     crypto::{AccountId, Hash},
     error::{CallError, ensure},
     ethereum::GAS_PER_COST,
-    params::{NetworkParams, ParamId, Rate, SubnetParams},
+    params::{
+        NetworkParams, ParamId, Rate, SubnetParams,
+        revisions::{Correction, Revision},
+    },
     state::{Overlay, StateRead, table::tables},
 };
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -15,6 +18,7 @@ use taonet_subnets::amount::Tao;
 
 tables! {
     SETTINGS: Table<(), Settings> = 1, "The fixed settings from the genesis.";
+    REVISION: Table<(), Revision> = 4, "The revision of the rules, unless it is the first.";
     NETWORK_PARAMS: Table<(), NetworkParams> = 20, "The parameters of the network.";
     SUBNET_PARAMS: Table<u16, SubnetParams> = 21, "The parameters of each subnet.";
     OWNER_CLOCKS: Table<(u16, u16), u64> = 22, "When the owner of a subnet last changed a parameter.", counted;
@@ -112,6 +116,17 @@ pub fn settings(state: &dyn StateRead) -> Settings {
     SETTINGS.read(state, &())
 }
 
+/// Whether the network's revision has a correction.
+#[doc(hidden)]
+pub fn is_corrected(state: &dyn StateRead, correction: Correction) -> bool {
+    REVISION.read(state, &()).has(correction)
+}
+
+/// Whether `key` is what [`is_corrected`] reads. That read must be free, or asking would change the gas of old blocks.
+pub(crate) fn is_revision_key(key: &[u8]) -> bool {
+    key == [REVISION.prefix()]
+}
+
 /// The parameters of a subnet; the defaults if the subnet does not exist.
 pub fn subnet(state: &dyn StateRead, netuid: u16) -> SubnetParams {
     SUBNET_PARAMS.read(state, &netuid)
@@ -170,6 +185,12 @@ pub fn owner_clock(state: &dyn StateRead, netuid: u16, clock: ParamId) -> u64 {
 /// Stores the settings of the genesis.
 pub(crate) fn init_settings(state: &mut Overlay<'_>, settings: &Settings) {
     SETTINGS.put(state, &(), settings);
+}
+
+pub(crate) fn init_revision(state: &mut Overlay<'_>, revision: Revision) {
+    if revision != Revision::FIRST {
+        REVISION.put(state, &(), &revision);
+    }
 }
 
 pub(crate) fn put_subnet(state: &mut Overlay<'_>, netuid: u16, params: &SubnetParams) {

@@ -2,8 +2,8 @@
 
 use crate::{
     calls::COMMIT_REVEAL_VERSION,
-    ledger::{contracts::chain_id, params, stakes::DEFAULT_TAKE, subnets},
-    params::{NetworkParams, SubnetParams},
+    ledger::{added_params, contracts::chain_id, params, stakes::DEFAULT_TAKE, subnets},
+    params::{NetworkParams, SubnetParams, revisions::Correction},
 };
 
 const NETWORK: NetworkParams = NetworkParams::DEFAULT;
@@ -27,8 +27,11 @@ functions! { state, value, caller;
                 of.tx_childkey_take_rate_limit, of.max_epochs_per_block.into(),
             ]
         };
-        read "getGlobalProtocolConfig()" ()
-            => (2u16, COMMIT_REVEAL_VERSION, params::network(state).network_registration_start_block, 0u64);
+        read "getGlobalProtocolConfig()" () => {
+            let is_seen = params::is_corrected(state, Correction::ContractsSeeMechanismLimit);
+            let limit = if is_seen { added_params::network(state).max_mechanism_count } else { 2 };
+            (u16::from(limit), COMMIT_REVEAL_VERSION, params::network(state).network_registration_start_block, 0u64)
+        };
     }
     0x812 {
         read "getEvmChainId()" () => chain_id(state).unwrap_or(0);

@@ -5,16 +5,16 @@ use crate::{
     CallError,
     contracts::wei,
     ledger::{
-        params,
+        emission, params,
         subnets::{self, ROOT, SubnetState},
     },
-    params::ParamId,
+    params::{ParamId, revisions::Correction},
     query::Price,
 };
 use taonet_subnets::{
     amount::{Alpha, Tao},
     fixed::U64F64,
-    pool::{DEFAULT_BUY_LIMIT, DEFAULT_SELL_LIMIT, Pool},
+    pool::{DEFAULT_BUY_LIMIT, DEFAULT_SELL_LIMIT, Pool, Reservoir},
 };
 
 functions! { state, value, caller;
@@ -25,7 +25,8 @@ functions! { state, value, caller;
         read "getTaoInPool(uint16)" (netuid) => subnet(state, netuid).pool.tao;
         read "getAlphaInPool(uint16)" (netuid) => subnet(state, netuid).pool.alpha;
         read "getAlphaOutPool(uint16)" (netuid) => subnet(state, netuid).alpha_out;
-        read "getAlphaIssuance(uint16)" (netuid) => subnet(state, netuid).alpha_issuance();
+        read "getAlphaIssuance(uint16)" (netuid)
+            => subnet(state, netuid).alpha_issuance().saturating_add(reservoir(state, netuid).alpha);
         read "getSubnetVolume(uint16)" (netuid) => subnet(state, netuid).volume;
         read "getTaoInEmission(uint16)" (netuid) => subnet(state, netuid).last.tao_in;
         read "getAlphaInEmission(uint16)" (netuid) => subnet(state, netuid).last.alpha_in;
@@ -48,10 +49,9 @@ functions! { state, value, caller;
             [(of.user_flow, of.flow_averages.user), (of.protocol_flow, of.flow_averages.protocol)]
                 .map(|(flow, average)| (i128::from(flow), has_averages.then_some((now, average.to_bits()))))
         };
-        // The last two values are reservoirs, which a pool does not have here.
         read "getSwapState(uint16)" (netuid) => {
-            let pool = subnet(state, netuid).pool;
-            (params::subnet(state, netuid).fee_rate, pool.initialised, pool.quote_weight.quote(), [0u64; 2])
+            let (pool, Reservoir { tao, alpha }) = (subnet(state, netuid).pool, reservoir(state, netuid));
+            (params::subnet(state, netuid).fee_rate, pool.initialised, pool.quote_weight.quote(), tao, alpha)
         };
         write "setRecycleOrBurn(uint16,uint8)" (netuid, recycles: bool)
             => set(netuid, ParamId::recycle_withheld, recycles);
@@ -63,6 +63,11 @@ functions! { state, value, caller;
 
 fn subnet(state: &Metered<'_>, netuid: u16) -> SubnetState {
     subnets::state_of(state, netuid).unwrap_or_default()
+}
+
+fn reservoir(state: &Metered<'_>, netuid: u16) -> Reservoir {
+    let is_seen = params::is_corrected(state, Correction::ContractsSeeReservoirs);
+    if is_seen { emission::reservoir(state, netuid) } else { Reservoir::default() }
 }
 
 fn in_wei(price: U64F64) -> u128 {

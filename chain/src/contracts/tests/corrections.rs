@@ -1,0 +1,41 @@
+//! Checks the functions that a revision has corrected, under the old rules and the new ones.
+
+use super::{World, n};
+use crate::{
+    genesis::extras::{ALPHA_RESERVOIR, TAO_RESERVOIR},
+    memory::MemoryChain,
+    params::revisions::Revision,
+    state::Overlay,
+    testing::latest_genesis,
+};
+use std::collections::BTreeSet;
+use taonet_subnets::{amount::Alpha, pool::QuoteWeight};
+
+fn world(revision: Revision) -> World {
+    let mut genesis = latest_genesis().with_live_settings().with_revision(revision);
+    TAO_RESERVOIR.write(&mut genesis.subnets[0].params, 5_000);
+    ALPHA_RESERVOIR.write(&mut genesis.subnets[0].params, 7_000);
+    let chain = MemoryChain::new(&genesis).expect("it builds");
+    World { chain, precompile: 0x808, checked: BTreeSet::new() }
+}
+
+#[test]
+fn only_a_corrected_network_shows_its_reservoirs_and_its_limit_of_mechanisms() {
+    for (revision, tao, alpha, limit) in
+        [(Revision::FIRST, 0u64, 0u64, 2), (Revision::LATEST, 5_000, 7_000, 8)]
+    {
+        let mut world = world(revision);
+        world.gives("getSwapState(uint16)", 1u16, (33u16, false, QuoteWeight::EQUAL.quote(), tao, alpha));
+        world.gives("getAlphaIssuance(uint16)", 1u16, Alpha::whole(20_000).units() + alpha);
+        world.precompile = 0x803;
+        world.gives_plainly("getGlobalProtocolConfig()", &[limit, 4, 0, 0]);
+    }
+}
+
+#[test]
+fn asking_for_a_correction_costs_no_gas() {
+    let world = world(Revision::FIRST);
+    let gas = |signature| world.run(&mut Overlay::new(&world.chain.state), signature, &[n(1)]).gas_used;
+    // Both read the same entry, and only the first asks.
+    assert_eq!(gas("getAlphaIssuance(uint16)"), gas("getAlphaOutPool(uint16)"));
+}

@@ -1,0 +1,123 @@
+//! Revisions: which corrections of taonet's own mistakes a network has.
+//!
+//! Rules:
+//! 1. The genesis names a revision, and no call changes it. Without a name, it is the first one.
+//! 2. A correction is a row of the table below. A released revision never gains or loses a row, because stored blocks
+//!    are executed again.
+//! 3. Code asks for a correction by name, and never compares numbers: `ledger::params::is_corrected` where it has a
+//!    state, and [`Revision::has`] where it builds a genesis.
+
+use borsh::{BorshDeserialize, BorshSerialize};
+use serde::Serialize;
+use std::{fmt, str::FromStr};
+
+macro_rules! corrections {
+    ($($revision:literal $name:ident $text:literal;)*) => {
+        /// A rule that older revisions have wrong.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+        #[non_exhaustive]
+        pub enum Correction {
+            $(#[doc = $text] $name),*
+        }
+
+        /// The first revision and the description of each [`Correction`], oldest first.
+        const CORRECTIONS: &[(Revision, &str)] = &[$((Revision($revision), $text)),*];
+    };
+}
+
+corrections! {
+    2 ContractsSeeReservoirs "`getSwapState` returns a pool's reservoirs, and `getAlphaIssuance` counts their alpha.";
+    2 ContractsSeeMechanismLimit "`getGlobalProtocolConfig` returns `max_mechanism_count`, instead of always 2.";
+}
+
+/// A revision that this program knows.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize, Serialize)]
+pub struct Revision(u16);
+
+impl Revision {
+    /// The rules of taonet 0.2.0 and earlier.
+    pub const FIRST: Revision = Revision(1);
+
+    /// The revision of new networks.
+    pub const LATEST: Revision = CORRECTIONS[CORRECTIONS.len() - 1].0;
+
+    /// All revisions, newest first.
+    pub fn all() -> impl Iterator<Item = Revision> {
+        (Revision::FIRST.0..=Revision::LATEST.0).rev().map(Revision)
+    }
+
+    /// Whether this revision has a correction.
+    pub const fn has(self, correction: Correction) -> bool {
+        let (Revision(first), _) = CORRECTIONS[correction as usize];
+        first <= self.0
+    }
+}
+
+impl Default for Revision {
+    fn default() -> Revision {
+        Revision::FIRST
+    }
+}
+
+impl fmt::Display for Revision {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.fmt(f)
+    }
+}
+
+impl FromStr for Revision {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Revision, String> {
+        let known = Revision::all().find(|revision| revision.to_string() == text);
+        known.ok_or_else(|| format!("this version of taonet has the revisions 1 to {}", Revision::LATEST))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{
+        Call, CallError, DevOptions, Genesis, ledger::params::is_corrected, memory::MemoryChain,
+        params::ParamId, state::Overlay, testing::call,
+    };
+
+    #[test]
+    fn the_book_lists_the_corrections() {
+        assert!(CORRECTIONS.is_sorted_by_key(|(revision, _)| revision.0));
+        let rows = CORRECTIONS.iter().map(|(revision, text)| format!("| {revision} | {text} |"));
+        let table = format!("| revision | correction |\n|---|---|\n{}\n\n", Vec::from_iter(rows).join("\n"));
+        let page = include_str!("../../../docs/book/upgrade.md");
+        assert!(page.contains(&table), "docs/book/upgrade.md needs this table:\n{table}");
+    }
+
+    #[test]
+    fn a_genesis_file_has_the_revision_that_it_names() {
+        let plain = Genesis::dev(DevOptions::default());
+        let read = |line: &str| Genesis::from_toml(&format!("{line}\n{}", plain.to_toml()));
+        for (line, expected) in [("", false), ("revision = 1", false), ("revision = 2", true)] {
+            let state = MemoryChain::new(&read(line).expect(line)).expect(line).state;
+            assert_eq!(is_corrected(&state, Correction::ContractsSeeReservoirs), expected, "{line}");
+        }
+        assert_eq!(read("revision = 2").expect("valid").with_revision(Revision::FIRST), plain);
+        for unknown in [0, Revision::LATEST.0 + 1] {
+            let error = read(&format!("revision = {unknown}")).expect_err("it is unknown").to_string();
+            assert!(error.contains("has the revisions 1 to") && error.contains("Update taonet"), "{error}");
+        }
+    }
+
+    #[test]
+    fn the_first_revision_knows_only_the_parameters_of_its_release() {
+        let base = MemoryChain::new(&Genesis::dev(DevOptions::default())).expect("a preset").state;
+        let of_subnets = [1..=54, 57..=57, 60..=63, 65..=69];
+        let of_network = [1..=42, 50..=54, 60..=66, 70..=75, 80..=84, 90..=90, 100..=105];
+        for (netuid, start, known) in [(Some(1), 0, &of_subnets[..]), (None, 1_000, &of_network)] {
+            for number in (0..1_000).filter(|number| !known.iter().any(|range| range.contains(number))) {
+                let set = Call::SetParam { netuid, param: ParamId(start + number), value: 1 };
+                let result = call(&mut Overlay::new(&base), 1, "//Bob", &set);
+                let help = "a stored block may have this call, so `set_param` must ask for a correction";
+                assert_eq!(result, Err(CallError::InvalidValue), "{set:?}: {help}");
+            }
+        }
+    }
+}
