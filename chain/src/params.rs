@@ -157,7 +157,7 @@ impl Param {
     /// an integer within the parameter's range is always the chain's own integer.
     pub fn parse(&self, text: &str) -> Option<i128> {
         let value = self.unit.parse(text)?;
-        Some(self.whole_number(text).filter(|_| !self.allows(value)).unwrap_or(value))
+        Some(if self.allows(value) { value } else { self.whole_number(text).unwrap_or(value) })
     }
 }
 
@@ -167,35 +167,17 @@ impl fmt::Display for Param {
     }
 }
 
-/// Irregular event names, as `(parameter, event)`. Usually the event name follows from the parameter name: for example,
-/// setting `tempo` emits `TempoSet`.
-const OTHER_NAMES: [(&str, &str); 20] = [
-    ("activity_cutoff_factor", "ActivityCutoffFactorMilliSet"),
-    ("bonds_reset_enabled", "BondsResetToggled"),
-    ("childkey_take_max", "MaxChildKeyTakeSet"),
-    ("childkey_take_min", "MinChildKeyTakeSet"),
-    ("coldkey_swap_delay", "ColdkeySwapAnnouncementDelaySet"),
-    ("coldkey_swap_reannounce_delay", "ColdkeySwapReannouncementDelaySet"),
-    ("commit_reveal_enabled", "CommitRevealEnabled"),
-    ("commitment_space", "MaxSpaceSet"),
-    ("emission_enabled", "SubnetEmissionEnabledSet"),
-    ("lock_reduction_interval", "NetworkLockCostReductionIntervalSet"),
-    ("min_allowed_weights", "MinAllowedWeightSet"),
-    ("min_childkey_take", "MinChildKeyTakePerSubnetSet"),
-    ("network_min_lock", "NetworkMinLockCostSet"),
-    ("pow_registration_allowed", "PowRegistrationAllowed"),
-    ("registration_allowed", "RegistrationAllowed"),
-    ("reveal_period", "CommitRevealPeriodsSet"),
-    ("target_registrations", "RegistrationPerIntervalSet"),
-    ("transfers_enabled", "TransferToggle"),
-    ("tx_childkey_take_rate_limit", "TxChildKeyTakeRateLimitSet"),
-    ("yuma3_enabled", "Yuma3EnableToggled"),
-];
-
 impl Param {
+    /// The public network's storage item that holds just this parameter's integer: `Pallet.Item`, or only `Item` in the
+    /// pallet `SubtensorModule`. No two parameters have the same.
+    #[doc(hidden)]
+    pub fn storage_item(&self) -> Option<&'static str> {
+        table::ITEMS.iter().find(|(id, _)| *id == self.id).map(|(_, item)| *item)
+    }
+
     /// The name of the event that the public network emits when this parameter is set.
     pub fn event_name(&self) -> String {
-        let other = OTHER_NAMES.iter().find(|(name, _)| *name == self.name);
+        let other = table::EVENTS.iter().find(|(id, _)| *id == self.id);
         other.map_or_else(|| format!("{}Set", in_camel_case(self.name)), |(_, event)| (*event).to_owned())
     }
 }

@@ -39,14 +39,21 @@ type TaoBalance = u64;
 type U64F64 = FixedU128;
 type MechId = u8;
 
+/// The number of the pallet `Sudo`.
+pub(super) const SUDO: u8 = 12;
+
 /// A decoded call, translated into a call of this network, or the reason why it cannot be translated.
 pub struct RuntimeCall(pub(super) Result<Call, Error>);
 
-/// Declares the pallets with their calls: number, name, arguments, and the call of this network.
+/// Declares the pallets with their calls: number, name, arguments, and the call of this network or the parameter that
+/// the last argument `sets`.
 macro_rules! pallets {
+    (@call [$($field:ident)*] => $native:expr) => { $native };
+    (@call [$value:ident] sets $param:ident) => { of_network(ParamId::$param, $value) };
+    (@call [$netuid:ident $value:ident] sets $param:ident) => { of_subnet($netuid, ParamId::$param, $value) };
     ($(
         $(#[$doc:meta])* $index:literal $pallet:ident {$(
-            $number:literal $call:ident { $($field:ident: $type:ty),* } => $native:expr;
+            $number:literal $call:ident { $($field:ident: $type:ty),* } $(sets $param:ident)? $(=> $native:expr)?;
         )*}
     )*) => {
         #[allow(unreachable_code, unused_variables)]
@@ -54,7 +61,7 @@ macro_rules! pallets {
             Ok(match read::<[u8; 2]>(input)? {
                 $($([$index, $number] => {
                     $(let $field: $type = read(input)?;)*
-                    $native
+                    pallets!(@call [$($field)*] $(sets $param)? $(=> $native)?)
                 })*)*
                 other => return Err(not_modelled::name(other).map_or(Error::UndecodableCall, Unavailable)),
             })
@@ -171,8 +178,7 @@ pallets! {
             name: text(name)?, url: text(url)?, github_repo: text(github_repo)?, image: text(image)?,
             discord: text(discord)?, description: text(description)?, additional: text(additional)?,
         }) };
-        69 sudo_set_tx_childkey_take_rate_limit { tx_rate_limit: u64 }
-            => of_network(ParamId::tx_childkey_take_rate_limit, tx_rate_limit);
+        69 sudo_set_tx_childkey_take_rate_limit { tx_rate_limit: u64 } sets tx_childkey_take_rate_limit;
         70 swap_hotkey { hotkey: AccountId, new_hotkey: AccountId, netuid: Option<u16> }
             => Call::SwapHotkey { hotkey, new_hotkey, netuid };
         71 swap_coldkey { old_coldkey: AccountId, new_coldkey: AccountId, swap_cost: u64 }
@@ -181,8 +187,8 @@ pallets! {
             => Call::SwapHotkeyV2 { hotkey, new_hotkey, netuid, keep_stake };
         75 set_childkey_take { hotkey: AccountId, netuid: u16, take: u16 }
             => Call::SetChildkeyTake { hotkey, netuid, take };
-        76 sudo_set_min_childkey_take { take: u16 } => of_network(ParamId::childkey_take_min, take);
-        77 sudo_set_max_childkey_take { take: u16 } => of_network(ParamId::childkey_take_max, take);
+        76 sudo_set_min_childkey_take { take: u16 } sets childkey_take_min;
+        77 sudo_set_max_childkey_take { take: u16 } sets childkey_take_max;
         78 set_subnet_identity {
             netuid: u16, subnet_name: Vec<u8>, github_repo: Vec<u8>, subnet_contact: Vec<u8>, subnet_url: Vec<u8>,
             discord: Vec<u8>, description: Vec<u8>, logo_url: Vec<u8>, additional: Vec<u8>
@@ -265,7 +271,7 @@ pallets! {
             => Call::BurnAlpha { hotkey, amount: Alpha::new(amount), netuid };
         103 remove_stake_full_limit { hotkey: AccountId, netuid: u16, limit_price: Option<u64> }
             => Call::RemoveStakeFullLimit { hotkey, netuid, limit: limit_price };
-        109 set_pending_childkey_cooldown { cooldown: u64 } => of_network(ParamId::pending_childkey_cooldown, cooldown);
+        109 set_pending_childkey_cooldown { cooldown: u64 } sets pending_childkey_cooldown;
         112 update_symbol { netuid: u16, symbol: Vec<u8> } => Call::UpdateSymbol { netuid, symbol: text(symbol)? };
         113 commit_timelocked_weights { netuid: u16, commit: Vec<u8>, reveal_round: u64, commit_reveal_version: u16 }
             => Call::CommitTimelockedWeights {
@@ -289,17 +295,15 @@ pallets! {
         121 claim_root { subnets: BTreeSet<u16> } => Call::ClaimRoot { subnets };
         122 set_root_claim_type { new_root_claim_type: RootClaimTypeEnum }
             => Call::SetRootClaimType { claim_type: new_root_claim_type.into() };
-        123 sudo_set_num_root_claims { new_value: u64 } => of_network(ParamId::num_root_claims, new_value);
-        124 sudo_set_root_claim_threshold { netuid: u16, new_value: u64 }
-            => of_subnet(netuid, ParamId::root_claim_threshold, new_value);
+        123 sudo_set_num_root_claims { new_value: u64 } sets num_root_claims;
+        124 sudo_set_root_claim_threshold { netuid: u16, new_value: u64 } sets root_claim_threshold;
         125 announce_coldkey_swap { new_coldkey_hash: Hash } => Call::AnnounceColdkeySwap { new_coldkey_hash };
         126 swap_coldkey_announced { new_coldkey: AccountId } => Call::SwapColdkeyAnnounced { new_coldkey };
         127 dispute_coldkey_swap {} => Call::DisputeColdkeySwap;
         128 reset_coldkey_swap { coldkey: AccountId } => Call::ResetColdkeySwap { coldkey };
         129 enable_voting_power_tracking { netuid: u16 } => Call::EnableVotingPowerTracking { netuid };
         130 disable_voting_power_tracking { netuid: u16 } => Call::DisableVotingPowerTracking { netuid };
-        131 sudo_set_voting_power_ema_alpha { netuid: u16, alpha: u64 }
-            => of_subnet(netuid, ParamId::voting_power_ema_alpha, alpha);
+        131 sudo_set_voting_power_ema_alpha { netuid: u16, alpha: u64 } sets voting_power_ema_alpha;
         132 add_stake_burn { hotkey: AccountId, netuid: u16, amount: u64, limit: Option<u64> }
             => Call::AddStakeBurn { hotkey, netuid, amount: Tao::new(amount), limit };
         133 clear_coldkey_swap_announcement {} => Call::ClearColdkeySwapAnnouncement;
@@ -311,9 +315,8 @@ pallets! {
             => Call::LockStake { hotkey, netuid, amount: Alpha::new(amount) };
         137 move_lock { destination_hotkey: AccountId, netuid: u16 } => Call::MoveLock { destination_hotkey, netuid };
         138 set_perpetual_lock { netuid: u16, enabled: bool } => Call::SetPerpetualLock { netuid, enabled };
-        139 set_tempo { netuid: u16, tempo: u16 } => of_subnet(netuid, ParamId::tempo, tempo);
-        140 set_activity_cutoff_factor { netuid: u16, factor_milli: u32 }
-            => of_subnet(netuid, ParamId::activity_cutoff_factor, factor_milli);
+        139 set_tempo { netuid: u16, tempo: u16 } sets tempo;
+        140 set_activity_cutoff_factor { netuid: u16, factor_milli: u32 } sets activity_cutoff_factor;
         141 trigger_epoch { netuid: u16 } => Call::TriggerEpoch { netuid };
         142 set_reject_locked_alpha { enabled: bool } => Call::SetRejectLockedAlpha { enabled };
         143 transfer_stake_and_hotkey {
@@ -384,139 +387,95 @@ pallets! {
     18 Commitments {
         0 set_commitment { netuid: u16, info: Box<CommitmentInfo> }
             => Call::SetCommitment { netuid, fields: info.fields.0.into_iter().map(Field::from).collect() };
-        2 set_max_space { new_limit: u32 } => of_network(ParamId::commitment_space, new_limit);
+        2 set_max_space { new_limit: u32 } sets commitment_space;
     }
 
     /// Parameters.
     19 AdminUtils {
-        2 sudo_set_tx_rate_limit { tx_rate_limit: u64 } => of_network(ParamId::tx_rate_limit, tx_rate_limit);
-        3 sudo_set_serving_rate_limit { netuid: u16, serving_rate_limit: u64 }
-            => of_subnet(netuid, ParamId::serving_rate_limit, serving_rate_limit);
-        4 sudo_set_min_difficulty { netuid: u16, min_difficulty: u64 }
-            => of_subnet(netuid, ParamId::min_difficulty, min_difficulty);
-        5 sudo_set_max_difficulty { netuid: u16, max_difficulty: u64 }
-            => of_subnet(netuid, ParamId::max_difficulty, max_difficulty);
-        6 sudo_set_weights_version_key { netuid: u16, weights_version_key: u64 }
-            => of_subnet(netuid, ParamId::weights_version_key, weights_version_key);
-        7 sudo_set_weights_set_rate_limit { netuid: u16, weights_set_rate_limit: u64 }
-            => of_subnet(netuid, ParamId::weights_set_rate_limit, weights_set_rate_limit);
-        8 sudo_set_adjustment_interval { netuid: u16, adjustment_interval: u16 }
-            => of_subnet(netuid, ParamId::adjustment_interval, adjustment_interval);
-        9 sudo_set_adjustment_alpha { netuid: u16, adjustment_alpha: u64 }
-            => of_subnet(netuid, ParamId::adjustment_alpha, adjustment_alpha);
-        13 sudo_set_immunity_period { netuid: u16, immunity_period: u16 }
-            => of_subnet(netuid, ParamId::immunity_period, immunity_period);
-        14 sudo_set_min_allowed_weights { netuid: u16, min_allowed_weights: u16 }
-            => of_subnet(netuid, ParamId::min_allowed_weights, min_allowed_weights);
-        15 sudo_set_max_allowed_uids { netuid: u16, max_allowed_uids: u16 }
-            => of_subnet(netuid, ParamId::max_allowed_uids, max_allowed_uids);
-        16 sudo_set_kappa { netuid: u16, kappa: u16 } => of_subnet(netuid, ParamId::kappa, kappa);
-        17 sudo_set_rho { netuid: u16, rho: u16 } => of_subnet(netuid, ParamId::rho, rho);
-        18 sudo_set_activity_cutoff { netuid: u16, activity_cutoff: u16 }
-            => of_subnet(netuid, ParamId::activity_cutoff, activity_cutoff);
-        19 sudo_set_network_registration_allowed { netuid: u16, registration_allowed: bool }
-            => of_subnet(netuid, ParamId::registration_allowed, registration_allowed);
+        2 sudo_set_tx_rate_limit { tx_rate_limit: u64 } sets tx_rate_limit;
+        3 sudo_set_serving_rate_limit { netuid: u16, serving_rate_limit: u64 } sets serving_rate_limit;
+        4 sudo_set_min_difficulty { netuid: u16, min_difficulty: u64 } sets min_difficulty;
+        5 sudo_set_max_difficulty { netuid: u16, max_difficulty: u64 } sets max_difficulty;
+        6 sudo_set_weights_version_key { netuid: u16, weights_version_key: u64 } sets weights_version_key;
+        7 sudo_set_weights_set_rate_limit { netuid: u16, weights_set_rate_limit: u64 } sets weights_set_rate_limit;
+        8 sudo_set_adjustment_interval { netuid: u16, adjustment_interval: u16 } sets adjustment_interval;
+        9 sudo_set_adjustment_alpha { netuid: u16, adjustment_alpha: u64 } sets adjustment_alpha;
+        13 sudo_set_immunity_period { netuid: u16, immunity_period: u16 } sets immunity_period;
+        14 sudo_set_min_allowed_weights { netuid: u16, min_allowed_weights: u16 } sets min_allowed_weights;
+        15 sudo_set_max_allowed_uids { netuid: u16, max_allowed_uids: u16 } sets max_allowed_uids;
+        16 sudo_set_kappa { netuid: u16, kappa: u16 } sets kappa;
+        17 sudo_set_rho { netuid: u16, rho: u16 } sets rho;
+        18 sudo_set_activity_cutoff { netuid: u16, activity_cutoff: u16 } sets activity_cutoff;
+        19 sudo_set_network_registration_allowed { netuid: u16, registration_allowed: bool } sets registration_allowed;
         20 sudo_set_network_pow_registration_allowed { netuid: u16, registration_allowed: bool }
-            => of_subnet(netuid, ParamId::pow_registration_allowed, registration_allowed);
+            sets pow_registration_allowed;
         21 sudo_set_target_registrations_per_interval { netuid: u16, target_registrations_per_interval: u16 }
-            => of_subnet(netuid, ParamId::target_registrations, target_registrations_per_interval);
-        22 sudo_set_min_burn { netuid: u16, min_burn: TaoBalance } => of_subnet(netuid, ParamId::min_burn, min_burn);
-        23 sudo_set_max_burn { netuid: u16, max_burn: TaoBalance } => of_subnet(netuid, ParamId::max_burn, max_burn);
-        24 sudo_set_difficulty { netuid: u16, difficulty: u64 } => of_subnet(netuid, ParamId::difficulty, difficulty);
-        25 sudo_set_max_allowed_validators { netuid: u16, max_allowed_validators: u16 }
-            => of_subnet(netuid, ParamId::max_allowed_validators, max_allowed_validators);
-        26 sudo_set_bonds_moving_average { netuid: u16, bonds_moving_average: u64 }
-            => of_subnet(netuid, ParamId::bonds_moving_average, bonds_moving_average);
+            sets target_registrations;
+        22 sudo_set_min_burn { netuid: u16, min_burn: TaoBalance } sets min_burn;
+        23 sudo_set_max_burn { netuid: u16, max_burn: TaoBalance } sets max_burn;
+        24 sudo_set_difficulty { netuid: u16, difficulty: u64 } sets difficulty;
+        25 sudo_set_max_allowed_validators { netuid: u16, max_allowed_validators: u16 } sets max_allowed_validators;
+        26 sudo_set_bonds_moving_average { netuid: u16, bonds_moving_average: u64 } sets bonds_moving_average;
         27 sudo_set_max_registrations_per_block { netuid: u16, max_registrations_per_block: u16 }
-            => of_subnet(netuid, ParamId::max_registrations_per_block, max_registrations_per_block);
-        28 sudo_set_subnet_owner_cut { subnet_owner_cut: u16 }
-            => of_network(ParamId::subnet_owner_cut, subnet_owner_cut);
-        29 sudo_set_network_rate_limit { rate_limit: u64 } => of_network(ParamId::network_rate_limit, rate_limit);
-        30 sudo_set_tempo { netuid: u16, tempo: u16 } => of_subnet(netuid, ParamId::tempo, tempo);
-        35 sudo_set_network_immunity_period { immunity_period: u64 }
-            => of_network(ParamId::network_immunity_period, immunity_period);
-        36 sudo_set_network_min_lock_cost { lock_cost: TaoBalance } => of_network(ParamId::network_min_lock, lock_cost);
-        37 sudo_set_subnet_limit { max_subnets: u16 } => of_network(ParamId::subnet_limit, max_subnets);
-        38 sudo_set_lock_reduction_interval { interval: u64 }
-            => of_network(ParamId::lock_reduction_interval, interval);
-        42 sudo_set_stake_threshold { min_stake: u64 } => of_network(ParamId::stake_threshold, min_stake);
-        43 sudo_set_nominator_min_required_stake { min_stake: u64 }
-            => of_network(ParamId::nominator_min_required_stake, min_stake);
-        45 sudo_set_tx_delegate_take_rate_limit { tx_rate_limit: u64 }
-            => of_network(ParamId::tx_delegate_take_rate_limit, tx_rate_limit);
-        46 sudo_set_min_delegate_take { take: u16 } => of_network(ParamId::min_delegate_take, take);
-        49 sudo_set_commit_reveal_weights_enabled { netuid: u16, enabled: bool }
-            => of_subnet(netuid, ParamId::commit_reveal_enabled, enabled);
-        50 sudo_set_liquid_alpha_enabled { netuid: u16, enabled: bool }
-            => of_subnet(netuid, ParamId::liquid_alpha_enabled, enabled);
+            sets max_registrations_per_block;
+        28 sudo_set_subnet_owner_cut { subnet_owner_cut: u16 } sets subnet_owner_cut;
+        29 sudo_set_network_rate_limit { rate_limit: u64 } sets network_rate_limit;
+        30 sudo_set_tempo { netuid: u16, tempo: u16 } sets tempo;
+        35 sudo_set_network_immunity_period { immunity_period: u64 } sets network_immunity_period;
+        36 sudo_set_network_min_lock_cost { lock_cost: TaoBalance } sets network_min_lock;
+        37 sudo_set_subnet_limit { max_subnets: u16 } sets subnet_limit;
+        38 sudo_set_lock_reduction_interval { interval: u64 } sets lock_reduction_interval;
+        42 sudo_set_stake_threshold { min_stake: u64 } sets stake_threshold;
+        43 sudo_set_nominator_min_required_stake { min_stake: u64 } sets nominator_min_required_stake;
+        45 sudo_set_tx_delegate_take_rate_limit { tx_rate_limit: u64 } sets tx_delegate_take_rate_limit;
+        46 sudo_set_min_delegate_take { take: u16 } sets min_delegate_take;
+        49 sudo_set_commit_reveal_weights_enabled { netuid: u16, enabled: bool } sets commit_reveal_enabled;
+        50 sudo_set_liquid_alpha_enabled { netuid: u16, enabled: bool } sets liquid_alpha_enabled;
         51 sudo_set_alpha_values { netuid: u16, alpha_low: u16, alpha_high: u16 }
             => Call::SetAlphaValues { netuid, low: alpha_low, high: alpha_high };
-        57 sudo_set_commit_reveal_weights_interval { netuid: u16, interval: u64 }
-            => of_subnet(netuid, ParamId::reveal_period, interval);
-        58 sudo_set_evm_chain_id { chain_id: u64 } => of_network(ParamId::evm_chain_id, chain_id);
-        60 sudo_set_bonds_penalty { netuid: u16, bonds_penalty: u16 }
-            => of_subnet(netuid, ParamId::bonds_penalty, bonds_penalty);
-        61 sudo_set_toggle_transfer { netuid: u16, toggle: bool }
-            => of_subnet(netuid, ParamId::transfers_enabled, toggle);
+        57 sudo_set_commit_reveal_weights_interval { netuid: u16, interval: u64 } sets reveal_period;
+        58 sudo_set_evm_chain_id { chain_id: u64 } sets evm_chain_id;
+        60 sudo_set_bonds_penalty { netuid: u16, bonds_penalty: u16 } sets bonds_penalty;
+        61 sudo_set_toggle_transfer { netuid: u16, toggle: bool } sets transfers_enabled;
         63 sudo_set_subnet_moving_alpha { alpha: FixedI128 }
             => of_network(ParamId::subnet_moving_alpha, alpha.bits);
         64 sudo_set_subnet_owner_hotkey { netuid: u16, hotkey: AccountId } => Call::SetOwnerHotkey { netuid, hotkey };
-        65 sudo_set_ema_price_halving_period { netuid: u16, ema_halving: u64 }
-            => of_subnet(netuid, ParamId::ema_price_halving, ema_halving);
-        66 sudo_set_subtoken_enabled { netuid: u16, subtoken_enabled: bool }
-            => of_subnet(netuid, ParamId::subtoken_enabled, subtoken_enabled);
+        65 sudo_set_ema_price_halving_period { netuid: u16, ema_halving: u64 } sets ema_price_halving;
+        66 sudo_set_subtoken_enabled { netuid: u16, subtoken_enabled: bool } sets subtoken_enabled;
         67 sudo_set_sn_owner_hotkey { netuid: u16, hotkey: AccountId } => Call::SetOwnerHotkey { netuid, hotkey };
-        68 sudo_set_alpha_sigmoid_steepness { netuid: u16, steepness: i16 }
-            => of_subnet(netuid, ParamId::alpha_sigmoid_steepness, steepness);
-        69 sudo_set_yuma3_enabled { netuid: u16, enabled: bool } => of_subnet(netuid, ParamId::yuma3_enabled, enabled);
-        70 sudo_set_bonds_reset_enabled { netuid: u16, enabled: bool }
-            => of_subnet(netuid, ParamId::bonds_reset_enabled, enabled);
-        72 sudo_set_owner_immune_neuron_limit { netuid: u16, immune_neurons: u16 }
-            => of_subnet(netuid, ParamId::immune_owner_uids_limit, immune_neurons);
-        73 sudo_set_ck_burn { burn: u64 } => of_network(ParamId::ck_burn, burn);
-        74 sudo_set_admin_freeze_window { window: u16 } => of_network(ParamId::admin_freeze_window, window);
-        75 sudo_set_owner_hparam_rate_limit { epochs: u16 }
-            => of_network(ParamId::owner_hyperparam_rate_limit, epochs);
-        76 sudo_set_mechanism_count { netuid: u16, mechanism_count: MechId }
-            => of_subnet(netuid, ParamId::mechanism_count, mechanism_count);
+        68 sudo_set_alpha_sigmoid_steepness { netuid: u16, steepness: i16 } sets alpha_sigmoid_steepness;
+        69 sudo_set_yuma3_enabled { netuid: u16, enabled: bool } sets yuma3_enabled;
+        70 sudo_set_bonds_reset_enabled { netuid: u16, enabled: bool } sets bonds_reset_enabled;
+        72 sudo_set_owner_immune_neuron_limit { netuid: u16, immune_neurons: u16 } sets immune_owner_uids_limit;
+        73 sudo_set_ck_burn { burn: u64 } sets ck_burn;
+        74 sudo_set_admin_freeze_window { window: u16 } sets admin_freeze_window;
+        75 sudo_set_owner_hparam_rate_limit { epochs: u16 } sets owner_hyperparam_rate_limit;
+        76 sudo_set_mechanism_count { netuid: u16, mechanism_count: MechId } sets mechanism_count;
         77 sudo_set_mechanism_emission_split { netuid: u16, maybe_split: Option<Vec<u16>> }
             => Call::SetMechanismSplit { netuid, split: maybe_split };
         78 sudo_trim_to_max_allowed_uids { netuid: u16, max_n: u16 } => Call::TrimSubnet { netuid, max_n };
-        79 sudo_set_min_allowed_uids { netuid: u16, min_allowed_uids: u16 }
-            => of_subnet(netuid, ParamId::min_allowed_uids, min_allowed_uids);
+        79 sudo_set_min_allowed_uids { netuid: u16, min_allowed_uids: u16 } sets min_allowed_uids;
         80 sudo_set_recycle_or_burn { netuid: u16, recycle_or_burn: RecycleOrBurnEnum }
             => of_subnet(netuid, ParamId::recycle_withheld, matches!(recycle_or_burn, RecycleOrBurnEnum::Recycle));
         81 sudo_set_tao_flow_cutoff { flow_cutoff: FixedI128 } => of_network(ParamId::flow_cutoff, flow_cutoff.bits);
         82 sudo_set_tao_flow_normalization_exponent { exponent: U64F64 }
             => of_network(ParamId::flow_exponent, signed(exponent));
-        83 sudo_set_tao_flow_smoothing_factor { smoothing_factor: u64 }
-            => of_network(ParamId::flow_smoothing, smoothing_factor);
-        84 sudo_set_min_non_immune_uids { netuid: u16, min: u16 }
-            => of_subnet(netuid, ParamId::min_non_immune_uids, min);
-        85 sudo_set_start_call_delay { delay: u64 } => of_network(ParamId::start_call_delay, delay);
-        86 sudo_set_coldkey_swap_announcement_delay { duration: u32 }
-            => of_network(ParamId::coldkey_swap_delay, duration);
-        87 sudo_set_coldkey_swap_reannouncement_delay { duration: u32 }
-            => of_network(ParamId::coldkey_swap_reannounce_delay, duration);
-        89 sudo_set_burn_half_life { netuid: u16, burn_half_life: u16 }
-            => of_subnet(netuid, ParamId::burn_half_life, burn_half_life);
+        83 sudo_set_tao_flow_smoothing_factor { smoothing_factor: u64 } sets flow_smoothing;
+        84 sudo_set_min_non_immune_uids { netuid: u16, min: u16 } sets min_non_immune_uids;
+        85 sudo_set_start_call_delay { delay: u64 } sets start_call_delay;
+        86 sudo_set_coldkey_swap_announcement_delay { duration: u32 } sets coldkey_swap_delay;
+        87 sudo_set_coldkey_swap_reannouncement_delay { duration: u32 } sets coldkey_swap_reannounce_delay;
+        89 sudo_set_burn_half_life { netuid: u16, burn_half_life: u16 } sets burn_half_life;
         90 sudo_set_burn_increase_mult { netuid: u16, burn_increase_mult: U64F64 }
             => of_subnet(netuid, ParamId::burn_increase_mult, signed(burn_increase_mult));
-        91 sudo_set_net_tao_flow_enabled { enabled: bool } => of_network(ParamId::net_flow_enabled, enabled);
-        92 sudo_set_owner_cut_enabled { netuid: u16, enabled: bool }
-            => of_subnet(netuid, ParamId::owner_cut_enabled, enabled);
-        93 sudo_set_min_childkey_take_per_subnet { netuid: u16, take: u16 }
-            => of_subnet(netuid, ParamId::min_childkey_take, take);
-        94 sudo_set_subnet_emission_enabled { netuid: u16, enabled: bool }
-            => of_subnet(netuid, ParamId::emission_enabled, enabled);
-        95 sudo_set_owner_cut_auto_lock_enabled { netuid: u16, enabled: bool }
-            => of_subnet(netuid, ParamId::owner_cut_auto_lock, enabled);
-        96 sudo_set_max_epochs_per_block { max_epochs_per_block: u8 }
-            => of_network(ParamId::max_epochs_per_block, max_epochs_per_block);
-        97 sudo_set_activity_cutoff_factor { netuid: u16, factor_milli: u32 }
-            => of_subnet(netuid, ParamId::activity_cutoff_factor, factor_milli);
-        98 sudo_set_collateral_lock_share { netuid: u16, lock_share: u16 }
-            => of_subnet(netuid, ParamId::collateral_lock_share, lock_share);
+        91 sudo_set_net_tao_flow_enabled { enabled: bool } sets net_flow_enabled;
+        92 sudo_set_owner_cut_enabled { netuid: u16, enabled: bool } sets owner_cut_enabled;
+        93 sudo_set_min_childkey_take_per_subnet { netuid: u16, take: u16 } sets min_childkey_take;
+        94 sudo_set_subnet_emission_enabled { netuid: u16, enabled: bool } sets emission_enabled;
+        95 sudo_set_owner_cut_auto_lock_enabled { netuid: u16, enabled: bool } sets owner_cut_auto_lock;
+        96 sudo_set_max_epochs_per_block { max_epochs_per_block: u8 } sets max_epochs_per_block;
+        97 sudo_set_activity_cutoff_factor { netuid: u16, factor_milli: u32 } sets activity_cutoff_factor;
+        98 sudo_set_collateral_lock_share { netuid: u16, lock_share: u16 } sets collateral_lock_share;
         99 sudo_set_collateral_drain_ratio { netuid: u16, drain_ratio: U64F64 }
             => of_subnet(netuid, ParamId::collateral_drain_ratio, signed(drain_ratio));
         104 sudo_set_liquid_alpha_consensus_mode { netuid: u16, mode: ConsensusMode }
@@ -524,23 +483,20 @@ pallets! {
         111 sudo_set_epoch_consensus { netuid: u16, mode: EpochConsensus }
             => of_subnet(netuid, ParamId::epoch_consensus, mode as u8);
         112 sudo_trim_null_uids_batch { netuid: u16, target: u16 } => Call::TrimNullUids { netuid, target };
-        122 sudo_set_max_timelocked_commits_per_hotkey { netuid: u16, max_commits: u8 }
-            => of_subnet(netuid, ParamId::max_timelocked_commits, max_commits);
-        88 sudo_set_max_mechanism_count { max_mechanism_count: MechId }
-            => of_network(ParamId::max_mechanism_count, max_mechanism_count);
+        122 sudo_set_max_timelocked_commits_per_hotkey { netuid: u16, max_commits: u8 } sets max_timelocked_commits;
+        88 sudo_set_max_mechanism_count { max_mechanism_count: MechId } sets max_mechanism_count;
         100 sudo_set_emission_bar_quantile { quantile: U64F64 }
             => of_network(ParamId::emission_bar_quantile, signed(quantile));
         101 sudo_set_emission_gate_exponent { exponent: U64F64 }
             => of_network(ParamId::emission_gate_exponent, signed(exponent));
-        102 sudo_set_emission_bar_rank { rank: u16 } => of_network(ParamId::emission_bar_rank, rank);
+        102 sudo_set_emission_bar_rank { rank: u16 } sets emission_bar_rank;
         114 sudo_set_subnet_emission_weights { netuid: u16, uids: Vec<u16>, values: Vec<u64> }
             => Call::SetEmissionWeights { netuid, uids, values };
         120 sudo_set_subnet_emission_weights_v2 { netuid: u16, split: BoundedVec<(EmissionSlot, u64)> } => {
             let slots = split.0.into_iter().map(|(slot, part)| (slot.number(), part)).collect();
             Call::SetEmissionSplit { netuid, slots }
         };
-        131 sudo_set_subnet_emission_weights_rate_limit { rate_limit: u64 }
-            => of_network(ParamId::split_rate_limit, rate_limit);
+        131 sudo_set_subnet_emission_weights_rate_limit { rate_limit: u64 } sets split_rate_limit;
     }
 
     /// A pause of all calls that move value.
@@ -551,7 +507,7 @@ pallets! {
 
     /// The pools of subnets.
     28 Swap {
-        0 set_fee_rate { netuid: u16, rate: u16 } => of_subnet(netuid, ParamId::fee_rate, rate);
+        0 set_fee_rate { netuid: u16, rate: u16 } sets fee_rate;
     }
 
     /// Encrypted extrinsics. A node decrypts the extrinsic inside such a call, and accepts it as a separate
@@ -561,7 +517,7 @@ pallets! {
     }
 
     22 EVM {
-        5 disable_whitelist { disabled: bool } => of_network(ParamId::evm_whitelist_disabled, disabled);
+        5 disable_whitelist { disabled: bool } sets evm_whitelist_disabled;
     }
 
     // No call of these pallets is modelled.

@@ -7,7 +7,10 @@
 //!    like a native transaction, so that stored blocks keep their results. That gives no key a right that it does not
 //!    have in a native transaction.
 
-use super::{Extrinsic, MAX_DEPTH, Parts, blake2_256, calls::RuntimeCall};
+use super::{
+    Extrinsic, MAX_DEPTH, Parts, blake2_256,
+    calls::{RuntimeCall, SUDO},
+};
 use crate::{
     call::{BatchMode, Call, Inner},
     crypto::Hash,
@@ -21,7 +24,6 @@ const FIRST_WITH_ORIGINS: u32 = 6;
 // The numbers of pallets.
 const SYSTEM: u8 = 0;
 const UTILITY: u8 = 11;
-pub(super) const SUDO: u8 = 12;
 
 // The numbers of pallet and call of `SubtensorModule.set_tempo` and `AdminUtils.sudo_set_tempo`.
 const SET_TEMPO: [u8; 2] = [7, 139];

@@ -162,25 +162,6 @@ impl Runtime {
         format!("the runtimes are {}", numbers.join(", "))
     }
 
-    /// Whether a parameter exists in this runtime. Nobody can set one that does not.
-    pub const fn has(&self, param: ParamId) -> bool {
-        match param {
-            ParamId::emission_bar_rank | ParamId::emission_bar_quantile | ParamId::emission_gate_exponent => {
-                self.emission_gate
-            }
-            ParamId::split_burn
-            | ParamId::split_recycle
-            | ParamId::split_owner
-            | ParamId::split_validator
-            | ParamId::split_rate_limit => self.owner_split,
-            ParamId::epoch_consensus => self.null_consensus,
-            ParamId::collateral_lock_share | ParamId::collateral_drain_ratio => self.collateral,
-            ParamId::pow_registration_allowed => self.work_registration,
-            ParamId::liquid_alpha_consensus_mode => self.liquid_alpha_modes,
-            _ => true,
-        }
-    }
-
     /// Whether a parameter has given way to another rule in this runtime. Only a genesis can still set it.
     pub const fn has_retired(&self, param: ParamId) -> bool {
         matches!(param, ParamId::subnet_owner_cut | ParamId::owner_cut_enabled) && self.owner_split

@@ -11,7 +11,8 @@
 
 mod baskets;
 mod conversion;
-mod newer;
+mod emission;
+mod params;
 mod record;
 mod schema;
 mod source;

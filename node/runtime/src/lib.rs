@@ -17,6 +17,7 @@ mod events;
 mod fork;
 mod metadata;
 mod not_modelled;
+mod params;
 mod proxies;
 mod storage;
 

@@ -28,8 +28,6 @@ use taonet_chain::extrinsic::{
 };
 use twox_hash::XxHash64;
 
-pub(super) use items::{NETWORK_PARAMS, SUBNET_PARAMS};
-
 /// The length of a raw key's prefix, which consists of the hashes of the pallet and of the item.
 const PREFIX_BYTES: usize = 32;
 

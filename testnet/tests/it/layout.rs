@@ -81,8 +81,10 @@ fn listed(code: &str, lines: &mut Vec<String>) {
     let structs = lists("history").concat().into_iter().flat_map(|all| all.split_inclusive('}'));
     lines.extend(structs.map(|one| format!("struct {}", one.trim())));
     // A list of parameters is a struct, so it is one line. But added parameters are stored one by one.
-    for rows in lists("params").into_iter().filter(|rows| rows.iter().any(|row| row.contains(" = "))) {
-        let rows: Vec<String> = rows.iter().map(|row| before(row, " = ")).collect();
+    let params = lists("params");
+    let structs = params.iter().flat_map(|rows| rows.chunk_by(|_, next| !next.contains("struct ")));
+    for rows in structs.filter(|rows| rows.iter().any(|row| row.contains(" = "))) {
+        let rows: Vec<String> = rows.iter().map(|row| before(row, " = ").replace("struct ", "")).collect();
         match rows.iter().any(|row| row.contains(" ADDED_")) {
             true => lines.extend(rows.iter().map(|row| format!("added param {row}"))),
             false => lines.push(format!("params {}", rows.join(", "))),

@@ -1,6 +1,6 @@
 //! The types of proxies in the metadata, and the calls of the public network that each type allows.
 
-use super::read_call;
+use super::{SUDO, read_call};
 use crate::{
     Error,
     call::{Call, Inner, ProxyType},
@@ -37,6 +37,6 @@ impl ProxyType {
             Ok(call) => call,
             Err(_) => return false,
         };
-        self == ProxyType::Any || numbers[0] != crate::extrinsic::request::SUDO && self.allows(&call)
+        self == ProxyType::Any || numbers[0] != SUDO && self.allows(&call)
     }
 }

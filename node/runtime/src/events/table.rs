@@ -1,18 +1,17 @@
 //! The events that this network emits, with the numbers, names and fields that they have on the public network.
 
 use super::types::{DispatchError, DispatchEventInfo, ExitReason, Log, RevealFailure, SafeModeExit};
-use crate::metadata::zero;
+use crate::params::PublicType;
+use std::sync::LazyLock;
 use taonet_chain::{
     AccountId, Hash, ProxyType,
     extrinsic::{
         codec::{self, Compact, Encode},
-        types::{
-            FieldInfo, FixedU128, RootClaimTypeEnum,
-            public::{ConsensusMode, H160},
-        },
+        scale_info::meta_type,
+        types::{FieldInfo, RootClaimTypeEnum, public::H160},
     },
     field_infos,
-    params::{ParamId, Setting},
+    params::{Param, ParamId, Scope, Setting},
 };
 
 /// The number of a pallet, and one of its events: number, name and fields.
@@ -183,98 +182,66 @@ events! {
     }
 }
 
+/// A row has the number of an event and its parameter, from which the name and the types follow. If the fields have
+/// names, that of the value is in braces. A second event of one parameter has its name after `as`.
 macro_rules! parameters {
-    ($($index:literal $pallet:ident { $($number:literal $name:ident $fields:tt = $param:ident;)* })*) => {
+    ($($index:literal $pallet:ident {
+        $($number:literal $param:ident $({ $value:ident })? $(as $name:literal)?;)*
+    })*) => {
         /// The events that report a new value of a parameter. Their fields are the netuid, if any, and the value.
-        pub(super) const OF_PARAMETERS: &[(ParamId, Row)] =
-            &[$($((ParamId::$param, ($index, ($number, stringify!($name), field_infos!($fields)))),)*)*];
+        pub(crate) static OF_PARAMETERS: LazyLock<Vec<(&Param, Row)>> = LazyLock::new(|| {
+            let rows = [$($(
+                (ParamId::$param, $index, $number, [$(Some($name),)? None][0], stringify!($($value)?)),
+            )*)*];
+            let event = |(id, pallet, number, name, value): (_, _, _, Option<&'static str>, _)| {
+                let param = Param::by_id(id)?;
+                let name = name.unwrap_or_else(|| param.event_name().leak());
+                Some((param, (pallet, (number, name, fields(param, value)))))
+            };
+            rows.into_iter().filter_map(event).collect()
+        });
     };
+}
+
+/// The fields of a parameter's event. They have no names if `value` is empty.
+fn fields(param: &Param, value: &'static str) -> &'static [FieldInfo] {
+    let (public, has_names) = (PublicType::of(param), !value.is_empty());
+    let netuid: FieldInfo = (has_names.then_some("netuid"), meta_type::<u16>, Some("u16"));
+    let value = (has_names.then_some(value), public.meta, Some(public.name));
+    Vec::leak(if param.scope == Scope::Network { vec![value] } else { vec![netuid, value] })
 }
 
 /// The encoded events that report a setting. The public network has none for some parameters, and two for one.
 pub(super) fn of_setting(netuid: Option<u16>, setting: Setting) -> impl Iterator<Item = Vec<u8>> {
-    OF_PARAMETERS.iter().filter_map(move |&(param, (pallet, (number, _, fields)))| {
-        let ((_, value, _), before) = fields.split_last()?;
-        (param == setting.param && before.len() == usize::from(netuid.is_some())).then(|| {
-            // The value is in the parameter's range, so its low bytes are its encoding.
-            let value = setting.value.to_le_bytes().into_iter().take(zero(value()).len());
-            [pallet, number]
-                .into_iter()
-                .chain(netuid.into_iter().flat_map(u16::to_le_bytes))
-                .chain(value)
-                .collect()
-        })
+    let own = OF_PARAMETERS.iter().filter(move |(param, _)| param.id == setting.param);
+    own.map(move |&(param, (pallet, (number, ..)))| {
+        let netuid = netuid.as_ref().map(u16::encode).unwrap_or_default();
+        [vec![pallet, number], netuid, PublicType::of(param).encode(setting.value)].concat()
     })
 }
 
 parameters! {
     7 SubtensorModule {
-        10 MaxAllowedUidsSet(u16, u16) = max_allowed_uids;
-        12 DifficultySet(u16, u64) = difficulty;
-        13 AdjustmentIntervalSet(u16, u16) = adjustment_interval;
-        14 RegistrationPerIntervalSet(u16, u16) = target_registrations;
-        15 MaxRegistrationsPerBlockSet(u16, u16) = max_registrations_per_block;
-        16 ActivityCutoffSet(u16, u16) = activity_cutoff;
-        19 KappaSet(u16, u16) = kappa;
-        20 MinAllowedWeightSet(u16, u16) = min_allowed_weights;
-        21 ValidatorPruneLenSet(u16, u64) = validator_prune_len;
-        22 ScalingLawPowerSet(u16, u16) = scaling_law_power;
-        23 WeightsSetRateLimitSet(u16, u64) = weights_set_rate_limit;
-        24 ImmunityPeriodSet(u16, u16) = immunity_period;
-        25 BondsMovingAverageSet(u16, u64) = bonds_moving_average;
-        26 BondsPenaltySet(u16, u16) = bonds_penalty;
-        27 BondsResetOnSet(u16, bool) = bonds_reset_enabled;
-        28 MaxAllowedValidatorsSet(u16, u16) = max_allowed_validators;
-        33 WeightsVersionKeySet(u16, u64) = weights_version_key;
-        34 MinDifficultySet(u16, u64) = min_difficulty;
-        35 MaxDifficultySet(u16, u64) = max_difficulty;
-        36 ServingRateLimitSet(u16, u64) = serving_rate_limit;
-        38 MaxBurnSet(u16, u64) = max_burn;
-        39 MinBurnSet(u16, u64) = min_burn;
-        40 MaxEpochsPerBlockSet(u8) = max_epochs_per_block;
-        41 TxRateLimitSet(u64) = tx_rate_limit;
-        42 TxDelegateTakeRateLimitSet(u64) = tx_delegate_take_rate_limit;
-        43 TxChildKeyTakeRateLimitSet(u64) = tx_childkey_take_rate_limit;
-        44 AdminFreezeWindowSet(u16) = admin_freeze_window;
-        45 OwnerHyperparamRateLimitSet(u16) = owner_hyperparam_rate_limit;
-        46 MinChildKeyTakeSet(u16) = childkey_take_min;
-        47 MinChildKeyTakePerSubnetSet(u16, u16) = min_childkey_take;
-        48 MaxChildKeyTakeSet(u16) = childkey_take_max;
-        51 RegistrationAllowed(u16, bool) = registration_allowed;
-        52 PowRegistrationAllowed(u16, bool) = pow_registration_allowed;
-        53 TempoSet(u16, u16) = tempo;
-        55 StakeThresholdSet(u64) = stake_threshold;
-        56 AdjustmentAlphaSet(u16, u64) = adjustment_alpha;
-        58 SubnetOwnerCutSet(u16) = subnet_owner_cut;
-        59 NetworkRateLimitSet(u64) = network_rate_limit;
-        60 NetworkImmunityPeriodSet(u64) = network_immunity_period;
-        61 StartCallDelaySet(u64) = start_call_delay;
-        62 NetworkMinLockCostSet(u64) = network_min_lock;
-        63 SubnetLimitSet(u16) = subnet_limit;
-        64 NetworkLockCostReductionIntervalSet(u64) = lock_reduction_interval;
-        68 MaxDelegateTakeSet(u16) = max_delegate_take;
-        69 MinDelegateTakeSet(u16) = min_delegate_take;
-        82 ColdkeySwapAnnouncementDelaySet(u32) = coldkey_swap_delay;
-        83 ColdkeySwapReannouncementDelaySet(u32) = coldkey_swap_reannounce_delay;
-        94 TransferToggle(u16, bool) = transfers_enabled;
-        101 CommitRevealPeriodsSet(u16, u64) = reveal_period;
-        102 CommitRevealEnabled(u16, bool) = commit_reveal_enabled;
-        112 MinAllowedUidsSet(u16, u16) = min_allowed_uids;
-        114 MinNonImmuneUidsSet(u16, u16) = min_non_immune_uids;
-        123 VotingPowerEmaAlphaSet { netuid: u16, alpha: u64 } = voting_power_ema_alpha;
-        135 ActivityCutoffFactorMilliSet { netuid: u16, factor_milli: u32 } = activity_cutoff_factor;
-        146 LiquidAlphaConsensusModeSet(u16, ConsensusMode) = liquid_alpha_consensus_mode;
+        10 max_allowed_uids; 12 difficulty; 13 adjustment_interval; 14 target_registrations;
+        15 max_registrations_per_block; 16 activity_cutoff; 19 kappa; 20 min_allowed_weights; 21 validator_prune_len;
+        22 scaling_law_power; 23 weights_set_rate_limit; 24 immunity_period; 25 bonds_moving_average; 26 bonds_penalty;
+        27 bonds_reset_enabled as "BondsResetOnSet"; 28 max_allowed_validators; 33 weights_version_key;
+        34 min_difficulty; 35 max_difficulty; 36 serving_rate_limit; 38 max_burn; 39 min_burn; 40 max_epochs_per_block;
+        41 tx_rate_limit; 42 tx_delegate_take_rate_limit; 43 tx_childkey_take_rate_limit; 44 admin_freeze_window;
+        45 owner_hyperparam_rate_limit; 46 childkey_take_min; 47 min_childkey_take; 48 childkey_take_max;
+        51 registration_allowed; 52 pow_registration_allowed; 53 tempo; 55 stake_threshold; 56 adjustment_alpha;
+        58 subnet_owner_cut; 59 network_rate_limit; 60 network_immunity_period; 61 start_call_delay;
+        62 network_min_lock; 63 subnet_limit; 64 lock_reduction_interval; 68 max_delegate_take; 69 min_delegate_take;
+        82 coldkey_swap_delay; 83 coldkey_swap_reannounce_delay; 94 transfers_enabled; 101 reveal_period;
+        102 commit_reveal_enabled; 112 min_allowed_uids; 114 min_non_immune_uids; 123 voting_power_ema_alpha { alpha };
+        135 activity_cutoff_factor { factor_milli }; 146 liquid_alpha_consensus_mode;
     }
     19 AdminUtils {
-        1 Yuma3EnableToggled { netuid: u16, enabled: bool } = yuma3_enabled;
-        2 BondsResetToggled { netuid: u16, enabled: bool } = bonds_reset_enabled;
-        3 BurnHalfLifeSet { netuid: u16, burn_half_life: u16 } = burn_half_life;
-        4 BurnIncreaseMultSet { netuid: u16, burn_increase_mult: FixedU128 } = burn_increase_mult;
-        5 SubnetEmissionEnabledSet { netuid: u16, enabled: bool } = emission_enabled;
-        6 CollateralLockShareSet { netuid: u16, lock_share: u16 } = collateral_lock_share;
-        7 CollateralDrainRatioSet { netuid: u16, drain_ratio: FixedU128 } = collateral_drain_ratio;
+        1 yuma3_enabled { enabled }; 2 bonds_reset_enabled { enabled }; 3 burn_half_life { burn_half_life };
+        4 burn_increase_mult { burn_increase_mult }; 5 emission_enabled { enabled };
+        6 collateral_lock_share { lock_share }; 7 collateral_drain_ratio { drain_ratio };
     }
     28 Swap {
-        0 FeeRateSet { netuid: u16, rate: u16 } = fee_rate;
+        0 fee_rate { rate };
     }
 }

@@ -11,14 +11,11 @@
 //!    it.
 //! 4. A parameter that is outside this chain's range gets the nearest value inside, and the fork notes that.
 //!
-//! [`record`], [`newer`] and [`baskets`] copy the rest. The fork does not copy miners' addresses, unrevealed commits,
-//! locks, or the unclaimed root dividends of runtime 425.
+//! [`record`], [`params`], [`emission`] and [`baskets`] copy the rest. The fork does not copy miners' addresses,
+//! unrevealed commits, locks, or the unclaimed root dividends of runtime 425.
 
-use super::{baskets, newer, record, source::Source};
-use crate::{
-    ApiError,
-    storage::{NETWORK_PARAMS, SUBNET_PARAMS},
-};
+use super::{baskets, emission, params, record, source::Source};
+use crate::ApiError;
 use std::collections::BTreeSet;
 use taonet_chain::{
     AccountId, Genesis,
@@ -26,8 +23,7 @@ use taonet_chain::{
     extrinsic::types::SubnetIdentityV3,
     genesis::{
         Continued, GenesisNeuron, GenesisRootStake, GenesisStake, GenesisSubnet, NeuronHistory,
-        SubnetHistory,
-        history::{GenesisChild, changed},
+        SubnetHistory, history::GenesisChild,
     },
     ledger::{
         accounts::{BURN_ACCOUNT, EXISTENTIAL_DEPOSIT},
@@ -35,7 +31,6 @@ use taonet_chain::{
         stakes::DEFAULT_TAKE,
         subnets::{Clock, Pending, ROOT},
     },
-    params::{NetworkParams, Param, ParamId, SubnetParams, WhoMaySet},
 };
 use taonet_subnets::{
     amount::{Alpha, Tao},
@@ -80,45 +75,17 @@ pub(super) fn genesis(chain: &Source, netuid: u16) -> Result<Genesis, ApiError> 
 
     let height = chain.get::<u32>("System.Number", &()).into();
     // The genesis creates the TAO of the reservoirs on top of this issuance.
-    let waiting = subnets.iter().map(|subnet| newer::tao_reservoir(chain, subnet.netuid));
+    let waiting = subnets.iter().map(|subnet| emission::tao_reservoir(chain, subnet.netuid));
     let issuance = waiting.fold(Tao::new(chain.get("TotalIssuance", &())), Tao::saturating_sub);
-    let other = Continued { height, issuance, params: network_params(chain), root_stakes, subnets };
+    let other = Continued { height, issuance, root_stakes, subnets, ..Continued::default() };
     let mut genesis = Genesis::continuing(format!("subnet-{netuid}"), other).with_runtime(chain.runtime());
-    newer::add_settings(chain, &mut genesis, netuid);
+    genesis.params.extend(params::of_network(chain));
+    emission::add(chain, &mut genesis, netuid);
     let mut record = record::record(chain, &genesis, netuid, &owners);
-    newer::add_state(chain, &genesis, &mut record);
     baskets::add(chain, &mut genesis, &mut record, &owners);
     record.notes = chain.notes.take().into_iter().collect();
     genesis.set_fork(&record);
     Ok(genesis)
-}
-
-fn network_params(chain: &Source) -> NetworkParams {
-    let mut params = NetworkParams::DEFAULT;
-    // Automatic claims went when baskets came.
-    let exists = |name: &str| name != "NumRootClaim" || !chain.runtime().baskets;
-    for (name, set) in NETWORK_PARAMS.iter().filter(|(name, _)| exists(name)) {
-        if chain.bytes(name, &()).is_some_and(|value| set(&mut params, value).is_err()) {
-            chain.refuse(name);
-        }
-    }
-    if let Some(bits) = chain.find::<i128>("SubnetMovingAlpha", &()) {
-        params.subnet_moving_alpha = u64::try_from(bits).unwrap_or(params.subnet_moving_alpha);
-    }
-    params.commitment_space = chain.find("Commitments.MaxSpace", &()).unwrap_or(params.commitment_space);
-    note_clamped(chain, |id| params.get(id));
-    params
-}
-
-/// Notes the parameters that [`changed`] will clamp.
-pub(super) fn note_clamped(chain: &Source, value: impl Fn(ParamId) -> Option<i128>) {
-    for param in Param::all().filter(|param| param.who != WhoMaySet::Constant) {
-        if let Some(value) = value(param.id).filter(|value| !param.allows(*value)) {
-            let (theirs, own) = (param.show(value), param.show(value.clamp(param.min, param.max)));
-            chain
-                .note(format!("{param} is {theirs} there, which taonet does not allow; the fork has {own}."));
-        }
-    }
 }
 
 /// A subnet without neurons and epochs.
@@ -141,8 +108,6 @@ fn market(chain: &Source, netuid: u16) -> GenesisSubnet {
         identity: identity.filter(SubnetIdentity::is_valid),
         ..SubnetHistory::default()
     };
-    let params = SubnetParams { tempo: 0, ..params(chain, netuid) };
-    let fresh = SubnetParams::fresh();
     GenesisSubnet {
         netuid,
         name: format!("subnet {netuid}"),
@@ -151,35 +116,11 @@ fn market(chain: &Source, netuid: u16) -> GenesisSubnet {
         tao: Tao::new(chain.get("SubnetTAO", &netuid)),
         alpha: Alpha::new(chain.get("SubnetAlphaIn", &netuid)),
         started: first_emission_block.is_some(),
-        params: changed(|id| params.get(id), |id| fresh.get(id)),
+        params: params::of_market(chain, netuid),
         neurons: Vec::new(),
         stakes: Vec::new(),
         history: Some(history),
     }
-}
-
-fn params(chain: &Source, netuid: u16) -> SubnetParams {
-    // The public network does not store this parameter.
-    let initial_burn = SubnetParams::fresh().initial_burn;
-    let mut params = SubnetParams { initial_burn, ..SubnetParams::DEFAULT };
-    for (name, set) in SUBNET_PARAMS {
-        if chain.bytes(name, &netuid).is_some_and(|value| set(&mut params, value).is_err()) {
-            chain.refuse(name);
-        }
-    }
-    let usual = (params.alpha_low, params.alpha_high);
-    (params.alpha_low, params.alpha_high) = chain.find("AlphaValues", &netuid).unwrap_or(usual);
-    let multiplier = chain.find("BurnIncreaseMult", &netuid);
-    params.burn_increase_mult = multiplier.unwrap_or(params.burn_increase_mult);
-    params.liquid_alpha_enabled = chain.get("LiquidAlphaOn", &netuid);
-    params.yuma3_enabled = chain.get("Yuma3On", &netuid);
-    params.recycle_withheld = chain.variant("RecycleOrBurn", &netuid, 2) == 1;
-    params.reveal_period = chain.find("RevealPeriodEpochs", &netuid).unwrap_or(params.reveal_period);
-    params.fee_rate = chain.find("Swap.FeeRate", &netuid).unwrap_or(params.fee_rate);
-    if let Some(bits) = chain.find::<i128>("RootClaimableThreshold", &netuid) {
-        params.root_claim_threshold = u64::try_from(bits >> 32).unwrap_or_default();
-    }
-    params
 }
 
 /// Adds the neurons of a subnet with their stakes and child keys, and the state of its epochs. Returns the hotkeys of
@@ -204,17 +145,7 @@ fn add_neurons(chain: &Source, subnet: &mut GenesisSubnet) -> Result<Vec<(Accoun
     subnet.stakes = owners.iter().map(stake).filter(|stake| !stake.alpha.is_zero()).collect();
     subnet.neurons = neurons(chain, netuid, owners.get(..hotkeys.len()).unwrap_or_default());
 
-    let mechanism_count = chain.find("MechanismCountCurrent", &netuid).unwrap_or(1);
-    let mut params = SubnetParams { mechanism_count, ..params(chain, netuid) };
-    params.max_allowed_uids = params.max_allowed_uids.max(count);
-    note_clamped(chain, |id| params.get(id));
-    if params.commit_reveal_enabled {
-        let sentence =
-            "The subnet uses commit-reveal. Weights that are committed but not revealed are left out.";
-        chain.note(sentence.to_owned());
-    }
-    let fresh = SubnetParams::fresh();
-    subnet.params = changed(|id| params.get(id), |id| fresh.get(id));
+    subnet.params = params::of_forked(chain, netuid, count);
     let history = subnet.history.get_or_insert_default();
     let staked = subnet.stakes.iter().map(|stake| stake.alpha);
     history.other_alpha = staked.fold(history.other_alpha, Alpha::saturating_sub);

@@ -1,14 +1,21 @@
-//! Copies what goes into the table `[fork]` of the genesis: the further mechanisms, the commitments, and root's
-//! neurons.
+//! Copies what goes into the table `[fork]` of the genesis: the further mechanisms, the last consensus, commitments,
+//! collateral, suspended parents, and root's neurons.
 
 use super::source::Source;
+use std::collections::BTreeSet;
 use taonet_chain::{
     AccountId, Genesis,
     extrinsic::codec::Decode,
-    genesis::fork::{ForkBallot, ForkCommitment, ForkMechanism, ForkRecord, ForkRevealed, ForkRootMember},
+    genesis::{
+        GenesisNeuron,
+        fork::{
+            ForkBallot, ForkCollateral, ForkCommitment, ForkMechanism, ForkRecord, ForkRevealed,
+            ForkRootMember,
+        },
+    },
     ledger::{epochs::Mechanism, subnets::ROOT},
 };
-use taonet_subnets::pool::QuoteWeight;
+use taonet_subnets::{amount::Alpha, pool::QuoteWeight};
 
 /// The fork reads at most this many neurons of root.
 const MAX_ROOT_NEURONS: u16 = 256;
@@ -21,12 +28,23 @@ pub(super) fn record(
     owners: &[(AccountId, AccountId)],
 ) -> ForkRecord {
     let subnet = genesis.subnets.iter().find(|subnet| subnet.netuid == netuid);
-    let hotkeys: Vec<AccountId> =
-        subnet.iter().flat_map(|one| &one.neurons).map(|neuron| neuron.hotkey).collect();
+    let neurons = subnet.map_or(&[][..], |subnet| &subnet.neurons);
+    let hotkeys = Vec::from_iter(neurons.iter().map(|neuron| neuron.hotkey));
     let count: u8 = chain.get("MechanismCountCurrent", &netuid);
     let indices = (1..count).filter_map(|number| Mechanism { netuid, number }.index());
+    let consensus = |index| chain.find_if(|rules| rules.liquid_alpha_modes, "ConsensusByMechanism", &index);
+    let burned = chain.find_if(|rules| rules.takeover_by_leader, "AlphaAssets.AlphaBurned", &netuid);
+    let links = subnet.iter().flat_map(|subnet| &subnet.history).flat_map(|history| &history.children);
+    let suspended = links.map(|link| link.parent).filter(|parent| {
+        chain.find_if::<()>(|rules| rules.suspended_parents, "ChildkeyThresholdSuspended", parent).is_some()
+    });
     ForkRecord {
         netuid,
+        consensus: [netuid].into_iter().chain(indices.clone()).filter_map(consensus).collect(),
+        last_yuma_epoch: chain.find_if(|rules| rules.null_consensus, "LastYumaStepBlock", &netuid),
+        burned: burned.map(Alpha::new),
+        suspended: Vec::from_iter(BTreeSet::from_iter(suspended)),
+        collateral: (0..).zip(neurons).filter_map(|(uid, one)| collateral(chain, netuid, uid, one)).collect(),
         source_runtime: chain.version().unwrap_or_default(),
         not_modelled: chain.unknown(),
         untraded_pools: genesis.subnets.iter().filter_map(|one| untraded_pool(chain, one.netuid)).collect(),
@@ -40,6 +58,16 @@ pub(super) fn record(
         root_members: root_members(chain, owners),
         ..ForkRecord::default()
     }
+}
+
+fn collateral(chain: &Source, netuid: u16, uid: u16, neuron: &GenesisNeuron) -> Option<ForkCollateral> {
+    let (locked, drain_ratio, min_locked, earned): (u64, u128, u64, u64) = chain.find_if(
+        |rules| rules.collateral,
+        "MinerCollateral",
+        &(netuid, neuron.hotkey, neuron.coldkey),
+    )?;
+    let (locked, earned) = (Alpha::new(locked), Alpha::new(earned));
+    Some(ForkCollateral { uid, locked, drain_ratio: drain_ratio.to_string(), min_locked, earned })
 }
 
 fn untraded_pool(chain: &Source, netuid: u16) -> Option<(u16, u64)> {

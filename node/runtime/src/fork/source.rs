@@ -89,11 +89,11 @@ impl Source {
         let version = self.version().unwrap_or_default();
         let older = Runtime::up_to(version);
         let with_gate = Runtime::ALL.iter().find(|runtime| runtime.emission_gate);
-        with_gate.filter(|_| version >= FIRST_WITH_GATE && !older.emission_gate).unwrap_or(older)
+        if version >= FIRST_WITH_GATE && !older.emission_gate { with_gate.unwrap_or(older) } else { older }
     }
 
     /// Whether to read an item that belongs to a rule which not every runtime has.
-    pub(super) fn has_newer(&self, rule: fn(&Runtime) -> bool, name: &str) -> bool {
+    pub(super) fn has_newer(&self, rule: impl Fn(&Runtime) -> bool, name: &str) -> bool {
         let runtime = self.runtime();
         rule(runtime) && (self.version() >= Some(runtime.number.into()) || self.has(name))
     }
@@ -177,12 +177,13 @@ impl Source {
         self.find(name, key).unwrap_or_default()
     }
 
-    /// The number of a variant of an enum that has `count` variants here.
-    pub(super) fn variant(&self, name: &str, key: &impl Encode, count: u8) -> u8 {
-        let number = self.get(name, key);
-        if number >= count {
-            self.refuse(name);
-        }
-        number
+    /// Like [`Source::find`], for an item of a rule; `None` if the fork or the source lacks the rule.
+    pub(super) fn find_if<V: Decode>(
+        &self,
+        rule: fn(&Runtime) -> bool,
+        name: &str,
+        key: &impl Encode,
+    ) -> Option<V> {
+        if self.has_newer(rule, name) { self.find(name, key) } else { None }
     }
 }

@@ -5,14 +5,8 @@
 use crate::BlockState;
 use taonet_chain::{
     extrinsic::types::{BoundedVec, FixedU128},
-    ledger::{added_params, emission, subnets},
-    params::AddedNetworkParams,
+    ledger::{emission, subnets},
 };
-
-/// Reads a parameter of the network.
-pub(super) fn setting<V>(read: fn(&AddedNetworkParams) -> V) -> impl Fn(&BlockState<'_>, ()) -> Option<V> {
-    move |at: &BlockState<'_>, ()| Some(read(&added_params::network(at.state)))
-}
 
 pub(super) fn bar(at: &BlockState<'_>, (): ()) -> Option<FixedU128> {
     Some(FixedU128 { bits: emission::gate_bar(at.state).to_bits() })

@@ -12,9 +12,7 @@
 //!   next block.
 
 use super::{
-    Item, Part,
-    emission::{self, setting},
-    miners,
+    Item, Part, emission, miners,
     readers::{
         self, account, all_of, authorities, burned, contract_words, contracts_with, filled, first_of,
         hotkeys, indices, last_adjustment, last_bonds_reset, last_emission, last_of, last_rate_limited,
@@ -30,8 +28,9 @@ use super::{
     },
 };
 use crate::{
-    apis,
+    BlockState, apis,
     events::{self, EventRecord, types::DispatchError},
+    params::PublicType,
     proxies,
 };
 use frame_metadata::v15::StorageHasher::{Blake2_128Concat as B, Identity as I, Twox64Concat as T};
@@ -41,21 +40,21 @@ use taonet_chain::{
     calls::COMMIT_REVEAL_VERSION,
     contracts::{self, Address},
     extrinsic::{
-        codec::{DecodeAll, Error},
+        scale_info::meta_type,
         types::{
             BoundedVec, FixedI128, FixedU128,
             RootClaimTypeEnum::Swap,
-            public::{ConsensusMode, EpochConsensus, H160, RecycleOrBurnEnum},
+            public::{EpochConsensus, H160},
         },
     },
     ledger::{
-        self, baskets, children, claims, collateral, commits, epochs, governance, identities,
+        self, added_params, baskets, children, claims, collateral, commits, epochs, governance, identities,
         issuance::issuance,
         keys, liquid, locks, neurons, null, params, stakes,
         subnets::{self, ROOT},
         suspension, swaps, voting_power, work,
     },
-    params::{NetworkParams, SubnetParams},
+    params::{Param, ParamId, Scope, SubnetParams, runtimes::Runtime},
 };
 use taonet_node::substrate::public_key;
 use taonet_subnets::{
@@ -66,12 +65,33 @@ use taonet_subnets::{
 /// The account that means "no account".
 const NOBODY: AccountId = AccountId([0; 32]);
 
-const ADDED_NETWORK: taonet_chain::params::AddedNetworkParams =
-    taonet_chain::params::AddedNetworkParams::DEFAULT;
-
-/// All items.
+/// All items: those of the table below, and those that only the row of a parameter names.
 pub(super) fn all() -> Vec<Item> {
-    [DECLARED, OF_SUBNETS, OF_NETWORK].concat().iter().map(|item| item()).collect()
+    let mut all = Vec::from_iter(DECLARED.iter().map(|item| item()));
+    for derived in Param::all().filter_map(of_param) {
+        if all.iter().all(|item| (item.pallet, item.entry.name) != (derived.pallet, derived.entry.name)) {
+            all.push(derived);
+        }
+    }
+    all
+}
+
+fn of_param(param: &'static Param) -> Option<Item> {
+    let (name, public) = (param.storage_item()?, PublicType::of(param));
+    let (pallet, name) = name.split_once('.').unwrap_or(("SubtensorModule", name));
+    let parts: &[fn() -> Part] = match param.id {
+        _ if param.scope == Scope::Network => &[],
+        ParamId::liquid_alpha_enabled | ParamId::yuma3_enabled => &[|| Part::new(B, netuids)],
+        ParamId::fee_rate | ParamId::mechanism_count | ParamId::reveal_period => &[|| Part::new(T, netuids)],
+        _ => &[|| Part::new(I, netuids)],
+    };
+    let (types, default) = ((meta_type::<u16>(), (public.meta)()), public.encode(param.default));
+    let read = move |at: &BlockState<'_>, key: &[u8]| {
+        let netuid = key.first_chunk().copied().map(u16::from_le_bytes);
+        let value = added_params::value(at.state, netuid, param.id)?;
+        netuid.is_none_or(|netuid| subnets::exists(at.state, netuid)).then(|| public.encode(value))
+    };
+    Some(Item::encoded(pallet, name, parts, types, Some(default), Box::new(read)))
 }
 
 macro_rules! items {
@@ -148,7 +168,7 @@ items! {
         };
     }
     Taonet {
-        Runtime[] = Some(ADDED_NETWORK.runtime), setting(|params| params.runtime);
+        Runtime[] = Some(Runtime::FIRST.number), |at, ()| Some(added_params::runtime(at.state).number);
         Governance[] = None, |at, ()| Some(GovernanceInfo::read(at));
         Proposals[T all_of(keys::PROPOSALS)] = None, ProposalInfo::read;
         Guards[B all_of(keys::GUARDS)] = None, GuardInfo::read;
@@ -163,7 +183,6 @@ items! {
         NextKey[] = None, |_, ()| public_key().map(BoundedVec);
     }
     Swap {
-        FeeRate[T netuids] = Some(SubnetParams::DEFAULT.fee_rate), of_params(|params| params.fee_rate);
         AlphaSqrtPrice[T netuids] = Some(FixedU128 { bits: 0 }), sqrt_price;
         SwapBalancer[T netuids] = Some(Balancer { quote: QuoteWeight::EQUAL.quote() }),
             of_state(|subnet| Balancer { quote: subnet.pool.quote_weight.quote() });
@@ -183,7 +202,6 @@ items! {
             Some(UsageTracker { last_epoch, used_space })
         };
         LastBondsReset[I netuids, T second_of(keys::COMMITMENTS)] = None, last_bonds_reset;
-        MaxSpace[] = Some(NetworkParams::DEFAULT.commitment_space), of_network(|params| params.commitment_space);
     }
     SubtensorModule {
         // The network.
@@ -198,18 +216,7 @@ items! {
         CommitRevealWeightsVersion[] = Some(COMMIT_REVEAL_VERSION), no_value::<(), u16>;
         DissolveCleanupQueue[] = Some(Vec::new()), |at, ()| Some(keys::DISSOLUTIONS.list(at.state, &()));
         LastRateLimitedBlock[I rate_limit_keys] = Some(0), last_rate_limited;
-        TaoFlowCutoff[] = Some(FixedI128 { bits: 0 }), of_network(|params| FixedI128 { bits: params.flow_cutoff });
-        FlowNormExponent[] = Some(FixedU128 { bits: NetworkParams::DEFAULT.flow_exponent }),
-            of_network(|params| FixedU128 { bits: params.flow_exponent });
-        MaxMechanismCount[] = Some(ADDED_NETWORK.max_mechanism_count), setting(|params| params.max_mechanism_count);
-        EmissionBarRank[] = Some(ADDED_NETWORK.emission_bar_rank), setting(|params| params.emission_bar_rank);
-        EmissionBarQuantile[] = Some(FixedU128 { bits: ADDED_NETWORK.emission_bar_quantile }),
-            setting(|params| FixedU128 { bits: params.emission_bar_quantile });
-        EmissionGateExponent[] = Some(FixedU128 { bits: ADDED_NETWORK.emission_gate_exponent }),
-            setting(|params| FixedU128 { bits: params.emission_gate_exponent });
         EmissionGateBar[] = Some(FixedU128 { bits: 0 }), emission::bar;
-        SubnetEmissionWeightsRateLimit[] = Some(ADDED_NETWORK.split_rate_limit),
-            setting(|params| params.split_rate_limit);
         SubnetEmissionWeights[I netuids] = None, emission::split;
         SubnetCreatedViaLease[I netuids] = Some(false), no_value::<u16, bool>;
         SubnetOwnerCutAccrued[I netuids] = Some(0), emission::owner_cut_accrued;
@@ -217,8 +224,6 @@ items! {
         WeightsVersionKeyRateLimit[] = Some(5), no_value::<(), u64>;
         NumStakingColdkeys[] = Some(0), |at, ()| Some(claims::claimants(at.state));
         StakingColdkeysByIndex[I all_of(keys::CLAIMANTS)] = None, |at, index| claims::claimant(at.state, index);
-        SubnetMovingAlpha[] = Some(FixedI128 { bits: NetworkParams::DEFAULT.subnet_moving_alpha as i128 }),
-            of_network(|params| FixedI128 { bits: params.subnet_moving_alpha.into() });
 
         // Subnets.
         NetworksAdded[I netuids] = Some(false), of_subnet(|_| true);
@@ -278,37 +283,22 @@ items! {
         BurnRegistrationsThisInterval[I netuids] = Some(0),
             of_state(|subnet| subnet.registrations.this_interval.saturating_sub(subnet.registrations.works));
 
-        // Parameters of subnets that do not fit the table `parameters!` below.
+        // Parameters of subnets whose items do not follow from their rows.
         AlphaValues[I netuids] = Some((SubnetParams::DEFAULT.alpha_low, SubnetParams::DEFAULT.alpha_high)),
             of_params(|params| (params.alpha_low, params.alpha_high));
-        BurnIncreaseMult[I netuids] = Some(FixedU128 { bits: SubnetParams::DEFAULT.burn_increase_mult }),
-            of_params(|params| FixedU128 { bits: params.burn_increase_mult });
-        LiquidAlphaOn[B netuids] = Some(false), of_params(|params| params.liquid_alpha_enabled);
-        MechanismCountCurrent[T netuids] = Some(1), of_params(|params| params.mechanism_count);
         MechanismEmissionSplit[T netuids] = None, |at, netuid| epochs::split(at.state, netuid);
         NetworkPowRegistrationAllowed[I netuids] = Some(false), miners::accepts_work;
-        RecycleOrBurn[I netuids] = Some(RecycleOrBurnEnum::Burn), of_params(|params| match params.recycle_withheld {
-            true => RecycleOrBurnEnum::Recycle,
-            false => RecycleOrBurnEnum::Burn,
-        });
-        MaxTimelockedCommitsPerHotkey[I netuids] = Some(10), timelocks::most_commits;
-        RevealPeriodEpochs[T netuids] = Some(1), of_params(|params| params.reveal_period);
         RootClaimableThreshold[B netuids] =
             Some(FixedI128 { bits: i128::from(SubnetParams::DEFAULT.root_claim_threshold) << 32 }),
             of_params(|params| FixedI128 { bits: i128::from(params.root_claim_threshold) << 32 });
-        Yuma3On[B netuids] = Some(false), of_params(|params| params.yuma3_enabled);
 
         // Choices of a subnet under runtime 495.
         SubnetEpochConsensus[I netuids] = Some(EpochConsensus::Yuma), miners::epoch_consensus;
         NullPruningTarget[I netuids] = None, |at, netuid| null::trim_target(at.state, netuid);
         SavedYumaMaxAllowedValidators[I netuids] = None, |at, netuid| null::saved_validators(at.state, netuid);
         LastYumaStepBlock[I netuids] = None, miners::last_yuma_epoch;
-        LiquidAlphaConsensusMode[I netuids] = Some(ConsensusMode::Auto), miners::of_added(miners::liquid_mode);
         ConsensusByMechanism[I indices] = Some(Vec::new()), |at, index| filled(liquid::stored(at.state, index));
         LastPowRegistrationBlock[B all_of(keys::LAST_WORK)] = None, |at, hotkey| work::last(at.state, &hotkey);
-        CollateralLockShare[I netuids] = Some(0), miners::of_added(|values| values.collateral_lock_share);
-        CollateralDrainRatio[I netuids] = Some(FixedU128 { bits: 1 << 64 }),
-            miners::of_added(|values| FixedU128 { bits: values.collateral_drain_ratio });
         MinerCollateral[I netuids, B miners::hotkeys, B miners::coldkeys] = None, miners::entry;
         ColdkeyMinerCollateral[I netuids, B middle_of(keys::COLLATERAL)] = Some(0),
             |at, (netuid, coldkey)| positive(collateral::total(at.state, netuid, &coldkey).units());
@@ -462,73 +452,5 @@ items! {
             |at, netuid| voting_power::of_subnet(at.state, netuid).map(|_| true);
         VotingPowerDisableAtBlock[I netuids] = Some(0),
             |at, netuid| voting_power::of_subnet(at.state, netuid)?.disable_at;
-        VotingPowerEmaAlpha[I netuids] = Some(taonet_chain::params::AddedSubnetParams::DEFAULT.voting_power_ema_alpha),
-            |at, netuid| {
-                let alpha = ledger::added_params::subnet(at.state, netuid).voting_power_ema_alpha;
-                subnets::exists(at.state, netuid).then_some(alpha)
-            };
     }
-}
-
-/// Sets a parameter to an encoded value.
-type Setter<P> = fn(&mut P, &[u8]) -> Result<(), Error>;
-
-/// Declares parameters by their public names. Their types and defaults come from the chain's table of parameters. A
-/// fork uses these declarations to read the parameters of another network.
-macro_rules! parameters {
-    (
-        $items:ident $table:ident: $params:ident[$($hasher:ident $list:expr)?], $read:ident,
-        $($field:ident $name:ident),*
-    ) => {
-        pub(crate) const $table: &[(&str, Setter<$params>)] = &[$(
-            (stringify!($name), |params, value| {
-                params.$field = DecodeAll::decode_all(&mut &*value)?;
-                Ok(())
-            })
-        ),*];
-
-        const $items: &[fn() -> Item] = {
-            const PARTS: &[fn() -> Part] = &[$(|| Part::new($hasher, $list))?];
-            &[$(|| Item::new(
-                "SubtensorModule", stringify!($name), PARTS, Some($params::DEFAULT.$field),
-                $read(|params| params.$field)
-            )),*]
-        };
-    };
-}
-
-parameters! {
-    OF_SUBNETS SUBNET_PARAMS: SubnetParams[I netuids], of_params,
-    activity_cutoff ActivityCutoff, activity_cutoff_factor ActivityCutoffFactorMilli, adjustment_alpha AdjustmentAlpha,
-    adjustment_interval AdjustmentInterval, alpha_sigmoid_steepness AlphaSigmoidSteepness,
-    bonds_moving_average BondsMovingAverage, bonds_penalty BondsPenalty, bonds_reset_enabled BondsResetOn,
-    burn_half_life BurnHalfLife, commit_reveal_enabled CommitRevealWeightsEnabled, difficulty Difficulty,
-    ema_price_halving EMAPriceHalvingBlocks, emission_enabled SubnetEmissionEnabled,
-    immune_owner_uids_limit ImmuneOwnerUidsLimit, immunity_period ImmunityPeriod, kappa Kappa,
-    max_allowed_uids MaxAllowedUids, max_allowed_validators MaxAllowedValidators, max_burn MaxBurn,
-    max_difficulty MaxDifficulty, max_registrations_per_block MaxRegistrationsPerBlock,
-    max_weight_limit MaxWeightsLimit, min_allowed_uids MinAllowedUids, min_allowed_weights MinAllowedWeights,
-    min_burn MinBurn, min_childkey_take MinChildkeyTakePerSubnet, min_difficulty MinDifficulty,
-    min_non_immune_uids MinNonImmuneUids,
-    owner_cut_auto_lock OwnerCutAutoLockEnabled, owner_cut_enabled OwnerCutEnabled,
-    registration_allowed NetworkRegistrationAllowed, rho Rho, scaling_law_power ScalingLawPower,
-    serving_rate_limit ServingRateLimit, subtoken_enabled SubtokenEnabled,
-    target_registrations TargetRegistrationsPerInterval, tempo Tempo, transfers_enabled TransferToggle,
-    validator_prune_len ValidatorPruneLen, weights_set_rate_limit WeightsSetRateLimit,
-    weights_version_key WeightsVersionKey
-}
-
-parameters! {
-    OF_NETWORK NETWORK_PARAMS: NetworkParams[], of_network,
-    admin_freeze_window AdminFreezeWindow, childkey_take_max MaxChildkeyTake, childkey_take_min MinChildkeyTake,
-    ck_burn CKBurn, flow_smoothing FlowEmaSmoothingFactor, lock_reduction_interval NetworkLockReductionInterval,
-    maturity_rate MaturityRate, max_delegate_take MaxDelegateTake, max_epochs_per_block MaxEpochsPerBlock,
-    min_delegate_take MinDelegateTake, net_flow_enabled NetTaoFlowEnabled,
-    network_immunity_period NetworkImmunityPeriod, network_min_lock NetworkMinLockCost,
-    network_rate_limit NetworkRateLimit, network_registration_start_block NetworkRegistrationStartBlock,
-    nominator_min_required_stake NominatorMinRequiredStake, num_root_claims NumRootClaim,
-    owner_hyperparam_rate_limit OwnerHyperparamRateLimit, pending_childkey_cooldown PendingChildKeyCooldown,
-    stake_threshold StakeThreshold, start_call_delay StartCallDelay, subnet_limit SubnetLimit,
-    subnet_owner_cut SubnetOwnerCut, tao_weight TaoWeight, tx_childkey_take_rate_limit TxChildkeyTakeRateLimit,
-    tx_delegate_take_rate_limit TxDelegateTakeRateLimit, tx_rate_limit TxRateLimit, unlock_rate UnlockRate
 }

@@ -3,25 +3,14 @@
 use crate::BlockState;
 use taonet_chain::{
     AccountId,
-    extrinsic::types::{
-        BoundedVec, FixedU128,
-        public::{ConsensusMode, EpochConsensus},
-    },
-    ledger::{added_params, collateral, null, params, subnets, work},
-    params::{AddedSubnetParams, rules::LiquidConsensus},
+    extrinsic::types::{BoundedVec, FixedU128, public::EpochConsensus},
+    ledger::{added_params, collateral, null, params, work},
     public_types,
 };
 
 public_types! {
     "pallet_subtensor::pallet" struct MinerCollateralState {
         locked: u64, drain_ratio: FixedU128, min_locked: u64, earned: u64
-    }
-}
-
-/// Reads an added parameter of a subnet.
-pub(super) fn of_added<V>(read: fn(&AddedSubnetParams) -> V) -> impl Fn(&BlockState<'_>, u16) -> Option<V> {
-    move |at: &BlockState<'_>, netuid| {
-        subnets::exists(at.state, netuid).then(|| read(&added_params::subnet(at.state, netuid)))
     }
 }
 
@@ -32,14 +21,6 @@ pub(super) fn epoch_consensus(at: &BlockState<'_>, netuid: u16) -> Option<EpochC
 pub(super) fn last_yuma_epoch(at: &BlockState<'_>, netuid: u16) -> Option<u64> {
     let is_kept = added_params::runtime(at.state).null_consensus;
     Some(null::last_yuma_epoch(at.state, netuid)).filter(|block| is_kept && *block > 0)
-}
-
-pub(super) fn liquid_mode(values: &AddedSubnetParams) -> ConsensusMode {
-    match LiquidConsensus::from_number(values.liquid_alpha_consensus_mode) {
-        LiquidConsensus::Current => ConsensusMode::Current,
-        LiquidConsensus::Previous => ConsensusMode::Previous,
-        LiquidConsensus::Auto => ConsensusMode::Auto,
-    }
 }
 
 /// Whether a subnet accepts the proof of work of its runtime.

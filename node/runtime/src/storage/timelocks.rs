@@ -9,7 +9,7 @@ use taonet_chain::{
     AccountId,
     drand::{self, Due},
     extrinsic::types::{BoundedVec, public::Pulse},
-    ledger::{added_params, blocks::KNOWN_BLOCKS, identities, keys, subnets, timelocks},
+    ledger::{blocks::KNOWN_BLOCKS, identities, keys, timelocks},
 };
 
 /// The rounds that a listing of the pulses shows. Older ones can be read too.
@@ -46,8 +46,4 @@ pub(super) fn revealed(
 /// The subnets and hotkeys that have a timelocked field.
 pub(super) fn index(at: &BlockState<'_>, (): ()) -> Option<BTreeSet<(u16, AccountId)>> {
     Some(timelocks::waiting(at.state).map(|(_, owner)| owner).collect())
-}
-
-pub(super) fn most_commits(at: &BlockState<'_>, netuid: u16) -> Option<u8> {
-    subnets::exists(at.state, netuid).then(|| added_params::subnet(at.state, netuid).max_timelocked_commits)
 }
