@@ -60,3 +60,96 @@ impl PublicType {
         })
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use std::{collections::BTreeSet, fs};
+    use taonet_chain::params::{AddedNetworkParams, AddedSubnetParams, Param, WhoMaySet};
+
+    /// A place that names parameters, because it has a fact of the public network that their rows lack.
+    struct Place {
+        /// A file or a folder.
+        path: &'static str,
+        /// The text after which the list begins.
+        after: &'static str,
+        is_only_for_owners: bool,
+        /// The parameters that the public network does not have there.
+        except: &'static str,
+    }
+
+    const PLACES: [Place; 5] = [
+        Place {
+            path: "../../chain/src/extrinsic/calls.rs",
+            after: "",
+            is_only_for_owners: false,
+            except: "all_precompiles",
+        },
+        Place {
+            path: "src/events/table.rs",
+            after: "parameters! {",
+            is_only_for_owners: false,
+            except: "all_precompiles emission_bar_quantile emission_bar_rank emission_gate_exponent epoch_consensus \
+                evm_chain_id evm_whitelist_disabled max_mechanism_count max_timelocked_commits split_rate_limit",
+        },
+        Place {
+            path: "src/storage/readers.rs",
+            after: "owner_clocks! {",
+            is_only_for_owners: true,
+            except: "",
+        },
+        Place {
+            path: "src/apis/subnets.rs",
+            after: "hyperparams! {",
+            is_only_for_owners: true,
+            except: "liquid_alpha_consensus_mode pow_registration_allowed",
+        },
+        Place {
+            path: "../../chain/src/contracts/precompiles",
+            after: "",
+            is_only_for_owners: true,
+            except: "",
+        },
+    ];
+
+    /// The added parameters whose rows name no storage item.
+    const WITHOUT_ITEM: &str = "all_precompiles evm_chain_id evm_key_rate_limit evm_whitelist_disabled \
+        mechanisms_rate_limit runtime split_burn split_owner split_recycle split_validator takeover_age";
+
+    fn names(text: &str, param: &Param) -> bool {
+        text.split(|letter: char| letter != '_' && !letter.is_alphanumeric()).any(|word| word == param.name)
+    }
+
+    fn added() -> impl Iterator<Item = &'static Param> {
+        Param::all().filter(|param| {
+            AddedSubnetParams::DEFAULT.get(param.id).or(AddedNetworkParams::DEFAULT.get(param.id)).is_some()
+        })
+    }
+
+    #[test]
+    fn a_new_parameter_is_in_all_its_places() {
+        let unnamed = added().filter(|param| param.storage_item().is_some() == names(WITHOUT_ITEM, param));
+        let mut wrong = Vec::from_iter(unnamed.map(|param| format!("{param}: the column `as` of its row")));
+        for Place { path, after, is_only_for_owners, except } in PLACES {
+            let files = match fs::read_dir(path) {
+                Ok(folder) => folder.map(|file| file.expect(path).path()).collect(),
+                Err(_) => vec![path.into()],
+            };
+            let text = String::from_iter(files.iter().map(|file| fs::read_to_string(file).expect(path)));
+            let (_, list) = text.split_once(after).expect(path);
+            let needed = added().filter(|param| match param.who {
+                WhoMaySet::Owner(..) => true,
+                WhoMaySet::Root => !is_only_for_owners,
+                WhoMaySet::Fixed | WhoMaySet::Constant => false,
+            });
+            let missing = needed.filter(|param| names(list, param) == names(except, param));
+            wrong.extend(missing.map(|param| format!("{param}: {path} {after}")));
+        }
+        assert!(wrong.is_empty(), "name each there, or else among this test's exceptions: {wrong:#?}");
+    }
+
+    #[test]
+    fn a_storage_item_has_one_parameter() {
+        let mut seen = BTreeSet::new();
+        Param::all().filter_map(Param::storage_item).for_each(|item| assert!(seen.insert(item), "{item}"));
+    }
+}
