@@ -16,7 +16,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use taonet_chain::{
     AccountId,
     extrinsic::{codec::Compact, types::FixedU128},
-    ledger::{epochs, locks, neurons, params, stakes, subnets},
+    ledger::{collateral, epochs, locks, neurons, params, stakes, subnets},
     query::Price,
     state::StateRead,
 };
@@ -149,7 +149,8 @@ pub(super) fn availability(
         let stakes = stakes.get(&netuid).into_iter().flatten();
         let total = stakes.fold(Alpha::ZERO, |sum, (_, alpha)| sum.saturating_add(*alpha));
         let locked = lock(at, coldkey, netuid).map_or(0, |lock| lock.locked_mass);
-        let available = total.units().saturating_sub(locked);
+        let unbound = total.saturating_sub(collateral::total(at.state, netuid, coldkey));
+        let available = unbound.units().saturating_sub(locked);
         let (total, locked, available) = (Compact(total.units()), Compact(locked), Compact(available));
         (total.0 > 0 || locked.0 > 0).then_some((netuid, StakeAvailability { total, locked, available }))
     };

@@ -11,8 +11,9 @@ use taonet_chain::{
         scale_info::{PortableRegistry, Registry, TypeDef, TypeDefPrimitive, meta_type},
         types::{MultiAddress, MultiSignature},
     },
-    ledger::params,
+    ledger::{collateral, params},
     memory::MemoryChain,
+    params::runtimes::Runtime,
     query,
 };
 use taonet_subnets::amount::{Alpha, Tao};
@@ -245,4 +246,19 @@ fn wrong_requests_are_errors_that_say_what_to_do() {
             }
         }
     });
+}
+
+#[test]
+fn collateral_is_not_available_to_unstake() {
+    let mut genesis = Genesis::dev(DevOptions::default()).with_runtime(Runtime::LATEST);
+    genesis.subnets[0].params.insert("collateral_lock_share".to_owned(), 40_000.into());
+    let mut chain = MemoryChain::new(&genesis).expect("it builds");
+    let (signer, genesis) = (key("//Two").account(), chain.genesis());
+    let call = Call::BurnedRegister { netuid: 1, hotkey: key("//new").account() };
+    let body = Body { signer, nonce: 0, genesis, valid_from: 0, valid_until: 100, tip: Tao::ZERO, call };
+    chain.produce(vec![Transaction::sign(&key("//Two"), body)]);
+    let bound = collateral::total(&chain.state, 1, &signer).units();
+    assert!(bound > 0);
+    let stake = &with_state(&chain, |at| stakes::availability(at, &signer, &[1]))[&1];
+    assert_eq!((stake.locked.0, stake.available.0), (0, stake.total.0 - bound));
 }
