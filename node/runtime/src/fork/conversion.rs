@@ -54,7 +54,9 @@ pub(super) fn genesis(chain: &Source, netuid: u16) -> Result<Genesis, ApiError> 
         (1..MAX_NETUID).filter(|netuid| chain.get::<bool>("NetworksAdded", netuid)).collect();
     let mut subnets: Vec<GenesisSubnet> = netuids.iter().map(|netuid| market(chain, *netuid)).collect();
     // A pool without reserves has no price.
-    subnets.retain(|subnet| subnet.tao >= EXISTENTIAL_DEPOSIT && !subnet.alpha.is_zero());
+    for empty in subnets.extract_if(.., |subnet| subnet.tao < EXISTENTIAL_DEPOSIT || subnet.alpha.is_zero()) {
+        chain.note(format!("Subnet {} is left out, because its pool is empty.", empty.netuid));
+    }
     let subnet = subnets.iter_mut().find(|subnet| subnet.netuid == netuid).ok_or_else(|| {
         let known = netuids.iter().map(u16::to_string).collect::<Vec<_>>().join(" ");
         let sentence = format!("that network has no subnet {netuid}; it has: {known}");
@@ -91,8 +93,6 @@ pub(super) fn genesis(chain: &Source, netuid: u16) -> Result<Genesis, ApiError> 
 /// A subnet without neurons and epochs.
 fn market(chain: &Source, netuid: u16) -> GenesisSubnet {
     let first_emission_block = chain.find::<u64>("FirstEmissionBlockNumber", &netuid);
-    let identity = chain.find::<SubnetIdentityV3>("SubnetIdentitiesV3", &netuid);
-    let identity = identity.and_then(|identity| SubnetIdentity::try_from(identity).ok());
     let is_initialised: bool = chain.get("Swap.PalSwapInitialized", &netuid);
     let quote_weight = chain.find("Swap.SwapBalancer", &netuid).unwrap_or(QuoteWeight::EQUAL.quote());
     let history = SubnetHistory {
@@ -105,7 +105,7 @@ fn market(chain: &Source, netuid: u16) -> GenesisSubnet {
         shares_per_unit: 0,
         miner_burned: I96F32::from_bits(chain.get::<i128>("MinerBurned", &netuid).max(0)),
         other_alpha: Alpha::new(chain.get("SubnetAlphaOut", &netuid)),
-        identity: identity.filter(SubnetIdentity::is_valid),
+        identity: identity(chain, netuid),
         ..SubnetHistory::default()
     };
     GenesisSubnet {
@@ -121,6 +121,17 @@ fn market(chain: &Source, netuid: u16) -> GenesisSubnet {
         stakes: Vec::new(),
         history: Some(history),
     }
+}
+
+fn identity(chain: &Source, netuid: u16) -> Option<SubnetIdentity> {
+    let stored: SubnetIdentityV3 = chain.find("SubnetIdentitiesV3", &netuid)?;
+    let identity = SubnetIdentity::try_from(stored).ok().filter(SubnetIdentity::is_valid);
+    if identity.is_none() {
+        chain.note(format!(
+            "The identity of subnet {netuid} is left out, because it is too long or not UTF-8."
+        ));
+    }
+    identity
 }
 
 /// Adds the neurons of a subnet with their stakes and child keys, and the state of its epochs. Returns the hotkeys of

@@ -10,8 +10,8 @@ use taonet_chain::{
 
 type Values = BTreeMap<ParamId, i128>;
 
-/// The parameters that a fork leaves at their defaults.
-const LEFT_OUT: [ParamId; 6] = [
+/// The parameters that a source may lack, because no payment of the public network depends on them.
+const OPTIONAL: [ParamId; 6] = [
     ParamId::coldkey_swap_delay,
     ParamId::coldkey_swap_reannounce_delay,
     ParamId::flow_cutoff,
@@ -21,9 +21,7 @@ const LEFT_OUT: [ParamId; 6] = [
 ];
 
 pub(super) fn of_network(chain: &Source) -> ParamTexts {
-    let mut values = read(chain, None, |param| param.scope == Scope::Network);
-    values.retain(|id, value| *id != ParamId::subnet_moving_alpha || u64::try_from(*value).is_ok());
-    with_notes(chain, &values)
+    with_notes(chain, &read(chain, None, |param| param.scope == Scope::Network))
 }
 
 /// The parameters of a subnet that is copied without neurons and epochs.
@@ -72,9 +70,7 @@ fn read(chain: &Source, netuid: Option<u16>, is_wanted: fn(&Param) -> bool) -> V
     let value = |param: &Param| match param.id {
         ParamId::alpha_low => Some(chain.find::<(u16, u16)>("AlphaValues", &netuid?)?.0.into()),
         ParamId::alpha_high => Some(chain.find::<(u16, u16)>("AlphaValues", &netuid?)?.1.into()),
-        ParamId::root_claim_threshold => Some(
-            u64::try_from(chain.find::<i128>("RootClaimableThreshold", &netuid?)? >> 32).unwrap_or(0).into(),
-        ),
+        ParamId::root_claim_threshold => Some(chain.find::<i128>("RootClaimableThreshold", &netuid?)? >> 32),
         _ => of_item(chain, netuid, param),
     };
     Param::all()
@@ -97,7 +93,7 @@ fn of_item(chain: &Source, netuid: Option<u16>, param: &Param) -> Option<i128> {
 
 fn is_copied(chain: &Source, id: ParamId, item: &str) -> bool {
     match id {
-        _ if LEFT_OUT.contains(&id) => false,
+        _ if OPTIONAL.contains(&id) => chain.has_optional(item),
         // Automatic claims went when baskets came.
         ParamId::num_root_claims => !chain.runtime().baskets,
         // Version 0.1.0 of taonet has a fixed limit, and does not show it.

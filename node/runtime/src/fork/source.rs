@@ -98,6 +98,15 @@ impl Source {
         rule(runtime) && (self.version() >= Some(runtime.number.into()) || self.has(name))
     }
 
+    /// Whether to read an item that a fork can do without. Notes it if the source has it in another form.
+    pub(super) fn has_optional(&self, name: &str) -> bool {
+        let Some(difference) = self.own.difference(&self.schema, &full(name)) else { return true };
+        if self.has(name) {
+            self.note(format!("{name} {difference} there; the fork has its default."));
+        }
+        false
+    }
+
     /// Whether the source has an item.
     pub(super) fn has(&self, name: &str) -> bool {
         self.schema.has(&full(name))

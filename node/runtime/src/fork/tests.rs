@@ -11,7 +11,7 @@ use taonet_chain::{
         subnets,
     },
     memory::MemoryChain,
-    params::runtimes::Runtime,
+    params::{Param, Scope, runtimes::Runtime},
     violations,
 };
 use taonet_subnets::amount::{Alpha, Tao};
@@ -315,4 +315,44 @@ fn a_false_value_is_refused_or_the_fork_runs_an_epoch() {
         known.values.insert(key, Some(value));
     }
     assert!(refused > 0 && ran > 100, "{refused} {ran}");
+}
+
+#[test]
+fn a_fork_copies_every_parameter_that_has_a_storage_item() {
+    let mut source = source();
+    for param in Param::all().filter(|param| param.storage_item().is_some() && param.min < param.max) {
+        let runtime = Runtime::ALL.iter().find(|runtime| runtime.has(param.id)).expect("a runtime has it");
+        let mut genesis = Genesis::dev(DevOptions::default()).with_runtime(runtime);
+        let value = if param.new > param.min { param.new - 1 } else { param.new + 1 };
+        let netuid = (param.scope != Scope::Network).then_some(NETUID);
+        let params = if netuid.is_some() { &mut genesis.subnets[0].params } else { &mut genesis.params };
+        params.insert(param.name.to_owned(), value.into());
+        source.values.clear();
+        let fork =
+            read(&MemoryChain::new(&genesis).expect(param.name), &mut source, NETUID).expect(param.name);
+        let state = MemoryChain::new(&fork).expect(param.name).state;
+        assert_eq!(added_params::value(&state, netuid, param.id), Some(value), "{param}");
+    }
+}
+
+#[test]
+fn a_fork_notes_what_it_cannot_copy() {
+    let mut known = source();
+    for (item, key, value) in [
+        ("SubnetMovingAlpha", Vec::new(), (-1i128 << 32).encode()),
+        ("RootClaimableThreshold", NETUID.encode(), (-1i128 << 32).encode()),
+        ("SubnetAlphaIn", 2u16.encode(), 0u64.encode()),
+        ("SubnetIdentitiesV3", NETUID.encode(), vec![0xffu8].encode().repeat(8)),
+    ] {
+        known.values.insert(storage::raw_key("SubtensorModule", item, &key), Some(value));
+    }
+    let notes = read(&original(), &mut known, NETUID).expect("a genesis").fork().expect("the table").notes;
+    for part in [
+        "subnet_moving_alpha is -1.0",
+        "root_claim_threshold is -1",
+        "Subnet 2 is left",
+        "identity of subnet 1",
+    ] {
+        assert!(notes.iter().any(|note| note.contains(part)), "{part}: {notes:?}");
+    }
 }
