@@ -44,7 +44,7 @@ use crate::{
         registration::{burn_rule, forget_old_work},
         subnets::{self, ROOT, SubnetState},
     },
-    params::{NetworkParams, SubnetParams},
+    params::{NetworkParams, SubnetParams, revisions::Correction},
     state::{Overlay, StateRead},
 };
 use std::collections::BTreeMap;
@@ -52,7 +52,7 @@ use taonet_subnets::{
     amount::Tao,
     claims::{auto_claim_indices, fair_claim_indices},
     emission::{root_proportion, tao_weight},
-    fixed::{I96F32, U96F32},
+    fixed::I96F32,
     halving::block_emission,
     pool::{Averaging, moving_price},
     registration::{
@@ -130,7 +130,7 @@ pub fn step_observed(
             live.subnet = subnets::state_of(state, netuid).unwrap_or_default();
         }
     }
-    update_moving_prices(&mut live, &network, block.number);
+    update_moving_prices(state, &mut live, &network, block.number);
     store(state, &live);
     // Find the subnets whose epoch was due in this block. Transactions can also set `last_epoch_block`, but no
     // transaction of this block has run yet.
@@ -169,28 +169,33 @@ fn hurry_epochs(state: &dyn StateRead, live: &mut [LoadedSubnet], rule: impl Fn(
     }
 }
 
-fn update_moving_prices(live: &mut [LoadedSubnet], network: &NetworkParams, block: u64) {
+fn update_moving_prices(
+    state: &dyn StateRead,
+    live: &mut [LoadedSubnet],
+    network: &NetworkParams,
+    block: u64,
+) {
     let root_tao = root_tao(live);
     let weight = tao_weight(network.tao_weight);
-    for LoadedSubnet { params, subnet, .. } in live.iter_mut().filter(|live| live.is_eligible()) {
+    let counts_reservoirs = added_params::runtime(state).reservoirs
+        && params::is_corrected(state, Correction::RootProportionWithReservoir);
+    let reservoirs = if counts_reservoirs { emission::reservoirs(state) } else { BTreeMap::new() };
+    for LoadedSubnet { netuid, params, subnet, .. } in live.iter_mut().filter(|live| live.is_eligible()) {
         let averaging = Averaging {
             alpha: I96F32::from_bits(network.subnet_moving_alpha.into()),
             halving_blocks: params.ema_price_halving,
         };
         let (price, first) = (subnet.pool.price(), subnet.first_emission_block);
         subnet.moving_price = moving_price(subnet.moving_price, price, averaging, block, first);
-        subnet.root_proportion = proportion(subnet, root_tao, weight);
+        let waiting = reservoirs.get(netuid).map(|reservoir| reservoir.alpha).unwrap_or_default();
+        let issued = subnet.alpha_issuance().saturating_add(waiting);
+        subnet.root_proportion = root_proportion(root_tao, weight, issued);
     }
 }
 
 /// The TAO staked on root.
 fn root_tao(live: &[LoadedSubnet]) -> Tao {
     live.iter().find(|live| live.netuid == ROOT).map_or(Tao::ZERO, |root| root.subnet.pool.tao)
-}
-
-/// Root's share of a subnet's stake weight.
-fn proportion(subnet: &SubnetState, root_tao: Tao, weight: U96F32) -> U96F32 {
-    root_proportion(root_tao, weight, subnet.alpha_issuance())
 }
 
 /// Updates the prices of registrations (registration.md sections 3, 3.1 and 6). A price halves every `burn_half_life`

@@ -8,7 +8,7 @@ use crate::{
         subnets::{self, Pending},
     },
     memory::MemoryChain,
-    params::{ParamId, runtimes::Runtime},
+    params::{ParamId, revisions::Revision, runtimes::Runtime},
     state::{MemoryState, Overlay, StateRead},
     step::step,
     testing::{account, block, call, dev_state, latest_chain, latest_genesis},
@@ -63,7 +63,7 @@ fn set_weights(state: &mut Overlay<'_>) {
 
 #[test]
 fn a_genesis_without_a_runtime_keeps_its_hash() {
-    let plain = Genesis::dev(DevOptions::default());
+    let plain = Genesis::dev(DevOptions::default()).with_revision(Revision::LATEST);
     assert_eq!(latest_genesis().with_runtime(Runtime::FIRST).hash(), plain.hash());
     assert_ne!(latest_genesis().hash(), plain.hash());
     let named = |line: &str| Genesis::from_toml(&format!("{line}\n{}", plain.to_toml()));
@@ -294,6 +294,17 @@ fn a_reservoir_enters_the_pool_or_is_paid_out() {
     call(&mut state, 1, OWNER, &Call::DissolveNetwork { netuid: 1 }).expect("dissolved");
     assert_eq!(emission::reservoir(&state, 1), Default::default());
     assert_eq!(violations(&state), []);
+}
+
+#[test]
+fn the_stored_root_proportion_counts_a_reservoir_once_that_is_corrected() {
+    // Root weighs 5,268 alpha. The subnet has 20,000, and a million that do not fit its pool.
+    for (revision, thousandths) in [(Revision::FIRST, 208), (Revision::LATEST, 5)] {
+        let base = start(&of_subnet(&[("alpha_reservoir", "1000000000000000")]).with_revision(revision));
+        let mut state = Overlay::new(&base);
+        step(&mut state, &block(1));
+        assert_eq!((subnet(&state, 1).root_proportion.to_bits() * 1_000) >> 32, thousandths);
+    }
 }
 
 #[test]
