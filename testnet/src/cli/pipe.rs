@@ -45,7 +45,7 @@ use toml::Table;
 const MAX_LINE_BYTES: u64 = 64 << 20;
 
 /// The keys of a scenario that describe its network.
-const NETWORK_KEYS: [&str; 5] = ["seed", "runtime", "network", "account", "subnet"];
+const NETWORK_KEYS: [&str; 6] = ["seed", "runtime", "revision", "network", "account", "subnet"];
 
 type Answer = Result<Value, ApiError>;
 

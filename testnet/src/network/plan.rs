@@ -29,7 +29,7 @@ use taonet_chain::{
     ethereum::{self, DEV_KEYS},
     genesis::{DevOptions, GenesisAccount, MainnetOptions},
     keys::DEV_ACCOUNTS,
-    params::runtimes::Runtime,
+    params::{revisions::Revision, runtimes::Runtime},
 };
 use taonet_node::config::{
     FILE_NAME, NodeFile, P2pSettings, RpcSettings, StorageSettings, create_never_signed, save_key,
@@ -271,6 +271,10 @@ pub(super) fn make(
     options.check().and_then(|()| options.check_processes()).map_err(invalid)?;
     let neurons = options.neurons().map_err(invalid)?;
     let mut genesis = genesis(id, options, &neurons)?;
+    // A fork and a description bring their own revision.
+    if options.fork.is_none() && options.setup.is_none() {
+        genesis = genesis.with_revision(Revision::LATEST);
+    }
     if let Some(runtime) = runtime {
         genesis = genesis.with_runtime(runtime);
     }

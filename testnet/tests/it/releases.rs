@@ -336,14 +336,19 @@ fn a_fork_starts_with_the_same_subnet() {
 fn a_scenario_has_the_same_findings() {
     for release in releases() {
         let stored = Stored::of(&release);
-        let new = stored.run(&format!("scenario run {}", stored.home.0.path().join("story.toml").display()));
+        let file = stored.home.0.path().join("story.toml");
+        let run = || stored.run(&format!("scenario run {}", file.display()));
+        let new = run();
         let (_, old) = stored.answers("scenario").next().expect("a run");
         assert_eq!(
             (&new[0]["held"], &new[0]["report"]["findings"]),
             (&json!(true), &old[0]["report"]["findings"])
         );
         if release != FIRST {
-            assert_eq!(new[0]["report"]["root"], old[0]["report"]["root"]);
+            // The state contains the revision, so the roots are equal only under that of the release.
+            let story = fs::read_to_string(&file).expect("a scenario");
+            fs::write(&file, format!("revision = 1\n{story}")).expect("written");
+            assert_eq!(run()[0]["report"]["root"], old[0]["report"]["root"]);
         }
     }
 }

@@ -26,6 +26,31 @@ fn assert_says(text: &str, part: &str) {
 }
 
 #[test]
+fn a_kept_network_keeps_its_revision_and_a_new_one_has_the_newest() {
+    let home = Home::new();
+    let file = home.0.path().join("network.toml");
+    let write =
+        |line: &str| fs::write(&file, format!("{line}\n[network]\nauthorities = 1\n")).expect("written");
+    let up = format!("up -d --name x --blocks instant --setup {}", file.display());
+    write("revision = 1");
+    json(&home, &up);
+    json(&home, "down --keep");
+    write("revision = 2");
+    assert_says(&printed(&home, &up), "exists already");
+    write("");
+    assert_eq!(json(&home, &up)["resumed"], true);
+    assert_eq!(json(&home, "status")["revision"], 1);
+    assert_says(&printed(&home, "status"), "start a new network");
+    for new in [&up, QUIET] {
+        json(&home, "down x");
+        json(&home, new);
+        let status = json(&home, "status");
+        assert_eq!(number(&status, "revision"), number(&status, "newest_revision"));
+        assert!(!printed(&home, "status").contains("start a new network"));
+    }
+}
+
+#[test]
 fn a_network_without_a_runtime_has_the_first_and_names_the_newest() {
     let home = Home::new();
     assert_says(&printed(&home, "up --runtime 430"), "the runtimes are 425, 495");

@@ -107,7 +107,7 @@ fn links_out_of_range_are_refused_with_their_line() {
     assert!(shown.contains("line 7") && shown.contains("latency and jitter together"), "{shown}");
 }
 
-/// A bundled scenario, and the state root of its network after 1,000 blocks.
+/// A bundled scenario, and the state root of its network after 1,000 blocks under revision 1.
 const ROOTS: [(&str, &str); 3] = [
     ("authority-to-stake", "137fb380276de38b6d0f6a4f010ba21e4135e658d144729a396094dfa6cf5a26"),
     ("copier-against-commit-reveal", "2fb151f77d51ec7c972531d339a48ca03ba915762981a42984334262e28207e0"),
@@ -126,7 +126,8 @@ fn the_same_network_has_the_same_state_after_a_thousand_blocks() {
             false => format!("{line}\n"),
         };
         let file = home.0.path().join("longer.toml");
-        fs::write(&file, scenario.lines().map(longer).collect::<String>()).expect("written");
+        fs::write(&file, format!("revision = 1\n{}", String::from_iter(scenario.lines().map(longer))))
+            .expect("written");
         let report = &home.json(&["scenario", "run", &file.display().to_string(), "--json"])[0]["report"];
         assert_eq!((report["height"].as_u64(), text(report, "root")), (Some(1_000), root), "{name}");
     }

@@ -31,6 +31,7 @@ use taonet_chain::{
         stakes::DEFAULT_TAKE,
         subnets::{Clock, Pending, ROOT},
     },
+    params::revisions::Revision,
 };
 use taonet_subnets::{
     amount::{Alpha, Tao},
@@ -87,7 +88,7 @@ pub(super) fn genesis(chain: &Source, netuid: u16) -> Result<Genesis, ApiError> 
     baskets::add(chain, &mut genesis, &mut record, &owners);
     record.notes = chain.notes.take().into_iter().collect();
     genesis.set_fork(&record);
-    Ok(genesis)
+    Ok(genesis.with_revision(Revision::LATEST))
 }
 
 /// A subnet without neurons and epochs.

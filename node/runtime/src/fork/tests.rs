@@ -11,7 +11,7 @@ use taonet_chain::{
         subnets,
     },
     memory::MemoryChain,
-    params::{Param, Scope, runtimes::Runtime},
+    params::{Param, Scope, revisions::Revision, runtimes::Runtime},
     violations,
 };
 use taonet_subnets::amount::{Alpha, Tao};
@@ -267,7 +267,7 @@ fn a_fork_survives_its_file() {
     let genesis = fork(&newest("yuma"));
     let text = genesis.to_toml();
     let read = Genesis::from_toml(&text).unwrap_or_else(|error| panic!("{error}\n{text}"));
-    assert_eq!(read, genesis);
+    assert_eq!(read, genesis.clone().with_revision(Revision::LATEST));
     assert_eq!(read.hash(), genesis.hash());
 }
 

@@ -1,11 +1,11 @@
-//! The runtime of a network under test. A description keeps it among the parameters of the network.
+//! The runtime and the revision of a network under test. A description keeps them among the parameters of the network.
 
 use super::{Builder, NetworkSpec, Preset};
 use std::fmt;
 use taonet_chain::{
     Genesis,
-    genesis::{ParamText, runtime::KEY},
-    params::runtimes::Runtime,
+    genesis::{ParamText, extras::REVISION, runtime::KEY},
+    params::{revisions::Revision, runtimes::Runtime},
 };
 
 impl NetworkSpec {
@@ -20,6 +20,27 @@ impl NetworkSpec {
         let subnets = self.subnets.iter_mut().map(|subnet| &mut subnet.params);
         runtime.replace_in(&mut self.network.params, subnets.chain([&mut self.network.new_subnet]));
         self
+    }
+
+    /// This network under each revision that a stored chain of it can have, newest first.
+    #[doc(hidden)]
+    pub fn under_each_revision(&self) -> Vec<NetworkSpec> {
+        let under = |revision: Revision| {
+            let mut spec = self.clone();
+            spec.network.params.insert(REVISION.key.to_owned(), revision.into());
+            spec
+        };
+        if REVISION.is_in(&self.network.params) {
+            vec![self.clone()]
+        } else {
+            Revision::all().map(under).collect()
+        }
+    }
+
+    /// The revision that the description names, or else the newest.
+    pub(crate) fn revision(&self) -> Result<Revision, taonet_chain::Error> {
+        let params = &self.network.params;
+        if REVISION.is_in(params) { REVISION.read(params, "params") } else { Ok(Revision::LATEST) }
     }
 
     /// Names the runtime in `genesis` by its number, and adds the settings that it gives the preset. A name that is no
@@ -72,9 +93,20 @@ mod tests {
     }
 
     #[test]
+    fn a_file_has_the_newest_revision_unless_it_names_one() {
+        assert_eq!(REVISION.read(&genesis("").params, ""), Ok(Revision::LATEST));
+        for table in ["", "[network]\n", "[network.params]\n"] {
+            let text = format!("{table}revision = 1\n");
+            assert!(!REVISION.is_in(&genesis(&text).params));
+            assert_eq!(genesis(&network_tables(&text).expect("a network file")), genesis(&text));
+        }
+    }
+
+    #[test]
     fn an_error_names_the_line() {
         let table = [
             ("seed = 1\nruntime = 430\n", 2, "there is no runtime `430`; the runtimes are 425, 495"),
+            ("seed = 1\nrevision = 999\n", 2, "Update taonet"),
             ("[network]\n\nruntime = true\n", 3, "there is no runtime `true`"),
             ("\nruntime = 425\n[network]\nruntime = 495\n", 2, "two different runtimes"),
             ("[network.params]\n\nemission_bar_rank = 2\n", 3, "needs a newer runtime than 425"),

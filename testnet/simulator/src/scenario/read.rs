@@ -32,7 +32,7 @@ use crate::{
 use serde::de::DeserializeOwned;
 use taonet_chain::{
     genesis::{
-        ParamText, ParamTexts,
+        ParamText, ParamTexts, extras,
         runtime::{KEY, read_toml},
     },
     params::{Param, Scope, WhoMaySet, names},
@@ -342,8 +342,9 @@ fn check_network(setup: &NetworkSpec) -> Valid {
     }
     let mut params = setup.network.params.clone();
     params.remove(KEY);
-    // The genesis checks this setting, which is no parameter.
-    params.remove(taonet_chain::extrinsic::header::SETTING);
+    // The genesis checks these settings, which are no parameters.
+    extras::SUBSTRATE_HASHES.remove(&mut params);
+    extras::REVISION.remove(&mut params);
     check_params("network.params", &params, true)?;
     check_params("network.new_subnet", &setup.network.new_subnet, false)?;
     for (index, subnet) in setup.subnets.iter().enumerate() {

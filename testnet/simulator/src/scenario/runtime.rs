@@ -1,25 +1,22 @@
-//! The key `runtime` of scenario files and network files.
+//! The keys `runtime` and `revision` of scenario files and network files.
 //!
-//! The key belongs at the top of a file. It may also be under `[network]`, or among the network's parameters.
+//! Each belongs at the top of a file. It may also be under `[network]`, or among the network's parameters.
 
 use super::file::position;
 use crate::harness::{HarnessError, NetworkSpec};
 use taonet_chain::{
-    genesis::runtime::KEY,
+    genesis::{extras::REVISION, runtime::KEY},
     params::{Param, runtimes::Runtime},
 };
 use toml::{Table, Value};
 
-/// Checks that the runtime of `setup` exists, and that it has all parameters that the file `text` names.
+/// Checks that the runtime and the revision of `setup` exist, and that the runtime has all parameters of `text`.
 pub(super) fn check(text: &str, setup: &NetworkSpec) -> Result<(), HarnessError> {
     if let Some(Err(sentence)) = setup.network.params.get(KEY).map(|name| Runtime::parse(&name.0)) {
-        let file: Table = text.parse().unwrap_or_default();
-        let path = match (file.get(KEY), file.get("network").and_then(|network| network.get(KEY))) {
-            (Some(_), _) => KEY,
-            (None, Some(_)) => "network.runtime",
-            (None, None) => "network.params.runtime",
-        };
-        return Err(HarnessError::at_value(text, path, sentence));
+        return Err(at_key(text, KEY, sentence));
+    }
+    if let Err(taonet_chain::Error::Genesis { sentence, remedy, .. }) = setup.revision() {
+        return Err(at_key(text, REVISION.key, format!("{sentence}. {}", remedy.trim_end_matches('.'))));
     }
     let (runtime, network) = (setup.runtime(), &setup.network);
     let tables = [
@@ -41,15 +38,28 @@ pub(super) fn check(text: &str, setup: &NetworkSpec) -> Result<(), HarnessError>
     Ok(())
 }
 
-/// Moves the key from the top of a file into `[network]`, so that it stays in force when the tables are copied.
+/// An error at the value of a key, in whichever table the file has it.
+fn at_key(text: &str, key: &str, sentence: String) -> HarnessError {
+    let file: Table = text.parse().unwrap_or_default();
+    let table = match (file.get(key), file.get("network").and_then(|network| network.get(key))) {
+        (Some(_), _) => "",
+        (None, Some(_)) => "network.",
+        (None, None) => "network.params.",
+    };
+    HarnessError::at_value(text, &format!("{table}{key}"), sentence)
+}
+
+/// Moves the keys from the top of a file into `[network]`, so that they stay in force when the tables are copied.
 pub(super) fn move_to_network(file: &mut Table) {
-    let Some(runtime) = file.remove(KEY) else { return };
-    if let Value::Table(network) = file.entry("network").or_insert_with(|| Table::new().into()) {
-        network.insert(KEY.to_owned(), runtime);
+    for key in [KEY, REVISION.key] {
+        let Some(value) = file.remove(key) else { continue };
+        if let Value::Table(network) = file.entry("network").or_insert_with(|| Table::new().into()) {
+            network.insert(key.to_owned(), value);
+        }
     }
 }
 
-/// The text of a valid scenario file with the key at its top, unless a line of the file has the key already.
+/// The text of a valid scenario file with `runtime` at its top, unless a line of the file has the key already.
 pub fn name_runtime(text: &str, runtime: &Runtime) -> String {
     let line = format!("{KEY} = {}\n", runtime.number);
     let start = position(text, "name").0;

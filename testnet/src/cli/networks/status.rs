@@ -35,6 +35,7 @@ use std::{
     process::ExitCode,
     time::Duration,
 };
+use taonet_chain::params::revisions::Revision;
 use taonet_node::{cli::Global, proto, telemetry::last_lines};
 use tokio::{
     signal::ctrl_c,
@@ -235,12 +236,13 @@ impl Status {
             && record.neurons.iter().all(|neuron| neuron_state(neuron) == "running" || neuron.is_finished());
         let newest = nodes.iter().map(|(.., status)| status).max_by_key(|status| status.height);
         let safe_mode = newest.and_then(|status| status.safe_mode_until);
-        let runtime = record.runtime().map(|runtime| runtime.number);
+        let (runtime, revision) = (record.runtime().map(|runtime| runtime.number), record.revision());
         let value = json!({ "id": record.id, "well": is_healthy && is_sound, "warnings": warnings,
             "moving": quorum.suffices(), "reach": quorum,
             "blocks": productions.common().map(mode_name),
             "nodes": nodes.iter().map(|node| node_json(node, &members)).collect::<Vec<_>>(),
             "neurons": record.neurons.iter().map(neuron_json).collect::<Vec<_>>(), "safe_mode_until": safe_mode,
+            "revision": revision, "newest_revision": Revision::LATEST,
             "runtime": runtime, "processor": processor.name() });
         Output::from(global).result(&value, || {
             let nodes = Table::new(&nodes)
@@ -268,7 +270,9 @@ impl Status {
             let tables = crate::screen::with_colored_states(&format!("{nodes}{neurons}"));
             let notice = safe_mode.map(|until| screens::safe_mode_notice(until) + "\n").unwrap_or_default();
             let runtime = runtime.map(|number| format!("   runtime {number}")).unwrap_or_default();
-            format!("network {id}   genesis {genesis}…{runtime}{sdk}\n{notice}{tables}{why_no_blocks}")
+            let (revision, newer) = revision.map(about_revision).unwrap_or_default();
+            let heading = format!("network {id}   genesis {genesis}…{runtime}{revision}{sdk}");
+            format!("{heading}\n{newer}{notice}{tables}{why_no_blocks}")
         });
         Ok(failure_if(!is_healthy || health.healed().problem().is_some()))
     }
@@ -277,6 +281,16 @@ impl Status {
 /// The address to which the official SDK and btcli connect.
 pub(crate) fn substrate(record: &Record) -> Option<&str> {
     record.nodes.iter().find_map(|node| node.substrate.as_deref())
+}
+
+/// The revision for the heading, and a line on the newest one if that is another.
+fn about_revision(own: Revision) -> (String, String) {
+    let newest = Revision::LATEST;
+    let advice = format!(
+        "revision {newest} corrects some rules: start a new network, and if it comes from a file, \
+         write `revision = {newest}` there\n"
+    );
+    (format!("   revision {own}"), if own == newest { String::new() } else { advice })
 }
 
 fn node_json((node, state, status): &(&NodeRecord, &str, proto::Status), members: &Members) -> Value {

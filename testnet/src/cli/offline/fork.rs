@@ -15,7 +15,7 @@ use serde_json::json;
 use std::{path::Path, process::ExitCode};
 use taonet_chain::{
     Genesis,
-    genesis::fork::{KEY, check_whole_subnets},
+    genesis::{extras::FORK, fork::check_whole_subnets},
     params::runtimes::Runtime,
 };
 use taonet_node::{ApiError, files, substrate::Progress};
@@ -42,9 +42,9 @@ impl ForkCommand {
         let genesis = block_on(read(&self.url, self.netuid, &mut output.screen()))?;
         warn(&genesis, output);
         let mut plain = genesis.clone();
-        plain.params.remove(KEY);
+        FORK.remove(&mut plain.params);
         let mut value = json!(plain);
-        value[KEY] = json!(genesis.fork());
+        value[FORK.key] = json!(genesis.fork());
         output.result(&value, || toml_strings::escaped(genesis.to_toml()));
         Ok(ExitCode::SUCCESS)
     }

@@ -11,6 +11,8 @@
 //!    starting node votes immediately. While waiting for the answers, the node sends `NO_BLOCKS` to every peer that
 //!    connects.
 //! 5. A miner listens on the local IP address that its computer uses to connect to the nodes.
+//! 6. If the file names no revision, it is that of the chain which this computer has stored, or else which another
+//!    host is running, or else the newest.
 
 use crate::{
     network::{
@@ -34,17 +36,19 @@ use std::{
     process::Command,
     time::Duration,
 };
-use taonet_chain::DevOptions;
+use taonet_chain::{DevOptions, Genesis};
 use taonet_node::{
     Client,
     config::{FILE_NAME, NodeFile, P2pSettings, RpcSettings, create_never_signed},
     files,
+    proto::Status,
 };
 use taonet_p2p::Address;
 use taonet_simulator::harness::NetworkSpec;
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
     net::{TcpListener, TcpStream},
+    task::JoinSet,
     time::{sleep, timeout},
 };
 
@@ -93,7 +97,7 @@ pub async fn command(
     (name, port): (&str, u16),
     screen: &mut Screen,
 ) -> io::Result<Command> {
-    let mut record = record(home, options, hosts)?;
+    let mut record = record(home, options, hosts).await?;
     if let Some(node) = record.nodes.iter().position(|node| node.name == name) {
         return node_command(&record, node, hosts, screen).await;
     }
@@ -114,8 +118,24 @@ pub async fn command(
     Ok(command)
 }
 
+/// The name of a chain's folder.
+fn folder_of(genesis: &Genesis) -> String {
+    format!("lab-{}", hex::encode(&genesis.hash().0[..4]))
+}
+
+/// The first of `all` whose chain is stored here, or else the one that a host is running.
+async fn existing<'a>(home: &Home, hosts: &[String], all: &'a [Genesis]) -> Option<&'a Genesis> {
+    if let Some(stored) = all.iter().find(|genesis| home.path().join(folder_of(genesis)).exists()) {
+        return Some(stored);
+    }
+    let ask = |host: String| async move { timeout(ATTEMPT_TIME, status_of(&host)).await.ok().flatten() };
+    let running = JoinSet::from_iter(hosts.iter().cloned().map(ask)).join_all().await;
+    all.iter()
+        .find(|genesis| running.iter().flatten().any(|status| status.genesis == genesis.hash().to_string()))
+}
+
 /// Writes the genesis, and returns the record of the network.
-fn record(home: &Home, options: &Options, hosts: &[String]) -> io::Result<Record> {
+async fn record(home: &Home, options: &Options, hosts: &[String]) -> io::Result<Record> {
     if hosts.len() != usize::from(options.node_count()) {
         let (nodes, hosts) = (options.node_count(), hosts.len());
         return Err(invalid(format!(
@@ -124,8 +144,13 @@ fn record(home: &Home, options: &Options, hosts: &[String]) -> io::Result<Record
     }
     let neurons = options.neurons().map_err(invalid)?;
     let seed = options.setup.as_ref().map_or(0, |setup| setup.seed);
-    let genesis = plan::genesis(&format!("lab-{seed}"), options, &neurons)?;
-    let id = format!("lab-{}", hex::encode(&genesis.hash().0[..4]));
+    let of = |setup| plan::genesis(&format!("lab-{seed}"), &Options { setup, ..options.clone() }, &neurons);
+    let newest = of(options.setup.clone())?;
+    // Under a revision that refuses the file, no chain of it can exist.
+    let all = options.setup.as_ref().map(NetworkSpec::under_each_revision).unwrap_or_default();
+    let all = Vec::from_iter(all.into_iter().filter_map(|setup| of(Some(setup)).ok()));
+    let genesis = existing(home, hosts, &all).await.unwrap_or(&newest);
+    let id = folder_of(genesis);
     let dir = home.create(&id).or_else(|error| home.path().join(&id).canonicalize().map_err(|_| error))?;
     files::check_own_folder(&dir)?;
     // Several nodes and neurons may start on this computer at the same time.
@@ -224,10 +249,12 @@ async fn is_new(hosts: &[String], own: usize) -> bool {
     }
 }
 
+async fn status_of(host: &str) -> Option<Status> {
+    Client::connect(&format!("{host}:{RPC_PORT}")).await.ok()?.status().await.ok()
+}
+
 async fn height_of(host: &str) -> Option<u64> {
-    if let Ok(client) = Client::connect(&format!("{host}:{RPC_PORT}")).await
-        && let Ok(status) = client.status().await
-    {
+    if let Some(status) = status_of(host).await {
         return Some(status.height);
     }
     let mut sent = [0; NO_BLOCKS.len()];
@@ -246,5 +273,24 @@ async fn own_address(hosts: &[String]) -> IpAddr {
             }
         }
         sleep(ATTEMPT_TIME).await;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_host_continues_the_chain_of_an_older_revision() {
+        // The folder that version 0.2.0 writes for this description.
+        const STORED: &str = "lab-27a19adc";
+        let setup =
+            taonet_simulator::scenario::read::read_setup("[network]\nauthorities = 2\n").expect("valid");
+        let folder = tempfile::tempdir().expect("a folder");
+        let home = Home::at(folder.path());
+        home.create(STORED).expect("a folder");
+        let record =
+            record(&home, &Options::of(setup), &[String::new(), String::new()]).await.expect("a record");
+        assert_eq!(record.id, STORED);
     }
 }

@@ -16,7 +16,10 @@ use std::{
     fs,
     net::{Ipv4Addr, SocketAddr},
 };
-use taonet_chain::{Code, Genesis, Timing, params::runtimes::Runtime};
+use taonet_chain::{
+    Code, Genesis, Timing,
+    params::{revisions::Revision, runtimes::Runtime},
+};
 use taonet_node::{ApiError, proto::Block};
 
 /// The name of the network.
@@ -63,7 +66,9 @@ pub(crate) async fn start(home: &Home, choices: Choices) -> Result<Running, ApiE
             let (preset, slot_ms) = (Preset::Localnet, Some(slot_ms));
             let options = Options { preset, slot_ms, nodes: 1, sdk_port: 0, ..Options::default() };
             let genesis = Genesis::localnet_image(ID.to_owned(), 1, options.slot_ms.unwrap_or_default());
-            let genesis = genesis.with_runtime(choices.runtime.unwrap_or(Runtime::FIRST));
+            let genesis = genesis
+                .with_runtime(choices.runtime.unwrap_or(Runtime::FIRST))
+                .with_revision(Revision::LATEST);
             let made =
                 fund_wallet(genesis).and_then(|genesis| plan::make_with(home, genesis, Vec::new(), &options));
             made.map(|(record, lock)| (record, Some(lock))).map_err(|error| planning_error(home, &error))?

@@ -30,8 +30,8 @@ use std::{
 };
 use taonet_chain::{
     AccountId,
-    genesis::{ParamTexts, runtime::read_toml},
-    params::runtimes::Runtime,
+    genesis::{ParamTexts, extras::REVISION, runtime::read_toml},
+    params::{revisions::Revision, runtimes::Runtime},
 };
 use taonet_node::{
     ApiError, Client,
@@ -274,13 +274,22 @@ pub struct AccountRecord {
 impl Record {
     /// The runtime whose rules the network follows; `None` if its genesis cannot be read.
     pub fn runtime(&self) -> Option<&'static Runtime> {
+        Some(Runtime::of_params(&self.params()?))
+    }
+
+    /// The revision of the network's rules; `None` if its genesis cannot be read, or names an unknown one.
+    pub(crate) fn revision(&self) -> Option<Revision> {
+        REVISION.read(&self.params()?, "params").ok()
+    }
+
+    fn params(&self) -> Option<ParamTexts> {
         #[derive(Deserialize)]
         struct File {
             #[serde(default)]
             params: ParamTexts,
         }
         let text = fs::read_to_string(self.dir.join("genesis.toml")).ok()?;
-        Some(Runtime::of_params(&read_toml::<File>(&text, &["params"]).ok()?.params))
+        Some(read_toml::<File>(&text, &["params"]).ok()?.params)
     }
 
     /// The name, process and log of each node, and then of each neuron.

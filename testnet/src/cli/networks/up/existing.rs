@@ -178,7 +178,9 @@ impl Up {
                 None => format!("and --{option} cannot change it"),
             });
         }
-        if stored.contains_key("setup") && wanted.contains_key("setup") && stored["setup"] != wanted["setup"]
+        if let Some(hash) = stored.get("setup")
+            && wanted.contains_key("setup")
+            && !self.describes(hash)?
         {
             return refuse("and the file of --setup now describes another genesis".to_owned());
         }
@@ -197,6 +199,13 @@ impl Up {
             return refuse(format!("and runs with the SDK's endpoint at {url}"));
         }
         Ok(stored.contains_key("setup"))
+    }
+
+    /// Whether the file of `--setup` describes the genesis with this hash, under any revision that it allows.
+    fn describes(&self, hash: &str) -> Result<bool, CliError> {
+        let setup = self.source()?.as_ref().map(Source::setup).transpose()?;
+        let mut all = setup.into_iter().flat_map(|setup| setup.under_each_revision());
+        Ok(all.any(|setup| setup.genesis().is_ok_and(|genesis| genesis.hash().to_string() == hash)))
     }
 
     fn slot_ms(&self) -> Option<u64> {
