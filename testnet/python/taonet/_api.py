@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import math
 import os
-import re
 from abc import ABC, abstractmethod
 from collections.abc import Iterable, Mapping
 from pathlib import Path
@@ -16,17 +15,6 @@ from ._pipe import Pipe
 from ._program import TaonetError
 from ._rows import EpochRow, Event, Score, Stake, Subnet
 from ._units import Amount, Duration, Value, amount, from_chain, to_chain
-
-DEVELOPMENT_ACCOUNTS = {"alice", "bob", "charlie", "dave", "eve", "ferdie", "one", "two", "three", "four"}
-# The accounts that have names, but no keys.
-KEYLESS_ACCOUNTS = {"holders", "deposits"}
-
-
-def uri(name: str) -> str:
-    """The coldkey of a participant. Any other form of an account is left to the program's reader."""
-    if not re.fullmatch(r"(?!0[xX])[A-Za-z0-9_-]{1,40}", name) or name in KEYLESS_ACCOUNTS:
-        return name
-    return f"//{name.capitalize() if name.lower() in DEVELOPMENT_ACCOUNTS else name}"
 
 
 def by_uid(scores: Mapping[Any, float], uids: Mapping[Any, int], who: str) -> list[tuple[int, float]]:
@@ -220,7 +208,7 @@ class AnyNetwork(ABC):
         """The parameters of a subnet, or with `None` those of the network."""
         __tracebackhide__ = True
         netuid = netuid and self._netuid(netuid)
-        return {name: from_chain(unit, text) for name, unit, text in self._pipe.ask("get.state.params", netuid=netuid)}
+        return {name: from_chain(*value) for name, *value in self._pipe.ask("get.state.params", netuid=netuid)}
 
     def events(self, name: str | None = None, since: int | None = None) -> list[Event]:
         """The events with this name, or all, from the block `since` on."""
@@ -290,10 +278,10 @@ class AnyNetwork(ABC):
         owner = self._coldkey(coldkey or name)
         record = self._record(name)
         if record is None:
-            hotkey = f"{uri(name)}//hot"
+            hotkey = f"{self._uri(name)}//hot"
             record = {"name": name, "uri": hotkey, "hotkey": self._pipe.name(name, hotkey), "coldkey_uri": owner}
             if owner.startswith("//") and coldkey not in self._neurons:
-                self._pipe.name(f"{owner[2:]}.cold" if owner == uri(name) else owner[2:], owner)
+                self._pipe.name(f"{owner[2:]}.cold" if owner == self._uri(name) else owner[2:], owner)
         if self.balance(coldkey or name) == 0:
             self.fund(coldkey or name, 1_000)
         self._register(owner, record["hotkey"], netuid)
@@ -312,8 +300,9 @@ class AnyNetwork(ABC):
             try:
                 self._pipe.ask("get.state.subnet", netuid=netuid)
             except TaonetError as error:
-                if error.name == "SubnetNotExists":
-                    return min(self._netuids)
+                if error.name != "SubnetNotExists":
+                    raise
+                return min(self._netuids)
         return netuid
 
     def _known(self, name: str) -> str:
@@ -337,18 +326,21 @@ class AnyNetwork(ABC):
             if row
         }
 
+    def _uri(self, name: str) -> str:
+        return self._pipe.participant(name).coldkey
+
     def _record(self, name: str) -> Any:
         """A neuron, or None. One that works on several subnets has a record for each, called `NAME-NETUID`."""
         if name in self._neurons:
             return self._neurons[name]
-        hotkey = f"{uri(name)}//hot"
+        hotkey = f"{self._uri(name)}//hot"
         return next((one for one in self._neurons.values() if one["uri"] == hotkey), None)
 
     def _coldkey(self, name: str) -> str:
         name = name.removesuffix(".cold")
         if neuron := self._record(name):
             return ("sdk:" if neuron.get("sdk_coldkey") else "") + str(neuron["coldkey_uri"])
-        key = uri(name)
+        key = self._uri(name)
         # The program knows which of its two keys the owner of an SDK neuron has.
         owns = any(one.get("sdk_coldkey") and one["coldkey_uri"] == key for one in self._neurons.values())
         return name if owns else key
@@ -356,4 +348,4 @@ class AnyNetwork(ABC):
     def _hotkey(self, name: str) -> str:
         if neuron := self._record(name):
             return str(neuron["hotkey"])
-        return name if uri(name) == name else f"{uri(name)}//hot"
+        return name if self._uri(name) == name else f"{self._uri(name)}//hot"

@@ -18,8 +18,10 @@ SHOWN = 5
 
 def states(env: Mapping[str, str]) -> dict[str, str]:
     """The state of each process: first the nodes, then the neurons."""
-    status = json.loads(call(["--json", "status"], env, check=False) or "{}")
-    return {one["name"]: one["state"] for one in status.get("nodes", []) + status.get("neurons", [])}
+    __tracebackhide__ = True
+    # The exit code of `status` also says whether all is well.
+    status = json.loads(call(["--json", "status"], env, check=False))
+    return {one["name"]: one["state"] for one in status["nodes"] + status["neurons"]}
 
 
 def record(env: Mapping[str, str]) -> Any:
@@ -32,15 +34,25 @@ def record(env: Mapping[str, str]) -> Any:
 
 def awaited(env: Mapping[str, str]) -> str:
     """What the network lacks for its next step, such as `the weights of judge`."""
-    network, now = record(env), states(env)
-    if not network:
-        return "its genesis"
+    try:
+        network = record(env)
+        return lacking(network, env) if network else "its genesis"
+    except (TaonetError, ValueError) as error:
+        return f"something that taonet cannot find out: {error}"
+
+
+def lacking(network: Any, env: Mapping[str, str]) -> str:
+    now = states(env)
     nodes = [one["name"] for one in network["nodes"]]
     absent = [f"the node {name}, which is {now.get(name, 'stopped')}" for name in nodes if now.get(name) != "running"]
     missing = []
     if len(absent) < len(nodes):
-        with suppress(TaonetError):
+        try:
             missing = list(unsent([one for one in network["neurons"] if now.get(one["name"]) == "running"], env))
+        except TaonetError:
+            # An absent node explains both the wait and this error.
+            if not absent:
+                raise
     missing = missing or absent or ["its next block"]
     return ", ".join(missing[:SHOWN]) + (f" and {len(missing) - SHOWN} more" if len(missing) > SHOWN else "")
 

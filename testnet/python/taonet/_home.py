@@ -15,19 +15,22 @@ import os
 import shutil
 import subprocess
 import tempfile
+import warnings
 from collections.abc import Iterator, Mapping
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager
 from pathlib import Path
 
-from ._program import call, program
+from ._program import TaonetError, call, program
 
-# $0 is the program, and $1 the temporary folder. The janitor's output closes when it has finished.
+# $0 is the program, and $1 the temporary folder. The janitor's output has its errors, and closes at its end.
 JANITOR = """
-trap '' HUP INT TERM
+trap '' HUP INT PIPE TERM
 exec 3<&0
 (
     read -r line <&3
-    for network in "$TAONET_HOME"/*/; do "$0" down "$(basename "$network")" >/dev/null; done
+    for network in "$TAONET_HOME"/*/; do
+        said=$("$0" down "$(basename "$network")" 2>&1) || [ ! -e "$network/network.json" ] || echo "$said"
+    done
     rm -rf "$1"
 ) &
 """
@@ -70,10 +73,14 @@ def temporary_home(env: Mapping[str, str]) -> Iterator[dict[str, str]]:
             os.write(lifeline, b"\n")
             os.close(far_end)
             release(lifeline, lock)
-            if janitor:
-                janitor.communicate()
-            if folder.exists():
-                # Somebody has killed the janitor.
-                with suppress(OSError):
-                    call(["down"], env, check=False)
-                shutil.rmtree(folder, ignore_errors=True)
+            errors = janitor.communicate()[0].decode(errors="replace") if janitor else ""
+            # If the folder is still there, somebody has killed the janitor.
+            try:
+                for record in folder.glob("home/*/network.json"):
+                    call(["down", record.parent.name], env)
+                if folder.exists():
+                    shutil.rmtree(folder)
+            except (OSError, TaonetError) as error:
+                errors += str(error)
+            if errors:
+                warnings.warn(f"processes or files of the network in {folder} may be left: {errors}", stacklevel=1)

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from ._api import DEVELOPMENT_ACCOUNTS, AnyNetwork
+from ._api import AnyNetwork
 from ._awaited import awaited, record, states
 from ._chain import Metagraph, Neuron
 from ._description import Function, invalid
@@ -64,6 +64,8 @@ class Network(GovernanceQueries, AnyNetwork):
         self._may_crash: set[str] = set()
         self._killed: set[str] = set()
         self._saved: Saved | None = None
+        # Whether the test has removed the network, so that nothing is left to check.
+        self._is_down = False
         super().__init__(Pipe(env), record["neurons"])
 
     def __repr__(self) -> str:
@@ -76,7 +78,10 @@ class Network(GovernanceQueries, AnyNetwork):
     def run(self, *words: object) -> Any:
         """Runs any command of `taonet` on this network, and returns its JSON result."""
         __tracebackhide__ = True
-        return self._wait(words, None, f"`taonet {' '.join(map(str, words))}`")
+        result = self._wait(words, None, f"`taonet {' '.join(map(str, words))}`")
+        if "down" in map(str, words):
+            self._is_down = record(self._env) is None
+        return result
 
     _query = run
 
@@ -230,11 +235,14 @@ class Network(GovernanceQueries, AnyNetwork):
         self._may_crash.update(list(map(self._known, names)))
 
     def crashed(self) -> list[str]:
+        __tracebackhide__ = True
+        if self._is_down:
+            return []
         return [name for name, state in states(self._env).items() if state == "stopped" and name not in self._nodes]
 
     def logs(self, *names: str, lines: int = 20) -> str:
         """The last lines of these processes, or of all."""
-        return call(["logs", *names, "--lines", lines], self._env, check=bool(names))
+        return call(["logs", *names, "--lines", lines], self._env)
 
     def check(self) -> None:
         """Fails if a neuron has ended by itself, unless it may crash. The plugin calls this after each test."""
@@ -285,7 +293,7 @@ class Network(GovernanceQueries, AnyNetwork):
         if name in self._nodes:
             return self._nodes[name]
         key = super()._coldkey(name)
-        if key == f"//{name}" and name.lower() not in DEVELOPMENT_ACCOUNTS and name not in self._neurons:
+        if key == f"//{name}" and name not in self._neurons and not self._pipe.participant(name).is_development:
             self._pipe.name(f"{name}.cold", key)
         return key
 

@@ -8,7 +8,7 @@ import threading
 import weakref
 from collections.abc import Mapping
 from contextlib import suppress
-from typing import Any
+from typing import Any, NamedTuple
 
 from ._program import TaonetError, program
 
@@ -28,6 +28,13 @@ def number(value: Any) -> Any:
     return value.item()
 
 
+class Participant(NamedTuple):
+    """What a name stands for. `coldkey` is its URI. Any other form of an account stays, for the program to read."""
+
+    coldkey: str
+    is_development: bool
+
+
 class Pipe:
     """The child starts with the first request, and ends with `close` or with this process.
 
@@ -40,6 +47,7 @@ class Pipe:
         self._child: subprocess.Popen[bytes] | None = None
         self._lock = threading.RLock()
         self._names: dict[tuple[str, str], str] = {}
+        self._participants: dict[str, Participant] = {}
 
     def ask(self, request: str, /, **arguments: object) -> Any:
         """Sends a request such as `get.state.weights`, and returns its result."""
@@ -72,6 +80,11 @@ class Pipe:
         if (name, uri) not in self._names:
             self._names[name, uri] = self.ask("name", name=name, uri=uri)
         return self._names[name, uri]
+
+    def participant(self, name: str) -> Participant:
+        if name not in self._participants:
+            self._participants[name] = Participant(*self.ask("participant", name=name))
+        return self._participants[name]
 
     def close(self) -> None:
         if self._child:

@@ -51,7 +51,7 @@ def call(
 ) -> str:
     """Returns what a command prints, and passes its notes on to stderr.
 
-    Without `check`, its exit code and its notes are ignored. `awaited` explains a timeout.
+    Without `check`, a result in JSON counts whatever the exit code is. `awaited` explains a timeout.
     """
     __tracebackhide__ = True
     line = [program(), *map(str, words)]
@@ -69,13 +69,13 @@ def call(
             raise TaonetError("Timeout", sentence, remedy) from None
         finally:
             child.kill()
-    if not check:
-        return stdout
     try:
-        error: Any = json.loads(stdout)["error"] if child.returncode else None
-    except (ValueError, LookupError, TypeError):
-        raise TaonetError("CommandFailed", (stdout + stderr).strip()) from None
+        answer: Any = json.loads(stdout) if child.returncode else {}
+        error = answer["error"] if check and child.returncode else answer.get("error")
+    except (ValueError, LookupError, TypeError, AttributeError):
+        sentence = (stdout + stderr).strip() or f"{program()} has ended with the code {child.returncode}"
+        raise TaonetError("CommandFailed", sentence) from None
     print(stderr, end="", file=sys.stderr)
-    if child.returncode:
+    if error:
         raise TaonetError(error["name"], error["sentence"], error["remedy"])
     return stdout

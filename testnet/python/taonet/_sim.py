@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import time
+import traceback
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -325,12 +326,13 @@ class Sim(AnyNetwork):
         return no_answer if function is None or name in self._now.stopped else self._guarded(name, function)
 
     def _guarded(self, name: str, function: Function) -> Function:
-        """The function of a neuron. If the neuron may crash, an exception stops it."""
+        """The function of a neuron. If the neuron may crash, an exception stops it, and goes to stderr."""
 
         def guarded(*arguments: object, **keywords: object) -> Any:
             try:
                 return None if name in self._now.stopped else function(*arguments, **keywords)
             except Exception as error:
+                traceback.print_exc()
                 self.kill(name)
                 self._now.crashed[name] = error
                 return None

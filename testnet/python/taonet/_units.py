@@ -21,10 +21,6 @@ Amount = Union[float, Decimal, str]
 #: A number of seconds, or a text such as `"1.5s"` or `"2min"`.
 Duration = Union[float, timedelta, str]
 
-# The integer that means 1 in each unit.
-ONE = {"rao": 10**9, "alpha": 10**9, "millionths": 10**6, "thousandths": 10**3, "hundredths": 10**2}
-PARTS = {"part16": 2**16 - 1, "part63": 2**63 - 1, "part64": 2**64 - 1}
-
 
 def is_number(value: object) -> bool:
     return isinstance(value, (Real, Decimal)) and not isinstance(value, bool)
@@ -51,14 +47,15 @@ def seconds(pipe: Pipe, value: Duration | None) -> float | None:
     return float(number)
 
 
-def from_chain(unit: str, text: str) -> Value:
-    if one := PARTS.get(unit):
+def from_chain(unit: str, one: int | None, text: str) -> Value:
+    """`one` is the integer that means 1, if the unit is an amount or a ratio."""
+    if one and unit.startswith("part"):
         # The shortest fraction that is read as this integer: 32,767 is 0.5.
         for scale in (10**digits for digits in range(15)):
             numerator = -(-int(text) * scale // one)
             if numerator * one // scale == int(text):
                 return float(numerator / scale)
-    if one := (ONE | PARTS).get(unit):
+    if one:
         return int(text) / one
     if unit == "flag":
         return text == "true"
@@ -70,13 +67,13 @@ def from_chain(unit: str, text: str) -> Value:
 def to_chain(pipe: Pipe, name: str, value: Value) -> tuple[str, bool]:
     """The text of a value, and whether the parameter belongs to the whole network."""
     __tracebackhide__ = True
-    unit, of_network = pipe.ask("unit", name=name)
+    unit, one, of_network = pipe.ask("unit", name=name)
     if not is_number(value):
         return str(value), of_network
-    if unit in PARTS and not 0 <= float(value) <= 1:
+    if unit.startswith("part") and not 0 <= float(value) <= 1:
         remedy = f'Use a fraction, or write the chain\'s integer as a string: "{value} raw".'
         raise TaonetError("InvalidArgument", f"{name} is a fraction from 0 to 1, not {value}", remedy)
     text = amount(value) if unit in ("rao", "alpha") else f"{decimal(value):f}"
     # Without a point, the number would be the chain's own integer.
-    is_scaled = unit in ONE or unit in PARTS or unit.startswith("fixed")
+    is_scaled = one is not None or unit.startswith("fixed")
     return text + ".0" * (is_scaled and "." not in text), of_network

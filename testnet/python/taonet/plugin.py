@@ -14,6 +14,7 @@ from typing import Any
 import pytest
 
 from ._network import Network
+from ._program import TaonetError
 from ._starter import Taonet
 
 NETWORKS = pytest.StashKey[list[Network]]()
@@ -55,8 +56,15 @@ def pytest_runtest_call(item: pytest.Item) -> None:
         network.check()
 
 
+def _logs(network: Network) -> str:
+    try:
+        return network.logs()
+    except TaonetError as error:
+        return f"the logs cannot be read: {error}"
+
+
 @pytest.hookimpl(hookwrapper=True)
 def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, Any, None]:
     report = (yield).get_result()
     if report.failed and report.when != "teardown":
-        report.sections += [(f"taonet logs of {one.id}", one.logs()) for one in networks(item)]
+        report.sections += [(f"taonet logs of {one.id}", _logs(one)) for one in networks(item)]

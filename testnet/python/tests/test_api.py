@@ -48,6 +48,16 @@ def test_counts_and_netuids_may_come_from_numpy(net):
     assert {row.epoch for row in net.history(one, epochs=one)} == {before + 1}
 
 
+def test_a_name_has_64_characters_as_in_a_network_file(net):
+    name, address = "long-" + "x" * 59, net["judge"].coldkey
+    assert net.register(name).name == name
+    assert net.balance(name) == net.balance(f"//{name}") > 0
+    assert net.balance(address) == net.balance("judge") and net.balance("BOB") == net.balance("//Bob")
+    for wrong in (name + "x", address[:-1], "ab" * 31, "0x12"):
+        with pytest.raises(TaonetError):
+            net.fund(wrong, 1)
+
+
 def test_money_moves_in_tao(net):
     start = net.height
     net.transfer("alice", "zoe", 20.1)

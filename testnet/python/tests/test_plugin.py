@@ -1,10 +1,11 @@
 """The fixture, and the networks that it starts."""
 
 import re
+import shutil
 from pathlib import Path
 
 import pytest
-from taonet import TaonetError
+from taonet import Taonet, TaonetError
 
 
 def test_programs_continue_after_a_revert(taonet, subnet):
@@ -68,3 +69,30 @@ def test_a_program_that_ends_fails_the_test_with_its_log(pytester):
     result.assert_outcomes(failed=1)
     result.stdout.fnmatch_lines(["E *m: its program has ended", "*exit status: 3", "*taonet logs of*", "n0 *"])
     assert not Path(re.search(r"home (/\S+)", result.stdout.str())[1]).exists()
+
+
+def test_a_network_that_cannot_be_asked_fails_the_check(taonet):
+    net = taonet.up(None, "--bare", "--nodes", "1")
+    record = Path(net.environment()["TAONET_HOME"], net.id, "network.json")
+    text = record.read_text()
+    record.write_text("{")
+    try:
+        for method in (net.check, net.crashed, net.logs):
+            with pytest.raises(TaonetError):
+                method()
+    finally:
+        record.write_text(text)
+    # A network that is not well can still be asked, and one that the test has removed need not be.
+    net.kill("n0")
+    net.check()
+    net.run("down")
+    net.check()
+
+
+def test_a_network_that_cannot_be_stopped_gives_a_warning(tmp_path, monkeypatch):
+    broken = tmp_path / "taonet"
+    broken.write_text(f'#!/bin/sh\n"{shutil.which("taonet")}" "$@" --keep; echo out of order >&2; exit 1')
+    broken.chmod(0o755)
+    monkeypatch.setattr("taonet._home.program", lambda: str(broken))
+    with pytest.warns(UserWarning, match="out of order"), Taonet() as starter:
+        starter.up(None, "--bare", "--nodes", "1")

@@ -35,9 +35,20 @@ use std::{
     path::{Path, PathBuf},
     process::ExitCode,
 };
-use taonet_chain::params::{self, Param, Scope};
+use taonet_chain::{
+    AccountId,
+    keys::DEV_ACCOUNTS,
+    params::{self, Param, Scope},
+};
 use taonet_node::ApiError;
-use taonet_simulator::{HarnessError, harness::NetworkSpec, scenario::read_setup};
+use taonet_simulator::{
+    HarnessError,
+    harness::{
+        NetworkSpec,
+        keys::{self, KeyName},
+    },
+    scenario::read_setup,
+};
 use taonet_subnets::values;
 use toml::Table;
 
@@ -56,8 +67,10 @@ enum Request {
     Read { file: PathBuf },
     /// Checks a description, and returns the text of its network file.
     Write { description: Table },
-    /// The unit of a parameter, and whether it belongs to the whole network.
+    /// The unit of a parameter, its integer for 1, and whether it belongs to the whole network.
     Unit { name: String },
+    /// The URI of a participant's coldkey, and whether it is a development account. Another text stays as it is.
+    Participant { name: String },
     /// Reads a duration.
     Millis { text: String },
     /// The address of a key that can sign.
@@ -121,7 +134,12 @@ impl Pipe {
                 let param = Param::by_name(params::names::own(&name)).ok_or_else(|| {
                     ApiError::invalid(format!("unknown parameter `{name}`"), &names::parameter_hint(&name))
                 })?;
-                Ok(json!([param.unit, matches!(param.scope, Scope::Network)]))
+                Ok(json!([param.unit, reads::integer_for_one(param), matches!(param.scope, Scope::Network)]))
+            }
+            (Request::Participant { name }, _) => {
+                let uri = if is_other_account(&name) { None } else { keys::uri(&name, KeyName::Cold) };
+                let uri = uri.unwrap_or(name);
+                Ok(json!([uri, DEV_ACCOUNTS.contains(&uri.as_str())]))
             }
             (Request::Millis { text }, _) => values::millis(&text, None).map(Value::from).map_err(|error| {
                 ApiError::invalid(format!("invalid timeout: {error}"), "Or use a number of seconds.")
@@ -161,6 +179,17 @@ impl Pipe {
             }
         }
     }
+}
+
+/// Whether a text is an account without a key, or an address or a key. A mistyped one must not become a participant.
+fn is_other_account(text: &str) -> bool {
+    let is_hex = text.bytes().all(|byte| byte.is_ascii_hexdigit());
+    let is_like_address =
+        text.starts_with(|first: char| first.is_ascii_digit()) && !text.contains(['-', '_']);
+    ["holders", "deposits"].contains(&text)
+        || text.to_lowercase().starts_with("0x")
+        || text.parse::<AccountId>().is_ok()
+        || (text.len() > 40 && (is_hex || is_like_address))
 }
 
 fn grammar(names: Names) -> (Vec<ChainCommand>, Command) {

@@ -12,6 +12,7 @@ use taonet_chain::{
         epochs::{self, Mechanism},
         neurons, stakes,
     },
+    params::{Param, Unit},
     query::{self, NeuronInfo, SubnetInfo},
     roles,
     state::StateRead,
@@ -141,9 +142,18 @@ impl OfState {
             }
             OfState::Params { netuid } => {
                 let all = query::parameters(state, *netuid).ok_or(CallError::SubnetNotExists)?;
-                all.iter().map(|one| json!([one.name, one.unit, one.value])).collect()
+                let scale = |name: &str| Param::by_name(name).and_then(integer_for_one);
+                all.iter().map(|one| json!([one.name, one.unit, scale(one.name), one.value])).collect()
             }
         })
+    }
+}
+
+/// The integer that means 1, for an amount or a ratio. A fixed-point number is written with its point, and has none.
+pub(super) fn integer_for_one(param: &Param) -> Option<u64> {
+    match param.unit {
+        Unit::Fixed32 | Unit::Fixed64 => None,
+        _ => u64::try_from(param.parse("1.0")?).ok().filter(|one| *one > 1),
     }
 }
 
