@@ -290,13 +290,25 @@ impl NodeFile {
     }
 }
 
+/// The size limit for a genesis or a fork in a regular file. It may hold the state of another network.
+const MAX_GENESIS_BYTES: u64 = 512 << 20;
+
+/// The text of a genesis or a fork.
+#[doc(hidden)]
+pub fn read_genesis(file: &Path) -> Result<String, Error> {
+    crate::files::read_text(
+        file,
+        if file.is_file() { MAX_GENESIS_BYTES } else { crate::files::MAX_DATA_BYTES },
+    )
+}
+
 /// Reads a genesis file.
 pub fn load_genesis(file: &Path) -> Result<Genesis, Error> {
     let remedy = "copy the network's genesis file there, or correct its path in node.toml";
     if !file.exists() {
         return Err(unreadable(file, io::ErrorKind::NotFound.into(), remedy));
     }
-    let text = crate::files::read_text(file, crate::files::MAX_DATA_BYTES)?;
+    let text = read_genesis(file)?;
     for remark in taonet_chain::genesis::spellings::remarks(&text, true) {
         let _ = io::Write::write_all(
             &mut io::stderr(),

@@ -17,8 +17,8 @@ use std::{
 /// The size limit for a network file, a scenario, `node.toml`, a key, a token or a certificate.
 pub const MAX_FILE_BYTES: u64 = 8 << 20;
 
-/// The size limit for a genesis, a fork, a file of questions, or results that are joined. Parsing needs many times as
-/// much memory.
+/// The size limit for a genesis in a pipe, a file of questions, or results that are joined. Parsing needs many times
+/// as much memory.
 pub const MAX_DATA_BYTES: u64 = 32 << 20;
 
 const SAVE_AS: &str = "Save the file as plain text in UTF-8.";

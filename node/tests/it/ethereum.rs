@@ -144,7 +144,7 @@ async fn irregular_forms_get_the_answer_of_the_regular_one() {
     };
     // This code logs the topic 1.
     let logs = |one: &mut Message| {
-        (one.to, one.gas_limit, one.input) = (None, 200_000, vec![0x60, 1, 0x5f, 0x5f, 0xa1])
+        (one.to, one.gas_limit, one.input) = (None, 200_000, vec![0x60, 1, 0x5f, 0x5f, 0xa1]);
     };
     let sent = json!([result("eth_sendRawTransaction", &signed(0, logs))]);
     let signer = node.client().expect("a client").signer(key("//Alice"));

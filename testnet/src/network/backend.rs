@@ -81,9 +81,12 @@ pub fn check(checked: &Checked) -> Result<(), HarnessError> {
             check_link(link).map_err(|error| format!("{error} (a limit of the `processes` backend)"))
         })?;
         check_backend(checked)?;
-        scenario::read::slips::clashes(&checked.text).into_iter().next().map_or(Ok(()), Err)?;
+        scenario::read::slips::check_folders(&checked.text)?;
         let options = Options { held: true, ..Options::of(checked.scenario.setup()) };
-        return options.check_processes().map_err(HarnessError::backend);
+        return options
+            .check_processes()
+            .and_then(|()| options.check_count(&checked.text))
+            .map_err(HarnessError::backend);
     }
     check_backend(checked)
 }

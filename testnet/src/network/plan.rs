@@ -384,6 +384,13 @@ pub(super) fn genesis(id: &str, options: &Options, neurons: &[NeuronRecord]) -> 
             neurons::with_subnets(genesis, &options.subnets).map_err(invalid)?
         }
     };
+    if preset == Preset::Localnet && options.setup.is_none() {
+        // Unlike the image, the preset funds all development accounts.
+        let account = Sr25519Keypair::from_uri("//Four").map_err(invalid)?.account();
+        if genesis.accounts.iter().all(|other| other.account != account) {
+            genesis.accounts.push(GenesisAccount { account, balance: Tao::whole(2_000) });
+        }
+    }
     if options.has_dev_genesis() {
         let addresses = DEV_KEYS.iter().filter_map(|(address, _)| ethereum::Address::from_hex(address));
         genesis.accounts.extend(

@@ -70,10 +70,10 @@ fn a_file_that_is_too_long_is_refused_with_the_limit() {
     write(&home, "node.toml", "genesis = \"big\"\n");
     write(&home, "n.toml", format!("{NETWORK}questions = \"big\"\n"));
     let table = [
-        ("up --fork big", 32),
-        ("compare big", 32),
+        ("up --fork big", 512),
+        ("compare big", 512),
         ("join big", 32),
-        ("node --dir .", 32),
+        ("node --dir .", 512),
         ("up --setup big", 8),
         ("up --setup n.toml", 8),
         ("scenario run big", 8),
@@ -148,7 +148,7 @@ fn what_people_need_is_below_the_limits() {
 }
 
 #[test]
-fn a_name_with_another_meaning_is_refused_for_processes_and_remarked_on_otherwise() {
+fn a_name_with_another_meaning_gets_a_note_and_is_refused_if_its_folder_is_taken() {
     let home = Home::new();
     let seed = "ab".repeat(32);
     let table = [
@@ -163,13 +163,15 @@ fn a_name_with_another_meaning_is_refused_for_processes_and_remarked_on_otherwis
         let network = format!("{NETWORK}miners = [{{ name = \"{name}\" }}]\n");
         let says = format!("`{name}` means {meaning}");
         write(&home, "n.toml", &network);
-        refused(&home, "up --setup n.toml", &["n.toml: line 4, column 20", &says]);
         write(&home, "s.toml", format!("{SCENARIO}{network}"));
-        refused(&home, "scenario check s.toml --on processes", &["s.toml:7:20", &says]);
+        if ["names", "n0"].contains(&name) {
+            refused(&home, "up --setup n.toml", &["n.toml: line 4, column 20", &says]);
+            refused(&home, "scenario check s.toml --on processes", &["s.toml:7:20", &says]);
+        } else {
+            assert!(passes(&home, "scenario check s.toml --on processes").contains(&says));
+        }
         assert!(passes(&home, "scenario check s.toml").contains(&says));
     }
-    write(&home, "n.toml", NETWORK.replace("mine", "64"));
-    refused(&home, "up --setup n.toml", &["line 3", "`64` means the subnet with that netuid"]);
     write(&home, "n.toml", NETWORK.replace("mine", "Text") + "tempo = 20\nparams = { tempo = 50 }\n");
     let said = passes(&home, "export kubernetes --setup n.toml");
     assert!(

@@ -83,14 +83,12 @@ fn a_name_creates_a_network_or_resumes_it_and_no_option_is_ignored() {
         ("--blocks 12s", "block time of 250 ms"),
         ("--run m1=true", "no neuron m1"),
         ("--name y", "two networks"),
-        ("--rpc http://127.0.0.1:1", "no effect"),
     ] {
         refused(&home, &format!("up -d -n x {option}"), says);
     }
     for name in ["../x", "keys", "a.b"] {
         refused(&home, &format!("up -d --name {name}"), "Choose another name");
     }
-    refused(&home, "up -d --run m1=a --run m1=b", "names m1 twice");
     refused(&home, "down --rpc http://127.0.0.1:1", "none has the node");
     assert!(
         String::from_utf8_lossy(&home.taonet(&["ls", "-n", "x"]).stderr).contains("--network has no effect")

@@ -7,6 +7,8 @@ use std::{
     path::Path,
     process::{Command, Output},
 };
+use taonet_chain::{DevOptions, Genesis};
+use taonet_node::config::load_genesis;
 
 const CHECKOUT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
 
@@ -151,4 +153,70 @@ fn nodes_with_quic_addresses_and_an_old_links_file_reach_each_other() {
     succeeded(&home.taonet(&["wait", "block", &(height + 2).to_string()]));
     let log = fs::read_to_string(text(&nodes[0], "log")).expect("a log");
     assert!(log.contains("is now `/tcp/PORT`") && log.contains("`passage` is now `status`"), "{log}");
+}
+
+/// Runs a command that must succeed, and returns its stderr on one line.
+fn talk_of(home: &Home, words: &[&str]) -> String {
+    let output = home.taonet(words);
+    succeeded(&output);
+    String::from_utf8_lossy(&output.stderr).split_whitespace().collect::<Vec<_>>().join(" ")
+}
+
+#[test]
+fn up_notes_names_with_another_meaning_and_options_without_effect() {
+    let home = Home::new();
+    let [setup, state] =
+        ["names.toml", "names.taonet"].map(|file| home.0.path().join(file).display().to_string());
+    let miners =
+        "[{ name = 'all' }, { name = '0' }, { name = '-v' }, { name = 'default', command = 'false' }]";
+    fs::write(&setup, format!("network.authorities = 1\n[[subnet]]\nname = '64'\nminers = {miners}"))
+        .expect("a file");
+    let serves = "default=taonet axon set 1 --ip 127.0.0.1 --port 9 && exec tail -f /dev/null";
+    let options = ["--run", "default=false", "--run", serves, "--rpc", "http://127.0.0.1:1", "--insecure"];
+    let talk = talk_of(&home, &[&["up", "-d", "--setup", &setup], &options[..]].concat());
+    for name in ["all", "0", "-v", "default", "64"] {
+        assert!(talk.contains(&format!("`{name}` means")), "{talk}");
+    }
+    for note in ["--rpc has no effect", "--insecure has no effect", "--run names default twice"] {
+        assert!(talk.contains(note), "{talk}");
+    }
+    let metagraph = home.json(&["--json", "query", "metagraph", "1"]);
+    assert_eq!(metagraph.to_string().matches("127.0.0.1").count(), 4, "all miners serve: {metagraph}");
+    for words in [&["save", &state][..], &["down"], &["up", "-d", "--state", &state]] {
+        talk_of(&home, words);
+    }
+}
+
+#[test]
+fn a_localnet_funds_four_and_a_seed_names_its_account() {
+    let home = Home::new();
+    talk_of(&home, &["up", "-d", "--preset", "localnet", "--nodes", "1", "--sdk-port", "0"]);
+    let digits = "5e".repeat(32);
+    let (seed, pay) =
+        (format!("seed:{digits}"), ["tx", "transfer", "-k", "sdk://Four", "--amount", "600", "--to"]);
+    assert!(!home.taonet(&[&pay[..], &[&digits]].concat()).status.success(), "it may be a public key");
+    talk_of(&home, &[&pay[..], &[&seed]].concat());
+    assert!(talk_of(&home, &[&pay[..], &[&digits]].concat()).contains("read as the secret seed"));
+    assert_eq!(home.json(&["--json", "wallet", "balance", &seed])["balance"], 1_200_000_000_000_u64);
+}
+
+#[test]
+fn a_file_may_list_more_neurons_than_a_count_may_give() {
+    let home = Home::new();
+    let subnet = |netuid| {
+        let miners = String::from_iter((0..171).map(|at| format!("{{ name = 'm{netuid}-{at}' }},")));
+        format!("[[subnet]]\nname = 's{netuid}'\nminers = [{miners}]\n")
+    };
+    let (file, subnets) = (home.0.path().join("s.toml"), [1, 2, 3].map(subnet).concat());
+    fs::write(&file, format!("schema = 1\nname = 's'\ntime.until.blocks = 1\n{subnets}")).expect("a file");
+    let talk = talk_of(&home, &["scenario", "check", &file.to_string_lossy(), "--on", "processes"]);
+    assert!(talk.contains("note: 513 miners and validators"), "{talk}");
+}
+
+#[test]
+fn a_node_opens_a_genesis_of_more_than_32_mib() {
+    let (home, genesis) = (Home::new(), Genesis::dev(DevOptions::default()));
+    let file = home.0.path().join("genesis.toml");
+    fs::write(&file, format!("{}# {}", genesis.to_toml(), "-".repeat(32 << 20))).expect("a file");
+    assert_eq!(load_genesis(&file).expect("it opens").hash(), genesis.hash());
 }

@@ -4,7 +4,7 @@
 //! 1. A command that works on a whole network of this computer finds it by the address of any of its nodes, too. If no
 //!    network has that node, the command fails instead of working on another network.
 //! 2. If such an option has no effect on a command, the command says so and goes on, because scripts pass the same
-//!    options to every command. `up` has its own rules.
+//!    options to every command. For `up`, `--network` is the name of the network.
 //! 3. Variables of the environment are defaults, so they cause neither an error nor a note.
 
 use super::lookup;
@@ -24,6 +24,7 @@ pub(crate) fn of_command(matches: &ArgMatches, global: &Global) -> Result<Global
     let is_typed = |option: &str| matches.value_source(option) == Some(ValueSource::CommandLine);
     let is_in = |list: &str| list.split(' ').any(|one| one == name);
     let unused: &[&str] = match name {
+        "up" => &["rpc", "token", "ca", "insecure"],
         "node" => &["network", "rpc", "token", "ca"],
         _ if is_in(OF_NONE) => &["network", "rpc", "token", "ca", "insecure"],
         _ if is_in(OF_A_NETWORK) => &["token", "ca", "insecure"],

@@ -173,7 +173,9 @@ impl Source {
     /// Parses the network that the text describes, for a network of processes.
     pub(crate) fn setup(&self) -> Result<NetworkSpec, CliError> {
         let setup = read_setup(&self.text).map_err(|error| self.invalid(&error))?;
-        slips::clashes(&self.text).first().map_or(Ok(setup), |clash| Err(self.invalid(clash)))
+        slips::check_folders(&self.text).map_err(|clash| self.invalid(&clash))?;
+        slips::clashes(&self.text).iter().for_each(|clash| remark(&format!("{}: {clash}", self.name)));
+        Ok(setup)
     }
 }
 

@@ -351,7 +351,11 @@ impl Up {
             subnets: self.subnets(),
             nodes,
             setup,
-            folder: self.workdir.clone().or(source.map(|source| source.folder)).unwrap_or_else(|| ".".into()),
+            folder: self
+                .workdir
+                .clone()
+                .or(source.as_ref().map(|source| source.folder.clone()))
+                .unwrap_or_else(|| ".".into()),
             sdk_port: self.sdk_port,
             fork,
             archive: self.archive,
@@ -363,6 +367,9 @@ impl Up {
             ..plan::Options::default()
         };
         options.check().and_then(|()| options.check_processes()).map_err(|what| wrong(what, CORRECT))?;
+        if let Some(source) = source {
+            options.check_count(&source.text).map_err(|what| wrong(what, CORRECT))?;
+        }
         options.programs.extend(self.run.iter().cloned());
         options.check().map_err(|what| {
             let hint = match options.neuron_names().join(" ") {

@@ -89,7 +89,7 @@ impl Compare {
             |text: String| text.lines().take_while(|line| !line.starts_with('[')).any(is_of_genesis);
         self.what.contains("://")
             || fs::metadata(&self.what).is_ok_and(|file| file.is_file())
-                // A file that is too long even for a fork gets the error of a fork, whose limit is higher.
+                // A file that is too long to read here is taken for a fork, whose limit is higher.
                 && files::read_text(self.what.as_ref(), files::MAX_DATA_BYTES).map_or(true, is_genesis)
     }
 

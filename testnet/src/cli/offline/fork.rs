@@ -18,7 +18,7 @@ use taonet_chain::{
     genesis::{extras::FORK, fork::check_whole_subnets},
     params::runtimes::Runtime,
 };
-use taonet_node::{ApiError, files, substrate::Progress};
+use taonet_node::{ApiError, config::read_genesis, substrate::Progress};
 use taonet_runtime::fork_subnet_with;
 use taonet_simulator::harness::NetworkSpec;
 
@@ -107,7 +107,7 @@ fn of_file(file: &str) -> Result<Genesis, CliError> {
         let message = format!("{file}: cannot be read: there is no such file");
         return Err(CliError::new(message, "Name a file, or a node with ws:// or wss://."));
     }
-    let text = files::read_text(file.as_ref(), files::MAX_DATA_BYTES).map_err(ApiError::from)?;
+    let text = read_genesis(file.as_ref()).map_err(ApiError::from)?;
     spellings::remark_on_file(file, &text, true);
     let whole = Genesis::from_toml(&text).and_then(|genesis| check_whole_subnets(&genesis).map(|()| genesis));
     whole.map_err(|error| {

@@ -1,23 +1,36 @@
 //! What one computer is asked to run. A network that is spread over several computers has no such limit.
 
 use super::Options;
-use std::collections::BTreeSet;
+use std::{
+    collections::BTreeSet,
+    io::{self, Write},
+};
+use taonet_simulator::scenario::read::slips::uses_count;
 
 /// The maximum number of miners and validators that run as processes: two full subnets. A program in Python needs
-/// about 33 MB.
+/// about 33 MB. A network file without `count` may list more.
 pub(crate) const MAX_NEURON_PROCESSES: usize = 512;
 
 impl Options {
-    /// Checks that the neurons are few enough, and that each gets a folder of its own.
+    /// Checks that the neurons of this network file are few enough. One digit too many in a `count` could exhaust the
+    /// memory. A file that lists each neuron means it, and gets only a note.
+    pub(crate) fn check_count(&self, file: &str) -> Result<(), String> {
+        let count = self.neurons()?.iter().filter(|neuron| !neuron.is_idle()).count();
+        if count <= MAX_NEURON_PROCESSES {
+            return Ok(());
+        }
+        let many = format!("{count} miners and validators would each be a process");
+        let remedy = "give some of them `command = false`, or simulate them in a scenario with `--on sim`";
+        if uses_count(file) {
+            return Err(format!("{many}, and the limit is {MAX_NEURON_PROCESSES}; {remedy}"));
+        }
+        let _ = writeln!(io::stderr(), "note: {many}; if the memory runs out, {remedy}");
+        Ok(())
+    }
+
+    /// Checks that each neuron gets a folder of its own.
     pub(crate) fn check_processes(&self) -> Result<(), String> {
         let neurons = self.neurons()?;
-        let count = neurons.iter().filter(|neuron| !neuron.is_idle()).count();
-        if count > MAX_NEURON_PROCESSES {
-            return Err(format!(
-                "{count} miners and validators would each be a process, and the limit is {MAX_NEURON_PROCESSES}; \
-                 give some of them `command = false`, or simulate them in a scenario with `--on sim`"
-            ));
-        }
         let mut names = BTreeSet::new();
         match neurons.iter().find(|neuron| !names.insert(&neuron.name)) {
             Some(twice) => Err(format!(

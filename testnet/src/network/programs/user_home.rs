@@ -44,7 +44,8 @@ pub(crate) fn prepare<'n>(
     let home = of(&network.join(neuron));
     let wallets = home.join(OF_SDK).join("wallets");
     fs::create_dir_all(&wallets)?;
-    for (name, folder) in with_wallet.map(|name| (name, name)).chain([("default", neuron)]) {
+    // The first link stays, so a neuron called `default` does not replace the own wallet.
+    for (name, folder) in [("default", neuron)].into_iter().chain(with_wallet.map(|name| (name, name))) {
         if network.join(folder).exists() {
             link(&Path::new("../../../..").join(folder), &wallets.join(name))?;
         }

@@ -5,15 +5,15 @@ use std::{collections::BTreeMap, fs, io, path::Path};
 use taonet_node::ApiError;
 use taonet_simulator::harness::keys::{self, KeyName};
 
-/// Names that mean something else: a word of `taonet kill`, and a file in the network's folder.
-const RESERVED: [&str; 2] = ["all", "names"];
+/// The name of a file in the network's folder.
+const RESERVED: &str = "names";
 
 /// How often the copy of a database that keeps changing is tried.
 const COPY_ATTEMPTS: usize = 200;
 
 /// Checks the name of a node or a neuron, which is also the name of its folder.
 pub(crate) fn check_name(name: &str) -> Result<(), String> {
-    if RESERVED.iter().any(|reserved| reserved.eq_ignore_ascii_case(name)) {
+    if RESERVED.eq_ignore_ascii_case(name) {
         return Err(format!("the name `{name}` has another meaning"));
     }
     let rule = || format!("invalid name `{}`: use up to 64 letters, digits, - and _", name.escape_debug());

@@ -3,7 +3,7 @@
 //! Rules:
 //! 1. Counts are checked before the file becomes a list of neurons, because one short line can stand for thousands.
 //! 2. A name that commands or the network's folder read as something else is a [clash](clashes). A network of processes
-//!    refuses it. A simulation has no commands and no folder, so it allows it.
+//!    refuses it only if the neuron's folder is taken. A simulation has no commands and no folder.
 //! 3. What works, but not as it seems, gets a [remark](remarks).
 //! 4. If the TOML reader refuses a usual slip, its message gets a hint.
 
@@ -58,6 +58,9 @@ pub(super) fn check_counts(text: &str) -> Result<(), HarnessError> {
         .map_err(|(index, sentence)| HarnessError::at_value(text, &format!("subnet.{index}"), sentence))
 }
 
+const A_FILE: &str = "a file in the network's folder";
+const A_NODE: &str = "a node";
+
 /// What else the name of a neuron means in a network of processes that has this many nodes.
 pub fn other_meaning(name: &str, nodes: usize) -> Option<&'static str> {
     // The folders of macOS ignore case.
@@ -65,8 +68,8 @@ pub fn other_meaning(name: &str, nodes: usize) -> Option<&'static str> {
     let is_hex = |digits: &str| [40, 64].contains(&digits.len()) && hex::decode(digits).is_ok();
     Some(match name {
         "all" => "every process, as in `taonet kill all`",
-        _ if folder == "names" => "a file in the network's folder",
-        _ if (0..nodes).any(|node| folder == format!("n{node}")) => "a node",
+        _ if folder == "names" => A_FILE,
+        _ if (0..nodes).any(|node| folder == format!("n{node}")) => A_NODE,
         _ if name.parse::<u16>().is_ok() => "a UID",
         _ if name.starts_with('-') => "an option of a command",
         _ if is_hex(name.trim_start_matches("0x")) || name.parse::<AccountId>().is_ok() => {
@@ -76,29 +79,49 @@ pub fn other_meaning(name: &str, nodes: usize) -> Option<&'static str> {
     })
 }
 
-/// Rule 2.
+/// Whether an entry of the file stands for several neurons.
+#[doc(hidden)]
+pub fn uses_count(text: &str) -> bool {
+    let file: Table = text.parse().unwrap_or_default();
+    items(file.get("subnet"))
+        .flat_map(|(_, subnet)| neurons(subnet))
+        .any(|(_, one)| one.get("count").is_some())
+}
+
+/// Refuses the first clash that leaves a neuron without a folder of its own.
+#[doc(hidden)]
+pub fn check_folders(text: &str) -> Result<(), HarnessError> {
+    let is_taken = |name: &str, meaning: &str| {
+        [A_FILE, A_NODE].contains(&meaning) && (cfg!(target_os = "macos") || name == name.to_lowercase())
+    };
+    clashes_where(text, is_taken).into_iter().next().map_or(Ok(()), Err)
+}
+
+/// The names that have another meaning on a network of processes.
 pub fn clashes(text: &str) -> Vec<HarnessError> {
+    clashes_where(text, |_, _| true)
+}
+
+fn clashes_where(text: &str, is_wanted: fn(&str, &str) -> bool) -> Vec<HarnessError> {
     let file: Table = text.parse().unwrap_or_default();
     let nodes =
         number(file.get("network").and_then(|network| network.get("authorities"))).unwrap_or(4).min(128);
     let clash = |path: String, name: &str, meaning: &str| {
-        (
-            format!("{path}.name"),
-            format!("on a network of processes, `{name}` means {meaning}; choose another name"),
-        )
+        let sentence = format!("on a network of processes, `{name}` means {meaning}; choose another name");
+        is_wanted(name, meaning).then(|| (format!("{path}.name"), sentence))
     };
     let mut found = Vec::new();
     for (index, subnet) in items(file.get("subnet")) {
         let (path, name) = (format!("subnet.{index}"), name_of(subnet));
         let netuid = number(subnet.get("netuid")).unwrap_or(index + 1);
         if name.parse::<u16>().is_ok_and(|number| usize::from(number) != netuid) {
-            found.push(clash(path.clone(), name, "the subnet with that netuid"));
+            found.extend(clash(path.clone(), name, "the subnet with that netuid"));
         }
         for (place, neuron) in neurons(subnet).filter(|(_, neuron)| neuron.get("count").is_none()) {
             let name = name_of(neuron);
             let has_wallet = name == "default" && neuron.get("command").is_some();
             let meaning = other_meaning(name, nodes).or(has_wallet.then_some("each program's own wallet"));
-            found.extend(meaning.map(|meaning| clash(format!("{path}.{place}"), name, meaning)));
+            found.extend(meaning.and_then(|meaning| clash(format!("{path}.{place}"), name, meaning)));
         }
     }
     located(text, found)

@@ -34,9 +34,6 @@ use taonet_simulator::harness::spec::SDK_SLOT_MS;
 const FIXED: [&str; 10] =
     ["preset", "runtime", "nodes", "subnets", "consensus", "bare", "archive", "fork", "netuid", "state"];
 
-/// The global options that name a node, which `up` does not use.
-const OF_NODES: [&str; 4] = ["rpc", "token", "ca", "insecure"];
-
 type Values = BTreeMap<String, String>;
 
 impl Up {
@@ -46,24 +43,18 @@ impl Up {
             one.ids().filter(move |id| one.value_source(id.as_str()) == Some(ValueSource::CommandLine))
         });
         self.typed = ids.map(ToString::to_string).collect();
-        if let Some(option) = OF_NODES.into_iter().find(|option| self.has(option)) {
-            let message =
-                format!("--{option} has no effect on `up`, which chooses the addresses of its nodes");
-            return Err(CliError::usage(message, "Leave it out. To copy another network, use --fork."));
-        }
         let network = global.network.clone().filter(|_| self.has("network"));
         if self.name.is_some() && network.is_some() && self.name != network {
             return Err(CliError::usage("--name and --network name two networks", "Leave out one of them."));
         }
         self.name = self.name.or(network);
-        let twice =
-            self.run.iter().enumerate().find(|(at, one)| self.run[..*at].iter().any(|old| old.0 == one.0));
-        if let Some((_, (name, _))) = twice {
-            return Err(CliError::usage(
-                format!("--run names {name} twice"),
-                "Give each neuron one program.",
-            ));
+        let mut programs = BTreeMap::new();
+        for (name, command) in self.run {
+            if programs.insert(name.clone(), command).is_some() {
+                Output::from(global).warn(format!("--run names {name} twice; the last program runs"));
+            }
         }
+        self.run = programs.into_iter().collect();
         self.source = self.source()?;
         Ok(self)
     }
