@@ -13,17 +13,18 @@
 //! - The next epoch of root is the next multiple of its tempo. The public network names a past block instead. The
 //!   official tests wait for the named block, so with a past block they would not wait at all.
 
-use super::types::{
-    AxonInfo, ChainIdentityV2, FixedI64, source, structure, structures, subnet_identity, values,
+use super::types::{AxonInfo, ChainIdentityV2, FixedI64, source, structure, structures, values};
+use crate::{
+    BlockState,
+    storage::types::{Registration, subnet_identity},
 };
-use crate::BlockState;
 use std::collections::BTreeMap;
 use taonet_chain::{
     AccountId,
     extrinsic::{
         codec::{self, Compact, Encode},
         scale_info::{self, TypeInfo},
-        types::{BoundedVec, CommitmentInfo, Data, FixedI128, FixedU128, SubnetIdentityV3},
+        types::{FixedI128, FixedU128, SubnetIdentityV3},
     },
     ledger::{
         added_params, children,
@@ -162,11 +163,7 @@ impl<'a> Subnet<'a> {
 
     /// The commitments as they are stored on the public network: deposit, block, and fields.
     fn all_commitments(&self) -> Vec<(AccountId, Vec<Compact<u8>>)> {
-        let encoded = |(hotkey, commitment): (AccountId, identities::Commitment)| {
-            let fields = commitment.fields.iter().map(Data::from).collect();
-            let block = u32::try_from(commitment.block).unwrap_or(u32::MAX);
-            (hotkey, compact(&(0u64, block, CommitmentInfo { fields: BoundedVec(fields) }).encode()))
-        };
+        let encoded = |(hotkey, commitment)| (hotkey, compact(&Registration::from(commitment).encode()));
         identities::commitments(self.state, self.netuid).into_iter().map(encoded).collect()
     }
 }

@@ -1,12 +1,11 @@
 //! Types that the runtime APIs share, and how their structures are defined.
 
-use crate::metadata::UncheckedExtrinsic;
+use crate::{metadata::UncheckedExtrinsic, storage::types::in_bytes};
 use taonet_chain::{
-    call::{Identity, SubnetIdentity},
+    call::Identity,
     extrinsic::{
         codec::{self, Decode, Encode, Error, Input},
         scale_info::{self, Type, TypeInfo},
-        types::SubnetIdentityV3,
     },
     ledger::neurons,
 };
@@ -124,22 +123,10 @@ structure! {
     }
 }
 
-macro_rules! in_bytes {
-    ($type:ident from $identity:ident: $($field:ident),*) => {
-        $type { $($field: $identity.$field.into_bytes()),* }
-    };
-}
-
 impl From<Identity> for ChainIdentityV2 {
     fn from(identity: Identity) -> ChainIdentityV2 {
         in_bytes!(ChainIdentityV2 from identity: name, url, github_repo, image, discord, description, additional)
     }
-}
-
-/// The identity of a subnet.
-pub(crate) fn subnet_identity(identity: SubnetIdentity) -> SubnetIdentityV3 {
-    in_bytes!(SubnetIdentityV3 from identity:
-        subnet_name, github_repo, subnet_contact, subnet_url, discord, description, logo_url, additional)
 }
 
 structure! {

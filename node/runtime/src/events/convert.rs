@@ -6,10 +6,11 @@ use super::{
 };
 use crate::storage::types::block_number;
 use taonet_chain::{Event, drand, extrinsic::types::public::H160, ledger::epochs::Mechanism};
+use taonet_subnets::amount::{Alpha, Tao};
 
 /// The event in the public network's form; `None` if the public network has no such event.
 pub(super) fn public(event: &Event) -> Option<Public> {
-    let parts = [of_calls, of_proxies, of_stake, of_baskets, of_subnets, unchanged];
+    let parts = [of_calls, of_proxies, of_stake, of_subnets, unchanged];
     parts.iter().find_map(|part| part(event.clone()))
 }
 
@@ -20,7 +21,6 @@ fn index(netuid: u16, number: u8) -> u16 {
 
 fn of_calls(event: Event) -> Option<Public> {
     Some(match event {
-        Event::Transfer { from, to, amount } => Public::Transfer { from, to, amount: amount.units() },
         Event::BatchInterrupted { index, error } => Public::BatchInterrupted { index, error: error.into() },
         Event::ItemFailed { error, .. } => Public::ItemFailed { error: error.into() },
         Event::ItemCompleted => Public::ItemCompleted(),
@@ -29,7 +29,6 @@ fn of_calls(event: Event) -> Option<Public> {
         Event::Sudid { error } => {
             Public::Sudid { sudo_result: error.map_or(Ok(()), |error| Err(error.into())) }
         }
-        Event::BalanceSet { who, free } => Public::BalanceSet { who, free: free.units() },
         Event::GovernanceChanged { from, to } => Public::KeyChanged { old: Some(from), new: to },
         Event::SafeModeEntered { until, .. } => {
             Public::Entered { until: block_number(until.saturating_sub(1)) }
@@ -64,28 +63,6 @@ fn of_proxies(event: Event) -> Option<Public> {
 
 fn of_stake(event: Event) -> Option<Public> {
     Some(match event {
-        Event::StakeAdded { coldkey, hotkey, tao_in, alpha_out, netuid, fee } => {
-            Public::StakeAdded(coldkey, hotkey, tao_in.units(), alpha_out.units(), netuid, fee.units())
-        }
-        Event::StakeRemoved { coldkey, hotkey, tao_out, alpha_in, netuid, fee } => {
-            Public::StakeRemoved(coldkey, hotkey, tao_out.units(), alpha_in.units(), netuid, fee.units())
-        }
-        Event::StakeMoved {
-            coldkey,
-            origin_hotkey: from,
-            origin_netuid,
-            destination_hotkey: to,
-            destination_netuid,
-            tao,
-        } => Public::StakeMoved(coldkey, from, origin_netuid, to, destination_netuid, tao.units()),
-        Event::StakeTransferred {
-            origin_coldkey: from,
-            destination_coldkey: to,
-            hotkey,
-            origin_netuid,
-            destination_netuid,
-            tao,
-        } => Public::StakeTransferred(from, to, hotkey, origin_netuid, destination_netuid, tao.units()),
         Event::StakeAndHotkeyTransferred {
             origin_coldkey,
             destination_coldkey,
@@ -103,48 +80,9 @@ fn of_stake(event: Event) -> Option<Public> {
             destination_netuid,
             amount: tao.units(),
         },
-        Event::StakeSwapped { coldkey, hotkey, origin_netuid, destination_netuid, tao } => {
-            Public::StakeSwapped(coldkey, hotkey, origin_netuid, destination_netuid, tao.units())
-        }
-        Event::AlphaRecycled { coldkey, hotkey, amount, netuid } => {
-            Public::AlphaRecycled(coldkey, hotkey, amount.units(), netuid)
-        }
-        Event::AlphaBurned { coldkey, hotkey, amount, netuid } => {
-            Public::AlphaBurned(coldkey, hotkey, amount.units(), netuid)
-        }
-        Event::AddStakeBurn { netuid, hotkey, amount, alpha } => {
-            Public::AddStakeBurn { netuid, hotkey, amount: amount.units(), alpha: alpha.units() }
-        }
-        Event::AutoStakeAdded { netuid, destination, hotkey, owner, incentive } => {
-            Public::AutoStakeAdded { netuid, destination, hotkey, owner, incentive: incentive.units() }
-        }
         Event::RootClaimed { coldkey, tao, .. } => Public::RootClaimed { coldkey, tao: tao.units() },
         Event::RootClaimTypeSet { coldkey, claim_type } => {
             Public::RootClaimTypeSet { coldkey, root_claim_type: claim_type.into() }
-        }
-        Event::StakeLocked { coldkey, hotkey, netuid, amount } => {
-            Public::StakeLocked { coldkey, hotkey, netuid, amount: amount.units() }
-        }
-        _ => return None,
-    })
-}
-
-fn of_baskets(event: Event) -> Option<Public> {
-    Some(match event {
-        Event::BasketDeposited { hotkey, tao, shares } => {
-            Public::BasketDeposited { hotkey, tao: tao.units(), shares }
-        }
-        Event::BasketStakedIn { hotkey, coldkey, tao, value, shares } => {
-            Public::BasketStakedIn { hotkey, coldkey, tao: tao.units(), value: value.units(), shares }
-        }
-        Event::BasketClaimed { hotkey, coldkey, tao } => {
-            Public::BasketClaimed { hotkey, coldkey, tao: tao.units() }
-        }
-        Event::BasketHoldingConverted { hotkey, netuid, tao } => {
-            Public::BasketHoldingConverted { hotkey, netuid, tao: tao.units() }
-        }
-        Event::BasketAlphaWrittenOff { hotkey, netuid, alpha } => {
-            Public::BasketAlphaWrittenOff { hotkey, netuid, alpha: alpha.units() }
         }
         _ => return None,
     })
@@ -185,15 +123,6 @@ fn of_subnets(event: Event) -> Option<Public> {
             };
             Public::CommitmentRevealFailed { netuid, who, reveal_round, error }
         }
-        Event::CollateralLocked { netuid, hotkey, locked, total_locked } => Public::CollateralLocked {
-            netuid,
-            hotkey,
-            locked: locked.units(),
-            total_locked: total_locked.units(),
-        },
-        Event::MinCollateralSet { netuid, hotkey, min_locked } => {
-            Public::MinCollateralSet { netuid, hotkey, min_locked: min_locked.units() }
-        }
         Event::EpochDeferred { netuid, from, to } => {
             Public::EpochDeferred { netuid, from_block: from, to_block: to }
         }
@@ -201,13 +130,36 @@ fn of_subnets(event: Event) -> Option<Public> {
     })
 }
 
+/// A field as the public network has it: an amount is a plain number of units, and all else stays as it is.
+trait IntoField<T> {
+    fn into_field(self) -> T;
+}
+
+impl<T> IntoField<T> for T {
+    fn into_field(self) -> T {
+        self
+    }
+}
+
+impl IntoField<u64> for Tao {
+    fn into_field(self) -> u64 {
+        self.units()
+    }
+}
+
+impl IntoField<u64> for Alpha {
+    fn into_field(self) -> u64 {
+        self.units()
+    }
+}
+
 /// Converts the events that have the same name and fields on both networks. Brackets show whether the fields have
 /// names on the public network.
 macro_rules! same {
     ($event:ident; $($tuple:ident($($unnamed:ident),*))*; $($record:ident { $($named:ident),* })*) => {
         match $event {
-            $(Event::$tuple { $($unnamed),* } => Some(Public::$tuple($($unnamed),*)),)*
-            $(Event::$record { $($named),* } => Some(Public::$record { $($named),* }),)*
+            $(Event::$tuple { $($unnamed),* } => Some(Public::$tuple($($unnamed.into_field()),*)),)*
+            $(Event::$record { $($named),* } => Some(Public::$record { $($named: $named.into_field()),* }),)*
             _ => None,
         }
     };
@@ -215,6 +167,13 @@ macro_rules! same {
 
 fn unchanged(event: Event) -> Option<Public> {
     same! { event;
+        StakeAdded(coldkey, hotkey, tao_in, alpha_out, netuid, fee)
+        StakeRemoved(coldkey, hotkey, tao_out, alpha_in, netuid, fee)
+        StakeMoved(coldkey, origin_hotkey, origin_netuid, destination_hotkey, destination_netuid, tao)
+        StakeTransferred(origin_coldkey, destination_coldkey, hotkey, origin_netuid, destination_netuid, tao)
+        StakeSwapped(coldkey, hotkey, origin_netuid, destination_netuid, tao)
+        AlphaRecycled(coldkey, hotkey, amount, netuid)
+        AlphaBurned(coldkey, hotkey, amount, netuid)
         NetworkAdded(netuid, mechanism) NetworkRemoved(netuid) FirstEmissionBlockNumberSet(netuid, block)
         SubnetIdentitySet(netuid) SubnetIdentityRemoved(netuid) SubnetOwnerHotkeySet(netuid, hotkey)
         NeuronRegistered(netuid, uid, hotkey) AxonServed(netuid, hotkey) PrometheusServed(netuid, hotkey)
@@ -222,6 +181,18 @@ fn unchanged(event: Event) -> Option<Public> {
         TakeDecreased(coldkey, hotkey, take) SetChildrenScheduled(hotkey, netuid, block, children)
         SetChildren(hotkey, netuid, children) ChildKeyTakeSet(hotkey, take) ChainIdentitySet(coldkey);
 
+        Transfer { from, to, amount }
+        BalanceSet { who, free }
+        AddStakeBurn { netuid, hotkey, amount, alpha }
+        AutoStakeAdded { netuid, destination, hotkey, owner, incentive }
+        StakeLocked { coldkey, hotkey, netuid, amount }
+        BasketDeposited { hotkey, tao, shares }
+        BasketStakedIn { hotkey, coldkey, tao, value, shares }
+        BasketClaimed { hotkey, coldkey, tao }
+        BasketHoldingConverted { hotkey, netuid, tao }
+        BasketAlphaWrittenOff { hotkey, netuid, alpha }
+        CollateralLocked { netuid, hotkey, locked, total_locked }
+        MinCollateralSet { netuid, hotkey, min_locked }
         AutoStakeDestinationSet { coldkey, netuid, hotkey } AutoParentDelegationEnabledSet { hotkey, enabled }
         NullUidsPruningProgress { netuid, target, remaining, removed, cleared_commits }
         EpochSkipped { netuid, block } EpochTriggered { netuid, by, fires_at } Commitment { netuid, who }

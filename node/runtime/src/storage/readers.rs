@@ -1,8 +1,6 @@
 //! The functions with which the table of [`items`](super::items) lists keys and reads values.
 
-use super::types::{
-    AccountInfo, Hyperparameter, RateLimitKey, SafeFloat, TimelockedCommit, block_number, timelocked_commit,
-};
+use super::types::{AccountInfo, Hyperparameter, RateLimitKey, SafeFloat, TimelockedCommit, block_number};
 use crate::BlockState;
 use taonet_chain::{
     AccountId, Hash,
@@ -10,7 +8,7 @@ use taonet_chain::{
     calls::is_dissolution_pending,
     contracts::Address,
     extrinsic::types::{
-        FixedU128,
+        BoundedVec, FixedU128,
         public::{H160, Public, U256},
     },
     ledger::{
@@ -189,7 +187,7 @@ pub(super) fn timelocked_commits(
     let all = commits::timelocked(at.state, index, epoch).into_iter();
     let commit = |one: commits::Timelocked| {
         let sealed = commits::sealed(at.state, index, epoch, &one);
-        timelocked_commit(one.hotkey, one.block, sealed, one.round)
+        (one.hotkey, one.block, BoundedVec(sealed), one.round)
     };
     filled(all.map(commit).collect())
 }

@@ -137,31 +137,23 @@ pub(super) struct ChainIdentityV2 {
     additional: Vec<u8>,
 }
 
+macro_rules! in_bytes {
+    ($type:ident from $identity:ident: $($field:ident),*) => {
+        $type { $($field: $identity.$field.into_bytes()),* }
+    };
+}
+pub(crate) use in_bytes;
+
 impl From<Identity> for ChainIdentityV2 {
     fn from(identity: Identity) -> ChainIdentityV2 {
-        ChainIdentityV2 {
-            name: identity.name.into(),
-            url: identity.url.into(),
-            github_repo: identity.github_repo.into(),
-            image: identity.image.into(),
-            discord: identity.discord.into(),
-            description: identity.description.into(),
-            additional: identity.additional.into(),
-        }
+        in_bytes!(ChainIdentityV2 from identity: name, url, github_repo, image, discord, description, additional)
     }
 }
 
-pub(super) fn subnet_identity(identity: SubnetIdentity) -> SubnetIdentityV3 {
-    SubnetIdentityV3 {
-        subnet_name: identity.subnet_name.into(),
-        github_repo: identity.github_repo.into(),
-        subnet_contact: identity.subnet_contact.into(),
-        subnet_url: identity.subnet_url.into(),
-        discord: identity.discord.into(),
-        description: identity.description.into(),
-        logo_url: identity.logo_url.into(),
-        additional: identity.additional.into(),
-    }
+/// The identity of a subnet.
+pub(crate) fn subnet_identity(identity: SubnetIdentity) -> SubnetIdentityV3 {
+    in_bytes!(SubnetIdentityV3 from identity:
+        subnet_name, github_repo, subnet_contact, subnet_url, discord, description, logo_url, additional)
 }
 
 #[derive(Encode, TypeInfo)]
@@ -187,7 +179,7 @@ impl From<Lock> for LockState {
 #[derive(Encode, TypeInfo)]
 #[codec(crate = codec)]
 #[scale_info(crate = scale_info)]
-pub(super) struct Registration {
+pub(crate) struct Registration {
     deposit: u64,
     block: u32,
     info: CommitmentInfo,
@@ -206,15 +198,6 @@ impl From<Commitment> for Registration {
 
 /// A timelocked commit of weights: hotkey, block, encrypted bytes, and the beacon round that decrypts them.
 pub(super) type TimelockedCommit = (AccountId, u64, BoundedVec<u8>, u64);
-
-pub(super) fn timelocked_commit(
-    hotkey: AccountId,
-    block: u64,
-    sealed: Vec<u8>,
-    round: u64,
-) -> TimelockedCommit {
-    (hotkey, block, BoundedVec(sealed), round)
-}
 
 /// The weight of TAO in a pool, in units of 10^-18.
 #[derive(Encode, TypeInfo)]
