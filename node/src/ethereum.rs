@@ -24,7 +24,7 @@ use crate::{
     connections::CLIENT,
     driver::Request,
     json_rpc::{Answer, RpcError, hex_text, parse, response},
-    rpc::{AddressQueues, Context, History, MAX_ANSWER_BYTES, StateReader},
+    rpc::{AddressQueues, Context, History, MAX_ANSWER_BYTES, Shared, StateReader},
     store::View,
 };
 use arguments::{Block, address, bytes, flag, hash, number, slot, take};
@@ -95,7 +95,7 @@ pub(crate) struct Endpoint {
     context: Arc<Context>,
     reader: Arc<StateReader>,
     history: Arc<History>,
-    filters: Arc<Filters>,
+    pub(crate) filters: Arc<Filters>,
     messages: Semaphore,
     /// Limits the number of messages that wait for a slow read. A quarter of [`MAX_MESSAGES`] therefore stays available
     /// for other requests, such as new transactions.
@@ -104,7 +104,7 @@ pub(crate) struct Endpoint {
 }
 
 impl Endpoint {
-    pub(crate) fn new(context: Arc<Context>, reader: Arc<StateReader>, history: Arc<History>) -> Endpoint {
+    pub(crate) fn new(Shared { context, reader, history }: Shared) -> Endpoint {
         Endpoint {
             context,
             reader,
@@ -114,11 +114,6 @@ impl Endpoint {
             slow: Semaphore::new(MAX_MESSAGES / 4 * 3),
             addresses: AddressQueues::new(MAX_MESSAGES_PER_ADDRESS),
         }
-    }
-
-    /// Uses filters that outlive this endpoint.
-    pub(crate) fn with_filters(self, filters: Arc<Filters>) -> Endpoint {
-        Endpoint { filters, ..self }
     }
 
     /// Answers a request, or a batch of them.

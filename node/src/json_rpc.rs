@@ -79,11 +79,6 @@ pub(crate) fn hex_text(bytes: &[u8]) -> String {
     format!("0x{}", hex::encode(bytes))
 }
 
-pub(crate) fn parse_hex(text: &str) -> Answer<Vec<u8>> {
-    let digits = text.strip_prefix("0x").unwrap_or(text);
-    hex::decode(digits).map_err(|_| RpcError::params("bytes must be written as hex digits"))
-}
-
 /// The requests of a message, and whether they are a batch.
 pub(crate) fn parse(text: &str, max_values: usize) -> Answer<(Vec<Value>, bool)> {
     if text.bytes().filter(|byte| matches!(byte, b'[' | b'{' | b',' | b':')).count() > max_values {

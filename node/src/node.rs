@@ -8,7 +8,7 @@ use crate::{
     driver::{self, MAX_WAITING_REQUESTS},
     error::Error,
     ethereum, links,
-    rpc::{self, Branch, Context, Guard, History, StateReader},
+    rpc::{self, Branch, Context, Guard, Shared, StateReader},
     store::{Checkpoints, Revert, RocksStore},
     substrate::{self, Options, Runtime},
     telemetry::{Metrics, Progress},
@@ -44,15 +44,6 @@ struct Driving {
     ended: driver::Ended,
 }
 
-/// What the servers use.
-#[derive(Clone)]
-struct Shared {
-    context: Arc<Context>,
-    reader: Arc<StateReader>,
-    history: Arc<History>,
-    filters: Arc<ethereum::Filters>,
-}
-
 /// Starts a node. When this function returns, the database is open and the node accepts connections from peers and
 /// clients. This node has no Substrate endpoint; use [`run`] to get one.
 pub async fn spawn(config: Config) -> Result<Handle, Error> {
@@ -85,14 +76,14 @@ pub(crate) async fn run_with(
 
 /// Lets the driver revert to a checkpoint, and tells the servers. Meanwhile the reads of clients wait, so that no
 /// answer mixes two branches.
-async fn begin_branch(shared: &Shared, revert: Revert) -> Result<(), ApiError> {
+async fn begin_branch(shared: &Shared, filters: &ethereum::Filters, revert: Revert) -> Result<(), ApiError> {
     shared.context.check_new_branch(revert.branch)?;
     let branch = Branch { number: revert.branch, first_height: revert.checkpoint.head.height };
     let _reads = shared.reader.pause().await;
     let request = |reply| driver::Request::Revert { revert: Box::new(revert), reply };
     shared.context.ask(request).await?.map_err(|error| rpc::broken_checkpoint(&error))?;
     shared.history.clear();
-    shared.filters.restart(branch.first_height);
+    filters.restart(branch.first_height);
     shared.context.branch.send_replace(branch);
     Ok(())
 }
@@ -141,13 +132,14 @@ pub(crate) async fn start(mut config: Config, options: Option<&Options>) -> Resu
     let reader = Arc::new(StateReader::new(store.reader()));
     let driving = drive(&config, &context, (store, peers), (received_requests, published)).await?;
     tracing::info!("node {} serves clients on {address}", context.name);
-    let shared = Shared { context, reader, history: Arc::default(), filters: Arc::default() };
-    let serving = serve(ports, shared.clone(), peer_addresses.clone());
+    let shared = Shared { context, reader, history: Arc::default() };
+    let ethereum = Arc::new(ethereum::Endpoint::new(shared.clone()));
+    let serving = serve(ports, shared.clone(), Arc::clone(&ethereum), peer_addresses.clone());
     // Reverts are carried out here, one by one, so that a client that disconnects cannot interrupt one.
     let reverting = async move {
         while let Some((revert, reply)) = reverts.recv().await {
             // The client may have disconnected.
-            let _ = reply.send(begin_branch(&shared, revert).await);
+            let _ = reply.send(begin_branch(&shared, &ethereum.filters, revert).await);
         }
     };
     let server = tokio::spawn(async move {
@@ -241,27 +233,18 @@ impl Ports {
 /// database any more.
 async fn serve(
     Ports { api, credentials, substrate, options, .. }: Ports,
-    Shared { context, reader, history, filters }: Shared,
+    shared: Shared,
+    ethereum: Arc<ethereum::Endpoint>,
     peer_addresses: Vec<Address>,
 ) {
-    let ethereum = ethereum::Endpoint::new(Arc::clone(&context), Arc::clone(&reader), Arc::clone(&history));
-    let ethereum = Arc::new(ethereum.with_filters(filters));
     let substrate = options.map(|options| {
-        let (context, reader, history) = (Arc::clone(&context), Arc::clone(&reader), Arc::clone(&history));
-        let endpoint = substrate::Endpoint::new(
-            options,
-            context,
-            reader,
-            history,
-            Arc::clone(&ethereum),
-            peer_addresses,
-        );
+        let endpoint =
+            substrate::Endpoint::new(options, shared.clone(), Arc::clone(&ethereum), peer_addresses);
         substrate::serve(substrate, Arc::new(endpoint))
     });
-    let api =
-        rpc::serve(api, context, Arc::clone(&reader), history, credentials, |body| ethereum.serve(body));
+    let api = rpc::serve(api, shared.clone(), credentials, |body| ethereum.serve(body));
     tokio::join!(api, OptionFuture::from(substrate));
-    reader.close().await;
+    shared.reader.close().await;
 }
 
 /// Waits until the driver ends without being asked to stop, and returns the reason.
@@ -296,14 +279,6 @@ async fn join_peers(
     Ok(taonet_p2p::spawn(settings, registry).await?)
 }
 
-impl Driving {
-    async fn stop(self) -> Result<(), Error> {
-        // The driver may have ended already.
-        let _ = self.stop.send(());
-        self.ended.await.unwrap_or_else(|_| Err(Error::Internal("the driver ended without a result".into())))
-    }
-}
-
 impl Handle {
     /// The address of the API.
     pub fn address(&self) -> SocketAddr {
@@ -326,8 +301,10 @@ impl Handle {
     /// # Errors
     /// If the node had already failed, returns the error that stopped it.
     pub async fn stop(self) -> Result<(), Error> {
-        let result = self.driving.stop().await;
+        // The driver may have ended already.
+        let _ = self.driving.stop.send(());
+        let result = self.driving.ended.await;
         let _ = self.server.await;
-        result
+        result.unwrap_or_else(|_| Err(Error::Internal("the driver ended without a result".into())))
     }
 }

@@ -88,15 +88,12 @@ impl Driver {
         validators: Vec<AccountId>,
         progress: mpsc::Sender<proto::Mined>,
     ) -> Result<(), taonet_consensus::Error> {
-        let mining = Mining::new(until, validators, progress, self.replica.store());
-        let allowed = match self.mining {
-            Some(_) => Err(taonet_consensus::Error::InProgress),
-            None => self.replica.check_mining(&DEVELOPMENT_KEYS),
-        };
-        if allowed.is_ok() {
-            self.mining = Some(mining);
+        if self.mining.is_some() {
+            return Err(taonet_consensus::Error::InProgress);
         }
-        allowed
+        self.replica.check_mining(&DEVELOPMENT_KEYS)?;
+        self.mining = Some(Mining::new(until, validators, progress, self.replica.store()));
+        Ok(())
     }
 
     /// Whether [`Driver::mine`] should be called now. Also `true` if the client has disconnected, because

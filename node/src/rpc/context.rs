@@ -95,6 +95,20 @@ impl Context {
         self.requests.send(request(reply)).await.map_err(|_| ApiError::stopping())?;
         answer.await.map_err(|_| ApiError::stopping())
     }
+
+    /// Resolves when the driver has ended.
+    pub(crate) fn stopped(&self) -> impl Future<Output = ()> + use<> {
+        let mut progress = self.progress.clone();
+        async move { while progress.changed().await.is_ok() {} }
+    }
+}
+
+/// What all servers use.
+#[derive(Clone)]
+pub(crate) struct Shared {
+    pub(crate) context: Arc<Context>,
+    pub(crate) reader: Arc<StateReader>,
+    pub(crate) history: Arc<History>,
 }
 
 /// Implements all gRPC services.
@@ -386,7 +400,8 @@ mod tests {
     async fn slow_reads_of_many_addresses_leave_room_for_transactions() {
         let (_folder, context, reader) = crate::rpc::without_driver();
         let _running = reader.slow.enter().await.expect("nothing else runs");
-        let endpoint = Arc::new(Endpoint::new(context, reader, Arc::default()));
+        let shared = crate::rpc::Shared { context, reader, history: Arc::default() };
+        let endpoint = Arc::new(Endpoint::new(shared));
         let post = |host, method| {
             let answer = Arc::clone(&endpoint).serve(format!(r#"{{"id":1,"method":"{method}"}}"#).into());
             Box::pin(unconstrained(CLIENT.scope(Some([192, 0, 2, host].into()), answer)))

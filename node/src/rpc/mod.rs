@@ -21,7 +21,7 @@ mod server;
 mod state;
 
 pub(crate) use blocks::StoredBlock;
-pub(crate) use context::{AddressQueues, Branch, Context, StateReader};
+pub(crate) use context::{AddressQueues, Branch, Context, Shared, StateReader};
 pub(crate) use convert::HEIGHT_HEADER;
 pub use convert::arguments;
 pub(crate) use development::broken_checkpoint;
@@ -61,14 +61,11 @@ const OPEN_METRICS: &str = "application/openmetrics-text; version=1.0.0; charset
 /// Serves clients on `listener` until the driver has ended. `json_rpc` answers the JSON that is posted to `/`.
 pub(crate) async fn serve<F: Future<Output = Response> + Send + 'static>(
     listener: TcpListener,
-    context: Arc<Context>,
-    reader: Arc<StateReader>,
-    history: Arc<History>,
+    Shared { context, reader, history }: Shared,
     ApiCredentials { token, tls }: ApiCredentials,
     json_rpc: impl FnOnce(Body) -> F + Clone + Send + Sync + 'static,
 ) {
-    let mut progress = context.progress.clone();
-    let stop = async move { while progress.changed().await.is_ok() {} };
+    let stop = context.stopped();
     let guard = Guard::new(token.as_deref(), is_local(&listener) && token.is_none() && tls.is_none());
     let limiter = Arc::clone(&reader.limiter);
     let root = any(move |request: Request| async move {

@@ -151,20 +151,11 @@ impl View<'_> {
 
 impl StateRead for View<'_> {
     fn get(&self, key: &[u8]) -> Option<Vec<u8>> {
-        self.bytes(Column::State, key).unwrap_or_else(|error| {
-            self.keep(error);
-            None
-        })
+        self.bytes(Column::State, key).map_err(|error| self.keep(error)).ok()?
     }
 
     fn scan_from(&self, prefix: &[u8], from: &[u8]) -> Box<dyn Iterator<Item = (Vec<u8>, Vec<u8>)> + '_> {
-        let entries = match self.entries_from(prefix, from) {
-            Ok(entries) => entries,
-            Err(error) => {
-                self.keep(error);
-                return Box::new(std::iter::empty());
-            }
-        };
+        let entries = self.entries_from(prefix, from).map_err(|error| self.keep(error)).into_iter().flatten();
         let prefix = prefix.to_vec();
         let readable = entries.map_while(|entry| entry.map_err(|error| self.keep(error)).ok());
         Box::new(readable.take_while(move |(key, _)| key.starts_with(&prefix)))

@@ -31,7 +31,7 @@ use crate::{
     connections::{ConnectionLimiter, Limits},
     ethereum,
     json_rpc::hex_text,
-    rpc::{Context, History, StateReader},
+    rpc::{Context, History, Shared, StateReader},
     store::Results,
 };
 use std::{net::SocketAddr, sync::Arc};
@@ -81,20 +81,12 @@ pub(crate) struct Endpoint {
 impl Endpoint {
     pub(crate) fn new(
         Options { runtime, connections_per_address, .. }: Options,
-        context: Arc<Context>,
-        reader: Arc<StateReader>,
-        history: Arc<History>,
+        Shared { context, reader, history }: Shared,
         ethereum: Arc<ethereum::Endpoint>,
         listening: Vec<Address>,
     ) -> Endpoint {
         let limiter = ConnectionLimiter::new(Limits { connections_per_address, ..server::LIMITS });
         Endpoint { runtime, context, reader, history, ethereum, listening, limiter }
-    }
-
-    /// Resolves when the driver has ended.
-    fn stopped(&self) -> impl Future<Output = ()> + use<> {
-        let mut progress = self.context.progress.clone();
-        async move { while progress.changed().await.is_ok() {} }
     }
 }
 

@@ -9,7 +9,7 @@
 use super::{errors, subtensor};
 use crate::{
     api_error::quoted,
-    json_rpc::{Answer, RpcError, note, parse_hex},
+    json_rpc::{Answer, RpcError, note},
 };
 use serde_json::Value;
 use taonet_chain::{AccountId, Hash};
@@ -184,7 +184,8 @@ fn is_called(names: &str, key: &str) -> bool {
 }
 
 fn as_bytes(value: &Value) -> Option<Vec<u8>> {
-    parse_hex(value.as_str()?).ok()
+    let text = value.as_str()?;
+    hex::decode(text.strip_prefix("0x").unwrap_or(text)).ok()
 }
 
 pub(super) fn as_hash(value: &Value) -> Option<Hash> {

@@ -51,7 +51,7 @@ pub(super) const LIMITS: Limits = Limits {
 /// Serves clients on the listeners until the driver has ended.
 pub(crate) async fn serve(listeners: Vec<(TcpListener, rpc::Guard)>, endpoint: Arc<Endpoint>) {
     let serve = |(listener, guard)| {
-        let (limiter, stop) = (Arc::clone(&endpoint.limiter), endpoint.stopped());
+        let (limiter, stop) = (Arc::clone(&endpoint.limiter), endpoint.context.stopped());
         let endpoint = Arc::clone(&endpoint);
         let handler = move |Extension(connection): Extension<Arc<Connection>>, request: Request| {
             handle(Session { endpoint, connection }, guard, request)
@@ -135,7 +135,7 @@ fn upgrade(session: Session, request: Request) -> Response {
                 tracing::debug!("a connection of the Substrate endpoint ends: {reason}");
             },
             () = session.connection.replaced() => {}
-            () = session.endpoint.stopped() => {}
+            () = session.endpoint.context.stopped() => {}
         }
     }));
     response

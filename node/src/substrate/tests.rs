@@ -200,12 +200,9 @@ async fn http_needs_the_token_and_refuses_other_sites() {
 
 fn endpoint() -> (TempDir, Arc<Endpoint>) {
     let (folder, context, reader) = without_driver();
-    let ethereum =
-        Arc::new(ethereum::Endpoint::new(Arc::clone(&context), Arc::clone(&reader), Arc::default()));
-    (
-        folder,
-        Arc::new(Endpoint::new(Options::new(&Filled), context, reader, Arc::default(), ethereum, Vec::new())),
-    )
+    let shared = crate::rpc::Shared { context, reader, history: Arc::default() };
+    let ethereum = Arc::new(ethereum::Endpoint::new(shared.clone()));
+    (folder, Arc::new(Endpoint::new(Options::new(&Filled), shared, ethereum, Vec::new())))
 }
 
 #[tokio::test]

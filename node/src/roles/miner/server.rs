@@ -40,7 +40,7 @@ use serde_json::{Value, json};
 use std::{
     collections::BTreeMap,
     net::SocketAddr,
-    sync::{Arc, Mutex, MutexGuard},
+    sync::{Arc, Mutex},
     time::Duration,
 };
 use taonet_chain::{
@@ -161,7 +161,7 @@ impl Server {
 
     /// Sets the state of the subnet after a block. Returns the miner's address if the miner must publish it now.
     pub(crate) fn update(&self, subnet: &Subnet) -> Option<SocketAddr> {
-        let State { neurons, questions, role, .. } = &mut *self.lock();
+        let State { neurons, questions, role, .. } = &mut *locked(&self.state);
         let caller = |neuron: &Neuron| Caller { uid: neuron.uid, permit: neuron.permit };
         *neurons = subnet.neurons.iter().map(|neuron| (neuron.hotkey, caller(neuron))).collect();
         questions.retain(|sender, _| neurons.contains_key(sender));
@@ -178,7 +178,7 @@ impl Server {
         const QUOTA: u64 = 10;
         let total: u128 = validators.iter().map(|one| u128::from(one.stake)).sum();
         let large = validators.iter().filter(|one| u128::from(one.stake) * 100 >= total);
-        self.lock().quotas = large.map(|one| (one.uid, QUOTA)).collect();
+        locked(&self.state).quotas = large.map(|one| (one.uid, QUOTA)).collect();
     }
 
     /// The channel from a payer to this miner.
@@ -225,7 +225,7 @@ impl Server {
         let target = request.uri().path_and_query().map_or("/", |target| target.as_str());
         let signed = Request { method: request.method().as_str(), target, body: request.body() };
         let header = |name: &'static str| request.headers().get(name).and_then(|value| value.to_str().ok());
-        let State { verifier, neurons, questions, role, .. } = &mut *self.lock();
+        let State { verifier, neurons, questions, role, .. } = &mut *locked(&self.state);
         let sender = verifier.verify_of(&signed, header, now_ns(), |sender| neurons.contains_key(sender))?;
         role.admit(neurons.get(&sender).copied())?;
         let count = questions.entry(sender).or_default();
@@ -237,7 +237,7 @@ impl Server {
     }
 
     fn use_quota(&self, sender: &AccountId) -> Result<(), ErrorReply> {
-        let State { neurons, quotas, .. } = &mut *self.lock();
+        let State { neurons, quotas, .. } = &mut *locked(&self.state);
         let left =
             neurons.get(sender).and_then(|caller| quotas.get_mut(&caller.uid)).filter(|left| **left > 0);
         let message = "you have no free answers left; wait, or pay as a customer";
@@ -349,10 +349,6 @@ impl Server {
         };
         let answer = timeout(MAX_WORK_TIME, work).await.map_err(|_| busy("the answer took too long"))??;
         Ok(Reply { method: method.to_owned(), answer: answer.parse::<Value>().map_err(broken)? })
-    }
-
-    fn lock(&self) -> MutexGuard<'_, State> {
-        locked(&self.state)
     }
 }
 
