@@ -300,11 +300,6 @@ impl Sim {
         self.now.history.events()
     }
 
-    /// The events of a block; none if the block is no longer kept.
-    pub(crate) fn events_of(&self, height: u64) -> &[Event] {
-        self.now.history.get(height).map_or(&[], |record| &record.events)
-    }
-
     /// Explains the payments of the last epoch of a subnet, with the text of `taonet explain epoch`.
     ///
     /// # Errors

@@ -158,7 +158,7 @@ impl Backend for SimBackend {
     }
 
     fn events(&self) -> &[Event] {
-        self.sim.events_of(self.sim.height())
+        self.sim.last_events()
     }
 
     fn epoch(&self, subnet: &str) -> Result<Epoch, HarnessError> {

@@ -28,6 +28,6 @@ impl Sim {
 
     /// The events of the last block.
     pub fn last_events(&self) -> &[Event] {
-        self.events_of(self.height())
+        self.now.history.get(self.height()).map_or(&[], |record| &record.events)
     }
 }
