@@ -1,7 +1,8 @@
 //! The limits of the counts on the command line. Each lies far above what people need, and below what would use up
 //! the memory or never end.
 
-use std::{num::NonZeroUsize, thread};
+use crate::load::cores;
+use std::num::NonZeroUsize;
 
 /// The maximum number of seeds that one process runs storms for.
 pub(crate) const MAX_SEEDS: usize = 1_000_000;
@@ -24,8 +25,7 @@ const MAX_THREADS: usize = 1_024;
 /// Parses `--threads`. No result depends on it, and each thread reserves memory, so at most four for each core start.
 pub(crate) fn threads(text: &str) -> Result<usize, String> {
     let count = text.trim().parse::<usize>().ok().filter(|count| *count <= MAX_THREADS);
-    let cores = thread::available_parallelism().map_or(1, NonZeroUsize::get);
-    count.map(|count| count.min(4 * cores)).ok_or_else(|| format!("expected a number up to {MAX_THREADS}"))
+    count.map(|count| count.min(4 * cores())).ok_or_else(|| format!("expected a number up to {MAX_THREADS}"))
 }
 
 /// Like [`threads`], but refuses 0.

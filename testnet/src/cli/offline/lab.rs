@@ -67,20 +67,14 @@ fn fraction(text: &str) -> Result<f64, taonet_subnets::Error> {
 impl Lab {
     pub(crate) fn run(self, output: Output) -> Outcome {
         let Lab::ConsensusMap(map) = self;
-        map.run(output)
-    }
-}
-
-impl ConsensusMap {
-    fn run(self, output: Output) -> Outcome {
         let default = Question::default();
         let question = Question {
-            kappas: self.kappa.iter().map(|&value| kappa(value)).collect(),
-            cabals: if self.cabal.is_empty() { default.cabals.clone() } else { self.cabal },
-            trials: self.trials,
-            epochs: self.epochs,
-            validators: self.validators,
-            seed: self.seed,
+            kappas: map.kappa.iter().map(|&value| kappa(value)).collect(),
+            cabals: if map.cabal.is_empty() { default.cabals.clone() } else { map.cabal },
+            trials: map.trials,
+            epochs: map.epochs,
+            validators: map.validators,
+            seed: map.seed,
             ..default
         };
         let screen = Mutex::new(output.screen());
@@ -93,19 +87,19 @@ impl ConsensusMap {
                 screen.status(&format!(" {done} of {all} trials ({percent} %)"));
             }
         };
-        if let Some(shard) = self.shard {
-            let sums = lab::sums(&question, (shard.index, shard.count), self.threads, &progress);
+        if let Some(shard) = map.shard {
+            let sums = lab::sums(&question, (shard.index, shard.count), map.threads, &progress);
             screen.into_inner().iter_mut().for_each(Screen::end_status);
             shard.print(format!("{question:?}"), Partial::Trials { question, sums });
             return Ok(ExitCode::SUCCESS);
         }
-        let answer = answer(&question, self.threads, &progress);
+        let answer = answer(&question, map.threads, &progress);
         if let Ok(mut screen) = screen.lock() {
             let cells = question.kappas.len() * question.cabals.len() * question.agreements.len();
             let (trials, seconds) = (question.trials as usize * cells, screen.seconds());
             screen.line(format!(" {trials} trials in {seconds:.1} s"));
         }
-        print_map(&answer, self.out.as_deref(), output)?;
+        print_map(&answer, map.out.as_deref(), output)?;
         Ok(ExitCode::SUCCESS)
     }
 }

@@ -22,7 +22,6 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::{
     fmt::Display,
-    num::NonZeroUsize,
     ops::{Range, RangeInclusive},
     process::ExitCode,
     str::FromStr,
@@ -268,7 +267,6 @@ fn run_all(
     threads: Option<usize>,
     progress: &(dyn Fn(&Report) + Sync),
 ) -> Result<Report, Violation> {
-    let cores = thread::available_parallelism().map_or(1, NonZeroUsize::get);
     let (next, sum) = (AtomicUsize::new(0), Mutex::new((Report::default(), None::<(u64, Violation)>)));
     // Each thread runs the next unstarted storm, until all storms are started or a storm has failed.
     let work = || {
@@ -291,7 +289,7 @@ fn run_all(
         }
     };
     thread::scope(|scope| {
-        for _ in 0..threads.unwrap_or(cores).clamp(1, storms.len().max(1)) {
+        for _ in 0..threads.unwrap_or_else(crate::load::cores).clamp(1, storms.len().max(1)) {
             scope.spawn(work);
         }
     });

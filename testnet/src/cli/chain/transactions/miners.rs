@@ -13,7 +13,7 @@ use crate::cli::{
     input::limits,
 };
 use clap::Args;
-use std::{num::NonZeroUsize, thread};
+use std::num::NonZeroUsize;
 use taonet_chain::{
     AccountId, Call, CallError, Hash,
     ledger::{added_params, neurons, params, subnets, work},
@@ -116,7 +116,6 @@ pub(super) async fn register_by_work(
 ) -> Result<PlannedCall, ApiError> {
     let (netuid, hotkey) = (on.subnet.netuid(), on.hotkey.or(coldkey, session.names)?);
     let difficulty = session.read(move |state, _| difficulty(state, netuid, &hotkey)).await??;
-    let threads = threads.or(thread::available_parallelism().ok()).map_or(1, NonZeroUsize::get);
     let found = solve(session, Sealer::Current { netuid, hotkey, coldkey }, difficulty, threads).await?;
     let (work_block, nonce, work) = (found.block_number, found.nonce, Hash(found.seal));
     Ok(Call::PowRegister { netuid, work_block, nonce, work, hotkey }.into())

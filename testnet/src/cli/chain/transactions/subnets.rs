@@ -20,7 +20,7 @@ use crate::cli::{
     input::{limits, names::Names},
 };
 use clap::Args;
-use std::{num::NonZeroUsize, thread};
+use std::num::NonZeroUsize;
 use taonet_chain::{AccountId, Call, Code, Hash, call::SubnetIdentity, ledger::subnets::ROOT, params::Param};
 use taonet_node::ApiError;
 use taonet_subnets::{amount::Tao, yuma::mechanisms::WHOLE};
@@ -161,17 +161,15 @@ struct IdentityArgs {
 
 impl From<IdentityArgs> for SubnetIdentity {
     fn from(args: IdentityArgs) -> SubnetIdentity {
-        let IdentityArgs { subnet_name, github_repo, subnet_contact, subnet_url, .. } = args;
-        let IdentityArgs { discord, description, logo_url, additional, .. } = args;
         SubnetIdentity {
-            subnet_name,
-            github_repo,
-            subnet_contact,
-            subnet_url,
-            discord,
-            description,
-            logo_url,
-            additional,
+            subnet_name: args.subnet_name,
+            github_repo: args.github_repo,
+            subnet_contact: args.subnet_contact,
+            subnet_url: args.subnet_url,
+            discord: args.discord,
+            description: args.description,
+            logo_url: args.logo_url,
+            additional: args.additional,
         }
     }
 }
@@ -306,8 +304,7 @@ async fn register_pow(
     })?;
     // Reject an invalid coldkey now, before the search begins.
     account_or(on.coldkey.as_ref(), signer, session.names)?;
-    let threads = on.threads.or(thread::available_parallelism().ok()).map_or(1, NonZeroUsize::get);
-    let solution = solve(session, Sealer::Historic { hotkey: signer }, difficulty, threads).await?;
+    let solution = solve(session, Sealer::Historic { hotkey: signer }, difficulty, on.threads).await?;
     session.client.wait_for_height(solution.block_number.saturating_add(1)).await?;
     Ok(on.with(signer, &solution, session.names)?.into())
 }

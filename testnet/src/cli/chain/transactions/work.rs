@@ -2,6 +2,7 @@
 
 use crate::cli::{chain::session::Session, input::keys};
 use std::{
+    num::NonZeroUsize,
     ops::Range,
     sync::{
         Arc, PoisonError, RwLock,
@@ -133,8 +134,9 @@ pub(super) async fn solve(
     session: &Session,
     sealer: Sealer,
     difficulty: u64,
-    threads: usize,
+    threads: Option<NonZeroUsize>,
 ) -> Result<Solution, ApiError> {
+    let threads = threads.map_or_else(crate::load::cores, NonZeroUsize::get);
     let client = &session.client;
     let mut heads = client.heads(None).await?;
     let puzzle = |block_number: u64, hash: &str| Puzzle {
