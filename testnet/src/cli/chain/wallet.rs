@@ -5,9 +5,12 @@ use crate::cli::{
     input::{
         keys::{self, NamedKey, entropy, folder, is_name},
         names::{self, Names},
-        spellings::remark,
     },
-    output::{exit_code::system, table::Table, ui::Output},
+    output::{
+        exit_code::system,
+        table::Table,
+        ui::{Output, remark},
+    },
 };
 use clap::Args;
 use std::{fs, io, path::Path};
@@ -93,7 +96,7 @@ fn create(name: &str, from: Option<&str>, names: Names) -> Result<NamedKey, ApiE
         _ => system(file.display(), &error),
     })?;
     if let Some(earlier) = earlier.filter(|earlier| *earlier != key.account()) {
-        remark(format!("`{name}` now means this key; until now it meant the account {earlier}"));
+        remark(&format!("`{name}` now means this key; until now it meant the account {earlier}"));
     }
     Ok(NamedKey::new(name, key.account(), Some(&file)))
 }

@@ -29,10 +29,9 @@ mod two_accounts;
 use super::{
     keys,
     lookup::{self, record},
-    spellings::remark,
 };
 use crate::{
-    cli::output::exit_code::CliError,
+    cli::output::{exit_code::CliError, ui::remark},
     network::stored::{accounts::Named, names},
 };
 use clap::{Arg, Command};
@@ -179,7 +178,7 @@ impl Names {
         if let Some(known) =
             development_uri(own).or_else(of_network).and_then(root).filter(|known| *known != own)
         {
-            remark(format!("//{own} is not //{known}: in a URI, another case gives another key"));
+            remark(&format!("//{own} is not //{known}: in a URI, another case gives another key"));
         }
     }
 

@@ -6,12 +6,9 @@ use super::{
     scenario::{backend_kind, sources, write, write_report},
 };
 use crate::{
-    cli::{
-        input::spellings,
-        output::{
-            table::Table,
-            ui::{CliError, Outcome, Output, block_on, grouped, printable, wrap},
-        },
+    cli::output::{
+        table::Table,
+        ui::{CliError, Outcome, Output, block_on, grouped, printable, remark, wrap},
     },
     network::backend,
     screen::Screen,
@@ -65,7 +62,7 @@ type Compared = (Comparison, Vec<(Checked, Report)>);
 
 impl Compare {
     pub(crate) fn run(self, output: Output) -> Outcome {
-        self.set.iter().filter_map(Setting::remark).for_each(spellings::remark);
+        self.set.iter().filter_map(Setting::remark).for_each(|text| remark(&text));
         let mut screen = output.screen();
         let compared =
             if self.is_fork() { self.fork(&mut screen, output) } else { self.scenario(&mut screen) };

@@ -10,7 +10,7 @@
 //! 4. Otherwise they are refused. No message repeats them, because they may be a secret.
 
 use super::Names;
-use crate::cli::input::{lookup, spellings::remark};
+use crate::cli::{input::lookup, output::ui::remark};
 use std::{
     path::Path,
     sync::{PoisonError, atomic::Ordering},
@@ -71,7 +71,7 @@ impl Names {
             _ => return None,
         };
         let name = self.with_address(&account.to_string());
-        remark(format!(
+        remark(&format!(
             "the 64 hex digits are read as the {what} of {name}; `public:0x…` or `seed:0x…` says which"
         ));
         Some(Ok(account))
