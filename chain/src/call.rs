@@ -2,13 +2,15 @@
 //!
 //! Rules:
 //! 1. Each row of the `calls!` table below defines one call: its number, its name on the public network, its fields,
-//!    its cost, and its flags. The module [`calls`](crate::calls) executes the calls.
+//!    its cost, the proxies by which it can be made, and its flags. The module [`calls`](crate::calls) executes it.
 //! 2. The number of a call never changes, because signed and stored transactions contain it.
 //! 3. A unit of cost is about a microsecond of work. Fees and block limits are based on this unit. Some calls cost more
 //!    for each stored entry that they move ([`cost_of_entries`](crate::fees::cost_of_entries)).
 
 mod filters;
 mod nesting;
+#[doc(hidden)]
+pub mod stake_flow;
 
 pub(crate) use filters::Filter;
 pub use filters::{ProxyType, SMALL_TRANSFER};
@@ -45,7 +47,8 @@ enum Flag {
 macro_rules! calls {
     ($(
         $(#[$doc:meta])*
-        $number:literal $name:ident $call:ident $({ $($field:ident: $type:ty),* })? costs $cost:expr $(, $flag:ident)*;
+        $number:literal $name:ident $call:ident $({ $($field:ident: $type:ty),* })?
+            costs $cost:expr, by $proxies:ident $(, $flag:ident)*;
     )*) => {
         /// Everything that an account can request.
         #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
@@ -66,6 +69,10 @@ macro_rules! calls {
             #[allow(unused_variables)]
             pub fn cost(&self) -> u64 {
                 match self { $(Call::$call $({ $($field),* })? => $cost),* }
+            }
+
+            fn proxy_types(&self) -> &'static [ProxyType] {
+                match self { $(Call::$call { .. } => filters::$proxies),* }
             }
 
             fn has(&self, flag: Flag) -> bool {
@@ -93,369 +100,380 @@ macro_rules! calls {
 
 calls! {
     /// Moves TAO to another account.
-    0 transfer Transfer { to: AccountId, amount: Tao } costs 100;
+    0 transfer Transfer { to: AccountId, amount: Tao } costs 100, by TRANSFER;
     /// Moves TAO to another account, unless the signer would be left below the existential deposit.
-    1 transfer_keep_alive TransferKeepAlive { to: AccountId, amount: Tao } costs 100;
+    1 transfer_keep_alive TransferKeepAlive { to: AccountId, amount: Tao } costs 100, by TRANSFER;
     /// Moves all TAO to another account. With `keep_alive`, the signer keeps the existential deposit.
-    2 transfer_all TransferAll { to: AccountId, keep_alive: bool } costs 100;
+    2 transfer_all TransferAll { to: AccountId, keep_alive: bool } costs 100, by TRANSFER;
     /// Makes several calls. A call with an extra cost for stored entries (rule 3) fails inside a batch.
-    3 batch Batch { calls: Vec<Inner>, mode: BatchMode } costs with_calls(100, calls);
+    3 batch Batch { calls: Vec<Inner>, mode: BatchMode } costs with_calls(100, calls), by BROAD;
     /// Does nothing, except that its bytes are recorded in the block.
-    4 remark Remark { bytes: Vec<u8> } costs 100, Safe;
+    4 remark Remark { bytes: Vec<u8> } costs 100, by BROAD, Safe;
     /// Runs an Ethereum transaction ([`contracts`](crate::contracts)). The sender's Ethereum key signs it.
-    5 ethereum_transact Ethereum { message: Box<Message> } costs message.gas_limit.div_ceil(GAS_PER_COST);
+    5 ethereum_transact Ethereum { message: Box<Message> } costs message.gas_limit.div_ceil(GAS_PER_COST), by ONLY_ANY;
 
     // Stake (staking.md sections 1 to 7 and 9). `limit` is a price in RAO per whole alpha. The call fails unless the
     // whole amount can trade within the limit. With `allow_partial`, it trades a part instead.
 
     /// Stakes TAO of the signer with a hotkey on a subnet.
-    10 add_stake AddStake { hotkey: AccountId, netuid: u16, amount: Tao } costs 400 + on_root(*netuid);
+    10 add_stake AddStake { hotkey: AccountId, netuid: u16, amount: Tao } costs 400 + on_root(*netuid), by STAKING;
     /// Stakes TAO up to a limit price.
     11 add_stake_limit AddStakeLimit {
         hotkey: AccountId, netuid: u16, amount: Tao, limit: u64, allow_partial: bool
-    } costs 600 + on_root(*netuid);
+    } costs 600 + on_root(*netuid), by STAKING;
     /// Sells stake for TAO.
-    12 remove_stake RemoveStake { hotkey: AccountId, netuid: u16, amount: Alpha } costs 400 + on_root(*netuid);
+    12 remove_stake RemoveStake { hotkey: AccountId, netuid: u16, amount: Alpha }
+        costs 400 + on_root(*netuid), by STAKING;
     /// Sells stake down to a limit price.
     13 remove_stake_limit RemoveStakeLimit {
         hotkey: AccountId, netuid: u16, amount: Alpha, limit: u64, allow_partial: bool
-    } costs 600 + on_root(*netuid);
+    } costs 600 + on_root(*netuid), by STAKING;
     /// Sells the whole stake. If there is a limit price, the whole stake must sell within it.
     14 remove_stake_full_limit RemoveStakeFullLimit { hotkey: AccountId, netuid: u16, limit: Option<u64> }
-        costs 600 + on_root(*netuid);
+        costs 600 + on_root(*netuid), by STAKING;
     /// Sells the signer's stake with a hotkey on every subnet that allows the sale. Fails if the proceeds are below
     /// `min_received`. The cost covers one trade on each of 128 subnets, the default maximum.
-    15 unstake_all UnstakeAll { hotkey: AccountId, min_received: Tao } costs 128 * 400;
+    15 unstake_all UnstakeAll { hotkey: AccountId, min_received: Tao } costs 128 * 400, by STAKING;
     /// Like `UnstakeAll`, but leaves root stake alone and stakes the TAO with the hotkey on root.
-    16 unstake_all_alpha UnstakeAllAlpha { hotkey: AccountId, min_received: Tao } costs 128 * 400;
+    16 unstake_all_alpha UnstakeAllAlpha { hotkey: AccountId, min_received: Tao } costs 128 * 400, by STAKING;
     /// Moves stake to another hotkey, another subnet, or both.
     17 move_stake MoveStake {
         origin_hotkey: AccountId, destination_hotkey: AccountId, origin_netuid: u16, destination_netuid: u16,
         amount: Alpha, min_received: Alpha
-    } costs 800 + on_root(*origin_netuid) + on_root(*destination_netuid);
+    } costs 800 + on_root(*origin_netuid) + on_root(*destination_netuid), by STAKING;
     /// Gives stake to another coldkey, on the same or another subnet.
     18 transfer_stake TransferStake {
         destination_coldkey: AccountId, hotkey: AccountId, origin_netuid: u16, destination_netuid: u16,
         amount: Alpha, min_received: Alpha
-    } costs 800 + on_root(*origin_netuid) + on_root(*destination_netuid);
+    } costs 800 + on_root(*origin_netuid) + on_root(*destination_netuid), by TRANSFER;
     /// Moves stake to another subnet, keeping the same hotkey.
     19 swap_stake SwapStake { hotkey: AccountId, origin_netuid: u16, destination_netuid: u16, amount: Alpha }
-        costs 800 + on_root(*origin_netuid) + on_root(*destination_netuid);
+        costs 800 + on_root(*origin_netuid) + on_root(*destination_netuid), by STAKING;
     /// Like `SwapStake`, but with a price limit. `limit` is the lowest accepted value of
     /// `origin_price / destination_price`, multiplied by 10^9.
     20 swap_stake_limit SwapStakeLimit {
         hotkey: AccountId, origin_netuid: u16, destination_netuid: u16, amount: Alpha, limit: u64, allow_partial: bool
-    } costs 800 + on_root(*origin_netuid) + on_root(*destination_netuid);
+    } costs 800 + on_root(*origin_netuid) + on_root(*destination_netuid), by STAKING;
     /// Stakes TAO of the signer and burns the alpha that it buys.
-    21 add_stake_burn AddStakeBurn { hotkey: AccountId, netuid: u16, amount: Tao, limit: Option<u64> } costs 800;
+    21 add_stake_burn AddStakeBurn { hotkey: AccountId, netuid: u16, amount: Tao, limit: Option<u64> }
+        costs 800, by SPENDING;
     /// Destroys alpha of the signer so that it can be emitted again.
-    22 recycle_alpha RecycleAlpha { hotkey: AccountId, amount: Alpha, netuid: u16 } costs 200;
+    22 recycle_alpha RecycleAlpha { hotkey: AccountId, amount: Alpha, netuid: u16 } costs 200, by SPENDING;
     /// Destroys alpha of the signer permanently.
-    23 burn_alpha BurnAlpha { hotkey: AccountId, amount: Alpha, netuid: u16 } costs 200;
+    23 burn_alpha BurnAlpha { hotkey: AccountId, amount: Alpha, netuid: u16 } costs 200, by SPENDING;
     /// Makes the signer the owner of a hotkey that has no owner yet.
-    24 try_associate_hotkey TryAssociateHotkey { hotkey: AccountId } costs 200;
+    24 try_associate_hotkey TryAssociateHotkey { hotkey: AccountId } costs 200, by BROAD;
     /// Chooses the hotkey to which the earnings of the signer's miners are staked.
-    25 set_coldkey_auto_stake_hotkey SetColdkeyAutoStakeHotkey { netuid: u16, hotkey: AccountId } costs 200;
+    25 set_coldkey_auto_stake_hotkey SetColdkeyAutoStakeHotkey { netuid: u16, hotkey: AccountId } costs 200, by BROAD;
     /// Raises the part of dividends that a hotkey's owner keeps, in 65,535ths.
-    26 increase_take IncreaseTake { hotkey: AccountId, take: u16 } costs 100;
+    26 increase_take IncreaseTake { hotkey: AccountId, take: u16 } costs 100, by BROAD;
     /// Lowers the part of dividends that a hotkey's owner keeps, in 65,535ths.
-    27 decrease_take DecreaseTake { hotkey: AccountId, take: u16 } costs 100;
+    27 decrease_take DecreaseTake { hotkey: AccountId, take: u16 } costs 100, by BROAD;
 
     // Subnets (registration.md sections 7 to 10).
 
     /// Creates a subnet at its lock cost. The hotkey gets UID 0.
-    30 register_network RegisterNetwork { hotkey: AccountId } costs 10_000;
+    30 register_network RegisterNetwork { hotkey: AccountId } costs 10_000, by SPENDING;
     /// Starts a subnet, which enables emission and trading of its token.
-    31 start_call StartCall { netuid: u16 } costs 200;
+    31 start_call StartCall { netuid: u16 } costs 200, by LEASE;
     /// Creates a subnet with an identity.
     32 register_network_with_identity RegisterNetworkWithIdentity {
         hotkey: AccountId, identity: Option<Box<SubnetIdentity>>
-    } costs 10_000;
+    } costs 10_000, by SPENDING;
     /// Lets the owner of a subnet set the subnet's identity.
-    33 set_subnet_identity SetSubnetIdentity { netuid: u16, identity: Box<SubnetIdentity> } costs 200;
+    33 set_subnet_identity SetSubnetIdentity { netuid: u16, identity: Box<SubnetIdentity> } costs 200, by OWNER;
     /// Lets the owner of a subnet choose an unused symbol for its token. The cost covers reading the symbols of all
     /// subnets.
-    34 update_symbol UpdateSymbol { netuid: u16, symbol: String } costs 500, Governing;
+    34 update_symbol UpdateSymbol { netuid: u16, symbol: String } costs 500, by OWNER, Governing;
     /// Lets the sudo account dissolve a subnet.
-    35 root_dissolve_network DissolveNetwork { netuid: u16 } costs 10_000, Governing;
+    35 root_dissolve_network DissolveNetwork { netuid: u16 } costs 10_000, by CRITICAL, Governing;
     /// Lets the owner of a subnet request an early epoch (emission.md section 7).
-    36 trigger_epoch TriggerEpoch { netuid: u16 } costs 200;
+    36 trigger_epoch TriggerEpoch { netuid: u16 } costs 200, by BROAD;
     /// Changes the owner hotkey of a subnet.
-    38 set_sn_owner_hotkey SetOwnerHotkey { netuid: u16, hotkey: AccountId } costs 300, Governing;
+    38 set_sn_owner_hotkey SetOwnerHotkey { netuid: u16, hotkey: AccountId } costs 300, by ONLY_ANY, Governing;
     /// Lets the owner of a subnet lower its maximum number of UIDs to `max_n`. If there are too many neurons, the
     /// lowest earners are removed.
-    39 sudo_trim_to_max_allowed_uids TrimSubnet { netuid: u16, max_n: u16 } costs 10_000, Governing;
+    39 sudo_trim_to_max_allowed_uids TrimSubnet { netuid: u16, max_n: u16 } costs 10_000, by OWNER, Governing;
 
     // Neurons (registration.md sections 2 to 6, peripherals.md section 1).
 
     /// Registers a hotkey on a subnet at the current price.
-    40 burned_register BurnedRegister { netuid: u16, hotkey: AccountId } costs 1_000;
+    40 burned_register BurnedRegister { netuid: u16, hotkey: AccountId } costs 1_000, by REGISTRATION;
     /// Makes a hotkey a member of the root network.
-    41 root_register RootRegister { hotkey: AccountId } costs 1_000;
+    41 root_register RootRegister { hotkey: AccountId } costs 1_000, by NON_TRANSFER;
     /// Registers a hotkey at the current price, unless the price is above `limit`.
-    42 register_limit RegisterLimit { netuid: u16, hotkey: AccountId, limit: Tao } costs 1_000;
+    42 register_limit RegisterLimit { netuid: u16, hotkey: AccountId, limit: Tao } costs 1_000, by REGISTRATION;
     /// Registers the signing hotkey by proof of work on a recent block. `coldkey` becomes the hotkey's owner.
     43 register Register { netuid: u16, block_number: u64, nonce: u64, work: Hash, coldkey: AccountId }
-        costs 1_000, Free;
+        costs 1_000, by WORK, Free;
     /// Publishes the address of the signer's axon.
-    50 serve_axon ServeAxon { netuid: u16, axon: AxonInfo } costs 100, Free, Safe;
+    50 serve_axon ServeAxon { netuid: u16, axon: AxonInfo } costs 100, by VALIDATE, Free, Safe;
     /// Publishes the address at which the signer serves Prometheus metrics.
-    51 serve_prometheus ServePrometheus { netuid: u16, prometheus: PrometheusInfo } costs 100, Free, Safe;
+    51 serve_prometheus ServePrometheus { netuid: u16, prometheus: PrometheusInfo } costs 100, by VALIDATE, Free, Safe;
     /// Like `ServeAxon`, but also publishes a certificate: one byte for the algorithm, followed by the public key.
-    52 serve_axon_tls ServeAxonTls { netuid: u16, axon: AxonInfo, certificate: Vec<u8> } costs 100, Free, Safe;
+    52 serve_axon_tls ServeAxonTls { netuid: u16, axon: AxonInfo, certificate: Vec<u8> }
+        costs 100, by VALIDATE, Free, Safe;
 
     // Weights (yuma.md sections 9 and 10), signed by the validator's hotkey.
 
     /// Sets weights: a value for each UID. Only their proportions count.
     60 set_weights SetWeights { netuid: u16, uids: Vec<u16>, values: Vec<u16>, version_key: u64 }
-        costs 200 + uids.len() as u64, Free, Safe;
+        costs 200 + uids.len() as u64, by WEIGHTS, Free, Safe;
     /// Sets weights in one of several mechanisms.
     61 set_mechanism_weights SetMechanismWeights {
         netuid: u16, mechanism: u8, uids: Vec<u16>, values: Vec<u16>, version_key: u64
-    } costs 200 + uids.len() as u64, Free, Safe;
+    } costs 200 + uids.len() as u64, by WEIGHTS, Free, Safe;
     /// Commits to weights by the hash of a [`Commitment`](taonet_subnets::yuma::submission::Commitment).
-    62 commit_weights CommitWeights { netuid: u16, mechanism: u8, hash: Hash } costs 200, Free, Safe;
+    62 commit_weights CommitWeights { netuid: u16, mechanism: u8, hash: Hash } costs 200, by WEIGHTS, Free, Safe;
     /// Reveals committed weights.
     63 reveal_weights RevealWeights { netuid: u16, mechanism: u8, reveal: Reveal }
-        costs 300 + reveal.uids.len() as u64, Free, Safe;
+        costs 300 + reveal.uids.len() as u64, by WEIGHTS, Free, Safe;
     /// Reveals several commits in mechanism 0. If one reveal fails, all fail. Each reveal is priced as if it had a
     /// weight for every UID. The call fails early if it has more reveals than the signer has commits.
     64 batch_reveal_weights BatchRevealWeights { netuid: u16, reveals: Vec<Reveal> }
-        costs 200 + 400 * reveals.len() as u64, Free, Safe;
+        costs 200 + 400 * reveals.len() as u64, by WEIGHTS, Free, Safe;
     /// Commits to encrypted weights, which the chain decrypts by itself later. `commit` is a
     /// [`WeightsPayload`](taonet_subnets::yuma::submission::WeightsPayload), encrypted for `round` of the
     /// [`beacon`](crate::beacon) or in the format of [`drand`]. The cost includes the later decryption.
     65 commit_timelocked_weights CommitTimelockedWeights {
         netuid: u16, mechanism: u8, commit: Vec<u8>, round: u64, version: u16
-    } costs 700 + commit.len() as u64 / 16 + drand::Ciphertext::read(commit).map_or(0, |_| drand::COST), Free, Safe;
+    } costs 700 + commit.len() as u64 / 16 + drand::Ciphertext::read(commit).map_or(0, |_| drand::COST),
+        by WEIGHTS, Free, Safe;
     /// Lets the owner of a subnet divide its emission among its mechanisms. The parts are in 65,535ths; `None` means
     /// equal parts.
-    66 set_mechanism_split SetMechanismSplit { netuid: u16, split: Option<Vec<u16>> } costs 200, Governing;
+    66 set_mechanism_split SetMechanismSplit { netuid: u16, split: Option<Vec<u16>> } costs 200, by OWNER, Governing;
     /// Lets the owner of a subnet change some parts of the split of its alpha. `uids` are slots: 0 burn, 1 recycle,
     /// 2 owner, 3 validator, 4 miner. The parts are in (2^64 - 1)ths.
     190 set_subnet_emission_weights SetEmissionWeights { netuid: u16, uids: Vec<u16>, values: Vec<u64> }
-        costs 200, Governing;
+        costs 200, by OWNER, Governing;
     /// Like `SetEmissionWeights`, but a slot that is left out becomes 0. The slots must be in ascending order.
-    191 set_subnet_emission_weights_v2 SetEmissionSplit { netuid: u16, slots: Vec<(u16, u64)> } costs 200, Governing;
+    191 set_subnet_emission_weights_v2 SetEmissionSplit { netuid: u16, slots: Vec<(u16, u64)> }
+        costs 200, by OWNER, Governing;
 
     // Governance by a single key, or by vote of the *holders*: the coldkeys that have locked stake on root. The public
     // network does not have these calls.
 
     /// Lets governance offer its role to another key or to the holders. The cost covers counting the holders' voting
     /// power.
-    70 hand_over HandOver { to: AccountId } costs 5_000, Governing;
+    70 hand_over HandOver { to: AccountId } costs 5_000, by ONLY_ANY, Governing;
     /// Accepts an offer made with `HandOver`. The signer becomes governance.
-    71 accept_governance AcceptGovernance costs 100, Safe;
+    71 accept_governance AcceptGovernance costs 100, by ONLY_ANY, Safe;
     /// Lets governance name the *guardian*, a key that can veto proposals and enter safe mode.
-    72 set_guardian SetGuardian { guardian: Option<AccountId> } costs 100, Governing;
+    72 set_guardian SetGuardian { guardian: Option<AccountId> } costs 100, by ONLY_ANY, Governing;
     /// Proposes a list of calls for the holders to vote on. The proposer pays the cost of these calls in advance,
     /// because they are executed without a transaction.
-    73 propose Propose { calls: Vec<Inner> } costs with_calls(10_000, calls), Safe;
+    73 propose Propose { calls: Vec<Inner> } costs with_calls(10_000, calls), by ONLY_ANY, Safe;
     /// Votes with the signer's locked root stake. This overrides any `VoteAsHotkey` for that stake.
-    74 vote Vote { proposal: u32, aye: bool } costs 500, Safe;
+    74 vote Vote { proposal: u32, aye: bool } costs 500, by ONLY_ANY, Safe;
     /// Votes with all root stake that is locked for `hotkey`, except the stake of coldkeys that vote themselves. The
     /// hotkey or its owner signs.
-    75 vote_as_hotkey VoteAsHotkey { proposal: u32, hotkey: AccountId, aye: bool } costs 500, Safe;
+    75 vote_as_hotkey VoteAsHotkey { proposal: u32, hotkey: AccountId, aye: bool } costs 500, by ONLY_ANY, Safe;
     /// Ends the signer's proposal.
-    76 withdraw_proposal WithdrawProposal { proposal: u32 } costs 500, Safe;
+    76 withdraw_proposal WithdrawProposal { proposal: u32 } costs 500, by ONLY_ANY, Safe;
     /// Lets the guardian veto a proposal.
-    77 veto_proposal VetoProposal { proposal: u32 } costs 1_000, Safe;
+    77 veto_proposal VetoProposal { proposal: u32 } costs 1_000, by ONLY_ANY, Safe;
 
     // Governance (hyperparameters.md).
 
     /// Sets `alpha_low` and `alpha_high`, the bounds of a subnet's liquid alpha.
-    79 sudo_set_alpha_values SetAlphaValues { netuid: u16, low: u16, high: u16 } costs 200, Governing;
+    79 sudo_set_alpha_values SetAlphaValues { netuid: u16, low: u16, high: u16 } costs 200, by OWNER, Governing;
     /// Sets a parameter of a subnet, or of the network if `netuid` is `None`. The value is in the parameter's own unit.
     80 set_param SetParam { netuid: Option<u16>, param: ParamId, value: i128 }
-        costs if matches!(*param, ParamId::epoch_consensus) { 3_000 } else { 200 }, Governing;
+        costs if matches!(*param, ParamId::epoch_consensus) { 3_000 } else { 200 }, by BROAD, Governing;
     /// Lets the sudo account replace the appointed authorities. In authority mode, the new list applies from the next
     /// height on.
     81 set_authorities SetAuthorities { authorities: Vec<Authority> }
-        costs 200 + 8 * authorities.len() as u64, Governing;
+        costs 200 + 8 * authorities.len() as u64, by ONLY_ANY, Governing;
 
     // Safe mode (peripherals.md section 6) and spending limits ("guards"). The public network has no guards.
 
     /// Lets governance or the guardian pause all calls that move value, for a limited time.
-    82 enter_safe_mode EnterSafeMode costs 100, Safe;
+    82 enter_safe_mode EnterSafeMode costs 100, by ONLY_ANY, Safe;
     /// Lets governance end safe mode early.
-    83 leave_safe_mode LeaveSafeMode costs 100, Governing;
+    83 leave_safe_mode LeaveSafeMode costs 100, by ONLY_ANY, Governing;
     /// Sets the signer's daily spending limit and its *rescuer*, a key that can freeze the account. The call also
     /// stores every subnet's alpha price, so that spent alpha can be counted in TAO.
-    84 set_guard SetGuard { daily: Option<Tao>, rescuer: Option<AccountId> } costs 1_000, Safe;
+    84 set_guard SetGuard { daily: Option<Tao>, rescuer: Option<AccountId> } costs 1_000, by ONLY_ANY, Safe;
     /// Freezes a coldkey until governance resets or swaps it; signed by the coldkey or its rescuer.
-    85 freeze_coldkey FreezeColdkey { coldkey: AccountId } costs 1_500, Safe;
+    85 freeze_coldkey FreezeColdkey { coldkey: AccountId } costs 1_500, by ONLY_ANY, Safe;
 
     // Root dividends (emission.md section 9) and locks (staking.md section 10).
 
     /// Claims the signer's root dividends of one to five subnets, or from all baskets if the runtime has them.
-    90 claim_root ClaimRoot { subnets: BTreeSet<u16> } costs 1_500;
+    90 claim_root ClaimRoot { subnets: BTreeSet<u16> } costs 1_500, by ROOT_CLAIM;
     /// Chooses whether the signer's root dividends are sold or kept.
-    91 set_root_claim_type SetRootClaimType { claim_type: RootClaimType } costs 200;
+    91 set_root_claim_type SetRootClaimType { claim_type: RootClaimType } costs 200, by CLAIM_TYPE;
     /// Locks more of the signer's stake on a subnet. The lock builds up conviction for `hotkey`.
-    100 lock_stake LockStake { hotkey: AccountId, netuid: u16, amount: Alpha } costs 300;
+    100 lock_stake LockStake { hotkey: AccountId, netuid: u16, amount: Alpha } costs 300, by LOCK;
     /// Moves the signer's lock to another hotkey.
-    101 move_lock MoveLock { destination_hotkey: AccountId, netuid: u16 } costs 300;
+    101 move_lock MoveLock { destination_hotkey: AccountId, netuid: u16 } costs 300, by LOCK;
     /// Makes the signer's locks on a subnet perpetual, or lets them decay.
-    102 set_perpetual_lock SetPerpetualLock { netuid: u16, enabled: bool } costs 300;
+    102 set_perpetual_lock SetPerpetualLock { netuid: u16, enabled: bool } costs 300, by LOCK;
     /// Chooses whether the signer rejects locked stake from others.
-    103 set_reject_locked_alpha SetRejectLockedAlpha { enabled: bool } costs 100, Safe;
+    103 set_reject_locked_alpha SetRejectLockedAlpha { enabled: bool } costs 100, by BROAD, Safe;
 
     // Child keys (staking.md section 8).
 
     /// Schedules new children for a hotkey on a subnet. Each child gets a proportion of the stake (`u64::MAX` is 100%).
     /// The cost includes the later work of adding the hotkey to each child's list of parents.
     110 set_children SetChildren { hotkey: AccountId, netuid: u16, children: Vec<(u64, AccountId)> }
-        costs 1_000 + 300 * children.len() as u64;
+        costs 1_000 + 300 * children.len() as u64, by CHILD_KEYS;
     /// Sets the childkey take: the part of the parents' dividends that the child keeps, in 65,535ths.
-    111 set_childkey_take SetChildkeyTake { hotkey: AccountId, netuid: u16, take: u16 } costs 200;
+    111 set_childkey_take SetChildkeyTake { hotkey: AccountId, netuid: u16, take: u16 } costs 200, by CHILD_KEYS;
     /// Chooses whether a root validator lends all its stake weight to the owner of every new subnet.
     112 set_auto_parent_delegation_enabled SetAutoParentDelegationEnabled { hotkey: AccountId, enabled: bool }
-        costs 200;
+        costs 200, by BROAD;
 
     // Identities, commitments, and key swaps (registration.md section 10, peripherals.md sections 2 to 4).
 
     /// Sets the identity of the signer. The cost covers the check that one of the signer's hotkeys is registered.
-    120 set_identity SetIdentity { identity: Box<Identity> } costs 800;
+    120 set_identity SetIdentity { identity: Box<Identity> } costs 800, by BROAD;
     /// Replaces a hotkey of the signer, on one subnet or on all.
-    121 swap_hotkey SwapHotkey { hotkey: AccountId, new_hotkey: AccountId, netuid: Option<u16> } costs HOTKEY_SWAP_COST;
+    121 swap_hotkey SwapHotkey { hotkey: AccountId, new_hotkey: AccountId, netuid: Option<u16> }
+        costs HOTKEY_SWAP_COST, by SWAP_HOTKEY;
     /// Like `SwapHotkey`. With `keep_stake`, stake and dividends stay with the old hotkey.
     122 swap_hotkey_v2 SwapHotkeyV2 { hotkey: AccountId, new_hotkey: AccountId, netuid: Option<u16>, keep_stake: bool }
-        costs HOTKEY_SWAP_COST;
+        costs HOTKEY_SWAP_COST, by SWAP_HOTKEY;
     /// Announces the [`coldkey_hash`](crate::ledger::swaps::coldkey_hash) of the coldkey that will replace the signer.
     /// The cost covers counting the stakes that the swap will move.
-    123 announce_coldkey_swap AnnounceColdkeySwap { new_coldkey_hash: Hash } costs 2_000, DuringSwap, Safe;
+    123 announce_coldkey_swap AnnounceColdkeySwap { new_coldkey_hash: Hash } costs 2_000, by ONLY_ANY, DuringSwap, Safe;
     /// Replaces the signer by the coldkey that it announced.
-    124 swap_coldkey_announced SwapColdkeyAnnounced { new_coldkey: AccountId } costs 20_000, DuringSwap, Safe;
+    124 swap_coldkey_announced SwapColdkeyAnnounced { new_coldkey: AccountId }
+        costs 20_000, by ONLY_ANY, DuringSwap, Safe;
     /// Disputes an announced swap of the signer, which freezes the signer. Use this if a thief made the announcement.
-    125 dispute_coldkey_swap DisputeColdkeySwap costs 1_500, DuringSwap, Safe;
+    125 dispute_coldkey_swap DisputeColdkeySwap costs 1_500, by ONLY_ANY, DuringSwap, Safe;
     /// Withdraws the signer's announcement.
-    126 clear_coldkey_swap_announcement ClearColdkeySwapAnnouncement costs 100, DuringSwap, Safe;
+    126 clear_coldkey_swap_announcement ClearColdkeySwapAnnouncement costs 100, by ONLY_ANY, DuringSwap, Safe;
     /// Lets the sudo account remove the swap announcement of a coldkey, even a disputed announcement.
-    127 reset_coldkey_swap ResetColdkeySwap { coldkey: AccountId } costs 100, DuringSwap, Governing;
+    127 reset_coldkey_swap ResetColdkeySwap { coldkey: AccountId } costs 100, by ONLY_ANY, DuringSwap, Governing;
     /// Accepts an announced coldkey swap in which the signer is the new coldkey.
-    119 accept_coldkey_swap AcceptColdkeySwap { old_coldkey: AccountId } costs 100, Safe;
+    119 accept_coldkey_swap AcceptColdkeySwap { old_coldkey: AccountId } costs 100, by ONLY_ANY, Safe;
     /// Lets the sudo account replace a coldkey immediately.
-    128 swap_coldkey SwapColdkey { old_coldkey: AccountId, new_coldkey: AccountId } costs 20_000, Governing;
+    128 swap_coldkey SwapColdkey { old_coldkey: AccountId, new_coldkey: AccountId }
+        costs 20_000, by ONLY_ANY, Governing;
     /// Publishes a commitment of the signing hotkey. The field `ResetBonds` costs more, because it rewrites the bonds
     /// of every validator. So does a timelocked field, which must be decrypted.
     129 set_commitment SetCommitment { netuid: u16, fields: Vec<Field> }
-        costs if fields.contains(&Field::ResetBonds) { 1_500 } else { 200 } + of_timelocks(fields), Free, Safe;
+        costs if fields.contains(&Field::ResetBonds) { 1_500 } else { 200 } + of_timelocks(fields),
+        by VALIDATE, Free, Safe;
 
     // Payment channels, which the public network does not have.
 
     /// Lets a miner's hotkey collect what `payer` owes it. The collected TAO buys alpha, up to the price `limit`. The
     /// fee is taken from the collected amount.
     130 collect_payment CollectPayment { payer: AccountId, netuid: u16, voucher: Box<Voucher>, limit: u64 }
-        costs COLLECT_COST, Free;
+        costs COLLECT_COST, by ONLY_ANY, Free;
     /// Closes the signer's channel to a miner. Call it once to start a notice period, and again to withdraw the TAO.
-    131 close_channel CloseChannel { payee: AccountId, netuid: u16 } costs 300;
+    131 close_channel CloseChannel { payee: AccountId, netuid: u16 } costs 300, by ONLY_ANY;
 
     // Elections of authorities, which the public network does not have.
 
     /// Makes a hotkey a candidate in the elections of authorities; signed by the hotkey or its coldkey. The candidate's
     /// node must sign with this hotkey. The cost covers a search through a full list of candidates.
-    140 join_authorities JoinAuthorities { hotkey: AccountId } costs 2_000, Safe;
+    140 join_authorities JoinAuthorities { hotkey: AccountId } costs 2_000, by ONLY_ANY, Safe;
     /// Ends the candidacy of a hotkey; signed by the hotkey or its coldkey.
-    141 leave_authorities LeaveAuthorities { hotkey: AccountId } costs 200, Safe;
+    141 leave_authorities LeaveAuthorities { hotkey: AccountId } costs 200, by ONLY_ANY, Safe;
     /// Frees a jailed authority; signed by the authority or its coldkey.
-    142 unjail_authority UnjailAuthority { authority: AccountId } costs 200, Safe;
+    142 unjail_authority UnjailAuthority { authority: AccountId } costs 200, by ONLY_ANY, Safe;
     /// Lets the sudo account set how authorities are chosen from the next era on.
-    143 set_consensus_mode SetConsensusMode { mode: ConsensusMode } costs 200, Governing;
+    143 set_consensus_mode SetConsensusMode { mode: ConsensusMode } costs 200, by ONLY_ANY, Governing;
 
     // Calls for development networks. Their numbers are `DEVELOPMENT_CALLS`.
 
     /// Mints TAO for an account.
-    150 dev_fund DevFund { account: AccountId, amount: Tao } costs 100, Development;
+    150 dev_fund DevFund { account: AccountId, amount: Tao } costs 100, by ONLY_ANY, Development;
     /// Sets a parameter. Any account can sign this call, at any time.
-    151 dev_set_param DevSetParam { netuid: Option<u16>, param: ParamId, value: i128 } costs 200, Development;
+    151 dev_set_param DevSetParam { netuid: Option<u16>, param: ParamId, value: i128 }
+        costs 200, by ONLY_ANY, Development;
     /// Makes a call in the name of any account.
-    152 dev_impersonate DevImpersonate { account: AccountId, call: Inner } costs 100 + call.call().cost(), Development;
+    152 dev_impersonate DevImpersonate { account: AccountId, call: Inner }
+        costs 100 + call.call().cost(), by ONLY_ANY, Development;
     /// Sets the moving price of a subnet's alpha. `price` is a fixed-point number with 32 fraction bits.
-    153 dev_set_moving_price DevSetMovingPrice { netuid: u16, price: i128 } costs 200, Development;
+    153 dev_set_moving_price DevSetMovingPrice { netuid: u16, price: i128 } costs 200, by ONLY_ANY, Development;
     /// Sets the owner of a subnet or of root.
-    154 dev_set_subnet_owner DevSetSubnetOwner { netuid: u16, owner: AccountId } costs 200, Development;
+    154 dev_set_subnet_owner DevSetSubnetOwner { netuid: u16, owner: AccountId } costs 200, by ONLY_ANY, Development;
 
     // Proxies (proxies.md). A *delegate* makes calls in the name of a *real* account.
 
     /// Makes a call in the name of an account that has the signer as a proxy without a delay.
     165 proxy Proxy { real: AccountId, force_proxy_type: Option<ProxyType>, call: Inner }
-        costs call.call().cost().saturating_add(100);
+        costs call.call().cost().saturating_add(100), by BROAD;
     /// Lets a delegate make the calls of one type for the signer. The delegate must announce each call `delay` blocks
     /// in advance.
-    166 add_proxy AddProxy { delegate: AccountId, proxy_type: ProxyType, delay: u32 } costs 200;
+    166 add_proxy AddProxy { delegate: AccountId, proxy_type: ProxyType, delay: u32 } costs 200, by BROAD;
     /// Removes a proxy of the signer.
-    167 remove_proxy RemoveProxy { delegate: AccountId, proxy_type: ProxyType, delay: u32 } costs 200, Safe;
+    167 remove_proxy RemoveProxy { delegate: AccountId, proxy_type: ProxyType, delay: u32 } costs 200, by BROAD, Safe;
     /// Removes all proxies of the signer.
-    168 remove_proxies RemoveProxies costs 200, Safe;
+    168 remove_proxies RemoveProxies costs 200, by ONLY_ANY, Safe;
     /// Creates an account without a key, with the signer as its only proxy.
-    169 create_pure CreatePure { proxy_type: ProxyType, delay: u32, index: u16 } costs 200;
+    169 create_pure CreatePure { proxy_type: ProxyType, delay: u32, index: u16 } costs 200, by BROAD;
     /// Made by a pure account: removes all its proxies. The arguments are those of the event `PureCreated`.
     170 kill_pure KillPure { spawner: AccountId, proxy_type: ProxyType, index: u16, height: u32, ext_index: u32 }
-        costs 200;
+        costs 200, by ONLY_ANY;
     /// Announces a call that the signer will make for `real`.
-    171 announce Announce { real: AccountId, call_hash: Hash } costs 200;
+    171 announce Announce { real: AccountId, call_hash: Hash } costs 200, by ONLY_ANY;
     /// Withdraws an announcement of the signer.
-    172 remove_announcement RemoveAnnouncement { real: AccountId, call_hash: Hash } costs 200, Safe;
+    172 remove_announcement RemoveAnnouncement { real: AccountId, call_hash: Hash } costs 200, by BROAD, Safe;
     /// Removes an announcement that a delegate has made for the signer.
-    173 reject_announcement RejectAnnouncement { delegate: AccountId, call_hash: Hash } costs 200, Safe;
+    173 reject_announcement RejectAnnouncement { delegate: AccountId, call_hash: Hash } costs 200, by BROAD, Safe;
     /// Makes a call that `delegate` has announced for `real`. Anybody can sign.
     174 proxy_announced ProxyAnnounced {
         delegate: AccountId, real: AccountId, force_proxy_type: Option<ProxyType>, call: Inner
-    } costs call.call().cost().saturating_add(200);
+    } costs call.call().cost().saturating_add(200), by BROAD;
     /// Brings the signer's deposits up to date. It changes nothing, because the rates of deposits are constant.
-    175 poke_deposit PokeDeposit costs 100;
+    175 poke_deposit PokeDeposit costs 100, by BROAD;
     /// Chooses whether the signer pays the fees of the calls that a delegate makes for it.
-    176 set_real_pays_fee SetRealPaysFee { delegate: AccountId, pays_fee: bool } costs 100;
+    176 set_real_pays_fee SetRealPaysFee { delegate: AccountId, pays_fee: bool } costs 100, by BROAD;
 
     // Weights for several subnets, what subnets publish for contracts, and setting a balance.
 
     /// Sets weights on several subnets. Each weight is a UID with a value.
     177 batch_set_weights BatchSetWeights { netuids: Vec<u16>, weights: Vec<Vec<(u16, u16)>>, version_keys: Vec<u64> }
-        costs 100 + weights.iter().map(|row| 200 + row.len() as u64).sum::<u64>(), Free, Safe;
+        costs 100 + weights.iter().map(|row| 200 + row.len() as u64).sum::<u64>(), by WEIGHTS, Free, Safe;
     /// Commits to weights on several subnets.
     178 batch_commit_weights BatchCommitWeights { netuids: Vec<u16>, commit_hashes: Vec<Hash> }
-        costs 100 + 200 * commit_hashes.len() as u64, Free, Safe;
+        costs 100 + 200 * commit_hashes.len() as u64, by WEIGHTS, Free, Safe;
     /// Associates an Ethereum address with the signing hotkey. The address's key has signed the hotkey and
     /// `block_number` ([`signed_hash`](crate::ledger::evm_keys::signed_hash)).
     179 associate_evm_key AssociateEvmKey { netuid: u16, evm_key: Address, block_number: u64, signature: Vec<u8> }
-        costs 400, Free, Safe;
+        costs 400, by VALIDATE, Free, Safe;
     /// Lets the owner of a subnet have the voting power of its validators tracked.
-    180 enable_voting_power_tracking EnableVotingPowerTracking { netuid: u16 } costs 200, Governing;
+    180 enable_voting_power_tracking EnableVotingPowerTracking { netuid: u16 } costs 200, by BROAD, Governing;
     /// Lets the owner of a subnet end the tracking of voting power, after a delay.
-    181 disable_voting_power_tracking DisableVotingPowerTracking { netuid: u16 } costs 200, Governing;
+    181 disable_voting_power_tracking DisableVotingPowerTracking { netuid: u16 } costs 200, by BROAD, Governing;
     /// Lets the sudo account set the free balance of an account. The difference is minted or destroyed.
-    182 force_set_balance ForceSetBalance { who: AccountId, amount: Tao } costs 100, Governing;
-
-    // More moves of stake (staking.md section 5), and baskets (baskets.md).
+    182 force_set_balance ForceSetBalance { who: AccountId, amount: Tao } costs 100, by NON_CRITICAL, Governing;
 
     // Choices of a subnet under runtime 495 (miners.md).
 
     /// Locks `alpha` more as the collateral of the signer's hotkey. Free stake is locked first. The rest is bought, at
     /// a price of at most `limit` RAO per whole alpha.
-    195 add_collateral AddCollateral { netuid: u16, hotkey: AccountId, alpha: Alpha, limit: u64 } costs 800;
+    195 add_collateral AddCollateral { netuid: u16, hotkey: AccountId, alpha: Alpha, limit: u64 } costs 800, by STAKING;
     /// Sets the floor of the collateral of the signer's hotkey; 0 removes the floor.
-    196 set_min_collateral SetMinCollateral { netuid: u16, hotkey: AccountId, min_locked: Alpha } costs 200;
+    196 set_min_collateral SetMinCollateral { netuid: u16, hotkey: AccountId, min_locked: Alpha } costs 200, by STAKING;
     /// Registers a hotkey of the signer by proof of work on a recent block. The cost covers a subnet of 2,500 neurons.
     197 pow_register PowRegister { netuid: u16, work_block: u64, nonce: u64, work: Hash, hotkey: AccountId }
-        costs 4_000, Free;
+        costs 4_000, by WORK, Free;
     /// Lets the owner of a subnet with Null consensus remove up to 64 neurons, on the way to `target` slots.
-    198 sudo_trim_null_uids_batch TrimNullUids { netuid: u16, target: u16 } costs 30_000, Governing;
+    198 sudo_trim_null_uids_batch TrimNullUids { netuid: u16, target: u16 } costs 30_000, by OWNER, Governing;
+
+    // More moves of stake (staking.md section 5), and baskets (baskets.md).
 
     /// Like `MoveStake`, but with the price limit of `SwapStakeLimit`.
     210 move_stake_limit MoveStakeLimit {
         origin_hotkey: AccountId, destination_hotkey: AccountId, origin_netuid: u16, destination_netuid: u16,
         amount: Alpha, limit: u64, allow_partial: bool
-    } costs 800 + on_root(*origin_netuid) + on_root(*destination_netuid);
+    } costs 800 + on_root(*origin_netuid) + on_root(*destination_netuid), by STAKING;
     /// Like `TransferStake`, but also moves the stake to another hotkey.
     211 transfer_stake_and_hotkey TransferStakeAndHotkey {
         destination_coldkey: AccountId, origin_hotkey: AccountId, destination_hotkey: AccountId, origin_netuid: u16,
         destination_netuid: u16, amount: Alpha, min_received: Alpha
-    } costs 800 + on_root(*origin_netuid) + on_root(*destination_netuid);
+    } costs 800 + on_root(*origin_netuid) + on_root(*destination_netuid), by TRANSFER;
     /// Turns the signer's shares of one root validator's basket into root stake. The cost covers a holding on each of
     /// 128 subnets, so that the call can be in a batch.
-    212 claim_root_with_hotkey ClaimRootWithHotkey { hotkey: AccountId } costs 20_000;
+    212 claim_root_with_hotkey ClaimRootWithHotkey { hotkey: AccountId } costs 20_000, by ROOT_CLAIM;
     /// Buys shares of a root validator's basket with TAO of the signer.
-    213 stake_into_basket StakeIntoBasket { hotkey: AccountId, amount: Tao } costs 1_500;
+    213 stake_into_basket StakeIntoBasket { hotkey: AccountId, amount: Tao } costs 1_500, by STAKING;
 }
 
 /// The maximum number of bytes of an encoded transaction. This is twice the size of the longest valid call, which sets
@@ -534,27 +552,6 @@ impl Call {
             }
             (Call::SwapHotkeyV2 { keep_stake, .. }, _) => *keep_stake,
             _ => self.has(Flag::Safe) || governs && self.is_governing(),
-        }
-    }
-
-    /// If the call removes alpha from a stake, returns that stake's hotkey and netuids. The fee of such a call can be
-    /// paid from that stake.
-    pub(crate) fn stake_taken(&self) -> Option<(&AccountId, RangeInclusive<u16>)> {
-        match self {
-            Call::RemoveStake { hotkey, netuid, .. }
-            | Call::RemoveStakeLimit { hotkey, netuid, .. }
-            | Call::RemoveStakeFullLimit { hotkey, netuid, .. }
-            | Call::RecycleAlpha { hotkey, netuid, .. }
-            | Call::BurnAlpha { hotkey, netuid, .. }
-            | Call::MoveStake { origin_hotkey: hotkey, origin_netuid: netuid, .. }
-            | Call::MoveStakeLimit { origin_hotkey: hotkey, origin_netuid: netuid, .. }
-            | Call::TransferStakeAndHotkey { origin_hotkey: hotkey, origin_netuid: netuid, .. }
-            | Call::TransferStake { hotkey, origin_netuid: netuid, .. }
-            | Call::SwapStake { hotkey, origin_netuid: netuid, .. }
-            | Call::SwapStakeLimit { hotkey, origin_netuid: netuid, .. } => Some((hotkey, *netuid..=*netuid)),
-            Call::UnstakeAll { hotkey, .. } => Some((hotkey, ROOT..=u16::MAX)),
-            Call::UnstakeAllAlpha { hotkey, .. } => Some((hotkey, 1..=u16::MAX)),
-            _ => None,
         }
     }
 }

@@ -1,7 +1,7 @@
 //! The types of proxies, and the calls that each type may make (proxies.md section 2).
 //!
 //! Rules:
-//! 1. The table at the end of this file has a row for every call, by its [name](Call::name). `Any` may make all calls.
+//! 1. Each row of `calls!` names one of the groups of types at the end of this file. `Any` may make all calls.
 //! 2. A filter judges only the call itself. The calls inside it are judged one by one when they are made.
 //! 3. A proxy can add or remove only a proxy whose type its own type [covers](ProxyType::covers).
 //! 4. These are the filters of the public network's newest runtime, whichever runtime the network has.
@@ -58,17 +58,16 @@ impl ProxyType {
             (SmallTransfer, Call::Transfer { amount, .. } | Call::TransferKeepAlive { amount, .. }) => {
                 amount.units() < SMALL_TRANSFER
             }
-            (
-                SmallTransfer,
-                Call::TransferStake { amount, .. } | Call::TransferStakeAndHotkey { amount, .. },
-            ) => amount.units() < SMALL_TRANSFER,
+            (SmallTransfer, _) => call.stake_flow().is_some_and(|flow| {
+                flow.recipient.is_some() && flow.amount.is_some_and(|amount| amount.units() < SMALL_TRANSFER)
+            }),
             (_, Call::AddProxy { proxy_type, .. } | Call::RemoveProxy { proxy_type, .. })
                 if !self.covers(*proxy_type) =>
             {
                 false
             }
             (Owner | SubnetLeaseBeneficiary, Call::SetParam { param, .. }) => is_for_owners(*param),
-            _ => row(call.name()).is_some_and(|types| types.contains(&self)),
+            _ => call.proxy_types().contains(&self),
         }
     }
 
@@ -112,72 +111,35 @@ impl Filter {
     }
 }
 
-macro_rules! rows {
-    ($($types:tt => $($call:ident)*;)*) => {
-        /// The types besides `Any` that may make the call with this name; `None` if the table lacks the name.
-        pub(crate) fn row(name: &str) -> Option<&'static [ProxyType]> {
-            match name {
-                $($(stringify!($call))|* => Some(&$types),)*
-                _ => None,
-            }
-        }
-    };
-}
+// The groups: the types besides `Any` that may make a call.
+pub(super) const TRANSFER: &[ProxyType] = &[Transfer, NonCritical];
+pub(super) const NON_CRITICAL: &[ProxyType] = &[NonCritical];
+pub(super) const STAKING: &[ProxyType] = &[Staking, NonCritical, NonTransfer];
+pub(super) const LOCK: &[ProxyType] = &[Lock, NonCritical, NonTransfer];
+pub(super) const SWAP_HOTKEY: &[ProxyType] = &[SwapHotkey, NonCritical, NonTransfer];
+pub(super) const SPENDING: &[ProxyType] = &[NonCritical, NonTransfer];
+pub(super) const REGISTRATION: &[ProxyType] = &[Registration, NonTransfer];
+pub(super) const NON_TRANSFER: &[ProxyType] = &[NonTransfer];
+pub(super) const CRITICAL: &[ProxyType] = &[NonTransfer, NonFungible];
 
-rows! {
-    [Transfer, NonCritical] => transfer transfer_keep_alive transfer_all transfer_stake transfer_stake_and_hotkey;
-    [NonCritical] => force_set_balance;
-    [Staking, NonCritical, NonTransfer] =>
-        add_stake add_stake_limit remove_stake remove_stake_limit remove_stake_full_limit unstake_all unstake_all_alpha
-        move_stake move_stake_limit swap_stake swap_stake_limit stake_into_basket add_collateral set_min_collateral;
-    [Lock, NonCritical, NonTransfer] => lock_stake move_lock set_perpetual_lock;
-    [SwapHotkey, NonCritical, NonTransfer] => swap_hotkey swap_hotkey_v2;
-    [NonCritical, NonTransfer] =>
-        add_stake_burn recycle_alpha burn_alpha register_network register_network_with_identity;
-    [Registration, NonTransfer] => burned_register register_limit;
-    [NonTransfer] => root_register;
-    [NonTransfer, NonFungible] => root_dissolve_network;
-    [BasketTrading] => swap_basket swap_basket_many;
+// These groups include the three broad types.
+pub(super) const WORK: &[ProxyType] = &[Registration, NonCritical, NonTransfer, NonFungible];
+pub(super) const ROOT_CLAIM: &[ProxyType] = &[RootClaim, Staking, NonCritical, NonTransfer, NonFungible];
+pub(super) const CLAIM_TYPE: &[ProxyType] = &[Staking, NonCritical, NonTransfer, NonFungible];
+pub(super) const CHILD_KEYS: &[ProxyType] = &[ChildKeys, NonCritical, NonTransfer, NonFungible];
+pub(super) const WEIGHTS: &[ProxyType] = &[Weights, Validate, NonCritical, NonTransfer, NonFungible];
+pub(super) const VALIDATE: &[ProxyType] = &[Validate, NonCritical, NonTransfer, NonFungible];
+pub(super) const OWNER: &[ProxyType] =
+    &[Owner, SubnetLeaseBeneficiary, NonCritical, NonTransfer, NonFungible];
+pub(super) const LEASE: &[ProxyType] = &[SubnetLeaseBeneficiary, NonCritical, NonTransfer, NonFungible];
+pub(super) const BROAD: &[ProxyType] = &[NonCritical, NonTransfer, NonFungible];
 
-    // The three broad types may make all calls of these rows.
-    [Registration, NonCritical, NonTransfer, NonFungible] => register pow_register;
-    [RootClaim, Staking, NonCritical, NonTransfer, NonFungible] => claim_root claim_root_with_hotkey;
-    [Staking, NonCritical, NonTransfer, NonFungible] => set_root_claim_type;
-    [ChildKeys, NonCritical, NonTransfer, NonFungible] => set_children set_childkey_take;
-    [Weights, Validate, NonCritical, NonTransfer, NonFungible] =>
-        set_weights set_mechanism_weights batch_set_weights commit_weights batch_commit_weights reveal_weights
-        batch_reveal_weights commit_timelocked_weights;
-    [Validate, NonCritical, NonTransfer, NonFungible] =>
-        serve_axon serve_axon_tls serve_prometheus associate_evm_key set_commitment;
-    [Owner, SubnetLeaseBeneficiary, NonCritical, NonTransfer, NonFungible] =>
-        set_subnet_identity update_symbol sudo_set_alpha_values set_mechanism_split sudo_trim_to_max_allowed_uids
-        sudo_trim_null_uids_batch set_subnet_emission_weights set_subnet_emission_weights_v2;
-    [SubnetLeaseBeneficiary, NonCritical, NonTransfer, NonFungible] => start_call;
-    [NonCritical, NonTransfer, NonFungible] =>
-        batch remark set_param trigger_epoch try_associate_hotkey set_coldkey_auto_stake_hotkey increase_take
-        decrease_take set_reject_locked_alpha set_auto_parent_delegation_enabled set_identity
-        enable_voting_power_tracking disable_voting_power_tracking proxy proxy_announced add_proxy remove_proxy
-        create_pure remove_announcement reject_announcement poke_deposit set_real_pays_fee;
-
-    // Calls that could take over an account or a subnet.
-    [] => announce remove_proxies kill_pure set_sn_owner_hotkey announce_coldkey_swap swap_coldkey_announced
-        dispute_coldkey_swap clear_coldkey_swap_announcement reset_coldkey_swap accept_coldkey_swap swap_coldkey;
-    // Contracts, and the features that only this network has.
-    [] => ethereum_transact hand_over accept_governance set_guardian propose vote vote_as_hotkey withdraw_proposal
-        veto_proposal set_authorities enter_safe_mode leave_safe_mode set_guard freeze_coldkey collect_payment
-        close_channel join_authorities leave_authorities unjail_authority set_consensus_mode;
-}
+/// For calls that could take over an account or a subnet, contracts, and the features that only this network has.
+pub(super) const ONLY_ANY: &[ProxyType] = &[];
 
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn every_call_has_a_row() {
-        let calls = Call::one_of_each().filter(|call| !call.is_development());
-        let missing: Vec<&str> = calls.map(|call| call.name()).filter(|name| row(name).is_none()).collect();
-        assert!(missing.is_empty(), "say in call/filters.rs which proxies may make these calls: {missing:?}");
-    }
 
     #[test]
     fn no_proxy_can_hand_out_more_than_it_has() {

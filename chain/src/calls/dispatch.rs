@@ -11,13 +11,11 @@ use super::{
     governance::{self, Setter},
     keys, locking, owner,
     prelude::*,
-    register, serve, split,
-    stake::{self, Limit},
-    stake_moves::{self, Kind, Move},
+    register, serve, split, stake, stake_moves,
     weights::{self, Submission},
 };
 use crate::{
-    call::{BatchMode, Inner},
+    call::{BatchMode, Inner, stake_flow::Limit},
     ledger::{
         channels::Channel,
         epochs::Mechanism,
@@ -154,81 +152,12 @@ fn execute(state: &mut Overlay<'_>, block: &BlockContext, caller: Origin<'_>, ca
         Call::UnstakeAllAlpha { hotkey, min_received } => {
             stake::unstake_all_alpha(state, block, (origin, hotkey), *min_received)
         }
-        Call::MoveStake {
-            origin_hotkey,
-            destination_hotkey,
-            origin_netuid,
-            destination_netuid,
-            amount,
-            min_received,
-        } => {
-            let (from, to) =
-                (position(origin_hotkey, origin_netuid), position(destination_hotkey, destination_netuid));
-            let kind = Kind::Move;
-            let request = Move { kind, from, to, amount: *amount, limit: None, min_received: *min_received };
-            stake_moves::move_stake(state, block, &request)
-        }
-        Call::TransferStake {
-            destination_coldkey,
-            hotkey,
-            origin_netuid,
-            destination_netuid,
-            amount,
-            min_received,
-        } => {
-            let from = position(hotkey, origin_netuid);
-            let to = Position { coldkey: *destination_coldkey, ..position(hotkey, destination_netuid) };
-            let kind = Kind::Transfer;
-            let request = Move { kind, from, to, amount: *amount, limit: None, min_received: *min_received };
-            stake_moves::move_stake(state, block, &request)
-        }
-        Call::SwapStake { hotkey, origin_netuid, destination_netuid, amount } => {
-            let (from, to) = (position(hotkey, origin_netuid), position(hotkey, destination_netuid));
-            let request =
-                Move { kind: Kind::Swap, from, to, amount: *amount, limit: None, min_received: Alpha::ZERO };
-            stake_moves::move_stake(state, block, &request)
-        }
-        Call::SwapStakeLimit { hotkey, origin_netuid, destination_netuid, amount, limit, allow_partial } => {
-            let (from, to) = (position(hotkey, origin_netuid), position(hotkey, destination_netuid));
-            let limit = Some(limited(limit, allow_partial));
-            let request =
-                Move { kind: Kind::Swap, from, to, amount: *amount, limit, min_received: Alpha::ZERO };
-            stake_moves::move_stake(state, block, &request)
-        }
-        Call::MoveStakeLimit {
-            origin_hotkey,
-            destination_hotkey,
-            origin_netuid,
-            destination_netuid,
-            amount,
-            limit,
-            allow_partial,
-        } => {
-            let (from, to) =
-                (position(origin_hotkey, origin_netuid), position(destination_hotkey, destination_netuid));
-            let limit = Some(limited(limit, allow_partial));
-            let request =
-                Move { kind: Kind::Move, from, to, amount: *amount, limit, min_received: Alpha::ZERO };
-            stake_moves::move_stake(state, block, &request)
-        }
-        Call::TransferStakeAndHotkey {
-            destination_coldkey,
-            origin_hotkey,
-            destination_hotkey,
-            origin_netuid,
-            destination_netuid,
-            amount,
-            min_received,
-        } => {
-            let from = position(origin_hotkey, origin_netuid);
-            let to = Position {
-                coldkey: *destination_coldkey,
-                ..position(destination_hotkey, destination_netuid)
-            };
-            let kind = Kind::TransferAndMove;
-            let request = Move { kind, from, to, amount: *amount, limit: None, min_received: *min_received };
-            stake_moves::move_stake(state, block, &request)
-        }
+        Call::MoveStake { .. }
+        | Call::MoveStakeLimit { .. }
+        | Call::TransferStake { .. }
+        | Call::TransferStakeAndHotkey { .. }
+        | Call::SwapStake { .. }
+        | Call::SwapStakeLimit { .. } => stake_moves::move_stake(state, block, origin, call),
         Call::AddStakeBurn { hotkey, netuid, amount, limit } => {
             stake::add_stake_burn(state, block, position(hotkey, netuid), *amount, *limit)
         }

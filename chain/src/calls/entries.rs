@@ -21,7 +21,7 @@ use super::{
     locking::MAX_CLAIMED_SUBNETS,
     prelude::*,
 };
-use crate::{ledger::governance::HOLDERS, params::ParamId, transaction::Body};
+use crate::{call::stake_flow::Kind, ledger::governance::HOLDERS, params::ParamId, transaction::Body};
 use std::collections::BTreeSet;
 
 /// The cost of reading the signer's stake with one hotkey.
@@ -53,9 +53,8 @@ pub fn can_have_many_entries(call: &Call) -> bool {
         | Call::DissolveNetwork { .. }
         | Call::ClaimRoot { .. }
         | Call::ClaimRootWithHotkey { .. }
-        | Call::StakeIntoBasket { .. }
-        | Call::UnstakeAll { .. }
-        | Call::UnstakeAllAlpha { .. } => true,
+        | Call::StakeIntoBasket { .. } => true,
+        _ if call.stake_flow().is_some_and(|flow| flow.kind == Kind::SellAll) => true,
         _ => call.delegated().is_some_and(|(_, call)| can_have_many_entries(call)),
     }
 }
@@ -66,16 +65,15 @@ pub fn can_have_entries(call: &Call) -> bool {
         call,
         Call::TryAssociateHotkey { .. }
             | Call::LockStake { .. }
-            | Call::AddStakeBurn { .. }
-            | Call::AddStake { netuid: ROOT, .. }
-            | Call::AddStakeLimit { netuid: ROOT, .. }
             | Call::RootRegister { .. }
             | Call::BurnedRegister { .. }
             | Call::RegisterLimit { .. }
             | Call::TrimSubnet { .. }
             | Call::SetParam { .. }
     );
-    has_few || call.delegated().is_some() || call.stake_taken().is_some() || can_have_many_entries(call)
+    let reads_stakes =
+        call.stake_flow().is_some_and(|flow| flow.kind != Kind::Buy || matches!(flow.to, Some((_, ROOT))));
+    has_few || reads_stakes || call.delegated().is_some() || can_have_many_entries(call)
 }
 
 /// The cost of the entries that `call` moves or reads when `origin` makes it.
@@ -142,8 +140,10 @@ pub fn count_entries(
         // With this call, a hotkey can remove its own owner. That is forbidden if the hotkey is a neuron or an owner
         // hotkey on any subnet, so the call reads all subnets.
         Call::TryAssociateHotkey { hotkey } if hotkey == origin => meter.add(1, subnets::netuids(state)),
-        Call::LockStake { .. } | Call::AddStakeBurn { .. } => count_hotkeys(state, origin, call, &mut meter),
-        call if call.stake_taken().is_some() => count_hotkeys(state, origin, call, &mut meter),
+        Call::LockStake { .. } => count_hotkeys(state, origin, call, &mut meter),
+        _ if call.stake_flow().is_some_and(|flow| flow.kind != Kind::Buy) => {
+            count_hotkeys(state, origin, call, &mut meter);
+        }
         _ => {}
     }
     meter.total().ok_or(meter.entries)
@@ -153,7 +153,7 @@ pub fn count_entries(
 /// coldkey. `UnstakeAll` and `UnstakeAllAlpha` read them again for each subnet on which the coldkey has a lock.
 fn count_hotkeys(state: &dyn StateRead, origin: &AccountId, call: &Call, meter: &mut CostMeter) {
     let many = stakes::staking_hotkeys(state, origin).into_iter().skip(FEW_HOTKEYS);
-    let leaves_all = matches!(call, Call::UnstakeAll { .. } | Call::UnstakeAllAlpha { .. });
+    let leaves_all = call.stake_flow().is_some_and(|flow| flow.kind == Kind::SellAll);
     let locked = match leaves_all && many.len() > 0 {
         true => {
             let is_locked = |netuid: &u16| locks::lock(state, *netuid, origin).is_some();

@@ -17,7 +17,10 @@
 //! Deviation: the take of a child key can only be set on a subnet that exists.
 
 use super::{extensions::root_seats, prelude::*};
-use crate::ledger::{baskets, children::Link, identities::Identity, params::has_waited, stakes::MAX_HOTKEYS};
+use crate::{
+    call::stake_flow::{Kind, MoveKind, StakeFlow},
+    ledger::{baskets, children::Link, identities::Identity, params::has_waited, stakes::MAX_HOTKEYS},
+};
 use std::collections::BTreeSet;
 
 /// Once a coldkey has root stake with this many hotkeys, it cannot receive root stake for any other hotkey by transfer.
@@ -25,8 +28,12 @@ use std::collections::BTreeSet;
 /// this limit, others could make the swap too large for a block.
 const MAX_GIVEN_ON_ROOT: usize = 32;
 
-/// If the call adds a hotkey to a coldkey's list of hotkeys, checks that the list has room for it.
-pub(super) fn check_room(state: &dyn StateRead, origin: &AccountId, call: &Call) -> Result<(), CallError> {
+/// If the call can add to a coldkey's list of hotkeys: the coldkey, the hotkey, and how long the list may become.
+pub(super) fn added_hotkey(
+    state: &dyn StateRead,
+    origin: &AccountId,
+    call: &Call,
+) -> Option<(AccountId, AccountId, usize)> {
     let (coldkey, hotkey, most) = match call {
         Call::TryAssociateHotkey { hotkey }
         | Call::SetColdkeyAutoStakeHotkey { hotkey, .. }
@@ -39,38 +46,31 @@ pub(super) fn check_room(state: &dyn StateRead, origin: &AccountId, call: &Call)
         | Call::SetOwnerHotkey { hotkey, .. }
         | Call::SwapHotkey { new_hotkey: hotkey, .. }
         | Call::SwapHotkeyV2 { new_hotkey: hotkey, .. }
-        | Call::AddStake { hotkey, .. }
-        | Call::AddStakeLimit { hotkey, .. }
-        | Call::AddStakeBurn { hotkey, .. }
-        | Call::StakeIntoBasket { hotkey, .. }
-        | Call::MoveStakeLimit { destination_hotkey: hotkey, .. }
-        | Call::MoveStake { destination_hotkey: hotkey, .. } => (origin, hotkey, MAX_HOTKEYS),
+        | Call::StakeIntoBasket { hotkey, .. } => (origin, hotkey, MAX_HOTKEYS),
         Call::ClaimRootWithHotkey { hotkey } if baskets::owed(state, hotkey, origin) > 0 => {
             (origin, hotkey, MAX_HOTKEYS)
         }
-        Call::TransferStake { destination_coldkey, hotkey, destination_netuid: ROOT, .. }
-        | Call::TransferStakeAndHotkey {
-            destination_coldkey,
-            destination_hotkey: hotkey,
-            destination_netuid: ROOT,
-            ..
-        } => {
-            let has_stake =
-                |hotkey: &AccountId| !stakes::root_stake_of(state, hotkey, destination_coldkey).is_zero();
-            let hotkeys = stakes::staking_hotkeys(state, destination_coldkey);
-            let is_known = hotkeys.contains(hotkey) && has_stake(hotkey);
-            let has_room =
-                is_known || hotkeys.iter().filter(|hotkey| has_stake(hotkey)).count() < MAX_GIVEN_ON_ROOT;
-            ensure(has_room, CallError::TooManyHotkeys)?;
-            (destination_coldkey, hotkey, MAX_HOTKEYS / 2)
-        }
-        Call::TransferStake { destination_coldkey, hotkey, .. }
-        | Call::TransferStakeAndHotkey { destination_coldkey, destination_hotkey: hotkey, .. } => {
-            (destination_coldkey, hotkey, MAX_HOTKEYS / 2)
-        }
         Call::Register { coldkey, .. } => (coldkey, origin, MAX_HOTKEYS / 2),
-        _ => return Ok(()),
+        _ => match call.stake_flow()? {
+            // These keep their hotkey.
+            StakeFlow { kind: Kind::SellAll | Kind::Move(MoveKind::Swap), .. } => return None,
+            StakeFlow { to, recipient: Some(coldkey), .. } => (coldkey, to?.0, MAX_HOTKEYS / 2),
+            StakeFlow { to, recipient: None, .. } => (origin, to?.0, MAX_HOTKEYS),
+        },
     };
+    Some((*coldkey, *hotkey, most))
+}
+
+/// If the call adds a hotkey to a coldkey's list of hotkeys, checks that the list has room for it.
+pub(super) fn check_room(state: &dyn StateRead, origin: &AccountId, call: &Call) -> Result<(), CallError> {
+    let Some((ref coldkey, ref hotkey, most)) = added_hotkey(state, origin, call) else { return Ok(()) };
+    if let Some(StakeFlow { to: Some((_, ROOT)), recipient: Some(_), .. }) = call.stake_flow() {
+        let has_stake = |hotkey: &AccountId| !stakes::root_stake_of(state, hotkey, coldkey).is_zero();
+        let hotkeys = stakes::staking_hotkeys(state, coldkey);
+        let is_known = hotkeys.contains(hotkey) && has_stake(hotkey);
+        let has_room = is_known || hotkeys.into_iter().filter(has_stake).count() < MAX_GIVEN_ON_ROOT;
+        ensure(has_room, CallError::TooManyHotkeys)?;
+    }
     if added_params::runtime(state).fewer_hotkeys {
         let most = if coldkey == origin { MAX_HOTKEYS } else { most };
         ensure(uses_fewer(state, coldkey, hotkey, most / 2), CallError::TooManyStakingHotkeys)?;

@@ -11,26 +11,11 @@
 //!    in `alpha_out`, but belongs to nobody.
 
 use super::prelude::*;
-use crate::ledger::collateral;
-use crate::ledger::{baskets, burned};
+use crate::{
+    call::stake_flow::Limit,
+    ledger::{baskets, burned, collateral},
+};
 use taonet_subnets::pool::{MAX_INPUT_RATIO, Mechanism, swap_fee};
-
-/// A limit price.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Limit {
-    /// The price in RAO per whole alpha. For a move between subnets, it is `10^9 * origin_price / destination_price`.
-    pub(super) price: u64,
-    /// Whether to trade a part of the amount if the whole amount would exceed the limit. If false, the call fails
-    /// instead.
-    pub(super) allow_partial: bool,
-}
-
-impl Limit {
-    /// A limit within which the whole amount must trade.
-    pub(super) fn whole(price: u64) -> Limit {
-        Limit { price, allow_partial: false }
-    }
-}
 
 /// The pool of a subnet and its fee rate. If the subnet does not exist, returns an empty pool with a price of 1.
 pub(super) fn market(state: &dyn StateRead, netuid: u16) -> (Pool, u16) {

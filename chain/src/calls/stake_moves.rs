@@ -14,42 +14,45 @@
 
 use super::{
     prelude::*,
-    stake::{Limit, become_delegate, check_not_bound, market, min_stake},
+    stake::{become_delegate, check_not_bound, market, min_stake},
 };
-use crate::ledger::collateral;
+use crate::{
+    call::stake_flow::{Kind, Limit, MoveKind, StakeFlow},
+    ledger::collateral,
+};
 use taonet_subnets::pool::{Mechanism, max_move};
 
 /// The minimum of rule 5.
 const LEAST_TRANSFER: Tao = Tao::new(100_000);
 
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Move {
-    pub(super) kind: Kind,
-    pub(super) from: Position,
-    pub(super) to: Position,
+struct Move {
+    kind: MoveKind,
+    from: Position,
+    to: Position,
     /// The amount, in alpha of the origin subnet.
-    pub(super) amount: Alpha,
-    pub(super) limit: Option<Limit>,
+    amount: Alpha,
+    limit: Option<Limit>,
     /// The minimum amount of alpha that must arrive at the destination.
-    pub(super) min_received: Alpha,
-}
-
-/// The call that requested the move. It determines which event is emitted.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Kind {
-    Move,
-    Transfer,
-    TransferAndMove,
-    Swap,
+    min_received: Alpha,
 }
 
 impl Move {
+    /// The move that a call of `origin` requests; `None` if the call is no move.
+    fn of(origin: &AccountId, call: &Call) -> Option<Move> {
+        let StakeFlow { kind, from, to, recipient, amount, limit, min_received } = call.stake_flow()?;
+        let Kind::Move(kind) = kind else { return None };
+        let position = |&coldkey, (&hotkey, netuid)| Position { coldkey, hotkey, netuid };
+        let (from, to) = (position(origin, from?), position(recipient.unwrap_or(origin), to?));
+        Some(Move { kind, from, to, amount: amount?, limit, min_received: Alpha::new(min_received) })
+    }
+
     fn is_within_subnet(&self) -> bool {
         self.from.netuid == self.to.netuid
     }
 
     fn is_transfer(&self) -> bool {
-        matches!(self.kind, Kind::Transfer | Kind::TransferAndMove)
+        matches!(self.kind, MoveKind::Transfer | MoveKind::TransferAndMove)
     }
 
     /// The TAO that the moved stake must be worth.
@@ -64,7 +67,7 @@ impl Move {
         let Position { coldkey, hotkey, netuid: origin_netuid } = self.from;
         let destination_netuid = self.to.netuid;
         match self.kind {
-            Kind::Move => Event::StakeMoved {
+            MoveKind::Move => Event::StakeMoved {
                 coldkey,
                 origin_hotkey: hotkey,
                 origin_netuid,
@@ -72,7 +75,7 @@ impl Move {
                 destination_netuid,
                 tao,
             },
-            Kind::Transfer => Event::StakeTransferred {
+            MoveKind::Transfer => Event::StakeTransferred {
                 origin_coldkey: coldkey,
                 destination_coldkey: self.to.coldkey,
                 hotkey,
@@ -80,7 +83,7 @@ impl Move {
                 destination_netuid,
                 tao,
             },
-            Kind::TransferAndMove => Event::StakeAndHotkeyTransferred {
+            MoveKind::TransferAndMove => Event::StakeAndHotkeyTransferred {
                 origin_coldkey: coldkey,
                 destination_coldkey: self.to.coldkey,
                 origin_hotkey: hotkey,
@@ -89,12 +92,18 @@ impl Move {
                 destination_netuid,
                 tao,
             },
-            Kind::Swap => Event::StakeSwapped { coldkey, hotkey, origin_netuid, destination_netuid, tao },
+            MoveKind::Swap => Event::StakeSwapped { coldkey, hotkey, origin_netuid, destination_netuid, tao },
         }
     }
 }
 
-pub(super) fn move_stake(state: &mut Overlay<'_>, block: &BlockContext, request: &Move) -> CallResult {
+pub(super) fn move_stake(
+    state: &mut Overlay<'_>,
+    block: &BlockContext,
+    origin: &AccountId,
+    call: &Call,
+) -> CallResult {
+    let request = &Move::of(origin, call).ok_or(CallError::InvalidValue)?;
     let amount = check(state, block.number, request)?;
     let (tao, received, mut events) = match request.is_within_subnet() {
         true => within_subnet(state, block, request, amount)?,
@@ -144,7 +153,7 @@ fn check(state: &dyn StateRead, now: u64, request: &Move) -> Result<Alpha, CallE
 
 /// The maximum alpha that can move within the limit.
 fn max_amount(state: &dyn StateRead, request: &Move) -> Result<Alpha, CallError> {
-    let Some(limit) = request.limit.filter(|_| !request.is_within_subnet()) else { return Ok(Alpha::MAX) };
+    let (Some(limit), false) = (request.limit, request.is_within_subnet()) else { return Ok(Alpha::MAX) };
     let (origin, origin_fee) = market(state, request.from.netuid);
     let (destination, destination_fee) = market(state, request.to.netuid);
     // The fee rate matters only if one end is root. Then the rate of the other subnet applies.

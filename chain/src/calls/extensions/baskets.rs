@@ -9,6 +9,7 @@
 //! 5. A call pays extra for each holding and waiting dividend that its fixed cost does not cover (`entries.rs`).
 
 use crate::{
+    call::stake_flow::{Kind, StakeFlow},
     calls::{CostMeter, FEW_HOTKEYS, prelude::*, stake::min_stake},
     ledger::{
         added_params::runtime,
@@ -63,21 +64,17 @@ pub(in crate::calls) fn stake_into(
 }
 
 /// The hotkeys whose root stake a call can change.
-pub(in crate::calls) fn changed_on_root(call: &Call) -> impl Iterator<Item = &AccountId> {
+fn changed_on_root(call: &Call) -> impl Iterator<Item = &AccountId> {
     let loses = call.stake_taken().filter(|(_, netuids)| netuids.contains(&ROOT)).map(|(hotkey, _)| hotkey);
     let gains = match call {
-        Call::AddStake { hotkey, netuid: ROOT, .. }
-        | Call::AddStakeLimit { hotkey, netuid: ROOT, .. }
-        | Call::UnstakeAllAlpha { hotkey, .. }
-        | Call::MoveStake { destination_hotkey: hotkey, destination_netuid: ROOT, .. }
-        | Call::MoveStakeLimit { destination_hotkey: hotkey, destination_netuid: ROOT, .. }
-        | Call::TransferStake { hotkey, destination_netuid: ROOT, .. }
-        | Call::TransferStakeAndHotkey { destination_hotkey: hotkey, destination_netuid: ROOT, .. }
-        | Call::SwapStake { hotkey, destination_netuid: ROOT, .. }
-        | Call::SwapStakeLimit { hotkey, destination_netuid: ROOT, .. }
-        | Call::SwapHotkey { hotkey, netuid: None | Some(ROOT), .. }
+        Call::SwapHotkey { hotkey, netuid: None | Some(ROOT), .. }
         | Call::SwapHotkeyV2 { hotkey, netuid: None | Some(ROOT), .. } => Some(hotkey),
-        _ => None,
+        _ => match call.stake_flow() {
+            Some(StakeFlow { to: Some((hotkey, ROOT)), kind, .. }) if kind != Kind::BuyAndBurn => {
+                Some(hotkey)
+            }
+            _ => None,
+        },
     };
     loses.into_iter().chain(gains.filter(|hotkey| loses != Some(*hotkey)))
 }
@@ -88,13 +85,11 @@ pub(in crate::calls) fn prepare(state: &mut Overlay<'_>, origin: &AccountId, cal
         return Ok(Vec::new());
     }
     let names_escrow = match call {
-        Call::TransferStake { destination_coldkey: coldkey, .. }
-        | Call::TransferStakeAndHotkey { destination_coldkey: coldkey, .. }
-        | Call::SwapColdkeyAnnounced { new_coldkey: coldkey }
+        Call::SwapColdkeyAnnounced { new_coldkey: coldkey }
         | Call::Register { coldkey, .. }
         | Call::DevSetSubnetOwner { owner: coldkey, .. } => *coldkey == ESCROW,
         Call::SwapColdkey { old_coldkey, new_coldkey } => [old_coldkey, new_coldkey].contains(&&ESCROW),
-        _ => false,
+        _ => call.stake_flow().is_some_and(|flow| flow.recipient == Some(&ESCROW)),
     };
     ensure(!names_escrow && *origin != ESCROW, CallError::CannotUseSystemAccount)?;
     let is_gone = matches!(

@@ -9,10 +9,8 @@
 //!    than was asked for if the pool's price is higher. If the pool's price is lower, the surplus stays free.
 
 use crate::{
-    calls::{
-        prelude::*,
-        stake::{self, Limit},
-    },
+    call::stake_flow::Limit,
+    calls::{prelude::*, stake},
     ledger::collateral::{self, Collateral},
 };
 use taonet_subnets::collateral::{Charge, limit_price, worth};
