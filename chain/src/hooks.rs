@@ -1,27 +1,27 @@
 //! What the extensions add to admission, to the mempool, to the execution of a block, and to the block step.
 //!
-//! The minimal chain calls these functions, and names no extension itself. The order of the checks is fixed, and no
-//! extension can be compiled out, because every node must compute the same state. What the extensions forbid a signer
-//! is in `calls/extensions/restrictions.rs`.
+//! The order of the checks is fixed, and no extension can be compiled out, because every node must compute the same
+//! state. What the extensions forbid a signer is in `calls/extensions/restrictions.rs`.
 
 use crate::{
     admit::InvalidTransaction,
     block::{BlockContext, Head, Header},
     call::Call,
-    calls::{self, origins, restrictions},
+    calls::{self, origins},
     contracts::{self, Environment},
-    crypto::{AccountId, Hash},
+    crypto::Hash,
     error::CallError,
     event::Event,
     extrinsic::{Extrinsic, header::marked},
     ledger::{
-        added_params::runtime, baskets, blocks, burned, collateral, null, params::Settings, pools::Position,
+        added_params::runtime, baskets, blocks, burned, collateral, params::Settings, pools::Position,
         subnets::SubnetState, swaps, voting_power, work,
     },
     params::SubnetParams,
     state::{Overlay, StateRead},
     transaction::{Body, Transaction},
 };
+pub(crate) use origins::dispatch_transaction as dispatch;
 use taonet_subnets::amount::{Alpha, Tao};
 
 /// Checks a transaction that is about to be executed in the block at `height`.
@@ -167,23 +167,6 @@ pub(crate) fn run(
     Ok(Some(Ran { result: execution.result, events: execution.events, fee, cost }))
 }
 
-/// Executes the call of a transaction that has paid its fee. `earlier` transactions precede it in its block. In an
-/// extrinsic, rights follow the origin.
-pub(crate) fn dispatch(
-    state: &mut Overlay<'_>,
-    block: &BlockContext,
-    (transaction, earlier): (&Transaction, usize),
-) -> Result<Vec<Event>, CallError> {
-    let Body { signer, call, .. } = &transaction.body;
-    // Tools see the time of the block as extrinsic 0.
-    let position = u32::try_from(earlier.saturating_add(1)).unwrap_or(u32::MAX);
-    let events = match transaction.extrinsic().and_then(Extrinsic::request) {
-        Some(request) => origins::dispatch(state, block, (signer, position), &request)?,
-        None => calls::dispatch_at(state, block, (signer, position), call)?,
-    };
-    restrictions::check_outcome(call, &events).map(|()| events)
-}
-
 /// The root of the evidence as a header stores it. Its mark says whether the block's id is in Substrate's form.
 pub(crate) fn mark_header(state: &dyn StateRead, evidence_root: Hash) -> Hash {
     marked(evidence_root, blocks::has_substrate_hashes(state))
@@ -227,23 +210,6 @@ pub(crate) fn lower_prices(state: &mut Overlay<'_>, netuid: u16, params: &mut Su
 /// Whether neurons can join a subnet in any way. Only such a subnet emits.
 pub(crate) fn can_be_joined(state: &dyn StateRead, netuid: u16, params: &SubnetParams) -> bool {
     params.registration_allowed || work::is_accepted(state, netuid)
-}
-
-/// Whether a subnet's epoch is the only one of its block. That of Null consensus is, because it may pay 2,500 neurons.
-pub(crate) fn has_lone_epoch(state: &dyn StateRead, netuid: u16) -> bool {
-    null::is_null(state, netuid)
-}
-
-/// Reports a `payment` to a hotkey, of which its owner is due `own`. Returns the part of `own` that has become
-/// collateral. The caller must pay at least that part as stake with this hotkey.
-pub(crate) fn settle(
-    state: &mut Overlay<'_>,
-    netuid: u16,
-    hotkey: &AccountId,
-    payment: Alpha,
-    own: Alpha,
-) -> Alpha {
-    collateral::settle(state, netuid, hotkey, payment, own)
 }
 
 /// The end of the block step. If a governance proposal reaches the end of its voting phase or its waiting phase, its

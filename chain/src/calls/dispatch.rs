@@ -15,7 +15,7 @@ use super::{
     weights::{self, Submission},
 };
 use crate::{
-    call::{BatchMode, Inner, stake_flow::Limit},
+    call::{BatchMode, Inner},
     ledger::{
         channels::Channel,
         epochs::Mechanism,
@@ -38,16 +38,6 @@ pub fn dispatch(
     call: &Call,
 ) -> CallResult {
     dispatch_as(state, block, Origin::key(origin), call)
-}
-
-/// Like [`dispatch`], for the transaction at `position` in its block.
-pub(crate) fn dispatch_at(
-    state: &mut Overlay<'_>,
-    block: &BlockContext,
-    (signer, position): (&AccountId, u32),
-    call: &Call,
-) -> CallResult {
-    dispatch_as(state, block, Origin { position, ..Origin::key(signer) }, call)
 }
 
 /// Like [`dispatch`], for an origin that may use only some of its account's rights.
@@ -107,7 +97,7 @@ fn execute(state: &mut Overlay<'_>, block: &BlockContext, caller: Origin<'_>, ca
     let position =
         |hotkey: &AccountId, netuid: &u16| Position { coldkey: *origin, hotkey: *hotkey, netuid: *netuid };
     let mechanism = |netuid: &u16, number: &u8| Mechanism { netuid: *netuid, number: *number };
-    let limited = |price: &u64, allow_partial: &bool| Limit { price: *price, allow_partial: *allow_partial };
+    let limit = || call.stake_flow().and_then(|flow| flow.limit);
     match call {
         Call::Transfer { to, amount } => transfer(state, origin, to, *amount),
 
@@ -128,23 +118,16 @@ fn execute(state: &mut Overlay<'_>, block: &BlockContext, caller: Origin<'_>, ca
         // signature proves its sender.
         Call::Ethereum { .. } => Err(CallError::BadOrigin),
 
-        Call::AddStake { hotkey, netuid, amount } => {
-            stake::add_stake(state, block, position(hotkey, netuid), *amount, None)
+        Call::AddStake { hotkey, netuid, amount } | Call::AddStakeLimit { hotkey, netuid, amount, .. } => {
+            stake::add_stake(state, block, position(hotkey, netuid), *amount, limit())
         }
-        Call::AddStakeLimit { hotkey, netuid, amount, limit, allow_partial } => {
-            let limit = limited(limit, allow_partial);
-            stake::add_stake(state, block, position(hotkey, netuid), *amount, Some(limit))
+        Call::RemoveStake { hotkey, netuid, amount }
+        | Call::RemoveStakeLimit { hotkey, netuid, amount, .. } => {
+            stake::remove_stake(state, block, position(hotkey, netuid), *amount, limit())
         }
-        Call::RemoveStake { hotkey, netuid, amount } => {
-            stake::remove_stake(state, block, position(hotkey, netuid), *amount, None)
-        }
-        Call::RemoveStakeLimit { hotkey, netuid, amount, limit, allow_partial } => {
-            let limit = limited(limit, allow_partial);
-            stake::remove_stake(state, block, position(hotkey, netuid), *amount, Some(limit))
-        }
-        Call::RemoveStakeFullLimit { hotkey, netuid, limit } => {
+        Call::RemoveStakeFullLimit { hotkey, netuid, .. } => {
             let all = stakes::stake(state, *netuid, hotkey, origin);
-            stake::remove_stake(state, block, position(hotkey, netuid), all, limit.map(Limit::whole))
+            stake::remove_stake(state, block, position(hotkey, netuid), all, limit())
         }
         Call::UnstakeAll { hotkey, min_received } => {
             stake::unstake_all(state, block, (origin, hotkey), *min_received)
@@ -444,9 +427,20 @@ fn batch(
     mode: BatchMode,
 ) -> CallResult {
     ensure(!calls.iter().any(|call| matches!(call.call(), Call::Batch { .. })), CallError::CallFiltered)?;
-    let mut events = Vec::new();
-    for (index, call) in (0u32..).zip(calls) {
-        match (batch_item(state, block, caller, call.call()), mode) {
+    let results = calls.iter().map(|call| batch_item(state, block, caller, call.call()));
+    run_batch(results, mode).map(|(events, _)| events)
+}
+
+/// Takes the results of a batch's calls until `mode` ends the batch. `results` must make each call only on
+/// demand. Returns all events, and whether a call has failed.
+pub(super) fn run_batch(
+    results: impl Iterator<Item = CallResult>,
+    mode: BatchMode,
+) -> Result<(Vec<Event>, bool), CallError> {
+    let (mut events, mut has_failed) = (Vec::new(), false);
+    for (index, result) in (0u32..).zip(results) {
+        has_failed |= result.is_err();
+        match (result, mode) {
             (Ok(more), _) => events.extend(more),
             (Err(error), BatchMode::All) => return Err(error),
             (Err(error), BatchMode::Force) => events.push(Event::ItemFailed { index, error }),
@@ -456,7 +450,7 @@ fn batch(
             }
         }
     }
-    Ok(events)
+    Ok((events, has_failed))
 }
 
 /// Mints `amount` for an account of a development network. The amount raises the total issuance, so the next halving

@@ -23,7 +23,7 @@ mod weights;
 pub use create::lock_cost;
 pub(crate) use create::{check_price_signed, create_subnet, free_symbol};
 pub use dispatch::dispatch;
-pub(crate) use dispatch::{check_development, dispatch_at, try_call};
+pub(crate) use dispatch::{check_development, try_call};
 pub(crate) use dissolve::continue_dissolution;
 pub use dissolve::{is_dissolution_pending, subnet_slots};
 pub(crate) use entries::cost_of_fee_check;

@@ -232,7 +232,7 @@ impl<'a> Run<'a> {
             let result = match entries.error {
                 Some(error) => Err(error),
                 None => calls::check_price_signed(state, body)
-                    .and_then(|()| hooks::dispatch(state, &block, (transaction, self.receipts.len()))),
+                    .and_then(|()| hooks::dispatch(state, &block, transaction, self.receipts.len())),
             };
             match result {
                 Err(error) if must_succeed && entries.units == 0 => {

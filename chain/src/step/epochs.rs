@@ -3,8 +3,8 @@
 //!
 //! Rules:
 //! 1. Subnets are checked in ascending order. At most `max_epochs_per_block` epochs run in a block; the other epochs
-//!    are deferred to the next block. A subnet skips its epoch if one hotkey holds two of its UIDs. If an epoch that
-//!    needs a whole block is due, it comes first, and the limit is 1.
+//!    are deferred to the next block. A subnet skips its epoch if one hotkey holds two of its UIDs. An epoch of Null
+//!    consensus may pay 2,500 neurons. If one is due, it comes first, and the limit is 1.
 //! 2. The pending alpha of all subnets that run an epoch is taken out of their state before any epoch pays out.
 //! 3. A subnet older than `takeover_age` may get a new owner at each epoch. Hotkeys gain *conviction* from locked
 //!    stake. The owner can change once the total conviction reaches a tenth of the subnet's `alpha_out`. The hotkey
@@ -17,7 +17,7 @@ use crate::{
     event::Event,
     hooks,
     ledger::{
-        added_params, locks, neurons,
+        added_params, locks, neurons, null,
         registration::register_neuron,
         stakes,
         subnets::{self, Pending, ROOT, Subnet},
@@ -82,13 +82,13 @@ fn turns(
     block: u64,
 ) -> (Vec<usize>, u8) {
     let mut order: Vec<usize> = (0..live.len()).filter(|&place| live[place].netuid != ROOT).collect();
-    let is_lone = |LoadedSubnet { netuid, params, subnet, .. }: &LoadedSubnet| {
-        subnet.clock.counters(params.tempo).due(block) && hooks::has_lone_epoch(state, *netuid)
+    let is_due_null = |LoadedSubnet { netuid, params, subnet, .. }: &LoadedSubnet| {
+        subnet.clock.counters(params.tempo).due(block) && null::is_null(state, *netuid)
     };
-    let Some(lone) = order.iter().position(|&place| is_lone(&live[place])) else {
+    let Some(first) = order.iter().position(|&place| is_due_null(&live[place])) else {
         return (order, network.max_epochs_per_block);
     };
-    order[..=lone].rotate_right(1);
+    order[..=first].rotate_right(1);
     (order, 1)
 }
 

@@ -30,7 +30,7 @@ use crate::{
     ledger::{
         added_params::runtime,
         children::{self, Link},
-        claims,
+        claims, collateral,
         epochs::{Earnings, EpochFunction},
         locks, neurons, params,
         stakes::{self, root_stake},
@@ -290,7 +290,7 @@ fn pay_miner(
     (hotkey, owner): (AccountId, AccountId),
     incentive: Alpha,
 ) -> Option<Event> {
-    let held = hooks::settle(state, netuid, &hotkey, incentive, incentive);
+    let held = collateral::settle(state, netuid, &hotkey, incentive, incentive);
     pay_take(state, netuid, &hotkey, held);
     let incentive = incentive.saturating_sub(held);
     if incentive.is_zero() {
@@ -328,7 +328,7 @@ fn pay_validators(
         stakes::distribute(state, netuid, hotkey, rest);
         pay_take(state, netuid, hotkey, from_parents);
         let own = take.saturating_add(from_parents);
-        hooks::settle(state, netuid, hotkey, Alpha::new(dividend.alpha.to_u64()), own);
+        collateral::settle(state, netuid, hotkey, Alpha::new(dividend.alpha.to_u64()), own);
         paid(Payment::Take, hotkey, own);
         paid(Payment::Stakers, hotkey, rest);
     }
@@ -337,7 +337,7 @@ fn pay_validators(
         let (take, rest) = without_take(state, hotkey, shared);
         let take = take.saturating_add(from_parents);
         pay_take(state, netuid, hotkey, take);
-        hooks::settle(state, netuid, hotkey, Alpha::new(dividend.root.to_u64()), take);
+        collateral::settle(state, netuid, hotkey, Alpha::new(dividend.root.to_u64()), take);
         // Credit even an amount of 0, so that the hotkey gets a stored rate (rule 6).
         claims::credit(state, netuid, hotkey, rest);
         paid(Payment::RootTake, hotkey, take);

@@ -19,12 +19,16 @@ use super::{proxies, restrictions};
 use crate::{
     call::{BatchMode, Filter},
     calls::{
-        dispatch::{batch_item, dispatch_as},
+        dispatch::{batch_item, dispatch_as, run_batch},
         prelude::*,
     },
-    extrinsic::request::{Accepts, Request},
+    extrinsic::{
+        Extrinsic,
+        request::{Accepts, Request},
+    },
     ledger::{accounts, governance::governance},
     state::movements::Movement,
+    transaction::{Body, Transaction},
 };
 
 /// The circumstances in which a request runs.
@@ -55,18 +59,33 @@ pub(crate) fn check_sudo_key(state: &dyn StateRead, signer: &AccountId) -> Resul
     ensure(governance(state).account == *signer, CallError::RequireSudo)
 }
 
+/// Executes the call of a transaction that has paid its fee. `earlier` transactions precede it in its block.
+pub(crate) fn dispatch_transaction(
+    state: &mut Overlay<'_>,
+    block: &BlockContext,
+    transaction: &Transaction,
+    earlier: usize,
+) -> CallResult {
+    let Body { signer, call, .. } = &transaction.body;
+    // Tools see the time of the block as extrinsic 0.
+    let position = u32::try_from(earlier.saturating_add(1)).unwrap_or(u32::MAX);
+    let events = match transaction.extrinsic().and_then(Extrinsic::request) {
+        Some(request) => dispatch(state, block, signer, position, &request)?,
+        None => dispatch_as(state, block, Origin { position, ..Origin::key(signer) }, call)?,
+    };
+    restrictions::check_outcome(call, &events).map(|()| events)
+}
+
 /// Executes the request of an extrinsic. A request that fails changes nothing.
 pub(crate) fn dispatch(
     state: &mut Overlay<'_>,
     block: &BlockContext,
-    (signer, position): (&AccountId, u32),
+    signer: &AccountId,
+    position: u32,
     request: &Request,
 ) -> CallResult {
-    run(
-        state,
-        Context { block, signer: Some(signer), filter: Filter::OPEN, position, is_in_batch: false },
-        request,
-    )
+    let (signer, filter) = (Some(signer), Filter::OPEN);
+    run(state, Context { block, signer, filter, position, is_in_batch: false }, request)
 }
 
 fn run(state: &mut Overlay<'_>, context: Context<'_>, request: &Request) -> CallResult {
@@ -124,24 +143,16 @@ fn batch(state: &mut Overlay<'_>, context: Context<'_>, requests: &[Request], mo
     context.check_filter(&Call::Batch { calls: Vec::new(), mode })?;
     let is_nested = requests.iter().any(|request| matches!(request, Request::Batch(..)));
     ensure(!is_nested || context.signer.is_none(), CallError::CallFiltered)?;
-    let (mut events, mut end) = (Vec::new(), Event::BatchCompleted);
-    for (index, request) in (0u32..).zip(requests) {
-        match (run(state, Context { is_in_batch: true, ..context }, request), mode) {
-            (Ok(more), _) => {
-                events.extend(more.into_iter().chain([Event::ItemCompleted]));
-                state.record([Movement::EndOfItem]);
-            }
-            (Err(error), BatchMode::All) => return Err(error),
-            (Err(error), BatchMode::Force) => {
-                events.push(Event::ItemFailed { index, error });
-                end = Event::BatchCompletedWithErrors;
-            }
-            (Err(error), BatchMode::Stop) => {
-                end = Event::BatchInterrupted { index, error };
-                break;
-            }
-        }
+    let results = requests.iter().map(|request| {
+        let events = run(state, Context { is_in_batch: true, ..context }, request)?;
+        state.record([Movement::EndOfItem]);
+        Ok(events.into_iter().chain([Event::ItemCompleted]).collect())
+    });
+    let (mut events, has_failed) = run_batch(results, mode)?;
+    if !has_failed {
+        events.push(Event::BatchCompleted);
+    } else if mode == BatchMode::Force {
+        events.push(Event::BatchCompletedWithErrors);
     }
-    events.push(end);
     Ok(events)
 }
