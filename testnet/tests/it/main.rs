@@ -12,6 +12,7 @@ mod home;
 mod instant;
 mod kept;
 mod layout;
+mod minimal_chain;
 mod neurons;
 mod old_forms;
 mod page;

@@ -7,7 +7,6 @@
 //! 4. No work is marked as unfinished.
 //! 5. Links in the documents are valid.
 //! 6. The book's chapter on limits lists each limit with the same value and doc comment as the code.
-//! 7. The way of a transaction through the minimal chain ([`MINIMAL`]) names no extension.
 
 use std::{
     fs,
@@ -23,36 +22,6 @@ const TABLE: (&str, &str) = (
 const FILE_LINES: usize = 600;
 /// These files may be longer, because each is one list with a row for every call or every error.
 const LISTS: [&str; 2] = ["chain/src/call.rs", "chain/src/error.rs"];
-
-/// Admission, fees, execution, the block step and the mempool.
-const MINIMAL: [&str; 5] = [
-    "chain/src/admit.rs",
-    "chain/src/fees.rs",
-    "chain/src/execute",
-    "chain/src/step",
-    "consensus/src/mempool",
-];
-
-/// Parts of the words by which code or comments would name an extension, in lower case.
-const EXTENSIONS: [&str; 17] = [
-    "contract",
-    "ethereum",
-    "gas",
-    "extrinsic",
-    "governance",
-    "proposals",
-    "guard",
-    "safe mode",
-    "safe_mode",
-    "freez",
-    "swaps",
-    "key swap",
-    "swapcoldkey",
-    "swaphotkey",
-    "announce",
-    "channel",
-    "prox",
-];
 
 const CRATES: [&str; 6] = ["subnets", "chain", "consensus", "p2p", "node", "testnet"];
 const PURE: [&str; 3] = ["subnets/src", "chain/src", "consensus/src"];
@@ -76,7 +45,7 @@ const IMPURE: [&str; 15] = [
     "getrandom",
 ];
 
-fn root() -> PathBuf {
+pub(super) fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("the workspace").to_path_buf()
 }
 
@@ -96,7 +65,7 @@ fn files(dir: &Path, ending: &str) -> Vec<PathBuf> {
     found
 }
 
-fn sources() -> Vec<(String, String)> {
+pub(super) fn sources() -> Vec<(String, String)> {
     let root = root();
     // Two paths are exempt: the RocksDB bindings, which are one long list of declarations, and the generated code of
     // the API.
@@ -111,12 +80,12 @@ fn sources() -> Vec<(String, String)> {
         .collect()
 }
 
-fn is_test(path: &str) -> bool {
+pub(super) fn is_test(path: &str) -> bool {
     ["/tests", "/benches/", "/examples/"].iter().any(|part| path.contains(part))
 }
 
 /// Asserts that the list is empty, and prints it otherwise.
-fn nothing(rule: &str, found: &[String]) {
+pub(super) fn nothing(rule: &str, found: &[String]) {
     assert!(found.is_empty(), "{rule}:\n  {}", found.join("\n  "));
 }
 
@@ -195,40 +164,6 @@ fn names(code: &str, word: &str) -> bool {
         let after = code[start + word.len()..].chars().next();
         !before.is_some_and(part_of_name) && (word.ends_with(':') || !after.is_some_and(part_of_name))
     })
-}
-
-#[test]
-fn the_minimal_chain_names_no_extension() {
-    let (sources, mut found) = (sources(), Vec::new());
-    for place in MINIMAL {
-        let files: Vec<_> =
-            sources.iter().filter(|(path, _)| path.starts_with(place) && !is_test(path)).collect();
-        assert!(!files.is_empty(), "{place} does not exist");
-        for (path, text) in files {
-            let lines = text.lines().take_while(|line| *line != "mod tests {");
-            for (number, line) in (1..).zip(lines) {
-                if EXTENSIONS.iter().any(|word| line.to_lowercase().contains(word)) {
-                    found.push(format!("{path}:{number}: {}", line.trim()));
-                }
-            }
-        }
-    }
-    nothing("move these rules to chain/src/hooks.rs or chain/src/calls/extensions/restrictions.rs", &found);
-}
-
-#[test]
-fn the_reading_order_has_every_call_and_table_outside_the_extensions() {
-    let page = fs::read_to_string(root().join("ARCHITECTURE.md")).expect("a document is readable");
-    let (_, rest) = page.split_once("## The minimal chain\n").expect("the section");
-    let (section, _) = rest.split_once("\n## ").expect("the next section");
-    let is_minimal = |path: &String| {
-        let is_below =
-            ["calls/", "ledger/", "step/"].iter().any(|dir| path.starts_with(&format!("chain/src/{dir}")));
-        is_below && !is_test(path) && !path.contains("/extensions/") && !path.ends_with("/mod.rs")
-    };
-    let paths = sources().into_iter().map(|(path, _)| path).filter(is_minimal);
-    let missing: Vec<String> = paths.filter(|path| !section.contains(&format!("]({path})"))).collect();
-    nothing("these files are missing from the minimal chain in ARCHITECTURE.md", &missing);
 }
 
 #[test]

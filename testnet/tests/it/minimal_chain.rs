@@ -1,0 +1,101 @@
+//! The files of the minimal chain, which ARCHITECTURE.md lists, use no extension apart from [`EXCEPTIONS`].
+
+use crate::tidy::{is_test, nothing, root, sources};
+use std::{collections::BTreeSet, fs};
+
+/// The extensions that each file uses. This list may only shrink.
+const EXCEPTIONS: &str = "
+    chain/src/block.rs: extrinsic
+    chain/src/calls/dissolve.rs: baskets burned collateral null swaps
+    chain/src/calls/entries.rs: baskets null root_seats swap_coldkey swap_hotkey swaps
+    chain/src/calls/governance.rs: choices null
+    chain/src/calls/keys.rs: baskets root_seats
+    chain/src/calls/register.rs: collateral root_seats
+    chain/src/calls/serve.rs: drand
+    chain/src/calls/stake.rs: baskets burned collateral
+    chain/src/calls/stake_moves.rs: collateral swaps
+    chain/src/calls/weights.rs: drand null
+    chain/src/ledger/children.rs: suspension
+    chain/src/ledger/claims.rs: baskets
+    chain/src/ledger/epochs.rs: liquid null
+    chain/src/ledger/invariants.rs: baskets burned channels collateral proposals
+    chain/src/ledger/locks.rs: collateral proposals
+    chain/src/ledger/neurons.rs: evm_keys voting_power
+    chain/src/ledger/params.rs: ethereum
+    chain/src/ledger/stakes.rs: baskets
+    chain/src/ledger/timelocks.rs: drand
+    chain/src/state/table.rs: ethereum
+    chain/src/step/epochs.rs: null
+    chain/src/step/payout.rs: collateral
+    chain/src/step/timelocks.rs: drand
+    chain/src/transaction.rs: ethereum extrinsic
+";
+
+/// These files have a row for each call or event, also for those of a new extension.
+const TABLES: [&str; 3] = ["chain/src/call.rs", "chain/src/calls/dispatch.rs", "chain/src/event.rs"];
+
+/// What is no extension, although the list leaves it out: basic types, reads, and the two ways to the extensions.
+const SHARED: [&str; 9] =
+    ["authority", "beacon", "crypto", "error", "values", "query", "old_names", "hooks", "restrictions"];
+
+fn listed() -> Vec<String> {
+    let page = fs::read_to_string(root().join("ARCHITECTURE.md")).expect("a document is readable");
+    let (_, rest) = page.split_once("## The minimal chain\n").expect("the section");
+    let rows = rest.lines().take_while(|line| !line.starts_with("## ")).filter(|line| line.starts_with('|'));
+    let links = rows.flat_map(|row| row.split("](").skip(1)).filter_map(|link| link.split(')').next());
+    links.map(str::to_owned).collect()
+}
+
+/// The names in the imports of a file, and the modules in its paths. Comments and tests do not count.
+fn used(text: &str) -> BTreeSet<&str> {
+    let (mut names, mut is_import) = (BTreeSet::new(), false);
+    let is_gap = |one: char| !one.is_alphanumeric() && one != '_';
+    for line in text.lines().take_while(|line| *line != "mod tests {") {
+        let code = line.split("//").next().unwrap_or_default();
+        is_import |= code.split_whitespace().take(2).any(|word| word == "use") && !code.contains('"');
+        if is_import {
+            names.extend(code.split(is_gap));
+        }
+        names.extend(code.rsplit("::").skip(1).filter_map(|before| before.rsplit(is_gap).next()));
+        is_import &= !code.contains(';');
+    }
+    names
+}
+
+#[test]
+fn the_minimal_chain_uses_no_further_extension() {
+    let (listed, sources, mut found) = (listed(), sources(), BTreeSet::new());
+    for (file, text) in sources.iter().filter(|(file, _)| listed.contains(file) && !TABLES.contains(&&**file))
+    {
+        let (used, top) = (used(text), if file.starts_with("subnets") { "subnets/src" } else { "chain/src" });
+        let is_listed =
+            |name| listed.iter().any(|one| one.starts_with(top) && one.ends_with(&format!("/{name}.rs")));
+        for (folder, name) in
+            sources.iter().filter_map(|(path, _)| path.strip_suffix(".rs")?.rsplit_once('/'))
+        {
+            // An extension is a module in a folder `extensions`, or one at the top of the crate that is not listed.
+            let is_extension = folder.starts_with(top) && folder.ends_with("/extensions")
+                || folder == top && !is_listed(name);
+            if is_extension && used.contains(name) && !SHARED.contains(&name) {
+                found.insert(format!("{file}: {name}"));
+            }
+        }
+    }
+    let rows = EXCEPTIONS.lines().filter_map(|row| row.trim().split_once(": "));
+    let allowed: BTreeSet<String> =
+        rows.flat_map(|(file, names)| names.split(' ').map(move |name| format!("{file}: {name}"))).collect();
+    nothing("move these rules into their extensions", &Vec::from_iter(&found - &allowed));
+    nothing("remove these exceptions, which are no longer needed", &Vec::from_iter(&allowed - &found));
+}
+
+#[test]
+fn the_reading_order_has_every_call_and_table_outside_the_extensions() {
+    let is_minimal = |path: &String| {
+        let is_below =
+            ["calls/", "ledger/", "step/"].iter().any(|dir| path.starts_with(&format!("chain/src/{dir}")));
+        is_below && !is_test(path) && !path.contains("/extensions/") && !path.ends_with("/mod.rs")
+    };
+    let (listed, paths) = (listed(), sources().into_iter().map(|(path, _)| path).filter(is_minimal));
+    let missing: Vec<String> = paths.filter(|path| !listed.contains(path)).collect();
+    nothing("these files are missing from the minimal chain in ARCHITECTURE.md", &missing);
+}
