@@ -243,12 +243,30 @@ mod tests {
         testing::{account, chain, key},
     };
     use blake2::{Blake2b, Digest, digest::consts::U32};
-    use parity_scale_codec::{Compact, Encode};
+    use parity_scale_codec::{Compact, Decode, Encode};
     use taonet_subnets::amount::Tao;
 
     /// Each line has an extrinsic, the genesis hash, and the hash of the block of birth. SDK 10.5 signed these
     /// extrinsics with Alice's sr25519 key or with her hotkey, for a network whose metadata differs from today's.
     const SIGNED_BY_SDK: &str = include_str!("extrinsic/signed-by-sdk.txt");
+
+    /// The calls that no extrinsic can make, besides the development calls.
+    const ONLY_NATIVE: &str = "ethereum_transact register hand_over accept_governance set_guardian propose vote \
+        vote_as_hotkey withdraw_proposal veto_proposal set_authorities set_guard freeze_coldkey accept_coldkey_swap \
+        collect_payment close_channel join_authorities leave_authorities unjail_authority set_consensus_mode";
+
+    #[test]
+    fn every_call_is_in_the_table_of_the_sdk_or_only_native() {
+        let translated = (0..=u16::MAX).filter_map(|number| {
+            let bytes = [&number.to_be_bytes()[..], &[0; 256]].concat();
+            Some(super::RuntimeCall::decode(&mut &bytes[..]).ok()?.0.ok()?.name())
+        });
+        let translated = Vec::from_iter(translated);
+        let others =
+            Call::one_of_each().filter(|call| !call.is_development() && !translated.contains(&call.name()));
+        let others = Vec::from_iter(others.map(|call| call.name())).join(" ");
+        assert_eq!(others, ONLY_NATIVE, "add a new call to extrinsic/calls.rs, or to ONLY_NATIVE");
+    }
 
     #[test]
     fn signatures_of_the_sdk_are_valid_for_exactly_what_was_signed() {

@@ -7,7 +7,7 @@ use super::{
 use crate::{
     MAX_TRANSACTION_BYTES,
     beacon::{round_key, seal},
-    calls::COMMIT_REVEAL_VERSION,
+    calls::{self, COMMIT_REVEAL_VERSION},
     genesis::{GenesisSubnet, ParamText},
     ledger::{commits::MAX_OPEN_COMMITS, subnets::SubnetState},
     params::runtimes::Runtime,
@@ -258,9 +258,20 @@ fn random_histories_hold_every_invariant_and_use_every_call() {
             chain.next_block();
             for _ in 0..20 {
                 let (signer, call) = (rng.pick(&SIGNERS), draw_call(rng.next()));
+                let origin = account(signer);
+                let hotkeys = |chain: &Bare| stakes::staking_hotkeys(&chain.state, &origin).len();
+                let (before, added) =
+                    (hotkeys(&chain), calls::keys::added_hotkey(&chain.state, &origin, &call));
                 if chain.call(signer, &call).is_ok() {
                     missing.remove(name(&call));
                 }
+                // A coldkey swap moves a whole list.
+                let is_limited =
+                    added.is_some() || call.inner_calls().is_some() || name(&call) == "SwapColdkey";
+                assert!(
+                    is_limited || hotkeys(&chain) <= before,
+                    "add {call:?} to `added_hotkey` in calls/keys.rs"
+                );
             }
             assert_eq!(violations(&chain.state), [], "after block {block} of run {seed}");
         }
