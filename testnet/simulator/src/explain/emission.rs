@@ -11,9 +11,9 @@
 //!    blocks, so they are not part of this block's emission. They are listed here because the *block step* pays both
 //!    them and the emission. The block step is the chain's `on_initialize`.
 
-mod newer;
+mod effects;
 
-pub use newer::{GateEffect, Gated, NewerRules, SplitEffect, Waiting};
+pub use effects::{GateEffect, Gated, NewerRules, SplitEffect, Waiting};
 
 use super::{BlockTrace, Names, long_decimal, short, trace::adds_up, wide_decimal};
 use crate::HarnessError;

@@ -1,8 +1,8 @@
 //! The explanation of an epoch as data: stakes, weights, bonds and payments. [`epoch`] computes it.
 
-mod again;
 mod commits;
 mod compute;
+mod replay;
 
 pub use compute::epoch;
 

@@ -44,11 +44,11 @@
 
 use taonet_subnets::neurons::task::{Miner, Score, SerdeTask, Validator, Verdict};
 
+mod choices;
 mod cluster;
 mod joining;
 pub mod keys;
 pub(crate) mod limits;
-pub(crate) mod numbers;
 mod participants;
 mod runtime;
 mod sim;

@@ -11,12 +11,11 @@
 //! [`taonet_subnets::neurons::policy`] lists them.
 
 use super::{
-    HarnessError,
+    HarnessError, choices,
     keys::{KeyName, cold, hot, key, uri},
-    numbers,
 };
 use crate::{
-    scenario::read::slips::is_like_path,
+    scenario::read::lints::is_like_path,
     sim::{Link, START_MS},
 };
 use serde::Deserialize;
@@ -240,7 +239,7 @@ impl NetworkSpec {
     /// The hotkey of a participant on the running network. A program of the official SDK has an sr25519 key.
     pub(crate) fn hotkey(&self, name: &str) -> Result<AccountId, HarnessError> {
         let uses_sdk = self.members().any(|one| one.name == name && one.uses_sdk);
-        let uri = uri(name, KeyName::Hot).filter(|_| uses_sdk);
+        let uri = if uses_sdk { uri(name, KeyName::Hot) } else { None };
         let key = uri.and_then(|uri| Sr25519Keypair::from_uri(&uri).ok());
         key.map_or_else(|| hot(name), |key| Ok(key.account()))
     }
@@ -515,14 +514,13 @@ impl SubnetSpec {
 
     fn genesis(&self, netuid: u16) -> Result<GenesisSubnet, HarnessError> {
         unique(self.neurons())?;
-        let mut params = self.params.clone();
-        params.retain(|key, _| numbers::is_param(key));
+        let mut params = self.chain_params();
         params.extend(self.tempo.map(|tempo| ("tempo".to_owned(), tempo.into())));
         let (mut neurons, mut stakes) = (Vec::new(), Vec::new());
         for (uid, member) in self.by_uid()?.into_iter().enumerate() {
             let (hotkey, coldkey) = match member {
                 Some(member) => (hot(member.name)?, self.coldkey_of(member.name)?),
-                None => numbers::vacant(netuid, uid).map(|key| (key, key))?,
+                None => choices::vacant(netuid, uid).map(|key| (key, key))?,
             };
             let permit =
                 member.is_some_and(|member| self.validators.iter().any(|one| one.name == member.name));

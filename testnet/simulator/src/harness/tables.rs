@@ -139,18 +139,3 @@ impl From<SubnetTable> for SubnetSpec {
         subnet
     }
 }
-
-/// Like a UID ([`super::numbers`]), `wait = false` is kept among the parameters, under this prefix.
-pub(crate) const WAIT: &str = "wait.";
-
-impl SubnetSpec {
-    /// Says that the program of a miner sends no transaction, so that a network of processes does not wait for one.
-    pub fn not_waiting_for(self, miner: &str) -> SubnetSpec {
-        self.param(format!("{WAIT}{miner}"), false)
-    }
-
-    /// Whether a network of processes waits for the first transaction of this miner's program.
-    pub fn waits_for(&self, miner: &str) -> bool {
-        !self.params.contains_key(&format!("{WAIT}{miner}"))
-    }
-}

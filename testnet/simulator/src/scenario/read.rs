@@ -12,7 +12,11 @@
 //! | cluster | neurons that are programs |
 //! | processes | link settings that are out of range, more than 64 nodes |
 
-pub mod slips;
+pub mod lints;
+mod syntax;
+
+#[doc(hidden)]
+pub use lints as slips;
 
 use super::{
     backend::{CallBuilder, NO_NETWORK},
@@ -25,16 +29,13 @@ use super::{
     runtime,
 };
 use crate::{
-    harness::{HarnessError, NetworkSpec, numbers},
+    harness::{HarnessError, NetworkSpec},
     old_names::renew,
     sim::Link,
 };
-use serde::de::DeserializeOwned;
+use syntax::{parse, parse_with_runtime};
 use taonet_chain::{
-    genesis::{
-        ParamText, ParamTexts, extras,
-        runtime::{KEY, read_toml},
-    },
+    genesis::{ParamText, ParamTexts, extras, runtime::KEY},
     params::{Param, Scope, WhoMaySet, names},
 };
 use taonet_subnets::neurons::{WeightSource, registry::AnyTask};
@@ -190,35 +191,6 @@ fn changed(text: &str, change: &Change) -> Option<String> {
     toml::to_string(&root).ok()
 }
 
-fn parse<T: DeserializeOwned>(text: &str) -> Result<T, HarnessError> {
-    toml::from_str(text).map_err(|error| unreadable(text, error.span(), error.message()))
-}
-
-/// Like [`parse`], but the key `runtime` becomes a parameter of the network.
-fn parse_with_runtime<T: DeserializeOwned>(text: &str) -> Result<T, HarnessError> {
-    slips::check_counts(text)?;
-    read_toml(text, &["network", "params"]).map_err(|(message, span)| unreadable(text, span, &message))
-}
-
-/// The error for a message of the TOML parser, with a hint.
-fn unreadable(text: &str, span: Option<std::ops::Range<usize>>, message: &str) -> HarnessError {
-    let at = span.map_or(0, |span| span.start);
-    let hinted = slips::hint(text, at, message.trim_end())
-        .map(|hint| format!("{}; {hint}", message.trim_end().replace('\n', "; ")));
-    HarnessError::at(text, at, hinted.unwrap_or_else(|| with_nearest(message)))
-}
-
-/// If the TOML parser's message is about an unknown name, appends the most similar expected name as a suggestion.
-fn with_nearest(message: &str) -> String {
-    let message = message.trim_end_matches('.').replace('\n', "; ");
-    let names: Vec<&str> = message.split('`').skip(1).step_by(2).collect();
-    let right = match names.split_first() {
-        Some((wrong, known)) if message.starts_with("unknown") => nearest(wrong, known.iter().copied()),
-        _ => None,
-    };
-    right.map(|right| format!("{message}; did you mean `{right}`?")).unwrap_or(message)
-}
-
 /// An invalid part of a file, and what is wrong with it.
 struct Invalid(At, String);
 
@@ -348,9 +320,7 @@ fn check_network(setup: &NetworkSpec) -> Valid {
     check_params("network.params", &params, true)?;
     check_params("network.new_subnet", &setup.network.new_subnet, false)?;
     for (index, subnet) in setup.subnets.iter().enumerate() {
-        let mut params = subnet.params.clone();
-        params.retain(|key, _| numbers::is_param(key));
-        check_params(&format!("subnet.{index}.params"), &params, false)?;
+        check_params(&format!("subnet.{index}.params"), &subnet.chain_params(), false)?;
     }
     check_references(setup)?;
     setup.genesis().map(drop).map_err(|error| match &error {
@@ -509,7 +479,8 @@ fn check_epochs(scenario: &Scenario, setup: &NetworkSpec, epochs: u64) -> Valid 
         Action::Dissolve(subnet) => *subnet == first.name,
         _ => false,
     });
-    match tempo(setup).filter(|_| !changes_tempo) {
+    match tempo(setup) {
+        _ if changes_tempo => Ok(()),
         Some(0) => invalid("subnet.0.tempo", "with a tempo of 0 there are no epochs; use 1 or more"),
         Some(tempo) if epochs.saturating_mul(tempo) > MAX_BLOCKS => {
             let sentence =

@@ -12,7 +12,7 @@
 
 use super::{
     ChildDividends, EarnedBy, Epoch, Ignored, Neuron, Paid, PendingAlpha, Rules, Sums, Unearned,
-    VALIDATOR_STAKE, Weight, again::Again, no_vote,
+    VALIDATOR_STAKE, Weight, no_vote, replay::Replay,
 };
 use crate::{
     HarnessError,
@@ -49,14 +49,14 @@ pub fn epoch(
     let ran = trace.epochs.iter().find(|ran| ran.netuid == netuid);
     let ran = ran.ok_or(HarnessError::NoEpochInBlock(netuid, trace.block))?;
     let ballots = ran.ballots.get(mechanism).ok_or(HarnessError::NoMechanism(netuid, mechanism))?;
-    let again = Again::new(ran, trace, before);
-    let Combined { parts: mechanisms, incentive, .. } = check_payments(ran, again.combined(None))?;
+    let replay = Replay::new(ran, trace, before);
+    let Combined { parts: mechanisms, incentive, .. } = check_payments(ran, replay.combined(None))?;
     let mut steps = Steps::default();
-    let output = if again.is_null {
-        steps.add_null(&again, ballots);
-        again.combined(Some(mechanism)).total
+    let output = if replay.is_null {
+        steps.add_null(&replay, ballots);
+        replay.combined(Some(mechanism)).total
     } else {
-        again.yuma(mechanism, at(&mechanisms, mechanism), &mut steps)
+        replay.yuma(mechanism, at(&mechanisms, mechanism), &mut steps)
     };
     // The alpha of mechanisms in which no miner earned anything.
     let idle =
@@ -67,7 +67,7 @@ pub fn epoch(
         netuid,
         name: identities::subnet_name(before, netuid),
         since: subnets::state_of(before, netuid).unwrap_or_default().clock.last_step_block.saturating_add(1),
-        rules: rules(ran, &steps, again.is_null),
+        rules: rules(ran, &steps, replay.is_null),
         mechanism,
         mechanisms,
         neurons: neurons(ran, ballots, &output, &steps, names),
@@ -85,12 +85,12 @@ pub fn epoch(
     trace.step_events.iter().for_each(|event| add_step_event(event, &mut epoch, ran, names));
     add_unpaid(&mut epoch, idle)?;
     for mechanism in 0..epoch.mechanisms.len() {
-        let mined = again.combined(Some(mechanism)).total.server_emission;
+        let mined = replay.combined(Some(mechanism)).total.server_emission;
         epoch.neurons.iter_mut().zip(mined).for_each(|(neuron, mined)| neuron.mined_by_mechanism.push(mined));
     }
     for ((neuron, earned), input) in epoch.neurons.iter_mut().zip(&ran.earnings).zip(&ran.subnet.neurons) {
         // Null consensus makes no exception for the subnet's owner.
-        neuron.permit &= input.validator_permit || !again.is_null;
+        neuron.permit &= input.validator_permit || !replay.is_null;
         neuron.owner =
             stakes::owner(before, &earned.hotkey).map(|owner| names.of(&owner)).unwrap_or_default();
     }
@@ -316,8 +316,8 @@ struct Steps {
 
 impl Steps {
     /// Fills in the steps that a Null epoch has. Nothing is clipped.
-    fn add_null(&mut self, again: &Again<'_>, ballots: &[Ballot]) {
-        let Some((leader, weights)) = again.null(ballots, self) else { return };
+    fn add_null(&mut self, replay: &Replay<'_>, ballots: &[Ballot]) {
+        let Some((leader, weights)) = replay.null(ballots, self) else { return };
         let mut rows = vec![Row::new(); weights.len()];
         rows[leader] =
             weights.into_iter().map(decimal).enumerate().filter(|(_, weight)| *weight > 0.0).collect();

@@ -24,8 +24,8 @@ macro_rules! step {
 mod baskets;
 mod collateral;
 mod drift;
+mod emission_effects;
 mod epoch;
-mod newer;
 mod null;
 mod part;
 mod risks;
@@ -235,7 +235,7 @@ pub fn emission_with(emission: &Emission, rules: &NewerRules, formulas: bool) ->
     if !lagging.is_empty() && follows_price {
         step!(page, "", "← subnet {}: {SLOW_MOVING_PRICE}", lagging.join(", "));
     }
-    rules.gate.iter().for_each(|gate| newer::gate(&mut page, emission, gate));
+    rules.gate.iter().for_each(|gate| emission_effects::gate(&mut page, emission, gate));
     emission.subnets.iter().for_each(|subnet| of_subnet(&mut page, subnet, emission.injection_rule, rules));
     claims(&mut page, emission);
     page.line("");
@@ -293,13 +293,13 @@ fn of_subnet(page: &mut Page, subnet: &SubnetEmission, rule: &str, rules: &Newer
         .reservoirs
         .iter()
         .filter(|one| one.netuid == subnet.netuid)
-        .for_each(|one| newer::reservoir(page, one));
+        .for_each(|one| emission_effects::reservoir(page, one));
     step!(page, " 3 bought", "{} α for {} τ, kept by the chain", exact(subnet.bought), exact(subnet.spent));
     let alpha_out = exact(subnet.alpha_out);
     step!(page, " 4 alpha", "{alpha_out} α for its participants, which the next epoch pays:");
     let split = rules.split(subnet.netuid);
     match split {
-        Some(split) => newer::split(page, split),
+        Some(split) => emission_effects::split(page, split),
         None => {
             page.formula("after the owner's cut, miners get one half; validators and root share the other");
         }

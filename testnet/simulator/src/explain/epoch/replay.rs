@@ -18,7 +18,7 @@ use taonet_subnets::{
 };
 
 /// An epoch with the inputs that [`EpochRun`] lacks.
-pub(super) struct Again<'a> {
+pub(super) struct Replay<'a> {
     ran: &'a EpochRun,
     pub(super) is_null: bool,
     /// `None` if the runtime gives miners half.
@@ -27,9 +27,9 @@ pub(super) struct Again<'a> {
     previous: Vec<Vec<u16>>,
 }
 
-impl<'a> Again<'a> {
+impl<'a> Replay<'a> {
     /// `before` is the state before the epoch's block.
-    pub(super) fn new(ran: &'a EpochRun, trace: &BlockTrace, before: &dyn StateRead) -> Again<'a> {
+    pub(super) fn new(ran: &'a EpochRun, trace: &BlockTrace, before: &dyn StateRead) -> Replay<'a> {
         let took = trace.step_events.iter().find_map(|event| match event {
             StepEvent::Took { netuid, pending } if *netuid == ran.netuid => {
                 let (miners, validators) = (pending.server.units(), pending.validator.units());
@@ -44,7 +44,7 @@ impl<'a> Again<'a> {
             };
             liquid::previous(before, index).into_iter().zip(&ran.subnet.neurons).map(kept).collect()
         };
-        Again {
+        Replay {
             ran,
             is_null: is_null(before, ran.netuid),
             budgets: took.filter(|_| added_params::runtime(before).owner_split),

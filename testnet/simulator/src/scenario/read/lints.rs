@@ -5,11 +5,10 @@
 //! 2. A name that commands or the network's folder read as something else is a [clash](clashes). A network of processes
 //!    refuses it only if the neuron's folder is taken. A simulation has no commands and no folder.
 //! 3. What works, but not as it seems, gets a [remark](remarks).
-//! 4. If the TOML reader refuses a usual slip, its message gets a hint.
 
 use crate::{HarnessError, harness::limits::check_sizes};
 use std::collections::BTreeMap;
-use taonet_chain::{AccountId, text::pasted};
+use taonet_chain::AccountId;
 use taonet_subnets::neurons::beliefs::subnets::{BUILT_IN, BuiltIn};
 use toml::{Table, Value};
 
@@ -47,7 +46,7 @@ fn located(text: &str, found: Vec<Found>) -> Vec<HarnessError> {
     found.into_iter().take(MAX_REPORTED).map(at).collect()
 }
 
-/// Rule 1.
+/// Checks the number of neurons that the entries stand for (rule 1).
 pub(super) fn check_counts(text: &str) -> Result<(), HarnessError> {
     let file: Table = text.parse().unwrap_or_default();
     let size = |(_, subnet): (usize, &Value)| {
@@ -127,7 +126,7 @@ fn clashes_where(text: &str, is_wanted: fn(&str, &str) -> bool) -> Vec<HarnessEr
     located(text, found)
 }
 
-/// Rule 3.
+/// Warnings about what works, but not as it seems (rule 3).
 pub fn remarks(text: &str) -> Vec<HarnessError> {
     let file: Table = text.parse().unwrap_or_default();
     let accounts = items(file.get("account")).map(|(index, account)| (format!("account.{index}"), account));
@@ -203,47 +202,4 @@ pub fn is_like_path(questions: &str) -> bool {
     let is_word = !questions.is_empty() && !questions.contains([' ', ',', ';', '{']);
     let is_relative = ["./", "../", "~/"].iter().any(|start| questions.starts_with(start));
     !questions.contains(['\n', '\t']) && (has_ending || is_word || is_relative)
-}
-
-/// Rule 4: the hint for the TOML reader's `message` about the byte `at`.
-pub(super) fn hint(text: &str, at: usize, message: &str) -> Option<String> {
-    if let Some(found) = pasted(text, at) {
-        return Some(found.to_owned());
-    }
-    let start = text.get(..at)?.rfind('\n').map_or(0, |end| end + 1);
-    let line = text[start..].lines().next().unwrap_or_default().trim();
-    let table = line.strip_prefix('[').and_then(|rest| rest.trim_start_matches('[').split(']').next());
-    let unknown = message.strip_prefix("unknown field `").and_then(|rest| rest.split('`').next());
-    let file: Table = text.parse().unwrap_or_default();
-    let is_list = |name: &str| {
-        let last = name.rsplit('.').next().unwrap_or_default().trim();
-        ["subnet", "account", "at", "assert", "validators", "miners", "trades"].contains(&last)
-    };
-    let knows = |key: &str| message.contains(&format!("`{key}`"));
-    let is_doubled = |name: &&str| file.get(*name).is_some_and(Value::is_array);
-    if let Some(name) = ["network", "time", "report", "fails_if"].into_iter().find(is_doubled) {
-        return Some(format!("write [{name}], with single brackets"));
-    }
-    Some(match (table, unknown) {
-        _ if file.contains_key("sudo") && file.contains_key("id") => {
-            "this file is a genesis or a fork: pass it to `taonet up --fork`".to_owned()
-        }
-        _ if knows("schema") && message.starts_with("missing") && !file.contains_key("name") => {
-            "a scenario needs `schema`, `name` and `time`; pass a network file to `taonet up --setup`"
-                .to_owned()
-        }
-        (_, Some("nodes" | "authorities")) => {
-            "the number of nodes is `authorities`, under [network]".to_owned()
-        }
-        (_, Some(key @ ("preset" | "slot_ms" | "params" | "new_subnet" | "link"))) if knows("network") => {
-            format!("`{key}` belongs under [network]")
-        }
-        (Some(name), None) if is_list(name) && !line.starts_with("[[") => {
-            format!("write [[{name}]], with double brackets")
-        }
-        (None, None) if message.ends_with("expected a sequence") => {
-            "write a list, in square brackets".to_owned()
-        }
-        _ => return None,
-    })
 }

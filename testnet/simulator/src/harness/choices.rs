@@ -1,27 +1,45 @@
-//! The netuids of a description's subnets, and the UIDs of their neurons.
+//! What a description chooses for a subnet besides parameters: its netuid, UIDs, and miners that nobody waits for.
 //!
 //! Rules:
 //! 1. A subnet may choose its netuid, and a neuron its UID. The others get the lowest free numbers, in their order.
 //! 2. A subnet has no gaps, so a *vacant* neuron holds each free UID below the highest. It has no stake or program.
-//! 3. The choices are entries of [`SubnetSpec::params`], called `netuid` and `uid.NAME`, because a [`SubnetSpec`] can
-//!    be written as a literal and so cannot get new fields.
+//! 3. The choices are entries of [`SubnetSpec::params`], because a [`SubnetSpec`] can be written as a literal and so
+//!    cannot get new fields. Only [`Choice`] knows their keys.
 
 use super::{
     HarnessError,
     spec::{Member, NetworkSpec, SubnetSpec},
 };
 use std::collections::BTreeSet;
-use taonet_chain::{AccountId, Sr25519Keypair};
-
-const NETUID: &str = "netuid";
-const UID: &str = "uid.";
+use taonet_chain::{AccountId, Sr25519Keypair, genesis::ParamTexts};
 
 /// The highest netuid or UID that can be chosen. The subnet's `max_allowed_uids` limits UIDs too.
 const HIGHEST: u16 = 4_095;
 
-/// Whether a key of [`SubnetSpec::params`] names a parameter, and none of the choices that are kept there.
-pub(crate) fn is_param(key: &str) -> bool {
-    key != NETUID && !key.starts_with(UID) && !key.starts_with(super::tables::WAIT)
+/// A key of [`SubnetSpec::params`] that is no parameter.
+#[derive(Clone, Copy)]
+enum Choice<'a> {
+    Netuid,
+    Uid(&'a str),
+    NoWait(&'a str),
+}
+
+impl Choice<'_> {
+    fn read(key: &str) -> Option<Choice<'_>> {
+        match key.split_once('.') {
+            Some(("uid", neuron)) => Some(Choice::Uid(neuron)),
+            Some(("wait", miner)) => Some(Choice::NoWait(miner)),
+            _ => (key == "netuid").then_some(Choice::Netuid),
+        }
+    }
+
+    fn key(self) -> String {
+        match self {
+            Choice::Netuid => "netuid".to_owned(),
+            Choice::Uid(neuron) => format!("uid.{neuron}"),
+            Choice::NoWait(miner) => format!("wait.{miner}"),
+        }
+    }
 }
 
 /// The chosen numbers, with the lowest free numbers from `first` on in the place of `None`.
@@ -37,42 +55,53 @@ fn invalid<T>(subnet: &SubnetSpec, sentence: String) -> Result<T, HarnessError> 
 impl SubnetSpec {
     /// Chooses the netuid, such as the one that the subnet has on the public network.
     pub fn netuid(self, netuid: u16) -> SubnetSpec {
-        self.param(NETUID, netuid)
+        self.param(Choice::Netuid.key(), netuid)
     }
 
     /// Chooses the UID of a neuron.
     pub fn uid(self, neuron: &str, uid: u16) -> SubnetSpec {
-        self.param(format!("{UID}{neuron}"), uid)
+        self.param(Choice::Uid(neuron).key(), uid)
     }
 
     /// The UID that a neuron has chosen.
     pub fn chosen_uid(&self, neuron: &str) -> Option<u16> {
-        self.chosen(&format!("{UID}{neuron}"))
+        self.chosen(Choice::Uid(neuron))
     }
 
-    fn chosen(&self, key: &str) -> Option<u16> {
-        self.params.get(key)?.0.parse().ok()
+    /// Says that the program of a miner sends no transaction, so that a network of processes does not wait for one.
+    pub fn not_waiting_for(self, miner: &str) -> SubnetSpec {
+        self.param(Choice::NoWait(miner).key(), false)
+    }
+
+    /// Whether a network of processes waits for the first transaction of this miner's program.
+    pub fn waits_for(&self, miner: &str) -> bool {
+        !self.params.contains_key(&Choice::NoWait(miner).key())
+    }
+
+    /// The entries of `params` that are parameters of the chain.
+    pub(crate) fn chain_params(&self) -> ParamTexts {
+        self.params.clone().into_iter().filter(|(key, _)| Choice::read(key).is_none()).collect()
+    }
+
+    fn chosen(&self, choice: Choice<'_>) -> Option<u16> {
+        self.params.get(&choice.key())?.0.parse().ok()
     }
 
     /// The neurons of the genesis by UID; `None` is a vacant neuron.
     pub(super) fn by_uid(&self) -> Result<Vec<Option<Member<'_>>>, HarnessError> {
         let members: Vec<Member<'_>> = self.members().filter(|member| !member.joins).collect();
         for (key, value) in &self.params {
-            let Some(name) = key.strip_prefix(UID) else { continue };
+            let Some(Choice::Uid(name)) = Choice::read(key) else { continue };
             if members.iter().all(|member| member.name != name) {
-                return invalid(
-                    self,
-                    format!("{name} is not registered from the start, so it cannot choose a UID"),
-                );
+                let sentence = format!("{name} is not registered from the start, so it cannot choose a UID");
+                return invalid(self, sentence);
             }
-            if self.chosen(key).is_none_or(|uid| uid > HIGHEST) {
-                return invalid(
-                    self,
-                    format!("invalid UID {} for {name}; use one below max_allowed_uids", value.0),
-                );
+            if self.chosen_uid(name).is_none_or(|uid| uid > HIGHEST) {
+                let sentence = format!("invalid UID {} for {name}; use one below max_allowed_uids", value.0);
+                return invalid(self, sentence);
             }
         }
-        let chosen: Vec<_> = members.iter().map(|one| self.chosen(&format!("{UID}{}", one.name))).collect();
+        let chosen: Vec<_> = members.iter().map(|one| self.chosen_uid(one.name)).collect();
         let uids = filled(&chosen, 0);
         let mut all = vec![None; uids.iter().max().map_or(0, |highest| usize::from(*highest) + 1)];
         for (uid, member) in uids.into_iter().zip(members) {
@@ -92,7 +121,7 @@ pub(super) fn vacant(netuid: u16, uid: usize) -> Result<AccountId, HarnessError>
 impl NetworkSpec {
     /// The subnets in their order, each with its netuid.
     pub fn numbered(&self) -> impl Iterator<Item = (u16, &SubnetSpec)> {
-        let chosen: Vec<_> = self.subnets.iter().map(|subnet| subnet.chosen(NETUID)).collect();
+        let chosen: Vec<_> = self.subnets.iter().map(|subnet| subnet.chosen(Choice::Netuid)).collect();
         filled(&chosen, 1).into_iter().zip(&self.subnets)
     }
 
@@ -109,8 +138,9 @@ impl NetworkSpec {
     pub(super) fn check_netuids(&self) -> Result<(), HarnessError> {
         let mut seen = BTreeSet::new();
         for (netuid, subnet) in self.numbered() {
-            let is_valid = subnet.chosen(NETUID).is_some_and(|netuid| (1..=HIGHEST).contains(&netuid));
-            if let Some(text) = subnet.params.get(NETUID).filter(|_| !is_valid) {
+            let is_valid =
+                subnet.chosen(Choice::Netuid).is_some_and(|netuid| (1..=HIGHEST).contains(&netuid));
+            if !is_valid && let Some(text) = subnet.params.get(&Choice::Netuid.key()) {
                 return invalid(subnet, format!("invalid netuid {}; use 1 to {HIGHEST}", text.0));
             }
             if !seen.insert(netuid) {
