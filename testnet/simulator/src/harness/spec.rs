@@ -408,6 +408,13 @@ impl NetworkSpec {
     /// # Errors
     /// The description is invalid.
     pub fn genesis(&self) -> Result<Genesis, HarnessError> {
+        let genesis = self.unchecked_genesis()?;
+        genesis.build()?;
+        Ok(genesis)
+    }
+
+    /// The genesis, which the chain may still refuse.
+    pub(crate) fn unchecked_genesis(&self) -> Result<Genesis, HarnessError> {
         if !(1..=128).contains(&self.network.authorities) {
             return Err(HarnessError::Authorities(self.network.authorities));
         }
@@ -437,7 +444,6 @@ impl NetworkSpec {
         }
         genesis.params_as_typed();
         genesis.accounts = self.balances(&genesis)?;
-        genesis.build()?;
         Ok(genesis)
     }
 

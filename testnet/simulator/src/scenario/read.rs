@@ -13,6 +13,7 @@
 //! | processes | link settings that are out of range, more than 64 nodes |
 
 pub mod lints;
+mod places;
 mod syntax;
 
 #[doc(hidden)]
@@ -33,6 +34,7 @@ use crate::{
     old_names::renew,
     sim::Link,
 };
+use places::{At, Invalid, Valid, invalid, located};
 use syntax::{parse, parse_with_runtime};
 use taonet_chain::{
     genesis::{ParamText, ParamTexts, extras, runtime::KEY},
@@ -191,40 +193,6 @@ fn changed(text: &str, change: &Change) -> Option<String> {
     toml::to_string(&root).ok()
 }
 
-/// An invalid part of a file, and what is wrong with it.
-struct Invalid(At, String);
-
-/// A place in a file. A path joins keys and indices (from 0) with dots, such as `subnet.0.miners.1.policy`.
-enum At {
-    Value(String),
-    Key(String),
-    /// A byte offset within the string that is the value at this path.
-    Byte(String, usize),
-    /// The last place at which this name occurs in quotes.
-    Name(String),
-}
-
-type Valid<T = ()> = Result<T, Invalid>;
-
-fn invalid<T>(path: impl Into<String>, sentence: impl Into<String>) -> Valid<T> {
-    Err(Invalid(At::Value(path.into()), sentence.into()))
-}
-
-/// Converts the place of an error to a line and a column of `text`.
-fn located<T>(text: &str, result: Valid<T>) -> Result<T, HarnessError> {
-    result.map_err(|Invalid(at, sentence)| {
-        let byte = match at {
-            At::Value(path) => position(text, &path).1,
-            At::Key(path) => position(text, &path).0,
-            // If the string has an escape sequence before the error, the reported column is too small. This case is
-            // rare, so it is not handled.
-            At::Byte(path, byte) => position(text, &path).1 + 1 + byte,
-            At::Name(name) => text.rfind(&format!("\"{name}\"")).unwrap_or(0),
-        };
-        HarnessError::at(text, byte, sentence)
-    })
-}
-
 /// Checks the names in a scenario, and parses its assertions.
 fn check_names(scenario: &Scenario, setup: &NetworkSpec) -> Valid<Vec<Expr>> {
     if scenario.schema != SCHEMA {
@@ -323,20 +291,7 @@ fn check_network(setup: &NetworkSpec) -> Valid {
         check_params(&format!("subnet.{index}.params"), &subnet.chain_params(), false)?;
     }
     check_references(setup)?;
-    setup.genesis().map(drop).map_err(|error| match &error {
-        HarnessError::Name(name) | HarnessError::Twice(name) => {
-            Invalid(At::Name(name.clone()), error.to_string())
-        }
-        HarnessError::Number { subnet, .. } => Invalid(
-            At::Value(format!("subnet.{}", setup.subnet(subnet).unwrap_or_default())),
-            error.to_string(),
-        ),
-        HarnessError::Genesis(taonet_chain::Error::Genesis { field, .. }) => {
-            let index = field.strip_prefix("subnets[").and_then(|rest| rest.split(']').next());
-            Invalid(At::Value(format!("subnet.{}", index.unwrap_or_default())), error.to_string())
-        }
-        _ => Invalid(At::Value("subnet".to_owned()), error.to_string()),
-    })
+    setup.genesis().map(drop).map_err(|error| places::of_genesis_error(setup, &error))
 }
 
 fn check_params(path: &str, params: &ParamTexts, of_network: bool) -> Valid {

@@ -36,7 +36,7 @@ fn neurons(subnet: &Value) -> impl Iterator<Item = (String, &Value)> {
     of("validators").chain(of("miners"))
 }
 
-fn number(value: Option<&Value>) -> Option<usize> {
+pub(super) fn number(value: Option<&Value>) -> Option<usize> {
     let digits = value?.to_string().replace(['"', '\'', '_', ','], "");
     digits.trim().parse::<f64>().ok().map(|number| number as usize)
 }
