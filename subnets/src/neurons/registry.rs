@@ -12,7 +12,7 @@
 //! 4. The name of a subnet determines which built-in task it runs ([`AnyTask::of_subnet`]).
 
 use super::{
-    task::{Miner, Order, Task, Validator, Verdict},
+    task::{Miner, Order, Score, Task, Validator, Verdict},
     tour::{Judge, Method, Tour},
 };
 use crate::Error;
@@ -69,8 +69,13 @@ impl<T: Task, V: Validator<T>> Validator<Json> for Typed<T, V> {
     }
 
     fn score(&mut self, challenge: &String, answers: &[Option<String>]) -> Vec<Verdict> {
-        // This cannot fail, because the same task has written the challenge.
-        let Ok(challenge) = T::read_challenge(challenge) else { return Vec::new() };
+        let challenge = match T::read_challenge(challenge) {
+            Ok(challenge) => challenge,
+            Err(error) => {
+                let why = format!("the validator's own challenge is invalid: {error}");
+                return vec![Verdict::new(Score::ZERO, why); answers.len()];
+            }
+        };
         let read = |answer: &Option<String>| match answer.as_deref().map(T::read_answer).transpose() {
             Ok(answer) => (answer, None),
             Err(error) => (None, Some(error)),
@@ -213,5 +218,18 @@ impl AnyTask {
     /// The method that a miner uses if its policy names no method.
     pub fn default_method(&self) -> &str {
         &self.default_method
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::AnyTask;
+
+    #[test]
+    fn an_invalid_challenge_is_not_blamed_on_the_miners() {
+        let verdicts = AnyTask::tour().judge("val").as_mut().score(&String::new(), &[None, None]);
+        let named =
+            verdicts.iter().filter(|one| one.why.starts_with("the validator's own challenge is invalid"));
+        assert_eq!(named.count(), 2, "{verdicts:?}");
     }
 }

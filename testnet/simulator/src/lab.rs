@@ -153,7 +153,7 @@ pub fn sums(
         let workers: Vec<_> = (0..threads.unwrap_or(cores).max(1)).map(|_| scope.spawn(work)).collect();
         for worker in workers {
             // The results are integers, so the sums do not depend on which thread ran which trial.
-            for (cell, kept) in worker.join().unwrap_or_default() {
+            for (cell, kept) in worker.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)) {
                 sums[cell] += kept;
             }
         }
@@ -417,6 +417,12 @@ mod tests {
         let mut seen = seen.into_inner().expect("no panic");
         seen.sort_unstable();
         assert_eq!((seen.len(), seen.last()), (40, Some(&(40, 40))));
+    }
+
+    #[test]
+    #[should_panic(expected = "the last trial")]
+    fn a_thread_that_panics_gives_no_answer() {
+        answer(&small(), Some(2), &|done, all| assert!(done < all, "the last trial"));
     }
 
     #[test]

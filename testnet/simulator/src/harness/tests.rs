@@ -538,3 +538,12 @@ fn relays_that_buy_from_each_other_come_to_an_end() {
     net.run_blocks(50);
     net.check_invariants().expect("payments conserve TAO");
 }
+
+#[test]
+fn a_dissolved_subnet_has_no_epoch_to_wait_for() {
+    let mut sim = Sim::new(setup(), &Default::default()).expect("a network");
+    sim.run_epochs(1).expect("an epoch");
+    sim.submit(super::keys::SUDO, Call::DissolveNetwork { netuid: 1 }).expect("the sudo key may");
+    sim.until(|sim| subnets::state_of(sim.state(), 1).is_none()).expect("the dissolution ends");
+    assert_eq!(sim.epoch("tour").err(), Some(HarnessError::Dissolved("tour".to_owned())));
+}

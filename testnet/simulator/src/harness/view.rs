@@ -292,7 +292,8 @@ impl History {
     /// Explains a subnet's most recent epoch, as of the block of `view`.
     pub(super) fn last_epoch(&self, view: &View<'_>, subnet: &str) -> Result<Epoch, HarnessError> {
         let netuid = view.netuid(subnet)?;
-        let height = subnets::state_of(view.state, netuid).unwrap_or_default().clock.last_step_block;
+        let dissolved = || HarnessError::Dissolved(subnet.to_owned());
+        let height = subnets::state_of(view.state, netuid).ok_or_else(dissolved)?.clock.last_step_block;
         if height == 0 {
             return Err(HarnessError::NoEpochYet(subnet.to_owned()));
         }
