@@ -44,16 +44,13 @@
 
 use taonet_subnets::neurons::task::{Miner, Score, SerdeTask, Validator, Verdict};
 
-mod choices;
 mod cluster;
 mod joining;
 pub mod keys;
-pub(crate) mod limits;
 mod participants;
 mod runtime;
 mod sim;
 pub mod spec;
-mod tables;
 #[cfg(test)]
 mod tests;
 mod view;

@@ -10,14 +10,15 @@
 //! [`crate::scenario::read_setup`] reads a description from a network file. Policies are strings;
 //! [`taonet_subnets::neurons::policy`] lists them.
 
+mod choices;
+pub(crate) mod limits;
+pub(crate) mod tables;
+
 use super::{
-    HarnessError, choices,
+    HarnessError,
     keys::{KeyName, cold, hot, key, uri},
 };
-use crate::{
-    scenario::read::lints::is_like_path,
-    sim::{Link, START_MS},
-};
+use crate::sim::{Link, START_MS};
 use serde::Deserialize;
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -129,7 +130,7 @@ pub struct TradeSpec {
 
 /// A subnet.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
-#[serde(from = "super::tables::SubnetTable")]
+#[serde(from = "tables::SubnetTable")]
 pub struct SubnetSpec {
     /// The subnet's name. The names `text`, `hear`, `see`, `health` and `see-hear` select the built-in task of that
     /// name. Any other name selects the task `tour`.
@@ -338,7 +339,7 @@ impl SubnetSpec {
 
     /// The subnet's built-in task.
     pub(crate) fn task(&self) -> Result<AnyTask, HarnessError> {
-        if let Some(path) = self.questions.as_ref().filter(|questions| is_like_path(questions)) {
+        if let Some(path) = self.questions.as_ref().filter(|questions| tables::is_like_path(questions)) {
             let sentence = format!(
                 "`{path}` looks like a path, but this needs the file's text; end a question with \\n"
             );

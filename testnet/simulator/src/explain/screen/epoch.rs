@@ -1,7 +1,9 @@
 //! Formats the explanation of an epoch, in eight steps from stake to payment. Also formats the explanation of a single
 //! neuron.
 
-use super::{INDENT, MAX_ENTRIES, Page, exact, grouped, null, part::moved, percent, share};
+mod null;
+
+use super::{INDENT, MAX_ENTRIES, Page, exact, grouped, percent, share};
 use crate::explain::epoch::{ChildDividends, Epoch, Neuron, Weight, no_vote};
 use std::cmp::Reverse;
 
@@ -168,6 +170,12 @@ pub(super) fn not_counted<'e>(
     lines.extend(notes.iter().map(|(names, note)| format!("{names}: {note}")));
     lines.iter().take(MAX_ENTRIES).for_each(|line| step!(page, "", "← {line}"));
     page.more(INDENT, lines.len(), MAX_ENTRIES);
+}
+
+/// The raw value of a bond after the epoch. `cell.bond` is this value divided by the sum of all bonds with the same
+/// miner.
+pub(super) fn moved(cell: &Weight) -> f64 {
+    cell.bond_rate * cell.bond_target + (1.0 - cell.bond_rate) * cell.bond_before
 }
 
 /// Where the dividends of a child key went.

@@ -26,7 +26,6 @@ mod collateral;
 mod drift;
 mod emission_effects;
 mod epoch;
-mod null;
 mod part;
 mod risks;
 

@@ -4,7 +4,7 @@
 
 use super::{
     INDENT, MAX_ENTRIES, Page, amount,
-    epoch::{VISIBLE, as_miner, header, not_counted},
+    epoch::{VISIBLE, as_miner, header, moved, not_counted},
     exact, percent, share,
 };
 use crate::explain::{
@@ -147,12 +147,6 @@ pub fn weight(epoch: &Epoch, validator: &Neuron, miner: &Neuron, formulas: bool)
         step!(page, "", "{from} has vtrust {trust}; clipping this weight lowered the vtrust by {lost}");
     }
     page.finish()
-}
-
-/// The raw value of a bond after the epoch. `cell.bond` is this value divided by the sum of all bonds with the same
-/// miner.
-pub(super) fn moved(cell: &Weight) -> f64 {
-    cell.bond_rate * cell.bond_target + (1.0 - cell.bond_rate) * cell.bond_before
 }
 
 /// The text about the bond of a validator with a miner.

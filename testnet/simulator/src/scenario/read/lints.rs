@@ -6,7 +6,8 @@
 //!    refuses it only if the neuron's folder is taken. A simulation has no commands and no folder.
 //! 3. What works, but not as it seems, gets a [remark](remarks).
 
-use crate::{HarnessError, harness::limits::check_sizes};
+pub use crate::harness::spec::tables::is_like_path;
+use crate::{HarnessError, harness::spec::limits::check_sizes};
 use std::collections::BTreeMap;
 use taonet_chain::AccountId;
 use taonet_subnets::neurons::beliefs::subnets::{BUILT_IN, BuiltIn};
@@ -14,9 +15,6 @@ use toml::{Table, Value};
 
 /// The maximum number of remarks or clashes that are reported for a file.
 const MAX_REPORTED: usize = 20;
-
-/// The endings of files with questions.
-const ENDINGS: [&str; 6] = [".txt", ".tsv", ".csv", ".jsonl", ".ndjson", ".json"];
 
 /// The path of a value, and what there is to say about it.
 type Found = (String, String);
@@ -194,12 +192,4 @@ fn on_subnet(subnet: &Value) -> Vec<Found> {
         found.push((format!("miners.{index}.name"), sentence));
     }
     found
-}
-
-/// Whether the value of `questions` looks like the path of a file, rather than like one question.
-pub fn is_like_path(questions: &str) -> bool {
-    let has_ending = ENDINGS.iter().any(|ending| questions.to_lowercase().ends_with(ending));
-    let is_word = !questions.is_empty() && !questions.contains([' ', ',', ';', '{']);
-    let is_relative = ["./", "../", "~/"].iter().any(|start| questions.starts_with(start));
-    !questions.contains(['\n', '\t']) && (has_ending || is_word || is_relative)
 }

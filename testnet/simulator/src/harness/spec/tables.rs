@@ -1,9 +1,6 @@
 //! The table `[[subnet]]` of a network file, with its neurons, and the [`SubnetSpec`] that it stands for.
 
-use super::{
-    limits::MAX_NEURONS_IN_SUBNET,
-    spec::{MinerSpec, SubnetSpec, ValidatorSpec, as_text},
-};
+use super::{MinerSpec, SubnetSpec, ValidatorSpec, as_text, limits::MAX_NEURONS_IN_SUBNET};
 use serde::{Deserialize, Deserializer, de};
 use taonet_chain::genesis::ParamTexts;
 use taonet_subnets::{
@@ -138,4 +135,15 @@ impl From<SubnetTable> for SubnetSpec {
         }
         subnet
     }
+}
+
+/// The endings of files with questions.
+const ENDINGS: [&str; 6] = [".txt", ".tsv", ".csv", ".jsonl", ".ndjson", ".json"];
+
+/// Whether the value of `questions` looks like the path of a file, rather than like one question.
+pub fn is_like_path(questions: &str) -> bool {
+    let has_ending = ENDINGS.iter().any(|ending| questions.to_lowercase().ends_with(ending));
+    let is_word = !questions.is_empty() && !questions.contains([' ', ',', ';', '{']);
+    let is_relative = ["./", "../", "~/"].iter().any(|start| questions.starts_with(start));
+    !questions.contains(['\n', '\t']) && (has_ending || is_word || is_relative)
 }

@@ -1,10 +1,6 @@
 //! Formats the steps in which an epoch with Null consensus differs from one with Yuma consensus.
 
-use super::{
-    Page,
-    epoch::{VISIBLE, not_counted},
-    percent, share,
-};
+use super::{Page, VISIBLE, not_counted, percent, share};
 use crate::explain::epoch::{Epoch, Neuron};
 use std::cmp::Reverse;
 

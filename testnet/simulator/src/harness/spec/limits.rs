@@ -1,6 +1,6 @@
 //! The limits of a network's description. They are checked before any key is derived, so that a refusal is quick.
 
-use super::{HarnessError, spec::NetworkSpec};
+use super::{HarnessError, NetworkSpec};
 use std::collections::BTreeSet;
 
 /// The maximum number of subnets: one for each netuid.

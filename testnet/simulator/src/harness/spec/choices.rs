@@ -6,10 +6,7 @@
 //! 3. The choices are entries of [`SubnetSpec::params`], because a [`SubnetSpec`] can be written as a literal and so
 //!    cannot get new fields. Only [`Choice`] knows their keys.
 
-use super::{
-    HarnessError,
-    spec::{Member, NetworkSpec, SubnetSpec},
-};
+use super::{HarnessError, Member, NetworkSpec, SubnetSpec};
 use std::collections::BTreeSet;
 use taonet_chain::{AccountId, Sr25519Keypair, genesis::ParamTexts};
 
