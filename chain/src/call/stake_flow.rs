@@ -43,12 +43,13 @@ pub enum MoveKind {
 
 /// A limit price.
 #[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
 pub struct Limit {
     /// The price in RAO per whole alpha. For a move between subnets, it is `10^9 * origin_price / destination_price`.
-    pub(crate) price: u64,
+    pub price: u64,
     /// Whether to trade a part of the amount if the whole amount would exceed the limit. If false, the call fails
     /// instead.
-    pub(crate) allow_partial: bool,
+    pub allow_partial: bool,
 }
 
 impl Limit {
@@ -71,9 +72,9 @@ impl<'a> StakeFlow<'a> {
         StakeFlow { recipient: Some(coldkey), ..self }
     }
 
-    /// Whether stake leaves one subnet for another.
+    /// Whether this is a move from one subnet to another.
     pub fn changes_subnet(&self) -> bool {
-        self.from.zip(self.to).is_some_and(|((_, from), (_, to))| from != to)
+        matches!((self.kind, self.from, self.to), (Kind::Move(_), Some((_, from)), Some((_, to))) if from != to)
     }
 }
 

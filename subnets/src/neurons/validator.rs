@@ -95,9 +95,15 @@ impl ValidatorView {
     /// The first height at which weights for the next epoch are set. A validator that copies weights waits longer, so
     /// that it can read the new weights of the others.
     fn window(&self, policy: &Policy) -> u64 {
-        let lead = (self.tempo / 4).clamp(2, LONGEST_LEAD);
+        let lead = lead(self.tempo);
         self.next_epoch.saturating_sub(if policy.reads_others() { lead / 2 } else { lead })
     }
+}
+
+/// How many blocks before an epoch a validator sets its weights (rule 4).
+#[doc(hidden)]
+pub fn lead(tempo: u64) -> u64 {
+    (tempo / 4).clamp(2, LONGEST_LEAD)
 }
 
 /// An event that a validator reacts to.

@@ -81,7 +81,7 @@ pub fn check(checked: &Checked) -> Result<(), HarnessError> {
             check_link(link).map_err(|error| format!("{error} (a limit of the `processes` backend)"))
         })?;
         check_backend(checked)?;
-        scenario::read::slips::check_folders(&checked.text)?;
+        scenario::read::lints::check_folders(&checked.text)?;
         let options = Options { held: true, ..Options::of(checked.scenario.setup()) };
         return options
             .check_processes()

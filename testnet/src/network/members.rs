@@ -29,7 +29,7 @@ use taonet_node::{
     ApiError, Client,
     proto::{Production, mine_request::Until},
 };
-use taonet_simulator::scenario::read::slips::other_meaning;
+use taonet_simulator::scenario::read::lints::other_meaning;
 use taonet_subnets::amount::Tao;
 use tokio::time::timeout;
 

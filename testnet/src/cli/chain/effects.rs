@@ -14,6 +14,7 @@ use crate::cli::{
 };
 use taonet_chain::{
     AccountId, Call, ConsensusMode,
+    call::stake_flow::Kind,
     ledger::{accounts, children, neurons, stakes as ledger_stakes, subnets},
     params::ParamId,
     query,
@@ -37,10 +38,10 @@ type Rule = fn(&dyn StateRead, &Done) -> Vec<String>;
 /// The rules for a call: one for the state before its block, and one for the state after it.
 fn rules(call: &Call) -> [Option<Rule>; 2] {
     use Call::*;
+    let flow = call.stake_flow();
     let (before, after): (Option<Rule>, Option<Rule>) = match call {
-        AddStake { .. } | AddStakeLimit { .. } | RemoveStakeFullLimit { .. } => (None, Some(stakes::after)),
-        UnstakeAll { .. } | UnstakeAllAlpha { .. } => (None, Some(stakes::after)),
-        _ if stakes::source(call).is_some() => (Some(stakes::before), Some(stakes::after)),
+        _ if flow.is_some_and(|flow| flow.amount.is_some()) => (Some(stakes::before), Some(stakes::after)),
+        _ if flow.is_some_and(|flow| flow.kind != Kind::BuyAndBurn) => (None, Some(stakes::after)),
         SwapHotkey { .. } | SwapHotkeyV2 { .. } | SwapColdkey { .. } | SwapColdkeyAnnounced { .. } => {
             (Some(keys::before), Some(keys::after))
         }

@@ -22,6 +22,7 @@ use clap::Args;
 use std::fs;
 use taonet_chain::{
     AccountId, Call, CallError, Code,
+    call::stake_flow::{Kind, MoveKind},
     ledger::subnets::ROOT,
     params::{rules::Payout, runtimes::Runtime},
 };
@@ -104,26 +105,19 @@ pub(crate) fn confirm(yes: bool, what: &str, status: &Status) -> Result<(), ApiE
 
 /// Checks whether a call is a trade without a price limit. If so, returns the command-line option that sets the limit.
 fn missing_limit(call: &Call) -> Option<&'static str> {
-    match call {
-        Call::AddStake { netuid, .. }
-        | Call::RemoveStake { netuid, .. }
-        | Call::RemoveStakeFullLimit { netuid, limit: None, .. }
-        | Call::AddStakeBurn { netuid, limit: None, .. } => (*netuid != ROOT).then_some("--limit-price"),
-        Call::SwapStake { .. } => Some("--limit-price"),
-        Call::MoveStake { origin_netuid, destination_netuid, min_received, .. }
-        | Call::TransferStakeAndHotkey { origin_netuid, destination_netuid, min_received, .. }
-        | Call::TransferStake { origin_netuid, destination_netuid, min_received, .. } => {
-            (origin_netuid != destination_netuid && min_received.units() == 0).then_some("--min-received")
+    let Some(flow) = call.stake_flow() else {
+        let inner = if call.is_development() { &[] } else { call.inner_calls()?.calls };
+        return inner.iter().find_map(|inner| missing_limit(inner.call()));
+    };
+    match flow.kind {
+        _ if flow.limit.is_some() || flow.min_received > 0 => None,
+        Kind::Buy | Kind::BuyAndBurn | Kind::Sell => {
+            (flow.from.or(flow.to)?.1 != ROOT).then_some("--limit-price")
         }
-        Call::UnstakeAll { min_received, .. } | Call::UnstakeAllAlpha { min_received, .. } => {
-            (min_received.units() == 0).then_some("--min-received")
-        }
-        _ => call
-            .inner_calls()?
-            .calls
-            .iter()
-            .filter(|_| !call.is_development())
-            .find_map(|inner| missing_limit(inner.call())),
+        Kind::Move(MoveKind::Swap) => Some("--limit-price"),
+        Kind::Move(_) => flow.changes_subnet().then_some("--min-received"),
+        Kind::SellAll => Some("--min-received"),
+        Kind::Destroy => None,
     }
 }
 
@@ -354,19 +348,9 @@ impl Session {
     /// Warns if the call takes stake out of the root network while the signer has unclaimed root dividends. Those
     /// dividends would be lost.
     async fn warn_of_lost_dividends(&self, signer: &AccountId, call: &Call) -> Result<(), ApiError> {
-        let leaves_root = match call {
-            Call::RemoveStake { netuid, .. }
-            | Call::RemoveStakeLimit { netuid, .. }
-            | Call::RemoveStakeFullLimit { netuid, .. }
-            | Call::MoveStake { origin_netuid: netuid, .. }
-            | Call::MoveStakeLimit { origin_netuid: netuid, .. }
-            | Call::TransferStakeAndHotkey { origin_netuid: netuid, .. }
-            | Call::TransferStake { origin_netuid: netuid, .. }
-            | Call::SwapStake { origin_netuid: netuid, .. }
-            | Call::SwapStakeLimit { origin_netuid: netuid, .. } => *netuid == ROOT,
-            Call::UnstakeAll { .. } => true,
-            _ => false,
-        };
+        let leaves_root = call
+            .stake_flow()
+            .is_some_and(|flow| flow.kind != Kind::Destroy && matches!(flow.from, Some((_, ROOT))));
         if !leaves_root || self.payout().await?.is_some_and(Payout::owes_former_stakers) {
             return Ok(());
         }

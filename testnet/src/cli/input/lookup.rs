@@ -25,7 +25,7 @@ use taonet_node::{ApiError, cli::Global, files};
 use taonet_simulator::{
     HarnessError,
     harness::NetworkSpec,
-    scenario::read::{named_setup, network_tables, read_setup, slips, with_network},
+    scenario::read::{lints, named_setup, network_tables, read_setup, with_network},
 };
 
 /// A short timeout is enough, because a node on this computer accepts a connection immediately or not at all.
@@ -157,7 +157,7 @@ impl Source {
         let is_in_folder = |folder: &&Path| *folder != Path::new("") && file.is_file();
         let folder = file.parent().filter(is_in_folder).unwrap_or(Path::new("."));
         super::spellings::remark_on_file(&name, &text, false);
-        slips::remarks(&text).iter().for_each(|slip| remark(&format!("{name}: {slip}")));
+        lints::remarks(&text).iter().for_each(|slip| remark(&format!("{name}: {slip}")));
         Ok(Source { text: questions::included(&name, &text, folder)?, name, folder: folder.into() })
     }
 
@@ -173,8 +173,8 @@ impl Source {
     /// Parses the network that the text describes, for a network of processes.
     pub(crate) fn setup(&self) -> Result<NetworkSpec, CliError> {
         let setup = read_setup(&self.text).map_err(|error| self.invalid(&error))?;
-        slips::check_folders(&self.text).map_err(|clash| self.invalid(&clash))?;
-        slips::clashes(&self.text).iter().for_each(|clash| remark(&format!("{}: {clash}", self.name)));
+        lints::check_folders(&self.text).map_err(|clash| self.invalid(&clash))?;
+        lints::clashes(&self.text).iter().for_each(|clash| remark(&format!("{}: {clash}", self.name)));
         Ok(setup)
     }
 }

@@ -7,7 +7,7 @@ use super::toml_strings::{self, Found};
 use crate::cli::output::{exit_code::CliError, ui::remark};
 use std::path::Path;
 use taonet_node::{files, roles::questions::Questions};
-use taonet_simulator::scenario::read::slips::is_like_path;
+use taonet_simulator::scenario::read::lints::is_like_path;
 use taonet_subnets::neurons::registry::AnyTask;
 use toml::Table;
 

@@ -33,7 +33,7 @@ use taonet_simulator::{
         BackendKind, Checked, Report, broken, bundled,
         file::nearest,
         library, name_runtime,
-        read::{of_change, read, slips::clashes},
+        read::{lints::clashes, of_change, read},
         report::{Case, Page, csv, html, index, junit},
         run::{CheckResult, distinct},
     },

@@ -18,7 +18,7 @@ use taonet_chain::{
 };
 use taonet_simulator::harness::{Quality, Sim};
 use taonet_subnets::neurons::{
-    Policy, Uid, ValidatorAction, ValidatorEvent, ValidatorRole, WeightSource, Weights,
+    Policy, Uid, ValidatorAction, ValidatorEvent, ValidatorRole, WeightSource, Weights, validator::lead,
 };
 
 /// The port that the miner with UID 0 publishes. No socket is opened.
@@ -131,8 +131,7 @@ impl Functions {
 /// The block of the next epoch, if built-in validators would set their weights for it now.
 fn imminent_epoch(sim: &Sim, netuid: u16) -> Option<u64> {
     let clock = query::epoch_info(sim.state(), netuid)?;
-    let lead = u64::from(clock.tempo / 4).clamp(2, 25);
-    clock.next_block.filter(|next| sim.height().saturating_add(lead) >= *next)
+    clock.next_block.filter(|next| sim.height().saturating_add(lead(clock.tempo.into())) >= *next)
 }
 
 impl Validator {

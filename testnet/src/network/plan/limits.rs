@@ -5,7 +5,7 @@ use std::{
     collections::BTreeSet,
     io::{self, Write},
 };
-use taonet_simulator::scenario::read::slips::uses_count;
+use taonet_simulator::scenario::read::lints::uses_count;
 
 /// The maximum number of miners and validators that run as processes: two full subnets. A program in Python needs
 /// about 33 MB. A network file without `count` may list more.
