@@ -60,6 +60,10 @@ macro_rules! calls {
         }
 
         impl Call {
+            /// All fields of all calls: the name of the call, the name of the field, and its type.
+            #[doc(hidden)]
+            pub const FIELDS: &[[&str; 3]] = &[$($($([stringify!($name), stringify!($field), stringify!($type)],)*)?)*];
+
             /// The name of the call on the public network.
             pub const fn name(&self) -> &'static str {
                 match self { $(Call::$call { .. } => stringify!($name)),* }

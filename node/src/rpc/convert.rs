@@ -247,6 +247,12 @@ mod tests {
         assert!(calls.iter().any(|call| call.name() == "set_commitment"), "all kinds are covered");
         for call in calls {
             assert!(arguments(&call).is_object(), "the arguments of {} are not a JSON object", call.name());
+            // The command line finds the unit of an amount by its key.
+            for [_, field, kind] in Call::FIELDS.iter().filter(|[name, ..]| *name == call.name()) {
+                let key = if *field == "limit" { "limit_price" } else { field };
+                let is_amount = kind.contains("Tao") || kind.contains("Alpha");
+                assert!(!is_amount || arguments(&call).get(key).is_some(), "{} lacks {key}", call.name());
+            }
         }
     }
 }

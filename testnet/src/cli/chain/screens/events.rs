@@ -7,7 +7,10 @@ use crate::cli::{
 };
 use serde_json::{Map, Value, json};
 use std::collections::{BTreeMap, btree_map::Entry};
-use taonet_chain::ethereum::{Address, keccak};
+use taonet_chain::{
+    Call,
+    ethereum::{Address, keccak},
+};
 use taonet_node::{Client, proto};
 
 const MINERS_PAID: &str = "IncentiveAlphaEmittedToMiners";
@@ -139,15 +142,23 @@ fn token_transfer(log: &Map<String, Value>) -> Option<String> {
     is_transfer.then(|| format!("reports a transfer of {units} token units from 0x{from} to 0x{to}"))
 }
 
-/// The token symbol of a field, if the field is an amount.
+/// The token symbol of a type, such as `Option<Tao>`.
+fn unit_of_type(kind: &str) -> Option<char> {
+    kind.split(['<', '>', ' ']).find_map(|name| match name {
+        "Tao" => Some('τ'),
+        "Alpha" => Some('α'),
+        _ => None,
+    })
+}
+
+/// The token symbol of a field, if the field is an amount. The calls of a proposal are shown like events, so `event`
+/// can also be the name of a call. A test compares the rows for events with the types of all their fields.
 pub(crate) fn unit(event: &str, field: &str) -> Option<char> {
+    let declared = if field == "limit_price" { "limit" } else { field };
+    if let Some([.., kind]) = Call::FIELDS.iter().find(|row| row[..2] == [event, declared]) {
+        return unit_of_type(kind);
+    }
     match (event, field) {
-        // The calls of a proposal are shown like events, so `event` can also be the name of a call.
-        (call, "amount")
-            if call.contains("_stake") && !call.starts_with("add_") || call.ends_with("_alpha") =>
-        {
-            Some('α')
-        }
         ("AlphaRecycled" | "AlphaBurned" | "StakeLocked", "amount")
         | ("StakeRemoved", "fee")
         | ("CollateralLocked" | "MinCollateralSet", "locked" | "total_locked" | "min_locked")
@@ -182,11 +193,23 @@ fn text(event: &str, field: &str, value: &Value, names: Names) -> String {
                 items.iter().map(|item| text(event, field, item, names)).collect::<Vec<_>>().join(", ")
             )
         }
+        (Value::Object(inner), _) if field == "calls" => listed(event, inner, names),
         (Value::Null, _) => "none".into(),
         _ => {
             printable(&value.to_string().split('"').map(|text| names.of(text)).collect::<Vec<_>>().join("\""))
         }
     }
+}
+
+/// Formats fields as `name=value`. The `arguments` of a call inside a call have the units of the inner `call`.
+fn listed(event: &str, fields: &Map<String, Value>, names: Names) -> String {
+    let field = |(name, value): (&String, &Value)| match (value, fields.get("call")) {
+        (Value::Object(arguments), Some(Value::String(call))) => {
+            format!("{name}=({})", listed(call, arguments, names))
+        }
+        _ => format!("{name}={}", text(event, name, value, names)),
+    };
+    fields.iter().map(field).collect::<Vec<_>>().join(" ")
 }
 
 /// If the fields have a parameter and its value, shows the value as people think of it.
@@ -219,13 +242,7 @@ pub(crate) fn event(label: &str, event: &proto::Event, names: Names) -> String {
         let parts = sentence.split(['{', '}']).enumerate();
         parts.map(|(index, part)| if index % 2 == 0 { Some(part.to_owned()) } else { field(part) }).collect()
     });
-    let listed = || {
-        fields
-            .iter()
-            .map(|(name, value)| format!("{name}={} ", text(&event.name, name, value, names)))
-            .collect()
-    };
-    let text: String = sentence.unwrap_or_else(listed);
+    let text: String = sentence.unwrap_or_else(|| listed(&event.name, &fields, names));
     wrap(&format!("{label}  {} ", event.name), label.len() + 6, &text).replace(JOINER, " ")
 }
 
@@ -238,6 +255,29 @@ mod tests {
     use super::*;
 
     #[test]
+    fn amounts_of_calls_have_their_units_also_inside_a_batch() {
+        let table = [
+            ("unstake_all_alpha", "min_received", 'τ'),
+            ("move_stake", "min_received", 'α'),
+            ("set_min_collateral", "min_locked", 'α'),
+            ("register_limit", "limit_price", 'τ'),
+            ("set_guard", "daily", 'τ'),
+        ];
+        for (call, field, unit) in table {
+            let arguments = json!({ field: 1_500_000_000 });
+            let batch = json!({ "calls": [{ "call": call, "arguments": arguments }] });
+            for (name, fields) in [(call, arguments), ("batch", batch)] {
+                let shown = event(
+                    "",
+                    &proto::Event { name: name.into(), fields_json: fields.to_string(), netuid: None },
+                    Names::new(&[]),
+                );
+                assert!(shown.contains(&format!("{field}={} {unit}", exact(1_500_000_000))), "{shown}");
+            }
+        }
+    }
+
+    #[test]
     fn every_amount_of_every_event_has_its_unit() {
         let rows =
             include_str!("../../../../../docs/book/events.md").lines().filter(|line| line.starts_with("| "));
@@ -246,9 +286,8 @@ mod tests {
             let mut quoted = row.split('`').skip(1).step_by(2);
             let Some(event) = quoted.next() else { continue };
             for (field, kind) in quoted.filter_map(|field| field.split_once(": ")) {
-                let expected =
-                    [("Tao", 'τ'), ("Alpha", 'α')].into_iter().find(|(name, _)| kind.contains(name));
-                assert_eq!(unit(event, field), expected.map(|(_, unit)| unit), "{event} {field}");
+                let expected = unit_of_type(kind);
+                assert_eq!(unit(event, field), expected, "{event} {field}");
                 amounts += usize::from(expected.is_some());
             }
         }
