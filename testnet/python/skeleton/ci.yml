@@ -10,8 +10,8 @@ jobs:
     env:
       WHEELS: ${{ vars.TAONET_WHEELS || 'wheels' }}
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-python@v5
+      - uses: actions/checkout@v6
+      - uses: actions/setup-python@v6
         with:
           python-version: "3.12"
       - run: pip install --no-index --find-links "$WHEELS" taonet
