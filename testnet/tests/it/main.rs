@@ -19,6 +19,7 @@ mod page;
 mod platforms;
 mod printed;
 mod releases;
+mod rings;
 mod runtimes;
 mod scenarios;
 mod tidy;
