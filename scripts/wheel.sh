@@ -32,8 +32,10 @@ link_statically() {
     mkdir -p "$target/static"
     echo "GROUP($archives)" > "$target/static/librocksdb.so"
     echo "GROUP($(cc -print-file-name=libstdc++.a))" > "$target/static/libstdc++.so"
+    cc -c -fPIE -Wall -Werror scripts/name_services.c -o "$target/static/name_services.o"
     "${CARGO:-cargo}" rustc --release --locked -p taonet-testnet --bin taonet -- \
-        -C target-feature=+crt-static -L "native=$target/static" ||
+        -C target-feature=+crt-static -L "native=$target/static" \
+        -C "link-arg=$target/static/name_services.o" -C link-arg=-l:libc.a ||
         die "the program cannot be linked statically" \
             "install static libraries (Debian: g++ librocksdb-dev), or run ROCKSDB_FROM_SOURCE=1 make wheel"
     ! readelf -d "$target/release/taonet" | grep NEEDED >&2 ||

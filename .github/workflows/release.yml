@@ -28,6 +28,9 @@ jobs:
         with:
           python-version: "3.12"
       - run: rustup update stable && rustup default stable
+      - name: Allow the user namespace of a test
+        if: runner.os == 'Linux'
+        run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
       - run: make test-python
       - uses: actions/upload-artifact@v7
         with:

@@ -4,6 +4,7 @@ Rules:
 1. The networks of a test end with it. Those of a module end with the module, and are reverted between its tests.
 2. A test fails if one of its neurons has ended by itself, unless the test has said that it may crash.
 3. The report of a failed test has the last lines of every process.
+4. Every run of pytest loads this file, also in other projects. So only the fixtures may need pytest 7.
 """
 
 from __future__ import annotations
@@ -17,14 +18,23 @@ from ._network import Network
 from ._program import TaonetError
 from ._starter import Taonet
 
-NETWORKS = pytest.StashKey[list[Network]]()
-SHARED = pytest.StashKey[list[Network]]()
+_HAS_STASH = hasattr(pytest, "StashKey")
+if _HAS_STASH:
+    NETWORKS = pytest.StashKey[list[Network]]()
+    SHARED = pytest.StashKey[list[Network]]()
+
+
+def _starter(request: pytest.FixtureRequest) -> Taonet:
+    if not _HAS_STASH:
+        cause = f"taonet needs pytest 7 or newer, and this is {pytest.__version__}"
+        pytest.fail(f"{cause}; try: pip install --upgrade pytest", pytrace=False)
+    return Taonet(request.path.parent)
 
 
 @pytest.fixture
 def taonet(request: pytest.FixtureRequest) -> Iterator[Taonet]:
     """Starts networks for this test: `net = taonet.up("subnet.toml")`."""
-    with Taonet(request.path.parent) as starter:
+    with _starter(request) as starter:
         request.node.stash[NETWORKS] = starter.networks
         yield starter
 
@@ -32,7 +42,7 @@ def taonet(request: pytest.FixtureRequest) -> Iterator[Taonet]:
 @pytest.fixture(scope="module")
 def taonet_module(request: pytest.FixtureRequest) -> Iterator[Taonet]:
     """Starts networks for a module's fixtures. Each test finds them as the first test found them."""
-    with Taonet(request.path.parent) as starter:
+    with _starter(request) as starter:
         yield starter
 
 
@@ -46,7 +56,7 @@ def _taonet_revert(request: pytest.FixtureRequest) -> None:
 
 
 def networks(item: pytest.Item) -> list[Network]:
-    return item.stash.get(SHARED, []) + item.stash.get(NETWORKS, [])
+    return item.stash.get(SHARED, []) + item.stash.get(NETWORKS, []) if _HAS_STASH else []
 
 
 @pytest.hookimpl(trylast=True)
