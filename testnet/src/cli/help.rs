@@ -10,7 +10,7 @@ mod reference;
 
 use super::{
     chain::commands::ChainCommand,
-    output::ui::{CliError, Outcome, Output, wrap},
+    output::{CliError, Outcome, Output, wrap},
 };
 use clap::{
     Args, Command,

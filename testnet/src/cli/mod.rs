@@ -20,7 +20,7 @@ use clap::{ArgMatches, CommandFactory, FromArgMatches, Parser, Subcommand};
 use input::{globals, names::Names, old_forms};
 use networks::{dev, load, localnet, machines, net, page, run, save, status, up};
 use offline::{compare, conformance, fork, init, lab, scenario, sim};
-use output::{stdout, ui};
+use output::{Outcome, Output, stdout};
 use std::{
     ffi::OsString,
     path::PathBuf,
@@ -31,7 +31,6 @@ use taonet_node::{
     cli::{Global, NodeCommand},
     roles::{MinerArgs, ValidatorArgs, run_miner, run_validator, use_names},
 };
-use ui::{Outcome, Output};
 
 /// A lightweight reference network for Bittensor subnets, in one binary
 #[derive(Debug, Parser)]
@@ -154,7 +153,7 @@ pub fn run() -> ExitCode {
     old_forms::note_flags(&matches);
     let global = Global::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     // The Python package passes `--quiet`, and yet shows the remarks on input.
-    ui::IS_QUIET.store(global.quiet && matches.subcommand_name() != Some("pipe"), Ordering::Relaxed);
+    output::IS_QUIET.store(global.quiet && matches.subcommand_name() != Some("pipe"), Ordering::Relaxed);
     name_accounts_in_logs(names);
     let matches = if names.use_network(&global) { parse() } else { matches };
     let is_query = |(one, _): (&commands::ChainCommand, _)| matches!(one.action, commands::Action::Query(_));

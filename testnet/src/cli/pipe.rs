@@ -25,7 +25,7 @@ use super::{
         names::{self, Names},
         questions,
     },
-    output::ui::{Outcome, system},
+    output::{Outcome, system},
 };
 use clap::{ArgMatches, Args, Command, CommandFactory, parser::ValueSource};
 use serde::Deserialize;

@@ -6,8 +6,8 @@ use crate::{
         input::{keys, lookup, names::Names},
         networks::stalled,
         output::{
-            table::Table,
-            ui::{self, Outcome, Output, Signals, amount, block_on, exact, shorten, without_control_codes},
+            self, Outcome, Output, Signals, amount, block_on, exact, shorten, table::Table,
+            without_control_codes,
         },
     },
     network::neurons::TOUR,
@@ -346,7 +346,7 @@ impl Report {
         if let Some(Trip { places, order, length, .. }) = &self.trip {
             let stops: Vec<String> = order.iter().map(|at| places[usize::from(*at)].to_string()).collect();
             let text = format!("length {length}: {}", stops.join(" "));
-            lines.push(ui::wrap("trip       ", 11, &text).trim_end().to_owned());
+            lines.push(output::wrap("trip       ", 11, &text).trim_end().to_owned());
         }
         for Effect { name, paid, alpha, alpha_price, collected_at, .. } in &self.subnets {
             let (alpha, price) = (amount(*alpha), amount(*alpha_price));
@@ -398,7 +398,7 @@ fn picture(subnet: &str, input: &str) -> String {
         ("see", _) => 8,
         ("hear", _) => 13,
         ("health", _) => 10,
-        _ => return ui::wrap("  ", 2, input),
+        _ => return output::wrap("  ", 2, input),
     };
     let shade = |level: u32| ["  ", "░░", "▒▒", "▓▓", "██"][(level as usize + 2) / 4];
     let pixels: Vec<&str> = input.chars().filter_map(|digit| digit.to_digit(16)).map(shade).collect();

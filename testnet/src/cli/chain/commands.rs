@@ -16,7 +16,7 @@ use super::{
 use crate::cli::{
     input::{lookup, names::Names, spellings},
     networks::stalled,
-    output::ui::{EXIT_INTERRUPTED, Outcome, Output, block_on, reader_gone},
+    output::{EXIT_INTERRUPTED, Outcome, Output, block_on, reader_gone},
 };
 use clap::{ArgMatches, Args, Command};
 use serde::Serialize;

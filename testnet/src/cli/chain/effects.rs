@@ -10,7 +10,7 @@ mod stakes;
 use super::{proxied, session::Session};
 use crate::cli::{
     input::names::Names,
-    output::ui::{grouped, wrap},
+    output::{grouped, wrap},
 };
 use taonet_chain::{
     AccountId, Call, ConsensusMode,

@@ -13,7 +13,7 @@ use crate::{
             lookup::{self, address},
             names::Names,
         },
-        output::ui::{CliError, Outcome, Output},
+        output::{CliError, Outcome, Output},
     },
     network::record::NeuronRecord,
 };

@@ -7,10 +7,7 @@
 //! 3. JSON output gives amounts in base units. CSV output gives them in TAO and alpha, without rounding.
 
 use super::{screens, session::Session};
-use crate::cli::output::{
-    table::Table,
-    ui::{amount, share},
-};
+use crate::cli::output::{amount, share, table::Table};
 use clap::Args;
 use serde_json::{Map, Value, json};
 use taonet_chain::{Code, Event};

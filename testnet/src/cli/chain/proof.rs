@@ -1,7 +1,7 @@
 //! `taonet query proof` verifies a value of the state against the signatures of the authorities.
 
 use super::session::Session;
-use crate::cli::output::ui::exact;
+use crate::cli::output::exact;
 use clap::Args;
 use serde::Serialize;
 use std::path::PathBuf;

@@ -2,7 +2,7 @@
 
 use crate::cli::{
     input::names::Names,
-    output::ui::{Output, system},
+    output::{Output, system},
 };
 use std::{cell::OnceCell, fs, io::ErrorKind, path::PathBuf, rc::Rc};
 use taonet_chain::{Call, Hash, state::StateRead};

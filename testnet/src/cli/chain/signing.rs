@@ -16,7 +16,7 @@ use super::{
 use crate::cli::{
     input::{keys, names::Names},
     networks::{dev, stalled},
-    output::ui::{Output, amount, ask, wrap},
+    output::{Output, amount, ask, wrap},
 };
 use clap::Args;
 use std::fs;

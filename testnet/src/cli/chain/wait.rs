@@ -20,7 +20,7 @@ use crate::{
             spellings,
         },
         networks::stalled,
-        output::ui::{CliError, Outcome, Output, block_on},
+        output::{CliError, Outcome, Output, block_on},
     },
     network::{programs::serving, record::NeuronRecord},
     screen::Screen,

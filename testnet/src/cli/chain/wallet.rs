@@ -6,11 +6,7 @@ use crate::cli::{
         keys::{self, NamedKey, entropy, folder, is_name},
         names::{self, Names},
     },
-    output::{
-        exit_code::system,
-        table::Table,
-        ui::{Output, remark},
-    },
+    output::{Output, remark, system, table::Table},
 };
 use clap::Args;
 use std::{fs, io, path::Path};

@@ -6,7 +6,7 @@ use super::{groups, repeats};
 use crate::cli::{
     chain::commands::ChainCommand,
     chain_commands, grammar,
-    output::ui::{EXIT_INTERRUPTED, EXIT_USAGE},
+    output::{EXIT_INTERRUPTED, EXIT_USAGE},
 };
 use clap::{Arg, Command};
 use std::{collections::BTreeMap, env, fs, path::Path};

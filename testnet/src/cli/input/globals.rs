@@ -8,7 +8,7 @@
 //! 3. Variables of the environment are defaults, so they cause neither an error nor a note.
 
 use super::lookup;
-use crate::cli::output::ui::{CliError, Output};
+use crate::cli::output::{CliError, Output};
 use clap::{ArgMatches, parser::ValueSource};
 use taonet_node::cli::Global;
 

@@ -1,6 +1,6 @@
 //! The user's keys, which are stored in `~/.taonet/keys`.
 
-use crate::{cli::output::exit_code::system, network::record::Home};
+use crate::{cli::output::system, network::record::Home};
 use serde::Serialize;
 use std::{
     env, fs, io,

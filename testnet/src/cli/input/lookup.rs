@@ -2,10 +2,7 @@
 
 use super::questions;
 use crate::{
-    cli::output::{
-        exit_code::{CliError, EXIT_USAGE},
-        ui::remark,
-    },
+    cli::output::{CliError, EXIT_USAGE, remark},
     network::{
         Options, hosts,
         node::NodeState,

@@ -31,7 +31,7 @@ use super::{
     lookup::{self, record},
 };
 use crate::{
-    cli::output::{exit_code::CliError, ui::remark},
+    cli::output::{CliError, remark},
     network::stored::{accounts::Named, names},
 };
 use clap::{Arg, Command};

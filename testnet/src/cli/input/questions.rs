@@ -4,7 +4,7 @@
 //! validators, exported manifests and the copy of a failed scenario all have the same questions.
 
 use super::toml_strings::{self, Found};
-use crate::cli::output::{exit_code::CliError, ui::remark};
+use crate::cli::output::{CliError, remark};
 use std::path::Path;
 use taonet_node::{files, roles::questions::Questions};
 use taonet_simulator::scenario::read::lints::is_like_path;

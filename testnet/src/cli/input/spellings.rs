@@ -5,10 +5,10 @@
 //! 2. The items of a list may have spaces around them, and the list may have brackets, as Python prints it.
 //! 3. A choice may be written in any case.
 //! 4. An empty environment variable is the same as none.
-//! 5. Where a value could have been meant otherwise, a [`ui::remark`] on stderr says how it was read.
+//! 5. Where a value could have been meant otherwise, a [`output::remark`] on stderr says how it was read.
 //! 6. A negative number is a value and no flag, so that the argument's parser can say what is wrong with it.
 
-use crate::cli::output::ui;
+use crate::cli::output;
 use clap::{
     Arg, Command,
     builder::{PossibleValue, TypedValueParser, ValueParser},
@@ -176,13 +176,13 @@ pub(crate) fn parameter(param: &Param, text: &str) -> Result<i128, ApiError> {
         let sentence = format!("invalid value `{text}` for `{param}`: {error}");
         ApiError::invalid(sentence, "See its range with `taonet hparams list`.")
     })?;
-    param.remark(text, value).iter().for_each(|text| ui::remark(text));
+    param.remark(text, value).iter().for_each(|text| output::remark(text));
     Ok(value)
 }
 
 /// Remarks on the integers of a genesis, a network file or a scenario.
 pub(crate) fn remark_on_file(name: &str, text: &str, is_genesis: bool) {
-    spellings::remarks(text, is_genesis).iter().for_each(|one| ui::remark(&format!("{name}, {one}")));
+    spellings::remarks(text, is_genesis).iter().for_each(|one| output::remark(&format!("{name}, {one}")));
     if !is_genesis && text.contains("set-param") {
         remark_on_actions(name, &text.parse::<toml::Table>().unwrap_or_default().into());
     }
@@ -197,7 +197,7 @@ fn remark_on_actions(file: &str, value: &toml::Value) {
         param.remark(&text, param.read(&text).ok()?)
     };
     if let Some(text) = value.get("set-param").and_then(of_action) {
-        ui::remark(&format!("{file}: {text}"));
+        output::remark(&format!("{file}: {text}"));
     }
     let fields = value.as_table().into_iter().flat_map(toml::Table::values);
     fields.chain(value.as_array().into_iter().flatten()).for_each(|inner| remark_on_actions(file, inner));

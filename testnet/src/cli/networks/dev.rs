@@ -13,8 +13,7 @@ use crate::{
     cli::{
         input::{limits, lookup::find, names::Names},
         output::{
-            table::Table,
-            ui::{CliError, EXIT_INTERRUPTED, Outcome, Output, Signals, amount, block_on, prefix},
+            CliError, EXIT_INTERRUPTED, Outcome, Output, Signals, amount, block_on, prefix, table::Table,
         },
     },
     network::{

@@ -9,7 +9,7 @@
 use crate::{
     cli::{
         input::{limits, lookup::find, spellings},
-        output::ui::{self, CliError, Outcome, Output, failure_if, system},
+        output::{self, CliError, Outcome, Output, failure_if, system},
     },
     load::{self, Arrival, Length, Load as Engine, Mix, Plan, Round, Target},
     screen::Screen,
@@ -63,7 +63,7 @@ impl Load {
     /// Sends the transactions and prints the report. The exit code is 1 if blocks were late during a flood.
     pub(crate) fn run(self, global: &Global) -> Outcome {
         if let Some(count) = self.flood {
-            load::check_count(count).map_err(|error| CliError { error, exit_code: ui::EXIT_USAGE })?;
+            load::check_count(count).map_err(|error| CliError { error, exit_code: output::EXIT_USAGE })?;
         }
         let target = if global.rpc.is_empty() {
             Target::from(&find(global.network.as_deref())?)

@@ -2,7 +2,7 @@
 //! arguments, and prints the line that tests wait for.
 
 use crate::{
-    cli::output::ui::{CliError, Outcome, Output, Signals, block_on},
+    cli::output::{CliError, Outcome, Output, Signals, block_on},
     network::{
         Options,
         node::{self, Node},

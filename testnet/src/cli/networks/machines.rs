@@ -15,7 +15,7 @@ use crate::{
             lab::print_map,
             sim::{self, Partial, ShardResult},
         },
-        output::ui::{CliError, Outcome, Output, block_on, system},
+        output::{CliError, Outcome, Output, block_on, system},
     },
     network::{
         hosts,

@@ -2,7 +2,7 @@
 
 use super::status::{statuses, why_no_blocks};
 use crate::{
-    cli::output::ui::{CliError, Output, exact},
+    cli::output::{CliError, Output, exact},
     network::{
         links::Quorum,
         members::{AddedNeuron, NewNeuron},

@@ -23,10 +23,7 @@ use crate::{
             lookup::{find, find_only},
             old_forms,
         },
-        output::{
-            table::Table,
-            ui::{CliError, Outcome, Output, block_on, prefix, system},
-        },
+        output::{CliError, Outcome, Output, block_on, prefix, system, table::Table},
     },
     network::{
         blocks::health::Health,

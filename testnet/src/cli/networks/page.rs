@@ -21,7 +21,7 @@ use crate::{
     cli::{
         chain::screens,
         input::{keys::entropy, lookup::find},
-        output::ui::{Outcome, Output, block_on, system},
+        output::{Outcome, Output, block_on, system},
     },
     network::{
         process::Writers,

@@ -3,10 +3,7 @@
 use crate::{
     cli::{
         input::lookup,
-        output::{
-            exit_code::{CliError, Outcome, system},
-            ui::Output,
-        },
+        output::{CliError, Outcome, Output, system},
     },
     network::{
         programs::{sdk, shim},

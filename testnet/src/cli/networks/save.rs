@@ -2,7 +2,7 @@
 
 use crate::cli::{
     input::lookup::find,
-    output::ui::{Outcome, Output, Signals, block_on, prefix},
+    output::{Outcome, Output, Signals, block_on, prefix},
 };
 use clap::Args;
 use serde_json::json;

@@ -8,9 +8,8 @@ use crate::{
         chain::screens,
         input::lookup::{find, find_only},
         output::{
-            stdout,
+            self, CliError, Outcome, Output, block_on, failure_if, grouped, prefix, reader_gone, stdout,
             table::Table,
-            ui::{self, CliError, Outcome, Output, block_on, failure_if, grouped, prefix, reader_gone},
         },
     },
     network::{
@@ -108,7 +107,7 @@ fn remove_unfinished(name: Option<&str>) -> Result<Option<String>, CliError> {
         (None, _) => return Ok(None),
     };
     let removed =
-        home.remove_unfinished(&id).map_err(|error| ui::system(format!("cannot remove {id}"), &error))?;
+        home.remove_unfinished(&id).map_err(|error| output::system(format!("cannot remove {id}"), &error))?;
     Ok(removed.then_some(id))
 }
 
@@ -128,7 +127,7 @@ impl Down {
         let age = fs::metadata(record.dir.join("genesis.toml")).and_then(|file| file.modified());
         let is_old = age.is_ok_and(|made| made.elapsed().is_ok_and(|age| age > WORTH_KEEPING));
         let question = format!("Delete {} with all its blocks?", record.id);
-        if is_old && !self.keep && !global.yes && ui::ask(&question) == Some(false) {
+        if is_old && !self.keep && !global.yes && output::ask(&question) == Some(false) {
             return Err(CliError::new(
                 "the network was not stopped",
                 "Use --keep to stop the network without deleting its blocks.",
@@ -137,7 +136,7 @@ impl Down {
         let stopped = record.processes().iter().filter(|process| process.is_running()).count();
         if let Some(supervisor) = record.supervisor {
             if self.keep {
-                record.keep().map_err(|error| ui::system("the network cannot be kept", &error))?;
+                record.keep().map_err(|error| output::system("the network cannot be kept", &error))?;
             }
             // The supervisor is the `taonet up` process, and it stops its own children. `Record::stop` below stops the
             // remaining processes.
@@ -263,7 +262,7 @@ impl Status {
                 .number("RSS", |neuron| megabytes(resident_bytes(neuron)))
                 .text("HOTKEY", |neuron| &neuron.hotkey);
             let (id, genesis) = (&record.id, prefix(&record.genesis));
-            let warnings: String = warnings.iter().map(|line| ui::wrap("", 2, line)).collect();
+            let warnings: String = warnings.iter().map(|line| output::wrap("", 2, line)).collect();
             let blocks = why_no_blocks(is_sound.then_some(quorum), &productions);
             let why_no_blocks = members.notes(&record, warnings + &blocks + &processor.line());
             let sdk = substrate(&record).map(|url| format!("   SDK {url}")).unwrap_or_default();

@@ -15,7 +15,7 @@ use crate::{
     cli::{
         input::{limits, lookup::Source, old_forms},
         offline::fork,
-        output::ui::{CliError, EXIT_INTERRUPTED, Outcome, Output, Signals, block_on, failure_if},
+        output::{CliError, EXIT_INTERRUPTED, Outcome, Output, Signals, block_on, failure_if},
     },
     network::{
         Fork, Running, epochs,
@@ -483,7 +483,7 @@ fn print_report(report: &epochs::Report, output: Output) -> ExitCode {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::cli::output::ui::EXIT_USAGE;
+    use crate::cli::output::EXIT_USAGE;
     use clap::FromArgMatches;
     use std::fs;
 

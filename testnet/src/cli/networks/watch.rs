@@ -5,7 +5,7 @@ use super::status::statuses;
 use crate::{
     cli::{
         chain::ask::collections,
-        output::ui::{CliError, exact, without_control_codes},
+        output::{CliError, exact, without_control_codes},
     },
     network::{Running, links::Quorum, node::NodeState, programs::serving, record::Record},
     screen::{Screen, program},

@@ -6,10 +6,7 @@ use super::{
     scenario::{backend_kind, sources, write, write_report},
 };
 use crate::{
-    cli::output::{
-        table::Table,
-        ui::{CliError, Outcome, Output, block_on, grouped, printable, remark, wrap},
-    },
+    cli::output::{CliError, Outcome, Output, block_on, grouped, printable, remark, table::Table, wrap},
     network::backend,
     screen::Screen,
 };

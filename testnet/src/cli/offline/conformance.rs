@@ -1,6 +1,6 @@
 //! `taonet conformance` checks the chain against golden vectors.
 
-use crate::cli::output::ui::{CliError, Outcome, Output, failure_if};
+use crate::cli::output::{CliError, Outcome, Output, failure_if};
 use clap::Subcommand;
 use serde_json::json;
 use std::path::PathBuf;

@@ -5,7 +5,7 @@
 use crate::{
     cli::{
         input::{spellings, toml_strings},
-        output::ui::{CliError, Outcome, Output, block_on, grouped, printable, wrap},
+        output::{CliError, Outcome, Output, block_on, grouped, printable, wrap},
     },
     network::Fork,
     screen::Screen,

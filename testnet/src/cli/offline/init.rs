@@ -3,7 +3,7 @@
 use crate::{
     cli::{
         input::old_forms,
-        output::ui::{Outcome, Output},
+        output::{Outcome, Output},
     },
     init::{self, Dependency, Name},
     screen::program,

@@ -4,7 +4,7 @@ use super::sim::{Partial, Shard};
 use crate::{
     cli::{
         input::limits,
-        output::ui::{CliError, Outcome, Output},
+        output::{CliError, Outcome, Output},
     },
     screen::Screen,
 };

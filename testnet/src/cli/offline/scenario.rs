@@ -8,7 +8,7 @@
 use crate::{
     cli::{
         input::lookup::{Source, cannot_read},
-        output::ui::{CliError, EXIT_USAGE, Outcome, Output, failure_if, remark},
+        output::{CliError, EXIT_USAGE, Outcome, Output, failure_if, remark},
     },
     network::backend,
     screen::{Screen, program},

@@ -10,10 +10,7 @@ use crate::{
             limits::{self, MAX_SEEDS, MAX_TRACE_LINES},
             old_forms,
         },
-        output::{
-            stdout,
-            ui::{CliError, Outcome, Output, failure_if},
-        },
+        output::{CliError, Outcome, Output, failure_if, stdout},
     },
     screen::Screen,
 };

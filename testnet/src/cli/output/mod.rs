@@ -1,6 +1,349 @@
-//! Prints results and errors, and chooses the exit code.
+//! The output of the command line: results, errors and amounts.
+//!
+//! Rules:
+//! 1. A result is printed to stdout as text, or as one JSON document if `--json` is given. Nothing else goes to stdout:
+//!    progress and notes go to stderr.
+//! 2. With `--json`, an error is a JSON document too, with the field `error`.
+//! 3. Every error comes with a hint.
+//! 4. No line is wider than [`WIDTH`](crate::screen::WIDTH) columns, unless it contains a word or a table cell that
+//!    cannot be shortened.
+//! 5. Control characters are printed as escapes, wherever a text comes from.
 
-pub(crate) mod exit_code;
+mod exit_code;
 pub(crate) mod stdout;
 pub(crate) mod table;
-pub(crate) mod ui;
+
+pub(crate) use exit_code::{CliError, EXIT_INTERRUPTED, EXIT_USAGE, Outcome, failure_if, system};
+pub(crate) use taonet_node::error::wrap;
+pub(crate) use taonet_simulator::explain::{amount, grouped};
+
+use crate::screen::{Screen, for_terminal};
+use serde::Serialize;
+use serde_json::{Map, Value, json};
+use std::{
+    collections::BTreeSet,
+    fmt::{self, Display},
+    io::{self, IsTerminal, Write},
+    os::fd::AsFd,
+    process::ExitCode,
+    sync::{
+        Mutex,
+        atomic::{AtomicBool, Ordering},
+    },
+};
+use stdout::print;
+use taonet_chain::text::{self, printable_json, printable_lines};
+use taonet_node::{ApiError, cli::Global};
+use tokio::{
+    io::Interest,
+    net::unix::pipe::Sender,
+    signal::unix::{Signal, SignalKind, signal},
+};
+
+/// Formats the error for the terminal. Only the first line of the message is wrapped. Any further lines are log
+/// excerpts, and stay unchanged.
+impl Display for CliError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let ApiError { number, name, code, sentence, remedy, paid } = &self.error;
+        let (first, rest) = sentence.split_once('\n').unwrap_or((sentence, ""));
+        let kind = if *number == 0 { String::new() } else { format!("{name} ({number}, {code}): ") };
+        f.write_str(&wrap("error: ", 7, &format!("{kind}{first}")))?;
+        if !rest.is_empty() {
+            writeln!(f, "{}", printable_lines(rest))?;
+        }
+        f.write_str(&wrap("try:   ", 7, remedy))?;
+        match paid {
+            Some(paid) => {
+                let (fee, height) = (exact(paid.fee), grouped(paid.height));
+                writeln!(f, "paid:  {fee} τ, the fee in block {height}; taonet query tx {}", paid.id)
+            }
+            None => Ok(()),
+        }
+    }
+}
+
+/// How a command prints.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Output {
+    pub(crate) json: bool,
+    pub(crate) quiet: bool,
+}
+
+impl From<&Global> for Output {
+    fn from(global: &Global) -> Output {
+        Output { json: global.json, quiet: global.quiet }
+    }
+}
+
+impl Output {
+    /// Prints `value` as JSON if `--json` is given, and otherwise prints `text`.
+    pub(crate) fn result(self, value: &impl Serialize, text: impl FnOnce() -> String) {
+        if self.json {
+            print_json(value, |json| format!("{json:#}"));
+        } else {
+            print(&for_terminal(&text(), io::stdout().is_terminal()));
+        }
+    }
+
+    /// Like [`Output::result`], but prints the JSON on a single line. Use this for a stream of results.
+    pub(crate) fn line(self, value: &impl Serialize, text: impl FnOnce() -> String) {
+        if self.json {
+            print_json(value, Value::to_string);
+        } else {
+            self.result(value, text);
+        }
+    }
+
+    /// Prints a note on stderr, except with `--json`.
+    pub(crate) fn note(self, text: impl Display) {
+        if !self.json {
+            self.warn(text);
+        }
+    }
+
+    /// Prints a note, even with `--json`.
+    pub(crate) fn warn(self, text: impl Display) {
+        if !self.quiet {
+            let _ = writeln!(io::stderr(), "{}", printable_lines(&text.to_string()));
+        }
+    }
+
+    /// Prints an error and returns the exit code.
+    pub(crate) fn error(self, error: &CliError) -> ExitCode {
+        if self.json {
+            let mut document = json!({ "error": error.error.to_detail() });
+            if let Some(paid) = &error.error.paid {
+                document["transaction"] = json!({ "id": paid.id, "height": paid.height, "fee": paid.fee });
+            }
+            self.result(&document, String::new);
+        } else {
+            let _ = write!(io::stderr(), "{error}");
+        }
+        ExitCode::from(error.exit_code)
+    }
+
+    /// Creates the screen that shows the progress of a command.
+    pub(crate) fn screen(self) -> Screen {
+        Screen::new(self.quiet || self.json)
+    }
+}
+
+/// Runs async work on a new single-threaded runtime.
+pub(crate) fn block_on<T>(work: impl Future<Output = Result<T, CliError>>) -> Result<T, CliError> {
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
+    runtime.map_err(|error| system("cannot start the runtime", &error))?.block_on(work)
+}
+
+/// Completes when the reader of stdout closes the pipe, as `head` does in `taonet logs | head`. Never completes if
+/// stdout is not a pipe.
+pub(crate) async fn reader_gone() {
+    // Use the unchecked constructor of `Sender`, because the checked constructor would make writes to the pipe
+    // non-blocking.
+    let out = io::stdout().as_fd().try_clone_to_owned().and_then(Sender::from_owned_fd_unchecked);
+    if let Ok(out) = out
+        && out.ready(Interest::ERROR).await.is_ok()
+    {
+        return;
+    }
+    std::future::pending::<()>().await;
+}
+
+/// Whether [`remark`] is silent.
+pub(crate) static IS_QUIET: AtomicBool = AtomicBool::new(false);
+
+/// Prints a remark on the user's input to stderr, even with `--json`, but not with `--quiet`. A command makes each
+/// remark only once.
+pub(crate) fn remark(text: &str) {
+    static MADE: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
+    if !IS_QUIET.load(Ordering::Relaxed) && MADE.lock().is_ok_and(|mut made| made.insert(text.to_owned())) {
+        let _ = write!(io::stderr(), "{}", wrap("note: ", 6, text));
+    }
+}
+
+fn print_json(value: &impl Serialize, text: fn(&Value) -> String) {
+    match serde_json::to_value(value) {
+        Ok(json) => drop(print(&printable_json(&text(&unfold(json))))),
+        Err(error) => stdout::fail(error, "Leave out --json."),
+    }
+}
+
+/// Some fields, such as `fields_json`, hold JSON inside a string. Parses those strings, and removes the suffix `_json`
+/// from the field names.
+fn unfold(value: Value) -> Value {
+    let field = |(name, value): (String, Value)| {
+        let inner = name.strip_suffix("_json").zip(value.as_str());
+        match inner.and_then(|(short, text)| Some((short.to_owned(), serde_json::from_str(text).ok()?))) {
+            Some(unfolded) => unfolded,
+            None => (name, unfold(value)),
+        }
+    };
+    match value {
+        Value::Array(items) => Value::Array(items.into_iter().map(unfold).collect()),
+        Value::Object(fields) => Value::Object(fields.into_iter().map(field).collect::<Map<_, _>>()),
+        other => other,
+    }
+}
+
+/// Escapes the control characters in an untrusted text, so that it stays on one line and cannot control the terminal.
+pub(crate) fn printable(text: &str) -> String {
+    text::printable(text).into_owned()
+}
+
+pub(super) fn length(text: &str) -> usize {
+    text.chars().count()
+}
+
+/// Shortens a text to `width` characters. Cuts out the middle if `both_ends` is set, and otherwise cuts off the end.
+pub(crate) fn shorten(text: &str, width: usize, both_ends: bool) -> String {
+    let all = length(text);
+    if all <= width {
+        return text.to_owned();
+    }
+    let kept = width.saturating_sub(1);
+    let tail = if both_ends { kept / 2 } else { 0 };
+    let head: String = text.chars().take(kept - tail).collect();
+    let tail: String = text.chars().skip(all - tail).collect();
+    format!("{head}…{tail}")
+}
+
+/// The first digits of a hash.
+pub(crate) fn prefix(hash: &str) -> &str {
+    hash.get(..8).unwrap_or("-")
+}
+
+/// The minimum number of decimals in an amount.
+const DECIMALS: usize = 4;
+
+/// Formats an amount without rounding, and with at least [`DECIMALS`] decimals.
+pub(crate) fn exact(units: u64) -> String {
+    let decimals = format!("{:09}", units % 1_000_000_000);
+    let shown = decimals.trim_end_matches('0').len().max(DECIMALS);
+    format!("{}.{decimals:.shown$}", grouped(units / 1_000_000_000))
+}
+
+/// An amount in at most eight characters: `1,234.57`, `123.46k`, `1.23M`.
+pub(crate) fn compact(units: u64) -> String {
+    let hundredths = units / 10_000_000;
+    match hundredths {
+        0..1_000_000 => format!("{}.{:02}", grouped(hundredths / 100), hundredths % 100),
+        1_000_000..100_000_000 => format!("{}.{:02}k", hundredths / 100_000, hundredths / 1_000 % 100),
+        _ => format!("{}.{:02}M", hundredths / 100_000_000, hundredths / 1_000_000 % 100),
+    }
+}
+
+/// Formats `value` / 65,535 as a decimal: `0.5000`.
+pub(crate) fn share(value: u32) -> String {
+    ratio(value.into(), u16::MAX.into())
+}
+
+/// Formats `part` / `whole` as a decimal, rounded to four places.
+pub(crate) fn ratio(part: u64, whole: u64) -> String {
+    let ten_thousandths = (u128::from(part) * 10_000 + u128::from(whole) / 2) / u128::from(whole.max(1));
+    format!("{}.{:04}", ten_thousandths / 10_000, ten_thousandths % 10_000)
+}
+
+/// Catches the signals that normally end the process, so that a command can clean up first.
+pub(crate) struct Signals([(Signal, &'static str); 3]);
+
+impl Signals {
+    pub(crate) fn listen() -> Result<Signals, CliError> {
+        let listen = |kind| signal(kind).map_err(|error| system("cannot watch for signals", &error));
+        Ok(Signals([
+            (listen(SignalKind::interrupt())?, "Ctrl-C"),
+            (listen(SignalKind::terminate())?, "terminated"),
+            (listen(SignalKind::hangup())?, "the terminal is closed"),
+        ]))
+    }
+
+    /// Waits for a signal and returns its name.
+    pub(crate) async fn next(&mut self) -> &'static str {
+        let [(interrupt, ctrl_c), (terminate, terminated), (hangup, closed)] = &mut self.0;
+        tokio::select! {
+            _ = interrupt.recv() => ctrl_c,
+            _ = terminate.recv() => terminated,
+            _ = hangup.recv() => closed,
+        }
+    }
+}
+
+/// Replaces the control characters in an untrusted text with spaces.
+pub(crate) fn without_control_codes(text: &str) -> String {
+    text.replace(text::is_control, " ")
+}
+
+/// Asks a yes-or-no question. Returns `None` if there is no terminal.
+pub(crate) fn ask(question: &str) -> Option<bool> {
+    (io::stdin().is_terminal() && io::stderr().is_terminal()).then(|| {
+        let _ = write!(io::stderr(), "{} [y/N] ", printable_lines(question));
+        let mut answer = String::new();
+        let _ = io::stdin().read_line(&mut answer);
+        matches!(answer.trim(), "y" | "Y" | "yes")
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::screen::WIDTH;
+    use taonet_chain::CallError;
+    use taonet_node::api_error::Paid;
+
+    #[test]
+    fn amounts_are_rounded_exact_or_compact() {
+        let table = [
+            (0, "0.0000", "0.0000", "0.00"),
+            (1, "0.0000", "0.000000001", "0.00"),
+            (49_999, "0.0000", "0.000049999", "0.00"),
+            (50_000, "0.0001", "0.00005", "0.00"),
+            (1_500_000_000, "1.5000", "1.5000", "1.50"),
+            (999_999_999_999, "1,000.0000", "999.999999999", "999.99"),
+            (9_999_990_000_000, "9,999.9900", "9,999.9900", "9,999.99"),
+            (10_000_000_000_000, "10,000.0000", "10,000.0000", "10.00k"),
+            (99_998_999_950_000, "99,999.0000", "99,998.99995", "99.99k"),
+            (123_456_000_000_000, "123,456.0000", "123,456.0000", "123.45k"),
+            (1_234_567_000_000_000, "1,234,567.0000", "1,234,567.0000", "1.23M"),
+            (21_000_000_000_000_000, "21,000,000.0000", "21,000,000.0000", "21.00M"),
+        ];
+        for (units, rounded, all, short) in table {
+            assert_eq!(
+                (amount(units), exact(units), compact(units)),
+                (rounded.into(), all.into(), short.into())
+            );
+        }
+        assert_eq!([share(0), share(32_768), share(65_535)], ["0.0000", "0.5000", "1.0000"]);
+    }
+
+    #[test]
+    fn a_failed_call_is_printed_with_its_hint_and_its_fee() {
+        let error = ApiError::from(CallError::NotEnoughBalanceToStake);
+        insta::assert_snapshot!(CliError::from(error.clone()), @r"
+        error: NotEnoughBalanceToStake (200, insufficient_balance): The coldkey's free balance is too low.
+        try:   Use a smaller amount or fund the coldkey.
+        ");
+        let paid = Paid { id: "ab12".into(), height: 1_207, fee: 300_000 };
+        let text = CliError::from(ApiError { paid: Some(Box::new(paid)), ..error }).to_string();
+        assert!(
+            text.ends_with("\npaid:  0.0003 τ, the fee in block 1,207; taonet query tx ab12\n"),
+            "{text}"
+        );
+    }
+
+    #[test]
+    fn errors_are_wrapped_and_their_log_lines_are_not() {
+        let text =
+            CliError::new(format!("{}\n    a  log line", "word ".repeat(40)), &"x".repeat(120)).to_string();
+        let lines: Vec<&str> = text.lines().collect();
+        assert!(lines[..2].iter().all(|line| length(line) <= WIDTH), "{text}");
+        assert!(lines[0].starts_with("error: word") && lines[1].starts_with("       word"), "{text}");
+        assert_eq!(lines[lines.len() - 2], "    a  log line");
+        assert_eq!(lines[lines.len() - 1], format!("try:   {}", "x".repeat(120)), "a long word stays whole");
+    }
+
+    #[test]
+    fn json_in_text_becomes_json() {
+        let value =
+            json!({ "events": [{ "name": "Transfer", "fields_json": "{\"amount\":5}" }], "x_json": 1 });
+        let expected = json!({ "events": [{ "name": "Transfer", "fields": { "amount": 5 } }], "x_json": 1 });
+        assert_eq!(unfold(value), expected);
+    }
+}

@@ -5,7 +5,7 @@
 //!    nothing half done, and then [`finish`] gives it an exit code above 0.
 //! 2. A reader that has closed the pipe, as `head` does, is no error.
 
-use super::exit_code::CliError;
+use super::CliError;
 use std::{
     fmt::Display,
     io::{self, Write},

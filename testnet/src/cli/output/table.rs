@@ -1,6 +1,6 @@
 //! Lays out results: as a table, or with a label on each line.
 
-use super::ui::{length, printable, shorten, wrap};
+use super::{length, printable, shorten, wrap};
 use crate::{cli::input::names::Names, screen::WIDTH};
 use serde_json::{Map, Value};
 use std::fmt::{self, Display};

@@ -20,7 +20,7 @@ use crate::cli::{
     },
     input::{lookup, names::Names},
     networks::stalled,
-    output::ui::reader_gone,
+    output::reader_gone,
 };
 use clap::ArgMatches;
 use serde_json::Value;

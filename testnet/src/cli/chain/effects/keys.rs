@@ -3,7 +3,7 @@
 use super::Done;
 use crate::cli::{
     chain::session::Session,
-    output::ui::{amount, grouped, wrap},
+    output::{amount, grouped, wrap},
 };
 use taonet_chain::{
     AccountId, BlockContext, Call, CallError, Hash, dispatch,

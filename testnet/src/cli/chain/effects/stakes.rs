@@ -1,7 +1,7 @@
 //! Remarks about trades, and about stake that was added, moved or removed.
 
 use super::Done;
-use crate::cli::{chain::screens, output::ui::amount};
+use crate::cli::{chain::screens, output::amount};
 use taonet_chain::{
     Call,
     call::stake_flow::{Kind, StakeFlow},

@@ -1,10 +1,7 @@
 //! `taonet explain price` and `taonet explain stakers`.
 
 use super::Node;
-use crate::cli::output::{
-    table::Table,
-    ui::{CliError, amount},
-};
+use crate::cli::output::{CliError, amount, table::Table};
 use clap::Args;
 use taonet_simulator::explain::{self, drift::drift, price::Order, screen, stakers::stakers};
 use taonet_subnets::amount::Tao;

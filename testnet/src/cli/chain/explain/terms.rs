@@ -1,6 +1,6 @@
 //! `taonet explain TERM`: what a word of the glossary, a parameter, a fact of scenarios or an error means.
 
-use crate::cli::output::ui::{CliError, Output, wrap};
+use crate::cli::output::{CliError, Output, wrap};
 use serde::Serialize;
 use taonet_chain::params::{Param, Scope, names};
 use taonet_simulator::{

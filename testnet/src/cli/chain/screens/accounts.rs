@@ -3,8 +3,8 @@
 use crate::cli::{
     input::names::Names,
     output::{
+        amount, exact, grouped, ratio, share,
         table::{Fields, Table},
-        ui::{amount, exact, grouped, ratio, share},
     },
 };
 use serde_json::Value;

@@ -3,7 +3,7 @@
 
 use crate::cli::{
     input::names::Names,
-    output::ui::{Output, exact, printable, ratio, wrap},
+    output::{Output, exact, printable, ratio, wrap},
 };
 use serde_json::{Map, Value, json};
 use std::collections::{BTreeMap, btree_map::Entry};

@@ -4,8 +4,9 @@ use super::events::{event, events};
 use crate::cli::{
     input::names::Names,
     output::{
+        amount, exact, grouped,
         table::{Fields, Table},
-        ui::{amount, exact, grouped, wrap},
+        wrap,
     },
 };
 use serde_json::Value;

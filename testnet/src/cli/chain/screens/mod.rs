@@ -16,8 +16,8 @@ pub(crate) use subnets::{
 use crate::cli::{
     input::names::Names,
     output::{
+        amount, exact, grouped, shorten,
         table::{Fields, Table},
-        ui::{amount, exact, grouped, shorten},
     },
 };
 use events::events;

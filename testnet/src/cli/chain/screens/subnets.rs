@@ -3,8 +3,9 @@
 use crate::cli::{
     input::names::Names,
     output::{
+        amount, compact, exact, grouped, printable, ratio, share,
         table::{Fields, Table},
-        ui::{amount, compact, exact, grouped, printable, ratio, share, wrap},
+        wrap,
     },
 };
 use taonet_chain::params::Param;

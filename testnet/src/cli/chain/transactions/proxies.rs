@@ -10,8 +10,9 @@ use crate::cli::{
     },
     input::names::Names,
     output::{
+        Output, exact,
         table::{Fields, Table},
-        ui::{Output, exact, wrap},
+        wrap,
     },
 };
 use clap::Args;

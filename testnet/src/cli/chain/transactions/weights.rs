@@ -22,7 +22,7 @@ use crate::{
             session::{PlannedCall, SecretFile, Session},
         },
         input::keys,
-        output::ui::system,
+        output::system,
     },
     network::record::Home,
 };

@@ -10,7 +10,7 @@
 //! 4. Otherwise they are refused. No message repeats them, because they may be a secret.
 
 use super::Names;
-use crate::cli::{input::lookup, output::ui::remark};
+use crate::cli::{input::lookup, output::remark};
 use std::{
     path::Path,
     sync::{PoisonError, atomic::Ordering},

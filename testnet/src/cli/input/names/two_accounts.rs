@@ -7,7 +7,7 @@
 
 use super::Names;
 use crate::{
-    cli::{input::keys, output::ui},
+    cli::{input::keys, output},
     network::stored::accounts::Named,
 };
 use std::env;
@@ -24,7 +24,7 @@ impl Names {
         let Some(uri) = place.as_ref().and_then(|place| place.strip_prefix(OF_SDK)).filter(has_both) else {
             return text.to_owned();
         };
-        ui::remark(&format!(
+        output::remark(&format!(
             "`{text}` is read as {uri}, because this command needs an ed25519 key; elsewhere it means {OF_SDK}{uri}, \
              which is another account"
         ));
@@ -53,7 +53,7 @@ impl Names {
             self.search(|_| false);
         }
         if self.known().in_use.contains(&other.as_str()) {
-            ui::remark(&format!(
+            output::remark(&format!(
                 "`{text}` is read as the {kind} key {uri}; this network also uses {other}, which is another account"
             ));
         }

@@ -10,7 +10,7 @@
 
 use super::read::Live;
 use crate::{
-    cli::output::ui::{block_on, system},
+    cli::output::{block_on, system},
     network::record::{Record, taonet},
 };
 use rustix::process::{Pid, Signal, kill_process};

@@ -11,7 +11,7 @@
 use super::read::{Network, Proposal, Subnet};
 use crate::cli::{
     chain::screens::safe_mode_notice,
-    output::ui::{grouped, shorten, without_control_codes},
+    output::{grouped, shorten, without_control_codes},
 };
 use serde::Serialize;
 use std::{collections::BTreeMap, fmt::Write};

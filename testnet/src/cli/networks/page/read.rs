@@ -6,7 +6,7 @@
 //! 3. Amounts are in TAO and alpha, not in base units. Scenario reports use the same units.
 
 use crate::{
-    cli::{chain::explain::execute, input::names::known, output::ui::system},
+    cli::{chain::explain::execute, input::names::known, output::system},
     network::{
         links::Quorum,
         node::NodeState,

@@ -14,7 +14,7 @@ use super::{
 };
 use crate::cli::{
     input::lookup::find,
-    output::ui::{CliError, Outcome, Output, Signals, block_on, system},
+    output::{CliError, Outcome, Output, Signals, block_on, system},
 };
 use clap::Args;
 use std::{

@@ -2,7 +2,7 @@
 
 use super::ANSWER_TIMEOUT;
 use crate::{
-    cli::output::ui::wrap,
+    cli::output::wrap,
     network::record::{NeuronRecord, NodeRecord, Record},
 };
 use taonet_node::proto::{Status, Subnet};

@@ -10,7 +10,7 @@ use crate::{
     cli::{
         input::lookup::Source,
         networks::status::substrate,
-        output::ui::{CliError, Outcome, Output, system},
+        output::{CliError, Outcome, Output, system},
     },
     network::{
         Running,
