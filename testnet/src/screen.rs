@@ -42,9 +42,11 @@ pub(crate) fn for_terminal(text: &str, has_colors: bool) -> String {
 
 /// Adds color to the state of each process in a table, if stdout is a terminal.
 pub fn with_colored_states(table: &str) -> String {
+    if !stdout().is_terminal() || !wants_color() {
+        return table.to_owned();
+    }
     let colors = [("running", 32), ("paused", 33), ("silent", 33), ("stopped", 31), ("killed", 31)];
-    let colors = colors.into_iter().filter(|_| stdout().is_terminal() && wants_color());
-    colors.fold(table.to_owned(), |table, (state, code)| {
+    colors.into_iter().fold(table.to_owned(), |table, (state, code)| {
         table.replace(&format!(" {state} "), &format!(" \x1b[{code}m{state}\x1b[0m "))
     })
 }

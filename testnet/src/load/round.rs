@@ -141,7 +141,7 @@ impl Round {
         let waits = sorted(counted.iter().flat_map(|arrival| arrival.waits.iter().map(|wait| wait * 1e3)));
         let seconds = seconds(arrivals).max(f64::EPSILON);
         let per_part = counted.len() / PARTS;
-        let parts = (0..PARTS).filter(|_| per_part > 0);
+        let parts = if per_part > 0 { 0..PARTS } else { 0..0 };
         let parts = parts.map(|index| rate(&arrivals[index * per_part..=(index + 1) * per_part]));
         let intervals =
             arrivals.windows(2).map(|two| two[1].timestamp_ms.saturating_sub(two[0].timestamp_ms) as f64);

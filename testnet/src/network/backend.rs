@@ -148,8 +148,9 @@ impl ProcessBackend {
             runtime.block_on(Running::start(&Home::find(), &options)).map_err(HarnessError::backend)?;
         let nodes = network.nodes.len();
         let links = Faults::uniform(scenario.seed, nodes, &change(&scenario.network.link));
-        let hurries =
-            options.may_hurry() && !scenario.needs_network() && pace::has_sdk_programs(&network.record);
+        let hurries = options.allows_early_blocks()
+            && !scenario.needs_network()
+            && pace::has_sdk_programs(&network.record);
         let mut backend = ProcessBackend {
             pace: hurries.then(Pace::before_waiting_epochs),
             chain,

@@ -15,11 +15,8 @@ pub(super) fn of_uri(uri: &str, of_sdk: bool) -> Result<Key, taonet_chain::Error
         let key = Sr25519Keypair::from_uri(uri)?;
         return Ok(Key { account: key.account(), secret: key.secret().to_vec(), seed: key.seed() });
     }
-    Keypair::from_uri(uri).map(|key| Key {
-        account: key.account(),
-        secret: key.seed().to_vec(),
-        seed: key.seed(),
-    })
+    let key = Keypair::from_uri(uri)?;
+    Ok(Key { account: key.account(), secret: key.seed().to_vec(), seed: key.seed() })
 }
 
 /// The ed25519 account of a URI, which is the account that `taonet` uses.

@@ -16,17 +16,17 @@ use super::{
         health::{Health, with_quorum},
         time::TimeControl,
     },
-    key,
     links::Quorum,
     node::{self, NodeState, failure, system_failure},
     plan::Preset,
     process::{Process, Writers},
-    stored::{folders::check_name, record::Record},
+    stored::{folders::check_name, names::spelled, record::Record},
 };
 use std::{fs::File, time::Duration};
-use taonet_chain::{AccountId, Call, Code, SigningKey, WalletKey, keys::DEV_ACCOUNTS};
+use taonet_chain::{AccountId, Call, Code, SigningKey, keys::DEV_ACCOUNTS};
 use taonet_node::{
     ApiError, Client,
+    config::parse_secret,
     proto::{Production, mine_request::Until},
 };
 use taonet_simulator::scenario::read::lints::other_meaning;
@@ -149,12 +149,7 @@ impl Running {
 
 /// The sr25519 or ed25519 key of a URI.
 fn signing_key(uri: &str, of_sdk: bool) -> Result<SigningKey, ApiError> {
-    let key = key::of_uri(uri, of_sdk).map_err(|error| failure(uri, error))?;
-    let key = match of_sdk {
-        true => WalletKey::from_secret(&key.secret).map(SigningKey::Sr25519),
-        false => Some(taonet_chain::Keypair::from_seed(key.seed).into()),
-    };
-    key.ok_or_else(|| failure(uri, "the key is invalid"))
+    parse_secret(&spelled(uri, of_sdk)).map_err(|error| failure(uri, error))
 }
 
 /// The connection through which a change reaches the chain.

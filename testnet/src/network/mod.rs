@@ -78,7 +78,7 @@ use programs::{failure, serving, wallet};
 use record::{Home, NeuronRecord, NodeRecord, Record};
 use std::{fs, io, time::Duration};
 use stored::{
-    folders::remove_folder,
+    folders::{remove_folder, unwritable},
     kept::{self, Named},
 };
 use taonet_chain::params::runtimes::Runtime;
@@ -101,6 +101,15 @@ pub struct Running {
     keep_folder: bool,
 }
 
+/// What a new network starts from. A runtime replaces that of a preset or a fork, and a name the random id.
+#[derive(Clone, Copy)]
+pub(crate) struct NewNetwork<'a> {
+    pub(crate) home: &'a Home,
+    pub(crate) options: &'a Options,
+    pub(crate) runtime: Option<&'a Runtime>,
+    pub(crate) name: Option<Named<'a>>,
+}
+
 impl Drop for Running {
     fn drop(&mut self) {
         if self.lock.is_none() {
@@ -121,21 +130,20 @@ impl Running {
     /// # Errors
     /// Returns the error of the first node or neuron that fails.
     pub async fn start(home: &Home, options: &Options) -> Result<Running, ApiError> {
-        let mut screen = Screen::new(true);
-        Running::start_showing(home, (options, None, None), &mut screen, |_| {}).await
+        let new = NewNetwork { home, options, runtime: None, name: None };
+        Running::start_showing(new, &mut Screen::new(true), |_| {}).await
     }
 
-    /// Like [`Running::start`], with progress. Calls `nodes_agree` before the neurons start. A runtime replaces
-    /// that of a preset or a fork, and a name the random id.
+    /// Like [`Running::start`], with progress. Calls `nodes_agree` before the neurons start.
     pub(crate) async fn start_showing(
-        home: &Home,
-        (options, runtime, name): (&Options, Option<&Runtime>, Option<Named<'_>>),
+        new: NewNetwork<'_>,
         screen: &mut Screen,
         mut nodes_agree: impl FnMut(&Screen),
     ) -> Result<Running, ApiError> {
+        let options = new.options;
         loop {
             let attempt = wallet::Attempt::begin();
-            let mut network = Running::start_nodes(home, (options, runtime, name), screen).await?;
+            let mut network = Running::start_nodes(new, screen).await?;
             nodes_agree(screen);
             network.start_neurons_at_once(options).await?;
             for node in &network.nodes {
@@ -149,7 +157,7 @@ impl Running {
             screen.status(" waiting until all miners and validators work");
             let since = Some(network.agreement.height);
             let serving = serving::serving_since(&network.nodes[0], &network.record, since);
-            match network.hurrying(options, serving).await {
+            match network.with_early_blocks(options, serving).await {
                 Ok(()) => return Ok(network),
                 Err(error) if error.name == wallet::OPENED_WALLET && attempt.has_learned() => {
                     screen.line(format!(
@@ -163,27 +171,23 @@ impl Running {
     }
 
     /// Runs `work`. Meanwhile blocks come as fast as programs of the official SDK can follow, if the options allow it.
-    pub(crate) async fn hurrying<T>(
+    pub(crate) async fn with_early_blocks<T>(
         &self,
         options: &Options,
         work: impl Future<Output = Result<T, ApiError>>,
     ) -> Result<T, ApiError> {
-        match options.may_hurry() && pace::has_sdk_programs(&self.record) {
+        match options.allows_early_blocks() && pace::has_sdk_programs(&self.record) {
             true => pace::during(&self.record, work).await,
             false => work.await,
         }
     }
 
     /// Starts the nodes and waits until they agree.
-    async fn start_nodes(
-        home: &Home,
-        (options, runtime, name): (&Options, Option<&Runtime>, Option<Named<'_>>),
-        screen: &mut Screen,
-    ) -> Result<Running, ApiError> {
+    async fn start_nodes(new: NewNetwork<'_>, screen: &mut Screen) -> Result<Running, ApiError> {
         let mut attempt = 1;
         loop {
-            let mut network = Running::plan(home, (options, runtime, name), screen)?;
-            let Err(error) = network.try_nodes(options, screen).await else { return Ok(network) };
+            let mut network = Running::plan(new, screen)?;
+            let Err(error) = network.try_nodes(new.options, screen).await else { return Ok(network) };
             let first_unconnected = network.record.nodes.get(network.nodes.len());
             if attempt == PLANS || !first_unconnected.is_some_and(NodeRecord::found_port_taken) {
                 return Err(failure::with_kept_logs(&network.record, error));
@@ -226,11 +230,8 @@ impl Running {
     }
 
     /// Creates the folder and the record of a network, without starting any process.
-    fn plan(
-        home: &Home,
-        (options, runtime, name): (&Options, Option<&Runtime>, Option<Named<'_>>),
-        screen: &mut Screen,
-    ) -> Result<Running, ApiError> {
+    fn plan(new: NewNetwork<'_>, screen: &mut Screen) -> Result<Running, ApiError> {
+        let NewNetwork { home, options, runtime, name } = new;
         let (_, id) = new_id(home, name)?;
         let (mut record, _unfinished) =
             plan::make(home, &id, options, runtime).map_err(|error| planning_error(home, &error))?;
@@ -240,10 +241,7 @@ impl Running {
         let lock = Named::write_origin(name, &record.dir)
             .and_then(|()| OwnerLock::take(&record.dir))
             .and_then(|lock| record.write().map(|()| lock));
-        let lock = lock.map_err(|error| {
-            let _ = fs::remove_dir_all(&record.dir);
-            system_failure("the network's folder cannot be written", &error)
-        })?;
+        let lock = lock.map_err(unwritable).inspect_err(|_| drop(fs::remove_dir_all(&record.dir)))?;
         announce(&record, options, screen);
         let (nodes, agreement) = (Vec::new(), Block::default());
         Ok(Running { record, nodes, agreement, lock: Some(lock), keep_folder: false })

@@ -74,11 +74,11 @@ pub(super) fn neuron(
 /// (rule 2).
 pub(super) fn of_setup(setup: &NetworkSpec, in_scenario: bool) -> Result<Vec<NeuronRecord>, String> {
     let trader = setup.accounts.iter().find(|account| !account.trades.is_empty());
-    if let Some(account) = trader.filter(|_| !in_scenario) {
+    if !in_scenario && let Some(account) = trader {
         return Err(format!("the account {} trades, which needs a scenario", account.name));
     }
     let mut miners = setup.subnets.iter().flat_map(|subnet| &subnet.miners);
-    if let Some(miner) = miners.find(|miner| miner.joins.is_some()).filter(|_| !in_scenario) {
+    if !in_scenario && let Some(miner) = miners.find(|miner| miner.joins.is_some()) {
         return Err(format!("{} joins later, which needs a scenario", miner.name));
     }
     let uri = |name: &str, which| keys::uri(name, which).ok_or_else(|| format!("invalid name `{name}`"));
@@ -126,7 +126,7 @@ fn work_of(miner: &MinerSpec, subnet: &str) -> Result<(String, Option<String>), 
         default.clone_into(&mut policy.method);
     }
     let unknown = policy.methods().find(|method| !methods.contains(method));
-    if let Some(method) = unknown.filter(|_| miner.command.is_none()) {
+    if let (Some(method), None) = (unknown, &miner.command) {
         let name = &miner.name;
         return Err(format!("the built-in miner has no method {method}; run your own program as {name}"));
     }
@@ -308,7 +308,9 @@ pub fn pause(neuron: &NeuronRecord) -> Result<(), ApiError> {
 /// folder was copied from elsewhere.
 pub async fn restart(network: &mut Record, index: usize) -> Result<(Client, u64), ApiError> {
     let neuron = &network.neurons[index];
-    if let Some(program) = neuron.program.as_ref().filter(|_| neuron.origin.is_empty()) {
+    if let Some(program) = &neuron.program
+        && neuron.origin.is_empty()
+    {
         let check = "an earlier version of taonet stored the neuron's command without its folder";
         let (rpc, key) =
             (network.nodes.first().map_or("", |node| &node.rpc), neuron.log.with_file_name("key"));

@@ -61,8 +61,7 @@ pub(super) fn failure(name: &str, check: impl fmt::Display) -> ApiError {
 
 /// Like [`failure`], but appends the last lines of a process's log to the message.
 pub(super) fn failure_with_log(name: &str, check: impl fmt::Display, log: &Path) -> ApiError {
-    let lines = File::open(log).and_then(|mut log| last_lines(&mut log, LOG_LINES)).unwrap_or_default();
-    failure(name, lines.iter().fold(check.to_string(), |text, line| text + "\n    " + line))
+    failure(name, tail(log, LOG_LINES).iter().fold(check.to_string(), |text, line| text + "\n    " + line))
 }
 
 /// A [`failure`] of the operating system.
@@ -313,4 +312,9 @@ pub(super) const KILLED: &str = "killed by `taonet kill` (SIGKILL)";
 pub(super) fn note_kill(log: &Path) {
     // Without the line, `taonet status` still says that it was a signal.
     let _ = files::append(log).and_then(|mut log| writeln!(log, "{KILLED}"));
+}
+
+/// The last lines of a log; none if it cannot be read.
+pub(super) fn tail(log: &Path, lines: usize) -> Vec<String> {
+    File::open(log).and_then(|mut log| last_lines(&mut log, lines)).unwrap_or_default()
 }

@@ -10,6 +10,7 @@ pub(super) mod nodes;
 pub use fork::Fork;
 
 use super::{
+    key::{Key, of_uri},
     neurons, node,
     process::Ports,
     programs::sdk,
@@ -159,7 +160,7 @@ impl Options {
 
     /// Whether blocks may come faster than the slot while programs of the official SDK sleep: the user has named no
     /// block time. The tempo is set together with the block time of `--blocks sdk`.
-    pub(super) fn may_hurry(&self) -> bool {
+    pub(super) fn allows_early_blocks(&self) -> bool {
         let is_in_file = self.setup.as_ref().is_some_and(|setup| setup.network.slot_ms.is_some());
         self.tempo == Some(SDK_TEMPO) || self.slot_ms.is_none() && !is_in_file
     }
@@ -499,13 +500,7 @@ fn accounts(genesis: &Genesis, options: &Options) -> io::Result<Vec<AccountRecor
         }
     };
     let one = |uri: &&str| {
-        let (account, seed) = if is_localnet {
-            let key = Sr25519Keypair::from_uri(uri).map_err(invalid)?;
-            (key.account(), key.seed())
-        } else {
-            let key = key(uri)?;
-            (key.account(), key.seed())
-        };
+        let Key { account, seed, .. } = of_uri(uri, is_localnet).map_err(invalid)?;
         let entry = genesis.accounts.iter().find(|entry| entry.account == account);
         Ok(AccountRecord {
             uri: (*uri).to_owned(),

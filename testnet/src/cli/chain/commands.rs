@@ -10,7 +10,7 @@
 
 use super::{
     effects,
-    session::{PlannedCall, Session},
+    session::{Plan, PlannedCall, Session},
     signing::Signing,
 };
 use crate::cli::{
@@ -132,12 +132,7 @@ impl ChainCommand {
     }
 
     /// Builds the call that `signer` will sign. Fails if this command is not a transaction.
-    pub(crate) async fn plan(
-        &self,
-        session: &Session,
-        matches: &ArgMatches,
-        signer: AccountId,
-    ) -> Result<PlannedCall, ApiError> {
+    pub(crate) async fn plan(&self, session: &Session, matches: &ArgMatches, signer: AccountId) -> Plan {
         match &self.action {
             Action::Call(call) => {
                 let call = call(matches, signer, session.names)?;
@@ -280,7 +275,7 @@ pub(crate) fn tx<T: Args>(
 /// A transaction that must query the node before it can build its call.
 pub(crate) fn plan_tx<T: Args>(
     name: &str,
-    plan: impl AsyncFn(&Session, T, AccountId) -> Result<PlannedCall, ApiError> + Copy + 'static,
+    plan: impl AsyncFn(&Session, T, AccountId) -> Plan + Copy + 'static,
 ) -> ChainCommand {
     let action = Action::Plan(Box::new(move |session, matches, signer| {
         Box::pin(async move { plan(session, read(matches)?, signer).await })

@@ -446,7 +446,7 @@ impl Node {
         let names = self.names.all();
         let (explained, shares, locked) = self.read(|state| {
             let info = query::account(state, &account);
-            let coldkey = info.owner.filter(|_| info.stakes.is_empty()).unwrap_or(account);
+            let coldkey = if info.stakes.is_empty() { info.owner.unwrap_or(account) } else { account };
             let genesis = genesis.as_ref().map(|state| state as &dyn StateRead);
             let explained = stake::stake(state, genesis, &events, &coldkey, &names);
             (explained, baskets::shares(state, &coldkey), collateral::collateral(state, &coldkey, &names))

@@ -77,7 +77,7 @@ pub(super) async fn prove(session: &Session, wanted: Proof) -> Result<(), ApiErr
     };
     let proven = light.value(&key, wanted.height).await?;
     let value = proven.value.as_deref();
-    let balance = accounts::balance_of_value(value).filter(|_| wanted.what == BALANCE);
+    let balance = if wanted.what == BALANCE { accounts::balance_of_value(value) } else { None };
     let report = Report {
         key: hex::encode(&key),
         value: value.map(hex::encode),

@@ -7,7 +7,7 @@
 
 use super::{
     screens,
-    session::{PlannedCall, Session},
+    session::{Plan, PlannedCall, Session},
 };
 use taonet_chain::{
     AccountId, Call, CallError, Inner, ProxyType,
@@ -18,17 +18,19 @@ use taonet_node::{ApiError, proto};
 /// Turns a call of `real` into a call of its proxy `delegate`.
 pub(crate) async fn through(
     session: &Session,
-    (real, delegate): (AccountId, AccountId),
+    real: AccountId,
+    delegate: AccountId,
     plan: PlannedCall,
-) -> Result<PlannedCall, ApiError> {
-    let (force_proxy_type, call) = with_type(session, (real, delegate), plan.call).await?;
+) -> Plan {
+    let (force_proxy_type, call) = with_type(session, real, delegate, plan.call).await?;
     Ok(PlannedCall { call: Call::Proxy { real, force_proxy_type, call }, ..plan })
 }
 
 /// Wraps a call, and chooses the type with the shortest delay among those that allow it (rule 1).
 pub(crate) async fn with_type(
     session: &Session,
-    (real, delegate): (AccountId, AccountId),
+    real: AccountId,
+    delegate: AccountId,
     call: Call,
 ) -> Result<(Option<ProxyType>, Inner), ApiError> {
     let fitting =

@@ -50,7 +50,7 @@ fn about_the_chain() -> Vec<ChainCommand> {
         stream("proof", prove)
             .about("A value of the state, verified against the signatures of the authorities")
             .without_block(),
-        query("economy", screens::economy, async |client, (), _| client.economy().await)
+        query("economy", screens::economy, economy)
             .about("The economy: issuance, emission, the cost of a new subnet"),
         query("authorities", screens::authorities, async |client, (), _| client.authorities().await)
             .about("The authorities that make blocks, the candidates, and who is jailed")
@@ -71,11 +71,9 @@ fn about_governance() -> Vec<ChainCommand> {
         query("safe-mode", screens::safe_mode, async |client, (), _| client.governance().await)
             .about("Whether the network is in safe mode, and who can turn safe mode on")
             .also("safe-mode show"),
-        query("guard", screens::guard, async |client, of: Account, names| {
-            client.coldkey(&of.account(names)?).await
-        })
-        .about("A coldkey's theft protection, and how much of its daily limit is left")
-        .also("guard show"),
+        query("guard", screens::guard, coldkey)
+            .about("A coldkey's theft protection, and how much of its daily limit is left")
+            .also("guard show"),
     ]
 }
 
@@ -87,19 +85,12 @@ struct Proposal {
 
 fn about_accounts() -> Vec<ChainCommand> {
     vec![
-        query("account|balance", screens::account, async |client, of: Account, names| {
-            client.account(&of.account(names)?).await
-        })
-        .about("Balance, nonce, hotkeys and stakes of an account")
-        .also("wallet balance|overview"),
-        query_part(
-            "stakes",
-            screens::stakes_of,
-            |account, _| json!(account.stakes),
-            async |client, of: Account, names| client.account(&of.account(names)?).await,
-        )
-        .about("The stakes of an account")
-        .also("stake list"),
+        query("account|balance", screens::account, account)
+            .about("Balance, nonce, hotkeys and stakes of an account")
+            .also("wallet balance|overview"),
+        query_part("stakes", screens::stakes_of, |account, _| json!(account.stakes), account)
+            .about("The stakes of an account")
+            .also("stake list"),
         query("channel", screens::channel, async |client, ChannelOf { payer, hotkey, netuid }, names| {
             client
                 .channel(&Channel { payer: payer.payer(names)?, payee: names.account(&hotkey)?, netuid })
@@ -107,11 +98,9 @@ fn about_accounts() -> Vec<ChainCommand> {
         })
         .about("The payment channel from an account to a miner")
         .also("channel show"),
-        query("coldkey", screens::coldkey, async |client, of: Account, names| {
-            client.coldkey(&of.account(names)?).await
-        })
-        .about("Settings of a coldkey: claim type, automatic stake, locks, pending swap, identity")
-        .also("wallet show|get-identity|swap-check, stake auto, lock show"),
+        query("coldkey", screens::coldkey, coldkey)
+            .about("Settings of a coldkey: claim type, automatic stake, locks, pending swap, identity")
+            .also("wallet show|get-identity|swap-check, stake auto, lock show"),
         query("hotkey|children|takes", screens::hotkey, async |client, of: Hotkey, names| {
             client.hotkey(&of.account(names)?, of.netuid).await
         })
@@ -131,51 +120,38 @@ fn about_subnets() -> Vec<ChainCommand> {
         query("subnets", screens::subnets, async |client, (), _| client.subnets().await)
             .about("All subnets")
             .also("subnets list"),
-        query_part("subnet", screens::subnet, metagraph_json, async |client, of: Subnet, names| {
-            client.metagraph(of.netuid(names)).await
-        })
-        .about("A subnet: its pool, settings and neurons")
-        .also("subnets show"),
-        query_part("metagraph", screens::metagraph, metagraph_json, async |client, of: Subnet, names| {
-            client.metagraph(of.netuid(names)).await
-        })
-        .about("The neurons of a subnet")
-        .also("subnets metagraph"),
+        query_part("subnet", screens::subnet, metagraph_json, metagraph)
+            .about("A subnet: its pool, settings and neurons")
+            .also("subnets show"),
+        query_part("metagraph", screens::metagraph, metagraph_json, metagraph)
+            .about("The neurons of a subnet")
+            .also("subnets metagraph"),
         stream("history", history::show)
             .about("The history of a subnet or a neuron, with one row per epoch, as a table or as CSV")
             .also("history, subnets history"),
-        query_part("alpha-price", screens::price, price_json, async |client, of: Subnet, names| {
-            client.subnet(of.netuid(names)).await
-        })
-        .about("The price of a subnet's alpha")
-        .also("subnets price"),
+        query_part("alpha-price", screens::price, price_json, subnet)
+            .about("The price of a subnet's alpha")
+            .also("subnets price"),
         query_part("weights", screens::weights, |(weights, _), _| json!(weights), weights)
             .about("The weights of a subnet")
             .also("weights show"),
         query("commits", screens::commits, async |client, of: Commits, names| {
-            let hotkey = of.hotkey.as_deref().map(|text| names.account(text)).transpose()?;
+            let hotkey = names.optional(of.hotkey.as_ref())?;
             client.commits(of.subnet.netuid(names), of.mechanism, hotkey.as_ref()).await
         })
         .about("Weight commits that are not revealed yet")
         .also("weights commits"),
-        query_part("mechanisms", screens::mechanisms, mechanisms_json, async |client, of: Subnet, names| {
-            client.subnet(of.netuid(names)).await
-        })
-        .about("The emission shares of a subnet's mechanisms")
-        .also("subnets mechanisms show|count|emissions"),
+        query_part("mechanisms", screens::mechanisms, mechanisms_json, subnet)
+            .about("The emission shares of a subnet's mechanisms")
+            .also("subnets mechanisms show|count|emissions"),
         query("locks|conviction", screens::locks, async |client, of: Subnet, names| {
             client.locks(of.netuid(names)).await
         })
         .about("The locked stake on a subnet, and the resulting conviction")
         .also("subnets conviction, lock list"),
-        query_part(
-            "subnet-identity",
-            screens::subnet_identity,
-            identity_json,
-            async |client, of: Subnet, names| client.subnet(of.netuid(names)).await,
-        )
-        .about("The identity of a subnet")
-        .also("subnets get-identity"),
+        query_part("subnet-identity", screens::subnet_identity, identity_json, subnet)
+            .about("The identity of a subnet")
+            .also("subnets get-identity"),
         query("hyperparameters", screens::parameters, async |client, of: Parameters, _| {
             client.parameters(of.netuid()).await
         })
@@ -186,15 +162,30 @@ fn about_subnets() -> Vec<ChainCommand> {
         })
         .about("The parameters of a subnet"),
         query("hparams get", screens::parameters, parameter).about("One parameter"),
-        query_part(
-            "burn-cost|subnet-create-cost",
-            screens::lock_cost,
-            lock_cost_json,
-            async |client, (), _| client.economy().await,
-        )
-        .about("The cost of a new subnet")
-        .also("subnets burn-cost|create-cost|lock-cost"),
+        query_part("burn-cost|subnet-create-cost", screens::lock_cost, lock_cost_json, economy)
+            .about("The cost of a new subnet")
+            .also("subnets burn-cost|create-cost|lock-cost"),
     ]
+}
+
+async fn economy(client: &Client, (): (), _: Names) -> Result<proto::Economy, ApiError> {
+    client.economy().await
+}
+
+async fn account(client: &Client, of: Account, names: Names) -> Result<proto::Account, ApiError> {
+    client.account(&of.account(names)?).await
+}
+
+async fn coldkey(client: &Client, of: Account, names: Names) -> Result<proto::Coldkey, ApiError> {
+    client.coldkey(&of.account(names)?).await
+}
+
+async fn metagraph(client: &Client, of: Subnet, names: Names) -> Result<proto::Metagraph, ApiError> {
+    client.metagraph(of.netuid(names)).await
+}
+
+async fn subnet(client: &Client, of: Subnet, names: Names) -> Result<proto::Subnet, ApiError> {
+    client.subnet(of.netuid(names)).await
 }
 
 #[derive(Args)]

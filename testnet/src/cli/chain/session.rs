@@ -30,6 +30,9 @@ pub(crate) struct PlannedCall {
     pub(crate) revealed: Vec<PathBuf>,
 }
 
+/// What a transaction's command makes of its arguments.
+pub(crate) type Plan = Result<PlannedCall, ApiError>;
+
 impl From<Call> for PlannedCall {
     fn from(call: Call) -> PlannedCall {
         PlannedCall { call, secret: None, revealed: Vec::new() }

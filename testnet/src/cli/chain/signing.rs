@@ -11,7 +11,7 @@
 
 use super::{
     effects, proxied, screens,
-    session::{PlannedCall, SecretFile, Session},
+    session::{Plan, PlannedCall, SecretFile, Session},
 };
 use crate::cli::{
     input::{keys, names::Names},
@@ -130,7 +130,7 @@ impl Session {
     pub(crate) async fn sign(
         &self,
         signing: Signing,
-        plan: impl AsyncFnOnce(AccountId) -> Result<PlannedCall, ApiError>,
+        plan: impl AsyncFnOnce(AccountId) -> Plan,
     ) -> Result<(), ApiError> {
         let status = self.client.status().await?;
         let key = self.names.signing_key(&key_name(signing.key.clone(), &status, self.output)?)?;
@@ -138,12 +138,13 @@ impl Session {
             self.names.remember();
         }
         let origin = key.account();
-        let plan = match signing.proxy_for.as_deref().map(|text| self.names.account(text)).transpose()? {
-            Some(real) => proxied::through(self, (real, origin), plan(real).await?).await?,
+        let plan = match self.names.optional(signing.proxy_for.as_ref())? {
+            Some(real) => proxied::through(self, real, origin, plan(real).await?).await?,
             None => plan(origin).await?,
         };
         self.names.require_trusted(&status)?;
-        if let Some(option) = missing_limit(&plan.call).filter(|_| !status.dev && !signing.dry_run) {
+        let needs_limit = !status.dev && !signing.dry_run;
+        if needs_limit && let Some(option) = missing_limit(&plan.call) {
             let sentence = "this trade has no limit, and others can move the price before it is executed";
             let hint = format!("Set one with {option}. --dry-run shows the result at the current price.");
             return Err(ApiError::invalid(sentence, &hint));

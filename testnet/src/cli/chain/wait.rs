@@ -82,11 +82,7 @@ impl Wait {
         let known =
             record.iter().flat_map(|record| &record.neurons).find(|one| Some(&one.name) == name.as_ref());
         let netuid = self.netuid.or(known.map(|one| one.netuid));
-        let account = known
-            .map(|one| one.hotkey.as_str())
-            .or(name.as_deref())
-            .map(|text| names.account(text))
-            .transpose()?;
+        let account = names.optional(known.map(|one| &one.hotkey).or(name.as_ref()))?;
         let hotkey = account.map(|account| account.to_string()).unwrap_or_default();
         let any_counts = name.is_none() && keys::of_neuron().is_none();
         let mut screen = output.screen();

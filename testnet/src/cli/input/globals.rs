@@ -34,8 +34,8 @@ pub(crate) fn of_command(matches: &ArgMatches, global: &Global) -> Result<Global
         Output::from(&global).warn(format!("--{option} has no effect on `taonet {name}`"));
     }
     let by_network = global.network.clone().filter(|network| network.contains(':'));
-    let by_rpc = global.rpc.first().cloned().filter(|_| is_typed("rpc"));
-    let Some(address) = by_rpc.or(by_network).filter(|_| is_in(OF_A_NETWORK)) else { return Ok(global) };
+    let by_rpc = if is_typed("rpc") { global.rpc.first().cloned() } else { None };
+    let (Some(address), true) = (by_rpc.or(by_network), is_in(OF_A_NETWORK)) else { return Ok(global) };
     let record =
         lookup::record(&Global { rpc: vec![address.clone()], ..Global::default() }).ok_or_else(|| {
             let message = format!(

@@ -105,7 +105,7 @@ impl Names {
 
     /// Fails if the command has used an untrusted name (rule 5), unless `status` comes from a development network.
     pub(crate) fn require_trusted(self, status: &Status) -> Result<(), ApiError> {
-        self.0.untrusted.get().filter(|_| !status.dev).cloned().map_or(Ok(()), Err)
+        if status.dev { Ok(()) } else { self.0.untrusted.get().cloned().map_or(Ok(()), Err) }
     }
 
     /// Adds the plain URIs of this command line to the network's names, so that later commands can show them as names.
@@ -302,6 +302,11 @@ impl Names {
                 Ok(account)
             }),
         }
+    }
+
+    /// Like [`Names::account`], for an optional argument.
+    pub(crate) fn optional(self, text: Option<&String>) -> Result<Option<AccountId>, ApiError> {
+        text.map(|text| self.account(text)).transpose()
     }
 
     /// The account of a key. Its file need not have the secret.

@@ -70,7 +70,7 @@ fn variables(network: &Record, neuron: Option<&str>) -> Result<BTreeMap<String, 
     let shim = shim::environment(network).map_err(|error| system("the shim cannot be written", &error))?;
     let url = shim.iter().find(|(name, _)| *name == shim::URL).map(|(_, url)| url.clone());
     // Without an endpoint the SDK would turn to the public network.
-    let Some(url) = url.filter(|_| network.is_running()) else {
+    let (Some(url), true) = (url, network.is_running()) else {
         let message = format!("{} is not running, or has no endpoint for the SDK", network.id);
         return Err(CliError::new(message, &network.how_to_resume()));
     };

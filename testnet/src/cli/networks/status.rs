@@ -319,7 +319,7 @@ fn neuron_state(neuron: &NeuronRecord) -> &'static str {
 }
 
 fn method(neuron: &NeuronRecord) -> Option<&str> {
-    neuron.method.as_deref().or(neuron.program.as_ref().filter(|_| !neuron.is_idle()).map(|_| "own"))
+    neuron.method.as_deref().or((neuron.program.is_some() && !neuron.is_idle()).then_some("own"))
 }
 
 fn resident_bytes(neuron: &NeuronRecord) -> u64 {

@@ -18,7 +18,7 @@ use crate::{
         output::{CliError, EXIT_INTERRUPTED, Outcome, Output, Signals, block_on, failure_if},
     },
     network::{
-        Fork, Running, epochs,
+        Fork, NewNetwork, Running, epochs,
         neurons::TOUR,
         plan,
         programs::{failure, serving},
@@ -236,9 +236,9 @@ impl Up {
             }
         };
         let origin = self.origin(None)?;
-        let network =
-            Running::start_showing(&home, (&options, self.runtime, self.named(&origin)), screen, nodes_agree)
-                .await?;
+        let new =
+            NewNetwork { home: &home, options: &options, runtime: self.runtime, name: self.named(&origin) };
+        let network = Running::start_showing(new, screen, nodes_agree).await?;
         self.remember(&network.record)?;
         self.remark(&network.record, &options, screen);
         let numbered: Vec<(u16, &String)> = match &options.setup {
@@ -255,7 +255,7 @@ impl Up {
             screen.done(&format!("subnet {netuid}"), text);
         }
         if let Some(epoch) = self.until_epoch {
-            let report = self.until(&network, &options, (epoch, ready_s), screen).await;
+            let report = self.until(&network, &options, epoch, ready_s, screen).await;
             screen.end_status();
             let report = report.map_err(|error| failure::with_kept_logs(&network.record, error))?;
             let code = print_report(&report, output);
@@ -308,7 +308,8 @@ impl Up {
         &self,
         network: &Running,
         options: &plan::Options,
-        (epoch, ready_s): (u64, f64),
+        epoch: u64,
+        ready_s: f64,
         screen: &mut Screen,
     ) -> Result<epochs::Report, ApiError> {
         self.is_up.set(true);
@@ -319,7 +320,9 @@ impl Up {
                 ended = serving::until_one_ends(record) => Err(ended),
             }
         };
-        let Some(Pace::OnRequest(_)) = self.blocks else { return network.hurrying(options, report).await };
+        let Some(Pace::OnRequest(_)) = self.blocks else {
+            return network.with_early_blocks(options, report).await;
+        };
         let mine = async {
             let control = TimeControl::of(record).await?;
             control.hold().await?;

@@ -337,8 +337,8 @@ impl Run {
         write(&folder, "scenario.toml", &job.source.text)?;
         // If the scenario runs custom programs, `again.txt` must name the original file, because the programs are in
         // that file's folder.
-        let original =
-            fs::canonicalize(&job.source.name).ok().filter(|_| job.checked.scenario.setup().has_programs());
+        let has_programs = job.checked.scenario.setup().has_programs();
+        let original = if has_programs { fs::canonicalize(&job.source.name).ok() } else { None };
         let file = original.unwrap_or_else(|| "scenario.toml".into());
         write(&folder, "again.txt", &(self.again(&file.to_string_lossy(), report) + "\n"))?;
         write(&folder, "trace.txt", &(report.trace.join("\n") + "\n"))?;

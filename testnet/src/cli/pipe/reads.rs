@@ -180,7 +180,8 @@ fn readable(event: &str, fields: Map<String, Value>, names: Names) -> Map<String
             Value::String(text) => {
                 text.parse::<AccountId>().map_or(text, |account| participant(&account, names)).into()
             }
-            other => other.as_u64().filter(|_| is_amount).map_or(other, |units| whole(units).into()),
+            other if is_amount => other.as_u64().map_or(other, |units| whole(units).into()),
+            other => other,
         }
     }
     let field = |(name, value): (String, Value)| {

@@ -130,7 +130,7 @@ impl Pace {
 fn until_due(subnet: &Subnet, validator: &Neuron, rate_limit: u64, epochs_wait: bool) -> u64 {
     let usual = validator.last_update.saturating_add(rate_limit.max(subnet.tempo.into())).saturating_add(1);
     let is_missing = validator.last_update < subnet.last_epoch_block.max(validator.registered_at + 1);
-    let epoch = subnet.next_epoch_block.filter(|_| epochs_wait && is_missing);
+    let epoch = if epochs_wait && is_missing { subnet.next_epoch_block } else { None };
     epoch.map_or(usual, |epoch| usual.min(epoch.saturating_sub(LAST_BLOCKS))).saturating_sub(subnet.height)
 }
 

@@ -120,7 +120,8 @@ fn missing(neuron: &NeuronRecord, metagraph: &Metagraph, in_scenario: bool) -> O
 /// finished program.
 async fn has_done_its_part(client: &Client, neuron: &NeuronRecord) -> Result<bool, ApiError> {
     let has_sent = async |account: AccountId| client.account(&account).await.map(|one| one.nonce > 0);
-    match neuron.coldkey().filter(|_| neuron.is_finished()) {
+    let coldkey = if neuron.is_finished() { neuron.coldkey() } else { None };
+    match coldkey {
         Some(coldkey) => Ok(has_sent(neuron.account()?).await? || has_sent(coldkey).await?),
         None => Ok(neuron.role != VALIDATOR && has_sent(neuron.account()?).await?),
     }

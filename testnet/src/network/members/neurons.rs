@@ -206,9 +206,11 @@ impl Record {
             }
         }
         let is_colleague = |one: &&NeuronRecord| one.netuid == netuid && one.role == VALIDATOR;
-        for other in self.neurons.iter().filter(is_colleague).filter(|_| new.is_validator) {
-            neuron.timeout_ms = other.timeout_ms.or(neuron.timeout_ms);
-            neuron.questions = assignment::questions(other)?.or(neuron.questions);
+        if new.is_validator {
+            for other in self.neurons.iter().filter(is_colleague) {
+                neuron.timeout_ms = other.timeout_ms.or(neuron.timeout_ms);
+                neuron.questions = assignment::questions(other)?.or(neuron.questions);
+            }
         }
         Ok(neuron)
     }
@@ -244,7 +246,7 @@ impl Chain {
         Err(ApiError::invalid(sentence, &format!("Name one with -u: {}", names.join(", "))))
     }
 
-    /// Rule 2.
+    /// Funds and registers the neuron (rule 2).
     async fn register(
         &self,
         neuron: &NeuronRecord,
@@ -265,7 +267,7 @@ impl Chain {
         // A built-in neuron may buy answers, from an account of its own.
         let pays = neuron.policy.as_ref().is_some_and(|policy| policy.contains("pays"));
         let buys = neuron.program.is_none() && (pays || BuiltIn::named(&subnet.name).is_some());
-        let key = Keypair::from_uri(&neuron.uri).ok().filter(|_| buys);
+        let key = if buys { Keypair::from_uri(&neuron.uri).ok() } else { None };
         needs.extend(key.map(|key| (customer_key(&key).account(), Tao::ZERO)));
         let funded = self.fund(&needs).await?;
         self.send(coldkey, calls).await?;

@@ -93,7 +93,7 @@ impl Record {
         let source = self.furthest_node().await?;
         let archive = source.settings().map_err(unwritable)?.storage.archive;
         remove_folder(&self.dir.join(name)).map_err(unwritable)?;
-        let new = folders::write(&self.dir, (name, uri), (None, archive), &mut Ports::default());
+        let new = folders::write(&self.dir, name, uri, None, archive, &mut Ports::default());
         let new = new.map_err(unwritable)?;
         let copied =
             self.read_chain(&source, |copy| Saved::copy_database(copy, &new.dir.join(DATABASE_NAME)))?;
@@ -179,7 +179,7 @@ impl Record {
         Ok(gone)
     }
 
-    /// Rule 5.
+    /// Gives the SDK endpoint of a removed node to another one (rule 5).
     async fn hand_over_endpoint(&mut self, url: String) -> Result<(), ApiError> {
         let free = (0..self.nodes.len()).filter(|index| self.nodes[*index].substrate.is_none());
         let Some(index) =
@@ -218,7 +218,8 @@ impl Chain {
         }
         // The appointed list matters in stake mode too, because governance may change the mode.
         let is_dismissed = !wanted && own.appointed && !self.client.governance().await?.holders_govern;
-        if own.appointed != wanted && is_appointed || is_dismissed {
+        let must_change = is_appointed && own.appointed != wanted;
+        if must_change || is_dismissed {
             let rest = || now.accounts.iter().filter(|one| one.account != node.authority);
             let is_alone = !rest().any(|one| one.appointed);
             let appointed = || rest().filter(|one| one.appointed || is_alone && one.power > 0);
@@ -239,7 +240,8 @@ impl Chain {
         let name = if wanted { "max_authorities" } else { "min_authorities" };
         let limit = self.parameter(name).await?;
         let seats = others as u64 + u64::from(wanted);
-        if if wanted { seats <= limit } else { seats >= limit } {
+        let fits = if wanted { seats <= limit } else { seats >= limit };
+        if fits {
             return Ok(());
         }
         let sentence = format!("the network would have {seats} authorities, but {name} is {limit}");

@@ -151,7 +151,8 @@ impl Fork {
                 continue;
             };
             let (hotkey, coldkey) = (account(&neuron.uri)?, account(&neuron.coldkey_uri)?);
-            sdk::change_keys(&mut genesis, (real.hotkey, hotkey), (real.coldkey, coldkey));
+            let old = sdk::Keys { hot: real.hotkey, cold: real.coldkey };
+            sdk::change_keys(&mut genesis, &old, &sdk::Keys { hot: hotkey, cold: coldkey });
             accounts.push(GenesisAccount { account: coldkey, balance: Tao::whole(1_000) });
         }
         accounts.into_iter().for_each(|account| genesis.fund_in_fork(account));

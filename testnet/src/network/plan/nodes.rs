@@ -16,8 +16,10 @@ use taonet_node::{
 /// gets an endpoint for the SDK.
 pub(crate) fn write(
     network: &Path,
-    (name, uri): (&str, &str),
-    (sdk_port, archive): (Option<u16>, bool),
+    name: &str,
+    uri: &str,
+    sdk_port: Option<u16>,
+    archive: bool,
     ports: &mut Ports,
 ) -> io::Result<NodeRecord> {
     let mut reserve = |port| ports.reserve(port).map(|port| SocketAddr::from((Ipv4Addr::LOCALHOST, port)));
@@ -86,11 +88,11 @@ pub(crate) fn move_to_free_ports(
             };
             let new = format!("/ip4/127.0.0.1/tcp/{}", ports.reserve(port)?);
             let old = std::mem::replace(listen, new.clone());
-            for address in node.p2p.iter_mut().filter(|_| new != old) {
-                gone.push(std::mem::replace(
-                    address,
-                    address.replace(&format!("{old}/"), &format!("{new}/")),
-                ));
+            if new != old {
+                for address in &mut node.p2p {
+                    gone.push(address.clone());
+                    *address = address.replace(&format!("{old}/"), &format!("{new}/"));
+                }
             }
         }
         node.change_settings(|old| *old = file)?;

@@ -5,12 +5,10 @@
 
 use super::wrapper::ENDED;
 use crate::network::{
-    node::KILLED,
+    node::{KILLED, tail},
     process::{Process, signal_name},
     stored::record::{NeuronRecord, NodeRecord},
 };
-use std::{fs::File, path::Path};
-use taonet_node::telemetry::last_lines;
 
 const STOPPED: &str = "asked to stop (SIGTERM or SIGINT)";
 
@@ -27,7 +25,7 @@ impl NodeRecord {
                     .into()
             }
         };
-        (!self.is_running()).then(|| of_log(&lines(&self.log)).unwrap_or_else(by_signal))
+        (!self.is_running()).then(|| of_log(&tail(&self.log, LINES)).unwrap_or_else(by_signal))
     }
 }
 
@@ -40,7 +38,7 @@ impl NeuronRecord {
         if self.is_killed() {
             return Some(KILLED.to_owned());
         }
-        let log = lines(&self.log);
+        let log = tail(&self.log, LINES);
         match &log[..] {
             [.., before, last] if last.starts_with(ENDED) => {
                 Some(format!("{last}, after: {}", before.trim()))
@@ -51,10 +49,6 @@ impl NeuronRecord {
             _ => of_log(&log[log.len().saturating_sub(6)..]),
         }
     }
-}
-
-fn lines(log: &Path) -> Vec<String> {
-    File::open(log).and_then(|mut log| last_lines(&mut log, LINES)).unwrap_or_default()
 }
 
 /// The last reason that a log gives, unless the process has started again after it.

@@ -8,17 +8,17 @@
 
 use super::{sdk, wallet, wrapper::ENDED};
 use crate::network::{
-    node::failure,
+    node::{failure, tail},
     stored::record::{NeuronRecord, OPENED, Record},
 };
 use std::{
     fmt,
-    fs::{self, DirBuilder, File},
+    fs::{self, DirBuilder},
     io,
     os::unix::fs::DirBuilderExt,
-    path::{Path, PathBuf},
+    path::PathBuf,
 };
-use taonet_node::{ApiError, refusals, telemetry::last_lines};
+use taonet_node::{ApiError, refusals};
 
 /// The number of failed starts whose logs are kept.
 const KEPT: usize = 10;
@@ -33,7 +33,7 @@ const SHOWN_LINES: usize = 20;
 
 /// Builds the error for a neuron that failed a check. The remedy is addressed to the author of the neuron's program.
 pub(crate) fn of_program(neuron: &NeuronRecord, check: impl fmt::Display) -> ApiError {
-    let (refused, log) = (refused(neuron), lines(&neuron.log));
+    let (refused, log) = (refused(neuron), tail(&neuron.log, SEARCHED_LINES));
     let mut text = check.to_string();
     let mut section = |title: &str, lines: &[String]| {
         if !lines.is_empty() {
@@ -70,10 +70,6 @@ fn remedy(neuron: &NeuronRecord, shown: &str, refused: &[String]) -> String {
     }
 }
 
-fn lines(log: &Path) -> Vec<String> {
-    File::open(log).and_then(|mut log| last_lines(&mut log, SEARCHED_LINES)).unwrap_or_default()
-}
-
 fn last(lines: &[String], count: usize) -> &[String] {
     &lines[lines.len().saturating_sub(count)..]
 }
@@ -82,7 +78,9 @@ fn last(lines: &[String], count: usize) -> &[String] {
 fn refused(neuron: &NeuronRecord) -> Vec<String> {
     let network = neuron.log.ancestors().nth(2).and_then(|dir| Record::read(dir).ok());
     let (coldkey, mut all) = (neuron.coldkey().unwrap_or_default(), Vec::<String>::new());
-    for line in network.iter().flat_map(|network| &network.nodes).flat_map(|node| lines(&node.log)) {
+    for line in
+        network.iter().flat_map(|network| &network.nodes).flat_map(|node| tail(&node.log, SEARCHED_LINES))
+    {
         let parts = line.split_once(refusals::MARK).and_then(|(_, rest)| rest.split_once(": "));
         let text = match parts {
             Some((refusals::UNKNOWN, text)) => format!("(perhaps of another program) {text}"),

@@ -106,34 +106,36 @@ pub(crate) fn add_to(
     neurons: &[NeuronRecord],
     in_scenario: bool,
 ) -> Result<(), taonet_chain::Error> {
-    for uri in DEV_ACCOUNTS.into_iter().filter(|_| !in_scenario) {
-        copy_balance(genesis, account(uri)?, key::of_uri(uri, true)?.account);
+    if !in_scenario {
+        for uri in DEV_ACCOUNTS {
+            copy_balance(genesis, account(uri)?, key::of_uri(uri, true)?.account);
+        }
     }
     for neuron in neurons.iter().filter(|neuron| neuron.sdk == Some(true)) {
-        let hotkeys = (account(&neuron.uri)?, key::of_uri(&neuron.uri, true)?.account);
-        let coldkeys =
-            (account(&neuron.coldkey_uri)?, key::of_uri(&neuron.coldkey_uri, neuron.sdk_coldkey)?.account);
-        change_keys(genesis, hotkeys, coldkeys);
-        copy_balance(genesis, coldkeys.0, coldkeys.1);
+        let old = Keys { hot: account(&neuron.uri)?, cold: account(&neuron.coldkey_uri)? };
+        let cold = key::of_uri(&neuron.coldkey_uri, neuron.sdk_coldkey)?.account;
+        change_keys(genesis, &old, &Keys { hot: key::of_uri(&neuron.uri, true)?.account, cold });
+        copy_balance(genesis, old.cold, cold);
     }
     Ok(())
 }
 
-/// Replaces a hotkey everywhere in the genesis. Wherever the hotkey is paired with `old_coldkey`, also replaces the
+pub(crate) struct Keys {
+    pub(crate) hot: AccountId,
+    pub(crate) cold: AccountId,
+}
+
+/// Replaces a hotkey everywhere in the genesis. Wherever the hotkey is paired with `old.cold`, also replaces the
 /// coldkey. Nominators keep their coldkeys.
-pub(crate) fn change_keys(
-    genesis: &mut Genesis,
-    (old_hotkey, new_hotkey): (AccountId, AccountId),
-    (old_coldkey, new_coldkey): (AccountId, AccountId),
-) {
+pub(crate) fn change_keys(genesis: &mut Genesis, old: &Keys, new: &Keys) {
     let change = |hotkey: &mut AccountId, coldkey: &mut AccountId| {
-        if *hotkey == old_hotkey {
-            *hotkey = new_hotkey;
-            *coldkey = if *coldkey == old_coldkey { new_coldkey } else { *coldkey };
+        if *hotkey == old.hot {
+            *hotkey = new.hot;
+            *coldkey = if *coldkey == old.cold { new.cold } else { *coldkey };
         }
     };
     if let Some(mut record) = genesis.fork() {
-        record.change_hotkey(&old_hotkey, &new_hotkey);
+        record.change_hotkey(&old.hot, &new.hot);
         genesis.set_fork(&record);
     }
     genesis.root.stakes.iter_mut().for_each(|stake| change(&mut stake.hotkey, &mut stake.coldkey));
@@ -143,7 +145,7 @@ pub(crate) fn change_keys(
         subnet.stakes.iter_mut().for_each(|stake| change(&mut stake.hotkey, &mut stake.coldkey));
         for link in subnet.history.iter_mut().flat_map(|history| &mut history.children) {
             change(&mut link.parent, &mut link.coldkey);
-            link.child = if link.child == old_hotkey { new_hotkey } else { link.child };
+            link.child = if link.child == old.hot { new.hot } else { link.child };
         }
     }
 }

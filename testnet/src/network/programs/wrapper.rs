@@ -46,8 +46,8 @@ pub fn wrap(folder: &Path, command: &str) -> ExitCode {
     match runtime.and_then(|runtime| runtime.block_on(run(folder, command, dir.as_deref()))) {
         Ok(None) => ExitCode::FAILURE,
         Ok(Some(status)) => {
-            if let Some(Err(error)) =
-                dir.filter(|_| status.success()).map(|dir| files::replace(&dir.join(FINISHED), &[]))
+            if status.success()
+                && let Some(Err(error)) = dir.map(|dir| files::replace(&dir.join(FINISHED), &[]))
             {
                 eprintln!("cannot mark the neuron as finished: {error}");
             }

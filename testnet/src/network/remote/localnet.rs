@@ -10,7 +10,7 @@ use crate::network::{
     plan::{self, Preset, fund_wallet},
     planning_error,
     process::{OwnerLock, Process},
-    stored::record::Home,
+    stored::{folders::unwritable, record::Home},
 };
 use std::{
     fs,
@@ -41,7 +41,6 @@ pub(crate) struct Choices {
 
 /// Starts the node, and waits until it answers. The folder stays when the network stops.
 pub(crate) async fn start(home: &Home, choices: Choices) -> Result<Running, ApiError> {
-    let system = |error| system_failure("the network's folder cannot be written", &error);
     let refuse =
         |sentence, remedy| Err(ApiError::new(Code::InvalidArgument, "CommandFailed", sentence, remedy));
     let slot_ms = if choices.has_fast_blocks { Timing::DEV.slot_ms } else { Timing::MAINNET.slot_ms };
@@ -62,7 +61,7 @@ pub(crate) async fn start(home: &Home, choices: Choices) -> Result<Running, ApiE
         }
         Some(last) if choices.continues => (last, None),
         last => {
-            last.map(|last| fs::remove_dir_all(last.dir)).transpose().map_err(system)?;
+            last.map(|last| fs::remove_dir_all(last.dir)).transpose().map_err(unwritable)?;
             let (preset, slot_ms) = (Preset::Localnet, Some(slot_ms));
             let options = Options { preset, slot_ms, nodes: 1, sdk_port: 0, ..Options::default() };
             let genesis = Genesis::localnet_image(ID.to_owned(), 1, options.slot_ms.unwrap_or_default());
@@ -76,16 +75,16 @@ pub(crate) async fn start(home: &Home, choices: Choices) -> Result<Running, ApiE
     };
     // The lock of the last start is still there, if there was one.
     let _ = fs::remove_file(OwnerLock::file(&record.dir));
-    let lock = Some(OwnerLock::take(&record.dir).map_err(system)?);
+    let lock = Some(OwnerLock::take(&record.dir).map_err(unwritable)?);
     record.supervisor = Some(Process::this());
     let mut network =
         Running { record, nodes: Vec::new(), agreement: Block::default(), lock, keep_folder: true };
     let record = &mut network.record;
-    node::set_arguments(&record.nodes[0].dir, &arguments(choices)).map_err(system)?;
+    node::set_arguments(&record.nodes[0].dir, &arguments(choices)).map_err(unwritable)?;
     record.nodes[0].substrate = Some(format!("ws://{}:{}", Ipv4Addr::LOCALHOST, choices.port));
     let started = node::start(record, &record.nodes[0]);
     record.nodes[0].process = Some(started.map_err(|error| system_failure("the node cannot start", &error))?);
-    record.write().map_err(system)?;
+    record.write().map_err(unwritable)?;
     drop(unfinished);
     network.nodes.push(node::connect(&network.record.nodes[0]).await?);
     Ok(network)
@@ -96,6 +95,5 @@ fn arguments(Choices { is_open, port, .. }: Choices) -> Vec<String> {
     let ports = [port, port + 1].map(|port| format!("--substrate={}", SocketAddr::from((host, port))));
     // Behind a container engine, all clients have the same address.
     let open = ["--insecure", "--rpc-cors=all", "--connections-per-address=512"];
-    let open = open.into_iter().filter(|_| is_open).map(str::to_owned);
-    ports.into_iter().chain(open).collect()
+    if is_open { ports.into_iter().chain(open.map(str::to_owned)).collect() } else { ports.into() }
 }

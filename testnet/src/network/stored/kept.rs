@@ -13,7 +13,7 @@ use super::{
 };
 use crate::{
     network::{
-        Options, Running,
+        NewNetwork, Options, Running,
         blocks::{health::Health, held::Held, time::TimeControl},
         links::Faults,
         neurons,
@@ -164,13 +164,8 @@ impl Running {
     /// # Errors
     /// Also fails if the name is invalid or taken.
     pub async fn start_named(home: &Home, name: &str, options: &Options) -> Result<Running, ApiError> {
-        let network = Running::start_showing(
-            home,
-            (options, None, Some(Named { name, origin: "{}" })),
-            &mut Screen::new(true),
-            |_| {},
-        )
-        .await?;
+        let new = NewNetwork { home, options, runtime: None, name: Some(Named { name, origin: "{}" }) };
+        let network = Running::start_showing(new, &mut Screen::new(true), |_| {}).await?;
         network.record.keep().map_err(unwritable).map(|()| network)
     }
 
@@ -280,9 +275,9 @@ impl Running {
                 started.push((index, neurons::restart(&mut self.record, index).await?.1));
             }
         }
-        let Some(first) = self.nodes.first().filter(|_| !started.is_empty()) else { return Ok(()) };
+        let Some(first) = self.nodes.first() else { return Ok(()) };
         // Without blocks a neuron may never work, and a network that fails to start could not be repaired.
-        if Health::of(&self.record).await.problem().is_some() {
+        if started.is_empty() || Health::of(&self.record).await.problem().is_some() {
             return Ok(());
         }
         screen.status(" waiting until all miners and validators work");

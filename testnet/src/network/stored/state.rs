@@ -126,7 +126,7 @@ impl SavedNeuron {
         })
     }
 
-    /// Rule 2.
+    /// The neuron without a command, a path or an address (rule 2).
     fn record(&self) -> Result<NeuronRecord, String> {
         if ![MINER, VALIDATOR].contains(&self.role.as_str()) {
             return Err(format!("{} is neither a miner nor a validator", self.name));
@@ -305,18 +305,20 @@ impl StateFile {
         }
         let (ports, mut nodes, mut sdk_port) = (&mut Ports::default(), Vec::new(), options.sdk_port);
         for one in &description.nodes {
-            let settings = (one.has_endpoint.then_some(sdk_port), description.archive || options.archive);
+            let (port, archive) =
+                (one.has_endpoint.then_some(sdk_port), description.archive || options.archive);
             sdk_port = sdk_port.saturating_add(u16::from(one.has_endpoint && sdk_port != 0));
-            let node = plan::nodes::write(dir, (&one.name, &one.uri), settings, ports).map_err(unwritable)?;
+            let node =
+                plan::nodes::write(dir, &one.name, &one.uri, port, archive, ports).map_err(unwritable)?;
             saved.restore(&node.dir.join(DATABASE_NAME))?;
             nodes.push(node);
         }
         plan::nodes::introduce(&nodes, &[]).map_err(unwritable)?;
-        let neurons =
-            neurons.into_iter().zip(&description.neurons).filter(|_| !options.bare).map(|(neuron, old)| {
-                let is_awaited = old.is_awaited && options.waits_for(&neuron);
-                assignment::write(neuron, is_awaited, dir, ports)
-            });
+        let neurons = if options.bare { Vec::new() } else { neurons };
+        let neurons = neurons.into_iter().zip(&description.neurons).map(|(neuron, old)| {
+            let is_awaited = old.is_awaited && options.waits_for(&neuron);
+            assignment::write(neuron, is_awaited, dir, ports)
+        });
         let record = Record {
             neurons: neurons.collect::<io::Result<_>>().map_err(unwritable)?,
             schema: SCHEMA,

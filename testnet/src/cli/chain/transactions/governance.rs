@@ -4,7 +4,7 @@ use super::arguments::Hotkey;
 use crate::cli::{
     chain::{
         commands::{self, ChainCommand, plan_tx, tx, typed},
-        session::{PlannedCall, Session},
+        session::{Plan, PlannedCall, Session},
     },
     input::{
         names::{self, Names},
@@ -194,7 +194,7 @@ pub(super) struct Impersonate {
     words: Vec<String>,
 }
 
-async fn impersonate(session: &Session, other: Impersonate, _: AccountId) -> Result<PlannedCall, ApiError> {
+async fn impersonate(session: &Session, other: Impersonate, _: AccountId) -> Plan {
     let account = session.names.account(&other.account)?;
     let plan = inner_plan(session, &other.words, account).await?;
     let call = Inner::new(plan.call).ok_or_else(|| {
@@ -205,11 +205,7 @@ async fn impersonate(session: &Session, other: Impersonate, _: AccountId) -> Res
 }
 
 /// Parses the command line of a wrapped transaction, and builds its call as if `account` were the signer.
-pub(super) async fn inner_plan(
-    session: &Session,
-    words: &[String],
-    account: AccountId,
-) -> Result<PlannedCall, ApiError> {
+pub(super) async fn inner_plan(session: &Session, words: &[String], account: AccountId) -> Plan {
     let commands = super::commands();
     let line = inner_line(&commands, words, session.names)?;
     let (command, matches) = typed(&commands, &line).ok_or_else(ApiError::stopping)?;
@@ -276,9 +272,7 @@ pub(super) fn proposal_commands() -> Vec<ChainCommand> {
             .about("Accept an offer to take over governance")
             .also("governance accept"),
         tx("set-guardian", |Guardian { guardian, .. }, _, names| {
-            Ok(Call::SetGuardian {
-                guardian: guardian.as_deref().map(|name| names.account(name)).transpose()?,
-            })
+            Ok(Call::SetGuardian { guardian: names.optional(guardian.as_ref())? })
         })
         .about("Name the key that can veto proposals and enter safe mode; governance signs")
         .also("governance set-guardian"),
@@ -320,7 +314,7 @@ struct Propose {
     words: Vec<String>,
 }
 
-async fn propose(session: &Session, proposal: Propose, _: AccountId) -> Result<PlannedCall, ApiError> {
+async fn propose(session: &Session, proposal: Propose, _: AccountId) -> Plan {
     let mut calls = Vec::new();
     for words in proposal.words.split(|word| word == AND) {
         calls.push(inner_plan(session, words, HOLDERS).await?.call);
@@ -393,15 +387,11 @@ struct SetGuard {
     no_rescuer: bool,
 }
 
-async fn set_guard(session: &Session, new: SetGuard, signer: AccountId) -> Result<PlannedCall, ApiError> {
+async fn set_guard(session: &Session, new: SetGuard, signer: AccountId) -> Plan {
     let old = session.client.coldkey(&signer).await?.guard.and_then(|guard| guard.terms).unwrap_or_default();
-    let daily = new.daily.or(old.daily.map(Tao::new)).filter(|_| !new.no_limit);
-    let rescuer = new.rescuer.or(old.rescuer).filter(|_| !new.no_rescuer);
-    Ok(Call::SetGuard {
-        daily,
-        rescuer: rescuer.as_deref().map(|name| session.names.account(name)).transpose()?,
-    }
-    .into())
+    let daily = if new.no_limit { None } else { new.daily.or(old.daily.map(Tao::new)) };
+    let rescuer = if new.no_rescuer { None } else { new.rescuer.or(old.rescuer) };
+    Ok(Call::SetGuard { daily, rescuer: session.names.optional(rescuer.as_ref())? }.into())
 }
 
 #[derive(Args)]

@@ -8,7 +8,7 @@ use super::{
 use crate::cli::{
     chain::{
         commands::{ChainCommand, plan_tx, tx},
-        session::{PlannedCall, Session},
+        session::{Plan, Session},
     },
     input::limits,
 };
@@ -65,11 +65,7 @@ struct Add {
     limit: Option<Tao>,
 }
 
-async fn add(
-    session: &Session,
-    Add { on, amount, limit }: Add,
-    signer: AccountId,
-) -> Result<PlannedCall, ApiError> {
+async fn add(session: &Session, Add { on, amount, limit }: Add, signer: AccountId) -> Plan {
     let (netuid, hotkey) = (on.subnet.netuid(), on.hotkey.or(signer, session.names)?);
     let price =
         move |state: &dyn StateRead, _| subnets::state_of(state, netuid).unwrap_or_default().pool.price();
@@ -113,7 +109,7 @@ pub(super) async fn register_by_work(
     on: &HotkeyOnSubnet,
     threads: Option<NonZeroUsize>,
     coldkey: AccountId,
-) -> Result<PlannedCall, ApiError> {
+) -> Plan {
     let (netuid, hotkey) = (on.subnet.netuid(), on.hotkey.or(coldkey, session.names)?);
     let difficulty = session.read(move |state, _| difficulty(state, netuid, &hotkey)).await??;
     let found = solve(session, Sealer::Current { netuid, hotkey, coldkey }, difficulty, threads).await?;

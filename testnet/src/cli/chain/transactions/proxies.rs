@@ -6,7 +6,7 @@ use crate::cli::{
         commands::{ChainCommand, local, plan_tx, stream, tx},
         proxied::{grants, with_type},
         queries::Account,
-        session::{PlannedCall, Session},
+        session::{Plan, PlannedCall, Session},
     },
     input::names::Names,
     output::{
@@ -117,7 +117,7 @@ struct Remove {
     delay: Option<u32>,
 }
 
-async fn remove(session: &Session, which: Remove, signer: AccountId) -> Result<PlannedCall, ApiError> {
+async fn remove(session: &Session, which: Remove, signer: AccountId) -> Plan {
     let mut found = grants(session, signer, session.names.account(&which.delegate)?).await?;
     found.retain(|one| which.proxy_type.is_none_or(|wanted| wanted == one.proxy_type));
     found.retain(|one| which.delay.is_none_or(|wanted| wanted == one.delay));
@@ -172,19 +172,17 @@ struct Announced {
     call_hash: Hash,
 }
 
-async fn announce(session: &Session, later: ForReal, _: AccountId) -> Result<PlannedCall, ApiError> {
+async fn announce(session: &Session, later: ForReal, _: AccountId) -> Plan {
     let real = session.names.account(&later.real)?;
     let call = inner_plan(session, &later.words, real).await?.call;
     Ok(Call::Announce { real, call_hash: proxies::call_hash(&call) }.into())
 }
 
-async fn execute(session: &Session, now: Execute, signer: AccountId) -> Result<PlannedCall, ApiError> {
-    let (real, delegate) = (
-        session.names.account(&now.transaction.real)?,
-        account_or(now.delegate.as_ref(), signer, session.names)?,
-    );
+async fn execute(session: &Session, now: Execute, signer: AccountId) -> Plan {
+    let real = session.names.account(&now.transaction.real)?;
+    let delegate = account_or(now.delegate.as_ref(), signer, session.names)?;
     let plan = inner_plan(session, &now.transaction.words, real).await?;
-    let (force_proxy_type, call) = with_type(session, (real, delegate), plan.call).await?;
+    let (force_proxy_type, call) = with_type(session, real, delegate, plan.call).await?;
     Ok(PlannedCall { call: Call::ProxyAnnounced { delegate, real, force_proxy_type, call }, ..plan })
 }
 
@@ -223,7 +221,7 @@ struct Kill {
     abandon_funds: bool,
 }
 
-async fn kill(session: &Session, kill: Kill, pure: AccountId) -> Result<PlannedCall, ApiError> {
+async fn kill(session: &Session, kill: Kill, pure: AccountId) -> Plan {
     let Kill { spawner, height, ext_index, proxy_type, index, abandon_funds } = kill;
     let spawner = session.names.account(&spawner)?;
     if (proxies::Pure { spawner, height, ext_index, proxy_type, index }).account() != pure {

@@ -4,7 +4,7 @@ use super::arguments::Subnet;
 use crate::cli::{
     chain::{
         commands::{ChainCommand, plan_tx, query},
-        session::{PlannedCall, Session},
+        session::{Plan, Session},
     },
     input::names::Names,
     output::table::Table,
@@ -48,8 +48,7 @@ pub(super) struct SetSplit {
 }
 
 fn part(text: &str) -> Result<u64, &'static str> {
-    let parsed =
-        Param::by_name("split_owner").filter(|_| text.ends_with('%')).and_then(|param| param.parse(text));
+    let parsed = text.strip_suffix('%').and_then(|_| Param::by_name("split_owner")?.parse(text));
     parsed.and_then(|part| u64::try_from(part).ok()).ok_or("use 0% to 100%, with the percent sign")
 }
 
@@ -69,7 +68,7 @@ fn rest(parts: &[u64]) -> u64 {
     parts.iter().copied().fold(WHOLE, u64::saturating_sub)
 }
 
-async fn plan(session: &Session, wanted: SetSplit, _: AccountId) -> Result<PlannedCall, ApiError> {
+async fn plan(session: &Session, wanted: SetSplit, _: AccountId) -> Plan {
     Ok(wanted.of(read(&session.client, wanted.subnet.netuid()).await?).into())
 }
 
@@ -85,8 +84,8 @@ async fn read(client: &Client, netuid: u16) -> Result<Split, ApiError> {
     };
     let runtime = value(&network, "runtime").and_then(|number| u32::try_from(number).ok());
     if !runtime.is_some_and(|number| Runtime::up_to(number).owner_split) {
-        let cut =
-            value(&network, "subnet_owner_cut").filter(|_| value(&subnet, "owner_cut_enabled") == Some(1));
+        let has_cut = value(&subnet, "owner_cut_enabled") == Some(1);
+        let cut = if has_cut { value(&network, "subnet_owner_cut") } else { None };
         return Ok(Split::with_owner_cut(cut.and_then(|cut| cut.try_into().ok()).unwrap_or(0)));
     }
     let names = ["split_burn", "split_recycle", "split_owner", "split_validator"];

@@ -4,7 +4,7 @@ use super::arguments::{Fraction, Hotkey, HotkeyOnSubnet, Subnet, Switch, account
 use crate::cli::{
     chain::{
         commands::{ChainCommand, plan_tx, tx},
-        session::{PlannedCall, Session},
+        session::{Plan, Session},
     },
     input::names::Names,
 };
@@ -500,7 +500,7 @@ struct Take {
     take: Fraction,
 }
 
-async fn set_take(session: &Session, to: Take, signer: AccountId) -> Result<PlannedCall, ApiError> {
+async fn set_take(session: &Session, to: Take, signer: AccountId) -> Plan {
     let hotkey = to.hotkey.or(signer, session.names)?;
     let present = session.client.hotkey(&hotkey, None).await?.take;
     Ok(change_take(hotkey, present, to.take.of_u16()).into())

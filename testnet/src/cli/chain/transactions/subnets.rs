@@ -15,7 +15,7 @@ use super::{
 use crate::cli::{
     chain::{
         commands::{ChainCommand, plan_tx, tx},
-        session::{PlannedCall, Session},
+        session::{Plan, PlannedCall, Session},
     },
     input::{limits, names::Names},
 };
@@ -239,7 +239,7 @@ impl Register {
     }
 }
 
-async fn register(session: &Session, on: Register, signer: AccountId) -> Result<PlannedCall, ApiError> {
+async fn register(session: &Session, on: Register, signer: AccountId) -> Plan {
     if on.pow {
         return register_by_work(session, &on.on, None, signer).await;
     }
@@ -277,11 +277,7 @@ impl RegisterPow {
     }
 }
 
-async fn register_pow(
-    session: &Session,
-    on: RegisterPow,
-    signer: AccountId,
-) -> Result<PlannedCall, ApiError> {
+async fn register_pow(session: &Session, on: RegisterPow, signer: AccountId) -> Plan {
     let netuid = on.subnet.netuid();
     let disabled = |sentence: &str, command: &str| {
         let hint = format!(

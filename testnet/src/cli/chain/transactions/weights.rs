@@ -19,7 +19,7 @@ use crate::{
     cli::{
         chain::{
             commands::{ChainCommand, plan_tx},
-            session::{PlannedCall, SecretFile, Session},
+            session::{Plan, PlannedCall, SecretFile, Session},
         },
         input::keys,
         output::system,
@@ -94,7 +94,7 @@ async fn find_uids(session: &Session, netuid: u16, neurons: &mut [String]) -> Re
     Ok(())
 }
 
-async fn set(session: &Session, mut weights: Weights, signer: AccountId) -> Result<PlannedCall, ApiError> {
+async fn set(session: &Session, mut weights: Weights, signer: AccountId) -> Plan {
     let netuid = weights.subnet.netuid();
     if netuid != ROOT && is_hidden(session, netuid).await? {
         return commit_timelocked(session, Timelocked { weights, round: None }, signer).await;
@@ -271,7 +271,7 @@ async fn check_enabled(session: &Session, netuid: u16) -> Result<(), ApiError> {
     Err(ApiError { remedy, ..CallError::CommitRevealDisabled.into() })
 }
 
-async fn commit(session: &Session, mut commit: Commit, signer: AccountId) -> Result<PlannedCall, ApiError> {
+async fn commit(session: &Session, mut commit: Commit, signer: AccountId) -> Plan {
     commit.weights.prepare_commit(session, signer).await?;
     let secret = commit.secret(signer, &keys::entropy()?)?;
     let salt: Vec<String> = secret.salt.iter().map(u16::to_string).collect();
@@ -312,7 +312,7 @@ impl RevealArgs {
     }
 }
 
-async fn reveal(session: &Session, mut args: RevealArgs, signer: AccountId) -> Result<PlannedCall, ApiError> {
+async fn reveal(session: &Session, mut args: RevealArgs, signer: AccountId) -> Plan {
     let (netuid, mechanism) = (args.subnet.netuid(), args.mechanism);
     find_uids(session, netuid, &mut args.uids).await?;
     if let Some(secret) = args.secret(signer) {
@@ -332,7 +332,7 @@ async fn reveal(session: &Session, mut args: RevealArgs, signer: AccountId) -> R
     Ok(PlannedCall { revealed, ..secret.into_call().into() })
 }
 
-async fn reveal_all(session: &Session, subnet: Subnet, signer: AccountId) -> Result<PlannedCall, ApiError> {
+async fn reveal_all(session: &Session, subnet: Subnet, signer: AccountId) -> Plan {
     let netuid = subnet.netuid();
     let all = stored(&session.client.commits(netuid, 0, Some(&signer)).await?)?;
     let (secrets, revealed): (Vec<Secret>, _) = valid(session, &all, signer).await?.into_iter().unzip();
@@ -441,11 +441,7 @@ impl Timelocked {
     }
 }
 
-async fn commit_timelocked(
-    session: &Session,
-    mut args: Timelocked,
-    signer: AccountId,
-) -> Result<PlannedCall, ApiError> {
+async fn commit_timelocked(session: &Session, mut args: Timelocked, signer: AccountId) -> Plan {
     let (client, netuid) = (&session.client, args.weights.subnet.netuid());
     args.weights.prepare_commit(session, signer).await?;
     let genesis = Hash::from_hex(&client.status().await?.genesis).unwrap_or_default();

@@ -190,7 +190,9 @@ fn interact(live: &Arc<Live>, mut view: View) -> io::Result<()> {
 }
 
 fn press(view: &mut View, key: Key) -> Option<KeyAction> {
-    if let Some((step, answer)) = view.step.as_mut().filter(|_| key != Key::Ctrl('c')) {
+    if let Some((step, answer)) = &mut view.step
+        && key != Key::Ctrl('c')
+    {
         match (key, *step) {
             (Key::Char('\n') | Key::Right, step) => view.show_step(step + 1),
             (Key::Left, step) => view.show_step(step.saturating_sub(1)),

@@ -43,7 +43,7 @@ impl Up {
             one.ids().filter(move |id| one.value_source(id.as_str()) == Some(ValueSource::CommandLine))
         });
         self.typed = ids.map(ToString::to_string).collect();
-        let network = global.network.clone().filter(|_| self.has("network"));
+        let network = if self.has("network") { global.network.clone() } else { None };
         if self.name.is_some() && network.is_some() && self.name != network {
             return Err(CliError::usage("--name and --network name two networks", "Leave out one of them."));
         }
@@ -91,7 +91,7 @@ impl Up {
 
     /// The values of the options of rule 2.
     fn values(&self, state: Option<&StateFile>) -> Result<Values, CliError> {
-        let source = self.source()?.filter(|_| self.state.is_none());
+        let source = if self.state.is_none() { self.source()? } else { None };
         let setup = source.as_ref().map(Source::setup).transpose()?;
         let flag = |is_set: bool| is_set.then(String::new);
         let is_preset = setup.is_none() && self.fork.is_none() && self.state.is_none();
@@ -233,7 +233,7 @@ impl Up {
     pub(super) async fn resume(&self, record: Record, screen: &mut Screen, output: Output) -> Outcome {
         let is_from_file = self.check_resume(&record)?;
         let (mut options, was_running) = (self.programs()?, record.is_running());
-        options.setup = options.setup.filter(|_| !self.bare);
+        options.setup = if self.bare { None } else { options.setup };
         self.dir.get_or_init(|| record.dir.clone());
         crate::network::title(&record, screen);
         let sdk_port = self.has("sdk_port").then_some(self.sdk_port);
