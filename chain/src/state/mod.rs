@@ -221,30 +221,40 @@ impl StateRead for Overlay<'_> {
     }
 
     fn scan_from(&self, prefix: &[u8], from: &[u8]) -> Box<dyn Iterator<Item = (Vec<u8>, Vec<u8>)> + '_> {
-        let prefix = prefix.to_vec();
-        let mut below = self.base.scan_from(&prefix, from).peekable();
-        let mut above = self
-            .changes
-            .range::<[u8], _>((Included(from), Unbounded))
-            .take_while(move |(key, _)| key.starts_with(&prefix))
-            .peekable();
-        Box::new(std::iter::from_fn(move || {
-            loop {
-                let from_above = match (above.peek(), below.peek()) {
-                    (Some((key, _)), Some((other, _))) => key.as_slice() <= other.as_slice(),
-                    (present, _) => present.is_some(),
-                };
-                if !from_above {
-                    return below.next();
-                }
-                let (key, value) = above.next()?;
-                below.next_if(|(other, _)| other == key);
-                if let Some(value) = value {
-                    return Some((key.clone(), value.clone()));
-                }
-            }
-        }))
+        scan_changed(self.base, &self.changes, prefix, from)
     }
+}
+
+/// [`StateRead::scan_from`] for `base` with `changes` applied.
+#[doc(hidden)]
+pub fn scan_changed<'a>(
+    base: &'a dyn StateRead,
+    changes: &'a Changes,
+    prefix: &[u8],
+    from: &[u8],
+) -> Box<dyn Iterator<Item = (Vec<u8>, Vec<u8>)> + 'a> {
+    let prefix = prefix.to_vec();
+    let mut below = base.scan_from(&prefix, from).peekable();
+    let mut above = changes
+        .range::<[u8], _>((Included(from), Unbounded))
+        .take_while(move |(key, _)| key.starts_with(&prefix))
+        .peekable();
+    Box::new(std::iter::from_fn(move || {
+        loop {
+            let from_above = match (above.peek(), below.peek()) {
+                (Some((key, _)), Some((other, _))) => key.as_slice() <= other.as_slice(),
+                (present, _) => present.is_some(),
+            };
+            if !from_above {
+                return below.next();
+            }
+            let (key, value) = above.next()?;
+            below.next_if(|(other, _)| other == key);
+            if let Some(value) = value {
+                return Some((key.clone(), value.clone()));
+            }
+        }
+    }))
 }
 
 #[cfg(test)]

@@ -70,27 +70,7 @@ impl StateRead for StateAt<'_> {
     }
 
     fn scan_from(&self, prefix: &[u8], from: &[u8]) -> Box<dyn Iterator<Item = (Vec<u8>, Vec<u8>)> + '_> {
-        let prefix = prefix.to_vec();
-        let mut present = self.current.scan_from(&prefix, from).peekable();
-        let changed = self.changes.range(from.to_vec()..);
-        let mut changed = changed.take_while(move |(key, _)| key.starts_with(&prefix)).peekable();
-        Box::new(std::iter::from_fn(move || {
-            loop {
-                let is_changed = match (changed.peek(), present.peek()) {
-                    (Some((key, _)), Some((other, _))) => *key <= other,
-                    (None, _) => false,
-                    (Some(_), None) => true,
-                };
-                if !is_changed {
-                    return present.next();
-                }
-                let (key, value) = changed.next()?;
-                present.next_if(|(other, _)| other == key);
-                if let Some(value) = value {
-                    return Some((key.clone(), value.clone()));
-                }
-            }
-        }))
+        taonet_chain::state::scan_changed(self.current, &self.changes, prefix, from)
     }
 }
 
