@@ -188,16 +188,11 @@ fn up_notes_names_with_another_meaning_and_options_without_effect() {
 }
 
 #[test]
-fn a_localnet_funds_four_and_a_seed_names_its_account() {
+fn a_localnet_funds_four() {
     let home = Home::new();
     talk_of(&home, &["up", "-d", "--preset", "localnet", "--nodes", "1", "--sdk-port", "0"]);
-    let digits = "5e".repeat(32);
-    let (seed, pay) =
-        (format!("seed:{digits}"), ["tx", "transfer", "-k", "sdk://Four", "--amount", "600", "--to"]);
-    assert!(!home.taonet(&[&pay[..], &[&digits]].concat()).status.success(), "it may be a public key");
-    talk_of(&home, &[&pay[..], &[&seed]].concat());
-    assert!(talk_of(&home, &[&pay[..], &[&digits]].concat()).contains("read as the secret seed"));
-    assert_eq!(home.json(&["--json", "wallet", "balance", &seed])["balance"], 1_200_000_000_000_u64);
+    talk_of(&home, &["tx", "transfer", "-k", "sdk://Four", "--amount", "1200", "--to", "//Zed"]);
+    assert_eq!(home.json(&["--json", "wallet", "balance", "//Zed"])["balance"], 1_200_000_000_000_u64);
 }
 
 #[test]

@@ -5,8 +5,8 @@
 //! 1. `public:DIGITS` and `seed:DIGITS` say which it is.
 //! 2. Digits alone are a public key if that account has a name, or exists on a network that was started here. A node
 //!    named with `--rpc` is never asked, because the question would show it what may be a secret.
-//! 3. They are a seed if the seed's account has a name, signs this command, or exists on such a network. In a command
-//!    that only reads, they are a seed in all other cases too.
+//! 3. They are a seed if the seed's account has a name, or signs this command. In a command that only reads, they are a
+//!    seed in all other cases too.
 //! 4. Otherwise they are refused. No message repeats them, because they may be a secret.
 
 use super::Names;
@@ -59,9 +59,7 @@ impl Names {
             "" if self.of_account(&public).is_some() => ("public key", public),
             "" if is_signer || self.of_account(&of_seed).is_some() => ("secret seed", of_seed),
             "" if self.exists(public) => ("public key", public),
-            "" if self.0.only_reads.load(Ordering::Relaxed) || self.exists(of_seed) => {
-                ("secret seed", of_seed)
-            }
+            "" if self.0.only_reads.load(Ordering::Relaxed) => ("secret seed", of_seed),
             "" => {
                 let sentence =
                     "64 hex digits have two meanings here: the public key of an account, or its secret seed";
