@@ -2,6 +2,7 @@
 
 mod commits;
 mod compute;
+mod reasons;
 mod replay;
 
 pub use compute::epoch;
@@ -178,10 +179,15 @@ impl Neuron {
         self.weights.iter().any(|weight| weight.weight > 0.0)
     }
 
+    /// Whether the neuron has set or committed weights since it registered.
+    fn has_sent_weights(&self) -> bool {
+        self.last_update > self.registered_at
+    }
+
     /// Whether the neuron has little stake and never set weights, as is usual for a miner.
     pub(super) fn only_mines(&self) -> bool {
         let has_weights = !self.weights.is_empty() || !self.ignored.is_empty();
-        !has_weights && self.last_update <= self.registered_at && self.stake_share < VALIDATOR_STAKE
+        !has_weights && !self.has_sent_weights() && self.stake_share < VALIDATOR_STAKE
     }
 }
 
@@ -202,14 +208,14 @@ pub struct Ignored {
 /// Why a neuron does not vote; `None` if it does.
 pub(super) fn no_vote(epoch: &Epoch, neuron: &Neuron) -> Option<String> {
     let (last, cutoff) = (neuron.last_update, epoch.rules.activity_cutoff);
-    match (neuron.permit, neuron.active) {
+    match neuron.permit {
         _ if neuron.vote > 0.0 => None,
         _ if epoch.is_null() => Some("under Null consensus only the neuron with the most stake votes".into()),
-        (false, _) => Some("it has no validator permit".into()),
-        (_, false) => {
+        _ if neuron.stake_share == 0.0 => Some("its stake weight is 0 or below stake_threshold".into()),
+        false => Some("it has no validator permit".into()),
+        true => {
             Some(format!("it is inactive: no weights since block {last}, and the limit is {cutoff} blocks"))
         }
-        _ => Some("its stake is 0 or below stake_threshold".into()),
     }
 }
 

@@ -216,6 +216,23 @@ pub(crate) fn execute(client: &BlockingClient, block: u64) -> Result<(PastState<
     Ok((before, trace.map_err(disagreement)?))
 }
 
+/// Explains one mechanism of the epoch that a subnet ran in this block.
+pub(crate) fn epoch_in_block(
+    client: &BlockingClient,
+    block: u64,
+    netuid: u16,
+    mechanism: usize,
+    names: &explain::Names,
+) -> Result<Epoch, CliError> {
+    let (before, trace) = execute(client, block)?;
+    let explained = epoch(&trace, &before, netuid, mechanism, names);
+    before.finish()?;
+    explained.map_err(|error| match error {
+        HarnessError::NoMechanism(..) => CliError::new(error, "Leave out --mechanism to use mechanism 0."),
+        _ => disagreement(error),
+    })
+}
+
 /// The connection to a node, and the height of the block to explain.
 struct Node {
     names: Names,
@@ -281,19 +298,19 @@ impl Node {
 
     fn last_epoch(&self, netuid: u16, mechanism: usize) -> Result<(proto::Subnet, Epoch), CliError> {
         let subnet = self.client.ask(async |client| client.at(self.height).subnet(netuid).await)?;
+        let stopped = (!subnet.emits && netuid != 0).then(|| {
+            format!(
+                "Nobody earns now, because the subnet runs no epochs: {}",
+                screens::why_no_emission(&subnet).join("; ")
+            )
+        });
         if subnet.last_epoch_block <= subnet.registered_at {
             let message = format!("subnet {netuid} has had no epoch up to block {}", self.height);
-            return Err(CliError::new(message, &wait_for_epoch(&subnet)));
+            return Err(CliError::new(message, &stopped.unwrap_or_else(|| wait_for_epoch(&subnet))));
         }
-        let (before, trace) = execute(&self.client, subnet.last_epoch_block)?;
-        let explained = epoch(&trace, &before, netuid, mechanism, &self.names.all());
-        before.finish()?;
-        let explained = explained.map_err(|error| match error {
-            HarnessError::NoMechanism(..) => {
-                CliError::new(error, "Leave out --mechanism to use mechanism 0.")
-            }
-            _ => disagreement(error),
-        })?;
+        stopped.into_iter().for_each(|stopped| self.output.note(format!("note: {stopped}")));
+        let explained =
+            epoch_in_block(&self.client, subnet.last_epoch_block, netuid, mechanism, &self.names.all())?;
         Ok((subnet, explained))
     }
 

@@ -9,6 +9,9 @@ use taonet_chain::{
     state::StateRead,
 };
 
+/// The words of a note about a commit that may still be revealed.
+pub(super) const HIDDEN: &str = "is hidden";
+
 /// Describes the hotkey's commits that are still hidden, have expired, or were dropped. `open` has the commits that
 /// were open in `before`, the state before the epoch's block.
 pub(super) fn notes(
@@ -21,18 +24,18 @@ pub(super) fn notes(
     let by_hash = open.by_hash.iter().filter(|commit| commit.hotkey == hotkey).map(|commit| {
         let state = match due(commit.epoch) {
             due if due < open.epoch => format!("was not revealed, and expired with epoch {}", due + 1),
-            due => format!("is hidden; it can be revealed after epoch {due}"),
+            due => format!("{HIDDEN}; it can be revealed after epoch {due}"),
         };
         (commit.block, state)
     });
     let timelocked = open.timelocked.iter().filter(|commit| commit.hotkey == hotkey).filter_map(|commit| {
         let state = match due(commit.epoch) {
-            due if due > open.epoch => format!("is hidden until epoch {due}"),
+            due if due > open.epoch => format!("{HIDDEN} until epoch {due}"),
             due if due < open.epoch => {
                 format!("expired before its time lock opened in block {}", commit.round)
             }
             _ if commit.round > trace.block => {
-                format!("is hidden until block {}, which is too late for this epoch", commit.round)
+                format!("{HIDDEN} until block {}, which is too late for this epoch", commit.round)
             }
             _ => when_due(commit, mechanism, trace, before)?,
         };

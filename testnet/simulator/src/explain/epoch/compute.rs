@@ -1,23 +1,19 @@
-//! Explains the payments of an epoch, and why some weights did not count (yuma.md sections 4 to 8, emission.md
-//! section 8).
+//! Explains the payments of an epoch (yuma.md sections 4 to 8, emission.md section 8).
 //!
 //! Rules:
 //! 1. The epoch runs again on its recorded input, with a trace. The result must equal what the chain paid.
 //! 2. All alpha that was set aside for the epoch must be accounted for. Each unit is either paid, withheld, left
 //!    unearned for a known reason, or lost to rounding. Rounding may lose one unit for each neuron and each payment,
 //!    plus about a millionth of the total. A larger difference is an error.
-//! 3. The trace of the epoch shows which weights counted. This file only finds out why the other weights did not count.
-//! 4. Committed weights that have not been revealed are not part of the epoch's input. The explanation mentions them in
-//!    the validator's `notes`.
 
 use super::{
-    ChildDividends, EarnedBy, Epoch, Ignored, Neuron, Paid, PendingAlpha, Rules, Sums, Unearned,
-    VALIDATOR_STAKE, Weight, no_vote, replay::Replay,
+    ChildDividends, EarnedBy, Epoch, Neuron, Paid, PendingAlpha, Rules, Sums, Unearned, Weight, reasons,
+    replay::Replay,
 };
 use crate::{
     HarnessError,
     explain::{
-        Names, amount, decimal, percent, ratio,
+        Names, decimal, ratio,
         trace::{BlockTrace, EpochRun, adds_up},
         wide_decimal,
     },
@@ -25,8 +21,7 @@ use crate::{
 use std::collections::BTreeMap;
 use taonet_chain::{
     AccountId, Event,
-    ledger::{epochs::Mechanism, identities, neurons, stakes, subnets},
-    query,
+    ledger::{identities, stakes, subnets},
     state::StateRead,
     step::{Payment, StepEvent},
 };
@@ -94,7 +89,7 @@ pub fn epoch(
         neuron.owner =
             stakes::owner(before, &earned.hotkey).map(|owner| names.of(&owner)).unwrap_or_default();
     }
-    add_reasons(&mut epoch, ran, trace, before);
+    reasons::add(&mut epoch, ran, trace, before, names);
     Ok(epoch)
 }
 
@@ -356,124 +351,4 @@ impl Trace for Steps {
 /// The value of `uid` in a row, or 0.
 fn entry(row: &[(usize, f64)], uid: usize) -> f64 {
     row.iter().find(|(other, _)| *other == uid).map_or(0.0, |(_, value)| *value)
-}
-
-/// Fills in each neuron's `ignored`, `notes` and `summary`. The epoch's payments must already be known.
-fn add_reasons(epoch: &mut Epoch, ran: &EpochRun, trace: &BlockTrace, before: &dyn StateRead) {
-    let mechanism =
-        Mechanism { netuid: epoch.netuid, number: u8::try_from(epoch.mechanism).unwrap_or(u8::MAX) };
-    let commits = query::open_commits(before, mechanism, None, epoch.block.saturating_sub(1));
-    let ballots = ran.ballots.get(epoch.mechanism).into_iter().flatten();
-    for (uid, (ballot, earned)) in ballots.zip(&ran.earnings).enumerate() {
-        let voter = &epoch.neurons[uid];
-        let of_commits = |commits| super::commits::notes(commits, earned.hotkey, mechanism, (trace, before));
-        let mut notes = commits.as_ref().map(of_commits).unwrap_or_default();
-        let ignored = ignored(epoch, voter, ballot);
-        if notes.is_empty() && ignored.is_empty() && voter.vote > 0.0 && !voter.rates_anybody() {
-            notes.extend(match (ballot.weights.is_empty(), ballot.last_update > voter.registered_at) {
-                (true, false) if voter.only_mines() => None,
-                (true, false) => Some("never set weights".into()),
-                (true, true) => {
-                    Some(format!("its weights from block {} were empty or not revealed", ballot.last_update))
-                }
-                (false, _) => Some("all its weights are 0".into()),
-            });
-        }
-        (epoch.neurons[uid].ignored, epoch.neurons[uid].notes) = (ignored, notes);
-    }
-    let silent = epoch.neurons.iter().filter(|neuron| !neuron.rates_anybody());
-    epoch.silent_stake = silent.fold(0.0, |sum, neuron| sum + neuron.vote);
-    for (uid, earned) in ran.earnings.iter().enumerate() {
-        let serves = neurons::axon(before, epoch.netuid, &earned.hotkey).is_some();
-        epoch.neurons[uid].summary = summary(epoch, &epoch.neurons[uid], serves);
-    }
-}
-
-fn ignored(epoch: &Epoch, voter: &Neuron, ballot: &Ballot) -> Vec<Ignored> {
-    let total = ballot.weights.iter().map(|(_, value)| u64::from(*value)).sum();
-    let one = |&(uid, value): &(u16, u16)| {
-        let Neuron { uid, registered_at, name, .. } = epoch.neurons.get(usize::from(uid))?;
-        let is_older = ballot.last_update <= *registered_at;
-        let counted = voter.vote > 0.0 && voter.weight_for(*uid).weight > 0.0;
-        // The chain sets weights to 0 when their target is replaced. A zero weight is therefore reported as ignored if
-        // its target registered after the weights were set. Any other zero was the validator's own choice, and is not
-        // reported.
-        if counted || value == 0 && !is_older {
-            return None;
-        }
-        let registered = format!("{name} registered in block {registered_at}");
-        let because = no_vote(epoch, voter).unwrap_or_else(|| match ballot.oldest_commit {
-            _ if *uid == voter.uid => "a validator's weight for itself does not count".into(),
-            Some(commit) if !is_older => {
-                format!("its commit of block {commit} is still hidden, and {registered}")
-            }
-            _ => format!("its weights are from block {}, and {registered}", ballot.last_update),
-        });
-        Some(Ignored { uid: *uid, weight: ratio(value.into(), total), because })
-    };
-    ballot.weights.iter().filter_map(one).collect()
-}
-
-/// What a neuron earned, and the main reason.
-fn summary(epoch: &Epoch, neuron: &Neuron, serves: bool) -> String {
-    let (name, mined) = (&neuron.name, amount(neuron.mined));
-    if epoch.pending.total() == 0 {
-        return format!("{name} earned nothing: the subnet had no emission.");
-    }
-    let own = || epoch.payments.iter().filter(|paid| paid.uid == Some(neuron.uid) && paid.amount > 0);
-    let has_weights = !neuron.weights.is_empty() || !neuron.ignored.is_empty();
-    let is_validator = has_weights || neuron.permit && !serves && neuron.stake_share >= VALIDATOR_STAKE;
-    let mut sentences = Vec::new();
-    if let Some(paid) = own().find(|paid| paid.reason.starts_with("withheld")) {
-        sentences.push(format!(
-            "{name} mined {mined} α, which was {}: the subnet's owner cannot mine.",
-            paid.reason
-        ));
-    } else if neuron.mined > 0 {
-        let better = epoch.neurons.iter().filter(|other| other.mined > neuron.mined).count();
-        let part = percent(ratio(neuron.mined, epoch.neurons.iter().map(|other| other.mined).sum()));
-        let place = better + 1;
-        sentences.push(format!("{name} mined {mined} α: {part} of the miners' pay. It is in place {place}."));
-    } else if serves || neuron.support > 0.0 || !is_validator {
-        sentences.push(format!("{name} mined nothing: {}.", why_no_incentive(epoch, neuron, serves)));
-    }
-    if neuron.validated > 0 {
-        let is_child = epoch.shared.iter().any(|shared| shared.uid == Some(neuron.uid));
-        let shared = if is_child { ", and shares them with the hotkeys that lend it stake" } else { "" };
-        let dividends = amount(if is_child { neuron.validated } else { epoch.dividends_paid(neuron.uid) });
-        sentences.push(format!("{name} earned dividends of {dividends} α{shared}."));
-    } else if is_validator {
-        let because = no_vote(epoch, neuron).unwrap_or_else(|| match neuron.rates_anybody() {
-            true => "it has no bonds to a miner that earned".into(),
-            false if has_weights => "none of its weights counted".into(),
-            false => "it has no weights".into(),
-        });
-        let because = if epoch.is_null() { "it has no stake, or too little for one unit" } else { &because };
-        sentences.push(format!("{name} earned no dividends: {because}."));
-    }
-    sentences.join(" ")
-}
-
-fn why_no_incentive(epoch: &Epoch, neuron: &Neuron, serves: bool) -> String {
-    let ignored = epoch
-        .neurons
-        .iter()
-        .filter_map(|voter| Some((voter, voter.ignored.iter().find(|one| one.uid == neuron.uid)?)));
-    let is_new = |voter: &Neuron| voter.vote == 0.0 || voter.last_update <= neuron.registered_at;
-    if neuron.incentive > 0.0 {
-        "its share of this mechanism's alpha is less than one unit".into()
-    } else if neuron.support > 0.0 {
-        let (support, kappa) = (percent(neuron.support), percent(epoch.rules.kappa));
-        format!("it is rated by only {support} of the voting stake, and κ = {kappa} is needed")
-    } else if let Some((voter, weight)) = ignored.max_by_key(|(voter, _)| voter.stake) {
-        format!("the weights for it did not count ({}: {})", voter.name, weight.because)
-    } else if epoch.neurons.iter().all(|other| other.support == 0.0) {
-        "no validator had weights that count".into()
-    } else if epoch.neurons.iter().all(is_new) {
-        format!("it registered in block {}, and no validator has set weights since", neuron.registered_at)
-    } else if serves {
-        "the validators gave it no weight".into()
-    } else {
-        "the validators gave it no weight, and it has not published an axon address".into()
-    }
 }

@@ -382,6 +382,9 @@ fn stake_of(page: &mut Page, epoch: &Epoch, neuron: &Neuron) {
     let (stake, part) = (exact(neuron.stake), percent(neuron.stake_share));
     step!(page, " 1 stake", "{alpha} α here and {tao} τ on root count as {stake} α: {part} of all stake");
     page.formula(&format!("stake = α + {:.4} × τ on root", epoch.rules.tao_weight));
+    if epoch.shared.iter().flat_map(|child| &child.parents).any(|(parent, _)| *parent == neuron.name) {
+        page.step("", "that is without the stake that it lends to child keys");
+    }
     if neuron.only_mines() && !epoch.is_null() {
         return;
     }

@@ -234,6 +234,9 @@ pub fn emission_with(emission: &Emission, rules: &NewerRules, formulas: bool) ->
     if !lagging.is_empty() && follows_price {
         step!(page, "", "← subnet {}: {SLOW_MOVING_PRICE}", lagging.join(", "));
     }
+    if follows_price && emission.subnets.iter().any(|subnet| subnet.price > 1.0) {
+        page.step("", "← for the moving price, a price above 1 counts as 1, and so brings no more TAO");
+    }
     rules.gate.iter().for_each(|gate| emission_effects::gate(&mut page, emission, gate));
     emission.subnets.iter().for_each(|subnet| of_subnet(&mut page, subnet, emission.injection_rule, rules));
     claims(&mut page, emission);

@@ -97,7 +97,7 @@ fn epochs(subnet: &proto::Subnet) -> String {
 }
 
 /// Lists the reasons why a subnet does not emit. Each reason includes the command that fixes the problem.
-fn why_no_emission(subnet: &proto::Subnet) -> Vec<String> {
+pub(crate) fn why_no_emission(subnet: &proto::Subnet) -> Vec<String> {
     let netuid = subnet.netuid;
     let sudo = |name| format!("sudo can run `taonet hparams set {name} true --netuid {netuid}`");
     let checks = [

@@ -1,0 +1,334 @@
+//! Says what each neuron earned in an epoch. If it earned nothing, follows the consequences back to the first cause.
+//!
+//! Rules:
+//! 1. The trace of the epoch shows which weights counted. This file finds out why the other weights did not count.
+//! 2. Committed weights that have not been revealed are not part of the epoch's input. The explanation mentions them in
+//!    the validator's `notes`.
+//! 3. A validator needs stake, then a permit, then weights, then bonds. The first that it lacks is the cause.
+//! 4. A miner needs the weights of enough stake. If the largest validator that gave it none could not, its cause is
+//!    named too.
+
+use super::{Epoch, Ignored, Neuron, VALIDATOR_STAKE, commits, no_vote};
+use crate::explain::{
+    Names, amount, percent, ratio,
+    trace::{BlockTrace, EpochRun},
+};
+use taonet_chain::{
+    AccountId,
+    ledger::{children, epochs::Mechanism, identities, neurons, stakes},
+    query,
+    state::StateRead,
+};
+use taonet_subnets::yuma::Ballot;
+
+/// Fills in each neuron's `ignored`, `notes` and `summary`. The epoch's payments must already be known.
+pub(super) fn add(
+    epoch: &mut Epoch,
+    ran: &EpochRun,
+    trace: &BlockTrace,
+    before: &dyn StateRead,
+    names: &Names,
+) {
+    let mechanism =
+        Mechanism { netuid: epoch.netuid, number: u8::try_from(epoch.mechanism).unwrap_or(u8::MAX) };
+    let open = query::open_commits(before, mechanism, None, epoch.block.saturating_sub(1));
+    let ballots = ran.ballots.get(epoch.mechanism).into_iter().flatten();
+    for (uid, (ballot, earned)) in ballots.zip(&ran.earnings).enumerate() {
+        let voter = &epoch.neurons[uid];
+        let of_commits = |open| commits::notes(open, earned.hotkey, mechanism, (trace, before));
+        let mut notes = open.as_ref().map(of_commits).unwrap_or_default();
+        let ignored = Causes { epoch, ran, before, names }.ignored(voter, ballot);
+        if notes.is_empty() && ignored.is_empty() && voter.vote > 0.0 && !voter.rates_anybody() {
+            notes.extend(match (ballot.weights.is_empty(), ballot.last_update > voter.registered_at) {
+                (true, false) if voter.only_mines() => None,
+                (true, false) => Some(NO_WEIGHTS.into()),
+                (true, true) => {
+                    Some(format!("its weights from block {} were empty or not revealed", ballot.last_update))
+                }
+                (false, _) => Some("all its weights are 0".into()),
+            });
+        }
+        (epoch.neurons[uid].ignored, epoch.neurons[uid].notes) = (ignored, notes);
+    }
+    let silent = epoch.neurons.iter().filter(|neuron| !neuron.rates_anybody());
+    epoch.silent_stake = silent.fold(0.0, |sum, neuron| sum + neuron.vote);
+    for uid in 0..ran.earnings.len() {
+        epoch.neurons[uid].summary = Causes { epoch, ran, before, names }.summary(&epoch.neurons[uid]);
+    }
+}
+
+const NO_WEIGHTS: &str = "never set weights";
+
+/// An epoch, and the places where its causes are found.
+struct Causes<'e> {
+    epoch: &'e Epoch,
+    ran: &'e EpochRun,
+    /// The state before the epoch's block.
+    before: &'e dyn StateRead,
+    names: &'e Names,
+}
+
+impl Causes<'_> {
+    fn hotkey(&self, neuron: &Neuron) -> AccountId {
+        self.ran.earnings.get(neuron.uid).map(|earned| earned.hotkey).unwrap_or_default()
+    }
+
+    /// The block in which the neuron last published an axon.
+    fn serves_since(&self, neuron: &Neuron) -> Option<u64> {
+        neurons::axon(self.before, self.epoch.netuid, &self.hotkey(neuron)).map(|axon| axon.block)
+    }
+
+    /// What a neuron earned, and the main reason.
+    fn summary(&self, neuron: &Neuron) -> String {
+        let (epoch, name, mined) = (self.epoch, &neuron.name, amount(neuron.mined));
+        if epoch.pending.total() == 0 {
+            return format!("{name} earned nothing: the subnet had no emission.");
+        }
+        let mut own = epoch.payments.iter().filter(|paid| paid.uid == Some(neuron.uid) && paid.amount > 0);
+        let is_miner = self.serves_since(neuron).is_some() || neuron.support > 0.0 || neuron.mined > 0;
+        let has_voted = !neuron.weights.is_empty() || !neuron.ignored.is_empty() || neuron.has_sent_weights();
+        let is_validator =
+            has_voted || self.lending(neuron).is_some() || !is_miner && neuron.stake_share >= VALIDATOR_STAKE;
+        let mut sentences = Vec::new();
+        if let Some(paid) = own.find(|paid| paid.reason.starts_with("withheld")) {
+            sentences
+                .push(format!("mined {mined} α, which was {}: the subnet's owner cannot mine", paid.reason));
+        } else if neuron.mined > 0 {
+            let place = epoch.neurons.iter().filter(|other| other.mined > neuron.mined).count() + 1;
+            let part = percent(ratio(neuron.mined, epoch.neurons.iter().map(|other| other.mined).sum()));
+            sentences.push(format!("mined {mined} α: {part} of the miners' pay. It is in place {place}"));
+        } else if is_miner || !is_validator {
+            sentences.push(format!("mined nothing: {}", self.why_no_incentive(neuron)));
+        }
+        // A neuron that has done nothing may be a validator whose weights the chain refuses.
+        if neuron.validated > 0 || is_validator || !is_miner {
+            sentences.push(self.dividends(neuron));
+        }
+        Vec::from_iter(sentences.iter().map(|sentence| format!("{name} {sentence}."))).join(" ")
+    }
+
+    /// What a neuron earned as a validator; the sentence lacks its subject.
+    fn dividends(&self, neuron: &Neuron) -> String {
+        let epoch = self.epoch;
+        let is_child = epoch.shared.iter().any(|shared| shared.uid == Some(neuron.uid));
+        let paid = if is_child { neuron.validated } else { epoch.dividends_paid(neuron.uid) };
+        if paid == 0 {
+            return format!("earned no dividends: {}", self.why_no_dividends(neuron));
+        }
+        let shared = if is_child { ", and shares them with the hotkeys that lend it stake" } else { "" };
+        let is_by_stake =
+            !epoch.is_null() && epoch.neurons.iter().all(|one| one.dividends + one.incentive == 0.0);
+        let because = match self.lending(neuron) {
+            Some(lends) => format!(": {lends}, and earns through that"),
+            None if is_by_stake => ": no weights had a consensus, so validators are paid by stake".into(),
+            None => String::new(),
+        };
+        format!("earned dividends of {} α{shared}{because}", amount(paid))
+    }
+
+    /// To whom the neuron lends stake weight, if it has any to lend.
+    fn lending(&self, neuron: &Neuron) -> Option<String> {
+        let (state, netuid, hotkey) = (self.before, self.epoch.netuid, self.hotkey(neuron));
+        let children = children::counted_children(state, netuid, &hotkey);
+        let has_stake = || {
+            stakes::hotkey_total(state, netuid, &hotkey).units() > 0
+                || stakes::root_stake(state, &hotkey).units() > 0
+        };
+        if children.is_empty() || !has_stake() {
+            return None;
+        }
+        let part = percent(children.iter().map(|(part, _)| ratio(*part, u64::MAX)).sum());
+        let names = Vec::from_iter(children.iter().map(|(_, child)| self.names.of(child)));
+        Some(format!("it lends {part} of its stake weight to {}", names.join(", ")))
+    }
+
+    /// Why a neuron has less stake weight than it seems to have.
+    fn why_little_stake(&self, neuron: &Neuron) -> Option<String> {
+        let (state, netuid, hotkey) = (self.before, self.epoch.netuid, self.hotkey(neuron));
+        self.lending(neuron).or_else(|| {
+            let counted = children::counted_parents(state, netuid, &hotkey);
+            let (_, parent) =
+                children::parents(state, netuid, &hotkey).into_iter().find(|link| !counted.contains(link))?;
+            Some(format!(
+                "its parent {} fell below stake_threshold and lends nothing",
+                self.names.of(&parent)
+            ))
+        })
+    }
+
+    /// The first cause for which a neuron does not vote (rule 3); `None` if it votes.
+    fn why_no_vote(&self, neuron: &Neuron) -> Option<String> {
+        let (lack, threshold) = (no_vote(self.epoch, neuron)?, self.ran.subnet.params.stake_threshold);
+        if self.epoch.is_null() || neuron.permit && neuron.stake_share > 0.0 {
+            return Some(lack);
+        }
+        let stake = amount(neuron.stake);
+        let lack = if neuron.stake == 0 {
+            "it has no stake weight".into()
+        } else if neuron.stake < threshold {
+            format!("its stake weight of {stake} α is below the stake_threshold of {} α", amount(threshold))
+        } else if neuron.stake_share == 0.0 {
+            format!("its stake weight of {stake} α is too small a share to count")
+        } else if neuron.new_permit {
+            return Some(format!("{lack} yet: only epochs give permits, and it gets one now"));
+        } else {
+            let ahead =
+                self.epoch.neurons.iter().filter(|one| (one.stake, one.uid) > (neuron.stake, neuron.uid));
+            let (seats, place) = (self.epoch.rules.seats, ahead.count() + 1);
+            format!(
+                "{lack}: only the {seats} largest stakes get one (max_allowed_validators), and it is in place {place}"
+            )
+        };
+        Some(match self.why_little_stake(neuron) {
+            Some(cause) => format!("{cause}, so {lack}"),
+            None => lack,
+        })
+    }
+
+    /// Why none of a neuron's weights counted; `None` if some did.
+    fn why_silent(&self, neuron: &Neuron) -> Option<String> {
+        self.why_no_vote(neuron).or_else(|| {
+            let ignored = neuron.ignored.first().map(|one| &one.because);
+            let cause = neuron.notes.iter().find(|note| *note != NO_WEIGHTS).or(ignored);
+            (!neuron.rates_anybody()).then(|| cause.cloned().unwrap_or(format!("it {NO_WEIGHTS}")))
+        })
+    }
+
+    fn why_no_dividends(&self, neuron: &Neuron) -> String {
+        let (epoch, kappa) = (self.epoch, percent(self.epoch.rules.kappa));
+        if neuron.dividends > 0.0 || neuron.validated > 0 {
+            return self.why_share_is_unpaid(neuron).into();
+        }
+        if epoch.is_null() {
+            return self
+                .why_little_stake(neuron)
+                .unwrap_or("it has no stake, or too little for one unit".into());
+        }
+        if let Some(cause) = self.why_silent(neuron) {
+            cause
+        } else if neuron.validator_trust == 0.0 {
+            format!("none of the miners that it rates has κ = {kappa} of the voting stake behind it")
+        } else if epoch.rules.bond_rate == 0.0 && !epoch.rules.liquid {
+            "no bond can grow while bonds_moving_average is 100 %".into()
+        } else {
+            "its bonds to the miners that earned are too small to count".into()
+        }
+    }
+
+    /// Why a validator's share of the dividends became no alpha.
+    fn why_share_is_unpaid(&self, neuron: &Neuron) -> &'static str {
+        let pending = self.epoch.pending;
+        let is_recycled =
+            self.epoch.earned.iter().any(|one| one.uid == Some(neuron.uid) && one.for_root == 0.0);
+        if pending.validators == 0 && pending.root == 0 {
+            "the subnet's split gives validators no alpha"
+        } else if self.is_mechanism_unpaid() {
+            UNPAID_MECHANISM
+        } else if neuron.alpha_stake == 0 && pending.root == 0 {
+            "all its stake is on root, and root got no alpha from this subnet (see `taonet explain emission`)"
+        } else if neuron.alpha_stake == 0 && is_recycled {
+            "all its stake is on root, and only hotkeys with a UID on root get root dividends"
+        } else {
+            "its share is less than one unit"
+        }
+    }
+
+    fn is_mechanism_unpaid(&self) -> bool {
+        self.epoch.mechanisms.get(self.epoch.mechanism) == Some(&0)
+    }
+
+    fn why_no_incentive(&self, neuron: &Neuron) -> String {
+        let epoch = self.epoch;
+        let ignored = epoch
+            .neurons
+            .iter()
+            .filter_map(|voter| Some((voter, voter.ignored.iter().find(|one| one.uid == neuron.uid)?)));
+        if epoch.pending.miners == 0 {
+            "the subnet's split gives miners no alpha".into()
+        } else if self.is_mechanism_unpaid() {
+            UNPAID_MECHANISM.into()
+        } else if neuron.incentive > 0.0 {
+            "its share of this mechanism's alpha is less than one unit".into()
+        } else if neuron.support > 0.0 {
+            let (support, kappa) = (percent(neuron.support), percent(epoch.rules.kappa));
+            let cause = self.missing_validator(neuron, |one| one.vote > 0.0).unwrap_or_default();
+            format!("it is rated by only {support} of the voting stake, and κ = {kappa} is needed{cause}")
+        } else if let Some((voter, weight)) = ignored.max_by_key(|(voter, _)| voter.stake) {
+            format!("the weights for it did not count ({}: {})", voter.name, weight.because)
+        } else if epoch.neurons.iter().all(|other| other.support == 0.0) {
+            let cause = self.missing_validator(neuron, |one| one.stake > 0 || one.has_sent_weights());
+            let late = self.came_late(neuron).map(|late| format!("{late}; ")).unwrap_or_default();
+            format!(
+                "{late}no validator had weights that count{}",
+                cause.unwrap_or(", as none has stake".into())
+            )
+        } else {
+            self.came_late(neuron).unwrap_or_else(|| self.why_unrated(neuron))
+        }
+    }
+
+    /// A further sentence about the largest of some validators that gave a miner no weight (rule 4).
+    fn missing_validator(&self, miner: &Neuron, among: fn(&Neuron) -> bool) -> Option<String> {
+        let others = self.epoch.neurons.iter().filter(|one| one.uid != miner.uid && among(one));
+        let largest =
+            others.filter(|one| one.weight_for(miner.uid).weight == 0.0).max_by_key(|one| one.stake)?;
+        let ignored = largest.ignored.iter().find(|one| one.uid == miner.uid).map(|one| one.because.clone());
+        let cause = ignored.or_else(|| self.why_silent(largest))?;
+        Some(format!(". The vote of {} is missing: {cause}", largest.name))
+    }
+
+    /// Says so if the validators could not yet know the miner when they sent their last weights.
+    fn came_late(&self, miner: &Neuron) -> Option<String> {
+        let voters = self.epoch.neurons.iter().filter(|one| one.vote > 0.0 && one.has_sent_weights());
+        let last = voters.map(|voter| voter.last_update).max()?;
+        let (what, block) = match self.serves_since(miner) {
+            _ if miner.registered_at >= last => ("registered", miner.registered_at),
+            Some(block) if block >= last => ("published its axon", block),
+            _ => return None,
+        };
+        Some(format!("it {what} in block {block}, and no validator has set weights since"))
+    }
+
+    /// Why validators whose weights count gave a miner none, as far as the chain can know.
+    fn why_unrated(&self, miner: &Neuron) -> String {
+        let has_commitment =
+            || identities::commitment(self.before, self.epoch.netuid, &self.hotkey(miner)).is_some();
+        let is_hiding =
+            |one: &Neuron| one.vote > 0.0 && one.notes.iter().any(|note| note.contains(commits::HIDDEN));
+        if self.serves_since(miner).is_none() && !has_commitment() {
+            "it has published no axon and no commitment, and the validators gave it no weight".into()
+        } else if self.epoch.neurons.iter().any(is_hiding) {
+            "the validators' revealed weights have none for it, and their newer commits are still hidden"
+                .into()
+        } else {
+            "the validators gave it no weight".into()
+        }
+    }
+
+    fn ignored(&self, voter: &Neuron, ballot: &Ballot) -> Vec<Ignored> {
+        let total = ballot.weights.iter().map(|(_, value)| u64::from(*value)).sum();
+        let no_vote = if ballot.weights.is_empty() { None } else { self.why_no_vote(voter) };
+        let one = |&(uid, value): &(u16, u16)| {
+            let Neuron { uid, registered_at, name, .. } = self.epoch.neurons.get(usize::from(uid))?;
+            let is_older = ballot.last_update <= *registered_at;
+            let counted = voter.vote > 0.0 && voter.weight_for(*uid).weight > 0.0;
+            // The chain sets weights to 0 when their target is replaced. A zero weight is therefore reported as ignored
+            // if its target registered after the weights were set. Any other zero was the validator's own choice.
+            if counted || value == 0 && !is_older {
+                return None;
+            }
+            let registered = format!("{name} registered in block {registered_at}");
+            let because = no_vote.clone().unwrap_or_else(|| match ballot.oldest_commit {
+                _ if *uid == voter.uid => "a validator's weight for itself does not count".into(),
+                Some(commit) if !is_older => {
+                    format!("its commit of block {commit} is still hidden, and {registered}")
+                }
+                _ => format!("its weights are from block {}, and {registered}", ballot.last_update),
+            });
+            Some(Ignored { uid: *uid, weight: ratio(value.into(), total), because })
+        };
+        ballot.weights.iter().filter_map(one).collect()
+    }
+}
+
+const UNPAID_MECHANISM: &str = "the subnet gives this mechanism no alpha";
