@@ -74,7 +74,7 @@ use links::Faults;
 use node::{Node, failure, system_failure};
 use plan::Preset;
 use process::{OwnerLock, Process};
-use programs::{failure, serving, wallet};
+use programs::{failure, serving, start_order, wallet};
 use record::{Home, NeuronRecord, NodeRecord, Record};
 use std::{fs, io, time::Duration};
 use stored::{
@@ -145,6 +145,12 @@ impl Running {
             let attempt = wallet::Attempt::begin();
             let mut network = Running::start_nodes(new, screen).await?;
             nodes_agree(screen);
+            // A scenario makes the blocks of a held network, and each block waits for the programs.
+            let held_back = if options.held {
+                Vec::new()
+            } else {
+                start_order::hold_back(network.record.neurons.iter())?
+            };
             network.start_neurons_at_once(options).await?;
             for node in &network.nodes {
                 // While hundreds of programs start, this thread answers no ping, and a connection may close. One
@@ -156,7 +162,7 @@ impl Running {
             }
             screen.status(" waiting until all miners and validators work");
             let since = Some(network.agreement.height);
-            let serving = serving::serving_since(&network.nodes[0], &network.record, since);
+            let serving = serving::serving_since(&network.nodes[0], &network.record, since, held_back);
             match network.with_early_blocks(options, serving).await {
                 Ok(()) => return Ok(network),
                 Err(error) if error.name == wallet::OPENED_WALLET && attempt.has_learned() => {

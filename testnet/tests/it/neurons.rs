@@ -34,11 +34,15 @@ impl User {
         fs::write(self.subnet.path().join(name), text).expect("written");
     }
 
-    fn taonet(&self, line: &str) -> Output {
+    fn command(&self, line: &str) -> Command {
         let mut command = Command::new(TAONET);
         command.arg("--json").args(line.split(' ')).current_dir(self.subnet.path());
         command.env("TAONET_HOME", self.networks.0.path()).env("HOME", self.home.path());
-        command.output().expect("taonet runs")
+        command
+    }
+
+    fn taonet(&self, line: &str) -> Output {
+        self.command(line).output().expect("taonet runs")
     }
 
     fn json(&self, line: &str) -> Value {
@@ -226,4 +230,45 @@ fn a_stopped_network_has_no_link_and_no_file_of_a_program_is_lost() {
     let saved = user.home.path().join(".taonet/saved.files/a-m-1/settings");
     assert!(talk("down").contains(&*saved.to_string_lossy()) && !dir.exists());
     assert_eq!([own, saved].map(|file| fs::read_to_string(file).expect("it is there")), ["old", "new\n"]);
+}
+
+/// The miner takes ten blocks to load. The validator looks for it once.
+#[test]
+fn a_validator_starts_when_the_miners_are_ready() {
+    let user = User::with(FAST, ONE_OF_EACH);
+    user.write("miner.sh", &format!("taonet wait epoch; taonet wait epoch; touch loaded; {SERVES}"));
+    user.write("judge.sh", &format!("rm loaded && {VOTES}"));
+    for _ in ["created", "resumed"] {
+        user.json(&format!("{UP} --name order"));
+        user.json("down --keep");
+    }
+}
+
+const ONE_OF_EACH: &str = "tempo = 5
+params = { weights_rate_limit = 0, serving_rate_limit = 0 }
+validators = [{ name = 'judge', stake = 1000, command = 'sh judge.sh' }]
+miners = [{ name = 'slow', command = 'sh miner.sh' }]";
+const SERVES: &str = "taonet axon set 120 --ip 127.0.0.1 --port 9";
+const VOTES: &str = "taonet weights set 120 --uids slow --weights 1";
+
+#[test]
+fn a_miner_may_wait_for_its_validator() {
+    let user = User::with(FAST, ONE_OF_EACH);
+    user.write("miner.sh", &format!("until test -e judged; do taonet wait epoch; done; {SERVES}"));
+    user.write("judge.sh", &format!("touch judged; {VOTES}"));
+    let done = user.command(UP).env("TAONET_NEURON_TIMEOUT", "15s").output().expect("taonet runs");
+    assert!(done.status.success(), "{done:?}");
+}
+
+#[test]
+fn a_run_in_which_nobody_earned_says_why() {
+    let user = User::with(FAST, ONE_OF_EACH);
+    user.write("miner.sh", SERVES);
+    user.write("judge.sh", "taonet weights set 120 --uids slow --weights 0");
+    let done = user.taonet("up --setup subnet.toml --until-epoch 1");
+    let report: Value = serde_json::from_slice(&done.stdout).expect("JSON");
+    let reason = "slow mined nothing: no validator had weights that count. The vote of judge is missing: all its \
+                  weights are 0.";
+    assert_eq!((done.status.code(), report["reasons"][0].as_str()), (Some(1), Some(reason)));
+    assert!(String::from_utf8_lossy(&done.stderr).contains(reason));
 }

@@ -6,6 +6,7 @@
 //! the command ends with a report on the economy. A network with a name is kept, and `existing.rs` resumes it.
 
 mod existing;
+mod report;
 
 use super::{
     status::{account_line, accounts_heading, substrate},
@@ -33,7 +34,6 @@ use serde_json::json;
 use std::{
     cell::{Cell, OnceCell},
     collections::BTreeSet,
-    io::{self, Write},
     path::{Path, PathBuf},
     process::ExitCode,
 };
@@ -258,7 +258,7 @@ impl Up {
             let report = self.until(&network, &options, epoch, ready_s, screen).await;
             screen.end_status();
             let report = report.map_err(|error| failure::with_kept_logs(&network.record, error))?;
-            let code = print_report(&report, output);
+            let code = report::print(&report, &network.record, output).await;
             if !report.problems.is_empty() {
                 screen.line(failure::keep_logs(&network.record));
             }
@@ -469,18 +469,6 @@ impl Up {
             (false, false) => " Stop: Ctrl-C, which also removes the network\n".to_owned(),
         });
     }
-}
-
-fn print_report(report: &epochs::Report, output: Output) -> ExitCode {
-    output.line(&old_forms::with_keys(json!(report), old_forms::EPOCHS), || report.to_string());
-    for problem in &report.problems {
-        let hint = format!(
-            "start the network with -d instead of --until-epoch, then run: {} explain epoch",
-            program()
-        );
-        let _ = write!(io::stderr(), "{}", CliError::new(problem, &hint));
-    }
-    failure_if(!report.problems.is_empty())
 }
 
 #[cfg(test)]

@@ -262,7 +262,7 @@ fn problems(subnet: &SubnetReport, record: &Record) -> Vec<String> {
     problems.iter().map(|problem| format!("subnet {}: {problem}", subnet.netuid)).collect()
 }
 
-/// One line for each node and each neuron.
+/// One line for each node, and for each neuron that has a name or has earned.
 impl fmt::Display for Report {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(f, "{} was up in {:.2} s", self.id, self.ready_s)?;
@@ -280,7 +280,9 @@ impl fmt::Display for Report {
             let [before, after] =
                 [&subnet.pool_before, &subnet.pool_after].map(|pool| pool.price as f64 / 1e9);
             writeln!(f, "subnet {}: price {before:.4} → {after:.4} τ per α", subnet.netuid)?;
-            for neuron in &subnet.metagraph {
+            let matters =
+                |one: &&Neuron| self.names.contains_key(&one.hotkey) || one.incentive + one.dividends > 0;
+            for neuron in subnet.metagraph.iter().filter(matters) {
                 let (incentive, dividends) =
                     (f64::from(neuron.incentive) / 65_535.0, f64::from(neuron.dividends) / 65_535.0);
                 let (uid, name) = (neuron.uid, self.names.get(&neuron.hotkey).unwrap_or(&neuron.hotkey));

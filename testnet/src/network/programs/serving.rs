@@ -1,10 +1,10 @@
 //! Waits until a network's neurons work, and notices those that end.
 
-use super::{failure::of_program, wallet};
+use super::{failure::of_program, start_order::HeldBack, wallet};
 use crate::network::{
     neurons::VALIDATOR,
     node::{Node, request_failure},
-    stored::record::{NeuronRecord, Record},
+    stored::record::{NeuronRecord, OPENED, Record},
 };
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -69,15 +69,21 @@ pub(crate) fn has_crashed_as_declared(neuron: &NeuronRecord) -> bool {
 /// # Errors
 /// Fails if a neuron has ended without working, or does not start working in time.
 pub async fn serving(node: &Node, record: &Record) -> Result<(), ApiError> {
-    serving_since(node, record, None).await
+    serving_since(node, record, None, Vec::new()).await
 }
 
-/// Like [`serving`], for neurons that were started after the block at `height`.
-pub(crate) async fn serving_since(node: &Node, record: &Record, height: Option<u64>) -> Result<(), ApiError> {
+/// Like [`serving`], for neurons that were started after the block at `height`. Releases the validators of each
+/// subnet when its miners work.
+pub(crate) async fn serving_since(
+    node: &Node,
+    record: &Record,
+    height: Option<u64>,
+    mut held_back: Vec<HeldBack>,
+) -> Result<(), ApiError> {
     let failed = |error: ApiError| node.record.failure(format!("cannot read the neurons: {error}"));
     let programs = record.neurons.iter().filter(|one| one.program.is_some() && !one.is_idle()).count();
     let groups = u32::try_from(programs.div_ceil(PROGRAMS_PER_TIMEOUT)).unwrap_or(u32::MAX).max(1);
-    let (started, patience) = (Instant::now(), serving_timeout()?.saturating_mul(groups));
+    let (mut started, patience) = (Instant::now(), serving_timeout()?.saturating_mul(groups));
     let mut blocks = node.client.blocks(height).await.map_err(failed)?;
     // The signers of successful transactions, and for how many blocks each finished program has not been working.
     let (mut signers, mut finished_for) = (BTreeSet::new(), BTreeMap::<&str, u64>::new());
@@ -90,6 +96,12 @@ pub(crate) async fn serving_since(node: &Node, record: &Record, height: Option<u
         let mut late: Vec<&NeuronRecord> = late.collect();
         let block = loop {
             late.retain(|one| !has_crashed_as_declared(one));
+            // After an opened wallet the network starts again, so validators must show now whether they open theirs.
+            let is_over = started.elapsed() > patience || late.iter().any(|one| one.is_marked(OPENED));
+            let is_loading = |netuid| late.iter().any(|one| one.netuid == netuid && one.role != VALIDATOR);
+            if held_back.extract_if(.., |validator| is_over || !is_loading(validator.netuid)).count() > 0 {
+                started = Instant::now();
+            }
             let mut error = ended(record).next().map(has_ended);
             for neuron in &late {
                 let limit = patience.saturating_add(time_of_blocks(
@@ -168,6 +180,30 @@ pub async fn serving_again(
         sleep(POLL_INTERVAL).await;
     }
     if neuron.is_finished() || has_crashed_as_declared(neuron) { Ok(()) } else { Err(has_ended(neuron)) }
+}
+
+/// Waits until the restarted miners that had an axon serve again, but only for as long as one may take. `started` has
+/// the index of each restarted neuron, and its nonce for [`serving_again`].
+pub(crate) async fn axons_again(
+    client: &Client,
+    record: &Record,
+    started: &[(usize, u64)],
+) -> Result<(), ApiError> {
+    let all = async {
+        let mut had_axon = BTreeSet::new();
+        for netuid in record.netuids() {
+            let neurons = client.metagraph(netuid).await.map_err(request_failure)?.neurons;
+            had_axon.extend(neurons.into_iter().filter(|one| one.axon.is_some()).map(|one| one.hotkey));
+        }
+        for &(index, nonce) in started {
+            let neuron = &record.neurons[index];
+            if neuron.role != VALIDATOR && had_axon.contains(&neuron.hotkey) {
+                serving_again(client, neuron, nonce, record.slot_ms).await?;
+            }
+        }
+        Ok(())
+    };
+    timeout(serving_timeout()?, all).await.unwrap_or(Ok(()))
 }
 
 /// The address of a neuron's axon, if it accepts connections.

@@ -15,6 +15,7 @@ use crate::network::{process::Process, stored::record::FINISHED};
 use rustix::process::{Pid, Signal, kill_process_group};
 use std::{
     env,
+    fs::File,
     future::pending,
     io,
     path::{Path, PathBuf},
@@ -25,11 +26,17 @@ use taonet_node::{files, telemetry};
 use tokio::{
     process::Command,
     signal::unix::{SignalKind, signal},
-    time::timeout,
+    time::{sleep, timeout},
 };
 
 /// The environment variable that gives the wrapper the folder of its neuron.
 pub(crate) const DIR_VARIABLE: &str = "TAONET_NEURON_DIR";
+
+/// A file in a neuron's folder. The program does not start while somebody has a lock on it (`start_order.rs`).
+pub(super) const HELD_BACK: &str = "waits-for-miners";
+
+/// How often the wrapper looks at that lock.
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// The beginning of the wrapper's last line in the log.
 pub(crate) const ENDED: &str = "the program has ended";
@@ -70,6 +77,14 @@ async fn run(folder: &Path, command: &str, dir: Option<&Path>) -> io::Result<Opt
     let all = [Signal::TERM, Signal::INT, Signal::HUP, Signal::USR1, Signal::CONT, Signal::USR2];
     let [terminate, interrupt, hangup, pause, resume, kill] =
         &mut all.map(|one| signal(SignalKind::from_raw(one.as_raw())));
+    tokio::select! {
+        biased;
+        () = until_released(dir) => {}
+        () = received(terminate) => return Ok(None),
+        () = received(interrupt) => return Ok(None),
+        () = received(hangup) => return Ok(None),
+        () = received(kill) => return Ok(None),
+    }
     let (mut watch, home) = (dir.and_then(Watch::start), dir.map(user_home::of).filter(|home| home.is_dir()));
     let mut child = Command::new("sh")
         .envs(home.iter().map(|home| ("HOME", home)))
@@ -115,6 +130,14 @@ async fn run(folder: &Path, command: &str, dir: Option<&Path>) -> io::Result<Opt
     watch.into_iter().for_each(Watch::end);
     home.iter().for_each(|home| user_home::hand_over(home));
     Ok(ended)
+}
+
+/// Waits until the program of the neuron with this folder may start.
+async fn until_released(dir: Option<&Path>) {
+    let Some(Ok(marker)) = dir.map(|dir| File::open(dir.join(HELD_BACK))) else { return };
+    while marker.try_lock_shared().is_err() {
+        sleep(POLL_INTERVAL).await;
+    }
 }
 
 async fn opened(watch: Option<&Watch>) {

@@ -22,7 +22,7 @@ use crate::{
         process::{OwnerLock, Ports, Process},
         programs::{
             assignment::{self, Programs},
-            serving,
+            serving, start_order,
         },
     },
     screen::Screen,
@@ -268,6 +268,7 @@ impl Running {
         finished_too: bool,
         screen: &mut Screen,
     ) -> Result<(), ApiError> {
+        let held_back = start_order::hold_back(self.record.neurons.iter().filter(|one| !one.is_running()))?;
         let mut started = Vec::new();
         for index in 0..self.record.neurons.len() {
             let neuron = &self.record.neurons[index];
@@ -283,6 +284,10 @@ impl Running {
         screen.status(" waiting until all miners and validators work");
         // While hundreds of programs start, this thread answers no ping, so the old connection may have closed.
         let client = first.record.connect().await?;
+        if !held_back.is_empty() {
+            serving::axons_again(&client, &self.record, &started).await?;
+        }
+        drop(held_back);
         for &(index, nonce) in &started {
             serving::serving_again(&client, &self.record.neurons[index], nonce, self.record.slot_ms).await?;
         }

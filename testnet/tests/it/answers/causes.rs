@@ -20,7 +20,7 @@ fn a_validator_needs_stake_then_a_permit_then_weights_then_bonds() {
     net.explains("val-a", "so validators are paid by stake");
     net.explains("new", "earned no dividends: it has no stake weight");
 
-    net.run("stake add -u 1 -k //Bob -H //new --amount 10; dev set-param stake_threshold 100");
+    net.run("stake add -u 1 -k //Bob -H //new --amount 10; dev set-param stake_threshold 100000000000");
     net.all_vote("--uids m1 --weights 1");
     net.epoch();
     net.explains("new", "is below the stake_threshold of 100.0000 α");

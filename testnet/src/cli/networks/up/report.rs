@@ -1,0 +1,71 @@
+//! Prints the report of `taonet up --until-epoch`. If miners earned nothing, it says why, while the network still runs.
+
+use crate::{
+    cli::{
+        chain::explain::epoch_in_block,
+        input::old_forms,
+        output::{CliError, Output, failure_if},
+    },
+    network::{epochs::Report, record::Record},
+    screen::program,
+};
+use serde_json::json;
+use std::{
+    io::{self, Write},
+    process::ExitCode,
+};
+use taonet_node::client::BlockingClient;
+use taonet_simulator::explain::Names;
+use tokio::task::spawn_blocking;
+
+/// The most miners of a subnet for which a reason is given.
+const MAX_REASONS: usize = 8;
+
+/// Returns the exit code: 1 if the report has problems.
+pub(super) async fn print(report: &Report, record: &Record, output: Output) -> ExitCode {
+    let mut reasons = Vec::new();
+    if !report.problems.is_empty() {
+        let (record, height) = (record.clone(), report.nodes.first().map_or(0, |node| node.height));
+        match spawn_blocking(move || why_unpaid(&record, height)).await {
+            Ok(Ok(found)) => reasons = found,
+            Ok(Err(error)) => output.note(format!("the last epoch cannot be explained: {}", error.error)),
+            Err(error) => output.note(format!("the last epoch cannot be explained: {error}")),
+        }
+    }
+    let mut value = old_forms::with_keys(json!(report), old_forms::EPOCHS);
+    value["reasons"] = json!(reasons);
+    output.line(&value, || report.to_string());
+    let mut stderr = io::stderr();
+    for problem in &report.problems {
+        let hint = format!(
+            "for all steps, start with -d instead of --until-epoch, and run: {} explain epoch",
+            program()
+        );
+        let _ = write!(stderr, "{}", CliError::new(problem, &hint));
+    }
+    for reason in &reasons {
+        let _ = writeln!(stderr, "why:   {reason}");
+    }
+    failure_if(!report.problems.is_empty())
+}
+
+/// What `taonet explain neuron` says first about the miners that earned nothing in the last epoch up to `height`.
+fn why_unpaid(record: &Record, height: u64) -> Result<Vec<String>, CliError> {
+    let (address, access) = record.nodes[0].api_access();
+    let client = BlockingClient::connect(&address, &access)?;
+    let (mut names, mut reasons) = (Names::default(), Vec::new());
+    record.neurons.iter().for_each(|one| names.add(one.hotkey.parse().ok(), &one.name));
+    for netuid in record.netuids() {
+        let subnet = client.ask(async |client| client.at(height).subnet(netuid).await)?;
+        let epoch = epoch_in_block(&client, subnet.last_epoch_block, netuid, 0, &names)?;
+        let mut miners =
+            Vec::from_iter(record.neurons.iter().filter(|one| one.netuid == netuid && one.role == "miner"));
+        // The user's own programs come first.
+        miners.sort_by_key(|miner| (miner.is_idle(), miner.program.is_none()));
+        let explained =
+            miners.iter().filter_map(|miner| epoch.neurons.iter().find(|one| one.hotkey == miner.hotkey));
+        reasons
+            .extend(explained.filter(|one| one.mined == 0).take(MAX_REASONS).map(|one| one.summary.clone()));
+    }
+    Ok(reasons)
+}
