@@ -350,16 +350,18 @@ call_errors! {
         "Reveal some, or wait until they expire.";
     714 ExpiredWeightCommit Expired "The epoch for revealing this commit has passed."
         "Commit again, wait exactly reveal_period epochs, and then reveal.";
-    715 NoWeightsCommitFound NotFound "The hotkey has no commit that could be revealed."
-        "Commit first, wait reveal_period epochs, and then reveal.";
+    715 NoWeightsCommitFound NotFound "The hotkey has no commit with the hash of this reveal."
+        "Commit first, and reveal exactly the UIDs, values, salt and version key of the commit.";
     716 InvalidRevealCommitHashNotMatch InvalidArgument "None of the hotkey's commits has the hash of this reveal."
         "Send exactly the UIDs, values, salt and version key that were hashed, on the same subnet and mechanism.";
-    717 RevealTooEarly TooEarly "The commit cannot be revealed yet."
-        "Wait until reveal_period epochs have passed since the commit.";
+    717 RevealTooEarly TooEarly "The commit cannot be revealed in this epoch."
+        "Reveal exactly reveal_period epochs after the commit. If that epoch has passed, commit again.";
     718 IncorrectCommitRevealVersion InvalidArgument "The commit uses the wrong version of commit-reveal."
         "Update the validator; the version is 4.";
     719 CommitTooLong LimitExceeded "The timelocked commit is longer than 5,000 bytes."
         "Commit fewer weights.";
+    720 InvalidRevealRound Expired "The round of this timelocked commit has passed."
+        "Encrypt the weights again for a later round. A round is a block height on this network.";
 
     // Serving.
     800 InvalidIpType InvalidArgument "The address is neither IPv4 nor IPv6."
@@ -410,6 +412,10 @@ call_errors! {
         "Ask governance to reset or swap the coldkey.";
     824 TipTooHigh LimitExceeded "The tip is too high for safe mode, or for a coldkey that has announced a swap."
         "Safe mode allows 1 TAO of tips in total. During a swap, tip at most the fee; a swap or freeze may tip 1 TAO.";
+    825 ColdkeySwapClearTooEarly TooEarly "The announcement cannot be taken back yet."
+        "Wait coldkey_swap_reannounce_delay blocks after the swap has become possible.";
+    826 ColdkeySwapTooHeavy LimitExceeded "The swap would join more than 256 hotkeys, or move more than 1,024 stakes."
+        "Let the new coldkey run `taonet tx accept-coldkey-swap`.";
 
     // Authorities. This group and the next four are not on the public network.
     900 InvalidAuthorities InvalidArgument "The list of authorities is empty, repeats an account or is too long."
@@ -553,7 +559,8 @@ call_errors! {
         "Encode the call with the network's metadata, as for an extrinsic.";
 
     // Weights for several subnets, Ethereum addresses of neurons, and voting power.
-    1030 InvalidBatchLength InvalidArgument "The call names no subnet." "Name at least one.";
+    1030 InvalidBatchLength InvalidArgument "The batch is empty, or has more items than there are subnets with root."
+        "Send at least one item, and split a longer batch.";
     1031 EvmKeyAssociateRateLimitExceeded RateLimited "The neuron associated an Ethereum address too recently."
         "Wait for evm_key_rate_limit blocks.";
     1032 UnableToRecoverPublicKey InvalidArgument "The signature is not an Ethereum signature."
@@ -600,7 +607,7 @@ call_errors! {
     1081 TooManyWeightsForNullMechanism LimitExceeded "The row has more weights than a mechanism of this subnet allows."
         "Send at most 2,500 weights, divided by mechanism_count.";
     1082 CommitPayloadTooLarge LimitExceeded "The timelocked commit is too long for this subnet."
-        "Send at most 32,768 bytes, divided by mechanism_count.";
+        "Commit at most 5,000 bytes under Yuma. Under Null, commit at most 32,768, divided by mechanism_count.";
     1083 CollateralLockShareTooHigh InvalidArgument "The lock share is not between 0 and 95 %."
         "Use a value from 0 to 62,258.";
     1084 CollateralDrainRatioOutOfBounds InvalidArgument "The drain ratio is 0 or above 10."

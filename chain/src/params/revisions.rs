@@ -29,6 +29,15 @@ corrections! {
     2 ContractsSeeReservoirs "`getSwapState` returns a pool's reservoirs, and `getAlphaIssuance` counts their alpha.";
     2 ContractsSeeMechanismLimit "`getGlobalProtocolConfig` returns `max_mechanism_count`, instead of always 2.";
     2 RootProportionWithReservoir "`RootProp` and `getSubnetEconomicState` count a reservoir's alpha as issued.";
+    2 WeightPrechecks "All calls about weights first check the stake, the round, the commit and the rate limit.";
+    2 TakeRange "`increase_take` and `decrease_take` first check both ends of the take's range.";
+    2 KeySwapChecks "Key swaps have subtensor's waits and errors. Under 495, a coldkey can merge into a used one.";
+    2 WeightProxies "Under 495, `Weights` and `Validate` proxies cannot use `batch_all`.";
+    2 ChildKeyChecks "Under 495, a parent's stake counts when its cool-down ends, and a child has up to 100 parents.";
+    2 StakeChecks "Under 495, `unstake_all` stops after 16 stakes, and a transferred lock follows the stake.";
+    2 NewSubnetsEmit "Under 495, a new subnet gets TAO emission.";
+    2 SmallNetworkBar "Under 495, the emission gate of a small network skips a bar at which it would overflow.";
+    2 MainnetSettings "Under 495, the preset `mainnet` has the public `maturity_rate` and the parameters of root.";
 }
 
 /// A revision that this program knows.

@@ -77,6 +77,10 @@ not_modelled! {
             hotkey: AccountId, origin_netuid: u16, destination_netuid: u16, amount: u64, min_amount_out: u64
         };
         151 swap_basket_many { hotkey: AccountId, legs: BoundedVec<(u16, u16, u64, u64)> };
+        153 set_reject_staking_hotkey_growth { enabled: bool };
+        154 release_own_coldkey_swap_destination_reservation {};
+        155 announce_coldkey_swap_v2 { new_coldkey: AccountId };
+        156 reset_coldkey_swap_keep_locked { coldkey: AccountId };
         157 feed_tao_usd_price { price: u64 };
         168 spend_gamma { service: AccountId, netuid: u16, amount: u64 };
         169 set_service { netuid: u16, hotkey: AccountId, url: BoundedVec<u8> };
