@@ -28,6 +28,8 @@ macro_rules! corrections {
 corrections! {
     2 ContractsSeeReservoirs "`getSwapState` returns a pool's reservoirs, and `getAlphaIssuance` counts their alpha.";
     2 ContractsSeeMechanismLimit "`getGlobalProtocolConfig` returns `max_mechanism_count`, instead of always 2.";
+    2 PublicExtrinsics "Extrinsics have the public network's signed extensions, with `CheckMetadataHash`.";
+    2 Create2Deployer "A development network starts with the CREATE2 deployer.";
     2 RootProportionWithReservoir "`RootProp` and `getSubnetEconomicState` count a reservoir's alpha as issued.";
     2 WeightPrechecks "All calls about weights first check the stake, the round, the commit and the rate limit.";
     2 TakeRange "`increase_take` and `decrease_take` first check both ends of the take's range.";
