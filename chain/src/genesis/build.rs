@@ -60,6 +60,7 @@ impl Genesis {
         if let Some(id) = self.chain_id {
             contracts::init_chain_id(&mut state, id);
         }
+        contracts::init_deployer(&mut state);
         put_governance(&mut state, &Governance { account: self.sudo, ..Governance::default() });
         self.add_accounts(&mut state)?;
         self.add_params(&mut state)?;

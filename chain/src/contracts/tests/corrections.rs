@@ -2,7 +2,9 @@
 
 use super::{World, n};
 use crate::{
+    ethereum::Address,
     genesis::extras::{ALPHA_RESERVOIR, TAO_RESERVOIR},
+    ledger::contracts,
     memory::MemoryChain,
     params::revisions::Revision,
     state::Overlay,
@@ -29,6 +31,22 @@ fn only_a_corrected_network_shows_its_reservoirs_and_its_limit_of_mechanisms() {
         world.gives("getAlphaIssuance(uint16)", 1u16, Alpha::whole(20_000).units() + alpha);
         world.precompile = 0x803;
         world.gives_plainly("getGlobalProtocolConfig()", &[limit, 4, 0, 0]);
+    }
+}
+
+#[test]
+fn only_a_corrected_development_network_has_the_create2_deployer() {
+    let deployer = Address::from_hex("0x4e59b44847b379578588920ca78fbf26c0b4956c").expect("an address");
+    let on_ethereum = "2fa86add0aed31f33a762c9d88e807c475bd51d0f52bd0955754b2608f7e4989";
+    for (revision, dev, expected) in [
+        (Revision::LATEST, true, Some(on_ethereum)),
+        (Revision::LATEST, false, None),
+        (Revision::FIRST, true, None),
+    ] {
+        let genesis = crate::Genesis { dev, ..latest_genesis().with_revision(revision) };
+        let state = MemoryChain::new(&genesis).expect("it builds").state;
+        let hash = contracts::code_info(&state, deployer).map(|(_, hash)| hash.to_string());
+        assert_eq!(hash.as_deref(), expected);
     }
 }
 

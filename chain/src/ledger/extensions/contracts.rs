@@ -4,6 +4,7 @@ use crate::ledger::{added_params, params};
 use crate::{
     crypto::Hash,
     ethereum::{Address, DEV_CHAIN_ID, keccak},
+    params::revisions::Correction,
     state::{Overlay, StateRead, table::tables},
 };
 
@@ -13,6 +14,12 @@ tables! {
     CODE_INFO: Table<Address, (u64, Hash)> = 162, "The length and the hash of each contract's code.";
     CONTRACT_STORAGE: Table<(Address, Hash), Hash> = 163, "The non-zero storage words of each contract.";
 }
+
+/// The contract through which Foundry and other tools deploy with a salt. Elsewhere one fixed transaction creates it,
+/// which has no chain id and so is not valid here.
+const DEPLOYER: &str = "0x4e59b44847b379578588920cA78FbF26c0B4956C";
+const DEPLOYER_CODE: &str = "7fffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffe0\
+                             3601600081602082378035828234f58015156039578182fd5b8082525050506014600cf3";
 
 /// The chain id; `None` if contracts are switched off.
 pub fn chain_id(state: &dyn StateRead) -> Option<u64> {
@@ -36,6 +43,16 @@ pub(crate) fn code_info(state: &dyn StateRead, address: Address) -> Option<(u64,
 
 pub(crate) fn init_chain_id(state: &mut Overlay<'_>, id: u64) {
     CHAIN_ID.put(state, &(), &id);
+}
+
+/// Gives a development network the CREATE2 deployer.
+pub(crate) fn init_deployer(state: &mut Overlay<'_>) {
+    if params::settings(state).dev
+        && params::is_corrected(state, Correction::Create2Deployer)
+        && let (Some(address), Ok(code)) = (Address::from_hex(DEPLOYER), hex::decode(DEPLOYER_CODE))
+    {
+        put_code(state, address, code);
+    }
 }
 
 pub(crate) fn put_storage(state: &mut Overlay<'_>, address: Address, index: Hash, value: Hash) {
