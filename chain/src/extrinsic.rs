@@ -1,11 +1,12 @@
 //! Extrinsics: transactions in the format of Substrate, as the wallets and tools of the public network sign them.
 //!
 //! Rules:
-//! 1. The format is version 4: `length | 0x84 | 0x00 account | scheme signature | era | nonce | tip | call`, with
-//!    compact integers for length, nonce and tip. The scheme is ed25519 or sr25519.
-//! 2. The signature covers `call | era | nonce | tip | spec version | transaction version | genesis hash | hash of the
-//!    block of birth`. If these are more than 256 bytes, the signature covers their BLAKE2b-256 hash instead. Nodes
-//!    check the signature against the bytes that the signer sent.
+//! 1. The format is version 4: `length | 0x84 | 0x00 account | scheme signature | era | nonce | tip | mode | call`,
+//!    with compact integers for length, nonce and tip. The scheme is ed25519 or sr25519.
+//! 2. The signature covers `call | era | nonce | tip | mode | spec version | transaction version | genesis hash | hash
+//!    of the block of birth | hash of the metadata`. The last is an `Option`, which has a value if the mode is 1. If
+//!    these are more than 256 bytes, the signature covers their BLAKE2b-256 hash instead. Nodes check
+//!    the signature against the bytes that the signer sent.
 //! 3. The *era* of an extrinsic is the range of blocks in which it is valid. Its first block is the *block of birth*.
 //!    The extrinsic contains the height of that block only modulo the era's length. So the node that accepts an
 //!    extrinsic attaches the full height and the hash of the block of birth. When a block is executed, both are checked
@@ -15,20 +16,23 @@
 //!    accounts that have no key cannot be signers either.
 //! 5. The fee depends on the decoded call. An extrinsic is rejected if its encoded call has more bytes than that fee
 //!    pays for.
-//!
-//! Deviation: the only signed extensions are those in rule 2.
+//! 6. On a network of revision 1, extrinsics have neither the mode nor the hash of the metadata. Such a network keeps
+//!    that form, because clients decode all its blocks with one metadata, and know an extrinsic by its bytes.
 
 pub mod calls;
 pub mod header;
 mod released;
 pub(crate) mod request;
+mod shown;
 pub mod types;
 
 use crate::{
     Error,
     call::{Call, MAX_TRANSACTION_BYTES},
     crypto::{AccountId, Hash, Signature},
-    ledger::accounts,
+    ledger::{accounts, params::is_corrected},
+    params::revisions::Correction,
+    state::StateRead,
 };
 use blake2::{Blake2b, Digest, digest::consts::U32};
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -41,8 +45,17 @@ pub use parity_scale_codec as codec;
 pub use scale_info;
 
 /// The version of the metadata, which includes the calls that extrinsics can make. Tools cache the metadata by this
-/// version, so the version must change whenever the metadata changes.
-pub const SPEC_VERSION: u32 = 6;
+/// version, so the version must change whenever the metadata changes. A network whose extrinsics have the mode
+/// (rule 6) has other metadata, and reports this number plus 100.
+pub const SPEC_VERSION: u32 = 7;
+
+/// The versions of the metadata that has `CheckMetadataHash`.
+const PUBLIC_VERSIONS: std::ops::Range<u32> = 100..200;
+
+/// The digest (Polkadot's RFC 78) of each version of the metadata, for the token TAO with 9 decimals. The row of a
+/// release never changes, because stored signatures cover it. `testnet/sdk/test_extrinsics_11.py` computes a new one.
+const METADATA_HASHES: &[(u32, &str)] =
+    &[(107, "0000000000000000000000000000000000000000000000000000000000000000")];
 
 /// The version of the format that signatures cover.
 pub const TRANSACTION_VERSION: u32 = 1;
@@ -65,6 +78,31 @@ const MAX_DEPTH: u32 = 8;
 
 /// If the bytes to sign are longer than this, the signature covers their hash.
 const MAX_SIGNED_BYTES: usize = 256;
+
+/// The signed extensions that an extrinsic has (rule 6).
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Form {
+    /// Without `CheckMetadataHash`.
+    Short,
+    /// As on the public network.
+    Public,
+}
+
+impl Form {
+    /// The form that a network's metadata describes.
+    pub fn of(state: &dyn StateRead) -> Form {
+        if is_corrected(state, Correction::PublicExtrinsics) { Form::Public } else { Form::Short }
+    }
+
+    /// The version of the metadata that describes this form.
+    pub const fn spec_version(self) -> u32 {
+        match self {
+            Form::Short => SPEC_VERSION,
+            Form::Public => PUBLIC_VERSIONS.start + SPEC_VERSION,
+        }
+    }
+}
 
 /// An extrinsic, together with the values that its signature covers but its bytes do not contain.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
@@ -120,13 +158,15 @@ pub(crate) struct Parts<'a> {
     pub(crate) era: Option<Era>,
     pub(crate) nonce: u32,
     pub(crate) tip: u64,
-    /// Era, nonce and tip as they are encoded.
+    /// The mode: whether the signature covers the hash of the metadata.
+    checks_metadata: bool,
+    /// Era, nonce, tip and mode as they are encoded.
     extensions: &'a [u8],
     pub(crate) call: &'a [u8],
 }
 
 impl<'a> Parts<'a> {
-    pub(crate) fn read(bytes: &'a [u8]) -> Result<Parts<'a>, Error> {
+    fn read(bytes: &'a [u8], form: Form) -> Result<Parts<'a>, Error> {
         if bytes.len() > MAX_TRANSACTION_BYTES {
             return Err(Error::ExtrinsicTooLong(MAX_TRANSACTION_BYTES));
         }
@@ -145,8 +185,9 @@ impl<'a> Parts<'a> {
         let rest = *input;
         let era = Era::read(input)?;
         let (nonce, tip) = <(Compact<u32>, Compact<u64>)>::decode(input).map_err(format)?;
+        let checks_metadata = form == Form::Public && bool::decode(input).map_err(format)?;
         let (extensions, call) = rest.split_at(rest.len().saturating_sub(input.len()));
-        Ok(Parts { signer, signature, era, nonce: nonce.0, tip: tip.0, extensions, call })
+        Ok(Parts { signer, signature, era, nonce: nonce.0, tip: tip.0, checks_metadata, extensions, call })
     }
 
     pub(crate) fn decode_call(&self) -> Result<Call, Error> {
@@ -161,10 +202,26 @@ impl<'a> Parts<'a> {
 /// # Errors
 /// Why the bytes are not an extrinsic.
 pub fn era(bytes: &[u8]) -> Result<Option<Era>, Error> {
-    Parts::read(bytes).map(|parts| parts.era)
+    // The forms differ only after the era.
+    Parts::read(bytes, Form::Short).map(|parts| parts.era)
 }
 
 impl Extrinsic {
+    /// The form in the metadata that the signer read.
+    pub(crate) fn form(&self) -> Form {
+        if PUBLIC_VERSIONS.contains(&self.spec_version) { Form::Public } else { Form::Short }
+    }
+
+    pub(crate) fn parts(&self) -> Result<Parts<'_>, Error> {
+        Parts::read(&self.bytes, self.form())
+    }
+
+    /// Whether the signature covers the hash of the metadata.
+    #[doc(hidden)]
+    pub fn checks_metadata(&self) -> bool {
+        self.parts().is_ok_and(|parts| parts.checks_metadata)
+    }
+
     /// The last height at which the extrinsic is valid. Fails if the block of birth is not the first block of `era`.
     pub(crate) fn valid_until(&self, era: Option<Era>) -> Result<u64, Error> {
         match era {
@@ -178,9 +235,16 @@ impl Extrinsic {
 
     /// Whether the signature is the signer's.
     pub fn verify(&self) -> bool {
-        let Ok(parts) = Parts::read(&self.bytes) else { return false };
+        let Ok(parts) = self.parts() else { return false };
         let mut signed = [parts.call, parts.extensions].concat();
         (self.spec_version, TRANSACTION_VERSION, self.genesis, self.birth_hash).encode_to(&mut signed);
+        if parts.checks_metadata {
+            let known = METADATA_HASHES.iter().find(|(version, _)| *version == self.spec_version);
+            let Some(hash) = known.and_then(|(_, hash)| Hash::from_hex(hash)) else { return false };
+            Some(hash).encode_to(&mut signed);
+        } else if self.form() == Form::Public {
+            None::<Hash>.encode_to(&mut signed);
+        }
         if signed.len() > MAX_SIGNED_BYTES {
             signed = blake2_256(&signed).0.to_vec();
         }
@@ -192,12 +256,12 @@ impl Extrinsic {
 
     /// The number of the pallet of the call.
     pub fn pallet(&self) -> Option<u8> {
-        Parts::read(&self.bytes).ok()?.call.first().copied()
+        self.parts().ok()?.call.first().copied()
     }
 
     /// The ciphertext of a `MevShield.submit_encrypted` call; `None` for other calls.
     pub fn encrypted(&self) -> Option<Vec<u8>> {
-        let mut bytes = Parts::read(&self.bytes).ok()?.call.strip_prefix(&ENCRYPTED)?;
+        let mut bytes = self.parts().ok()?.call.strip_prefix(&ENCRYPTED)?;
         Vec::decode(&mut bytes).ok()
     }
 

@@ -12,7 +12,7 @@ use crate::{
     crypto::Hash,
     error::CallError,
     event::Event,
-    extrinsic::{Extrinsic, header::marked},
+    extrinsic::{Extrinsic, Form, header::marked},
     ledger::{
         added_params::runtime, baskets, blocks, burned, collateral, params::Settings, pools::Position,
         subnets::SubnetState, swaps, voting_power, work,
@@ -30,6 +30,7 @@ pub(crate) fn check_transaction(
     height: u64,
     transaction: &Transaction,
 ) -> Result<(), InvalidTransaction> {
+    check_form(state, transaction)?;
     check_birth(state, height, transaction)?;
     check_sudo_key(state, transaction)
 }
@@ -40,12 +41,21 @@ pub(crate) fn check_admission(
     height: u64,
     transaction: &Transaction,
 ) -> Result<(), InvalidTransaction> {
+    check_form(state, transaction)?;
     // An extrinsic's signature covers the hash of a recent block, its birth block. The state does not yet contain the
     // hash of the newest block. If that block is the birth block, the check must wait until block execution.
     if transaction.extrinsic().is_some_and(|extrinsic| extrinsic.birth.saturating_add(1) < height) {
         check_birth(state, height, transaction)?;
     }
     check_sudo_key(state, transaction)
+}
+
+/// Checks that an extrinsic has no signed extension that the network lacks.
+fn check_form(state: &dyn StateRead, transaction: &Transaction) -> Result<(), InvalidTransaction> {
+    match transaction.extrinsic().map(Extrinsic::form) {
+        Some(Form::Public) if Form::of(state) == Form::Short => Err(InvalidTransaction::BadSignature),
+        _ => Ok(()),
+    }
 }
 
 /// Checks that only the sudo key signs a `Sudo.sudo`.

@@ -103,7 +103,8 @@ error::errors! {
         EmptyJunction "a junction is empty; write a name or a number after each //";
 
         // Extrinsics, and the bytes that an Ethereum wallet sent.
-        ExtrinsicFormat "the extrinsic is unsigned, is truncated, or has a version other than 4";
+        ExtrinsicFormat
+            "the extrinsic is unsigned, is truncated, lacks a signed extension, or has a version other than 4";
         ExtrinsicTooLong(max: usize) "the extrinsic is longer than the limit of {max} bytes";
         PaddedCall "the call contains redundant bytes, such as duplicate members of a set; remove them";
         UnusableSigner "nobody can sign for this account";

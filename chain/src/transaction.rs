@@ -18,7 +18,7 @@ use crate::{
     call::Call,
     crypto::{AccountId, Domain, Hash, Keypair, Signature, Verifier, WalletKey},
     ethereum::{self, Message},
-    extrinsic::{Extrinsic, Parts},
+    extrinsic::Extrinsic,
     ledger::accounts::{BURN_ACCOUNT, is_keyless},
 };
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -72,7 +72,7 @@ impl Extrinsic {
     /// # Errors
     /// Fails if a part of the extrinsic is invalid. The error names the first such part.
     pub fn decode(&self) -> Result<Body, Error> {
-        let parts = Parts::read(&self.bytes)?;
+        let parts = self.parts()?;
         let body = Body {
             signer: parts.signer,
             nonce: parts.nonce.into(),

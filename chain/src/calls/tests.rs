@@ -25,6 +25,7 @@ mod proposals;
 mod protection;
 mod proxies;
 mod runtime_495;
+mod shown;
 mod single_calls;
 mod stake;
 mod stake_moves;

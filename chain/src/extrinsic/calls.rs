@@ -11,6 +11,7 @@
 
 mod arguments;
 mod identity;
+pub(super) mod native;
 mod not_modelled;
 mod proxies;
 mod stored;
@@ -82,6 +83,11 @@ macro_rules! pallets {
             $(#[$doc])*
             #[allow(missing_docs)]
             pub struct $pallet;
+
+            #[allow(dead_code, non_upper_case_globals)]
+            impl $pallet {
+                $(const $call: [u8; 2] = [$index, $number];)*
+            }
 
             impl TypeInfo for $pallet {
                 type Identity = Self;
@@ -522,7 +528,7 @@ pallets! {
 
     // No call of these pallets is modelled.
     4 Grandpa {} 13 Multisig {} 14 Preimage {} 15 Scheduler {} 21 Ethereum {} 25 BaseFee {}
-    26 Drand {} 27 Crowdloan {} 29 Contracts {} 32 LimitOrders {}
+    26 Drand {} 27 Crowdloan {} 29 Contracts {} 32 LimitOrders {} #[doc(hidden)] 200 Taonet {}
 }
 
 fn plain<T>(numbers: Vec<Compact<T>>) -> Vec<T> {

@@ -8,7 +8,7 @@
 //!    have in a native transaction.
 
 use super::{
-    Extrinsic, MAX_DEPTH, Parts, blake2_256,
+    Extrinsic, MAX_DEPTH, blake2_256,
     calls::{RuntimeCall, SUDO},
 };
 use crate::{
@@ -57,7 +57,7 @@ pub(crate) enum Accepts {
 impl Extrinsic {
     /// The request; `None` under rule 2.
     pub(crate) fn request(&self) -> Option<Request> {
-        let parts = Parts::read(&self.bytes).ok().filter(|_| self.spec_version >= FIRST_WITH_ORIGINS)?;
+        let parts = self.parts().ok().filter(|_| self.spec_version >= FIRST_WITH_ORIGINS)?;
         Request::decode(parts.call)
     }
 

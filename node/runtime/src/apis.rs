@@ -22,7 +22,7 @@ use super::{
         EventRecord,
         types::{DispatchClass, DispatchError},
     },
-    metadata::metadata,
+    metadata::metadata_at,
     not_modelled::types::{
         BasketTradingStatus, BetaPosition, BetaPricing, BetaPricingPage, ContractAccessError,
         ExecReturnValue, StorageDeposit,
@@ -43,7 +43,7 @@ use subnets::{
 use taonet_chain::{
     AccountId, BlockContext, Extrinsic, extrinsic,
     extrinsic::{
-        SPEC_VERSION, TRANSACTION_VERSION,
+        Form, TRANSACTION_VERSION,
         codec::{DecodeAll, Encode},
         scale_info::{MetaType, meta_type},
         types::{
@@ -118,13 +118,13 @@ pub(super) fn runtime_apis() -> Vec<RuntimeApiMetadata> {
 
 apis! { at;
     Core {
-        version() -> RuntimeVersion = runtime_version();
+        version() -> RuntimeVersion = runtime_version(Form::of(at.state));
     }
     Metadata {
-        metadata() -> OpaqueMetadata = OpaqueMetadata(metadata(OLD_METADATA, at.slot_ms).unwrap_or_default());
-        metadata_at_version(version: u32) -> Option<OpaqueMetadata> = metadata(version, at.slot_ms).map(OpaqueMetadata);
+        metadata() -> OpaqueMetadata = OpaqueMetadata(metadata_at(at, OLD_METADATA).unwrap_or_default());
+        metadata_at_version(version: u32) -> Option<OpaqueMetadata> = metadata_at(at, version).map(OpaqueMetadata);
         metadata_versions() -> Vec<u32> =
-            (OLD_METADATA..=16).filter(|version| metadata(*version, at.slot_ms).is_some()).collect();
+            (OLD_METADATA..=16).filter(|version| metadata_at(at, *version).is_some()).collect();
     }
     AccountNonceApi {
         account_nonce(account: AccountId) -> u32 =
@@ -324,12 +324,12 @@ fn api_version(name: &str) -> u32 {
     }
 }
 
-pub(super) fn runtime_version() -> RuntimeVersion {
+pub(super) fn runtime_version(form: Form) -> RuntimeVersion {
     RuntimeVersion {
         spec_name: "node-subtensor".to_owned(),
         impl_name: "taonet".to_owned(),
         authoring_version: 1,
-        spec_version: SPEC_VERSION,
+        spec_version: form.spec_version(),
         impl_version: 1,
         apis: APIS.iter().map(|(name, _)| (Blake2b::<U8>::digest(name).into(), api_version(name))).collect(),
         transaction_version: TRANSACTION_VERSION,
@@ -344,7 +344,8 @@ fn dispatch_info(at: &BlockState<'_>, bytes: Vec<u8>) -> Result<RuntimeDispatchI
     let birth = extrinsic::era(&bytes).map_err(invalid)?.map_or(0, |era| era.birth(at.height));
     // Any hash works for the era's birth block, because only the signature depends on it.
     let (genesis, birth_hash) = (settings.genesis, settings.genesis);
-    let extrinsic = Extrinsic { genesis, spec_version: SPEC_VERSION, birth, birth_hash, bytes };
+    let spec_version = Form::of(at.state).spec_version();
+    let extrinsic = Extrinsic { genesis, spec_version, birth, birth_hash, bytes };
     let body = extrinsic.decode().map_err(invalid)?;
     let block = BlockContext { number: at.next_height(), author: None, parent_hash: at.hash };
     let units = fees::cost_of_entries(at.state, &block, &body).units;

@@ -7,6 +7,7 @@ use crate::{apis::runtime_version, storage::types::block_number};
 use frame_metadata::v15::PalletConstantMetadata;
 use taonet_chain::{
     extrinsic::{
+        Form,
         codec::{Compact, Encode},
         scale_info::{TypeInfo, meta_type},
         types::public::Weight,
@@ -26,9 +27,9 @@ const NETWORK: NetworkParams = NetworkParams::DEFAULT;
 const PUBLIC_SLOT_MS: u64 = 12_000;
 
 macro_rules! constants {
-    ($slot_ms:ident; $($pallet:ident { $($name:ident = $value:expr;)* })*) => {
+    ($slot_ms:ident, $form:ident; $($pallet:ident { $($name:ident = $value:expr;)* })*) => {
         /// The constants of a pallet. `slot_ms` is the network's time between blocks.
-        pub(crate) fn of_pallet(pallet: &str, $slot_ms: u64) -> Vec<PalletConstantMetadata> {
+        pub(crate) fn of_pallet(pallet: &str, $slot_ms: u64, $form: Form) -> Vec<PalletConstantMetadata> {
             match pallet {
                 $(stringify!($pallet) => vec![$(constant(stringify!($name), &$value)),*],)*
                 _ => Vec::new(),
@@ -37,12 +38,12 @@ macro_rules! constants {
     };
 }
 
-constants! { slot_ms;
+constants! { slot_ms, form;
     System {
         BlockWeights = block_weights();
         BlockLength = BlockLength { max: Lengths { normal: 7_864_320, operational: 10 << 20, mandatory: 10 << 20 } };
         BlockHashCount = block_number(KNOWN_BLOCKS);
-        DbWeight = RuntimeDbWeight { read: 25_000_000, write: 100_000_000 }; Version = runtime_version();
+        DbWeight = RuntimeDbWeight { read: 25_000_000, write: 100_000_000 }; Version = runtime_version(form);
         SS58Prefix = 42u16;
     }
     Timestamp { MinimumPeriod = slot_ms / 2; }

@@ -14,6 +14,7 @@ mod apis;
 mod constants;
 mod errors;
 mod events;
+mod extensions;
 mod fork;
 mod metadata;
 mod not_modelled;
@@ -38,6 +39,10 @@ pub struct Subtensor;
 impl Runtime for Subtensor {
     fn metadata(&self, version: u32, slot_ms: u64) -> Option<Vec<u8>> {
         metadata::metadata(version, slot_ms)
+    }
+
+    fn metadata_at(&self, at: &BlockState<'_>, version: u32) -> Option<Vec<u8>> {
+        metadata::metadata_at(at, version)
     }
 
     fn call(&self, at: &BlockState<'_>, method: &str, arguments: &[u8]) -> Result<Vec<u8>, ApiError> {

@@ -10,74 +10,29 @@
 use super::{
     apis, constants, errors,
     events::{self, RuntimeEvent},
-    not_modelled, storage,
+    extensions, not_modelled, storage,
 };
 use frame_metadata::{
     RuntimeMetadataPrefixed,
     v14::{self, RuntimeMetadataV14},
-    v15::{
-        CustomMetadata, ExtrinsicMetadata, OuterEnums, PalletMetadata, PalletStorageMetadata,
-        RuntimeMetadataV15, SignedExtensionMetadata,
-    },
+    v15::{CustomMetadata, OuterEnums, PalletMetadata, PalletStorageMetadata, RuntimeMetadataV15},
 };
 use std::{
     collections::BTreeMap,
-    sync::{LazyLock, Mutex, PoisonError},
+    sync::{Mutex, PoisonError},
 };
 use taonet_chain::{
-    AccountId, Hash,
+    AccountId,
     extrinsic::{
-        calls,
-        codec::{Compact, Encode},
+        Form, calls,
+        codec::Encode,
         scale_info::{
             Field, IntoPortable, MetaType, Path, Registry, Type, TypeDef, TypeDefPrimitive, TypeDefVariant,
-            TypeInfo, TypeParameter, Variant, build::Variants, form::PortableForm, meta_type,
+            TypeInfo, Variant, form::PortableForm, meta_type,
         },
-        types::{MultiAddress, MultiSignature, one_field},
     },
 };
-
-/// The version of the extrinsics that clients sign.
-const EXTRINSIC_VERSION: u8 = 4;
-
-/// The fields of an extrinsic between its signature and its call.
-type Extra = ((), (), (), Era, Compact<u32>, Compact<u64>);
-
-/// An extrinsic as the argument of runtime APIs. Its type parameters tell clients the types of its parts.
-pub(super) struct UncheckedExtrinsic;
-
-impl TypeInfo for UncheckedExtrinsic {
-    type Identity = Self;
-
-    fn type_info() -> Type {
-        Type::builder()
-            .path(Path::new("UncheckedExtrinsic", "sp_runtime::generic::unchecked_extrinsic"))
-            .type_params([
-                TypeParameter::new("Address", Some(meta_type::<MultiAddress>())),
-                TypeParameter::new("Call", Some(meta_type::<calls::RuntimeCall>())),
-                TypeParameter::new("Signature", Some(meta_type::<MultiSignature>())),
-                TypeParameter::new("Extra", Some(meta_type::<Extra>())),
-            ])
-            .composite(one_field::<Vec<u8>>())
-    }
-}
-
-/// The period in which an extrinsic is valid. In the metadata, the first of its two bytes is the enum variant.
-struct Era;
-
-impl TypeInfo for Era {
-    type Identity = Self;
-
-    fn type_info() -> Type {
-        static MORTAL: LazyLock<Vec<String>> =
-            LazyLock::new(|| (1..=u8::MAX).map(|first| format!("Mortal{first}")).collect());
-        let immortal = Variants::new().variant("Immortal", |immortal| immortal.index(0));
-        let variants = (1..=u8::MAX).zip(MORTAL.iter()).fold(immortal, |variants, (first, name)| {
-            variants.variant(name.as_str(), |mortal| mortal.index(first).fields(one_field::<u8>()))
-        });
-        Type::builder().path(Path::new("Era", "sp_runtime::generic::era")).variant(variants)
-    }
-}
+use taonet_node::substrate::BlockState;
 
 /// The errors of all pallets.
 struct RuntimeError;
@@ -90,39 +45,39 @@ impl TypeInfo for RuntimeError {
     }
 }
 
-/// The encoded metadata in version 14 or 15. `slot_ms` is the network's time between blocks. Each result is computed
-/// once and then cached.
+/// The encoded metadata of a network of the first revision. `slot_ms` is its time between blocks.
 pub(super) fn metadata(version: u32, slot_ms: u64) -> Option<Vec<u8>> {
-    static KNOWN: Mutex<BTreeMap<(u32, u64), Vec<u8>>> = Mutex::new(BTreeMap::new());
-    let compute: fn(u64) -> RuntimeMetadataPrefixed = match version {
-        14 => |slot_ms| metadata_14(slot_ms).into(),
-        15 => |slot_ms| metadata_15(slot_ms).into(),
+    cached(version, slot_ms, Form::Short)
+}
+
+/// The encoded metadata of the network that has this state.
+pub(super) fn metadata_at(at: &BlockState<'_>, version: u32) -> Option<Vec<u8>> {
+    cached(version, at.slot_ms, Form::of(at.state))
+}
+
+/// The metadata in version 14 or 15. Each result is computed once.
+fn cached(version: u32, slot_ms: u64, form: Form) -> Option<Vec<u8>> {
+    type Key = (u32, u64, Form);
+    static KNOWN: Mutex<BTreeMap<Key, Vec<u8>>> = Mutex::new(BTreeMap::new());
+    let compute: fn(u64, Form) -> RuntimeMetadataPrefixed = match version {
+        14 => |slot_ms, form| metadata_14(slot_ms, form).into(),
+        15 => |slot_ms, form| metadata_15(slot_ms, form).into(),
         _ => return None,
     };
     let mut known = KNOWN.lock().unwrap_or_else(PoisonError::into_inner);
-    Some(known.entry((version, slot_ms)).or_insert_with(|| compute(slot_ms).encode()).clone())
+    Some(known.entry((version, slot_ms, form)).or_insert_with(|| compute(slot_ms, form).encode()).clone())
 }
 
-fn metadata_15(slot_ms: u64) -> RuntimeMetadataV15 {
-    let extension =
-        |(identifier, ty, additional_signed)| SignedExtensionMetadata { identifier, ty, additional_signed };
-    let extrinsic = ExtrinsicMetadata {
-        version: EXTRINSIC_VERSION,
-        address_ty: meta_type::<MultiAddress>(),
-        call_ty: meta_type::<calls::RuntimeCall>(),
-        signature_ty: meta_type::<MultiSignature>(),
-        extra_ty: meta_type::<Extra>(),
-        signed_extensions: extensions().map(extension).to_vec(),
-    };
+fn metadata_15(slot_ms: u64, form: Form) -> RuntimeMetadataV15 {
     let outer_enums = OuterEnums {
         call_enum_ty: meta_type::<calls::RuntimeCall>(),
         event_enum_ty: meta_type::<RuntimeEvent>(),
         error_enum_ty: meta_type::<RuntimeError>(),
     };
-    let (mut registry, pallets) = registered(pallets(slot_ms));
+    let (mut registry, pallets) = registered(pallets(slot_ms, form));
     RuntimeMetadataV15 {
         pallets,
-        extrinsic: extrinsic.into_portable(&mut registry),
+        extrinsic: extensions::extrinsic_15(form).into_portable(&mut registry),
         ty: registry.register_type(&meta_type::<()>()),
         apis: registry.map_into_portable(apis::runtime_apis()),
         outer_enums: outer_enums.into_portable(&mut registry),
@@ -131,7 +86,7 @@ fn metadata_15(slot_ms: u64) -> RuntimeMetadataV15 {
     }
 }
 
-fn metadata_14(slot_ms: u64) -> RuntimeMetadataV14 {
+fn metadata_14(slot_ms: u64, form: Form) -> RuntimeMetadataV14 {
     let pallet = |pallet: PalletMetadata<PortableForm>| v14::PalletMetadata {
         name: pallet.name,
         storage: pallet.storage,
@@ -141,20 +96,10 @@ fn metadata_14(slot_ms: u64) -> RuntimeMetadataV14 {
         error: pallet.error,
         index: pallet.index,
     };
-    let extension = |(identifier, ty, additional_signed)| v14::SignedExtensionMetadata {
-        identifier,
-        ty,
-        additional_signed,
-    };
-    let extrinsic = v14::ExtrinsicMetadata {
-        ty: meta_type::<UncheckedExtrinsic>(),
-        version: EXTRINSIC_VERSION,
-        signed_extensions: extensions().map(extension).to_vec(),
-    };
-    let (mut registry, pallets) = registered(pallets(slot_ms));
+    let (mut registry, pallets) = registered(pallets(slot_ms, form));
     RuntimeMetadataV14 {
         pallets: pallets.into_iter().map(pallet).collect(),
-        extrinsic: extrinsic.into_portable(&mut registry),
+        extrinsic: extensions::extrinsic_14(form).into_portable(&mut registry),
         ty: registry.register_type(&meta_type::<()>()),
         types: registry.into(),
     }
@@ -167,19 +112,6 @@ fn registered(pallets: Vec<PalletMetadata>) -> (Registry, Vec<PalletMetadata<Por
     registry.register_type(&meta_type::<AccountId>());
     let pallets = registry.map_into_portable(pallets);
     (registry, pallets)
-}
-
-/// The signed extensions, in order. Each has a name, the type that the extrinsic contains, and the type that is signed
-/// but not sent.
-fn extensions() -> [(&'static str, MetaType, MetaType); 6] {
-    [
-        ("CheckSpecVersion", meta_type::<()>(), meta_type::<u32>()),
-        ("CheckTxVersion", meta_type::<()>(), meta_type::<u32>()),
-        ("CheckGenesis", meta_type::<()>(), meta_type::<Hash>()),
-        ("CheckMortality", meta_type::<Era>(), meta_type::<Hash>()),
-        ("CheckNonce", meta_type::<Compact<u32>>(), meta_type::<()>()),
-        ("ChargeTransactionPayment", meta_type::<Compact<u64>>(), meta_type::<()>()),
-    ]
 }
 
 /// A pallet, with the types of its events and errors.
@@ -273,7 +205,7 @@ fn filled(kind: MetaType) -> Option<MetaType> {
     (!variants(kind).is_empty()).then_some(kind)
 }
 
-fn pallets(slot_ms: u64) -> Vec<PalletMetadata> {
+fn pallets(slot_ms: u64, form: Form) -> Vec<PalletMetadata> {
     let all_calls = variants(meta_type::<calls::RuntimeCall>());
     let pallet = |&Pallet { index, name, events, errors }: &Pallet| {
         let mut entries = storage::entries(name);
@@ -285,7 +217,7 @@ fn pallets(slot_ms: u64) -> Vec<PalletMetadata> {
             storage: (!entries.is_empty()).then_some(PalletStorageMetadata { prefix: name, entries }),
             calls: calls.map(|calls| calls.ty.into()),
             event: filled(events()).map(Into::into),
-            constants: constants::of_pallet(name, slot_ms),
+            constants: constants::of_pallet(name, slot_ms, form),
             error: filled(errors()).map(Into::into),
             index,
             docs: Vec::new(),
@@ -320,17 +252,19 @@ pub(super) fn zero(kind: MetaType) -> Vec<u8> {
 
 #[cfg(test)]
 mod tests {
-    use super::metadata;
+    use super::{Form, cached, metadata};
     use sha2::{Digest, Sha256};
 
     #[test]
     fn a_changed_metadata_has_a_new_spec_version() {
         let hash = [14, 15].map(|version| {
-            let bytes = metadata(version, 250).expect("a version that clients ask for");
+            let of = |form| cached(version, 250, form).expect("a version that clients ask for");
+            let bytes = [Form::Short, Form::Public].map(of).concat();
             assert!(bytes.starts_with(b"meta"));
             hex::encode(Sha256::digest(bytes))[..16].to_owned()
         });
-        let help = "the metadata has changed: raise SPEC_VERSION in chain/src/extrinsic.rs and pin the new hash here";
+        let help = "the metadata has changed: raise SPEC_VERSION and add to METADATA_HASHES in \
+                    chain/src/extrinsic.rs, and pin the new hash here";
         assert_eq!(hash.join(" "), "7d9e76d5e364edaf 40f66b63c38f86a7", "{help}");
         assert_eq!(metadata(16, 250), None);
     }

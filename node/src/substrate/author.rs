@@ -16,7 +16,7 @@ use std::sync::Arc;
 use taonet_chain::{
     AccountId, Extrinsic, Hash, Transaction,
     admit::admit,
-    extrinsic::{self, SPEC_VERSION, blake2_256, codec::Encode},
+    extrinsic::{self, Form, blake2_256, codec::Encode},
     ledger::accounts,
 };
 
@@ -86,19 +86,22 @@ impl Endpoint {
             if self.context.genesis.is_dev() {
                 refusals::log_undecoded(&error);
             }
-            refused(&ApiError::invalid(error, "Look at the calls in the metadata of this network."))
+            refused(&ApiError::invalid(
+                error,
+                "Look at the calls and the signed extensions in this network's metadata.",
+            ))
         };
         let era = extrinsic::era(&bytes).map_err(invalid)?;
         let endpoint = Arc::clone(self);
         let birth = move |view: &View<'_>| {
             let last = view.head()?.height;
             let height = era.map_or(0, |era| era.birth(last));
-            Ok((height, blocks::hash(view, &endpoint.context, height)?))
+            Ok((height, blocks::hash(view, &endpoint.context, height)?, Form::of(view)))
         };
-        let (birth, birth_hash) = self.read(birth).await?;
+        let (birth, birth_hash, form) = self.read(birth).await?;
         let extrinsic = Extrinsic {
             genesis: self.context.genesis_hash,
-            spec_version: SPEC_VERSION,
+            spec_version: form.spec_version(),
             birth,
             birth_hash: birth_hash.unwrap_or_default(),
             bytes,
@@ -120,6 +123,12 @@ impl Endpoint {
                 if error.name == "BadSignature" && !self.context.genesis.has_substrate_hashes() {
                     error.remedy += " This network's block hashes are not in Substrate's form, so polkadot.js must \
                                      sign with { era: 0 }.";
+                }
+                if error.name == "BadSignature"
+                    && transaction.extrinsic().is_some_and(Extrinsic::checks_metadata)
+                {
+                    error.remedy +=
+                        " The metadata hash must be that of this node's metadata, for TAO with 9 decimals.";
                 }
                 if self.context.genesis.is_dev() {
                     refusals::log(&transaction.body, &error);
@@ -192,7 +201,7 @@ impl Endpoint {
                 rival = executed.unwrap_or_default().into_iter().find(is_rival).or(rival);
             }
             Ok(match rival {
-                Some(rival) => json!({ "usurped": hex_text(&hash(&rival).0) }),
+                Some(rival) => json!({ "usurped": hex_text(&blake2_256(&Form::of(view).show(&rival)).0) }),
                 None if head >= valid_until || accounts::nonce(view, &signer) > nonce => "invalid".into(),
                 None => "dropped".into(),
             })
@@ -200,9 +209,4 @@ impl Endpoint {
         notices.push(last.await?);
         Ok((notices, Outcome::Gone))
     }
-}
-
-/// The hash by which tools know a transaction.
-pub(super) fn hash(transaction: &Transaction) -> Hash {
-    blake2_256(&blocks::extrinsic(transaction))
 }

@@ -9,9 +9,9 @@ use crate::{
 use serde_json::{Value, json};
 use std::ops::Deref;
 use taonet_chain::{
-    Code, Hash, Transaction,
+    Code, Hash,
     execute::movements,
-    extrinsic::{header::SubstrateHeader, unsigned_remark, unsigned_timestamp},
+    extrinsic::{Form, header::SubstrateHeader},
 };
 
 /// The maximum number of blocks that are reported in one go. The client's requests wait during that time.
@@ -68,23 +68,15 @@ pub(super) fn block(view: &View<'_>, context: &Context, height: u64) -> Result<O
     let Some(header) = header(view, context, height)? else { return Ok(None) };
     let extrinsics: Vec<String> = match view.block(height)? {
         Some(committed) => {
-            let time = unsigned_timestamp(committed.block.header.timestamp_ms);
-            let others = committed.block.transactions.iter().map(extrinsic);
+            let form = Form::of(view);
+            let time = form.timestamp(committed.block.header.timestamp_ms);
+            let others = committed.block.transactions.iter().map(|transaction| form.show(transaction));
             std::iter::once(time).chain(others).map(|bytes| hex_text(&bytes)).collect()
         }
         None => Vec::new(),
     };
     let block = json!({ "header": header, "extrinsics": extrinsics });
     Ok(Some(json!({ "block": block, "justifications": null })))
-}
-
-/// The extrinsic that a client signed. A transaction in another format becomes a `System.remark` with its bytes.
-pub(super) fn extrinsic(transaction: &Transaction) -> Vec<u8> {
-    match transaction.extrinsic() {
-        Some(extrinsic) => extrinsic.bytes.clone(),
-        // Writing into a vector cannot fail.
-        None => unsigned_remark(&borsh::to_vec(transaction).unwrap_or_default()),
-    }
 }
 
 /// The storage key of `System.Events`.

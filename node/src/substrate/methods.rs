@@ -8,7 +8,10 @@ use crate::{api_error::ApiError, driver::Request, ethereum, json_rpc::Answer, st
 use futures::{TryFutureExt, future::BoxFuture};
 use serde_json::{Value, json};
 use std::sync::Arc;
-use taonet_chain::AccountId;
+use taonet_chain::{
+    AccountId,
+    extrinsic::{Form, blake2_256},
+};
 use taonet_p2p::Address;
 
 /// The maximum number of heights in one request of `chain_getBlockHash`. Each reads a whole block.
@@ -29,17 +32,22 @@ impl Endpoint {
                 Ok(self.context.ask(|reply| Request::NextNonce { account, reply }).await?.into())
             }
             "author_submitExtrinsic" => {
-                Ok(hex_text(&author::hash(&self.submit(params.bytes(0)?).await?).0).into())
+                let bytes = params.bytes(0)?;
+                let hash = blake2_256(&bytes);
+                self.submit(bytes).await?;
+                Ok(hex_text(&hash.0).into())
             }
             "state_call" if params.required(0, "text", Value::as_str)? == author::VALIDATE => {
                 self.validate(params.bytes(1)?, params.block(2)?).await
             }
-            "author_pendingExtrinsics" => Ok(self
-                .pending()
-                .await?
-                .iter()
-                .map(|waiting| hex_text(&blocks::extrinsic(waiting)))
-                .collect()),
+            "author_pendingExtrinsics" => {
+                let waiting = self.pending().await?;
+                let show = move |view: &View<'_>| {
+                    let form = Form::of(view);
+                    Ok(waiting.iter().map(|one| hex_text(&form.show(one))).collect())
+                };
+                self.read(show).await
+            }
             method => match method.split('_').next() {
                 Some("system" | "chainSpec") => self.system(method).await,
                 Some("chain") => self.chain(params).await,

@@ -7,8 +7,6 @@
 //! 2. Tools can read the chain's own state as of any recent block. A block is final when it is decided.
 //! 3. Every resource that a client can use is limited: connections, messages, subscriptions, and the time that the
 //!    client may take to read an answer. The endpoint and the gRPC API share the same limits on reads.
-//!
-//! Deviation: a transaction in this network's own format is shown as the extrinsic `System.remark` with its bytes.
 
 mod author;
 mod blocks;
@@ -94,6 +92,12 @@ impl Endpoint {
 pub trait Runtime: Sync {
     /// The metadata in this version; `None` if there is no such version. `slot_ms` is the time between blocks.
     fn metadata(&self, version: u32, slot_ms: u64) -> Option<Vec<u8>>;
+
+    /// The metadata of the network that has this state.
+    #[doc(hidden)]
+    fn metadata_at(&self, at: &BlockState<'_>, version: u32) -> Option<Vec<u8>> {
+        self.metadata(version, at.slot_ms)
+    }
 
     /// Calls a method of a runtime API, such as `SubnetInfoRuntimeApi_get_metagraph`.
     fn call(&self, at: &BlockState<'_>, method: &str, arguments: &[u8]) -> Result<Vec<u8>, ApiError>;

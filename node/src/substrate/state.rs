@@ -17,7 +17,7 @@ use std::{collections::BTreeMap, sync::Arc};
 use taonet_chain::{
     Code, Hash,
     extrinsic::{
-        SPEC_VERSION, blake2_256,
+        Form, blake2_256,
         codec::{Decode, Encode},
     },
 };
@@ -57,9 +57,7 @@ impl Endpoint {
             "state_getMetadata" => {
                 self.require_state(params.block(0)?).await?;
                 // Encoding this long answer must not block tokio's threads, which serve all clients.
-                self.at(None, move |at| {
-                    Ok(hex_text(&runtime.metadata(14, at.slot_ms).unwrap_or_default()).into())
-                })
+                self.at(None, move |at| Ok(hex_text(&runtime.metadata_at(at, 14).unwrap_or_default()).into()))
             }
             "state_call" => {
                 let (name, arguments) =
@@ -223,7 +221,11 @@ impl Endpoint {
 /// The value of a key. `polkadot-api` tells metadata apart by the hash of `:code`, where Substrate stores the runtime's
 /// program. Here that key has what the metadata depends on: the version and the time between blocks.
 fn value(runtime: &dyn Runtime, at: &At<'_>, key: &[u8]) -> Option<Vec<u8>> {
-    if key == b":code" { Some((SPEC_VERSION, at.slot_ms).encode()) } else { at.value(runtime, key) }
+    if key == b":code" {
+        Some((Form::of(at.state.state).spec_version(), at.slot_ms).encode())
+    } else {
+        at.value(runtime, key)
+    }
 }
 
 /// The values of keys after a block. Each key is read once, and reading ends as soon as the answer is too long.

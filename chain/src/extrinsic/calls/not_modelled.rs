@@ -3,7 +3,8 @@
 //! Rules:
 //! 1. The metadata lists these calls, so that a client can compose them. The decoder refuses them by name, and does not
 //!    read their arguments.
-//! 2. No block contains such a call. So its number and its arguments can follow the public network when they change.
+//! 2. No signed extrinsic contains such a call. So its number and its arguments can follow the public network when they
+//!    change. Blocks show some transactions that came in another format as such calls (`native.rs`).
 //! 3. To model a call, move its line to the table in [`calls`](super).
 
 use super::RuntimeCall;
@@ -24,6 +25,13 @@ use scale_info::Type;
 
 macro_rules! not_modelled {
     ($($index:literal $pallet:ident { $($number:literal $call:ident $fields:tt;)* })*) => {
+        $(
+            #[allow(dead_code, non_upper_case_globals)]
+            impl super::$pallet {
+                $(pub(super) const $call: [u8; 2] = [$index, $number];)*
+            }
+        )*
+
         /// The name of a call, from the numbers of its pallet and of the call itself.
         pub(super) const fn name(numbers: [u8; 2]) -> Option<&'static str> {
             match numbers {
@@ -305,5 +313,35 @@ not_modelled! {
         2 cancel_order { order: VersionedOrder };
         3 set_pallet_status { enabled: bool };
         4 prune_linked_output { order_id: Hash };
+    }
+    // The calls that only native transactions make, with their native numbers. The public network lacks this pallet.
+    200 Taonet {
+        70 hand_over { to: AccountId };
+        71 accept_governance {};
+        72 set_guardian { guardian: Option<AccountId> };
+        73 propose { calls: Vec<RuntimeCall> };
+        74 vote { proposal: u32, aye: bool };
+        75 vote_as_hotkey { proposal: u32, hotkey: AccountId, aye: bool };
+        76 withdraw_proposal { proposal: u32 };
+        77 veto_proposal { proposal: u32 };
+        80 set_param { netuid: Option<u16>, param: String, value: i128 };
+        81 set_authorities { authorities: Vec<(AccountId, u64)> };
+        84 set_guard { daily: Option<u64>, rescuer: Option<AccountId> };
+        85 freeze_coldkey { coldkey: AccountId };
+        119 accept_coldkey_swap { old_coldkey: AccountId };
+        130 collect_payment {
+            payer: AccountId, netuid: u16, branch: u32, total: u64, question: Hash, signature: [u8; 64], limit: u64
+        };
+        131 close_channel { payee: AccountId, netuid: u16 };
+        140 join_authorities { hotkey: AccountId };
+        141 leave_authorities { hotkey: AccountId };
+        142 unjail_authority { authority: AccountId };
+        143 set_consensus_mode { mode: String };
+        150 dev_fund { account: AccountId, amount: u64 };
+        151 dev_set_param { netuid: Option<u16>, param: String, value: i128 };
+        152 dev_impersonate { account: AccountId, call: RuntimeCall };
+        153 dev_set_moving_price { netuid: u16, price: i128 };
+        154 dev_set_subnet_owner { netuid: u16, owner: AccountId };
+        179 associate_evm_key { netuid: u16, evm_key: H160, block_number: u64, signature: Vec<u8> };
     }
 }

@@ -1,6 +1,6 @@
 //! Types that the runtime APIs share, and how their structures are defined.
 
-use crate::{metadata::UncheckedExtrinsic, storage::types::in_bytes};
+use crate::{extensions::UncheckedExtrinsic, storage::types::in_bytes};
 use taonet_chain::{
     call::Identity,
     extrinsic::{
@@ -168,6 +168,6 @@ impl TypeInfo for ExtrinsicBytes {
     type Identity = UncheckedExtrinsic;
 
     fn type_info() -> Type {
-        UncheckedExtrinsic::type_info()
+        <UncheckedExtrinsic>::type_info()
     }
 }
