@@ -5,7 +5,8 @@
 //!    pallets have that name, the first in the table counts.
 //! 2. The errors that only this network has belong to `SubtensorModule`. They follow its other errors without a
 //!    gap, because SDK 9 finds an error by its position.
-//! 3. In the metadata, the documentation of an error is its sentence and its remedy, except in [`DOCS`].
+
+mod wording;
 
 use crate::events::types::{DispatchError, ModuleError, TokenError};
 use taonet_chain::{
@@ -14,19 +15,6 @@ use taonet_chain::{
 };
 
 const SUBTENSOR_MODULE: u8 = 7;
-
-/// Errors with other documentation. The official SDK's tests compare that of the pallet `Proxy` word for word.
-const DOCS: [(&str, &str); 6] = [
-    (
-        "CallFiltered",
-        "The type of the proxy does not allow this call, or a batch directly contains another batch.",
-    ),
-    ("NotFound", "Proxy registration not found."),
-    ("NotProxy", "Sender is not a proxy of the account to be proxied."),
-    ("Duplicate", "Account is already a proxy."),
-    ("Unannounced", "Announcement, if made at all, was made too recently."),
-    ("NoSelfProxy", "Cannot add self as proxy."),
-];
 
 /// The name of an error on the public network, which has one error for all filters.
 const fn public_name(error: CallError) -> &'static str {
@@ -72,12 +60,7 @@ pub(crate) fn variants(pallet: u8) -> Vec<Variant<MetaForm>> {
     let names =
         ERRORS.iter().filter(|(index, _)| *index == pallet).flat_map(|(_, names)| names.iter().copied());
     let own = own().filter(|_| pallet == SUBTENSOR_MODULE).map(|(number, error)| (number, error.name()));
-    let variant = |(number, name)| {
-        let error = CallError::ALL.iter().find(|error| error.name() == name);
-        let other = DOCS.iter().find(|(other, _)| *other == name).map(|(_, docs)| vec![*docs]);
-        let docs = other.or(error.map(|error| vec![error.sentence(), error.remedy()]));
-        Variant::new(name, Vec::new(), number, docs.unwrap_or_default())
-    };
+    let variant = |(number, name)| Variant::new(name, Vec::new(), number, wording::docs(name));
     (0..).zip(names).chain(own).map(variant).collect()
 }
 

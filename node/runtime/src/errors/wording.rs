@@ -1,0 +1,82 @@
+//! The documentation of errors in the metadata. Clients show it as the error's message, and programs search it for the
+//! public network's words.
+//!
+//! Rules:
+//! 1. It has a heading, this network's sentence, and the remedy. The heading is the error's name in words, which has
+//!    the key words of most of the public network's texts. [`HEADINGS`] has the others.
+//! 2. The errors in [`WHOLE`] have only that text.
+
+use std::{collections::BTreeMap, sync::LazyLock};
+use taonet_chain::CallError;
+
+/// The official SDK's tests compare the texts of the pallet `Proxy` word for word.
+const WHOLE: &[(&str, &str)] = &[
+    (
+        "CallFiltered",
+        "The origin filter prevents the call. The type of the proxy does not allow this call, or a batch directly \
+         contains another batch.",
+    ),
+    ("NotFound", "Proxy registration not found."),
+    ("NotProxy", "Sender is not a proxy of the account to be proxied."),
+    ("Duplicate", "Account is already a proxy."),
+    ("Unannounced", "Announcement, if made at all, was made too recently."),
+    ("NoSelfProxy", "Cannot add self as proxy."),
+];
+
+const HEADINGS: &[(&str, &str)] = &[
+    ("ActiveLockExists", "An active lock already exists"),
+    ("CannotAffordLockCost", "Insufficient funds"),
+    ("ColdkeyCollateralPositionsFull", "The collateral positions are already full"),
+    ("CommittingWeightsTooFast", "The hotkey has exceeded the rate limit for setting weights"),
+    ("HotKeyAccountNotExists", "The hotkey does not exist"),
+    ("InsufficientBalance", "Balance too low"),
+    ("InsufficientLiquidity", "Not enough liquidity"),
+    ("MaxAllowedUIdsLessThanCurrentUIds", "The subnet already has more UIDs"),
+    ("NeedWaitingMoreBlocksToStarCall", "The start call must wait for more blocks"),
+    ("SettingWeightsTooFast", "The hotkey has exceeded the rate limit for setting weights"),
+    ("SlippageTooHigh", "Slippage is too high for the transaction"),
+    ("SubnetNotExists", "A non-existent subnet"),
+    ("SwapInputTooLarge", "Swap input too large for the liquidity"),
+    ("UidVecContainInvalidOne", "A UID does not exist"),
+];
+
+/// The lines for the error with this name; none if this network never returns it.
+pub(super) fn docs(name: &str) -> Vec<&'static str> {
+    static LINES: LazyLock<BTreeMap<&str, (String, &str)>> = LazyLock::new(|| {
+        let lines =
+            |error: &CallError| (format!("{}. {}", heading(error.name()), error.sentence()), error.remedy());
+        CallError::ALL.iter().map(|error| (error.name(), lines(error))).collect()
+    });
+    match find(WHOLE, name) {
+        Some(text) => vec![text],
+        None => LINES.get(name).map_or(Vec::new(), |(first, remedy)| vec![first.as_str(), *remedy]),
+    }
+}
+
+fn find(table: &[(&str, &'static str)], name: &str) -> Option<&'static str> {
+    table.iter().find(|(other, _)| *other == name).map(|(_, text)| *text)
+}
+
+fn heading(name: &str) -> String {
+    if let Some(heading) = find(HEADINGS, name) {
+        return heading.to_owned();
+    }
+    let words = [
+        ("HotKey", "Hotkey"),
+        ("ColdKey", "Coldkey"),
+        ("SubNet", "Subnet"),
+        ("UID", "Uid"),
+        ("UId", "Uid"),
+        ("POW", "Pow"),
+    ];
+    let name = words.iter().fold(name.to_owned(), |name, (written, word)| name.replace(written, word));
+    let mut heading = String::new();
+    for letter in name.chars() {
+        if letter.is_ascii_uppercase() && !heading.is_empty() {
+            heading.extend([' ', letter.to_ascii_lowercase()]);
+        } else {
+            heading.push(letter);
+        }
+    }
+    heading
+}
