@@ -45,7 +45,7 @@ class Item:
 
 
 Fields = list[tuple[str, int]]
-Variants = list[tuple[str, Fields, int, bool]]
+Variants = list[tuple[str, Fields, int, list[str]]]
 
 
 class Metadata:
@@ -54,14 +54,16 @@ class Metadata:
     def __init__(self, encoded: bytes) -> None:
         self.input = io.BytesIO(encoded[encoded.index(b"meta\x0f") + 5 :])
         self.items: dict[tuple[str, str], Item] = {}
+        #: The documentation of each error.
+        self.errors: dict[str, str] = {}
         self.enums: dict[int, Variants] = {}
         self.shape = cache(lambda number: self.types[number]())
         self.types: list[Callable[[], Shape]] = self.many(self.read_type)
         self.many(self.read_pallet)
-        self.byte()  # The format of extrinsics is skipped.
+        self.byte()  # The version of extrinsics and the types of their parts are skipped.
         for _ in range(4):
             self.number()
-        self.many(lambda: (self.text(), self.number(), self.number()))
+        self.extensions = self.many(lambda: (self.text(), self.shape(self.number()), self.shape(self.number())))
         self.number()
         self.many(self.read_api)
 
@@ -109,7 +111,7 @@ class Metadata:
         if kind == "struct":
             fields = self.fields()
         elif kind == "enum":
-            self.enums[number] = self.many(lambda: (self.text(), self.fields(), self.byte(), self.docs()))
+            self.enums[number] = self.many(lambda: (self.text(), self.fields(), self.byte(), self.many(self.text)))
         elif kind == "tuple":
             fields = self.many(lambda: ("", self.number()))
         elif kind == "primitive":
@@ -137,10 +139,12 @@ class Metadata:
         enums = {"call": self.maybe(self.number), "event": self.maybe(self.number)}
         for name, kind, _, _ in self.many(lambda: (self.text(), self.number(), self.blob(), self.docs())):
             self.items["constant", f"{pallet}.{name}"] = Item(self.shape(kind), True)
-        _, index, _ = self.maybe(self.number), self.byte(), self.docs()
+        errors, index, _ = self.maybe(self.number), self.byte(), self.docs()
+        for name, _, _, docs in [] if errors is None else self.enums[errors]:
+            self.errors[f"{pallet}.{name}"] = " ".join(docs)
         for what, enum in enums.items():
-            for name, fields, number, is_modelled in [] if enum is None else self.enums[enum]:
-                numbers = bytes([index, number])
+            for name, fields, number, docs in [] if enum is None else self.enums[enum]:
+                numbers, is_modelled = bytes([index, number]), NOT_MODELLED not in docs
                 self.items[what, f"{pallet}.{name}"] = Item(self.of(numbers.hex(), fields), is_modelled, numbers)
 
     def read_storage(self, pallet: str) -> None:

@@ -54,7 +54,7 @@ def test_every_call_that_is_not_modelled_is_refused_by_name(ours, localnet):
     assert len(calls) > 100
     with connect(localnet.url) as socket:
         for name, call in calls.items():
-            body = bytes([0x84, 0, *ALICE.coldkey.public_key, 1, *bytes(64), 0, 0, 0]) + call.encoded
+            body = bytes([0x84, 0, *ALICE.coldkey.public_key, 1, *bytes(64), 0, 0, 0, 0]) + call.encoded
             extrinsic = "0x" + ((len(body) << 2 | 1).to_bytes(2, "little") + body).hex()
             request = {"jsonrpc": "2.0", "id": 1, "method": "author_submitExtrinsic", "params": [extrinsic]}
             socket.send(json.dumps(request))

@@ -27,7 +27,7 @@ def ask(localnet):
 
 def unsigned(call):
     """An extrinsic of Alice with this call and an empty signature."""
-    body = bytes([0x84, 0, *ALICE.public_key, 1, *bytes(64), 0, 0, 0]) + call
+    body = bytes([0x84, 0, *ALICE.public_key, 1, *bytes(64), 0, 0, 0, 0]) + call
     mode, size = (1, 2) if len(body) < 1 << 14 else (2, 4)
     return "0x" + ((len(body) << 2 | mode).to_bytes(size, "little") + body).hex()
 

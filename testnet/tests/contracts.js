@@ -89,6 +89,20 @@ describe('contracts', { timeout: 900_000 }, () => {
     assert.equal(output.match(/^error/gim).length, 1, output);
   });
 
+  it('forge script deploys with a salt', async () => {
+    fs.mkdirSync('script');
+    fs.writeFileSync('script/Salted.sol', `pragma solidity ^0.8;
+      interface Vm { function broadcast() external; }
+      contract Answer { uint public value = 42; }
+      contract Salted { function run() external returns (address) {
+        Vm(address(uint160(uint(keccak256("hevm cheat code"))))).broadcast();
+        return address(new Answer{salt: "salt"}());
+      } }`);
+    const words = ['script', 'script/Salted.sol:Salted', '--broadcast', '--rpc-url', url];
+    const output = await run('node_modules/.bin/forge', [...words, '--private-key', alice.privateKey]);
+    assert.equal(BigInt(await provider.getStorage(output.match(/address (0x\w+)/)[1], 0)), 42n);
+  });
+
   it('wrapped TAO is backed to the RAO', async () => {
     const wtao = await wrapped();
     await mined(wtao.withdraw(1000n * TAO - 1n));

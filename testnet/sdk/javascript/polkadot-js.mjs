@@ -1,5 +1,6 @@
 // What a program does with @polkadot/api, all with the library's defaults. `test_javascript.py` runs this file.
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
 import { ApiPromise, HttpProvider, Keyring, WsProvider } from "@polkadot/api";
 
 const url = process.env.NODE_URL;
@@ -53,4 +54,9 @@ assert.ok(accounts.some(([key]) => key.args[0].eq(payee.address)));
 
 const http = await ApiPromise.create({ provider: new HttpProvider(url.replace("ws", "http")), noInitWarn: true });
 assert.equal(await free(http, payee), 2n * 10n ** 9n);
+
+// A transaction of the command line is a call too.
+execFileSync("taonet", ["dev", "fund", payee.address, "3"]);
+const { method, isSigned } = (await api.rpc.chain.getBlock()).block.extrinsics[1];
+assert.deepEqual([isSigned, method.method, ...method.args.map(String)], [true, "devFund", payee.address, "3000000000"]);
 await Promise.all([api.disconnect(), http.disconnect()]);
