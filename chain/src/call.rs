@@ -396,6 +396,9 @@ calls! {
     153 dev_set_moving_price DevSetMovingPrice { netuid: u16, price: i128 } costs 200, by ONLY_ANY, Development;
     /// Sets the owner of a subnet or of root.
     154 dev_set_subnet_owner DevSetSubnetOwner { netuid: u16, owner: AccountId } costs 200, by ONLY_ANY, Development;
+    /// Sets parameters by the keys and encoded values of the public network's storage.
+    155 dev_set_storage DevSetStorage { items: Vec<(Vec<u8>, Vec<u8>)> }
+        costs 200 * items.len().max(1) as u64, by ONLY_ANY, Development;
 
     // Proxies (proxies.md). A *delegate* makes calls in the name of a *real* account.
 

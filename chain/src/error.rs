@@ -442,6 +442,8 @@ call_errors! {
         "Start a development network with `taonet up`, or sign an ordinary call with the account's own key.";
     921 SupplyExhausted LimitExceeded "Minting this amount would exceed the maximum supply."
         "Ask for less: there are never more than 21,000,000 TAO.";
+    922 NeedsNewerRevision InvalidArgument "An older taonet has made this network, and its rules lack this call."
+        "Start a new network, or set the parameter with `taonet dev set-param`.";
 
     // Payment channels.
     930 NothingToCollect InsufficientBalance "The amount that can be collected is too small to cover the fee."
@@ -525,7 +527,7 @@ call_errors! {
     // Timelocks.
     1000 TimelockNeedsShim InvalidArgument
         "This is encrypted for the public drand beacon, so this network could never open it."
-        "Start the program with `taonet run -- COMMAND`, whose shim makes the SDK encrypt for this network.";
+        "Give the program the shim: `taonet run -- COMMAND`, or `PYTHONPATH=$(taonet shim) COMMAND`.";
     1001 TimelockRevealFailedNotAllowed InvalidArgument
         "Only the chain can mark a field as not revealed."
         "Send a TimelockEncrypted field.";

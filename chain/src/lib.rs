@@ -111,6 +111,12 @@ error::errors! {
         Era(max: u64) "the extrinsic's era is malformed, or its birth block is not among the last {max}";
         UndecodableCall "the call of the extrinsic cannot be decoded; connect again to read the current metadata";
         Unavailable(call: &'static str) "{call} cannot be called on this network: it is not modelled";
+        StorageKey(start: String)
+            "System.set_storage cannot write the item with the key 0x{start}. Here it writes parameters, SubnetOwner, \
+             SubnetMovingPrice and Drand; change other state with its call, or with `taonet dev`";
+        StorageValue(item: &'static str)
+            "System.set_storage cannot write this {item}: the key or the value has another type, or the value is \
+             out of range. The book's page Parameters has the ranges";
         NestedBatch "a batch contains a development call, or batches are nested too deeply";
         UnequalLists "the lists of revealed weights have different lengths";
         NotText "a text field is not valid UTF-8";

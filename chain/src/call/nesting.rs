@@ -137,7 +137,7 @@ macro_rules! without_calls {
 
 // The types that contain no call. A type that contains one must pass the depth on instead.
 without_calls! {
-    Vec<(u16, u64)>,
+    Vec<(u16, u64)>, Vec<(Vec<u8>, Vec<u8>)>,
     bool, u8, u16, u32, u64, i128, String, AccountId, Hash, Tao, Alpha, ParamId, BatchMode, ConsensusMode, Reveal,
     AxonInfo, PrometheusInfo, RootClaimType, Box<Message>, Box<Voucher>, Box<Identity>, Box<SubnetIdentity>,
     BTreeSet<u16>, Vec<u8>, Vec<u16>, Vec<Reveal>, Vec<Authority>, Vec<Field>, Vec<(u64, AccountId)>, Option<u16>,

@@ -4,7 +4,7 @@ use super::{
     count_entries, create, dissolve,
     extensions::{
         baskets, channels, collateral, for_contracts, null, proposals, protection, proxies, restrictions,
-        swap_coldkey,
+        storage, swap_coldkey,
         swap_hotkey::{self, Swap},
         weight_batches, work,
     },
@@ -24,6 +24,7 @@ use crate::{
         proxies::{Grant, Pure},
         suspension,
     },
+    params::revisions::Correction,
 };
 use taonet_subnets::fixed::I96F32;
 
@@ -63,7 +64,12 @@ pub(super) fn dispatch_as(
 /// Checks that a development call is made on a development network.
 pub(crate) fn check_development(state: &dyn StateRead, call: &Call) -> Result<(), CallError> {
     let is_allowed = !call.is_development() || params::settings(state).dev;
-    ensure(is_allowed, CallError::NotADevelopmentNetwork)
+    ensure(is_allowed, CallError::NotADevelopmentNetwork)?;
+    let is_new = matches!(call, Call::DevSetStorage { .. });
+    ensure(
+        !is_new || params::is_corrected(state, Correction::StorageWritesParams),
+        CallError::NeedsNewerRevision,
+    )
 }
 
 /// Checks whether a call would succeed now, by executing it without keeping its changes. `SwapColdkeyAnnounced` is too
@@ -378,6 +384,9 @@ fn execute(state: &mut Overlay<'_>, block: &BlockContext, caller: Origin<'_>, ca
         Call::DevImpersonate { account, call } => {
             ensure(!accounts::is_keyless(account), CallError::CannotUseSystemAccount)?;
             dispatch(state, block, account, call.call())
+        }
+        Call::DevSetStorage { items } => {
+            storage::set_storage(state, block, items, |state, call| dispatch_as(state, block, caller, call))
         }
         Call::DevSetMovingPrice { netuid, price } => {
             ensure(subnets::exists(state, *netuid), CallError::SubnetNotExists)?;

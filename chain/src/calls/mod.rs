@@ -56,7 +56,7 @@ mod prelude {
             registration::{self, check_hotkey},
             stakes,
             subnets::{self, ROOT, Subnet, SubnetState},
-            swaps,
+            swaps, timelocks,
         },
         state::{Overlay, StateRead},
     };

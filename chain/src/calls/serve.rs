@@ -107,7 +107,7 @@ pub(super) fn set_commitment(
     let space = u64::from(params::network(state).commitment_space);
     let fits = |field: &Field| matches!(field, Field::Timelocked { .. }) || field.size() <= MAX_FIELD_BYTES;
     ensure(fields.iter().all(fits) && used <= space, CallError::SpaceLimitExceeded)?;
-    let first_round = check_timelocks(fields)?;
+    let first_round = check_timelocks(state, fields)?;
     let commitment = Commitment { block: now, fields: fields.to_vec() };
     identities::publish(state, netuid, origin, &commitment, Space { epoch, used });
     if fields.contains(&Field::ResetBonds) && params::subnet(state, netuid).bonds_reset_enabled {
@@ -120,13 +120,12 @@ pub(super) fn set_commitment(
 }
 
 /// Checks the timelocked fields of a commitment, and returns the round of the first.
-fn check_timelocks(fields: &[Field]) -> Result<Option<u64>, CallError> {
+fn check_timelocks(state: &dyn StateRead, fields: &[Field]) -> Result<Option<u64>, CallError> {
     let mut first_round = None;
     for field in fields {
         let Field::Timelocked { encrypted, round } = field else { continue };
         ensure(encrypted.len() <= MAX_TIMELOCKED_FIELD_BYTES, CallError::TimelockedFieldTooLong)?;
-        let is_local = Ciphertext::read_field(encrypted).is_none_or(|sealed| sealed.is_local());
-        ensure(is_local, CallError::TimelockNeedsShim)?;
+        timelocks::check_beacon(state, Ciphertext::read_field(encrypted))?;
         first_round = first_round.or(Some(*round));
     }
     Ok(first_round)

@@ -29,6 +29,7 @@ mod shown;
 mod single_calls;
 mod stake;
 mod stake_moves;
+mod storage;
 mod swap;
 mod weights;
 

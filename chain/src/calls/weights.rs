@@ -201,7 +201,7 @@ pub(super) fn commit_timelocked(
     let most = added_params::subnet(state, netuid).max_timelocked_commits;
     let has_room = own < usize::from(most) && all.len() < MAX_TIMELOCKED;
     ensure(has_room, CallError::TooManyUnrevealedCommits)?;
-    ensure(Ciphertext::read(bytes).is_none_or(|sealed| sealed.is_local()), CallError::TimelockNeedsShim)?;
+    timelocks::check_beacon(state, Ciphertext::read(bytes))?;
     commits::push_timelocked(state, (index, epoch), origin, (now, round), bytes);
     epochs::set_last_update(state, index, uid, now);
     let hash = Hash(sealed_hash(bytes));

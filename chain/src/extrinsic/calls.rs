@@ -14,7 +14,7 @@ mod identity;
 pub(super) mod native;
 mod not_modelled;
 mod proxies;
-mod stored;
+pub(crate) mod stored;
 
 use super::types::{
     BoundedVec, CommitmentInfo, FixedI128, FixedU128, RootClaimTypeEnum, SubnetIdentityV3, enum_type,
@@ -33,6 +33,8 @@ use proxies::proxied;
 use scale_info::{Type, TypeInfo, meta_type};
 use std::collections::BTreeSet;
 use stored::stored;
+#[doc(hidden)]
+pub use stored::xxhash_128;
 use taonet_subnets::amount::{Alpha, Tao};
 
 /// `btcli` knows these types by name, and converts its users' input to them.

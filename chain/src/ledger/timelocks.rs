@@ -6,12 +6,18 @@
 //! 2. A hotkey keeps its last [`MAX_REVEALED`] payloads on a subnet, whatever it commits later.
 //! 3. If the chain drops weights that the SDK has sealed, it keeps the reason until it reveals other weights of that
 //!    validator.
+//! 4. What is encrypted for the public beacon can never be opened here. It is refused, unless `public_timelocks` is on.
 
-use super::identities::{Commitment, Field};
+use super::{
+    added_params,
+    identities::{Commitment, Field},
+    params,
+};
 use crate::{
     crypto::AccountId,
-    drand::Due,
-    error::CallError,
+    drand::{Ciphertext, Due},
+    error::{CallError, ensure},
+    params::revisions::Correction,
     state::{Overlay, StateRead, table::tables},
 };
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -28,6 +34,19 @@ pub const MAX_TIMELOCKED_FIELD_BYTES: usize = 1_024;
 
 /// The maximum number of revealed payloads that a hotkey keeps on a subnet. A new one replaces the oldest.
 pub const MAX_REVEALED: usize = 10;
+
+/// Whether the network accepts what is encrypted for the public beacon (rule 4).
+pub(crate) fn accepts_public(state: &dyn StateRead) -> bool {
+    params::is_corrected(state, Correction::PublicTimelocks) && added_params::network(state).public_timelocks
+}
+
+/// Applies rule 4. `sealed` is `None` for bytes in another format than drand's.
+pub(crate) fn check_beacon(state: &dyn StateRead, sealed: Option<Ciphertext<'_>>) -> Result<(), CallError> {
+    ensure(
+        sealed.is_none_or(|sealed| accepts_public(state) || sealed.is_local()),
+        CallError::TimelockNeedsShim,
+    )
+}
 
 /// What the timelocked fields of a hotkey have revealed on a subnet.
 #[derive(Clone, Debug, Default, PartialEq, Eq, BorshSerialize, BorshDeserialize)]

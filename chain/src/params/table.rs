@@ -431,6 +431,8 @@ params! {
         "Blocks that an owner must wait between two changes of the number of mechanisms, or of their split.";
     1_090 evm_key_rate_limit u64 = 7_200, 0..=U64_MAX Blocks Network Fixed, Open Free, ValueNotInBounds
         "Blocks that a neuron must wait before it associates another Ethereum address.";
+    1_095 public_timelocks bool = false, 0..=1 Flag Network Fixed, Open Free, ValueNotInBounds
+        "Whether timelocks for the public drand beacon are accepted, although they never open here.";
     1_100 emission_bar_rank u16 = 32, 0..=65_535 Count Network Root, Open Free, ValueNotInBounds as "EmissionBarRank"
         if emission_gate
         "The bar of the emission gate is the subnet with this rank; 0 lets emission_bar_quantile decide.";

@@ -106,7 +106,7 @@ fn open_subnet(
                 let sealed = commits::sealed(state, index, epoch, &commit);
                 let is_of_sdk = Ciphertext::read(&sealed).is_some();
                 let result = if has_expired {
-                    Err(CallError::TimelockExpired)
+                    Err(cause_of_expiry(state, &commit))
                 } else if is_of_sdk && room.of_sdk == 0 {
                     // Later commits wait too, so that a validator's older weights never replace its newer ones.
                     is_held_up = true;
@@ -127,6 +127,14 @@ fn open_subnet(
         }
     }
     events
+}
+
+/// Why the round of a commit has not come in time. Without the shim, the SDK names a round of the public beacon.
+fn cause_of_expiry(state: &Overlay<'_>, commit: &Timelocked) -> CallError {
+    match Due::of(commit.round, commit.block) {
+        Due::Time(_) if timelocks::accepts_public(state) => CallError::TimelockNeedsShim,
+        _ => CallError::TimelockExpired,
+    }
 }
 
 /// Opens a commit whose round has come, and sets its weights if they are valid.

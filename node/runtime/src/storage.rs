@@ -23,10 +23,10 @@ use blake2::{Blake2b, Digest, digest::consts::U16};
 use frame_metadata::v15::{StorageEntryMetadata, StorageEntryModifier, StorageEntryType, StorageHasher};
 use std::{collections::BTreeMap, sync::LazyLock};
 use taonet_chain::extrinsic::{
+    calls::xxhash_128,
     codec::{Decode, DecodeAll, Encode},
     scale_info::{MetaType, TypeDef, TypeInfo, meta_type},
 };
-use twox_hash::XxHash64;
 
 /// The length of a raw key's prefix, which consists of the hashes of the pallet and of the item.
 const PREFIX_BYTES: usize = 32;
@@ -36,10 +36,6 @@ static ITEMS: LazyLock<BTreeMap<Vec<u8>, Item>> = LazyLock::new(|| {
     let prefix = |item: &Item| [xxhash_128(item.pallet), xxhash_128(item.entry.name)].concat();
     items::all().into_iter().map(|item| (prefix(&item), item)).collect()
 });
-
-fn xxhash_128(name: &str) -> Vec<u8> {
-    [0, 1].map(|seed| XxHash64::oneshot(seed, name.as_bytes()).to_le_bytes()).concat()
-}
 
 /// The raw key of a value. `parts` are the encoded parts of the key, without their hashes.
 pub(super) fn raw_key(pallet: &str, name: &str, mut parts: &[u8]) -> Vec<u8> {
@@ -150,7 +146,7 @@ impl Part {
     fn hashed(&self, plain: &[u8]) -> Vec<u8> {
         let hash = match self.hasher {
             StorageHasher::Blake2_128Concat => Blake2b::<U16>::digest(plain).to_vec(),
-            StorageHasher::Twox64Concat => XxHash64::oneshot(0, plain).to_le_bytes().to_vec(),
+            StorageHasher::Twox64Concat => xxhash_128(plain)[..8].to_vec(),
             // No item uses another hasher.
             _ => Vec::new(),
         };

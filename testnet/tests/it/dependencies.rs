@@ -51,7 +51,7 @@ const USERS: [(&str, &[&str]); 17] = [
     ("parity-scale-codec", &["taonet-chain"]),
     ("scale-info", &["taonet-chain"]),
     ("frame-metadata", &["taonet-runtime"]),
-    ("twox-hash", &["taonet-runtime"]),
+    ("twox-hash", &["taonet-chain"]),
     ("tokio-tungstenite", &["taonet-node"]),
     ("webpki-roots", &["taonet-node"]),
     ("fips203", &["taonet-node"]),

@@ -15,6 +15,7 @@ pub(super) mod protection;
 pub(super) mod proxies;
 pub(crate) mod restrictions;
 pub(super) mod root_seats;
+pub(super) mod storage;
 pub(super) mod swap_coldkey;
 pub(super) mod swap_hotkey;
 pub(super) mod weight_batches;

@@ -1,39 +1,136 @@
-//! The one call that names a storage item, and not a rule.
+//! `System.set_storage`: the one call that names a storage item, and not a rule. Tests prepare their chains with it.
+//!
+//! Rules:
+//! 1. The call can write the items that hold parameters, and the owner and the moving price of a subnet.
+//! 2. A write to the pallet `Drand` does nothing, because this chain is its own beacon.
+//! 3. Any other key refuses the whole call, and so does a value that is too short or outside its parameter's range.
+//!    Bytes after the end of a value are ignored, as they are by the public network.
 
 use crate::{
-    Error::{self, Unavailable},
+    Error,
     call::Call,
-    crypto::AccountId,
+    params::{Param, ParamId, Scope, Setting},
 };
+use parity_scale_codec::Decode;
+use std::{collections::BTreeMap, sync::LazyLock};
+use twox_hash::XxHash64;
 
-/// Translates `System.set_storage`. The call works only on development networks, and writes only the moving price or
-/// the owner of a subnet. The tests of the official tools need it, because the public network has no other call that
-/// sets these values.
+/// What an item of the call changes.
+pub(crate) enum Write {
+    /// A parameter of a subnet, or of the network.
+    Param(Option<u16>, Setting),
+    /// The five parts of a subnet's split.
+    Split(u16, [u64; 5]),
+    /// What another development call changes.
+    Call(Call),
+}
+
+/// What a storage item holds.
+#[derive(Clone, Copy)]
+enum Content {
+    Param(ParamId),
+    AlphaValues,
+    ClaimThreshold,
+    Split,
+    MovingPrice,
+    Owner,
+}
+
+/// The items that no row of the table of parameters names.
+const OTHERS: [(&str, Content); 7] = [
+    ("EVMChainId.ChainId", Content::Param(ParamId::evm_chain_id)),
+    ("EVM.DisableWhitelistCheck", Content::Param(ParamId::evm_whitelist_disabled)),
+    ("AlphaValues", Content::AlphaValues),
+    ("RootClaimableThreshold", Content::ClaimThreshold),
+    ("SubnetEmissionWeights", Content::Split),
+    ("SubnetMovingPrice", Content::MovingPrice),
+    ("SubnetOwner", Content::Owner),
+];
+
+/// The items that can be written, by the first 32 bytes of their keys.
+static ITEMS: LazyLock<BTreeMap<Vec<u8>, (&str, Content)>> = LazyLock::new(|| {
+    let of_params = Param::all().filter_map(|param| Some((param.storage_item()?, Content::Param(param.id))));
+    of_params.chain(OTHERS).map(|(name, content)| (prefix(name), (name, content))).collect()
+});
+
+/// The hash with which the public network builds storage keys. Its first eight bytes are the 64-bit xxHash.
+#[doc(hidden)]
+pub fn xxhash_128(bytes: impl AsRef<[u8]>) -> Vec<u8> {
+    [0, 1].map(|seed| XxHash64::oneshot(seed, bytes.as_ref()).to_le_bytes()).concat()
+}
+
+/// How the keys of an item begin. `name` has the form of [`Param::storage_item`].
+pub(crate) fn prefix(name: &str) -> Vec<u8> {
+    let (pallet, item) = name.split_once('.').unwrap_or(("SubtensorModule", name));
+    [xxhash_128(pallet), xxhash_128(item)].concat()
+}
+
+/// Translates `System.set_storage`. A single owner or price becomes its own call, as it does in stored blocks.
 pub(super) fn stored(items: &[(Vec<u8>, Vec<u8>)]) -> Result<Call, Error> {
-    let call = |(key, value): &(Vec<u8>, Vec<u8>)| {
-        let (item, netuid) = key.strip_prefix(&SUBTENSOR_MODULE)?.split_first_chunk::<16>()?;
-        let netuid = u16::from_le_bytes(netuid.try_into().ok()?);
-        match *item {
-            SUBNET_MOVING_PRICE => {
-                // The tools' tests write more bytes than the value has.
-                let price = i128::from_le_bytes(*value.first_chunk()?);
-                Some(Call::DevSetMovingPrice { netuid, price })
-            }
-            SUBNET_OWNER => {
-                let owner = AccountId(value.as_slice().try_into().ok()?);
-                Some(Call::DevSetSubnetOwner { netuid, owner })
-            }
-            _ => None,
-        }
-    };
-    match items {
-        [item] => call(item).ok_or(Unavailable("System.set_storage with this key")),
-        _ => Err(Unavailable("System.set_storage with several items")),
+    match (items, writes(items)?.as_slice()) {
+        ([_], [Write::Call(call)]) => Ok(call.clone()),
+        _ => Ok(Call::DevSetStorage { items: items.to_vec() }),
     }
 }
 
-/// The 128-bit xxHashes of `SubtensorModule`, `SubnetMovingPrice` and `SubnetOwner`. A storage key of the public
-/// network begins with the hashes of its pallet's name and its item's name.
-const SUBTENSOR_MODULE: [u8; 16] = 0x658f_aa38_5070_e074_c85b_f6b5_68cf_0555_u128.to_be_bytes();
-const SUBNET_MOVING_PRICE: [u8; 16] = 0x1abf_1b0f_4fd1_4f7b_72ee_50f9_d91d_5915_u128.to_be_bytes();
-const SUBNET_OWNER: [u8; 16] = 0x36e3_e821_52c8_7582_6739_5fe5_24fb_bd16_u128.to_be_bytes();
+/// What these keys and values change, in their order.
+pub(crate) fn writes(items: &[(Vec<u8>, Vec<u8>)]) -> Result<Vec<Write>, Error> {
+    let (mut all, drand) = (Vec::new(), xxhash_128("Drand"));
+    for (key, value) in items.iter().filter(|(key, _)| !key.starts_with(&drand)) {
+        let (start, rest) = key.split_at(key.len().min(32));
+        let (name, content) = ITEMS.get(start).ok_or_else(|| Error::StorageKey(hex::encode(start)))?;
+        all.extend(content.read(rest, value).ok_or(Error::StorageValue(name))?);
+    }
+    Ok(all)
+}
+
+impl Content {
+    /// Decodes a value. `key` is what follows the item's prefix.
+    fn read(self, key: &[u8], mut value: &[u8]) -> Option<Vec<Write>> {
+        let netuid = match key.len() {
+            0 => None,
+            // A hash of 8 or 16 bytes may precede the netuid.
+            2 | 10 | 18 => Some(u16::from_le_bytes(*key.last_chunk()?)),
+            _ => return None,
+        };
+        let set = |id, value| {
+            let param = Param::by_id(id)?;
+            let is_valid = (param.scope == Scope::Network) == netuid.is_none() && param.allows(value);
+            is_valid.then_some(Write::Param(netuid, Setting { param: id, value }))
+        };
+        let input = &mut value;
+        Some(vec![match self {
+            Content::Param(id) => set(id, integer(Param::by_id(id)?, input)?)?,
+            Content::AlphaValues => {
+                let (low, high) = <(u16, u16)>::decode(input).ok().filter(|(low, high)| low <= high)?;
+                return Some(vec![
+                    set(ParamId::alpha_low, low.into())?,
+                    set(ParamId::alpha_high, high.into())?,
+                ]);
+            }
+            Content::ClaimThreshold => set(ParamId::root_claim_threshold, i128::decode(input).ok()? >> 32)?,
+            Content::Split => Write::Split(netuid?, Vec::<u64>::decode(input).ok()?.try_into().ok()?),
+            Content::MovingPrice => {
+                Write::Call(Call::DevSetMovingPrice { netuid: netuid?, price: Decode::decode(input).ok()? })
+            }
+            Content::Owner => {
+                Write::Call(Call::DevSetSubnetOwner { netuid: netuid?, owner: Decode::decode(input).ok()? })
+            }
+        }])
+    }
+}
+
+/// Decodes a parameter from the type in which the public network stores it.
+fn integer(param: &Param, input: &mut &[u8]) -> Option<i128> {
+    let value = match (param.id, param.kind) {
+        (ParamId::coldkey_swap_delay | ParamId::coldkey_swap_reannounce_delay, _) | (_, "u32") => {
+            u32::decode(input).map(i128::from)
+        }
+        (ParamId::subnet_moving_alpha, _) | (_, "i128" | "u128") => i128::decode(input),
+        (_, "bool" | "u8") => u8::decode(input).map(i128::from),
+        (_, "u16") => u16::decode(input).map(i128::from),
+        (_, "i16") => i16::decode(input).map(i128::from),
+        _ => u64::decode(input).map(i128::from),
+    };
+    value.ok()
+}

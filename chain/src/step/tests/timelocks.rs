@@ -12,12 +12,14 @@ use crate::{
     },
     genesis::DEV_NETUID as NETUID,
     ledger::{
+        added_params::{self, Place},
         commits, epochs,
         identities::{self, Commitment},
+        params,
         timelocks::{self, Dropped},
     },
     memory::MemoryChain,
-    params::ParamId,
+    params::{ParamId, revisions::Revision},
     query,
     testing::{account, chain, change, extrinsic, signed},
     violations,
@@ -179,6 +181,23 @@ fn what_could_never_be_opened_is_refused() {
         assert_eq!(refusal(&chain, "//val-b", call), error);
     }
     send(&mut hidden(), "//m1", publish(vec![locked(&[1; 780], 9); 3]));
+}
+
+#[test]
+fn with_public_timelocks_it_is_accepted_and_never_opens() {
+    let (mut chain, hotkey) = (hidden(), account("//val-b"));
+    let weights = commit(for_another_round(), 35_000_000);
+    change(&mut chain, |state| {
+        assert!(added_params::set(state, Place::Network, ParamId::public_timelocks, 1))
+    });
+    assert_eq!(refusal(&chain, "//val-b", weights.clone()), CallError::TimelockNeedsShim);
+    change(&mut chain, |state| params::init_revision(state, Revision::LATEST));
+    send(&mut chain, "//val-b", weights);
+    send(&mut chain, "//m1", publish(vec![Field::Timelocked { encrypted: for_another_round(), round: 9 }]));
+    let error = CallError::TimelockNeedsShim;
+    let event = Event::TimelockedWeightsDropped { netuid: NETUID, mechanism: 0, hotkey, committed: 5, error };
+    assert!(go_to(&mut chain, 40).contains(&event));
+    assert!(matches!(fields(&chain, "//m1").as_deref(), Some([Field::NotRevealed { .. }])));
 }
 
 #[test]

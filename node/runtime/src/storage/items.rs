@@ -176,6 +176,7 @@ items! {
     Drand {
         LastStoredRound[] = Some(0), |at, ()| Some(at.height);
         OldestStoredRound[] = Some(0), |at, ()| Some(at.height.min(1));
+        NextUnsignedAt[] = Some(0), no_value::<(), u32>;
         Pulses[B timelocks::recent_rounds] = None, timelocks::pulse;
     }
     MevShield {

@@ -1,0 +1,82 @@
+//! `System.set_storage`.
+
+use crate::{
+    Call, CallError, Error,
+    extrinsic::{
+        calls::stored::{prefix, writes},
+        codec::Encode,
+    },
+    ledger::{added_params, emission, params, subnets},
+    memory::MemoryChain,
+    params::{Param, Scope, runtimes::Runtime},
+    state::Overlay,
+    testing::{account, call, dev_state, latest_genesis},
+};
+
+type Item = (Vec<u8>, Vec<u8>);
+
+fn item(name: &str, key: impl Encode, value: impl Encode) -> Item {
+    ([prefix(name), key.encode()].concat(), value.encode())
+}
+
+fn write(state: &mut Overlay<'_>, items: Vec<Item>) -> Result<(), CallError> {
+    call(state, 1, "//Alice", &Call::DevSetStorage { items }).map(drop)
+}
+
+fn newest() -> MemoryChain {
+    MemoryChain::new(&latest_genesis().with_runtime(Runtime::up_to(495))).expect("a preset")
+}
+
+#[test]
+fn every_parameter_with_an_item_can_be_written() {
+    let base = newest().state;
+    for (param, name) in Param::all().filter_map(|param| Some((param, param.storage_item()?))) {
+        let state = &mut Overlay::new(&base);
+        assert_eq!(write(state, vec![item("MaxAllowedUids", 1u16, 100u16)]), Ok(()));
+        let netuid = (param.scope != Scope::Network).then_some(1u16);
+        let old = added_params::value(state, netuid, param.id).expect(name);
+        let new = if old < param.max { old + 1 } else { param.min };
+        let item = netuid.map_or(item(name, (), new), |netuid| item(name, netuid, new));
+        assert_eq!(write(state, vec![item]), Ok(()), "{name}");
+        assert_eq!(added_params::value(state, netuid, param.id), Some(new), "{name}");
+    }
+}
+
+#[test]
+fn several_items_are_written_together_or_not_at_all() {
+    let base = newest().state;
+    let (state, quarter) = (&mut Overlay::new(&base), 1u64 << 62);
+    let split = [0, 0, quarter, quarter, u64::MAX - 2 * quarter];
+    let items = vec![
+        item("AlphaValues", 1u16, (2_000u16, 3_000u16)),
+        item("Drand.LastStoredRound", (), 35_000_000u64),
+        item("SubnetEmissionWeights", 1u16, split.to_vec()),
+        item("SubnetOwner", 1u16, account("//Bob")),
+    ];
+    let and_one_more = [items.clone(), vec![item("Tempo", 77u16, 5u16)]].concat();
+    assert_eq!(write(state, and_one_more), Err(CallError::SubnetDoesNotExist));
+    assert_eq!(params::subnet(state, 1), params::subnet(&base, 1));
+    assert_eq!(write(state, items), Ok(()));
+    assert_eq!((params::subnet(state, 1).alpha_low, params::subnet(state, 1).alpha_high), (2_000, 3_000));
+    assert_eq!(emission::split(state, 1).parts(), split);
+    assert_eq!(subnets::subnet(state, 1).and_then(|subnet| subnet.owner), Some(account("//Bob")));
+}
+
+#[test]
+fn a_refusal_names_the_item() {
+    for (item, error) in [
+        (item("TotalIssuance", (), 1u64), Error::StorageKey(hex::encode(prefix("TotalIssuance")))),
+        ((vec![7], Vec::new()), Error::StorageKey("07".into())),
+        (item("Tempo", 1u16, 5u8), Error::StorageValue("Tempo")),
+        (item("Tempo", (), 5u16), Error::StorageValue("Tempo")),
+        (item("TransferToggle", 1u16, 2u8), Error::StorageValue("TransferToggle")),
+    ] {
+        assert_eq!(writes(&[item]).err(), Some(error));
+    }
+}
+
+#[test]
+fn the_first_revision_writes_no_parameter() {
+    let items = vec![item("AdminFreezeWindow", (), 0u16)];
+    assert_eq!(write(&mut Overlay::new(&dev_state()), items), Err(CallError::NeedsNewerRevision));
+}
