@@ -6,7 +6,8 @@ Rules:
 2. Anybody can read such bytes, so they must never reach another chain. The shim notes the chains to which the process
    talks over WebSocket. It encrypts only if each says that it is taonet, and stops a message that would carry its bytes
    to any other.
-3. The external address of this computer is `BT_AXON_EXTERNAL_IP`, or else 127.0.0.1.
+3. The external address of this computer is `BT_AXON_EXTERNAL_IP`, or else 127.0.0.1. If taonet has not started the
+   program, it is 127.0.0.2, because `taonet localnet` then refuses an axon at 127.0.0.1.
 4. The shim imports no client. It patches each module when the program loads it.
 """
 
@@ -268,7 +269,7 @@ def patch_drand(module: ModuleType) -> None:
 
 def patch_address(module: Any) -> None:
     def address() -> str:
-        return os.environ.get("BT_AXON_EXTERNAL_IP", "127.0.0.1")
+        return os.environ.get("BT_AXON_EXTERNAL_IP", "127.0.0.1" if any(CHAINS.networks) else "127.0.0.2")
 
     if hasattr(module, "get_external_ip"):
         module.get_external_ip = while_active(address, module.get_external_ip)

@@ -18,7 +18,7 @@ use crate::network::wrap;
 use chain::{ask, commands, explain, queries, transactions, wait, wallet};
 use clap::{ArgMatches, CommandFactory, FromArgMatches, Parser, Subcommand};
 use input::{globals, names::Names, old_forms};
-use networks::{dev, load, localnet, machines, net, page, run, save, status, up};
+use networks::{dev, load, localnet, machines, net, page, run, save, shim, status, up};
 use offline::{compare, conformance, fork, init, lab, scenario, sim};
 use output::{Outcome, Output, stdout};
 use std::{
@@ -48,6 +48,8 @@ enum Command {
     Up(up::Up),
     /// Run a program that uses the official SDK against a network, with timelocks
     Run(run::Run),
+    /// Print the folder for PYTHONPATH that gives the SDK timelocks; no network needs to run
+    Shim,
     /// Buy an answer from the miners of a subnet
     Ask(ask::Ask),
     /// Serve a chat-completions API whose answers are bought from subnets
@@ -136,7 +138,7 @@ enum Command {
 /// Parses the command line and runs the command.
 pub fn run() -> ExitCode {
     let commands = chain_commands();
-    let words = old_forms::arguments();
+    let words = localnet::mark_ignored(old_forms::arguments());
     let names = Names::new(&words);
     let parse = || {
         if let Ok(matches) = short_grammar(&words, names).try_get_matches_from(&words) {
@@ -201,6 +203,7 @@ fn run_network_command(matches: &ArgMatches, names: Names) -> Outcome {
         Command::Up(up) => up.typed(matches, global)?.run(output),
         Command::Save(save) => save.run(global),
         Command::Run(run) => run.run(global),
+        Command::Shim => shim::run(output),
         Command::Ask(ask) => ask.run(names),
         Command::Gateway(gateway) => gateway.run(names),
         Command::Fork(fork) => fork.run(output),
@@ -316,6 +319,7 @@ mod tests {
             "ethereum_transact",
             "dev_set_moving_price",
             "dev_set_subnet_owner",
+            "dev_set_storage",
         ];
         for call in calls.iter().filter(|call| !for_tools.contains(&call.name())) {
             for name in [call.name().to_owned(), call.name().replace('_', "-")] {

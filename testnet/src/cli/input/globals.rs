@@ -16,7 +16,8 @@ use taonet_node::cli::Global;
 const OF_A_NETWORK: &str = "down status page top net kill pause resume restart logs accounts save dev";
 
 /// The commands that use neither a network of this computer nor a node's API.
-const OF_NONE: &str = "fork compare ls init lab sim scenario conformance start export localnet join node";
+const OF_NONE: &str =
+    "fork compare ls init lab sim scenario conformance start export localnet shim join node";
 
 /// Applies the rules to the command that was typed.
 pub(crate) fn of_command(matches: &ArgMatches, global: &Global) -> Result<Global, CliError> {
@@ -25,7 +26,7 @@ pub(crate) fn of_command(matches: &ArgMatches, global: &Global) -> Result<Global
     let is_in = |list: &str| list.split(' ').any(|one| one == name);
     let unused: &[&str] = match name {
         "up" => &["rpc", "token", "ca", "insecure"],
-        "node" => &["network", "rpc", "token", "ca"],
+        "node" | "localnet" => &["network", "rpc", "token", "ca"],
         _ if is_in(OF_NONE) => &["network", "rpc", "token", "ca", "insecure"],
         _ if is_in(OF_A_NETWORK) => &["token", "ca", "insecure"],
         _ => &[],

@@ -1,24 +1,26 @@
 //! `taonet localnet`: the entry point of the image that stands in for `subtensor-localnet`. It takes that image's
 //! arguments, and prints the line that tests wait for.
 
+mod words;
+
 use crate::{
     cli::output::{CliError, Outcome, Output, Signals, block_on},
     network::{
         Options,
         node::{self, Node},
         record::Home,
-        remote::localnet::{self, Choices},
+        remote::localnet::{self, Choices, Started},
     },
 };
 use clap::Args;
-use serde_json::json;
-use std::{convert::Infallible, process::ExitCode};
-use taonet_chain::params::runtimes::Runtime;
-use taonet_node::ApiError;
+use serde_json::{Value, json};
+use std::{convert::Infallible, ffi::OsString, process::ExitCode};
+use taonet_chain::{CallError, drand::Due, params::runtimes::Runtime};
+use taonet_node::{ApiError, proto::Event};
 
 #[derive(Debug, Args)]
 pub(crate) struct Localnet {
-    /// True for a block every 250 ms and short waiting times, False for a block every 12 s
+    /// True for a block every 250 ms and short waiting times, False for a block every 12 s. Other words are ignored
     #[arg(value_name = "FAST", default_value = "True", value_parser = ["True", "False"])]
     fast: String,
     /// Continue the chain of the last start
@@ -27,29 +29,45 @@ pub(crate) struct Localnet {
     /// Listen on all addresses, for all web pages. The keys are public, so whoever reaches a port controls the network
     #[arg(long)]
     insecure: bool,
-    /// The first of the two ports
+    /// The first of the three ports
     #[arg(long, default_value_t = Options::default().sdk_port)]
     #[arg(value_parser = clap::value_parser!(u16).range(1..65_535))]
     port: u16,
     /// The release of the public network whose rules apply: its number, or `latest` [default: 425]
     #[arg(long, value_parser = Runtime::parse)]
     runtime: Option<&'static Runtime>,
+    /// Exit at once, because there is nothing to build
+    #[arg(long, hide = true)]
+    build_only: bool,
+    /// A word without a meaning here
+    #[arg(long, hide = true)]
+    ignored: Vec<String>,
+}
+
+/// Prepares the arguments of this process, so that this command accepts what the image accepts.
+pub(crate) fn mark_ignored(words: Vec<OsString>) -> Vec<OsString> {
+    words::mark_ignored::<Localnet>(words)
 }
 
 impl Localnet {
     /// Runs the network until a signal comes, or until its node ends.
     pub(crate) fn run(self, output: Output) -> Outcome {
-        let Localnet { fast, no_purge: continues, insecure: is_open, port, runtime } = self;
+        let Localnet { fast, no_purge: continues, insecure: is_open, port, runtime, build_only, ignored } =
+            self;
+        for word in ignored {
+            output.warn(format!("note: the argument {word:?} is ignored, as it is by subtensor-localnet"));
+        }
+        if build_only {
+            return Ok(ExitCode::SUCCESS);
+        }
         let choices = Choices { has_fast_blocks: fast == "True", continues, is_open, port, runtime };
         block_on(async {
             let mut signals = Signals::listen()?;
             let run = async {
-                let network = localnet::start(&Home::find(), choices).await?;
-                output.note(format!(
-                    "Substrate and Ethereum, by WebSocket and HTTP, on ports {port} and {}",
-                    port + 1
-                ));
-                follow(&network.nodes[0], continues, output).await
+                let Started { network, is_new, ports } = localnet::start(&Home::find(), choices).await?;
+                let ports = Vec::from_iter(ports.iter().map(u16::to_string)).join(", ");
+                output.note(format!("Substrate and Ethereum, by WebSocket and HTTP, on ports {ports}"));
+                follow(&network.nodes[0], is_new, output).await
             };
             // A signal drops the network, which stops its node.
             tokio::select! {
@@ -61,8 +79,8 @@ impl Localnet {
 }
 
 /// Prints a line for each block, as a Substrate node does.
-async fn follow(node: &Node, continues: bool, output: Output) -> Result<Infallible, ApiError> {
-    let (mut client, mut from) = (node.client.clone(), (!continues).then_some(1));
+async fn follow(node: &Node, is_new: bool, output: Output) -> Result<Infallible, ApiError> {
+    let (mut client, mut from) = (node.client.clone(), is_new.then_some(1));
     loop {
         if let Ok(mut blocks) = client.blocks(from.take()).await {
             while let Ok(Some(block)) = blocks.message().await {
@@ -70,9 +88,37 @@ async fn follow(node: &Node, continues: bool, output: Output) -> Result<Infallib
                 output.line(&json!({ "imported": height, "hash": hash }), || {
                     format!("Imported #{height} ({hash})")
                 });
+                let events = block.events.iter().chain(block.transactions.iter().flat_map(|one| &one.events));
+                events.filter_map(|event| without_shim(event, height)).for_each(|line| output.warn(line));
             }
         }
         // A revert to a checkpoint ends the stream too. If the node has ended instead, this fails.
         client = node::connect(&node.record).await?.client;
     }
+}
+
+/// A warning if the event shows that a program has encrypted for the public beacon.
+fn without_shim(event: &Event, height: u64) -> Option<String> {
+    let fields = || serde_json::from_str::<Value>(&event.fields_json).unwrap_or_default();
+    let what = match event.name.as_str() {
+        "TimelockedWeightsCommitted"
+            if matches!(Due::of(fields()["round"].as_u64()?, height), Due::Time(_)) =>
+        {
+            format!(
+                "the weights of {} on subnet {} will never count",
+                fields()["hotkey"].as_str()?,
+                event.netuid?
+            )
+        }
+        "CommitmentRevealFailed" if fields()["error"] == "Decrypt" => {
+            format!(
+                "the commitment of {} on subnet {} stays hidden",
+                fields()["who"].as_str()?,
+                event.netuid?
+            )
+        }
+        _ => return None,
+    };
+    let cause = CallError::TimelockNeedsShim;
+    Some(format!("warning: {what}. {} {}", cause.sentence(), cause.remedy()))
 }

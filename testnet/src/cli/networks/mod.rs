@@ -9,6 +9,7 @@ pub(crate) mod net;
 pub(crate) mod page;
 pub(crate) mod run;
 pub(crate) mod save;
+pub(crate) mod shim;
 pub(crate) mod stalled;
 pub(crate) mod status;
 pub(crate) mod up;

@@ -6,7 +6,7 @@ use std::{
     env,
     ffi::OsString,
     fs, io,
-    path::{self, PathBuf},
+    path::{self, Path, PathBuf},
 };
 use taonet_node::files;
 
@@ -19,9 +19,9 @@ const FILES: [(&str, &str); 2] = [
 /// The variable that names the network's endpoint for the SDK.
 pub(crate) const URL: &str = "TAONET_SDK_URL";
 
-/// Writes the shim into the folder of the network, unless it is there already. Returns its folder.
-pub(crate) fn write(network: &Record) -> io::Result<PathBuf> {
-    let folder = path::absolute(network.dir.join(".shim"))?;
+/// Writes the shim into a folder below `parent`, unless it is there already. Returns its folder.
+pub(crate) fn write(parent: &Path) -> io::Result<PathBuf> {
+    let folder = path::absolute(parent.join(".shim"))?;
     fs::create_dir_all(&folder)?;
     for (name, source) in FILES {
         let file = folder.join(name);
@@ -34,7 +34,7 @@ pub(crate) fn write(network: &Record) -> io::Result<PathBuf> {
 
 /// Writes the shim, and returns the variables that make Python load it. The user's own `PYTHONPATH` follows the shim.
 pub(crate) fn environment(network: &Record) -> io::Result<Vec<(&'static str, OsString)>> {
-    let folder = write(network)?;
+    let folder = write(&network.dir)?;
     let own = env::var_os("PYTHONPATH").filter(|own| !own.is_empty());
     let own = own.iter().flat_map(env::split_paths).filter(|one| *one != folder);
     let all = env::join_paths([folder.clone()].into_iter().chain(own)).map_err(|_| {

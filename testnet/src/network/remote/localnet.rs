@@ -2,7 +2,8 @@
 //!
 //! Rules:
 //! 1. The network has a fixed name. So every start has the same genesis hash, and finds the blocks of the last start.
-//! 2. If a port is taken, the start fails, because the clients know no other.
+//! 2. If one of the first two ports is taken, the start fails, because the clients know no other. The third port is
+//!    served if it is free.
 
 use crate::network::{
     Options, Running,
@@ -14,7 +15,7 @@ use crate::network::{
 };
 use std::{
     fs,
-    net::{Ipv4Addr, SocketAddr},
+    net::{Ipv4Addr, SocketAddr, TcpListener},
 };
 use taonet_chain::{
     Code, Genesis, Timing,
@@ -33,14 +34,22 @@ pub(crate) struct Choices {
     pub(crate) continues: bool,
     /// Whether other computers and all web pages can use the ports.
     pub(crate) is_open: bool,
-    /// The first of the two ports.
+    /// The first of the three ports.
     pub(crate) port: u16,
     /// The runtime of a new chain; `None` for the first one.
     pub(crate) runtime: Option<&'static Runtime>,
 }
 
+/// The network after its start.
+pub(crate) struct Started {
+    pub(crate) network: Running,
+    /// Whether the chain has begun with this start.
+    pub(crate) is_new: bool,
+    pub(crate) ports: Vec<u16>,
+}
+
 /// Starts the node, and waits until it answers. The folder stays when the network stops.
-pub(crate) async fn start(home: &Home, choices: Choices) -> Result<Running, ApiError> {
+pub(crate) async fn start(home: &Home, choices: Choices) -> Result<Started, ApiError> {
     let refuse =
         |sentence, remedy| Err(ApiError::new(Code::InvalidArgument, "CommandFailed", sentence, remedy));
     let slot_ms = if choices.has_fast_blocks { Timing::DEV.slot_ms } else { Timing::MAINNET.slot_ms };
@@ -65,9 +74,10 @@ pub(crate) async fn start(home: &Home, choices: Choices) -> Result<Running, ApiE
             let (preset, slot_ms) = (Preset::Localnet, Some(slot_ms));
             let options = Options { preset, slot_ms, nodes: 1, sdk_port: 0, ..Options::default() };
             let genesis = Genesis::localnet_image(ID.to_owned(), 1, options.slot_ms.unwrap_or_default());
-            let genesis = genesis
+            let mut genesis = genesis
                 .with_runtime(choices.runtime.unwrap_or(Runtime::FIRST))
                 .with_revision(Revision::LATEST);
+            genesis.params.insert("public_timelocks".to_owned(), true.into());
             let made =
                 fund_wallet(genesis).and_then(|genesis| plan::make_with(home, genesis, Vec::new(), &options));
             made.map(|(record, lock)| (record, Some(lock))).map_err(|error| planning_error(home, &error))?
@@ -80,20 +90,26 @@ pub(crate) async fn start(home: &Home, choices: Choices) -> Result<Running, ApiE
     let mut network =
         Running { record, nodes: Vec::new(), agreement: Block::default(), lock, keep_folder: true };
     let record = &mut network.record;
-    node::set_arguments(&record.nodes[0].dir, &arguments(choices)).map_err(unwritable)?;
+    let (is_new, addresses) = (unfinished.is_some(), addresses(choices));
+    node::set_arguments(&record.nodes[0].dir, &arguments(&addresses, choices.is_open)).map_err(unwritable)?;
     record.nodes[0].substrate = Some(format!("ws://{}:{}", Ipv4Addr::LOCALHOST, choices.port));
     let started = node::start(record, &record.nodes[0]);
     record.nodes[0].process = Some(started.map_err(|error| system_failure("the node cannot start", &error))?);
     record.write().map_err(unwritable)?;
     drop(unfinished);
     network.nodes.push(node::connect(&network.record.nodes[0]).await?);
-    Ok(network)
+    Ok(Started { network, is_new, ports: addresses.iter().map(SocketAddr::port).collect() })
 }
 
-fn arguments(Choices { is_open, port, .. }: Choices) -> Vec<String> {
+fn addresses(Choices { is_open, port, .. }: Choices) -> Vec<SocketAddr> {
     let host = if is_open { Ipv4Addr::UNSPECIFIED } else { Ipv4Addr::LOCALHOST };
-    let ports = [port, port + 1].map(|port| format!("--substrate={}", SocketAddr::from((host, port))));
+    let third = port.checked_add(2).filter(|third| TcpListener::bind((host, *third)).is_ok());
+    [port, port + 1].into_iter().chain(third).map(|port| SocketAddr::from((host, port))).collect()
+}
+
+fn arguments(addresses: &[SocketAddr], is_open: bool) -> Vec<String> {
+    let ports = addresses.iter().map(|address| format!("--substrate={address}"));
     // Behind a container engine, all clients have the same address.
     let open = ["--insecure", "--rpc-cors=all", "--connections-per-address=512"];
-    if is_open { ports.into_iter().chain(open.map(str::to_owned)).collect() } else { ports.into() }
+    if is_open { ports.chain(open.map(str::to_owned)).collect() } else { ports.collect() }
 }

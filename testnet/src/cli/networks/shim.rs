@@ -1,0 +1,17 @@
+//! `taonet shim`: gives the shim to tests that start their chain themselves, and so cannot use `taonet run`.
+
+use crate::{
+    cli::output::{Outcome, Output, system},
+    network::{programs::shim, record::Home},
+};
+use serde_json::json;
+use std::process::ExitCode;
+
+/// Writes the shim beside the networks, and prints its folder.
+pub(crate) fn run(output: Output) -> Outcome {
+    let folder =
+        shim::write(Home::find().path()).map_err(|error| system("the shim cannot be written", &error))?;
+    let folder = folder.to_string_lossy();
+    output.result(&json!({ "folder": folder }), || folder.to_string());
+    Ok(ExitCode::SUCCESS)
+}
