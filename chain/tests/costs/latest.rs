@@ -2,8 +2,14 @@
 
 use super::{NOW, Row, SUBNETS, account, apply, block, genesis, row, stranger};
 use taonet_chain::{
-    Call, ledger::baskets, memory::MemoryChain, params::runtimes::Runtime, state::MemoryState,
-    state::Overlay, step,
+    Call,
+    extrinsic::calls::xxhash_128,
+    ledger::baskets,
+    memory::MemoryChain,
+    params::{revisions::Revision, runtimes::Runtime},
+    state::MemoryState,
+    state::Overlay,
+    step,
 };
 use taonet_subnets::amount::{Alpha, Tao};
 
@@ -58,4 +64,11 @@ pub(crate) fn rows() -> Vec<Row> {
         row("//Alice", Call::DissolveNetwork { netuid: 2 }),
         row("//Three", Call::RegisterNetwork { hotkey: new_hotkey }),
     ]
+}
+
+/// A state of the newest revision, and the calls that only it has.
+pub(crate) fn corrected() -> (MemoryState, Vec<Row>) {
+    let state = MemoryChain::new(&genesis().with_revision(Revision::LATEST)).expect("it builds").state;
+    let key = [xxhash_128("SubtensorModule"), xxhash_128("Kappa"), vec![1, 0]].concat();
+    (state, vec![row("//Alice", Call::DevSetStorage { items: vec![(key, vec![9, 0]); 20] })])
 }

@@ -55,8 +55,8 @@ impl StateRead for Counted<'_> {
 
 /// The names of the calls that `rows()` does not cover.
 fn without_row() -> Vec<String> {
-    let named: BTreeSet<&str> =
-        rows().iter().chain(&latest::rows()).chain(&miners::rows()).map(|row| row.call.name()).collect();
+    let rows = [rows(), latest::rows(), miners::rows(), latest::corrected().1];
+    let named: BTreeSet<&str> = rows.iter().flatten().map(|row| row.call.name()).collect();
     let all = (0..=u8::MAX).filter_map(|number| {
         // The call's number, followed by enough zero bytes to decode the fields of any call.
         let bytes = [&[number][..], &[0; 512]].concat();

@@ -219,8 +219,13 @@ impl Row {
 }
 
 /// Each row with the worst-case state of its runtime.
-pub(crate) fn worlds() -> [(MemoryState, Vec<Row>); 3] {
-    [(crowded(), rows()), (latest::crowded(), latest::rows()), (miners::crowded(), miners::rows())]
+pub(crate) fn worlds() -> [(MemoryState, Vec<Row>); 4] {
+    [
+        (crowded(), rows()),
+        (latest::crowded(), latest::rows()),
+        (miners::crowded(), miners::rows()),
+        latest::corrected(),
+    ]
 }
 
 /// A row for each call of the first runtime.

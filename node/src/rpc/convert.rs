@@ -212,6 +212,9 @@ macro_rules! value {
     (certificate $bytes:ident) => { json!(hex::encode($bytes)) };
     (signature $bytes:ident) => { json!(hex::encode($bytes)) };
     (commit $bytes:ident) => { json!(hex::encode($bytes)) };
+    (items $items:ident) => {
+        json!(Vec::from_iter($items.iter().map(|(key, value)| [hex::encode(key), hex::encode(value)])))
+    };
     (calls $calls:ident) => { inner_calls($calls) };
     (authorities $all:ident) => {
         $all.iter().map(|one: &Authority| json!({ "account": one.id, "power": one.power })).collect()

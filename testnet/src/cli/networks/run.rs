@@ -72,7 +72,8 @@ fn variables(network: &Record, neuron: Option<&str>) -> Result<BTreeMap<String, 
     // Without an endpoint the SDK would turn to the public network.
     let (Some(url), true) = (url, network.is_running()) else {
         let message = format!("{} is not running, or has no endpoint for the SDK", network.id);
-        return Err(CliError::new(message, &network.how_to_resume()));
+        let other_way = "If the program starts its own chain, run: PYTHONPATH=$(taonet shim) COMMAND";
+        return Err(CliError::new(message, &format!("{} {other_way}", network.how_to_resume())));
     };
     let of_sdk = match neuron {
         None => sdk::ENDPOINTS.map(|name| (name, url.clone())).into(),
