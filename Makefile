@@ -66,12 +66,20 @@ check-apple:
 	@sh scripts/check-apple.sh
 
 # The container images: the program, and a stand-in for subtensor-localnet. This and its test need podman.
-image: wheel
+image: localnet-files
 	@podman build -f scripts/Containerfile -t taonet:$$($(TARGET)/release/taonet --version | cut -d' ' -f2) $(TARGET)/dist/image
-	@podman build -f scripts/localnet.Containerfile -t taonet-localnet $(TARGET)/dist/image
+	@podman build --format docker -f scripts/localnet.Containerfile -t taonet-localnet $(TARGET)/dist/image
 
 test-image: image
 	@sh scripts/test-image.sh
+
+.PHONY: localnet-files test-localnet
+localnet-files: wheel
+	@sh scripts/localnet/pack.sh $(TARGET)/dist/image/localnet.tar
+
+# The stand-in's own files and entry point, without a container engine. It needs `ip`, and root or sudo.
+test-localnet: localnet-files
+	@$$([ "$$(id -u)" = 0 ] || echo sudo) timeout 600 python3 -B scripts/localnet/test_image.py $(TARGET)/dist/image
 
 # Several hosts as network namespaces.
 test-hosts: build

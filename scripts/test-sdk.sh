@@ -78,7 +78,7 @@ for tool in 9 10 11 btcli turbobt older javascript; do
         run sdk-10 test_sdk_9_10.py test_wire.py test_port.py test_origins.py test_reads_10.py test_events.py \
             test_subnet.py
         run sdk-10 test_timelocks.py
-        run sdk-10 test_proxies.py ;;
+        run sdk-10 test_proxies.py test_localnet_10.py ;;
     11)
         install_newest
         run sdk-11 test_sdk_11.py test_reads_11.py test_btcli_reads.py test_interface.py test_evm.py test_localnet.py \

@@ -32,6 +32,9 @@ jobs:
         if: runner.os == 'Linux'
         run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
       - run: make test-python
+      - name: Pack the tools of the localnet image
+        if: runner.os == 'Linux'
+        run: sh scripts/localnet/pack.sh "target/dist/taonet-${GITHUB_REF_NAME#v}-linux-$(uname -m).localnet.tar"
       - uses: actions/upload-artifact@v7
         with:
           name: ${{ matrix.runner }}
@@ -57,14 +60,18 @@ jobs:
             case $archive in *x86_64*) arch=amd64 ;; *) arch=arm64 ;; esac
             mkdir -p "$arch/data"
             tar -xzf "$archive" -C "$arch"
+            mv "${archive%.tar.gz}.localnet.tar" "$arch/localnet.tar"
             podman build --platform "linux/$arch" --manifest taonet --file scripts/Containerfile "$arch"
-            podman build --platform "linux/$arch" --manifest localnet --file scripts/localnet.Containerfile "$arch"
+            # Only Docker's format has a health check.
+            podman build --format docker --platform "linux/$arch" --manifest localnet \
+              --file scripts/localnet.Containerfile "$arch"
           done
       - name: Publish
         run: |
           podman login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<< "$GH_TOKEN"
           podman manifest push --all taonet "docker://ghcr.io/${GITHUB_REPOSITORY,,}:${GITHUB_REF_NAME#v}"
-          podman manifest push --all localnet "docker://ghcr.io/${GITHUB_REPOSITORY,,}-localnet:${GITHUB_REF_NAME#v}"
+          podman manifest push --all --format v2s2 localnet \
+            "docker://ghcr.io/${GITHUB_REPOSITORY,,}-localnet:${GITHUB_REF_NAME#v}"
           gh release create "$GITHUB_REF_NAME" --generate-notes dist/*
 
   pypi:
@@ -78,5 +85,5 @@ jobs:
         with:
           path: dist
           merge-multiple: true
-      - run: rm dist/*.tar.gz
+      - run: rm dist/*.tar.gz dist/*.tar
       - uses: pypa/gh-action-pypi-publish@release/v1

@@ -16,22 +16,24 @@ WALLET = "5CiPPseXPECbkjWCa6MnjNokrgYjMqmKndv2rSnekmSK2DjL"
 
 @pytest.fixture
 def port():
-    """A free port whose successor is free too."""
+    """A free port whose two successors are free too."""
     while True:
-        with socket.socket() as first, socket.socket() as second, contextlib.suppress(OSError, OverflowError):
+        with socket.socket() as first, contextlib.suppress(OSError, OverflowError):
             first.bind(("127.0.0.1", 0))
-            second.bind(("127.0.0.1", first.getsockname()[1] + 1))
+            for step in [1, 2]:
+                with socket.socket() as other:
+                    other.bind(("127.0.0.1", first.getsockname()[1] + step))
             return first.getsockname()[1]
 
 
 @pytest.fixture
 def run(tmp_path, port):
     @contextlib.contextmanager
-    def run(*words, **environment):
+    def run(*words, log=None, **environment):
         """Runs the entry point until SIGTERM, as a container engine does. Gives its first line."""
         command = ["taonet", "localnet", "--port", str(port), *words]
         environment = os.environ | {"TAONET_HOME": str(tmp_path)} | environment
-        with subprocess.Popen(command, env=environment, stdout=subprocess.PIPE, text=True) as process:
+        with subprocess.Popen(command, env=environment, stdout=subprocess.PIPE, stderr=log, text=True) as process:
             try:
                 yield process.stdout.readline()
             finally:
@@ -48,10 +50,10 @@ def ask(port, method, *params, **headers):
         return json.load(answer)["result"]
 
 
-def test_fast_blocks_on_both_ports_under_any_name(run, port):
+def test_fast_blocks_on_three_ports_under_any_name(run, port):
     with run("--insecure", "True", BT_DEFAULT_TOKEN_WALLET=WALLET) as line:
         assert line.startswith("Imported #1 ")
-        for one in [port, port + 1]:
+        for one in [port, port + 1, port + 2]:
             assert ask(one, "eth_chainId", host="subtensor:9944", origin="http://app.example") == "0x2a"
             with bt.Subtensor(f"ws://127.0.0.1:{one}") as client:
                 assert client.query(("System", "Account"), [WALLET])["data"]["free"] == 10**15
@@ -64,6 +66,30 @@ def test_slow_blocks_have_the_parameters_of_the_public_network(run, port):
         assert client.query(("SubtensorModule", "PendingChildKeyCooldown"), []) == 7200
         with pytest.raises(urllib.error.HTTPError, match="403"):
             ask(port, "eth_chainId", host="subtensor:9944")
+
+
+@pytest.mark.parametrize(
+    ("words", "ignored", "slot_ms"),
+    [
+        ([""], [""], 250),
+        (["false", "False"], ["false", "False"], 250),
+        (["False", "--base-path", "/data", "--insecure"], ["--base-path", "/data"], 12000),
+        (["--no-purge", "--runtime", "495", "False", "--no-purge"], [], 12000),
+        (["--rpc-cors=all", "--port", "30334", "--no-purge"], ["--rpc-cors=all", "--port", "30334"], 250),
+    ],
+)
+def test_words_without_a_meaning_get_a_note(run, port, tmp_path, words, ignored, slot_ms):
+    with (tmp_path / "log").open("w") as log, run(*words, log=log) as line:
+        assert line.startswith("Imported #1 ")
+        assert ask(port, "system_name") == "taonet"
+    *notes, _ports = (tmp_path / "log").read_text().splitlines()
+    assert notes == [f'note: the argument "{word}" is ignored, as it is by subtensor-localnet' for word in ignored]
+    assert json.loads((tmp_path / "localnet/network.json").read_text())["slot_ms"] == slot_ms
+
+
+def test_the_third_port_may_be_taken(run, port):
+    with socket.create_server(("127.0.0.1", port + 2)), run():
+        assert ask(port + 1, "system_name") == "taonet"
 
 
 def test_no_purge_continues_the_chain(run, port):
