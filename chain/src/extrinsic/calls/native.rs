@@ -51,6 +51,7 @@ macro_rules! shown {
 shown! { origin;
     System {
         remark = Remark { bytes };
+        set_storage = DevSetStorage { items };
     }
     Balances {
         transfer_allow_death = Transfer { to, amount } => Id(*to), Compact(amount.units());
