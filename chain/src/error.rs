@@ -315,7 +315,7 @@ call_errors! {
     613 FeeRateTooHigh InvalidArgument "The fee rate of a pool cannot be above 10,000/65,535."
         "Choose a smaller rate.";
     614 InvalidRootClaimThreshold InvalidArgument "The threshold of root claims cannot be above 0.01 alpha."
-        "Choose at most 10,000,000 base units.";
+        "Choose at most 10,000,000 base units. Under runtime 495, only subnet 0 has a threshold.";
     615 InvalidNumRootClaim InvalidArgument "A block can claim automatically for at most 50 coldkeys."
         "Choose a number from 0 to 50.";
 

@@ -4,7 +4,8 @@
 //! 1. Each row of `calls!` names one of the groups of types at the end of this file. `Any` may make all calls.
 //! 2. A filter judges only the call itself. The calls inside it are judged one by one when they are made.
 //! 3. A proxy can add or remove only a proxy whose type its own type [covers](ProxyType::covers).
-//! 4. These are the filters of the public network's newest runtime, whichever runtime the network has.
+//! 4. These are the filters of the public network's newest runtime, whichever runtime the network has. Only
+//!    `ledger::proxies::may_batch` depends on the runtime.
 
 use super::{BatchMode, Call};
 use crate::params::{Param, ParamId, WhoMaySet};
@@ -105,9 +106,9 @@ impl Filter {
         Filter(self.0 | 1 << proxy_type as u8)
     }
 
-    pub(crate) fn allows(self, call: &Call) -> bool {
-        let allows = |proxy_type: &ProxyType| self.and(*proxy_type) != self || proxy_type.allows(call);
-        self == Filter::OPEN || ProxyType::ALL.iter().all(allows)
+    /// Whether `allows` holds for each of the types.
+    pub(crate) fn all(self, allows: impl Fn(ProxyType) -> bool) -> bool {
+        self == Filter::OPEN || ProxyType::ALL.iter().all(|one| self.and(*one) != self || allows(*one))
     }
 }
 

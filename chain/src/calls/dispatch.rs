@@ -6,7 +6,7 @@ use super::{
         baskets, channels, collateral, for_contracts, null, proposals, protection, proxies, restrictions,
         storage, swap_coldkey,
         swap_hotkey::{self, Swap},
-        weight_batches, work,
+        weight_batches, weight_prechecks, work,
     },
     governance::{self, Setter},
     keys, locking, owner,
@@ -50,6 +50,7 @@ pub(super) fn dispatch_as(
 ) -> CallResult {
     check_development(state, call)?;
     restrictions::check_call(state, block.number, caller, call)?;
+    weight_prechecks::check(state, block.number, caller.account, call)?;
     keys::check_room(state, caller.account, call)?;
     restrictions::within_limits(state, block.number, (caller, call), |state| {
         let mut events = baskets::prepare(state, caller.account, call)?;
@@ -132,8 +133,7 @@ fn execute(state: &mut Overlay<'_>, block: &BlockContext, caller: Origin<'_>, ca
             stake::remove_stake(state, block, position(hotkey, netuid), *amount, limit())
         }
         Call::RemoveStakeFullLimit { hotkey, netuid, .. } => {
-            let all = stakes::stake(state, *netuid, hotkey, origin);
-            stake::remove_stake(state, block, position(hotkey, netuid), all, limit())
+            stake::remove_whole_stake(state, block, position(hotkey, netuid), limit())
         }
         Call::UnstakeAll { hotkey, min_received } => {
             stake::unstake_all(state, block, (origin, hotkey), *min_received)

@@ -140,7 +140,7 @@ pub(super) fn increase_take(
     hotkey: &AccountId,
     take: u16,
 ) -> CallResult {
-    ensure_owned(state, coldkey, hotkey)?;
+    check_take(state, coldkey, hotkey, take)?;
     let is_raise = stakes::take(state, hotkey).is_none_or(|current| take > current);
     ensure(is_raise, CallError::DelegateTakeTooLow)?;
     let network = params::network(state);
@@ -161,7 +161,7 @@ pub(super) fn decrease_take(
     hotkey: &AccountId,
     take: u16,
 ) -> CallResult {
-    ensure_owned(state, coldkey, hotkey)?;
+    check_take(state, coldkey, hotkey, take)?;
     let is_cut = stakes::take(state, hotkey).is_none_or(|current| take < current);
     ensure(is_cut, CallError::DelegateTakeTooLow)?;
     ensure(take >= params::network(state).min_delegate_take, CallError::DelegateTakeTooLow)?;
@@ -169,7 +169,18 @@ pub(super) fn decrease_take(
     Ok(vec![Event::TakeDecreased { coldkey: *coldkey, hotkey: *hotkey, take }])
 }
 
-fn ensure_owned(state: &dyn StateRead, coldkey: &AccountId, hotkey: &AccountId) -> Result<(), CallError> {
+/// The checks that come first in both directions.
+fn check_take(
+    state: &dyn StateRead,
+    coldkey: &AccountId,
+    hotkey: &AccountId,
+    take: u16,
+) -> Result<(), CallError> {
+    if params::is_corrected(state, Correction::TakeRange) {
+        let network = params::network(state);
+        ensure(take >= network.min_delegate_take, CallError::DelegateTakeTooLow)?;
+        ensure(take <= network.max_delegate_take, CallError::DelegateTakeTooHigh)?;
+    }
     let owner = stakes::owner(state, hotkey).ok_or(CallError::HotKeyAccountNotExists)?;
     ensure(owner == *coldkey, CallError::NonAssociatedColdKey)
 }
@@ -220,8 +231,8 @@ pub(super) fn set_childkey_take(
     Ok(vec![Event::ChildKeyTakeSet { hotkey, take }])
 }
 
-/// Sets whether `hotkey` lends its stake weight to the owner hotkeys of new subnets. `hotkey` must be a root validator
-/// that `origin` owns.
+/// Sets whether `hotkey` lends its stake weight to the owner hotkeys of new subnets. `origin` must own `hotkey`.
+/// Under runtime 425, `hotkey` must be a root validator.
 pub(super) fn set_auto_parent_delegation(
     state: &mut Overlay<'_>,
     origin: &AccountId,
@@ -229,7 +240,11 @@ pub(super) fn set_auto_parent_delegation(
     enabled: bool,
 ) -> CallResult {
     ensure(stakes::owner(state, hotkey) == Some(*origin), CallError::NonAssociatedColdKey)?;
-    ensure(neurons::uid(state, ROOT, hotkey).is_some(), CallError::HotKeyNotRegisteredInSubNet)?;
+    let may_choose_early = corrected_runtime(state, Correction::RootLending).root_lending_follows_owner;
+    ensure(
+        may_choose_early || neurons::uid(state, ROOT, hotkey).is_some(),
+        CallError::HotKeyNotRegisteredInSubNet,
+    )?;
     children::set_lends_to_new_subnets(state, hotkey, enabled);
     Ok(vec![Event::AutoParentDelegationEnabledSet { hotkey: *hotkey, enabled }])
 }

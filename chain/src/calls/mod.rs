@@ -50,14 +50,16 @@ mod prelude {
         error::{CallError, ensure},
         event::Event,
         ledger::{
-            accounts, added_params, authorities, children, claims, commits, epochs, identities, issuance,
-            locks, neurons, params,
+            accounts,
+            added_params::{self, corrected_runtime},
+            authorities, children, claims, commits, epochs, identities, issuance, locks, neurons, params,
             pools::{self, Position, Terms},
             registration::{self, check_hotkey},
             stakes,
             subnets::{self, ROOT, Subnet, SubnetState},
             swaps, timelocks,
         },
+        params::revisions::Correction,
         state::{Overlay, StateRead},
     };
     pub(super) use taonet_subnets::{

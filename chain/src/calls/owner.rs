@@ -95,11 +95,14 @@ pub(super) fn set_owner_hotkey(
         ensure(stakes::is_new_or_owned(state, hotkey, &owner), CallError::NonAssociatedColdKey)?;
         stakes::own(state, hotkey, &owner);
     }
+    let mut events = Vec::new();
     if let Some(old) = subnet.owner_hotkey.replace(*hotkey) {
         locks::swap_roles(state, netuid, &old, hotkey, now);
+        events = children::follow_owner(state, netuid, &old, hotkey);
     }
     subnets::put_subnet(state, netuid, &subnet);
-    Ok(vec![Event::SubnetOwnerHotkeySet { netuid, hotkey: *hotkey }])
+    events.push(Event::SubnetOwnerHotkeySet { netuid, hotkey: *hotkey });
+    Ok(events)
 }
 
 /// Checks that `origin` may change a setting of a subnet in block `now`. If `origin` is the owner, this also checks and

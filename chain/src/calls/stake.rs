@@ -17,6 +17,9 @@ use crate::{
 };
 use taonet_subnets::pool::{MAX_INPUT_RATIO, Mechanism, swap_fee};
 
+/// The most stakes that `unstake_all` and `unstake_all_alpha` try to sell under runtime 495.
+const MAX_UNSTAKED: usize = 16;
+
 /// The pool of a subnet and its fee rate. If the subnet does not exist, returns an empty pool with a price of 1.
 pub(super) fn market(state: &dyn StateRead, netuid: u16) -> (Pool, u16) {
     let pool =
@@ -123,6 +126,21 @@ pub(super) fn remove_stake(
     Ok(events)
 }
 
+/// Sells all alpha of the position.
+pub(super) fn remove_whole_stake(
+    state: &mut Overlay<'_>,
+    block: &BlockContext,
+    position: Position,
+    limit: Option<Limit>,
+) -> CallResult {
+    let Position { coldkey, hotkey, netuid } = position;
+    if corrected_runtime(state, Correction::StakeChecks).bounded_unstaking {
+        ensure(subnets::exists(state, netuid), CallError::SubnetNotExists)?;
+    }
+    let all = stakes::stake(state, netuid, &hotkey, &coldkey);
+    remove_stake(state, block, position, all, limit)
+}
+
 /// Checks that the stake can be removed, and returns the amount that will be sold.
 ///
 /// Without a limit price, `amount` is capped at the current stake. With a limit price, an `amount` above the stake is
@@ -217,10 +235,17 @@ fn leave(
     state: &mut Overlay<'_>,
     block: &BlockContext,
     (coldkey, hotkey): (&AccountId, &AccountId),
-    netuids: Vec<u16>,
+    mut netuids: Vec<u16>,
     min_received: Tao,
 ) -> Result<(Tao, Vec<Event>), CallError> {
     ensure(stakes::owner(state, hotkey).is_some(), CallError::HotKeyAccountNotExists)?;
+    if corrected_runtime(state, Correction::StakeChecks).bounded_unstaking {
+        netuids.retain(|&netuid| {
+            !stakes::stake(state, netuid, hotkey, coldkey).is_zero()
+                && params::subnet(state, netuid).subtoken_enabled
+        });
+        netuids.truncate(MAX_UNSTAKED);
+    }
     let (mut sum, mut events) = (Tao::ZERO, Vec::new());
     for netuid in netuids {
         let position = Position { coldkey: *coldkey, hotkey: *hotkey, netuid };

@@ -141,7 +141,9 @@ fn check(state: &dyn StateRead, now: u64, request: &Move) -> Result<Alpha, CallE
     let are_allowed = ends.iter().all(|end| params::subnet(state, end.netuid).transfers_enabled);
     ensure(!request.is_transfer() || are_allowed, CallError::TransferDisallowed)?;
     let is_given = from.coldkey != to.coldkey;
-    let is_swapped = is_given && swaps::announcement(state, &to.coldkey).is_some();
+    let is_swapped = is_given
+        && !corrected_runtime(state, Correction::KeySwapChecks).merging_swaps
+        && swaps::announcement(state, &to.coldkey).is_some();
     ensure(!is_swapped, CallError::ColdkeySwapAnnounced)?;
     check_not_bound(state, now, from)?;
     collateral::check_free(state, from, amount)?;
@@ -170,7 +172,19 @@ fn within_subnet(
     amount: Alpha,
 ) -> Result<(Tao, Alpha, Vec<Event>), CallError> {
     let (Position { coldkey, hotkey, netuid }, to) = (request.from, request.to);
-    locks::transfer(state, netuid, &coldkey, &to.coldkey, amount, block.number)?;
+    let follows = corrected_runtime(state, Correction::StakeChecks).locks_follow_stake;
+    locks::transfer(
+        state,
+        netuid,
+        &coldkey,
+        &to.coldkey,
+        follows.then_some(to.hotkey),
+        amount,
+        block.number,
+    )?;
+    if follows {
+        become_delegate(state, &to);
+    }
     stakes::decrease(state, netuid, &hotkey, &coldkey, amount);
     stakes::increase(state, netuid, &to.hotkey, &to.coldkey, amount);
     if netuid == ROOT {

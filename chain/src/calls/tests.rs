@@ -24,6 +24,7 @@ mod properties;
 mod proposals;
 mod protection;
 mod proxies;
+mod revised;
 mod runtime_495;
 mod shown;
 mod single_calls;

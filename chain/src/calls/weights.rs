@@ -15,7 +15,8 @@
 //! 6. This module stores timelocked commits but does not reveal them. The per-block logic in `step` does that later.
 //!    A commit that is encrypted for the public drand beacon is refused, because it could never be revealed.
 //!
-//! Null consensus changes who may submit weights, how many, and how they are stored (`extensions/null.rs`).
+//! Null consensus changes who may submit weights, how many, and how they are stored (`extensions/null.rs`). Some
+//! checks come before all that are here (`extensions/weight_prechecks.rs`).
 //!
 //! Deviation: if `set_weights` names root or a subnet that does not exist, the error reports the invalid subnet instead
 //! of "commit-reveal is enabled". Commits on root are rejected. Root has no epochs, so a commit there would never be
@@ -111,6 +112,11 @@ fn check(
 ) -> Result<(u16, u16), CallError> {
     let netuid = mechanism.netuid;
     let Submission { uids, values, version_key } = submission;
+    if params::is_corrected(state, Correction::WeightPrechecks)
+        && let Some(uid) = neurons::uid(state, netuid, hotkey)
+    {
+        null::check_permit(state, netuid, uid)?;
+    }
     ensure(netuid != ROOT, CallError::CanNotSetRootNetworkWeights)?;
     ensure(uids.len() == values.len(), CallError::WeightVecNotEqualSize)?;
     let index = epochs::existing(state, mechanism).ok_or(CallError::MechanismDoesNotExist)?;
@@ -141,7 +147,7 @@ fn check(
 }
 
 /// Whether a neuron has waited long enough since its last update in a mechanism.
-fn has_waited(state: &dyn StateRead, mechanism: Mechanism, uid: u16, now: u64) -> bool {
+pub(super) fn has_waited(state: &dyn StateRead, mechanism: Mechanism, uid: u16, now: u64) -> bool {
     let last = mechanism.index().map(|index| epochs::last_update(state, index)).unwrap_or_default();
     let last = last.get(usize::from(uid)).copied().unwrap_or(0);
     params::has_waited(last, now, params::subnet(state, mechanism.netuid).weights_set_rate_limit)
@@ -188,11 +194,16 @@ pub(super) fn commit_timelocked(
     Sealed { bytes, round, version }: Sealed<'_>,
 ) -> CallResult {
     let Mechanism { netuid, number } = mechanism;
-    match null::most_sealed_bytes(state, netuid) {
-        Some(most) => ensure(bytes.len() <= most, CallError::CommitPayloadTooLarge)?,
-        None => ensure(bytes.len() <= MAX_SEALED_BYTES, CallError::CommitTooLong)?,
+    let of_null = null::most_sealed_bytes(state, netuid);
+    let fits = bytes.len() <= of_null.unwrap_or(MAX_SEALED_BYTES);
+    if !corrected_runtime(state, Correction::WeightPrechecks).stricter_weight_prechecks {
+        ensure(
+            fits,
+            if of_null.is_some() { CallError::CommitPayloadTooLarge } else { CallError::CommitTooLong },
+        )?;
     }
     let (index, uid) = check_commit(state, now, origin, mechanism, version)?;
+    ensure(fits, CallError::CommitPayloadTooLarge)?;
     let epoch = commits::now_epoch(state, netuid, now);
     null::forget_commit(state, netuid, (index, epoch), origin);
     let all = commits::timelocked(state, index, epoch);
@@ -282,7 +293,7 @@ pub(super) fn batch_reveal(
     Ok(events)
 }
 
-fn hash(hotkey: &AccountId, storage_index: u16, reveal: &Reveal) -> Hash {
+pub(super) fn hash(hotkey: &AccountId, storage_index: u16, reveal: &Reveal) -> Hash {
     let Reveal { uids, values, salt, version_key } = reveal;
     let commitment =
         Commitment { hotkey: &hotkey.0, storage_index, uids, values, salt, version_key: *version_key };

@@ -26,7 +26,10 @@ use crate::{
         pools, registration, stakes,
         subnets::{self, Creation, ROOT, Subnet},
     },
-    params::{NetworkParams, Param, ParamId, SubnetParams, WhoMaySet, names},
+    params::{
+        NetworkParams, Param, ParamId, SubnetParams, WhoMaySet, names, revisions::Correction,
+        runtimes::Runtime,
+    },
     state::{Changes, MemoryState, Overlay, StateRead, tree::Tree},
 };
 use taonet_subnets::{
@@ -158,6 +161,8 @@ impl Genesis {
         set_params(state, Place::Network, "params", &self.params, |id, value| network.set(id, value))?;
         params::put_network(state, &network);
         let mut new = SubnetParams::fresh();
+        new.emission_enabled |=
+            added_params::corrected_runtime(state, Correction::NewSubnetsEmit).new_subnets_emit;
         set_params(state, Place::NewSubnet, "new_subnet", &self.new_subnet, |id, value| new.set(id, value))?;
         check_slots(&new, false, "new_subnet")?;
         params::put_new_subnet(state, &new);
@@ -368,8 +373,9 @@ fn set_params(
             let sentence = format!("there is no such parameter{}", hint.unwrap_or_default());
             return Err(Error::genesis(field, sentence, "`taonet hparams list` shows the names."));
         };
-        let value =
-            param.parse(text).filter(|value| param.who != WhoMaySet::Constant && param.allows(*value));
+        let is_allowed =
+            |value| param.allows(value) || place == Place::Subnet(ROOT) && Runtime::has_on_root(own, value);
+        let value = param.parse(text).filter(|value| param.who != WhoMaySet::Constant && is_allowed(*value));
         if !value
             .is_some_and(|value| set(param.id, value) || added_params::set(state, place, param.id, value))
         {

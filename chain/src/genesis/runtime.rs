@@ -21,7 +21,7 @@ use crate::{
         emission::{self, SPLIT_PARAMS},
         issuance, params, subnets,
     },
-    params::{Param, runtimes::Runtime},
+    params::{Param, names, revisions::Correction, runtimes::Runtime},
     state::Overlay,
 };
 use serde::de::DeserializeOwned;
@@ -83,8 +83,16 @@ impl Genesis {
     /// Adds the settings that the public network had under this network's runtime, where the genesis names no others.
     #[must_use]
     pub fn with_live_settings(mut self) -> Genesis {
-        for (name, value) in self.runtime().live_settings {
+        let runtime = self.runtime();
+        for (name, value) in runtime.live_settings {
             self.params.entry((*name).to_owned()).or_insert_with(|| value.into());
+        }
+        if REVISION
+            .read(&self.params, "params")
+            .is_ok_and(|revision| revision.has(Correction::MainnetSettings))
+        {
+            add_missing(&mut self.params, runtime.corrected_settings);
+            add_missing(&mut self.root.params, runtime.root_settings);
         }
         self
     }
@@ -159,6 +167,15 @@ impl GenesisSubnet {
         let pending = subnets::state_of(state, self.netuid).unwrap_or_default().pending.owner;
         emission::count_owner_cut(state, self.netuid, Alpha::new(cut?).saturating_sub(pending));
         Ok(())
+    }
+}
+
+/// Adds the settings that `params` have under none of their names.
+fn add_missing(params: &mut ParamTexts, settings: &[(&str, u64)]) {
+    for (name, value) in settings {
+        if params.keys().all(|other| names::own(other) != *name) {
+            params.insert((*name).to_owned(), value.into());
+        }
     }
 }
 

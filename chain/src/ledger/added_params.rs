@@ -7,7 +7,10 @@
 
 use super::params;
 use crate::{
-    params::{AddedNetworkParams, AddedSubnetParams, Param, ParamId, Scope, runtimes::Runtime},
+    params::{
+        AddedNetworkParams, AddedSubnetParams, Param, ParamId, Scope, revisions::Correction,
+        runtimes::Runtime,
+    },
     state::{
         Overlay, StateRead,
         table::{Key, RawKey, tables},
@@ -46,6 +49,11 @@ pub fn subnet(state: &dyn StateRead, netuid: u16) -> AddedSubnetParams {
         let _ = values.set(id, value);
     }
     values
+}
+
+/// The runtime to ask for a rule that came with `correction`. Without the correction, that is the first runtime.
+pub(crate) fn corrected_runtime(state: &dyn StateRead, correction: Correction) -> &'static Runtime {
+    if params::is_corrected(state, correction) { runtime(state) } else { Runtime::FIRST }
 }
 
 /// The added parameters of the network.

@@ -12,15 +12,18 @@
 //!    children, its list of parents is also re-sorted by account, as in subtensor.
 //! 6. Requests are granted and dividends are shared outside any transaction, so nobody pays a fee for that work. The
 //!    lists of parents and of requests are therefore bounded. If a list is full, a newcomer with more stake replaces
-//!    the hotkey with the least stake.
+//!    the hotkey with the least stake. Under runtime 495 no parent is replaced: the request is dropped.
+//! 7. A request is dropped if its hotkey has less than `stake_threshold`: under runtime 425 after an unstake, and under
+//!    495 when the request is due.
 
 pub use super::suspension::{children as counted_children, parents as counted_parents};
 
-use super::{params, stakes, subnets, subnets::ROOT};
+use super::{added_params::corrected_runtime, neurons, params, stakes, subnets, subnets::ROOT, suspension};
 use crate::{
     crypto::AccountId,
     error::{CallError, ensure},
     event::Event,
+    params::revisions::Correction,
     state::{Overlay, StateRead, table::tables},
 };
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -50,6 +53,9 @@ pub const MAX_CHILDREN: usize = 5;
 
 /// The maximum number of parents of a hotkey on a subnet: twice the number of slots on root.
 pub const MAX_PARENTS: usize = 128;
+
+/// The maximum number of parents of a hotkey on a subnet under runtime 495.
+const MAX_LASTING_PARENTS: usize = 100;
 
 /// The maximum number of pending requests on a subnet.
 pub const MAX_PENDING: usize = 256;
@@ -191,7 +197,39 @@ pub(crate) fn grant_requests(state: &mut Overlay<'_>, netuid: u16, now: u64) -> 
     let mut events = Vec::new();
     for (hotkey, Pending { children, .. }) in due {
         PENDING_CHILDREN.remove(state, &(netuid, hotkey));
+        if is_checked_when_due(state) && !children.is_empty() {
+            if reaches_threshold(state, &hotkey) {
+                suspension::end(state, &hotkey);
+            } else if subnets::subnet(state, netuid).and_then(|subnet| subnet.owner_hotkey) != Some(hotkey) {
+                continue;
+            }
+        }
         events.extend(set(state, netuid, &hotkey, children));
+    }
+    events
+}
+
+fn is_checked_when_due(state: &dyn StateRead) -> bool {
+    corrected_runtime(state, Correction::ChildKeyChecks).children_checked_when_due
+}
+
+/// Lets the members of root that lend everything to a subnet's `old` owner hotkey lend it to the `new` one, if the
+/// runtime has this rule.
+pub(crate) fn follow_owner(
+    state: &mut Overlay<'_>,
+    netuid: u16,
+    old: &AccountId,
+    new: &AccountId,
+) -> Vec<Event> {
+    if old == new || !corrected_runtime(state, Correction::RootLending).root_lending_follows_owner {
+        return Vec::new();
+    }
+    let mut events = Vec::new();
+    for member in neurons::neurons(state, ROOT).into_iter().map(|neuron| neuron.hotkey) {
+        if children(state, netuid, &member) == [(u64::MAX, *old)] {
+            let links = if member == *new { Vec::new() } else { vec![(u64::MAX, *new)] };
+            events.extend(set(state, netuid, &member, links));
+        }
     }
     events
 }
@@ -231,9 +269,9 @@ pub(crate) fn set_lends_to_new_subnets(state: &mut Overlay<'_>, hotkey: &Account
     NO_AUTO_PARENT.set(state, hotkey, !lends);
 }
 
-/// Drops the requests of a hotkey on all subnets if its stake is below `stake_threshold`. Call this after an unstake.
+/// Drops the requests of a hotkey on all subnets if its stake is too low (rule 7). Call this after an unstake.
 pub(crate) fn forget_pending_below_threshold(state: &mut Overlay<'_>, hotkey: &AccountId) {
-    if !reaches_threshold(state, hotkey) {
+    if !is_checked_when_due(state) && !reaches_threshold(state, hotkey) {
         for netuid in subnets::netuids(state) {
             PENDING_CHILDREN.remove(state, &(netuid, *hotkey));
         }
@@ -374,6 +412,10 @@ fn make_room_for_parent(
     hotkey: &AccountId,
     new_children: &[Link],
 ) -> bool {
+    if is_checked_when_due(state) {
+        let mut lists = new_children.iter().map(|(_, child)| parents(state, netuid, child));
+        return lists.all(|parents| parents.len() < MAX_LASTING_PARENTS || contains(&parents, hotkey));
+    }
     let mut leaving = Vec::new();
     for (_, child) in new_children {
         let parents = parents(state, netuid, child);

@@ -10,7 +10,8 @@
 //!    decayed to almost nothing (dust) is removed.
 //! 4. When stake moves to another coldkey within a subnet, unlocked stake moves first. Any locked stake that moves
 //!    stays locked, and a proportional part of the conviction moves with it. A transfer of locked stake fails if the
-//!    receiver has a lock for another hotkey, or does not accept locked alpha.
+//!    receiver has a lock for another hotkey, or does not accept locked alpha. Under runtime 495 the moved lock is for
+//!    the hotkey on which the stake arrives, as if it had been redirected.
 //! 5. When a hotkey or a coldkey is swapped, its locks move to the new key.
 //! 6. The module `sums` keeps the sum of all locks for each hotkey.
 //! 7. A lock for a subnet's owner hotkey gets its full conviction immediately. This does not apply on root, where
@@ -28,6 +29,7 @@ use super::{
 use crate::{
     crypto::AccountId,
     error::{CallError, ensure},
+    params::revisions::Correction,
     state::{Overlay, StateRead, table::tables},
 };
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -292,12 +294,13 @@ pub(crate) fn set_accepts_locked_alpha(state: &mut Overlay<'_>, coldkey: &Accoun
 }
 
 /// Prepares a transfer of `amount` alpha between two coldkeys: if part of the amount is locked, moves that part of the
-/// lock to the receiver. Call this before the stake moves.
+/// lock to the receiver, for the hotkey `target` or else for the same hotkey. Call this before the stake moves.
 pub(crate) fn transfer(
     state: &mut Overlay<'_>,
     netuid: u16,
     from: &AccountId,
     to: &AccountId,
+    target: Option<AccountId>,
     amount: Alpha,
     now: u64,
 ) -> Result<(), CallError> {
@@ -305,35 +308,38 @@ pub(crate) fn transfer(
         return Ok(());
     }
     let Some((hotkey, sender)) = lock_at(state, netuid, from, now) else { return Ok(()) };
-    let receiver = lock_at(state, netuid, to, now);
+    let (target, receiver) = (target.unwrap_or(hotkey), lock_at(state, netuid, to, now));
     let unlocked = total_alpha(state, netuid, from).saturating_sub(sender.mass);
     let beyond = amount.saturating_sub(unlocked);
-    let has_other_lock = receiver.is_some_and(|(other, _)| other != hotkey);
+    let has_other_lock = receiver.is_some_and(|(other, _)| other != target);
     ensure(beyond.is_zero() || !has_other_lock, CallError::LockHotkeyMismatch)?;
     let mass = beyond.min(sender.mass);
     ensure(mass.is_zero() || accepts_locked_alpha(state, to), CallError::AccountRejectsLockedAlpha)?;
     let fraction = U64F64::from_ratio(mass.units(), sender.mass.units());
     let moved = Lock { mass, conviction: sender.conviction.mul(fraction), ..sender };
-    let (receivers, receiver) = receiver.unwrap_or((hotkey, empty(now)));
+    let arrived = if target == hotkey { moved } else { for_hotkey(state, moved, &hotkey, &target) };
+    let (receivers, receiver) = receiver.unwrap_or((target, empty(now)));
     let source = class_of(state, netuid, from, &hotkey);
     let destination = class_of(state, netuid, to, &receivers);
     put(state, netuid, from, &hotkey, difference(sender, &moved).settled(source.terms.owner));
-    put(state, netuid, to, &receivers, sum(receiver, &moved).settled(destination.terms.owner));
+    put(state, netuid, to, &receivers, sum(receiver, &arrived).settled(destination.terms.owner));
     if !mass.is_zero() {
         sums::subtract(state, &source, &moved);
-        sums::add(state, &destination, &moved);
+        sums::add(state, &destination, &arrived);
     }
     Ok(())
 }
 
-/// If the old coldkey of a swap has locked alpha, checks that the new coldkey accepts locked alpha.
+/// If the old coldkey of a swap has locked alpha, checks that the new coldkey accepts locked alpha or has no hotkeys.
 pub(crate) fn check_swap(
     state: &dyn StateRead,
     old: &AccountId,
     new: &AccountId,
     now: u64,
 ) -> Result<(), CallError> {
-    let is_accepted = accepts_locked_alpha(state, new) || !has_mass(state, old, now);
+    let is_unused =
+        params::is_corrected(state, Correction::KeySwapChecks) && !stakes::has_more_hotkeys(state, new, 0);
+    let is_accepted = is_unused || accepts_locked_alpha(state, new) || !has_mass(state, old, now);
     ensure(is_accepted, CallError::AccountRejectsLockedAlpha)
 }
 

@@ -38,6 +38,7 @@ corrections! {
     2 KeySwapChecks "Key swaps have subtensor's waits and errors. Under 495, a coldkey can merge into a used one.";
     2 WeightProxies "Under 495, `Weights` and `Validate` proxies cannot use `batch_all`.";
     2 ChildKeyChecks "Under 495, a parent's stake counts when its cool-down ends, and a child has up to 100 parents.";
+    2 RootLending "Under 495, what root's members lend follows the owner hotkey, and a hotkey can opt out early.";
     2 StakeChecks "Under 495, `unstake_all` stops after 16 stakes, and a transferred lock follows the stake.";
     2 NewSubnetsEmit "Under 495, a new subnet gets TAO emission.";
     2 SmallNetworkBar "Under 495, the emission gate of a small network skips a bar at which it would overflow.";

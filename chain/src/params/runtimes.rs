@@ -17,6 +17,10 @@ pub struct Runtime {
     pub month: &'static str,
     /// The parameters in which the public network differed from the defaults. The preset `mainnet` has these values.
     pub live_settings: &'static [(&'static str, u64)],
+    /// More such parameters, which only a network with `Correction::MainnetSettings` gets.
+    pub(crate) corrected_settings: &'static [(&'static str, u64)],
+    /// The same for the parameters of root.
+    pub(crate) root_settings: &'static [(&'static str, u64)],
     /// Contracts can call all precompiles, whatever the parameter `all_precompiles` says.
     pub all_precompiles: bool,
     /// Subnets whose share of the TAO is below a bar lose a part of it.
@@ -37,6 +41,22 @@ pub struct Runtime {
     pub liquid_alpha_modes: bool,
     /// Root dividends go into the baskets of validators, instead of being claimed subnet by subnet.
     pub baskets: bool,
+    /// A batch of weights has a limited length, and more checks of weights come before the call.
+    pub(crate) stricter_weight_prechecks: bool,
+    /// `Weights` and `Validate` proxies can send no batch.
+    pub(crate) unbatched_weight_proxies: bool,
+    /// A request for children is checked when it is due, against the stake and a fixed number of parents.
+    pub(crate) children_checked_when_due: bool,
+    /// What root's members lend to an owner hotkey follows that role. A hotkey can opt out before it is a member.
+    pub(crate) root_lending_follows_owner: bool,
+    /// A call that sells everything stops after a few stakes, or first checks its one subnet.
+    pub(crate) bounded_unstaking: bool,
+    /// Stake that arrives without a trade brings its lock to the hotkey, and makes the hotkey a delegate.
+    pub(crate) locks_follow_stake: bool,
+    /// A coldkey can be swapped into a used one. A swap of hotkeys is limited only per subnet.
+    pub(crate) merging_swaps: bool,
+    /// A subnet starts with `emission_enabled`.
+    pub(crate) new_subnets_emit: bool,
     /// A move of more than the stake fails, unless the amount is the largest number. The least move is smaller.
     pub exact_moves: bool,
     /// `set_tempo` and `set_activity_cutoff_factor` of `SubtensorModule` succeed and do nothing.
@@ -66,6 +86,8 @@ const R425: Runtime = Runtime {
     number: 425,
     month: "June 2026",
     live_settings: &[],
+    corrected_settings: &[],
+    root_settings: &[],
     all_precompiles: false,
     emission_gate: false,
     owner_split: false,
@@ -76,6 +98,14 @@ const R425: Runtime = Runtime {
     work_registration: false,
     liquid_alpha_modes: false,
     baskets: false,
+    stricter_weight_prechecks: false,
+    unbatched_weight_proxies: false,
+    children_checked_when_due: false,
+    root_lending_follows_owner: false,
+    bounded_unstaking: false,
+    locks_follow_stake: false,
+    merging_swaps: false,
+    new_subnets_emit: false,
     exact_moves: false,
     retired_owner_calls: false,
     priced_root_slots: false,
@@ -108,6 +138,13 @@ const R495: Runtime = Runtime {
         ("tao_weight", 3_320_413_933_267_719_290),
         ("tx_rate_limit", 1),
     ],
+    corrected_settings: &[("maturity_rate", 311_622)],
+    root_settings: &[
+        ("immunity_period", 7_200),
+        ("initial_burn", 1_000_000_000),
+        ("min_burn", 1_000_000_000),
+        ("target_registrations", 2),
+    ],
     all_precompiles: true,
     emission_gate: true,
     owner_split: true,
@@ -118,6 +155,14 @@ const R495: Runtime = Runtime {
     work_registration: true,
     liquid_alpha_modes: true,
     baskets: true,
+    stricter_weight_prechecks: true,
+    unbatched_weight_proxies: true,
+    children_checked_when_due: true,
+    root_lending_follows_owner: true,
+    bounded_unstaking: true,
+    locks_follow_stake: true,
+    merging_swaps: true,
+    new_subnets_emit: true,
     exact_moves: true,
     retired_owner_calls: true,
     priced_root_slots: true,
@@ -165,6 +210,12 @@ impl Runtime {
     /// Whether a parameter has given way to another rule in this runtime. Only a genesis can still set it.
     pub const fn has_retired(&self, param: ParamId) -> bool {
         matches!(param, ParamId::subnet_owner_cut | ParamId::owner_cut_enabled) && self.owner_split
+    }
+
+    /// Whether root has had this value on the public network. An upgrade can write what no call may set.
+    pub(crate) fn has_on_root(name: &str, value: i128) -> bool {
+        let mut settings = Runtime::ALL.iter().flat_map(|runtime| runtime.root_settings);
+        settings.any(|&(other, known)| other == name && i128::from(known) == value)
     }
 
     /// The newest runtime that is not newer than `number`, or the first one if all are newer.

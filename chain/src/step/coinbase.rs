@@ -33,9 +33,10 @@
 use super::{LoadedSubnet, StepEvent, StepObserver, root_tao};
 use crate::{
     hooks,
-    ledger::{accounts, added_params, emission, issuance, pools, subnets::signed},
+    ledger::{accounts, added_params, emission, issuance, params, pools, subnets::signed},
     params::{
         NetworkParams,
+        revisions::Correction,
         rules::{Injection, Share},
     },
     state::Overlay,
@@ -119,6 +120,10 @@ fn issued(live: &LoadedSubnet, reservoir: Option<&Reservoir>) -> Alpha {
     live.subnet.alpha_issuance().saturating_add(reservoir.map_or(Alpha::ZERO, |waiting| waiting.alpha))
 }
 
+/// More subnets than this emit on the public network, so a new one is never the bar there. On a smaller network its
+/// tiny share can be the bar, and the overflow of all the others would give it nearly all TAO.
+const MANY_SUBNETS: usize = 100;
+
 /// The shares behind the emission gate, if the runtime has one.
 fn pass_gate(
     state: &mut Overlay<'_>,
@@ -127,7 +132,10 @@ fn pass_gate(
     observer: &mut dyn StepObserver,
 ) -> Vec<U64F64> {
     let Some(gate) = emission::gate(state) else { return shares };
-    let bar = gate.bar(emission::gate_bar(state), block, &shares);
+    let mut bar = gate.bar(emission::gate_bar(state), block, &shares);
+    if shares.len() < MANY_SUBNETS && params::is_corrected(state, Correction::SmallNetworkBar) {
+        bar = gate.bar_without_overflow(bar, &shares);
+    }
     emission::set_gate_bar(state, bar);
     observer.note(StepEvent::Gated { gate, bar });
     gate.pass(bar, &shares)

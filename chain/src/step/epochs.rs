@@ -17,7 +17,7 @@ use crate::{
     event::Event,
     hooks,
     ledger::{
-        added_params, locks, neurons, null,
+        added_params, children, locks, neurons, null,
         registration::register_neuron,
         stakes,
         subnets::{self, Pending, ROOT, Subnet},
@@ -149,6 +149,7 @@ pub(super) fn change_owner(
         events = register_neuron(state, netuid, &hotkey, block).ok()?;
     }
     locks::swap_roles(state, netuid, &old_hotkey, &hotkey, block);
+    events.extend(children::follow_owner(state, netuid, &old_hotkey, &hotkey));
     let subnet = Subnet { owner: Some(coldkey), owner_hotkey: Some(hotkey), ..subnet };
     subnets::put_subnet(state, netuid, &subnet);
     events.push(Event::SubnetOwnerChanged { netuid, old_coldkey, new_coldkey: coldkey });

@@ -261,9 +261,9 @@ apis! { at;
         get_proxy_types() -> Vec<ProxyTypeInfo> = proxies::types();
         // SDK 10 uses the second name.
         get_proxy_filters(proxy_types: Option<Vec<u8>>) -> Vec<ProxyFilterInfo> =
-            proxies::filters(proxy_types.as_deref());
+            proxies::filters(at.state, proxy_types.as_deref());
         get_proxy_filter(proxy_type: Option<u8>) -> Vec<ProxyFilterInfo> =
-            proxies::filters(proxy_type.as_ref().map(std::slice::from_ref));
+            proxies::filters(at.state, proxy_type.as_ref().map(std::slice::from_ref));
     }
     GammaRuntimeApi {
         get_gamma_deposit(netuid: u16, hotkey: AccountId) -> Option<()> = None;

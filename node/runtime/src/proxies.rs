@@ -11,6 +11,7 @@ use taonet_chain::{
     },
     ledger::proxies::{self, AnnouncedCall, Deposit, Grant},
     public_types,
+    state::StateRead,
 };
 
 public_types! {
@@ -63,7 +64,7 @@ pub(crate) fn types() -> Vec<ProxyTypeInfo> {
 }
 
 /// The filters of the types with these numbers, or of all types.
-pub(crate) fn filters(numbers: Option<&[u8]>) -> Vec<ProxyFilterInfo> {
+pub(crate) fn filters(state: &dyn StateRead, numbers: Option<&[u8]>) -> Vec<ProxyFilterInfo> {
     let wanted = ProxyType::ALL.iter().filter(|one| numbers.is_none_or(|all| all.contains(&(**one as u8))));
     let info = |&one: &ProxyType| ProxyFilterInfo {
         proxy_type: one as u8,
@@ -72,16 +73,19 @@ pub(crate) fn filters(numbers: Option<&[u8]>) -> Vec<ProxyFilterInfo> {
         filter_mode: if one == ProxyType::Any {
             FilterMode::AllowAll
         } else {
-            FilterMode::Allow(allowed(one))
+            FilterMode::Allow(allowed(state, one))
         },
     };
     wanted.map(info).collect()
 }
 
 /// The calls of the metadata that a type allows.
-fn allowed(proxy_type: ProxyType) -> Vec<CallInfo> {
+fn allowed(state: &dyn StateRead, proxy_type: ProxyType) -> Vec<CallInfo> {
     let mut all = Vec::new();
     for pallet in variants(RuntimeCall::type_info()) {
+        if pallet.name == "Utility" && !proxies::may_batch(state, proxy_type) {
+            continue;
+        }
         let calls = pallet.fields.iter().flat_map(|field| variants(field.ty.type_info()));
         for call in calls.filter(|call| proxy_type.allows_numbers([pallet.index, call.index])) {
             let amount =

@@ -50,6 +50,21 @@ impl Gate {
         chosen.copied().filter(|bar| *bar > U64F64::ZERO).unwrap_or(before)
     }
 
+    /// `bar`, or the lowest share above it at which no subnet's power overflows (rule 4). Subtensor lacks this step.
+    #[doc(hidden)]
+    pub fn bar_without_overflow(&self, mut bar: U64F64, shares: &[U64F64]) -> U64F64 {
+        // Even the highest exponent needs 13 times the bar to overflow, so nearer shares need no power.
+        let overflows = |bar: U64F64, share: U64F64| {
+            share > bar.mul(U64F64::from_int(8)) && power(bar.div(share), self.exponent) > U64F64::ONE
+        };
+        while shares.iter().any(|share| overflows(bar, *share))
+            && let Some(next) = shares.iter().copied().filter(|share| *share > bar).min()
+        {
+            bar = next;
+        }
+        bar
+    }
+
     /// The fraction of `share` that a subnet keeps (rule 2).
     pub fn kept(&self, bar: U64F64, share: U64F64) -> U64F64 {
         U64F64::ONE.div(U64F64::ONE.add(power(bar.div(share), self.exponent)))

@@ -92,6 +92,9 @@ pub(in crate::calls) fn prepare(state: &mut Overlay<'_>, origin: &AccountId, cal
         _ => call.stake_flow().is_some_and(|flow| flow.recipient == Some(&ESCROW)),
     };
     ensure(!names_escrow && *origin != ESCROW, CallError::CannotUseSystemAccount)?;
+    if let Call::SetParam { param: ParamId::root_claim_threshold, netuid: Some(1..), .. } = call {
+        ensure(!params::is_corrected(state, Correction::StakeChecks), CallError::InvalidRootClaimThreshold)?;
+    }
     let is_gone = matches!(
         call,
         Call::SetRootClaimType { .. }

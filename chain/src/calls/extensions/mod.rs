@@ -19,4 +19,5 @@ pub(super) mod storage;
 pub(super) mod swap_coldkey;
 pub(super) mod swap_hotkey;
 pub(super) mod weight_batches;
+pub(super) mod weight_prechecks;
 pub(crate) mod work;

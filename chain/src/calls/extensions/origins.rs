@@ -48,10 +48,6 @@ impl<'a> Context<'a> {
     const fn origin(&self, account: &'a AccountId) -> Origin<'a> {
         Origin { account, may_govern: false, filter: self.filter, position: self.position }
     }
-
-    fn check_filter(&self, call: &Call) -> Result<(), CallError> {
-        ensure(self.filter.allows(call), CallError::ProxyFiltered)
-    }
 }
 
 /// Checks that `signer` can call `Sudo.sudo` (rule 3).
@@ -91,7 +87,7 @@ pub(crate) fn dispatch(
 fn run(state: &mut Overlay<'_>, context: Context<'_>, request: &Request) -> CallResult {
     match request {
         Request::Retired(inner, _) if added_params::runtime(state).retired_owner_calls => {
-            context.check_filter(inner).map(|()| Vec::new())
+            proxies::check_filter(state, context.filter, inner).map(|()| Vec::new())
         }
         Request::Call(inner, accepts) | Request::Retired(inner, accepts) => {
             call(state, context, inner, *accepts)
@@ -116,7 +112,7 @@ fn run(state: &mut Overlay<'_>, context: Context<'_>, request: &Request) -> Call
 }
 
 fn call(state: &mut Overlay<'_>, context: Context<'_>, call: &Call, accepts: Accepts) -> CallResult {
-    context.check_filter(call)?;
+    proxies::check_filter(state, context.filter, call)?;
     // The governing account stands in for root, in the calls that accept root.
     let root = governance(state).account;
     let origin = match (context.signer, accepts) {
@@ -140,7 +136,7 @@ fn call(state: &mut Overlay<'_>, context: Context<'_>, call: &Call, accepts: Acc
 }
 
 fn batch(state: &mut Overlay<'_>, context: Context<'_>, requests: &[Request], mode: BatchMode) -> CallResult {
-    context.check_filter(&Call::Batch { calls: Vec::new(), mode })?;
+    proxies::check_filter(state, context.filter, &Call::Batch { calls: Vec::new(), mode })?;
     let is_nested = requests.iter().any(|request| matches!(request, Request::Batch(..)));
     ensure(!is_nested || context.signer.is_none(), CallError::CallFiltered)?;
     let results = requests.iter().map(|request| {

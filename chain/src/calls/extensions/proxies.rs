@@ -60,6 +60,13 @@ pub(super) fn act(
     Ok(result.into_iter().flatten().chain([executed]).collect())
 }
 
+/// Checks that all proxies through which a call has come allow it (rule 2).
+pub(super) fn check_filter(state: &dyn StateRead, filter: Filter, call: &Call) -> Result<(), CallError> {
+    let is_batch = matches!(call, Call::Batch { .. });
+    let is_allowed = filter.all(|one| one.allows(call) && (!is_batch || proxies::may_batch(state, one)));
+    ensure(is_allowed, CallError::ProxyFiltered)
+}
+
 /// The grant that a call uses (rule 1).
 fn find(
     state: &dyn StateRead,

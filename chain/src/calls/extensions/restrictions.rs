@@ -22,7 +22,7 @@ pub(in crate::calls) fn check_call(
     origin: Origin<'_>,
     call: &Call,
 ) -> Result<(), CallError> {
-    ensure(origin.filter.allows(call), CallError::ProxyFiltered)?;
+    proxies::check_filter(state, origin.filter, call)?;
     swaps::check_not_announced(state, origin.account, call)?;
     protection::check_safe_mode(state, now, origin, call)
 }

@@ -6,7 +6,7 @@
 //!    stake it has itself. In a tie, the member that registered first leaves.
 //! 3. A member lends all its stake weight to the owner hotkey of every subnet on which it has no children: when it
 //!    registers, and when a subnet is created. This needs no stake and no cool-down. A member can opt out.
-//! 4. A member that is replaced stops lending in that way.
+//! 4. A member that is replaced stops lending wherever it lends everything to one child.
 
 use crate::{
     calls::{CostMeter, prelude::*},
@@ -72,7 +72,13 @@ pub(in crate::calls) fn lend(state: &mut Overlay<'_>, netuid: u16, hotkey: &Acco
 /// Applies rule 4.
 fn stop_lending(state: &mut Overlay<'_>, hotkey: &AccountId) -> Vec<Event> {
     let mut netuids = subnets::netuids(state);
-    netuids.retain(|netuid| all_to_owner(state, *netuid) == Some(children::children(state, *netuid, hotkey)));
+    if corrected_runtime(state, Correction::RootLending).root_lending_follows_owner {
+        netuids.retain(|netuid| matches!(children::children(state, *netuid, hotkey)[..], [(u64::MAX, _)]));
+    } else {
+        netuids.retain(|netuid| {
+            all_to_owner(state, *netuid) == Some(children::children(state, *netuid, hotkey))
+        });
+    }
     netuids.into_iter().filter_map(|netuid| children::set(state, netuid, hotkey, Vec::new())).collect()
 }
 

@@ -23,10 +23,16 @@
 //!    token holders decide by vote have the same exemption. If moving all stakes of a frozen coldkey would exceed half
 //!    of a block's cost limit, only the oldest stakes move. The coldkey keeps the other stakes and stays frozen, and
 //!    governance can repeat the swap.
+//! 7. Under runtime 495 a used successor need not agree, unless it is a hotkey, has a lock, or the swap is very large.
+//!    A coldkey that has announced a swap can still receive stake.
 
 use super::swap_hotkey::pay;
 use crate::calls::{CostMeter, prelude::*};
 use crate::ledger::{governance::HOLDERS, guards, proposals, stakes::MAX_HOTKEYS, swaps::Announcement};
+use std::collections::BTreeSet;
+
+/// The most stakes that a coldkey swap moves under runtime 495, unless the successor has accepted it.
+const MAX_MERGED_STAKES: usize = 1_024;
 
 /// The cost of moving one stake (a share in a hotkey's pool on one subnet) to another coldkey.
 const PER_SHARE: u64 = 20;
@@ -79,7 +85,9 @@ pub(in crate::calls) fn announce(
     let network = params::network(state);
     let mut events = Vec::new();
     match swaps::announcement(state, origin) {
-        Some(pending) => check_replaceable(state, &pending, now)?,
+        Some(pending) => {
+            ensure(is_replaceable(state, &pending, now), CallError::ColdkeySwapReannouncedTooEarly)?
+        }
         None => {
             let mut meter = CostMeter::new(params::settings(state).limits.block_cost / 2);
             count(state, origin, &mut meter);
@@ -95,10 +103,10 @@ pub(in crate::calls) fn announce(
     Ok(events)
 }
 
-/// Checks that an announcement is old enough to be replaced or withdrawn.
-fn check_replaceable(state: &dyn StateRead, pending: &Announcement, now: u64) -> Result<(), CallError> {
+/// Whether an announcement is old enough to be replaced or withdrawn.
+fn is_replaceable(state: &dyn StateRead, pending: &Announcement, now: u64) -> bool {
     let delay = params::network(state).coldkey_swap_reannounce_delay;
-    ensure(now >= pending.executable_at.saturating_add(delay), CallError::ColdkeySwapReannouncedTooEarly)
+    now >= pending.executable_at.saturating_add(delay)
 }
 
 fn pending(state: &dyn StateRead, origin: &AccountId) -> Result<Announcement, CallError> {
@@ -160,11 +168,14 @@ fn check_successor(
     is_rescue: bool,
 ) -> Result<(), CallError> {
     let hotkeys = |coldkey| stakes::staking_hotkeys(state, coldkey).len();
-    let is_available = is_rescue || old == new || swaps::announcement(state, new).is_none();
+    let is_available = is_rescue || merges(state) || old == new || swaps::announcement(state, new).is_none();
     ensure(is_available, CallError::ColdkeySwapAnnounced)?;
     let pending = swaps::announcement(state, old);
     let is_announced = pending.is_some();
     let is_accepted = pending.is_some_and(|pending| pending.accepted && pending.names(new));
+    if merges(state) && !is_rescue && !is_accepted {
+        return check_merge(state, now, old, new);
+    }
     if old != new && (is_rescue || is_accepted || is_announced && locks::accepts_locked_alpha(state, new)) {
         let most = if is_accepted { 2 * MAX_HOTKEYS } else { MAX_HOTKEYS / 2 };
         return ensure(is_rescue || hotkeys(old) + hotkeys(new) <= most, CallError::TooManyHotkeys);
@@ -175,8 +186,29 @@ fn check_successor(
     ensure(!is_announced || hotkeys(old) <= MAX_HOTKEYS / 2, CallError::TooManyHotkeys)
 }
 
+fn merges(state: &dyn StateRead) -> bool {
+    corrected_runtime(state, Correction::KeySwapChecks).merging_swaps
+}
+
+/// Checks rule 7.
+fn check_merge(state: &dyn StateRead, now: u64, old: &AccountId, new: &AccountId) -> Result<(), CallError> {
+    ensure(stakes::owner(state, new).is_none(), CallError::NewColdKeyIsHotkey)?;
+    ensure(!locks::has_mass(state, new, now), CallError::ActiveLockExists)?;
+    let hotkeys = BTreeSet::from_iter(
+        [old, new].into_iter().flat_map(|coldkey| stakes::staking_hotkeys(state, coldkey)),
+    );
+    let mut moved = hotkeys.iter().flat_map(|hotkey| stakes::netuids_of_stake(state, hotkey, old));
+    let fits = hotkeys.len() <= MAX_HOTKEYS / 2 && moved.nth(MAX_MERGED_STAKES).is_none();
+    ensure(fits, CallError::ColdkeySwapTooHeavy)
+}
+
 /// Moves everything of `old` to `new`.
 fn swap(state: &mut Overlay<'_>, now: u64, old: &AccountId, new: &AccountId) -> CallResult {
+    let swapped = vec![Event::ColdkeySwapped { old_coldkey: *old, new_coldkey: *new }];
+    if old == new && merges(state) {
+        swaps::set_announcement(state, old, None);
+        return Ok(swapped);
+    }
     // The locks move first, because this step can fail and the other steps may be expensive.
     locks::swap_coldkey(state, old, new, now)?;
     proposals::swap_coldkey(state, old, new);
@@ -194,7 +226,7 @@ fn swap(state: &mut Overlay<'_>, now: u64, old: &AccountId, new: &AccountId) -> 
         swaps::set_announcement(state, old, None);
         guards::remove(state, old);
     }
-    Ok(vec![Event::ColdkeySwapped { old_coldkey: *old, new_coldkey: *new }])
+    Ok(swapped)
 }
 
 /// Moves the stakes with their watermarks. Also replaces `old` by `new` in the list of coldkeys whose root dividends
@@ -235,7 +267,11 @@ pub(in crate::calls) fn set_disputed(
 
 /// Withdraws the announcement of `origin`.
 pub(in crate::calls) fn clear(state: &mut Overlay<'_>, now: u64, origin: &AccountId) -> CallResult {
-    check_replaceable(state, &pending(state, origin)?, now)?;
+    let too_early = match params::is_corrected(state, Correction::KeySwapChecks) {
+        true => CallError::ColdkeySwapClearTooEarly,
+        false => CallError::ColdkeySwapReannouncedTooEarly,
+    };
+    ensure(is_replaceable(state, &pending(state, origin)?, now), too_early)?;
     swaps::set_announcement(state, origin, None);
     Ok(vec![Event::ColdkeySwapCleared { who: *origin }])
 }

@@ -167,6 +167,15 @@ pub(in crate::calls) fn swap_hotkey(
     let network = params::network(state);
     let (coldkey, old_hotkey, new_hotkey) = (*origin, *swap.old, *swap.new);
     let cost = if swap.netuid.is_some() { network.key_swap_on_subnet_cost } else { network.key_swap_cost };
+    let check_interval = |state: &Overlay<'_>, netuid: u16| {
+        let has_waited =
+            has_waited(swaps::subnet_clock(state, netuid, origin), now, network.hotkey_swap_interval);
+        ensure(has_waited, CallError::HotKeySwapOnSubnetIntervalNotPassed)
+    };
+    let limited = limited_subnets(state, swap);
+    for &netuid in &limited {
+        check_interval(state, netuid)?;
+    }
     let paid = pay(state, origin, Tao::new(cost), CallError::NotEnoughBalanceToPaySwapHotKey)?;
     swaps::set_clock(state, origin, now);
     let staying = match swap.keep_stake {
@@ -174,9 +183,7 @@ pub(in crate::calls) fn swap_hotkey(
         false => Staying::default(),
     };
     if let Some(netuid) = swap.netuid {
-        let last = swaps::subnet_clock(state, netuid, origin);
-        let has_waited = has_waited(last, now, network.hotkey_swap_interval);
-        ensure(has_waited, CallError::HotKeySwapOnSubnetIntervalNotPassed)?;
+        check_interval(state, netuid)?;
         stakes::own(state, swap.new, origin);
         swap_on(state, netuid, swap, staying, now)?;
         swaps::set_subnet_clock(state, netuid, origin, now);
@@ -185,12 +192,28 @@ pub(in crate::calls) fn swap_hotkey(
     for netuid in subnets::netuids(state) {
         swap_on(state, netuid, swap, staying, now)?;
     }
+    for netuid in limited {
+        swaps::set_subnet_clock(state, netuid, origin, now);
+    }
     if swap.keep_stake {
         stakes::own(state, swap.new, origin);
     } else {
         stakes::rename(state, origin, swap.old, swap.new);
     }
     Ok(vec![paid, Event::HotkeySwapped { coldkey, old_hotkey, new_hotkey }])
+}
+
+/// The subnets on which `hotkey_swap_interval` must have passed before the swap is paid: the one that it names, or else
+/// those on which the old hotkey has a UID or children.
+fn limited_subnets(state: &dyn StateRead, swap: &Swap<'_>) -> Vec<u16> {
+    if !params::is_corrected(state, Correction::KeySwapChecks) {
+        return Vec::new();
+    }
+    let takes_part = |netuid| {
+        neurons::uid(state, netuid, swap.old).is_some()
+            || !children::children(state, netuid, swap.old).is_empty()
+    };
+    swap.netuids(state).into_iter().filter(|netuid| swap.netuid.is_some() || takes_part(*netuid)).collect()
 }
 
 /// Withdraws `cost` from the coldkey and destroys the TAO. Fails with `error` if the balance is too low.
@@ -213,6 +236,9 @@ fn has_waited(last: Option<u64>, now: u64, interval: u64) -> bool {
 
 fn check(state: &dyn StateRead, now: u64, origin: &AccountId, swap: &Swap<'_>) -> Result<(), CallError> {
     let Swap { old, new, netuid, keep_stake } = *swap;
+    let is_per_subnet = corrected_runtime(state, Correction::KeySwapChecks).merging_swaps;
+    let exists = || netuid.is_none_or(|netuid| subnets::exists(state, netuid));
+    ensure(!is_per_subnet || exists(), CallError::SubnetNotExists)?;
     let is_own = stakes::owner(state, old) == Some(*origin) && stakes::is_new_or_owned(state, new, origin);
     ensure(is_own, CallError::NonAssociatedColdKey)?;
     ensure(old != new, CallError::NewHotKeyIsSameWithOld)?;
@@ -222,15 +248,17 @@ fn check(state: &dyn StateRead, now: u64, origin: &AccountId, swap: &Swap<'_>) -
         && swap.netuids(state).into_iter().any(has_collateral);
     ensure(!is_blocked, CallError::KeepStakeBlockedByCollateral)?;
     check_hotkey(new)?;
-    ensure(netuid.is_none_or(|netuid| subnets::exists(state, netuid)), CallError::SubnetNotExists)?;
+    ensure(exists(), CallError::SubnetNotExists)?;
     let is_swapped_on = |on| netuid.is_none_or(|netuid| netuid == on);
     let counts = |on| on != ROOT || children::lends_to_new_subnets(state, new);
     let mut slots = neurons::registrations(state, new).into_iter().map(|(on, _)| on);
     let has_slot = slots.any(|on| is_swapped_on(on) && counts(on));
-    ensure(!has_slot, CallError::HotKeyAlreadyRegisteredInSubNet)?;
+    let is_rate_first = params::is_corrected(state, Correction::KeySwapChecks);
+    ensure(is_rate_first || !has_slot, CallError::HotKeyAlreadyRegisteredInSubNet)?;
     let limit = params::network(state).tx_rate_limit;
-    let has_waited = limit == 0 || has_waited(swaps::clock(state, origin), now, limit);
+    let has_waited = is_per_subnet || limit == 0 || has_waited(swaps::clock(state, origin), now, limit);
     ensure(has_waited, CallError::HotKeySetTxRateLimitExceeded)?;
+    ensure(!has_slot, CallError::HotKeyAlreadyRegisteredInSubNet)?;
     if !is_swapped_on(ROOT) {
         return Ok(());
     }

@@ -9,6 +9,8 @@ use crate::{
     call::{Call, ProxyType},
     crypto::{AccountId, Domain, Hash},
     extrinsic::blake2_256,
+    ledger::added_params::corrected_runtime,
+    params::revisions::Correction,
     state::{Overlay, StateRead, table::tables},
 };
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -100,6 +102,13 @@ impl Pure {
 /// names one call in one format.
 pub fn call_hash(call: &Call) -> Hash {
     Hash::of_value(Domain::ANNOUNCED_CALL, call)
+}
+
+/// Whether the runtime lets a proxy of this type send the batches that its filter allows.
+#[doc(hidden)]
+pub fn may_batch(state: &dyn StateRead, proxy_type: ProxyType) -> bool {
+    !matches!(proxy_type, ProxyType::Weights | ProxyType::Validate)
+        || !corrected_runtime(state, Correction::WeightProxies).unbatched_weight_proxies
 }
 
 /// The grants of a real account.

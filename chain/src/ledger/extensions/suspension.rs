@@ -33,6 +33,13 @@ pub(crate) fn restore(state: &mut Overlay<'_>, hotkey: &AccountId) {
     SUSPENDED.put(state, hotkey, &());
 }
 
+/// Ends the suspension of a hotkey whose request for children has come due with enough stake.
+pub(crate) fn end(state: &mut Overlay<'_>, hotkey: &AccountId) {
+    if is_suspended(state, hotkey) {
+        SUSPENDED.remove(state, hotkey);
+    }
+}
+
 fn lends(state: &dyn StateRead, netuid: u16, parent: &AccountId) -> bool {
     let is_owner =
         || subnets::subnet(state, netuid).is_some_and(|subnet| subnet.owner_hotkey == Some(*parent));

@@ -113,7 +113,8 @@ fn the_same_alpha_gives_conviction_repeatedly_unless_sums_are_exact() {
                 roll(&mut state, NETUID, &account("//Ferdie"), now);
             }
             let free = available(&state, NETUID, &account(holder), now);
-            transfer(&mut state, NETUID, &account(holder), &account(next), free, now).expect("not locked");
+            transfer(&mut state, NETUID, &account(holder), &account(next), None, free, now)
+                .expect("not locked");
             stakes::decrease(&mut state, NETUID, &val, &account(holder), free);
             stakes::increase(&mut state, NETUID, &val, &account(next), free);
         }
@@ -203,7 +204,7 @@ fn locked_stake_moves_only_to_coldkeys_that_accept_it() {
     let mut state = with_stake(&base);
     let (eve, ferdie) = (account("//Eve"), account("//Ferdie"));
     let to_ferdie =
-        |state: &mut Overlay<'_>, amount| transfer(state, NETUID, &eve, &ferdie, alpha(amount), 1);
+        |state: &mut Overlay<'_>, amount| transfer(state, NETUID, &eve, &ferdie, None, alpha(amount), 1);
     add_lock(&mut state, "//Eve", "//val-b", 400_000, 1);
     assert_eq!(to_ferdie(&mut state, 600_000), Ok(()));
     assert_eq!(held(&state, "//Ferdie"), None);

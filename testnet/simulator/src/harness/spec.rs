@@ -424,7 +424,7 @@ impl NetworkSpec {
         genesis.timestamp_ms = START_MS;
         genesis.timing.slot_ms = self.network.slot_ms.unwrap_or(genesis.timing.slot_ms);
         genesis.params.extend(self.network.params.clone());
-        genesis = self.under_runtime(genesis).with_revision(self.revision()?);
+        genesis = self.under_runtime(genesis.with_revision(self.revision()?));
         // The file may have the SDK's name for a parameter that the preset sets too.
         genesis
             .new_subnet

@@ -34,6 +34,7 @@ use taonet_chain::{
         stakes,
         subnets::ROOT,
     },
+    params::revisions::Revision,
     params::runtimes::Runtime,
     state::StateRead,
 };
@@ -107,7 +108,7 @@ impl Run {
         options = options.timing(storm.timing).gossip(plan.gossip).history(plan.history);
         (options.trace, options.late) = (storm.trace, plan.late.into_iter().collect());
         options.twins.clone_from(&plan.twins);
-        options.genesis = options.genesis.with_runtime(storm.runtime());
+        options.genesis = options.genesis.with_runtime(storm.runtime()).with_revision(Revision::LATEST);
         if plan.by_stake {
             elect_by_stake(&mut options.genesis, &plan);
         }

@@ -1,0 +1,90 @@
+//! Tests of corrected rules. Each has three results: under the first revision, and under the latest one with runtime
+//! 425 and with runtime 495.
+
+mod emission;
+mod lending;
+mod staking;
+mod swaps;
+mod weights;
+
+use super::{baskets::genesis_495, properties::Bare, *};
+use crate::params::{revisions::Revision, runtimes::Runtime};
+use CallError::*;
+use std::fmt::Debug;
+
+const OK: Result<(), CallError> = Ok(());
+
+/// Runs `story` on two equal subnets, from block 1. The first revision must give one result under both runtimes.
+#[track_caller]
+fn results<T: Debug + PartialEq>(story: impl Fn(&mut Bare) -> T) -> [T; 3] {
+    results_of(|genesis| genesis, story)
+}
+
+#[track_caller]
+fn results_of<T: Debug + PartialEq>(
+    change: impl Fn(Genesis) -> Genesis,
+    story: impl Fn(&mut Bare) -> T,
+) -> [T; 3] {
+    let [first, of_425] = revisions(Runtime::FIRST, &change, &story);
+    let [again, of_495] = revisions(Runtime::LATEST, &change, &story);
+    assert_eq!(first, again, "the runtimes differ under the first revision");
+    [first, of_425, of_495]
+}
+
+/// The results under the first and the latest revision of one runtime.
+fn revisions<T>(
+    runtime: &Runtime,
+    change: impl Fn(Genesis) -> Genesis,
+    story: impl Fn(&mut Bare) -> T,
+) -> [T; 2] {
+    [Revision::FIRST, Revision::LATEST].map(|revision| {
+        let genesis = change(genesis_495().with_runtime(runtime).with_revision(revision));
+        story(&mut Bare {
+            state: MemoryChain::new(&genesis).expect("the genesis builds").state,
+            block: block(1),
+        })
+    })
+}
+
+fn under_495<T>(story: impl Fn(&mut Bare) -> T) -> [T; 2] {
+    revisions(Runtime::LATEST, |genesis| genesis, story)
+}
+
+impl Bare {
+    fn verdict(&mut self, signer: &str, call: &Call) -> Result<(), CallError> {
+        self.call(signer, call).map(drop)
+    }
+
+    fn advance_to(&mut self, number: u64) {
+        while self.block.number < number {
+            self.next_block();
+        }
+    }
+
+    fn set_threshold(&mut self, whole: u64) {
+        self.change(|state| {
+            with_network(state, |network| network.stake_threshold = Tao::whole(whole).units())
+        });
+    }
+}
+
+fn buy(hotkey: &str, netuid: u16, tao: u64) -> Call {
+    Call::AddStake { hotkey: account(hotkey), netuid, amount: Tao::whole(tao) }
+}
+
+fn lock(hotkey: &str, netuid: u16, alpha: u64) -> Call {
+    Call::LockStake { hotkey: account(hotkey), netuid, amount: Alpha::whole(alpha) }
+}
+
+/// Gives `//Eve` stake on subnet 1.
+fn give(from_hotkey: &str, to_hotkey: &str, alpha: u64) -> Call {
+    Call::TransferStakeAndHotkey {
+        destination_coldkey: account("//Eve"),
+        origin_hotkey: account(from_hotkey),
+        destination_hotkey: account(to_hotkey),
+        origin_netuid: 1,
+        destination_netuid: 1,
+        amount: Alpha::whole(alpha),
+        min_received: Alpha::ZERO,
+    }
+}

@@ -1,0 +1,93 @@
+//! Swaps of keys.
+
+use super::*;
+use crate::ledger::swaps::coldkey_hash;
+
+fn announce(net: &mut Bare, old: &str, new: &str) {
+    net.must(old, Call::AnnounceColdkeySwap { new_coldkey_hash: coldkey_hash(&account(new)) });
+}
+
+/// Swaps `//Two`, which has 1,000 alpha with `//val-b`. Returns what the successor then has there, rounded.
+fn swap_to(net: &mut Bare, new: &str) -> Result<u64, CallError> {
+    announce(net, "//Two", new);
+    net.block.number += 36_000;
+    net.call("//Two", &Call::SwapColdkeyAnnounced { new_coldkey: account(new) })?;
+    assert_eq!(violations(&net.state), []);
+    Ok((stakes::stake(&net.state, 1, &account("//val-b"), &account(new)).units() + 10) / 1_000_000_000)
+}
+
+#[test]
+fn a_coldkey_merges_into_a_used_one() {
+    let used = Err(ColdKeyAlreadyAssociated);
+    assert_eq!(results(|net| swap_to(net, "//Ferdie")), [used, used, Ok(6_000)]);
+    assert_eq!(results(|net| swap_to(net, "//Two")), [used, used, Ok(1_000)]);
+    assert_eq!(results(|net| swap_to(net, "//m2")), [Err(NewColdKeyIsHotkey); 3]);
+    let found = results(|net| {
+        net.must("//Ferdie", lock("//val-b", 1, 10));
+        swap_to(net, "//Ferdie")
+    });
+    assert_eq!(found, [used, used, Err(ActiveLockExists)]);
+    // The two coldkeys have `//val-b` and `//m1` already.
+    for (more, right) in [(254, Ok(6_000)), (255, Err(ColdkeySwapTooHeavy))] {
+        let found = results(|net| {
+            let ferdie = account("//Ferdie");
+            net.change(|state| {
+                (1..=more).for_each(|number| stakes::own(state, &AccountId([number; 32]), &ferdie))
+            });
+            swap_to(net, "//Ferdie")
+        });
+        assert_eq!(found, [used, used, right]);
+    }
+}
+
+#[test]
+fn locks_move_to_an_unused_coldkey_without_its_consent() {
+    let found = results(|net| {
+        net.must("//Two", lock("//val-b", 1, 10));
+        swap_to(net, "//new").map(|_| locks::lock(&net.state, 1, &account("//new")).is_some())
+    });
+    assert_eq!(found, [Err(AccountRejectsLockedAlpha), Ok(true), Ok(true)]);
+}
+
+#[test]
+fn a_coldkey_with_an_announced_swap_receives_stake() {
+    let found = results(|net| {
+        announce(net, "//Eve", "//new");
+        net.verdict("//Two", &give("//val-b", "//val-b", 1))
+    });
+    assert_eq!(found, [Err(ColdkeySwapAnnounced), Err(ColdkeySwapAnnounced), OK]);
+}
+
+#[test]
+fn an_early_withdrawal_has_its_own_error() {
+    let found = results(|net| {
+        announce(net, "//Eve", "//new");
+        net.verdict("//Eve", &Call::ClearColdkeySwapAnnouncement)
+    });
+    assert_eq!(
+        found,
+        [ColdkeySwapReannouncedTooEarly, ColdkeySwapClearTooEarly, ColdkeySwapClearTooEarly].map(Err)
+    );
+}
+
+#[test]
+fn the_waits_between_swaps_of_hotkeys() {
+    let swap = |old, new, netuid| Call::SwapHotkey { hotkey: account(old), new_hotkey: account(new), netuid };
+    let (interval, rate) = (Err(HotKeySwapOnSubnetIntervalNotPassed), Err(HotKeySetTxRateLimitExceeded));
+    let taken = Err(HotKeyAlreadyRegisteredInSubNet);
+    let table = [
+        (None, 7_200, swap("//a", "//b", None), [OK, interval, interval]),
+        (None, 7_200, swap("//a", "//b", Some(2)), [OK, interval, interval]),
+        (None, 7_201, swap("//a", "//b", None), [OK; 3]),
+        (Some(1), 1, swap("//m1", "//a", Some(2)), [rate, rate, OK]),
+        (Some(1), 1, swap("//m1", "//a", None), [taken, rate, taken]),
+    ];
+    for (netuid, wait, second, expected) in table {
+        let found = results(|net| {
+            net.must("//Two", swap("//m1", "//a", netuid));
+            net.block.number += wait;
+            net.verdict("//Two", &second)
+        });
+        assert_eq!(found, expected, "{second:?}");
+    }
+}

@@ -1,0 +1,176 @@
+//! The checks before calls about weights, and the proxies for them.
+
+use super::*;
+use crate::{call::ProxyType, calls::weights::hash, drand};
+
+fn hide(net: &mut Bare) {
+    net.change(|state| with_params(state, |subnet| subnet.commit_reveal_enabled = true));
+}
+
+fn open() -> Call {
+    Call::SetWeights { netuid: 1, uids: vec![3], values: vec![1], version_key: 0 }
+}
+
+fn row(salt: u16) -> Reveal {
+    Reveal { uids: vec![3], values: vec![1], salt: vec![salt], version_key: 0 }
+}
+
+fn commit() -> Call {
+    Call::CommitWeights { netuid: 1, mechanism: 0, hash: hash(&account("//val-b"), 1, &row(0)) }
+}
+
+fn timelocked(commit: Vec<u8>, round: u64) -> Call {
+    Call::CommitTimelockedWeights { netuid: 1, mechanism: 0, commit, round, version: 4 }
+}
+
+fn batch(netuids: &[u16]) -> Call {
+    let (weights, version_keys) = (vec![vec![(3, 1)]; netuids.len()], vec![0; netuids.len()]);
+    Call::BatchSetWeights { netuids: netuids.to_vec(), weights, version_keys }
+}
+
+#[test]
+fn every_call_first_needs_the_stake_except_from_the_owner_hotkey() {
+    let table = [
+        (commit(), OK),
+        (timelocked(vec![1], 9), OK),
+        (Call::BatchCommitWeights { netuids: vec![1], commit_hashes: vec![Hash::ZERO] }, OK),
+        (open(), Err(CommitRevealEnabled)),
+        (Call::RevealWeights { netuid: 1, mechanism: 0, reveal: row(0) }, Err(NoWeightsCommitFound)),
+        (Call::BatchRevealWeights { netuid: 1, reveals: vec![row(0)] }, Err(NoWeightsCommitFound)),
+    ];
+    for (call, unchecked) in table {
+        let found = results(|net| {
+            hide(net);
+            net.set_threshold(1_000_000);
+            assert_eq!(net.verdict("//val-a", &call), unchecked);
+            net.verdict("//val-b", &call)
+        });
+        assert_eq!(
+            found,
+            [unchecked, Err(NotEnoughStakeToSetWeights), Err(NotEnoughStakeToSetWeights)],
+            "{call:?}"
+        );
+    }
+}
+
+#[test]
+fn a_round_that_has_passed_is_refused_unless_a_client_has_just_missed_it() {
+    let of_sdk = drand::seal(&[1; 32], b"weights").expect("it encrypts");
+    // The last block is 43, and an epoch ran in every fifth block.
+    let table = [
+        (vec![1], 43, OK),
+        (vec![1], 42, Err(InvalidRevealRound)),
+        (vec![1], 40, OK),
+        (vec![1], 10, Err(InvalidRevealRound)),
+        (of_sdk.clone(), 11, OK),
+        (of_sdk, 10, Err(InvalidRevealRound)),
+    ];
+    let found = results(|net| {
+        hide(net);
+        net.advance_to(44);
+        table.clone().map(|(bytes, round, _)| net.verdict("//val-b", &timelocked(bytes, round)))
+    });
+    let right = table.map(|(_, _, result)| result);
+    assert_eq!(found, [[OK; 6], right, right]);
+}
+
+#[test]
+fn a_reveal_needs_a_commit_that_is_due() {
+    let table = [
+        (7, 0, OK, OK),
+        (2, 0, Err(RevealTooEarly), Err(RevealTooEarly)),
+        (12, 0, Err(ExpiredWeightCommit), Err(RevealTooEarly)),
+        (7, 1, Err(InvalidRevealCommitHashNotMatch), Err(NoWeightsCommitFound)),
+    ];
+    for (number, salt, old, right) in table {
+        let found = results(|net| {
+            hide(net);
+            net.must("//val-b", commit());
+            net.advance_to(number);
+            net.verdict("//val-b", &Call::RevealWeights { netuid: 1, mechanism: 0, reveal: row(salt) })
+        });
+        assert_eq!(found, [old, right, right], "block {number}");
+    }
+}
+
+#[test]
+fn the_rate_limit_and_the_registration_come_before_the_checks_of_the_call() {
+    let unequal = Call::SetWeights { netuid: 1, uids: vec![3], values: vec![], version_key: 0 };
+    let table = [
+        ("//val-b", unequal.clone(), [WeightVecNotEqualSize, SettingWeightsTooFast, SettingWeightsTooFast]),
+        ("//nobody", unequal, [WeightVecNotEqualSize, WeightVecNotEqualSize, HotKeyNotRegisteredInSubNet]),
+        ("//val-b", commit(), [CommitRevealDisabled, CommittingWeightsTooFast, CommittingWeightsTooFast]),
+        (
+            "//val-b",
+            timelocked(vec![1], 9),
+            [CommitRevealDisabled, CommitRevealDisabled, CommittingWeightsTooFast],
+        ),
+    ];
+    for (signer, call, errors) in table {
+        let found = results(|net| {
+            net.must("//val-b", open());
+            net.change(|state| with_params(state, |subnet| subnet.weights_set_rate_limit = 100));
+            net.verdict(signer, &call)
+        });
+        assert_eq!(found, errors.map(Err), "{call:?}");
+    }
+}
+
+#[test]
+fn a_batch_is_checked_as_a_whole() {
+    let found = results(|net| {
+        net.set_threshold(50);
+        net.must("//Two", buy("//m1", 1, 100));
+        net.verdict("//m1", &batch(&[1, 2]))
+    });
+    assert_eq!(found, [OK, Err(NotEnoughStakeToSetWeights), Err(NotEnoughStakeToSetWeights)]);
+    assert_eq!(results(|net| net.verdict("//val-b", &batch(&[1; 3]))), [OK; 3]);
+    assert_eq!(results(|net| net.verdict("//val-b", &batch(&[1; 4]))), [OK, OK, Err(InvalidBatchLength)]);
+    let found = results(|net| {
+        hide(net);
+        net.must("//val-b", commit());
+        net.verdict("//val-b", &Call::BatchRevealWeights { netuid: 1, reveals: Vec::new() })
+    });
+    assert_eq!(found, [OK, OK, Err(InvalidBatchLength)]);
+}
+
+#[test]
+fn a_long_commit_has_the_error_of_its_runtime() {
+    let found = results(|net| {
+        hide(net);
+        net.must("//val-b", timelocked(vec![0; 5_000], 9));
+        net.verdict("//val-b", &timelocked(vec![0; 5_001], 9))
+    });
+    assert_eq!(found, [CommitTooLong, CommitTooLong, CommitPayloadTooLarge].map(Err));
+}
+
+#[test]
+fn under_null_the_permit_comes_first() {
+    let found = under_495(|net| {
+        net.must("//Alice", Call::SetParam { netuid: Some(1), param: ParamId::epoch_consensus, value: 1 });
+        net.change(|state| with_params(state, |subnet| subnet.weights_version_key = 7));
+        [open(), commit()].map(|call| net.verdict("//val-c", &call))
+    });
+    assert_eq!(
+        found,
+        [[IncorrectWeightVersionKey, CommitRevealDisabled].map(Err), [Err(NeuronNoValidatorPermit); 2]]
+    );
+}
+
+#[test]
+fn proxies_for_weights_send_no_batch() {
+    let inner = |call| Inner::nested(call).expect("it is shallow");
+    let (real, delegate) = (account("//val-b"), account("//Eve"));
+    let call = inner(Call::Batch { calls: vec![inner(open())], mode: BatchMode::All });
+    let filtered = Some(ProxyFiltered);
+    for (proxy_type, right) in
+        [(ProxyType::Weights, filtered), (ProxyType::Validate, filtered), (ProxyType::NonFungible, None)]
+    {
+        let found = results(|net| {
+            net.must("//Alice", Call::Transfer { to: real, amount: Tao::whole(1) });
+            net.must("//val-b", Call::AddProxy { delegate, proxy_type, delay: 0 });
+            net.must("//Eve", Call::Proxy { real, force_proxy_type: None, call: call.clone() }).pop()
+        });
+        assert_eq!(found, [None, None, right].map(|error| Some(Event::ProxyExecuted { real, error })));
+    }
+}
