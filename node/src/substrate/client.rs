@@ -12,12 +12,20 @@ use crate::{
 };
 use futures::{SinkExt, StreamExt};
 use serde_json::{Value, json};
-use std::{collections::BTreeMap, fmt::Display, time::Duration};
+use std::{
+    collections::BTreeMap,
+    fmt::Display,
+    time::{Duration, UNIX_EPOCH},
+};
 use taonet_chain::Code;
 use tokio::time::timeout;
 use tokio_tungstenite::{
     WebSocketStream, client_async_with_config,
-    tungstenite::{self, Message, http::Uri, protocol::WebSocketConfig},
+    tungstenite::{
+        self, Message,
+        http::Uri,
+        protocol::{CloseFrame, WebSocketConfig, frame::coding::CloseCode},
+    },
 };
 
 /// How long it may take to connect.
@@ -35,6 +43,8 @@ pub struct Client {
     socket: WebSocketStream<Box<dyn Stream>>,
     /// The number of the last request.
     last: u64,
+    /// Whether the node has closed the connection.
+    pub(super) is_closed: bool,
 }
 
 /// Values by their raw keys; `None` where there is none.
@@ -45,6 +55,8 @@ pub(super) type Values = BTreeMap<Vec<u8>, Option<Vec<u8>>>;
 pub(super) enum Cause {
     /// A rate limit, with the pause that the node asks for.
     Limited(Option<Duration>),
+    /// The node does not serve this client.
+    Forbidden,
     /// The request or its answer is too long.
     TooLong,
     /// The connection is lost, or it leads to a node that lags behind.
@@ -95,7 +107,7 @@ impl Client {
     pub(super) async fn open(url: &str) -> Result<Client, Failure> {
         let late = |_| (Cause::Lost, format!("no connection within {CONNECT_TIME:?}"));
         let socket = timeout(CONNECT_TIME, open(url)).await.map_err(late)??;
-        Ok(Client { url: url.to_owned(), socket, last: 0 })
+        Ok(Client { url: url.to_owned(), socket, last: 0, is_closed: false })
     }
 
     /// Calls a method and returns its result.
@@ -112,7 +124,19 @@ impl Client {
         let request = json!({ "jsonrpc": "2.0", "id": self.last, "method": method, "params": params });
         self.socket.send(Message::text(request.to_string())).await.map_err(failure_of)?;
         while let Some(message) = self.socket.next().await {
-            let Message::Text(text) = message.map_err(failure_of)? else { continue };
+            let text = match message.map_err(failure_of)? {
+                Message::Text(text) => text,
+                Message::Close(Some(CloseFrame { code, reason })) => {
+                    self.is_closed = true;
+                    // Gateways close with this code when a client breaks their rate limit.
+                    let cause = if code == CloseCode::Policy { Cause::Limited(None) } else { Cause::Lost };
+                    return Err((
+                        cause,
+                        format!("it closed the connection with code {code} {reason}").trim_end().to_owned(),
+                    ));
+                }
+                _ => continue,
+            };
             // A gateway may refuse in plain text.
             let no_json = |_| (cause_of(&text.as_str().into()), format!("its answer is no JSON: {text}"));
             let answer: Value = serde_json::from_str(&text).map_err(no_json)?;
@@ -173,16 +197,29 @@ fn cause_of(error: &Value) -> Cause {
 }
 
 fn failure_of(error: tungstenite::Error) -> Failure {
-    let cause = match &error {
-        tungstenite::Error::Http(response) if response.status() == 429 => {
-            let header = response.headers().get("retry-after");
-            let seconds = header.and_then(|header| header.to_str().ok()?.trim().parse().ok());
-            Cause::Limited(seconds.map(Duration::from_secs))
-        }
-        tungstenite::Error::Http(response) if !response.status().is_server_error() => Cause::Other,
-        _ => Cause::Lost,
+    let tungstenite::Error::Http(response) = &error else { return (Cause::Lost, error.to_string()) };
+    let header = |name: &str| Some(response.headers().get(name)?.to_str().ok()?.trim());
+    let seconds = |name| Duration::try_from_secs_f64(header(name)?.parse().ok()?).ok();
+    // Some gateways name the seconds until the reset, and others its Unix time.
+    let now = UNIX_EPOCH.elapsed().unwrap_or_default();
+    let reset = seconds("x-ratelimit-reset")
+        .map(|reset| if reset > now / 2 { reset.saturating_sub(now) } else { reset });
+    let wait = seconds("retry-after").or(reset);
+    let cause = match response.status().as_u16() {
+        403 if wait.is_none() => Cause::Forbidden,
+        403 | 429 => Cause::Limited(wait),
+        500.. => Cause::Lost,
+        _ => Cause::Other,
     };
-    (cause, error.to_string())
+    let (status, body) =
+        (error.to_string(), String::from_utf8_lossy(response.body().as_deref().unwrap_or_default()));
+    let parts = [
+        Some(status.as_str()),
+        header("x-ratelimit-policy"),
+        header("x-ratelimit-reason"),
+        Some(body.trim()),
+    ];
+    (cause, Vec::from_iter(parts.into_iter().flatten().filter(|part| !part.is_empty())).join("; "))
 }
 
 async fn open(url: &str) -> Result<WebSocketStream<Box<dyn Stream>>, Failure> {

@@ -72,6 +72,30 @@ impl<'a> Reader<'a> {
         }
     }
 
+    /// The hash of the block.
+    #[doc(hidden)]
+    pub fn block(&self) -> &str {
+        self.block.as_str().unwrap_or_default()
+    }
+
+    /// Changes to an earlier block, if the node has its state, in which `key` has `value`. Returns whether it has.
+    #[doc(hidden)]
+    pub async fn return_to(&mut self, block: &str, key: &[u8], value: &[u8]) -> Result<bool, ApiError> {
+        let (block, keys) = (json!(block), [key.to_vec()]);
+        let values = loop {
+            match self.attempt(client::QUERY, client::query(&keys, &block)).await {
+                Ok(answer) => break client::values(self.url, &keys, &answer).unwrap_or_default(),
+                Err(failure @ (Cause::Limited(_), _)) => self.recover(failure).await?,
+                Err(_) => return Ok(false),
+            }
+        };
+        let has_state = values.get(key).and_then(Option::as_deref) == Some(value);
+        if has_state {
+            self.block = block;
+        }
+        Ok(has_state)
+    }
+
     /// The `spec_version` of the block's runtime.
     pub async fn spec_version(&mut self) -> Result<u32, ApiError> {
         let answer = self.call("state_getRuntimeVersion", |reader| json!([reader.block])).await?;
@@ -118,7 +142,7 @@ impl<'a> Reader<'a> {
     }
 
     async fn attempt(&mut self, method: &str, params: Value) -> Result<Value, Failure> {
-        let client = match self.client.take() {
+        let client = match self.client.take().filter(|client| !client.is_closed) {
             Some(client) => client,
             None => Client::open(self.url).await?,
         };
@@ -135,7 +159,9 @@ impl<'a> Reader<'a> {
             Cause::Limited(asked) => asked.unwrap_or(backoff),
             Cause::TooLong => Duration::ZERO,
             Cause::Lost if !self.block.is_null() => backoff,
-            Cause::Lost | Cause::Discarded | Cause::Other => return Err(self.given_up(cause, &reason)),
+            Cause::Lost | Cause::Discarded | Cause::Forbidden | Cause::Other => {
+                return Err(self.given_up(cause, &reason));
+            }
         };
         if self.failures == MAX_FAILURES || wait > MAX_WAIT {
             return Err(self.given_up(cause, &reason));
@@ -154,6 +180,8 @@ impl<'a> Reader<'a> {
         let error = |name, what: &str, remedy: &str| {
             ApiError::new(Code::Unknown, name, format!("{} {what}: {}", self.url, quoted(reason)), remedy)
         };
+        let with_remedy =
+            |remedy: &str| ApiError { remedy: remedy.to_owned(), ..unreachable(self.url, reason) };
         match cause {
             Cause::Limited(_) => error(
                 "RateLimited",
@@ -165,6 +193,10 @@ impl<'a> Reader<'a> {
                 "dropped the state of the block before all of it was read",
                 "Try again, or name an archive node, which keeps every state.",
             ),
+            Cause::Forbidden => with_remedy(
+                "Check the token in the address, ask the node's operator for access, or name another node.",
+            ),
+            Cause::Lost if !self.block.is_null() => with_remedy("Try again later, or name another node."),
             Cause::TooLong | Cause::Lost | Cause::Other => unreachable(self.url, reason),
         }
     }
