@@ -231,15 +231,19 @@ impl GenesisSubnet {
             let remedy = "Give each subnet its own number from 1 to 4095.";
             return Err(Error::genesis(format!("{field}.netuid"), sentence, remedy));
         }
-        if self.tao.is_zero() || self.alpha.is_zero() {
+        let is_new = self.history.is_none();
+        if is_new && (self.tao.is_zero() || self.alpha.is_zero()) {
             let remedy = "Put both TAO and alpha into the pool; their ratio is the price.";
             return Err(Error::genesis(format!("{field}.tao"), "an empty pool has no price", remedy));
         }
         let mut values = params::new_subnet(state);
         added_params::start_subnet(state, self.netuid);
         let (place, table) = (Place::Subnet(self.netuid), format!("{field}.params"));
-        set_params(state, place, &table, &self.params, |id, value| values.set(id, value))?;
-        check_slots(&values, null::is_null(state, self.netuid), &table)?;
+        let texts = self.restore_params(&mut values);
+        set_params(state, place, &table, &texts, |id, value| values.set(id, value))?;
+        if is_new {
+            check_slots(&values, null::is_null(state, self.netuid), &table)?;
+        }
         values.subtoken_enabled |= self.started;
         let subnet = Subnet {
             name: self.name.clone(),
@@ -250,7 +254,8 @@ impl GenesisSubnet {
             locked: self.tao,
         };
         create_subnet(state, self.netuid, &subnet, &values, Pool::new(self.tao, self.alpha));
-        mint(state, &accounts::subnet_account(self.netuid), self.tao, &format!("{field}.tao"))?;
+        let held = if is_new { self.tao } else { self.tao.max(accounts::EXISTENTIAL_DEPOSIT) };
+        mint(state, &accounts::subnet_account(self.netuid), held, &format!("{field}.tao"))?;
         issuance::stake(state, self.tao);
         if self.started {
             subnets::update(state, self.netuid, |subnet| {
@@ -258,7 +263,7 @@ impl GenesisSubnet {
                 subnet.moving_price = subnet.pool.price().convert();
             });
         }
-        if self.history.is_none() {
+        if is_new {
             set_owner(state, field, &self.owner_hotkey, &self.owner)?;
         }
         for (index, neuron) in self.neurons.iter().enumerate() {

@@ -6,6 +6,8 @@
 //! 2. The new chain starts at the other network's last height ([`Genesis::height`]), so all block numbers can be copied
 //!    unchanged. Neurons keep their age and stay active, and the next epoch runs on schedule.
 //! 3. The histories describe the first mechanism of a subnet. The others are in the table [`fork`](super::fork).
+//! 4. Old state may break today's limits. So a subnet with a history may have an empty pool, more than 256 slots under
+//!    Yuma, and any value of the parameters in [`UNBOUNDED`].
 
 use super::{
     DevOptions, Genesis, GenesisAccount, GenesisNeuron, GenesisRootStake, GenesisSubnet, ParamText,
@@ -25,7 +27,7 @@ use crate::{
         stakes,
         subnets::{self, Clock, Pending, Subnet},
     },
-    params::{NetworkParams, Param, ParamId, Unit, WhoMaySet},
+    params::{NetworkParams, Param, ParamId, SubnetParams, Unit, WhoMaySet},
     state::Overlay,
 };
 use borsh::BorshSerialize;
@@ -40,6 +42,23 @@ use taonet_subnets::{
 
 /// Parameters that the public network does not have. A copied network takes their values from the development preset.
 const OWN_PARAMS: [&str; 3] = ["era_length", "min_authorities", "jail_blocks"];
+
+/// The parameters whose range binds only their setters: the rules work with every value of their type.
+#[doc(hidden)]
+pub const UNBOUNDED: [ParamId; 12] = [
+    ParamId::activity_cutoff,
+    ParamId::activity_cutoff_factor,
+    ParamId::alpha_high,
+    ParamId::alpha_low,
+    ParamId::burn_half_life,
+    ParamId::immune_owner_uids_limit,
+    ParamId::max_allowed_uids,
+    ParamId::max_allowed_validators,
+    ParamId::max_burn,
+    ParamId::min_allowed_uids,
+    ParamId::min_burn,
+    ParamId::reveal_period,
+];
 
 pub(super) fn is_default<T: Default + PartialEq>(value: &T) -> bool {
     *value == T::default()
@@ -174,6 +193,28 @@ pub(super) mod text {
 }
 
 impl GenesisSubnet {
+    /// The parameters that are outside their ranges by rule 4, with their values.
+    #[doc(hidden)]
+    pub fn out_of_range(&self) -> Vec<(&'static Param, i128)> {
+        let outside = |id| {
+            let param = Param::by_id(id)?;
+            let value = param.parse(&self.params.get(param.name)?.0)?;
+            (self.history.is_some() && !param.allows(value)).then_some((param, value))
+        };
+        UNBOUNDED.into_iter().filter_map(outside).collect()
+    }
+
+    /// Sets the parameters that are out of range but fit their types. Returns the others.
+    pub(super) fn restore_params(&self, values: &mut SubnetParams) -> ParamTexts {
+        let mut others = self.params.clone();
+        for (param, value) in self.out_of_range() {
+            if values.set(param.id, value) {
+                others.remove(param.name);
+            }
+        }
+        others
+    }
+
     /// Restores the history of the subnet. Call this after adding its neurons and before adding its stakes.
     pub(super) fn restore(
         &self,

@@ -8,20 +8,29 @@
 //!    fork fetches these and converts again, until no value is missing. So there are few requests, and the code
 //!    needs no separate list of keys.
 //! 3. The fork limits the number of values and their total length.
+//! 4. A fork that fails leaves what it has read in its [`Download`].
 
 mod baskets;
 mod conversion;
 mod emission;
+mod harmless;
+mod market;
+mod neurons;
 mod params;
 mod record;
 mod schema;
 mod source;
+mod supply;
 #[cfg(test)]
 mod tests;
 
 use futures::future::LocalBoxFuture;
 use source::Source;
-use taonet_chain::Genesis;
+use std::collections::BTreeMap;
+use taonet_chain::{
+    Genesis,
+    extrinsic::codec::{DecodeAll, Encode},
+};
 use taonet_node::{
     api_error::ApiError,
     substrate::{Progress, Reader},
@@ -31,7 +40,7 @@ use taonet_node::{
 const MAX_VALUES: usize = 400_000;
 
 /// The maximum total length of the values: many times the weights and bonds of a full subnet.
-const MAX_BYTES: usize = 32 << 20;
+const MAX_BYTES: usize = 128 << 20;
 
 /// The genesis of a development network that continues a subnet. `progress` gets the number of values read so far.
 ///
@@ -42,7 +51,7 @@ pub fn fork_subnet<'a>(
     netuid: u16,
     progress: &'a mut dyn FnMut(usize),
 ) -> LocalBoxFuture<'a, Result<Genesis, ApiError>> {
-    Box::pin(async move { read_subnet(url, netuid, &mut |now| progress(now.done)).await })
+    Box::pin(async move { fork_subnet_with(url, netuid, &mut |now| progress(now.done)).await })
 }
 
 /// Like [`fork_subnet`], but `progress` also learns how many values are wanted, and when the node makes the fork wait.
@@ -54,53 +63,107 @@ pub fn fork_subnet_with<'a>(
     netuid: u16,
     progress: &'a mut dyn FnMut(&Progress),
 ) -> LocalBoxFuture<'a, Result<Genesis, ApiError>> {
-    // Without the box, the future would be compiled in the caller's crate, with needless optimizations.
-    Box::pin(read_subnet(url, netuid, progress))
+    Box::pin(async move { Download::default().fork(url, netuid, progress).await })
 }
 
-async fn read_subnet(
-    url: &str,
-    netuid: u16,
-    progress: &mut dyn FnMut(&Progress),
-) -> Result<Genesis, ApiError> {
-    let mut node = Reader::open(url, progress).await?;
-    let mut source = Source::new(node.spec_version().await?, &node.metadata().await?)?;
-    let mut bytes = 0usize;
-    loop {
-        let missing = match convert(&source, netuid)? {
-            Ok(genesis) => return Ok(genesis),
-            Err(missing) => missing,
-        };
-        let mut keys = missing.as_slice();
-        while !keys.is_empty() {
-            let values = node.page(&mut keys).await?;
-            bytes = values.values().flatten().fold(bytes, |sum, value| sum.saturating_add(value.len()));
-            source.values.extend(values);
-            if source.values.len().saturating_add(keys.len()) > MAX_VALUES || bytes > MAX_BYTES {
-                let sentence =
-                    format!("{url} has more data about the subnet than a node of Bittensor can have");
-                return Err(ApiError::invalid(sentence, "Name another node."));
-            }
-        }
+/// What a fork has read.
+#[derive(Default)]
+pub struct Download {
+    /// The hash of the block.
+    block: String,
+    values: BTreeMap<Vec<u8>, Option<Vec<u8>>>,
+    /// Whether the fork has continued an earlier download, at that one's block.
+    pub is_resumed: bool,
+    /// The genesis of a fork that has read all that it could, and has then failed.
+    pub draft: Option<Genesis>,
+}
+
+impl Download {
+    /// The values of a download that was interrupted; `None` if there is nothing to continue.
+    pub fn to_bytes(&self) -> Option<Vec<u8>> {
+        (!self.values.is_empty()).then(|| (&self.block, &self.values).encode())
     }
+
+    /// Reads the result of [`Download::to_bytes`].
+    pub fn from_bytes(mut bytes: &[u8]) -> Option<Download> {
+        let (block, values) = DecodeAll::decode_all(&mut bytes).ok()?;
+        Some(Download { block, values, ..Download::default() })
+    }
+
+    /// Like [`fork_subnet_with`]. It continues this download if the node has the state of its block.
+    pub fn fork<'a>(
+        &'a mut self,
+        url: &'a str,
+        netuid: u16,
+        progress: &'a mut dyn FnMut(&Progress),
+    ) -> LocalBoxFuture<'a, Result<Genesis, ApiError>> {
+        // Without the box, the future would be compiled in the caller's crate, with needless optimizations.
+        Box::pin(async move {
+            let mut node = Reader::open(url, progress).await?;
+            let known = self.values.iter().find_map(|(key, value)| Some((key, value.as_ref()?)));
+            if let Some((key, value)) = known {
+                self.is_resumed = node.return_to(&self.block, key, value).await?;
+            }
+            let mut source = Source::new(node.spec_version().await?, &node.metadata().await?)?;
+            let earlier = std::mem::take(&mut self.values);
+            if self.is_resumed {
+                source.values = earlier;
+            }
+            loop {
+                let missing =
+                    match convert(&source, netuid).inspect_err(|_| self.draft = source.draft.take())? {
+                        Ok(genesis) => return Ok(genesis),
+                        Err(missing) => missing,
+                    };
+                let mut keys = missing.as_slice();
+                while !keys.is_empty() {
+                    match node.page(&mut keys).await {
+                        Ok(values) => source.values.extend(values),
+                        Err(error) => {
+                            (self.block, self.values) = (node.block().to_owned(), source.values);
+                            return Err(error);
+                        }
+                    }
+                    check_size(url, &source, keys.len())?;
+                }
+            }
+        })
+    }
+}
+
+/// Applies rule 3 to the values of `source`, and to those that are still `wanted`.
+fn check_size(url: &str, source: &Source, wanted: usize) -> Result<(), ApiError> {
+    let bytes: usize = source.values.values().flatten().map(Vec::len).sum();
+    if source.values.len().saturating_add(wanted) > MAX_VALUES || bytes > MAX_BYTES {
+        let sentence = format!("{url} has more data about the subnet than a node of Bittensor can have");
+        return Err(ApiError::invalid(sentence, "Name another node."));
+    }
+    Ok(())
 }
 
 /// The genesis, or the keys of the values that it still needs.
 fn convert(source: &Source, netuid: u16) -> Result<Result<Genesis, Vec<Vec<u8>>>, ApiError> {
     source.notes.take();
+    source.forked.set(netuid);
     // Which items must exist depends on the runtime, so nothing else is read until the runtime is known.
     let genesis = source.version().map(|_| conversion::genesis(source, netuid));
-    source.check()?;
+    let checked = source.check();
     let missing: Vec<Vec<u8>> = source.missing.take().into_iter().collect();
     if !missing.is_empty() {
         return Ok(Err(missing));
     }
     let unnamed = || ApiError::invalid("that network names no runtime", "Name another node.");
-    let genesis = genesis.ok_or_else(unnamed)??;
-    match genesis.build() {
-        Ok(_) => Ok(Ok(genesis)),
-        Err(error) => {
-            Err(ApiError::invalid(error, "Fork another subnet: this one breaks a rule of this program."))
-        }
-    }
+    let mut genesis = match genesis.unwrap_or_else(|| Err(unnamed())) {
+        Ok(genesis) => genesis,
+        Err(error) => return checked.and(Err(error)),
+    };
+    let broken = |error| {
+        ApiError::invalid(format!("the copy of subnet {netuid} cannot start: {error}"), "Correct that field.")
+    };
+    let Err(error) = checked.and_then(|()| genesis.build().map_err(broken)) else { return Ok(Ok(genesis)) };
+    let mut record = genesis.fork().unwrap_or_default();
+    record.notes.insert(0, format!("This fork is incomplete: {}.", error.sentence.trim_end_matches('.')));
+    genesis.set_fork(&record);
+    source.draft.set(Some(genesis));
+    Err(error)
 }

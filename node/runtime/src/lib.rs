@@ -31,6 +31,8 @@ use taonet_node::{
     substrate::{BlockState, Runtime},
 };
 
+#[doc(hidden)]
+pub use fork::Download;
 pub use fork::{fork_subnet, fork_subnet_with};
 
 /// The runtime that imitates Subtensor, the runtime of the public network.

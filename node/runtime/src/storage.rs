@@ -33,13 +33,18 @@ const PREFIX_BYTES: usize = 32;
 
 /// All items, indexed by the first [`PREFIX_BYTES`] bytes of their raw keys.
 static ITEMS: LazyLock<BTreeMap<Vec<u8>, Item>> = LazyLock::new(|| {
-    let prefix = |item: &Item| [xxhash_128(item.pallet), xxhash_128(item.entry.name)].concat();
+    let prefix = |item: &Item| raw_prefix(item.pallet, item.entry.name);
     items::all().into_iter().map(|item| (prefix(&item), item)).collect()
 });
 
+/// The first bytes of an item's raw keys.
+pub(super) fn raw_prefix(pallet: &str, name: &str) -> Vec<u8> {
+    [xxhash_128(pallet), xxhash_128(name)].concat()
+}
+
 /// The raw key of a value. `parts` are the encoded parts of the key, without their hashes.
 pub(super) fn raw_key(pallet: &str, name: &str, mut parts: &[u8]) -> Vec<u8> {
-    let mut raw = [xxhash_128(pallet), xxhash_128(name)].concat();
+    let mut raw = raw_prefix(pallet, name);
     let item = ITEMS.get(&raw);
     debug_assert!(item.is_some(), "{pallet}.{name} is not declared");
     for part in item.into_iter().flat_map(|item| &item.parts) {

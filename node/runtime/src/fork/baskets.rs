@@ -4,8 +4,9 @@
 //! 1. A holding is a stake of the escrow's coldkey. In the forked subnet and on root, it is taken out of the stake that
 //!    was merged for the hotkey's owner. So the hotkey's total stays the same.
 //! 2. Only the dividends that wait in the forked subnet are copied, because no other subnet has neurons.
+//! 3. A pool of shares gets a new epoch whenever it is closed. Shares from an earlier epoch are worth nothing.
 
-use super::source::Source;
+use super::{params, source::Source};
 use taonet_chain::{
     AccountId, Genesis,
     genesis::{
@@ -29,8 +30,7 @@ pub(super) fn add(
     if !chain.has_newer(|runtime| runtime.baskets, "BasketShares") {
         return;
     }
-    let threshold = chain.get::<i128>("RootClaimableThreshold", &ROOT) >> 32;
-    genesis.root.params.insert("root_claim_threshold".to_owned(), threshold.into());
+    genesis.root.params.extend(params::of_root(chain));
     for (hotkey, _) in owners {
         // A hotkey keeps its basket when it leaves root.
         let shares: u64 = chain.get("BasketShares", hotkey);
@@ -40,21 +40,19 @@ pub(super) fn add(
         let waiting = Alpha::new(chain.get("PendingBasketDeposits", &(hotkey, record.netuid)));
         let mut holdings = Vec::new();
         for subnet in &mut genesis.subnets {
-            let alpha = holding(chain, hotkey, subnet.netuid);
+            let alpha = chain.about(subnet.netuid, || holding(chain, hotkey, subnet.netuid));
             holdings.extend((!alpha.is_zero()).then_some((subnet.netuid, alpha)));
-            let merged = subnet.stakes.iter_mut().find(|stake| stake.hotkey == *hotkey);
-            if let Some((stake, history)) = merged.zip(subnet.history.as_mut()) {
-                stake.alpha = stake.alpha.saturating_sub(alpha);
-                history.other_alpha = history.other_alpha.saturating_add(alpha);
+            if let Some(merged) = subnet.stakes.iter_mut().find(|stake| stake.hotkey == *hotkey) {
+                merged.alpha = merged.alpha.saturating_sub(alpha);
             }
             subnet.stakes.retain(|stake| !stake.alpha.is_zero());
         }
-        add_cash(&mut genesis.root.stakes, hotkey, Tao::new(holding(chain, hotkey, ROOT).units()));
+        let cash = chain.about(ROOT, || holding(chain, hotkey, ROOT));
+        add_cash(&mut genesis.root.stakes, hotkey, Tao::new(cash.units()));
         if shares > 0 || !waiting.is_zero() || !holdings.is_empty() {
             record.baskets.push(ForkBasket { hotkey: *hotkey, shares, holdings, waiting });
         }
     }
-    make_room(genesis, record);
 }
 
 /// The stake of a hotkey's basket on a subnet.
@@ -71,6 +69,10 @@ fn holding(chain: &Source, hotkey: &AccountId, netuid: u16) -> Alpha {
     }
     let all = float("TotalHotkeySharesV2", chain.get("TotalHotkeySharesV2", &(hotkey, netuid)));
     let total = Alpha::new(chain.get("TotalHotkeyAlpha", &(hotkey, netuid)));
+    let written = chain.counter("AlphaShareEpoch", "AlphaV2", &(hotkey, ESCROW, netuid));
+    if written < chain.counter("AlphaSharePoolEpoch", "TotalHotkeySharesV2", &(hotkey, netuid)) {
+        return Alpha::ZERO;
+    }
     SharePool::with_shares(total, all, &[]).value_of(share)
 }
 
@@ -81,18 +83,5 @@ fn add_cash(stakes: &mut Vec<GenesisRootStake>, hotkey: &AccountId, cash: Tao) {
     if cash.min(rest) >= EXISTENTIAL_DEPOSIT {
         merged.tao = rest;
         stakes.push(GenesisRootStake { hotkey: *hotkey, coldkey: ESCROW, tao: cash });
-    }
-}
-
-/// Raises `other_alpha` where the source counts less alpha outside a pool than it owes.
-fn make_room(genesis: &mut Genesis, record: &ForkRecord) {
-    for subnet in &mut genesis.subnets {
-        let (netuid, Some(history)) = (subnet.netuid, &mut subnet.history) else { continue };
-        let holdings = record.baskets.iter().flat_map(|basket| &basket.holdings);
-        let held = holdings.filter(|(own, _)| *own == netuid).map(|(_, alpha)| *alpha);
-        let waiting = record.baskets.iter().map(|basket| basket.waiting).filter(|_| netuid == record.netuid);
-        let pending = history.pending.for_epoch().saturating_add(history.pending.owner);
-        history.other_alpha =
-            history.other_alpha.max(held.chain(waiting).fold(pending, Alpha::saturating_add));
     }
 }

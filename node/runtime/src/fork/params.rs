@@ -1,27 +1,64 @@
 //! Copies parameters. Each is read from the storage item that its row names.
+//!
+//! Rules:
+//! 1. A value outside its range stays if the rules work with it ([`UNBOUNDED`]). Otherwise it gets the nearest value
+//!    inside, with a note.
+//! 2. An unknown choice has no nearest value. It gets the default, with a note.
 
 use super::source::Source;
 use crate::params::PublicType;
 use std::collections::BTreeMap;
 use taonet_chain::{
-    genesis::{ParamTexts, history::changed},
-    params::{Param, ParamId, Scope, SubnetParams, WhoMaySet, runtimes::Runtime},
+    calls::MAX_UIDS,
+    genesis::{
+        ParamTexts,
+        extras::GATE_BAR,
+        history::{UNBOUNDED, changed},
+    },
+    params::{
+        Param, ParamId, ROOT, Scope, SubnetParams, WhoMaySet, rules::EpochConsensus, runtimes::Runtime,
+    },
 };
 
 type Values = BTreeMap<ParamId, i128>;
 
 /// The parameters that a source may lack, because no payment of the public network depends on them.
-const OPTIONAL: [ParamId; 6] = [
+const OPTIONAL: [ParamId; 10] = [
+    ParamId::activity_cutoff,
+    ParamId::adjustment_alpha,
+    ParamId::adjustment_interval,
     ParamId::coldkey_swap_delay,
     ParamId::coldkey_swap_reannounce_delay,
     ParamId::flow_cutoff,
     ParamId::flow_exponent,
     ParamId::max_timelocked_commits,
+    ParamId::rho,
     ParamId::voting_power_ema_alpha,
 ];
 
-pub(super) fn of_network(chain: &Source) -> ParamTexts {
-    with_notes(chain, &read(chain, None, |param| param.scope == Scope::Network))
+/// The parameters of the network, whose forked subnet has this many mechanisms.
+pub(super) fn of_network(chain: &Source, mechanisms: usize) -> ParamTexts {
+    let mut values = read(chain, None, |param| param.scope == Scope::Network);
+    if let Some(most) = values.get_mut(&ParamId::max_mechanism_count) {
+        *most = chain.clamp(None, "max_mechanism_count", *most, mechanisms as i128..=i128::MAX);
+    }
+    // The genesis converts the cut into a split, of which an owner gets at most 33 %.
+    if chain.runtime().owner_split
+        && let Some(cut) = values.get_mut(&ParamId::subnet_owner_cut)
+    {
+        *cut = chain.clamp(None, "subnet_owner_cut", *cut, 0..=i128::from(u16::MAX) * 33 / 100);
+    }
+    let mut params = texts(chain, None, &values);
+    GATE_BAR
+        .write(&mut params, chain.find_if(|rules| rules.emission_gate, "EmissionGateBar", &()).unwrap_or(0));
+    params
+}
+
+/// The parameters of root that baskets use.
+pub(super) fn of_root(chain: &Source) -> ParamTexts {
+    let values =
+        chain.about(ROOT, || read(chain, Some(ROOT), |param| param.id == ParamId::root_claim_threshold));
+    texts(chain, Some(ROOT), &values)
 }
 
 /// The parameters of a subnet that is copied without neurons and epochs.
@@ -30,40 +67,50 @@ pub(super) fn of_market(chain: &Source, netuid: u16) -> ParamTexts {
         |param: &Param| SubnetParams::DEFAULT.get(param.id).is_some() && param.id != ParamId::mechanism_count;
     let mut values = read(chain, Some(netuid), is_wanted);
     values.insert(ParamId::tempo, 0);
-    texts(&values)
+    if let Some(slots) = values.get_mut(&ParamId::max_allowed_uids) {
+        *slots = chain.clamp(netuid, "max_allowed_uids", *slots, 0..=MAX_UIDS.into());
+    }
+    texts(chain, Some(netuid), &values)
 }
 
 /// The parameters of the forked subnet.
 pub(super) fn of_forked(chain: &Source, netuid: u16, neurons: u16) -> ParamTexts {
     let mut values = read(chain, Some(netuid), |param| param.scope != Scope::Network);
-    values.entry(ParamId::max_allowed_uids).and_modify(|slots| *slots = i128::max(*slots, neurons.into()));
+    let slots = values.entry(ParamId::max_allowed_uids).or_insert(MAX_UIDS.into());
+    *slots = chain.clamp(netuid, "max_allowed_uids", *slots, neurons.into()..=i128::MAX);
     if values.get(&ParamId::commit_reveal_enabled) == Some(&1) {
-        let sentence =
-            "The subnet uses commit-reveal. Weights that are committed but not revealed are left out.";
-        chain.note(sentence.to_owned());
+        chain.note_on(
+            netuid,
+            "it uses commit-reveal; weights that are committed but not revealed are left out",
+        );
     }
-    let mut params = with_notes(chain, &values);
     // Under Null the source shows one validator. The genesis has the number for Yuma, and saves it as the switch does.
     let saved = chain.find_if::<u16>(|rules| rules.null_consensus, "SavedYumaMaxAllowedValidators", &netuid);
-    params.extend(saved.map(|saved| ("max_allowed_validators".to_owned(), saved.into())));
-    params
+    if values.get(&ParamId::epoch_consensus) == Some(&(EpochConsensus::Null as i128)) {
+        values.extend(saved.map(|saved| (ParamId::max_allowed_validators, saved.into())));
+    }
+    texts(chain, Some(netuid), &values)
 }
 
-/// The values that differ from those of a new subnet or network, each clamped to its range.
-fn texts(values: &Values) -> ParamTexts {
-    changed(|id| values.get(&id).copied(), |id| Param::by_id(id).map(|param| param.new))
-}
-
-/// Like [`texts`], and notes what is clamped.
-pub(super) fn with_notes(chain: &Source, values: &Values) -> ParamTexts {
-    for param in Param::all().filter(|param| param.who != WhoMaySet::Constant) {
-        if let Some(&value) = values.get(&param.id).filter(|value| !param.allows(**value)) {
-            let (theirs, own) = (param.show(value), param.show(value.clamp(param.min, param.max)));
-            chain
-                .note(format!("{param} is {theirs} there, which taonet does not allow; the fork has {own}."));
+/// The values that differ from those of a new subnet or network (rule 1).
+pub(super) fn texts(chain: &Source, netuid: Option<u16>, values: &Values) -> ParamTexts {
+    // Whether a new subnet emits depends on the runtime, so that is always written.
+    let usual = |id| if id == ParamId::emission_enabled { None } else { Some(Param::by_id(id)?.new) };
+    let mut params = changed(|id| values.get(&id).copied(), usual);
+    for param in Param::all() {
+        let Some(&value) = values.get(&param.id).filter(|value| !param.allows(**value)) else { continue };
+        if UNBOUNDED.contains(&param.id) {
+            params.insert(param.name.to_owned(), value.into());
+        } else {
+            chain.note_change(
+                netuid,
+                param.name,
+                param.show(value),
+                param.show(value.clamp(param.min, param.max)),
+            );
         }
     }
-    texts(values)
+    params
 }
 
 fn read(chain: &Source, netuid: Option<u16>, is_wanted: fn(&Param) -> bool) -> Values {
@@ -74,7 +121,7 @@ fn read(chain: &Source, netuid: Option<u16>, is_wanted: fn(&Param) -> bool) -> V
         _ => of_item(chain, netuid, param),
     };
     Param::all()
-        .filter(|param| is_wanted(param))
+        .filter(|param| param.who != WhoMaySet::Constant && is_wanted(param))
         .filter_map(|param| Some((param.id, value(param)?)))
         .collect()
 }
@@ -82,13 +129,21 @@ fn read(chain: &Source, netuid: Option<u16>, is_wanted: fn(&Param) -> bool) -> V
 fn of_item(chain: &Source, netuid: Option<u16>, param: &Param) -> Option<i128> {
     let item = param.storage_item().filter(|item| is_copied(chain, param.id, item))?;
     let bytes = netuid.map_or_else(|| chain.bytes(item, &()), |netuid| chain.bytes(item, &netuid))?;
-    // An unknown choice has no nearest value.
-    let is_number = param.kind != "bool" && param.unit.choices().is_empty();
-    let value = PublicType::of(param).decode(bytes).filter(|value| is_number || param.allows(*value));
-    if value.is_none() {
-        chain.refuse(item);
+    let value = PublicType::of(param).decode(bytes);
+    let is_choice = param.kind == "bool" || !param.unit.choices().is_empty();
+    match value {
+        None => chain.refuse(item),
+        Some(number) if is_choice && !param.allows(number) => {
+            chain.note_change(
+                netuid,
+                param.name,
+                format!("the unknown choice {number}"),
+                param.show(param.new),
+            );
+        }
+        Some(_) => return value,
     }
-    value
+    None
 }
 
 fn is_copied(chain: &Source, id: ParamId, item: &str) -> bool {

@@ -1,21 +1,21 @@
 //! Copies what goes into the table `[fork]` of the genesis: the further mechanisms, the last consensus, commitments,
 //! collateral, suspended parents, and root's neurons.
 
-use super::source::Source;
+use super::{market::quote_weight, neurons::row, source::Source};
 use std::collections::BTreeSet;
 use taonet_chain::{
     AccountId, Genesis,
     extrinsic::codec::Decode,
     genesis::{
-        GenesisNeuron,
+        GenesisNeuron, GenesisSubnet,
         fork::{
             ForkBallot, ForkCollateral, ForkCommitment, ForkMechanism, ForkRecord, ForkRevealed,
             ForkRootMember,
         },
     },
-    ledger::{epochs::Mechanism, subnets::ROOT},
+    ledger::{epochs::Mechanism, subnets::ROOT, timelocks::MAX_TIMELOCKED_FIELD_BYTES},
 };
-use taonet_subnets::{amount::Alpha, pool::QuoteWeight};
+use taonet_subnets::{amount::Alpha, pool::QuoteWeight, yuma::mechanisms::is_valid_split};
 
 /// The fork reads at most this many neurons of root.
 const MAX_ROOT_NEURONS: u16 = 256;
@@ -38,6 +38,7 @@ pub(super) fn record(
     let suspended = links.map(|link| link.parent).filter(|parent| {
         chain.find_if::<()>(|rules| rules.suspended_parents, "ChildkeyThresholdSuspended", parent).is_some()
     });
+    let untraded = |one: &GenesisSubnet| chain.about(one.netuid, || untraded_pool(chain, one.netuid));
     ForkRecord {
         netuid,
         consensus: [netuid].into_iter().chain(indices.clone()).filter_map(consensus).collect(),
@@ -47,15 +48,15 @@ pub(super) fn record(
         collateral: (0..).zip(neurons).filter_map(|(uid, one)| collateral(chain, netuid, uid, one)).collect(),
         source_runtime: chain.version().unwrap_or_default(),
         not_modelled: chain.unknown(),
-        untraded_pools: genesis.subnets.iter().filter_map(|one| untraded_pool(chain, one.netuid)).collect(),
-        mechanism_split: chain.get("MechanismEmissionSplit", &netuid),
+        untraded_pools: genesis.subnets.iter().filter_map(untraded).collect(),
+        mechanism_split: mechanism_split(chain, netuid, indices.clone().count() as u8 + 1),
         mechanisms: indices.map(|index| mechanism(chain, index, hotkeys.len())).collect(),
         commitments: commitments(chain, netuid, &hotkeys),
         revealed: (0..)
             .zip(&hotkeys)
             .flat_map(|(uid, hotkey)| revealed(chain, netuid, uid, hotkey))
             .collect(),
-        root_members: root_members(chain, owners),
+        root_members: chain.about(ROOT, || root_members(chain, owners)),
         ..ForkRecord::default()
     }
 }
@@ -71,16 +72,25 @@ fn collateral(chain: &Source, netuid: u16, uid: u16, neuron: &GenesisNeuron) -> 
 }
 
 fn untraded_pool(chain: &Source, netuid: u16) -> Option<(u16, u64)> {
-    let quote: u64 = chain.find("Swap.SwapBalancer", &netuid)?;
+    let quote = quote_weight(chain, netuid);
     let has_traded: bool = chain.get("Swap.PalSwapInitialized", &netuid);
     (!has_traded && quote != QuoteWeight::EQUAL.quote()).then_some((netuid, quote))
+}
+
+fn mechanism_split(chain: &Source, netuid: u16, count: u8) -> Vec<u16> {
+    let split: Vec<u16> = chain.get("MechanismEmissionSplit", &netuid);
+    if split.is_empty() || is_valid_split(&split, count) {
+        return split;
+    }
+    chain.note_on(netuid, "the shares of its mechanisms do not add up; they are equal in the fork");
+    Vec::new()
 }
 
 fn mechanism(chain: &Source, index: u16, neurons: usize) -> ForkMechanism {
     let ballot = |uid: u16| ForkBallot {
         uid,
-        weights: chain.get("Weights", &(index, uid)),
-        bonds: chain.get("Bonds", &(index, uid)),
+        weights: row(chain, "Weights", index, uid),
+        bonds: row(chain, "Bonds", index, uid),
     };
     let ballots = (0..).take(neurons).map(ballot);
     ForkMechanism {
@@ -102,7 +112,10 @@ fn commitments(chain: &Source, netuid: u16, hotkeys: &[AccountId]) -> Vec<ForkCo
         }
     }
     if left_out > 0 {
-        chain.note(format!("Commitments with an unknown or too long field are left out: {left_out}."));
+        chain.note_on(
+            netuid,
+            format!("commitments with an unknown or too long field are left out: {left_out}"),
+        );
     }
     all
 }
@@ -113,19 +126,20 @@ fn revealed(chain: &Source, netuid: u16, uid: u16, hotkey: &AccountId) -> Vec<Fo
     if chain.is_taonet() && !chain.has(NAME) {
         return Vec::new();
     }
-    let all: Vec<(Vec<u8>, u64)> = chain.get(NAME, &(netuid, hotkey));
+    let mut all: Vec<(Vec<u8>, u64)> = chain.get(NAME, &(netuid, hotkey));
+    if all.extract_if(.., |(payload, _)| payload.len() > MAX_TIMELOCKED_FIELD_BYTES).count() > 0 {
+        chain.note_on(netuid, format!("a revealed commitment of UID {uid} is too long, and is left out"));
+    }
     all.iter().map(|(payload, block)| ForkRevealed::new(uid, *block, payload)).collect()
 }
 
 fn root_members(chain: &Source, owners: &[(AccountId, AccountId)]) -> Vec<ForkRootMember> {
     let count: u16 = chain.get("SubnetworkN", &ROOT);
-    if count > MAX_ROOT_NEURONS {
-        chain.refuse("SubnetworkN");
-    }
+    let count = chain.clamp(ROOT, "the number of neurons", count, 0..=MAX_ROOT_NEURONS);
     let member = |uid: u16| ForkRootMember {
         hotkey: chain.get("Keys", &(ROOT, uid)),
         registered_at: chain.get("BlockAtRegistration", &(ROOT, uid)),
     };
-    let all = (0..count.min(MAX_ROOT_NEURONS)).map(member);
+    let all = (0..count).map(member);
     all.filter(|member| owners.iter().any(|(hotkey, _)| *hotkey == member.hotkey)).collect()
 }

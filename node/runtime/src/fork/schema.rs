@@ -123,6 +123,17 @@ impl Schema {
         (!self.is_same(other, values, 0)).then_some("has another type")
     }
 
+    /// Whether two items are maps with the same keys.
+    pub(super) fn have_same_keys(&self, one: &str, other: &str) -> bool {
+        match (self.items.get(one), self.items.get(other)) {
+            (
+                Some((Access::Map(hashers, key, _), _)),
+                Some((Access::Map(other_hashers, other_key, _), _)),
+            ) => hashers == other_hashers && self.is_same(self, (*key, *other_key), 0),
+            _ => false,
+        }
+    }
+
     /// The form of a type, without the structs of one field around it.
     fn unwrapped(&self, id: Id) -> Option<&Form> {
         let mut form = self.types.get(&id.0)?;

@@ -6,17 +6,20 @@
 //! 2. An item must have the keys and the type that [`crate::storage`] declares for it. Otherwise the fork fails.
 //! 3. An absent value is the default that the source's metadata gives.
 //! 4. A source that is older than the fork's runtime may lack the items of newer rules ([`Source::has_newer`]).
+//! 5. A value that cannot be read fails the fork, unless it is another subnet's ([`Source::about`]).
 
-use super::schema::Schema;
+use super::{harmless::is_harmless, schema::Schema};
 use crate::{ApiError, metadata::metadata, storage};
 use std::{
-    cell::RefCell,
+    cell::{Cell, RefCell},
     collections::{BTreeMap, BTreeSet},
+    fmt::Display,
+    ops::RangeInclusive,
 };
 use taonet_chain::{
-    Code, Timing,
+    Code, Genesis, Timing,
     extrinsic::codec::{Decode, DecodeAll, Encode},
-    params::runtimes::Runtime,
+    params::{ROOT, runtimes::Runtime},
 };
 
 /// The public network's first runtime with the emission gate.
@@ -42,10 +45,18 @@ pub(super) struct Source {
     pub(super) values: BTreeMap<Vec<u8>, Option<Vec<u8>>>,
     /// The keys that were requested but are not fetched yet.
     pub(super) missing: RefCell<BTreeSet<Vec<u8>>>,
-    /// The items that were requested, each with what is wrong with it.
+    /// The items that were requested, each with how it differs from this program's.
     used: RefCell<BTreeMap<String, Option<&'static str>>>,
-    /// Sentences about what the fork has changed or left out.
-    pub(super) notes: RefCell<BTreeSet<String>>,
+    /// The items that have a value which cannot be read.
+    unreadable: RefCell<BTreeSet<String>>,
+    /// Sentences about what the fork has changed or left out, by netuid. Those about the network are under root.
+    pub(super) notes: RefCell<BTreeSet<(u16, String)>>,
+    /// The subnet that is forked.
+    pub(super) forked: Cell<u16>,
+    /// The subnet whose values are being read, if it is not the forked one.
+    other: Cell<Option<u16>>,
+    /// What a conversion that has failed could make of the values.
+    pub(super) draft: Cell<Option<Genesis>>,
 }
 
 fn full(name: &str) -> String {
@@ -66,8 +77,20 @@ impl Source {
         };
         let (schema, own) =
             (read(encoded_metadata)?, read(&metadata(14, Timing::DEV.slot_ms).unwrap_or_default())?);
-        let (values, missing, used, notes) = Default::default();
-        Ok(Source { spec_version, schema, own, values, missing, used, notes })
+        let (values, missing, used, unreadable, notes, forked, other, draft) = Default::default();
+        Ok(Source {
+            spec_version,
+            schema,
+            own,
+            values,
+            missing,
+            used,
+            unreadable,
+            notes,
+            forked,
+            other,
+            draft,
+        })
     }
 
     /// Whether the source is a network of taonet.
@@ -102,7 +125,7 @@ impl Source {
     pub(super) fn has_optional(&self, name: &str) -> bool {
         let Some(difference) = self.own.difference(&self.schema, &full(name)) else { return true };
         if self.has(name) {
-            self.note(format!("{name} {difference} there; the fork has its default."));
+            self.note(ROOT, format!("{name} {difference} there; the fork has its default."));
         }
         false
     }
@@ -112,12 +135,13 @@ impl Source {
         self.schema.has(&full(name))
     }
 
-    /// The source's pallets, and the items of its economy, that this program does not know.
+    /// The source's pallets, and the items of its economy, that this program does not know and that may matter.
     pub(super) fn unknown(&self) -> Vec<String> {
         let pallet_of = |name: &str| name.split('.').next().unwrap_or_default().to_owned();
         let pallets: BTreeSet<String> = self.own.names().map(pallet_of).collect();
         let is_plain = |name: &&str| name.len() <= 128 && name.bytes().all(|byte| byte.is_ascii_graphic());
-        let unknown = self.schema.names().filter(is_plain).filter(|name| !self.own.has(name));
+        let unknown =
+            self.schema.names().filter(is_plain).filter(|name| !self.own.has(name) && !is_harmless(name));
         let listed = unknown.filter_map(|name| match pallet_of(name) {
             pallet if ECONOMY.contains(&pallet.as_str()) => {
                 Some(name.trim_start_matches("SubtensorModule.").into())
@@ -131,8 +155,11 @@ impl Source {
     /// cannot be read.
     pub(super) fn check(&self) -> Result<(), ApiError> {
         let used = self.used.take();
-        let wrong: Vec<String> =
+        let mut wrong: Vec<String> =
             used.iter().filter_map(|(name, wrong)| Some(format!("{name} {}", (*wrong)?))).collect();
+        wrong.extend(
+            self.unreadable.take().iter().map(|name| format!("{name} has a value that taonet cannot read")),
+        );
         match wrong.is_empty() {
             true => Ok(()),
             false => Err(other_form(format!(
@@ -142,14 +169,77 @@ impl Source {
         }
     }
 
-    /// Records that a value of an item cannot be used.
-    pub(super) fn refuse(&self, name: &str) {
-        self.used.borrow_mut().insert(full(name), Some("has a value that taonet cannot read"));
+    /// Calls `read`, which reads values of one subnet (rule 5).
+    pub(super) fn about<T>(&self, netuid: u16, read: impl FnOnce() -> T) -> T {
+        let outer = self.other.replace((netuid != self.forked.get()).then_some(netuid));
+        let result = read();
+        self.other.set(outer);
+        result
     }
 
-    /// Records what the fork changes or leaves out.
-    pub(super) fn note(&self, sentence: String) {
-        self.notes.borrow_mut().insert(sentence);
+    /// Records that a value of an item cannot be used.
+    pub(super) fn refuse(&self, name: &str) {
+        if let Some(netuid) = self.other.get() {
+            self.note_on(netuid, format!("a value of {name} cannot be read, and is left out"));
+        } else {
+            self.unreadable.borrow_mut().insert(full(name));
+        }
+    }
+
+    /// Records what the fork changes or leaves out. `netuid` gives the sentence its place in the list.
+    pub(super) fn note(&self, netuid: u16, sentence: String) {
+        self.notes.borrow_mut().insert((netuid, sentence));
+    }
+
+    /// Like [`Source::note`], and begins the sentence with the subnet; with `None`, with the network.
+    pub(super) fn note_on(&self, netuid: impl Into<Option<u16>>, clause: impl Display) {
+        match netuid.into() {
+            Some(netuid) => self.note(netuid, format!("Subnet {netuid}: {clause}.")),
+            None => self.note(ROOT, format!("The network: {clause}.")),
+        }
+    }
+
+    /// Notes that the fork has another value than the source.
+    pub(super) fn note_change<T: Display>(
+        &self,
+        netuid: impl Into<Option<u16>>,
+        what: &str,
+        theirs: T,
+        own: T,
+    ) {
+        self.note_on(netuid, format!("{what} is {theirs} there, and {own} in the fork"));
+    }
+
+    /// The nearest value in `range`. Notes it if that is another.
+    pub(super) fn clamp<T: Copy + Display + Ord>(
+        &self,
+        netuid: impl Into<Option<u16>>,
+        what: &str,
+        theirs: T,
+        range: RangeInclusive<T>,
+    ) -> T {
+        let own = theirs.clamp(*range.start(), *range.end());
+        if own != theirs {
+            self.note_change(netuid, what, theirs, own);
+        }
+        own
+    }
+
+    /// A counter of `SubtensorModule` that this program does not declare, and that has the keys of the item `beside`.
+    /// It is 0 if the source lacks it.
+    pub(super) fn counter(&self, name: &str, beside: &str, key: &impl Encode) -> u64 {
+        if !self.schema.have_same_keys(&full(name), &full(beside)) {
+            self.used.borrow_mut().insert(full(name), self.has(name).then_some("has other keys"));
+            return 0;
+        }
+        let mut raw = storage::raw_key("SubtensorModule", beside, &key.encode());
+        let prefix = storage::raw_prefix("SubtensorModule", name);
+        raw[..prefix.len()].copy_from_slice(&prefix);
+        self.fetched(raw).flatten().and_then(|bytes| self.decode(name, bytes)).unwrap_or(0)
+    }
+
+    fn decode<V: Decode>(&self, name: &str, mut bytes: &[u8]) -> Option<V> {
+        V::decode_all(&mut bytes).map_err(|_| self.refuse(name)).ok()
     }
 
     /// The encoded value of a key; `Some(None)` if it is absent, and `None` if it is not known yet.
@@ -163,7 +253,10 @@ impl Source {
             return None;
         }
         let (pallet, item) = name.split_once('.')?;
-        let raw = storage::raw_key(pallet, item, key);
+        self.fetched(storage::raw_key(pallet, item, key))
+    }
+
+    fn fetched(&self, raw: Vec<u8>) -> Option<Option<&[u8]>> {
         let value = self.values.get(&raw);
         if value.is_none() {
             self.missing.borrow_mut().insert(raw);
@@ -178,7 +271,7 @@ impl Source {
 
     /// A value, or the item's default; `None` if there is neither, or if it is not known yet.
     pub(super) fn find<V: Decode>(&self, name: &str, key: &impl Encode) -> Option<V> {
-        V::decode_all(&mut self.bytes(name, key)?).map_err(|_| self.refuse(name)).ok()
+        self.decode(name, self.bytes(name, key)?)
     }
 
     /// A value of an item that has a default. Until the value is known, the default of its type stands in.

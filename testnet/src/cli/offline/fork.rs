@@ -2,6 +2,8 @@
 //!
 //! Whenever a fork is made or opened, a warning says what is known to differ from its source.
 
+mod saved;
+
 use crate::{
     cli::{
         input::{spellings, toml_strings},
@@ -15,11 +17,10 @@ use serde_json::json;
 use std::{path::Path, process::ExitCode};
 use taonet_chain::{
     Genesis,
-    genesis::{extras::FORK, fork::check_whole_subnets},
+    genesis::{GenesisSubnet, extras::FORK, fork::check_whole_subnets},
     params::runtimes::Runtime,
 };
 use taonet_node::{ApiError, config::read_genesis, substrate::Progress};
-use taonet_runtime::fork_subnet_with;
 use taonet_simulator::harness::NetworkSpec;
 
 /// A warning names this many of the items that are not modelled. The file has all.
@@ -70,9 +71,13 @@ async fn read(url: &str, netuid: u16, screen: &mut Screen) -> Result<Genesis, Cl
         screen
             .long_progress(&format!(" reading subnet {netuid} {bar} {done} of {wanted} values found so far"));
     };
-    let genesis = fork_subnet_with(url, netuid, progress).await;
+    let mut download = saved::interrupted(netuid).unwrap_or_default();
+    let genesis = download.fork(url, netuid, progress).await;
     screen.end_status();
-    let genesis = genesis?;
+    let genesis = saved::conclude(netuid, &download, genesis)?;
+    if download.is_resumed {
+        screen.done("resumed", "an interrupted download, at its block");
+    }
     let (height, runtime) = (grouped(genesis.height), genesis.runtime().number);
     screen.done("fork", format!("subnet {netuid} after block {height}, under runtime {runtime}"));
     Ok(genesis)
@@ -86,7 +91,14 @@ pub(crate) async fn open(
     output: Output,
 ) -> Result<Fork, CliError> {
     let genesis = match (source.contains("://"), netuid) {
-        (true, Some(netuid)) => read(source, netuid, screen).await?,
+        (true, Some(netuid)) => {
+            let genesis = read(source, netuid, screen).await?;
+            match saved::keep(netuid, &genesis) {
+                Ok(file) => screen.done("saved", file),
+                Err(why) => output.warn(format!("warning: {why}").as_str()),
+            }
+            genesis
+        }
         (true, None) => {
             let message = "no subnet was named";
             return Err(CliError::usage(message, "Add --netuid, as in --netuid 64."));
@@ -164,7 +176,12 @@ fn warnings(genesis: &Genesis) -> Vec<String> {
         };
         all.push(format!("This storage of the source is not modelled: {named}{more}."));
     }
-    all.into_iter().chain(record.notes).collect()
+    all.extend(record.notes);
+    let forked = genesis.subnets.iter().find(|subnet| subnet.netuid == record.netuid);
+    for (param, value) in forked.map(GenesisSubnet::out_of_range).unwrap_or_default() {
+        all.push(format!("Subnet {} keeps {param} = {value}, which no call could set.", record.netuid));
+    }
+    all
 }
 
 /// Says which places the neurons of a network file take, and which parameters the file changes.

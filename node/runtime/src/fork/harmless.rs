@@ -1,0 +1,28 @@
+//! The storage of the public network that taonet does not declare, and on which no payment of a fork depends. A fork
+//! does not warn of it.
+
+/// The names, without the pallet `SubtensorModule`. A final `*` stands for any text.
+const HARMLESS: [&str; 6] = [
+    // Migrations.
+    "AlphaMapLastKey AlphaV2MapLastKey HasMigrationRun Swap.HasMigrationRun TaoInRefundDeploymentBlock",
+    // Indices, cursors, and records of the past.
+    "AlphaAssets.AlphaRecycled AutoStakeDestinationColdkeys ColdkeyGammaHotkeys Commitments.TimelockRevealCursor \
+     LoadedEmission StakingColdkeys TotalHotkeyAlphaLastEpoch UsedWork",
+    // Limits of transactions.
+    "BasketRows* BasketTrade* StakeMoveCooldownUntil SubnetFastMovingPrice TransactionKeyLastBlock",
+    // Keys, and who may act for them.
+    "ColdkeySwap* HashedAccounts.* HotkeyDisassociatedAt HotkeySwapBasketCredits MechWeightDelegate* PqKeys.* \
+     SubnetLeaseTerminationHotkey",
+    // Features that no epoch reads.
+    "Commitments.Channel* Commitments.CommitBurnSequence Ethereum.* NetworkRegistrationEscrow \
+     RandomnessCollectiveFlip.*",
+    // The fork applies these when it copies the baskets.
+    "AlphaShareEpoch AlphaSharePoolEpoch",
+];
+
+/// Whether `Pallet.Item` is harmless.
+pub(super) fn is_harmless(name: &str) -> bool {
+    let name = name.trim_start_matches("SubtensorModule.");
+    let mut patterns = HARMLESS.iter().flat_map(|group| group.split(' '));
+    patterns.any(|pattern| pattern.strip_suffix('*').map_or(pattern == name, |start| name.starts_with(start)))
+}
