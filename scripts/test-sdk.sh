@@ -82,7 +82,7 @@ for tool in 9 10 11 btcli turbobt older javascript; do
     11)
         install_newest
         run sdk-11 test_sdk_11.py test_reads_11.py test_btcli_reads.py test_interface.py test_evm.py test_localnet.py \
-            test_fork.py test_subnet.py test_miners.py test_baskets_11.py
+            test_fork.py test_fork_extremes.py test_subnet.py test_miners.py test_baskets_11.py
         run sdk-11 test_timelocks.py
         run sdk-11 test_proxies_11.py test_split.py test_extrinsics_11.py ;;
     btcli)

@@ -4,6 +4,7 @@ import json
 import subprocess
 import sys
 import threading
+import time
 from contextlib import contextmanager, suppress
 from http import HTTPStatus
 from itertools import pairwise
@@ -45,6 +46,9 @@ def gateway(source, answer, handshake=lambda connection: None):
             for text in client:
                 reply = answer(json.loads(text), lambda text=text: (node.send(text), json.loads(node.recv()))[1])
                 if reply is HANG_UP:
+                    return
+                if "close" in reply:
+                    client.close(*reply["close"])
                     return
                 client.send(json.dumps({"jsonrpc": "2.0", "id": json.loads(text)["id"]} | reply))
 
@@ -144,6 +148,62 @@ def test_a_fork_gives_up_with_the_cause(source, reply, name, requests):
     with gateway(source, answer) as url:
         done = fork(source, url, "--json")
     assert (done.returncode, json.loads(done.stdout)["error"]["name"], len(queries)) == (1, name, requests)
+
+
+def test_a_fork_shows_why_a_node_has_closed_the_connection(source):
+    replies = [{"close": (1008, "budget used up")}]
+    with gateway(source, lambda _, forward: replies.pop() if replies else forward()) as url:
+        done = fork(source, url)
+    assert done.returncode == 0 and done.stderr.count("waiting") == 1, done.stderr
+    assert "code 1008 budget used up" in done.stderr
+
+
+@pytest.mark.parametrize(
+    ("status", "reset", "name", "attempts"),
+    [
+        (403, None, "Unreachable", 1),
+        (403, 86_400, "RateLimited", 1),
+        (429, int(time.time()) + 86_400, "RateLimited", 1),
+        (429, int(time.time()) - 1, "RateLimited", 8),
+    ],
+)
+def test_a_fork_shows_why_a_node_refuses_the_connection(source, status, reset, name, attempts):
+    handshakes = []
+
+    def handshake(client):
+        handshakes.append(client)
+        response = client.respond(status, "ask the operator")
+        response.headers.update({"X-RateLimit-Reason": "banned"} | ({"X-RateLimit-Reset": str(reset)} if reset else {}))
+        return response
+
+    with gateway(source, None, handshake) as url:
+        error = json.loads(fork(source, url, "--json").stdout)["error"]
+    assert (error["name"], len(handshakes)) == (name, attempts)
+    assert "banned; ask the operator" in error["sentence"] and "wss://" not in error["remedy"]
+
+
+@pytest.mark.parametrize("has_state", [True, False])
+def test_an_interrupted_fork_continues_while_the_node_has_its_block(source, has_state):
+    before, first, second = fork(source, source.url).stdout, [], []
+
+    def interrupt(request, forward):
+        first.extend([request["params"]] if request["method"] == QUERY else [])
+        return refusal(429, "Too Many Requests", retry_after=86_400) if len(first) > 4 else forward()
+
+    def resume(request, forward):
+        second.extend(request["params"][0] if request["method"] == QUERY else [])
+        is_dropped = not has_state and first[0][1] in request["params"]
+        return refusal(4003, "State already discarded") if is_dropped else forward()
+
+    with gateway(source, interrupt) as url:
+        assert "the next fork continues" in fork(source, url).stderr
+    source.taonet("dev mine 1")
+    with gateway(source, resume) as url:
+        done = fork(source, url)
+    after = fork(source, source.url).stdout
+    assert before != after and done.stdout == (before if has_state else after), done.stderr
+    # The first request only asks whether the node has the block.
+    assert set(second[1:]).isdisjoint(key for keys, _ in first[:4] for key in keys) == has_state
 
 
 def test_the_items_of_a_fork_have_the_types_of_the_public_network(source):
