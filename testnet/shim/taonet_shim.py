@@ -9,6 +9,7 @@ Rules:
 3. The external address of this computer is `BT_AXON_EXTERNAL_IP`, or else 127.0.0.1. If taonet has not started the
    program, it is 127.0.0.2, because `taonet localnet` then refuses an axon at 127.0.0.1.
 4. The shim imports no client. It patches each module when the program loads it.
+5. A test is told when a client waits for the block of an extrinsic, so that it can make that block.
 """
 
 from __future__ import annotations
@@ -19,7 +20,7 @@ import threading
 import time
 from collections import deque
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from importlib.machinery import ModuleSpec
 from types import ModuleType
 from typing import TYPE_CHECKING, Any
@@ -108,6 +109,18 @@ class Chains:
                 # Clients send from a task of their own, and may not show its error.
                 print(error, file=sys.stderr)
                 raise
+        for request in lower.split('"author_submitandwatchextrinsic"')[1:]:
+            self.tell_tests(request)
+
+    def tell_tests(self, request: str) -> None:
+        """Names the extrinsic by its first digits, which include the signature (rule 5)."""
+        import re
+
+        for digits in re.findall("[0-9a-f]{16,400}", request)[:1]:
+            for path in os.environ.get("TAONET_TEST_PIPES", "").splitlines():
+                # The test may have ended.
+                with suppress(OSError), open(os.open(path, os.O_WRONLY | os.O_NONBLOCK), "w") as pipe:
+                    pipe.write(f"{os.getpid()} {digits}\n")
 
 
 CHAINS = Chains()

@@ -18,6 +18,7 @@ from ._governance import GovernanceQueries
 from ._pipe import Pipe
 from ._program import TaonetError, call
 from ._rows import Score
+from ._sdk_blocks import SdkBlocks
 from ._units import Amount, Duration, amount, seconds
 
 # The checkpoint of a network that the tests of a module share.
@@ -66,6 +67,7 @@ class Network(GovernanceQueries, AnyNetwork):
         self._saved: Saved | None = None
         # Whether the test has removed the network, so that nothing is left to check.
         self._is_down = False
+        self._sdk_blocks = SdkBlocks(env)
         super().__init__(Pipe(env), record["neurons"])
 
     def __repr__(self) -> str:
@@ -73,7 +75,7 @@ class Network(GovernanceQueries, AnyNetwork):
 
     def environment(self) -> dict[str, str]:
         """The variables with which a program that the test starts finds this network, and gets the shim."""
-        return {**self._env, **self.run("run")["environment"]}
+        return {**self._env, **self.run("run")["environment"], **self._sdk_blocks.variables}
 
     def run(self, *words: object) -> Any:
         """Runs any command of `taonet` on this network, and returns its JSON result."""
@@ -255,7 +257,8 @@ class Network(GovernanceQueries, AnyNetwork):
     def _wait(self, words: Iterable[object], timeout: Duration | None, what: str = "") -> Any:
         __tracebackhide__ = True
         limit = seconds(self._pipe, self.timeout if timeout is None else timeout)
-        return wait_for(words, self._env, limit, self._may_crash | self._killed, what)
+        with self._sdk_blocks.paused():
+            return wait_for(words, self._env, limit, self._may_crash | self._killed, what)
 
     def _program(self, name: str, command: str | None, function: Function | None, sdk: bool) -> list[str]:
         """The options of `net add` for a neuron's program. Without a command, the neuron is built in."""

@@ -103,6 +103,7 @@ class Taonet:
         network = Network(record, own, next(folders, folder))
         self.networks.append(network)
         self._cleanup.callback(network._pipe.close)
+        self._cleanup.enter_context(network._sdk_blocks.running())
         self._cleanup.enter_context(shim_for(network.environment()))
         network.may_crash(*may_crash)
         return network

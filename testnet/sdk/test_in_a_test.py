@@ -1,0 +1,71 @@
+"""The SDK inside a test, on a network whose blocks are made on request."""
+
+import subprocess
+import sys
+from importlib import import_module
+from importlib.metadata import version
+from pathlib import Path
+from types import SimpleNamespace
+
+import bittensor as bt
+import pytest
+
+sys.path.insert(0, str(Path(__file__).parents[1] / "python"))
+Taonet = import_module("taonet").Taonet
+
+IS_11 = version("bittensor").startswith("11.")
+Keypair = import_module("bittensor.wallets" if IS_11 else "bittensor_wallet").Keypair
+BOB, ZED, POOR = map(Keypair.create_from_uri, ["//Bob", "//Zed", "//poor"])
+
+
+def transfer(url, sender=BOB, wait=True):
+    """Sends one TAO to Zed, and says whether that succeeded."""
+    waiting = {"wait_for_inclusion": wait, "wait_for_finalization": wait}
+    with bt.Subtensor(url) as client:
+        if IS_11:
+            return client.execute(bt.Transfer(dest_ss58=ZED.ss58_address, amount_tao=1), sender, **waiting).success
+        wallet = SimpleNamespace(name="w", coldkey=sender, coldkeypub=sender, unlock_coldkey=lambda: sender)
+        done = client.transfer(wallet, ZED.ss58_address, bt.Balance.from_tao(1), **waiting)
+        return getattr(done, "success", done)
+
+
+@pytest.fixture
+def net():
+    with Taonet() as taonet:
+        yield taonet.up(None, "--bare", "--nodes", "1")
+
+
+def test_only_a_transaction_that_the_test_waits_for_makes_a_block(net):
+    start = net.height
+    assert not transfer(net.sdk_url, sender=POOR)
+    assert transfer(net.sdk_url, wait=False)
+    assert net.height == start
+    net.blocks(1)
+    assert transfer(net.sdk_url)
+    net.blocks(1)
+    assert (net.height, net.balance(ZED.ss58_address)) == (start + 3, 2)
+
+
+if IS_11:
+
+    def test_a_shielded_transaction_gets_its_block(net):
+        with bt.Subtensor(net.sdk_url) as client:
+            client.submit_shielded(bt.Transfer(dest_ss58=ZED.ss58_address, amount_tao=1), BOB).raise_for_failure()
+        assert net.balance(ZED.ss58_address) == 1
+
+    def test_a_program_of_the_test_gets_its_block(net):
+        start = net.height
+        subprocess.run([sys.executable, __file__, net.sdk_url], env=net.environment(), check=True, timeout=120)
+        assert (net.height, net.balance(ZED.ss58_address)) == (start + 1, 1)
+
+    def test_only_the_network_of_the_transaction_makes_a_block_also_with_a_node_down(net):
+        with Taonet() as taonet:
+            other = taonet.up(None, "--bare", "--nodes", "4")
+            other.kill("n3")
+            heights = net.height, other.height + 1
+            assert transfer(other.sdk_url)
+            assert (net.height, other.height) == heights
+
+
+if __name__ == "__main__":
+    assert transfer(sys.argv[1])
