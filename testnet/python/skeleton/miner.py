@@ -1,4 +1,4 @@
-"""A miner. Replace `forward`; the rest serves it to validators."""
+"""A miner for local networks. Replace `forward`; the rest serves it to validators."""
 
 import json
 import sys

@@ -1,4 +1,4 @@
-"""A validator. Replace `challenge` and `score`; the rest asks all miners after every block, and sets weights."""
+"""A validator for local networks. Replace `challenge` and `score`; the rest asks all miners, and sets weights."""
 
 import json
 import os
@@ -6,13 +6,12 @@ import random
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from http.client import HTTPConnection
-from itertools import repeat
 from pathlib import Path
 from socket import SHUT_RDWR
 from threading import Timer
 
 import btauth
-from taonet import Chain, TaonetError
+from taonet import Chain, Miner, TaonetError
 
 MAX_BODY = 32 * 1024
 TIMEOUT_SECONDS = 2
@@ -57,20 +56,27 @@ def ask(miner, sentences):
             deadline.cancel()
 
 
-def judge(miner, sentences, truths):
-    """The score of a miner, and the reason. Nothing that it sends may end the validator, but a bug in `score` does."""
-    try:
-        answer = ask(miner, sentences)
-    except Exception as error:
-        print(f"uid {miner.uid} scores 0: {error!r}")
-        return 0, repr(error)[:60]
-    return score(answer, truths), json.dumps(answer)[:60]
+def remote(neuron):
+    """A miner as a Sim shows it. Nothing that it sends may end the validator, but a bug in `score` does."""
+
+    def answer(sentences):
+        try:
+            said = ask(neuron, sentences)
+            reasons[neuron.uid] = json.dumps(said)[:60]
+            return said
+        except Exception as error:
+            print(f"uid {neuron.uid} scores 0: {error!r}")
+            reasons[neuron.uid] = repr(error)[:60]
+            return None
+
+    return Miner(neuron.uid, neuron.name, neuron.hotkey, neuron.coldkey, answer)
 
 
-def validate(miners):
-    """A round of this validator on a Sim, where miners are functions."""
+def validate(miners, each=map):
+    """A round, in this program and on a Sim. Returns the scores by UID."""
     sentences, truths = challenge()
-    return {miner.uid: score(miner.ask(sentences), truths) for miner in miners}
+    answers = each(lambda miner: miner.ask(sentences), miners)
+    return {miner.uid: score(answer, truths) for miner, answer in zip(miners, answers)}
 
 
 if __name__ == "__main__":
@@ -80,11 +86,9 @@ if __name__ == "__main__":
         # A new validator gets its permit in the next epoch. Until then, miners do not answer it.
         if chain.hotkey not in metagraph or not metagraph[chain.hotkey].validator_permit:
             continue
-        miners = [neuron for neuron in metagraph if neuron.axon]
-        sentences, truths = challenge()
-        results = list(zip(miners, pool.map(judge, miners, repeat(sentences), repeat(truths))))
-        scores = {miner.uid: result for miner, (result, _) in results}
-        chain.report_scores(scores, {miner.uid: reason for miner, (_, reason) in results})
+        reasons = {}
+        scores = validate([remote(neuron) for neuron in metagraph if neuron.axon], pool.map)
+        chain.report_scores(scores, reasons)
         print(f"block {metagraph.height}: scores by uid {scores}")
         try:
             if scores:
