@@ -2,8 +2,8 @@
 //! tests and a CI workflow.
 //!
 //! Rules:
-//! 1. The files are copies of `testnet/skeleton` and `testnet/python/skeleton`. The only changes are the subnet's name
-//!    and the location of taonet.
+//! 1. The files are copies of `testnet/skeleton`, `testnet/python/skeleton` and `testnet/python/sdk-skeleton`. The only
+//!    changes are the subnet's name and the location of taonet.
 //! 2. The new crate gets taonet either from a checkout on this computer or from a git repository.
 //! 3. The crate gets a copy of taonet's `Cargo.lock`, so it builds with the dependency versions that taonet was tested
 //!    with. Cargo removes the lock entries that the crate does not use.
@@ -48,6 +48,21 @@ const PYTHON_FILES: [(&str, &str); 10] = [
     ("subnet.toml", include_str!("../python/skeleton/subnet.toml")),
     ("test_subnet.py", include_str!("../python/skeleton/test_subnet.py")),
     ("scenarios/quality-pays.toml", include_str!("../python/skeleton/quality-pays.toml")),
+];
+
+/// The files of a subnet for the official SDK.
+const SDK_FILES: [(&str, &str); 11] = [
+    ("README.md", include_str!("../python/sdk-skeleton/README.md")),
+    (".gitignore", "__pycache__/\n.venv/\naudit.html\n"),
+    (".github/workflows/ci.yml", include_str!("../python/sdk-skeleton/ci.yml")),
+    ("requirements.txt", include_str!("../python/sdk-skeleton/requirements.txt")),
+    ("scoring.py", include_str!("../python/sdk-skeleton/scoring.py")),
+    ("miner.py", include_str!("../python/sdk-skeleton/miner.py")),
+    ("validator.py", include_str!("../python/sdk-skeleton/validator.py")),
+    ("chain.py", include_str!("../python/sdk-skeleton/chain.py")),
+    ("subnet.toml", include_str!("../python/sdk-skeleton/subnet.toml")),
+    ("test_scoring.py", include_str!("../python/sdk-skeleton/test_scoring.py")),
+    ("test_programs.py", include_str!("../python/sdk-skeleton/test_programs.py")),
 ];
 
 /// Names that the new crate cannot have: the keywords of Rust, and the names of crates that the skeleton uses.
@@ -184,6 +199,11 @@ pub fn python_skeleton(name: &Name) -> Vec<File> {
     PYTHON_FILES.map(|(path, text)| (path, text.replace("my-subnet", &name.0))).into()
 }
 
+/// Returns all files of a new subnet for the official SDK, called `name`.
+pub(crate) fn sdk_skeleton(name: &Name) -> Vec<File> {
+    SDK_FILES.map(|(path, text)| (path, text.replace("my-subnet", &name.0))).into()
+}
+
 /// Runs Cargo to remove unused packages from the copied lock files, so that `--locked` works. Returns `false` if Cargo
 /// is missing or would have to download something.
 pub fn prune_locks(folder: &Path) -> bool {
@@ -244,6 +264,7 @@ mod tests {
             include_str!("../skeleton/subnet.toml"),
             include_str!("../skeleton/scenarios/falls-asleep.toml"),
             include_str!("../python/skeleton/subnet.toml"),
+            include_str!("../python/sdk-skeleton/subnet.toml"),
         ];
         assert!(files.iter().all(|text| text.contains(&format!("\nruntime = {latest}"))));
         assert!(include_str!("../skeleton/tests/subnet.rs").contains(&format!(".runtime({latest})")));

@@ -24,7 +24,7 @@ const FIRST: &str = "\
 Start here:
   taonet up -d                  start a network with miners and validators
   taonet explain epoch          see who was paid, and why
-  taonet init --python mine     create a subnet of your own, with tests";
+  taonet init --python --sdk    create a subnet of your own, with tests";
 
 const MORE: &str = "\
 `taonet COMMAND --help` shows the options of a command, and examples.
@@ -76,7 +76,8 @@ const EXAMPLES: [(&str, &str); 11] = [
     ),
     (
         "init",
-        "init --python mine  a subnet in Python; then: cd mine && pytest
+        "init --python --sdk mine  a subnet for the official SDK, which can go public
+        init --python mine  a local subnet in Python; then: cd mine && pytest
         init mine  a subnet in Rust; then: cd mine && cargo test",
     ),
     (

@@ -22,6 +22,9 @@ pub(crate) struct Init {
     /// Write the subnet in Python instead of Rust
     #[arg(long, conflicts_with_all = ["path", "git"])]
     python: bool,
+    /// With --python: use the official SDK, so that the programs also run on the public network
+    #[arg(long, requires = "python", conflicts_with_all = ["path", "git", "offline"])]
+    sdk: bool,
     /// Depend on this checkout of taonet [default: the one that contains either this program or the current folder]
     #[arg(long, value_name = "CHECKOUT", conflicts_with = "git")]
     path: Option<PathBuf>,
@@ -78,16 +81,27 @@ impl Init {
 
     fn python(&self, output: Output) -> Outcome {
         let (name, folder) = (self.name()?, self.folder.display());
-        let files = init::write(&self.folder, init::python_skeleton(&name))?;
+        let skeleton = if self.sdk { init::sdk_skeleton(&name) } else { init::python_skeleton(&name) };
+        let files = init::write(&self.folder, skeleton)?;
         output.screen().done("subnet", format!("{name}, {} files", files.len()));
         let value = json!({ "name": name.to_string(), "folder": self.folder, "files": files });
         output.result(&value, || folder.to_string());
+        let (install, scoring) = if self.sdk {
+            ("pip install -r requirements.txt && ", "scoring.py")
+        } else {
+            ("", "validator.py")
+        };
         output.note(format!(
-            "\nnext:  cd {} && pytest\n       {} up --setup subnet.toml\n\
-             then:  miner.py and validator.py (edit them to define your task)",
+            "\nnext:  cd {} && {install}pytest\n       {} up --setup subnet.toml\n\
+             then:  miner.py and {scoring} (edit them to define your task)",
             quoted(&folder.to_string()),
             program()
         ));
+        if !self.sdk {
+            output.note(
+                "these programs are for local use; those of --python --sdk also run on the public network",
+            );
+        }
         Ok(ExitCode::SUCCESS)
     }
 

@@ -1,0 +1,20 @@
+name: ci
+on: [push, pull_request]
+permissions:
+  contents: read
+
+jobs:
+  test:
+    runs-on: ubuntu-latest
+    timeout-minutes: 10
+    env:
+      WHEELS: ${{ vars.TAONET_WHEELS || 'wheels' }}
+    steps:
+      - uses: actions/checkout@v6
+      - uses: actions/setup-python@v6
+        with:
+          python-version: "3.12"
+      - run: pip install --no-index --find-links "$WHEELS" taonet
+      - run: pip install -r requirements.txt pytest mypy
+      - run: mypy --strict --untyped-calls-exclude bittensor miner.py validator.py
+      - run: pytest

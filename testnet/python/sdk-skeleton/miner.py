@@ -1,0 +1,97 @@
+"""The miner. Replace `forward`; the rest serves it to validators."""
+
+import json
+import time
+from collections.abc import Callable
+from functools import partial
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from ipaddress import IPv4Address
+from math import comb
+from operator import mul
+from threading import Thread
+from typing import Any
+
+import bittensor as bt
+
+from chain import MAX_BODY, log, option, options, start
+
+
+def forward(question: list[list[int]], degree: int = 4) -> list[int]:
+    """The next number of each series. It is right for series up to this degree."""
+    factors = [(-1) ** back * comb(degree + 1, back + 1) for back in range(degree + 1)]
+    return [sum(map(mul, factors, reversed(series))) for series in question]
+
+
+class Axon(ThreadingHTTPServer):
+    request_queue_size = 128
+
+    def __init__(self, address: tuple[str, int], hotkey: str, answer: Callable[[Any], object]) -> None:
+        super().__init__(address, Request)
+        self.hotkey, self.answer, self.started_ns = hotkey, answer, time.time_ns()
+        self.validators: set[str] = set()
+
+
+class Request(BaseHTTPRequestHandler):
+    server: Axon
+    timeout = 5
+
+    def do_POST(self) -> None:
+        status, value = self.reply()
+        if status != 200:
+            log.warning("refused %s: %s", self.client_address[0], value)
+        body = json.dumps({"answer" if status == 200 else "error": value}).encode()
+        self.send_response_only(status)
+        self.send_header("Content-Type", "application/json")
+        self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body)
+
+    def reply(self) -> tuple[int, object]:
+        axon, length = self.server, self.headers.get("Content-Length", "")
+        if not length.isdecimal() or float(length) > MAX_BODY:
+            return 413, f"send a Content-Length of at most {MAX_BODY}"
+        headers, body = dict(self.headers), self.rfile.read(int(length))
+        try:
+            # The request must be signed for this hotkey, at most ten seconds old, and not seen before.
+            caller = bt.http_auth.verify(headers, body, method="POST", path=self.path, self_hotkey_ss58=axon.hotkey)
+        except bt.http_auth.AuthError as error:
+            return 401, str(error)
+        if caller.nonce_ns < axon.started_ns:
+            return 401, "the request was signed before this miner started, so it may be a replay"
+        if caller.hotkey_ss58 not in axon.validators:
+            return 403, "only validators with a permit and enough stake may ask"
+        try:
+            return 200, axon.answer(json.loads(body)["question"])
+        except Exception:
+            log.exception("no answer for %s", caller.hotkey_ss58)
+            return 500, "the miner has failed on this question"
+
+
+def main() -> None:
+    parser = options("The miner of my-subnet.")
+    option(parser, "--ip --axon.ip", "BT_AXON_IP", "0.0.0.0", help="the address to listen on")
+    option(parser, "--port --axon.port", "BT_AXON_PORT", 8091, type=int, help="the port to listen on and to publish")
+    option(parser, "--external-ip --axon.external_ip", "BT_AXON_EXTERNAL_IP", type=IPv4Address, help="to publish")
+    parser.add_argument("--min-stake", type=float, default=1000, help="the stake weight that a validator needs")
+    parser.add_argument("--degree", type=int, default=4, choices=range(5), help="how good this miner is")
+    args = parser.parse_args()
+    chain = start(args)
+    axon = Axon((args.ip, args.port), chain.hotkey, partial(forward, degree=args.degree))
+    serving = Thread(target=axon.serve_forever, daemon=True)
+
+    def step() -> None:
+        metagraph, me = chain.read()
+        # While permits are left, any stake gets one, also that of a rival who wants its own questions answered.
+        staked = {one.hotkey for one in metagraph.validators if one.total_stake.rao >= args.min_stake * 1e9}
+        axon.validators = staked | {metagraph.owner_hotkey}
+        # After a restart, requests wait until the validators are known.
+        if not serving.is_alive():
+            serving.start()
+        if me.axon != f"{args.external_ip}:{axon.server_port}":
+            chain.send(bt.ServeAxon(netuid=chain.netuid, ip=str(args.external_ip), port=axon.server_port))
+
+    chain.follow(step)
+
+
+if __name__ == "__main__":
+    main()

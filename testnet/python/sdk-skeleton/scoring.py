@@ -1,0 +1,73 @@
+"""The task and its rewards, without any chain. The validator, the Sim and the audit all run this code.
+
+Replace `challenge` and `score`. Here, miners predict the next number of some series.
+"""
+
+import random
+from collections.abc import Callable, Iterable, Sequence
+from dataclasses import dataclass, field
+from itertools import accumulate
+from typing import Any, Protocol
+
+# The part of a miner's average that one round replaces.
+ALPHA = 0.3
+
+
+class Miner(Protocol):
+    """A neuron that has published an address."""
+
+    uid: int
+    hotkey: str
+    coldkey: str
+    registered_at: int
+
+    def ask(self, question: Any) -> object:
+        """Any JSON value that the miner likes, or `None` if it fails."""
+
+
+def challenge(random_bits: Callable[[int], int]) -> tuple[list[list[int]], list[int]]:
+    """Series of the degrees 1 to 4 in any order, and the next number of each. A guess is practically never right."""
+    question, truths = [], []
+    for degree in sorted(range(1, 5), key=lambda _: random_bits(32)):
+        series: Iterable[int] = [1 + random_bits(40)] * (6 - degree)
+        for _ in range(degree):
+            series = accumulate(series, initial=random_bits(40))
+        *known, truth = series
+        question.append(known)
+        truths.append(truth)
+    return question, truths
+
+
+def score(answer: object, truths: list[int]) -> float:
+    """The share of right predictions. It must not raise, whatever the answer is."""
+    if not isinstance(answer, list):
+        return 0
+    return [said == truth for said, truth in zip(answer, truths)].count(True) / len(truths)
+
+
+@dataclass
+class Scoring:
+    """What one validator knows about the miners."""
+
+    # By hotkey, because a UID passes to a newcomer. Each starts at 0, so registering again gains nothing.
+    averages: dict[str, float] = field(default_factory=dict)
+    # The program passes randomness that miners cannot predict, and a `map` that asks them at the same time.
+    random_bits: Callable[[int], int] = random.getrandbits
+    each: Callable[..., Iterable[float]] = map
+
+    def __call__(self, miners: Sequence[Miner]) -> dict[int, float]:
+        """The round of one epoch. Silence scores 0, so a miner cannot rest on its average."""
+        self.averages = {
+            miner.hotkey: (1 - ALPHA) * self.averages.get(miner.hotkey, 0) + ALPHA * result
+            for miner, result in zip(miners, self.each(self.examine, miners))
+        }
+        return self.weights(miners)
+
+    def examine(self, miner: Miner) -> float:
+        """Each miner gets a question of its own, so the answer of another is worth nothing."""
+        question, truths = challenge(self.random_bits)
+        return score(miner.ask(question), truths)
+
+    def weights(self, miners: Sequence[Miner]) -> dict[int, float]:
+        """By UID. With the square, one good miner earns more than two that are half as good."""
+        return {miner.uid: round(self.averages.get(miner.hotkey, 0) ** 2, 6) for miner in miners}

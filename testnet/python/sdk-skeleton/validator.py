@@ -1,0 +1,135 @@
+"""The validator. Once in each epoch, it runs the round of `scoring.py` over HTTP, and sets the weights."""
+
+import json
+import os
+import secrets
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
+from dataclasses import dataclass
+from http.client import HTTPConnection
+from ipaddress import ip_address
+from pathlib import Path
+from socket import SHUT_RDWR
+from threading import Timer
+from typing import Any
+
+import bittensor as bt
+
+from chain import MAX_BODY, Chain, Retry, log, options, start
+from scoring import Scoring
+
+TIMEOUT_SECONDS = 10
+PARALLEL_REQUESTS = 64
+# Raise it with each change of the scoring. The owner then sets `weights_version`, and older validators are refused.
+VERSION = 1
+
+
+def post(axon: str, body: bytes, headers: dict[str, str], allow_private: bool) -> object:
+    """The answer of a miner, within limits of time and size."""
+    with closing(HTTPConnection(axon, timeout=TIMEOUT_SECONDS)) as connection:
+        # A miner can publish any address, also one inside the validator's own network.
+        if not allow_private and not ip_address(connection.host).is_global:
+            raise ValueError("its address is not public; on a local network, pass --allow-private-ips")
+        connection.request("POST", "/forward", body, headers)
+        # The timeout is for each read, so a miner could send one byte after another for hours.
+        deadline = Timer(TIMEOUT_SECONDS, connection.sock.shutdown, [SHUT_RDWR])
+        deadline.start()
+        try:
+            with connection.getresponse() as response:
+                # Python reads a chunk of negative size without a limit.
+                if response.chunked:
+                    raise ValueError("the answer must not be chunked")
+                reply = response.read(MAX_BODY)
+        finally:
+            deadline.cancel()
+    if response.status != 200:
+        raise ValueError(f"status {response.status}: {reply!r}")
+    return json.loads(reply)["answer"]
+
+
+@dataclass
+class RemoteMiner:
+    """A `scoring.Miner` that is asked over HTTP."""
+
+    uid: int
+    hotkey: str
+    coldkey: str
+    registered_at: int
+    _axon: str
+    _wallet: bt.Wallet
+    _allow_private: bool
+
+    def ask(self, question: Any) -> object:
+        body = json.dumps({"question": question}).encode()
+        headers = bt.http_auth.sign(self._wallet, method="POST", path="/forward", body=body, receiver_ss58=self.hotkey)
+        try:
+            return post(self._axon, body, headers, self._allow_private)
+        except Exception as error:
+            # Nothing that a miner sends may end the validator.
+            log.info("no answer from UID %d at %s: %.200r", self.uid, self._axon, error)
+            return None
+
+
+class Validator:
+    def __init__(self, chain: Chain, state: Path, allow_private: bool = False) -> None:
+        self.chain, self.state, self.allow_private = chain, state, allow_private
+        try:
+            saved = json.loads(state.read_text()) if state.exists() else {"epoch": None, "averages": {}}
+            # The block of the last epoch after which the miners were scored.
+            self.epoch = saved["epoch"]
+            averages = dict(saved["averages"])
+        except (ValueError, KeyError, TypeError) as error:
+            raise SystemExit(f"error: {state} is damaged: {error!r}\ntry:   restore it, or remove it") from error
+        self.scoring = Scoring(averages, secrets.randbits, ThreadPoolExecutor(PARALLEL_REQUESTS).map)
+
+    def step(self) -> None:
+        """Does what is left to do in this epoch, so it can be repeated after an error or a restart."""
+        metagraph, me = self.chain.read()
+        if not me.validator_permit and me.hotkey != metagraph.owner_hotkey:
+            raise Retry(f"{me.hotkey} has no validator permit; run `btcli stake add`, and wait for the next epoch")
+        if self.epoch != metagraph.last_step:
+            log.info("block %d: scores by UID %s", metagraph.block, self.scoring(self.miners(metagraph)))
+            self.epoch = metagraph.last_step
+            self.save()
+            # A UID may have passed to a newcomer during the round.
+            metagraph, me = self.chain.read()
+        is_due = me.last_update < max(self.epoch, me.block_at_registration + 1)
+        if is_due and (me.last_update == 0 or metagraph.block - me.last_update >= metagraph.raw["weights_rate_limit"]):
+            weights = self.scoring.weights(self.miners(metagraph))
+            if not any(weights.values()):
+                # Older weights would go on paying. The owner's incentive is burned, and a weight on oneself is ignored.
+                weights = {(metagraph.by_hotkey(metagraph.owner_hotkey) or me).uid: 1}
+            # The SDK commits the weights if the subnet has commit-reveal, and the chain reveals them.
+            uids, values = list(weights), list(weights.values())
+            self.chain.send(bt.SetWeights(netuid=metagraph.netuid, uids=uids, weights=values, version_key=VERSION))
+
+    def miners(self, metagraph: bt.Metagraph) -> list[RemoteMiner]:
+        wallet, private = self.chain.wallet, self.allow_private
+        return [
+            RemoteMiner(one.uid, one.hotkey, one.coldkey, one.block_at_registration, one.axon, wallet, private)
+            for one in metagraph
+            if one.axon
+        ]
+
+    def save(self) -> None:
+        """A crash leaves either the old file or the new one."""
+        self.state.parent.mkdir(parents=True, exist_ok=True)
+        with open(f"{self.state}.new", "w") as file:
+            json.dump({"epoch": self.epoch, "averages": self.scoring.averages}, file)
+            file.flush()
+            os.fsync(file.fileno())
+        os.replace(file.name, self.state)
+
+
+def main() -> None:
+    parser = options("The validator of my-subnet.")
+    parser.add_argument("--state", type=Path, help="the file of the scores [default: in ~/.bittensor/my-subnet]")
+    parser.add_argument("--allow-private-ips", action="store_true", help="also ask miners at local addresses")
+    args = parser.parse_args()
+    chain = start(args)
+    state = args.state or Path.home() / ".bittensor/my-subnet" / f"{chain.netuid}-{chain.hotkey}.json"
+    chain.follow(Validator(chain, state, args.allow_private_ips).step)
+
+
+if __name__ == "__main__":
+    main()
