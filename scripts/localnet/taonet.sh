@@ -1,4 +1,4 @@
-#!/bin/sh
+#!/bin/bash
 # The command `taonet` of the image. It finds the chain, for the entry point and for `docker exec` alike.
 
 # The original keeps its chain below /tmp. The image of taonet 0.2.0 kept it in /data, so a volume there is used too.

@@ -67,7 +67,7 @@ class Image(unittest.TestCase):
 
     @contextlib.contextmanager
     def container(self, *words, volume_at="", user="0:0", entry_point=None):
-        """Runs a new container until it prints a line, and gives that. Then kills it, as `docker kill` does."""
+        """Runs a new container until it prints a line, and gives that. Then ends it, as `docker stop` does."""
         root = Path(tempfile.mkdtemp(dir=self.work))
         self.settings = build(root)
         self.inside = ["env", "-i", *self.settings["ENV"], CHROOT, f"--userspec={user}", root]
@@ -80,8 +80,9 @@ class Image(unittest.TestCase):
             try:
                 yield line
             finally:
-                os.kill(int(self.pid), signal.SIGKILL)
+                os.kill(int(self.pid), signal.SIGTERM)
                 process.stdout.read()
+        self.assertEqual(process.returncode, 0)
 
     def execute(self, *words):
         return run("nsenter", "--target", self.pid, "--net", "--mount", "--pid", *self.inside, *words)

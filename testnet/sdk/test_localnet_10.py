@@ -55,6 +55,9 @@ def test_set_storage_writes_parameters_with_every_hasher_and_width(client):
     for *name, value in items:
         key = client.substrate.create_storage_key(*name).to_hex()
         assert client.substrate.rpc_request("state_getStorage", [key])["result"] == value, name
+    # turbobt reads a missing value as None.
+    key = client.substrate.create_storage_key("Drand", "NextUnsignedAt").to_hex()
+    assert client.substrate.rpc_request("state_getStorage", [key])["result"]
     with pytest.raises(Exception, match="Here it writes parameters"):
         write(client, ("SubtensorModule", "TotalIssuance", [], "0x" + "00" * 8))
 
@@ -67,7 +70,7 @@ def test_weights_without_the_shim_succeed_and_the_log_says_that_they_never_count
     assert client.get_hyperparameter("LastUpdate", 2)[0] > before
     while "taonet shim" not in (log := (tmp_path / "log").read_text()):
         client.wait_for_block()
-    assert f"the weights of {ALICE.ss58_address} on subnet 2 will never count" in log
+    assert log.count(f"the weights of {ALICE.ss58_address} on subnet 2 will never count") == 1
 
 
 def test_the_shim_can_be_had_before_the_chain_starts(run, port, tmp_path):

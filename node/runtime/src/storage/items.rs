@@ -176,7 +176,7 @@ items! {
     Drand {
         LastStoredRound[] = Some(0), |at, ()| Some(at.height);
         OldestStoredRound[] = Some(0), |at, ()| Some(at.height.min(1));
-        NextUnsignedAt[] = Some(0), no_value::<(), u32>;
+        NextUnsignedAt[] = Some(0), |at, ()| Some(block_number(at.height));
         Pulses[B timelocks::recent_rounds] = None, timelocks::pulse;
     }
     MevShield {

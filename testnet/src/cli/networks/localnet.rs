@@ -88,8 +88,8 @@ async fn follow(node: &Node, is_new: bool, output: Output) -> Result<Infallible,
                 output.line(&json!({ "imported": height, "hash": hash }), || {
                     format!("Imported #{height} ({hash})")
                 });
-                let events = block.events.iter().chain(block.transactions.iter().flat_map(|one| &one.events));
-                events.filter_map(|event| without_shim(event, height)).for_each(|line| output.warn(line));
+                let warnings = block.events.iter().filter_map(|event| without_shim(event, height));
+                warnings.for_each(|line| output.warn(line));
             }
         }
         // A revert to a checkpoint ends the stream too. If the node has ended instead, this fails.

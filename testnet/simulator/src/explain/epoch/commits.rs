@@ -3,7 +3,7 @@
 use crate::explain::trace::BlockTrace;
 use taonet_chain::{
     AccountId, CallError, Event,
-    drand::Ciphertext,
+    drand::{Ciphertext, Due},
     ledger::{commits, epochs::Mechanism, timelocks},
     query::{CommitsInfo, TimelockedInfo},
     state::StateRead,
@@ -30,6 +30,9 @@ pub(super) fn notes(
     });
     let timelocked = open.timelocked.iter().filter(|commit| commit.hotkey == hotkey).filter_map(|commit| {
         let state = match due(commit.epoch) {
+            _ if matches!(Due::of(commit.round, commit.block), Due::Time(_)) => {
+                "is for the public beacon and will never open: the program needs taonet's shim".to_owned()
+            }
             due if due > open.epoch => format!("{HIDDEN} until epoch {due}"),
             due if due < open.epoch => {
                 format!("expired before its time lock opened in block {}", commit.round)
