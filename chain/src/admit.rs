@@ -14,7 +14,7 @@ use crate::{
     block::BlockContext,
     calls::{self, restrictions},
     error::{CallError, Code, errors},
-    fees::{cost_of_entries, fee, fee_in_tao, stake_that_can_pay, with_entries},
+    fees::{cost_of_entries, due, fee_in_tao, stake_that_can_pay, with_entries},
     hooks,
     ledger::{accounts, params},
     state::StateRead,
@@ -145,7 +145,7 @@ pub(crate) fn check(
         return Err(InvalidTransaction::WrongNetwork);
     }
     hooks::check_body(state, &settings, body)?;
-    let shares = if body.call.is_free() { 2 } else { 1 };
+    let shares = if calls::is_free(state, &body.call) { 2 } else { 1 };
     if body.cost() > settings.limits.block_cost / shares {
         return Err(InvalidTransaction::Call(CallError::TooMuchForABlock));
     }
@@ -161,9 +161,9 @@ pub(crate) fn check(
         Some(ahead) if ahead > max_ahead => return Err(InvalidTransaction::NonceAhead(next)),
         Some(_) => {}
     }
-    let needed = fee(&settings, body);
+    let needed = due(state, &settings, body);
     let balance = accounts::balance(state, restrictions::payer(state, body));
-    if balance < fee_in_tao(&settings, body) {
+    if balance < fee_in_tao(&settings, body).min(needed) {
         return Err(InvalidTransaction::CannotPayFee { needed, balance });
     }
     calls::check_development(state, &body.call)
@@ -184,7 +184,7 @@ pub(crate) fn check(
 /// The first check that fails.
 pub fn check_execution(state: &dyn StateRead, height: u64, body: &Body) -> Result<(), InvalidTransaction> {
     let block = BlockContext { number: height, author: None, parent_hash: Default::default() };
-    let mut needed = fee(&params::settings(state), body);
+    let mut needed = due(state, &params::settings(state), body);
     if body.call.stake_taken().is_some() {
         needed = with_entries(state, body, needed, cost_of_entries(state, &block, body));
     }
@@ -201,5 +201,5 @@ pub fn check_execution(state: &dyn StateRead, height: u64, body: &Body) -> Resul
 
 /// Whether the call must succeed to enter a block.
 pub(crate) fn must_succeed(state: &dyn StateRead, body: &Body) -> bool {
-    body.call.is_free() || restrictions::must_succeed(state, &body.signer)
+    calls::is_free(state, &body.call) || restrictions::must_succeed(state, &body.signer)
 }

@@ -515,8 +515,8 @@ impl Call {
     /// Whether the call has no fee. Such a call can enter a block only if it succeeds.
     pub fn is_free(&self) -> bool {
         match self {
-            // An oversized certificate is ignored, not rejected. Such a call pays a fee, so that nobody can fill blocks
-            // for free.
+            // An oversized certificate is ignored, not rejected. Under revision 1 such a call pays a fee. The chain
+            // asks `calls::is_free`, which knows the revision.
             Call::ServeAxonTls { certificate, .. } => certificate.len() <= MAX_CERTIFICATE_BYTES,
             Call::ProxyAnnounced { .. } => false,
             _ => self.delegated().map_or(self.has(Flag::Free), |(_, call)| call.is_free()),

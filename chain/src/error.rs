@@ -172,6 +172,8 @@ call_errors! {
         "Name a subnet above 0.";
     211 SameAutoStakeHotkeyAlreadySet AlreadyExists "This hotkey is already the auto-stake hotkey."
         "Nothing to do.";
+    212 InsufficientTaoBalance InsufficientBalance "The coldkey cannot pay the price and keep the existential deposit."
+        "Fund the coldkey.";
 
     // Takes.
     240 DelegateTakeTooLow InvalidArgument
@@ -281,6 +283,8 @@ call_errors! {
     512 LockCostHasRisen Expired
         "The lock cost has risen since this transaction was signed, because another subnet was created."
         "Look up the lock cost and sign again.";
+    513 StartCallNotReady TooEarly "The subnet is too young to be started."
+        "Wait start_call_delay blocks after its creation.";
 
     // Parameters.
     600 SubnetDoesNotExist SubnetNotExists "There is no such subnet."
@@ -318,6 +322,30 @@ call_errors! {
         "Choose at most 10,000,000 base units. Under runtime 495, only subnet 0 has a threshold.";
     615 InvalidNumRootClaim InvalidArgument "A block can claim automatically for at most 50 coldkeys."
         "Choose a number from 0 to 50.";
+    616 MaxAllowedUidsLessThanMinAllowedUids InvalidArgument "The subnet would have fewer slots than its minimum."
+        "Use at least min_allowed_uids.";
+    617 MaxAllowedUIdsLessThanCurrentUIds InvalidArgument "The subnet would have fewer slots than neurons."
+        "Use at least the number of neurons, or remove some with `taonet subnets trim`.";
+    618 MaxAllowedUidsGreaterThanDefaultMaxAllowedUids InvalidArgument "The subnet would have too many slots."
+        "Use at most 256 under Yuma, or 2,500 under Null consensus.";
+    619 MinAllowedUidsGreaterThanMaxAllowedUids InvalidArgument "The minimum of slots is not below their number."
+        "Use less than max_allowed_uids.";
+    620 MinAllowedUidsGreaterThanCurrentUids InvalidArgument "The minimum of slots is not below the number of neurons."
+        "Use less than the number of neurons.";
+    621 MaxValidatorsLargerThanMaxUIds InvalidArgument "The subnet would have more validator permits than slots."
+        "Use at most max_allowed_uids.";
+    622 BondsMovingAverageMaxReached InvalidArgument "An owner cannot let an epoch keep that much of the old bonds."
+        "Use at most 975,000 (97.5 %).";
+    623 NegativeSigmoidSteepness InvalidArgument "Only governance can set a negative steepness."
+        "Use a value from 0 to 32,767.";
+    624 ActivityCutoffTooLow InvalidArgument "The activity cutoff is too short." "Use at least 360 blocks.";
+    625 RevealPeriodTooLarge InvalidArgument "The reveal period is too long." "Use 1 to 100 epochs.";
+    626 RevealPeriodTooSmall InvalidArgument "The reveal period is too short." "Use 1 to 100 epochs.";
+    627 NotPermittedOnRootSubnet InvalidArgument "This parameter cannot be set on root." "Name another subnet.";
+    628 POWRegistrationDisabled Disabled "Under runtime 425, a subnet cannot turn on registration by proof of work."
+        "Start a network with --runtime latest, or with runtime = 495 in its file.";
+    629 InvalidAdminValue InvalidArgument "The value is not allowed. The SDK sees `AdminUtils.InvalidValue`."
+        "Look up the parameter's rule in the list of parameters.";
 
     // Weights.
     700 CanNotSetRootNetworkWeights InvalidArgument "The root network has no weights."
@@ -367,7 +395,7 @@ call_errors! {
     800 InvalidIpType InvalidArgument "The address is neither IPv4 nor IPv6."
         "Use ip_type 4 or 6.";
     801 InvalidIpAddress InvalidArgument "This address cannot be served."
-        "Use an address that others can reach; loopback works on development networks.";
+        "Use an address that others can reach, or 127.0.0.2. The public network refuses 127.0.0.1 and ::1.";
     802 InvalidPort InvalidArgument "Port 0 cannot be served."
         "Use the port on which the axon or Prometheus is served.";
     803 ServingRateLimitExceeded RateLimited "The hotkey published its address too recently."
@@ -604,8 +632,8 @@ call_errors! {
         "Set the owner's cut as a part of the split, with `taonet subnets set-split`.";
 
     // Null consensus and collateral.
-    1080 TooManyUIDsPerMechanism LimitExceeded "The subnet has too many neurons for Yuma consensus."
-        "Trim it to 256 neurons, divided by mechanism_count, with `taonet subnets trim-null`.";
+    1080 TooManyUIDsPerMechanism LimitExceeded "Under Yuma, all mechanisms of a subnet have at most 256 UIDs together."
+        "Lower max_allowed_uids to 256, divided by mechanism_count. Under Null, use `taonet subnets trim-null`.";
     1081 TooManyWeightsForNullMechanism LimitExceeded "The row has more weights than a mechanism of this subnet allows."
         "Send at most 2,500 weights, divided by mechanism_count.";
     1082 CommitPayloadTooLarge LimitExceeded "The timelocked commit is too long for this subnet."

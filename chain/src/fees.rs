@@ -44,6 +44,12 @@ pub fn fee(settings: &Settings, body: &Body) -> Tao {
     price.saturating_mul(body.cost()).saturating_add(body.tip)
 }
 
+/// Like [`fee`], but with the free calls of the network's revision.
+#[doc(hidden)]
+pub fn due(state: &dyn StateRead, settings: &Settings, body: &Body) -> Tao {
+    if calls::is_free(state, &body.call) { body.tip } else { fee(settings, body) }
+}
+
 /// The part of [`fee`] that must be paid in TAO. If a stake may pay the fee (rule 2), this is only the tip. Otherwise
 /// it is the whole fee.
 pub fn fee_in_tao(settings: &Settings, body: &Body) -> Tao {

@@ -47,6 +47,10 @@ pub(crate) fn check_admission(
     if transaction.extrinsic().is_some_and(|extrinsic| extrinsic.birth.saturating_add(1) < height) {
         check_birth(state, height, transaction)?;
     }
+    // The public network's pool checks this rate limit too, so that a client pays no fee for coming too early.
+    if transaction.extrinsic().is_some() && matches!(transaction.body.call, Call::RegisterNetwork { .. }) {
+        calls::check_creation_rate(state, height).map_err(InvalidTransaction::Call)?;
+    }
     check_sudo_key(state, transaction)
 }
 

@@ -305,7 +305,7 @@ impl Mempool {
 
     /// Refuses a free call after a nonce gap, unless its signer is a neuron (rule 6).
     fn check_gap(&self, state: &dyn StateRead, entry: &Entry) -> Result<(), Error> {
-        if entry.transaction.body.call.is_free() {
+        if taonet_chain::calls::is_free(state, &entry.transaction.body.call) {
             let next = self.next_nonce(state, &entry.account());
             if entry.nonce() > next && neurons::registrations(state, &entry.account()).is_empty() {
                 return Err(Error::Invalid(InvalidTransaction::NonceAhead(next)));
@@ -335,7 +335,8 @@ impl Mempool {
         let others =
             others.filter(|other| taonet_chain::calls::payer(state, &other.transaction.body) == payer);
         let needed = others.chain([entry]).fold(Tao::ZERO, |sum, entry| {
-            sum.saturating_add(fees::fee_in_tao(&settings, &entry.transaction.body))
+            let body = &entry.transaction.body;
+            sum.saturating_add(fees::fee_in_tao(&settings, body).min(fees::due(state, &settings, body)))
         });
         if needed > balance {
             return Err(Error::Invalid(InvalidTransaction::CannotPayFee { needed, balance }));

@@ -75,6 +75,10 @@ pub(super) fn register_network(
     hotkey: &AccountId,
     identity: Option<&SubnetIdentity>,
 ) -> CallResult {
+    if has_revised_checks(state) {
+        check_creator(state, now, origin, hotkey)?;
+        ensure(identity.is_none_or(SubnetIdentity::is_valid), CallError::InvalidIdentity)?;
+    }
     let (cost, number) = check_creation(state, now, origin, hotkey)?;
     let (netuid, mut events) = match number {
         Number::Free(netuid) => (netuid, Vec::new()),
@@ -151,12 +155,7 @@ pub(super) fn check_creation(
     hotkey: &AccountId,
 ) -> Result<(Tao, Number), CallError> {
     let network = params::network(state);
-    ensure(stakes::is_new_or_owned(state, hotkey, origin), CallError::NonAssociatedColdKey)?;
-    check_hotkey(hotkey)?;
-    ensure(now >= network.network_registration_start_block, CallError::SubNetRegistrationDisabled)?;
-    let last = subnets::creation(state).last_block;
-    let has_waited = params::has_waited(last, now, network.network_rate_limit);
-    ensure(has_waited, CallError::NetworkTxRateLimitExceeded)?;
+    check_creator(state, now, origin, hotkey)?;
     let number = match dissolve::live(state).len() >= usize::from(network.subnet_limit) {
         true => dissolve::weakest_subnet(state, now).map(Number::Of),
         false => free_number(state).map(Number::Free),
@@ -168,6 +167,25 @@ pub(super) fn check_creation(
     // A pool without TAO has no price.
     ensure(!cost.is_zero(), CallError::InsufficientBalance)?;
     Ok((cost, number))
+}
+
+fn check_creator(
+    state: &dyn StateRead,
+    now: u64,
+    origin: &AccountId,
+    hotkey: &AccountId,
+) -> Result<(), CallError> {
+    ensure(stakes::is_new_or_owned(state, hotkey, origin), CallError::NonAssociatedColdKey)?;
+    check_hotkey(hotkey)?;
+    let start = params::network(state).network_registration_start_block;
+    ensure(now >= start, CallError::SubNetRegistrationDisabled)?;
+    check_creation_rate(state, now)
+}
+
+/// Checks that the last subnet was created at least `network_rate_limit` blocks ago.
+pub(crate) fn check_creation_rate(state: &dyn StateRead, now: u64) -> Result<(), CallError> {
+    let (last, limit) = (subnets::creation(state).last_block, params::network(state).network_rate_limit);
+    ensure(params::has_waited(last, now, limit), CallError::NetworkTxRateLimitExceeded)
 }
 
 fn free_number(state: &dyn StateRead) -> Option<u16> {

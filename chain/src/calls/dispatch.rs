@@ -54,7 +54,8 @@ pub(super) fn dispatch_as(
     keys::check_room(state, caller.account, call)?;
     restrictions::within_limits(state, block.number, (caller, call), |state| {
         let mut events = baskets::prepare(state, caller.account, call)?;
-        events.extend(execute(state, block, caller, call)?);
+        let result = execute(state, block, caller, call);
+        events.extend(result.map_err(|error| owner::name_missing_subnet(state, caller, call, error))?);
         if call.inner_calls().is_none() {
             suspension::review(state, &events);
         }
@@ -95,7 +96,11 @@ pub(crate) fn try_call(
                 call,
             )
         }
-        _ => restrictions::check_outcome(call, &dispatch(&mut Overlay::new(state), block, origin, call)?),
+        _ => restrictions::check_outcome(
+            state,
+            call,
+            &dispatch(&mut Overlay::new(state), block, origin, call)?,
+        ),
     }
 }
 

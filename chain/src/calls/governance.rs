@@ -5,7 +5,8 @@
 //!    *frozen*. The registry says whether a parameter is frozen for everybody or only for the subnet's owner. The
 //!    freeze never applies to proposals that the token holders have accepted. Rate limits apply only to subnet owners.
 //! 2. Setting the tempo restarts the count of blocks to the next epoch. Changing the number of mechanisms gives all
-//!    mechanisms equal shares of the emission. Raising the minimum nomination unstakes all nominations below it.
+//!    mechanisms equal shares of the emission. Raising the minimum nomination unstakes all nominations below it, but
+//!    only if the new factor exceeds the old minimum in RAO (matches subtensor).
 //! 3. On development networks anybody can set any parameter of the network's runtime, at any time, to any value in its
 //!    range. The exceptions are the built-in constants, the runtime itself, and single parts of a split.
 //!
@@ -14,10 +15,10 @@
 //! 5. A hotkey can become a candidate for authority, withdraw its candidacy, and ask to be released from jail. The
 //!    hotkey or its coldkey signs these calls. Changes to the authorities take effect in the next era. There is one
 //!    exception: in authority mode, a newly appointed list takes effect at the next height.
-//!
-//! Deviation: the calls check that the subnet exists before they check the signer's rights.
 
-use super::{extensions::choices, owner::authorize_change, prelude::*, stake::clear_all_small};
+use super::{
+    bounds::Change, extensions::choices, owner::authorize_change, prelude::*, stake::clear_all_small,
+};
 use crate::{
     authority::{Authority, AuthoritySet, ConsensusMode},
     ledger::{
@@ -83,20 +84,27 @@ pub(super) fn set_param(
     (id, value): (ParamId, i128),
 ) -> CallResult {
     let param = Param::by_id(id).ok_or(CallError::InvalidValue)?;
+    ensure(id.correction().is_none_or(|one| params::is_corrected(state, one)), CallError::InvalidValue)?;
     let runtime = added_params::runtime(state);
+    let is_corrected = params::is_corrected(state, Correction::SetterChecks);
+    if is_corrected && id == ParamId::pow_registration_allowed {
+        ensure(runtime.has(id), CallError::POWRegistrationDisabled)?;
+    }
     ensure(runtime.has(id), CallError::NeedsNewerRuntime)?;
     ensure(!runtime.has_retired(id), CallError::Deprecated)?;
-    let before = params::network(state).nominator_min_required_stake;
+    let before = params::network(state);
     match (param.scope, netuid) {
         (Scope::Network, None) => set_network(state, setter, param, value)?,
-        (Scope::UserSubnet, Some(ROOT)) => return Err(CallError::InvalidValue),
+        (Scope::UserSubnet, Some(ROOT)) if !is_corrected => return Err(CallError::InvalidValue),
         (Scope::Subnet | Scope::UserSubnet, Some(netuid)) => {
             set_subnet(state, block.number, setter, netuid, (param, value))?;
         }
         _ => return Err(CallError::InvalidValue),
     }
     let mut events = vec![Event::ParamSet { netuid, setting: Setting { param: id, value } }];
-    if params::network(state).nominator_min_required_stake > before {
+    let old_minimum =
+        if is_corrected { before.min_nomination() } else { before.nominator_min_required_stake };
+    if id == ParamId::nominator_min_required_stake && value > i128::from(old_minimum) {
         events.extend(clear_all_small(state, block));
     }
     Ok(events)
@@ -149,16 +157,16 @@ fn set_subnet(
     let (param, before) = (&choices::terms(state, netuid, param), added_params::subnet(state, netuid));
     setter.ensure_may_set(state, param, subnet.owner)?;
     let is_root = setter.is_sudo(state);
-    let mut values = params::subnet(state, netuid);
-    let is_in_range = if is_root { param.allows(value) } else { param.allows_owner(value) };
-    let is_valid = is_in_range
-        && (values.set(param.id, value) || added_params::set(state, Place::Subnet(netuid), param.id, value));
+    let shared_uids = (!is_null(state, netuid)).then_some(MAX_UIDS);
+    let change = Change { state: &*state, netuid, param, value, is_by_owner: !is_root, shared_uids };
     match setter {
-        Setter::Account(origin) => {
-            check_limits(state, (netuid, now), (origin.account, is_root), param, is_valid)?;
-        }
-        Setter::Developer => ensure(is_valid, param.error)?,
+        Setter::Account(origin) => check_limits(&change, origin.account, now)?,
+        Setter::Developer => change.check()?,
     }
+    let mut values = params::subnet(state, netuid);
+    let is_set =
+        values.set(param.id, value) || added_params::set(state, Place::Subnet(netuid), param.id, value);
+    ensure(is_set, param.error)?;
     check_consistent(state, netuid, param, &values)?;
     choices::complete(state, (netuid, param.id), &before, &mut values)?;
     if param.id == ParamId::mechanism_count {
@@ -176,30 +184,26 @@ fn set_subnet(
 
 /// Checks the owner's rate limit, the freeze window, and whether the value is valid. For `tempo` and
 /// `activity_cutoff_factor` the three checks run in reverse order.
-fn check_limits(
-    state: &dyn StateRead,
-    (netuid, now): (u16, u64),
-    (origin, is_root): (&AccountId, bool),
-    param: &Param,
-    is_valid: bool,
-) -> Result<(), CallError> {
-    let rate = if is_root { Ok(()) } else { check_owner_rate(state, netuid, (param.id, param.rate), now) };
+fn check_limits(change: &Change<'_>, origin: &AccountId, now: u64) -> Result<(), CallError> {
+    let Change { state, netuid, param, is_by_owner, .. } = *change;
+    let rate =
+        if is_by_owner { check_owner_rate(state, netuid, (param.id, param.rate), now) } else { Ok(()) };
     let can_be_frozen = match param.window {
         Window::Open => false,
         Window::Frozen => true,
-        Window::FrozenOwner => !is_root,
+        Window::FrozenOwner => is_by_owner,
     };
     let is_frozen = can_be_frozen && is_frozen(state, origin, netuid, now);
     let window = ensure(!is_frozen, CallError::AdminActionProhibitedDuringWeightsWindow);
-    let value = ensure(is_valid, param.error);
+    let value = change.check();
     match param.id {
         ParamId::tempo | ParamId::activity_cutoff_factor => value.and(window).and(rate),
         _ => rate.and(window).and(value),
     }
 }
 
-/// Checks that a new value is consistent with the subnet's other values, its neurons, and the network's values. The
-/// errors match the public network, which reports some of these conflicts as "value out of range".
+/// Checks that a new value is consistent with the subnet's other values, its neurons, and the network's values.
+/// After revision 1, `bounds.rs` has reported most of these conflicts already.
 fn check_consistent(
     state: &dyn StateRead,
     netuid: u16,

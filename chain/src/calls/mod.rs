@@ -4,6 +4,7 @@
 //! 1. Calls enter through [`dispatch`], after the checks of signature, nonce and fee. A failed call changes nothing.
 //! 2. The checks of a call run in the same order as on the public network, so that a call fails with the same error.
 
+mod bounds;
 mod create;
 mod dispatch;
 mod dissolve;
@@ -20,8 +21,10 @@ mod stake;
 mod stake_moves;
 mod weights;
 
+#[doc(hidden)]
+pub use bounds::errors_of_bounds;
 pub use create::lock_cost;
-pub(crate) use create::{check_price_signed, create_subnet, free_symbol};
+pub(crate) use create::{check_creation_rate, check_price_signed, create_subnet, free_symbol};
 pub use dispatch::dispatch;
 pub(crate) use dispatch::{check_development, try_call};
 pub(crate) use dissolve::continue_dissolution;
@@ -35,6 +38,8 @@ pub(crate) use extensions::{
     proposals::{enact, end_phases},
     restrictions, work,
 };
+#[doc(hidden)]
+pub use extensions::{choices::terms, restrictions::is_free};
 pub use governance::MAX_UIDS;
 pub use stake::least_stake;
 pub use weights::{COMMIT_REVEAL_VERSION, MAX_SEALED_BYTES, check_revealed};
@@ -42,7 +47,7 @@ pub(crate) use weights::{Submission, check_and_store_weights};
 
 /// The imports that all files in this folder share.
 mod prelude {
-    pub(super) use super::{CallResult, Origin, Role, ensure_sudo, role_over};
+    pub(super) use super::{CallResult, Origin, Role, ensure_sudo, has_revised_checks, role_over};
     pub(super) use crate::{
         block::BlockContext,
         call::Call,
@@ -116,6 +121,11 @@ fn role_over(state: &dyn StateRead, origin: Origin<'_>, netuid: u16) -> Result<R
 fn ensure_sudo(state: &dyn StateRead, origin: Origin<'_>) -> Result<(), CallError> {
     let governs = crate::ledger::governance::governance(state).account == *origin.account;
     ensure(origin.may_govern && governs, CallError::BadOrigin)
+}
+
+/// Whether registrations and the calls of a subnet's owner have the checks that runtime 495 has added.
+fn has_revised_checks(state: &dyn StateRead) -> bool {
+    params::is_corrected(state, Correction::SubnetChecks) && added_params::runtime(state).revised_checks
 }
 
 /// How many of the signer's hotkeys a call can read at no extra cost (see `entries.rs`).

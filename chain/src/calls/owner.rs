@@ -9,7 +9,9 @@
 //! 3. The owner can trigger an early epoch. It runs `admin_freeze_window` blocks later, so that participants have
 //!    notice. Until then the subnet's parameters are frozen. Early epochs are forbidden on subnets with commit-reveal,
 //!    because an early epoch would make commits expire.
-//! 4. The *split* lists each mechanism's share of the subnet's emission. The shares must sum to 65,535.
+//! 4. The *split* lists each mechanism's share of the subnet's emission. The shares must sum to 65,535. Under runtime
+//!    495, the list cannot leave a mechanism out.
+//! 5. A subnet that does not exist has no owner, so only governance hears that it is missing.
 
 use super::{
     create::{store_identity, symbols, taken_symbols},
@@ -29,6 +31,35 @@ use taonet_subnets::{registration::NeuronSlot, yuma::mechanisms::is_valid_split}
 /// Neurons that cannot be removed must hold less than this percentage of the slots after a trim.
 const MAX_IMMUNE_PERCENTAGE: usize = 80;
 
+/// Replaces `SubnetDoesNotExist` by the error that this call has for this origin (rule 5).
+pub(super) fn name_missing_subnet(
+    state: &dyn StateRead,
+    origin: Origin<'_>,
+    call: &Call,
+    error: CallError,
+) -> CallError {
+    let is_own = call.inner_calls().is_none() && !call.is_development();
+    if error != CallError::SubnetDoesNotExist
+        || !is_own
+        || !params::is_corrected(state, Correction::SetterChecks)
+    {
+        return error;
+    }
+    match call {
+        _ if ensure_sudo(state, origin).is_err() => CallError::BadOrigin,
+        Call::SetParam { param: ParamId::mechanism_count | ParamId::fee_rate, .. }
+        | Call::SetMechanismSplit { .. } => CallError::MechanismDoesNotExist,
+        Call::SetParam { param: ParamId::tempo, .. } if has_revised_checks(state) => {
+            CallError::SubnetNotExists
+        }
+        Call::SetParam { param: ParamId::epoch_consensus, .. }
+        | Call::SetOwnerHotkey { .. }
+        | Call::TrimSubnet { .. }
+        | Call::TrimNullUids { .. } => CallError::SubnetNotExists,
+        _ => error,
+    }
+}
+
 /// Starts a subnet.
 pub(super) fn start_call(state: &mut Overlay<'_>, now: u64, origin: &AccountId, netuid: u16) -> CallResult {
     let subnet = subnets::subnet(state, netuid).ok_or(CallError::SubnetNotExists)?;
@@ -37,7 +68,12 @@ pub(super) fn start_call(state: &mut Overlay<'_>, now: u64, origin: &AccountId, 
     let first = subnets::state_of(state, netuid).unwrap_or_default().first_emission_block;
     ensure(first.is_none(), CallError::FirstEmissionBlockNumberAlreadySet)?;
     let start = subnet.registered_at.saturating_add(params::network(state).start_call_delay);
-    ensure(now >= start, CallError::NeedWaitingMoreBlocksToStarCall)?;
+    let too_early = if has_revised_checks(state) {
+        CallError::StartCallNotReady
+    } else {
+        CallError::NeedWaitingMoreBlocksToStarCall
+    };
+    ensure(now >= start, too_early)?;
     let first = now.saturating_add(1);
     subnets::update(state, netuid, |subnet| subnet.first_emission_block = Some(first));
     let mut params = params::subnet(state, netuid);
@@ -52,6 +88,7 @@ pub(super) fn set_subnet_identity(
     netuid: u16,
     identity: &SubnetIdentity,
 ) -> CallResult {
+    ensure(subnets::exists(state, netuid) || !has_revised_checks(state), CallError::SubnetNotExists)?;
     let owner = subnets::subnet(state, netuid).and_then(|subnet| subnet.owner);
     ensure(owner == Some(*origin), CallError::NotSubnetOwner)?;
     store_identity(state, netuid, identity)
@@ -207,6 +244,8 @@ pub(super) fn set_split(
     authorize_change(state, now, origin, netuid, (SPLIT, Rate::Mechanisms))?;
     let count = params::subnet(state, netuid).mechanism_count;
     ensure(split.is_none_or(|split| is_valid_split(split, count)), CallError::InvalidValue)?;
+    let is_complete = split.is_none_or(|split| split.len() == usize::from(count));
+    ensure(is_complete || !has_revised_checks(state), CallError::InvalidValue)?;
     epochs::set_split(state, netuid, split);
     Ok(vec![Event::MechanismSplitSet { netuid, split: split.map(<[u16]>::to_vec) }])
 }

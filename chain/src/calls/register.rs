@@ -45,6 +45,8 @@ pub(super) fn burned_register(
     hotkey: &AccountId,
     limit: Tao,
 ) -> CallResult {
+    let is_corrected = params::is_corrected(state, Correction::SubnetChecks);
+    ensure(netuid != ROOT || !is_corrected, CallError::RegistrationNotPermittedOnRootSubnet)?;
     let is_too_expensive = subnets::state_of(state, netuid).is_some_and(|subnet| subnet.burn > limit);
     ensure(!is_too_expensive, CallError::RegistrationPriceLimitExceeded)?;
     let (subnet, rules) = open_subnet(state, netuid)?;
@@ -56,16 +58,22 @@ pub(super) fn burned_register(
     let (now, position) = (block.number, Position { coldkey: *origin, hotkey: *hotkey, netuid });
     let charge = collateral::charge(state, &position, subnet.burn);
     let (burned, total) = charge.map_or((subnet.burn, subnet.burn), |charge| (charge.burned, charge.total()));
-    ensure(accounts::balance(state, origin) >= total, CallError::NotEnoughBalanceToStake)?;
+    let is_revised = has_revised_checks(state);
+    let funds =
+        if is_revised { accounts::spendable(state, origin) } else { accounts::balance(state, origin) };
+    ensure(funds >= total, CallError::NotEnoughBalanceToStake)?;
     check_hotkey(hotkey)?;
     ensure(stakes::is_new_or_owned(state, hotkey, origin), CallError::NonAssociatedColdKey)?;
     let slot = choose_slot(state, netuid, now)?;
     stakes::own(state, hotkey, origin);
     let paid = match charge {
         Some(charge) => collateral::pay(state, block, position, charge)?,
+        None if burned.is_zero() && is_corrected => Vec::new(),
         None => vec![pay_burn(state, origin, netuid, burned, rules.fee_rate)?],
     };
     let mut events = take_slot(state, netuid, hotkey, slot, now);
+    // The owner hotkey keeps its slot even if that slot is chosen. Under runtime 425 the price is then lost.
+    ensure(!is_revised || neurons::uid(state, netuid, hotkey).is_some(), CallError::NoNeuronIdAvailable)?;
     subnets::update(state, netuid, |subnet| {
         let counts = &mut subnet.registrations;
         counts.this_block = counts.this_block.saturating_add(1);
@@ -133,8 +141,8 @@ pub(super) fn register_by_work(
     Ok(events)
 }
 
-/// Makes a hotkey a member of root. Any account can call this. If the hotkey has no owner, the caller becomes its
-/// owner.
+/// Makes a hotkey a member of root. If the hotkey has no owner, the caller becomes its owner. Under runtime 425, the
+/// hotkey can be that of another coldkey.
 pub(super) fn root_register(
     state: &mut Overlay<'_>,
     now: u64,
@@ -146,12 +154,14 @@ pub(super) fn root_register(
     check_counts(&root.registrations, &limits)?;
     ensure(neurons::uid(state, ROOT, hotkey).is_none(), CallError::HotKeyAlreadyRegisteredInSubNet)?;
     check_hotkey(hotkey)?;
+    let is_own = stakes::is_new_or_owned(state, hotkey, origin);
+    ensure(is_own || !has_revised_checks(state), CallError::NonAssociatedColdKey)?;
     let is_priced = added_params::runtime(state).priced_root_slots;
     let (slot, mut events) = match is_priced {
         true => root_seats::buy(state, now, origin)?,
         false => (slot_on_root(state, hotkey, usize::from(limits.max_allowed_uids))?, Vec::new()),
     };
-    if !stakes::is_new_or_owned(state, hotkey, origin) && origin != hotkey {
+    if !is_own && origin != hotkey {
         children::set_lends_to_new_subnets(state, hotkey, false);
     }
     stakes::own(state, hotkey, origin);

@@ -8,7 +8,7 @@
 //! 4. An invalid certificate is ignored, and the previous certificate stays.
 //! 5. A field that is encrypted for the public drand beacon is refused, because it could never be revealed.
 //!
-//! Deviation: development networks accept loopback addresses, because everything runs on one machine there.
+//! Deviation: development networks with `loopback_axons` accept loopback addresses, because they run on one machine.
 
 use super::prelude::*;
 use crate::{
@@ -58,6 +58,10 @@ pub(super) fn serve_prometheus(
     info: &PrometheusInfo,
 ) -> CallResult {
     let endpoint = Endpoint { ip_type: info.ip_type, ip: info.ip, port: info.port, may_be_zero: false };
+    if params::is_corrected(state, Correction::SubnetChecks) {
+        // Unlike that of an axon, this address is checked before the registration.
+        check_address(state, &endpoint)?;
+    }
     let last = neurons::prometheus(state, netuid, origin).map(|prometheus| prometheus.block);
     check(state, now, (origin, netuid), &endpoint, last)?;
     neurons::serve_prometheus(state, netuid, origin, &Prometheus { info: *info, block: now });
@@ -74,18 +78,23 @@ fn check(
 ) -> Result<(), CallError> {
     let has_slot = neurons::uid(state, netuid, origin).is_some();
     ensure(has_slot, CallError::HotKeyNotRegisteredInNetwork)?;
+    check_address(state, endpoint)?;
+    let limit = params::subnet(state, netuid).serving_rate_limit;
+    let has_waited = last.is_none_or(|last| now.saturating_sub(last) >= limit);
+    ensure(has_waited, CallError::ServingRateLimitExceeded)?;
+    ensure(endpoint.port != 0, CallError::InvalidPort)
+}
+
+fn check_address(state: &dyn StateRead, endpoint: &Endpoint) -> Result<(), CallError> {
     let (largest, loopback) = match endpoint.ip_type {
         4 => (u128::from(u32::MAX), u128::from(Ipv4Addr::LOCALHOST.to_bits())),
         6 => (u128::MAX, Ipv6Addr::LOCALHOST.to_bits()),
         _ => return Err(CallError::InvalidIpType),
     };
-    let is_allowed = endpoint.ip != loopback || params::settings(state).dev;
+    let is_allowed =
+        endpoint.ip != loopback || params::settings(state).dev && added_params::network(state).loopback_axons;
     let is_set = endpoint.ip != 0 || endpoint.may_be_zero;
-    ensure(endpoint.ip < largest && is_allowed && is_set, CallError::InvalidIpAddress)?;
-    let limit = params::subnet(state, netuid).serving_rate_limit;
-    let has_waited = last.is_none_or(|last| now.saturating_sub(last) >= limit);
-    ensure(has_waited, CallError::ServingRateLimitExceeded)?;
-    ensure(endpoint.port != 0, CallError::InvalidPort)
+    ensure(endpoint.ip < largest && is_allowed && is_set, CallError::InvalidIpAddress)
 }
 
 /// Publishes a commitment of the hotkey `origin`. The field `ResetBonds` clears all bonds to the hotkey, if the subnet

@@ -8,6 +8,7 @@
 
 mod baskets;
 mod channels;
+mod checks;
 mod dissolve;
 mod draw;
 mod entries;
@@ -291,7 +292,9 @@ fn reluctant() -> MemoryState {
 
 /// The parameters of the runtime that most tests have. Those of a newer rule are tested with that rule.
 fn params_of_425() -> impl Iterator<Item = &'static Param> {
-    Param::all().filter(|param| crate::params::runtimes::Runtime::FIRST.has(param.id))
+    Param::all().filter(|param| {
+        crate::params::runtimes::Runtime::FIRST.has(param.id) && param.id.correction().is_none()
+    })
 }
 
 #[test]

@@ -153,7 +153,8 @@ impl<'a> Run<'a> {
         let mut was_taken = true;
         // Once the block is nearly full, the loop stops at the first transaction that cannot be included.
         while let Some(transaction) = waiting.next(was_taken, &|next| {
-            (self.room.is_nearly_full() || self.room.after(next).is_some()) && self.may_check_fee(&next.body)
+            (self.room.is_nearly_full() || self.room.after(&self.state, next).is_some())
+                && self.may_check_fee(&next.body)
         }) {
             was_taken = self.try_transaction(&transaction);
             if was_taken {
@@ -181,7 +182,7 @@ impl<'a> Run<'a> {
     /// Executes a transaction if it is valid and fits into the block. Returns whether the transaction was executed.
     fn try_transaction(&mut self, transaction: &Transaction) -> bool {
         self.room
-            .after(transaction)
+            .after(&self.state, transaction)
             .is_some_and(|room| self.transaction(transaction, transaction.id(), room).is_ok())
     }
 
@@ -197,7 +198,7 @@ impl<'a> Run<'a> {
             if !is_checked(id) && !transaction.verify() {
                 return Err(Error::Transaction(index, InvalidTransaction::BadSignature));
             }
-            let room = self.room.after(transaction).ok_or(Error::BlockTooLarge)?;
+            let room = self.room.after(&self.state, transaction).ok_or(Error::BlockTooLarge)?;
             self.transaction(transaction, *id, room).map_err(|error| Error::Transaction(index, error))?;
         }
         Ok(())
@@ -299,10 +300,10 @@ impl Used {
 impl BlockSpace {
     /// The block's space after adding a transaction, without the transaction's entry cost; `None` if the transaction
     /// does not fit.
-    fn after(&self, transaction: &Transaction) -> Option<BlockSpace> {
+    fn after(&self, state: &dyn StateRead, transaction: &Transaction) -> Option<BlockSpace> {
         let (size, cost) = (transaction.size(), transaction.body.cost());
         let all = self.all.with(size as u64, cost);
-        let free = match transaction.body.call.is_free() {
+        let free = match calls::is_free(state, &transaction.body.call) {
             true => self.free.with(size as u64, cost),
             false => self.free,
         };

@@ -165,6 +165,8 @@ pallets! {
         } => Call::ServeAxon { netuid, axon: AxonInfo { version, ip, port, ip_type, protocol } };
         5 serve_prometheus { netuid: u16, version: u32, ip: u128, port: u16, ip_type: u8 }
             => Call::ServePrometheus { netuid, prometheus: PrometheusInfo { version, ip, port, ip_type } };
+        6 register { netuid: u16, block_number: u64, nonce: u64, work: Vec<u8>, hotkey: AccountId, coldkey: AccountId }
+            => Call::BurnedRegister { netuid, hotkey };
         7 burned_register { netuid: u16, hotkey: AccountId } => Call::BurnedRegister { netuid, hotkey };
         40 serve_axon_tls {
             netuid: u16, version: u32, ip: u128, port: u16, ip_type: u8, protocol: u8, placeholder1: u8,

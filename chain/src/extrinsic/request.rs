@@ -32,6 +32,9 @@ const SUDO_SET_TEMPO: [u8; 2] = [19, 30];
 /// `SubtensorModule.set_tempo` and `set_activity_cutoff_factor`, which do nothing under runtime 495.
 const RETIRED: [[u8; 2]; 2] = [SET_TEMPO, [7, 140]];
 
+/// `SubtensorModule.register`, which the contracts of revision 1 cannot pass to a proxy.
+pub(crate) const REGISTER: [u8; 2] = [7, 6];
+
 /// A call of the public network.
 pub(crate) enum Request {
     /// A call without inner calls, and the origins that it accepts.
@@ -58,7 +61,7 @@ impl Extrinsic {
     /// The request; `None` under rule 2.
     pub(crate) fn request(&self) -> Option<Request> {
         let parts = self.parts().ok().filter(|_| self.spec_version >= FIRST_WITH_ORIGINS)?;
-        Request::decode(parts.call)
+        Request::decode(parts.call, None)
     }
 
     /// Whether the request is a `Sudo.sudo`.
@@ -77,14 +80,15 @@ impl Extrinsic {
 }
 
 impl Request {
-    /// Decodes a call of the public network; `None` if it is invalid or not modelled.
-    pub(crate) fn decode(mut bytes: &[u8]) -> Option<Request> {
-        Request::read(&mut bytes, MAX_DEPTH)
+    /// Decodes a call of the public network; `None` if it is invalid, not modelled, or contains the call `unknown`.
+    pub(crate) fn decode(mut bytes: &[u8], unknown: Option<[u8; 2]>) -> Option<Request> {
+        Request::read(&mut bytes, MAX_DEPTH, unknown)
     }
 
-    fn read(input: &mut &[u8], depth: u32) -> Option<Request> {
+    fn read(input: &mut &[u8], depth: u32, unknown: Option<[u8; 2]>) -> Option<Request> {
         let (&numbers, arguments) = input.split_first_chunk::<2>()?;
         let mode = match numbers {
+            _ if unknown == Some(numbers) => return None,
             [SUDO, 0] => None,
             [UTILITY, 0] => Some(BatchMode::Stop),
             [UTILITY, 2] => Some(BatchMode::All),
@@ -103,15 +107,20 @@ impl Request {
                     }
                 };
                 let bytes = arguments.get(before_inner..arguments.len().checked_sub(input.len())?)?;
-                let inner = Request::read(&mut &*bytes, depth.checked_sub(1)?)?;
+                let inner = Request::read(&mut &*bytes, depth.checked_sub(1)?, unknown)?;
                 return Some(Request::Proxy(call, blake2_256(bytes), Box::new(inner)));
             }
         };
         *input = arguments;
         let depth = depth.checked_sub(1)?;
-        let Some(mode) = mode else { return Some(Request::Sudo(Box::new(Request::read(input, depth)?))) };
+        let Some(mode) = mode else {
+            return Some(Request::Sudo(Box::new(Request::read(input, depth, unknown)?)));
+        };
         let Compact(count) = Compact::<u32>::decode(input).ok()?;
-        Some(Request::Batch((0..count).map(|_| Request::read(input, depth)).collect::<Option<_>>()?, mode))
+        Some(Request::Batch(
+            (0..count).map(|_| Request::read(input, depth, unknown)).collect::<Option<_>>()?,
+            mode,
+        ))
     }
 }
 

@@ -7,6 +7,7 @@
 //! 3. Code asks for a correction by name, and never compares numbers: `ledger::params::is_corrected` where it has a
 //!    state, and [`Revision::has`] where it builds a genesis.
 
+use super::ParamId;
 use borsh::{BorshDeserialize, BorshSerialize};
 use serde::Serialize;
 use std::{fmt, str::FromStr};
@@ -32,6 +33,11 @@ corrections! {
     2 ContractsSeeMechanismLimit "`getGlobalProtocolConfig` returns `max_mechanism_count`, instead of always 2.";
     2 PublicExtrinsics "Extrinsics have the public network's signed extensions, with `CheckMetadataHash`.";
     2 Create2Deployer "A development network starts with the CREATE2 deployer.";
+    2 SetterChecks "Setters of parameters have subtensor's rights, freeze windows, bounds and errors.";
+    2 SubnetChecks "Registrations, addresses and the calls of a subnet's owner have subtensor's checks and errors.";
+    2 FreeCertificates "`serve_axon_tls` has no fee even if its certificate is too long.";
+    2 LoopbackAxons "Without `loopback_axons`, as on `taonet localnet`, an axon at 127.0.0.1 is refused.";
+    2 ContractsSeeOwnerCut "Under 495, `getSubnetCapacityConfig` reads from the split whether the owner has a cut.";
     2 RootProportionWithReservoir "`RootProp` and `getSubnetEconomicState` count a reservoir's alpha as issued.";
     2 WeightPrechecks "All calls about weights first check the stake, the round, the commit and the rate limit.";
     2 TakeRange "`increase_take` and `decrease_take` first check both ends of the take's range.";
@@ -43,6 +49,17 @@ corrections! {
     2 NewSubnetsEmit "Under 495, a new subnet gets TAO emission.";
     2 SmallNetworkBar "Under 495, the emission gate of a small network skips a bar at which it would overflow.";
     2 MainnetSettings "Under 495, the preset `mainnet` has the public `maturity_rate` and the parameters of root.";
+}
+
+impl ParamId {
+    /// The correction that brought this parameter; `None` if the first revision has it.
+    pub(crate) const fn correction(self) -> Option<Correction> {
+        match self {
+            ParamId::loopback_axons => Some(Correction::LoopbackAxons),
+            ParamId::public_timelocks => Some(Correction::PublicTimelocks),
+            _ => None,
+        }
+    }
 }
 
 /// A revision that this program knows.
@@ -94,7 +111,7 @@ mod tests {
     use super::*;
     use crate::{
         Call, CallError, DevOptions, Genesis, ledger::params::is_corrected, memory::MemoryChain,
-        params::ParamId, state::Overlay, testing::call,
+        state::Overlay, testing::call,
     };
 
     #[test]

@@ -61,6 +61,8 @@ pub struct Runtime {
     pub exact_moves: bool,
     /// `set_tempo` and `set_activity_cutoff_factor` of `SubtensorModule` succeed and do nothing.
     pub retired_owner_calls: bool,
+    /// Registrations and the calls of a subnet's owner have a few more checks, and some errors have new names.
+    pub(crate) revised_checks: bool,
     /// A slot on root costs TAO instead of stake.
     pub priced_root_slots: bool,
     /// Only a hotkey's own conviction counts for taking a subnet over, against the alpha that is not burned.
@@ -108,6 +110,7 @@ const R425: Runtime = Runtime {
     new_subnets_emit: false,
     exact_moves: false,
     retired_owner_calls: false,
+    revised_checks: false,
     priced_root_slots: false,
     takeover_by_leader: false,
     recycled_fees: false,
@@ -165,6 +168,7 @@ const R495: Runtime = Runtime {
     new_subnets_emit: true,
     exact_moves: true,
     retired_owner_calls: true,
+    revised_checks: true,
     priced_root_slots: true,
     takeover_by_leader: true,
     recycled_fees: true,

@@ -224,9 +224,9 @@ params! {
     44 initial_burn u64 = 100_000_000 / 1_000_000_000, 0..=ALL_RAO Rao Subnet Fixed, Open Free, ValueNotInBounds
         "The price of a registration when the subnet is created. It then adjusts automatically.";
     45 difficulty u64 = 10_000_000, 0..=U64_MAX Count Subnet Root, Frozen Free, ValueNotInBounds as "Difficulty"
-        "The difficulty of a registration by proof of work. It adjusts to the demand.";
+        "The difficulty of a registration by proof of work. It adjusts to the demand. Owners set it under 495.";
     46 min_difficulty u64 = 10_000_000, 0..=U64_MAX Count Subnet Root, Frozen Free, ValueNotInBounds as "MinDifficulty"
-        "The minimum difficulty of a proof of work.";
+        "The minimum difficulty of a proof of work. Owners set it under 495.";
     47 max_difficulty u64 = 4_611_686_018_427_387_904, 0..=U64_MAX Count Subnet Owner(0, U64_MAX), Frozen Setting,
         ValueNotInBounds as "MaxDifficulty" "The maximum difficulty of a proof of work.";
     48 adjustment_interval u16 = 100, 0..=65_535 Blocks Subnet Root, Frozen Free, ValueNotInBounds
@@ -429,6 +429,8 @@ params! {
         "Whether contracts under runtime 425 can call the precompile functions that taonet 0.1.0 lacked.";
     1_084 mechanisms_rate_limit u64 = 7_200, 0..=U64_MAX Blocks Network Fixed, Open Free, ValueNotInBounds
         "Blocks that an owner must wait between two changes of the number of mechanisms, or of their split.";
+    1_085 loopback_axons bool = true, 0..=1 Flag Network Fixed, Open Free, ValueNotInBounds
+        "Whether a development network accepts an axon at 127.0.0.1 or ::1. No other network does.";
     1_090 evm_key_rate_limit u64 = 7_200, 0..=U64_MAX Blocks Network Fixed, Open Free, ValueNotInBounds
         "Blocks that a neuron must wait before it associates another Ethereum address.";
     1_095 public_timelocks bool = false, 0..=1 Flag Network Fixed, Open Free, ValueNotInBounds

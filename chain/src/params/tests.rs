@@ -145,9 +145,14 @@ fn table(text: &mut String, wanted: impl Fn(Scope) -> bool) {
             who(param),
             param.doc,
             if param.scope == Scope::UserSubnet { " Not on root." } else { "" },
-            param.error.name(),
+            errors(param),
         );
     }
+}
+
+fn errors(param: &Param) -> String {
+    let own = Vec::from_iter(crate::calls::errors_of_bounds(param.id).map(CallError::name));
+    if own.is_empty() { param.error.name().to_owned() } else { own.join("`, `") }
 }
 
 fn default(param: &Param) -> String {

@@ -4,7 +4,7 @@ use crate::{
     authority::ConsensusMode,
     block::BlockContext,
     call::Inner,
-    calls::{enact, lock_cost},
+    calls::{enact, lock_cost, terms},
     crypto::{AccountId, Hash},
     error::CallError,
     event::Event,
@@ -189,7 +189,10 @@ pub fn parameters(state: &dyn StateRead, netuid: Option<u16>) -> Option<Vec<Para
         return None;
     }
     let applies = |param: &&Param| netuid != Some(ROOT) || param.scope != Scope::UserSubnet;
-    let info = |param: &'static Param| Some(param_info(param, added_params::value(state, netuid, param.id)?));
+    let info = |param: &'static Param| {
+        let value = added_params::value(state, netuid, param.id)?;
+        Some(param_info(&netuid.map_or(*param, |netuid| terms(state, netuid, param)), value))
+    };
     Some(Param::all().filter(applies).filter_map(info).collect())
 }
 

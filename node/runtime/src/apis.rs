@@ -349,7 +349,7 @@ fn dispatch_info(at: &BlockState<'_>, bytes: Vec<u8>) -> Result<RuntimeDispatchI
     let body = extrinsic.decode().map_err(invalid)?;
     let block = BlockContext { number: at.next_height(), author: None, parent_hash: at.hash };
     let units = fees::cost_of_entries(at.state, &block, &body).units;
-    let fee = fees::fee(&settings, &body).saturating_sub(body.tip);
+    let fee = fees::due(at.state, &settings, &body).saturating_sub(body.tip);
     let fee = fee.saturating_add(settings.limits.fee_per_cost.saturating_mul(units));
     let weight = weight(body.cost().saturating_add(units).saturating_mul(WEIGHT_PER_COST), 0);
     Ok(RuntimeDispatchInfo { weight, class: DispatchClass::Normal, partial_fee: fee.units() })

@@ -60,7 +60,7 @@ constants! { slot_ms, form;
         InitialTempo = SUBNET.tempo; InitialDifficulty = SUBNET.difficulty;
         InitialMaxDifficulty = SUBNET.max_difficulty; InitialMinDifficulty = SUBNET.min_difficulty;
         InitialRAORecycledForRegistration = 0u64; InitialBurn = SUBNET.initial_burn; InitialMaxBurn = SUBNET.max_burn;
-        InitialMinBurn = SUBNET.min_burn; InitialMinStake = NETWORK.min_stake; InitialMinTransfer = NETWORK.min_stake;
+        InitialMinBurn = SUBNET.min_burn; InitialMinStake = NETWORK.min_stake; InitialMinTransfer = 100_000_u64;
         MinBurnUpperBound = 1_000_000_000_u64; MaxBurnLowerBound = 100_000_000_u64;
         MinTempo = owner_range::<u16>(ParamId::tempo).0; MaxTempo = owner_range::<u16>(ParamId::tempo).1;
         MinActivityCutoffFactorMilli = owner_range::<u32>(ParamId::activity_cutoff_factor).0;

@@ -2,7 +2,7 @@
 //!
 //! Rules:
 //! 1. An error has the pallet and the number that the error of the same name has on the public network. If several
-//!    pallets have that name, the first in the table counts.
+//!    pallets have that name, the first in the table counts, except for two errors of the setters in `AdminUtils`.
 //! 2. The errors that only this network has belong to `SubtensorModule`. They follow its other errors without a
 //!    gap, because SDK 9 finds an error by its position.
 
@@ -15,10 +15,15 @@ use taonet_chain::{
 };
 
 const SUBTENSOR_MODULE: u8 = 7;
+const ADMIN_UTILS: u8 = 19;
 
 /// The name of an error on the public network, which has one error for all filters.
 const fn public_name(error: CallError) -> &'static str {
-    if matches!(error, CallError::ProxyFiltered) { CallError::CallFiltered.name() } else { error.name() }
+    match error {
+        CallError::ProxyFiltered => CallError::CallFiltered.name(),
+        CallError::InvalidAdminValue => CallError::InvalidValue.name(),
+        _ => error.name(),
+    }
 }
 
 /// The error of the public network with this name.
@@ -28,10 +33,13 @@ pub(crate) fn named(name: &str) -> Option<DispatchError> {
         "BelowMinimum" => Some(DispatchError::Token(TokenError::BelowMinimum)),
         "FundsUnavailable" => Some(DispatchError::Token(TokenError::FundsUnavailable)),
         "NotExpendable" => Some(DispatchError::Token(TokenError::NotExpendable)),
-        _ => ERRORS.iter().find_map(|&(pallet, names)| {
-            (0..).zip(names).find(|(_, other)| **other == name).map(|(number, _)| of_pallet(pallet, number))
-        }),
+        _ => ERRORS.iter().find_map(|&(pallet, _)| named_in(pallet, name)),
     }
+}
+
+fn named_in(pallet: u8, name: &str) -> Option<DispatchError> {
+    let (_, names) = ERRORS.iter().find(|(index, _)| *index == pallet)?;
+    (0..).zip(*names).find(|(_, other)| **other == name).map(|(number, _)| of_pallet(pallet, number))
 }
 
 fn of_pallet(index: u8, number: u8) -> DispatchError {
@@ -51,7 +59,11 @@ impl From<CallError> for DispatchError {
         let own = || {
             own().find(|(_, other)| **other == error).map(|(number, _)| of_pallet(SUBTENSOR_MODULE, number))
         };
-        named(public_name(error)).or_else(own).unwrap_or(DispatchError::Other)
+        let public = match error {
+            CallError::InvalidAdminValue | CallError::Deprecated => named_in(ADMIN_UTILS, public_name(error)),
+            _ => named(public_name(error)),
+        };
+        public.or_else(own).unwrap_or(DispatchError::Other)
     }
 }
 

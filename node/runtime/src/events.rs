@@ -233,7 +233,7 @@ impl Executed<'_> {
         let dispatch_info = DispatchEventInfo {
             weight: weight(transaction.body.cost().saturating_mul(crate::apis::WEIGHT_PER_COST), 0),
             class: DispatchClass::Normal,
-            pays_fee: if transaction.body.call.is_free() { Pays::No } else { Pays::Yes },
+            pays_fee: if fee == tip { Pays::No } else { Pays::Yes },
         };
         records.add(&match outcome {
             Ok(()) => Public::ExtrinsicSuccess { dispatch_info },

@@ -106,7 +106,7 @@ pub(super) fn forecast(view: &View<'_>, transaction: &Transaction, slot_ms: u64)
     }
     let entries = fees::cost_of_entries(view, &block, body);
     let of_entries = settings.limits.fee_per_cost.saturating_mul(entries.units);
-    let fee = fees::fee(&settings, body).saturating_add(of_entries).units();
+    let fee = fees::due(view, &settings, body).saturating_add(of_entries).units();
     let result = entries.error.map_or(Ok(()), Err);
     let (error, events) = match result.and_then(|()| dispatch(&mut state, &block, &body.signer, &body.call)) {
         Ok(events) => (None, events),

@@ -5,6 +5,7 @@
 //! 2. A development network mints the TAO that a newcomer needs. On another network, Alice pays.
 //! 3. One change happens at a time: each locks the network's folder, and then reads the record again.
 
+mod loopback;
 mod neurons;
 mod nodes;
 

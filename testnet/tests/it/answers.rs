@@ -1,6 +1,7 @@
 //! The command line must answer the common questions of users. Each test puts a real node into a confusing
 //! situation, and checks that the output explains that situation.
 
+mod bounds;
 mod causes;
 mod remarks;
 

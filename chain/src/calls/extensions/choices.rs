@@ -2,7 +2,8 @@
 //!
 //! Rules:
 //! 1. Only a subnet with Null consensus can have more than [`MAX_UIDS`] slots.
-//! 2. Under runtime 495, the owner can close the registration by burn. But one way to register must stay open.
+//! 2. Under runtime 495, the owner can close the registration by burn, and set the difficulty of a proof of work. But
+//!    one way to register must stay open.
 
 use super::null;
 use crate::{
@@ -12,12 +13,21 @@ use crate::{
 };
 
 /// The range of a parameter on this subnet, and who may set it there.
-pub(in crate::calls) fn terms(state: &dyn StateRead, netuid: u16, param: &Param) -> Param {
+pub fn terms(state: &dyn StateRead, netuid: u16, param: &Param) -> Param {
+    let is_corrected = params::is_corrected(state, Correction::SetterChecks);
+    let for_owner = |max| Param { max, who: WhoMaySet::Owner(param.min, max), rate: Rate::Setting, ..*param };
     match param.id {
-        ParamId::max_allowed_uids if !is_null(state, netuid) => Param { max: MAX_UIDS.into(), ..*param },
+        ParamId::max_allowed_uids if !is_null(state, netuid) => for_owner(MAX_UIDS.into()),
         ParamId::registration_allowed if has_two_ways(state, netuid) => {
-            Param { who: WhoMaySet::Owner(0, 1), window: Window::FrozenOwner, rate: Rate::Setting, ..*param }
+            Param { window: if is_corrected { Window::Frozen } else { Window::FrozenOwner }, ..for_owner(1) }
         }
+        _ if !is_corrected => *param,
+        ParamId::difficulty | ParamId::min_difficulty if added_params::runtime(state).work_registration => {
+            for_owner(param.max)
+        }
+        ParamId::min_allowed_uids if is_null(state, netuid) => Param { max: u16::MAX.into(), ..*param },
+        ParamId::max_burn => for_owner(u64::MAX.into()),
+        ParamId::adjustment_interval => Param { window: Window::Open, ..*param },
         _ => *param,
     }
 }

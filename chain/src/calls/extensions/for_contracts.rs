@@ -20,7 +20,8 @@ pub(in crate::calls) fn associate_evm_key(
     evm_key: Address,
     (block_number, signature): (u64, &[u8]),
 ) -> CallResult {
-    stakes::owner(state, hotkey).ok_or(CallError::NonAssociatedColdKey)?;
+    let is_corrected = params::is_corrected(state, Correction::SubnetChecks);
+    ensure(is_corrected || stakes::owner(state, hotkey).is_some(), CallError::NonAssociatedColdKey)?;
     neurons::uid(state, netuid, hotkey).ok_or(CallError::HotKeyNotRegisteredInSubNet)?;
     let wait = added_params::network(state).evm_key_rate_limit;
     let has_waited =

@@ -27,9 +27,18 @@ use crate::{
         request::{Accepts, Request},
     },
     ledger::{accounts, governance::governance},
+    params::ParamId,
     state::movements::Movement,
     transaction::{Body, Transaction},
 };
+
+/// The parameters whose `InvalidValue` is that of the pallet `SubtensorModule`, and not that of `AdminUtils`.
+const CHECKED_BY_SUBTENSOR: [ParamId; 4] = [
+    ParamId::epoch_consensus,
+    ParamId::immune_owner_uids_limit,
+    ParamId::max_mechanism_count,
+    ParamId::mechanism_count,
+];
 
 /// The circumstances in which a request runs.
 #[derive(Clone, Copy)]
@@ -69,7 +78,7 @@ pub(crate) fn dispatch_transaction(
         Some(request) => dispatch(state, block, signer, position, &request)?,
         None => dispatch_as(state, block, Origin { position, ..Origin::key(signer) }, call)?,
     };
-    restrictions::check_outcome(call, &events).map(|()| events)
+    restrictions::check_outcome(state, call, &events).map(|()| events)
 }
 
 /// Executes the request of an extrinsic. A request that fails changes nothing.
@@ -115,6 +124,9 @@ fn call(state: &mut Overlay<'_>, context: Context<'_>, call: &Call, accepts: Acc
     proxies::check_filter(state, context.filter, call)?;
     // The governing account stands in for root, in the calls that accept root.
     let root = governance(state).account;
+    // Under runtime 495, an owner hears that a tempo is out of bounds.
+    let is_tempo = matches!(call, Call::SetParam { param: ParamId::tempo, .. });
+    let accepts = if is_tempo && has_revised_checks(state) { Accepts::Both } else { accepts };
     let origin = match (context.signer, accepts) {
         (Some(account), Accepts::Account | Accepts::Both) => context.origin(account),
         (None, Accepts::Root | Accepts::Both) => Origin::key(&root),
@@ -124,6 +136,12 @@ fn call(state: &mut Overlay<'_>, context: Context<'_>, call: &Call, accepts: Acc
     make(state, context.block, origin, call).map_err(|error| match (error, call) {
         // The public network has no guardian. There only root enters safe mode.
         (CallError::NotGuardian, _) => CallError::BadOrigin,
+        (CallError::InvalidValue, Call::SetParam { param, .. })
+            if !CHECKED_BY_SUBTENSOR.contains(param)
+                && params::is_corrected(state, Correction::SetterChecks) =>
+        {
+            CallError::InvalidAdminValue
+        }
         (
             CallError::InsufficientBalance,
             Call::Transfer { amount, .. } | Call::TransferKeepAlive { amount, .. },

@@ -220,12 +220,11 @@ pub(super) fn payer<'a>(state: &dyn StateRead, body: &'a Body) -> &'a AccountId 
     payer
 }
 
-/// Fails with the error of the inner call, if a proxy made a call without a fee (rule 6).
-pub(super) fn check_free_call(call: &Call, events: &[Event]) -> Result<(), CallError> {
+/// Fails with the error of the inner call. `events` are those of a proxy's call without a fee (rule 6).
+pub(super) fn check_free_call(events: &[Event]) -> Result<(), CallError> {
     let failure = |event: &Event| match *event {
         Event::ProxyExecuted { error, .. } | Event::Sudid { error } => error,
         _ => None,
     };
-    let is_free = matches!(call, Call::Proxy { .. }) && call.is_free();
-    events.iter().filter(|_| is_free).find_map(failure).map_or(Ok(()), Err)
+    events.iter().find_map(failure).map_or(Ok(()), Err)
 }

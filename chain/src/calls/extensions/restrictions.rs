@@ -55,8 +55,23 @@ pub(in crate::calls) fn within_limits(
 
 /// Fails if a call has succeeded, but must be treated as failed. This is true of a proxy's call without a fee, if the
 /// call inside it has failed.
-pub(crate) fn check_outcome(call: &Call, events: &[Event]) -> Result<(), CallError> {
-    proxies::check_free_call(call, events)
+pub(crate) fn check_outcome(state: &dyn StateRead, call: &Call, events: &[Event]) -> Result<(), CallError> {
+    if matches!(call, Call::Proxy { .. }) && is_free(state, call) {
+        proxies::check_free_call(events)
+    } else {
+        Ok(())
+    }
+}
+
+/// Whether a call has no fee on this network.
+pub fn is_free(state: &dyn StateRead, call: &Call) -> bool {
+    match call {
+        Call::Proxy { call, .. } | Call::DevImpersonate { call, .. } => is_free(state, call.call()),
+        Call::ServeAxonTls { .. } => {
+            call.is_free() || params::is_corrected(state, Correction::FreeCertificates)
+        }
+        _ => call.is_free(),
+    }
 }
 
 /// The account that pays the fee: the signer, or a real account that pays for its proxy.

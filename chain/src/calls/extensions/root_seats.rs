@@ -42,7 +42,12 @@ pub(in crate::calls) fn buy(
         events.extend(stop_lending(state, &hotkey));
     }
     let price = subnets::state_of(state, ROOT).unwrap_or_default().burn;
-    ensure(accounts::spendable(state, origin) >= price, CallError::NotEnoughBalanceToStake)?;
+    let too_poor = if has_revised_checks(state) {
+        CallError::InsufficientTaoBalance
+    } else {
+        CallError::NotEnoughBalanceToStake
+    };
+    ensure(accounts::spendable(state, origin) >= price, too_poor)?;
     accounts::withdraw(state, origin, price)?;
     issuance::destroy(state, price);
     subnets::update(state, ROOT, |root| {

@@ -5,8 +5,8 @@ use crate::{
     AccountId, Call,
     call::SubnetIdentity,
     contracts::abi::Output,
-    ledger::{epochs, params, subnets, work},
-    params::ParamId as Id,
+    ledger::{added_params, emission, epochs, params, subnets, work},
+    params::{ParamId as Id, revisions::Correction},
 };
 
 functions! { state, value, caller;
@@ -134,10 +134,13 @@ fn identity(texts: [String; 6], logo_url: String, additional: String) -> Box<Sub
 
 fn capacity(state: &Metered<'_>, netuid: u16) -> impl Output + use<> {
     let of = params::subnet(state, netuid);
+    let has_split = params::is_corrected(state, Correction::ContractsSeeOwnerCut)
+        && added_params::runtime(state).owner_split;
+    let has_cut = if has_split { emission::split(state, netuid).owner > 0 } else { of.owner_cut_enabled };
     (
         [of.min_allowed_uids, of.max_allowed_uids, of.max_allowed_validators, of.adjustment_interval],
         [of.target_registrations, of.min_non_immune_uids, of.immune_owner_uids_limit, of.bonds_penalty],
-        [of.owner_cut_enabled, of.transfers_enabled],
+        [has_cut, of.transfers_enabled],
         [of.max_registrations_per_block, of.mechanism_count.into()],
     )
 }

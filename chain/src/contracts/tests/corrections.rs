@@ -57,3 +57,17 @@ fn asking_for_a_correction_costs_no_gas() {
     // Both read the same entry, and only the first asks.
     assert_eq!(gas("getAlphaIssuance(uint16)"), gas("getAlphaOutPool(uint16)"));
 }
+
+#[test]
+fn an_owner_without_a_part_of_the_split_has_no_cut() {
+    for (revision, part, has_cut) in
+        [(Revision::FIRST, 0u64, 1), (Revision::LATEST, 0, 0), (Revision::LATEST, 1, 1)]
+    {
+        let mut genesis = latest_genesis().with_revision(revision);
+        genesis.subnets[0].params.insert("split_owner".into(), part.into());
+        let chain = MemoryChain::new(&genesis).expect("it builds");
+        let mut world = World { chain, precompile: 0x803, checked: BTreeSet::new() };
+        let capacity = [64, 256, 64, 100, 2, 10, 1, 65_535, has_cut, 1, 1, 1].map(n);
+        world.reads("getSubnetCapacityConfig(uint16)", &[n(1)], &capacity);
+    }
+}

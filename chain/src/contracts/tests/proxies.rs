@@ -68,6 +68,8 @@ fn as_delegate(world: &mut World) {
     assert_eq!(accounts::balance(&world.chain.state, &new), Tao::new(1_000));
     assert!(proxy_call(world, real, &([7u8, 92], 1u16).encode()).starts_with("ProxyFiltered"));
     assert!(proxy_call(world, real, &transfer[..20]).starts_with("UndecodableCall"));
+    let register = ([7u8, 6], 1u16, [0u64; 2], vec![0u8; 32], new, real).encode();
+    assert!(proxy_call(world, real, &register).starts_with("UndecodableCall"), "revision 1 lacks this call");
     // The sudo key is root only inside `Sudo.sudo`, as in an extrinsic.
     world.native("//Alice", &Call::AddProxy { delegate: ME.account(), proxy_type: Any, delay: 0 });
     let set_balance = ([5u8, 8, 0], new, Compact(7_000u64)).encode();

@@ -75,7 +75,6 @@ not_modelled! {
         10 burn { value: Compact<u64>, keep_alive: bool };
     }
     7 SubtensorModule {
-        6 register { netuid: u16, block_number: u64, nonce: u64, work: Vec<u8>, hotkey: AccountId, coldkey: AccountId };
         61 dissolve_network { coldkey: AccountId, netuid: u16 };
         73 schedule_swap_coldkey { new_coldkey: AccountId };
         110 register_leased_network { emissions_share: u8, end_block: Option<u32> };

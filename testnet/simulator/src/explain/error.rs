@@ -7,9 +7,14 @@ use super::{amount, grouped};
 use serde::Serialize;
 use taonet_chain::{
     AccountId, BlockContext, Call, CallError, Code, Hash,
-    calls::MAX_UIDS,
+    calls::{MAX_UIDS, errors_of_bounds, terms},
     dispatch,
-    ledger::{added_params, governance::governance, neurons, null, params, subnets::ROOT},
+    ledger::{
+        added_params,
+        governance::governance,
+        neurons, null, params,
+        subnets::{self, ROOT},
+    },
     params::{Param, ParamId, Rate, WhoMaySet},
     query,
     state::{Overlay, StateRead},
@@ -104,6 +109,9 @@ pub fn advice(
             let price = query::subnet(state, *netuid).map_or(0, |subnet| subnet.pool.price.rao);
             format!("The price is {} τ now. {}", amount(price), error.remedy())
         }
+        (CallError::BadOrigin, _) if failure.netuid.is_some_and(|netuid| !subnets::exists(state, netuid)) => {
+            "There is no such subnet, so nobody owns it. List the subnets and check the number.".into()
+        }
         (CallError::IncorrectWeightVersionKey, _) => {
             "Use a --version-key of at least weights_version_key.".into()
         }
@@ -134,6 +142,8 @@ fn netuid(call: &Call) -> Option<u16> {
         | Call::SetMechanismSplit { netuid, .. }
         | Call::SetEmissionWeights { netuid, .. }
         | Call::SetEmissionSplit { netuid, .. }
+        | Call::SetOwnerHotkey { netuid, .. }
+        | Call::UpdateSymbol { netuid, .. }
         | Call::TriggerEpoch { netuid }
         | Call::TrimSubnet { netuid, .. } => Some(*netuid),
         _ => None,
@@ -257,13 +267,14 @@ impl FailedCall<'_> {
                 return Some("Use a number from min_allowed_uids to max_allowed_uids.".into());
             }
             Call::SetMechanismSplit { .. } if is_invalid => {
-                return Some("Give at most mechanism_count parts.".into());
+                return Some("Give mechanism_count parts.".into());
             }
             _ => return None,
         };
-        if !is_invalid && self.error != param.error {
+        if !is_invalid && !errors_of_bounds(param.id).chain([param.error]).any(|error| error == self.error) {
             return None;
         }
+        let param = self.netuid.map_or(*param, |netuid| terms(self.state, netuid, param));
         if param.id == ParamId::max_allowed_uids && value > MAX_UIDS.into() && !self.is_null() {
             let allowed = format!("from {} to {MAX_UIDS}", param.min);
             return Some(format!(
@@ -293,6 +304,14 @@ impl FailedCall<'_> {
             ParamId::epoch_consensus => "Wait until all timelocked commits of the subnet are opened.".into(),
             ParamId::registration_allowed | ParamId::pow_registration_allowed => {
                 "One of registration_allowed and pow_registration_allowed must stay on.".into()
+            }
+            ParamId::mechanism_count
+                if value > added_params::network(self.state).max_mechanism_count.into() =>
+            {
+                "Use at most max_mechanism_count.".into()
+            }
+            ParamId::max_allowed_validators if self.is_null() => {
+                "Null consensus has one validator: use 1.".into()
             }
             ParamId::mechanism_count if self.is_null() => "Wait until all commits are revealed.".into(),
             ParamId::max_allowed_uids if self.is_null() => {

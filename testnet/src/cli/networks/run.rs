@@ -3,9 +3,10 @@
 use crate::{
     cli::{
         input::lookup,
-        output::{CliError, Outcome, Output, system},
+        output::{CliError, Outcome, Output, block_on, system},
     },
     network::{
+        plan::Preset,
         programs::{sdk, shim},
         record::Record,
     },
@@ -19,6 +20,8 @@ use std::{
     process::{Command, ExitCode},
 };
 use taonet_node::cli::Global;
+
+const EXTERNAL_IP: &str = "BT_AXON_EXTERNAL_IP";
 
 #[derive(Debug, Args)]
 pub(crate) struct Run {
@@ -34,7 +37,7 @@ pub(crate) struct Run {
 impl Run {
     /// Replaces this process with the program, which so gets the terminal and the signals, and chooses the exit code.
     pub(crate) fn run(self, global: &Global) -> Outcome {
-        let network = match (lookup::record(global), global.rpc.is_empty()) {
+        let mut network = match (lookup::record(global), global.rpc.is_empty()) {
             (Some(network), _) => network,
             (None, true) => lookup::find(global.network.as_deref())?,
             (None, false) => {
@@ -42,7 +45,17 @@ impl Run {
                 return Err(CliError::usage("--rpc names no network of this computer", hint));
             }
         };
-        let variables = variables(&network, self.neuron.as_deref())?;
+        let mut variables = variables(&network, self.neuron.as_deref())?;
+        if network.is_stand_in() && !self.command.is_empty() {
+            if block_on(async { Ok(network.accept_loopback().await?) })? {
+                Output::from(global)
+                    .note("the localnet now accepts axons at 127.0.0.1; the public network does not");
+            }
+        } else if network.is_stand_in() || network.preset == Preset::Mainnet.name() {
+            // These networks refuse the shim's default address.
+            let address = std::env::var_os(EXTERNAL_IP).unwrap_or_else(|| "127.0.0.2".into());
+            variables.entry(EXTERNAL_IP.to_owned()).or_insert(address);
+        }
         let Some((program, arguments)) = self.command.split_first() else {
             let all: BTreeMap<_, _> =
                 variables.iter().map(|(name, value)| (name, value.to_string_lossy())).collect();

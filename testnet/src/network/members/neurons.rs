@@ -139,6 +139,9 @@ impl Record {
         let netuid = chain.only_subnet(new.netuid).await?;
         let before = chain.client.metagraph(netuid).await?;
         let neuron = self.plan_neuron(new, netuid, &before)?;
+        if self.is_stand_in() && !neuron.is_idle() {
+            chain.accept_loopback().await?;
+        }
         if !neuron.is_idle()
             && self.neurons.iter().filter(|one| !one.is_idle()).count() >= MAX_NEURON_PROCESSES
         {

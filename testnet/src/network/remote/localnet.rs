@@ -77,6 +77,7 @@ pub(crate) async fn start(home: &Home, choices: Choices) -> Result<Started, ApiE
             let mut genesis = genesis
                 .with_runtime(choices.runtime.unwrap_or(Runtime::FIRST))
                 .with_revision(Revision::LATEST);
+            genesis.params.insert("loopback_axons".to_owned(), false.into());
             genesis.params.insert("public_timelocks".to_owned(), true.into());
             let made =
                 fund_wallet(genesis).and_then(|genesis| plan::make_with(home, genesis, Vec::new(), &options));

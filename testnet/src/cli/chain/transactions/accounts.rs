@@ -64,7 +64,7 @@ pub(super) fn commands() -> Vec<ChainCommand> {
 struct Endpoint {
     #[command(flatten)]
     subnet: Subnet,
-    /// The public address; loopback works on development networks
+    /// The public address; 127.0.0.1 works on development networks with loopback_axons
     #[arg(long, visible_alias = "external-ip")]
     ip: IpAddr,
     /// The port

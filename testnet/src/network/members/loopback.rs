@@ -1,0 +1,34 @@
+//! `taonet localnet` refuses an axon at 127.0.0.1, as the public network does, until taonet starts a program on it.
+
+use super::{Chain, signing_key};
+use crate::network::{plan::Preset, stored::record::Record};
+use taonet_chain::{Call, keys::DEV_ACCOUNTS, params::ParamId};
+use taonet_node::ApiError;
+
+impl Record {
+    /// Whether `taonet localnet` has made this network, which it names after its preset.
+    pub(crate) fn is_stand_in(&self) -> bool {
+        self.preset == Preset::Localnet.name() && self.id == self.preset
+    }
+
+    /// Lets the network accept loopback addresses from now on. Returns whether it has refused them so far.
+    pub(crate) async fn accept_loopback(&mut self) -> Result<bool, ApiError> {
+        // Programs that start together would otherwise sign with the same nonce.
+        let _lock = self.lock()?;
+        Chain::of(self).await?.accept_loopback().await
+    }
+}
+
+impl Chain {
+    pub(super) async fn accept_loopback(&self) -> Result<bool, ApiError> {
+        let param = ParamId::loopback_axons;
+        let all = self.client.parameters(None).await?.parameters;
+        let refuses = all.iter().any(|one| one.number == u32::from(param.0) && one.value == "false");
+        if refuses {
+            // The image lacks this account, so the fee changes no balance that a test expects.
+            let key = signing_key(DEV_ACCOUNTS[0], false)?;
+            self.send(key, vec![Call::DevSetParam { netuid: None, param, value: 1 }]).await?;
+        }
+        Ok(refuses)
+    }
+}
