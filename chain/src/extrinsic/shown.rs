@@ -49,7 +49,7 @@ impl Form {
                 let scheme =
                     if signature.is_sr25519() { MultiSignature::Sr25519 } else { MultiSignature::Ed25519 };
                 let extensions = (IMMORTAL, Compact(nonce), Compact(tip.units())).encode();
-                signed(scheme(signature.0), &extensions, &native::encode(call, &signer))
+                signed(scheme(signature.0), &extensions, &native::encode(call))
             }
         }
     }

@@ -98,6 +98,9 @@ fn every_call_is_shown_as_the_metadata_describes_it_and_means_the_same() {
                         "{name}"
                     );
                 }
+                Err(Error::StorageKey(_) | Error::StorageValue(_)) => {
+                    assert_eq!(call.name(), "dev_set_storage")
+                }
                 Err(error) => assert!(matches!(call, Call::Ethereum { .. }), "{call:?}: {error}"),
             }
         }

@@ -10,7 +10,7 @@ use super::{
 };
 use crate::{
     call::{AxonInfo, BatchMode, Call, Identity, Inner, PrometheusInfo, Reveal, SubnetIdentity, Voucher},
-    crypto::{AccountId, Signature},
+    crypto::Signature,
     ethereum::{Address, Message, TransactionType},
     extrinsic::types::{
         Data,
@@ -31,12 +31,10 @@ const WITH_SETTERS: [u8; 5] = [19, 7, 18, 22, 28];
 macro_rules! shown {
     (@arguments [$($field:ident)*]) => { [$($field.encode()),*] };
     (@arguments [$($field:ident)*] $($argument:expr),+) => { [$($argument.encode()),+] };
-    ($origin:ident; $($pallet:ident {$(
+    ($($pallet:ident {$(
         $name:ident = $call:ident { $($field:ident),* } $(if $guard:expr)? $(=> $($argument:expr),+)?;
     )*})*) => {
-        /// Encodes a call that is made in the name of `origin`.
-        #[allow(unused_variables)]
-        pub(in crate::extrinsic) fn encode(call: &Call, $origin: &AccountId) -> Vec<u8> {
+        pub(in crate::extrinsic) fn encode(call: &Call) -> Vec<u8> {
             setter(call).unwrap_or_else(|| match call {
                 // Inside another call, a message has no nonce and no signature.
                 Call::Ethereum { message } => transact(0, message, &Signature([0; 64])),
@@ -48,7 +46,7 @@ macro_rules! shown {
     };
 }
 
-shown! { origin;
+shown! {
     System {
         remark = Remark { bytes };
         set_storage = DevSetStorage { items };
@@ -99,8 +97,6 @@ shown! { origin;
         burned_register = BurnedRegister { netuid, hotkey };
         root_register = RootRegister { hotkey };
         register_limit = RegisterLimit { netuid, hotkey, limit };
-        register = Register { netuid, block_number, nonce, work, coldkey }
-            => netuid, block_number, nonce, work.0.as_slice(), origin, coldkey;
         pow_register = PowRegister { netuid, work_block, nonce, work, hotkey };
         add_collateral = AddCollateral { netuid, hotkey, alpha, limit };
         set_min_collateral = SetMinCollateral { netuid, hotkey, min_locked };
@@ -150,12 +146,12 @@ shown! { origin;
         swap_coldkey = SwapColdkey { old_coldkey, new_coldkey } => old_coldkey, new_coldkey, Tao::ZERO;
     }
     Utility {
-        batch = Batch { calls, mode } if *mode == BatchMode::Stop => each(calls, |call| inner(call, origin));
-        batch_all = Batch { calls, mode } if *mode == BatchMode::All => each(calls, |call| inner(call, origin));
-        force_batch = Batch { calls } => each(calls, |call| inner(call, origin));
+        batch = Batch { calls, mode } if *mode == BatchMode::Stop => each(calls, inner);
+        batch_all = Batch { calls, mode } if *mode == BatchMode::All => each(calls, inner);
+        force_batch = Batch { calls } => each(calls, inner);
     }
     Proxy {
-        proxy = Proxy { real, force_proxy_type, call } => Id(*real), force_proxy_type, inner(call, real);
+        proxy = Proxy { real, force_proxy_type, call } => Id(*real), force_proxy_type, inner(call);
         add_proxy = AddProxy { delegate, proxy_type, delay } => Id(*delegate), proxy_type, delay;
         remove_proxy = RemoveProxy { delegate, proxy_type, delay } => Id(*delegate), proxy_type, delay;
         remove_proxies = RemoveProxies {};
@@ -166,7 +162,7 @@ shown! { origin;
         remove_announcement = RemoveAnnouncement { real, call_hash } => Id(*real), call_hash;
         reject_announcement = RejectAnnouncement { delegate, call_hash } => Id(*delegate), call_hash;
         proxy_announced = ProxyAnnounced { delegate, real, force_proxy_type, call }
-            => Id(*delegate), Id(*real), force_proxy_type, inner(call, real);
+            => Id(*delegate), Id(*real), force_proxy_type, inner(call);
         poke_deposit = PokeDeposit {};
         set_real_pays_fee = SetRealPaysFee { delegate, pays_fee } => Id(*delegate), pays_fee;
     }
@@ -188,10 +184,11 @@ shown! { origin;
         force_exit = LeaveSafeMode {};
     }
     Taonet {
+        register = Register { netuid, block_number, nonce, work, coldkey };
         hand_over = HandOver { to };
         accept_governance = AcceptGovernance {};
         set_guardian = SetGuardian { guardian };
-        propose = Propose { calls } => each(calls, |call| inner(call, origin));
+        propose = Propose { calls } => each(calls, inner);
         vote = Vote { proposal, aye };
         vote_as_hotkey = VoteAsHotkey { proposal, hotkey, aye };
         withdraw_proposal = WithdrawProposal { proposal };
@@ -209,7 +206,7 @@ shown! { origin;
         set_consensus_mode = SetConsensusMode { mode } => mode.to_string();
         dev_fund = DevFund { account, amount };
         dev_set_param = DevSetParam { netuid, param, value };
-        dev_impersonate = DevImpersonate { account, call } => account, inner(call, account);
+        dev_impersonate = DevImpersonate { account, call } => account, inner(call);
         dev_set_moving_price = DevSetMovingPrice { netuid, price };
         dev_set_subnet_owner = DevSetSubnetOwner { netuid, owner };
         associate_evm_key = AssociateEvmKey { netuid, evm_key, block_number, signature };
@@ -291,8 +288,8 @@ impl Encode for Encoded {
     }
 }
 
-fn inner(call: &Inner, origin: &AccountId) -> Encoded {
-    Encoded(encode(call.call(), origin))
+fn inner(call: &Inner) -> Encoded {
+    Encoded(encode(call.call()))
 }
 
 fn join(numbers: [u8; 2], arguments: &[Vec<u8>]) -> Vec<u8> {

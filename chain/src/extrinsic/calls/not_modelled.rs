@@ -315,6 +315,7 @@ not_modelled! {
     }
     // The calls that only native transactions make, with their native numbers. The public network lacks this pallet.
     200 Taonet {
+        43 register { netuid: u16, block_number: u64, nonce: u64, work: Hash, coldkey: AccountId };
         70 hand_over { to: AccountId };
         71 accept_governance {};
         72 set_guardian { guardian: Option<AccountId> };
