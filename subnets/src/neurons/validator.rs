@@ -13,6 +13,8 @@
 //!    rounds. At most one transaction with weights is pending at any time.
 //! 5. A development chain can be reverted to an earlier height. The validator then resets its schedule, but keeps its
 //!    ratings of the miners.
+//! 6. A copier acts after the others, and again if their weights change while there is still time. That needs a tempo
+//!    of at least 3.
 //!
 //! A validator's [`Policy`] can change these rules.
 
@@ -33,6 +35,9 @@ const LONGEST_PAUSE: u64 = 50;
 /// The maximum number of blocks between setting weights and the epoch that uses them: five minutes at twelve seconds a
 /// block.
 const LONGEST_LEAD: u64 = 25;
+
+/// An epoch in block N runs before that block's transactions. So its weights must be sent after block N - 2.
+const SHORTEST_LEAD: u64 = 2;
 
 /// A neuron, as a validator sees it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -96,14 +101,15 @@ impl ValidatorView {
     /// that it can read the new weights of the others.
     fn window(&self, policy: &Policy) -> u64 {
         let lead = lead(self.tempo);
-        self.next_epoch.saturating_sub(if policy.reads_others() { lead / 2 } else { lead })
+        let of_copier = (lead / 2).max(SHORTEST_LEAD).min(lead);
+        self.next_epoch.saturating_sub(if policy.reads_others() { of_copier } else { lead })
     }
 }
 
 /// How many blocks before an epoch a validator sets its weights (rule 4).
 #[doc(hidden)]
 pub fn lead(tempo: u64) -> u64 {
-    (tempo / 4).clamp(2, LONGEST_LEAD)
+    (tempo / 4).clamp(SHORTEST_LEAD + 1, LONGEST_LEAD).min(tempo)
 }
 
 /// An event that a validator reacts to.
@@ -161,6 +167,10 @@ pub struct ValidatorRole<T: Task, V> {
     retry_at: u64,
     /// The weights computed for recent epochs, each with the height of its epoch. Only the `late` policy uses this.
     delayed: VecDeque<(u64, Weights)>,
+    /// The weights that a copier has sent last.
+    last_copy: Weights,
+    /// Whether weights wait for the end of an open round.
+    awaits_answers: bool,
 }
 
 impl<T, V> ValidatorRole<T, V>
@@ -184,7 +194,15 @@ where
             weights_set_at: None,
             retry_at: 0,
             delayed: VecDeque::new(),
+            last_copy: Weights::new(),
+            awaits_answers: false,
         }
+    }
+
+    /// For a validator that sees one block per epoch: its weights wait for the answers to that block's round.
+    #[doc(hidden)]
+    pub fn awaiting_answers(self) -> Self {
+        ValidatorRole { awaits_answers: true, ..self }
     }
 
     /// The validator's policy.
@@ -259,18 +277,29 @@ where
 
     fn set_weights(&mut self, out: &mut Vec<ValidatorAction<T::Challenge>>) {
         let (view, window) = (&self.view, self.view.window(&self.policy));
-        let needed = self.weights_set_at.is_none_or(|last| view.height >= window && last < window);
+        let needed = self.weights_set_at.is_none_or(|last| view.height >= window && last < window)
+            || self.must_copy_again(window);
         let allowed = view.permitted.is_some() && view.height >= view.weights_from.max(self.retry_at);
         let repeats = !self.policy.asks() || self.policy.lazy > 0;
-        if !(needed && allowed && (self.unreported || repeats)) || self.weights_pending {
+        let waits = self.weights_pending || self.awaits_answers && self.open.is_some();
+        if !(needed && allowed && (self.unreported || repeats)) || waits {
             return;
         }
         let weights = self.weights();
         if !weights.is_empty() {
             self.weights_pending = true;
             self.unreported = false;
+            self.last_copy = copied(&self.view);
             out.push(ValidatorAction::SetWeights(weights));
         }
+    }
+
+    /// Rule 6.
+    fn must_copy_again(&self, window: u64) -> bool {
+        let in_time = window..=self.view.next_epoch.saturating_sub(SHORTEST_LEAD);
+        self.policy.reads_others()
+            && in_time.contains(&self.view.height)
+            && copied(&self.view) != self.last_copy
     }
 
     /// The weights to set now: the current weights or, for a late validator, the weights of an earlier epoch.

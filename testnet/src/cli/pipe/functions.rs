@@ -68,7 +68,7 @@ impl Functions {
         if policy.report == WeightSource::Honest {
             policy.report = WeightSource::LastRound;
         }
-        let role = has_policy.then(|| ValidatorRole::new(Quality, policy));
+        let role = has_policy.then(|| ValidatorRole::new(Quality, policy).awaiting_answers());
         self.validators.retain(|one| (&one.member.name, one.member.netuid) != (&member.name, member.netuid));
         self.validators.push(Validator { member, role, asked_for: 0, round: None });
     }
