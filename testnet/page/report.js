@@ -2,7 +2,7 @@
 //
 // Rule: the plots of the facts that the assertions name come first, unless the scenario lists its plots.
 
-const { about, plots, participants, report, recording } = JSON.parse($('#recording').textContent);
+const { about, note, plots, participants, report, recording } = JSON.parse($('#recording').textContent);
 
 /** The panels that show a fact for everybody. Any other fact gets a panel of its own. */
 const PANEL_OF_FACT = {
@@ -86,7 +86,7 @@ source = {
   },
 };
 
-setText($('#about'), about);
+setText($('#about'), [about, note].filter(Boolean).join(' '));
 setText($('#run'), `Ran on ${report.layer} with seed ${report.seed}. State root: ${report.root}`);
 $('#checks').append(...report.findings.map(({ held, expr, about, missed, block, facts }) => element('li', {},
   element('p', {}, element('b', { className: held ? 'held' : 'failed' }, held ? '✔ Held ' : '✘ Did not hold '), about),

@@ -73,6 +73,12 @@ pub fn revealed(state: &dyn StateRead, netuid: u16, hotkey: &AccountId) -> Optio
     REVEALED.get(state, &(netuid, *hotkey))
 }
 
+/// What all hotkeys have revealed on a subnet.
+#[doc(hidden)]
+pub fn all_revealed(state: &dyn StateRead, netuid: u16) -> Vec<(AccountId, Revealed)> {
+    REVEALED.iter_from(state, &netuid).map(|((_, hotkey), revealed)| (hotkey, revealed)).collect()
+}
+
 /// The last commit of a validator that was dropped in a mechanism (rule 3).
 pub fn dropped(state: &dyn StateRead, index: u16, hotkey: &AccountId) -> Option<Dropped> {
     DROPPED.get(state, &(index, *hotkey))

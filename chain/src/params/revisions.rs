@@ -30,6 +30,7 @@ corrections! {
     2 ContractsSeeReservoirs "`getSwapState` returns a pool's reservoirs, and `getAlphaIssuance` counts their alpha.";
     2 StorageWritesParams "`System.set_storage` writes parameters, and takes several items.";
     2 PublicTimelocks "With `public_timelocks`, as on `taonet localnet`, timelocks without the shim are accepted.";
+    2 StartedSubnetsEmit "With the preset `mainnet`, the started subnets of a network file get TAO emission.";
     2 ContractsSeeMechanismLimit "`getGlobalProtocolConfig` returns `max_mechanism_count`, instead of always 2.";
     2 PublicExtrinsics "Extrinsics have the public network's signed extensions, with `CheckMetadataHash`.";
     2 Create2Deployer "A development network starts with the CREATE2 deployer.";

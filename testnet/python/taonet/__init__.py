@@ -9,13 +9,14 @@ from ._chain import Chain, Metagraph, Neuron
 from ._governance import Governance, Guard, Proposal
 from ._network import Network
 from ._program import TaonetError
-from ._rows import EpochRow, Event, Score, Stake, Subnet
+from ._rows import Commitment, EpochRow, Event, Payment, Result, Score, Stake, Subnet
 from ._sim import Miner, Sim
 from ._starter import Taonet
 
 __all__ = [
     "AnyNetwork",
     "Chain",
+    "Commitment",
     "EpochRow",
     "Event",
     "Governance",
@@ -24,7 +25,9 @@ __all__ = [
     "Miner",
     "Network",
     "Neuron",
+    "Payment",
     "Proposal",
+    "Result",
     "Score",
     "Sim",
     "Stake",

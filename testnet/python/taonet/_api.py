@@ -9,11 +9,11 @@ from collections.abc import Iterable, Mapping
 from pathlib import Path
 from typing import Any
 
-from ._chain import Metagraph, Neuron, from_rows
+from ._chain import Metagraph, Neuron, commit_command, from_rows
 from ._description import Function
 from ._pipe import Pipe
 from ._program import TaonetError
-from ._rows import EpochRow, Event, Score, Stake, Subnet
+from ._rows import EpochRow, Event, Payment, Result, Score, Stake, Subnet
 from ._units import Amount, Duration, Value, amount, from_chain, to_chain
 
 
@@ -220,10 +220,31 @@ class AnyNetwork(ABC):
         __tracebackhide__ = True
         netuid = self._netuid(netuid)
         return [
-            EpochRow(epoch, height, price, *row[:2], *row[7:13])
-            for height, epoch, price, rows in self._pipe.ask("get.history", netuid=netuid, epochs=epochs)
+            EpochRow(epoch, height, price, *row[:2], *row[7:13], *paid.get(row[2], ()))
+            for (height, epoch, price, rows, _), paid in self._pipe.ask("get.history", netuid=netuid, epochs=epochs)
             for row in rows
         ]
+
+    def payments(self, netuid: int = 1, epochs: int | None = None) -> list[Payment]:
+        """All payments of the last epochs, oldest first. Those that were received add up to the growth of all stake."""
+        __tracebackhide__ = True
+        return [Payment(*row) for row in self._pipe.ask("get.payments", netuid=self._netuid(netuid), epochs=epochs)]
+
+    def results(self, netuid: int = 1) -> list[Result]:
+        """What each coldkey has paid and earned, by name. After 1,000 blocks, a `Network` needs `--archive`."""
+        __tracebackhide__ = True
+        rows = (Result(**row) for row in self._pipe.ask("get.results", netuid=self._netuid(netuid)))
+        return sorted(rows, key=lambda row: row.name)
+
+    def result(self, who: str, netuid: int = 1) -> Result:
+        """The row of `results` for one coldkey."""
+        __tracebackhide__ = True
+        coldkey, rows = self._pipe.ask("get.state.address", account=self._coldkey(who)), self.results(netuid)
+        for row in rows:
+            if row.coldkey == coldkey:
+                return row
+        names = ", ".join(row.name for row in rows)
+        raise TaonetError("NotFound", f"{who} never had a neuron or stake on this subnet", f"There are {names:.500}.")
 
     def report(self, file: str | os.PathLike[str], about: str = "") -> Path:
         """Writes one HTML page with plots and explanations: of a `Sim`'s last 500 epochs, or a node's 1,000 blocks."""
@@ -270,6 +291,11 @@ class AnyNetwork(ABC):
         __tracebackhide__ = True
         netuid = self._netuid(netuid)
         self._set_weights(validator, by_uid(scores, uids_of(self.metagraph(netuid)), validator), netuid)
+
+    def commit(self, neuron: str, data: str | bytes, netuid: int = 1, *, reveal_at: int | None = None) -> None:
+        """Publishes a neuron's commitment. It is timelocked until the block `reveal_at`."""
+        __tracebackhide__ = True
+        self.send(*commit_command(self._netuid(netuid), data, reveal_at), "-k", self._signing_hotkey(neuron))
 
     def register(self, name: str, coldkey: str | None = None, netuid: int = 1) -> Neuron:
         """Buys a UID at the current price, and starts nothing. A coldkey without TAO gets 1,000 first."""
@@ -344,6 +370,10 @@ class AnyNetwork(ABC):
         # The program knows which of its two keys the owner of an SDK neuron has.
         owns = any(one.get("sdk_coldkey") and one["coldkey_uri"] == key for one in self._neurons.values())
         return name if owns else key
+
+    def _signing_hotkey(self, name: str) -> str:
+        neuron = self._record(name) or {"uri": name}
+        return ("sdk:" if neuron.get("sdk") else "") + str(neuron["uri"])
 
     def _hotkey(self, name: str) -> str:
         if neuron := self._record(name):

@@ -8,12 +8,13 @@ import os
 import time
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any
 
 from ._governance import GovernanceQueries
 from ._pipe import Pipe
 from ._program import TaonetError, call
+from ._rows import Commitment
 
 # The errors of a node that restarts or has lost a transaction, and for how many seconds a neuron tries again.
 INTERRUPTIONS = {"Dropped", "Reverted", "Stopping", "Unexpected", "Unreachable"}
@@ -26,7 +27,11 @@ NO_SUCH_UID = {"UidVecContainInvalidOne", "UidsLengthExceedUidsInSubNet"}
 
 @dataclass(frozen=True)
 class Neuron:
-    """A row of the metagraph. Shares are from 0 to 1; `stake` and `emission` are in whole alpha."""
+    """A row of the metagraph. Shares are from 0 to 1; `stake` and `emission` are in whole alpha.
+
+    Of `emission`, the chain has `withheld` what the subnet's owner mined. `collateral` is alpha that its coldkey cannot
+    sell until the neuron has earned `collateral_to_earn` more.
+    """
 
     uid: int
     name: str
@@ -43,6 +48,10 @@ class Neuron:
     validator_trust: float
     registered_at: int = 0
     active: bool = True
+    withheld: float = field(default=0.0, compare=False)
+    collateral: float = field(default=0.0, compare=False)
+    collateral_to_earn: float = field(default=0.0, compare=False)
+    commitment: Commitment | None = field(default=None, compare=False)
 
 
 @dataclass(frozen=True)
@@ -68,8 +77,21 @@ class Metagraph:
 
 
 def from_rows(answer: Any) -> Metagraph:
-    height, epochs, price, rows = answer
-    return Metagraph(height, epochs, price, [Neuron(*row) for row in rows])
+    height, epochs, price, rows, extras = answer
+    for extra in extras.values():
+        if one := extra["commitment"]:
+            revealed = tuple((block, bytes.fromhex(data)) for block, data in one["revealed"])
+            extra["commitment"] = Commitment(one["block"], bytes.fromhex(one["data"]), one["sealed_until"], revealed)
+    return Metagraph(height, epochs, price, [Neuron(*row, **extras.get(row[2], {})) for row in rows])
+
+
+def commit_command(netuid: int, data: str | bytes, reveal_at: int | None) -> list[object]:
+    __tracebackhide__ = True
+    if not isinstance(data, (str, bytes, bytearray)):
+        raise TaonetError("InvalidArgument", f"cannot commit {data!r:.80}", "Use a str or bytes, as from json.dumps.")
+    digits = (data.encode() if isinstance(data, str) else data).hex()
+    timelock = [] if reveal_at is None else [f"--reveal-at={reveal_at}"]
+    return ["axon", "commit", "-u", netuid, "--hex", f"0x{digits}", *timelock]
 
 
 def checked_score(uid: int, score: float) -> float:
@@ -119,6 +141,10 @@ class Chain(GovernanceQueries):
     def serve(self, ip: str, port: int) -> None:
         """Publishes this miner's axon, and waits for the block."""
         self._send("axon", "set", self.netuid, "--ip", ip, "--port", port)
+
+    def commit(self, data: str | bytes, *, reveal_at: int | None = None) -> None:
+        """Publishes this neuron's commitment, and waits for the block. It is timelocked until the block `reveal_at`."""
+        self._send(*commit_command(self.netuid, data, reveal_at))
 
     def set_weights(self, scores: Mapping[int, float]) -> bool:
         """Sets this validator's weights from scores by UID, and waits for the block.

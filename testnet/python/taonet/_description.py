@@ -17,6 +17,8 @@ from ._units import Value, decimal, is_number, to_chain
 Source = Union[str, "os.PathLike[str]", Mapping[str, Any]]
 #: The function of a miner or a validator on a `Sim`.
 Function = Callable[..., Any]
+#: `True`, or the keys of the table `market` in a network file.
+Market = Union[bool, Mapping[str, Any]]
 
 
 def invalid(sentence: str, remedy: str) -> TaonetError:
@@ -66,6 +68,10 @@ def describe(
             if name == "tempo":
                 subnet.pop("tempo", None)
     return description, folder
+
+
+def with_market(overrides: Mapping[str, Any] | None, market: Market | None) -> dict[str, Any]:
+    return {**({} if market is None else {"subnet.0.market": market}), **(overrides or {})}
 
 
 def subnets(description: Mapping[str, Any], what: str) -> list[dict[str, Any]]:

@@ -93,7 +93,8 @@ class Network(GovernanceQueries, AnyNetwork):
         self.blocks(1)
         receipt = self.run("query", "tx", submitted["id"])
         if error := receipt.get("error"):
-            raise TaonetError(error["name"], error["sentence"], error["remedy"])
+            advice = self._pipe.ask("advice", height=receipt["height"], id=submitted["id"])
+            raise TaonetError(error["name"], error["sentence"], advice or error["remedy"])
         return receipt
 
     def blocks(self, count: int = 1, *, wait: bool = True, timeout: Duration | None = None) -> None:
@@ -306,8 +307,7 @@ class Network(GovernanceQueries, AnyNetwork):
 
     def _set_weights(self, validator: str, scores: list[tuple[int, float]], netuid: int) -> None:
         __tracebackhide__ = True
-        neuron = self._record(validator) or {"uri": validator}
-        key = ("sdk:" if neuron.get("sdk") else "") + neuron["uri"]
+        key = self._signing_hotkey(validator)
         uids, weights = (",".join(str(pair[column]) for pair in scores) for column in (0, 1))
         self.send("weights", "set", "-u", netuid, "-k", key, "--uids", uids, "--weights", weights)
 

@@ -7,15 +7,17 @@ import time
 import traceback
 from collections.abc import Mapping
 from dataclasses import dataclass, field
+from inspect import iscoroutinefunction
 from pathlib import Path
 from typing import Any
 
 from ._api import AnyNetwork, by_uid, uids_of
 from ._chain import Neuron, from_rows
-from ._description import Function, Source, describe, entries, invalid, names_of
+from ._coroutines import Loop
+from ._description import Function, Market, Source, describe, entries, invalid, names_of, with_market
 from ._pipe import Pipe
 from ._program import TaonetError
-from ._rows import Score
+from ._rows import Commitment, Score
 from ._units import Amount, Duration, Value, seconds
 
 
@@ -28,6 +30,8 @@ class Miner:
     hotkey: str
     coldkey: str
     ask: Function = field(repr=False, compare=False)
+    registered_at: int = field(default=0, compare=False)
+    commitment: Commitment | None = field(default=None, compare=False)
 
 
 @dataclass
@@ -64,9 +68,10 @@ class Sim(AnyNetwork):
         functions: Mapping[str, Function] | None = None,
         params: Mapping[str, Value] | None = None,
         overrides: Mapping[str, Any] | None = None,
+        market: Market | None = None,
         folder: str | os.PathLike[str] = ".",
     ) -> None:
-        """`source`, `params` and `overrides` are those of `Taonet.up`. `functions` replace programs, by name."""
+        """`functions` replace programs, by name. The other arguments are those of `Taonet.up`."""
         __tracebackhide__ = True
         # With this home, no name comes from the networks or keys of the user.
         env = {key: value for key, value in os.environ.items() if not key.startswith("TAONET_")}
@@ -77,9 +82,9 @@ class Sim(AnyNetwork):
         self._views: dict[int, tuple[list[Miner], dict[str | int, int], list[str]]] = {}
         # By netuid: the function of its first validator. Subnets without functions are missing.
         self._judges: dict[int, Function | None] = {}
-        self._is_asking = False
+        self._is_asking, self._loop = False, Loop()
         try:
-            description, _ = describe(pipe, Path(folder), source, params or {}, overrides or {})
+            description, _ = describe(pipe, Path(folder), source, params or {}, with_market(overrides, market))
             enlisted = take_functions(description, functions or {})
             neurons = pipe.ask("simulate", description=description)
             super().__init__(pipe, neurons)
@@ -102,6 +107,7 @@ class Sim(AnyNetwork):
 
     def __exit__(self, *_: object) -> None:
         self._pipe.close()
+        self._loop.close()
 
     def blocks(self, count: int = 1, *, wait: bool = True, timeout: Duration | None = None) -> None:
         """Makes blocks. Without `wait`, validators that are functions set no weights."""
@@ -306,13 +312,13 @@ class Sim(AnyNetwork):
             return None
         if netuid not in self._views:
             neurons = self._seen[netuid]
-            serving = (one for one in neurons if one.axon)
-            miners = [Miner(one.uid, one.name, one.hotkey, one.coldkey, self._ask(one.name)) for one in serving]
+            visible = (one for one in neurons if one.axon or one.commitment and not self._is_validator(one.name))
+            miners = list(map(self._miner, visible))
             self._views[netuid] = miners, uids_of(neurons), [one.name for one in neurons]
         miners, uids, names = self._views[netuid]
         self._is_asking = True
         try:
-            result = self._guarded(name, self._now.validators[name])(list(miners))
+            result = self._guarded(name, lambda: self._loop.result(self._now.validators[name](list(miners))))()
         finally:
             self._is_asking = False
         if result is None:
@@ -321,9 +327,30 @@ class Sim(AnyNetwork):
         self._now.scores[netuid, name] = names, scores
         return scores
 
+    def _is_validator(self, name: str) -> bool:
+        return name in self._now.validators or self._neurons.get(name, {}).get("role") == "validator"
+
+    def _miner(self, one: Neuron) -> Miner:
+        return Miner(one.uid, one.name, one.hotkey, one.coldkey, self._ask(one.name), one.registered_at, one.commitment)
+
     def _ask(self, name: str) -> Function:
         function = self._now.miners.get(name)
-        return no_answer if function is None or name in self._now.stopped else self._guarded(name, function)
+        ask = no_answer if function is None or name in self._now.stopped else self._guarded(name, function)
+        if not iscoroutinefunction(function):
+            return ask
+
+        async def ask_later(*arguments: object, **keywords: object) -> Any:
+            try:
+                answer = ask(*arguments, **keywords)
+                return answer and await answer
+            except Exception as error:
+                if name not in self._now.may_crash:
+                    raise
+                self._crash(name, error)
+                return None
+
+        # An async validator awaits the answer, also that of a miner that is down.
+        return lambda *arguments, **keywords: (ask_later if self._loop.is_running() else ask)(*arguments, **keywords)
 
     def _guarded(self, name: str, function: Function) -> Function:
         """The function of a neuron. If the neuron may crash, an exception stops it, and goes to stderr."""
@@ -332,12 +359,15 @@ class Sim(AnyNetwork):
             try:
                 return None if name in self._now.stopped else function(*arguments, **keywords)
             except Exception as error:
-                traceback.print_exc()
-                self.kill(name)
-                self._now.crashed[name] = error
+                self._crash(name, error)
                 return None
 
         return guarded if name in self._now.may_crash else function
+
+    def _crash(self, name: str, error: Exception) -> None:
+        traceback.print_exc()
+        self.kill(name)
+        self._now.crashed[name] = error
 
 
 def positive(count: int) -> int:

@@ -10,7 +10,7 @@ from contextlib import ExitStack, closing
 from pathlib import Path
 from typing import Any
 
-from ._description import Function, Source, describe, drop_functions, invalid, locate
+from ._description import Function, Market, Source, describe, drop_functions, invalid, locate, with_market
 from ._home import temporary_home
 from ._network import SHARED, Network, wait_for
 from ._pipe import Pipe
@@ -51,6 +51,7 @@ class Taonet:
         params: Mapping[str, Value] | None = None,
         overrides: Mapping[str, Any] | None = None,
         runtime: int | str | None = None,
+        market: Market | None = None,
         state: str | os.PathLike[str] | None = None,
         may_crash: Iterable[str] = (),
         timeout: Duration | None = None,
@@ -62,11 +63,13 @@ class Taonet:
 
         `params` sets parameters of the network and of all subnets, in the units of `AnyNetwork.params`. `overrides`
         changes the description by paths such as `subnet.0.miners.lazy.command`; `None` removes a key or an entry.
+        `market` places the first subnet among others: `True`, or a dict such as `{"share": 0.01}`.
 
         `state` is a file of `Network.save`. The chain then continues from there, and `file` gives only the programs.
         `may_crash` is that of `AnyNetwork`, for neurons that may crash already during the start.
         """
         __tracebackhide__ = True
+        overrides = with_market(overrides, market)
         if state is not None and params:
             raise invalid("a saved network has its parameters already", "Change them with `set_param` after the start.")
         if file is None and (params or overrides):
@@ -116,12 +119,13 @@ class Taonet:
         params: Mapping[str, Value] | None = None,
         overrides: Mapping[str, Any] | None = None,
         runtime: int | str | None = None,
+        market: Market | None = None,
         may_crash: Iterable[str] = (),
     ) -> Sim:
         """Like `up`, but starts a `Sim`. `functions` replace the programs of the neurons with these names."""
         __tracebackhide__ = True
         overrides = with_runtime(overrides, runtime)
-        sim = Sim(file, functions=functions, params=params, overrides=overrides, folder=self.folder)
+        sim = Sim(file, functions=functions, params=params, overrides=overrides, market=market, folder=self.folder)
         self._sims.append(self._cleanup.enter_context(sim))
         sim.may_crash(*listed(may_crash))
         return sim

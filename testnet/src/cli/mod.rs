@@ -131,6 +131,12 @@ enum Command {
     /// Answer the requests of the Python package, one JSON document in each line
     #[command(hide = true)]
     Pipe,
+    /// Send the sales of a market's miners and validators
+    #[command(hide = true)]
+    Sell {
+        /// The folder of the network
+        folder: PathBuf,
+    },
     /// Run one node from its directory, in the foreground
     Node(NodeCommand),
 }
@@ -238,6 +244,7 @@ fn run_network_command(matches: &ArgMatches, names: Names) -> Outcome {
         }
         Command::Wrap { folder, command } => Ok(wrap(&folder, &command)),
         Command::Completions(completions) => completions.run(grammar(&chain_commands(), &[], names), output),
+        Command::Sell { folder } => Ok(crate::network::blocks::sales::run(&folder)),
         Command::Pipe => pipe::run(names),
         Command::Node(node) => Ok(node.run(&taonet_runtime::Subtensor)),
     }

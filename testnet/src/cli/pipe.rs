@@ -7,10 +7,12 @@
 //! 3. Amounts are in TAO and alpha, proportions are from 0 to 1, and accounts have their names.
 //! 4. The package and the program come in one wheel, so the requests may change with every release.
 
+mod extras;
 mod functions;
 mod node;
 mod reads;
 mod report;
+mod results;
 mod sim;
 
 use super::{
@@ -36,7 +38,7 @@ use std::{
     process::ExitCode,
 };
 use taonet_chain::{
-    AccountId,
+    AccountId, Hash,
     keys::DEV_ACCOUNTS,
     params::{self, Param, Scope},
 };
@@ -83,6 +85,8 @@ enum Request {
     Send { words: Vec<String> },
     /// Waits until a node is at another height, and returns the metagraph.
     Next { netuid: u16, height: Option<u64> },
+    /// What to do about a transaction that failed on a node.
+    Advice { height: u64, id: String },
     /// Reads the chain.
     Get(reads::Get),
     /// The HTML report of the blocks so far.
@@ -169,6 +173,9 @@ impl Pipe {
                 }
             }
             (Request::Next { netuid, height }, _) => self.node.next(netuid, height),
+            (Request::Advice { height, id }, _) => {
+                self.node.advice(height, &Hash::from_hex(&id).unwrap_or_default())
+            }
             (Request::Get(get), Some(sim)) => get.from(sim, self.names),
             (Request::Get(get), None) => self.node.get(&get),
             (Request::Report { about }, Some(sim)) => Ok(sim.report(about).map_err(of_harness)?.into()),

@@ -314,7 +314,8 @@ impl ProcessBackend {
 
     /// Sends the registrations and trades that are due now. A refused transaction has no effect, as on other backends.
     fn send_for_participants(&mut self) {
-        for (key, call) in self.chain.due_calls(&self.head.state, self.head.height) {
+        let sales = self.chain.due_sales(&self.head.state, self.head.height);
+        for (key, call) in self.chain.due_calls(&self.head.state, self.head.height).into_iter().chain(sales) {
             if let Err(error) = self.submit(key, call, Tao::ZERO) {
                 self.trace.push_back(format!("{} refused: {error}", self.head.height));
             }

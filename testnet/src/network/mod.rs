@@ -145,6 +145,9 @@ impl Running {
             let attempt = wallet::Attempt::begin();
             let mut network = Running::start_nodes(new, screen).await?;
             nodes_agree(screen);
+            if !options.held {
+                blocks::sales::start(&network.record, options.setup.as_ref())?;
+            }
             // A scenario makes the blocks of a held network, and each block waits for the programs.
             let held_back = if options.held {
                 Vec::new()

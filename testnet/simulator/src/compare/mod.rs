@@ -71,6 +71,9 @@ pub fn scenario(
             "On the backend {backend}, validators ask other questions in each run. Small changes can be luck."
         ));
     }
+    comparison
+        .notes
+        .extend((before.takes_all || after.takes_all).then(|| explain::worth::TAKES_ALL.to_owned()));
     Ok((comparison, [(first, report), (second, other)]))
 }
 

@@ -3,7 +3,7 @@
 //! A coldkey's *gain* is the growth of what it owns: its balance, its stakes and its unclaimed root dividends, with
 //! alpha valued at its price. Selling the alpha would bring less.
 
-use crate::explain::{Names, epoch::Epoch, screen::PAYMENT_KINDS};
+use crate::explain::{Names, epoch::Epoch, screen::PAYMENT_KINDS, worth};
 use std::collections::{BTreeMap, BTreeSet};
 use taonet_chain::{
     AccountId,
@@ -23,6 +23,8 @@ pub(super) struct Tally {
     pub(super) subnets: BTreeMap<u16, Subnet>,
     /// Whether a validator that voted became inactive.
     pub(super) fell_silent: bool,
+    /// Whether one subnet got all TAO of the last block.
+    pub(super) takes_all: bool,
 }
 
 #[derive(Debug, Default)]
@@ -134,6 +136,8 @@ impl Tally {
     /// Ends the count after the last block.
     pub(super) fn finish(&mut self, state: &dyn StateRead, blocks: u64) {
         self.blocks = blocks;
+        self.takes_all =
+            self.subnets.keys().any(|netuid| worth::note(state, *netuid) == Some(worth::TAKES_ALL));
         self.add_roles(state);
         for (key, coldkey) in &mut self.coldkeys {
             coldkey.gain += wealth(state, key);

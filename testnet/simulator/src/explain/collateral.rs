@@ -3,10 +3,11 @@
 use super::Names;
 use serde::Serialize;
 use taonet_chain::{
-    AccountId,
+    AccountId, Call,
     ledger::{collateral, neurons, stakes, subnets},
     state::StateRead,
 };
+use taonet_subnets::values::show_amount;
 
 /// The collateral with one hotkey. Amounts are in units of alpha.
 #[derive(Clone, Debug, PartialEq, Serialize)]
@@ -37,24 +38,49 @@ pub struct Locked {
 /// All collateral of a coldkey.
 pub fn collateral(state: &dyn StateRead, coldkey: &AccountId, names: &Names) -> Vec<Locked> {
     let of_subnet = |netuid| {
-        collateral::of_coldkey(state, netuid, coldkey).into_iter().map(move |(hotkey, entry)| {
-            let (above, ratio) = (entry.locked.saturating_sub(entry.min_locked), entry.drain_ratio.to_bits());
-            Locked {
-                netuid,
-                hotkey,
-                name: names.of(&hotkey),
-                registered: neurons::uid(state, netuid, &hotkey).is_some(),
-                stake: stakes::stake(state, netuid, &hotkey, coldkey).units(),
-                locked: entry.locked.units(),
-                min_locked: entry.min_locked.units(),
-                drain_ratio: ratio as f64 / 2f64.powi(64),
-                earned: entry.earned.units(),
-                to_earn: (u128::from(above.units()) << 64)
-                    .div_ceil(ratio.max(1))
-                    .try_into()
-                    .unwrap_or(u64::MAX),
-            }
+        collateral::of_coldkey(state, netuid, coldkey).into_iter().map(move |(hotkey, entry)| Locked {
+            netuid,
+            hotkey,
+            name: names.of(&hotkey),
+            registered: neurons::uid(state, netuid, &hotkey).is_some(),
+            stake: stakes::stake(state, netuid, &hotkey, coldkey).units(),
+            locked: entry.locked.units(),
+            min_locked: entry.min_locked.units(),
+            drain_ratio: entry.drain_ratio.to_bits() as f64 / 2f64.powi(64),
+            earned: entry.earned.units(),
+            to_earn: to_earn(&entry),
         })
     };
     subnets::netuids(state).into_iter().flat_map(of_subnet).collect()
+}
+
+/// What a hotkey must still earn to release all collateral above its floor.
+#[doc(hidden)]
+pub fn to_earn(entry: &collateral::Collateral) -> u64 {
+    let above = u128::from(entry.locked.saturating_sub(entry.min_locked).units());
+    (above << 64).div_ceil(entry.drain_ratio.to_bits().max(1)).try_into().unwrap_or(u64::MAX)
+}
+
+/// Says how much of the stake that `call` takes is collateral, if any is.
+pub(super) fn advice(state: &dyn StateRead, coldkey: &AccountId, call: &Call) -> Option<String> {
+    let (netuid, hotkey) = match call {
+        Call::RemoveStake { netuid, hotkey, .. }
+        | Call::RemoveStakeLimit { netuid, hotkey, .. }
+        | Call::RemoveStakeFullLimit { netuid, hotkey, .. }
+        | Call::BurnAlpha { netuid, hotkey, .. }
+        | Call::RecycleAlpha { netuid, hotkey, .. }
+        | Call::SwapStake { origin_netuid: netuid, hotkey, .. }
+        | Call::SwapStakeLimit { origin_netuid: netuid, hotkey, .. }
+        | Call::TransferStake { origin_netuid: netuid, hotkey, .. }
+        | Call::MoveStake { origin_netuid: netuid, origin_hotkey: hotkey, .. } => (*netuid, *hotkey),
+        _ => return None,
+    };
+    let mut all = collateral(state, coldkey, &Names::default()).into_iter();
+    let one = all.find(|one| (one.netuid, one.hotkey) == (netuid, hotkey) && one.locked > 0)?;
+    let [locked, stake, to_earn, floor] =
+        [one.locked, one.stake, one.to_earn, one.min_locked].map(show_amount);
+    let rest = if one.min_locked > 0 { format!(" down to its floor of {floor} α") } else { String::new() };
+    Some(format!(
+        "{locked} of these {stake} α are collateral. The hotkey must earn {to_earn} α more to free it{rest}."
+    ))
 }

@@ -112,6 +112,9 @@ pub fn advice(
         (CallError::BadOrigin, _) if failure.netuid.is_some_and(|netuid| !subnets::exists(state, netuid)) => {
             "There is no such subnet, so nobody owns it. List the subnets and check the number.".into()
         }
+        (CallError::StakeUnavailable, _) => {
+            super::collateral::advice(state, origin, call).unwrap_or_else(|| error.remedy().to_owned())
+        }
         (CallError::IncorrectWeightVersionKey, _) => {
             "Use a --version-key of at least weights_version_key.".into()
         }

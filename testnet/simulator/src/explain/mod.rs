@@ -18,6 +18,8 @@ pub mod drift;
 pub mod emission;
 pub mod epoch;
 pub mod error;
+#[doc(hidden)]
+pub mod payout;
 pub mod price;
 pub mod removal;
 pub mod screen;
@@ -25,6 +27,8 @@ pub mod stake;
 pub mod stakers;
 pub mod story;
 pub mod trace;
+#[doc(hidden)]
+pub mod worth;
 
 pub use trace::{BlockTrace, Record, trace};
 

@@ -49,10 +49,13 @@ mod joining;
 pub mod keys;
 mod participants;
 mod runtime;
+#[doc(hidden)]
+pub mod sellers;
 mod sim;
 pub mod spec;
 #[cfg(test)]
 mod tests;
+mod traders;
 mod view;
 
 pub use crate::HarnessError;

@@ -21,6 +21,7 @@ use super::{
     HarnessError, joining,
     keys::{KeyName, VALIDITY_BLOCKS, hot, key},
     spec::{MinerSpec, NetworkSpec, SubnetSpec},
+    traders::{SellingNeurons, Trader},
     view::{Directory, View},
 };
 use std::{
@@ -30,7 +31,7 @@ use std::{
 use taonet_chain::{
     AccountId, Call, Domain, Hash, Keypair, Receipt, beacon,
     call::Voucher,
-    ledger::{channels::Channel, stakes},
+    ledger::channels::Channel,
     roles::{
         Ballot, Neuron, Rules, Subnet, axon_info,
         payments::{ChannelView, DEFAULT_MAX_PRICE, SPARE_MINERS, Seller, customer_key, order_budget},
@@ -39,10 +40,9 @@ use taonet_chain::{
     state::StateRead,
 };
 use taonet_subnets::{
-    amount::{Alpha, Tao},
+    amount::Tao,
     neurons::{
-        MinerPolicy, MinerRole, TraderAction, TraderPolicy, Uid, ValidatorAction, ValidatorEvent,
-        ValidatorRole,
+        MinerPolicy, MinerRole, Uid, ValidatorAction, ValidatorEvent, ValidatorRole,
         registry::{AnyJudge, AnyMiner, AnyTask, Json},
         task::Order,
     },
@@ -58,6 +58,8 @@ pub(super) enum Actor {
     Validator(u16, usize),
     Miner(u16, usize),
     Trader(usize),
+    /// All neurons that sell their pay.
+    Sellers,
     /// Any neuron that deposits into a payment channel.
     Customer,
 }
@@ -74,6 +76,7 @@ impl NetworkSpec {
         }
         let trades = self.accounts.iter().flat_map(|one| one.trades.iter().map(|_| one.name.as_str()));
         actors.extend(trades.enumerate().map(|(at, name)| (Actor::Trader(at), name)));
+        actors.extend(self.sellers().map(|_| (Actor::Sellers, "market")));
         actors
     }
 }
@@ -99,6 +102,7 @@ pub(super) struct BlockView<'a> {
 pub(super) struct Participants {
     subnets: Vec<Neurons>,
     traders: Vec<Trader>,
+    sellers: Option<SellingNeurons>,
     /// Submitted transactions that are not in a block yet, each with its sender and the last height at which it is
     /// valid.
     awaited: BTreeMap<Hash, (Actor, u64)>,
@@ -138,14 +142,6 @@ struct Miner {
     questions: BTreeMap<AccountId, u64>,
 }
 
-#[derive(Clone)]
-struct Trader {
-    key: Keypair,
-    netuid: u16,
-    hotkey: AccountId,
-    policy: TraderPolicy,
-}
-
 impl Participants {
     /// The participants of a description. Subnets that are not in `tasks` work on their built-in task.
     pub(super) fn new(
@@ -169,7 +165,12 @@ impl Participants {
             Neurons::new(&directory.setup, netuid, subnet, &task)
         };
         let subnets = directory.setup.numbered().map(neurons).collect::<Result<_, _>>()?;
-        Ok(Participants { subnets, traders, awaited: BTreeMap::new() })
+        Ok(Participants {
+            subnets,
+            traders,
+            sellers: SellingNeurons::of(&directory.setup)?,
+            awaited: BTreeMap::new(),
+        })
     }
 
     /// Shows a block to each participant for which `acts` returns true. Returns their requests, in the order of the
@@ -183,9 +184,15 @@ impl Participants {
         }
         let traders = self.traders.iter().enumerate().map(|(at, trader)| (Actor::Trader(at), trader));
         requests.extend(traders.filter(|(actor, _)| acts(*actor)).filter_map(|(actor, trader)| {
-            let (key, call) = trader.on_block(view)?;
+            let (key, call) = trader.on_block(view.state, view.height)?;
             Some(Request { actor, key, call })
         }));
+        if let Some(sellers) = &mut self.sellers
+            && acts(Actor::Sellers)
+        {
+            let sales = sellers.on_block(view.state, view.height).into_iter();
+            requests.extend(sales.map(|(key, call)| Request { actor: Actor::Sellers, key, call }));
+        }
         requests
     }
 
@@ -310,18 +317,6 @@ impl Miner {
     }
 }
 
-impl Trader {
-    fn on_block(&self, view: BlockView<'_>) -> Option<(Keypair, Call)> {
-        let (hotkey, netuid) = (self.hotkey, self.netuid);
-        let alpha = stakes::stake(view.state, netuid, &hotkey, &self.key.account()).units();
-        let call = match self.policy.committed(view.height, alpha)? {
-            TraderAction::Buy(rao) => Call::AddStake { hotkey, netuid, amount: Tao::new(rao) },
-            TraderAction::Sell(alpha) => Call::RemoveStake { hotkey, netuid, amount: Alpha::new(alpha) },
-        };
-        Some((self.key.clone(), call))
-    }
-}
-
 /// Gives access to the neurons of all subnets during one block, so that they can ask, pay and answer each other.
 struct Market<'a> {
     subnets: &'a mut [Neurons],
@@ -371,7 +366,7 @@ impl Market<'_> {
                         [miner.registration(netuid, view.state, view.height), miner.serve(netuid, &subnet)];
                     calls.into_iter().flatten().chain(miner.collect(netuid, view, &subnet)).collect()
                 }
-                Actor::Trader(_) | Actor::Customer => Vec::new(),
+                Actor::Trader(_) | Actor::Sellers | Actor::Customer => Vec::new(),
             };
             self.requests.extend(calls.into_iter().map(|(key, call)| Request { actor, key, call }));
         }
@@ -548,13 +543,18 @@ impl RemoteChain {
         self.directory.signer(who, call)
     }
 
+    /// The sales of a market's neurons. It must see every block.
+    #[doc(hidden)]
+    pub fn due_sales(&mut self, state: &dyn StateRead, height: u64) -> Vec<(Keypair, Call)> {
+        self.participants.sellers.as_mut().map(|sellers| sellers.on_block(state, height)).unwrap_or_default()
+    }
+
     /// Returns the calls that are due after this block: trades, and registrations of miners that join late. No neuron
     /// process submits these calls, so the caller must submit them.
     pub fn due_calls(&self, state: &dyn StateRead, height: u64) -> Vec<(Keypair, Call)> {
-        let view = BlockView { genesis: self.directory.id, height, block: Hash::ZERO, state };
         let Participants { subnets, traders, .. } = &self.participants;
         let miners = subnets.iter().flat_map(|one| one.miners.iter().map(|miner| (one.netuid, miner)));
         let registrations = miners.filter_map(|(netuid, miner)| miner.registration(netuid, state, height));
-        registrations.chain(traders.iter().filter_map(|trader| trader.on_block(view))).collect()
+        registrations.chain(traders.iter().filter_map(|trader| trader.on_block(state, height))).collect()
     }
 }

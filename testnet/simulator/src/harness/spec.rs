@@ -12,6 +12,7 @@
 
 mod choices;
 pub(crate) mod limits;
+mod market;
 pub(crate) mod tables;
 
 use super::{
@@ -130,7 +131,7 @@ pub struct TradeSpec {
 
 /// A subnet.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
-#[serde(from = "tables::SubnetTable")]
+#[serde(try_from = "tables::SubnetTable")]
 pub struct SubnetSpec {
     /// The subnet's name. The names `text`, `hear`, `see`, `health` and `see-hear` select the built-in task of that
     /// name. Any other name selects the task `tour`.
@@ -445,6 +446,8 @@ impl NetworkSpec {
         }
         genesis.params_as_typed();
         genesis.accounts = self.balances(&genesis)?;
+        self.enable_emission(&mut genesis)?;
+        self.add_market(&mut genesis)?;
         Ok(genesis)
     }
 

@@ -53,6 +53,7 @@ pub fn for_page(json: &str) -> String {
 #[derive(Clone, Debug, Serialize)]
 pub struct Page<'a> {
     about: &'a str,
+    note: Option<&'static str>,
     plots: Vec<&'a String>,
     participants: BTreeMap<&'a String, Participant>,
     report: &'a Report,
@@ -76,7 +77,9 @@ impl<'a> Page<'a> {
             }
         }
         let plots = scenario.report.plots.iter().map(toml::Spanned::get_ref).collect();
-        Page { about: &scenario.about, plots, participants, report, recording: &report.recording }
+        let is_alone = matches!(&scenario.subnets[..], [only] if only.started && !only.has_market());
+        let note = is_alone.then_some(crate::explain::worth::TAKES_ALL);
+        Page { about: &scenario.about, note, plots, participants, report, recording: &report.recording }
     }
 }
 
@@ -122,7 +125,8 @@ pub fn index(mut runs: Vec<(&str, &str, Result<bool, &String>)>) -> String {
 pub fn csv(recording: &Recording) -> Vec<(&'static str, String)> {
     let mut price = String::from("netuid,subnet,block,price_tao,emission_tao\n");
     let mut epochs = String::from(
-        "netuid,subnet,block,uid,name,stake,permit,consensus,validator_trust,incentive,dividends,emission_alpha\n",
+        "netuid,subnet,block,uid,name,stake,permit,consensus,validator_trust,incentive,dividends,emission_alpha,\
+         withheld_alpha\n",
     );
     let mut weights = String::from("netuid,block,from_uid,to_uid,weight,clipped\n");
     let mut bonds = String::from("netuid,block,from_uid,to_uid,bond\n");
@@ -135,10 +139,11 @@ pub fn csv(recording: &Recording) -> Vec<(&'static str, String)> {
             for neuron in neurons {
                 let NeuronRecord { uid, stake, permit, consensus, validator_trust, .. } = neuron;
                 let NeuronRecord { name, incentive, dividends, emission, .. } = neuron;
+                let withheld = if neuron.withheld { neuron.mined } else { 0.0 };
                 let _ = writeln!(
                     epochs,
                     "{netuid},{subnet_name},{block},{uid},{},{stake:.9},{permit},{consensus:.6},\
-                     {validator_trust:.6},{incentive:.6},{dividends:.6},{emission:.9}",
+                     {validator_trust:.6},{incentive:.6},{dividends:.6},{emission:.9},{withheld:.9}",
                     cell(name)
                 );
             }

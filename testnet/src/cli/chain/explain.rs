@@ -471,6 +471,10 @@ impl Node {
         let mut json = serde_json::json!(explained);
         json["baskets"] = serde_json::json!(shares);
         json["collateral"] = serde_json::json!(locked);
+        let note = self
+            .read(|state| explained.subnets.iter().find_map(|one| explain::worth::note(state, one.netuid)))?;
+        json["note"] = note.into();
+        note.into_iter().for_each(|note| self.output.note(note));
         self.output.result(&json, || {
             let gap = if shares.is_empty() { "" } else { "\n" };
             let shares = screen::shares(&shares, &|hotkey| names.of(hotkey));

@@ -5,13 +5,15 @@
 //!    has the state of an epoch.
 //! 2. The history of a neuron follows its hotkey, not its UID. Epochs in which the hotkey had no UID are left out.
 //! 3. JSON output gives amounts in base units. CSV output gives them in TAO and alpha, without rounding.
+//! 4. Both also say how much alpha became stake (`received`), and how much of `mined` did not (`withheld`).
 
 use super::{screens, session::Session};
 use crate::cli::output::{amount, share, table::Table};
 use clap::Args;
 use serde_json::{Map, Value, json};
-use taonet_chain::{Code, Event};
+use taonet_chain::{Code, Event, step::Payment};
 use taonet_node::{ApiError, Client, proto};
+use taonet_simulator::explain::payout::{Payout, is_received, is_withheld};
 use taonet_subnets::amount::{Alpha, Tao};
 
 #[derive(Args)]
@@ -74,7 +76,12 @@ pub(crate) async fn show(session: &Session, wanted: History) -> Result<(), ApiEr
         screen.status(&format!(" reading the epoch of block {block}"));
         match epoch(client, netuid, block, hotkey.as_deref()).await {
             Ok((row, earlier)) => {
-                rows.extend(row);
+                if let Some(mut row) = row {
+                    if wanted.csv || session.output.json {
+                        row.extend(paid(session, netuid, block, hotkey.as_deref()).await?);
+                    }
+                    rows.push(row);
+                }
                 block = earlier;
             }
             Err(error) if error.code == Code::NotFound && block < now.last_epoch_block => {
@@ -155,6 +162,19 @@ async fn epoch(
         row
     });
     Ok((row, earlier))
+}
+
+/// The columns of rule 4, for one hotkey or for all.
+async fn paid(session: &Session, netuid: u16, block: u64, hotkey: Option<&str>) -> Result<Row, ApiError> {
+    let payout =
+        session.read_at(Some(block - 1), move |state, height| Payout::of_next_block(state, height, netuid));
+    let payout = payout.await?.unwrap_or_default();
+    let hotkeys = || {
+        payout.payments.keys().flatten().filter(|one| hotkey.is_none_or(|hotkey| one.to_string() == hotkey))
+    };
+    let sum =
+        |counts: fn(Payment) -> bool| Cell::Amount(hotkeys().map(|one| payout.sum(*one, counts)).sum(), 'α');
+    Ok(vec![("received", sum(is_received)), ("withheld", sum(is_withheld))])
 }
 
 fn object(row: &Row) -> Map<String, Value> {

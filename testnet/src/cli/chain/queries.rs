@@ -394,6 +394,7 @@ fn metagraph_json(metagraph: &proto::Metagraph, names: Names) -> Value {
     let mut value = json!(metagraph);
     for (uid, neuron) in metagraph.neurons.iter().enumerate() {
         value["neurons"][uid]["name"] = names.get(&neuron.hotkey).into();
+        value["neurons"][uid]["withheld"] = screens::is_withheld(metagraph, neuron).into();
     }
     value
 }

@@ -8,13 +8,15 @@
 //!    sender learns of that, so that a neuron does not wait for hundreds of blocks.
 
 use super::{
-    Answer,
-    reads::{Chain, Get, Metagraph, OfState},
+    Answer, extras,
+    reads::{Chain, Get, Metagraph, OfState, advice, participant},
     report,
+    results::Results,
 };
 use crate::cli::{
     chain::{
         commands::ChainCommand,
+        screens,
         session::Session,
         signing::{confirm, key_name},
     },
@@ -25,8 +27,13 @@ use crate::cli::{
 use clap::ArgMatches;
 use serde_json::Value;
 use std::{rc::Rc, time::Duration};
-use taonet_chain::{AccountId, Code, Event};
-use taonet_node::{ApiError, Client, client::BlockingClient, proto::Preparation};
+use taonet_chain::{AccountId, Code, Event, Genesis, Hash};
+use taonet_node::{
+    ApiError, Client,
+    client::BlockingClient,
+    proto::{self, Preparation},
+};
+use taonet_simulator::explain::{Record, payout::Payout, whole};
 use tokio::time::sleep;
 
 /// How often a pending transaction is checked, and how often the height is read if the node has no stream left.
@@ -62,6 +69,16 @@ impl Node {
             Err(_) if was_connected && self.client.is_none() => self.with(|client| get.from(client, names)),
             answer => answer,
         }
+    }
+
+    pub(super) fn advice(&mut self, height: u64, id: &Hash) -> Answer {
+        // The node may have restarted since the last request.
+        self.client = None;
+        self.with(|client| {
+            let state = client.state_after(height);
+            let advice = advice(&state, &record(client, height)?, id);
+            state.finish().map(|()| advice.into())
+        })
     }
 
     /// Stores a name with the network, so that other commands show it too.
@@ -163,27 +180,107 @@ async fn leave(client: &Client, height: u64) -> Result<(), ApiError> {
     }
 }
 
+fn record(client: &BlockingClient, height: u64) -> Result<Record, ApiError> {
+    let raw = client.raw_block(height)?;
+    Ok(Record { block: raw.committed.block, receipts: raw.receipts, events: raw.events })
+}
+
+/// What the epoch in `block` has paid.
+fn payout(client: &BlockingClient, netuid: u16, block: u64) -> Result<Payout, ApiError> {
+    let before = client.state_after(block - 1);
+    let payout = Payout::of_next_block(&before, block - 1, netuid);
+    before.finish().map(|()| payout.unwrap_or_default())
+}
+
+/// The alpha that a neuron has mined in the last epoch. Without that block, as at the start of a fork, its emission is
+/// divided by its two shares.
+fn mined(client: &BlockingClient, subnet: &proto::Subnet, neuron: &proto::Neuron) -> Result<f64, ApiError> {
+    let events = match client.raw_block(subnet.last_epoch_block) {
+        Err(error) if error.code == Code::NotFound => Vec::new(),
+        block => block?.events,
+    };
+    let exact = events.iter().find_map(|event| match event {
+        Event::IncentiveAlphaEmittedToMiners { netuid, amounts } if u32::from(*netuid) == subnet.netuid => {
+            amounts.get(neuron.uid as usize)
+        }
+        _ => None,
+    });
+    let part = f64::from(neuron.incentive) / f64::from((neuron.incentive + neuron.dividends).max(1));
+    Ok(exact.map_or(whole(neuron.emission) * part, |alpha| whole(alpha.units())))
+}
+
 impl Chain for BlockingClient {
     fn metagraph(&self, netuid: u16) -> Result<Metagraph, ApiError> {
-        Ok(self.ask(|client| client.metagraph(netuid))?.into())
+        let answer = self.ask(|client| client.metagraph(netuid))?;
+        let subnet = answer.subnet.clone().unwrap_or_default();
+        let state = self.state_after(subnet.height);
+        let mut extras = extras::read(&state, netuid);
+        if let Err(error) = state.finish() {
+            // A revert may have taken that block back, or fast mining may have left it behind.
+            let has_moved = self.ask(Client::status)?.height != subnet.height;
+            return if error.code == Code::NotFound && has_moved {
+                self.metagraph(netuid)
+            } else {
+                Err(error)
+            };
+        }
+        for neuron in answer.neurons.iter().filter(|neuron| screens::is_withheld(&answer, neuron)) {
+            extras.entry(neuron.hotkey.parse().unwrap_or_default()).or_default().withheld =
+                mined(self, &subnet, neuron)?;
+        }
+        let mut metagraph = Metagraph::from(answer);
+        metagraph.extras = extras;
+        Ok(metagraph)
     }
 
-    fn history(&self, netuid: u16, epochs: usize) -> Result<Vec<Metagraph>, ApiError> {
-        self.ask(|client| async move {
-            let now = client.subnet(netuid).await?;
-            let (mut all, mut block) = (Vec::new(), now.last_epoch_block);
-            while all.len() < epochs && block > now.registered_at {
-                let earlier = match client.at(block - 1).subnet(netuid).await {
-                    Ok(earlier) => earlier.last_epoch_block,
-                    // The node no longer has that state.
-                    Err(error) if error.code == Code::NotFound && !all.is_empty() => break,
-                    Err(error) => return Err(error),
-                };
-                all.push(client.at(block).metagraph(netuid).await?.into());
-                block = earlier;
+    fn results(&self, netuid: u16, names: Names) -> Answer {
+        let last = self.ask(|client| client.subnet(netuid))?.height;
+        let genesis = Genesis::from_toml(&self.ask(Client::genesis)?.toml);
+        let first =
+            genesis.map_err(|error| ApiError::invalid(error, "Use the node's version of taonet."))?.height;
+        let (mut results, start) = (Results::default(), self.state_after(first));
+        results.add_genesis(&start, netuid);
+        start.finish().map_err(|error| match error.code {
+            Code::NotFound => ApiError::not_found(
+                "results need all blocks, and the node has dropped the first",
+                "Start the network with --archive.",
+            ),
+            _ => error,
+        })?;
+        for height in first + 1..=last {
+            let block = record(self, height)?;
+            if block
+                .events
+                .iter()
+                .any(|event| matches!(event, Event::EpochRan { netuid: of, .. } if *of == netuid))
+            {
+                results.add_epoch(netuid, &payout(self, netuid, height)?);
             }
-            Ok(all)
-        })
+            results.add_transactions(&block);
+        }
+        let state = self.state_after(last);
+        let rows = results.json(&state, netuid, |coldkey| participant(coldkey, names));
+        state.finish().map(|()| rows)
+    }
+
+    fn history(&self, netuid: u16, epochs: usize) -> Result<Vec<(Metagraph, Payout)>, ApiError> {
+        let read = |block: u64| {
+            let earlier = self.ask(|client| async move { client.at(block - 1).subnet(netuid).await })?;
+            let after = self.ask(|client| async move { client.at(block).metagraph(netuid).await })?;
+            Ok::<_, ApiError>(((after.into(), payout(self, netuid, block)?), earlier.last_epoch_block))
+        };
+        let now = self.ask(|client| client.subnet(netuid))?;
+        let (mut all, mut block) = (Vec::new(), now.last_epoch_block);
+        while all.len() < epochs && block > now.registered_at {
+            let (epoch, earlier) = match read(block) {
+                // The node no longer has that state.
+                Err(error) if error.code == Code::NotFound && !all.is_empty() => break,
+                other => other?,
+            };
+            all.push(epoch);
+            block = earlier;
+        }
+        Ok(all)
     }
 
     fn events(&self) -> Result<(u64, Vec<(u64, Event)>), ApiError> {

@@ -1,14 +1,14 @@
 //! What the Python package reads. The same code answers for a node and for a simulated network.
 
-use super::Answer;
+use super::{Answer, extras::Extras};
 use crate::cli::{chain::screens, input::names::Names};
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 use std::net::{IpAddr, SocketAddr};
 use taonet_chain::{
-    AccountId, CallError, Event,
+    AccountId, CallError, Event, Hash,
     ledger::{
-        accounts,
+        accounts, collateral,
         epochs::{self, Mechanism},
         neurons, stakes,
     },
@@ -16,9 +16,14 @@ use taonet_chain::{
     query::{self, NeuronInfo, SubnetInfo},
     roles,
     state::StateRead,
+    step::Payment,
 };
 use taonet_node::{ApiError, proto};
-use taonet_simulator::explain::whole;
+use taonet_simulator::explain::{
+    self, Record,
+    payout::{Payout, is_received, is_withheld},
+    whole, worth,
+};
 
 #[derive(Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -30,6 +35,15 @@ pub(super) enum Get {
     History {
         netuid: u16,
         epochs: Option<usize>,
+    },
+    /// The payments of the last epochs, oldest first.
+    Payments {
+        netuid: u16,
+        epochs: Option<usize>,
+    },
+    /// What each coldkey has paid and earned.
+    Results {
+        netuid: u16,
     },
     /// The events from the block `since` on, or all that are kept.
     Events {
@@ -46,6 +60,7 @@ pub(super) enum OfState {
     Subnet { netuid: u16 },
     Weights { netuid: u16, mechanism: u8 },
     Bonds { netuid: u16, mechanism: u8 },
+    Address { account: String },
     Balance { account: String },
     Stake { netuid: u16, coldkey: String, hotkey: String },
     Stakes { netuid: u16 },
@@ -55,8 +70,9 @@ pub(super) enum OfState {
 /// A node, or a simulated network.
 pub(super) trait Chain {
     fn metagraph(&self, netuid: u16) -> Result<Metagraph, ApiError>;
-    /// At most `epochs` metagraphs, newest first.
-    fn history(&self, netuid: u16, epochs: usize) -> Result<Vec<Metagraph>, ApiError>;
+    /// At most `epochs` metagraphs, newest first, each with the payments of its epoch.
+    fn history(&self, netuid: u16, epochs: usize) -> Result<Vec<(Metagraph, Payout)>, ApiError>;
+    fn results(&self, netuid: u16, names: Names) -> Answer;
     /// The first block that is kept, and all events since.
     fn events(&self) -> Result<(u64, Vec<(u64, Event)>), ApiError>;
     fn state(&self, get: &OfState, names: Names) -> Answer;
@@ -68,8 +84,17 @@ impl Get {
             Get::Metagraph { netuid } => Ok(chain.metagraph(*netuid)?.json(names)),
             Get::History { netuid, epochs } => {
                 let all = chain.history(*netuid, epochs.unwrap_or(usize::MAX))?;
-                Ok(all.into_iter().rev().map(|one| one.json(names)).collect())
+                Ok(all
+                    .into_iter()
+                    .rev()
+                    .map(|(one, payout)| json!([one.json(names), sums(&payout)]))
+                    .collect())
             }
+            Get::Payments { netuid, epochs } => {
+                let all = chain.history(*netuid, epochs.unwrap_or(usize::MAX))?;
+                Ok(all.iter().rev().flat_map(|(after, payout)| payments(after, payout, names)).collect())
+            }
+            Get::Results { netuid } => chain.results(*netuid, names),
             Get::Events { name, since } => {
                 let (first, events) = chain.events()?;
                 if since.is_some_and(|since| since.max(1) < first) {
@@ -101,6 +126,7 @@ impl OfState {
                     "max_neurons": max_neurons, "registration_cost": whole(burn.units()),
                     "price": whole(pool.price.rao), "moving_price": whole(pool.moving_price.rao),
                     "pool_tao": whole(pool.tao.units()), "pool_alpha": whole(pool.alpha.units()),
+                    "share": worth::share(state, *netuid), "note": worth::note(state, *netuid).unwrap_or_default(),
                 })
             }
             OfState::Weights { netuid, mechanism } | OfState::Bonds { netuid, mechanism } => {
@@ -112,6 +138,7 @@ impl OfState {
                 let all = (0..).zip(neurons::neurons(state, *netuid));
                 all.map(|(uid, one)| json!([names.show(&one.hotkey), read(state, index, uid)])).collect()
             }
+            OfState::Address { account } => json!(names.account(account)?),
             OfState::Balance { account } => {
                 whole(accounts::balance(state, &names.account(account)?).units()).into()
             }
@@ -122,24 +149,7 @@ impl OfState {
                 )
                 .into()
             }
-            OfState::Stakes { netuid } => {
-                let price = whole(subnet(netuid)?.pool.price.rao);
-                let mut rows = Vec::new();
-                for (hotkey, _) in stakes::share_pools(state, *netuid) {
-                    rows.extend(stakes::stakers(state, *netuid, &hotkey).into_iter().map(
-                        |(coldkey, alpha)| {
-                            let alpha = whole(alpha.units());
-                            json!([
-                                participant(&coldkey, names),
-                                participant(&hotkey, names),
-                                alpha,
-                                alpha * price
-                            ])
-                        },
-                    ));
-                }
-                rows.into()
-            }
+            OfState::Stakes { netuid } => stake_rows(state, &subnet(netuid)?, names).into(),
             OfState::Params { netuid } => {
                 let all = query::parameters(state, *netuid).ok_or(CallError::SubnetNotExists)?;
                 let scale = |name: &str| Param::by_name(name).and_then(integer_for_one);
@@ -147,6 +157,59 @@ impl OfState {
             }
         })
     }
+}
+
+/// What to do about a transaction that failed in a block, with the numbers of the state after it.
+pub(super) fn advice(state: &dyn StateRead, record: &Record, id: &Hash) -> Option<String> {
+    let mut all = record.block.transactions.iter().zip(&record.receipts);
+    let (sent, receipt) = all.find(|(_, receipt)| receipt.transaction == *id)?;
+    let (height, error) = (record.block.header.height, receipt.result.err()?);
+    Some(explain::error::advice(state, height, &sent.body.signer, &sent.body.call, error))
+}
+
+fn stake_rows(state: &dyn StateRead, subnet: &SubnetInfo, names: Names) -> Vec<Value> {
+    let (netuid, price) = (subnet.netuid, whole(subnet.pool.price.rao));
+    let (note, mut rows) = (worth::note(state, netuid).unwrap_or_default(), Vec::new());
+    let locked = collateral::of_subnet(state, netuid);
+    for (hotkey, _) in stakes::share_pools(state, netuid) {
+        for (coldkey, alpha) in stakes::stakers(state, netuid, &hotkey) {
+            let held = locked.iter().find(|(cold, hot, _)| (*cold, *hot) == (coldkey, hotkey));
+            let held = held.map_or(0, |(.., entry)| entry.locked.units());
+            let [alpha, worth, held] =
+                [alpha.units(), worth::if_sold(state, netuid, alpha.units()), held].map(whole);
+            let [owner, neuron] = [coldkey, hotkey].map(|key| participant(&key, names));
+            rows.push(json!([owner, neuron, alpha, alpha * price, worth, held, note]));
+        }
+    }
+    rows
+}
+
+/// By hotkey: what was received, what was withheld, and the owner's cut.
+fn sums(payout: &Payout) -> Map<String, Value> {
+    let kinds: [fn(Payment) -> bool; 3] = [is_received, is_withheld, |kind| kind == Payment::OwnerCut];
+    let of =
+        |hotkey: &AccountId| (hotkey.to_string(), json!(kinds.map(|kind| whole(payout.sum(*hotkey, kind)))));
+    payout.payments.keys().flatten().map(of).collect()
+}
+
+fn payments(after: &Metagraph, payout: &Payout, names: Names) -> Vec<Value> {
+    let mut rows = Vec::new();
+    for (hotkey, own) in &payout.payments {
+        let neuron = hotkey.map(|hotkey| participant(&hotkey, names)).unwrap_or_default();
+        for &(payment, alpha) in own {
+            let kind = match payment {
+                Payment::OwnerCut => "owner_cut",
+                Payment::Incentive => "incentive",
+                Payment::Take | Payment::RootTake => "take",
+                Payment::Stakers => "dividends",
+                Payment::RootStakers => "root_dividends",
+                Payment::Withheld { recycled: false } => "burned",
+                Payment::Withheld { recycled: true } | Payment::RootRecycled => "recycled",
+            };
+            rows.push(json!([after.epochs, after.height, neuron, kind, whole(alpha), is_received(payment)]));
+        }
+    }
+    rows
 }
 
 /// The integer that means 1, for an amount or a ratio. A fixed-point number is written with its point, and has none.
@@ -158,7 +221,7 @@ pub(super) fn integer_for_one(param: &Param) -> Option<u64> {
 }
 
 /// The participant whose key this is: `ann` for `ann.cold` and `//ann`. Otherwise the address.
-fn participant(account: &AccountId, names: Names) -> String {
+pub(super) fn participant(account: &AccountId, names: Names) -> String {
     names.show(account).trim_start_matches("//").trim_end_matches(".cold").trim_end_matches(".hot").to_owned()
 }
 
@@ -191,12 +254,19 @@ fn readable(event: &str, fields: Map<String, Value>, names: Names) -> Map<String
     fields.into_iter().map(field).collect()
 }
 
-/// The height, the number of epochs, the price and the neurons. Like a [`Row`], it has the order of the Python class.
-pub(super) struct Metagraph(u64, u64, f64, Vec<proto::Neuron>);
+pub(super) struct Metagraph {
+    height: u64,
+    epochs: u64,
+    price: f64,
+    neurons: Vec<proto::Neuron>,
+    pub(super) extras: Extras,
+}
 
 impl Metagraph {
+    /// Like a [`Row`], it has the order of the Python class.
     pub(super) fn json(self, names: Names) -> Value {
-        json!([self.0, self.1, self.2, Vec::from_iter(self.3.into_iter().map(|neuron| row(neuron, names)))])
+        let rows = Vec::from_iter(self.neurons.into_iter().map(|neuron| row(neuron, names)));
+        json!([self.height, self.epochs, self.price, rows, self.extras])
     }
 }
 
@@ -232,7 +302,13 @@ impl From<proto::Metagraph> for Metagraph {
     fn from(answer: proto::Metagraph) -> Metagraph {
         let subnet = answer.subnet.unwrap_or_default();
         let price = whole(subnet.pool.unwrap_or_default().price);
-        Metagraph(subnet.height, subnet.epochs, price, answer.neurons)
+        Metagraph {
+            height: subnet.height,
+            epochs: subnet.epochs,
+            price,
+            neurons: answer.neurons,
+            extras: Extras::new(),
+        }
     }
 }
 
@@ -276,6 +352,13 @@ impl Snapshot {
             ..Default::default()
         };
         let neurons = self.neurons.iter().map(message).collect();
-        Metagraph(self.height, self.subnet.epochs.ran, whole(self.subnet.pool.price.rao), neurons)
+        let price = whole(self.subnet.pool.price.rao);
+        Metagraph {
+            height: self.height,
+            epochs: self.subnet.epochs.ran,
+            price,
+            neurons,
+            extras: Extras::new(),
+        }
     }
 }

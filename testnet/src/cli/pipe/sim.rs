@@ -3,17 +3,19 @@
 //! Rules:
 //! 1. Python asks for blocks. If validators need scores first, the answer names them, and the next request brings the
 //!    scores. So a function can read the chain, and its exception leaves the network in a good state.
-//! 2. All events, and the metagraph after each epoch, are kept.
+//! 2. All events, and the metagraph and the payments of each epoch, are kept.
 //! 3. Explaining an epoch takes longer than running it. So a run keeps only a journal of what Python did, and the
 //!    report runs the network again from that journal.
 //! 4. A long run ends with the Python process that has asked for it.
 
 use super::{
     Answer,
+    extras::{self, Commitment},
     functions::{self, Functions, Member, Vote},
     of_harness,
     reads::{self, Chain, Metagraph, OfState, Snapshot},
     report,
+    results::Results,
 };
 use crate::cli::{
     chain::commands::{Action, ChainCommand},
@@ -31,9 +33,14 @@ use taonet_chain::{AccountId, Call, CallError, Event, Hash, Keypair, ledger::sub
 use taonet_node::ApiError;
 use taonet_simulator::{
     HarnessError,
+    explain::{
+        payout::{Payout, is_withheld},
+        whole,
+    },
     harness::{
         NetworkSpec, Sim,
         keys::{self, KeyName},
+        sellers::Sellers,
     },
     scenario::{BackendKind, record::Recording, report::html},
 };
@@ -118,10 +125,17 @@ pub(super) struct Simulation {
     genesis: Hash,
     now: World,
     checkpoints: BTreeMap<String, World>,
-    /// The hotkeys of each subnet, and whether they have an address, as Python last saw them.
-    told: BTreeMap<u16, Vec<(AccountId, bool)>>,
+    told: BTreeMap<u16, Told>,
     /// The id of the Python process.
     parent: u32,
+}
+
+/// The neurons of a subnet as Python last saw them.
+#[derive(PartialEq)]
+struct Told {
+    /// The hotkey, the block of its registration, and whether it has an address.
+    neurons: Vec<(AccountId, u64, bool)>,
+    commitments: BTreeMap<AccountId, Commitment>,
 }
 
 /// Everything that a checkpoint restores.
@@ -137,7 +151,11 @@ struct World {
     votes: Vec<(String, Hash)>,
     journal: Vec<(u64, Arc<Step>)>,
     events: Vec<(u64, Arc<[Event]>)>,
-    epochs: Vec<Arc<Snapshot>>,
+    epochs: Vec<Arc<(Snapshot, Payout)>>,
+    results: Results,
+    /// The sales are sent from here, so that neurons that join sell too.
+    sellers: Option<Sellers>,
+    coldkeys: BTreeMap<AccountId, Keypair>,
 }
 
 fn uri(name: &str, which: KeyName) -> Result<String, ApiError> {
@@ -160,10 +178,15 @@ fn neurons(setup: &NetworkSpec) -> Vec<(u16, &str, &str, &str)> {
 
 impl Simulation {
     /// Starts the network, and gives its keys the names that they have on a network of processes.
-    pub(super) fn new(setup: NetworkSpec, names: Names) -> Result<Simulation, ApiError> {
+    pub(super) fn new(mut setup: NetworkSpec, names: Names) -> Result<Simulation, ApiError> {
+        let (sellers, mut coldkeys) = (setup.take_sellers(), BTreeMap::new());
         let first = Sim::new(setup, &BTreeMap::new()).map_err(of_harness)?;
         for (_, name, owner, _) in neurons(first.setup()) {
             names.learn(name, &uri(name, KeyName::Hot)?)?;
+            if sellers.is_some() {
+                let key = names.key(&uri(owner, KeyName::Cold)?)?;
+                coldkeys.insert(key.account(), key);
+            }
             if owner == name {
                 names.learn(&format!("{name}.cold"), &uri(name, KeyName::Cold)?)?;
             }
@@ -171,6 +194,10 @@ impl Simulation {
         for name in first.setup().participants() {
             names.learn(name, &uri(name, KeyName::Cold)?)?;
         }
+        let mut results = Results::default();
+        subnets::netuids(first.state())
+            .into_iter()
+            .for_each(|netuid| results.add_genesis(first.state(), netuid));
         let now = World {
             sim: first.clone(),
             functions: Functions::default(),
@@ -180,6 +207,9 @@ impl Simulation {
             journal: Vec::new(),
             events: Vec::new(),
             epochs: Vec::new(),
+            results,
+            sellers,
+            coldkeys,
         };
         let genesis = first.genesis().hash();
         Ok(Simulation {
@@ -240,6 +270,7 @@ impl Simulation {
                     now.sim.name(account, name);
                     self.first.name(account, name);
                 }
+                now.coldkeys.insert(key.account(), key.clone());
                 let call = if netuid == subnets::ROOT {
                     Call::RootRegister { hotkey }
                 } else {
@@ -321,11 +352,15 @@ impl Simulation {
             let mut changed = BTreeMap::new();
             for netuid in BTreeSet::from_iter(asked.iter().map(|one| one.2)) {
                 let subnet = Subnet::read(now.sim.state(), now.sim.height(), netuid).unwrap_or_default();
-                let neurons: Vec<_> =
-                    subnet.neurons.iter().map(|one| (one.hotkey, one.axon.is_some())).collect();
-                if self.told.get(&netuid) != Some(&neurons) {
+                let neurons = subnet
+                    .neurons
+                    .iter()
+                    .map(|one| (one.hotkey, one.registered_at, one.axon.is_some()))
+                    .collect();
+                let told = Told { neurons, commitments: extras::commitments(now.sim.state(), netuid) };
+                if self.told.get(&netuid) != Some(&told) {
                     changed.insert(netuid, now.metagraph(netuid)?.json(self.names));
-                    self.told.insert(netuid, neurons);
+                    self.told.insert(netuid, told);
                 }
             }
             return Ok(json!([asked, changed]));
@@ -406,13 +441,21 @@ impl World {
                 "Use a shorter tempo.",
             ));
         }
+        let expected =
+            |netuid| Some((netuid, Payout::of_next_block(self.sim.state(), self.sim.height(), netuid)?));
+        let payouts: Vec<_> = subnets::netuids(self.sim.state()).into_iter().filter_map(expected).collect();
         self.sim.run_blocks(1);
-        let (state, height, events) = (self.sim.state(), self.sim.height(), self.sim.last_events());
+        let (height, events) = (self.sim.height(), self.sim.last_events());
         self.must_serve |= events.iter().any(|event| matches!(event, Event::NeuronRegistered { .. }));
         self.events.extend((!events.is_empty()).then(|| (height, events.into())));
-        for netuid in subnets::netuids(state) {
-            if query::epoch_info(state, netuid).is_some_and(|clock| clock.last_block == height) {
-                self.epochs.extend(Snapshot::read(state, height, netuid).map(Arc::new));
+        let sales: Vec<_> =
+            payouts.into_iter().flat_map(|(netuid, payout)| self.add_epoch(netuid, payout)).collect();
+        if let Some(block) = self.sim.last_block() {
+            self.results.add_transactions(block);
+        }
+        for (coldkey, call) in sales {
+            if let Some(key) = self.coldkeys.get(&coldkey) {
+                self.send(key.clone(), call)?;
             }
         }
         for (name, id) in std::mem::take(&mut self.votes) {
@@ -424,15 +467,48 @@ impl World {
         Ok(())
     }
 
+    /// Keeps the epoch of the last block, and returns the sales that follow it.
+    fn add_epoch(&mut self, netuid: u16, payout: Payout) -> Vec<(AccountId, Call)> {
+        let (state, height, mut sales) = (self.sim.state(), self.sim.height(), Vec::new());
+        self.results.add_epoch(netuid, &payout);
+        if let Some(sellers) = self.sellers.as_mut().filter(|sellers| sellers.netuid == netuid) {
+            sellers.earn(state, &payout);
+            sales = sellers.sell(state, height);
+        }
+        self.epochs.extend(Snapshot::read(state, height, netuid).map(|after| Arc::new((after, payout))));
+        sales
+    }
+
+    /// The epochs of a subnet, newest first.
+    fn epochs_of(&self, netuid: u16) -> impl Iterator<Item = &(Snapshot, Payout)> {
+        self.epochs.iter().rev().map(|epoch| &**epoch).filter(move |(after, _)| after.subnet.netuid == netuid)
+    }
+
     fn metagraph(&self, netuid: u16) -> Result<Metagraph, ApiError> {
         let now = Snapshot::read(self.sim.state(), self.sim.height(), netuid);
-        Ok(now.ok_or(CallError::SubnetNotExists)?.metagraph())
+        let mut metagraph = now.ok_or(CallError::SubnetNotExists)?.metagraph();
+        metagraph.extras = extras::read(self.sim.state(), netuid);
+        if let Some((_, payout)) = self.epochs_of(netuid).next() {
+            let all =
+                payout.payments.keys().flatten().map(|hotkey| (*hotkey, payout.sum(*hotkey, is_withheld)));
+            for (hotkey, alpha) in all.filter(|(_, alpha)| *alpha > 0) {
+                metagraph.extras.entry(hotkey).or_default().withheld = whole(alpha);
+            }
+        }
+        Ok(metagraph)
     }
 
     /// The main fields of `taonet query tx`.
     fn receipt(&self, id: &Hash) -> Answer {
         let done = match self.sim.outcome("the sender", id) {
-            Err(HarnessError::Failed { error, .. }) => return Err(error.into()),
+            Err(HarnessError::Failed { error, .. }) => {
+                let remedy =
+                    self.sim.last_block().and_then(|block| reads::advice(self.sim.state(), block, id));
+                return Err(ApiError {
+                    remedy: remedy.unwrap_or_else(|| error.remedy().to_owned()),
+                    ..error.into()
+                });
+            }
             outcome => outcome.map_err(of_harness)?,
         };
         let (who, height) = ("the sender".to_owned(), self.sim.height());
@@ -448,9 +524,14 @@ impl Chain for Simulation {
         self.now.metagraph(netuid)
     }
 
-    fn history(&self, netuid: u16, epochs: usize) -> Result<Vec<Metagraph>, ApiError> {
-        let all = self.now.epochs.iter().rev().filter(|one| one.subnet.netuid == netuid);
-        let all: Vec<_> = all.take(epochs).map(|one| one.metagraph()).collect();
+    fn results(&self, netuid: u16, names: Names) -> Answer {
+        query::epoch_info(self.now.sim.state(), netuid).ok_or(CallError::SubnetNotExists)?;
+        Ok(self.now.results.json(self.now.sim.state(), netuid, |coldkey| reads::participant(coldkey, names)))
+    }
+
+    fn history(&self, netuid: u16, epochs: usize) -> Result<Vec<(Metagraph, Payout)>, ApiError> {
+        let all = self.now.epochs_of(netuid).take(epochs);
+        let all: Vec<_> = all.map(|(after, payout)| (after.metagraph(), payout.clone())).collect();
         if all.is_empty() {
             self.metagraph(netuid)?;
         }

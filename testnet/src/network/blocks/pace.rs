@@ -184,6 +184,7 @@ impl TimeControl {
                 pace.wait(self.client(), &record).await.map_err(request_failure)?;
             }
             before_block(self.client(), &mut record, Some(slot), |text| progress(&mined, Some(text))).await?;
+            super::sales::before_block(&record).await?;
             mined = Mined {
                 blocks,
                 ..self.mine_one_for(&self.without_crashed(&record)).await.map_err(request_failure)?

@@ -186,6 +186,7 @@ impl Fork {
 
 fn only_subnet(setup: &NetworkSpec) -> Result<Option<&SubnetSpec>, String> {
     match setup.subnets.len() {
+        1 if setup.subnets[0].has_market() => Err("a fork has its real market; remove `market`".to_owned()),
         0 | 1 => Ok(setup.subnets.first()),
         count => Err(format!("a fork has one subnet with neurons, but the file describes {count}")),
     }

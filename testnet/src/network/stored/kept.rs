@@ -195,6 +195,7 @@ impl Running {
             false => Running::own(record, options, true)?,
         };
         network.start_ended_nodes(screen).await?;
+        crate::network::blocks::sales::start(&network.record, options.setup.as_ref())?;
         drop(folder);
         network.start_ended_neurons(!was_running, screen).await.map(|()| network)
     }

@@ -389,6 +389,7 @@ impl Running {
         notes.into_iter().flatten().for_each(|note| screen.line(note));
         let started = async {
             network.start_ended_nodes(screen).await?;
+            network::blocks::sales::start(&network.record, options.setup.as_ref())?;
             network.start_ended_neurons(true, screen).await
         };
         let started = started.await;

@@ -16,7 +16,7 @@ use taonet_node::files;
 pub(super) const RESERVED: [&str; 2] = ["keys", "logs"];
 
 /// What a network's folder has besides its record and the folders of its nodes and neurons.
-const ENTRIES: [&str; 15] = [
+const ENTRIES: [&str; 16] = [
     "genesis.toml",
     "names",
     "names.new",
@@ -30,6 +30,7 @@ const ENTRIES: [&str; 15] = [
     "held.json",
     "removed.txt",
     ".copy",
+    ".market",
     ".page",
     ".shim",
 ];

@@ -1,6 +1,7 @@
 //! What a caller needs to run neurons of its own on a [`Sim`], as the Python package does.
 
 use super::{HarnessError, Sim};
+use crate::explain::Record;
 use std::sync::Arc;
 use taonet_chain::{AccountId, Call, Event, Hash, Keypair};
 use taonet_subnets::amount::Tao;
@@ -24,6 +25,12 @@ impl Sim {
     /// but neither answers nor sends calls.
     pub fn set_stopped(&mut self, name: &str, is_stopped: bool) {
         self.now.participants.set_stopped(&self.directory.setup, name, is_stopped);
+    }
+
+    /// The last block with its results.
+    #[doc(hidden)]
+    pub fn last_block(&self) -> Option<&Record> {
+        self.now.history.get(self.height())
     }
 
     /// The events of the last block.

@@ -6,7 +6,7 @@
 //! 3. The choices are entries of [`SubnetSpec::params`], because a [`SubnetSpec`] can be written as a literal and so
 //!    cannot get new fields. Only [`Choice`] knows their keys.
 
-use super::{HarnessError, Member, NetworkSpec, SubnetSpec};
+use super::{HarnessError, Member, NetworkSpec, SubnetSpec, market};
 use std::collections::BTreeSet;
 use taonet_chain::{AccountId, Sr25519Keypair, genesis::ParamTexts};
 
@@ -77,7 +77,11 @@ impl SubnetSpec {
 
     /// The entries of `params` that are parameters of the chain.
     pub(crate) fn chain_params(&self) -> ParamTexts {
-        self.params.clone().into_iter().filter(|(key, _)| Choice::read(key).is_none()).collect()
+        self.params
+            .clone()
+            .into_iter()
+            .filter(|(key, _)| Choice::read(key).is_none() && !market::KEYS.contains(&key.as_str()))
+            .collect()
     }
 
     fn chosen(&self, choice: Choice<'_>) -> Option<u16> {

@@ -1,6 +1,10 @@
 //! The table `[[subnet]]` of a network file, with its neurons, and the [`SubnetSpec`] that it stands for.
 
-use super::{MinerSpec, SubnetSpec, ValidatorSpec, as_text, limits::MAX_NEURONS_IN_SUBNET};
+use super::{
+    MinerSpec, SubnetSpec, ValidatorSpec, as_text,
+    limits::MAX_NEURONS_IN_SUBNET,
+    market::{self, MarketTable},
+};
 use serde::{Deserialize, Deserializer, de};
 use taonet_chain::genesis::ParamTexts;
 use taonet_subnets::{
@@ -18,6 +22,8 @@ pub(super) struct SubnetTable {
     owner: Option<String>,
     tao: Option<Text<Tao>>,
     alpha: Option<Text<Alpha>>,
+    #[serde(default, deserialize_with = "market::read")]
+    market: Option<MarketTable>,
     shares_per_unit: Option<u64>,
     started: Option<bool>,
     #[serde(default)]
@@ -96,14 +102,17 @@ fn numbered(name: &str, uid: Option<u16>, count: Option<u16>) -> Vec<(String, Op
     count.map_or_else(|| vec![(name.to_owned(), uid)], |count| (0..count).map(one).collect())
 }
 
-impl From<SubnetTable> for SubnetSpec {
-    fn from(table: SubnetTable) -> SubnetSpec {
+impl TryFrom<SubnetTable> for SubnetSpec {
+    type Error = String;
+
+    fn try_from(table: SubnetTable) -> Result<SubnetSpec, String> {
+        let (tao, alpha) = (table.tao.map(|tao| tao.0), table.alpha.map(|alpha| alpha.0));
         let SubnetTable { questions, tempo, shares_per_unit, params, .. } = table;
         let usual = SubnetSpec::named(table.name);
         let mut subnet = SubnetSpec {
             owner: table.owner.unwrap_or(usual.owner),
-            tao: table.tao.map_or(usual.tao, |tao| tao.0),
-            alpha: table.alpha.map_or(usual.alpha, |alpha| alpha.0),
+            tao: tao.unwrap_or(usual.tao),
+            alpha: alpha.unwrap_or(usual.alpha),
             started: table.started.unwrap_or(usual.started),
             timeout_ms: table.timeout_ms.unwrap_or(usual.timeout_ms),
             questions,
@@ -133,7 +142,10 @@ impl From<SubnetTable> for SubnetSpec {
                 subnet.miners.push(MinerSpec { name, stake, coldkey, policy, joins, command, sdk });
             }
         }
-        subnet
+        if let Some(market) = table.market {
+            market.place(&mut subnet, tao, alpha)?;
+        }
+        Ok(subnet)
     }
 }
 

@@ -9,8 +9,8 @@ pub(crate) use accounts::{account, claimable, claims, coldkey, commits, hotkey, 
 pub(crate) use events::{add_hotkeys, event, fields, is_empty_claim, traded, unit};
 pub(crate) use governance::{governance, guard, proposal, safe_mode, safe_mode_notice};
 pub(crate) use subnets::{
-    incentive, lock_cost, mechanisms, metagraph, parameter_value, parameters, price, rating, scores, subnet,
-    subnet_identity, subnets, weights, why_no_emission, withheld,
+    incentive, is_withheld, lock_cost, mechanisms, metagraph, parameter_value, parameters, price, rating,
+    scores, subnet, subnet_identity, subnets, weights, why_no_emission, withheld,
 };
 
 use crate::cli::{

@@ -140,14 +140,19 @@ pub(crate) fn metagraph(metagraph: &proto::Metagraph, names: Names) -> String {
 
 /// A note for each chosen neuron whose incentive the chain withheld, because it belongs to the subnet's owner.
 pub(crate) fn withheld(metagraph: &proto::Metagraph, is_chosen: impl Fn(&proto::Neuron) -> bool) -> String {
-    let Some(subnet) = &metagraph.subnet else { return String::new() };
-    let is_owners = |one: &proto::Neuron| one.coldkey == subnet.owner || one.hotkey == subnet.owner_hotkey;
-    let mined = metagraph.neurons.iter().filter(|one| incentive(one, &subnet.mechanism_split) > 0);
     let note = |one: &proto::Neuron| {
         let text = "is the subnet owner's. It did not receive what it mined: the chain withheld that alpha.";
         wrap(&format!("UID {} ", one.uid), 2, text)
     };
-    mined.filter(|one| is_owners(one) && is_chosen(one)).map(note).collect()
+    metagraph.neurons.iter().filter(|one| is_withheld(metagraph, one) && is_chosen(one)).map(note).collect()
+}
+
+/// Whether a neuron has an incentive that it did not receive, because it is the subnet owner's.
+pub(crate) fn is_withheld(metagraph: &proto::Metagraph, neuron: &proto::Neuron) -> bool {
+    metagraph.subnet.as_ref().is_some_and(|subnet| {
+        let is_owners = neuron.coldkey == subnet.owner || neuron.hotkey == subnet.owner_hotkey;
+        is_owners && incentive(neuron, &subnet.mechanism_split) > 0
+    })
 }
 
 /// A neuron's share of the miners' pay, combined across all mechanisms. 65,535 means 100 %.

@@ -8,8 +8,11 @@ use std::net::IpAddr;
 use taonet_chain::{
     AxonInfo, Call, Hash, PrometheusInfo,
     call::{Field, Identity, Voucher},
+    drand,
+    extrinsic::codec::Encode,
     ledger::swaps::coldkey_hash,
 };
+use taonet_node::ApiError;
 use taonet_subnets::amount::Tao;
 
 /// The commands for axons, commitments, identities and hotkey ownership.
@@ -32,12 +35,14 @@ pub(super) fn commands() -> Vec<ChainCommand> {
         })
         .about("Publish the address of a hotkey's Prometheus metrics; the hotkey signs")
         .also("axon prometheus"),
-        tx("set-commitment", |Commitment { subnet, data, hex, hash, reset_bonds }, _, _| {
-            let texts = data.into_iter().map(|text| Field::Raw(text.into_bytes()));
-            let bytes = hex.into_iter().map(|Bytes(bytes)| Field::Raw(bytes));
+        tx("set-commitment", |Commitment { subnet, data, hex, hash, reveal_at, reset_bonds }, _, _| {
+            let payloads =
+                data.into_iter().map(String::into_bytes).chain(hex.into_iter().map(|Bytes(bytes)| bytes));
+            let payloads =
+                payloads.map(|payload| field(payload, reveal_at)).collect::<Result<Vec<_>, _>>()?;
             let hashes = hash.into_iter().map(Field::Hash);
             let reset = reset_bonds.then_some(Field::ResetBonds);
-            let fields = texts.chain(bytes).chain(hashes).chain(reset).collect();
+            let fields = payloads.into_iter().chain(hashes).chain(reset).collect();
             Ok(Call::SetCommitment { netuid: subnet.netuid(), fields })
         })
         .about("Publish a commitment; the hotkey signs")
@@ -110,9 +115,21 @@ struct Commitment {
     /// The hash of data that is published elsewhere; can be repeated
     #[arg(long, value_name = "HASH", value_parser = hash)]
     hash: Vec<Hash>,
+    /// Timelock the texts and bytes until this block. They are no secret: the key is public
+    #[arg(long, value_name = "BLOCK", conflicts_with = "hash")]
+    reveal_at: Option<u64>,
     /// Clear all bonds to this miner, if the subnet allows it
     #[arg(long)]
     reset_bonds: bool,
+}
+
+/// A field of a commitment. As in the SDK, a timelocked payload begins with its length.
+fn field(payload: Vec<u8>, reveal_at: Option<u64>) -> Result<Field, ApiError> {
+    let Some(round) = reveal_at else { return Ok(Field::Raw(payload)) };
+    let sealed = drand::seal(&[0; 32], &payload.encode());
+    let encrypted =
+        sealed.ok_or_else(|| ApiError::invalid("cannot encrypt the commitment", "Change its data."))?;
+    Ok(Field::Timelocked { encrypted, round })
 }
 
 /// The bytes of one argument. The wrapper is needed because clap reads a `Vec` as a list of arguments.

@@ -1,0 +1,37 @@
+//! What alpha is worth in TAO, and whether that says anything about the public network.
+
+use taonet_chain::{
+    ledger::{params, subnets},
+    state::StateRead,
+};
+use taonet_subnets::{amount::Alpha, pool::DEFAULT_SELL_LIMIT};
+
+/// Stands beside the TAO of a subnet that has no rival.
+pub const TAKES_ALL: &str = "One subnet takes all new TAO here, so amounts in TAO are far too good for the public \
+                             network. `market = true` in a network file places it among others.";
+
+/// The RAO that one sale of this alpha would bring now, after its price impact and the pool's fee.
+pub fn if_sold(state: &dyn StateRead, netuid: u16, alpha: u64) -> u64 {
+    let pool = subnets::state_of(state, netuid).unwrap_or_default().pool;
+    let sale = pool.quote_sell(Alpha::new(alpha), DEFAULT_SELL_LIMIT, params::subnet(state, netuid).fee_rate);
+    sale.map_or(0, |sale| sale.paid_out.units())
+}
+
+/// A subnet's share of the TAO that all subnets got in the last block.
+pub fn share(state: &dyn StateRead, netuid: u16) -> f64 {
+    let (mut own, mut all) = (0, 0);
+    for (one, subnet) in subnets::states(state) {
+        let tao = subnet.last.tao_in.units() + subnet.last.excess.units();
+        own += if one == netuid { tao } else { 0 };
+        all += tao;
+    }
+    own as f64 / all.max(1) as f64
+}
+
+/// A warning for a subnet that gets all new TAO, or none.
+pub fn note(state: &dyn StateRead, netuid: u16) -> Option<&'static str> {
+    if netuid != subnets::ROOT && !params::subnet(state, netuid).emission_enabled {
+        return Some("This subnet gets no new TAO, because its parameter `emission_enabled` is off.");
+    }
+    (share(state, netuid) > 0.99).then_some(TAKES_ALL)
+}

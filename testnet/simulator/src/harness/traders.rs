@@ -1,0 +1,63 @@
+//! The participants that only trade: accounts with a policy, and the coldkeys of neurons that sell their pay.
+
+use super::{
+    HarnessError,
+    keys::{KeyName, key},
+    sellers::Sellers,
+    spec::NetworkSpec,
+};
+use crate::explain::payout::Payout;
+use std::collections::BTreeMap;
+use taonet_chain::{AccountId, Call, Keypair, ledger::stakes, state::StateRead};
+use taonet_subnets::{
+    amount::{Alpha, Tao},
+    neurons::{TraderAction, TraderPolicy},
+};
+
+#[derive(Clone)]
+pub(super) struct Trader {
+    pub(super) key: Keypair,
+    pub(super) netuid: u16,
+    pub(super) hotkey: AccountId,
+    pub(super) policy: TraderPolicy,
+}
+
+impl Trader {
+    pub(super) fn on_block(&self, state: &dyn StateRead, height: u64) -> Option<(Keypair, Call)> {
+        let (hotkey, netuid) = (self.hotkey, self.netuid);
+        let alpha = stakes::stake(state, netuid, &hotkey, &self.key.account()).units();
+        let call = match self.policy.committed(height, alpha)? {
+            TraderAction::Buy(rao) => Call::AddStake { hotkey, netuid, amount: Tao::new(rao) },
+            TraderAction::Sell(alpha) => Call::RemoveStake { hotkey, netuid, amount: Alpha::new(alpha) },
+        };
+        Some((self.key.clone(), call))
+    }
+}
+
+/// The sellers of a description, with their coldkeys.
+#[derive(Clone)]
+pub(super) struct SellingNeurons {
+    sellers: Sellers,
+    keys: BTreeMap<AccountId, Keypair>,
+    /// What the next block will pay.
+    expected: Option<Payout>,
+}
+
+impl SellingNeurons {
+    pub(super) fn of(setup: &NetworkSpec) -> Result<Option<SellingNeurons>, HarnessError> {
+        let Some(sellers) = setup.sellers() else { return Ok(None) };
+        let keys = setup
+            .participants()
+            .into_iter()
+            .map(|name| key(name, KeyName::Cold).map(|key| (key.account(), key)));
+        Ok(Some(SellingNeurons { sellers, keys: keys.collect::<Result<_, _>>()?, expected: None }))
+    }
+
+    pub(super) fn on_block(&mut self, state: &dyn StateRead, height: u64) -> Vec<(Keypair, Call)> {
+        let next = Payout::of_next_block(state, height, self.sellers.netuid);
+        let Some(paid) = std::mem::replace(&mut self.expected, next) else { return Vec::new() };
+        self.sellers.earn(state, &paid);
+        let sales = self.sellers.sell(state, height).into_iter();
+        sales.filter_map(|(coldkey, call)| Some((self.keys.get(&coldkey)?.clone(), call))).collect()
+    }
+}

@@ -1,0 +1,159 @@
+//! What each coldkey has paid and earned on a subnet since the genesis. Amounts are in base units.
+//!
+//! Rules:
+//! 1. Purchases, sales and prices come from the events of transactions, and the pay of epochs from their [`Payout`].
+//! 2. Stake of the genesis, and stake that moves without touching a balance, counts at its worth at that time.
+//! 3. A fee belongs to no subnet, so a coldkey's row on each subnet has all its fees.
+
+use serde_json::{Value, json};
+use std::collections::BTreeMap;
+use taonet_chain::{
+    AccountId, Event,
+    ledger::{collateral, neurons, stakes},
+    state::StateRead,
+};
+use taonet_simulator::explain::{
+    Record,
+    payout::{Payout, all_stakes},
+    whole, worth,
+};
+
+#[derive(Clone, Copy, Default)]
+struct Sums {
+    paid: u64,
+    staked: u64,
+    brought: i128,
+    earned: u64,
+    sold: u64,
+}
+
+#[derive(Clone, Default)]
+pub(super) struct Results {
+    sums: BTreeMap<(u16, AccountId), Sums>,
+    fees: BTreeMap<AccountId, u64>,
+}
+
+/// The alpha of each coldkey on a subnet, also of those that have only a neuron.
+fn holdings(state: &dyn StateRead, netuid: u16) -> BTreeMap<AccountId, u64> {
+    let owners =
+        neurons::neurons(state, netuid).into_iter().filter_map(|one| stakes::owner(state, &one.hotkey));
+    let mut all: BTreeMap<AccountId, u64> = owners.map(|coldkey| (coldkey, 0)).collect();
+    for ((_, coldkey), alpha) in all_stakes(state, netuid) {
+        *all.entry(coldkey).or_default() += alpha;
+    }
+    all
+}
+
+impl Results {
+    fn of(&mut self, netuid: u16, coldkey: AccountId) -> &mut Sums {
+        self.sums.entry((netuid, coldkey)).or_default()
+    }
+
+    pub(super) fn add_genesis(&mut self, state: &dyn StateRead, netuid: u16) {
+        for (coldkey, alpha) in holdings(state, netuid) {
+            self.of(netuid, coldkey).brought = worth::if_sold(state, netuid, alpha).into();
+        }
+    }
+
+    pub(super) fn add_epoch(&mut self, netuid: u16, payout: &Payout) {
+        for ((_, coldkey), alpha) in &payout.stakes {
+            self.of(netuid, *coldkey).earned += alpha;
+        }
+    }
+
+    pub(super) fn add_transactions(&mut self, record: &Record) {
+        for (transaction, receipt) in record.block.transactions.iter().zip(&record.receipts) {
+            let mut events = receipt.events(&record.events);
+            let payer = events.iter().fold(Some(transaction.body.signer), |payer, event| match event {
+                Event::FeePaidBy { who } => Some(*who),
+                Event::TransactionFeePaidWithAlpha { .. } => None,
+                _ => payer,
+            });
+            if let Some(payer) = payer {
+                *self.fees.entry(payer).or_default() += receipt.fee.units();
+            }
+            while !events.is_empty() {
+                events = &events[self.add_first(events)..];
+            }
+        }
+    }
+
+    /// Counts the first of a transaction's remaining events. Returns how many events belong to it.
+    fn add_first(&mut self, events: &[Event]) -> usize {
+        match *events {
+            [
+                Event::StakeRemoved { coldkey: from, netuid: origin, tao_out, .. },
+                Event::StakeAdded { coldkey: to, netuid: destination, tao_in, .. },
+                Event::StakeMoved { .. }
+                | Event::StakeSwapped { .. }
+                | Event::StakeTransferred { .. }
+                | Event::StakeAndHotkeyTransferred { .. },
+                ..,
+            ] => {
+                self.of(origin, from).brought -= i128::from(tao_out.units());
+                self.of(destination, to).brought += i128::from(tao_in.units());
+                return 3;
+            }
+            [Event::PaymentCollected { .. }, Event::StakeAdded { coldkey, netuid, alpha_out, .. }, ..] => {
+                self.of(netuid, coldkey).earned += alpha_out.units();
+                return 2;
+            }
+            [Event::StakeAdded { coldkey, netuid, tao_in, .. }, ..] => {
+                self.of(netuid, coldkey).staked += tao_in.units()
+            }
+            [Event::StakeRemoved { coldkey, netuid, tao_out, .. }, ..] => {
+                self.of(netuid, coldkey).sold += tao_out.units()
+            }
+            [Event::PricePaid { who, amount }, ..] => {
+                let subnet = events.iter().find_map(|event| match event {
+                    Event::NeuronRegistered { netuid, .. } | Event::NetworkAdded { netuid, .. } => {
+                        Some(*netuid)
+                    }
+                    _ => None,
+                });
+                match subnet {
+                    Some(netuid) => self.of(netuid, who).paid += amount.units(),
+                    None => *self.fees.entry(who).or_default() += amount.units(),
+                }
+            }
+            [Event::NetworkRemoved { netuid }, ..] => self.sums.retain(|(of, _), _| *of != netuid),
+            [Event::ColdkeySwapped { old_coldkey, new_coldkey }, ..] => {
+                let renamed = |key: AccountId| if key == old_coldkey { new_coldkey } else { key };
+                self.sums =
+                    self.sums.iter().map(|((netuid, key), sums)| ((*netuid, renamed(*key)), *sums)).collect();
+                let fees = self.fees.remove(&old_coldkey).unwrap_or(0);
+                *self.fees.entry(new_coldkey).or_default() += fees;
+            }
+            _ => {}
+        }
+        1
+    }
+
+    /// The rows of a subnet, in TAO and alpha.
+    pub(super) fn json(
+        &self,
+        state: &dyn StateRead,
+        netuid: u16,
+        name: impl Fn(&AccountId) -> String,
+    ) -> Value {
+        let mut held = holdings(state, netuid);
+        for (_, coldkey) in self.sums.keys().filter(|(of, _)| *of == netuid) {
+            held.entry(*coldkey).or_default();
+        }
+        let note = worth::note(state, netuid).unwrap_or_default();
+        let row = |(coldkey, alpha): (AccountId, u64)| {
+            let Sums { paid, staked, brought, earned, sold } =
+                self.sums.get(&(netuid, coldkey)).copied().unwrap_or_default();
+            let paid = paid + self.fees.get(&coldkey).copied().unwrap_or(0);
+            let [worth, earned_worth] = [alpha, earned].map(|alpha| worth::if_sold(state, netuid, alpha));
+            let gain = i128::from(worth + sold) - i128::from(paid + staked) - brought;
+            json!({
+                "name": name(&coldkey), "coldkey": coldkey, "paid": whole(paid), "staked": whole(staked),
+                "brought": brought as f64 / 1e9, "earned": whole(earned), "earned_worth": whole(earned_worth),
+                "sold": whole(sold), "alpha": whole(alpha), "worth": whole(worth), "gain": gain as f64 / 1e9,
+                "collateral": whole(collateral::total(state, netuid, &coldkey).units()), "note": note,
+            })
+        };
+        held.into_iter().map(row).collect()
+    }
+}
