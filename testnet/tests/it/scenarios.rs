@@ -107,6 +107,41 @@ fn links_out_of_range_are_refused_with_their_line() {
     assert!(shown.contains("line 7") && shown.contains("latency and jitter together"), "{shown}");
 }
 
+/// Runs eight epochs of a subnet with these keys, and checks an assertion.
+fn holds(backend: &str, subnet: &str, assertion: &str) {
+    let home = Home::new();
+    let file = home.0.path().join("s.toml");
+    let head = "schema = 1\nname = 's'\ntime.until.epochs = 8\nnetwork = { authorities = 1, slot_ms = 100 }";
+    fs::write(&file, format!("{head}\n[[subnet]]\nname = 'tour'\n{subnet}\n[[assert]]\n{assertion}"))
+        .expect("written");
+    let (file, bundle) = (file.display().to_string(), home.0.path().join("bundle").display().to_string());
+    let output = home.taonet(&["scenario", "run", &file, "--on", backend, "--bundle", &bundle]);
+    assert!(output.status.success(), "{backend}, {subnet}: {output:?}");
+}
+
+#[test]
+fn a_copier_has_the_weights_of_the_same_epoch_at_every_tempo() {
+    let neurons = "miners = [{ name = 'a', policy = 'sweep+skips:2' }, { name = 'b', policy = 'sweep+skips:3' }]
+        validators = [{ name = 'v', stake = 6000, policy = 'noisy' }, { name = 'c', stake = 3000, policy = 'copier' }]";
+    let assertion = "when = 'every block'\nexpr = \"epochs() < 3 || validator_trust('c') > 0.99\"";
+    for tempo in [3, 5, 10, 15, 20] {
+        for backend in ["sim", "cluster"] {
+            holds(backend, &format!("tempo = {tempo}\n{neurons}"), assertion);
+        }
+    }
+}
+
+#[test]
+fn the_neurons_of_a_market_sell_on_every_backend() {
+    let subnet =
+        "tempo = 3\nmarket = { price = 0.05, validators_sell = 1 }\nvalidators = [{ name = 'v', stake = 1 }]";
+    // Without miners, the validator gets 82 % of the alpha. It has sold that of seven epochs.
+    let assertion = "expr = \"block_emission() == 0.5 && balance('v') > 1000.85 && balance('v') < 1000.87\"";
+    for backend in ["sim", "cluster", "processes"] {
+        holds(backend, subnet, assertion);
+    }
+}
+
 /// A bundled scenario, and the state root of its network after 1,000 blocks under revision 1.
 const ROOTS: [(&str, &str); 3] = [
     ("authority-to-stake", "137fb380276de38b6d0f6a4f010ba21e4135e658d144729a396094dfa6cf5a26"),
