@@ -57,6 +57,7 @@ def commented(tree: ast.AST, lines: list[str]) -> Iterator[str]:
 def members(kind: ast.ClassDef, lines: list[str], bases: list[ast.ClassDef]) -> Iterator[str]:
     """A method that only implements one of a base has no docstring, and is left out."""
     fields = [node for node in kind.body if isinstance(node, ast.AnnAssign)]
+    fields = [one for one in fields if ast.unparse(one.target)[0] != "_" and "#:" not in lines[one.lineno - 2]]
     if fields:
         yield item(", ".join(f"{ast.unparse(one.target)}: {ast.unparse(one.annotation)}" for one in fields), "")
     yield from commented(kind, lines)
@@ -70,7 +71,8 @@ def members(kind: ast.ClassDef, lines: list[str], bases: list[ast.ClassDef]) -> 
 
 
 def page() -> str:
-    sources = {file.stem: file.read_text(encoding="utf-8") for file in sorted(PACKAGE.glob("*.py"))}
+    files = {str(file.relative_to(PACKAGE).with_suffix("")): file for file in sorted(PACKAGE.rglob("*.py"))}
+    sources = {name: file.read_text(encoding="utf-8") for name, file in files.items()}
     modules = {name: (ast.parse(text), text.splitlines()) for name, text in sources.items()}
     statements = [(node, lines) for tree, lines in modules.values() for node in tree.body]
     classes = {node.name: (node, lines) for node, lines in statements if isinstance(node, ast.ClassDef)}

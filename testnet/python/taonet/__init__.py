@@ -5,6 +5,7 @@
 """
 
 from ._api import AnyNetwork
+from ._audit import Attack, Audit, AuditRow, Ballot, Turn
 from ._chain import Chain, Metagraph, Neuron
 from ._governance import Governance, Guard, Proposal
 from ._network import Network
@@ -15,6 +16,10 @@ from ._starter import Taonet
 
 __all__ = [
     "AnyNetwork",
+    "Attack",
+    "Audit",
+    "AuditRow",
+    "Ballot",
     "Chain",
     "Commitment",
     "EpochRow",
@@ -34,4 +39,5 @@ __all__ = [
     "Subnet",
     "Taonet",
     "TaonetError",
+    "Turn",
 ]

@@ -10,6 +10,7 @@ from contextlib import ExitStack, closing
 from pathlib import Path
 from typing import Any
 
+from ._audit import Auditor
 from ._description import Function, Market, Source, describe, drop_functions, invalid, locate, with_market
 from ._home import temporary_home
 from ._network import SHARED, Network, wait_for
@@ -20,7 +21,7 @@ from ._sim import Sim
 from ._units import Duration, Value, seconds
 
 
-class Taonet:
+class Taonet(Auditor):
     """Starts networks, each with its own folder and ports. They end with the `with` block, or with the test.
 
     They also end, within seconds, if this process is killed.

@@ -1,0 +1,65 @@
+"""The audit finds what went wrong in real subnets, and sees their fixes work."""
+
+import gamed
+import pytest
+from taonet import Attack
+
+CASES = [
+    (gamed.nearly_equal_pay, "pushes a rival out"),
+    (gamed.copied_models, "adds noise + copies"),
+    (gamed.similarity_penalty, "pay ignores quality"),
+    (gamed.frozen_score, "works, then refuses question 1"),
+    (gamed.one_job_is_enough, "answers one question"),
+    (gamed.averages_by_uid, "a new hotkey inherits"),
+    (gamed.negative_rewards, "nonsense breaks the scoring"),
+    (gamed.equal_queries, "runs miners[0] on many UIDs"),
+    (gamed.invented_data, "invents a few items"),
+]
+
+
+def network(tempo=10, **keys):
+    return {"runtime": 495, "network": {"authorities": 1}, "subnet": [{"name": "gamed", "tempo": tempo, **keys}]}
+
+
+@pytest.mark.parametrize("tempo", [10, 20, 360])
+@pytest.mark.parametrize(("case", "name"), CASES)
+def test_a_real_flaw_is_found_and_goes_with_its_fix(taonet, case, name, tempo):
+    # One share of the stake is enough here.
+    rows = {"only": [], "attacks": [Attack(name, [name], uids=0, stakes=[0.07])]} if "rival" in name else {"only": name}
+    flawed, fixed = (taonet.audit(network(tempo), **case(is_fixed), **rows, neurons=20) for is_fixed in (False, True))
+    assert flawed[name] in flawed.findings and flawed[name].advice, str(flawed)
+    assert "raises" not in flawed[name].detail
+    assert not fixed.findings, str(fixed)
+
+
+@pytest.mark.parametrize("is_fixed", [False, True])
+def test_on_nodes_one_answer_earns_what_the_audit_says(taonet, is_fixed):
+    design = gamed.one_job_is_enough(is_fixed) | {"miners": [gamed.solver(90), gamed.truth]}
+    [row] = taonet.audit(network(), **design, only="answers one question", epochs=8).rows
+
+    program = "python3 gamed_neuron.py"
+    validators = [{"name": "judge", "stake": 1000, "command": f"{program} validator {is_fixed}"}]
+    miners = [{"name": name, "command": f"{program} miner {every}"} for name, every in {"twin": 1, "lazy": 20}.items()]
+    net = taonet.up(network(validators=validators, miners=miners))
+    net.epochs(2)
+    assert net["lazy"].emission / net["twin"].emission == pytest.approx(row.earned / row.twin_earned, rel=0.02)
+    assert row.found != is_fixed
+
+
+def test_on_nodes_the_stake_that_the_audit_names_pushes_the_best_miner_out(taonet):
+    row = taonet.audit(network(), **gamed.nearly_equal_pay(False), only="pushes a rival out", neurons=20).findings[0]
+    assert row.lost == ("miners[2]",) and row.smallest_stake == 0.07
+
+    stakes = {"honest": 1 - row.smallest_stake, "small": row.smallest_stake}
+    validators = [{"name": name, "stake": round(1e6 * share), "command": False} for name, share in stakes.items()]
+    miners = [{"name": "m", "count": 18, "command": False}]
+    net = taonet.up(network(validators=validators, miners=miners), params={"max_allowed_uids": 20})
+    scores = {f"m-{rank}": (0.3 + rank / 30) ** 0.015 for rank in range(1, 19)}
+    net.set_weights("honest", scores)
+    net.checkpoint("before")
+    for weights, loser in (scores, "m-1"), (scores | {"m-18": 0}, "m-18"):
+        net.revert("before")
+        net.set_weights("small", weights)
+        net.epochs(1, wait=False)
+        net.register("newcomer")
+        assert [name for name in scores if name not in net] == [loser]
