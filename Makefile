@@ -12,7 +12,7 @@ CARGO := cargo
 ARGS ?=
 
 .PHONY: up test test-page test-sdk test-contracts storm scenarios mutations setup build fmt lint bench instructions load fuzz soak help
-.PHONY: wheel test-python image test-image test-hosts test-cluster test-neuron lint-workflows lint-scripts
+.PHONY: wheel test-python test-launch image test-image test-hosts test-cluster test-neuron lint-workflows lint-scripts
 
 up: build
 	@$(TARGET)/release/taonet up $(ARGS)
@@ -55,6 +55,10 @@ wheel: build
 
 test-python: wheel
 	@sh scripts/test-python.sh $(ARGS)
+
+# The subnet of `taonet init --python --sdk`, from its tests to its launch with btcli. It needs Python 3.10.
+test-launch: wheel
+	@sh scripts/test-launch.sh $(ARGS)
 
 # Installs the last commit with pip, with cargo and as a wheel, from another folder. It compiles taonet's crates again.
 .PHONY: test-install check-apple

@@ -27,8 +27,7 @@ def test_the_reference_is_current():
     assert generated == (ROOT / "docs/book/python-reference.md").read_bytes(), remedy
 
 
-def test_the_workflow_of_a_new_subnet_passes_with_the_test_of_the_readme(subnet):
-    (subnet / "test_readme.py").write_text(code("README.md", "python")[0])
+def test_the_workflow_of_a_new_subnet_passes(subnet):
     steps = re.findall(r"- run: (?!pip )(.*)", (subnet / ".github/workflows/ci.yml").read_text())
     assert len(steps) == 3
     for step in steps:
@@ -42,7 +41,8 @@ def test_the_examples_of_the_page_on_the_package_pass(subnet):
 
 
 def test_the_commands_of_the_tutorial_work(subnet):
-    script = "".join(code("docs/book/tutorial-python.md", "sh"))
+    # `make test-launch` runs those that need the SDK.
+    script = code("docs/book/tutorial-python.md", "sh")[-1]
     subprocess.run(["sh", "-exc", f"trap 'taonet down || true' EXIT\n{script}"], check=True)
 
 

@@ -1,0 +1,35 @@
+"""Tests of the subnet that `taonet init --python --sdk` writes. `make test-launch` runs them."""
+
+import os
+import signal
+import subprocess
+import time
+
+import pytest
+
+
+def pytest_runtest_logstart():
+    """Ends the tests, and their networks, if one waits for what does not come."""
+    signal.signal(signal.SIGALRM, signal.default_int_handler)
+    signal.alarm(600)
+
+
+@pytest.fixture(scope="module", autouse=True)
+def subnet(tmp_path_factory):
+    """A new subnet of a new user. Its folder is the current one."""
+    home = tmp_path_factory.mktemp("author")
+    with pytest.MonkeyPatch.context() as patch:
+        for name in [name for name in os.environ if name.startswith(("BT_", "TAONET_"))]:
+            patch.delenv(name)
+        patch.setenv("HOME", str(home))
+        subprocess.run(["taonet", "init", "--python", "--sdk", "series"], cwd=home, check=True)
+        patch.chdir(home / "series")
+        patch.syspath_prepend(home / "series")
+        yield home / "series"
+
+
+def until(condition):
+    deadline = time.monotonic() + 180
+    while not condition():
+        assert time.monotonic() < deadline
+        time.sleep(0.1)
