@@ -18,15 +18,14 @@ Keypair = import_module("bittensor.wallets" if IS_11 else "bittensor_wallet").Ke
 BOB, ZED, POOR = map(Keypair.create_from_uri, ["//Bob", "//Zed", "//poor"])
 
 
-def transfer(url, sender=BOB, wait=True):
+def transfer(client, sender=BOB, wait=True):
     """Sends one TAO to Zed, and says whether that succeeded."""
     waiting = {"wait_for_inclusion": wait, "wait_for_finalization": wait}
-    with bt.Subtensor(url) as client:
-        if IS_11:
-            return client.execute(bt.Transfer(dest_ss58=ZED.ss58_address, amount_tao=1), sender, **waiting).success
-        wallet = SimpleNamespace(name="w", coldkey=sender, coldkeypub=sender, unlock_coldkey=lambda: sender)
-        done = client.transfer(wallet, ZED.ss58_address, bt.Balance.from_tao(1), **waiting)
-        return getattr(done, "success", done)
+    if IS_11:
+        return client.execute(bt.Transfer(dest_ss58=ZED.ss58_address, amount_tao=1), sender, **waiting).success
+    wallet = SimpleNamespace(name="w", coldkey=sender, coldkeypub=sender, unlock_coldkey=lambda: sender)
+    done = client.transfer(wallet, ZED.ss58_address, bt.Balance.from_tao(1), **waiting)
+    return getattr(done, "success", done)
 
 
 @pytest.fixture
@@ -37,11 +36,12 @@ def net():
 
 def test_only_a_transaction_that_the_test_waits_for_makes_a_block(net):
     start = net.height
-    assert not transfer(net.sdk_url, sender=POOR)
-    assert transfer(net.sdk_url, wait=False)
-    assert net.height == start
-    net.blocks(1)
-    assert transfer(net.sdk_url)
+    with bt.Subtensor(net.sdk_url) as client:
+        assert not transfer(client, sender=POOR)
+        assert transfer(client, wait=False)
+        assert net.height == start
+        net.blocks(1)
+        assert transfer(client)
     net.blocks(1)
     assert (net.height, net.balance(ZED.ss58_address)) == (start + 3, 2)
 
@@ -63,9 +63,10 @@ if IS_11:
             other = taonet.up(None, "--bare", "--nodes", "4")
             other.kill("n3")
             heights = net.height, other.height + 1
-            assert transfer(other.sdk_url)
+            with bt.Subtensor(other.sdk_url) as client:
+                assert transfer(client)
             assert (net.height, other.height) == heights
 
 
 if __name__ == "__main__":
-    assert transfer(sys.argv[1])
+    assert transfer(bt.Subtensor(sys.argv[1]))
