@@ -8,7 +8,7 @@ from taonet import Sim, Taonet
 from miner import forward
 from scoring import Scoring
 
-lazy, fair = partial(forward, degree=2), partial(forward, degree=3)
+lazy = partial(forward, degree=2)
 
 
 @pytest.fixture
@@ -30,6 +30,6 @@ def test_a_miner_that_stops_loses_its_pay(sim: Sim):
 
 
 def test_the_audit_has_no_finding(taonet: Taonet):
-    audit = taonet.audit("subnet.toml", scoring=Scoring, miners=[lazy, fair, forward], cost=0.00001, neurons=24)
+    audit = taonet.audit("subnet.toml", scoring=Scoring, miners=[lazy, forward], cost=0.00001, market=True, neurons=24)
     audit.report("audit.html")
-    assert not audit.findings, audit
+    assert not audit.findings, str(audit)

@@ -69,7 +69,8 @@ def remote(neuron):
             reasons[neuron.uid] = repr(error)[:60]
             return None
 
-    return Miner(neuron.uid, neuron.name, neuron.hotkey, neuron.coldkey, answer)
+    keys = neuron.hotkey, neuron.coldkey
+    return Miner(neuron.uid, neuron.name, *keys, answer, neuron.registered_at, neuron.commitment)
 
 
 def validate(miners, each=map):

@@ -96,7 +96,7 @@ class SdkBlocks:
         """The mempool of the first node that answers, which is the one that mines."""
         request = json.dumps({"jsonrpc": "2.0", "id": 1, "method": "author_pendingExtrinsics", "params": []})
         nodes = (record(self._env) or {}).get("nodes", [])
-        for url in filter(None, (node.get("substrate") for node in nodes)):
+        for url in [node["substrate"] for node in nodes if node.get("substrate")]:
             connection = HTTPConnection(urlsplit(url).netloc, timeout=ANSWER_TIME)
             with closing(connection), suppress(OSError, HTTPException, ValueError, KeyError):
                 connection.request("POST", "/", request, {"Content-Type": "application/json"})
