@@ -145,9 +145,8 @@ impl Call {
             | SwapColdkey { .. } | SetCommitment { .. } | CollectPayment { .. } | CloseChannel { .. }
             | JoinAuthorities { .. } | LeaveAuthorities { .. } | UnjailAuthority { .. } | SetConsensusMode { .. }
             | DevFund { .. } | DevSetParam { .. } | DevImpersonate { .. } | DevSetMovingPrice { .. }
-            | DevSetStorage { .. }
-            | DevSetSubnetOwner { .. } | Proxy { .. } | AddProxy { .. } | RemoveProxy { .. } | RemoveProxies
-            | CreatePure { .. } | KillPure { .. } | Announce { .. } | RemoveAnnouncement { .. }
+            | DevSetStorage { .. } | DevSetSubnetOwner { .. } | Proxy { .. } | AddProxy { .. } | RemoveProxy { .. }
+            | RemoveProxies | CreatePure { .. } | KillPure { .. } | Announce { .. } | RemoveAnnouncement { .. }
             | RejectAnnouncement { .. } | ProxyAnnounced { .. } | PokeDeposit | SetRealPaysFee { .. }
             | BatchSetWeights { .. } | BatchCommitWeights { .. } | AssociateEvmKey { .. }
             | EnableVotingPowerTracking { .. } | DisableVotingPowerTracking { .. } | ForceSetBalance { .. }
