@@ -162,6 +162,7 @@ def test_an_extreme_network_is_forked_and_runs(metadata, home, version, end):
     assert len(OF_NETWORK) > 30 and len(OF_SUBNET) > 40
     source.put(**{item: source.ends(item)[end] for item in [*OF_NETWORK.values(), "TotalIssuance", "EmissionGateBar"]})
     source.put(0, SubnetTAO=U64 * end)
+    source.put(PLAIN, PendingValidatorEmission=U64)
     source.put(TotalNetworks=5)
     source.add_subnet(4_095)
     done = fork(source, PLAIN)

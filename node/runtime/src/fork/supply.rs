@@ -112,10 +112,19 @@ pub(super) fn fit_alpha(chain: &Source, genesis: &mut Genesis, record: &mut Fork
             }
         }
         let staked = subnet.stakes.iter().map(|stake| stake.alpha).fold(Alpha::ZERO, Alpha::saturating_add);
-        let range = staked.saturating_add(owed)..=Alpha::new(u64::MAX);
-        history.other_alpha = chain
-            .clamp(netuid, "the alpha outside its pool", history.other_alpha, range)
-            .saturating_sub(staked);
+        let (theirs, pending) = (history.other_alpha, &history.pending);
+        history.other_alpha = theirs.saturating_sub(staked);
+        if theirs < staked.saturating_add(owed) {
+            // Without splits, an epoch gives miners half of all that is pending, even if less was set aside for them.
+            let uncovered = pending.validator.saturating_add(pending.root).saturating_sub(pending.server);
+            history.other_alpha = owed.saturating_add(uncovered);
+            chain.note_change(
+                netuid,
+                "the alpha outside its pool",
+                theirs,
+                staked.saturating_add(history.other_alpha),
+            );
+        }
         if is_forked {
             let range = Alpha::ZERO..=history.other_alpha.saturating_sub(owed);
             record.burned =

@@ -136,7 +136,7 @@ pub async fn until(
         let limit = EPOCH_TIMEOUT + Duration::from_millis(u64::from(subnet.tempo) * record.slot_ms);
         let read = async |name: &str| parameter(&first.client, *netuid, name).await.map_err(failed);
         let delay = read("commit_reveal_enabled").await? * read("reveal_period").await?;
-        last = epoch.saturating_add(if has_programs { subnet.epochs + delay } else { 0 });
+        last = epoch.saturating_add(if has_programs { subnet.epochs.saturating_add(delay) } else { 0 });
         let latest =
             if has_programs || record.preset == plan::FILE { last } else { last.max(EPOCHS_TO_WEIGHTS) };
         let ran;
