@@ -41,7 +41,7 @@ pub(crate) use extensions::{
 #[doc(hidden)]
 pub use extensions::{choices::terms, restrictions::is_free};
 pub use governance::MAX_UIDS;
-pub use stake::least_stake;
+pub use stake::{least_stake, max_unstaked};
 pub use weights::{COMMIT_REVEAL_VERSION, MAX_SEALED_BYTES, check_revealed};
 pub(crate) use weights::{Submission, check_and_store_weights};
 

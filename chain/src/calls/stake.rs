@@ -231,6 +231,12 @@ pub(super) fn unstake_all_alpha(
     Ok(events)
 }
 
+/// How many stakes `unstake_all` and `unstake_all_alpha` try to sell; `None` for all.
+#[doc(hidden)]
+pub fn max_unstaked(state: &dyn StateRead) -> Option<usize> {
+    corrected_runtime(state, Correction::StakeChecks).bounded_unstaking.then_some(MAX_UNSTAKED)
+}
+
 fn leave(
     state: &mut Overlay<'_>,
     block: &BlockContext,
@@ -239,12 +245,12 @@ fn leave(
     min_received: Tao,
 ) -> Result<(Tao, Vec<Event>), CallError> {
     ensure(stakes::owner(state, hotkey).is_some(), CallError::HotKeyAccountNotExists)?;
-    if corrected_runtime(state, Correction::StakeChecks).bounded_unstaking {
+    if let Some(most) = max_unstaked(state) {
         netuids.retain(|&netuid| {
             !stakes::stake(state, netuid, hotkey, coldkey).is_zero()
                 && params::subnet(state, netuid).subtoken_enabled
         });
-        netuids.truncate(MAX_UNSTAKED);
+        netuids.truncate(most);
     }
     let (mut sum, mut events) = (Tao::ZERO, Vec::new());
     for netuid in netuids {

@@ -222,6 +222,9 @@ fn swap(state: &mut Overlay<'_>, now: u64, old: &AccountId, new: &AccountId) -> 
     crate::ledger::collateral::swap_coldkey(state, old, new);
     let all = accounts::balance(state, old);
     accounts::transfer(state, old, new, all)?;
+    if params::is_corrected(state, Correction::KeySwapChecks) {
+        swaps::set_clock(state, new, now);
+    }
     if is_complete {
         swaps::set_announcement(state, old, None);
         guards::remove(state, old);

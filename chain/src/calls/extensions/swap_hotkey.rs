@@ -223,6 +223,9 @@ pub(in crate::calls) fn pay(
     cost: Tao,
     error: CallError,
 ) -> Result<Event, CallError> {
+    if params::is_corrected(state, Correction::KeySwapChecks) {
+        ensure(accounts::spendable(state, coldkey) >= cost, error)?;
+    }
     accounts::withdraw(state, coldkey, cost).map_err(|_| error)?;
     issuance::destroy(state, cost);
     Ok(Event::PricePaid { who: *coldkey, amount: cost })

@@ -91,3 +91,24 @@ fn the_waits_between_swaps_of_hotkeys() {
         assert_eq!(found, expected, "{second:?}");
     }
 }
+
+#[test]
+fn a_coldkey_swap_starts_the_wait_for_a_swap_of_hotkeys() {
+    let found = results(|net| {
+        swap_to(net, "//new").expect("it is unused");
+        net.verdict(
+            "//new",
+            &Call::SwapHotkey { hotkey: account("//m1"), new_hotkey: account("//a"), netuid: None },
+        )
+    });
+    assert_eq!(found, [OK, Err(HotKeySetTxRateLimitExceeded), OK]);
+}
+
+#[test]
+fn the_price_of_a_swap_must_leave_the_existential_deposit() {
+    let found = results(|net| {
+        net.must("//Alice", Call::Transfer { to: account("//poor"), amount: Tao::new(100_000_499) });
+        net.verdict("//poor", &Call::AnnounceColdkeySwap { new_coldkey_hash: Hash::ZERO })
+    });
+    assert_eq!(found, [OK, Err(NotEnoughBalanceToPaySwapColdKey), Err(NotEnoughBalanceToPaySwapColdKey)]);
+}

@@ -5,6 +5,7 @@ use crate::cli::{chain::screens, output::amount};
 use taonet_chain::{
     Call,
     call::stake_flow::{Kind, StakeFlow},
+    calls::max_unstaked,
     ledger::{added_params::runtime, neurons, stakes, subnets::ROOT},
     state::StateRead,
 };
@@ -103,9 +104,13 @@ pub(super) fn after(state: &dyn StateRead, Done { actor, call, names, .. }: &Don
     let is_meant = |netuid: &u16| *netuid == from || flow.kind == Kind::SellAll && *netuid > from;
     let left = stakes::netuids_of_stake(state, hotkey, actor).filter(is_meant);
     let left = left.map(|netuid| (netuid, stakes::stake(state, netuid, hotkey, actor).units()));
+    let limit = match max_unstaked(state) {
+        Some(most) if flow.kind == Kind::SellAll => format!(". Also, one call tries only {most} stakes"),
+        _ => String::new(),
+    };
     let remark = |(netuid, stake)| {
         format!(
-            "{} α stay on subnet {netuid}: they are locked, too few to sell, or cannot be traded now",
+            "{} α stay on subnet {netuid}: they are locked, too few to sell, or cannot be traded now{limit}",
             amount(stake)
         )
     };
