@@ -138,6 +138,8 @@ mod tests {
         assert_eq!(settings(mainnet()), (425, 128, 32, 7));
         assert_eq!(settings(mainnet().runtime("latest")), (495, 160, 48, 7));
         assert_eq!(settings(Sim::builder().runtime(495)), (495, 128, 32, 7));
+        let maturity = |builder: Builder| params::network(start(builder.runtime(495)).state()).maturity_rate;
+        assert_eq!([mainnet(), mainnet().param("revision", 1)].map(maturity), [311_622, 934_866]);
         let error = Sim::builder().runtime(500).build().map(drop).expect_err("no such runtime");
         assert!(error.to_string().contains("the runtimes are 425, 495"), "{error}");
     }
