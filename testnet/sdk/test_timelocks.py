@@ -172,6 +172,13 @@ def test_weights_open_after_the_epoch_and_count_in_the_next(net, client):
     assert (neurons[3].incentive, neurons[4].incentive) == pytest.approx((0.25, 0.75), abs=0.001)
 
 
+def test_a_commit_below_the_stake_threshold_is_refused(net, client):
+    net.run("dev", "set-param", "stake_threshold", 10**15)
+    with pytest.raises(Exception, match=r"Custom error: 1\b|NotEnoughStakeToSetWeights|stake weight is below"):
+        client.set_weights({3: 1.0})
+    assert waiting(net) == []
+
+
 def test_a_revert_hides_again_what_was_revealed(net, client):
     client.commit(MODEL, 5)
     client.set_weights({3: 1.0})
