@@ -84,7 +84,7 @@ for tool in 9 10 11 btcli turbobt older javascript; do
         run sdk-11 test_sdk_11.py test_reads_11.py test_btcli_reads.py test_interface.py test_evm.py test_localnet.py \
             test_fork.py test_fork_extremes.py test_subnet.py test_miners.py test_baskets_11.py
         run sdk-11 test_timelocks.py
-        run sdk-11 test_proxies_11.py test_split.py test_extrinsics_11.py test_in_a_test.py ;;
+        run sdk-11 test_proxies_11.py test_split.py test_checks_11.py test_extrinsics_11.py test_in_a_test.py ;;
     btcli)
         install btcli bittensor-cli==9.23.2 async-substrate-interface==2.2.1 bittensor-wallet==4.1.0 cyscale==0.5.0 \
             websockets==17.4 pytest==8.3.5

@@ -10,6 +10,7 @@ import urllib.request
 
 import bittensor as bt
 import pytest
+from test_sdk_11 import BOB
 
 WALLET = "5CiPPseXPECbkjWCa6MnjNokrgYjMqmKndv2rSnekmSK2DjL"
 
@@ -116,3 +117,18 @@ def test_a_network_file_starts_from_the_preset(start, port, tmp_path):
         assert client.query(("Sudo", "Key"), []) == "5GrwvaEF5zXb26Fz9rcQpDWS57CtERHpNehXCPcNoHGKutQY"
         assert client.query(("SubtensorModule", "AdminFreezeWindow"), []) == 0
         assert client.query(("SubtensorModule", "Tempo"), [1]) == 100
+
+
+def test_an_axon_at_loopback_is_refused_until_taonet_starts_a_program(run, port, tmp_path):
+    def taonet(line):
+        environment = os.environ | {"TAONET_HOME": str(tmp_path)}
+        return subprocess.run(["taonet", *line.split()], env=environment, capture_output=True, text=True, check=True)
+
+    with run("True"), bt.Subtensor(f"ws://127.0.0.1:{port}") as client:
+        client.execute(bt.RegisterSubnet(), BOB).raise_for_failure()
+        assert "BT_AXON_EXTERNAL_IP='127.0.0.2'" in taonet("run").stdout
+        serve = bt.ServeAxon(netuid=2, ip="127.0.0.1", port=8091)
+        assert client.execute(serve, BOB).error.name == "InvalidIpAddress"
+        assert "now accepts axons at 127.0.0.1" in taonet("run -- true").stderr
+        client.execute(serve, BOB).raise_for_failure()
+        assert taonet("run -- true").stderr == ""

@@ -53,6 +53,8 @@ pub(super) fn name_missing_subnet(
             CallError::SubnetNotExists
         }
         Call::SetParam { param: ParamId::epoch_consensus, .. }
+        | Call::SetEmissionWeights { .. }
+        | Call::SetEmissionSplit { .. }
         | Call::SetOwnerHotkey { .. }
         | Call::TrimSubnet { .. }
         | Call::TrimNullUids { .. } => CallError::SubnetNotExists,

@@ -168,6 +168,8 @@ fn calls_of_owners() {
     let trim = Call::TrimSubnet { netuid: 9, max_n: 64 };
     compare(|_| {}, OWNER, trim.clone(), "SubnetDoesNotExist BadOrigin BadOrigin");
     compare(|_| {}, SUDO, trim, "SubnetDoesNotExist SubnetNotExists SubnetNotExists");
+    let parts = Call::SetEmissionSplit { netuid: 9, slots: Vec::new() };
+    compare(|_| {}, SUDO, parts, "SubnetDoesNotExist NeedsNewerRuntime SubnetNotExists");
     let identity = Box::new(SubnetIdentity { subnet_name: "x".repeat(257), ..SubnetIdentity::default() });
     let rename = Call::SetSubnetIdentity { netuid: 9, identity: identity.clone() };
     compare(|_| {}, OWNER, rename, "NotSubnetOwner NotSubnetOwner SubnetNotExists");
@@ -182,7 +184,10 @@ fn registrations() {
     let free = |chain: &mut MemoryChain| {
         change(chain, |state| subnets::update(state, 1, |one| one.burn = Tao::ZERO))
     };
-    compare(free, "//Bob", burned(), "InsufficientBalance ok ok");
+    compare(free, "//Bob", burned(), "ok ok ok");
+    let mut old = network(Runtime::FIRST, Revision::FIRST);
+    free(&mut old);
+    assert_eq!(result(&old, "//Bob", &burned()), "InsufficientBalance");
     let just_the_price = |chain: &mut MemoryChain| {
         let price = subnets::state_of(&chain.state, 1).expect("subnet 1").burn;
         prepare(chain, SUDO, &pay("//poor", price.units()));

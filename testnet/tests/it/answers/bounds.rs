@@ -11,7 +11,7 @@ fn a_refused_setting_names_its_bound() {
         ("max_allowed_uids 300", ["MaxAllowedUidsGreaterThanDefaultMaxAllowedUids", "to 256"]),
         ("mechanism_count 2", ["TooManyUIDsPerMechanism", "to 128"]),
         ("mechanism_count 3", ["InvalidValue", "max_mechanism_count (2)"]),
-        ("bonds_moving_average 990000", ["BondsMovingAverageMaxReached", "975000"]),
+        ("bonds_moving_average 990000", ["BondsMovingAverageMaxReached", "to 97.5 %"]),
         ("activity_cutoff 100", ["ActivityCutoffTooLow", "from 360"]),
         ("reveal_period 101", ["RevealPeriodTooLarge", "from 1 to 100"]),
     ] {

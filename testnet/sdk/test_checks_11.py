@@ -1,0 +1,55 @@
+"""Calls are refused with subtensor's errors and pallets, as release 11 of the SDK sees them."""
+
+import re
+
+import bittensor as bt
+import pytest
+from test_sdk_11 import BOB, CHARLIE, sudo
+
+SUBTENSOR_MODULE, ADMIN_UTILS = 7, 19
+
+
+@pytest.fixture(scope="module")
+def client(start):
+    """Bob owns subnet 2, and his hotkey has no TAO."""
+    network = start("--preset", "localnet", "--runtime", "495", "--nodes", "1", "--blocks", "instant")
+    with bt.Subtensor(network.url) as client:
+        sudo(client, bt.calls.AdminUtils.sudo_set_admin_freeze_window(window=0))
+        client.execute(bt.RegisterSubnet(), BOB).raise_for_failure()
+        network.taonet("dev set-param 2 serving_rate_limit 0")
+        yield client
+
+
+@pytest.mark.parametrize(
+    ("setter", "argument", "pallet", "name"),
+    [
+        ("max_allowed_uids", {"max_allowed_uids": 10}, ADMIN_UTILS, "MaxAllowedUidsLessThanMinAllowedUids"),
+        ("bonds_moving_average", {"bonds_moving_average": 980_000}, ADMIN_UTILS, "BondsMovingAverageMaxReached"),
+        ("burn_half_life", {"burn_half_life": 0}, ADMIN_UTILS, "InvalidValue"),
+        ("owner_cut_enabled", {"enabled": False}, ADMIN_UTILS, "Deprecated"),
+        ("owner_immune_neuron_limit", {"immune_neurons": 11}, SUBTENSOR_MODULE, "InvalidValue"),
+        ("activity_cutoff", {"activity_cutoff": 30}, SUBTENSOR_MODULE, "ActivityCutoffTooLow"),
+        ("tempo", {"tempo": 20}, SUBTENSOR_MODULE, "TempoOutOfBounds"),
+    ],
+)
+def test_a_bound_has_its_own_error(client, setter, argument, pallet, name):
+    result = client.submit_call(bt.calls.Call("AdminUtils", f"sudo_set_{setter}", {"netuid": 2} | argument), BOB)
+    assert result.error.name == name
+    assert re.search(rf"'Module': \{{'index': {pallet},", str(client.query(("System", "Events"), [])))
+
+
+def test_a_certificate_that_is_too_long_is_ignored_for_free(client):
+    keys = [2, BOB.hotkey.ss58_address]
+    axon = {"netuid": 2, "version": 1, "ip": 9, "ip_type": 4, "protocol": 4, "placeholder1": 0, "placeholder2": 0}
+    for length in [65, 66, 301]:
+        call = bt.calls.SubtensorModule.serve_axon_tls(**axon, port=length, certificate=bytes([length % 256]) * length)
+        client.submit_call(call, BOB, signer="hotkey").raise_for_failure()
+        assert client.query(("SubtensorModule", "Axons"), keys)["port"] == length
+        assert client.query(("SubtensorModule", "NeuronCertificates"), keys)["algorithm"] == 65
+
+
+def test_register_ignores_its_work_and_its_coldkey(client):
+    hotkey, other = CHARLIE.hotkey.ss58_address, BOB.coldkey.ss58_address
+    call = bt.calls.SubtensorModule.register(netuid=2, block_number=0, nonce=0, work=b"", hotkey=hotkey, coldkey=other)
+    client.submit_call(call, CHARLIE).raise_for_failure()
+    assert client.query(("SubtensorModule", "Owner"), [hotkey]) == CHARLIE.coldkey.ss58_address
