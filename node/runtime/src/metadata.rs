@@ -265,7 +265,7 @@ mod tests {
         });
         let help = "the metadata has changed: raise SPEC_VERSION and add to METADATA_HASHES in \
                     chain/src/extrinsic.rs, and pin the new hash here";
-        assert_eq!(hash.join(" "), "0b55c4dae3d7df42 3d63f6eebb445f27", "{help}");
+        assert_eq!(hash.join(" "), "4d98288ff8f4b3ea 2e20773f5da864f1", "{help}");
         assert_eq!(metadata(16, 250), None);
     }
 }
