@@ -252,7 +252,9 @@ where
         }
         self.rounds += 1;
         let pause = view.pause().max(view.tempo.saturating_mul(self.policy.lazy));
-        self.next_round_at = view.height.saturating_add(pause);
+        // With one block per epoch, a round that is a block late must not delay the next one by a whole epoch.
+        let start = if self.awaits_answers { view.window(&self.policy) } else { view.height };
+        self.next_round_at = start.saturating_add(pause);
         let challenge = self.validator.forward(view.seed);
         out.push(ValidatorAction::Ask {
             round: self.rounds,

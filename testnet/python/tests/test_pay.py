@@ -4,6 +4,7 @@ import csv
 import random
 import subprocess
 from contextlib import suppress
+from itertools import takewhile
 
 import pytest
 from taonet import Commitment, TaonetError
@@ -43,6 +44,7 @@ def test_sums_of_rows_equal_the_changes_of_balances(taonet, seed):
     )
     names = ["judge", "second", "ann", "boss", "Two"]
     first = {name: sim.balance(name) for name in names}
+    sim.add_stake("Two", "judge", 5)
     deeds = [
         lambda who, to: sim.add_stake(who, to, dice.uniform(0, 20)),
         lambda who, to: sim.remove_stake(who, to, sim.stake(who, to) * dice.random()),
@@ -58,6 +60,9 @@ def test_sums_of_rows_equal_the_changes_of_balances(taonet, seed):
         while sim.height + 1 < sim.subnet().next_epoch:
             sim.blocks(1)
         before = {row.coldkey: row for row in sim.results()}
+        # A root basket has stake, and gets dividends for it, but is no coldkey.
+        stakes = [one for one in sim.stakes() if one.neuron == "second"]
+        in_basket = sum(one.alpha for one in stakes if one.owner not in names)
         sim.blocks(1)
         grown = 0
         for row in sim.results():
@@ -65,6 +70,11 @@ def test_sums_of_rows_equal_the_changes_of_balances(taonet, seed):
             grown += (growth := row.alpha - (old.alpha if old else 0))
             assert row.earned - (old.earned if old else 0) == close(growth)
         payments, rows = sim.payments(epochs=1), sim.history(epochs=1)
+        own = [one for one in payments if one.neuron == "second"]
+        # The incentive and the first take are staked before the dividends are shared.
+        earlier = sum(one.alpha for one in takewhile(lambda one: one.kind != "dividends", own))
+        dividends = sum(one.alpha for one in own if one.kind == "dividends")
+        grown += dividends * in_basket / (earlier + sum(one.alpha for one in stakes))
         assert sum(one.alpha for one in payments if one.received) == close(grown) and grown > 0
         without_uid = sum(one.alpha for one in payments if one.received and one.neuron not in sim.metagraph())
         assert sum(row.received for row in rows) + without_uid == close(grown)
@@ -113,7 +123,7 @@ def test_a_market_gives_its_share_and_its_neurons_sell(start, runtime):
 
 
 def test_neurons_sell_while_blocks_come_by_themselves(taonet):
-    net = taonet.up(network(5), market={"price": 0.05}, blocks="interval")
+    net = taonet.up(network(5), market={"price": 0.05}, blocks="100ms")
     while not net.events("StakeRemoved"):
         assert net.height < 500
         net.run("wait", "epoch")

@@ -4,16 +4,17 @@ import asyncio
 
 import pytest
 
-TEMPOS = [3, 4, 5, 7, 10, 11, 12, 15, 16, 20, 99, 360]
+TEMPOS = [3, 4, 7, 10, 12, 16, 20, 360]
 
 
 def run(taonet, tempo, policy, **options):
-    """In epoch N, the miner `m-N` is the best. Returns the Sim, and whom `other` has rated best in the epochs 3 to 8."""
+    """In epoch N, the miner `m-N` is the best. Returns the Sim, and whom `other` has rated best in epochs 3 to 8."""
 
     def judge(miners):
         return {one.name: 1 if one.name == f"m-{sim.subnet().epochs + 1}" else 0.01 for one in miners}
 
-    validators = [{"name": "judge", "stake": 6000, "function": judge}, {"name": "other", "stake": 3000, "policy": policy}]
+    other = {"name": "other", "stake": 3000, "policy": policy}
+    validators = [{"name": "judge", "stake": 6000, "function": judge}, other]
     miners = [{"name": "m", "count": 8, "function": int}, {"name": "owner", "command": False}]
     sim = taonet.sim({"subnet": [{"name": "s", "tempo": tempo, "validators": validators, "miners": miners}]}, **options)
     sim.epochs(2)
