@@ -28,7 +28,7 @@ const MEDIAN_SHARE: u64 = 2_100_000;
 const MEDIAN_PRICE: Tao = Tao::new(7_300_000);
 const MEDIAN_POOL: Tao = Tao::whole(9_000);
 const ISSUANCE: Tao = Tao::whole(11_207_000);
-/// Half of the TAO in all pools.
+/// The pool of a stand-in at the price 1: half of the TAO in all real pools.
 const OTHER_POOL: Tao = Tao::whole(1_017_000);
 /// The bar of the emission gate, as a share of all moving prices.
 const BAR: f64 = 0.0082;
@@ -230,7 +230,7 @@ fn stand_in(netuid: u16, name: &str, price: f64, owner: AccountId) -> GenesisSub
         name: name.to_owned(),
         owner,
         owner_hotkey: owner,
-        tao: OTHER_POOL,
+        tao: Tao::new((OTHER_POOL.units() as f64 * price.clamp(1e-6, 1.0)) as u64),
         alpha: Alpha::new(OTHER_POOL.units()),
         started: true,
         params: ParamTexts::from(params.map(|(name, value)| (name.to_owned(), value.into()))),
