@@ -3,6 +3,7 @@
 import os
 import re
 import subprocess
+import sys
 from pathlib import Path
 
 import pytest
@@ -126,3 +127,20 @@ def test_a_validator_may_have_no_scores_yet_and_scores_of_any_numeric_type(taone
     )
     net = taonet.up("subnet.toml")
     assert net.weights() == {"judge": pytest.approx({"smart": 0.8, "lazy": 0.2}, abs=0.001)}
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="elsewhere, only the program's shell can be waited for")
+def test_a_restart_does_not_take_the_old_program_for_the_new_one(taonet, subnet):
+    # A program that is killed frees its memory before it closes its port.
+    Path("large.py").write_text(
+        "import os, socket, time, taonet\n"
+        "model = b'x' * 300_000_000\n"
+        "print(file=open('loaded', 'a'), flush=True)\n"
+        "server, chain = socket.create_server(('127.0.0.1', int(os.environ['BT_AXON_PORT']))), taonet.Chain()\n"
+        "chain.metagraph()[chain.hotkey].axon or chain.serve(*server.getsockname())\n"
+        "time.sleep(600)\n"
+    )
+    net = taonet.up("subnet.toml", overrides={"subnet.0.miners.lazy.command": "python3 large.py; exit"})
+    for starts in (2, 3, 4):
+        net.restart("lazy")
+        assert Path("loaded").read_text().count("\n") == starts

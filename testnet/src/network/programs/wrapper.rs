@@ -9,10 +9,11 @@
 //!    pauses the group and the wrapper, SIGCONT resumes both, and SIGUSR2 kills the group.
 //! 3. The wrapper gives the program its home ([`user_home`]), watches its wallet ([`Watch`]), and marks the neuron as
 //!    finished if the program exits with code 0.
+//! 4. On Linux, a stopped wrapper ends after the whole group. A program can outlast its shell, and keep its port open.
 
 use super::{user_home, wallet::Watch};
 use crate::network::{process::Process, stored::record::FINISHED};
-use rustix::process::{Pid, Signal, kill_process_group};
+use rustix::process::{Pid, Signal, WaitOptions, kill_process_group, waitpgid};
 use std::{
     env,
     fs::File,
@@ -104,7 +105,10 @@ async fn run(folder: &Path, command: &str, dir: Option<&Path>) -> io::Result<Opt
     let ended = loop {
         tokio::select! {
             biased;
-            () = received(kill) => pass_on(Signal::KILL),
+            () = received(kill) => {
+                adopt_orphans();
+                pass_on(Signal::KILL);
+            }
             () = received(resume) => pass_on(Signal::CONT),
             () = received(pause) => {
                 pass_on(Signal::STOP);
@@ -118,6 +122,7 @@ async fn run(folder: &Path, command: &str, dir: Option<&Path>) -> io::Result<Opt
         }
     };
     if ended.is_none() {
+        adopt_orphans();
         pass_on(Signal::TERM);
         pass_on(Signal::CONT);
         // Ignore a timeout, because the whole group is killed below in either case.
@@ -127,9 +132,17 @@ async fn run(folder: &Path, command: &str, dir: Option<&Path>) -> io::Result<Opt
     if ended.is_none() {
         child.wait().await?;
     }
+    while group.is_some_and(|group| waitpgid(group, WaitOptions::empty()).is_ok()) {}
     watch.into_iter().for_each(Watch::end);
     home.iter().for_each(|home| user_home::hand_over(home));
     Ok(ended)
+}
+
+/// Lets the wrapper wait for the shell's children once the shell has ended (rule 4). If the system refuses, it waits
+/// only for the shell.
+fn adopt_orphans() {
+    #[cfg(target_os = "linux")]
+    let _ = rustix::process::set_child_subreaper(Some(rustix::process::getpid()));
 }
 
 /// Waits until the program of the neuron with this folder may start.
