@@ -137,6 +137,11 @@ def test_miners_may_be_async_and_have_state(audit):
     assert result.rows[0].earned == pytest.approx(result.rows[0].twin_earned / 4, rel=0.02)
 
 
+def test_a_commitment_that_the_chain_refuses_earns_nothing(audit):
+    [row] = audit(**gamed.copied_models(False), attacks=[lambda turn: "1 " * 5000]).rows
+    assert row.earned == 0 < row.twin_earned
+
+
 def swallows(miners):
     try:
         return {one.uid: one.ask(1) for one in miners}

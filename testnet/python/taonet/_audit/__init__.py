@@ -11,7 +11,7 @@ from contextlib import closing
 from pathlib import Path
 from typing import Any
 
-from .._description import Function, Market, Source, describe, invalid, with_market
+from .._description import Function, Market, Source, describe, invalid
 from .._pipe import Pipe
 from .._units import Value
 from .attack import Attack, Ballot, Turn
@@ -53,12 +53,15 @@ class Auditor:
         __tracebackhide__ = True
         # At the top, these imports would slow down the start of every miner.
         from .design import Design
+        from .stage import audited
         from .steps import audit
 
         if not isinstance(miners, (list, tuple)) or len(miners) < 2:
             raise invalid("the audit needs a list of two or more honest miners", "List them from worse to better.")
         with closing(Pipe()) as pipe:
-            description, _ = describe(pipe, self.folder, file, params or {}, with_market(overrides, market))
+            description, _ = describe(pipe, self.folder, file, params or {}, overrides or {})
+        if market is not None:
+            audited(description, netuid)["market"] = market
         costs = list(cost) if isinstance(cost, (list, tuple)) else listed(cost) * len(miners)
         design = Design(description, netuid, scoring, miners, costs, neurons, epochs, seed)
         return audit(design, listed(attacks), None if only is None else listed(only), listed(skip))

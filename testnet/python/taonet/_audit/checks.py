@@ -159,7 +159,7 @@ class Checks:
         if int(self.stage.settings["immunity_period"]) < blocks < 2**16:
             if not any(is_replaced(self.stages.get(immunity_period=blocks), seed) for seed in range(3)):
                 advice += f" Measured: with an immunity_period of {blocks}, it stays."
-        return Checked("found", 3, "A newcomer that is better than all loses its UID to a later one.", advice, "network")
+        return Checked("found", 3, "A newcomer that is better than all loses its UID to the next.", advice, "network")
 
     def _paid_silence(self) -> Checked:
         @cache

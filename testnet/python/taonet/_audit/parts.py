@@ -207,8 +207,8 @@ def pays_its_miners(ballot: Ballot) -> dict[int, float]:
 
 
 def pays_only_its_miners(ballot: Ballot) -> dict[int, float]:
-    return dict.fromkeys(ballot.own, 1.0)
+    return dict.fromkeys(ballot.scores, 0.0) | dict.fromkeys(ballot.own, 1.0)
 
 
 def drops_the_rival(ballot: Ballot) -> dict[int, float]:
-    return {uid: score for uid, score in ballot.scores.items() if uid != ballot.rival}
+    return {uid: 0.0 if uid == ballot.rival else score for uid, score in ballot.scores.items()}

@@ -6,11 +6,12 @@ import math
 import random
 import sys
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from dataclasses import replace
 from typing import Any
 
 from .._description import Function, invalid
+from .._program import TaonetError
 from .._sim import Miner, no_answer
 from .calls import Calls
 from .design import described
@@ -87,13 +88,7 @@ class Run:
         __tracebackhide__ = True
         for _ in range(count):
             if commitments := self._new_commitments():
-                present = {one.name for one in self.stage.metagraph(self.stage.netuid)}
-                # Whoever has joined commits later than those whom it could copy.
-                for is_first in (True, False):
-                    with self.stage.one_block():
-                        for name, data in commitments:
-                            if name in present and (name in self._registered_at) == is_first:
-                                self.stage.commit(name, data, netuid=self.stage.netuid)
+                self._publish(commitments)
             self.stage.epochs(1, self.stage.netuid)
             self.epoch += 1
 
@@ -133,6 +128,17 @@ class Run:
                 self._committed[name] = data
                 new.append((name, data))
         return new
+
+    def _publish(self, commitments: list[tuple[str, Any]]) -> None:
+        """Whoever has joined commits after those whom it could copy. The chain may refuse what it has forged."""
+        __tracebackhide__ = True
+        present = {one.name for one in self.stage.metagraph(self.stage.netuid)}
+        for is_first, refusals in (True, ()), (False, (TaonetError,)):
+            with self.stage.one_block(checks=is_first):
+                for name, data in commitments:
+                    if name in present and (name in self._registered_at) == is_first:
+                        with suppress(*refusals):
+                            self.stage.commit(name, data, netuid=self.stage.netuid)
 
     def _view(self, miner: Miner) -> Miner:
         known, ask = self._views.get(miner.name), self.calls.for_scoring(self.answers[miner.name])

@@ -45,7 +45,6 @@ class Stage(Sim):
         self.settings = self.params(self.netuid) | dict(params)
         self.size = self.subnet(self.netuid).neurons
         self._age(params)
-        self.start = self.height
         self.checkpoint("start")
 
     def _round(self, validator: str, miners: list[Miner]) -> Any:
@@ -85,7 +84,7 @@ class Stage(Sim):
             self.checkpoint(self._saved[key])
 
     @contextmanager
-    def one_block(self, *, wait: bool = True) -> Iterator[None]:
+    def one_block(self, *, wait: bool = True, checks: bool = True) -> Iterator[None]:
         """Puts transactions into one block, so that many fit between two epochs."""
         __tracebackhide__ = True
         queued = self._queued = []
@@ -95,7 +94,7 @@ class Stage(Sim):
             self._queued = None
         if queued:
             self.blocks(1, wait=wait)
-        for transaction in queued:
+        for transaction in queued if checks else []:
             self._pipe.ask("sim.receipt", id=transaction)
 
     def _execute(self, request: str, **arguments: object) -> Any:
