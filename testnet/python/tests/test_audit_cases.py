@@ -26,7 +26,9 @@ def network(tempo=10, **keys):
 def test_a_real_flaw_is_found_and_goes_with_its_fix(taonet, case, name, tempo):
     # One share of the stake is enough here.
     rows = {"only": [], "attacks": [Attack(name, [name], uids=0, stakes=[0.07])]} if "rival" in name else {"only": name}
-    flawed, fixed = (taonet.audit(network(tempo), **case(is_fixed), **rows, neurons=20) for is_fixed in (False, True))
+    # A slow average and rare spot checks need the usual length.
+    size = {"neurons": 20, "epochs": 16 if case in (gamed.frozen_score, gamed.invented_data) else 8}
+    flawed, fixed = (taonet.audit(network(tempo), **case(is_fixed), **rows, **size) for is_fixed in (False, True))
     assert flawed[name] in flawed.findings and flawed[name].advice, str(flawed)
     assert "raises" not in flawed[name].detail
     assert not fixed.findings, str(fixed)
