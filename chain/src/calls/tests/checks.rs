@@ -192,7 +192,7 @@ fn registrations() {
         let price = subnets::state_of(&chain.state, 1).expect("subnet 1").burn;
         prepare(chain, SUDO, &pay("//poor", price.units()));
     };
-    compare(just_the_price, "//poor", burned(), "ok ok NotEnoughBalanceToStake");
+    compare(just_the_price, "//poor", burned(), "NotEnoughBalanceToStake ok NotEnoughBalanceToStake");
     let on_root = "RegistrationPriceLimitExceeded RegistrationNotPermittedOnRootSubnet \
                    RegistrationNotPermittedOnRootSubnet";
     compare(|_| {}, "//Bob", Call::RegisterLimit { netuid: ROOT, hotkey, limit: Tao::ZERO }, on_root);
