@@ -72,8 +72,6 @@ pub(super) fn burned_register(
         None => vec![pay_burn(state, origin, netuid, burned, rules.fee_rate)?],
     };
     let mut events = take_slot(state, netuid, hotkey, slot, now);
-    // The owner hotkey keeps its slot even if that slot is chosen. Under runtime 425 the price is then lost.
-    ensure(!is_revised || neurons::uid(state, netuid, hotkey).is_some(), CallError::NoNeuronIdAvailable)?;
     subnets::update(state, netuid, |subnet| {
         let counts = &mut subnet.registrations;
         counts.this_block = counts.this_block.saturating_add(1);

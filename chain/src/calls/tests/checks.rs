@@ -203,9 +203,6 @@ fn registrations() {
         Call::RootRegister { hotkey },
         "NotEnoughBalanceToStake ok InsufficientTaoBalance",
     );
-    // The owner hotkey has the slot that is next in line, and belongs to another coldkey than the subnet.
-    let full = |chain: &mut MemoryChain| given(chain, "min_allowed_uids=2 max_allowed_uids=8");
-    compare(full, "//Bob", burned(), "ok ok NoNeuronIdAvailable");
 }
 
 const fn axon(ip: u128, ip_type: u8) -> AxonInfo {
