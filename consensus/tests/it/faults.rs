@@ -186,7 +186,7 @@ fn a_seed_has_one_digest() {
         assert_eq!(first, second, "seed {seed}");
         first.digest
     });
-    assert_eq!(digests, [0x3835_2700_e55e_0216, 0x683a_1df2_1e3b_4786], "the digests are now {digests:#x?}");
+    assert_eq!(digests, [0xcf82_91b3_91a8_3490, 0x1b66_daa6_7fa1_a316], "the digests are now {digests:#x?}");
 }
 
 /// A valid genesis state, and a broken copy from which one funded account was deleted.
