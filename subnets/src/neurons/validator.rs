@@ -171,6 +171,8 @@ pub struct ValidatorRole<T: Task, V> {
     last_copy: Weights,
     /// Whether weights wait for the end of an open round.
     awaits_answers: bool,
+    /// Whether each round ends before the next block.
+    is_answered_at_once: bool,
 }
 
 impl<T, V> ValidatorRole<T, V>
@@ -196,6 +198,7 @@ where
             delayed: VecDeque::new(),
             last_copy: Weights::new(),
             awaits_answers: false,
+            is_answered_at_once: false,
         }
     }
 
@@ -203,6 +206,13 @@ where
     #[doc(hidden)]
     pub fn awaiting_answers(self) -> Self {
         ValidatorRole { awaits_answers: true, ..self }
+    }
+
+    /// For a simulation. At a short tempo, weights come a block early to leave a copier time. They then include that
+    /// block's round, so that this costs them nothing.
+    #[doc(hidden)]
+    pub fn answered_at_once(self) -> Self {
+        ValidatorRole { is_answered_at_once: true, ..self }
     }
 
     /// The validator's policy.
@@ -283,7 +293,9 @@ where
             || self.must_copy_again(window);
         let allowed = view.permitted.is_some() && view.height >= view.weights_from.max(self.retry_at);
         let repeats = !self.policy.asks() || self.policy.lazy > 0;
-        let waits = self.weights_pending || self.awaits_answers && self.open.is_some();
+        let is_early = view.height == window && lead(view.tempo) > (view.tempo / 4).max(SHORTEST_LEAD);
+        let awaits_answers = self.awaits_answers || self.is_answered_at_once && is_early;
+        let waits = self.weights_pending || awaits_answers && self.open.is_some();
         if !(needed && allowed && (self.unreported || repeats)) || waits {
             return;
         }

@@ -256,7 +256,7 @@ impl Neurons {
         let mut validators = Vec::new();
         for one in &setup.validators {
             let policy = one.policy.clone().try_map(|name| hot(&name).map(|hotkey| hotkey.0))?;
-            let role = ValidatorRole::new(task.judge(&one.name), policy);
+            let role = ValidatorRole::new(task.judge(&one.name), policy).answered_at_once();
             validators.push(Validator { key: key(&one.name, KeyName::Hot)?, role });
         }
         let (name, timeout_ms) = (setup.name.clone(), setup.timeout_ms);
