@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// These numbers may only fall. The files count too, because joining two rings would leave one ring fewer.
 const RINGS: usize = 12;
-const FILES_IN_RINGS: usize = 66;
+const FILES_IN_RINGS: usize = 63;
 
 /// The folder of a crate, and the modules below it.
 type Module<'a> = Vec<&'a str>;
