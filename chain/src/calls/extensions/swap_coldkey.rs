@@ -86,7 +86,7 @@ pub(in crate::calls) fn announce(
     let mut events = Vec::new();
     match swaps::announcement(state, origin) {
         Some(pending) => {
-            ensure(is_replaceable(state, &pending, now), CallError::ColdkeySwapReannouncedTooEarly)?
+            ensure(is_replaceable(state, &pending, now), CallError::ColdkeySwapReannouncedTooEarly)?;
         }
         None => {
             let mut meter = CostMeter::new(params::settings(state).limits.block_cost / 2);

@@ -182,7 +182,7 @@ fn registrations() {
     let hotkey = account("//new");
     let burned = || Call::BurnedRegister { netuid: 1, hotkey };
     let free = |chain: &mut MemoryChain| {
-        change(chain, |state| subnets::update(state, 1, |one| one.burn = Tao::ZERO))
+        change(chain, |state| subnets::update(state, 1, |one| one.burn = Tao::ZERO));
     };
     compare(free, "//Bob", burned(), "ok ok ok");
     let mut old = network(Runtime::FIRST, Revision::FIRST);

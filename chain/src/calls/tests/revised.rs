@@ -63,7 +63,7 @@ impl Bare {
 
     fn set_threshold(&mut self, whole: u64) {
         self.change(|state| {
-            with_network(state, |network| network.stake_threshold = Tao::whole(whole).units())
+            with_network(state, |network| network.stake_threshold = Tao::whole(whole).units());
         });
     }
 }

@@ -60,11 +60,11 @@ fn skip(types: &PortableRegistry, id: u32, input: &mut &[u8]) -> Option<()> {
 /// The call without what the public network's calls cannot say.
 fn public_part(mut call: Call) -> Call {
     let inner = |one: &mut crate::Inner| {
-        *one = crate::Inner::nested(public_part(one.call().clone())).expect("as before")
+        *one = crate::Inner::nested(public_part(one.call().clone())).expect("as before");
     };
     match &mut call {
         Call::UnstakeAll { min_received, .. } | Call::UnstakeAllAlpha { min_received, .. } => {
-            *min_received = Tao::ZERO
+            *min_received = Tao::ZERO;
         }
         Call::MoveStake { min_received, .. }
         | Call::TransferStake { min_received, .. }
@@ -99,7 +99,7 @@ fn every_call_is_shown_as_the_metadata_describes_it_and_means_the_same() {
                     );
                 }
                 Err(Error::StorageKey(_) | Error::StorageValue(_)) => {
-                    assert_eq!(call.name(), "dev_set_storage")
+                    assert_eq!(call.name(), "dev_set_storage");
                 }
                 Err(error) => assert!(matches!(call, Call::Ethereum { .. }), "{call:?}: {error}"),
             }

@@ -188,7 +188,7 @@ fn with_public_timelocks_it_is_accepted_and_never_opens() {
     let (mut chain, hotkey) = (hidden(), account("//val-b"));
     let weights = commit(for_another_round(), 35_000_000);
     change(&mut chain, |state| {
-        assert!(added_params::set(state, Place::Network, ParamId::public_timelocks, 1))
+        assert!(added_params::set(state, Place::Network, ParamId::public_timelocks, 1));
     });
     assert_eq!(refusal(&chain, "//val-b", weights.clone()), CallError::TimelockNeedsShim);
     change(&mut chain, |state| params::init_revision(state, Revision::LATEST));

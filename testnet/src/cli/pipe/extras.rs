@@ -65,7 +65,7 @@ pub(super) fn commitments(state: &dyn StateRead, netuid: u16) -> BTreeMap<Accoun
             match field {
                 Field::Raw(bytes) | Field::BigRaw(bytes) => data += &hex::encode(bytes),
                 Field::Hash(hash) | Field::Sha256(hash) | Field::Keccak256(hash) | Field::Sha3(hash) => {
-                    data += &hex::encode(hash.0)
+                    data += &hex::encode(hash.0);
                 }
                 Field::Timelocked { round, .. } => shown.sealed_until = shown.sealed_until.max(Some(*round)),
                 _ => {}

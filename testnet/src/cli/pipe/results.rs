@@ -64,10 +64,10 @@ impl Results {
     pub(super) fn add_transactions(&mut self, record: &Record) {
         for (transaction, receipt) in record.block.transactions.iter().zip(&record.receipts) {
             let mut events = receipt.events(&record.events);
-            let payer = events.iter().fold(Some(transaction.body.signer), |payer, event| match event {
+            let payer = events.iter().try_fold(transaction.body.signer, |payer, event| match event {
                 Event::FeePaidBy { who } => Some(*who),
                 Event::TransactionFeePaidWithAlpha { .. } => None,
-                _ => payer,
+                _ => Some(payer),
             });
             if let Some(payer) = payer {
                 *self.fees.entry(payer).or_default() += receipt.fee.units();
@@ -99,10 +99,10 @@ impl Results {
                 return 2;
             }
             [Event::StakeAdded { coldkey, netuid, tao_in, .. }, ..] => {
-                self.of(netuid, coldkey).staked += tao_in.units()
+                self.of(netuid, coldkey).staked += tao_in.units();
             }
             [Event::StakeRemoved { coldkey, netuid, tao_out, .. }, ..] => {
-                self.of(netuid, coldkey).sold += tao_out.units()
+                self.of(netuid, coldkey).sold += tao_out.units();
             }
             [Event::PricePaid { who, amount }, ..] => {
                 let subnet = events.iter().find_map(|event| match event {

@@ -32,7 +32,7 @@ fn a_coldkey_merges_into_a_used_one() {
         let found = results(|net| {
             let ferdie = account("//Ferdie");
             net.change(|state| {
-                (1..=more).for_each(|number| stakes::own(state, &AccountId([number; 32]), &ferdie))
+                (1..=more).for_each(|number| stakes::own(state, &AccountId([number; 32]), &ferdie));
             });
             swap_to(net, "//Ferdie")
         });
