@@ -10,7 +10,6 @@ import urllib.request
 
 import bittensor as bt
 import pytest
-from test_sdk_11 import BOB
 
 WALLET = "5CiPPseXPECbkjWCa6MnjNokrgYjMqmKndv2rSnekmSK2DjL"
 
@@ -120,6 +119,9 @@ def test_a_network_file_starts_from_the_preset(start, port, tmp_path):
 
 
 def test_an_axon_at_loopback_is_refused_until_taonet_starts_a_program(run, port, tmp_path):
+    # Tests of SDK 10 import this file for its fixtures.
+    from test_sdk_11 import BOB
+
     def taonet(line):
         environment = os.environ | {"TAONET_HOME": str(tmp_path)}
         return subprocess.run(["taonet", *line.split()], env=environment, capture_output=True, text=True, check=True)
