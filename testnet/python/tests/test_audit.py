@@ -204,3 +204,22 @@ def test_answers_of_any_shape_are_changed_and_keep_their_type(wrap):
     assert numbers(shapes.each_list(answer, lambda items: items[:2])) == [1, 2]
     assert values != numbers(shapes.noisy(answer, 0.001)) == pytest.approx(values, rel=0.01)
     assert numbers(answer) == values
+
+
+def test_the_cost_at_which_an_attack_pays_counts_its_registrations(audit):
+    class Trusting:
+        def __init__(self):
+            self.average = {}
+
+        def __call__(self, miners):
+            for miner in miners:
+                self.average[miner.hotkey] = 0.8 * self.average.get(miner.hotkey, 1) + 0.2 * (miner.ask(1) or 0)
+            return {miner.uid: self.average[miner.hotkey] for miner in miners}
+
+    def row(cost):
+        name, miners = "is silent + registers again", [lambda _: 0.1, lambda _: 1]
+        how = {"only": name, "epochs": 16, "market": True, "params": {"min_burn": 0.05}}
+        return audit(scoring=Trusting, miners=miners, cost=cost, **how)[name]
+
+    even = float(row(0).detail.split("costs more than ")[1].split()[0])
+    assert row(0.9 * even).gain < 0 < row(1.1 * even).gain

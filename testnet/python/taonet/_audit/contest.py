@@ -139,7 +139,8 @@ class Contest:
             return AuditRow(attack.name, group, "found", "scoring", detail, 1, CRASHES, smallest_stake=share)
         row = AuditRow(attack.name, group, verdict, cause, "", len(pairs), attack.advice * (verdict != "not found"))
         row = measured(row, pairs)
-        detail = told(row, pairs, share) + " The best miner loses its UID." * has_pushed
+        cost = float(stage.design.costs[Means.of(attack, stage).level])
+        detail = told(row, pairs, share, cost) + " The best miner loses its UID." * has_pushed
         return replace(row, detail=detail, smallest_stake=share if row.found else None)
 
 
@@ -166,13 +167,13 @@ def measured(row: AuditRow, pairs: list[Pair]) -> AuditRow:
     )
 
 
-def told(row: AuditRow, pairs: list[Pair], share: float) -> str:
+def told(row: AuditRow, pairs: list[Pair], share: float, cost: float) -> str:
     own, twin = (sum(one.answers for one in side) for side in zip(*pairs))
     is_comparable = row.earned < 100 * row.twin_earned
     pay = f"{row.earned / row.twin_earned:.0%} of its twin's pay" if is_comparable else tao(row.earned)
     work = f" for {own / twin:.0%} of the answers" if twin and not share else ""
     rest = "" if is_comparable else f", and its twin {tao(row.twin_earned)}"
     if row.found and row.gain <= 0 and own < twin:
-        cost = max(0, row.twin_earned - row.earned) * row.seeds / (twin - own)
-        rest += f". That pays if an answer costs more than {tao(cost)}"
+        break_even = cost - row.gain * row.seeds / (twin - own)
+        rest += f". That pays if an answer costs more than {tao(break_even)}"
     return (f"With {share:.0%} of the stake, it" if share else "It") + f" earns {pay}{work}{rest}."
