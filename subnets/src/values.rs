@@ -180,13 +180,13 @@ pub enum Currency {
     Alpha,
 }
 
-/// Reads an amount, and returns its base units: `1.5`, `100 TAO`, `100τ`, `τ100`, `5 α`, `1.2k` or `500 rao`. A number
+/// Reads an amount, and returns its base units: `1.5`, `100 TAO`, `100τ`, `τ100`, `5 α`, `1.2k` or `500 RAO`. A number
 /// without a unit is in whole TAO or alpha.
 ///
 /// # Errors
 /// The text is no amount, names the other currency, is finer than a base unit, or is too large.
 pub fn amount(text: &str, currency: Currency) -> Result<u64, Error> {
-    const FORM: &str = "an amount, such as 1.5, 100 TAO or 500 rao";
+    const FORM: &str = "an amount, such as 1.5, 100 TAO or 500 RAO";
     let text = text.trim();
     let bare = text.strip_prefix(['τ', 'α']).unwrap_or(text);
     let before = &text[..text.len() - bare.len()];

@@ -144,11 +144,11 @@ const matrix = (topic, title, hint, values, sentence) => ofEpoch(title, hint, he
 const neuronRow = (epoch, neuron) =>
   ({ name: neuron.name, colour: neuron.colour, click: () => explainNeuron(epoch, neuron) });
 
-/** An epoch of Null consensus has no kappa, no trust and no bonds. */
+/** An epoch of Null consensus has no kappa, no vtrust and no bonds. */
 const isNull = epoch => epoch?.kappa === null;
 
 function trustOf(epoch, validator) {
-  if (!isNull(epoch)) return `trust ${validator.validator_trust.toFixed(4)}`;
+  if (!isNull(epoch)) return `vtrust ${validator.validator_trust.toFixed(4)}`;
   return validator.vote ? 'leads under Null consensus' : 'earns by stake alone';
 }
 
@@ -170,7 +170,7 @@ const PANELS = {
   },
   bonds: matrix('bond', 'Bonds', 'Each validator’s share in a miner. Dividends follow bonds.',
     cell => [cell.bond, cell.bond], (from, to, cell) => `${from} has ${percent(cell.bond)} of the bonds with ${to}`),
-  validators: ofEpoch('Validators', 'Their votes follow stake. Trust falls when weights are clipped.', bars, epoch =>
+  validators: ofEpoch('Validators', 'Their votes follow stake. Vtrust falls when weights are clipped.', bars, epoch =>
     validatorsOf(epoch).map(validator => ({
       ...neuronRow(epoch, validator), note: trustOf(epoch, validator),
       text: `${percent(validator.vote)} of the vote`, share: validator.vote,
@@ -214,7 +214,7 @@ const PANELS = {
       .map(mark => ({ name: `Block ${number(mark.block)}`, note: mark.text, click: () => openMark(mark) })),
   },
   dividends: overEpochs('Dividends', 'Each validator’s share of what validators earn.', 'dividends', isValidator),
-  validator_trust: overEpochs('Validator trust', 'The part of each validator’s weights that was not clipped.',
+  validator_trust: overEpochs('Vtrust', 'The part of each validator’s weights that was not clipped.',
     'validator_trust', isValidator),
   incentive: overEpochs('Incentive', 'Each miner’s share of what miners earn.', 'incentive', isMiner),
   consensus: overEpochs('Consensus', 'The highest weight that enough stake supports.', 'consensus', isMiner),

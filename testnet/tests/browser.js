@@ -148,7 +148,7 @@ describe('the page', () => {
     for (const [index, { emission }] of neurons.slice(3).entries()) {
       await shows(`#panel-miners button:nth-child(${index + 1})`, `m${index + 1}${(emission / 1e9).toFixed(4)}`);
     }
-    await shows('#panel-validators button:nth-child(3)', `trust ${(neurons[2].validator_trust / 65535).toFixed(4)}`);
+    await shows('#panel-validators button:nth-child(3)', `vtrust ${(neurons[2].validator_trust / 65535).toFixed(4)}`);
     await shows('#panel-subnets b', HOSTILE);
     assert.equal(await page.locator('img').count(), 0);
   });

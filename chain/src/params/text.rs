@@ -43,7 +43,7 @@ impl Unit {
     /// What a value looks like.
     const fn form(self) -> &'static str {
         match self {
-            Unit::Rao => "an amount, such as 0.5 TAO or 500 rao",
+            Unit::Rao => "an amount, such as 0.5 TAO or 500 RAO",
             Unit::Alpha => "an amount, such as 0.5 alpha",
             Unit::Part16 | Unit::Part63 | Unit::Part64 | Unit::Millionths => "a share, such as 0.5 or 50%",
             Unit::Thousandths | Unit::Hundredths | Unit::Fixed32 | Unit::Fixed64 => "a number, such as 1.5",
@@ -78,7 +78,7 @@ impl Unit {
             (Some(_), _) if is_bare && number.is_whole() && !number.has_point() => {
                 let (text, whole) = (text.trim(), if self == Unit::Rao { "TAO" } else { "alpha" });
                 Err(Error::Parse(format!(
-                    "`{text}` has two meanings; write `{text} {whole}` or `{text} rao`"
+                    "`{text}` has two meanings; write `{text} {whole}` or `{text} RAO`"
                 )))
             }
             (Some(currency), _) => values::amount(text, currency).map(i128::from),

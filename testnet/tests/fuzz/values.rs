@@ -101,7 +101,7 @@ fn a_parameter_is_read_as_people_think_of_it() {
         texts.split('|').for_each(|text| assert_eq!(param(name).read(text), Ok(value), "{name} {text}"));
         assert_eq!(param(name).display(value), shown);
     }
-    assert_refused(param("max_burn").read("1e9"), "write `1e9 TAO` or `1e9 rao`");
+    assert_refused(param("max_burn").read("1e9"), "write `1e9 TAO` or `1e9 RAO`");
     assert_refused(param("fee_rate").read("0.0001%"), "rounded to 0");
     assert_refused(param("tempo").read("12s"), "a whole number of blocks");
     assert_eq!(param("collateral_drain_ratio").read("20"), Ok(20 << 64), "out of range, but not raw bits");

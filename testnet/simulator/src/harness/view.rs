@@ -202,7 +202,7 @@ impl fmt::Display for Metagraph {
         let width = self.iter().map(|neuron| neuron.name.chars().count()).max().unwrap_or(0).max(4);
         writeln!(f, "{} after block {}", self.subnet, self.height)?;
         let mut head = format!("{:>3}  {:<width$}", "uid", "name");
-        for title in ["stake", "trust", "consensus", "incentive", "dividends", "emission", "permit"] {
+        for title in ["stake", "vtrust", "consensus", "incentive", "dividends", "emission", "permit"] {
             write!(head, "  {title:>9}")?;
         }
         writeln!(f, "{}", head.trim_end())?;

@@ -199,7 +199,7 @@ pub fn emission_with(emission: &Emission, rules: &NewerRules, formulas: bool) ->
         step!(page, "", "{} τ kept on subnet accounts: a pool refused the trade", exact(emission.refused));
     }
     let destroyed = exact(emission.destroyed);
-    step!(page, "", "{destroyed} τ destroyed: the remainder that went to no subnet");
+    step!(page, "", "{destroyed} τ recycled: the remainder that went to no subnet");
     let verdict = if emission.root_sells {
         "above 1, so stakers on root get dividends"
     } else {

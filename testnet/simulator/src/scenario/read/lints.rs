@@ -173,7 +173,7 @@ fn on_subnet(subnet: &Value) -> Vec<Found> {
     if plain == "root" {
         found.push((
             "name".to_owned(),
-            format!("the subnet `{name}` is not the root subnet, which has netuid 0"),
+            format!("the subnet `{name}` is not the root network, which has netuid 0"),
         ));
     }
     for key in ["tempo", "netuid"] {

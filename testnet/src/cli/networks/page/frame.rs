@@ -399,7 +399,7 @@ fn neurons(seen: &Overview) -> Vec<Line> {
         let bar = bar(miner.mined / miners[0].mined);
         lines.push(seen.row(miner, &format!("{method}{:10.4}  {bar}  {}", miner.mined, earned(miner))));
     }
-    lines.extend([plain(""), heading("VALIDATOR   VOTE             TRUST")]);
+    lines.extend([plain(""), heading("VALIDATOR   VOTE            VTRUST")]);
     for validator in seen.validators() {
         let (vote, trust) = (cell(&format!("{:.1} %", validator.vote * 100.0)), validator.validator_trust);
         lines.push(
