@@ -68,7 +68,7 @@ def stage() -> set[Path]:
         target = (page.parent / url.path).resolve()
         if url.scheme or not url.path or target in pages or not target.exists():
             return found[0]
-        if target.suffix == ".png":
+        if target.suffix in (".png", ".svg"):
             copy = STAGE / "src" / target.relative_to(ROOT)
             copy.parent.mkdir(parents=True, exist_ok=True)
             shutil.copy(target, copy)

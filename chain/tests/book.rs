@@ -1,7 +1,7 @@
 //! Checks the parts of the book that repeat the code or the specification.
 //!
 //! Rules:
-//! 1. The map (`docs/book/map.md`) lists every call, and every function that the specification names. The map's links
+//! 1. The map (`docs/map.md`) lists every call, and every function that the specification names. The map's links
 //!    to the code are correct.
 //! 2. The example of a parameter in `CONTRIBUTING.md` exists in the parameter registry.
 //! 3. Every chapter with an example has the standard sections (`SECTIONS`), and every page is listed in the summary.
@@ -76,18 +76,18 @@ fn mapped(map: &str) -> BTreeSet<String> {
 
 #[test]
 fn every_name_of_the_specification_is_in_the_map() {
-    let mapped = mapped(&read("docs/book/map.md"));
+    let mapped = mapped(&read("docs/map.md"));
     let all: BTreeSet<String> =
         SPECIFICATION.iter().flat_map(|page| names(&read(&format!("docs/spec/{page}.md")))).collect();
     assert!(all.len() > 150, "found only {} function names in the specification", all.len());
     let missing: Vec<String> = all.difference(&mapped).cloned().collect();
-    nothing("these functions are missing from docs/book/map.md", &missing);
+    nothing("these functions are missing from docs/map.md", &missing);
 }
 
 #[test]
 fn every_call_is_in_the_map() {
     let table = read("chain/src/call.rs");
-    let mapped = mapped(&read("docs/book/map.md"));
+    let mapped = mapped(&read("docs/map.md"));
     // An entry of the table begins with the number and the name of the call.
     let names: Vec<&str> = table
         .lines()
@@ -99,13 +99,13 @@ fn every_call_is_in_the_map() {
     assert!(names.len() > 60, "found only {} calls", names.len());
     let missing: Vec<String> =
         names.into_iter().filter(|name| !mapped.contains(*name)).map(str::to_owned).collect();
-    nothing("these calls are missing from docs/book/map.md", &missing);
+    nothing("these calls are missing from docs/map.md", &missing);
 }
 
 #[test]
 fn the_map_names_existing_functions() {
-    let map = read("docs/book/map.md");
-    let links: Vec<&str> = map.split("](../../").skip(1).collect();
+    let map = read("docs/map.md");
+    let links: Vec<&str> = map.split("](../").skip(1).collect();
     assert!(links.len() > 200, "found only {} links to the code in the map", links.len());
     let mut wrong = Vec::new();
     for link in links {
@@ -120,7 +120,7 @@ fn the_map_names_existing_functions() {
             wrong.push(format!("{path} {name}"));
         }
     }
-    nothing("docs/book/map.md names these items, but they do not exist", &wrong);
+    nothing("docs/map.md names these items, but they do not exist", &wrong);
 }
 
 #[test]

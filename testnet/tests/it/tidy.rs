@@ -6,7 +6,7 @@
 //! 3. The crates in [`PURE`] use no I/O, clocks, threads, floats, hash maps or randomness.
 //! 4. No work is marked as unfinished.
 //! 5. Links in the documents are valid.
-//! 6. The book's chapter on limits lists each limit with the same value and doc comment as the code.
+//! 6. `docs/constants.md` lists each limit with the same value and doc comment as the code.
 
 use std::{
     fs,
@@ -213,11 +213,11 @@ fn links_in_documents_lead_somewhere() {
     nothing("these links are broken", &broken);
 }
 
-/// The book's chapter on limits. `MARKS` are the two comments that enclose the chapter's tables.
-const PAGE: &str = "docs/book/limits.md";
+/// The page of constants. `MARKS` are the two comments that enclose the page's tables.
+const PAGE: &str = "docs/constants.md";
 const MARKS: (&str, &str) = ("<!-- limits -->\n", "<!-- end of limits -->\n");
 
-/// The title of each table in the chapter, and the source folder whose limits the table lists.
+/// The title of each table in the page, and the source folder whose limits the table lists.
 const TABLES: [(&str, &str); 5] = [
     ("What may be in a block, a transaction and the state", "chain/src"),
     ("Which messages from other nodes a replica keeps", "consensus/src"),
@@ -226,7 +226,7 @@ const TABLES: [(&str, &str); 5] = [
     ("What the runtime takes from clients, and a fork from another network", "node/runtime/src"),
 ];
 
-/// Constants that the chapter lists as limits although their names do not begin with `MAX_`.
+/// Constants that the page lists as limits although their names do not begin with `MAX_`.
 const OTHERS: [&str; 15] = [
     "STREAM_BUFFER",
     "CONCURRENT_READS",
@@ -245,7 +245,7 @@ const OTHERS: [&str; 15] = [
     "SHOWN_NAME",
 ];
 
-/// The chapter leaves out these folders. Their limits apply to the terminal output, local files and economic rules, not
+/// The page leaves out these folders. Their limits apply to the terminal output, local files and economic rules, not
 /// to input from the network.
 const ELSEWHERE: [&str; 4] = ["/cli/", "/store/", "/params/", "/calls/tests"];
 
@@ -309,8 +309,8 @@ fn tables() -> String {
 }
 
 #[test]
-fn the_chapter_on_limits_lists_every_bound_as_it_is() {
-    let page = fs::read_to_string(root().join(PAGE)).expect("the chapter");
+fn the_page_of_constants_lists_every_bound_as_it_is() {
+    let page = fs::read_to_string(root().join(PAGE)).expect("the page");
     let (_, rest) = page.split_once(MARKS.0).expect("the start marker of the tables");
     let (printed, _) = rest.split_once(MARKS.1).expect("the end marker of the tables");
     let expected = tables();
