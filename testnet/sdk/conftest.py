@@ -54,9 +54,10 @@ class Network:
         assert guard["allowance"] < guard["terms"]["daily"] == 100 * 10**9 == guard["pending"]["daily"] // 2
         assert query("Guards", [bob]) is None and query("Proposals", [2]) is None
 
-    def run_page(self, name):
-        """Runs the code on a page of the chapter `Bring your subnet`, with this network as the local one."""
-        language, code = re.search(r"```(sh|python)\n(.*?)```", (BOOK / name).read_text(), re.DOTALL).groups()
+    def run_page(self, name, heading="#"):
+        """Runs the first code below a heading of a page of the book, with this network as the local one."""
+        _, text = (BOOK / name).read_text().split(heading, 1)
+        language, code = re.search(r"```(sh|python)\n(.*?)```", text, re.DOTALL).groups()
         self.environment |= dict.fromkeys(["BT_SUBTENSOR_CHAIN_ENDPOINT", "BT_CHAIN_ENDPOINT"], self.url)
         code = code.replace("--network local", f"--network {self.url}")
         return "".join(self.run(language, "-c", part) for part in (code.splitlines() if language == "sh" else [code]))

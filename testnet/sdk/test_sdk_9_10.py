@@ -56,7 +56,7 @@ def set_parameter(here, name, **value):
 
 
 def test_the_program_of_the_page(localnet):
-    localnet.run_page("sdk-9.md" if IS_9 else "sdk-10.md")
+    localnet.run_page("sdk-versions.md", "## SDK 9" if IS_9 else "## SDK 10")
 
 
 def test_balances_and_blocks(here):
