@@ -158,30 +158,23 @@ fn every_page_is_in_the_summary() {
     nothing("these pages are missing from docs/book/SUMMARY.md", &lost.collect::<Vec<_>>());
 }
 
-/// Two tables in Markdown: the errors grouped by code, and the errors sorted by number.
+/// The errors in Markdown, with a table for each code that calls use.
 fn error_tables() -> String {
-    let mut text = String::from("\n## By code\n\n| code | errors |\n| --- | --- |\n");
+    let (mut text, mut of_tools) = (String::new(), Vec::new());
     for &code in Code::ALL {
-        let names: Vec<_> =
-            CallError::ALL.iter().filter(|error| error.code() == code).map(|error| error.name()).collect();
-        let names = if names.is_empty() { "(used only by tools)".to_owned() } else { names.join(", ") };
+        let errors: Vec<_> = CallError::ALL.iter().filter(|error| error.code() == code).collect();
+        if errors.is_empty() {
+            of_tools.push(format!("`{code}`"));
+            continue;
+        }
         // Writing into a string cannot fail.
-        let _ = writeln!(text, "| `{code}` | {names} |");
+        let _ = writeln!(text, "\n## `{code}`\n\n| number | error | cause and remedy |\n|---|---|---|");
+        for error in errors {
+            let (number, name) = (error.number(), error.name());
+            let _ = writeln!(text, "| {number} | `{name}` | {} {} |", error.sentence(), error.remedy());
+        }
     }
-    text.push_str("\n## By number\n\n| number | error | code | what is wrong | what to do |\n");
-    text.push_str("| --- | --- | --- | --- | --- |\n");
-    for error in CallError::ALL {
-        let (name, code) = (error.name(), error.code());
-        let _ = writeln!(
-            text,
-            "| {} | `{name}` | `{code}` | {} | {} |",
-            error.number(),
-            error.sentence(),
-            error.remedy(),
-        );
-    }
-    text.push('\n');
-    text
+    format!("\nOnly tools use the codes {}.\n{text}\n", of_tools.join(", "))
 }
 
 /// The markers that enclose the generated tables in the page on errors.

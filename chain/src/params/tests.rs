@@ -135,11 +135,10 @@ fn table(text: &mut String, wanted: impl Fn(Scope) -> bool) {
         // Writing into a string cannot fail.
         let _ = writeln!(
             text,
-            "| {} | `{}` | {}, {} | {} | {} | {} | {}{} Error: `{}`. |",
+            "| {} | `{}` | {} | {} | {} | {} | {}{}{} |",
             param.id.0,
             param.name,
-            param.kind,
-            param.unit.text(),
+            kind(param),
             default(param),
             range(param),
             who(param),
@@ -150,9 +149,19 @@ fn table(text: &mut String, wanted: impl Fn(Scope) -> bool) {
     }
 }
 
+/// The type, with the unit if that says more.
+fn kind(param: &Param) -> String {
+    match param.unit {
+        Unit::Count | Unit::Flag => param.kind.to_string(),
+        unit => format!("{}, {}", param.kind, unit.text()),
+    }
+}
+
+/// The errors of the bounds, except for the usual one, which the page names once.
 fn errors(param: &Param) -> String {
     let own = Vec::from_iter(crate::calls::errors_of_bounds(param.id).map(CallError::name));
-    if own.is_empty() { param.error.name().to_owned() } else { own.join("`, `") }
+    let names = if own.is_empty() { param.error.name().to_owned() } else { own.join("`, `") };
+    if names == CallError::ValueNotInBounds.name() { String::new() } else { format!(" Error: `{names}`.") }
 }
 
 fn default(param: &Param) -> String {

@@ -19,6 +19,10 @@ const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
 /// The groups of options that many commands share. The page lists each once.
 const SHARED: [&str; 2] = ["Global options", "Signing"];
 
+/// Options that many commands have with the same meaning, each after one such command. The page explains them once.
+const COMMON: [(&str, &str); 3] =
+    [("stake list", "block"), ("stake child revoke", "hotkey"), ("stake child revoke", "netuid")];
+
 /// The variables that are no option's. The book has the others from the options.
 const VARIABLES: &str = "\
 | `TAONET_HOME` | the folder with the networks and keys of this computer |
@@ -64,7 +68,7 @@ fn is_current(page: &str, text: &str) {
 
 /// A help text as Markdown on one line.
 fn plain(text: &str) -> String {
-    let text = text.split_whitespace().collect::<Vec<_>>().join(" ").replace('|', "\\|");
+    let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
     let outside_code = |(at, part): (usize, &str)| match at % 2 {
         0 => part.replace('<', "&lt;").replace('*', "\\*").replace('_', "\\_").replace('[', "\\["),
         _ => part.to_owned(),
@@ -76,7 +80,7 @@ fn help(arg: &Arg) -> String {
     plain(&arg.get_long_help().or(arg.get_help()).unwrap_or_default().to_string())
 }
 
-fn row(arg: &Arg) -> String {
+fn item(arg: &Arg) -> String {
     let short = arg.get_short().map(|short| format!("-{short}, ")).unwrap_or_default();
     let mut text = help(arg);
     if arg.get_action().takes_values() {
@@ -87,18 +91,20 @@ fn row(arg: &Arg) -> String {
         let choices = arg.get_possible_values();
         let choices = choices.iter().filter(|one| !one.is_hide_set());
         text += &list("one of", choices.map(|one| one.get_name().to_owned()).collect());
-        text +=
-            &list("default", arg.get_default_values().iter().map(|one| one.display().to_string()).collect());
+        let defaults = arg.get_default_values().iter().filter(|one| !one.is_empty());
+        text += &list("default", defaults.map(|one| one.display().to_string()).collect());
     }
     let required = if arg.is_required_set() && !arg.is_positional() { " (required)" } else { "" };
-    format!("| `{short}{}` | {text}{required} |\n", arg.to_string().replace('|', "\\|"))
+    format!("- `{short}{arg}`: {text}{required}\n")
 }
 
-fn table<'a>(args: impl Iterator<Item = &'a Arg>) -> String {
-    let shown =
-        args.filter(|arg| !arg.is_hide_set() && !["help", "version"].contains(&arg.get_id().as_str()));
-    let rows: String = shown.map(row).collect();
-    if rows.is_empty() { rows } else { format!("\n| argument | meaning |\n|---|---|\n{rows}") }
+fn is_shown(arg: &Arg) -> bool {
+    !arg.is_hide_set() && !["help", "version"].contains(&arg.get_id().as_str())
+}
+
+fn items<'a>(args: impl Iterator<Item = &'a Arg>) -> String {
+    let items: String = args.filter(|arg| is_shown(arg)).map(item).collect();
+    if items.is_empty() { items } else { format!("\n{items}") }
 }
 
 /// Calls `visit` with the name of a command and of each command below it.
@@ -115,21 +121,42 @@ fn built() -> Command {
     line
 }
 
-fn section(name: &str, command: &Command, others: &[&str]) -> String {
+/// The command with this name, such as `stake add`. The empty name is that of `line` itself.
+fn find<'a>(line: &'a Command, name: &str) -> &'a Command {
+    name.split_whitespace().fold(line, |above, word| above.find_subcommand(word).expect("a command"))
+}
+
+fn common(line: &Command) -> [&Arg; 3] {
+    COMMON.map(|(name, long)| {
+        find(line, name).get_arguments().find(|arg| arg.get_long() == Some(long)).expect("an option")
+    })
+}
+
+fn section(line: &Command, name: &str, others: &[&str]) -> String {
+    let command = find(line, name);
     let about = plain(&command.get_long_about().or(command.get_about()).unwrap_or_default().to_string());
     let level = if name.contains(' ') { "####" } else { "###" };
     let mut text = format!("\n{level} taonet {name}\n\n{}.", about.trim_end_matches('.'));
-    if command.get_arguments().any(|arg| arg.get_help_heading() == Some("Signing")) {
-        text += " Takes the [options for signing](#signing).";
-    }
     let group = name.rsplit_once(' ').map_or(String::new(), |(group, _)| format!("{group} "));
     let aliases = command.get_visible_aliases().map(|alias| format!("{group}{alias}"));
     let others: Vec<String> = aliases.chain(others.iter().map(|other| (*other).to_owned())).collect();
     if !others.is_empty() {
         text += &format!(" Also: `{}`.", others.join("`, `"));
     }
-    let is_own = |arg: &&Arg| !arg.get_help_heading().is_some_and(|heading| SHARED.contains(&heading));
-    text += &format!("\n{}", table(command.get_arguments().filter(is_own)));
+    let inherited = find(line, &group).get_arguments().filter(|arg| arg.is_global_set());
+    let explained: Vec<String> = inherited.chain(common(line)).map(item).collect();
+    let is_shared = |arg: &Arg| arg.get_help_heading().is_some_and(|heading| SHARED.contains(&heading));
+    let args = command.get_arguments().filter(|arg| is_shown(arg) && !is_shared(arg));
+    let (named, own): (Vec<_>, Vec<_>) = args.partition(|arg| explained.contains(&item(arg)));
+    let mut takes =
+        Vec::from_iter(named.into_iter().filter_map(Arg::get_long).map(|long| format!("`--{long}`")));
+    if command.get_arguments().any(|arg| arg.get_help_heading() == Some("Signing")) {
+        takes.push("[signing](#signing)".to_owned());
+    }
+    if !takes.is_empty() {
+        text += &format!(" Options: {}.", takes.join(", "));
+    }
+    text += &format!("\n{}", items(own.into_iter()));
     match command.get_after_help().filter(|_| !["query", "tx"].contains(&name)) {
         Some(examples) => format!("{text}\n```text\n{}\n```\n", examples.to_string().trim_end()),
         None => text,
@@ -148,19 +175,23 @@ fn the_page_of_commands_is_current() {
         let links = group.iter().map(|one| format!("[{0}](#taonet-{0})", one.get_name()));
         page += &format!("| {title} | {} |\n", links.collect::<Vec<_>>().join(", "));
     }
-    let signs = line.find_subcommand("tx").and_then(|tx| tx.find_subcommand("transfer")).expect("a call");
+    let signs = find(&line, "tx transfer");
     for heading in SHARED {
         let shared = signs.get_arguments().filter(|arg| arg.get_help_heading() == Some(heading));
-        page += &format!("\n## {heading}\n{}", table(shared));
+        page += &format!("\n## {heading}\n{}", items(shared));
     }
+    page += &format!(
+        "\n## Common options\n\nWhere a command only names an option, its group explains it, or this list:\n{}",
+        items(common(&line).into_iter())
+    );
     for (title, group) in groups(&line) {
         page += &format!("\n## {title}\n");
         for top in group {
-            walk(top.get_name(), top, &mut |name, command| {
+            walk(top.get_name(), top, &mut |name, _| {
                 let same = commands.iter().find(|one| one.names().any(|other| other == name));
                 let names = same.into_iter().flat_map(ChainCommand::names);
                 let others: Vec<&str> = names.filter(|other| repeats.contains(other)).collect();
-                page += &section(name, command, &others);
+                page += &section(&line, name, &others);
             });
         }
     }
@@ -190,7 +221,8 @@ fn the_page_of_variables_and_exit_codes_is_current_and_has_every_variable() {
             for arg in command.get_arguments().filter(|arg| arg.get_env().is_some()) {
                 let variable = arg.get_env().unwrap_or_default().display().to_string();
                 let option = format!("--{}", arg.get_long().unwrap_or_default());
-                let (_, _, users) = options.entry(variable).or_insert((option, help(arg), Vec::new()));
+                let (_, _, users) =
+                    options.entry(variable).or_insert((option, help(arg).replace('|', "\\|"), Vec::new()));
                 users.push(name.to_owned());
             }
         });
