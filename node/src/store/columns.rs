@@ -259,7 +259,7 @@ pub(super) fn classify(dir: &Path, error: &rocksdb::Error) -> Error {
     let detail = error.to_string();
     if detail.contains("unsupported format_version") {
         let sentence = format!("a newer RocksDB than this program's has written the database ({detail})");
-        let remedy = "keep the database, and run taonet with RocksDB 11.8 or newer; see docs/book/upgrade.md";
+        let remedy = "keep the database, and run taonet with RocksDB 11.8 or newer; see docs/old-releases.md";
         return Error::config(dir, sentence, remedy);
     }
     let missing_file = detail.contains("No such file or directory");

@@ -504,7 +504,7 @@ fn the_vectors_of_transactions_are_valid() {
 #[test]
 fn the_book_has_every_key_of_the_network_file() {
     let page = include_str!("../../../docs/book/network-file.md");
-    let old_spellings = include_str!("../../../docs/book/upgrade.md");
+    let old_spellings = include_str!("../../../docs/old-releases.md");
     let read = taonet_simulator::scenario::read_setup;
     read(page.split("```").find_map(|block| block.strip_prefix("toml")).expect("an example"))
         .expect("it is valid");
