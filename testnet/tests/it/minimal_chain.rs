@@ -1,4 +1,5 @@
 //! The files of the minimal chain, which ARCHITECTURE.md lists, use no extension apart from [`EXCEPTIONS`].
+//! The reading path through them names functions that exist, and is as long as it says.
 
 use crate::tidy::{is_test, nothing, root, sources};
 use std::{collections::BTreeSet, fs};
@@ -38,12 +39,57 @@ const TABLES: [&str; 3] = ["chain/src/call.rs", "chain/src/calls/dispatch.rs", "
 const SHARED: [&str; 9] =
     ["authority", "beacon", "crypto", "error", "values", "query", "old_names", "hooks", "restrictions"];
 
-fn listed() -> Vec<String> {
+/// The rows with a link in the tables of a section of ARCHITECTURE.md.
+fn rows(heading: &str) -> Vec<String> {
     let page = fs::read_to_string(root().join("ARCHITECTURE.md")).expect("a document is readable");
-    let (_, rest) = page.split_once("## The minimal chain\n").expect("the section");
-    let rows = rest.lines().take_while(|line| !line.starts_with("## ")).filter(|line| line.starts_with('|'));
-    let links = rows.flat_map(|row| row.split("](").skip(1)).filter_map(|link| link.split(')').next());
-    links.map(str::to_owned).collect()
+    let (_, rest) = page.split_once(&format!("## {heading}\n")).expect("the section");
+    let lines = rest.lines().take_while(|line| !line.starts_with("## "));
+    lines.filter(|line| line.starts_with('|') && line.contains("](")).map(str::to_owned).collect()
+}
+
+fn links(text: &str) -> impl Iterator<Item = &str> {
+    text.split("](").skip(1).filter_map(|link| link.split(')').next())
+}
+
+fn quoted(text: &str) -> impl Iterator<Item = &str> {
+    text.split('`').skip(1).step_by(2)
+}
+
+fn listed() -> Vec<String> {
+    links(&rows("The minimal chain").concat()).map(str::to_owned).collect()
+}
+
+/// What a row of the reading path asks to read: all of a file but its tests, or its first comment and some functions.
+fn passage(file: &str, functions: &str) -> Vec<String> {
+    let text = fs::read_to_string(root().join(file)).expect("a source file");
+    let code = Vec::from_iter(text.lines().take_while(|line| *line != "mod tests {").map(str::to_owned));
+    if functions == "all" {
+        return code;
+    }
+    let mut lines = Vec::from_iter(code.iter().take_while(|line| line.starts_with("//!")).cloned());
+    for name in quoted(functions) {
+        let start = code.iter().position(|line| line.contains(&format!("fn {name}(")));
+        let start = start.unwrap_or_else(|| panic!("{file} has no function {name}"));
+        lines.extend(code[start..].iter().take_while(|line| *line != "}").cloned());
+    }
+    lines
+}
+
+#[test]
+fn the_reading_path_quotes_the_code_and_has_about_2500_lines() {
+    let (path, mut length) = (rows("A reading path"), 0);
+    assert_eq!(path.len(), 12);
+    for row in path {
+        let [_, link, functions, notice] = row.split(" | ").collect::<Vec<_>>()[..] else {
+            panic!("this row needs four cells: {row}")
+        };
+        let lines = passage(links(link).next().expect("a link"), functions);
+        for quote in quoted(notice) {
+            assert!(lines.iter().any(|line| line.contains(quote)), "{link} has no `{quote}`");
+        }
+        length += lines.len();
+    }
+    assert!((2_250..=2_750).contains(&length), "the reading path has {length} lines");
 }
 
 /// The names in the imports of a file, and the modules in its paths. Comments and tests do not count.
