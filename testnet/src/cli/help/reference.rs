@@ -76,13 +76,9 @@ fn plain(text: &str) -> String {
     text.split('`').enumerate().map(outside_code).collect::<Vec<_>>().join("`")
 }
 
-fn help(arg: &Arg) -> String {
-    plain(&arg.get_long_help().or(arg.get_help()).unwrap_or_default().to_string())
-}
-
 fn item(arg: &Arg) -> String {
     let short = arg.get_short().map(|short| format!("-{short}, ")).unwrap_or_default();
-    let mut text = help(arg);
+    let mut text = plain(&arg.get_long_help().or(arg.get_help()).unwrap_or_default().to_string());
     if arg.get_action().takes_values() {
         let list = |label: &str, words: Vec<String>| match words.is_empty() {
             true => String::new(),
@@ -157,9 +153,10 @@ fn section(line: &Command, name: &str, others: &[&str]) -> String {
         text += &format!(" Options: {}.", takes.join(", "));
     }
     text += &format!("\n{}", items(own.into_iter()));
-    match command.get_after_help().filter(|_| !["query", "tx"].contains(&name)) {
-        Some(examples) => format!("{text}\n```text\n{}\n```\n", examples.to_string().trim_end()),
-        None => text,
+    match (name, command.get_after_help()) {
+        ("node", _) => format!("{text}\nThe directory holds [`node.toml`](node-file.md).\n"),
+        ("query" | "tx", _) | (_, None) => text,
+        (_, Some(examples)) => format!("{text}\n```text\n{}\n```\n", examples.to_string().trim_end()),
     }
 }
 
@@ -221,19 +218,19 @@ fn the_page_of_variables_and_exit_codes_is_current_and_has_every_variable() {
             for arg in command.get_arguments().filter(|arg| arg.get_env().is_some()) {
                 let variable = arg.get_env().unwrap_or_default().display().to_string();
                 let option = format!("--{}", arg.get_long().unwrap_or_default());
-                let (_, _, users) =
-                    options.entry(variable).or_insert((option, help(arg).replace('|', "\\|"), Vec::new()));
+                let (_, users) = options.entry(variable).or_insert((option, Vec::new()));
                 users.push(name.to_owned());
             }
         });
     }
-    let mut page = "# Variables and exit codes\n\n## Variables in the place of options\n\nThe option wins. \
+    let mut page = "# Variables and exit codes\n\n## Variables in the place of options\n\n\
+                    [The option](commands.md) wins. \
                     [Your own programs](own-programs.md) get several of these from their network.\n\n\
-                    | variable | option | commands | meaning |\n|---|---|---|---|\n"
+                    | variable | option | commands |\n|---|---|---|\n"
         .to_owned();
-    for (variable, (option, help, users)) in options {
+    for (variable, (option, users)) in options {
         let users = if users.len() > 3 { "all that have it".to_owned() } else { users.join(", ") };
-        page += &format!("| `{variable}` | `{option}` | {users} | {help} |\n");
+        page += &format!("| `{variable}` | `{option}` | {users} |\n");
     }
     page += &format!("\n## Other variables\n\n| variable | meaning |\n|---|---|\n{VARIABLES}");
     page += "\n## Exit codes\n\n`taonet run` exits with the code of its program. With `--json`, an error is a JSON \
