@@ -116,8 +116,7 @@ pub(crate) struct Up {
     netuid: Option<u16>,
     /// Run your own program, in any language, in place of a neuron such as text-1 or m1. The program gets TAONET_RPC,
     /// TAONET_KEY_FILE and TAONET_NETUID in its environment. If the program calls `taonet`, those commands sign with
-    /// the neuron's key. It also gets the official SDK's variables (BT_…) and a wallet with the neuron's keys, so
-    /// it needs no flags
+    /// the neuron's key. It also gets the official SDK's variables (BT_…) and a wallet with the neuron's keys
     #[arg(long, value_name = "NAME=COMMAND", value_parser = own_program)]
     run: Vec<(String, String)>,
     /// The options that were typed.
