@@ -166,11 +166,9 @@ impl HarnessError {
     }
 }
 
-/// Runs the examples in these chapters of the book as doc tests.
+/// Runs the examples in this tutorial as doc tests.
 #[cfg(doctest)]
 mod book {
-    #[doc = include_str!("../../../docs/book/agreement.md")]
-    struct Agreement;
     #[doc = include_str!("../../../docs/book/tutorial-test-your-subnet.md")]
     struct TestYourSubnet;
 }

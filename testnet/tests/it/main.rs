@@ -20,6 +20,7 @@ mod platforms;
 mod printed;
 mod releases;
 mod rings;
+mod rules;
 mod runtimes;
 mod scenarios;
 mod tidy;
