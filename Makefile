@@ -5,11 +5,12 @@
 #
 # make test-page installs a browser, and tests the live page in it.
 # make test-sdk runs miners, validators and tools that use the official SDK; it needs Python and the internet.
-# Both use the release profile, so RocksDB and libp2p compile once.
+# All of them use the profile `release`, which compiles quickly. The wheel, benchmarks and storms use `optimized`.
 
 TARGET := $(or $(CARGO_TARGET_DIR),target)
 CARGO := cargo
 ARGS ?=
+BENCH := bench -q --locked --profile optimized
 
 .PHONY: up test test-page test-sdk test-contracts storm scenarios mutations setup build fmt lint bench instructions load fuzz soak help
 .PHONY: wheel test-python test-launch image test-image test-hosts test-cluster test-neuron lint-workflows lint-scripts
@@ -50,7 +51,7 @@ test-ethereum: setup
 	@$(CARGO) test --release --locked --workspace --test ethereum -- $(abspath $(FIXTURES))
 
 # The static program as a wheel and as an archive, in target/dist. This and its test need Python and PyPI.
-wheel: build
+wheel: setup
 	@sh scripts/wheel.sh
 
 test-python: wheel
@@ -71,7 +72,7 @@ check-apple:
 
 # The container images: the program, and a stand-in for subtensor-localnet. This and its test need podman.
 image: localnet-files
-	@podman build -f scripts/Containerfile -t taonet:$$($(TARGET)/release/taonet --version | cut -d' ' -f2) $(TARGET)/dist/image
+	@podman build -f scripts/Containerfile -t taonet:$$($(TARGET)/dist/image/bin/taonet --version | cut -d' ' -f2) $(TARGET)/dist/image
 	@podman build --format docker -f scripts/localnet.Containerfile -t taonet-localnet $(TARGET)/dist/image
 
 test-image: image
@@ -120,6 +121,12 @@ build: setup
 	@echo "build: compiling taonet in release (5 to 10 minutes the first time on two cores, seconds afterwards)" >&2
 	@$(CARGO) build --release --locked --workspace
 
+# The program with the wheel's optimizations, as target/optimized/taonet.
+.PHONY: optimized
+optimized: setup
+	@echo "build: compiling taonet with all optimizations (twice as long as make build)" >&2
+	@$(CARGO) build --profile optimized --locked --workspace
+
 fmt:
 	@$(CARGO) fmt --all
 
@@ -130,9 +137,9 @@ lint: setup
 
 # Simulates a thousand networks of four to ten nodes for an hour of virtual time each, with crashes, partitions and
 # Byzantine nodes; then a hundred more, whose authorities are elected by stake.
-storm: build
-	@$(TARGET)/release/taonet sim storm --nodes 4..10 --seeds 0..1000 --hours 1 $(ARGS)
-	@$(TARGET)/release/taonet sim storm --nodes 4..10 --seeds 0..100 --hours 1 --consensus stake $(ARGS)
+storm: optimized
+	@$(TARGET)/optimized/taonet sim storm --nodes 4..10 --seeds 0..1000 --hours 1 $(ARGS)
+	@$(TARGET)/optimized/taonet sim storm --nodes 4..10 --seeds 0..100 --hours 1 --consensus stake $(ARGS)
 
 # Every bundled scenario on one chain, on a simulated cluster and on real nodes, and each with the change that must make
 # it fail. The real nodes take six minutes: they make their blocks in real time.
@@ -147,18 +154,18 @@ mutations:
 	@sh scripts/mutations.sh $(ARGS)
 
 # Prints the table behind docs/book/speed.md. It takes about fifteen minutes.
-EPOCH_BENCH := bench -q --locked -p taonet-subnets --features oracle --bench epoch
+EPOCH_BENCH := $(BENCH) -p taonet-subnets --features oracle --bench epoch
 
-bench: wheel bench-instant
+bench: bench-instant
 	@$(CARGO) $(EPOCH_BENCH)
-	@$(CARGO) bench -q --locked --workspace --bench scale --bench network --bench nodes
+	@$(CARGO) $(BENCH) --workspace --bench scale --bench network --bench nodes
 	@sh scripts/test-python.sh bench
 
 # Only what a test waits for: start, transactions, a revert and mining; beside Foundry's anvil, if it is on the PATH.
 .PHONY: bench-instant
-bench-instant: build
+bench-instant: wheel
 	@printf '| what | in comparison | here |\n|---|---|---|\n'
-	@sh scripts/bench-instant.sh $(TARGET)/release/taonet
+	@sh scripts/bench-instant.sh $(TARGET)/dist/image/bin/taonet
 
 # Only the rows of Python: the Sim, and 64 and 250 miners. ARGS chooses among pipe, sim and numbers of miners.
 .PHONY: bench-python
@@ -167,8 +174,8 @@ bench-python: wheel
 
 # Times the blocks of the default network under the worst contracts; ARGS chooses some by name.
 .PHONY: bench-contracts
-bench-contracts: build
-	@$(CARGO) bench -q --locked --workspace --bench network -- contracts $(ARGS)
+bench-contracts: setup
+	@$(CARGO) $(BENCH) --workspace --bench network -- contracts $(ARGS)
 
 # Counts the instructions of epochs and blocks, which change with the code and not with the computer. Needs valgrind.
 instructions: export TAONET_CALLGRIND := $(abspath $(TARGET))/callgrind
@@ -176,14 +183,14 @@ instructions: CARGO += --config 'target."cfg(all())".runner = \
 	"valgrind -q --tool=callgrind --dump-before=getppid --callgrind-out-file=%q{TAONET_CALLGRIND}"'
 instructions: setup
 	@$(CARGO) $(EPOCH_BENCH)
-	@$(CARGO) bench -q --locked --workspace --bench scale -- 8
+	@$(CARGO) $(BENCH) --workspace --bench scale -- 8
 
 # Starts a separate network of four nodes. Measures its throughput, what limits it, and whether a flood delays blocks.
 LOAD_HOME := $(TARGET)/load-home
 FLOOD ?= 100000
 
-load: build
-	@set -e; export TAONET_HOME=$(LOAD_HOME); taonet=$(TARGET)/release/taonet; \
+load: optimized
+	@set -e; export TAONET_HOME=$(LOAD_HOME); taonet=$(TARGET)/optimized/taonet; \
 	$$taonet up -d --subnets tour >/dev/null; trap '$$taonet down >/dev/null' EXIT; \
 	$$taonet load $(ARGS); $$taonet load --flood $(FLOOD)
 

@@ -20,16 +20,16 @@ git init --quiet --initial-branch main "$work/$name"
 git archive HEAD | tar -xmf - -C "$work/$name"
 git -C "$work/$name" add --force .
 git -C "$work/$name" -c user.name=test -c user.email=test@localhost commit --quiet --no-gpg-sign --message test
-built=${CARGO_TARGET_DIR:-target}/release
-mkdir -p "$work/target/release" "$work/elsewhere" "$work/old"
+built=${CARGO_TARGET_DIR:-target}/optimized
+mkdir -p "$work/target/optimized" "$work/elsewhere" "$work/old"
 [ ! -d "$built/deps" ] || tar -C "$built" --format=posix --exclude '*taonet*' -cf - .fingerprint build deps |
-    tar -C "$work/target/release" -xf -
+    tar -C "$work/target/optimized" -xf -
 export CARGO_TARGET_DIR="$work/target" TAONET_HOME="$work/home" PIP_DISABLE_PIP_VERSION_CHECK=1 CARGO_TERM_COLOR=never
 cd "$work/elsewhere"
 python3 -m venv "$work/pip"
 
 with_pip() { "$work/pip/bin/pip" install --no-cache-dir "git+$url"; }
-with_cargo() { cargo install --locked --git "$url" --root "$work/cargo"; }
+with_cargo() { cargo install --locked --profile optimized --git "$url" --root "$work/cargo"; }
 
 # The function $1 must fail with the remedy, before it compiles the node.
 refuses() {
@@ -61,7 +61,7 @@ with_pip >&2
 imports "$work/pip"
 runs "$work/pip"
 
-say "cargo install --locked --git $url"
+say "cargo install --locked --profile optimized --git $url"
 with_cargo >&2
 runs "$work/cargo"
 

@@ -1,7 +1,7 @@
 #!/bin/sh
 # Builds what a release consists of, in target/dist: a wheel, an archive, and the files of the container image.
 #
-# Only the last step of `make build` is repeated: on Linux the program is linked statically, with the distribution's
+# The program has the profile `optimized`. On Linux it is linked statically, with the distribution's
 # librocksdb.a. On macOS, `ROCKSDB_FROM_SOURCE=1 make wheel` links everything but the system's libraries.
 set -eu
 cd "$(dirname "$0")/.."
@@ -9,6 +9,7 @@ cd "$(dirname "$0")/.."
 say() { printf 'wheel: %s\n' "$*" >&2; }
 die() { say "$1"; say "what to do: $2"; exit 1; }
 
+mkdir -p "${CARGO_TARGET_DIR:-target}"
 target=$(cd "${CARGO_TARGET_DIR:-target}" && pwd)
 dist=$target/dist
 version=$(awk -F'"' '/^version/ { print $2; exit }' Cargo.toml)
@@ -33,18 +34,19 @@ link_statically() {
     echo "GROUP($archives)" > "$target/static/librocksdb.so"
     echo "GROUP($(cc -print-file-name=libstdc++.a))" > "$target/static/libstdc++.so"
     cc -c -fPIE -Wall -Werror scripts/name_services.c -o "$target/static/name_services.o"
-    "${CARGO:-cargo}" rustc --release --locked -p taonet-testnet --bin taonet -- \
+    "${CARGO:-cargo}" rustc --profile optimized --locked -p taonet-testnet --bin taonet -- \
         -C target-feature=+crt-static -L "native=$target/static" \
         -C "link-arg=$target/static/name_services.o" -C link-arg=-l:libc.a ||
         die "the program cannot be linked statically" \
             "install static libraries (Debian: g++ librocksdb-dev), or run ROCKSDB_FROM_SOURCE=1 make wheel"
-    ! readelf -d "$target/release/taonet" | grep NEEDED >&2 ||
+    ! readelf -d "$target/optimized/taonet" | grep NEEDED >&2 ||
         die "the program still needs these libraries" "run ROCKSDB_FROM_SOURCE=1 make wheel"
 }
 
 machine=$(uname -m)
 if [ "$(uname)" = Darwin ]; then
-    ! otool -L "$target/release/taonet" | grep -q rocksdb ||
+    "${CARGO:-cargo}" build --profile optimized --locked -p taonet-testnet --bin taonet
+    ! otool -L "$target/optimized/taonet" | grep -q rocksdb ||
         die "the program needs the RocksDB of this computer" "run ROCKSDB_FROM_SOURCE=1 make wheel"
     # The compilers build for the version in this variable, or else at most for that of this computer.
     oldest=${MACOSX_DEPLOYMENT_TARGET:-$(sw_vers -productVersion)}
@@ -53,7 +55,7 @@ else
     link_statically
     system=linux platform=manylinux_2_17_$machine.musllinux_1_1_$machine
 fi
-cp "$target/release/taonet" "$stage/bin"
+cp "$target/optimized/taonet" "$stage/bin"
 
 tools="${XDG_CACHE_HOME:-$HOME/.cache}/taonet/wheel"
 [ -x "$tools/bin/pip" ] || python3 -m venv "$tools" ||
