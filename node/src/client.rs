@@ -30,6 +30,7 @@ use crate::{
     },
     rpc::{HEIGHT_HEADER, MAX_ANSWER_BYTES},
 };
+use futures::future::BoxFuture;
 use std::{
     fmt::{self, Display},
     net::IpAddr,
@@ -67,7 +68,11 @@ macro_rules! requests {
             $(
                 $(#[$doc])*
                 pub async fn $name(&self, $($argument: $type),*) -> Result<$answer, ApiError> {
-                    Ok(self.$service().$method(self.request($request)).await?.into_inner())
+                    // Without the box, tonic's future would be compiled into every future that awaits this one.
+                    let answer: BoxFuture<'_, Result<$answer, ApiError>> = Box::pin(async move {
+                        Ok(self.$service().$method(self.request($request)).await?.into_inner())
+                    });
+                    answer.await
                 }
             )*
         }

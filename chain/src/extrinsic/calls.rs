@@ -28,7 +28,7 @@ use crate::{
     params::ParamId,
 };
 use arguments::{Calls, MultiAddress};
-use parity_scale_codec::{Compact, Decode, Input};
+use parity_scale_codec::{Compact, Decode, DecodeLimit, Input};
 use proxies::proxied;
 use scale_info::{Type, TypeInfo, meta_type};
 use std::collections::BTreeSet;
@@ -119,6 +119,11 @@ impl Decode for RuntimeCall {
             call => Ok(RuntimeCall(call)),
         }
     }
+}
+
+/// Reads the call with which `input` begins. All readers limit the depth in this way, so `read_call` is compiled once.
+fn first_call(input: &mut &[u8]) -> Result<Call, Error> {
+    RuntimeCall::decode_with_depth_limit(super::MAX_DEPTH, input).map_err(|_| Error::UndecodableCall)?.0
 }
 
 /// Reads an argument. It is not inlined, which keeps the build short.

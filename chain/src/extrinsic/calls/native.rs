@@ -6,7 +6,7 @@
 
 use super::{
     AdminUtils, Balances, Commitments, Ethereum, Proxy, SafeMode, SubtensorModule, System, Taonet, Utility,
-    read_call,
+    first_call,
 };
 use crate::{
     call::{AxonInfo, BatchMode, Call, Identity, Inner, PrometheusInfo, Reveal, SubnetIdentity, Voucher},
@@ -222,7 +222,7 @@ fn setter(call: &Call) -> Option<Vec<u8>> {
         for number in 0..=u8::MAX {
             bytes[..2].copy_from_slice(&[pallet, number]);
             let mut unread = bytes.as_slice();
-            if read_call(&mut unread).as_ref() == Ok(call) {
+            if first_call(&mut unread).as_ref() == Ok(call) {
                 return bytes.strip_suffix(unread).map(Vec::from);
             }
         }

@@ -1,6 +1,6 @@
 //! The types of proxies in the metadata, and the calls of the public network that each type allows.
 
-use super::{SUDO, read_call};
+use super::{SUDO, first_call};
 use crate::{
     Error,
     call::{Call, Inner, ProxyType},
@@ -30,7 +30,7 @@ impl ProxyType {
     /// Whether this type allows the public network's call with these numbers of pallet and call, if all its arguments
     /// are zero. A call that this network does not model is not allowed.
     pub fn allows_numbers(self, numbers: [u8; 2]) -> bool {
-        let call = match read_call(&mut [&numbers[..], &[0; 256]].concat().as_slice()) {
+        let call = match first_call(&mut [&numbers[..], &[0; 256]].concat().as_slice()) {
             Ok(Call::AddProxy { delegate, delay, .. } | Call::RemoveProxy { delegate, delay, .. }) => {
                 Call::AddProxy { delegate, proxy_type: self, delay }
             }

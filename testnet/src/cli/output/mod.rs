@@ -25,6 +25,7 @@ use std::{
     fmt::{self, Display},
     io::{self, IsTerminal, Write},
     os::fd::AsFd,
+    pin::Pin,
     process::ExitCode,
     sync::{
         Mutex,
@@ -131,6 +132,8 @@ impl Output {
 /// Runs async work on a new single-threaded runtime.
 pub(crate) fn block_on<T>(work: impl Future<Output = Result<T, CliError>>) -> Result<T, CliError> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
+    // With the box, the runtime is compiled for each type of result, and not for each command.
+    let work: Pin<Box<dyn Future<Output = _>>> = Box::pin(work);
     runtime.map_err(|error| system("cannot start the runtime", &error))?.block_on(work)
 }
 

@@ -77,8 +77,12 @@ impl<'r, T> Table<'r, T> {
         title: &str,
         cell: impl Fn(&'r T) -> C,
     ) -> Table<'r, T> {
-        let cells = self.rows.iter().map(|row| printable(&cell(row).to_string()));
-        self.columns.push(Column { kind, cells: [title.to_owned()].into_iter().chain(cells).collect() });
+        // A loop, because adapters of iterators would be compiled again for each column of each table.
+        let mut cells = vec![title.to_owned()];
+        for row in self.rows {
+            cells.push(printable(&cell(row).to_string()));
+        }
+        self.columns.push(Column { kind, cells });
         self
     }
 
