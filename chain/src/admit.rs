@@ -129,7 +129,8 @@ pub fn check_body(
     transaction: &Transaction,
 ) -> Result<(), InvalidTransaction> {
     hooks::check_admission(state, height, transaction)?;
-    check(state, height, &transaction.body, MAX_NONCE_AHEAD).map(drop)
+    let fee = check(state, height, &transaction.body, MAX_NONCE_AHEAD)?;
+    hooks::check_for_pool(state, transaction, fee)
 }
 
 /// Runs the cheap checks on a transaction's body, and returns the fee. The nonce may be up to `max_ahead` above the

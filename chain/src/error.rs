@@ -663,6 +663,16 @@ call_errors! {
     // Runtimes.
     1153 NeedsNewerRuntime Disabled "The runtime of this network does not have this feature."
         "Start a network with --runtime latest, or with runtime = 495 in its file.";
+
+    // Substrate's pallets, in extrinsics.
+    1154 Frozen InsufficientBalance "An account with reserved TAO must keep the existential deposit."
+        "Use a smaller amount, or first remove the account's proxies and announcements.";
+    1155 ConsumerRemaining InvalidArgument "An account with reserved TAO cannot be emptied."
+        "Leave it at least the existential deposit.";
+    1156 SafeModeIsOn AlreadyExists "Safe mode is on already. The SDK sees `SafeMode.Entered`."
+        "To extend it, use `taonet safe-mode enter`.";
+    1157 SafeModeIsOff NotFound "Safe mode is off already. The SDK sees `SafeMode.Exited`."
+        "Nothing to do.";
 }
 
 impl CallError {

@@ -10,14 +10,20 @@ use crate::{
     calls::{self, origins},
     contracts::{self, Environment},
     crypto::Hash,
-    error::CallError,
+    error::{CallError, ensure},
     event::Event,
     extrinsic::{Extrinsic, Form, header::marked},
     ledger::{
-        added_params::runtime, baskets, blocks, burned, collateral, params::Settings, pools::Position,
-        subnets::SubnetState, swaps, voting_power, work,
+        accounts,
+        added_params::runtime,
+        baskets, blocks, burned, collateral, neurons,
+        params::{Settings, is_corrected},
+        pools::Position,
+        stakes,
+        subnets::{self, SubnetState},
+        swaps, voting_power, work,
     },
-    params::SubnetParams,
+    params::{SubnetParams, revisions::Correction},
     state::{Overlay, StateRead},
     transaction::{Body, Transaction},
 };
@@ -52,6 +58,48 @@ pub(crate) fn check_admission(
         calls::check_creation_rate(state, height).map_err(InvalidTransaction::Call)?;
     }
     check_sudo_key(state, transaction)
+}
+
+/// What the public network's pool asks of an extrinsic, beyond the checks of every transaction.
+pub(crate) fn check_for_pool(
+    state: &dyn StateRead,
+    transaction: &Transaction,
+    fee: Tao,
+) -> Result<(), InvalidTransaction> {
+    if transaction.extrinsic().is_none() || !is_corrected(state, Correction::PoolChecks) {
+        return Ok(());
+    }
+    let body = &transaction.body;
+    if !fee.is_zero() {
+        check_accounts(state, body, fee)?;
+    }
+    match body.call {
+        Call::SetCommitment { netuid, .. } if runtime(state).revised_checks => {
+            let has_uid = neurons::uid(state, netuid, &body.signer).is_some();
+            ensure(subnets::exists(state, netuid), CallError::SubnetNotExists)
+                .and(ensure(has_uid, CallError::HotKeyNotRegisteredInSubNet))
+                .map_err(InvalidTransaction::Call)
+        }
+        _ => Ok(()),
+    }
+}
+
+/// Checks that the signer has an account, even if a stake or a real account pays, and that the fee leaves its payer the
+/// existential deposit. Under runtime 495, a hotkey or an earlier transaction counts as an account.
+fn check_accounts(state: &dyn StateRead, body: &Body, needed: Tao) -> Result<(), InvalidTransaction> {
+    let Body { signer, call, .. } = body;
+    let exists = !accounts::balance(state, signer).is_zero()
+        || runtime(state).revised_checks
+            && (accounts::nonce(state, signer) > 0 || stakes::has_more_hotkeys(state, signer, 0));
+    // On the public network, a batch of free calls is free and needs no account.
+    if !exists && call.makes(&|call| call.inner_calls().is_none() && !calls::is_free(state, call)) {
+        return Err(InvalidTransaction::CannotPayFee { needed, balance: Tao::ZERO });
+    }
+    let balance = accounts::spendable(state, calls::payer(state, body));
+    if balance < needed && call.stake_taken().is_none() {
+        return Err(InvalidTransaction::CannotPayFee { needed, balance });
+    }
+    Ok(())
 }
 
 /// Checks that an extrinsic has no signed extension that the network lacks.

@@ -2,6 +2,7 @@
 
 import bittensor as bt
 import pytest
+from async_substrate_interface.errors import SubstrateRequestException
 from bittensor_wallet import Keypair
 
 ALICE, REAL, DELEGATE, POOR = (Keypair.create_from_uri(f"//{name}") for name in ["Alice", "Eve", "Dave", "poor"])
@@ -74,13 +75,16 @@ def test_a_proxy_stakes_for_the_real_account_and_cannot_transfer(chain):
     assert chain.balances(REAL)[1] == 0
 
 
-def test_the_real_account_pays_for_a_delegate_without_tao(chain):
+def test_the_real_account_pays_for_a_delegate_with_only_the_existential_deposit(chain):
     chain.add(DELEGATE, POOR, "Any")
     chain.send(DELEGATE, chain.call("Proxy.set_real_pays_fee", delegate=POOR.ss58_address, pays_fee=True))
     key = chain.substrate.create_storage_key(
         "Proxy", "RealPaysFeeConsentV1", [DELEGATE.ss58_address, POOR.ss58_address]
     )
     assert chain.substrate.rpc_request("state_getStorage", [key.to_hex()])["result"] == "0x"
+    with pytest.raises(SubstrateRequestException, match="Inability to pay"):
+        chain.send(POOR, chain.proxy(DELEGATE, "System.remark", remark="0x01"))
+    chain.send(ALICE, chain.call("Balances.transfer_keep_alive", dest=POOR.ss58_address, value=500))
     before, _ = chain.balances(DELEGATE)
     paid = chain.send(POOR, chain.proxy(DELEGATE, "System.remark", remark="0x00"))[
         "TransactionPayment.TransactionFeePaid"

@@ -58,6 +58,9 @@ const PER_ENTRY: u64 = 5;
 pub(super) fn dissolve_network(state: &mut Overlay<'_>, origin: Origin<'_>, netuid: u16) -> CallResult {
     ensure_sudo(state, origin)?;
     ensure(netuid != ROOT && subnets::exists(state, netuid), CallError::SubnetNotExists)?;
+    if params::is_corrected(state, Correction::SubnetChecks) {
+        ensure(!subnets::is_dissolving(state, netuid), CallError::SubnetNotExists)?;
+    }
     Ok(dissolve(state, netuid))
 }
 

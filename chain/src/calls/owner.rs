@@ -49,7 +49,12 @@ pub(super) fn name_missing_subnet(
         _ if ensure_sudo(state, origin).is_err() => CallError::BadOrigin,
         Call::SetParam { param: ParamId::mechanism_count | ParamId::fee_rate, .. }
         | Call::SetMechanismSplit { .. } => CallError::MechanismDoesNotExist,
-        Call::SetParam { param: ParamId::tempo, .. } if has_revised_checks(state) => {
+        Call::SetParam { param: ParamId::tempo | ParamId::voting_power_ema_alpha, .. }
+        | Call::UpdateSymbol { .. }
+        | Call::EnableVotingPowerTracking { .. }
+        | Call::DisableVotingPowerTracking { .. }
+            if has_revised_checks(state) =>
+        {
             CallError::SubnetNotExists
         }
         Call::SetParam { param: ParamId::epoch_consensus, .. }

@@ -50,6 +50,10 @@ corrections! {
     2 NewSubnetsEmit "Under 495, a new subnet gets TAO emission.";
     2 SmallNetworkBar "Under 495, the emission gate of a small network skips a bar at which it would overflow.";
     2 MainnetSettings "Under 495, the preset `mainnet` has the public `maturity_rate` and the parameters of root.";
+    2 SubstrateChecks "In extrinsics, the calls of `Balances` and `SafeMode` have Substrate's checks and errors.";
+    2 PoolChecks "The mempool checks an extrinsic's signer, fee, commitment and MEV shield as subtensor does.";
+    2 ShieldedSwaps "A coldkey whose announced swap is due can use the MEV shield, as `btcli` does by default.";
+    2 ProxyChecks "Under 495, only `Any` proxies can agree to pay fees, and no proxy hides a nested `batch_all`.";
 }
 
 impl ParamId {

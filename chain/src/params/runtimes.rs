@@ -61,7 +61,7 @@ pub struct Runtime {
     pub exact_moves: bool,
     /// `set_tempo` and `set_activity_cutoff_factor` of `SubtensorModule` succeed and do nothing.
     pub retired_owner_calls: bool,
-    /// Registrations and the calls of a subnet's owner have a few more checks, and some errors have new names.
+    /// Registrations, proxies, the mempool and an owner's calls have other checks, and some errors have new names.
     pub(crate) revised_checks: bool,
     /// A slot on root costs TAO instead of stake.
     pub priced_root_slots: bool,

@@ -22,6 +22,8 @@ const fn public_name(error: CallError) -> &'static str {
     match error {
         CallError::ProxyFiltered => CallError::CallFiltered.name(),
         CallError::InvalidAdminValue => CallError::InvalidValue.name(),
+        CallError::SafeModeIsOn => "Entered",
+        CallError::SafeModeIsOff => "Exited",
         _ => error.name(),
     }
 }
@@ -31,6 +33,8 @@ pub(crate) fn named(name: &str) -> Option<DispatchError> {
     match name {
         "BadOrigin" => Some(DispatchError::BadOrigin),
         "BelowMinimum" => Some(DispatchError::Token(TokenError::BelowMinimum)),
+        "ConsumerRemaining" => Some(DispatchError::ConsumerRemaining),
+        "Frozen" => Some(DispatchError::Token(TokenError::Frozen)),
         "FundsUnavailable" => Some(DispatchError::Token(TokenError::FundsUnavailable)),
         "NotExpendable" => Some(DispatchError::Token(TokenError::NotExpendable)),
         _ => ERRORS.iter().find_map(|&(pallet, _)| named_in(pallet, name)),
@@ -183,8 +187,15 @@ mod tests {
                     assert_eq!((found.index, found.name), (module.error[0], super::public_name(*error)));
                 }
                 _ => assert!(
-                    ["BadOrigin", "BelowMinimum", "FundsUnavailable", "NotExpendable"]
-                        .contains(&error.name()),
+                    [
+                        "BadOrigin",
+                        "BelowMinimum",
+                        "ConsumerRemaining",
+                        "Frozen",
+                        "FundsUnavailable",
+                        "NotExpendable"
+                    ]
+                    .contains(&error.name()),
                     "{error:?}"
                 ),
             }

@@ -17,7 +17,8 @@ use taonet_chain::{
     AccountId, Extrinsic, Hash, Transaction,
     admit::admit,
     extrinsic::{self, Form, blake2_256, codec::Encode},
-    ledger::accounts,
+    ledger::{accounts, params::is_corrected},
+    params::revisions::Correction,
 };
 
 /// The maximum number of extrinsics in the answer of `author_pendingExtrinsics`, because consensus waits while they are
@@ -106,6 +107,11 @@ impl Endpoint {
             birth_hash: birth_hash.unwrap_or_default(),
             bytes,
         };
+        if let Some(ciphertext) = extrinsic.encrypted()
+            && self.read(|view| Ok(is_corrected(view, Correction::PoolChecks))).await?
+        {
+            shield::check(era, &ciphertext).map_err(|error| refused(&error))?;
+        }
         Transaction::from_extrinsic(extrinsic).map_err(invalid)
     }
 

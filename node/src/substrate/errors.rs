@@ -48,6 +48,7 @@ const STANDARD_ERRORS: &[(&str, u8, &str)] = &[
     ("NonceAhead", 2, "Transaction will be valid in the future"),
     ("NotYetValid", 2, "Transaction will be valid in the future"),
     ("NonceUsed", 3, "Transaction is outdated"),
+    ("ShieldEraTooLong", 3, "Transaction is outdated"),
     ("BadSignature", 4, "Transaction has a bad signature"),
     ("Expired", 5, "Transaction has an ancient birth block"),
     ("UnknownBlock", 5, "Transaction has an ancient birth block"),

@@ -11,12 +11,20 @@
 //! Deviation: on the public network the author of the block decrypts, so that an extrinsic is hidden until it is in a
 //! block. Here it is hidden only on its way to the node.
 
+use crate::api_error::ApiError;
 use chacha20poly1305::{KeyInit, XChaCha20Poly1305, aead::Aead};
 use fips203::{
     ml_kem_768::{CT_LEN, CipherText, DecapsKey, KG},
     traits::{Decaps, KeyGen, SerDes},
 };
 use std::sync::LazyLock;
+use taonet_chain::extrinsic::Era;
+
+/// The longest era of `MevShield.submit_encrypted`, in blocks.
+const MAX_SHIELD_ERA: u64 = 8;
+
+/// The longest ciphertext of `MevShield.submit_encrypted`.
+const MAX_SHIELDED_BYTES: usize = 8_192;
 
 /// The public and the secret key of this process; `None` if the system has no entropy.
 static KEYS: LazyLock<Option<(Vec<u8>, DecapsKey)>> = LazyLock::new(|| {
@@ -32,6 +40,21 @@ const HEAD_BYTES: usize = 18;
 /// The key with which clients encrypt: ML-KEM-768.
 pub fn public_key() -> Option<Vec<u8>> {
     KEYS.as_ref().map(|(public, _)| public.clone())
+}
+
+/// Checks the public network's limits on the outer extrinsic.
+pub(super) fn check(era: Option<Era>, ciphertext: &[u8]) -> Result<(), ApiError> {
+    if ciphertext.len() > MAX_SHIELDED_BYTES {
+        let sentence = format!("the encrypted extrinsic is longer than {MAX_SHIELDED_BYTES} bytes");
+        return Err(ApiError::invalid(sentence, "Send a smaller call, or send it without the MEV shield."));
+    }
+    if era.is_none_or(|era| era.period > MAX_SHIELD_ERA) {
+        let sentence = format!("an encrypted extrinsic must expire within {MAX_SHIELD_ERA} blocks");
+        let mut error = ApiError::invalid(sentence, "Sign it with a shorter period.");
+        error.name = "ShieldEraTooLong".into();
+        return Err(error);
+    }
+    Ok(())
 }
 
 /// Decrypts `head | encapsulated key | nonce | encrypted extrinsic`. Returns `None` if the bytes were not encrypted

@@ -11,7 +11,7 @@
 //!    a batch, it is a call that fails.
 //! 4. `Sudo.sudo` succeeds even if its inner call fails. The event `Sudid` has the inner call's result.
 //! 5. A batch passes its origin on, and reports each call and its own end. Only root can put a batch directly into a
-//!    batch.
+//!    batch. Under runtime 495, a `batch_all` cannot reach another through a proxy either.
 //! 6. Behind a proxy the origin is the real account. Only a proxy of the type `Any` can call `Sudo.sudo`, and root has
 //!    no proxies.
 
@@ -26,7 +26,10 @@ use crate::{
         Extrinsic,
         request::{Accepts, Request},
     },
-    ledger::{accounts, governance::governance},
+    ledger::{
+        accounts,
+        governance::{governance, safe_mode},
+    },
     params::ParamId,
     state::movements::Movement,
     transaction::{Body, Transaction},
@@ -50,6 +53,7 @@ struct Context<'a> {
     /// The position of the extrinsic in its block.
     position: u32,
     is_in_batch: bool,
+    is_in_batch_all: bool,
 }
 
 impl<'a> Context<'a> {
@@ -90,7 +94,11 @@ pub(crate) fn dispatch(
     request: &Request,
 ) -> CallResult {
     let (signer, filter) = (Some(signer), Filter::OPEN);
-    run(state, Context { block, signer, filter, position, is_in_batch: false }, request)
+    run(
+        state,
+        Context { block, signer, filter, position, is_in_batch: false, is_in_batch_all: false },
+        request,
+    )
 }
 
 fn run(state: &mut Overlay<'_>, context: Context<'_>, request: &Request) -> CallResult {
@@ -132,6 +140,11 @@ fn call(state: &mut Overlay<'_>, context: Context<'_>, call: &Call, accepts: Acc
         (None, Accepts::Root | Accepts::Both) => Origin::key(&root),
         (Some(_), Accepts::Root) | (None, Accepts::Account) => return Err(CallError::BadOrigin),
     };
+    if params::is_corrected(state, Correction::SubstrateChecks)
+        && let Err(error) = check_as_substrate(state, context, call)
+    {
+        return restrictions::check_call(state, context.block.number, origin, call).and(Err(error));
+    }
     let make = if context.is_in_batch { batch_item } else { dispatch_as };
     make(state, context.block, origin, call).map_err(|error| match (error, call) {
         // The public network has no guardian. There only root enters safe mode.
@@ -153,12 +166,37 @@ fn call(state: &mut Overlay<'_>, context: Context<'_>, call: &Call, accepts: Acc
     })
 }
 
+/// The checks of Substrate's pallets that native calls lack, or report with another error.
+fn check_as_substrate(state: &dyn StateRead, context: Context<'_>, call: &Call) -> Result<(), CallError> {
+    let is_paused = || safe_mode(state).is_on(context.block.number);
+    let may_have = |who: &AccountId, balance: Tao| {
+        balance >= accounts::EXISTENTIAL_DEPOSIT
+            || accounts::reserved(state, who).is_zero()
+            || accounts::balance(state, who).is_zero()
+    };
+    match (context.signer, call) {
+        (Some(from), Call::Transfer { amount, .. } | Call::TransferKeepAlive { amount, .. }) => {
+            let left = accounts::balance(state, from).checked_sub(*amount);
+            ensure(left.is_none_or(|left| may_have(from, left)), CallError::Frozen)
+        }
+        (None, Call::ForceSetBalance { who, amount }) => {
+            ensure(may_have(who, *amount), CallError::ConsumerRemaining)
+        }
+        (None, Call::EnterSafeMode) => ensure(!is_paused(), CallError::SafeModeIsOn),
+        (None, Call::LeaveSafeMode) => ensure(is_paused(), CallError::SafeModeIsOff),
+        _ => Ok(()),
+    }
+}
+
 fn batch(state: &mut Overlay<'_>, context: Context<'_>, requests: &[Request], mode: BatchMode) -> CallResult {
     proxies::check_filter(state, context.filter, &Call::Batch { calls: Vec::new(), mode })?;
     let is_nested = requests.iter().any(|request| matches!(request, Request::Batch(..)));
-    ensure(!is_nested || context.signer.is_none(), CallError::CallFiltered)?;
+    let is_all = mode == BatchMode::All;
+    let is_all_in_all = is_all && context.is_in_batch_all && proxies::is_strict(state);
+    ensure(!(is_nested || is_all_in_all) || context.signer.is_none(), CallError::CallFiltered)?;
+    let inside = Context { is_in_batch: true, is_in_batch_all: context.is_in_batch_all || is_all, ..context };
     let results = requests.iter().map(|request| {
-        let events = run(state, Context { is_in_batch: true, ..context }, request)?;
+        let events = run(state, inside, request)?;
         state.record([Movement::EndOfItem]);
         Ok(events.into_iter().chain([Event::ItemCompleted]).collect())
     });

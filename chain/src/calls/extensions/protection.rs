@@ -71,13 +71,15 @@ pub(super) fn is_urgent(state: &dyn StateRead, body: &Body) -> bool {
 }
 
 /// The highest fee that the payer's guard allows. The fee is unlimited if the call is urgent, or if the signer has
-/// announced a swap.
+/// announced a swap. The MEV shield is never exempt, because it can be repeated.
 ///
 /// A thief cannot drain the coldkey by repeating these exempt calls. After one freeze, the coldkey can make no more
 /// calls. During a swap, only a few calls are allowed, and they enter a block only if they succeed.
 pub(super) fn max_fee(state: &dyn StateRead, now: u64, payer: &AccountId, body: &Body) -> Tao {
     let Some(allowance) = guards::guard(state, payer, now).allowance() else { return Tao::MAX };
-    let is_exempt = is_urgent(state, body) || swaps::announcement(state, &body.signer).is_some();
+    let is_shield = matches!(body.call, Call::Remark { .. });
+    let is_exempt =
+        is_urgent(state, body) || !is_shield && swaps::announcement(state, &body.signer).is_some();
     if is_exempt { Tao::MAX } else { allowance }
 }
 

@@ -8,7 +8,8 @@
 //! 3. The outer call succeeds even if the inner call fails. The event `ProxyExecuted` has the inner call's result.
 //! 4. Only a proxy of the type `Any` gets the rights that the real account has as governance.
 //! 5. The delegate pays the fee, unless the real account has agreed to pay it. The real account never pays a tip, and
-//!    pays nothing while it is frozen or has announced a swap.
+//!    pays nothing while it is frozen or has announced a swap. Under runtime 495, only a proxy of the type `Any` can
+//!    agree for it.
 //! 6. A call without a fee has none through a proxy either, and then enters a block only if the inner call succeeds.
 
 use crate::{
@@ -64,7 +65,13 @@ pub(super) fn act(
 pub(super) fn check_filter(state: &dyn StateRead, filter: Filter, call: &Call) -> Result<(), CallError> {
     let is_batch = matches!(call, Call::Batch { .. });
     let is_allowed = filter.all(|one| one.allows(call) && (!is_batch || proxies::may_batch(state, one)));
-    ensure(is_allowed, CallError::ProxyFiltered)
+    let needs_any = matches!(call, Call::SetRealPaysFee { pays_fee: true, .. }) && is_strict(state);
+    ensure(is_allowed && (!needs_any || filter == Filter::OPEN), CallError::ProxyFiltered)
+}
+
+/// Whether proxies have the checks that runtime 495 has added.
+pub(super) fn is_strict(state: &dyn StateRead) -> bool {
+    added_params::corrected_runtime(state, Correction::ProxyChecks).revised_checks
 }
 
 /// The grant that a call uses (rule 1).

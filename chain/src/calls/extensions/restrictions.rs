@@ -23,8 +23,19 @@ pub(in crate::calls) fn check_call(
     call: &Call,
 ) -> Result<(), CallError> {
     proxies::check_filter(state, origin.filter, call)?;
-    swaps::check_not_announced(state, origin.account, call)?;
+    if !shields_due_swap(state, now, origin.account, call) {
+        swaps::check_not_announced(state, origin.account, call)?;
+    }
     protection::check_safe_mode(state, now, origin, call)
+}
+
+/// Whether the call is the MEV shield of a coldkey whose announced swap is due. The shield arrives as a remark with its
+/// ciphertext. It is refused while the owner must wait, because a thief could drain the coldkey through its fees.
+fn shields_due_swap(state: &dyn StateRead, now: u64, signer: &AccountId, call: &Call) -> bool {
+    // A ciphertext begins with a hash of 16 bytes, and the length of an encapsulated key of ML-KEM-768.
+    matches!(call, Call::Remark { bytes } if bytes.get(16..18) == Some(&1_088u16.to_le_bytes()[..]))
+        && params::is_corrected(state, Correction::ShieldedSwaps)
+        && swaps::announcement(state, signer).is_some_and(|swap| !swap.disputed && now >= swap.executable_at)
 }
 
 /// Checks the call, the tip and the fee of a transaction. `fee` includes the tip.

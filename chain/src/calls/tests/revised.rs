@@ -3,6 +3,7 @@
 
 mod emission;
 mod lending;
+mod pallets;
 mod staking;
 mod swaps;
 mod weights;
