@@ -190,6 +190,8 @@ function showStatus() {
   const question = subnet?.question ? `“${subnet.question}”` : 'questions.';
   setText($('#about'), height && !subnet ? 'This network has no subnet yet. `taonet subnets create` makes one.'
     : `Miners answer ${question} Validators rate them, and each epoch pays in alpha (α).`);
+  setText($('#market-note'), subnet?.note ?? '');
+  $('#market-note').hidden = !subnet?.note;
   setText($('#next-epoch'), left === undefined ? '–' : `in ${wait}`);
   $('#progress').value = clamp(1 - left / subnet?.tempo, 0, 1) || 0;
   setAttributes($('#follow'), { 'aria-pressed': state.cursor === undefined });
