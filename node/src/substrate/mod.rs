@@ -12,6 +12,7 @@ mod author;
 mod blocks;
 mod client;
 mod errors;
+mod finality;
 mod methods;
 mod params;
 mod reader;

@@ -9,6 +9,7 @@
 
 use super::{
     Endpoint, errors,
+    finality::UserAgent,
     params::Params,
     subscriptions::{Subscriptions, is_subscription},
 };
@@ -53,7 +54,7 @@ pub(super) struct Session {
 
 impl Session {
     /// Serves a WebSocket connection until the client disconnects or breaks a rule.
-    pub(super) async fn run(&self, mut socket: Socket) -> Result<(), Ended> {
+    pub(super) async fn run(&self, mut socket: Socket, agent: UserAgent) -> Result<(), Ended> {
         let mut progress = self.endpoint.context.progress.clone();
         let mut branch = self.endpoint.context.branch.subscribe();
         let mut subscriptions = Subscriptions::new(Arc::clone(&self.endpoint));
@@ -64,7 +65,9 @@ impl Session {
                 message = socket.next() => match message.transpose().map_err(|error| error.to_string())? {
                     Some(message @ (Message::Text(_) | Message::Binary(_))) => {
                         let _permit = self.connection.begin_request();
-                        let parts = self.respond(&message.into_data(), Some(&mut subscriptions)).await;
+                        let message = message.into_data();
+                        subscriptions.finality_pause = agent.pause(&message);
+                        let parts = self.respond(&message, Some(&mut subscriptions)).await;
                         send(&mut socket, parts).await?;
                     }
                     // Sending nothing flushes the reply that the library has queued.

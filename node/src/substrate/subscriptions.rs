@@ -4,8 +4,7 @@
 //! 1. A subscription remembers the next height, not a queue of blocks. Every block is reported once and in order. Only
 //!    a subscription to storage skips blocks, if it falls more than [`MAX_REPORTED`] behind.
 //! 2. An id is `0x` and 32 random hex digits, as on the public network.
-//! 3. A block is final when it is decided. Even so, an extrinsic is `finalized` only [`FINALITY_PAUSE`] after it is
-//!    `inBlock`.
+//! 3. An extrinsic is `finalized` right after it is `inBlock`, or for some clients after a pause (`finality.rs`).
 //! 4. A revert to a checkpoint looks like a reorganization. Subscriptions to heads and to storage report the newest
 //!    block of the new branch. An extrinsic whose block is gone is `retracted`, and is then watched as before.
 
@@ -35,10 +34,6 @@ const MAX_SUBSCRIPTIONS: usize = 1_024;
 const MAX_WATCHED_KEYS: usize = 1_024;
 /// The maximum length of a subscribed key: more than any storage item needs.
 const MAX_KEY_BYTES: usize = 256;
-/// The time between `inBlock` and `finalized`. Some clients keep only the newest notice of a subscription, and would
-/// wait forever for an `inBlock` that was overwritten; they look every 100 ms. The pause is shorter than a fast slot,
-/// so a client that waits for finality can still send an extrinsic in every block.
-const FINALITY_PAUSE: Duration = Duration::from_millis(150);
 
 pub(super) struct Subscriptions {
     endpoint: Arc<Endpoint>,
@@ -46,6 +41,8 @@ pub(super) struct Subscriptions {
     all: Vec<Subscription>,
     /// The headers that were reported last, and their heights. They are cached for the other subscriptions.
     headers: (Range<u64>, Vec<Value>),
+    /// The pause before `finalized` for the extrinsics that are submitted now.
+    pub(super) finality_pause: Duration,
 }
 
 struct Subscription {
@@ -55,6 +52,7 @@ struct Subscription {
     /// The height of the next block to report.
     next: u64,
     topic: Topic,
+    finality_pause: Duration,
 }
 
 enum Topic {
@@ -88,7 +86,12 @@ impl Subscription {
 
 impl Subscriptions {
     pub(super) fn new(endpoint: Arc<Endpoint>) -> Subscriptions {
-        Subscriptions { endpoint, all: Vec::new(), headers: Default::default() }
+        Subscriptions {
+            endpoint,
+            all: Vec::new(),
+            headers: Default::default(),
+            finality_pause: Duration::ZERO,
+        }
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -127,7 +130,13 @@ impl Subscriptions {
             "chain_subscribeFinalizedHeads" => ("chain_finalizedHead", Topic::Heads),
             other => return Err(errors::unknown_method(other)),
         };
-        self.all.push(Subscription { id: id.clone(), method, next, topic });
+        self.all.push(Subscription {
+            id: id.clone(),
+            method,
+            next,
+            topic,
+            finality_pause: self.finality_pause,
+        });
         Ok(id.into())
     }
 
@@ -141,7 +150,13 @@ impl Subscriptions {
         }
         let id = self.new_id()?;
         let topic = Topic::Ethereum(self.endpoint.ethereum.subscribe(request).await?);
-        self.all.push(Subscription { id: id.clone(), method: "eth_subscription", next: 0, topic });
+        self.all.push(Subscription {
+            id: id.clone(),
+            method: "eth_subscription",
+            next: 0,
+            topic,
+            finality_pause: Duration::ZERO,
+        });
         Ok(id.into())
     }
 
@@ -235,7 +250,7 @@ impl Subscriptions {
                 match outcome {
                     Outcome::Waiting => {}
                     Outcome::InBlock(hash) => {
-                        one.topic = Topic::Finality(*watched, hash, Instant::now() + FINALITY_PAUSE);
+                        one.topic = Topic::Finality(*watched, hash, Instant::now() + one.finality_pause);
                     }
                     Outcome::Gone => one.topic = Topic::Ended,
                 }
