@@ -28,7 +28,7 @@ use crate::{
     event::Event,
     hooks,
     ledger::{
-        epochs::EpochFunction,
+        epochs::{self, EpochFunction},
         params::{Settings, settings},
     },
     state::{
@@ -128,10 +128,24 @@ pub fn build_from(
     draft: Draft,
     waiting: &mut dyn Waiting,
 ) -> (Block, Outcome) {
+    build_observed(network, head, state, tree, draft, waiting, &mut ())
+}
+
+/// Like [`build_from`], but reports the block step to `observer`.
+#[doc(hidden)]
+pub fn build_observed(
+    network: &Network,
+    head: &Head,
+    state: &dyn StateRead,
+    tree: &Tree,
+    draft: Draft,
+    waiting: &mut dyn Waiting,
+    observer: &mut dyn StepObserver,
+) -> (Block, Outcome) {
     let timestamp_ms = draft.timestamp_ms.max(head.timestamp_ms.saturating_add(settings(state).slot_ms));
     let mut run = Run::start(network, state, context(head, draft.proposer), timestamp_ms);
     let evidence = run.keep_evidence(draft.evidence);
-    run.step();
+    run.step_observed(&epochs::run, observer);
     let transactions = run.keep_transactions(draft.transactions, waiting);
     let outcome = run.finish(tree);
     let header = Header {

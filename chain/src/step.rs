@@ -117,7 +117,8 @@ pub fn step_observed(
     hurry_epochs(state, &mut live, |clock| clock.limit_wait(block.number));
     let (due, decisions) = epochs::run_due_epochs(state, &mut live, &network, block.number);
     events.extend(decisions);
-    if !due.is_empty() {
+    let has_epochs = !due.is_empty();
+    if has_epochs {
         store(state, &live);
     }
     for (netuid, pending) in due {
@@ -129,6 +130,9 @@ pub fn step_observed(
         if let Some(live) = live.iter_mut().find(|live| live.netuid == netuid) {
             live.subnet = subnets::state_of(state, netuid).unwrap_or_default();
         }
+    }
+    if has_epochs {
+        observer.after_epochs(state);
     }
     update_moving_prices(state, &mut live, &network, block.number);
     store(state, &live);

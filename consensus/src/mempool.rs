@@ -161,7 +161,8 @@ impl Mempool {
     }
 
     /// Like [`Mempool::insert`], but skips the signature check if `is_checked` returns true for the transaction's id.
-    pub(crate) fn insert_with(
+    #[doc(hidden)]
+    pub fn insert_with(
         &mut self,
         state: &dyn StateRead,
         height: u64,

@@ -174,6 +174,18 @@ pub fn stakers(state: &dyn StateRead, netuid: u16, hotkey: &AccountId) -> Vec<(A
     shares.map(|((_, _, coldkey), share)| (coldkey, pool.value_of(share))).collect()
 }
 
+/// All stakes of a subnet by `(hotkey, coldkey)`, ascending.
+#[doc(hidden)]
+pub fn of_subnet(state: &dyn StateRead, netuid: u16) -> Vec<((AccountId, AccountId), Alpha)> {
+    let (pools, mut all) = (share_pools(state, netuid), Vec::new());
+    for ((_, hotkey, coldkey), share) in STAKE_SHARES.iter_from(state, &netuid) {
+        if let Ok(at) = pools.binary_search_by_key(&hotkey, |(of, _)| *of) {
+            all.push(((hotkey, coldkey), pools[at].1.value_of(share)));
+        }
+    }
+    all
+}
+
 /// The coldkeys that have staked with a hotkey on a subnet, ascending.
 pub(crate) fn holders(
     state: &dyn StateRead,

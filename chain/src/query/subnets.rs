@@ -18,7 +18,10 @@ use std::cmp::Reverse;
 use taonet_subnets::{
     amount::{Alpha, RAO_PER_TAO, Tao},
     fixed::U64F64,
-    yuma::mechanisms::{WHOLE, split_emission},
+    yuma::{
+        mechanisms::{WHOLE, split_emission},
+        stake,
+    },
 };
 
 /// The maximum number of locks in a list. A full list takes about 200 kB. The list needs a limit because anybody with
@@ -264,7 +267,9 @@ pub fn metagraph(state: &dyn StateRead, netuid: u16) -> Option<Vec<NeuronInfo>> 
     subnets::subnet(state, netuid)?;
     let vectors = epochs::vectors(state, netuid);
     let all = neurons::neurons(state, netuid);
-    Some((0..).zip(&all).map(|(uid, neuron)| neuron_info(state, netuid, uid, neuron, &vectors)).collect())
+    let tao_weight = params::network(state).tao_weight;
+    let info = |(uid, neuron)| neuron_info(state, netuid, uid, neuron, &vectors, tao_weight);
+    Some((0..).zip(&all).map(info).collect())
 }
 
 fn neuron_info(
@@ -273,8 +278,10 @@ fn neuron_info(
     uid: u16,
     neuron: &neurons::Neuron,
     vectors: &epochs::Vectors,
+    tao_weight: u64,
 ) -> NeuronInfo {
     let hotkey = neuron.hotkey;
+    let (alpha, root) = children::inherited(state, netuid, &hotkey);
     NeuronInfo {
         uid,
         hotkey,
@@ -282,7 +289,7 @@ fn neuron_info(
         registered_at: neuron.registered_at,
         alpha_stake: stakes::hotkey_total(state, netuid, &hotkey),
         tao_stake: stakes::root_stake(state, &hotkey),
-        stake_weight: children::stake_weight(state, netuid, &hotkey),
+        stake_weight: stake::total(alpha.units(), root.units(), tao_weight).to_u64(),
         active: at(&vectors.active, uid),
         validator_permit: at(&vectors.permits, uid),
         validator_trust: at(&vectors.validator_trust, uid),

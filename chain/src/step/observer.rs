@@ -6,6 +6,7 @@
 use crate::{
     crypto::AccountId,
     ledger::{claims::Claimed, subnets::Pending},
+    state::StateRead,
 };
 use taonet_subnets::{
     amount::{Alpha, Tao},
@@ -86,6 +87,10 @@ pub enum Payment {
 pub trait StepObserver {
     /// Called after each action.
     fn note(&mut self, event: StepEvent);
+
+    /// Called when the epochs of a block have paid, if it has any.
+    #[doc(hidden)]
+    fn after_epochs(&mut self, _state: &dyn StateRead) {}
 }
 
 /// Ignores everything.

@@ -1,14 +1,14 @@
 //! Who receives the alpha of an epoch.
 //!
-//! An epoch runs before the transactions of its block. So the block step alone, on a copy of the state before that
-//! block, shows what the epoch pays, and no trade is mistaken for pay.
+//! An epoch runs before the transactions of its block. So an observer of the block step sees what it pays, and no
+//! trade or claim is mistaken for pay.
 
 use std::collections::BTreeMap;
 use taonet_chain::{
     AccountId, BlockContext, Hash,
     ledger::{baskets::ESCROW, epochs, params, stakes, subnets},
     state::{Overlay, StateRead},
-    step::{Payment, StepEvent, step_observed},
+    step::{Payment, StepEvent, StepObserver, step_observed},
 };
 
 /// The payments of one epoch. Amounts are in base units.
@@ -43,34 +43,10 @@ impl Payout {
         if netuid == subnets::ROOT || !clock.due(number) {
             return None;
         }
-        let (mut after, mut steps) = (Overlay::new(state), Vec::<StepEvent>::new());
+        let mut observer = PayoutObserver::new(state, Some(netuid));
         let block = BlockContext { number, author: None, parent_hash: Hash::ZERO };
-        step_observed(&mut after, &block, &epochs::run, &mut steps);
-        if subnets::state_of(&after, netuid)?.clock.last_step_block != number {
-            return None;
-        }
-        let mut payout = Payout { payments: BTreeMap::new(), stakes: all_stakes(&after, netuid) };
-        let mut unearned = all_stakes(state, netuid);
-        for step in steps {
-            match step {
-                StepEvent::Paid { netuid: of, payment, hotkey, amount }
-                    if of == netuid && !amount.is_zero() =>
-                {
-                    payout.payments.entry(hotkey).or_default().push((payment, amount.units()));
-                }
-                StepEvent::Claimed { coldkey, paid } => {
-                    for kept in paid.iter().filter(|one| one.netuid == netuid && one.sold_for.is_none()) {
-                        *unearned.entry((kept.hotkey, coldkey)).or_default() += kept.amount.units();
-                    }
-                }
-                _ => {}
-            }
-        }
-        payout.stakes.retain(|keys, alpha| {
-            *alpha = alpha.saturating_sub(unearned.get(keys).copied().unwrap_or(0));
-            *alpha > 0
-        });
-        Some(payout)
+        step_observed(&mut Overlay::new(state), &block, &epochs::run, &mut observer);
+        observer.payouts.remove(&netuid)
     }
 
     /// The sum of some kinds of payments for a hotkey.
@@ -80,13 +56,50 @@ impl Payout {
     }
 }
 
+/// Collects the payouts of one block step.
+pub(crate) struct PayoutObserver<'a> {
+    before: &'a dyn StateRead,
+    /// The subnet to observe; `None` for all.
+    only: Option<u16>,
+    /// By netuid.
+    pub(crate) payouts: BTreeMap<u16, Payout>,
+}
+
+impl<'a> PayoutObserver<'a> {
+    pub(crate) fn new(before: &'a dyn StateRead, only: Option<u16>) -> PayoutObserver<'a> {
+        PayoutObserver { before, only, payouts: BTreeMap::new() }
+    }
+}
+
+impl StepObserver for PayoutObserver<'_> {
+    fn note(&mut self, event: StepEvent) {
+        match event {
+            StepEvent::Took { netuid, .. } if self.only.is_none_or(|only| only == netuid) => {
+                self.payouts.insert(netuid, Payout::default());
+            }
+            StepEvent::Paid { netuid, payment, hotkey, amount } if !amount.is_zero() => {
+                if let Some(payout) = self.payouts.get_mut(&netuid) {
+                    payout.payments.entry(hotkey).or_default().push((payment, amount.units()));
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn after_epochs(&mut self, state: &dyn StateRead) {
+        for (netuid, payout) in &mut self.payouts {
+            let before = all_stakes(self.before, *netuid);
+            payout.stakes = all_stakes(state, *netuid);
+            payout.stakes.retain(|keys, alpha| {
+                *alpha = alpha.saturating_sub(before.get(keys).copied().unwrap_or(0));
+                *alpha > 0
+            });
+        }
+    }
+}
+
 /// The stakes of a subnet by hotkey and coldkey, without those of baskets.
 pub fn all_stakes(state: &dyn StateRead, netuid: u16) -> BTreeMap<(AccountId, AccountId), u64> {
-    let mut all = BTreeMap::new();
-    for (hotkey, _) in stakes::share_pools(state, netuid) {
-        let stakers =
-            stakes::stakers(state, netuid, &hotkey).into_iter().filter(|(coldkey, _)| *coldkey != ESCROW);
-        all.extend(stakers.map(|(coldkey, alpha)| ((hotkey, coldkey), alpha.units())));
-    }
-    all
+    let all = stakes::of_subnet(state, netuid).into_iter().filter(|((_, coldkey), _)| *coldkey != ESCROW);
+    all.map(|(keys, alpha)| (keys, alpha.units())).collect()
 }

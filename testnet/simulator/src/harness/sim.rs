@@ -18,10 +18,16 @@ use super::{
     spec::{AccountSpec, MinerSpec, NetworkSpec, Preset, SubnetSpec, ValidatorSpec},
     view::{Directory, Done, History, Metagraph, Pool, View},
 };
-use crate::explain::{Record, epoch::Epoch, screen};
+use crate::explain::{
+    Record,
+    epoch::Epoch,
+    payout::{Payout, PayoutObserver},
+    screen,
+};
 use std::{collections::BTreeMap, fmt, str::FromStr, sync::Arc};
 use taonet_chain::{
-    AccountId, Call, Event, Hash, Keypair, genesis::ParamText, memory::MemoryChain, query, state::MemoryState,
+    AccountId, Call, Event, Hash, Keypair, execute::build_observed, genesis::ParamText, memory::MemoryChain,
+    query, state::MemoryState, step::StepObserver,
 };
 use taonet_consensus::{Mempool, Time};
 use taonet_subnets::{
@@ -136,7 +142,9 @@ impl Sim {
 
     /// Makes a number of blocks.
     pub fn run_blocks(&mut self, blocks: u64) {
-        (0..blocks).for_each(|_| self.now.make_block());
+        for _ in 0..blocks {
+            self.now.make_block(false);
+        }
     }
 
     /// Makes blocks until every subnet has run `epochs` more epochs. Subnets that never run epochs are ignored.
@@ -324,12 +332,15 @@ impl Sim {
 }
 
 impl SimState {
-    /// Makes a block and shows it to the participants.
-    fn make_block(&mut self) {
+    /// Makes a block and shows it to the participants. With `observes`, returns what its epochs have paid.
+    fn make_block(&mut self, observes: bool) -> BTreeMap<u16, Payout> {
         let height = self.chain.head.height + 1;
         let mut offer = self.mempool.offer(&self.chain.state, height);
-        let (block, outcome) = self.chain.build_from(self.chain.draft(Vec::new()), &mut offer);
-        let stale = offer.into_stale();
+        let MemoryChain { network, head, state, tree } = &self.chain;
+        let (mut paid, draft) = (PayoutObserver::new(state, None), self.chain.draft(Vec::new()));
+        let observer: &mut dyn StepObserver = if observes { &mut paid } else { &mut () };
+        let (block, outcome) = build_observed(network, head, state, tree, draft, &mut offer, observer);
+        let (stale, payouts) = (offer.into_stale(), paid.payouts);
         self.mempool.forget(stale);
         let undo = self.chain.state.undo_of(&outcome.changes);
         self.chain.commit(&block, &outcome);
@@ -337,6 +348,7 @@ impl SimState {
         self.participants.settle(height, &outcome.receipts, |_| true);
         self.history.add(Record { block, receipts: outcome.receipts, events: outcome.events }, undo);
         self.act();
+        payouts
     }
 
     /// Shows the last block to the participants and sends their calls.
@@ -355,7 +367,9 @@ impl SimState {
         let MemoryChain { head, state, .. } = &self.chain;
         let nonce = self.mempool.next_nonce(state, &key.account());
         let transaction = keys::sign(self.chain.genesis(), head.height, key, call, nonce, tip);
-        self.mempool.insert(state, head.height + 1, transaction)
+        // The signature that was just made is valid, unless the call needs one of Ethereum.
+        let is_signed = transaction.ethereum().is_none();
+        self.mempool.insert_with(state, head.height + 1, transaction, &|_| is_signed)
     }
 }
 

@@ -441,10 +441,7 @@ impl World {
                 "Use a shorter tempo.",
             ));
         }
-        let expected =
-            |netuid| Some((netuid, Payout::of_next_block(self.sim.state(), self.sim.height(), netuid)?));
-        let payouts: Vec<_> = subnets::netuids(self.sim.state()).into_iter().filter_map(expected).collect();
-        self.sim.run_blocks(1);
+        let payouts = self.sim.run_block_with_payouts();
         let (height, events) = (self.sim.height(), self.sim.last_events());
         self.must_serve |= events.iter().any(|event| matches!(event, Event::NeuronRegistered { .. }));
         self.events.extend((!events.is_empty()).then(|| (height, events.into())));

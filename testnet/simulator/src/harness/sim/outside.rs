@@ -1,8 +1,8 @@
 //! What a caller needs to run neurons of its own on a [`Sim`], as the Python package does.
 
 use super::{HarnessError, Sim};
-use crate::explain::Record;
-use std::sync::Arc;
+use crate::explain::{Record, payout::Payout};
+use std::{collections::BTreeMap, sync::Arc};
 use taonet_chain::{AccountId, Call, Event, Hash, Keypair};
 use taonet_subnets::amount::Tao;
 
@@ -25,6 +25,12 @@ impl Sim {
     /// but neither answers nor sends calls.
     pub fn set_stopped(&mut self, name: &str, is_stopped: bool) {
         self.now.participants.set_stopped(&self.directory.setup, name, is_stopped);
+    }
+
+    /// Makes a block, and returns what its epochs have paid, by netuid.
+    #[doc(hidden)]
+    pub fn run_block_with_payouts(&mut self) -> BTreeMap<u16, Payout> {
+        self.now.make_block(true)
     }
 
     /// The last block with its results.
