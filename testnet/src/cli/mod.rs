@@ -130,7 +130,11 @@ enum Command {
     },
     /// Answer the requests of the Python package, one JSON document in each line
     #[command(hide = true)]
-    Pipe,
+    Pipe {
+        /// Run whole commands instead
+        #[arg(long)]
+        commands: bool,
+    },
     /// Send the sales of a market's miners and validators
     #[command(hide = true)]
     Sell {
@@ -164,20 +168,25 @@ pub fn run() -> ExitCode {
     output::IS_QUIET.store(global.quiet && matches.subcommand_name() != Some("pipe"), Ordering::Relaxed);
     name_accounts_in_logs(names);
     let matches = if names.use_network(&global) { parse() } else { matches };
+    let outcome = execute(&commands, &matches, names);
+    stdout::finish(outcome.unwrap_or_else(|error| Output::from(&global).error(&error)))
+}
+
+/// Runs a command that has been parsed.
+fn execute(commands: &[commands::ChainCommand], matches: &ArgMatches, names: Names) -> Outcome {
     let is_query = |(one, _): (&commands::ChainCommand, _)| matches!(one.action, commands::Action::Query(_));
-    if commands::typed(&commands, &matches).is_some_and(is_query)
+    if commands::typed(commands, matches).is_some_and(is_query)
         || matches.subcommand_name() == Some("explain")
     {
         names.only_reads();
     }
-    let outcome = match commands::typed(&commands, &matches) {
+    match commands::typed(commands, matches) {
         Some((command, arguments)) => {
             let makes_blocks = matches.subcommand_name() == Some("dev");
             command.run(arguments, names, makes_blocks)
         }
-        None => run_network_command(&matches, names),
-    };
-    stdout::finish(outcome.unwrap_or_else(|error| Output::from(&global).error(&error)))
+        None => run_network_command(matches, names),
+    }
 }
 
 /// Gives the names to miners, validators and customers, which take only a plain function.
@@ -245,7 +254,8 @@ fn run_network_command(matches: &ArgMatches, names: Names) -> Outcome {
         Command::Wrap { folder, command } => Ok(wrap(&folder, &command)),
         Command::Completions(completions) => completions.run(grammar(&chain_commands(), &[], names), output),
         Command::Sell { folder } => Ok(crate::network::blocks::sales::run(&folder)),
-        Command::Pipe => pipe::run(names),
+        Command::Pipe { commands: false } => pipe::run(names),
+        Command::Pipe { commands: true } => pipe::command_lines::run(),
         Command::Node(node) => Ok(node.run(&taonet_runtime::Subtensor)),
     }
 }

@@ -7,6 +7,7 @@
 //! 3. Amounts are in TAO and alpha, proportions are from 0 to 1, and accounts have their names.
 //! 4. The package and the program come in one wheel, so the requests may change with every release.
 
+pub(super) mod command_lines;
 mod extras;
 mod functions;
 mod node;
@@ -106,13 +107,7 @@ struct Pipe {
 /// Answers requests until the input ends.
 pub(super) fn run(names: Names) -> Outcome {
     let mut pipe = Pipe { names, node: node::Node::new(names), sim: None, grammar: None };
-    let mut input = io::stdin().lock();
-    loop {
-        let mut line = Vec::new();
-        let read = input.by_ref().take(MAX_LINE_BYTES).read_until(b'\n', &mut line);
-        if read.map_err(|error| system("cannot read a request", &error))? == 0 {
-            return Ok(ExitCode::SUCCESS);
-        }
+    while let Some(line) = read_line()? {
         let request = serde_json::from_slice(&line).map_err(|error| {
             let remedy =
                 "Check the types of the arguments, and that the package and the program have one version.";
@@ -127,6 +122,14 @@ pub(super) fn run(names: Names) -> Outcome {
             return Ok(ExitCode::FAILURE);
         }
     }
+    Ok(ExitCode::SUCCESS)
+}
+
+/// The next line of stdin; `None` at its end.
+fn read_line() -> Result<Option<Vec<u8>>, ApiError> {
+    let mut line = Vec::new();
+    let read = io::stdin().lock().take(MAX_LINE_BYTES).read_until(b'\n', &mut line);
+    read.map(|bytes| (bytes > 0).then_some(line)).map_err(|error| system("cannot read a request", &error))
 }
 
 impl Pipe {

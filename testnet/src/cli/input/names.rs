@@ -89,7 +89,17 @@ impl Names {
     /// the name of a subnet, and the first parse did not know which network to ask.
     pub(crate) fn use_network(self, global: &Global) -> bool {
         self.0.global.get_or_init(|| global.clone());
-        self.0.unresolved.load(Ordering::Relaxed)
+        self.take_unresolved()
+    }
+
+    /// Whether the name of a subnet was parsed without a network since the last call.
+    pub(crate) fn take_unresolved(self) -> bool {
+        self.0.unresolved.swap(false, Ordering::Relaxed)
+    }
+
+    /// How many names have been read.
+    pub(crate) fn count(self) -> usize {
+        self.known().all.len()
     }
 
     /// The options that choose the network.

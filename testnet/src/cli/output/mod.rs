@@ -154,11 +154,21 @@ pub(crate) async fn reader_gone() {
 /// Whether [`remark`] is silent.
 pub(crate) static IS_QUIET: AtomicBool = AtomicBool::new(false);
 
+/// The remarks that the command has made.
+static REMARKS: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
+
+/// Lets the next command of this process make the same remarks.
+pub(crate) fn forget_remarks() {
+    if let Ok(mut made) = REMARKS.lock() {
+        made.clear();
+    }
+}
+
 /// Prints a remark on the user's input to stderr, even with `--json`, but not with `--quiet`. A command makes each
 /// remark only once.
 pub(crate) fn remark(text: &str) {
-    static MADE: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
-    if !IS_QUIET.load(Ordering::Relaxed) && MADE.lock().is_ok_and(|mut made| made.insert(text.to_owned())) {
+    if !IS_QUIET.load(Ordering::Relaxed) && REMARKS.lock().is_ok_and(|mut made| made.insert(text.to_owned()))
+    {
         let _ = write!(io::stderr(), "{}", wrap("note: ", 6, text));
     }
 }

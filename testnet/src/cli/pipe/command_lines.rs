@@ -1,0 +1,92 @@
+//! `taonet pipe --commands`: runs one command after another, so that the Python package starts no process for each.
+//!
+//! Rules:
+//! 1. Each line of stdin has the words of a command, as a list in JSON. The command prints what it always prints. Then
+//!    follow a zero byte, which no command prints, and a line with its [`End`].
+//! 2. A command that may start a process is refused, and so is wrong usage. Python runs these on their own.
+//! 3. The process ends after an error, because a command may leave a note that counts until its process has ended.
+
+use super::{grammar, read_line};
+use crate::cli::{
+    chain::commands::{self, Action, ChainCommand},
+    execute,
+    input::names::Names,
+    output::{self, Outcome, Output, stdout},
+};
+use clap::{ArgMatches, Command, FromArgMatches};
+use serde_json::json;
+use std::{ffi::OsString, process::ExitCode, sync::atomic::Ordering};
+use taonet_node::cli::Global;
+
+/// The process ends when its commands have read so many names of accounts, because names are never freed.
+const MAX_NAMES_READ: usize = 300_000;
+
+/// How a command has ended.
+struct End {
+    has_succeeded: bool,
+    /// Whether the process ends too.
+    is_last: bool,
+}
+
+struct CommandLines {
+    commands: Vec<ChainCommand>,
+    grammar: Command,
+    /// The names in `grammar`, which belong to no network.
+    placeholder: Names,
+    names_read: usize,
+}
+
+/// Runs commands until the input ends.
+pub(in crate::cli) fn run() -> Outcome {
+    let placeholder = Names::new(&[]);
+    let (commands, grammar) = grammar(placeholder);
+    let mut lines = CommandLines { commands, grammar, placeholder, names_read: 0 };
+    while let Some(line) = read_line()? {
+        let end = lines.run(&line);
+        let answer = json!(end.as_ref().map(|end| [end.has_succeeded, end.is_last]));
+        if !stdout::print(&format!("\0{answer}")) || end.is_some_and(|end| end.is_last) {
+            break;
+        }
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+impl CommandLines {
+    /// Returns `None` if the command is refused.
+    fn run(&mut self, line: &[u8]) -> Option<End> {
+        let words: Vec<String> = serde_json::from_slice(line).ok()?;
+        let words = Vec::from_iter(words.into_iter().map(OsString::from));
+        output::forget_remarks();
+        output::IS_QUIET.store(false, Ordering::Relaxed);
+        let mut matches = self.grammar.try_get_matches_from_mut(&words).ok()?;
+        if !self.serves(&matches) {
+            return None;
+        }
+        let (global, names) = (Global::from_arg_matches(&matches).ok()?, Names::new(&words));
+        output::IS_QUIET.store(global.quiet, Ordering::Relaxed);
+        names.use_network(&global);
+        if self.placeholder.take_unresolved() {
+            matches = grammar(names).1.try_get_matches_from(&words).ok()?;
+        }
+        let outcome = execute(&self.commands, &matches, names);
+        self.names_read += names.count();
+        let is_last = outcome.is_err() || self.names_read > MAX_NAMES_READ;
+        let code = outcome.unwrap_or_else(|error| Output::from(&global).error(&error));
+        Some(End { has_succeeded: code == ExitCode::SUCCESS, is_last })
+    }
+
+    fn serves(&self, matches: &ArgMatches) -> bool {
+        if let Some((command, _)) = commands::typed(&self.commands, matches) {
+            return !matches!(command.action, Action::Local(_));
+        }
+        match matches.subcommand() {
+            Some(("run", run)) => !run.contains_id("command"),
+            Some(("net", net)) => !matches!(net.subcommand_name(), Some("add" | "remove" | "restart")),
+            Some((
+                "dev" | "explain" | "kill" | "logs" | "pause" | "resume" | "save" | "status" | "wait",
+                _,
+            )) => true,
+            _ => false,
+        }
+    }
+}
