@@ -1,7 +1,10 @@
 """The SDK inside a test, on a network whose blocks are made on request."""
 
+import asyncio
 import subprocess
 import sys
+import time
+from concurrent.futures import ThreadPoolExecutor
 from importlib import import_module
 from importlib.metadata import version
 from pathlib import Path
@@ -18,13 +21,13 @@ Keypair = import_module("bittensor.wallets" if IS_11 else "bittensor_wallet").Ke
 BOB, ZED, POOR = map(Keypair.create_from_uri, ["//Bob", "//Zed", "//poor"])
 
 
-def transfer(client, sender=BOB, wait=True):
+def transfer(client, sender=BOB, wait=True, **options):
     """Sends one TAO to Zed, and says whether that succeeded."""
     waiting = {"wait_for_inclusion": wait, "wait_for_finalization": wait}
     if IS_11:
         return client.execute(bt.Transfer(dest_ss58=ZED.ss58_address, amount_tao=1), sender, **waiting).success
     wallet = SimpleNamespace(name="w", coldkey=sender, coldkeypub=sender, unlock_coldkey=lambda: sender)
-    done = client.transfer(wallet, ZED.ss58_address, bt.Balance.from_tao(1), **waiting)
+    done = client.transfer(wallet, ZED.ss58_address, bt.Balance.from_tao(1), **waiting, **options)
     return getattr(done, "success", done)
 
 
@@ -46,7 +49,65 @@ def test_only_a_transaction_that_the_test_waits_for_makes_a_block(net):
     assert (net.height, net.balance(ZED.ss58_address)) == (start + 3, 2)
 
 
+@pytest.mark.parametrize("blocks", ["manual", "instant"])
+def test_a_wait_gets_exactly_its_blocks(net, blocks):
+    net.run("dev", "blocks", blocks)
+    start = net.height
+    with bt.Subtensor(net.sdk_url) as client:
+        client.wait_for_block()
+        client.wait_for_block(start + 12)
+    net.blocks(1)
+    assert net.height == start + 13
+
+
+def test_an_asynchronous_wait_gets_its_blocks(net):
+    async def wait(height):
+        async with (bt.Subtensor if IS_11 else bt.AsyncSubtensor)(net.sdk_url) as client:
+            await client.wait_for_block(height)
+
+    asyncio.run(wait(goal := net.height + 3))
+    assert net.height == goal
+
+
+def test_a_loop_that_reads_the_height_gets_its_blocks(net):
+    goal = net.height + 3
+    with bt.Subtensor(net.sdk_url) as client:
+        while client.block < goal:
+            time.sleep(0.05)
+    assert net.height == goal
+
+
+if version("bittensor").startswith("10."):
+
+    def test_mev_protection_gets_its_blocks(net):
+        with bt.Subtensor(net.sdk_url) as client:
+            assert transfer(client, mev_protection=True)
+        assert net.balance(ZED.ss58_address) == 1
+
+
 if IS_11:
+
+    def test_a_wait_for_an_epoch_ends_with_it(net):
+        with bt.Subtensor(net.sdk_url) as client:
+            assert client.wait_for_epoch(1).block == net.height == net.subnet().last_epoch
+
+    def test_a_listener_gets_blocks_only_while_the_test_waits(net):
+        def listen():
+            for header in client.blocks():
+                seen.append(header.number)
+                if len(seen) == 8:
+                    return
+
+        start, seen = net.height, []
+        with bt.Subtensor(net.sdk_url) as client, ThreadPoolExecutor() as threads:
+            listener = threads.submit(listen)
+            for made in range(5):
+                while len(seen) <= made:
+                    time.sleep(0.05)
+                assert net.height == start + made
+                net.blocks(1)
+            listener.result()
+        assert net.height == seen[-1] == start + 7
 
     def test_a_shielded_transaction_gets_its_block(net):
         with bt.Subtensor(net.sdk_url) as client:

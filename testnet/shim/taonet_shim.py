@@ -9,7 +9,9 @@ Rules:
 3. The external address of this computer is `BT_AXON_EXTERNAL_IP`, or else 127.0.0.1. If taonet has not started the
    program, it is 127.0.0.2, because `taonet localnet` then refuses an axon at 127.0.0.1.
 4. The shim imports no client. It patches each module when the program loads it.
-5. A test is told when a client waits for the block of an extrinsic, so that it can make that block.
+5. A test is told when a client waits for the block of an extrinsic, or for the next block, so that it can make it.
+6. A node delays `finalized` for requests that end with their id, as those of SDK 9 and 10 do. Only their asynchronous
+   clients need that, so the shim moves the id of a blocking client to the front.
 """
 
 from __future__ import annotations
@@ -19,10 +21,11 @@ import sys
 import threading
 import time
 from collections import deque
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import AsyncIterator, Callable, Iterator, Sequence
 from contextlib import contextmanager, suppress
+from functools import wraps
 from importlib.machinery import ModuleSpec
-from types import ModuleType
+from types import FrameType, ModuleType
 from typing import TYPE_CHECKING, Any
 from weakref import WeakKeyDictionary
 
@@ -38,6 +41,10 @@ ANSWER_TIME, MAX_ANSWER = 20, 65_536
 
 #: How many of its latest ciphertexts the shim recognizes in a message.
 MAX_REMEMBERED = 4_096
+
+#: A line of code waits for a block if it has read the same height this often, and for this many seconds.
+POLLS, POLLING_TIME = 3, 3
+LONG_AGO = float("-inf")
 
 #: The first parameters of the functions that encrypt weights, up to the hotkey.
 OF_WEIGHTS = {
@@ -110,20 +117,82 @@ class Chains:
                 print(error, file=sys.stderr)
                 raise
         for request in lower.split('"author_submitandwatchextrinsic"')[1:]:
-            self.tell_tests(request)
+            import re
 
-    def tell_tests(self, request: str) -> None:
-        """Names the extrinsic by its first digits, which include the signature (rule 5)."""
-        import re
+            # The first digits of an extrinsic include its signature.
+            for digits in re.findall("[0-9a-f]{16,400}", request)[:1]:
+                tell_tests("sends", digits)
 
-        for digits in re.findall("[0-9a-f]{16,400}", request)[:1]:
-            for path in os.environ.get("TAONET_TEST_PIPES", "").splitlines():
-                # The test may have ended.
-                with suppress(OSError), open(os.open(path, os.O_WRONLY | os.O_NONBLOCK), "w") as pipe:
-                    pipe.write(f"{os.getpid()} {digits}\n")
+    def port(self) -> str:
+        """The port of the chain that was asked last."""
+        url = self.last or (self.networks[-1] if self.networks else None) or ""
+        return url.rpartition(":")[2].partition("/")[0] or "none"
 
 
 CHAINS = Chains()
+
+
+def tell_tests(*words: object) -> None:
+    """Rule 5."""
+    for path in os.environ.get("TAONET_TEST_PIPES", "").splitlines():
+        # The test may have ended.
+        with suppress(OSError), open(os.open(path, os.O_WRONLY | os.O_NONBLOCK), "w") as pipe:
+            print(os.getpid(), *words, file=pipe)
+
+
+class Subscriber:
+    """A subscription to headers. It waits for a block when it has dealt with one header and wants another."""
+
+    def __init__(self) -> None:
+        self.port = ""
+
+    def __enter__(self) -> Subscriber:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        tell_tests("leaves", id(self))
+
+    def handled(self, block: Any, result: Any = None) -> Any:
+        self.port = self.port or CHAINS.port()
+        if result is None:
+            tell_tests("waits", id(self), self.port, block["header"]["number"])
+        return result
+
+
+class Polls(threading.local):
+    """Finds the loops of a thread that read the height until it changes."""
+
+    def __init__(self) -> None:
+        # The call that has read the height last. For each of its lines: that height, how often, and since when.
+        self.caller: FrameType | None = None
+        self.lines: dict[int, tuple[int, int, float]] = {}
+
+    def note(self, height: int) -> int:
+        if "TAONET_TEST_PIPES" not in os.environ:
+            return height
+        frame = sys._getframe(1)
+        getters = ("block", "get_latest_round", "<lambda>")
+        while frame.f_back and (frame.f_globals is globals() or frame.f_code.co_name in getters):
+            frame = frame.f_back
+        # The event loop of a blocking client runs the reads of all its callers.
+        if str(frame.f_globals.get("__name__")).startswith("asyncio"):
+            return height
+        if frame is not self.caller:
+            self.caller, self.lines = frame, {}
+        now = time.monotonic()
+        last, count, since = self.lines.get(frame.f_lasti, (height, 0, now))
+        if height != last:
+            # A loop that has waited before needs only one more read.
+            count, since = (0, now) if since > LONG_AGO else (POLLS - 2, since)
+        if count + 1 >= POLLS and now >= since + POLLING_TIME:
+            since = LONG_AGO
+            is_main = threading.current_thread() is threading.main_thread()
+            tell_tests("polls" if is_main else "waits", "loop", CHAINS.port(), height)
+        self.lines[frame.f_lasti] = height, count + 1, since
+        return height
+
+
+HEIGHT_POLLS = Polls()
 
 
 def is_open(connection: Any) -> bool:
@@ -232,7 +301,7 @@ class Timelocks:
         return self.envelope(data, reveal_round)
 
     def get_latest_round(self) -> int:
-        return CHAINS.height()
+        return HEIGHT_POLLS.note(CHAINS.height())
 
     def get_signature_for_round(self, reveal_round: int) -> str:
         height = CHAINS.height()
@@ -307,6 +376,21 @@ def patch_websockets(module: Any) -> None:
     watch(module.ClientConnection, url_of)
 
 
+def patch_blocking_websockets(module: Any) -> None:
+    real = module.ClientConnection.send
+
+    def send(connection: Any, message: Any, *values: Any, **named: Any) -> Any:
+        """Rule 6."""
+        if CHAINS.networks and isinstance(message, str) and '"author_submitAndWatchExtrinsic"' in message:
+            import re
+
+            message = re.sub(r'^{(.*), ?("id": ?"?\w+"?)}$', r"{\2, \1}", message)
+        return real(connection, message, *values, **named)
+
+    module.ClientConnection.send = send
+    patch_websockets(module)
+
+
 def patch_websocket_client(module: Any) -> None:
     real = module.WebSocket.connect
 
@@ -318,11 +402,82 @@ def patch_websocket_client(module: Any) -> None:
     watch(module.WebSocket, lambda connection: getattr(connection, "taonet_url", ""))
 
 
+def blocking_handler(real: Function) -> Function:
+    def method(*values: Any, **named: Any) -> Any:
+        if not (handler := named.pop("subscription_handler", None)):
+            return real(*values, **named)
+        with Subscriber() as one:
+            return real(*values, subscription_handler=lambda block: one.handled(block, handler(block)), **named)
+
+    return method
+
+
+def async_handler(real: Function) -> Function:
+    async def method(*values: Any, **named: Any) -> Any:
+        if not (handler := named.pop("subscription_handler", None)):
+            return await real(*values, **named)
+
+        async def handle(block: Any) -> Any:
+            return one.handled(block, await handler(block))
+
+        with Subscriber() as one:
+            return await real(*values, subscription_handler=handle, **named)
+
+    return method
+
+
+def header_stream(real: Function) -> Function:
+    async def method(*values: Any, **named: Any) -> AsyncIterator[Any]:
+        with Subscriber() as one:
+            async for block in real(*values, **named):
+                yield block
+                one.handled(block)
+
+    return method
+
+
+def blocking_height(real: Function) -> Function:
+    return lambda *values, **named: HEIGHT_POLLS.note(real(*values, **named))
+
+
+def async_height(real: Function) -> Function:
+    async def method(*values: Any, **named: Any) -> int:
+        return HEIGHT_POLLS.note(await real(*values, **named))
+
+    return method
+
+
+def methods(class_name: str, names: str, wrap: Callable[[Function], Function]) -> Callable[[ModuleType], None]:
+    """A patch that wraps methods or properties, as far as this release of the module has them."""
+
+    def patch(module: ModuleType) -> None:
+        owner = getattr(module, class_name, None)
+        for name in names.split():
+            real = getattr(owner, name, None)
+            if isinstance(real, property) and real.fget:
+                setattr(owner, name, real.getter(wraps(real.fget)(wrap(real.fget))))
+            elif callable(real):
+                setattr(owner, name, wraps(real)(wrap(real)))
+
+    return patch
+
+
+HANDLERS = "get_block_handler _get_block_handler"
+
 PATCHES: dict[str, Callable[[ModuleType], None]] = {
     "bittensor_drand": patch_drand,
     "bittensor_core": patch_timelocks,
     "bittensor.utils.networking": patch_address,
-    "websockets.sync.client": patch_websockets,
+    # SDK 9 and 10.
+    "async_substrate_interface.sync_substrate": methods("SubstrateInterface", HANDLERS, blocking_handler),
+    "async_substrate_interface.async_substrate": methods("AsyncSubstrateInterface", HANDLERS, async_handler),
+    "bittensor.core.subtensor": methods("Subtensor", "get_current_block", blocking_height),
+    "bittensor.core.async_subtensor": methods("AsyncSubtensor", "get_current_block", async_height),
+    # SDK 11.
+    "bittensor._substrate": methods("RpcSubstrate", "blocks", header_stream),
+    "bittensor.sync": methods("SyncClient", "block", blocking_height),
+    "bittensor.client": methods("Client", "block", async_height),
+    "websockets.sync.client": patch_blocking_websockets,
     "websockets.asyncio.client": patch_websockets,
     "websocket._core": patch_websocket_client,
 }

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from contextlib import closing, suppress
 from pathlib import Path
 from typing import Any
@@ -16,11 +16,11 @@ from ._program import TaonetError, call
 SHOWN = 5
 
 
-def states(env: Mapping[str, str]) -> dict[str, str]:
+def states(env: Mapping[str, str], run: Callable[..., str] = call) -> dict[str, str]:
     """The state of each process: first the nodes, then the neurons."""
     __tracebackhide__ = True
     # The exit code of `status` also says whether all is well.
-    status = json.loads(call(["--json", "status"], env, check=False))
+    status = json.loads(run(["--json", "status"], env, check=False))
     return {one["name"]: one["state"] for one in status["nodes"] + status["neurons"]}
 
 

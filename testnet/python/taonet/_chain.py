@@ -11,9 +11,10 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from typing import Any
 
+from ._commands import Commands
 from ._governance import GovernanceQueries
 from ._pipe import Pipe
-from ._program import TaonetError, call
+from ._program import TaonetError
 from ._rows import Commitment
 
 # The errors of a node that restarts or has lost a transaction, and for how many seconds a neuron tries again.
@@ -115,6 +116,7 @@ class Chain(GovernanceQueries):
         #: The subnet.
         self.netuid = int(os.environ["TAONET_NETUID"])
         self._pipes: dict[int, list[Pipe]] = {}
+        self._commands = Commands()
         key = os.environ.get("TAONET_KEY") or os.environ.get("TAONET_KEY_FILE") or "//Alice"
         #: This neuron's address. `chain.hotkey in metagraph` is false while the neuron has no UID.
         self.hotkey: str = self._ask("signer", key=key)
@@ -190,7 +192,7 @@ class Chain(GovernanceQueries):
         return any(neuron.validator_permit or neuron.registered_at >= max(last_epoch, 1) for neuron in own)
 
     def _query(self, *words: object) -> Any:
-        return repeat(lambda: json.loads(call(["--json", *words])))
+        return repeat(lambda: json.loads(self._commands.call(["--json", *words], os.environ)))
 
     def _next(self, height: int | None) -> Metagraph:
         self._last = from_rows(self._ask("next", netuid=self.netuid, height=height))

@@ -13,10 +13,11 @@ from typing import Any
 from ._api import AnyNetwork
 from ._awaited import awaited, record, states
 from ._chain import Metagraph, Neuron
+from ._commands import Commands
 from ._description import Function, invalid
 from ._governance import GovernanceQueries
 from ._pipe import Pipe
-from ._program import TaonetError, call
+from ._program import TaonetError
 from ._rows import Score
 from ._sdk_blocks import SdkBlocks
 from ._units import Amount, Duration, amount, seconds
@@ -28,15 +29,12 @@ SHARED = "taonet-module"
 LIMIT_MARGIN = 60
 
 
-def wait_for(
-    words: Iterable[object], env: Mapping[str, str], timeout: float | None, may_crash: Iterable[str], what: str = ""
-) -> Any:
-    """Runs a command that may wait for neurons, and returns its JSON. `what` is what it waits for, if that is known."""
-    __tracebackhide__ = True
-    own = {**env, "TAONET_MAY_CRASH": ",".join(may_crash)}
+def for_waiting(env: Mapping[str, str], timeout: float | None, may_crash: Iterable[str]) -> dict[str, str]:
+    """The variables of a command that may wait for neurons."""
+    own = {**env, "TAONET_MAY_CRASH": ",".join(sorted(may_crash))}
     if timeout is not None:
         own["TAONET_NEURON_TIMEOUT"] = f"{math.ceil(timeout) + LIMIT_MARGIN}s"
-    return json.loads(call(["--json", *words], own, timeout=timeout, awaited=lambda: what or awaited(env)))
+    return own
 
 
 @dataclass(frozen=True)
@@ -67,7 +65,10 @@ class Network(GovernanceQueries, AnyNetwork):
         self._saved: Saved | None = None
         # Whether the test has removed the network, so that nothing is left to check.
         self._is_down = False
-        self._sdk_blocks = SdkBlocks(env)
+        self._commands = Commands()
+        # The variables of the last command. With the same ones, the next needs no new process.
+        self._command_env = for_waiting(env, None, [])
+        self._sdk_blocks = SdkBlocks(env, self._call)
         super().__init__(Pipe(env), record["neurons"])
 
     def __repr__(self) -> str:
@@ -141,12 +142,12 @@ class Network(GovernanceQueries, AnyNetwork):
 
     def explain(self, netuid: int = 1) -> str:
         netuid = self._netuid(netuid)
-        return call(["explain", "epoch", "--netuid", netuid], self._env)
+        return self._call(["explain", "epoch", "--netuid", netuid])
 
     def kill(self, *names: str) -> None:
         """Kills nodes or neurons. This does not fail the test, and neither does an earlier crash of these neurons."""
         __tracebackhide__ = True
-        now = states(self._env)
+        now = self._states()
         ended = {name for name in names if name in self._neurons and now.get(name) in ("stopped", "killed")}
         self._killed |= ended
         if not ended or ended != set(names):
@@ -241,11 +242,11 @@ class Network(GovernanceQueries, AnyNetwork):
         __tracebackhide__ = True
         if self._is_down:
             return []
-        return [name for name, state in states(self._env).items() if state == "stopped" and name not in self._nodes]
+        return [name for name, state in self._states().items() if state == "stopped" and name not in self._nodes]
 
     def logs(self, *names: str, lines: int = 20) -> str:
         """The last lines of these processes, or of all."""
-        return call(["logs", *names, "--lines", lines], self._env)
+        return self._call(["logs", *names, "--lines", lines])
 
     def check(self) -> None:
         """Fails if a neuron has ended by itself, unless it may crash. The plugin calls this after each test."""
@@ -258,8 +259,19 @@ class Network(GovernanceQueries, AnyNetwork):
     def _wait(self, words: Iterable[object], timeout: Duration | None, what: str = "") -> Any:
         __tracebackhide__ = True
         limit = seconds(self._pipe, self.timeout if timeout is None else timeout)
+        self._command_env = env = for_waiting(self._env, limit, self._may_crash | self._killed)
         with self._sdk_blocks.paused():
-            return wait_for(words, self._env, limit, self._may_crash | self._killed, what)
+            line = ["--json", *words]
+            return json.loads(self._commands.call(line, env, timeout=limit, awaited=lambda: what or awaited(self._env)))
+
+    def _call(self, words: Iterable[object]) -> str:
+        """Runs a command that waits for no neuron."""
+        __tracebackhide__ = True
+        return self._commands.call(words, self._command_env)
+
+    def _states(self) -> dict[str, str]:
+        __tracebackhide__ = True
+        return states(self._command_env, self._commands.call)
 
     def _program(self, name: str, command: str | None, function: Function | None, sdk: bool) -> list[str]:
         """The options of `net add` for a neuron's program. Without a command, the neuron is built in."""
@@ -272,7 +284,7 @@ class Network(GovernanceQueries, AnyNetwork):
     def _add(self, name: str, netuid: int, options: list[str], timeout: Duration | None) -> str:
         """Returns the new neuron's hotkey."""
         __tracebackhide__ = True
-        state = states(self._env).get(name) if name in self._neurons else None
+        state = self._states().get(name) if name in self._neurons else None
         # A neuron that has ended, or whose UID a newcomer or a revert has taken, makes room for its successor.
         if state and (state not in ("running", "paused") or name not in self):
             if self._saved and name in self._saved.states:
@@ -315,9 +327,9 @@ class Network(GovernanceQueries, AnyNetwork):
         """The first call saves the network. Later calls restore the chain, and the processes that ran then."""
         if self._saved is None:
             self.checkpoint(SHARED)
-            self._saved = Saved(states(self._env), dict(self._neurons), self._may_crash | self._killed, self.timeout)
+            self._saved = Saved(self._states(), dict(self._neurons), self._may_crash | self._killed, self.timeout)
             return
-        saved, now, self.timeout = self._saved, states(self._env), self._saved.timeout
+        saved, now, self.timeout = self._saved, self._states(), self._saved.timeout
         lost = [name for name, state in now.items() if state != saved.states.get(name) == "running"]
 
         def bring_back(names: Iterable[str]) -> None:

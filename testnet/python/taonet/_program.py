@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterable, Mapping
 from contextlib import suppress
 from functools import cache
 from importlib import metadata
-from typing import Any
+from typing import Any, NamedTuple
 
 # How long a command may take to end after its timeout.
 STOP_SECONDS = 20
@@ -41,6 +41,32 @@ def program() -> str:
     return next(filter(os.path.isfile, found), "taonet")
 
 
+class Finished(NamedTuple):
+    """A command that has ended."""
+
+    code: int
+    stdout: str
+    stderr: str
+
+    def result(self, check: bool) -> str:
+        __tracebackhide__ = True
+        try:
+            answer: Any = json.loads(self.stdout) if self.code else {}
+            error = answer["error"] if check and self.code else answer.get("error")
+        except (ValueError, LookupError, TypeError, AttributeError):
+            sentence = (self.stdout + self.stderr).strip() or f"{program()} has ended with the code {self.code}"
+            raise TaonetError("CommandFailed", sentence) from None
+        print(self.stderr, end="", file=sys.stderr)
+        if error:
+            raise TaonetError(error["name"], error["sentence"], error["remedy"])
+        return self.stdout
+
+
+def timed_out(seconds: float, awaited: str) -> TaonetError:
+    remedy = "Read the logs, or raise the timeout. With wait=False, blocks and epochs wait for no neuron."
+    return TaonetError("Timeout", f"after {seconds:g} s, the network still waits for {awaited}", remedy)
+
+
 def call(
     words: Iterable[object],
     env: Mapping[str, str] | None = None,
@@ -60,22 +86,12 @@ def call(
         try:
             stdout, stderr = child.communicate(timeout=timeout)
         except subprocess.TimeoutExpired:
-            sentence = f"after {timeout:g} s, the network still waits for {awaited()}"
+            error = timed_out(timeout or 0, awaited())
             # After this signal a command cleans up: `dev` restores the way in which blocks are made.
             child.send_signal(signal.SIGINT)
             with suppress(subprocess.TimeoutExpired):
                 child.communicate(timeout=STOP_SECONDS)
-            remedy = "Read the logs, or raise the timeout. With wait=False, blocks and epochs wait for no neuron."
-            raise TaonetError("Timeout", sentence, remedy) from None
+            raise error from None
         finally:
             child.kill()
-    try:
-        answer: Any = json.loads(stdout) if child.returncode else {}
-        error = answer["error"] if check and child.returncode else answer.get("error")
-    except (ValueError, LookupError, TypeError, AttributeError):
-        sentence = (stdout + stderr).strip() or f"{program()} has ended with the code {child.returncode}"
-        raise TaonetError("CommandFailed", sentence) from None
-    print(stderr, end="", file=sys.stderr)
-    if error:
-        raise TaonetError(error["name"], error["sentence"], error["remedy"])
-    return stdout
+    return Finished(child.returncode, stdout, stderr).result(check)

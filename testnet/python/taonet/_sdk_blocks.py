@@ -1,11 +1,14 @@
-"""Makes the block that a test waits for, when it has sent a transaction with the official SDK.
+"""Makes the blocks that a test waits for with the official SDK.
 
 Rules:
-1. The shim writes a line to a named pipe whenever a client sends an extrinsic and waits for its block. Only the test
-   and the programs that it starts with `Network.environment` know that pipe, so neurons make no blocks.
+1. The shim writes a line to a named pipe whenever a client waits for the block of its extrinsic, or for the next
+   block. Only the test and the programs that it starts with `Network.environment` know that pipe, so neurons make no
+   blocks.
 2. Such an extrinsic gets one block when it is in the mempool, if blocks are made on request. A refused one gets none.
 3. The extrinsic of a program waits `PATIENCE` first, because the test may be about to make blocks for that program.
 4. No such block is made during a command of the test, and a command waits until the block is finished.
+5. A client that waits for the next block gets it only while the test waits too: at once in the SDK's `wait_for_…`
+   methods, or after `PATIENCE` in any other call. So a listener in the background sees only the blocks of the test.
 """
 
 from __future__ import annotations
@@ -16,31 +19,63 @@ import selectors
 import sys
 import threading
 import time
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import closing, contextmanager, suppress
 from http.client import HTTPConnection, HTTPException
 from pathlib import Path
+from types import FrameType
+from typing import NamedTuple
 from urllib.parse import urlsplit
 
 from ._awaited import record
-from ._program import TaonetError, call
+from ._program import TaonetError
 
-# In seconds: rule 3, how often the mempool is read, how long a node may take to answer, and after how long an
-# extrinsic that is not in the mempool is forgotten.
+# In seconds: rules 3 and 5, the longest pause between two looks, how long a node may take to answer, and after how long
+# an extrinsic that is not in the mempool is forgotten.
 PATIENCE, POLL_INTERVAL, ANSWER_TIME, MEMORY = 2, 0.05, 5, 30
 
 # The variable in which the shim finds the pipes, one in each line. `Taonet.up` does not pass it to neurons.
 PIPES = "TAONET_TEST_PIPES"
 
+# The packages in which a test waits for the chain, a thread or a program.
+WAITING_PACKAGES = {"async_substrate_interface", "bittensor", "taonet_shim", "websockets"}
+WAITING_PACKAGES |= {"asyncio", "concurrent", "multiprocessing", "queue", "selectors", "subprocess", "threading"}
+
+
+class Wish(NamedTuple):
+    """A client waits for the block after `height`."""
+
+    height: int
+    #: Whether the test itself asks for the height again and again.
+    is_polled: bool
+
+
+def waiting_calls(thread: int) -> list[FrameType]:
+    """The innermost calls of a thread, as far as they are in `WAITING_PACKAGES`."""
+    frame, calls = sys._current_frames().get(thread), []
+    while frame and str(frame.f_globals.get("__name__")).split(".")[0] in WAITING_PACKAGES:
+        calls.append(frame)
+        frame = frame.f_back
+    return calls
+
 
 class SdkBlocks:
-    def __init__(self, env: Mapping[str, str]) -> None:
+    def __init__(self, env: Mapping[str, str], call: Callable[[Iterable[object]], str]) -> None:
         #: What the shim needs to find the pipe.
         self.variables: dict[str, str] = {}
-        self._env = env
+        self._env, self._call = env, call
         self._lock = threading.Lock()
         self._commands = 0
         self._has_ended = False
+        # Whether blocks were made on request at the last look. If not, no look hurries, so as not to slow the test.
+        self._is_manual = True
+        # When each extrinsic is due, by its first digits.
+        self._due: dict[str, float] = {}
+        self._wishes: dict[tuple[str, str], Wish] = {}
+        # The thread of the test, the call in which it was last seen waiting, and since when.
+        self._test = threading.get_ident()
+        self._waits_in: FrameType | None = None
+        self._since = 0.0
 
     @contextmanager
     def running(self) -> Iterator[None]:
@@ -71,42 +106,81 @@ class SdkBlocks:
         finally:
             with self._lock:
                 self._commands -= 1
+                self._waits_in = None
 
     def _follow(self, pipe: int) -> None:
-        # When each extrinsic is due, by its first digits.
-        due: dict[str, float] = {}
-        rest = ""
+        rest, pause = "", POLL_INTERVAL
         selector = selectors.PollSelector()
         selector.register(pipe, selectors.EVENT_READ)
         while not self._has_ended:
-            if selector.select(POLL_INTERVAL if due else None):
+            if selector.select(pause if self._due or self._wishes else None):
                 *lines, rest = (rest + os.read(pipe, 65_536).decode()).split("\n")
-                for process, digits in map(str.split, filter(None, lines)):
-                    due[digits] = time.monotonic() + (0 if int(process) == os.getpid() else PATIENCE)
+                for line in filter(None, lines):
+                    self._note(*line.split())
+                pause = 0.001 if self._is_manual or self._wishes else POLL_INTERVAL
                 continue
+            pause = min(2 * pause, POLL_INTERVAL)
             with self._lock:
-                if self._commands == 0:
-                    now, pending = time.monotonic(), self._pending()
-                    ready = {one for one, at in due.items() if at <= now and any(one in full for full in pending)}
-                    due = {one: at for one, at in due.items() if one not in ready and now < at + MEMORY}
-                    if ready:
-                        self._mine()
+                try:
+                    if self._commands == 0 and self._due:
+                        self._serve_extrinsics()
+                    if self._commands == 0 and self._wishes:
+                        self._serve_wishes()
+                except TaonetError as error:
+                    print(f"taonet cannot make the block that the SDK waits for: {error}", file=sys.stderr)
+
+    def _note(self, process: str, kind: str, key: str, port: str = "", height: str = "") -> None:
+        """Reads a line of the shim."""
+        is_own = int(process) == os.getpid()
+        if kind == "sends":
+            self._due[key] = time.monotonic() + (0 if is_own else PATIENCE)
+            self._waits_in = None
+        elif kind == "leaves":
+            self._wishes.pop((process, key), None)
+        elif any(address.endswith(f":{port}") for address in self._addresses()):
+            self._wishes[process, key] = Wish(int(height), is_own and kind == "polls")
+
+    def _serve_extrinsics(self) -> None:
+        due, self._due = self._due, {}
+        now, pending = time.monotonic(), self._pending()
+        ready = {one for one, at in due.items() if at <= now and any(one in full for full in pending)}
+        if ready or any(now - POLL_INTERVAL < at <= now for at in due.values()):
+            self._is_manual = self._height_if("manual") is not None
+        self._due = {one: at for one, at in due.items() if one not in ready and now < at + MEMORY}
+        if ready and self._is_manual:
+            self._call(["--json", "dev", "mine", 1])
+
+    def _serve_wishes(self) -> None:
+        if any(wish.is_polled for wish in self._wishes.values()) or self._test_waits():
+            wishes, self._wishes = self._wishes.values(), {}
+            # At another height, the client has a block to look at, and will ask again.
+            if self._height_if("manual", "instant") in (wish.height for wish in wishes):
+                self._call(["--json", "dev", "mine", 1])
+
+    def _test_waits(self) -> bool:
+        """Rule 5."""
+        calls = waiting_calls(self._test)
+        if any(call.f_code.co_name.startswith("wait_for_") for call in calls):
+            return True
+        if calls and calls[-1] is not self._waits_in:
+            self._waits_in, self._since = calls[-1], time.monotonic()
+        return bool(calls) and time.monotonic() >= self._since + PATIENCE
+
+    def _height_if(self, *modes: str) -> int | None:
+        """The last block, if blocks are made in one of these ways."""
+        nodes = json.loads(self._call(["--json", "dev", "blocks"]))
+        return max((int(node["height"]) for node in nodes if node["blocks"] in modes), default=None)
+
+    def _addresses(self) -> list[str]:
+        nodes = (record(self._env) or {}).get("nodes", [])
+        return [urlsplit(node["substrate"]).netloc for node in nodes if node.get("substrate")]
 
     def _pending(self) -> list[str]:
         """The mempool of the first node that answers, which is the one that mines."""
         request = json.dumps({"jsonrpc": "2.0", "id": 1, "method": "author_pendingExtrinsics", "params": []})
-        nodes = (record(self._env) or {}).get("nodes", [])
-        for url in [node["substrate"] for node in nodes if node.get("substrate")]:
-            connection = HTTPConnection(urlsplit(url).netloc, timeout=ANSWER_TIME)
+        for address in self._addresses():
+            connection = HTTPConnection(address, timeout=ANSWER_TIME)
             with closing(connection), suppress(OSError, HTTPException, ValueError, KeyError):
                 connection.request("POST", "/", request, {"Content-Type": "application/json"})
                 return list(json.load(connection.getresponse())["result"])
         return []
-
-    def _mine(self) -> None:
-        try:
-            modes = json.loads(call(["--json", "dev", "blocks"], self._env))
-            if any(node["blocks"] == "manual" for node in modes):
-                call(["--json", "dev", "mine", 1], self._env)
-        except TaonetError as error:
-            print(f"taonet cannot make the block that the SDK waits for: {error}", file=sys.stderr)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import os
 import re
 import sys
@@ -11,11 +12,13 @@ from pathlib import Path
 from typing import Any
 
 from ._audit import Auditor
+from ._awaited import awaited
+from ._commands import Commands
 from ._description import Function, Market, Source, describe, drop_functions, invalid, locate, with_market
 from ._home import temporary_home
-from ._network import SHARED, Network, wait_for
+from ._network import SHARED, Network, for_waiting
 from ._pipe import Pipe
-from ._program import TaonetError
+from ._program import TaonetError, call
 from ._shim import shim_for
 from ._sim import Sim
 from ._units import Duration, Value, seconds
@@ -56,6 +59,7 @@ class Taonet(Auditor):
         state: str | os.PathLike[str] | None = None,
         may_crash: Iterable[str] = (),
         timeout: Duration | None = None,
+        sync: bool = False,
     ) -> Network:
         """Starts the network of a file or a dict, or the built-in one, and waits until all its programs work.
 
@@ -68,6 +72,7 @@ class Taonet(Auditor):
 
         `state` is a file of `Network.save`. The chain then continues from there, and `file` gives only the programs.
         `may_crash` is that of `AnyNetwork`, for neurons that may crash already during the start.
+        With `sync`, nodes wait for the disk, as those of a network that must survive a power cut do.
         """
         __tracebackhide__ = True
         overrides = with_market(overrides, market)
@@ -80,33 +85,30 @@ class Taonet(Auditor):
         # `python3` in a command is the Python of this test, also if its environment is not activated.
         own["PATH"] = os.pathsep.join([os.path.dirname(sys.executable), *os.get_exec_path()])
         own = self._cleanup.enter_context(temporary_home(own | dict(env or {})))
-        words: list[object] = ["up", "--detach", "--sdk-port", 0, "--blocks", blocks, *options]
+        pipe = self._cleanup.enter_context(closing(Pipe(own)))
+        commands = self._cleanup.enter_context(closing(Commands()))
+        commands.prepare(for_waiting(own, None, []))
+        words: list[object] = ["--json", "up", "--detach", "--sdk-port", 0, "--blocks", blocks, *options]
         words += [] if state is None else ["--state", locate(self.folder, state)]
         folder, may_crash = self.folder, listed(may_crash)
-        with closing(Pipe()) as pipe:
-            limit = seconds(pipe, timeout)
-            if file is not None and (params or overrides or isinstance(file, Mapping)):
-                description, folder = describe(pipe, folder, file, params or {}, with_runtime(overrides, runtime))
-                drop_functions(description)
-                written = Path(own["TAONET_HOME"]).with_name("network.toml")
-                written.write_text(pipe.ask("write", description=description), encoding="utf-8")
-                words += ["--setup", written, "--workdir", folder]
-            else:
-                words += ["--runtime", runtime] if runtime else []
-                if isinstance(file, (str, os.PathLike)):
-                    words += ["--setup", locate(folder, file)]
-                    folder = locate(folder, file).parent
-        try:
-            record = wait_for(words, own, limit, may_crash)["network"]
-        except TaonetError as error:
-            # Those logs end with the temporary home.
-            sentence = re.sub(r"\n *the logs are kept in .*", "", error.sentence)
-            raise TaonetError(error.name, sentence, error.remedy) from None
+        limit = seconds(pipe, timeout)
+        if file is not None and (params or overrides or isinstance(file, Mapping)):
+            description, folder = describe(pipe, folder, file, params or {}, with_runtime(overrides, runtime))
+            drop_functions(description)
+            written = Path(own["TAONET_HOME"]).with_name("network.toml")
+            written.write_text(pipe.ask("write", description=description), encoding="utf-8")
+            words += ["--setup", written, "--workdir", folder]
+        else:
+            words += ["--runtime", runtime] if runtime else []
+            if isinstance(file, (str, os.PathLike)):
+                words += ["--setup", locate(folder, file)]
+                folder = locate(folder, file).parent
+        record = start(words, for_waiting(own, limit, may_crash), limit)
         # A scenario's programs start beside the network file that it names.
         folders = (Path(one["workdir"]) for one in record["neurons"] if one["program"] and file is not None)
         network = Network(record, own, next(folders, folder))
+        network._pipe, network._commands = pipe, commands
         self.networks.append(network)
-        self._cleanup.callback(network._pipe.close)
         self._cleanup.enter_context(network._sdk_blocks.running())
         self._cleanup.enter_context(shim_for(network.environment()))
         network.may_crash(*may_crash)
@@ -138,6 +140,17 @@ class Taonet(Auditor):
         for number, sim in enumerate(self._sims):
             (sim.revert if number < self._saved_sims else sim.checkpoint)(SHARED)
         self._saved_sims = len(self._sims)
+
+
+def start(words: list[object], env: Mapping[str, str], timeout: float | None) -> Any:
+    """Runs `taonet up`, and returns the network's record."""
+    __tracebackhide__ = True
+    try:
+        return json.loads(call(words, env, timeout=timeout, awaited=lambda: awaited(env)))["network"]
+    except TaonetError as error:
+        # Those logs end with the temporary home.
+        sentence = re.sub(r"\n *the logs are kept in .*", "", error.sentence)
+        raise TaonetError(error.name, sentence, error.remedy) from None
 
 
 def listed(names: Iterable[str]) -> list[str]:

@@ -1,0 +1,54 @@
+"""The calls of a network share a child process, and behave as if each had its own."""
+
+import subprocess
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+from taonet import TaonetError
+
+IDLE = {"network": {"authorities": 1}, "subnet": [{"name": "s", "miners": [{"name": "m", "command": False}]}]}
+
+
+@pytest.fixture(scope="module")
+def net(taonet_module):
+    return taonet_module.up(IDLE)
+
+
+def test_calls_start_no_process(net, monkeypatch):
+    start = net.height
+    monkeypatch.setattr(subprocess, "Popen", lambda line, **_: pytest.fail(f"{line} was started"))
+    net.checkpoint("poor")
+    net.fund("zoe", 5)
+    net.add_stake("zoe", "m", 1)
+    net.epochs(1)
+    assert net.stake("zoe", "m") > 0 and "epoch" in net.explain() and net.logs() and net.governance().account
+    assert net.run("subnets", "show", "s") == net.run("subnets", "show", 1)
+    net.revert("poor")
+    assert (net.height, net.balance("zoe"), net.crashed()) == (start, 0, [])
+
+
+def test_each_call_has_its_notes_its_error_and_the_current_folder(net, capsys, tmp_path, monkeypatch):
+    for _ in range(2):
+        net.run("wallet", "balance", "//alice")
+        assert capsys.readouterr().err.count("//alice is not //Alice") == 1
+    for words, sentence in [("dev revert never", "checkpoint `never`"), ("dev mine x", "invalid value")]:
+        with pytest.raises(TaonetError, match=sentence):
+            net.run(*words.split())
+    monkeypatch.chdir(tmp_path)
+    net.run("save", "here.taonet")
+    assert (tmp_path / "here.taonet").is_file()
+
+
+def test_a_waiting_call_holds_up_no_other(net):
+    with ThreadPoolExecutor() as threads:
+        sent = threads.submit(net.run, "tx", "transfer", "--to", "//zoe", "--amount", 1)
+        while not sent.done():
+            net.blocks(1)
+        assert sent.result()["height"] and net.balance("zoe") == 1
+
+
+def test_after_a_timeout_blocks_are_made_as_before(taonet):
+    net = taonet.up(IDLE, blocks="instant", sync=True)
+    with pytest.raises(TaonetError, match="still waits"):
+        net.blocks(100_000, timeout=0.3)
+    assert [node["blocks"] for node in net.run("dev", "blocks")] == ["instant"]
