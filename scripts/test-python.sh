@@ -5,11 +5,14 @@ set -eu
 cd "$(dirname "$0")/.."
 
 env="${XDG_CACHE_HOME:-$HOME/.cache}/taonet/python"
+# The benchmarks need the SDK, and the tests must pass without it.
+[ "${1:-}" != bench ] || env="$env-bench"
 [ -x "$env/bin/pip" ] || python3 -m venv "$env"
 export PATH="$env/bin:$PATH" PYTHONDONTWRITEBYTECODE=1 PIP_DISABLE_PIP_VERSION_CHECK=1
 pip install --quiet --force-reinstall "${CARGO_TARGET_DIR:-target}"/dist/taonet-*.whl
 if [ "${1:-}" = bench ]; then
     shift
+    pip install --quiet bittensor==11.3.0 bittensor-core==0.1.5 websockets==16.1.1
     exec python3 testnet/benches/python.py "$@"
 fi
 pip install --quiet pytest==8.3.5 mypy==1.15.0 base58==2.1.1 blake3==1.0.4 pynacl==1.5.0 grpcio-tools==1.71.0 \

@@ -1,6 +1,7 @@
 """Measures the Python package, and prints rows for the table of `make bench`.
 
-Arguments choose the parts: `pipe`, `sim`, or a number of miners. The programs need Linux, for /proc.
+Arguments choose the parts: `pipe`, `sim`, `sdk`, or a number of miners. The programs need Linux, for /proc.
+`sdk` needs SDK 11, and also runs with the package of an earlier release.
 """
 
 from __future__ import annotations
@@ -10,8 +11,12 @@ import subprocess
 import sys
 import tempfile
 import time
+from collections.abc import Callable
 from contextlib import suppress
+from importlib import import_module
+from inspect import signature
 from pathlib import Path
+from statistics import median
 from typing import Any
 
 from taonet import Miner, Sim, Taonet
@@ -55,6 +60,55 @@ def simulation(validators: int, tempo: int) -> None:
     row(what, figure)
 
 
+def milliseconds(work: Callable[[int], object]) -> float:
+    """The median of 15 calls."""
+    times = []
+    for number in range(15):
+        started = time.perf_counter()
+        work(number)
+        times.append(time.perf_counter() - started)
+    return median(times) * 1e3
+
+
+def one_test(options: dict[str, Any]) -> dict[str, float]:
+    """The milliseconds of what a test does, on one node with 251 neurons and instant blocks."""
+    bt, bob = import_module("bittensor"), import_module("bittensor.wallets").Keypair.create_from_uri("//Bob")
+    neurons = {
+        "validators": [{"name": "v", "stake": 1000, "command": False}],
+        "miners": [{"name": "m", "count": 250, "command": False}],
+    }
+    description = {"network": {"authorities": 1}, "subnet": [{"name": "full", **neurons}]}
+
+    def there_and_back(number: int) -> None:
+        net.checkpoint(f"c{number}")
+        net.revert(f"c{number}")
+
+    with Taonet() as taonet:
+        started = time.perf_counter()
+        net = taonet.up(description, blocks="instant", **options)
+        ready = (time.perf_counter() - started) * 1e3
+        net.fund(bob.ss58_address, 100)
+        transfer = bt.Transfer(dest_ss58=net["v"].coldkey, amount_tao=1)
+        with bt.Subtensor(net.sdk_url) as client:
+            sent = milliseconds(lambda _: client.execute(transfer, bob).raise_for_failure())
+        return {
+            "`client.execute(Transfer)` of SDK 11": sent,
+            "`net.checkpoint` and `net.revert`": milliseconds(there_and_back),
+            "`net.fund`": milliseconds(lambda _: net.fund("zoe", 1)),
+            "`taonet.up`, 251 neurons": ready,
+        }
+
+
+def in_a_test() -> None:
+    ways: dict[str, dict[str, Any]] = {"with syncs": {}}
+    if "sync" in signature(Taonet.up).parameters:
+        ways = {"without syncs": {}, "with syncs": {"sync": True}}
+    rounds = [{way: one_test(options) for way, options in ways.items()} for _ in range(5)]
+    for what in rounds[0]["with syncs"]:
+        figures = (f"{median(one[way][what] for one in rounds):.0f} ms {way}" for way in ways)
+        row(f"in a test: {what}", ", ".join(figures))
+
+
 def processor_seconds(folder: Path, count: int) -> float:
     """The time that the miners in a folder have used, with their wrappers and all processes that they started."""
     parents, ticks, miners = {}, {}, set()
@@ -94,9 +148,11 @@ def programs(count: int) -> None:
 
 
 if __name__ == "__main__":
-    for part in sys.argv[1:] or ["pipe", "sim", "64", "250"]:
+    for part in sys.argv[1:] or ["pipe", "sim", "sdk", "64", "250"]:
         if part == "pipe":
             pipe()
+        elif part == "sdk":
+            in_a_test()
         elif part == "sim":
             for shape in [(8, 10), (8, 20), (64, 20)]:
                 simulation(*shape)
