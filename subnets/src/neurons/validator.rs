@@ -215,6 +215,12 @@ where
         ValidatorRole { is_answered_at_once: true, ..self }
     }
 
+    /// For a process, which learns from each round whether its miners answer before the next block.
+    #[doc(hidden)]
+    pub fn set_answered_at_once(&mut self, is_answered_at_once: bool) {
+        self.is_answered_at_once = is_answered_at_once;
+    }
+
     /// The validator's policy.
     pub fn policy(&self) -> &Policy {
         &self.policy
