@@ -269,7 +269,10 @@ where
         self.rounds += 1;
         let pause = view.pause().max(view.tempo.saturating_mul(self.policy.lazy));
         // With one block per epoch, a round that is a block late must not delay the next one by a whole epoch.
-        let start = if self.awaits_answers { view.window(&self.policy) } else { view.height };
+        // Neither must a lazy validator's round that has come after the time for weights.
+        let window = view.window(&self.policy);
+        let is_late = self.policy.lazy > 0 && view.height > window;
+        let start = if self.awaits_answers || is_late { window } else { view.height };
         self.next_round_at = start.saturating_add(pause);
         let challenge = self.validator.forward(view.seed);
         out.push(ValidatorAction::Ask {
