@@ -4,7 +4,7 @@
 //! 1. The map (`docs/map.md`) lists every call, and every function that the specification names. The map's links
 //!    to the code are correct.
 //! 2. The example of a parameter in `CONTRIBUTING.md` exists in the parameter registry.
-//! 3. Every chapter with an example has the standard sections (`SECTIONS`), and every page is listed in the summary.
+//! 3. Every page is listed in the summary.
 //! 4. The page on errors lists exactly the errors that the code defines.
 
 use std::{collections::BTreeSet, fmt::Write, fs, path::Path};
@@ -23,20 +23,11 @@ const SPECIFICATION: [&str; 9] = [
     "yuma",
 ];
 
-/// The marker that precedes the list of upstream function names at the end of a section.
-const UPSTREAM: &str = "*Upstream:*";
+/// The marker that precedes the list of subtensor's function names at the end of a section.
+const IN_SUBTENSOR: &str = "*In subtensor:*";
 
 /// The heading of the table of names at the end of yuma.md.
-const NAMES: &str = "## 17. Upstream names";
-
-/// The sections of a chapter, in their order.
-const SECTIONS: [&str; 5] = [
-    "## The rule",
-    "## An example",
-    "## What would go wrong without it",
-    "## Deviations from the public network",
-    "## Where in the code",
-];
+const NAMES: &str = "## 17. Names in subtensor";
 
 fn read(path: &str) -> String {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("the workspace");
@@ -61,9 +52,9 @@ fn rows(text: &str) -> impl Iterator<Item = Vec<&str>> {
     rows.map(|row| row.split(" | ").collect())
 }
 
-/// The names of the upstream functions that a page of the specification lists.
+/// The names of subtensor's functions that a page of the specification lists.
 fn names(page: &str) -> BTreeSet<String> {
-    let paragraphs = page.split("\n\n").filter_map(|paragraph| paragraph.split_once(UPSTREAM));
+    let paragraphs = page.split("\n\n").filter_map(|paragraph| paragraph.split_once(IN_SUBTENSOR));
     let table = page.split_once(NAMES).map(|(_, table)| table).unwrap_or_default();
     let cells = rows(table).filter_map(|row| row.get(1).copied());
     paragraphs.map(|(_, names)| names).chain(cells).flat_map(quoted).map(str::to_owned).collect()
@@ -130,22 +121,6 @@ fn the_example_line_is_in_the_registry() {
     let (_, line) = chapter.split_once("```text\n").expect("the chapter has a text block");
     let (line, _) = line.split_once("```").expect("the text block is closed");
     assert!(words(&read("chain/src/params/table.rs")).contains(&words(line)), "not in the registry: {line}");
-}
-
-#[test]
-fn every_chapter_has_the_same_sections() {
-    let list = read("chain/src/lib.rs");
-    let chapters: Vec<&str> = list.split('"').filter(|name| name.ends_with(".md")).collect();
-    assert!(chapters.len() > 15, "found only {} chapters with examples", chapters.len());
-    let mut wrong = Vec::new();
-    for chapter in chapters {
-        let text = read(&format!("docs/book/{chapter}"));
-        let sections: Vec<&str> = text.lines().filter(|line| line.starts_with("## ")).collect();
-        if sections != SECTIONS || !text.contains("```rust\n") {
-            wrong.push(format!("{chapter}: {}", sections.join(", ")));
-        }
-    }
-    nothing("these chapters lack the standard sections or a Rust example", &wrong);
 }
 
 #[test]

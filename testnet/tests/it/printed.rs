@@ -306,9 +306,10 @@ fn the_commands_of_the_other_tutorials_work() {
 }
 
 #[test]
-fn the_commands_of_the_chapters_on_governance_and_theft_work() {
-    Reader::new().reads("docs/book/governance.md");
-    Reader::new().reads("docs/book/theft.md");
+fn the_commands_of_the_pages_on_rules_work() {
+    for page in crate::rules::pages() {
+        Reader::new().reads(&page);
+    }
 }
 
 #[test]
