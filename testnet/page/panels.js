@@ -265,7 +265,7 @@ function showHeader() {
   const [{ id, height, subnets }, subnet, epoch] = [state.network, shownSubnet(), shownEpoch()];
   setText($('title'), id ? `${id} · taonet` : 'taonet');
   setText($('#title'), id ?? '');
-  setText($('#height'), number(height));
+  setText($('#height'), id || height ? number(height) : '–');
   setText($('#runtime'), String(state.network.runtime ?? '–'));
   setText($('#price'), subnet ? tao(subnet.price) : '–');
   setOptions($('#subnet'), subnets.map(({ netuid, name }) => [netuid, `${netuid} ${name}`]));

@@ -251,7 +251,7 @@ function lines(parent, title) {
   });
 }
 
-function paintAxes(pen, series, from, to, fromZero, hasMarks) {
+function paintAxes(pen, series, from, to, fromZero, hasMarks, unit = 'block') {
   const values = series.flatMap(line => line.points.map(point => point[1]));
   const [low, high] = [fromZero ? 0 : smallest(values), largest(values)];
   // Without a margin, rounding noise would fill the plot.
@@ -274,7 +274,7 @@ function paintAxes(pen, series, from, to, fromZero, hasMarks) {
       pen.text(number(block), x(block), baseline, 'center');
     }
   }
-  pen.text('block', pen.width, baseline, 'right');
+  pen.text(unit, pen.width, baseline, 'right');
   return { x, y, top, bottom, right };
 }
 

@@ -19,7 +19,7 @@ use chain::{ask, commands, explain, queries, transactions, wait, wallet};
 use clap::{ArgMatches, CommandFactory, FromArgMatches, Parser, Subcommand};
 use input::{globals, names::Names, old_forms};
 use networks::{dev, load, localnet, machines, net, page, run, save, shim, status, up};
-use offline::{compare, conformance, fork, init, lab, scenario, sim};
+use offline::{compare, conformance, fork, init, lab, playground, scenario, sim};
 use output::{Outcome, Output, stdout};
 use std::{
     ffi::OsString,
@@ -89,6 +89,8 @@ enum Command {
     Explain(explain::Explain),
     /// Create your own subnet in Python or Rust, with a miner, a validator and tests
     Init(init::Init),
+    /// Play with Yuma consensus, dynamic TAO and the supply in a browser; no network needs to run
+    Playground(playground::Playground),
     /// Run experiments with the incentive mechanism
     #[command(subcommand)]
     Lab(lab::Lab),
@@ -240,6 +242,7 @@ fn run_network_command(matches: &ArgMatches, names: Names) -> Outcome {
         Command::Dev(dev) => dev.run(global, names),
         Command::Explain(explain) => explain.run(names),
         Command::Init(init) => init.run(output),
+        Command::Playground(playground) => playground.run(output),
         Command::Lab(lab) => lab.run(output),
         Command::Sim(sim) => sim.run(output),
         Command::Load(load) => load.run(global),

@@ -17,7 +17,7 @@ const OF_A_NETWORK: &str = "down status page top net kill pause resume restart l
 
 /// The commands that use neither a network of this computer nor a node's API.
 const OF_NONE: &str =
-    "fork compare ls init lab sim scenario conformance start export localnet shim join node";
+    "fork compare ls init playground lab sim scenario conformance start export localnet shim join node";
 
 /// Applies the rules to the command that was typed.
 pub(crate) fn of_command(matches: &ArgMatches, global: &Global) -> Result<Global, CliError> {

@@ -5,5 +5,6 @@ pub(crate) mod conformance;
 pub(crate) mod fork;
 pub(crate) mod init;
 pub(crate) mod lab;
+pub(crate) mod playground;
 pub(crate) mod scenario;
 pub(crate) mod sim;

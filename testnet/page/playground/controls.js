@@ -1,0 +1,94 @@
+// Connects the sliders, the URL and the server.
+//
+// Rules:
+// 1. The state is the URL's `#view?name=value&…`. The server checks it, and knows the defaults and the limits.
+// 2. One request is under way at a time, so answers come in order. Only the newest state's answer moves the sliders.
+// 3. A slider enters the history when it is released, and once until another one moves.
+
+/* global $, COLOUR, VIEWS, element, number, setAttributes, setText */
+
+const ANSWER_TIME_MS = 30_000;
+const all = selector => [...document.querySelectorAll(selector)];
+let state, isLoading;
+
+/** Turns a `data-input` into a slider with a field. Returns the function that shows `{value, min, max}`. */
+function slider(parent) {
+  const { input: name, step = '1', unit = '' } = parent.dataset;
+  const [ariaLabel, limits] = [parent.textContent, element('small')];
+  const field = element('input', { type: 'number', ariaLabel, step: step < 1 ? 'any' : 1, required: true });
+  const range = element('input', { type: 'range', ariaLabel, step });
+  parent.replaceChildren(element('span', {}, ariaLabel, limits), field, unit, range);
+  parent.style.setProperty('--colour', `var(--${COLOUR[name.split('.')[0]] ?? 'accent'})`);
+  const set = value => {
+    const query = new URLSearchParams(state.query);
+    query.set(name, field.value = range.value = value);
+    load({ ...state, query });
+  };
+  const remember = () => {
+    const hash = `#${state.view}?${state.query}`;
+    if (hash !== location.hash) history[history.state === name ? 'replaceState' : 'pushState'](name, '', hash);
+  };
+  // Browsers refuse as many changes of the URL as a held key would make.
+  let isHeld;
+  range.onkeydown = event => { isHeld = event.repeat && event.key !== 'Tab'; };
+  range.onkeyup = range.onblur = () => {
+    if (isHeld) remember();
+    isHeld = false;
+  };
+  range.oninput = () => set(range.value);
+  range.onchange = () => isHeld || remember();
+  let isTyping;
+  field.oninput = () => { isTyping = true; };
+  field.onchange = () => {
+    isTyping = false;
+    if (!field.reportValidity()) return;
+    set(field.valueAsNumber);
+    remember();
+  };
+  field.onblur = () => { isTyping = false; };
+  return ({ value, min, max }) => {
+    Object.assign(range, { min, max, value });
+    if (!isTyping) Object.assign(field, { min, max, value });
+    field.style.width = `${Math.max(String(max).length, step.length) + 2}ch`;
+    setText(limits, `${number(min)} to ${number(max)}`);
+  };
+}
+
+const SLIDERS = new Map(all('[data-input]').map(parent => [parent.dataset.input, slider(parent)]));
+
+/** The server's answer, or `{problem}`. */
+async function ask({ view, query }) {
+  if (!VIEWS.has(view)) return { problem: `There is no view “${view.slice(0, 40)}”. Choose one above.` };
+  if (String(query).length > 1000) return { problem: 'The URL is too long: its inputs may have 1,000 characters.' };
+  try {
+    const options = { headers: { authorization: 'Bearer playground' }, signal: AbortSignal.timeout(ANSWER_TIME_MS) };
+    const { error, ...answer } = await (await fetch(`api/${view}?${query}`, options)).json();
+    return error ? { problem: `${error.sentence.replace(/^./, one => one.toUpperCase())}. ${error.remedy}` } : answer;
+  } catch {
+    return { problem: 'The playground does not answer. Run `taonet playground`, and reload this page.' };
+  }
+}
+
+async function load(next) {
+  state = next;
+  if (isLoading) return;
+  isLoading = true;
+  const answer = await ask(next);
+  isLoading = false;
+  if (!answer.problem) VIEWS.get(next.view)(answer);
+  if (state !== next) return load(state);
+  setText($('#problem'), answer.problem ?? '');
+  for (const view of all('article')) view.hidden = !!answer.problem || view.dataset.view !== state.view;
+  for (const [name, input] of Object.entries(answer.inputs ?? {})) SLIDERS.get(name)(input);
+}
+
+function followUrl() {
+  const [name, ...query] = location.hash.slice(1).split('?');
+  const view = name || 'yuma';
+  for (const link of all('nav a')) setAttributes(link, { 'aria-current': link.hash === `#${view}` });
+  $('#reset').hash = VIEWS.has(view) ? view : 'yuma';
+  load({ view, query: new URLSearchParams(query.join('?')) });
+}
+
+addEventListener('hashchange', followUrl);
+followUrl();

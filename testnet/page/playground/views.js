@@ -1,0 +1,156 @@
+// What each view shows of the server's answer. No rule of the chain is computed here.
+
+/* global $, alpha, clamp, curves, largest, medians, number, percent, precise, setText, stacks, sum, tao */
+/* exported VIEWS */
+
+const COLOUR = { ann: 'series-4', ben: 'series-5', eve: 'series-3', pal: 'series-3' };
+Object.assign(COLOUR, { a: COLOUR.ann, b: COLOUR.ben, c: COLOUR.eve });
+const twoPlaces = new Intl.NumberFormat('en', { minimumFractionDigits: 2, maximumFractionDigits: 2 }).format;
+const amount = (value, unit) => `${twoPlaces(value)}\u00a0${unit}`;
+
+function yuma() {
+  const [validators, miners] = [['ann', 'ben', 'eve'], ['good', 'fair', 'pal']];
+  const [showMedians, showPaid] = [medians($('#medians'), 'Medians'), stacks($('#paid'))];
+  const showBonds = curves($('#bonds'), 'Bonds in good', 'epoch');
+  const showDividends = curves($('#dividends'), 'Dividends', 'epoch');
+  const showSweep = curves($('#sweep'), 'The cabal’s shares', 'α');
+  return ({ inputs, epochs, cabal, wins, sweep, wins_at: winsAt }) => {
+    const { stake, weights, consensus, clipped, vtrust, incentive, dividends } = epochs.at(-1);
+    const votes = miner => validators.map((name, row) =>
+      ({ name, colour: COLOUR[name], stake: stake[row], weight: weights[row][miner], kept: clipped[row][miner] }));
+    showMedians({
+      kappa: inputs.kappa.value / 100,
+      miners: miners.map((name, miner) => ({ name, consensus: consensus[miner], votes: votes(miner) })),
+    });
+
+    const paid = (name, note, pay) => ({
+      name, note, text: amount(pay, 'α'),
+      parts: [{ share: pay / largest([50, ...dividends]), colour: COLOUR[name] ?? 'muted' }],
+    });
+    showPaid([
+      ...miners.map((name, miner) => paid(name, 'incentive', incentive[miner])),
+      ...validators.map((name, row) => paid(name, `dividends, vtrust ${twoPlaces(vtrust[row])}`, dividends[row])),
+    ]);
+    $('#verdict').classList.toggle('failed', wins);
+    setText($('#verdict'), `The cabal ${wins ? 'wins' : 'loses'}: with ${percent(cabal.stake)} of the stake, `
+      + `it gets ${percent(cabal.pay)} of the pay.`
+      + (sum(incentive) ? '' : ' No weight has enough support, so only stake is paid.'));
+
+    const overEpochs = (top, value) => ({
+      top, range: [1, epochs.length],
+      series: validators.map((name, row) =>
+        ({ name, colour: COLOUR[name], points: epochs.map((epoch, index) => [index + 1, value(epoch, row)]) })),
+    });
+    showBonds(overEpochs(.6, (epoch, row) => epoch.bonds[row][0]));
+    showDividends(overEpochs(50, (epoch, row) => epoch.dividends[row]));
+
+    const swept = (name, colour, dash) => ({ name, colour, dash, points: sweep.map(at => [at.eve, at[name] * 100]) });
+    showSweep({
+      top: 100, range: [0, inputs.eve.max], series: [swept('stake', 'muted', [2, 5]), swept('pay', COLOUR.eve)],
+      annotate: (pen, { x, y }) => pen.dot(x(cabal.eve), y(cabal.pay * 100), 'text'),
+    });
+    setText($('#answer'), winsAt === null ? `No stake up to ${number(inputs.eve.max)} α is enough.`
+      : `It first wins with ${number(winsAt)} α, which is `
+        + `${percent(sweep.find(at => at.eve === winsAt).stake)} of the stake.`);
+  };
+}
+
+function dtao() {
+  const showCurve = curves($('#curve'), 'TAO in the pool', 'α');
+  const [showSlippage, showShares, showInjection] = ['#slippage', '#shares', '#injection'].map($).map(stacks);
+  return ({ curve, runtimes }) => {
+    const { start, buy, sell, subnets } = runtimes.at(-1);
+    const trades = [
+      buy && { ...buy, from: start, name: 'Buy', colour: 'good', gives: 'τ', gets: 'α' },
+      sell && { ...sell, from: buy?.pool ?? start, name: 'Sell', colour: 'series-0', gives: 'α', gets: 'τ' },
+    ].filter(Boolean);
+    showCurve({
+      series: [{ name: '', colour: COLOUR.a, points: curve.map(pool => [pool.alpha, pool.tao]) }],
+      range: [curve[0].alpha, curve.at(-1).alpha],
+      annotate: (pen, area) => paintTrades(pen, area, start, trades),
+    });
+    const prices = trades.map(trade => tao(trade.pool.price)).join(', then to ');
+    setText($('#moved'), `One alpha costs ${tao(start.price)}. `
+      + (prices ? `You move the price to ${prices}.` : 'Buy or sell to move the price.'));
+    showSlippage(trades.flatMap(({ name, colour, paid, gives, gets, got, slippage, at_old_price: hoped }) => [{
+      name, note: `${number(paid)} ${gives} at the old price`, text: amount(hoped, gets),
+      parts: [{ share: 1, colour: 'muted' }],
+    }, {
+      name: 'You get', note: `${percent(slippage)} slippage`, text: amount(got, gets),
+      parts: [{ share: 1 - slippage, colour }, { share: slippage }],
+    }]));
+
+    const shared = (name, note, values) => ({
+      name, note,
+      parts: ['a', 'b', 'c'].map((subnet, index) => ({
+        share: values[index] / sum(values), colour: COLOUR[subnet],
+        text: `${subnet.toUpperCase()} ${values[index].toFixed(3)}`,
+      })),
+    });
+    showShares([
+      shared('Moving prices', 'TAO for one alpha', subnets.map(one => one.moving_price)),
+      ...runtimes.map(run => shared(`Runtime ${run.number}`, 'new TAO', run.subnets.map(one => one.emission))),
+    ]);
+    showInjection(runtimes.flatMap(({ number: runtime, subnets: [a] }) => [{
+      name: `${runtime}: enters`, note: `with ${alpha(a.alpha_in)}`, text: tao(a.tao_in),
+      parts: [{ share: a.tao_in, colour: COLOUR.a }],
+    }, {
+      name: `${runtime}: buys`, note: alpha(a.bought), text: tao(a.spent), parts: [{ share: a.spent, colour: 'good' }],
+    }]));
+  };
+}
+
+/** A trade is a corner on the curve: one side is the TAO, and the other the alpha. */
+function paintTrades(pen, { x, y }, start, trades) {
+  const place = pool => [x(pool.alpha), y(pool.tao)];
+  for (const { from, pool, name, colour, paid, gives, got, gets } of trades) {
+    const [before, after, isBuy] = [place(from), place(pool), name === 'Buy'];
+    const corner = [before[0], after[1]];
+    pen.line([before, corner, after], colour, 2);
+    Object.assign(pen.context, { globalAlpha: .15 }).fill();
+    pen.context.globalAlpha = 1;
+    pen.dot(...after, colour);
+    const text = `${number(paid)} ${gives} in, ${amount(got, gets)} out`;
+    const left = clamp(isBuy ? after[0] + pen.em : corner[0], 0, pen.width - pen.measure([text]));
+    pen.text(text, left, Math.max(pen.em / 2, corner[1] + (isBuy ? -pen.em : pen.em)), 'left', 'text');
+  }
+  pen.dot(...place(start), 'text');
+  pen.text('start', x(start.alpha) + pen.em * .7, y(start.tao) - pen.em * .3, 'left');
+}
+
+function supply() {
+  const [years, million] = [30, 1e6];
+  const [showIssuance, showHalvings] = [curves($('#issuance'), 'Millions of TAO', 'year'), stacks($('#halvings'))];
+  /** The line is straight between two halvings, and is cut at the edge of the plot. */
+  const line = (name, colour, rows, dash) => {
+    const points = rows.map(row => [row.year, row.issued / million]);
+    const end = points.findIndex(([year]) => year > years);
+    const [[fromYear, from], [toYear, to]] = points.slice(end - 1);
+    const edge = [years, from + (to - from) * (years - fromYear) / (toYear - fromYear)];
+    return { name, colour, dash, points: [...points.slice(0, end), edge] };
+  };
+  return ({ inputs, cap, without, with: recycling }) => {
+    const series = [line('0 %', 'muted', without, [2, 5]), line(`${inputs.recycled.value} %`, 'accent', recycling)];
+    const next = recycling.slice(1, 7).map((row, index) => ({ ...row, early: without[index + 1].year }));
+    showIssuance({
+      series, top: cap / million, range: [0, years],
+      annotate(pen, { x, y }) {
+        pen.line([[x(0), y(cap / million)], [x(years), y(cap / million)]], 'text');
+        pen.text(`the cap: ${number(cap)} τ`, x(0) + 4, y(cap / million) - pen.em * .8, 'left', 'text');
+        for (const { early, year, issued } of next.slice(0, 3)) {
+          pen.line([early, Math.min(year, years)].map(at => [x(at), y(issued / million)]), 'bad', 1.5);
+        }
+        series.forEach(({ points, colour }) => points.slice(1, -1).forEach(([at, up]) => pen.dot(x(at), y(up), colour)));
+      },
+    });
+    const [first, longest] = [next[0], next.at(-1).year];
+    setText($('#delay'), `The next halving comes at ${number(Math.floor(first.issued))}\u00a0τ, after `
+      + `${number(first.block)} blocks. Recycling delays it by ${amount(first.year - first.early, 'years')}.`);
+    showHalvings(next.map(({ halvings, emission, year, early }) => ({
+      name: `Halving ${halvings}`, note: `to ${precise(emission)} τ a block`, text: `year ${year.toFixed(1)}`,
+      parts: [{ share: early / longest, colour: 'muted' }, { share: (year - early) / longest }],
+    })));
+  };
+}
+
+const VIEWS = new Map([yuma, dtao, supply].map(view => [view.name, view()]));

@@ -1,0 +1,106 @@
+//! `taonet playground`: a page with sliders for the rules of the economy. Its files are in `testnet/page/playground`.
+//!
+//! Rules:
+//! 1. The chain's own code computes the numbers, and the page only draws them.
+//! 2. An answer depends only on its URL. The server stores nothing, and knows no network and no secret.
+
+mod dtao;
+mod inputs;
+mod supply;
+mod yuma;
+
+use crate::cli::output::{CliError, Outcome, Output, Signals, block_on, system};
+use clap::Args;
+use inputs::Inputs;
+use serde_json::json;
+use std::{
+    env,
+    io::{self, IsTerminal},
+    net::{Ipv4Addr, SocketAddr},
+    os::unix::process::CommandExt,
+    process::{Command, ExitCode, Stdio},
+};
+use taonet_node::{ApiError, page::Request};
+use taonet_simulator::scenario::report::STYLE;
+use tokio::net::TcpListener;
+
+/// With the same port each time, a link works again tomorrow and on another computer.
+const PORT: u16 = 9780;
+
+/// The page's server wants a token. By rule 2 it need not be secret.
+const TOKEN: &str = "playground";
+
+const SCRIPT: &str = concat!(
+    "'use strict';\n",
+    include_str!("../../../page/plots.js"),
+    include_str!("../../../page/playground/figures.js"),
+    include_str!("../../../page/playground/views.js"),
+    include_str!("../../../page/playground/controls.js"),
+);
+
+const FILES: [(&str, &str, &str); 4] = [
+    ("/", "text/html", include_str!("../../../page/playground/index.html")),
+    ("/page.css", "text/css", STYLE),
+    ("/playground.css", "text/css", include_str!("../../../page/playground/playground.css")),
+    ("/playground.js", "text/javascript", SCRIPT),
+];
+
+#[derive(Debug, Args)]
+pub(crate) struct Playground {
+    /// The view to open
+    #[arg(default_value = "yuma", value_parser = ["yuma", "dtao", "supply"])]
+    view: String,
+    /// Where to serve the page [default: 127.0.0.1:9780, or a free port if that is taken]
+    #[arg(long, value_name = "IP:PORT")]
+    listen: Option<SocketAddr>,
+}
+
+impl Playground {
+    pub(crate) fn run(self, output: Output) -> Outcome {
+        block_on(async {
+            let mut signals = Signals::listen()?;
+            let usual = [PORT, 0].map(|port| SocketAddr::from((Ipv4Addr::LOCALHOST, port)));
+            let addresses = self.listen.map_or(usual.to_vec(), |address| vec![address]);
+            let listener = TcpListener::bind(addresses.as_slice()).await.map_err(|error| {
+                let message = format!("cannot listen on {}: {error}", addresses[0]);
+                CliError::new(message, "Give --listen an address of this computer, and a free port or 0.")
+            })?;
+            let address = listener.local_addr().map_err(|error| system("cannot serve the page", &error))?;
+            let url = format!("http://{address}/#{}", self.view);
+            output.line(&json!({ "url": url }), || url.clone());
+            if io::stdout().is_terminal() && !output.json {
+                output.note("Open this in a browser, if none opens. Ctrl-C ends the playground.");
+                open_browser(&url);
+            }
+            let api = async |request: Request| answer(&request);
+            tokio::select! {
+                () = taonet_node::page::serve(&listener, TOKEN, &FILES, api) => (),
+                _ = signals.next() => (),
+            }
+            Ok(ExitCode::SUCCESS)
+        })
+    }
+}
+
+/// Tries to open the desktop's browser. It gets its own process group, so that Ctrl-C does not close it.
+fn open_browser(url: &str) {
+    let is_mac = cfg!(target_os = "macos");
+    if is_mac || ["DISPLAY", "WAYLAND_DISPLAY"].iter().any(|name| env::var_os(name).is_some()) {
+        let mut opener = Command::new(if is_mac { "open" } else { "xdg-open" });
+        opener.arg(url).process_group(0).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
+        std::thread::spawn(move || opener.status());
+    }
+}
+
+fn answer(request: &Request) -> Result<String, ApiError> {
+    let view = match (request.method.as_str(), request.path.as_str()) {
+        ("GET", "/api/yuma") => yuma::answer,
+        ("GET", "/api/dtao") => dtao::answer,
+        ("GET", "/api/supply") => supply::answer,
+        _ => return Err(ApiError::not_found("unknown path", "Use GET /api/yuma, /api/dtao or /api/supply.")),
+    };
+    let mut inputs = Inputs::new(&request.query)?;
+    let mut answer = view(&mut inputs)?;
+    answer["inputs"] = inputs.finish()?;
+    Ok(answer.to_string())
+}

@@ -1,0 +1,67 @@
+//! The inputs of a view, from the query of a URL. The answer repeats them with their limits, for the page's sliders.
+
+use serde_json::{Map, Value, json};
+use std::{collections::BTreeMap, fmt::Display, ops::RangeInclusive, str::FromStr};
+use taonet_node::ApiError;
+
+/// An error repeats at most this many characters of the URL.
+const MAX_QUOTED: usize = 40;
+
+pub(super) struct Inputs<'a> {
+    unread: BTreeMap<&'a str, &'a str>,
+    read: Map<String, Value>,
+}
+
+impl<'a> Inputs<'a> {
+    pub(super) fn new(query: &'a str) -> Result<Inputs<'a>, ApiError> {
+        let mut unread = BTreeMap::new();
+        for pair in query.split('&').filter(|pair| !pair.is_empty()) {
+            let (name, text) = pair.split_once('=').unwrap_or((pair, ""));
+            if unread.insert(name, text).is_some() {
+                return Err(ApiError::invalid(format!("the URL has {} twice", quoted(name)), "Remove one."));
+            }
+        }
+        Ok(Inputs { unread, read: Map::new() })
+    }
+
+    /// The value of an input, or `default` if the URL has none.
+    pub(super) fn number<T>(
+        &mut self,
+        name: &str,
+        default: T,
+        range: RangeInclusive<T>,
+    ) -> Result<T, ApiError>
+    where
+        T: Copy + Display + FromStr + Into<Value> + PartialOrd,
+    {
+        let (min, max) = (*range.start(), *range.end());
+        let value = match self.unread.remove(name) {
+            None => default,
+            Some(text) => text.parse::<T>().ok().filter(|value| range.contains(value)).ok_or_else(|| {
+                let kind = if Into::<Value>::into(default).is_f64() { "number" } else { "whole number" };
+                let remedy = format!("Use a {kind} from {min} to {max}.");
+                ApiError::invalid(format!("the input `{name}` cannot be {}", quoted(text)), &remedy)
+            })?,
+        };
+        let [shown, min, max]: [Value; 3] = [value, min, max].map(Into::into);
+        self.read.insert(name.to_owned(), json!({ "value": shown, "min": min, "max": max }));
+        Ok(value)
+    }
+
+    /// All inputs with their limits, or an error if the URL has one that the view did not read.
+    pub(super) fn finish(self) -> Result<Value, ApiError> {
+        let Some(name) = self.unread.keys().next() else { return Ok(Value::Object(self.read)) };
+        let known = Vec::from_iter(self.read.keys().map(String::as_str)).join(", ");
+        Err(ApiError::invalid(
+            format!("this view has no input {}", quoted(name)),
+            &format!("Use one of: {known}."),
+        ))
+    }
+}
+
+fn quoted(text: &str) -> String {
+    match text.char_indices().nth(MAX_QUOTED) {
+        Some((end, _)) => format!("`{}…`", &text[..end]),
+        None => format!("`{text}`"),
+    }
+}

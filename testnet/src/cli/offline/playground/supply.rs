@@ -1,0 +1,54 @@
+//! The view `supply`: when the halvings come, with and without recycling.
+//!
+//! Between two halvings every block adds the same amount. So a search finds the block in which the chain's emission
+//! changes, without making the millions of blocks before it.
+
+use super::inputs::Inputs;
+use serde_json::{Value, json};
+use taonet_chain::Timing;
+use taonet_node::ApiError;
+use taonet_simulator::explain::whole;
+use taonet_subnets::{
+    amount::{MAX_SUPPLY, Tao},
+    halving::{block_emission, halvings},
+};
+
+const YEAR_MS: f64 = 365.25 * 24.0 * 3_600_000.0;
+
+pub(super) fn answer(inputs: &mut Inputs<'_>) -> Result<Value, ApiError> {
+    let recycled = inputs.number("recycled", 25, 0..=90)?;
+    let issued = Tao::whole(inputs.number("issued", 0, 0..=20_000_000)?);
+    Ok(
+        json!({ "cap": whole(MAX_SUPPLY), "without": schedule(issued, 0), "with": schedule(issued, recycled) }),
+    )
+}
+
+/// The start and each halving after it, if `recycled` percent of each block's TAO are recycled.
+fn schedule(mut issued: Tao, recycled: u64) -> Vec<Value> {
+    let (mut rows, mut block) = (Vec::new(), 0_u64);
+    loop {
+        let emission = block_emission(issued);
+        rows.push(json!({
+            "halvings": halvings(issued.units()),
+            "block": block,
+            "year": (block * Timing::MAINNET.slot_ms) as f64 / YEAR_MS,
+            "issued": whole(issued.units()),
+            "emission": whole(emission.units()),
+        }));
+        if emission.is_zero() {
+            return rows;
+        }
+        let kept = Tao::new(emission.units() - emission.units() * recycled / 100);
+        let after = |blocks: u64| issued.saturating_add(kept.saturating_mul(blocks));
+        let (mut too_few, mut enough) = (0, MAX_SUPPLY);
+        while too_few + 1 < enough {
+            let middle = u64::midpoint(too_few, enough);
+            if block_emission(after(middle)) == emission {
+                too_few = middle;
+            } else {
+                enough = middle;
+            }
+        }
+        (issued, block) = (after(enough), block + enough);
+    }
+}
