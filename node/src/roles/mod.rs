@@ -19,6 +19,7 @@
 //!    immediately. Each error says what to try. The exit code is 75 if a port is in use, 78 for wrong settings, and 1
 //!    for other failures.
 
+mod activity;
 pub(crate) mod chain;
 mod customer;
 mod gateway;
@@ -30,6 +31,8 @@ mod validator;
 #[cfg(test)]
 mod tests;
 
+#[doc(hidden)]
+pub use activity::Activity;
 pub use chain::{RoleArgs, use_names};
 pub use customer::{BuyerArgs, Market, Purchase};
 pub use gateway::Gateway;

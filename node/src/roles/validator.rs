@@ -3,7 +3,7 @@
 //! The [`ValidatorLoop`] feeds each block, each answer and the result of each call into the pure state machine
 //! [`ValidatorRole`], and carries out the resulting actions. It sends questions over HTTP and weights over gRPC. If the
 //! subnet uses commit-reveal, the weights are encrypted. The page `/scores` shows the score of each miner and the
-//! reason for it, as JSON.
+//! reason for it, as JSON. The page `/activity` tells a scenario whether the validator still works on a block.
 //!
 //! With the policy `pays:N`, the validator buys the answers in some rounds, like a customer. A purchase can fail just
 //! because other customers keep the miner busy. So after a failed purchase the validator asks again with an ordinary
@@ -13,9 +13,10 @@
 //! they cannot collect payments for nothing.
 
 use super::{
+    activity::{self, Activity},
     chain::{Chain, Head, HeadFollower, Neuron, RoleArgs, Rules, Subnet, name, open, subnet_name},
     customer::Customer,
-    protocol::{self, FORWARD, Question, Reply, may_connect, post},
+    protocol::{self, FORWARD, HttpRequest, Question, Reply, may_connect, post},
     questions::Questions,
 };
 use crate::{
@@ -111,13 +112,14 @@ pub(super) async fn run(args: ValidatorArgs, access: &Access, task: Option<AnyTa
         }
     };
     let validator = ValidatorLoop::new(&chain, task, query, policy, page);
+    let activity = validator.activity.subscribe();
     match scores {
         None => validator.run().await,
         Some((listener, address)) => {
             tracing::info!("scores at http://{address}/scores");
             tokio::select! {
                 () = validator.run() => (),
-                () = serve_scores(listener, shown) => (),
+                () = serve_scores(listener, shown, activity) => (),
             }
         }
     }
@@ -160,6 +162,9 @@ pub(crate) struct ValidatorLoop<'c, C: Chain> {
     rules: Option<Rules>,
     notes: Notes,
     page: watch::Sender<String>,
+    activity: watch::Sender<Activity>,
+    /// The height at which the last round began.
+    asked_at: u64,
     /// At most one round of questions and one set of weights are in progress. The state machine guarantees this limit.
     jobs: FuturesUnordered<LocalBoxFuture<'c, JobResult>>,
 }
@@ -182,6 +187,8 @@ impl<'c, C: Chain> ValidatorLoop<'c, C> {
             rules: None,
             notes: Notes::default(),
             page,
+            activity: watch::Sender::default(),
+            asked_at: 0,
             jobs: FuturesUnordered::new(),
         }
     }
@@ -191,13 +198,19 @@ impl<'c, C: Chain> ValidatorLoop<'c, C> {
         let mut follower = HeadFollower::new(self.chain);
         loop {
             tokio::select! {
-                head = follower.next() => match self.read(head).await {
-                    Ok(view) => self.step(ValidatorEvent::Committed(view)),
-                    Err(error) => tracing::warn!("cannot read subnet {}: {error}", self.query.netuid),
-                },
+                head = follower.next() => self.committed(head).await,
                 Some(done) = self.jobs.next() => self.done(done),
             }
         }
+    }
+
+    async fn committed(&mut self, head: Head) {
+        let height = head.height;
+        match self.read(head).await {
+            Ok(view) => self.step(ValidatorEvent::Committed(view)),
+            Err(error) => tracing::warn!("cannot read subnet {}: {error}", self.query.netuid),
+        }
+        self.activity.send_modify(|now| now.height = Some(height));
     }
 
     /// Reads the subnet after a block.
@@ -228,11 +241,14 @@ impl<'c, C: Chain> ValidatorLoop<'c, C> {
         match done {
             JobResult::Asked { round, responses } => {
                 let answers = responses.into_iter().map(|response| self.note(response)).collect();
+                self.activity.send_modify(|now| now.is_asking = false);
+                self.role.set_answered_at_once(self.asked_at == self.subnet.height);
                 self.step(ValidatorEvent::Answered { round, answers });
                 let page = page(self.task, &self.role, &self.subnet, &self.query.key.account(), &self.notes);
                 self.page.send_replace(page);
             }
             JobResult::WeightsSet { accepted } => {
+                self.activity.send_modify(|now| now.is_setting_weights = false);
                 self.step(ValidatorEvent::WeightsSettled { accepted });
                 if accepted {
                     self.log_scores();
@@ -262,8 +278,15 @@ impl<'c, C: Chain> ValidatorLoop<'c, C> {
         self.role.step(event, &mut actions);
         for action in actions {
             let job = match action {
-                ValidatorAction::Ask { round, challenge, miners } => self.ask(round, &challenge, &miners),
-                ValidatorAction::SetWeights(weights) => self.set_weights(weights),
+                ValidatorAction::Ask { round, challenge, miners } => {
+                    self.asked_at = self.subnet.height;
+                    self.activity.send_modify(|now| now.is_asking = true);
+                    self.ask(round, &challenge, &miners)
+                }
+                ValidatorAction::SetWeights(weights) => {
+                    self.activity.send_modify(|now| now.is_setting_weights = true);
+                    self.set_weights(weights)
+                }
             };
             self.jobs.push(job);
         }
@@ -504,9 +527,19 @@ fn fraction(score: Score) -> f64 {
     (f64::from(score.0) / f64::from(u16::MAX) * 10_000.0).round() / 10_000.0
 }
 
-/// Serves the newest page forever.
-async fn serve_scores(listener: TcpListener, shown: watch::Receiver<String>) {
-    let scores = async |_| ([(CONTENT_TYPE, "application/json")], shown.borrow().clone()).into_response();
+/// Serves the newest pages forever.
+async fn serve_scores(
+    listener: TcpListener,
+    shown: watch::Receiver<String>,
+    activity: watch::Receiver<Activity>,
+) {
+    let scores = async |request: HttpRequest| {
+        let page = match request.uri().path() {
+            activity::PATH => json!(*activity.borrow()).to_string(),
+            _ => shown.borrow().clone(),
+        };
+        ([(CONTENT_TYPE, "application/json")], page).into_response()
+    };
     protocol::serve(&listener, protocol::CONNECTION_TIME, scores).await;
 }
 

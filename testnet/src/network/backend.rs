@@ -13,11 +13,13 @@
 //!    or set its first weights. If a neuron fails, the scenario stops (`waiting.rs`).
 //! 6. While programs of the official SDK sleep, blocks are mined without waiting for the slot (`pace.rs`), unless the
 //!    scenario names a block time or has faults.
+//! 7. A block waits for the built-in validators (`rounds.rs`), unless the scenario has faults that could cut them off.
 
 use super::{
     Options, Running,
     blocks::{
         pace::{self, Pace},
+        rounds,
         time::TimeControl,
         waiting,
     },
@@ -119,6 +121,8 @@ pub struct ProcessBackend {
     trace: VecDeque<String>,
     /// See rule 6.
     pace: Option<Pace>,
+    /// See rule 7.
+    waits_for_rounds: bool,
 }
 
 /// The latest block of the network, and the state after that block.
@@ -153,6 +157,7 @@ impl ProcessBackend {
             && pace::has_sdk_programs(&network.record);
         let mut backend = ProcessBackend {
             pace: hurries.then(Pace::before_waiting_epochs),
+            waits_for_rounds: !scenario.needs_network(),
             chain,
             network,
             runtime,
@@ -396,6 +401,10 @@ impl Backend for ProcessBackend {
         let ready =
             self.runtime.block_on(waiting::before_block(&client, &mut self.network.record, None, |_| {}));
         ready.map_err(|error| HarnessError::backend(with_kept_logs(&self.network.record, error)))?;
+        if self.waits_for_rounds {
+            let ready = rounds::wait(&client, &self.network.record, self.head.height);
+            self.runtime.block_on(ready).map_err(HarnessError::backend)?;
+        }
         let mined = self.mine_early().map_err(HarnessError::backend)?;
         let node = mined.map_or_else(|| self.produce(next), Ok)?;
         self.read_block(node, next)?;

@@ -131,11 +131,16 @@ async fn has_done_its_part(client: &Client, neuron: &NeuronRecord) -> Result<boo
 pub(crate) async fn has_submitted(client: &Client, neuron: &NeuronRecord) -> Result<bool, ApiError> {
     let coldkey = neuron.program.as_ref().and_then(|_| neuron.coldkey());
     for account in coldkey.into_iter().chain([neuron.account()?]) {
-        if client.prepare(&account).await?.nonce > client.account(&account).await?.nonce {
+        if has_pending(client, &account).await? {
             return Ok(true);
         }
     }
     Ok(false)
+}
+
+/// Whether a transaction of the account is in the node's mempool.
+pub(super) async fn has_pending(client: &Client, account: &AccountId) -> Result<bool, ApiError> {
+    Ok(client.prepare(account).await?.nonce > client.account(account).await?.nonce)
 }
 
 #[cfg(test)]
