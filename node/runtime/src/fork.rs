@@ -8,7 +8,7 @@
 //!    fork fetches these and converts again, until no value is missing. So there are few requests, and the code
 //!    needs no separate list of keys.
 //! 3. The fork limits the number of values and their total length.
-//! 4. A fork that fails leaves what it has read in its [`Download`].
+//! 4. A [`Download`] hands out each page before it asks for the next, so that its caller can save it.
 
 mod baskets;
 mod conversion;
@@ -29,7 +29,7 @@ use source::Source;
 use std::collections::BTreeMap;
 use taonet_chain::{
     Genesis,
-    extrinsic::codec::{DecodeAll, Encode},
+    extrinsic::codec::{Decode, Encode},
 };
 use taonet_node::{
     api_error::ApiError,
@@ -63,39 +63,46 @@ pub fn fork_subnet_with<'a>(
     netuid: u16,
     progress: &'a mut dyn FnMut(&Progress),
 ) -> LocalBoxFuture<'a, Result<Genesis, ApiError>> {
-    Box::pin(async move { Download::default().fork(url, netuid, progress).await })
+    Box::pin(async move { Download::default().fork(url, netuid, progress, &mut |_| {}).await })
 }
+
+/// Values of the state, by their raw keys.
+type Values = BTreeMap<Vec<u8>, Option<Vec<u8>>>;
 
 /// What a fork has read.
 #[derive(Default)]
 pub struct Download {
     /// The hash of the block.
     block: String,
-    values: BTreeMap<Vec<u8>, Option<Vec<u8>>>,
+    values: Values,
     /// Whether the fork has continued an earlier download, at that one's block.
     pub is_resumed: bool,
+    /// Whether nothing is left to read.
+    pub is_complete: bool,
     /// The genesis of a fork that has read all that it could, and has then failed.
     pub draft: Option<Genesis>,
 }
 
 impl Download {
-    /// The values of a download that was interrupted; `None` if there is nothing to continue.
-    pub fn to_bytes(&self) -> Option<Vec<u8>> {
-        (!self.values.is_empty()).then(|| (&self.block, &self.values).encode())
-    }
-
-    /// Reads the result of [`Download::to_bytes`].
-    pub fn from_bytes(mut bytes: &[u8]) -> Option<Download> {
-        let (block, values) = DecodeAll::decode_all(&mut bytes).ok()?;
+    /// Reads the pages that [`Download::fork`] has handed out, up to the first that is cut short.
+    pub fn from_pages(mut bytes: &[u8]) -> Option<Download> {
+        let (block, mut values) = <(String, Values)>::decode(&mut bytes).ok()?;
+        while let Ok((of, page)) = <(String, Values)>::decode(&mut bytes)
+            && of == block
+        {
+            values.extend(page);
+        }
         Some(Download { block, values, ..Download::default() })
     }
 
-    /// Like [`fork_subnet_with`]. It continues this download if the node has the state of its block.
+    /// Like [`fork_subnet_with`]. It continues this download if the node has the state of its block. `save` gets each
+    /// page; the first has all values of a continued download.
     pub fn fork<'a>(
         &'a mut self,
         url: &'a str,
         netuid: u16,
         progress: &'a mut dyn FnMut(&Progress),
+        save: &'a mut dyn FnMut(&[u8]),
     ) -> LocalBoxFuture<'a, Result<Genesis, ApiError>> {
         // Without the box, the future would be compiled in the caller's crate, with needless optimizations.
         Box::pin(async move {
@@ -107,26 +114,26 @@ impl Download {
             let mut source = Source::new(node.spec_version().await?, &node.metadata().await?)?;
             let earlier = std::mem::take(&mut self.values);
             if self.is_resumed {
+                save(&(node.block(), &earlier).encode());
                 source.values = earlier;
             }
-            loop {
-                let missing =
-                    match convert(&source, netuid).inspect_err(|_| self.draft = source.draft.take())? {
-                        Ok(genesis) => return Ok(genesis),
-                        Err(missing) => missing,
-                    };
+            let genesis = loop {
+                check_size(url, &source, 0)?;
+                let missing = match convert(&source, netuid) {
+                    Ok(Err(missing)) => missing,
+                    Ok(Ok(genesis)) => break Ok(genesis),
+                    Err(error) => break Err(error),
+                };
                 let mut keys = missing.as_slice();
                 while !keys.is_empty() {
-                    match node.page(&mut keys).await {
-                        Ok(values) => source.values.extend(values),
-                        Err(error) => {
-                            (self.block, self.values) = (node.block().to_owned(), source.values);
-                            return Err(error);
-                        }
-                    }
                     check_size(url, &source, keys.len())?;
+                    let page = node.page(&mut keys).await?;
+                    save(&(node.block(), &page).encode());
+                    source.values.extend(page);
                 }
-            }
+            };
+            (self.is_complete, self.draft) = (true, source.draft.take());
+            genesis
         })
     }
 }

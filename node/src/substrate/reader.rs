@@ -85,7 +85,7 @@ impl<'a> Reader<'a> {
         let values = loop {
             match self.attempt(client::QUERY, client::query(&keys, &block)).await {
                 Ok(answer) => break client::values(self.url, &keys, &answer).unwrap_or_default(),
-                Err(failure @ (Cause::Limited(_), _)) => self.recover(failure).await?,
+                Err(failure @ (Cause::Limited(_) | Cause::Lost, _)) => self.recover(failure).await?,
                 Err(_) => return Ok(false),
             }
         };

@@ -193,6 +193,9 @@ impl Up {
                 Some(id) => {
                     format!("{signal}: stopped; resume it with: {} up --name {}", program(), id.display())
                 }
+                None if self.fork.as_ref().is_some_and(|source| source.contains("://")) => {
+                    format!("{signal}: all processes stopped; what was downloaded is kept")
+                }
                 None => format!("{signal}: all processes stopped, nothing left behind"),
             });
             Ok(if self.is_up.get() {

@@ -7,14 +7,14 @@ mod saved;
 use crate::{
     cli::{
         input::{spellings, toml_strings},
-        output::{CliError, Outcome, Output, block_on, grouped, printable, wrap},
+        output::{CliError, Outcome, Output, block_on, grouped, printable, stdout, wrap},
     },
     network::Fork,
     screen::Screen,
 };
 use clap::Args;
 use serde_json::json;
-use std::{path::Path, process::ExitCode};
+use std::{cell::RefCell, path::Path, process::ExitCode};
 use taonet_chain::{
     Genesis,
     genesis::{GenesisSubnet, extras::FORK, fork::check_whole_subnets},
@@ -40,13 +40,16 @@ pub(crate) struct ForkCommand {
 
 impl ForkCommand {
     pub(crate) fn run(self, output: Output) -> Outcome {
-        let genesis = block_on(read(&self.url, self.netuid, &mut output.screen()))?;
+        let genesis = block_on(read(&self.url, self.netuid, &mut output.screen(), output))?;
         warn(&genesis, output);
         let mut plain = genesis.clone();
         FORK.remove(&mut plain.params);
         let mut value = json!(plain);
         value[FORK.key] = json!(genesis.fork());
         output.result(&value, || toml_strings::escaped(genesis.to_toml()));
+        if !stdout::has_failed() {
+            saved::remove_pages(self.netuid);
+        }
         Ok(ExitCode::SUCCESS)
     }
 }
@@ -57,8 +60,10 @@ pub(crate) fn bar(done: u64, all: u64) -> String {
     format!("[{}{}]", "█".repeat(full), "░".repeat(BAR - full))
 }
 
-async fn read(url: &str, netuid: u16, screen: &mut Screen) -> Result<Genesis, CliError> {
+async fn read(url: &str, netuid: u16, screen: &mut Screen, output: Output) -> Result<Genesis, CliError> {
+    let shared = RefCell::new(&mut *screen);
     let progress = &mut |now: &Progress| {
+        let mut screen = shared.borrow_mut();
         let (done, wanted) = (now.done as u64, now.wanted as u64);
         if let Some((wait, reason)) = &now.waiting {
             screen.line(format!(" waiting {:.1} s: {reason}", wait.as_secs_f64()));
@@ -71,12 +76,20 @@ async fn read(url: &str, netuid: u16, screen: &mut Screen) -> Result<Genesis, Cl
         screen
             .long_progress(&format!(" reading subnet {netuid} {bar} {done} of {wanted} values found so far"));
     };
-    let mut download = saved::interrupted(netuid).unwrap_or_default();
-    let genesis = download.fork(url, netuid, progress).await;
+    let mut pages = saved::Pages::of(netuid);
+    let (was_interrupted, mut download) = (pages.path.exists(), pages.earlier().unwrap_or_default());
+    let save = &mut |page: &[u8]| {
+        if let Some(news) = pages.save(page) {
+            shared.borrow_mut().line(news);
+        }
+    };
+    let genesis = download.fork(url, netuid, progress, save).await;
     screen.end_status();
-    let genesis = saved::conclude(netuid, &download, genesis)?;
+    let genesis = genesis.map_err(|error| pages.explain(&download, error))?;
     if download.is_resumed {
-        screen.done("resumed", "an interrupted download, at its block");
+        output.warn("note: resumed an interrupted download, at its block. Fork again for the newest block.");
+    } else if was_interrupted {
+        output.warn("note: began anew, because this node cannot continue the interrupted download.");
     }
     let (height, runtime) = (grouped(genesis.height), genesis.runtime().number);
     screen.done("fork", format!("subnet {netuid} after block {height}, under runtime {runtime}"));
@@ -92,8 +105,8 @@ pub(crate) async fn open(
 ) -> Result<Fork, CliError> {
     let genesis = match (source.contains("://"), netuid) {
         (true, Some(netuid)) => {
-            let genesis = read(source, netuid, screen).await?;
-            match saved::keep(netuid, &genesis) {
+            let genesis = read(source, netuid, screen, output).await?;
+            match saved::keep(netuid, "toml", &genesis) {
                 Ok(file) => screen.done("saved", file),
                 Err(why) => output.warn(format!("warning: {why}").as_str()),
             }
