@@ -3,6 +3,7 @@
 
 mod bounds;
 mod causes;
+mod market_note;
 mod remarks;
 
 use crate::home::{Home, TAONET, number};

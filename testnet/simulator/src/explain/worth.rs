@@ -10,6 +10,15 @@ use taonet_subnets::{amount::Alpha, pool::DEFAULT_SELL_LIMIT};
 pub const TAKES_ALL: &str = "One subnet takes all new TAO here, so amounts in TAO are far too good for the public \
                              network. `market = true` in a network file places it among others.";
 
+/// A subnet with more than this share of the new TAO has no rival.
+const NEARLY_ALL: f64 = 0.99;
+
+/// The subnet that takes all new TAO, given what each subnet got.
+pub fn unrivalled<N>(mut emissions: impl Iterator<Item = (N, f64)> + Clone) -> Option<N> {
+    let all: f64 = emissions.clone().map(|(_, tao)| tao).sum();
+    emissions.find(|(_, tao)| *tao > all * NEARLY_ALL).map(|(netuid, _)| netuid)
+}
+
 /// The RAO that one sale of this alpha would bring now, after its price impact and the pool's fee.
 pub fn if_sold(state: &dyn StateRead, netuid: u16, alpha: u64) -> u64 {
     let pool = subnets::state_of(state, netuid).unwrap_or_default().pool;
@@ -33,5 +42,5 @@ pub fn note(state: &dyn StateRead, netuid: u16) -> Option<&'static str> {
     if netuid != subnets::ROOT && !params::subnet(state, netuid).emission_enabled {
         return Some("This subnet gets no new TAO, because its parameter `emission_enabled` is off.");
     }
-    (share(state, netuid) > 0.99).then_some(TAKES_ALL)
+    (share(state, netuid) > NEARLY_ALL).then_some(TAKES_ALL)
 }

@@ -11,6 +11,7 @@ use super::{
     record::{EpochRecord, Mark, NeuronRecord, Participant, Recording},
     run::Report,
 };
+use crate::explain::worth;
 use serde::Serialize;
 use std::{collections::BTreeMap, fmt::Write};
 use taonet_chain::text::{is_control, printable_lines};
@@ -77,10 +78,23 @@ impl<'a> Page<'a> {
             }
         }
         let plots = scenario.report.plots.iter().map(toml::Spanned::get_ref).collect();
-        let is_alone = matches!(&scenario.subnets[..], [only] if only.started && !only.has_market());
-        let note = is_alone.then_some(crate::explain::worth::TAKES_ALL);
+        let note = note(&report.recording);
         Page { about: &scenario.about, note, plots, participants, report, recording: &report.recording }
     }
+}
+
+/// The warning for a run in which one subnet took all new TAO, in total or at the end.
+#[doc(hidden)]
+pub fn note(recording: &Recording) -> Option<&'static str> {
+    let subnets = recording.subnets.values();
+    let end = subnets.clone().map(|one| one.last_block).max()?;
+    let totals =
+        subnets.clone().map(|one| (one, one.emission.points.iter().map(|(_, tao)| tao).sum::<f64>()));
+    let remaining = subnets.filter(|one| one.last_block == end);
+    let last = remaining.filter_map(|one| Some((one, one.emission.points.last()?.1)));
+    let mut takers = worth::unrivalled(totals).into_iter().chain(worth::unrivalled(last));
+    // In a market, a subnet without epochs stands for all others.
+    takers.any(|one| !one.epochs.is_empty() || recording.subnets.len() == 1).then_some(worth::TAKES_ALL)
 }
 
 /// The HTML file for a [`Page`] that the caller has encoded as JSON.

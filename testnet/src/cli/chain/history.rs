@@ -7,7 +7,11 @@
 //! 3. JSON output gives amounts in base units. CSV output gives them in TAO and alpha, without rounding.
 //! 4. Both also say how much alpha became stake (`received`), and how much of `mined` did not (`withheld`).
 
-use super::{screens, session::Session};
+use super::{
+    market_note::{self, MarketNote},
+    screens,
+    session::Session,
+};
 use crate::cli::output::{amount, share, table::Table};
 use clap::Args;
 use serde_json::{Map, Value, json};
@@ -105,8 +109,11 @@ pub(crate) async fn show(session: &Session, wanted: History) -> Result<(), ApiEr
     let legend = if hotkey.is_some() { NEURON_LEGEND } else { SUBNET_LEGEND };
     let is_chosen = |one: &proto::Neuron| hotkey.as_ref().is_none_or(|hotkey| *hotkey == one.hotkey);
     let withheld = screens::withheld(&client.metagraph(netuid).await?, is_chosen);
-    let value =
-        json!({ "netuid": netuid, "hotkey": hotkey, "epochs": rows.iter().map(object).collect::<Vec<_>>() });
+    // The history of a neuron has no TAO.
+    let note = if hotkey.is_none() { MarketNote::read(client).await?.about(now.netuid) } else { None };
+    market_note::print(note, session.output);
+    let epochs: Vec<_> = rows.iter().map(object).collect();
+    let value = json!({ "netuid": netuid, "hotkey": hotkey, "epochs": epochs, "note": note });
     session.output.result(&value, || match wanted.csv {
         true => csv(&rows),
         false => format!(

@@ -5,6 +5,7 @@ pub(crate) mod commands;
 pub(crate) mod effects;
 pub(crate) mod explain;
 pub(crate) mod history;
+pub(crate) mod market_note;
 mod proof;
 pub(crate) mod proxied;
 pub(crate) mod queries;

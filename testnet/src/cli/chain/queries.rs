@@ -3,6 +3,7 @@
 use super::{
     commands::{ChainCommand, query, query_part, stream},
     history,
+    market_note::{self, MarketNote},
     proof::prove,
     screens,
     session::Session,
@@ -85,12 +86,10 @@ struct Proposal {
 
 fn about_accounts() -> Vec<ChainCommand> {
     vec![
-        query("account|balance", screens::account, account)
+        stream("account|balance", account)
             .about("Balance, nonce, hotkeys and stakes of an account")
             .also("wallet balance|overview"),
-        query_part("stakes", screens::stakes_of, |account, _| json!(account.stakes), account)
-            .about("The stakes of an account")
-            .also("stake list"),
+        stream("stakes", stakes).about("The stakes of an account").also("stake list"),
         query("channel", screens::channel, async |client, ChannelOf { payer, hotkey, netuid }, names| {
             client
                 .channel(&Channel { payer: payer.payer(names)?, payee: names.account(&hotkey)?, netuid })
@@ -172,8 +171,30 @@ async fn economy(client: &Client, (): (), _: Names) -> Result<proto::Economy, Ap
     client.economy().await
 }
 
-async fn account(client: &Client, of: Account, names: Names) -> Result<proto::Account, ApiError> {
-    client.account(&of.account(names)?).await
+async fn account(session: &Session, of: Account) -> Result<(), ApiError> {
+    let (account, json) = account_with_note(session, of).await?;
+    session.output.result(&json, || screens::account(&account, session.names));
+    Ok(())
+}
+
+async fn stakes(session: &Session, of: Account) -> Result<(), ApiError> {
+    let (account, json) = account_with_note(session, of).await?;
+    session.output.result(&json["stakes"], || screens::stakes_of(&account, session.names));
+    Ok(())
+}
+
+/// An account and its JSON. Prints the note about the worth of its stakes.
+async fn account_with_note(session: &Session, of: Account) -> Result<(proto::Account, Value), ApiError> {
+    let account = session.client.account(&of.account(session.names)?).await?;
+    let mut json = json!(account);
+    if !account.stakes.is_empty() {
+        let note = MarketNote::read(&session.client).await?;
+        for (index, stake) in account.stakes.iter().enumerate() {
+            json["stakes"][index]["note"] = note.about(stake.netuid).into();
+        }
+        market_note::print(account.stakes.iter().find_map(|stake| note.about(stake.netuid)), session.output);
+    }
+    Ok((account, json))
 }
 
 async fn coldkey(client: &Client, of: Account, names: Names) -> Result<proto::Coldkey, ApiError> {
@@ -361,6 +382,12 @@ async fn claims(session: &Session, of: Account) -> Result<(), ApiError> {
     let shares = session.read_at(Some(answer.0.height), read).await?;
     let mut json = claims_json(&answer);
     json["baskets"] = json!(shares.as_deref().unwrap_or_default());
+    let note = match shares.as_deref() {
+        None | Some([]) => None,
+        Some(_) => MarketNote::read(&session.client).await?.about_all(),
+    };
+    json["note"] = note.into();
+    market_note::print(note, session.output);
     session.output.result(&json, || match shares.as_deref() {
         None => screens::claims(&answer, session.names),
         Some([]) => "nothing to claim\n".into(),
@@ -370,7 +397,8 @@ async fn claims(session: &Session, of: Account) -> Result<(), ApiError> {
 }
 
 async fn baskets(session: &Session, (): ()) -> Result<(), ApiError> {
-    let height = session.client.subnets().await?.height;
+    let subnets = session.client.subnets().await?;
+    let (height, note) = (subnets.height, MarketNote::of(&subnets.subnets).about_all());
     let read = |state: &dyn StateRead, _| runtime(state).baskets.then(|| explain::baskets::baskets(state));
     let Some(all) = session.read_at(Some(height), read).await? else {
         let remedy =
@@ -378,7 +406,8 @@ async fn baskets(session: &Session, (): ()) -> Result<(), ApiError> {
         return Err(ApiError::not_found("the runtime of this network has no baskets", remedy));
     };
     let text = || explain::screen::baskets(&all, &|key| session.names.show(key));
-    session.output.result(&json!({ "height": height, "baskets": all }), text);
+    market_note::print(note, session.output);
+    session.output.result(&json!({ "height": height, "baskets": all, "note": note }), text);
     Ok(())
 }
 

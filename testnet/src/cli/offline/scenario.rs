@@ -34,7 +34,7 @@ use taonet_simulator::{
         file::nearest,
         library, name_runtime,
         read::{lints::clashes, of_change, read},
-        report::{Case, Page, csv, html, index, junit},
+        report::{Case, Page, csv, html, index, junit, note},
         run::{CheckResult, distinct},
     },
 };
@@ -375,7 +375,8 @@ impl Finished {
     fn as_json(&self) -> Value {
         match &self.result {
             Ok(report) => {
-                json!({ "file": self.file, "held": report.held(), "seconds": self.seconds, "report": report })
+                json!({ "file": self.file, "held": report.held(), "seconds": self.seconds, "report": report,
+                    "note": note(&report.recording) })
             }
             Err(error) => json!({ "file": self.file, "scenario": self.name, "error": error }),
         }
@@ -451,7 +452,12 @@ fn cannot_write(path: &Path, error: &io::Error) -> String {
 pub(crate) fn write_report(folder: &Path, checked: &Checked, report: &Report) -> Result<(), String> {
     let page = serde_json::to_string(&Page::new(&checked.scenario, report)).unwrap_or_default();
     write(folder, "report.html", &html(&page))?;
-    write(folder, "report.json", &(serde_json::to_string_pretty(report).unwrap_or_default() + "\n"))?;
+    let (note, mut json) = (note(&report.recording), json!(report));
+    json["note"] = note.into();
+    write(folder, "report.json", &format!("{json:#}\n"))?;
+    // A table of its own, so that the others keep their columns.
+    let row = note.map(|note| format!("\"{note}\"\n")).unwrap_or_default();
+    write(folder, "notes.csv", &format!("note\n{row}"))?;
     csv(&report.recording).iter().try_for_each(|(name, table)| write(folder, name, table))
 }
 

@@ -6,15 +6,11 @@ use crate::cli::{
     input::{lookup, names::Names},
 };
 use serde_json::{Value, json};
-use taonet_chain::{
-    Code, Hash,
-    ledger::subnets::{self, ROOT},
-    query,
-};
+use taonet_chain::{Code, Hash, ledger::subnets::ROOT, query};
 use taonet_node::{ApiError, Client, client::BlockingClient};
 use taonet_simulator::{
     HarnessError,
-    explain::{self, epoch::epoch, worth},
+    explain::{self, epoch::epoch},
     harness::NetworkSpec,
     scenario::{
         self, BackendKind, Report,
@@ -63,10 +59,6 @@ pub(super) fn of_node(client: &BlockingClient, names: Names, about: String) -> R
     let run = Run { layer: BackendKind::Processes, height: status.height, root, recording };
     let text = run.page(about, &NetworkSpec::default()).map_err(of_harness)?;
     let mut page: Value = serde_json::from_str(&text).map_err(HarnessError::backend).map_err(of_harness)?;
-    let state = client.state_after(status.height);
-    let mut notes = subnets::netuids(&state).into_iter().filter_map(|netuid| worth::note(&state, netuid));
-    page["note"] = notes.find(|note| *note == worth::TAKES_ALL).into();
-    state.finish()?;
     for neuron in lookup::record(global).into_iter().flat_map(|record| record.neurons) {
         page["participants"][&neuron.name] = json!(Participant { role: neuron.role, method: neuron.method });
     }

@@ -1,7 +1,10 @@
 //! `taonet explain price` and `taonet explain stakers`.
 
 use super::Node;
-use crate::cli::output::{CliError, amount, table::Table};
+use crate::cli::{
+    chain::market_note::{self, MarketNote},
+    output::{CliError, amount, table::Table},
+};
 use clap::Args;
 use taonet_simulator::explain::{self, drift::drift, price::Order, screen, stakers::stakers};
 use taonet_subnets::amount::Tao;
@@ -55,7 +58,11 @@ impl Node {
             })
         })?;
         let explained = explained.ok_or_else(|| no_subnet(netuid))?;
-        self.output.result(&explained, || screen::drift(&explained));
+        let note = self.client.ask(async |client| MarketNote::read(&client.at(self.height)).await)?;
+        let (note, mut json) = (note.about(netuid.into()), serde_json::json!(explained));
+        json["note"] = note.into();
+        market_note::print(note, self.output);
+        self.output.result(&json, || screen::drift(&explained));
         Ok(())
     }
 

@@ -365,7 +365,7 @@ fn header(seen: &Overview) -> Vec<Line> {
     let block = grouped(*height);
     let mut lines =
         vec![heading(format!("taonet {id}   block {block}   nodes {lights}   links {open}/{all}"))];
-    if let Some(Subnet { netuid, name, price, next_epoch, .. }) = seen.subnet() {
+    if let Some(Subnet { netuid, name, price, next_epoch, note, .. }) = seen.subnet() {
         let next = match next_epoch.map(|next| next.saturating_sub(*height)) {
             _ if seen.chosen.is_some() => "not live (press l to return)".to_owned(),
             None => "no next epoch".to_owned(),
@@ -382,6 +382,9 @@ fn header(seen: &Overview) -> Vec<Line> {
         let past: String =
             prices().map(|price| level((price - low) / (high - low).max(high / 100.0))).collect();
         lines.push(plain(format!("price  {price:.4} τ  {past}")));
+        lines.extend(
+            note.map(|_| plain("       it takes all new TAO here: far too good for the public network")),
+        );
     }
     lines.extend(seen.network.safe_mode_until.map(|until| heading(format!("○ {}", safe_mode_notice(until)))));
     lines.extend(problem.iter().map(|problem| heading(format!("✘ {problem}"))));

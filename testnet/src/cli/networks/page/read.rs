@@ -6,7 +6,11 @@
 //! 3. Amounts are in TAO and alpha, not in base units. Scenario reports use the same units.
 
 use crate::{
-    cli::{chain::explain::execute, input::names::known, output::system},
+    cli::{
+        chain::{explain::execute, market_note::MarketNote},
+        input::names::known,
+        output::system,
+    },
     network::{
         links::Quorum,
         node::NodeState,
@@ -96,6 +100,8 @@ pub(super) struct Subnet {
     pub(super) registered_at: u64,
     pub(super) price: f64,
     pub(super) emission: f64,
+    /// Why its amounts in TAO say nothing about the public network.
+    pub(super) note: Option<&'static str>,
     pub(super) tempo: u32,
     pub(super) last_epoch: u64,
     pub(super) next_epoch: Option<u64>,
@@ -333,6 +339,8 @@ fn read_chain(client: &BlockingClient, network: &mut Network) -> Result<(), ApiE
         (network.branch, network.production) = (control.branch, mode_name(control.production()));
         network.checkpoints = client.ask(Client::checkpoints)?.into_iter().map(|one| one.name).collect();
     }
+    let all = client.ask(Client::subnets)?;
+    let note = MarketNote::of(&all.subnets);
     let subnet = |subnet: proto::Subnet| {
         Some(Subnet {
             netuid: subnet.netuid.try_into().ok().filter(|netuid| *netuid != subnets::ROOT)?,
@@ -341,6 +349,7 @@ fn read_chain(client: &BlockingClient, network: &mut Network) -> Result<(), ApiE
             registered_at: subnet.registered_at,
             price: whole(subnet.pool?.price),
             emission: subnet.last_block.map_or(0.0, |new| whole(new.tao_in.saturating_add(new.bought))),
+            note: note.about(subnet.netuid),
             tempo: subnet.tempo,
             last_epoch: subnet.last_epoch_block,
             next_epoch: subnet.next_epoch_block,
@@ -356,7 +365,6 @@ fn read_chain(client: &BlockingClient, network: &mut Network) -> Result<(), ApiE
     let governance = client.ask(Client::governance)?;
     network.holders_govern = governance.holders_govern;
     network.proposals = governance.proposals.into_iter().map(proposal).collect();
-    let all = client.ask(Client::subnets)?;
     (network.height, network.subnets) = (all.height, all.subnets.into_iter().filter_map(subnet).collect());
     Ok(())
 }
