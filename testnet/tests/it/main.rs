@@ -17,6 +17,7 @@ mod neurons;
 mod old_forms;
 mod page;
 mod platforms;
+mod policies;
 mod printed;
 mod releases;
 mod rings;
