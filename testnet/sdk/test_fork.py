@@ -1,6 +1,7 @@
 """Forks a local network through a gateway that refuses as the public nodes do, or that shows another runtime."""
 
 import json
+import signal
 import subprocess
 import sys
 import threading
@@ -35,6 +36,14 @@ def source(start):
     ]:
         network.taonet(command)
     return network
+
+
+@pytest.fixture(autouse=True)
+def part(source):
+    """The file of an interrupted download. No test continues that of another."""
+    file = Path(source.environment["TAONET_HOME"]) / "fork-of-subnet-1.part"
+    yield file
+    file.unlink(missing_ok=True)
 
 
 @contextmanager
@@ -204,6 +213,90 @@ def test_an_interrupted_fork_continues_while_the_node_has_its_block(source, has_
     assert before != after and done.stdout == (before if has_state else after), done.stderr
     # The first request only asks whether the node has the block.
     assert set(second[1:]).isdisjoint(key for keys, _ in first[:4] for key in keys) == has_state
+
+
+def recording(pages):
+    """Answers as the source does, and appends the keys of each query to `pages`."""
+
+    def answer(request, forward):
+        pages.extend([request["params"][0]] if request["method"] == QUERY else [])
+        return forward()
+
+    return answer
+
+
+def stopped(source, words, sent):
+    """Sends a signal to a command that waits for its fourth page. Returns the pages before, and its stderr."""
+    pages, waits, has_ended = [], threading.Event(), threading.Event()
+
+    def answer(request, forward):
+        if len(pages) < 3:
+            return recording(pages)(request, forward)
+        waits.set()
+        has_ended.wait(120)
+        return HANG_UP
+
+    with gateway(source, answer) as url:
+        command = ["taonet", *words.split(), url, "--netuid", "1"]
+        # A shell makes a job in the background ignore SIGINT. A child inherits that, but no handler.
+        handler = signal.signal(signal.SIGINT, signal.default_int_handler)
+        with subprocess.Popen(command, env=source.environment, stderr=subprocess.PIPE, text=True) as child:
+            signal.signal(signal.SIGINT, handler)
+            assert waits.wait(120)
+            child.send_signal(sent)
+            said = child.communicate(timeout=120)[1]
+        has_ended.set()
+    assert child.returncode in (-sent, 130), said
+    return pages, said
+
+
+@pytest.mark.parametrize("sent", [signal.SIGINT, signal.SIGTERM, signal.SIGKILL])
+@pytest.mark.parametrize("words", ["fork", "up --fork", "compare --set kappa=60%"])
+def test_a_signal_loses_no_page(source, part, words, sent):
+    before, rest = fork(source, source.url).stdout, []
+    pages, said = stopped(source, words, sent)
+    assert f"the next fork continues from {part}" in said and "nothing left behind" not in said
+    source.taonet("dev mine 1")
+    with gateway(source, recording(rest)) as url:
+        done = fork(source, url)
+    assert done.stdout == before and "resumed" in done.stderr and not part.exists(), done.stderr
+    assert set().union(*pages).isdisjoint(set().union(*rest[1:]))
+
+
+def test_a_download_outlasts_a_page_cut_short_and_further_failures(source, part):
+    before, rest, replies = fork(source, source.url).stdout, [], [HANG_UP]
+    first, _ = stopped(source, "fork", signal.SIGKILL)
+    part.write_bytes(part.read_bytes()[:-1])
+    source.taonet("dev mine 1")
+    second, _ = stopped(source, "fork", signal.SIGKILL)
+    assert second[1] == first[2]
+    with gateway(source, other_runtime(495, lambda _: b"no metadata")) as url:
+        assert str(part) in fork(source, url).stderr
+
+    def answer(request, forward):
+        return replies.pop() if replies and request["method"] == QUERY else recording(rest)(request, forward)
+
+    with gateway(source, answer) as url:
+        assert fork(source, url).stdout == before
+    assert set().union(*first, *second).isdisjoint(set().union(*rest[1:]))
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="needs /dev/full")
+def test_a_download_outlasts_a_result_that_cannot_be_written(source):
+    pages, command = [], ["taonet", "fork", source.url, "--netuid", "1"]
+    with Path("/dev/full").open("w") as full:
+        assert subprocess.run(command, env=source.environment, stdout=full).returncode == 1
+    with gateway(source, recording(pages)) as url:
+        assert fork(source, url).returncode == 0 and len(pages) == 1
+
+
+def test_a_download_outlasts_the_size_limit(source, part):
+    stopped(source, "fork", signal.SIGKILL)
+    # One more page, in SCALE: the block's hash as text, and a map with one value of 128 MiB.
+    size, pages = 128 << 20, part.read_bytes()
+    part.write_bytes(pages + pages[:68] + b"\x04\x04\xff\x01" + (size << 2 | 2).to_bytes(4, "little") + bytes(size))
+    said = fork(source, source.url).stderr
+    assert "has more data" in said and f"Unless you delete {part}" in said and part.stat().st_size > size
 
 
 def test_the_items_of_a_fork_have_the_types_of_the_public_network(source):
