@@ -1,7 +1,7 @@
 //! What alpha is worth in TAO, and whether that says anything about the public network.
 
 use taonet_chain::{
-    ledger::{params, subnets},
+    ledger::{neurons, params, subnets},
     state::StateRead,
 };
 use taonet_subnets::{amount::Alpha, pool::DEFAULT_SELL_LIMIT};
@@ -42,5 +42,6 @@ pub fn note(state: &dyn StateRead, netuid: u16) -> Option<&'static str> {
     if netuid != subnets::ROOT && !params::subnet(state, netuid).emission_enabled {
         return Some("This subnet gets no new TAO, because its parameter `emission_enabled` is off.");
     }
-    (share(state, netuid) > NEARLY_ALL).then_some(TAKES_ALL)
+    // In a market, a subnet without neurons stands for all others.
+    (share(state, netuid) > NEARLY_ALL && !neurons::neurons(state, netuid).is_empty()).then_some(TAKES_ALL)
 }

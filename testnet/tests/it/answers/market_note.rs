@@ -50,6 +50,8 @@ fn reports_say_when_one_subnet_takes_all_tao() {
         let file = write(&home, head, market);
         let json = home.json(&["scenario", "run", &file, "--report", &folder.to_string_lossy(), "--json"]);
         assert_eq!(json.to_string().contains(NOTE), takes_all, "{market}");
+        let compared = home.json(&["compare", &file, "--set", "kappa=60%", "--json"]);
+        assert_eq!(compared.to_string().contains(NOTE), takes_all, "{market}");
         for name in ["report.html", "report.json", "notes.csv"] {
             let text = fs::read_to_string(folder.join("s").join(name)).expect("a file");
             assert_eq!(text.contains(NOTE), takes_all, "{name}: {market}");
