@@ -4,7 +4,7 @@ import re
 
 import bittensor as bt
 import pytest
-from test_sdk_11 import BOB, CHARLIE, sudo
+from test_sdk_11 import ALICE, BOB, CHARLIE, sudo
 
 SUBTENSOR_MODULE, ADMIN_UTILS = 7, 19
 
@@ -53,3 +53,21 @@ def test_register_ignores_its_work_and_its_coldkey(client):
     call = bt.calls.SubtensorModule.register(netuid=2, block_number=0, nonce=0, work=b"", hotkey=hotkey, coldkey=other)
     client.submit_call(call, CHARLIE).raise_for_failure()
     assert client.query(("SubtensorModule", "Owner"), [hotkey]) == CHARLIE.coldkey.ss58_address
+
+
+def test_a_shielded_extrinsic_is_short_and_expires_soon(client):
+    pay = bt.Transfer(dest_ss58=CHARLIE.coldkey.ss58_address, amount_tao=1)
+    assert client.submit_shielded(pay, BOB, period=16).error.name == "Stale"
+    for length, words in [(8192, "not encrypted with the key"), (8193, "longer than 8192 bytes")]:
+        shield = bt.calls.MevShield.submit_encrypted(ciphertext=bytes(length))
+        assert words in client.submit_call(shield, BOB, period=8).message
+
+
+def test_balances_and_safe_mode_have_the_errors_of_substrate(client):
+    def as_root(call):
+        return client.submit_call(bt.calls.Sudo.sudo(call=client.compose(call)), ALICE)
+
+    assert as_root(bt.calls.SafeMode.force_exit()).error.name == "Exited"
+    bob, charlie = BOB.coldkey.ss58_address, CHARLIE.coldkey.ss58_address
+    client.submit_call(bt.calls.Proxy.add_proxy(delegate=bob, proxy_type="Any", delay=0), CHARLIE).raise_for_failure()
+    assert "ConsumerRemaining" in as_root(bt.calls.Balances.force_set_balance(who=charlie, new_free=0)).message
