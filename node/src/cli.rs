@@ -5,6 +5,7 @@ use crate::{
     config::{Config, TrustedBlock},
     error::{Error, exit_code},
     node,
+    store::Syncs,
     substrate::{Options, Runtime},
     telemetry,
 };
@@ -89,6 +90,9 @@ pub struct NodeCommand {
     /// Serve clients beyond loopback without encryption
     #[arg(long)]
     insecure: bool,
+    /// Do not wait for the disk. After a power cut, the node may have lost blocks, and may sign twice
+    #[arg(long)]
+    no_sync: bool,
     /// Trusted block (checkpoint) for snapshot sync
     #[arg(long, value_name = "HEIGHT:HASH")]
     trust: Option<TrustedBlock>,
@@ -126,6 +130,7 @@ impl NodeCommand {
         if let Some(count) = self.connections_per_address {
             options.connections_per_address = count.into();
         }
-        runtime.block_on(async { node::run_with(config, &options, node::stop_signal()?).await })
+        let syncs = if self.no_sync { Syncs::Off } else { Syncs::On };
+        runtime.block_on(async { node::run_with(config, &options, syncs, node::stop_signal()?).await })
     }
 }

@@ -13,8 +13,8 @@ mod text;
 mod write;
 
 pub use text::{MAX_DATA_BYTES, MAX_FILE_BYTES, decode, read_bytes, read_text};
-pub(crate) use write::remove_abandoned;
 pub use write::{create, write};
+pub(crate) use write::{remove_abandoned, sync_name};
 
 use rustix::{fs::OFlags, process::geteuid};
 use std::{

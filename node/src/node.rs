@@ -9,7 +9,7 @@ use crate::{
     error::Error,
     ethereum, links,
     rpc::{self, Branch, Context, Guard, Shared, StateReader},
-    store::{Checkpoints, Revert, RocksStore},
+    store::{Checkpoints, Revert, RocksStore, Syncs},
     substrate::{self, Options, Runtime},
     telemetry::{Metrics, Progress},
 };
@@ -47,7 +47,7 @@ struct Driving {
 /// Starts a node. When this function returns, the database is open and the node accepts connections from peers and
 /// clients. This node has no Substrate endpoint; use [`run`] to get one.
 pub async fn spawn(config: Config) -> Result<Handle, Error> {
-    start(config, None).await
+    start(config, None, Syncs::On).await
 }
 
 /// Runs a node until `stop` resolves. `runtime` computes the answers of the Substrate endpoint.
@@ -56,16 +56,17 @@ pub async fn run(
     runtime: &'static dyn Runtime,
     stop: impl Future<Output = ()>,
 ) -> Result<(), Error> {
-    run_with(config, &Options::new(runtime), stop).await
+    run_with(config, &Options::new(runtime), Syncs::On, stop).await
 }
 
-/// Like [`run`], with options for the Substrate endpoint.
+/// Like [`run`], with options for the Substrate endpoint and the database.
 pub(crate) async fn run_with(
     config: Config,
     options: &Options,
+    syncs: Syncs,
     stop: impl Future<Output = ()>,
 ) -> Result<(), Error> {
-    let mut node = start(config, Some(options)).await?;
+    let mut node = start(config, Some(options), syncs).await?;
     node.substrate.iter().for_each(|address| tracing::info!("the Substrate endpoint is on {address}"));
     tokio::select! {
         () = stop => tracing::info!("stopping"),
@@ -100,12 +101,16 @@ pub(crate) fn stop_signal() -> Result<impl Future<Output = ()>, Error> {
     })
 }
 
-pub(crate) async fn start(mut config: Config, options: Option<&Options>) -> Result<Handle, Error> {
+pub(crate) async fn start(
+    mut config: Config,
+    options: Option<&Options>,
+    syncs: Syncs,
+) -> Result<Handle, Error> {
     let ports = Ports::open(&config, options).await?;
     let (address, substrate) = (ports.address, ports.substrate_addresses());
     config.settings.rpc.address = address;
     let access = config.settings.api_access(&config.dir)?;
-    let store = open_store(&config)?;
+    let store = open_store(&config, syncs)?;
     let branch = Branch { number: store.branch()?, first_height: store.head().height };
     let (genesis_hash, mut registry) = (config.genesis.hash(), Registry::default());
     // Peers connect whatever their branch is. The driver tells the network which branch it is on.
@@ -188,8 +193,8 @@ async fn drive(
     Ok(Driving { stop, ended })
 }
 
-fn open_store(config: &Config) -> Result<RocksStore, Error> {
-    let mut store = RocksStore::open(&config.database(), &config.genesis, config.history())?;
+fn open_store(config: &Config, syncs: Syncs) -> Result<RocksStore, Error> {
+    let mut store = RocksStore::open_with(&config.database(), &config.genesis, config.history(), syncs)?;
     store.keep_free(config.settings.storage.free_mib)?;
     if config.settings.held && config.genesis.is_dev() && store.head().height == config.genesis.height {
         store.keep_control(&Control { production: Production::Manual { horizon: 0 }, ..store.control() });

@@ -52,6 +52,21 @@ pub fn create(path: &Path, bytes: &[u8], mode: u32) -> io::Result<()> {
     })
 }
 
+/// Syncs the folder of a file that was just written, so that its name survives a power failure too.
+pub(crate) fn sync_name(path: &Path) -> io::Result<()> {
+    use io::ErrorKind::{InvalidInput, NotFound, PermissionDenied, Unsupported};
+    if !path.is_file() {
+        return Ok(());
+    }
+    match fs::canonicalize(path).and_then(|file| File::open(file.with_file_name("."))?.sync_all()) {
+        // The file of `/dev/stdout` may have no name, and not every folder can be opened and synced.
+        Err(error) if matches!(error.kind(), NotFound | PermissionDenied | InvalidInput | Unsupported) => {
+            Ok(())
+        }
+        synced => synced,
+    }
+}
+
 /// Writes a temporary file beside `path` to the disk, and calls `publish` with its path.
 fn staged(
     path: &Path,

@@ -167,6 +167,16 @@ impl Pruned {
     }
 }
 
+/// Whether a node waits until the disk has what it wrote. Either way, it loses nothing if it is killed.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Syncs {
+    /// Blocks and votes also survive a power failure.
+    On,
+    /// For a network that is thrown away. RocksDB still syncs the files that it creates.
+    Off,
+}
+
 /// An open database.
 pub(super) struct Database {
     pub(super) db: DB,
@@ -175,6 +185,7 @@ pub(super) struct Database {
     /// An in-memory copy of the value that the column `meta` stores under `pruned`. Compactions read it to drop the
     /// entries of deleted blocks (rule 3).
     pub(super) pruned: Arc<Mutex<Pruned>>,
+    pub(super) syncs: Syncs,
     /// The file lock that keeps other processes from opening the database. It is the last field, so that it is dropped
     /// after `db`.
     pub(super) _lock: Arc<Lock>,
@@ -234,9 +245,9 @@ impl Database {
     }
 
     /// Syncs RocksDB's own write-ahead log to the disk. Once this returns, all writes so far survive a power failure,
-    /// including the consensus records in the column `log`.
+    /// including the consensus records in the column `log`. With [`Syncs::Off`], it does not wait for the disk.
     pub(super) fn fsync_wal(&self) -> Result<(), Error> {
-        self.db.flush_wal(true).map_err(|error| self.failed(&error))
+        self.db.flush_wal(self.syncs == Syncs::On).map_err(|error| self.failed(&error))
     }
 
     pub(super) fn decode<T: BorshDeserialize>(&self, column: Column, bytes: &[u8]) -> Result<T, Error> {

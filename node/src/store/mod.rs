@@ -6,7 +6,7 @@
 //!    consistent, and a restart needs no repair.
 //! 2. Data survives a process crash as soon as it is written. It survives a power failure only after the next
 //!    `sync_wal`. The replica (the consensus state machine) calls `sync_wal` after each block that it decides. While
-//!    catching up, it makes one call for many blocks.
+//!    catching up, it makes one call for many blocks. With `--no-sync`, the call does not wait for the disk.
 //! 3. The disk must have free space when a node starts and before each commit ([`RocksStore::keep_free`]). If space is
 //!    short, the store fails before it writes. So the WAL stays intact, and the node can continue later.
 //! 4. The store is used by the *driver* thread, which runs the replica. If the store fails, [`fatal`] unwinds that
@@ -37,6 +37,8 @@ mod snapshot;
 mod tests;
 
 pub(crate) use checkpoint::{CheckpointInfo, Checkpoints, MAX_CHECKPOINTS, is_valid_name};
+#[doc(hidden)]
+pub use columns::Syncs;
 pub use columns::{Location, Results};
 pub(crate) use format2::NOT_RECORDED;
 pub(crate) use open::writer;
@@ -130,8 +132,17 @@ struct Group {
 impl RocksStore {
     /// Opens the database in `dir`, or creates it from `genesis`. A database of an earlier release is migrated.
     pub fn open(dir: &Path, genesis: &Genesis, history: History) -> Result<RocksStore, Error> {
+        RocksStore::open_with(dir, genesis, history, Syncs::On)
+    }
+
+    pub(crate) fn open_with(
+        dir: &Path,
+        genesis: &Genesis,
+        history: History,
+        syncs: Syncs,
+    ) -> Result<RocksStore, Error> {
         format2::migrate(dir, genesis)?;
-        let database = open::open(dir, genesis)?;
+        let database = open::open(dir, genesis, syncs)?;
         let head = database.get(Column::Meta, meta::HEAD)?;
         let head = head.ok_or_else(|| database.corrupt(Column::Meta, "the last block is missing"))?;
         let next = database.entries::<WalEntry>(Column::Log)?.len() as u64;

@@ -17,7 +17,7 @@
 //!    distribution. With a newer library, it still writes files that 7.8 can read.
 
 use super::{
-    columns::{Column, Database, FORMAT, Pruned, classify, encode, meta},
+    columns::{Column, Database, FORMAT, Pruned, Syncs, classify, encode, meta},
     lock::Lock,
 };
 use crate::Error;
@@ -63,16 +63,16 @@ const HISTORY_BLOCK_BYTES: usize = 32 << 10;
 const OPEN_FILES: i32 = 256;
 
 /// Opens the database in `dir`, or creates it from `genesis`.
-pub(super) fn open(dir: &Path, genesis: &Genesis) -> Result<Database, Error> {
+pub(super) fn open(dir: &Path, genesis: &Genesis, syncs: Syncs) -> Result<Database, Error> {
     let lock = Lock::take(dir)?;
     if !dir.exists() || dir.join(UNFINISHED).exists() {
-        return create(dir, genesis, lock);
+        return create(dir, genesis, syncs, lock);
     }
     if let Some((found, _)) = stored_format(dir).filter(|(found, _)| *found != FORMAT) {
         return Err(Error::OtherFormat { dir: dir.into(), found, expected: FORMAT });
     }
     require_log(dir)?;
-    let database = open_files(dir, false, lock)?;
+    let database = Database { syncs, ..open_files(dir, false, lock)? };
     match database.get(Column::Meta, meta::FORMAT)? {
         Some(FORMAT) => check_genesis(&database, &genesis.hash())?,
         Some(found) => return Err(Error::OtherFormat { dir: dir.into(), found, expected: FORMAT }),
@@ -86,10 +86,13 @@ pub(super) fn open(dir: &Path, genesis: &Genesis) -> Result<Database, Error> {
     Ok(database)
 }
 
-fn create(dir: &Path, genesis: &Genesis, lock: Arc<Lock>) -> Result<Database, Error> {
+fn create(dir: &Path, genesis: &Genesis, syncs: Syncs, lock: Arc<Lock>) -> Result<Database, Error> {
     let fresh = with_suffix(dir, ".new");
     let io = |error: io::Error| Error::storage(dir, error);
-    let sync = |folder: &Path| File::open(folder).and_then(|folder| folder.sync_all()).map_err(io);
+    let sync = |folder: &Path| match syncs {
+        Syncs::On => File::open(folder).and_then(|folder| folder.sync_all()).map_err(io),
+        Syncs::Off => Ok(()),
+    };
     // The folder never has its name without the mark: neither while it is made, nor while it is removed.
     remove(&fresh)?;
     if dir.exists() {
@@ -99,7 +102,7 @@ fn create(dir: &Path, genesis: &Genesis, lock: Arc<Lock>) -> Result<Database, Er
     fs::create_dir_all(&fresh).and_then(|()| File::create(fresh.join(UNFINISHED))).map_err(io)?;
     sync(&fresh)?;
     fs::rename(&fresh, dir).map_err(io)?;
-    let database = open_files(dir, true, lock)?;
+    let database = Database { syncs, ..open_files(dir, true, lock)? };
     database.put(Column::Meta, meta::WRITER, &VERSION)?;
     write_block_zero(&database, genesis)?;
     fs::remove_file(dir.join(UNFINISHED)).map_err(io)?;
@@ -169,7 +172,7 @@ pub(super) fn open_files(dir: &Path, create: bool, lock: Arc<Lock>) -> Result<Da
         .map(|column| ColumnFamilyDescriptor::new(column.name(), column_options(column, &cache, &pruned)));
     let db = DB::open_cf_descriptors(&database_options(create), dir, columns)
         .map_err(|error| classify(dir, &error))?;
-    Ok(Database { db, dir: dir.into(), pruned, _lock: lock })
+    Ok(Database { db, dir: dir.into(), pruned, syncs: Syncs::On, _lock: lock })
 }
 
 /// Opens some columns of a database without changing any of its files.
@@ -183,6 +186,7 @@ pub(super) fn open_to_read(
         db: db.map_err(|error| classify(dir, &error))?,
         dir: dir.into(),
         pruned: Arc::default(),
+        syncs: Syncs::On,
         _lock: lock,
     })
 }

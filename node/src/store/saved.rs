@@ -136,7 +136,7 @@ impl Saved {
         bytes.extend(Sha256::digest(&bytes));
         check_size(file, bytes.len())?;
         files::remove_abandoned(file);
-        files::write(file, &bytes).map_err(|error| {
+        files::write(file, &bytes).and_then(|()| files::sync_name(file)).map_err(|error| {
             let remedy = "Check that its folder exists, may be written, and has free space.";
             Error::config(file, format!("cannot write the file: {error}"), remedy)
         })?;
@@ -299,7 +299,8 @@ mod tests {
         let folder = tempfile::tempdir().expect("a folder");
         let (from, to) = (folder.path().join("from"), folder.path().join("to"));
         let database =
-            crate::store::open::open(&from, &Genesis::dev(DevOptions::default())).expect("created");
+            crate::store::open::open(&from, &Genesis::dev(DevOptions::default()), crate::store::Syncs::On)
+                .expect("created");
         let (value, last) = (vec![7_u8; 16 << 20], MAX_STATE_FILE_BYTES >> 24);
         for height in 0..=last {
             database.put(Column::Undo, &height.to_be_bytes(), &value).expect("written");

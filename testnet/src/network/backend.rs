@@ -148,8 +148,9 @@ impl ProcessBackend {
         let setup = sdk::declared(scenario.setup(), folder);
         let chain = RemoteChain::new(setup.clone())?;
         let options = Options { held: true, folder: folder.into(), sdk_port: 0, ..Options::of(setup) };
-        let network =
-            runtime.block_on(Running::start(&Home::find(), &options)).map_err(HarnessError::backend)?;
+        let network = runtime
+            .block_on(Running::start_temporary(&Home::find(), &options))
+            .map_err(HarnessError::backend)?;
         let nodes = network.nodes.len();
         let links = Faults::uniform(scenario.seed, nodes, &change(&scenario.network.link));
         let hurries = options.allows_early_blocks()

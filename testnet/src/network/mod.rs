@@ -76,13 +76,18 @@ use plan::Preset;
 use process::{OwnerLock, Process};
 use programs::{failure, serving, start_order, wallet};
 use record::{Home, NeuronRecord, NodeRecord, Record};
-use std::{fs, io, time::Duration};
+use std::{
+    fs,
+    io::{self, Write},
+    time::Duration,
+};
 use stored::{
     folders::{remove_folder, unwritable},
     kept::{self, Named},
+    syncs,
 };
 use taonet_chain::params::runtimes::Runtime;
-use taonet_node::{ApiError, proto::Block};
+use taonet_node::{ApiError, proto::Block, store::Syncs};
 
 /// The maximum number of attempts to start a network. The start is tried again only if another program has taken one of
 /// the planned ports.
@@ -108,6 +113,13 @@ pub(crate) struct NewNetwork<'a> {
     pub(crate) options: &'a Options,
     pub(crate) runtime: Option<&'a Runtime>,
     pub(crate) name: Option<Named<'a>>,
+    pub(crate) syncs: Syncs,
+}
+
+impl<'a> NewNetwork<'a> {
+    fn new(home: &'a Home, options: &'a Options) -> NewNetwork<'a> {
+        NewNetwork { home, options, runtime: None, name: None, syncs: Syncs::On }
+    }
 }
 
 impl Drop for Running {
@@ -115,10 +127,18 @@ impl Drop for Running {
         if self.lock.is_none() {
             return;
         }
-        let left = self.record.stop();
-        if !self.keep_folder && !self.record.is_kept() && left.is_empty() {
+        if !self.record.stop().is_empty() {
+            return;
+        }
+        if !self.keep_folder && !self.record.is_kept() {
             // Ignore an error. If the folder cannot be removed, `taonet ls` shows the network as stopped.
             let _ = remove_folder(&self.record.dir);
+        } else if let Err(error) = syncs::set(&self.record.dir, Syncs::On) {
+            let _ = writeln!(
+                io::stderr(),
+                "warning: cannot sync {} to the disk: {error}",
+                self.record.dir.display()
+            );
         }
     }
 }
@@ -130,7 +150,12 @@ impl Running {
     /// # Errors
     /// Returns the error of the first node or neuron that fails.
     pub async fn start(home: &Home, options: &Options) -> Result<Running, ApiError> {
-        let new = NewNetwork { home, options, runtime: None, name: None };
+        Running::start_showing(NewNetwork::new(home, options), &mut Screen::new(true), |_| {}).await
+    }
+
+    /// Like [`Running::start`], for a network that need not survive a power failure.
+    async fn start_temporary(home: &Home, options: &Options) -> Result<Running, ApiError> {
+        let new = NewNetwork { syncs: Syncs::Off, ..NewNetwork::new(home, options) };
         Running::start_showing(new, &mut Screen::new(true), |_| {}).await
     }
 
@@ -240,10 +265,10 @@ impl Running {
 
     /// Creates the folder and the record of a network, without starting any process.
     fn plan(new: NewNetwork<'_>, screen: &mut Screen) -> Result<Running, ApiError> {
-        let NewNetwork { home, options, runtime, name } = new;
+        let NewNetwork { home, options, runtime, name, syncs } = new;
         let (_, id) = new_id(home, name)?;
         let (mut record, _unfinished) =
-            plan::make(home, &id, options, runtime).map_err(|error| planning_error(home, &error))?;
+            plan::make(home, &id, options, runtime, syncs).map_err(|error| planning_error(home, &error))?;
         record.supervisor = (!options.detached).then(Process::this);
         // Write the record before any process starts, so that `taonet down` can find the processes even if this process
         // is killed.

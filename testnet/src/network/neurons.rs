@@ -20,8 +20,9 @@ use super::{
     node::{NodeState, failure, not_running, request_failure, stuck, system_failure},
     process::{Ports, Process, stop_all, wait_until},
     programs::{sdk, shim, wallet, wrapper},
-    stored::record::{
-        FINISHED, KILLED, NeuronRecord, NodeRecord, OPENED, RESTARTING, Record, UNDECIDED, taonet,
+    stored::{
+        record::{FINISHED, KILLED, NeuronRecord, NodeRecord, OPENED, RESTARTING, Record, UNDECIDED, taonet},
+        syncs,
     },
 };
 use rustix::process::Signal;
@@ -41,7 +42,7 @@ use taonet_chain::{
     },
     roles::payments::customer_key,
 };
-use taonet_node::{ApiError, Client, client::Access, config::save_key, files};
+use taonet_node::{ApiError, Client, client::Access, files};
 use taonet_simulator::harness::{
     MinerSpec, NetworkSpec,
     keys::{self, KeyName},
@@ -142,7 +143,7 @@ pub(super) fn write(neuron: NeuronRecord, network: &Path, ports: &mut Ports) -> 
     if neuron.sdk != Some(true) {
         let key = Keypair::from_uri(&neuron.uri);
         let key = key.map_err(|error| io::Error::new(io::ErrorKind::InvalidInput, error))?;
-        save_key(&dir.join("key"), &key)?;
+        syncs::save_key(network, &neuron.name, &key)?;
     }
     neuron.questions.iter().try_for_each(|questions| fs::write(dir.join("questions"), questions))?;
     let neuron = NeuronRecord { log: dir.join("log"), ..neuron };

@@ -13,7 +13,10 @@
 
 use super::{
     process::{Process, stop_all},
-    stored::record::{NodeRecord, Record, taonet},
+    stored::{
+        record::{NodeRecord, Record, taonet},
+        syncs,
+    },
 };
 use std::{
     fmt,
@@ -29,6 +32,7 @@ use taonet_node::{
     error::{EXIT_IN_USE, remedy_for_full_disk},
     files,
     proto::Block,
+    store::Syncs,
     telemetry::last_lines,
 };
 use tokio::time::{sleep, timeout};
@@ -154,6 +158,9 @@ pub(super) fn set_arguments(dir: &Path, arguments: &[String]) -> io::Result<()> 
 pub(super) fn start(network: &Record, node: &NodeRecord) -> io::Result<Process> {
     let mut command = taonet(network)?;
     command.arg("node").arg("--dir").arg(&node.dir);
+    if syncs::of(&network.dir) == Syncs::Off {
+        command.arg("--no-sync");
+    }
     match fs::read_to_string(node.dir.join(ARGUMENTS)) {
         Err(error) if error.kind() != ErrorKind::NotFound => return Err(error),
         text => command.args(text.unwrap_or_default().lines()),

@@ -17,6 +17,7 @@ use super::{
     stored::{
         names::{Names, spelled},
         record::{AccountRecord, Home, NOT_AWAITED, NeuronRecord, NodeRecord, Record, SCHEMA},
+        syncs,
     },
 };
 use std::{
@@ -32,8 +33,9 @@ use taonet_chain::{
     keys::DEV_ACCOUNTS,
     params::{revisions::Revision, runtimes::Runtime},
 };
-use taonet_node::config::{
-    FILE_NAME, NodeFile, P2pSettings, RpcSettings, StorageSettings, create_never_signed, save_key,
+use taonet_node::{
+    config::{FILE_NAME, NodeFile, P2pSettings, RpcSettings, StorageSettings, create_never_signed},
+    store::Syncs,
 };
 use taonet_p2p::Address;
 use taonet_simulator::harness::{
@@ -268,6 +270,7 @@ pub(super) fn make(
     id: &str,
     options: &Options,
     runtime: Option<&Runtime>,
+    syncs: Syncs,
 ) -> io::Result<(Record, fs::File)> {
     options.check().and_then(|()| options.check_processes()).map_err(invalid)?;
     let neurons = options.neurons().map_err(invalid)?;
@@ -282,7 +285,7 @@ pub(super) fn make(
     if options.preset == Preset::Mainnet {
         genesis = genesis.with_live_settings();
     }
-    make_with(home, genesis, neurons, options)
+    make_with(home, genesis, neurons, options, syncs)
 }
 
 /// Writes the folder of a network with this genesis. Also returns the lock of [`Home::create_locked`].
@@ -291,6 +294,7 @@ pub(super) fn make_with(
     mut genesis: Genesis,
     neurons: Vec<NeuronRecord>,
     options: &Options,
+    syncs: Syncs,
 ) -> io::Result<(Record, fs::File)> {
     // The genesis of a network with a name has random digits after a dot.
     let id = &genesis.id.split('.').next().unwrap_or_default().to_owned();
@@ -299,7 +303,7 @@ pub(super) fn make_with(
         genesis.params.entry(setting.to_owned()).or_insert(true.into());
     }
     let (dir, lock) = home.create_locked(id)?;
-    let record = write(&dir, id, &genesis, neurons, options);
+    let record = syncs::set(&dir, syncs).and_then(|()| write(&dir, id, &genesis, neurons, options));
     record
         .and_then(|record| record.add_names(names_in_genesis(options)).map(|()| (record, lock)))
         .inspect_err(|_| {
@@ -451,7 +455,7 @@ impl PlannedNode {
     fn write(&self, network: &Path, options: &Options, all: &[PlannedNode]) -> io::Result<NodeRecord> {
         let dir = network.join(&self.name);
         fs::create_dir(&dir)?;
-        save_key(&dir.join("key"), &self.key)?;
+        syncs::save_key(network, &self.name, &self.key)?;
         create_never_signed(&dir)?;
         let others = all.iter().filter(|other| other.name != self.name);
         let file = NodeFile {

@@ -20,7 +20,7 @@ use crate::{
         process::stop_all,
         programs::user_home,
         record::{AccountRecord, Home, NeuronRecord, NodeRecord, Record},
-        stored::folders::remove_folder,
+        stored::{folders::remove_folder, syncs},
         time::{Productions, mode_name},
     },
 };
@@ -35,7 +35,7 @@ use std::{
     time::Duration,
 };
 use taonet_chain::params::revisions::Revision;
-use taonet_node::{cli::Global, proto, telemetry::last_lines};
+use taonet_node::{cli::Global, proto, store::Syncs, telemetry::last_lines};
 use tokio::{
     signal::ctrl_c,
     time::{sleep, timeout},
@@ -151,6 +151,8 @@ impl Down {
             ));
         }
         if self.keep {
+            syncs::set(&record.dir, Syncs::On)
+                .map_err(|error| output::system("the network cannot be synced to the disk", &error))?;
             record.homes().for_each(|home| user_home::warn_of_files(&home));
         } else {
             remove_folder(&record.dir).map_err(|error| {

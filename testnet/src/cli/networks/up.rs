@@ -43,7 +43,7 @@ use taonet_chain::{
     genesis::{DEV_NETUID, LOCALNET_CHAIN_ID, LOCALNET_KEYS},
     params::runtimes::Runtime,
 };
-use taonet_node::{ApiError, proto::Production};
+use taonet_node::{ApiError, proto::Production, store::Syncs};
 use taonet_simulator::harness::spec::{SDK_SLOT_MS, SDK_TEMPO};
 use taonet_subnets::neurons::beliefs::subnets::{BUILT_IN, BuiltIn};
 
@@ -97,6 +97,9 @@ pub(crate) struct Up {
     /// keeps all]
     #[arg(long)]
     archive: bool,
+    /// Do not wait for the disk, for a network that is thrown away. It survives kill -9, but not a power cut
+    #[arg(long)]
+    no_sync: bool,
     /// The port for the official SDK and btcli, if it is free; 0 takes any free port
     #[arg(long, value_name = "PORT", default_value_t = plan::Options::default().sdk_port)]
     sdk_port: u16,
@@ -238,8 +241,8 @@ impl Up {
             }
         };
         let origin = self.origin(None)?;
-        let new =
-            NewNetwork { home: &home, options: &options, runtime: self.runtime, name: self.named(&origin) };
+        let (name, syncs) = (self.named(&origin), self.syncs());
+        let new = NewNetwork { home: &home, options: &options, runtime: self.runtime, name, syncs };
         let network = Running::start_showing(new, screen, nodes_agree).await?;
         self.remember(&network.record)?;
         self.remark(&network.record, &options, screen);
@@ -387,6 +390,10 @@ impl Up {
             CliError::new(what, &hint)
         })?;
         Ok(options)
+    }
+
+    fn syncs(&self) -> Syncs {
+        if self.no_sync { Syncs::Off } else { Syncs::On }
     }
 
     fn subnets(&self) -> Vec<String> {

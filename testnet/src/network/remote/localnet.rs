@@ -79,8 +79,9 @@ pub(crate) async fn start(home: &Home, choices: Choices) -> Result<Started, ApiE
                 .with_revision(Revision::LATEST);
             genesis.params.insert("loopback_axons".to_owned(), false.into());
             genesis.params.insert("public_timelocks".to_owned(), true.into());
-            let made =
-                fund_wallet(genesis).and_then(|genesis| plan::make_with(home, genesis, Vec::new(), &options));
+            let made = fund_wallet(genesis).and_then(|genesis| {
+                plan::make_with(home, genesis, Vec::new(), &options, taonet_node::store::Syncs::On)
+            });
             made.map(|(record, lock)| (record, Some(lock))).map_err(|error| planning_error(home, &error))?
         }
     };

@@ -9,6 +9,7 @@
 use super::{
     folders::unwritable,
     record::{Home, NOT_AWAITED, Record},
+    syncs,
     unfinished::RESERVED,
 };
 use crate::{
@@ -28,7 +29,7 @@ use crate::{
     screen::Screen,
 };
 use std::{fs, io, path::Path};
-use taonet_node::{ApiError, files, proto::Block};
+use taonet_node::{ApiError, files, proto::Block, store::Syncs};
 
 /// A marker file in the folder of a network that stays when its processes end.
 const KEPT: &str = "kept";
@@ -164,7 +165,7 @@ impl Running {
     /// # Errors
     /// Also fails if the name is invalid or taken.
     pub async fn start_named(home: &Home, name: &str, options: &Options) -> Result<Running, ApiError> {
-        let new = NewNetwork { home, options, runtime: None, name: Some(Named { name, origin: "{}" }) };
+        let new = NewNetwork { name: Some(Named { name, origin: "{}" }), ..NewNetwork::new(home, options) };
         let network = Running::start_showing(new, &mut Screen::new(true), |_| {}).await?;
         network.record.keep().map_err(unwritable).map(|()| network)
     }
@@ -176,20 +177,30 @@ impl Running {
     /// Fails if there is no such network, or a node or neuron does not start.
     pub async fn resume(home: &Home, name: &str, options: &Options) -> Result<Running, ApiError> {
         let none = || ApiError::not_found(format!("no network `{name}`"), "`taonet ls` lists the networks.");
-        Running::resume_showing(home.named(name)?.ok_or_else(none)?, options, None, &mut Screen::new(true))
-            .await
+        let record = home.named(name)?.ok_or_else(none)?;
+        Running::resume_showing(record, options, None, Syncs::On, &mut Screen::new(true)).await
     }
 
     pub(crate) async fn resume_showing(
         mut record: Record,
         options: &Options,
         sdk_port: Option<u16>,
+        syncs: Syncs,
         screen: &mut Screen,
     ) -> Result<Running, ApiError> {
         record.binary.clone_from(&options.binary);
         let folder = record.lock()?;
         record.prepare(options, sdk_port, screen)?;
         let (nodes, agreement, was_running) = (Vec::new(), Block::default(), record.is_running());
+        if !was_running {
+            syncs::set(&record.dir, syncs).map_err(unwritable)?;
+        } else if syncs::of(&record.dir) != syncs {
+            let with = if syncs == Syncs::On { "with" } else { "without" };
+            screen.line(format!(
+                " it runs {with} --no-sync; to change that, stop it first: taonet down --keep {}",
+                record.id
+            ));
+        }
         let mut network = match was_running {
             true => Running { record, nodes, agreement, lock: None, keep_folder: true },
             false => Running::own(record, options, true)?,

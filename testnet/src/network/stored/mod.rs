@@ -7,4 +7,5 @@ pub(crate) mod names;
 pub mod record;
 pub(crate) mod seats;
 pub mod state;
+pub(crate) mod syncs;
 pub(crate) mod unfinished;

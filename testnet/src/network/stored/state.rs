@@ -11,6 +11,7 @@ use super::{
     kept::Named,
     record::{AccountRecord, Home, NOT_AWAITED, NeuronRecord, NodeRecord, Record, SCHEMA},
     seats::Vacancy,
+    syncs,
 };
 use crate::{
     network::{
@@ -48,7 +49,7 @@ use taonet_node::{
     ApiError,
     config::{DATABASE_NAME, load_key},
     proto,
-    store::Saved,
+    store::{Saved, Syncs},
 };
 
 /// The largest number of neurons in a state file, with those that have no program.
@@ -343,7 +344,7 @@ impl Running {
     /// # Errors
     /// Fails if the file is invalid, the programs do not fit it, or a node or neuron does not start.
     pub async fn start_from(home: &Home, file: &Path, options: &Options) -> Result<Running, ApiError> {
-        Running::restore(home, StateFile::read(file)?, None, options, &mut Screen::new(true)).await
+        Running::restore(home, StateFile::read(file)?, None, options, Syncs::On, &mut Screen::new(true)).await
     }
 
     pub(crate) async fn restore(
@@ -351,6 +352,7 @@ impl Running {
         mut file: StateFile,
         name: Option<Named<'_>>,
         options: &Options,
+        syncs: Syncs,
         screen: &mut Screen,
     ) -> Result<Running, ApiError> {
         let programs = Programs::of(options, &file.neurons);
@@ -379,6 +381,7 @@ impl Running {
         let (height, writer) = (file.saved.head.height, file.description.writer.clone());
         let (dir, lock) = home.create_locked(&id).map_err(|error| network::planning_error(home, &error))?;
         let made = Named::write_origin(name, &dir)
+            .and_then(|()| syncs::set(&dir, syncs))
             .map_err(unwritable)
             .and_then(|()| file.write(&dir, &id, options))
             .and_then(|record| Running::own(record, options, false));

@@ -3,7 +3,7 @@
 //! Such a folder is replaced or removed only if nobody has locked it, no process writes to it, and it has nothing that
 //! taonet would not put there.
 
-use super::{folders::remove_folder, record::Home};
+use super::{folders::remove_folder, record::Home, syncs::NO_SYNC};
 use crate::network::process::{OwnerLock, Writers};
 use std::{
     fs::{self, File},
@@ -16,7 +16,7 @@ use taonet_node::files;
 pub(super) const RESERVED: [&str; 2] = ["keys", "logs"];
 
 /// What a network's folder has besides its record and the folders of its nodes and neurons.
-const ENTRIES: [&str; 16] = [
+const ENTRIES: [&str; 17] = [
     "genesis.toml",
     "names",
     "names.new",
@@ -31,6 +31,7 @@ const ENTRIES: [&str; 16] = [
     "removed.txt",
     ".copy",
     ".market",
+    NO_SYNC,
     ".page",
     ".shim",
 ];

@@ -237,7 +237,7 @@ impl Up {
         self.dir.get_or_init(|| record.dir.clone());
         crate::network::title(&record, screen);
         let sdk_port = self.has("sdk_port").then_some(self.sdk_port);
-        let network = Running::resume_showing(record, &options, sdk_port, screen).await?;
+        let network = Running::resume_showing(record, &options, sdk_port, self.syncs(), screen).await?;
         if let Some(wanted) = self.production() {
             // Only a development network has a way of making blocks that could differ.
             let now = Productions::ask(&network.record).await;
@@ -286,7 +286,9 @@ impl Up {
             ));
         }
         let (options, origin) = (self.programs()?, self.origin(Some(&file))?);
-        let network = Running::restore(&Home::find(), file, self.named(&origin), &options, screen).await?;
+        let network =
+            Running::restore(&Home::find(), file, self.named(&origin), &options, self.syncs(), screen)
+                .await?;
         self.remember(&network.record)?;
         self.remark(&network.record, &options, screen);
         self.present_again(network, false, screen, output).await

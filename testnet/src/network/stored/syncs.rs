@@ -1,0 +1,74 @@
+//! Networks that do not wait for the disk: `taonet up --no-sync`.
+//!
+//! Rules:
+//! 1. Such a network has the file [`NO_SYNC`], so nodes that are restarted or added do not sync either.
+//! 2. If the network stops and its folder stays, the folder is synced and loses that file. If the network was killed,
+//!    that happens when it is resumed. So the option never outlasts one run.
+
+use std::{
+    fs::{self, File},
+    io::{self, ErrorKind, Write},
+    os::unix::fs::OpenOptionsExt,
+    path::Path,
+};
+use taonet_chain::Keypair;
+use taonet_node::{config, store::Syncs};
+
+/// A marker file in the folder of a network. No node or neuron can have this name.
+pub(super) const NO_SYNC: &str = ".no-sync";
+
+/// Whether the network in this folder syncs.
+pub(crate) fn of(network: &Path) -> Syncs {
+    if network.join(NO_SYNC).exists() { Syncs::Off } else { Syncs::On }
+}
+
+/// Chooses whether a network syncs, while none of its processes runs.
+pub(crate) fn set(network: &Path, wanted: Syncs) -> io::Result<()> {
+    match (of(network), wanted) {
+        (Syncs::On, Syncs::Off) => File::create_new(network.join(NO_SYNC)).map(drop),
+        (Syncs::Off, Syncs::On) => {
+            sync_contents(network)?;
+            fs::remove_file(network.join(NO_SYNC))?;
+            network.ancestors().take(2).try_for_each(sync)
+        }
+        _ => Ok(()),
+    }
+}
+
+/// Syncs all files and folders below `dir`. Follows no link.
+fn sync_contents(dir: &Path) -> io::Result<()> {
+    for entry in fs::read_dir(dir)? {
+        let entry = entry?;
+        let (path, kind) = (entry.path(), entry.file_type()?);
+        if kind.is_dir() {
+            unless_forbidden(sync_contents(&path))?;
+        }
+        if kind.is_dir() || kind.is_file() {
+            sync(&path)?;
+        }
+    }
+    Ok(())
+}
+
+fn sync(path: &Path) -> io::Result<()> {
+    unless_forbidden(File::open(path).and_then(|file| file.sync_all()))
+}
+
+/// A custom program may leave files that this user cannot open. The network does not need them.
+fn unless_forbidden(result: io::Result<()>) -> io::Result<()> {
+    result.or_else(|error| if error.kind() == ErrorKind::PermissionDenied { Ok(()) } else { Err(error) })
+}
+
+/// Writes the key of the node or neuron `name` into its folder.
+pub(crate) fn save_key(network: &Path, name: &str, key: &Keypair) -> io::Result<()> {
+    let file = network.join(name).join("key");
+    match of(network) {
+        Syncs::On => config::save_key(&file, key),
+        Syncs::Off => File::options()
+            .write(true)
+            .create_new(true)
+            .mode(0o600)
+            .open(file)
+            .and_then(|mut file| writeln!(file, "{}", hex::encode(key.seed()))),
+    }
+}
