@@ -25,6 +25,7 @@
 mod cache;
 mod checkpoint;
 mod columns;
+mod empty;
 mod format2;
 mod lock;
 mod open;

@@ -18,6 +18,7 @@
 
 use super::{
     columns::{Column, Database, FORMAT, Pruned, Syncs, classify, encode, meta},
+    empty,
     lock::Lock,
 };
 use crate::Error;
@@ -167,11 +168,14 @@ pub(super) fn check_genesis(database: &Database, expected: &Hash) -> Result<(), 
 }
 
 pub(super) fn open_files(dir: &Path, create: bool, lock: Arc<Lock>) -> Result<Database, Error> {
+    if create {
+        empty::write(dir, Column::all().map(Column::name)).map_err(|error| Error::storage(dir, error))?;
+    }
     let (cache, pruned) = (Cache::new_lru_cache(CACHE_BYTES), Arc::default());
     let columns = Column::all()
         .map(|column| ColumnFamilyDescriptor::new(column.name(), column_options(column, &cache, &pruned)));
-    let db = DB::open_cf_descriptors(&database_options(create), dir, columns)
-        .map_err(|error| classify(dir, &error))?;
+    let db =
+        DB::open_cf_descriptors(&database_options(), dir, columns).map_err(|error| classify(dir, &error))?;
     Ok(Database { db, dir: dir.into(), pruned, syncs: Syncs::On, _lock: lock })
 }
 
@@ -181,7 +185,7 @@ pub(super) fn open_to_read(
     columns: impl Iterator<Item = Column>,
     lock: Arc<Lock>,
 ) -> Result<Database, Error> {
-    let db = DB::open_cf_for_read_only(&database_options(false), dir, columns.map(Column::name), false);
+    let db = DB::open_cf_for_read_only(&database_options(), dir, columns.map(Column::name), false);
     Ok(Database {
         db: db.map_err(|error| classify(dir, &error))?,
         dir: dir.into(),
@@ -191,10 +195,8 @@ pub(super) fn open_to_read(
     })
 }
 
-fn database_options(create: bool) -> Options {
+fn database_options() -> Options {
     let mut options = Options::default();
-    options.create_if_missing(create);
-    options.create_missing_column_families(create);
     options.set_wal_recovery_mode(DBRecoveryMode::TolerateCorruptedTailRecords);
     options.set_paranoid_checks(true);
     options.set_db_write_buffer_size(BUFFERS_BYTES);
