@@ -1,16 +1,33 @@
 //! The two keys of a URI: the ed25519 key that taonet derives, and the sr25519 key that the official SDK derives.
 
+use std::{cell::RefCell, collections::BTreeMap};
 use taonet_chain::{AccountId, Keypair, Sr25519Keypair};
 
 /// A key as wallets store it.
+#[derive(Clone)]
 pub(super) struct Key {
     pub(super) account: AccountId,
     pub(super) secret: Vec<u8>,
     pub(super) seed: [u8; 32],
 }
 
+thread_local! {
+    /// The keys derived so far. A start needs each key of each neuron many times.
+    static DERIVED: RefCell<BTreeMap<(String, bool), Key>> = const { RefCell::new(BTreeMap::new()) };
+}
+
 /// The sr25519 or ed25519 key of a URI.
 pub(super) fn of_uri(uri: &str, of_sdk: bool) -> Result<Key, taonet_chain::Error> {
+    let entry = (uri.to_owned(), of_sdk);
+    if let Some(key) = DERIVED.with_borrow(|keys| keys.get(&entry).cloned()) {
+        return Ok(key);
+    }
+    let key = derive(uri, of_sdk)?;
+    DERIVED.with_borrow_mut(|keys| keys.insert(entry, key.clone()));
+    Ok(key)
+}
+
+fn derive(uri: &str, of_sdk: bool) -> Result<Key, taonet_chain::Error> {
     if of_sdk {
         let key = Sr25519Keypair::from_uri(uri)?;
         return Ok(Key { account: key.account(), secret: key.secret().to_vec(), seed: key.seed() });

@@ -17,6 +17,7 @@
 //! 3. The hotkey of the neuron `NAME` has the URI `//NAME`. Its coldkey is a development account.
 
 use super::{
+    key,
     node::{NodeState, failure, not_running, request_failure, stuck, system_failure},
     process::{Ports, Process, stop_all, wait_until},
     programs::{sdk, shim, wallet, wrapper},
@@ -66,7 +67,7 @@ pub(super) fn neuron(
     role: &str,
 ) -> Result<NeuronRecord, String> {
     let (uri, coldkey_uri) = keys;
-    let hotkey = Keypair::from_uri(&uri).map_err(|error| error.to_string())?.account().to_string();
+    let hotkey = key::account(&uri).map_err(|error| error.to_string())?.to_string();
     let (name, role) = (name.to_owned(), role.to_owned());
     Ok(NeuronRecord { name, role, netuid, hotkey, uri, coldkey_uri, ..NeuronRecord::default() })
 }

@@ -174,8 +174,9 @@ impl Options {
         else {
             return true;
         };
-        let miner =
-            subnet.miners.iter().find(|one| keys::uri(&one.name, KeyName::Hot).as_ref() == Some(&neuron.uri));
+        let name = neuron.uri.split("//").nth(1).unwrap_or_default();
+        let mut namesakes = subnet.miners.iter().filter(|one| one.name.eq_ignore_ascii_case(name));
+        let miner = namesakes.find(|one| keys::uri(&one.name, KeyName::Hot).as_ref() == Some(&neuron.uri));
         miner.is_none_or(|miner| subnet.waits_for(&miner.name))
     }
 
@@ -223,7 +224,10 @@ impl Options {
     /// # Errors
     /// Fails if real processes cannot run the network, or if a program names an unknown neuron.
     pub fn check(&self) -> Result<(), String> {
-        let neurons = self.neurons()?;
+        self.check_programs(&self.neurons()?)
+    }
+
+    fn check_programs(&self, neurons: &[NeuronRecord]) -> Result<(), String> {
         match self.programs.keys().find(|name| neurons.iter().all(|neuron| neuron.name != **name)) {
             Some(name) => Err(format!("the network has no neuron {name} that a program could replace")),
             None => Ok(()),
@@ -272,8 +276,8 @@ pub(super) fn make(
     runtime: Option<&Runtime>,
     syncs: Syncs,
 ) -> io::Result<(Record, fs::File)> {
-    options.check().and_then(|()| options.check_processes()).map_err(invalid)?;
     let neurons = options.neurons().map_err(invalid)?;
+    options.check_programs(&neurons).and_then(|()| limits::check_folders(&neurons)).map_err(invalid)?;
     let mut genesis = genesis(id, options, &neurons)?;
     // A fork and a description bring their own revision.
     if options.fork.is_none() && options.setup.is_none() {
@@ -535,14 +539,15 @@ pub(super) fn fund_wallet(mut genesis: Genesis) -> io::Result<Genesis> {
 /// The names in the genesis, including those of neurons that are not started.
 pub(crate) fn names_in_genesis(options: &Options) -> Names {
     let mut names = Names::new();
-    for neuron in (Options { bare: false, ..options.clone() }).neurons().unwrap_or_default() {
+    let all = Options { bare: false, ..options.clone() }.neurons().unwrap_or_default();
+    for neuron in &all {
         if neuron.coldkey_uri.strip_prefix("//") == Some(&neuron.name) {
-            names.push((format!("{}.cold", neuron.name), neuron.coldkey_uri));
+            names.push((format!("{}.cold", neuron.name), neuron.coldkey_uri.clone()));
         }
-        names.push((neuron.name, neuron.uri));
+        names.push((neuron.name.clone(), neuron.uri.clone()));
     }
     let Some(setup) = &options.setup else { return names };
-    let neurons = options.neurons().unwrap_or_default();
+    let neurons = if options.bare { Vec::new() } else { all };
     for name in setup.participants() {
         let uri = format!("//{name}");
         let owns = |of_sdk| neurons.iter().any(|one| one.coldkey_uri == uri && one.sdk_coldkey == of_sdk);

@@ -374,9 +374,12 @@ impl Up {
             detached: self.detach,
             ..plan::Options::default()
         };
-        options.check().and_then(|()| options.check_processes()).map_err(|what| wrong(what, CORRECT))?;
+        options.check_processes().map_err(|what| wrong(what, CORRECT))?;
         if let Some(source) = source {
             options.check_count(&source.text).map_err(|what| wrong(what, CORRECT))?;
+        }
+        if self.run.is_empty() {
+            return Ok(options);
         }
         options.programs.extend(self.run.iter().cloned());
         options.check().map_err(|what| {

@@ -1,6 +1,6 @@
 //! What one computer is asked to run. A network that is spread over several computers has no such limit.
 
-use super::Options;
+use super::{NeuronRecord, Options};
 use std::{
     collections::BTreeSet,
     io::{self, Write},
@@ -30,16 +30,19 @@ impl Options {
 
     /// Checks that each neuron gets a folder of its own.
     pub(crate) fn check_processes(&self) -> Result<(), String> {
-        let neurons = self.neurons()?;
-        let mut names = BTreeSet::new();
-        match neurons.iter().find(|neuron| !names.insert(&neuron.name)) {
-            Some(twice) => Err(format!(
-                "two processes would be called {}, because a neuron of several subnets runs as NAME-NETUID; \
+        check_folders(&self.neurons()?)
+    }
+}
+
+pub(super) fn check_folders(neurons: &[NeuronRecord]) -> Result<(), String> {
+    let mut names = BTreeSet::new();
+    match neurons.iter().find(|neuron| !names.insert(&neuron.name)) {
+        Some(twice) => Err(format!(
+            "two processes would be called {}, because a neuron of several subnets runs as NAME-NETUID; \
                  rename one",
-                twice.name
-            )),
-            None => Ok(()),
-        }
+            twice.name
+        )),
+        None => Ok(()),
     }
 }
 

@@ -7,6 +7,7 @@ use super::{
     names,
     record::{NAMES, Record},
 };
+use crate::network::key;
 use std::{
     collections::{HashMap, HashSet},
     hash::{BuildHasher, BuildHasherDefault, DefaultHasher},
@@ -48,10 +49,18 @@ pub(crate) fn lines(names: &[(String, String)], earlier: &str) -> String {
     let earlier: HashMap<_, _> = earlier.lines().filter_map(Named::parse).map(|one| (one.uri, one)).collect();
     let line = |(name, uri): &(String, String)| match earlier.get(&Some(uri.as_str())) {
         Some(one) => Some(format!("{}{name}\t{uri}\n", one.key)),
-        None => Some(Named::line(config::parse_secret(uri).ok()?.account(), name, uri)),
+        None => Some(Named::line(account(uri)?, name, uri)),
     };
     let mut taken = HashSet::new();
     names.iter().filter(|(name, _)| taken.insert(name)).filter_map(line).collect()
+}
+
+fn account(uri: &str) -> Option<AccountId> {
+    if !names::is_development(uri) {
+        return Some(config::parse_secret(uri).ok()?.account());
+    }
+    let path = uri.trim_start_matches(config::OF_SDK);
+    Some(key::of_uri(path.trim_end(), path != uri).ok()?.account)
 }
 
 impl Record {
