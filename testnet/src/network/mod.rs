@@ -87,7 +87,11 @@ use stored::{
     syncs,
 };
 use taonet_chain::params::runtimes::Runtime;
-use taonet_node::{ApiError, proto::Block, store::Syncs};
+use taonet_node::{
+    ApiError,
+    proto::{Block, Production},
+    store::Syncs,
+};
 
 /// The maximum number of attempts to start a network. The start is tried again only if another program has taken one of
 /// the planned ports.
@@ -104,6 +108,8 @@ pub struct Running {
     /// The network's processes end when this lock is released. `None` after [`Running::detach`].
     lock: Option<OwnerLock>,
     keep_folder: bool,
+    /// The height at which the start has set [`NewNetwork::production`], if it has.
+    pub(crate) mode_set_at: Option<u64>,
 }
 
 /// What a new network starts from. A runtime replaces that of a preset or a fork, and a name the random id.
@@ -114,11 +120,20 @@ pub(crate) struct NewNetwork<'a> {
     pub(crate) runtime: Option<&'a Runtime>,
     pub(crate) name: Option<Named<'a>>,
     pub(crate) syncs: Syncs,
+    /// How blocks will be made. The start sets this mode only if no neuron needs blocks to get ready.
+    pub(crate) production: Production,
 }
 
 impl<'a> NewNetwork<'a> {
     fn new(home: &'a Home, options: &'a Options) -> NewNetwork<'a> {
-        NewNetwork { home, options, runtime: None, name: None, syncs: Syncs::On }
+        NewNetwork {
+            home,
+            options,
+            runtime: None,
+            name: None,
+            syncs: Syncs::On,
+            production: Production::Interval,
+        }
     }
 }
 
@@ -173,6 +188,9 @@ impl Running {
             if !options.held {
                 blocks::sales::start(&network.record, options.setup.as_ref())?;
             }
+            if !network.runs_neurons() {
+                return Ok(network);
+            }
             // A scenario makes the blocks of a held network, and each block waits for the programs.
             let held_back = if options.held {
                 Vec::new()
@@ -185,7 +203,7 @@ impl Running {
                 // request fails because of that, and the next one connects again.
                 let _ = node.client.status().await;
             }
-            if options.held || network.record.neurons.is_empty() {
+            if options.held {
                 return Ok(network);
             }
             screen.status(" waiting until all miners and validators work");
@@ -221,7 +239,7 @@ impl Running {
         let mut attempt = 1;
         loop {
             let mut network = Running::plan(new, screen)?;
-            let Err(error) = network.try_nodes(new.options, screen).await else { return Ok(network) };
+            let Err(error) = network.try_nodes(new, screen).await else { return Ok(network) };
             let first_unconnected = network.record.nodes.get(network.nodes.len());
             if attempt == PLANS || !first_unconnected.is_some_and(NodeRecord::found_port_taken) {
                 return Err(failure::with_kept_logs(&network.record, error));
@@ -231,7 +249,8 @@ impl Running {
         }
     }
 
-    async fn try_nodes(&mut self, options: &Options, screen: &mut Screen) -> Result<(), ApiError> {
+    async fn try_nodes(&mut self, new: NewNetwork<'_>, screen: &mut Screen) -> Result<(), ApiError> {
+        let options = new.options;
         let system = |error| system_failure("a process could not be started", &error);
         for index in 0..self.record.nodes.len() {
             let process = node::start(&self.record, &self.record.nodes[index]).map_err(system)?;
@@ -254,7 +273,15 @@ impl Running {
         self.agreement = node::agree(&self.nodes, first, time_limit).await?;
         if self.skips_slots(options).await? {
             first = genesis + node::HEIGHT;
-            TimeControl::of(&self.record).await?.skip_to(first).await.map_err(node::request_failure)?;
+            let mode = if self.runs_neurons() { Production::Interval } else { new.production };
+            let height = TimeControl::of(&self.record)
+                .await?
+                .skip_to(first, mode)
+                .await
+                .map_err(node::request_failure)?;
+            if mode == new.production {
+                self.mode_set_at = height;
+            }
             self.agreement = node::agree(&self.nodes, first, time_limit).await?;
         }
         let all = self.nodes.len();
@@ -265,7 +292,7 @@ impl Running {
 
     /// Creates the folder and the record of a network, without starting any process.
     fn plan(new: NewNetwork<'_>, screen: &mut Screen) -> Result<Running, ApiError> {
-        let NewNetwork { home, options, runtime, name, syncs } = new;
+        let NewNetwork { home, options, runtime, name, syncs, .. } = new;
         let (_, id) = new_id(home, name)?;
         let (mut record, _unfinished) =
             plan::make(home, &id, options, runtime, syncs).map_err(|error| planning_error(home, &error))?;
@@ -278,7 +305,11 @@ impl Running {
         let lock = lock.map_err(unwritable).inspect_err(|_| drop(fs::remove_dir_all(&record.dir)))?;
         announce(&record, options, screen);
         let (nodes, agreement) = (Vec::new(), Block::default());
-        Ok(Running { record, nodes, agreement, lock: Some(lock), keep_folder: false })
+        Ok(Running { record, nodes, agreement, lock: Some(lock), keep_folder: false, mode_set_at: None })
+    }
+
+    fn runs_neurons(&self) -> bool {
+        !self.record.neurons.iter().all(NeuronRecord::is_idle)
     }
 
     /// Starts all neurons.

@@ -241,8 +241,10 @@ impl Up {
             }
         };
         let origin = self.origin(None)?;
+        let production = self.production().unwrap_or(Production::Interval);
         let (name, syncs) = (self.named(&origin), self.syncs());
-        let new = NewNetwork { home: &home, options: &options, runtime: self.runtime, name, syncs };
+        let new =
+            NewNetwork { home: &home, options: &options, runtime: self.runtime, name, syncs, production };
         let network = Running::start_showing(new, screen, nodes_agree).await?;
         self.remember(&network.record)?;
         self.remark(&network.record, &options, screen);
@@ -270,7 +272,10 @@ impl Up {
             return Ok(code);
         }
         if let Some(Pace::OnRequest(production)) = self.blocks {
-            let height = TimeControl::of(&network.record).await?.switch_to(production).await?;
+            let height = match network.mode_set_at {
+                Some(height) => height,
+                None => TimeControl::of(&network.record).await?.switch_to(production).await?,
+            };
             let next = if production == Production::Manual { "taonet dev mine 1" } else { "any transaction" };
             screen.done("blocks", format!("paused at {height}; make the next one with: {next}"));
         }

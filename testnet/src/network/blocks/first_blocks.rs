@@ -49,6 +49,6 @@ impl Running {
         let _ = timeout(MINERS_TIME, all_sent).await;
         // With many neurons, starting them can take so long that the first connections have closed.
         let control = TimeControl::of(&self.record).await.map_err(request_failure)?;
-        control.skip_to(height + 1).await.map_err(request_failure)
+        control.skip_to(height + 1, Production::Interval).await.map(drop).map_err(request_failure)
     }
 }

@@ -322,15 +322,20 @@ impl TimeControl {
         Err(ApiError::stopping())
     }
 
-    /// Mines up to `height`, unless the network has come so far. Afterwards it makes a block in every slot.
-    pub(crate) async fn skip_to(&self, height: u64) -> Result<(), ApiError> {
-        self.will_release(Production::Interval)?;
-        let missing = height.saturating_sub(self.hold().await?);
-        // Authorities without development keys cannot mine. They make these blocks in their slots.
-        if missing > 0 && self.mine(Until::Blocks(missing), |_| {}).await.is_ok() {
+    /// Mines up to `height`, unless the network has come so far. Then sets the mode, and returns the height
+    /// at which it did so. If nothing can be mined, blocks come in their slots instead, and the result is `None`.
+    pub(crate) async fn skip_to(&self, height: u64, mode: Production) -> Result<Option<u64>, ApiError> {
+        self.will_release(mode)?;
+        let held = self.hold().await?;
+        let missing = height.saturating_sub(held);
+        if missing > 0 {
+            // Authorities without development keys cannot mine.
+            if self.mine(Until::Blocks(missing), |_| {}).await.is_err() {
+                return self.release(Production::Interval).await.map(|()| None);
+            }
             self.wait_for_all(height, TimeControl::time_limit(missing), |_| {}).await?;
         }
-        self.release(Production::Interval).await
+        self.release(mode).await.map(|()| Some(held.max(height)))
     }
 
     /// Mines a block, and waits until all nodes have it, because neurons connect to different nodes.

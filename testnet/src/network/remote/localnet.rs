@@ -89,8 +89,14 @@ pub(crate) async fn start(home: &Home, choices: Choices) -> Result<Started, ApiE
     let _ = fs::remove_file(OwnerLock::file(&record.dir));
     let lock = Some(OwnerLock::take(&record.dir).map_err(unwritable)?);
     record.supervisor = Some(Process::this());
-    let mut network =
-        Running { record, nodes: Vec::new(), agreement: Block::default(), lock, keep_folder: true };
+    let mut network = Running {
+        record,
+        nodes: Vec::new(),
+        agreement: Block::default(),
+        lock,
+        keep_folder: true,
+        mode_set_at: None,
+    };
     let record = &mut network.record;
     let (is_new, addresses) = (unfinished.is_some(), addresses(choices));
     node::set_arguments(&record.nodes[0].dir, &arguments(&addresses, choices.is_open)).map_err(unwritable)?;

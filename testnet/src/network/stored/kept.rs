@@ -202,7 +202,7 @@ impl Running {
             ));
         }
         let mut network = match was_running {
-            true => Running { record, nodes, agreement, lock: None, keep_folder: true },
+            true => Running { record, nodes, agreement, lock: None, keep_folder: true, mode_set_at: None },
             false => Running::own(record, options, true)?,
         };
         network.start_ended_nodes(screen).await?;
@@ -222,7 +222,14 @@ impl Running {
         let _ = fs::remove_file(OwnerLock::file(&record.dir));
         let lock = Some(OwnerLock::take(&record.dir).map_err(unwritable)?);
         record.supervisor = (!options.detached).then(Process::this);
-        let network = Running { record, nodes: Vec::new(), agreement: Block::default(), lock, keep_folder };
+        let network = Running {
+            record,
+            nodes: Vec::new(),
+            agreement: Block::default(),
+            lock,
+            keep_folder,
+            mode_set_at: None,
+        };
         network.record.write().map_err(unwritable).map(|()| network)
     }
 
