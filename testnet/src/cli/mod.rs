@@ -16,7 +16,7 @@ mod pipe;
 
 use crate::network::wrap;
 use chain::{ask, commands, explain, queries, transactions, wait, wallet};
-use clap::{ArgMatches, CommandFactory, FromArgMatches, Parser, Subcommand};
+use clap::{ArgMatches, CommandFactory, FromArgMatches, Parser, Subcommand, error::ErrorKind};
 use input::{globals, names::Names, old_forms};
 use networks::{dev, load, localnet, machines, net, page, run, save, shim, status, up};
 use offline::{compare, conformance, fork, init, lab, playground, scenario, sim};
@@ -153,8 +153,10 @@ pub fn run() -> ExitCode {
     let words = localnet::mark_ignored(old_forms::arguments());
     let names = Names::new(&words);
     let parse = || {
-        if let Ok(matches) = short_grammar(&words, names).try_get_matches_from(&words) {
-            return matches;
+        match short_grammar(&words, names).try_get_matches_from(&words) {
+            Ok(matches) => return matches,
+            Err(version) if version.kind() == ErrorKind::DisplayVersion => stdout::exit_with(&version),
+            Err(_) => {}
         }
         let mut line = grammar(&commands, &words, names);
         line.try_get_matches_from_mut(&words).unwrap_or_else(|error| {
