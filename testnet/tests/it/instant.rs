@@ -18,8 +18,9 @@ use taonet_subnets::amount::Tao;
 use taonet_testnet::network::process::Process;
 
 /// Starts a network with instant blocks and slots of an hour. A block that waited for its slot would hang the test.
-fn up(home: &Home, count: &str) -> Vec<Value> {
-    let network = home.up(&["--bare", "--blocks", "3600s", "--nodes", count]);
+fn up(home: &Home, options: &str) -> Vec<Value> {
+    let network =
+        home.up(&Vec::from_iter(["--bare", "--blocks", "3600s"].into_iter().chain(options.split(' '))));
     home.json(&["--json", "dev", "blocks", "instant"]);
     nodes(&network)
 }
@@ -61,9 +62,9 @@ fn pay(node: &Value, nonce: u64) -> Value {
 
 #[test]
 fn a_receipt_comes_before_its_slot_and_outlives_the_killing_of_all_nodes() {
-    for count in ["1", "4"] {
+    for options in ["--nodes 1", "--nodes 4", "--nodes 1 --no-sync", "--nodes 4 --no-sync"] {
         let home = Home::new();
-        let first = &up(&home, count)[0];
+        let first = &up(&home, options)[0];
         let receipts = [0, 1, 2].map(|nonce| pay(first, nonce));
         crash(&home);
         for receipt in receipts {
@@ -79,7 +80,7 @@ fn a_receipt_comes_before_its_slot_and_outlives_the_killing_of_all_nodes() {
 #[test]
 fn a_revert_keeps_the_links_and_gossip_spreads_the_same_transaction_again() {
     let home = Home::new();
-    let all = up(&home, "4");
+    let all = up(&home, "--nodes 4");
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime");
     let kept = home.json(&["--json", "dev", "checkpoint", "start"]);
     let logs =

@@ -24,6 +24,8 @@ mod rings;
 mod rules;
 mod runtimes;
 mod scenarios;
+#[cfg(all(target_os = "linux", not(target_feature = "crt-static")))]
+mod syncs;
 mod tidy;
 mod time;
 mod values;
