@@ -25,14 +25,16 @@ from eth_account import Account
 
 # Both programs fund this development key.
 KEY = "0xac0974bec39a17e36ba4a6b4d238ff944bacb478cbed5efcae784d7bf4f2ff80"
-ROUNDS, TRANSFERS, BLOCKS = 5, 50, 1_000
+ROUNDS, TRANSFERS, BLOCKS, COMMANDS = 5, 50, 1_000, 25
 PATIENCE_SECONDS = 60
 
 START = "start, until it answers"
 SEND = f"{TRANSFERS} transactions, each waiting for its receipt"
 REVERT = "checkpoint and revert"
 MINE = f"mine {BLOCKS:,} blocks"
+MEMORY = "memory of a node after that"
 
+# Seconds, or bytes for `MEMORY`.
 Times = dict[str, float]
 
 
@@ -40,6 +42,11 @@ def timed(work: Callable[[], object]) -> float:
     begun = time.perf_counter()
     work()
     return time.perf_counter() - begun
+
+
+def memory(pid: int) -> int:
+    """The resident memory of a process, in bytes."""
+    return int(subprocess.check_output(["ps", "-o", "rss=", "-p", str(pid)])) * 1024
 
 
 class Endpoint:
@@ -92,9 +99,10 @@ def anvil(program: str) -> Times:
                 except ConnectionRefusedError:
                     assert process.poll() is None, "anvil has ended"
                     time.sleep(0.002)
-            return {START: time.perf_counter() - begun} | node.measure(
+            times = {START: time.perf_counter() - begun} | node.measure(
                 lambda: node.ask("evm_revert", node.ask("evm_snapshot")), lambda: node.ask("anvil_mine", hex(BLOCKS))
             )
+            return times | {MEMORY: memory(process.pid)}
         finally:
             process.terminate()
 
@@ -109,37 +117,57 @@ def taonet(program: str, options: str) -> Times:
             return json.loads(subprocess.check_output(words, env=environment | {"TAONET_HOME": home}))
 
         begun = time.perf_counter()
-        url = urlsplit(run(f"up -d --sdk-port 0 {options}")["ethereum"]["url"])
+        up = run(f"up -d --sdk-port 0 {options}")
         times = {START: time.perf_counter() - begun}
+        url = urlsplit(up["ethereum"]["url"])
         try:
             if "--bare" in options and url.port:
                 times |= Endpoint(url.port).measure(
                     lambda: (run("dev checkpoint a"), run("dev revert a")), lambda: run(f"dev mine {BLOCKS}")
                 )
-            return times
+            return times | {MEMORY: memory(up["network"]["nodes"][0]["process"]["pid"])}
         finally:
             run("down")
+
+
+def command(*words: str) -> float:
+    """The time of a command that has nothing to do."""
+    with tempfile.TemporaryDirectory() as home:
+        run = partial(subprocess.check_output, words, env=os.environ | {"TAONET_HOME": home})
+        return median(timed(run) for _ in range(COMMANDS))
 
 
 def medians(rounds: list[Times]) -> Times:
     return {what: median(one[what] for one in rounds) for what in rounds[0]} if rounds else {}
 
 
+def shown(what: str, figure: float) -> str:
+    return f"{figure / 2**20:.0f} MiB" if what == MEMORY else f"{figure * 1e3:.0f} ms"
+
+
 def rows(network: str, ours: Times, theirs: Times) -> None:
-    for what, seconds in ours.items():
-        ratio = f"{seconds / theirs[what]:.2f} times anvil's {theirs[what] * 1e3:.0f} ms" if theirs else ""
-        print(f"| {network}: {what} | {ratio} | {seconds * 1e3:.0f} ms |", flush=True)
+    for what, figure in ours.items():
+        ratio = f"{figure / theirs[what]:.2f} times anvil's {shown(what, theirs[what])}" if what in theirs else ""
+        print(f"| {network}: {what} | {ratio} | {shown(what, figure)} |", flush=True)
 
 
 def main(program: str) -> None:
-    peer, ours, theirs = shutil.which("anvil"), [], []
+    peer, ours, unsynced, theirs = shutil.which("anvil"), [], [], []
     if not peer:
         print("anvil is not on the PATH, so nothing is compared with it", file=sys.stderr)
     for _ in range(ROUNDS):
         ours.append(taonet(program, "--bare --blocks instant --nodes 1"))
+        unsynced.append(taonet(program, "--bare --blocks instant --nodes 1 --no-sync"))
         theirs += [anvil(peer)] if peer else []
     rows("one node", medians(ours), medians(theirs))
-    for network, options in [("four nodes", "--bare --blocks instant"), ("the default network", "")]:
+    rows("one node, `--no-sync`", medians(unsynced), medians(theirs))
+    idle = {"`--version`": command(program, "--version"), "`ls` without networks": command(program, "--json", "ls")}
+    rows("a command", idle, {"`--version`": command(peer, "--version")} if peer else {})
+    for network, options in [
+        ("four nodes", "--bare --blocks instant"),
+        ("four nodes, `--no-sync`", "--bare --blocks instant --no-sync"),
+        ("the default network", ""),
+    ]:
         rows(network, medians([taonet(program, options) for _ in range(ROUNDS)]), {})
 
 
