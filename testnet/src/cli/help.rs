@@ -109,8 +109,8 @@ const EXAMPLES: [(&str, &str); 11] = [
     ),
     (
         "compare",
-        "compare emission-gate --runtime 425,495  what the upgrade changes
-        compare clipping --set kappa=20%  what one parameter changes",
+        "compare cabal-below-kappa --set kappa=30%  what one parameter changes
+        compare childkey-take-to-owner --runtime 425,495  what the upgrade changes",
     ),
     (
         "wallet",

@@ -167,3 +167,26 @@ fn the_same_network_has_the_same_state_after_a_thousand_blocks() {
         assert_eq!((report["height"].as_u64(), text(report, "root")), (Some(1_000), root), "{name}");
     }
 }
+
+#[test]
+fn the_list_has_groups_with_the_lessons_first_and_whole_descriptions() {
+    let home = Home::new();
+    let screen = String::from_utf8(home.taonet(&["scenario", "list"]).stdout).expect("text");
+    let titles: Vec<_> = screen.lines().filter(|line| line.starts_with(char::is_alphabetic)).collect();
+    assert_eq!((titles[0], titles.len()), ("Lessons", 6), "{screen}");
+    let words = screen.split_whitespace().collect::<Vec<_>>().join(" ");
+    for one in home.json(&["scenario", "list", "--json"]).as_array().expect("a list") {
+        assert!(words.contains(&format!("{} {}", text(one, "name"), text(one, "about"))), "{one}");
+        assert!(titles.contains(&text(one, "group")), "{one}");
+    }
+}
+
+#[test]
+fn a_comparison_has_the_roles_of_neurons_that_earn_nothing() {
+    let comparison = Home::new().json(&["compare", "clipping", "--epochs", "2", "--json"]);
+    let neurons = comparison["subnets"][0]["neurons"].as_array().expect("a list");
+    for (name, role) in [("friend", "validator"), ("crony", "miner")] {
+        let row = neurons.iter().find(|row| row["name"] == name).expect("a row");
+        assert!(row["before"] == 0 && row["after"] == 0 && row["role"] == role, "{row}");
+    }
+}

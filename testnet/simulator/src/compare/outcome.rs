@@ -204,16 +204,8 @@ impl SubnetOutcome {
             let both = runs.map(|run| run.neurons.get(key));
             let earned =
                 both.map(|one| one.map_or(0, |one| i128::from(one.mined) + i128::from(one.validated)));
-            let validates = both.iter().flatten().any(|one| one.validated > one.mined);
-            let mines = both.iter().flatten().any(|one| one.mined > 0);
-            let role = if validates {
-                "validator"
-            } else if mines {
-                "miner"
-            } else {
-                ""
-            }
-            .to_owned();
+            let validates = both.iter().flatten().any(|one| one.validates());
+            let role = if validates { "validator" } else { "miner" }.to_owned();
             let one = both[0].or(both[1])?;
             Some(Row {
                 role,

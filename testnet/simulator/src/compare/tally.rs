@@ -44,6 +44,15 @@ pub(super) struct Neuron {
     /// The alpha that it earned as a validator, for itself and its stakers.
     pub(super) validated: u64,
     has_voted: bool,
+    /// Whether an epoch counted its stake, and gave it no incentive.
+    could_only_vote: bool,
+}
+
+impl Neuron {
+    /// Whether it is a validator. Miners can have permits too, so its pay decides, if it has any.
+    pub(super) fn validates(&self) -> bool {
+        self.validated > self.mined || self.mined == 0 && self.could_only_vote
+    }
 }
 
 #[derive(Debug, Default)]
@@ -129,6 +138,7 @@ impl Tally {
                 neuron.mined.saturating_add(if epoch.is_withheld(seen.uid) { 0 } else { seen.mined });
             neuron.validated = neuron.validated.saturating_add(seen.validated);
             neuron.has_voted |= seen.vote > 0.0 && !seen.weights.is_empty();
+            neuron.could_only_vote |= seen.vote > 0.0 && seen.mined == 0;
             self.fell_silent |= neuron.has_voted && !seen.active;
         }
     }

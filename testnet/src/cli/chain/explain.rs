@@ -102,6 +102,7 @@ enum Topic {
         formulas: bool,
     },
     /// When the next halving comes, and what it changes
+    #[command(visible_alias = "supply")]
     Halving,
     /// Why the price of alpha moves, or what a trade would do to it
     Price(OneTrade),

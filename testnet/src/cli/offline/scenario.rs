@@ -5,6 +5,8 @@
 //! can also describe, in its `fails_if` table, a change that should make it fail. `--broken` applies that change. The
 //! exit code is then 1 if any scenario still passes.
 
+mod list;
+
 use crate::{
     cli::{
         input::lookup::{Source, cannot_read},
@@ -99,27 +101,12 @@ pub(crate) fn backend_kind(name: &str) -> Result<BackendKind, serde_json::Error>
 impl Scenario {
     pub(crate) fn run(self, output: Output) -> Outcome {
         match self {
-            Scenario::List => Ok(list(output)),
+            Scenario::List => Ok(list::list(output)),
             Scenario::New { name, like } => new(&name, &like, output),
             Scenario::Check { which, on } => check(&which, on, output),
             Scenario::Run(run) => run.run(output),
         }
     }
-}
-
-fn list(output: Output) -> ExitCode {
-    let all = library().filter_map(|(_, text)| Some(read(text).ok()?.scenario));
-    let all: Vec<_> = all.map(|one| (one.name.get_ref().clone(), one.on, one.about)).collect();
-    let value =
-        |(name, on, about): &(String, BackendKind, String)| json!({ "name": name, "on": on, "about": about });
-    output.result(&all.iter().map(value).collect::<Vec<_>>(), || {
-        let line = |(name, on, about): &(String, BackendKind, String)| {
-            let first_sentence = about.split_inclusive(". ").next().unwrap_or(about).trim();
-            format!("{name:<30} {on:<9} {first_sentence}\n")
-        };
-        all.iter().map(line).collect()
-    });
-    ExitCode::SUCCESS
 }
 
 fn new(name: &str, like: &str, output: Output) -> Outcome {

@@ -41,7 +41,7 @@ fn trades_and_transfers_say_what_differs_from_the_order() {
     net.says(&(sell("20", 0.999) + " --allow-partial"), &["of 20.0000 α fitted the limit"]);
     net.says(
         "stake move -u 1 -k //Bob --origin-hotkey val-b --dest-hotkey val-c --amount 5000",
-        &["so the call took no more"],
+        &["so the call took no more", "nothing was traded"],
     );
     net.run("wallet associate-hotkey -k //Bob -H //idle");
     net.says("stake add -u 1 -k //Bob -H //idle --amount 1", &["has no UID on subnet 1"]);

@@ -69,6 +69,9 @@ pub(super) fn of_trade(done: &Done) -> Vec<String> {
         }
         _ => None,
     });
+    if flow.is_some_and(|flow| matches!(flow.kind, Kind::Move(_)) && !flow.changes_subnet()) && sold > 0 {
+        remarks.push("nothing was traded: the chain only reports this move as a sale and a purchase".into());
+    }
     remarks
 }
 

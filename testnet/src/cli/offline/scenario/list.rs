@@ -1,0 +1,51 @@
+//! `taonet scenario list`: the bundled scenarios, in groups.
+
+use crate::cli::output::{Output, wrap};
+use serde::Serialize;
+use std::process::ExitCode;
+use taonet_simulator::scenario::{BackendKind, library, read::read};
+
+/// The title of each group, and the scenario of the [`library`] with which it begins.
+const GROUPS: [(&str, &str); 6] = [
+    ("Lessons", "first-epoch"),
+    ("Quirks of runtime 425", "last-buyer"),
+    ("Scoring and selling answers", "leaked-answers"),
+    ("Theft", "theft-and-pause"),
+    ("Governance", "key-to-holders"),
+    ("Runtime 495", "emission-gate"),
+];
+
+/// The column in which descriptions begin.
+const INDENT: usize = 31;
+
+#[derive(Serialize)]
+struct Entry {
+    about: String,
+    group: &'static str,
+    name: &'static str,
+    on: BackendKind,
+}
+
+pub(super) fn list(output: Output) -> ExitCode {
+    let (mut entries, mut group) = (Vec::new(), "");
+    for &(name, file) in library() {
+        group = GROUPS.iter().find(|(_, first)| *first == name).map_or(group, |&(title, _)| title);
+        let scenario = read(file).map(|checked| checked.scenario);
+        entries.extend(scenario.map(|one| Entry { about: one.about, group, name, on: one.on }));
+    }
+    output.result(&entries, || {
+        let groups = entries.chunk_by(|one, next| one.group == next.group);
+        groups.map(section).collect::<Vec<_>>().join("\n")
+    });
+    ExitCode::SUCCESS
+}
+
+fn section(entries: &[Entry]) -> String {
+    let mut text = format!("{}\n", entries[0].group);
+    for Entry { name, about, on, .. } in entries {
+        let backend = if *on == BackendKind::Sim { String::new() } else { format!(" (on {on})") };
+        let label = format!("  {name} ");
+        text += &wrap(&format!("{label:INDENT$}"), INDENT, &format!("{about}{backend}"));
+    }
+    text
+}
