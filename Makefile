@@ -110,6 +110,14 @@ lint-workflows:
 book:
 	@python3 -B scripts/book.py
 
+# Draws the figures of the lessons. `make test-lessons` checks them, and follows the lessons with the installed wheel.
+.PHONY: figures test-lessons
+figures: build
+	@PATH="$(abspath $(TARGET))/release:$$PATH" python3 -B scripts/figures.py
+
+test-lessons: wheel
+	@sh scripts/test-python.sh lessons
+
 # ruff, mypy and ESLint. It needs Python and Node.js.
 lint-scripts:
 	@sh scripts/lint.sh

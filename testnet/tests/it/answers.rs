@@ -421,23 +421,6 @@ fn no_command_waits_for_manual_blocks_in_silence() {
     }
 }
 
-#[test]
-fn the_epoch_of_the_tutorial_has_the_numbers_on_its_page() {
-    let page = include_str!("../../../docs/book/tutorial-understand-an-epoch.md");
-    let home = Home::new();
-    let file = concat!(env!("CARGO_MANIFEST_DIR"), "/../examples/trust.toml");
-    home.up(&["--setup", file, "--bare", "--blocks", "instant"]);
-    let net = Net(home);
-    page.lines()
-        .filter_map(|line| line.strip_prefix("taonet "))
-        .filter(|line| line.starts_with("weights set"))
-        .for_each(|line| net.run(line));
-    net.epoch();
-    let screen = String::from_utf8(net.0.taonet(&["explain", "epoch"]).stdout).expect("text");
-    let (steps, _) = screen.split_once("\n✔").expect("the check");
-    assert!(page.contains(steps), "the page does not show this:\n{steps}");
-}
-
 #[tokio::test(flavor = "multi_thread")]
 async fn a_public_network_needs_netuids_own_keys_and_limits() {
     let (net, node) = Net::public().await;

@@ -1,16 +1,17 @@
-//! Runs every command in the README and the tutorials, exactly as written and in the same order.
+//! Runs every command in the README, the lessons and the tutorials, exactly as written and in the same order.
 //!
 //! Rules:
 //! 1. Every line of an `sh` code block is a command, and so is any inline code that begins with `taonet `. New commands
-//!    in a page are therefore tested automatically.
-//! 2. The commands of a page share one `TAONET_HOME` and one working directory, which mirrors the root of the
-//!    repository. A command must fail if its line says `# refused`, and must succeed otherwise. A command that normally
-//!    runs until Ctrl-C is interrupted once it has printed its output. However, if its line says
-//!    `# in a second window`, the command keeps running until the end of the page.
+//!    in a page are therefore tested automatically. A here-document that ends with `EOF` belongs to its command.
+//! 2. The commands of a page share one `TAONET_HOME` and one empty working directory. If the page says that it needs
+//!    [`CLONE`], the directory mirrors the root of the repository. A command must fail if its line says `# refused`,
+//!    and must succeed otherwise. A command that normally runs until Ctrl-C is interrupted once it has printed its
+//!    output. However, if its line says `# in a second window`, the command keeps running until the end of the page.
 //! 3. Build commands ([`BUILDERS`]) are skipped, because they ran before this test.
 //! 4. A `text` block directly below an `sh` block is the expected output. The expected lines must appear in order, but
 //!    other lines may come between them. The comparison ignores numbers, hashes, column widths and the network's name,
-//!    because these differ from run to run. `…` matches any text.
+//!    because these differ from run to run. `…` matches any text. In a lesson, the numbers must match too.
+//! 5. `TAONET_INSTALLED` names a program to run instead of the one that was just built, such as that of the wheel.
 
 use crate::home::{Home, TAONET, interrupt, require_python};
 use rustix::process::Signal;
@@ -29,6 +30,9 @@ use tempfile::TempDir;
 /// The commands that compile and test this program.
 const BUILDERS: [&str; 3] = ["make", "cargo", "export"];
 
+/// The words with which a page says that it needs files of the repository.
+const CLONE: &str = "a clone";
+
 /// The network id that the pages use in their examples.
 const ID: &str = "quiet-falcon-7f3a12";
 
@@ -37,6 +41,19 @@ const ID: &str = "quiet-falcon-7f3a12";
 struct Step {
     lines: Vec<String>,
     shown: Vec<String>,
+}
+
+impl Step {
+    fn add(&mut self, line: &str) {
+        match self.lines.last_mut() {
+            Some(open) if open.contains("<<'EOF'") && !open.ends_with("\nEOF") => open.extend(["\n", line]),
+            _ => self.lines.push(line.to_owned()),
+        }
+    }
+}
+
+fn asks_for_a_clone(page: &str) -> bool {
+    page.replace('\n', " ").contains(CLONE)
 }
 
 /// The commands of a page in their order.
@@ -52,7 +69,7 @@ fn steps(page: &str) -> Vec<Step> {
                 kind = Some(opens);
             }
             (Some(_), Some(closes)) => (kind, before) = (None, closes),
-            (None, Some("sh")) => steps.last_mut().expect("a step").lines.push(line.to_owned()),
+            (None, Some("sh")) => steps.last_mut().expect("a step").add(line),
             (None, Some("text")) if before == "sh" => {
                 steps.last_mut().expect("commands").shown.push(line.to_owned());
             }
@@ -81,6 +98,7 @@ fn is_endless(line: &str) -> bool {
     let events = line.starts_with("taonet query events") && !has("--to") && !has("|");
     up || events
         || line == "taonet gateway"
+        || line.starts_with("taonet playground")
         || line.starts_with("taonet miner")
         || line.starts_with("taonet logs") && has("-f")
 }
@@ -115,7 +133,25 @@ fn without_numbers(word: &str) -> String {
 
 /// Whether a line of output matches the line that the page shows.
 fn fits(shown: &str, line: &str) -> bool {
-    let (shown, line) = (plain(shown), plain(line));
+    fits_with_gaps(&plain(shown), &plain(line))
+}
+
+/// Like [`fits`], but only hashes and column widths may differ.
+fn fits_exactly(shown: &str, line: &str) -> bool {
+    let is_hash = |word: &str| [8, 64].contains(&word.len()) && word.bytes().all(|c| c.is_ascii_hexdigit());
+    let [shown, line] = [shown, line].map(|text| {
+        text.split_whitespace()
+            .map(|word| if is_hash(word) { "#" } else { word })
+            .collect::<Vec<_>>()
+            .join(" ")
+    });
+    fits_with_gaps(&shown, &line)
+}
+
+/// [`fits`] or [`fits_exactly`].
+type Fits = fn(&str, &str) -> bool;
+
+fn fits_with_gaps(shown: &str, line: &str) -> bool {
     let mut parts = shown.split('…');
     let Some(mut rest) = parts.next().and_then(|first| line.strip_prefix(first.trim_end())) else {
         return false;
@@ -142,7 +178,7 @@ impl<'s> Expected<'s> {
         Expected(all, next)
     }
 
-    fn sees(&mut self, line: &str) {
+    fn sees(&mut self, line: &str, fits: Fits) {
         while self.1.is_some_and(|next| next.trim().is_empty() || next.trim() == "…") {
             self.1 = self.0.next();
         }
@@ -157,6 +193,7 @@ struct Reader {
     home: Home,
     here: TempDir,
     path: OsString,
+    fits: Fits,
     /// The commands that are marked `# in a second window` and are still running.
     others: RefCell<Vec<Child>>,
 }
@@ -171,14 +208,18 @@ impl Drop for Reader {
 
 impl Reader {
     fn new() -> Reader {
-        let program = Path::new(TAONET).parent().expect("a folder").to_path_buf();
+        let program = env::var_os("TAONET_INSTALLED").unwrap_or_else(|| TAONET.into());
+        let program = Path::new(&program).parent().expect("a folder").to_path_buf();
         let others = env::var_os("PATH").unwrap_or_default();
         let path = env::join_paths([program].into_iter().chain(env::split_paths(&others))).expect("a path");
         let here = TempDir::new().expect("a folder");
-        for entry in fs::read_dir(root()).expect("the repository").flatten() {
-            symlink(entry.path(), here.path().join(entry.file_name())).expect("a link");
-        }
-        Reader { home: Home::new(), here, path, others: RefCell::default() }
+        Reader { home: Home::new(), here, path, fits, others: RefCell::default() }
+    }
+
+    fn exact() -> Reader {
+        let mut reader = Reader::new();
+        reader.fits = fits_exactly;
+        reader
     }
 
     /// Runs a line and merges its stdout and stderr.
@@ -210,7 +251,7 @@ impl Reader {
             assert_eq!(done.status.success(), !line.contains("# refused"), "{line}: {}\n{text}", done.status);
             printed.push_str(&text);
         }
-        as_on_the_page(&printed).lines().for_each(|line| expected.sees(line));
+        as_on_the_page(&printed).lines().for_each(|line| expected.sees(line, self.fits));
         assert_eq!(
             expected.1, None,
             "an expected line is missing from the output of {:?}:\n{printed}",
@@ -228,7 +269,7 @@ impl Reader {
         for more in BufReader::new(running.stdout.as_mut().expect("piped")).lines() {
             printed.push_str(&more.expect("text"));
             printed.push('\n');
-            expected.sees(as_on_the_page(&printed).lines().last().unwrap_or_default());
+            expected.sees(as_on_the_page(&printed).lines().last().unwrap_or_default(), self.fits);
             if expected.1.is_none() && is_up(&printed) {
                 break;
             }
@@ -247,6 +288,11 @@ impl Reader {
 
     fn reads(&self, page: &str) {
         let page = fs::read_to_string(root().join(page)).expect("a page");
+        if asks_for_a_clone(&page) {
+            for entry in fs::read_dir(root()).expect("the repository").flatten() {
+                symlink(entry.path(), self.here.path().join(entry.file_name())).expect("a link");
+            }
+        }
         steps(&page).iter().for_each(|step| self.takes(step));
     }
 }
@@ -277,6 +323,54 @@ fn the_commands_of_the_readme_work() {
 }
 
 #[test]
+fn the_lesson_on_blocks_has_its_numbers() {
+    Reader::exact().reads("docs/book/lesson-blocks.md");
+}
+
+#[test]
+fn the_lesson_on_an_epoch_has_its_numbers() {
+    Reader::exact().reads("docs/book/lesson-epoch.md");
+}
+
+#[test]
+fn the_lesson_on_pools_has_its_numbers() {
+    Reader::exact().reads("docs/book/lesson-pool.md");
+}
+
+#[test]
+fn the_lesson_on_supply_has_its_numbers() {
+    Reader::exact().reads("docs/book/lesson-supply.md");
+}
+
+#[test]
+fn the_lesson_on_gaming_has_its_numbers() {
+    Reader::exact().reads("docs/book/lesson-gaming.md");
+}
+
+#[test]
+fn the_first_comparison_has_its_numbers() {
+    Reader::exact().reads("docs/book/comparing.md");
+}
+
+/// This also covers the pages whose commands no test runs.
+#[test]
+fn a_page_whose_commands_need_a_clone_says_so() {
+    let is_ours = |word: &str| {
+        word.starts_with(char::is_alphabetic) && word.contains('/') && root().join(word).exists()
+    };
+    let needs_clone =
+        |line: &&str| line.starts_with("make ") || line.split([' ', '\'', '"', '=']).any(is_ours);
+    for path in fs::read_dir(root().join("docs/book")).expect("the book").flatten().map(|entry| entry.path())
+    {
+        if path.extension().is_some_and(|ending| ending == "md") {
+            let page = fs::read_to_string(&path).expect("a page");
+            let line = page.split("```").skip(1).step_by(2).flat_map(str::lines).find(needs_clone);
+            assert!(line.is_none() || asks_for_a_clone(&page), "{}: {line:?} needs {CLONE}", path.display());
+        }
+    }
+}
+
+#[test]
 fn the_commands_of_the_network_tutorial_work() {
     Reader::new().reads("docs/book/tutorial-run-a-network.md");
 }
@@ -299,7 +393,6 @@ fn the_commands_of_the_market_tutorial_work() {
 
 #[test]
 fn the_commands_of_the_other_tutorials_work() {
-    Reader::new().reads("docs/book/tutorial-understand-an-epoch.md");
     Reader::new().reads("docs/book/tutorial-test-your-subnet.md");
     require_python();
     Reader::new().reads("docs/book/own-programs.md");
@@ -323,6 +416,8 @@ fn every_command_of_a_page_is_found() {
     let found =
         [step(&["taonet status"], &[]), step(&["taonet up", "make up"], &["up"]), step(&["taonet ls"], &[])];
     assert_eq!(steps(page), found);
+    let file = "cat > a <<'EOF'\nb\n\nEOF";
+    assert_eq!(steps(&format!("```sh\n{file}\nls\n```")), [step(&[file, "ls"], &[])]);
     for (line, endless) in
         [("taonet up -d", false), ("taonet up --blocks 1s", true), ("taonet logs -f", true)]
     {
@@ -350,5 +445,7 @@ fn the_comparison_ignores_only_what_differs_between_runs() {
     for (shown, line, does) in table {
         assert_eq!(fits(shown, line), does, "{shown:?} and {line:?}");
     }
+    assert!(fits_exactly("n0 … 812a944d   0.5 τ", "n0 9 7d1712e4 0.5 τ"));
+    assert!(!fits_exactly("paid 0.12345678 τ", "paid 0.12345679 τ"));
     assert_eq!(as_on_the_page("bright-owl-00ff1a is \"bright-owl\""), format!("{ID} is \"quiet-falcon\""));
 }
