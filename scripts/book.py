@@ -50,7 +50,9 @@ def write(path: Path, text: str) -> None:
 
 def source_page(source: Path) -> Path:
     """Where the site shows a file or a folder. Web hosts hide names that begin with a dot."""
-    return SITE / "source" / ("/".join(part.lstrip(".") for part in source.relative_to(ROOT).parts) + ".html")
+    name = "/".join(part.lstrip(".") for part in source.relative_to(ROOT).parts)
+    # mdBook would take a link with `.md` in it for one to a page, and rewrite it.
+    return SITE / "source" / (name.replace(".md", "-md") + ".html")
 
 
 def stage() -> set[Path]:
@@ -104,6 +106,7 @@ def show(source: Path) -> None:
     name = html.escape(str(source.relative_to(ROOT)))
     head = '<meta charset="utf-8"><meta name="viewport" content="width=device-width">'
     head += f'<meta name="color-scheme" content="light dark"><title>{name}</title>'
+    head += "<style>pre { white-space: pre-wrap }</style>"
     write(source_page(source), f'<!DOCTYPE html><html lang="en">{head}<h3>{name}</h3><pre>{body}</pre></html>\n')
 
 
