@@ -428,10 +428,14 @@ def async_handler(real: Function) -> Function:
 
 def header_stream(real: Function) -> Function:
     async def method(*values: Any, **named: Any) -> AsyncIterator[Any]:
-        with Subscriber() as one:
-            async for block in real(*values, **named):
-                yield block
-                one.handled(block)
+        blocks = real(*values, **named)
+        try:
+            with Subscriber() as one:
+                async for block in blocks:
+                    yield block
+                    one.handled(block)
+        finally:
+            await blocks.aclose()
 
     return method
 

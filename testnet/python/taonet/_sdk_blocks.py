@@ -144,17 +144,19 @@ class SdkBlocks:
         due, self._due = self._due, {}
         now, pending = time.monotonic(), self._pending()
         ready = {one for one, at in due.items() if at <= now and any(one in full for full in pending)}
-        if ready or any(now - POLL_INTERVAL < at <= now for at in due.values()):
+        is_new = any(now - POLL_INTERVAL < at <= now for at in due.values())
+        if ready or is_new or not self._is_manual:
             self._is_manual = self._height_if("manual") is not None
-        self._due = {one: at for one, at in due.items() if one not in ready and now < at + MEMORY}
-        if ready and self._is_manual:
-            self._call(["--json", "dev", "mine", 1])
+        if self._is_manual:
+            self._due = {one: at for one, at in due.items() if one not in ready and now < at + MEMORY}
+            if ready:
+                self._call(["--json", "dev", "mine", 1])
 
     def _serve_wishes(self) -> None:
         if any(wish.is_polled for wish in self._wishes.values()) or self._test_waits():
             wishes, self._wishes = self._wishes.values(), {}
             # At another height, the client has a block to look at, and will ask again.
-            if self._height_if("manual", "instant") in (wish.height for wish in wishes):
+            if self._height_if("manual", "instant") in {wish.height for wish in wishes}:
                 self._call(["--json", "dev", "mine", 1])
 
     def _test_waits(self) -> bool:

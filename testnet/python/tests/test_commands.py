@@ -21,7 +21,7 @@ def test_calls_start_no_process(net, monkeypatch):
     net.fund("zoe", 5)
     net.add_stake("zoe", "m", 1)
     net.epochs(1)
-    assert net.stake("zoe", "m") > 0 and "epoch" in net.explain() and net.logs() and net.governance().account
+    assert net.stake("zoe", "m") > 0 and "Epoch" in net.explain() and net.logs() and net.governance().account
     assert net.run("subnets", "show", "s") == net.run("subnets", "show", 1)
     net.revert("poor")
     assert (net.height, net.balance("zoe"), net.crashed()) == (start, 0, [])
