@@ -89,6 +89,7 @@ class Taonet(Auditor):
         commands = self._cleanup.enter_context(closing(Commands()))
         commands.prepare(for_waiting(own, None, []))
         words: list[object] = ["--json", "up", "--detach", "--sdk-port", 0, "--blocks", blocks, *options]
+        words += [] if sync or "--no-sync" in options else ["--no-sync"]
         words += [] if state is None else ["--state", locate(self.folder, state)]
         folder, may_crash = self.folder, listed(may_crash)
         limit = seconds(pipe, timeout)
