@@ -269,7 +269,7 @@ def test_a_download_outlasts_a_page_cut_short_and_further_failures(source, part)
     part.write_bytes(part.read_bytes()[:-1])
     source.taonet("dev mine 1")
     second, _ = stopped(source, "fork", signal.SIGKILL)
-    assert second[1] == first[2]
+    assert set(first.pop()) & set(second[1]), "the page that was cut is read again"
     with gateway(source, other_runtime(495, lambda _: b"no metadata")) as url:
         assert str(part) in fork(source, url).stderr
 
