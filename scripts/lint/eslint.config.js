@@ -4,6 +4,6 @@ const globals = require("globals");
 
 module.exports = [
   js.configs.recommended,
-  { files: ["testnet/page/**"], languageOptions: { globals: globals.browser } },
+  { files: ["testnet/page/**"], languageOptions: { globals: globals.browser, sourceType: "script" } },
   { ignores: ["testnet/page/**"], languageOptions: { globals: globals.node } },
 ];

@@ -37,7 +37,7 @@ function slider(parent) {
   };
   range.oninput = () => set(range.value);
   range.onchange = () => isHeld || remember();
-  let isTyping;
+  let [isTyping, isFirst] = [false, true];
   field.oninput = () => { isTyping = true; };
   field.onchange = () => {
     isTyping = false;
@@ -50,6 +50,8 @@ function slider(parent) {
     Object.assign(range, { min, max, value });
     if (!isTyping) Object.assign(field, { min, max, value });
     field.style.width = `${Math.max(String(max).length, step.length) + 2}ch`;
+    if (state.query.has(name) && isFirst) parent.closest('details')?.setAttribute('open', '');
+    isFirst = false;
     setText(limits, `${number(min)} to ${number(max)}`);
   };
 }

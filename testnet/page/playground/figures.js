@@ -10,7 +10,7 @@ function stacks(parent) {
   return rows => setChildren(parent, rows, create, (stack, row) => {
     [row.name, row.note, row.text].forEach((text, index) => setText(stack.children[index], text ?? ''));
     setChildren(stack.lastChild, row.parts, () => element('i'), (part, { share, colour, text = '' }) => {
-      Object.assign(part, { className: colour ? '' : 'lost', textContent: text, title: text });
+      Object.assign(part, { className: colour ? '' : 'lost', textContent: text });
       part.style.width = `${Math.max(0, share) * 100}%`;
       if (colour) part.style.setProperty('--colour', `var(--${colour})`);
     });
@@ -18,8 +18,8 @@ function stacks(parent) {
 }
 
 /**
- * Shows `{series: [{name, colour, points, dash}], range, top, annotate(pen, area)}`. All lines have equally many
- * points, or the first has the most. The vertical axis goes from 0 to at least `top`.
+ * Shows `{series: [{name, colour, points, dash}], range, top, annotate(pen, area)}`. No line has more points than
+ * the first. The vertical axis goes from 0 to at least `top`.
  */
 function curves(parent, title, unit) {
   return canvasPlot(parent, title, (pen, { series, range, top = 0, annotate }) => {
@@ -64,7 +64,7 @@ function medians(parent, title) {
       const left = index * (width + gap);
       pen.use('well').fillRect(left, top, width, bottom - top);
       pen.text(`miner ${name}`, left + width / 2, em * .9, 'center', 'text');
-      pen.text(`median ${percent(consensus)}`, left + width / 2, em * 2.3, 'center');
+      pen.text(`median ${percent(consensus).replace('.0', '')}`, left + width / 2, em * 2.3, 'center');
       let right = left;
       const painted = votes.toSorted((a, b) => b.weight - a.weight).map(vote => {
         const [x, wide] = [right + 1, Math.max(0, vote.stake * width - 2)];
@@ -82,7 +82,7 @@ function medians(parent, title) {
       pen.dot(middle, y(consensus), 'text');
       return painted;
     });
-    pen.text(`Dotted: kappa, ${number(kappa * 100)} % of the stake. Striped: clipped.`, 0, pen.height - em * .6, 'left');
+    pen.text(`Striped: clipped. Dotted: ${number(kappa * 100)} % of the stake.`, 0, pen.height - em * .6, 'left');
     return {
       columns: columns.length,
       rows: 1,

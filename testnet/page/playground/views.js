@@ -4,14 +4,14 @@
 /* exported VIEWS */
 
 const COLOUR = { ann: 'series-4', ben: 'series-5', eve: 'series-3', pal: 'series-3' };
-Object.assign(COLOUR, { a: COLOUR.ann, b: COLOUR.ben, c: COLOUR.eve });
+Object.assign(COLOUR, { a: COLOUR.ann, b: COLOUR.ben, c: COLOUR.eve, buy: 'good', sell: 'series-0' });
 const twoPlaces = new Intl.NumberFormat('en', { minimumFractionDigits: 2, maximumFractionDigits: 2 }).format;
 const amount = (value, unit) => `${twoPlaces(value)}\u00a0${unit}`;
 
 function yuma() {
   const [validators, miners] = [['ann', 'ben', 'eve'], ['good', 'fair', 'pal']];
   const [showMedians, showPaid] = [medians($('#medians'), 'Medians'), stacks($('#paid'))];
-  const showBonds = curves($('#bonds'), 'Bonds in good', 'epoch');
+  const showBonds = curves($('#bonds'), 'Bonds', 'epoch');
   const showDividends = curves($('#dividends'), 'Dividends', 'epoch');
   const showSweep = curves($('#sweep'), 'The cabal’s shares', 'α');
   return ({ inputs, epochs, cabal, wins, sweep, wins_at: winsAt }) => {
@@ -41,7 +41,9 @@ function yuma() {
       series: validators.map((name, row) =>
         ({ name, colour: COLOUR[name], points: epochs.map((epoch, index) => [index + 1, value(epoch, row)]) })),
     });
-    showBonds(overEpochs(.6, (epoch, row) => epoch.bonds[row][0]));
+    const best = incentive.indexOf(largest(incentive));
+    setText($('#bonds h4'), `Bonds in ${miners[best]}, the best-paid miner`);
+    showBonds(overEpochs(.6, (epoch, row) => epoch.bonds[row][best]));
     showDividends(overEpochs(50, (epoch, row) => epoch.dividends[row]));
 
     const swept = (name, colour, dash) => ({ name, colour, dash, points: sweep.map(at => [at.eve, at[name] * 100]) });
@@ -61,8 +63,8 @@ function dtao() {
   return ({ curve, runtimes }) => {
     const { start, buy, sell, subnets } = runtimes.at(-1);
     const trades = [
-      buy && { ...buy, from: start, name: 'Buy', colour: 'good', gives: 'τ', gets: 'α' },
-      sell && { ...sell, from: buy?.pool ?? start, name: 'Sell', colour: 'series-0', gives: 'α', gets: 'τ' },
+      buy && { ...buy, from: start, name: 'Buy', colour: COLOUR.buy, gives: 'τ', gets: 'α' },
+      sell && { ...sell, from: buy?.pool ?? start, name: 'Sell', colour: COLOUR.sell, gives: 'α', gets: 'τ' },
     ].filter(Boolean);
     showCurve({
       series: [{ name: '', colour: COLOUR.a, points: curve.map(pool => [pool.alpha, pool.tao]) }],
@@ -80,22 +82,21 @@ function dtao() {
       parts: [{ share: 1 - slippage, colour }, { share: slippage }],
     }]));
 
-    const shared = (name, note, values) => ({
-      name, note,
-      parts: ['a', 'b', 'c'].map((subnet, index) => ({
-        share: values[index] / sum(values), colour: COLOUR[subnet],
-        text: `${subnet.toUpperCase()} ${values[index].toFixed(3)}`,
-      })),
+    const shared = (name, values) => ({
+      name, text: `${values.map(value => value.toFixed(3)).join(' : ')} τ`,
+      parts: ['a', 'b', 'c'].map((subnet, index) =>
+        ({ share: values[index] / sum(values), colour: COLOUR[subnet], text: subnet.toUpperCase() })),
     });
     showShares([
-      shared('Moving prices', 'TAO for one alpha', subnets.map(one => one.moving_price)),
-      ...runtimes.map(run => shared(`Runtime ${run.number}`, 'new TAO', run.subnets.map(one => one.emission))),
+      shared('Moving prices', subnets.map(one => one.moving_price)),
+      ...runtimes.map(run => shared(`Runtime ${run.number}`, run.subnets.map(one => one.emission))),
     ]);
     showInjection(runtimes.flatMap(({ number: runtime, subnets: [a] }) => [{
-      name: `${runtime}: enters`, note: `with ${alpha(a.alpha_in)}`, text: tao(a.tao_in),
+      name: `${runtime}: paired`, note: `with ${alpha(a.alpha_in)}`, text: tao(a.tao_in),
       parts: [{ share: a.tao_in, colour: COLOUR.a }],
     }, {
-      name: `${runtime}: buys`, note: alpha(a.bought), text: tao(a.spent), parts: [{ share: a.spent, colour: 'good' }],
+      name: `${runtime}: spent`, note: `on ${alpha(a.bought)}`, text: tao(a.spent),
+      parts: [{ share: a.spent, colour: 'good' }],
     }]));
   };
 }
@@ -107,40 +108,44 @@ function paintTrades(pen, { x, y }, start, trades) {
     const [before, after, isBuy] = [place(from), place(pool), name === 'Buy'];
     const corner = [before[0], after[1]];
     pen.line([before, corner, after], colour, 2);
-    Object.assign(pen.context, { globalAlpha: .15 }).fill();
-    pen.context.globalAlpha = 1;
     pen.dot(...after, colour);
     const text = `${number(paid)} ${gives} in, ${amount(got, gets)} out`;
     const left = clamp(isBuy ? after[0] + pen.em : corner[0], 0, pen.width - pen.measure([text]));
-    pen.text(text, left, Math.max(pen.em / 2, corner[1] + (isBuy ? -pen.em : pen.em)), 'left', 'text');
+    const middle = Math.max(pen.em / 2, corner[1] + (isBuy ? -pen.em : pen.em));
+    pen.use('card').fillRect(left, middle - pen.em * .6, pen.measure([text]), pen.em * 1.2);
+    pen.text(text, left, middle, 'left', 'text');
   }
   pen.dot(...place(start), 'text');
-  pen.text('start', x(start.alpha) + pen.em * .7, y(start.tao) - pen.em * .3, 'left');
+  pen.text('start', x(start.alpha) + pen.em * .7, y(start.tao) - pen.em * .5, 'left');
 }
 
 function supply() {
-  const [years, million] = [30, 1e6];
-  const [showIssuance, showHalvings] = [curves($('#issuance'), 'Millions of TAO', 'year'), stacks($('#halvings'))];
+  const years = 25;
+  const [showIssuance, showHalvings] = [curves($('#issuance'), 'Percent of the cap', 'year'), stacks($('#halvings'))];
   /** The line is straight between two halvings, and is cut at the edge of the plot. */
-  const line = (name, colour, rows, dash) => {
-    const points = rows.map(row => [row.year, row.issued / million]);
+  const cut = points => {
     const end = points.findIndex(([year]) => year > years);
     const [[fromYear, from], [toYear, to]] = points.slice(end - 1);
     const edge = [years, from + (to - from) * (years - fromYear) / (toYear - fromYear)];
-    return { name, colour, dash, points: [...points.slice(0, end), edge] };
+    return [...points.slice(0, end), edge];
   };
-  return ({ inputs, cap, without, with: recycling }) => {
-    const series = [line('0 %', 'muted', without, [2, 5]), line(`${inputs.recycled.value} %`, 'accent', recycling)];
+  return ({ cap, without, with: recycling }) => {
+    const point = row => [row.year, 100 * row.issued / cap];
+    const series = [
+      { name: 'without', colour: 'muted', dash: [2, 5], points: cut(without.map(point)) },
+      { name: 'with', colour: 'accent', points: cut(recycling.map(point)) },
+    ];
     const next = recycling.slice(1, 7).map((row, index) => ({ ...row, early: without[index + 1].year }));
     showIssuance({
-      series, top: cap / million, range: [0, years],
+      series, top: 100, range: [0, years],
       annotate(pen, { x, y }) {
-        pen.line([[x(0), y(cap / million)], [x(years), y(cap / million)]], 'text');
-        pen.text(`the cap: ${number(cap)} τ`, x(0) + 4, y(cap / million) - pen.em * .8, 'left', 'text');
+        pen.text(`${number(cap)} τ`, x(0), y(100) + pen.em * .8, 'left');
         for (const { early, year, issued } of next.slice(0, 3)) {
-          pen.line([early, Math.min(year, years)].map(at => [x(at), y(issued / million)]), 'bad', 1.5);
+          pen.line([early, Math.min(year, years)].map(at => [x(at), y(100 * issued / cap)]), 'bad', 1.5);
         }
-        series.forEach(({ points, colour }) => points.slice(1, -1).forEach(([at, up]) => pen.dot(x(at), y(up), colour)));
+        for (const { points, colour } of series) {
+          points.slice(1, -1).forEach(([year, share]) => pen.dot(x(year), y(share), colour));
+        }
       },
     });
     const [first, longest] = [next[0], next.at(-1).year];

@@ -79,8 +79,8 @@ pub(super) fn answer(inputs: &mut Inputs<'_>) -> Result<Value, ApiError> {
         let below = Vec::from_iter(first.eve.saturating_sub(SWEEP_STEP)..=first.eve);
         below[0] + below.partition_point(|eve| !setup.cabal(*eve).wins()) as u64
     });
-    sweep
-        .extend(wins_at.into_iter().flat_map(|eve| [eve.saturating_sub(1), eve]).map(|eve| setup.cabal(eve)));
+    let around = wins_at.into_iter().flat_map(|eve| eve.saturating_sub(1)..=MAX_STAKE.min(eve + 1));
+    sweep.extend(around.map(|eve| setup.cabal(eve)));
     sweep.sort_by_key(|cabal| cabal.eve);
     sweep.dedup_by_key(|cabal| cabal.eve);
     let cabal = setup.cabal(setup.stakes[EVE]);

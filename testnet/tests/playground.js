@@ -1,0 +1,262 @@
+// The playground in a real browser. What it shows is compared with real nodes, which know nothing of it.
+//
+// `scripts/test-page.sh` runs this file. With PICTURE=FILE, it also writes the picture for the README.
+
+/* global document, innerWidth */
+
+const assert = require('node:assert/strict');
+const { execFileSync, spawn } = require('node:child_process');
+const { once } = require('node:events');
+const fs = require('node:fs');
+const os = require('node:os');
+const readline = require('node:readline');
+const { after, afterEach, before, describe, it } = require('node:test');
+const axe = require('axe-core');
+const { chromium } = require('playwright-core');
+
+const home = fs.mkdtempSync(`${os.tmpdir()}/taonet-playground-`);
+const options = { env: { ...process.env, TAONET_HOME: home }, encoding: 'utf8', stdio: 'pipe' };
+const taonet = line => JSON.parse(execFileSync(process.env.TAONET, ['--json', ...line.split(' ')], options));
+const stopNetworks = () => taonet('ls').forEach(network => taonet(`down ${network.id} --yes`));
+
+let browser, page, server, origin;
+const errors = [];
+
+const shows = (selector, hasText) => page.locator(selector, { hasText }).first().waitFor();
+const slider = name => page.getByRole('slider', { name });
+const field = name => page.getByRole('spinbutton', { name });
+const get = path => fetch(`${origin}/api/${path}`, { headers: { authorization: 'Bearer playground' } });
+const numbersIn = text => text.match(/\d[\d,]*(\.\d+)?/g).map(digits => Number(digits.replaceAll(',', '')));
+const shown = async selector => numbersIn((await page.locator(selector).allTextContents()).join(' '));
+
+function assertNear(actual, expected, tolerance) {
+  const isNear = expected.every((value, index) => Math.abs(actual[index] - value) <= tolerance);
+  assert.ok(isNear && actual.length === expected.length, `the page shows ${actual}, and the chain has ${expected}`);
+}
+
+async function open(hash) {
+  await page.goto('about:blank');
+  await page.goto(`${origin}/#${hash}`);
+  await shows('canvas[aria-label*=":"]:visible');
+}
+
+/** The numbers that a plot reads out after a key. */
+async function readOut(plot, key) {
+  await page.press(`${plot} canvas`, key);
+  return shown(`${plot} .readout`);
+}
+
+function startNetwork(setup) {
+  stopNetworks();
+  fs.writeFileSync(`${home}/setup.toml`, `network.authorities = 1\n${setup}`);
+  taonet(`up -d --bare --blocks manual --sdk-port 0 --setup ${home}/setup.toml`);
+}
+
+describe('the playground', () => {
+  before(async () => {
+    server = spawn(process.env.TAONET, ['playground', 'dtao', '--json'], options);
+    const { value: line } = await readline.createInterface(server.stdout)[Symbol.asyncIterator]().next();
+    const { url } = JSON.parse(line);
+    ({ origin } = new URL(url));
+    browser = await chromium.launch({ executablePath: process.env.CHROMIUM, args: ['--disable-gpu'] });
+    page = await browser.newPage();
+    page.setDefaultTimeout(60_000);
+    page.on('pageerror', error => errors.push(error));
+    await page.goto(url);
+    await shows('h2', 'What does a purchase move?');
+  });
+
+  afterEach(() => assert.deepEqual(errors.splice(0), []));
+
+  after(async () => {
+    server.kill();
+    await browser?.close();
+    stopNetworks();
+    fs.rmSync(home, { recursive: true });
+  });
+
+  it('shows the medians, bonds and payments of a node with the same stakes and weights', async () => {
+    // The node stakes the dividends. Beside stakes that are 500 times as large, they do not count.
+    startNetwork(`[[subnet]]
+      name = "trust"
+      tempo = 10
+      params = { kappa = "40%", activity_cutoff_factor = 50000 }
+      validators = [{ name = "ann", stake = "2500000" }, { name = "ben", stake = "1500000" },
+        { name = "eve", stake = "1250000" }]
+      miners = [{ name = "good" }, { name = "fair" }, { name = "pal" }]`);
+    const rate = (name, row) => taonet(`weights set 1 -k ${name} --no-wait --uids 3,4,5 --weights ${row}`);
+    Object.entries({ ann: '60,40,0', ben: '0,30,20', eve: '0,0,100' }).forEach(row => rate(...row));
+    taonet('dev warp --epochs 24');
+    rate('ben', '70,30,20');
+    taonet('dev warp --epochs 6');
+    const { neurons, mechanisms: [emission] } = taonet('explain epoch');
+    const [validators, miners] = [neurons.slice(0, 3), neurons.slice(3)];
+
+    await open('yuma?eve=2500&ben.pal=20&kappa=40&late=24');
+    const pay = [...miners.map(one => one.mined), ...validators.map(one => one.validated)];
+    assertNear(await shown('#paid .value'), pay.map(units => 100 * units / emission), .01);
+    assertNear(await shown('#paid small'), validators.map(one => one.validator_trust), .006);
+    const cells = index => validators.map(one => one.weights[index]);
+    for (const { weight, clipped } of miners.flatMap((_, index) => cells(index).sort((a, b) => b.weight - a.weight))) {
+      assertNear(await readOut('#medians', 'ArrowRight'), [weight * 100, clipped * 100], .06);
+    }
+    const label = async plot => numbersIn(await page.getAttribute(`${plot} canvas`, 'aria-label'));
+    assertNear(await label('#medians'), miners.map(one => one.consensus * 100), .06);
+    taonet('dev warp --epochs 1');
+    const bonds = taonet('explain epoch').neurons.slice(0, 3).map(one => one.weights[0].bond_before);
+    assertNear(await label('#bonds'), bonds.flatMap(bond => [bond, 30]), .0002);
+  });
+
+  it('answers its question with the first stake that wins', async () => {
+    await open('yuma');
+    await page.getByText('Try all stakes').click();
+    const [stake, share] = await shown('#answer');
+    assert.equal(share, 50);
+    for (const [eve, verdict] of [[stake, 'wins'], [stake - 1, 'loses']]) {
+      await field('Stake of eve').fill(String(eve));
+      await page.keyboard.press('Enter');
+      await shows('#verdict', `The cabal ${verdict}`);
+    }
+  });
+
+  it('shows the trades of a node, and its emission under both runtimes', async () => {
+    const subnet = (name, { tao = 8000, alpha, stake = 30_000, root = 0 }) => `[[subnet]]
+      name = "${name}"
+      tao = "${tao}"
+      alpha = "${alpha}"
+      validators = [{ name = "${name}", coldkey = "alice", stake = "${stake.toFixed(9)}", root = "${root}" }]\n`;
+    startNetwork(`runtime = 495\n${subnet('a', { alpha: 20_000 })}params = { emission_enabled = false }`);
+    const [bought, sold] = ['add --amount 3000', 'remove --amount 1500'].map(trade => {
+      const { id } = taonet(`stake ${trade} -u 1 -H //a//hot --no-wait --yes`);
+      taonet('dev mine 1');
+      return taonet(`query tx ${id}`).events.find(event => event.name.startsWith('Stake')).fields;
+    });
+    const { pool } = taonet('query metagraph 1').subnet;
+    await open('dtao?pool=8000&buy=3000&sell=1500&b=0.25&c=0.1&root=1000000');
+    assertNear(await shown('#slippage > :nth-child(even) .value'), [bought.alpha_out / 1e9, sold.tao_out / 1e9], .006);
+    assertNear(await shown('#slippage > :nth-child(2) small'), [100 - bought.alpha_out / 75e9], .06);
+    assertNear((await shown('#moved')).slice(2), [pool.price / 1e9], .00006);
+
+    const traded = { tao: pool.tao / 1e9, alpha: pool.alpha / 1e9, stake: 50_000 - pool.alpha / 1e9, root: 1e6 };
+    const setup = subnet('a', traded) + subnet('b', { alpha: 32_000 }) + subnet('c', { alpha: 80_000 });
+    const runs = [425, 495].map(runtime => {
+      startNetwork(`runtime = ${runtime}\n${setup}`);
+      return taonet('explain emission --block 1').subnets;
+    });
+    const shares = [...runs[0].map(one => one.moving_price), ...runs.flat().map(one => one.offered / 1e9)];
+    assertNear(await shown('#shares .value'), shares, .0006);
+    const injected = runs.flatMap(([a]) => [a.alpha_in, a.tao_in, a.bought, a.spent]).map(units => units / 1e9);
+    assertNear(await shown('#injection :is(small, .value)'), injected, .00006);
+  });
+
+  it('shows the block in which a node halves, and how recycling delays it', async () => {
+    const economy = () => taonet('query economy');
+    startNetwork('[[subnet]]\nname = "one"');
+    taonet(`dev fund //Zed ${10_499_980 - Math.floor(economy().issuance / 1e9)}`);
+    await open(`supply?recycled=0&issued=${Math.floor(economy().issuance / 1e9)}`);
+    const [, blocks] = await shown('#delay');
+    taonet(`dev mine ${blocks}`);
+    assert.equal(economy().block_emission, 1e9);
+    taonet('dev mine 1');
+    assert.deepEqual(await shown('#halvings > :first-child small'), [economy().block_emission / 1e9]);
+    await open('supply?recycled=75');
+    assert.deepEqual(await shown('#delay'), [10_500_000, 42_000_000, 11.98]);
+  });
+
+  it('answers at the limits of its inputs, and refuses what is beyond them', async () => {
+    for (const view of ['yuma', 'dtao', 'supply']) {
+      const inputs = Object.entries((await (await get(view)).json()).inputs);
+      for (const [name, { min, max }] of inputs) {
+        for (const [own, others] of [['min', 'max'], ['max', 'min']]) {
+          const query = inputs.map(([one, limits]) => `${one}=${limits[one === name ? own : others]}`).join('&');
+          assert.equal((await (await get(`${view}?${query}`)).json()).error, undefined, query);
+        }
+        for (const value of [min - 1, max + 1, 'NaN', '']) {
+          const { error } = await (await get(`${view}?${name}=${value}`)).json();
+          assert.ok(error.remedy.endsWith(`from ${min} to ${max}.`), error.remedy);
+        }
+      }
+      for (const end of ['min', 'max']) {
+        await open(`${view}?${inputs.map(([name, limits]) => `${name}=${limits[end]}`).join('&')}`);
+        assert.doesNotMatch(await page.innerHTML('article:visible'), /NaN|undefined|Infinity/);
+      }
+    }
+  });
+
+  it('says what is wrong with a URL, as text and without numbers', async () => {
+    for (const [hash, message] of [
+      ['yuma?eve=1.5', 'The input `eve` cannot be `1.5`. Use a whole number from 0 to 20000.'],
+      ['yuma?eve=1&eve=2', '`eve` twice'],
+      ['supply?eve=1', 'no input `eve`'],
+      ['dtao?a=<img src=x>', 'The input `a` cannot be'],
+      ['<img src=x>', 'There is no view'],
+      ['constructor', 'There is no view “constructor”'],
+      [`yuma?eve=${'9'.repeat(20_000)}`, 'too long'],
+    ]) {
+      await page.goto(`${origin}/#${hash}`);
+      await shows('#problem', message);
+      assert.equal(await page.locator('img, article:visible').count(), 0);
+    }
+    await page.getByText('Start over').click();
+    await shows('#verdict', '20.0 % of the stake');
+  });
+
+  it('follows the keyboard, a reload and the back button', async () => {
+    await open('supply');
+    await page.getByRole('link', { name: 'Yuma' }).press('Enter');
+    await shows('#verdict');
+    for (const key of ['End', 'ArrowLeft']) await slider('Stake of eve').press(key);
+    await slider('Stake of ann').press('Home');
+    assert.equal(page.url(), `${origin}/#yuma?eve=19900&ann=0`);
+    await page.reload();
+    await shows('#verdict', '86.9 % of the stake');
+    await page.goBack();
+    await shows('#verdict', '71.3 % of the stake');
+    assert.equal(await slider('Stake of ann').inputValue(), '5000');
+    await page.goBack();
+    await shows('#verdict', '20.0 % of the stake');
+    await page.goBack();
+    await shows('h2', 'When is the next halving?');
+  });
+
+  it('ends with the newest state, although an answer is late', async () => {
+    await open('yuma');
+    let hold;
+    const held = new Promise(resolve => { hold = resolve; });
+    await page.route(/eve=20000/, route => hold(route), { times: 1 });
+    await slider('Stake of eve').press('End');
+    const route = await held;
+    await slider('Stake of eve').press('Home');
+    await Promise.all([page.waitForEvent('requestfinished', one => one === route.request()), route.continue()]);
+    await shows('#verdict', 'with 0.0 % of the stake');
+    assert.equal(await slider('Stake of eve').inputValue(), '0');
+  });
+
+  it('is readable on a phone and a desktop, in light and dark', async () => {
+    for (const [width, colorScheme] of [[360, 'light'], [1280, 'dark']]) {
+      await page.setViewportSize({ width, height: 700 });
+      await page.emulateMedia({ colorScheme });
+      for (const hash of ['yuma?eve=9000', 'dtao?sell=9000', 'supply']) {
+        await open(hash);
+        for (const summary of await page.locator('summary:visible').all()) await summary.press('Enter');
+        await page.evaluate(axe.source);
+        const { violations } = await page.evaluate(() => axe.run({ preload: false }));
+        assert.deepEqual(violations.map(({ id, nodes }) => `${id}: ${nodes[0].html}`), []);
+        assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth), 'nothing sticks out');
+      }
+    }
+    if (!process.env.PICTURE) return;
+    await open('yuma');
+    const { y, height } = await page.locator('section').first().boundingBox();
+    await page.screenshot({ path: process.env.PICTURE, clip: { x: 0, y: 0, width: 1280, height: y + height + 12 } });
+  });
+
+  it('refuses a port that is taken, ends with Ctrl-C, and then says that it is gone', async () => {
+    assert.throws(() => taonet(`playground --listen ${new URL(origin).host}`), { stdout: /cannot listen on/ });
+    await open('supply');
+    server.kill('SIGINT');
+    assert.deepEqual(await once(server, 'exit'), [0, null]);
+    await slider('Recycled').press('End');
+    await shows('#problem', 'The playground does not answer');
+  });
+});
