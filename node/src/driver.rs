@@ -368,6 +368,8 @@ impl Driver {
         );
         for outgoing in out {
             match outgoing {
+                // Without peers, the network would wake up only to drop the message.
+                Outgoing::Broadcast(_) if self.network.peers.borrow().is_empty() => {}
                 Outgoing::Broadcast(Message::Transaction(new)) if matches!(origin, Origin::Client(_)) => {
                     self.transactions.push(new);
                 }

@@ -87,7 +87,7 @@ impl Endpoint {
         let (account, limits) = (transaction.body.signer, &self.context.genesis.limits);
         let (balance, next) = self
             .reader
-            .read(move |view| Ok((wei(accounts::balance(view, &account)), accounts::nonce(view, &account))))
+            .read_small(move |view| (wei(accounts::balance(view, &account)), accounts::nonce(view, &account)))
             .await?;
         let cost =
             message.max_fee.saturating_mul(message.gas_limit.into()).saturating_add(whole_rao(message.value));

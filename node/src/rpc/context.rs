@@ -216,6 +216,14 @@ impl StateReader {
         self.read_for_stream(read).await
     }
 
+    /// Reads a few small values on this thread, which takes less time than waking another.
+    pub(crate) async fn read_small<T>(&self, read: impl FnOnce(&View<'_>) -> T) -> Result<T, ApiError> {
+        let _waiting = self.waiting.try_acquire().map_err(|_| ApiError::busy("requests"))?;
+        let _running = self.running.acquire().await.map_err(|_| ApiError::stopping())?;
+        let reader = locked(&self.reader).clone().ok_or_else(ApiError::stopping)?;
+        reader.read(|view| Ok(read(view)))
+    }
+
     /// Waits for the client's turn, and then runs a slow read, which can take as long as the execution of a block.
     pub(crate) async fn read_slow<T: Send + 'static>(
         &self,
