@@ -76,17 +76,18 @@ def test_a_proxy_stakes_for_the_real_account_and_cannot_transfer(chain):
 
 
 def test_the_real_account_pays_for_a_delegate_with_only_the_existential_deposit(chain):
-    chain.add(DELEGATE, POOR, "Any")
-    chain.send(DELEGATE, chain.call("Proxy.set_real_pays_fee", delegate=POOR.ss58_address, pays_fee=True))
+    small = Keypair.create_from_uri("//small")
+    chain.add(DELEGATE, small, "Any")
+    chain.send(DELEGATE, chain.call("Proxy.set_real_pays_fee", delegate=small.ss58_address, pays_fee=True))
     key = chain.substrate.create_storage_key(
-        "Proxy", "RealPaysFeeConsentV1", [DELEGATE.ss58_address, POOR.ss58_address]
+        "Proxy", "RealPaysFeeConsentV1", [DELEGATE.ss58_address, small.ss58_address]
     )
     assert chain.substrate.rpc_request("state_getStorage", [key.to_hex()])["result"] == "0x"
     with pytest.raises(SubstrateRequestException, match="Inability to pay"):
-        chain.send(POOR, chain.proxy(DELEGATE, "System.remark", remark="0x01"))
-    chain.send(ALICE, chain.call("Balances.transfer_keep_alive", dest=POOR.ss58_address, value=500))
+        chain.send(small, chain.proxy(DELEGATE, "System.remark", remark="0x01"))
+    chain.send(ALICE, chain.call("Balances.transfer_keep_alive", dest=small.ss58_address, value=500))
     before, _ = chain.balances(DELEGATE)
-    paid = chain.send(POOR, chain.proxy(DELEGATE, "System.remark", remark="0x00"))[
+    paid = chain.send(small, chain.proxy(DELEGATE, "System.remark", remark="0x00"))[
         "TransactionPayment.TransactionFeePaid"
     ]
     assert before - chain.balances(DELEGATE)[0] == paid["actual_fee"] > 0
