@@ -11,6 +11,9 @@ pub(super) struct Key {
     pub(super) seed: [u8; 32],
 }
 
+/// When a thread has cached this many keys, it starts afresh.
+const CACHED_KEYS: usize = 16_384;
+
 thread_local! {
     /// The keys derived so far. A start needs each key of each neuron many times.
     static DERIVED: RefCell<BTreeMap<(String, bool), Key>> = const { RefCell::new(BTreeMap::new()) };
@@ -23,7 +26,12 @@ pub(super) fn of_uri(uri: &str, of_sdk: bool) -> Result<Key, taonet_chain::Error
         return Ok(key);
     }
     let key = derive(uri, of_sdk)?;
-    DERIVED.with_borrow_mut(|keys| keys.insert(entry, key.clone()));
+    DERIVED.with_borrow_mut(|keys| {
+        if keys.len() >= CACHED_KEYS {
+            keys.clear();
+        }
+        keys.insert(entry, key.clone());
+    });
     Ok(key)
 }
 

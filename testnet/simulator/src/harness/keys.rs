@@ -13,6 +13,7 @@
 //!    contains the sr25519 key.
 
 use super::HarnessError;
+use std::{cell::RefCell, collections::BTreeMap};
 use taonet_chain::{
     AccountId, Body, Call, DevOptions, Hash, Keypair, Transaction,
     keys::DEV_ACCOUNTS,
@@ -61,9 +62,23 @@ pub fn uri(name: &str, which: KeyName) -> Option<String> {
     })
 }
 
+/// When a thread has cached this many accounts, it starts afresh.
+const CACHED_ACCOUNTS: usize = 16_384;
+
+thread_local! {
+    /// The accounts derived so far, by URI. Checking and building a genesis needs each of them many times.
+    static ACCOUNTS: RefCell<BTreeMap<String, Option<AccountId>>> = const { RefCell::new(BTreeMap::new()) };
+}
+
 /// A participant's account; `None` if the name is invalid.
 pub fn account(name: &str, which: KeyName) -> Option<AccountId> {
-    key(name, which).ok().map(|key| key.account())
+    let (uri, derive) = (uri(name, which)?, || key(name, which).ok().map(|key| key.account()));
+    ACCOUNTS.with_borrow_mut(|accounts| {
+        if accounts.len() >= CACHED_ACCOUNTS {
+            accounts.clear();
+        }
+        *accounts.entry(uri).or_insert_with(derive)
+    })
 }
 
 /// The key of the node `name` (`n0`, `n1`, …); `None` unless the node's number is below `authorities`.
@@ -78,11 +93,11 @@ pub(super) fn key(name: &str, which: KeyName) -> Result<Keypair, HarnessError> {
 }
 
 pub(crate) fn cold(name: &str) -> Result<AccountId, HarnessError> {
-    Ok(key(name, KeyName::Cold)?.account())
+    account(name, KeyName::Cold).ok_or_else(|| HarnessError::Name(name.to_owned()))
 }
 
 pub(super) fn hot(name: &str) -> Result<AccountId, HarnessError> {
-    Ok(key(name, KeyName::Hot)?.account())
+    account(name, KeyName::Hot).ok_or_else(|| HarnessError::Name(name.to_owned()))
 }
 
 /// Which of a participant's two keys must sign this call.
