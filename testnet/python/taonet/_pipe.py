@@ -55,7 +55,8 @@ class Pipe:
         message: object = arguments
         for word in reversed(request.split(".")):
             message = {word: message}
-        line = json.dumps(message, allow_nan=False, default=number).encode() + b"\n"
+        text = json.dumps(message, allow_nan=False, check_circular=False, separators=(",", ":"), default=number)
+        line = text.encode() + b"\n"
         with self._lock:
             child, reply = self._child or self._start(), b""
             assert child.stdin and child.stdout
