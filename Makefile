@@ -126,7 +126,7 @@ setup:
 	@sh scripts/setup.sh
 
 build: setup
-	@echo "build: compiling taonet in release (5 to 10 minutes the first time on two cores, seconds afterwards)" >&2
+	@echo "build: compiling taonet (about 5 minutes the first time on two cores, seconds afterwards)" >&2
 	@$(CARGO) build --release --locked --workspace
 
 # The program with the wheel's optimizations, as target/optimized/taonet.
@@ -161,7 +161,7 @@ scenarios: build
 mutations:
 	@sh scripts/mutations.sh $(ARGS)
 
-# Prints the table behind docs/book/speed.md. It takes about fifteen minutes.
+# Prints the table behind docs/book/speed.md. After the build, it takes about fifteen minutes.
 EPOCH_BENCH := $(BENCH) -p taonet-subnets --features oracle --bench epoch
 
 bench: bench-instant
@@ -175,7 +175,7 @@ bench-instant: wheel
 	@printf '| what | in comparison | here |\n|---|---|---|\n'
 	@sh scripts/bench-instant.sh $(TARGET)/dist/image/bin/taonet
 
-# Only the rows of Python: the Sim, and 64 and 250 miners. ARGS chooses among pipe, sim and numbers of miners.
+# Only the rows of Python: the Sim, SDK code, and 64 and 250 miners. ARGS chooses among pipe, sim, sdk and numbers.
 .PHONY: bench-python
 bench-python: wheel
 	@sh scripts/test-python.sh bench $(ARGS)

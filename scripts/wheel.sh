@@ -43,6 +43,7 @@ link_statically() {
         die "the program still needs these libraries" "run ROCKSDB_FROM_SOURCE=1 make wheel"
 }
 
+say "compiling taonet with all optimizations (about 10 minutes the first time on two cores)"
 machine=$(uname -m)
 if [ "$(uname)" = Darwin ]; then
     "${CARGO:-cargo}" build --profile optimized --locked -p taonet-testnet --bin taonet
