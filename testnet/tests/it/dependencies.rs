@@ -195,7 +195,7 @@ fn packages_are_built_in_one_version() {
 }
 
 /// Packages that are built in several versions because our dependencies require different versions.
-const DUPLICATES: [&str; 15] = [
+const DUPLICATES: [&str; 14] = [
     "base64",
     "block-buffer",
     "chacha20",
@@ -207,7 +207,6 @@ const DUPLICATES: [&str; 15] = [
     "rand_core",
     "sha2",
     "syn",
-    "synstructure",
     "thiserror",
     "thiserror-impl",
     "yasna",
