@@ -126,13 +126,13 @@ setup:
 	@sh scripts/setup.sh
 
 build: setup
-	@echo "build: compiling taonet (about 5 minutes the first time on two cores, seconds afterwards)" >&2
+	@echo "build: compiling taonet (about 6 minutes the first time on two cores, seconds afterwards)" >&2
 	@$(CARGO) build --release --locked --workspace
 
 # The program with the wheel's optimizations, as target/optimized/taonet.
 .PHONY: optimized
 optimized: setup
-	@echo "build: compiling taonet with all optimizations (twice as long as make build)" >&2
+	@echo "build: compiling taonet with all optimizations (about 10 minutes the first time on two cores)" >&2
 	@$(CARGO) build --profile optimized --locked --workspace
 
 fmt:
