@@ -18,11 +18,10 @@ pub(crate) use write::{remove_abandoned, sync_name};
 
 use rustix::{fs::OFlags, process::geteuid};
 use std::{
-    ffi::OsString,
     fs::{self, File, Metadata},
     io::{self, Write},
     os::unix::fs::{MetadataExt, OpenOptionsExt},
-    path::{Path, PathBuf},
+    path::Path,
 };
 
 /// Reads a text file that the current user owns.
@@ -68,17 +67,9 @@ pub fn check_own_folder(path: &Path) -> io::Result<()> {
     check_owner(&about)
 }
 
-/// Replaces a file in one step, or creates it.
+/// Replaces a file in one step, or creates it. Several processes may do so at once.
 pub fn replace(path: &Path, bytes: &[u8]) -> io::Result<()> {
-    let mut name = path.file_name().map(OsString::from).unwrap_or_default();
-    name.push(".new");
-    let beside: PathBuf = path.with_file_name(name);
-    match fs::remove_file(&beside) {
-        Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
-        _ => {}
-    }
-    // `create_new` neither opens an existing file nor follows a link.
-    let mut file = File::options().write(true).create_new(true).mode(0o600).open(&beside)?;
+    let (mut file, beside) = write::temporary(path, 0o600)?;
     let written = file.write_all(bytes).and_then(|()| fs::rename(&beside, path));
     written.inspect_err(|_| drop(fs::remove_file(&beside)))
 }
@@ -133,6 +124,23 @@ mod tests {
             let refused = read_own(&file("own")).expect_err("the file belongs to another user");
             assert_eq!(refused.kind(), io::ErrorKind::PermissionDenied);
         }
+    }
+
+    #[test]
+    fn several_writers_replace_one_file_at_once() {
+        let folder = tempfile::tempdir().expect("a folder");
+        let file = folder.path().join("shim");
+        std::thread::scope(|scope| {
+            for _ in 0..4 {
+                scope.spawn(|| {
+                    for _ in 0..200 {
+                        replace(&file, b"text").expect("written");
+                        assert_eq!(fs::read(&file).expect("readable"), b"text");
+                    }
+                });
+            }
+        });
+        assert_eq!(fs::read_dir(folder.path()).expect("a folder").count(), 1);
     }
 
     #[test]

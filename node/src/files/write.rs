@@ -80,7 +80,8 @@ fn staged(
     written.inspect_err(|_| drop(fs::remove_file(&new)))
 }
 
-fn temporary(beside: &Path, mode: u32) -> io::Result<(File, PathBuf)> {
+/// Creates a file that no other writer uses. It neither opens an existing file nor follows a link.
+pub(super) fn temporary(beside: &Path, mode: u32) -> io::Result<(File, PathBuf)> {
     static COUNT: AtomicU64 = AtomicU64::new(0);
     loop {
         let name = format!(".taonet-{}-{}.new", std::process::id(), COUNT.fetch_add(1, Ordering::Relaxed));

@@ -64,6 +64,11 @@ impl Home {
     }
 }
 
+/// Whether this is the name of a file that [`files::replace`] was writing.
+fn is_temporary(name: &str) -> bool {
+    name.starts_with(".taonet-") && name.ends_with(".new")
+}
+
 fn lock_unfinished(dir: &Path) -> Option<File> {
     let name = dir.file_name()?.to_str()?;
     // A network on several computers never has a record.
@@ -76,6 +81,7 @@ fn lock_unfinished(dir: &Path) -> Option<File> {
     lock.try_lock().ok()?;
     let is_ours = |entry: PathBuf| {
         ENTRIES.iter().any(|known| entry.ends_with(known))
+            || entry.file_name().is_some_and(|name| is_temporary(&name.to_string_lossy()))
             || OF_MEMBERS.iter().any(|known| entry.join(known).exists())
             || fs::read_dir(entry).is_ok_and(|mut entries| entries.next().is_none())
     };
