@@ -98,8 +98,6 @@ fi
 
 version=$(awk -F'"' '/^version/ { print $2; exit }' node/librocksdb-sys/Cargo.toml)
 cache="${XDG_CACHE_HOME:-$HOME/.cache}/taonet/rocksdb-$version"
-# Version 0.1.0 wrote this file, which would keep the build from choosing.
-! grep -qs 'scripts/setup.sh' .cargo/config.toml || rm .cargo/config.toml
 rustc --edition 2024 node/librocksdb-sys/build.rs -o "$scratch/find-rocksdb"
 if ! has_rocksdb; then
     [ -z "${ROCKSDB_LIB_DIR:-}${ROCKSDB_STATIC:-}" ] ||

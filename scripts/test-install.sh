@@ -4,6 +4,7 @@
 #
 # The builds share one target folder, which starts as a copy of the dependencies in CARGO_TARGET_DIR. Still, pip and
 # cargo each compile what depends on libc, because libc waits for the check of RocksDB in their own checkout.
+# Where .cargo/config.toml sets flags, cargo compiles everything: `cargo install --git` does not read that file.
 set -eu
 cd "$(dirname "$0")/.."
 
