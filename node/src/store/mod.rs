@@ -17,6 +17,9 @@
 //!    change is written only once. The store writes the batch before any operation that needs the database to be up to
 //!    date. Until the batch is written, readers do not see its blocks, and a crash loses them. Afterwards, the
 //!    database reads as if each block had been written on its own.
+//! 7. Likewise, the votes that a node receives share a batch with the next WAL record of another kind, or wait for the
+//!    next `sync_wal`. The node sends nothing that it has signed before that. So a crash loses them as it loses votes
+//!    that are still on their way, and peers send them again.
 //!
 //! An *undo record* holds the old values of the keys that a block changed. The store keeps the undo records of the last
 //! [`DEFAULT_HISTORY`] blocks. It keeps the blocks and their results [`BLOCKS_PER_UNDO`] times as long, so that lagging
@@ -104,8 +107,10 @@ pub struct RocksStore {
     database: Arc<Database>,
     history: History,
     head: Head,
-    /// The sequence number of the next WAL record.
+    /// The sequence number of the next WAL record to be written.
     next: u64,
+    /// The votes at the end of the WAL that are not written yet (rule 7).
+    votes: Vec<WalEntry>,
     /// The free space that every commit requires, in MiB.
     free_mib: u64,
     /// The snapshot that is being taken, or was taken last.
@@ -153,6 +158,7 @@ impl RocksStore {
             history,
             head,
             next,
+            votes: Vec::new(),
             free_mib,
             copy: None,
             snapshot: OnceCell::new(),
@@ -162,7 +168,7 @@ impl RocksStore {
         })
     }
 
-    /// Lets consecutive blocks share a batch from now on (rule 6).
+    /// Lets consecutive blocks or votes share a batch from now on (rules 6 and 7).
     pub fn group_commits(&mut self) {
         self.group_size = MAX_GROUP_BLOCKS;
     }
@@ -234,6 +240,7 @@ impl RocksStore {
         }
         group.blocks += 1;
         (self.head, self.next) = (head, log.len() as u64);
+        self.votes.clear();
         if group.blocks >= self.group_size || group.batch.size_in_bytes() >= MAX_GROUP_BYTES {
             return self.write(group);
         }
@@ -256,6 +263,17 @@ impl RocksStore {
             batch.put_cf(column, meta::CONTROL, encode(&control));
         }
         self.database.write(batch)
+    }
+
+    /// Writes the votes that are not written yet, and then `last`.
+    fn write_wal(&mut self, last: Option<&WalEntry>) -> Result<(), Error> {
+        let (column, mut batch) = (self.database.column(Column::Log)?, WriteBatch::default());
+        for record in self.votes.iter().chain(last) {
+            batch.put_cf(column, self.next.to_be_bytes(), encode(record));
+            self.next += 1;
+        }
+        self.votes.clear();
+        if batch.is_empty() { Ok(()) } else { self.flushed().write(batch) }
     }
 
     /// Replaces the WAL records of the finished height with `log`.
@@ -395,13 +413,16 @@ impl Store for RocksStore {
     }
 
     fn read_wal(&self) -> Vec<WalEntry> {
-        self.flushed().entries(Column::Log).unwrap_or_else(|error| fatal(error))
+        let mut log = self.flushed().entries(Column::Log).unwrap_or_else(|error| fatal(error));
+        log.extend_from_slice(&self.votes);
+        log
     }
 
     fn append_to_wal(&mut self, record: &WalEntry) {
-        let key = self.next.to_be_bytes();
-        self.flushed().put(Column::Log, &key, record).unwrap_or_else(|error| fatal(error));
-        self.next += 1;
+        match record {
+            WalEntry::Vote(_) if self.group_size > 1 => self.votes.push(record.clone()),
+            _ => self.write_wal(Some(record)).unwrap_or_else(|error| fatal(error)),
+        }
     }
 
     fn control(&self) -> Control {
@@ -410,6 +431,7 @@ impl Store for RocksStore {
     }
 
     fn keep_control(&mut self, control: &Control) {
+        self.write_wal(None).unwrap_or_else(|error| fatal(error));
         match self.group.get_mut() {
             Some(group) => group.control = Some(*control),
             None => {
@@ -419,7 +441,7 @@ impl Store for RocksStore {
     }
 
     fn sync_wal(&mut self) {
-        self.flushed().fsync_wal().unwrap_or_else(|error| fatal(error));
+        self.write_wal(None).and_then(|()| self.flushed().fsync_wal()).unwrap_or_else(|error| fatal(error));
     }
 
     fn commit(&mut self, committed: &CommittedBlock, outcome: &Outcome, log: &[WalEntry]) {
@@ -502,6 +524,7 @@ impl Store for RocksStore {
             self.head = head;
             self.cache = TableCache::new();
             self.next = log.len() as u64;
+            self.votes.clear();
         }
     }
 }

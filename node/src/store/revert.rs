@@ -74,6 +74,7 @@ impl RocksStore {
         *self.database.pruned.lock().unwrap_or_else(PoisonError::into_inner) = pruned;
         self.database.write(batch)?;
         (self.head, self.next, self.cache) = (head, 1, TableCache::new());
+        self.votes.clear();
         self.database.fsync_wal()
     }
 

@@ -10,7 +10,7 @@ use std::{
     process::{Child, Command, Stdio},
 };
 use taonet_chain::{
-    AuthoritySet, Body, Call, Certificate, DevOptions, Hash, Keypair, Transaction,
+    AuthoritySet, Body, Call, Certificate, DevOptions, Hash, Keypair, Signature, Transaction, Vote, VoteKind,
     memory::MemoryChain,
     state::{StateRead, tree::Tree},
 };
@@ -18,6 +18,11 @@ use taonet_subnets::amount::Tao;
 
 fn genesis(id: &str) -> Genesis {
     Genesis::dev(DevOptions { id: id.into(), authorities: 1, ..DevOptions::default() })
+}
+
+pub(super) fn vote(round: u32) -> WalEntry {
+    let (voter, signature) = (Keypair::from_seed([9; 32]).account(), Signature([0; 64]));
+    WalEntry::Vote(Vote { height: 1, round, kind: VoteKind::Prevote, value: None, voter, signature })
 }
 
 /// A directory with a store, and the same chain in memory.
@@ -162,6 +167,33 @@ fn a_killed_process_loses_nothing() {
         RocksStore::open(killed.path(), &genesis("store-test"), History::Archive).expect("an intact store");
     fixture.assert_same(&survived);
     assert_eq!(survived.read_wal(), [WalEntry::Start]);
+}
+
+#[test]
+fn received_votes_are_written_in_order_before_anything_that_follows_them() {
+    let mut fixture = Fixture::new();
+    let (mut store, database) = (fixture.open(), fixture.database());
+    let after_kill = || {
+        let killed = tempfile::tempdir().expect("a folder");
+        copy(&database, killed.path());
+        RocksStore::open(killed.path(), &genesis("store-test"), History::Archive).expect("intact").read_wal()
+    };
+    store.group_commits();
+    let log = [vote(0), vote(1), vote(2), WalEntry::Start, vote(3)];
+    log[..2].iter().for_each(|record| store.append_to_wal(record));
+    assert_eq!((&store.read_wal()[..], after_kill()), (&log[..2], Vec::new()));
+    store.sync_wal();
+    assert_eq!(after_kill(), log[..2]);
+    log[2..].iter().for_each(|record| store.append_to_wal(record));
+    assert_eq!((&store.read_wal()[..], &after_kill()[..]), (&log[..], &log[..4]));
+    store.keep_control(&Control::default());
+    assert_eq!(after_kill(), log);
+
+    store.append_to_wal(&vote(4));
+    fixture.commit(&mut store, &[WalEntry::Joined]);
+    store.append_to_wal(&vote(5));
+    store.sync_wal();
+    assert_eq!(after_kill(), [WalEntry::Joined, vote(5)], "the votes of a finished height are dropped");
 }
 
 #[test]
@@ -500,10 +532,13 @@ fn a_snapshot_taken_here_is_installed_there_and_the_chain_goes_on() {
     let chunks = chunks(&store, &manifest);
     assert!(chunks.iter().all(|chunk| manifest.has(chunk)), "each chunk matches its hash");
     let (dir, mut joined) = other();
+    joined.group_commits();
     joined.append_to_wal(&WalEntry::Start);
+    joined.append_to_wal(&vote(0));
     joined.begin_snapshot(&manifest);
     chunks.iter().for_each(|chunk| joined.put_chunk(chunk));
     joined.install(std::slice::from_ref(&manifest.change), &[WalEntry::Observing]);
+    assert_eq!(joined.read_wal(), [WalEntry::Observing]);
     let mut joined = reopened(&dir, joined);
     assert_eq!(joined.head(), manifest.head());
     assert_eq!(Tree::of(&joined).root(), manifest.head().state_root);

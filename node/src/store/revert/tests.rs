@@ -1,7 +1,10 @@
 //! Compares a reverted database with the one from which the checkpoint was made.
 
 use super::*;
-use crate::store::{CheckpointInfo, Checkpoints, History, tests::Fixture};
+use crate::store::{
+    CheckpointInfo, Checkpoints, History,
+    tests::{Fixture, vote},
+};
 use rocksdb::IteratorMode;
 use std::fs;
 use taonet_chain::memory::MemoryChain;
@@ -57,7 +60,9 @@ fn a_revert_brings_back_every_column_from_the_past_the_future_and_other_branches
         for (blocks, name) in [(0, "genesis"), (3, "young"), (1, "next"), (27, "pruned"), (30, "old")] {
             all.push(advance(&mut fixture, &mut store, blocks, name));
         }
+        store.group_commits();
         for (branch, index) in (1..).zip([3, 2, 1, 4, 5, 0, 6, 4]) {
+            store.append_to_wal(&vote(0));
             let difference = difference(&fixture, &store, &all[index]).expect("a difference");
             store.revert(difference);
             assert_at(&mut fixture, &store, &all[index]);
