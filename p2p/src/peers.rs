@@ -12,7 +12,7 @@
 //! 4. The direct messages that are queued for each peer are limited, so that a peer that stops reading cannot exhaust
 //!    this node's memory.
 
-use crate::config::*;
+use crate::{address::peer_id, config::*};
 use libp2p::{PeerId, gossipsub::TopicHash};
 use std::collections::{HashMap, HashSet, VecDeque};
 use taonet_consensus::NodeId;
@@ -87,6 +87,12 @@ impl Peers {
         }
         self.former.push_back((*id, peer.record));
         Some(peer.node).filter(|_| peer.admitted)
+    }
+
+    /// The peer id of a node. Computing it costs a tenth of a signature check, so connected peers are searched first.
+    pub(crate) fn id_of(&self, node: &NodeId) -> Option<PeerId> {
+        let known = self.connected.iter().find(|(_, peer)| peer.node == *node);
+        known.map(|(id, _)| *id).or_else(|| peer_id(node))
     }
 
     /// The record of a connected or former peer.

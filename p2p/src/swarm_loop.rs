@@ -268,7 +268,7 @@ impl SwarmLoop {
     }
 
     fn send(&mut self, to: &NodeId, message: &Message) {
-        let Some(peer) = peer_id(to).filter(|peer| self.peers.is_admitted(peer)) else {
+        let Some(peer) = self.peers.id_of(to).filter(|peer| self.peers.is_admitted(peer)) else {
             tracing::debug!(node = %to, "message not sent: the node is not connected");
             return self.metrics.dropped(DropReason::NotConnected);
         };
@@ -292,10 +292,8 @@ impl SwarmLoop {
     }
 
     fn on_verdicts(&mut self, verdicts: &[(NodeId, Option<GossipId>, Acceptance)]) {
-        // Computing a peer id costs a tenth of a signature check, so it is done once for consecutive verdicts about the
-        // same node.
         for of_node in verdicts.chunk_by(|a, b| a.0 == b.0) {
-            let Some(peer) = peer_id(&of_node[0].0) else { continue };
+            let Some(peer) = self.peers.id_of(&of_node[0].0) else { continue };
             of_node.iter().for_each(|(_, id, verdict)| self.on_verdict(peer, id.as_ref(), *verdict));
         }
     }
