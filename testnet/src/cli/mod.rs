@@ -16,7 +16,7 @@ mod pipe;
 
 use crate::network::wrap;
 use chain::{ask, commands, explain, queries, transactions, wait, wallet};
-use clap::{ArgMatches, CommandFactory, FromArgMatches, Parser, Subcommand, error::ErrorKind};
+use clap::{ArgMatches, Args, CommandFactory, FromArgMatches, Parser, Subcommand, error::ErrorKind};
 use input::{globals, names::Names, old_forms};
 use networks::{dev, load, localnet, machines, net, page, run, save, shim, status, up};
 use offline::{compare, conformance, fork, init, lab, playground, scenario, sim};
@@ -208,6 +208,11 @@ fn grammar(commands: &[commands::ChainCommand], words: &[OsString], names: Names
 /// The grammar without the chain's commands that `words` do not name. It accepts the same `words`, but only [`grammar`]
 /// can print help and errors. Building that takes longer than most commands run.
 fn short_grammar(words: &[OsString], names: Names) -> clap::Command {
+    // A node runs long, and would keep the memory that the other commands' grammar has used.
+    if words.get(1).is_some_and(|word| word == "node") {
+        let node = NodeCommand::augment_args(clap::Command::new("node"));
+        return Global::augment_args(clap::Command::new("taonet")).subcommand(node);
+    }
     let words = Vec::from_iter(words.iter().map(|word| word.to_string_lossy().replace('_', "-")));
     let mut commands = chain_commands();
     commands.retain(|command| command.is_named_in(&words));
