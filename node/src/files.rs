@@ -148,7 +148,7 @@ mod tests {
         let folder = tempfile::tempdir().expect("a folder");
         let file = |name: &str| folder.path().join(name);
         fs::write(file("victim"), "untouched").expect("written");
-        symlink(file("victim"), file("record.new")).expect("a link");
+        symlink(file("victim"), file("record")).expect("a link");
         symlink(file("victim"), file("log")).expect("a link");
         replace(&file("record"), b"text").expect("written");
         append(&file("log")).expect_err("a link");

@@ -164,6 +164,7 @@ fn a_folder_without_a_record_is_replaced_unless_it_is_in_use_or_not_ours() {
     run(&home, "down b");
     assert!(!dir.exists());
     leave("n0/key");
+    leave(".taonet-7-0.new");
     run(&home, up);
     run(&home, "down b");
     leave("thesis.txt");
