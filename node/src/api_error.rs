@@ -87,6 +87,14 @@ impl ApiError {
         ApiError::new(Kind::Internal, "Stopping", "the node is stopping", remedy)
     }
 
+    /// A revert has overtaken a transaction.
+    #[doc(hidden)]
+    pub fn reverted() -> ApiError {
+        let sentence = "the network went back to a checkpoint while the transaction was pending";
+        let remedy = "Check the current state, and send the transaction again if it is still needed.";
+        ApiError::new(Kind::Expired, "Reverted", sentence, remedy)
+    }
+
     /// The error as a protobuf message.
     pub fn to_detail(&self) -> proto::ErrorDetail {
         proto::ErrorDetail {

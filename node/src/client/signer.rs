@@ -10,15 +10,21 @@
 //!
 //! A freeze, a dispute, a vote or a veto never expires, because it may wait a long time for inclusion while the chain
 //! is in safe mode.
+//!
+//! A development network can jump between signing and submitting. After mining, the signer signs again. After a revert,
+//! the state that the call was made for is gone, so a refusal has the name `Reverted`.
 
 use super::{Client, other_version};
 use crate::{api_error::ApiError, proto};
-use taonet_chain::{AccountId, Body, Call, Hash, SigningKey, Transaction};
+use taonet_chain::{AccountId, Body, Call, Code, Hash, SigningKey, Transaction};
 use taonet_subnets::amount::Tao;
 use tokio::sync::Mutex;
 
 /// For how many blocks a transaction is valid: two minutes of 250 ms blocks, almost two hours of 12 s blocks.
 pub const VALIDITY_BLOCKS: u64 = 512;
+
+/// How often a call is signed at most, if its transaction has expired before it reaches the node.
+const MAX_SIGNATURES: usize = 3;
 
 /// A key that signs transactions, one after the other.
 pub struct Signer {
@@ -59,8 +65,11 @@ impl Signer {
 
     /// Signs `call` without submitting it.
     pub async fn sign(&self, call: Call) -> Result<Transaction, ApiError> {
+        self.sign_at(&self.client.prepare(&self.account()).await?, call).await
+    }
+
+    async fn sign_at(&self, at: &proto::Preparation, call: Call) -> Result<Transaction, ApiError> {
         let signer = self.account();
-        let at = self.client.prepare(&signer).await?;
         let genesis =
             Hash::from_hex(&at.genesis).ok_or_else(|| other_version("the node's genesis hash is invalid"))?;
         let freezes_itself =
@@ -81,9 +90,25 @@ impl Signer {
     /// Signs `call` and submits it.
     pub async fn submit(&self, call: Call) -> Result<Submitted, ApiError> {
         let _one_by_one = self.submitting.lock().await;
-        let transaction = self.sign(call).await?;
-        let id = self.client.submit(&transaction).await?;
-        Ok(Submitted { id, wait_until: transaction.body.valid_from.saturating_add(VALIDITY_BLOCKS) })
+        let mut signatures = 0;
+        loop {
+            let at = self.client.prepare(&self.account()).await?;
+            let transaction = self.sign_at(&at, call.clone()).await?;
+            signatures += 1;
+            let error = match self.client.submit(&transaction).await {
+                Ok(id) => return Ok(Submitted { id, wait_until: at.height.saturating_add(VALIDITY_BLOCKS) }),
+                // The node may have taken the transaction before the connection was lost.
+                Err(error) if matches!(error.code, Code::Unknown | Code::Internal) => return Err(error),
+                Err(error) => error,
+            };
+            // Only a development network answers this, and only such a network can revert.
+            if self.client.control().await.is_ok_and(|now| now.branch != at.branch) {
+                return Err(ApiError::reverted());
+            }
+            if error.name != "Expired" || signatures == MAX_SIGNATURES {
+                return Err(error);
+            }
+        }
     }
 
     /// Signs `call`, submits it, and waits until it is executed. Returns `Ok` even if the executed call failed; see

@@ -81,8 +81,9 @@ grpc_service! {
 
     async fn prepare_transaction(service, request: PrepareTransactionRequest) -> proto::Preparation {
         let account = convert::account(&request.account)?;
-        let nonce = service.context.ask(|reply| Request::NextNonce { account, reply }).await?;
+        // The branch comes first, so that a client can tell if a revert has outdated the nonce.
         let network = service.context.network();
+        let nonce = service.context.ask(|reply| Request::NextNonce { account, reply }).await?;
         let (genesis, branch) = (network.genesis.to_string(), network.branch);
         let read = move |view: &View<'_>| {
             Ok(proto::Preparation { genesis, height: view.head()?.height, nonce, branch })

@@ -5,6 +5,7 @@ mod ethereum;
 #[allow(dead_code, reason = "these tests need only a part of it")]
 #[path = "../../../chain/tests/fuzz/engine.rs"]
 mod fuzzing;
+mod interleavings;
 mod light;
 mod starting;
 mod transactions;

@@ -132,8 +132,8 @@ impl Node {
                 let (before, signer) = (client.prepare(&origin).await?, client.signer(key));
                 let submitted = signer.submit(call.clone()).await?;
                 let executed = client.wait_for_transaction(&submitted.id, submitted.wait_until);
-let executed = stalled::needing_blocks(names.global(), client, executed);
-let executed = tokio::select! {
+                let executed = stalled::needing_blocks(names.global(), client, executed);
+                let executed = tokio::select! {
                     biased;
                     executed = executed => match executed {
                         Ok(executed) => executed,
