@@ -10,9 +10,12 @@ use serde_json::Value;
 use std::{
     collections::BTreeSet,
     env, fs,
-    io::{BufRead, BufReader, Read, read_to_string},
+    io::{BufRead, BufReader, Read, Write, read_to_string},
     net::TcpStream,
-    os::unix::fs::PermissionsExt,
+    os::{
+        fd::OwnedFd,
+        unix::{fs::PermissionsExt, net::UnixStream},
+    },
     path::{Path, PathBuf},
     process::{Child, Command, Output, Stdio},
 };
@@ -331,6 +334,31 @@ fn a_transaction_that_waits_is_told_of_a_revert() {
     json(&home, "dev revert start");
     let mut printed = String::new();
     sender.0.stdout.as_mut().expect("piped").read_to_string(&mut printed).expect("text");
+    assert!(printed.contains("\"Reverted\""), "{printed}");
+}
+
+#[test]
+fn a_transaction_is_told_of_a_revert_that_comes_before_its_wait() {
+    let home = Home::new();
+    home.up(&["--bare", "--nodes", "1", "--blocks", "manual"]);
+    json(&home, "dev checkpoint start");
+    // A full stderr holds the command at its warning, between sending and waiting.
+    let (mut notes, mut full) = UnixStream::pair().expect("sockets");
+    full.set_nonblocking(true).expect("a socket");
+    while full.write(b" ").is_ok() {}
+    full.set_nonblocking(false).expect("a socket");
+    let sender = Command::new(TAONET)
+        .args("--json wallet transfer --dest //Bob --amount 1".split(' '))
+        .env("TAONET_HOME", home.0.path())
+        .stdout(Stdio::piped())
+        .stderr(OwnedFd::from(full))
+        .spawn();
+    let mut sender = Background(sender.expect("taonet runs"));
+    until("the transfer is sent", || json(&home, "query status")["mempool"] == 1);
+    json(&home, "dev revert start");
+    BufReader::new(&mut notes).read_line(&mut String::new()).expect("the warning");
+    until("the command ends", || sender.0.try_wait().expect("a process").is_some());
+    let printed = read_to_string(sender.0.stdout.take().expect("piped")).expect("text");
     assert!(printed.contains("\"Reverted\""), "{printed}");
 }
 

@@ -244,6 +244,7 @@ impl Session {
         // `remove` deletes the secret's file if the commit fails. Errors are ignored: a leftover file is never read,
         // because files are looked up only for commits that are on the chain.
         let remove = || stored.iter().for_each(|file| drop(fs::remove_file(file)));
+        let before = if status.dev && !signing.no_wait { self.client.control().await.ok() } else { None };
         let submitted = signer.submit(call.clone()).await.inspect_err(|error| {
             // Keep the secret if the connection was lost, because the node may already have accepted the call.
             if !matches!(error.code, Code::Unknown | Code::Internal) {
@@ -263,7 +264,7 @@ impl Session {
                 .result(&reply, || format!("submitted; see the result with\n  taonet query tx {}", reply.id));
             return Ok(());
         }
-        let mut executed = self.wait(submitted, status).await?;
+        let mut executed = self.wait(submitted, before.map(|control| control.branch)).await?;
         executed.error =
             executed.error.or(proxied::inner_error(&executed.events).map(|error| error.to_detail()));
         let executed = executed.into_result().inspect_err(|_| remove())?;
@@ -327,10 +328,12 @@ impl Session {
     }
 
     /// Waits until a transaction is executed. If blocks are made manually, mines a block or tells the user to mine one.
-    async fn wait(&self, submitted: Submitted, status: &Status) -> Result<ExecutedTransaction, ApiError> {
+    /// `branch` is the one that a development network was on before the transaction was signed.
+    async fn wait(&self, submitted: Submitted, branch: Option<u32>) -> Result<ExecutedTransaction, ApiError> {
         let _ = self.submitted.set(submitted.id);
-        let control = if status.dev { self.client.control().await.ok() } else { None };
-        let branch = control.as_ref().map(|control| control.branch);
+        let executed = self.client.wait_for_transaction(&submitted.id, submitted.wait_until);
+        let Some(branch) = branch else { return executed.await };
+        let control = self.client.control().await.ok();
         let no_block_comes =
             control.is_some_and(|now| now.production() == Production::Manual && now.horizon <= now.height);
         if no_block_comes && self.makes_blocks {
@@ -338,12 +341,7 @@ impl Session {
         } else if no_block_comes {
             self.output.warn("blocks are made manually: run `taonet dev mine 1` in another window");
         }
-        match (self.client.wait_for_transaction(&submitted.id, submitted.wait_until).await, branch) {
-            (Err(error), Some(branch)) if matches!(error.code, Code::Unknown | Code::Internal) => {
-                Err(dev::reverted(&self.client, branch).await.unwrap_or(error))
-            }
-            (result, _) => result,
-        }
+        dev::unless_reverted(&self.client, branch, executed).await
     }
 
     /// Warns if the call takes stake out of the root network while the signer has unclaimed root dividends. Those

@@ -213,9 +213,38 @@ async fn or_signal<T>(
     }
 }
 
+/// Waits for a transaction that was sent on `branch`. A revert ends the node's wait with an error, but not a wait that
+/// begins after it. So the branch is watched too.
+pub(crate) async fn unless_reverted<T>(
+    client: &Client,
+    branch: u32,
+    wait: impl Future<Output = Result<T, ApiError>>,
+) -> Result<T, ApiError> {
+    const POLL_INTERVAL: Duration = Duration::from_millis(500);
+    let on_another_branch = async {
+        loop {
+            sleep(POLL_INTERVAL).await;
+            if client.control().await.is_ok_and(|control| control.branch != branch) {
+                return;
+            }
+        }
+    };
+    let result = tokio::select! {
+        biased;
+        result = wait => result,
+        () = on_another_branch => Err(ApiError::reverted()),
+    };
+    match result {
+        Err(error) if matches!(error.code, Code::Unknown | Code::Internal) => {
+            Err(reverted(client, branch).await.unwrap_or(error))
+        }
+        result => result,
+    }
+}
+
 /// Waits for a stopped node to restart. Returns the error `Reverted` if the network was reverted to a checkpoint in the
 /// meantime. Every revert changes the node's branch number. `branch` is the number from before the node stopped.
-pub(crate) async fn reverted(client: &Client, branch: u32) -> Option<ApiError> {
+async fn reverted(client: &Client, branch: u32) -> Option<ApiError> {
     const RESTART_TIME: Duration = Duration::from_secs(10);
     let on_another_branch = async {
         while !client.control().await.is_ok_and(|control| control.branch != branch) {
@@ -228,13 +257,7 @@ pub(crate) async fn reverted(client: &Client, branch: u32) -> Option<ApiError> {
         Some(())
     };
     timeout(RESTART_TIME, on_another_branch).await.ok()??;
-    let sentence = "the network went back to a checkpoint while the transaction was pending";
-    Some(ApiError::new(
-        Code::Expired,
-        "Reverted",
-        sentence,
-        "Check the current state, and send the transaction again if it is still needed.",
-    ))
+    Some(ApiError::reverted())
 }
 
 /// Mines one block, so that a pending transaction is executed. `address` is the node that received the transaction.
