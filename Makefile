@@ -126,7 +126,7 @@ setup:
 	@sh scripts/setup.sh
 
 build: setup
-	@echo "build: compiling taonet (about 6 minutes the first time on two cores, seconds afterwards)" >&2
+	@echo "build: compiling taonet (6 to 8 minutes the first time on two cores, seconds afterwards)" >&2
 	@$(CARGO) build --release --locked --workspace
 
 # The program with the wheel's optimizations, as target/optimized/taonet.

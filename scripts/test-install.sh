@@ -2,8 +2,7 @@
 # Installs the last commit from a file:// URL and in another folder: with pip, with cargo, and as a wheel.
 # Each program must run an epoch. Both builds must also refuse a RocksDB that is too old, and name the remedy.
 #
-# The builds share one target folder, which starts as a copy of the dependencies in CARGO_TARGET_DIR. Still, pip and
-# cargo each compile what depends on libc, because libc waits for the check of RocksDB in their own checkout.
+# The builds share one target folder, which starts as a copy of the dependencies in CARGO_TARGET_DIR.
 # Where .cargo/config.toml sets flags, cargo compiles everything: `cargo install --git` does not read that file.
 set -eu
 cd "$(dirname "$0")/.."
