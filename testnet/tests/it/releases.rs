@@ -30,13 +30,22 @@ fn releases() -> Vec<String> {
     let entries = fs::read_dir(folder("")).expect("the fixtures").flatten();
     let found = entries.filter(|entry| entry.path().join("stored.tar.xz").exists());
     let names: Vec<String> = found.map(|entry| entry.file_name().to_string_lossy().into_owned()).collect();
-    assert!(names.len() >= 3, "{names:?}");
+    assert!(names.len() >= 4, "{names:?}");
     names
 }
 
 /// The releases that could name, grow and save a network.
 fn releases_with_names() -> impl Iterator<Item = String> {
     releases().into_iter().filter(|release| ![FIRST, "0.1.0"].contains(&release.as_str()))
+}
+
+/// The revision that a release gave to new networks.
+fn revision(release: &str) -> u64 {
+    match release {
+        FIRST | "0.1.0" | "0.2.0" => 1,
+        "0.3.0" => 2,
+        _ => panic!("add the revision of {release}"),
+    }
 }
 
 /// The unpacked fixtures of a release.
@@ -218,6 +227,7 @@ fn a_kept_network_has_its_values_and_goes_on() {
         }
         stored.run("net restart all");
         stored.agree_on(stored.height());
+        assert_eq!(number(&stored.run("status"), "revision"), revision(&release));
         stored.compare("kept", "");
         let saved = number(&stored.run("dev checkpoints")[0], "height");
         stored.compare("checkpoint", &format!(" --block {saved}"));
@@ -299,6 +309,17 @@ fn a_grown_network_resumes_with_its_file_and_starts_from_its_saved_state() {
 }
 
 #[test]
+fn a_kept_market_goes_on_selling() {
+    let stored = Stored::named("0.3.0", "grown").with_free_ports();
+    stored.run("up -d --name grown");
+    let from = number(&stored.run("query status"), "height") + 1;
+    stored.run("dev warp --epochs 3 --with-neurons");
+    let to = number(&stored.run("query status"), "height");
+    let sales = stored.run(&format!("query events --name StakeRemoved --from {from} --to {to}")).to_string();
+    assert!(sales.contains("StakeRemoved"), "{sales}");
+}
+
+#[test]
 fn a_network_file_gives_the_same_parameters_and_keys() {
     for release in releases() {
         let mut stored = Stored::of(&release);
@@ -347,7 +368,7 @@ fn a_scenario_has_the_same_findings() {
         if release != FIRST {
             // The state contains the revision, so the roots are equal only under that of the release.
             let story = fs::read_to_string(&file).expect("a scenario");
-            fs::write(&file, format!("revision = 1\n{story}")).expect("written");
+            fs::write(&file, format!("revision = {}\n{story}", revision(&release))).expect("written");
             assert_eq!(run()[0]["report"]["root"], old[0]["report"]["root"]);
         }
     }

@@ -3,7 +3,8 @@
 The result is `stored.tar.xz` in the release's folder:
 
     home/           TAONET_HOME, with a key file and a network that was kept after the commands of story.txt
-    named/grown/    a network of network.toml that has gained a node and a miner (since 0.2.0)
+    named/grown/    a network of network.toml that has gained a node and a miner (since 0.2.0); its market has sold
+                    alpha (since 0.3.0)
     grown.taonet    what `taonet save` wrote for it
     named/forked/   a fork that has made blocks (since 0.2.0)
     fork.toml       what `taonet fork` printed
@@ -217,9 +218,12 @@ def grow_network() -> None:
         taonet("net add late --miner --policy greedy --netuid 1")
         taonet("net remove quick")
         taonet("dev blocks manual")
+        taonet("dev warp --epochs 3 --with-neurons")
         height = taonet("dev mine 15")["height"]
+        assert taonet(f"query events --name StakeRemoved --from 1 --to {height}"), "nobody has sold"
         for line in ["query metagraph 1", "query authorities", "query stakes late.cold", f"query block {height}"]:
             record("grown", line)
+        record("grown", "query subnets")
         taonet("save grown.taonet")
     finally:
         taonet("down --keep")
