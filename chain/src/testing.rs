@@ -3,7 +3,7 @@
 use crate::{
     AccountId, BlockContext, Body, Call, CallError, DevOptions, Event, Genesis, Keypair, Transaction,
     dispatch,
-    extrinsic::{Extrinsic, TRANSACTION_VERSION, blake2_256},
+    extrinsic::{Extrinsic, SPEC_VERSION, TRANSACTION_VERSION, blake2_256},
     ledger::{accounts, tables},
     memory::MemoryChain,
     params::{revisions::Revision, runtimes::Runtime},
@@ -69,9 +69,12 @@ pub(crate) fn signed(chain: &MemoryChain, signer: &str, call: Call) -> Transacti
 /// The next transaction of a signer, as an extrinsic that never expires. `call` is in the public network's encoding.
 pub(crate) fn extrinsic(chain: &MemoryChain, signer: &str, spec_version: u32, call: &[u8]) -> Transaction {
     let (key, genesis) = (key(signer), chain.genesis());
+    // `CheckMetadataHash` is off: it adds a 0 to the extensions, and another one to what is signed.
+    let off: &[u8] = if spec_version > SPEC_VERSION { &[0] } else { &[] };
     let extensions = (0u8, Compact(accounts::nonce(&chain.state, &key.account())), Compact(0u64)).encode();
+    let extensions = [&extensions, off].concat();
     let signed =
-        [call, &extensions, &(spec_version, TRANSACTION_VERSION, genesis, genesis).encode()].concat();
+        [call, &extensions, &(spec_version, TRANSACTION_VERSION, genesis, genesis).encode(), off].concat();
     let signed = if signed.len() > 256 { blake2_256(&signed).0.to_vec() } else { signed };
     let head = ([0x84u8, 0], key.account(), 0u8, key.sign_raw(&signed).0).encode();
     let bytes = [&head, &extensions, call].concat().encode();

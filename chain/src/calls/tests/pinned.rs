@@ -1,5 +1,5 @@
-//! For each release, one run that uses the extensions that it added, with the state root and the receipts that it
-//! computed. Nodes execute stored blocks again, so these results must never change.
+//! For each release, a run that uses the extensions or the corrections that it added, with the state root and the
+//! receipts that it computed. Nodes execute stored blocks again, so these results must never change.
 
 use super::*;
 use crate::{
@@ -17,6 +17,7 @@ use crate::{
         channels::Channel, collateral, governance::HOLDERS, proposals, proxies::call_hash,
         swaps::coldkey_hash,
     },
+    params::{revisions::Revision, runtimes::Runtime},
     roles::payments::ChannelView,
     testing::extrinsic,
 };
@@ -401,4 +402,90 @@ fn the_extensions_of_0_2_0_have_its_results() {
     assert_eq!(run.roots(), roots);
     let last_block = "064091d381a661f79a30840b705e0d56ee62298d04b62a6e335399c458120475";
     assert_eq!(hex::encode(run.chain.head.id.0), last_block);
+}
+
+/// Calls that revision 2 has corrected. Their results differ between the runtimes, and the receipts pin them.
+fn corrected_calls(run: &mut Run) {
+    let [alice, eve, ferdie, val_a, val_b, val_c, child] =
+        ["//Alice", "//Eve", "//Ferdie", "//val-a", "//val-b", "//val-c", "//child"].map(account);
+    let nested = |call| Inner::nested(call).expect("an ordinary call");
+    let batch = Call::Batch { calls: vec![nested(weights(2, 4))], mode: BatchMode::All };
+    let set = |netuid, param, value| Call::SetParam { netuid: Some(netuid), param, value };
+    let given = Call::TransferStake {
+        destination_coldkey: eve,
+        hotkey: val_b,
+        origin_netuid: 1,
+        destination_netuid: 1,
+        amount: Alpha::whole(2),
+        min_received: Alpha::ZERO,
+    };
+    for param in [ParamId::tx_rate_limit, ParamId::coldkey_swap_delay, ParamId::pending_childkey_cooldown] {
+        run.set(param, 1);
+    }
+    let calls = [
+        ("//Alice", set(ROOT, ParamId::min_burn, 1_000_000)),
+        ("//Alice", set(9, ParamId::tempo, 30)),
+        ("//Alice", set(1, ParamId::root_claim_threshold, 5)),
+        ("//Eve", Call::BurnedRegister { netuid: ROOT, hotkey: child }),
+        ("//Eve", Call::BurnedRegister { netuid: 2, hotkey: child }),
+        ("//Eve", Call::SetAutoParentDelegationEnabled { hotkey: child, enabled: false }),
+        ("//Eve", Call::IncreaseTake { hotkey: val_a, take: u16::MAX }),
+        ("//Eve", Call::RemoveStakeFullLimit { hotkey: val_a, netuid: 9, limit: None }),
+        ("//Eve", Call::RegisterNetwork { hotkey: account("//third") }),
+        ("//Ferdie", Call::SetChildren { hotkey: val_b, netuid: 2, children: vec![(u64::MAX / 2, child)] }),
+        ("//Ferdie", Call::LockStake { hotkey: val_b, netuid: 1, amount: Alpha::whole(5) }),
+        ("//Ferdie", given),
+        ("//Ferdie", Call::AddProxy { delegate: alice, proxy_type: ProxyType::Weights, delay: 0 }),
+        ("//Alice", Call::Proxy { real: ferdie, force_proxy_type: None, call: nested(batch) }),
+        ("//Alice", Call::SetOwnerHotkey { netuid: 2, hotkey: val_c }),
+        ("//Eve", Call::SwapHotkey { hotkey: child, new_hotkey: account("//child-2"), netuid: Some(2) }),
+        (
+            "//Eve",
+            Call::SwapHotkey { hotkey: account("//child-2"), new_hotkey: account("//child-3"), netuid: None },
+        ),
+        ("//One", Call::UnstakeAll { hotkey: val_c, min_received: Tao::ZERO }),
+        ("//Two", Call::AnnounceColdkeySwap { new_coldkey_hash: coldkey_hash(&eve) }),
+        ("//Two", Call::ClearColdkeySwapAnnouncement),
+        ("//Two", Call::SwapColdkeyAnnounced { new_coldkey: eve }),
+        ("//Alice", Call::DissolveNetwork { netuid: 3 }),
+    ];
+    for (signer, call) in calls {
+        run.block(vec![signed(&run.chain, signer, call)]);
+    }
+    run.wait(45);
+    run.saw(|event| matches!(event, Event::HotkeySwappedOnSubnet { .. }));
+}
+
+#[test]
+fn revision_2_has_the_results_of_0_3_0() {
+    let of_425: &[fn(&mut Run)] = &[channels, safe_mode, timelocks, batches, contracts, corrected_calls];
+    let of_495: &[fn(&mut Run)] = &[
+        collateral,
+        proof_of_work,
+        null_consensus,
+        baskets,
+        stake_moves,
+        proxies,
+        timelocks,
+        batches,
+        contracts,
+        corrected_calls,
+    ];
+    let roots = [(425, of_425), (495, of_495)].map(|(runtime, parts)| {
+        let runtime = Runtime::by_number(runtime).expect("a runtime");
+        let revision: Revision = "2".parse().expect("a revision");
+        let mut genesis = released_genesis().with_runtime(runtime).with_revision(revision);
+        genesis.params.insert(header::SETTING.to_owned(), ParamText("true".to_owned()));
+        genesis.subnets.push(GenesisSubnet { netuid: 2, ..genesis.subnets[0].clone() });
+        Run::through(&genesis, 107, parts).roots()
+    });
+    let of_425 = [
+        "010106a4ac228b1c45bd21a46963bd27bc1b54a4f95eccb9c6bd7cebd9fd9637",
+        "71593adee806b8e3d0d799b45c6055bf696fb33e16a4b63b3d67a2e11a066e03",
+    ];
+    let of_495 = [
+        "dac039835d22d6d1d8f30656c9a357941a5f9ef9bca5da72ce02b206af553a67",
+        "7f8e72dbc2819829bd9ad2356bf369fac9c60e927a4a2c095e7428954da91075",
+    ];
+    assert_eq!(roots, [of_425, of_495]);
 }
