@@ -342,6 +342,13 @@ impl Genesis {
         self
     }
 
+    /// The same network under the revision that new networks get. The presets have the first one.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_newest_revision(self) -> Genesis {
+        self.with_revision(Revision::LATEST)
+    }
+
     /// Whether the ids of blocks are [in Substrate's form](crate::extrinsic::header).
     pub fn has_substrate_hashes(&self) -> bool {
         extras::SUBSTRATE_HASHES.read(&self.params, "params") == Ok(true)

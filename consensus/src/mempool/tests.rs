@@ -14,7 +14,7 @@ use taonet_chain::{
 use taonet_subnets::amount::{Alpha, Tao};
 
 fn ledger() -> (Genesis, MemoryState) {
-    let genesis = Genesis::dev(DevOptions::default());
+    let genesis = Genesis::dev(DevOptions::default()).with_newest_revision();
     let mut state = MemoryState::default();
     state.apply(&genesis.build().expect("a preset").1);
     (genesis, state)
@@ -434,7 +434,7 @@ fn the_balance_must_cover_all_waiting_tips() {
 
 #[test]
 fn transactions_that_cannot_be_paid_any_more_take_no_room_in_a_block() {
-    let mut genesis = Genesis::dev(DevOptions::default());
+    let mut genesis = Genesis::dev(DevOptions::default()).with_newest_revision();
     // Room for three transfers.
     genesis.limits.block_cost = 300;
     let chain = MemoryChain::new(&genesis).expect("a preset");

@@ -9,3 +9,9 @@ mod overload;
 /// The in-memory network; the crate `taonet-simulator` compiles the same files.
 #[path = "../../../testnet/simulator/src/sim/mod.rs"]
 pub mod sim;
+
+/// Authorities of equal power on a fast network, under the newest revision.
+fn calm(authorities: u16) -> sim::Options {
+    let options = sim::Options::calm(authorities);
+    sim::Options { genesis: options.genesis.with_newest_revision(), ..options }
+}

@@ -310,7 +310,8 @@ mod tests {
 
     /// Calls `test` with the state of a development network after some blocks. The call in the last block fails.
     fn with_state(test: impl Fn(&BlockState<'_>)) {
-        let mut chain = MemoryChain::new(&Genesis::dev(DevOptions::default())).expect("a genesis");
+        let mut chain =
+            MemoryChain::new(&Genesis::dev(DevOptions::default()).with_newest_revision()).expect("a genesis");
         for _ in 0..45 {
             chain.produce(Vec::new());
         }

@@ -365,7 +365,8 @@ impl SlowPermit {
 pub(crate) fn without_driver() -> (tempfile::TempDir, Arc<Context>, Arc<StateReader>) {
     use crate::store::{self, RocksStore};
     use taonet_chain::DevOptions;
-    let (folder, genesis) = (tempfile::tempdir().expect("a folder"), Genesis::dev(DevOptions::default()));
+    let (folder, genesis) =
+        (tempfile::tempdir().expect("a folder"), Genesis::dev(DevOptions::default()).with_newest_revision());
     let store =
         RocksStore::open(&folder.path().join("db"), &genesis, store::History::Archive).expect("a store");
     let context = Context {

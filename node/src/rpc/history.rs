@@ -245,7 +245,7 @@ mod tests {
     #[test]
     fn a_long_merge_excludes_only_other_long_ones() {
         let folder = tempfile::tempdir().expect("a folder");
-        let genesis = Genesis::dev(DevOptions::default());
+        let genesis = Genesis::dev(DevOptions::default()).with_newest_revision();
         let store =
             RocksStore::open(&folder.path().join("db"), &genesis, store::History::Archive).expect("a store");
         let history = History::default();
@@ -264,7 +264,7 @@ mod tests {
     #[test]
     fn an_extended_past_state_equals_one_computed_afresh() {
         let folder = tempfile::tempdir().expect("a folder");
-        let genesis = Genesis::dev(DevOptions::default());
+        let genesis = Genesis::dev(DevOptions::default()).with_newest_revision();
         let mut store =
             RocksStore::open(&folder.path().join("db"), &genesis, store::History::Archive).expect("a store");
         let mut chain = MemoryChain::new(&genesis).expect("a chain");

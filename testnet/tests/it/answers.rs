@@ -34,8 +34,10 @@ impl Net {
     async fn public() -> (Net, Handle) {
         let home = Home::new();
         let folder = home.0.path();
-        let genesis =
-            Genesis { dev: false, ..Genesis::dev(DevOptions { authorities: 1, ..DevOptions::default() }) };
+        let genesis = Genesis {
+            dev: false,
+            ..Genesis::dev(DevOptions { authorities: 1, ..DevOptions::default() }).with_newest_revision()
+        };
         fs::write(folder.join("genesis.toml"), genesis.to_toml()).expect("a genesis");
         config::save_key(&folder.join("key"), &Keypair::from_uri("//Bob").expect("a key")).expect("a file");
         let mut settings = NodeFile { name: "n0".into(), ..NodeFile::default() };

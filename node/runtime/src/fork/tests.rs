@@ -35,7 +35,7 @@ fn call(chain: &mut MemoryChain, signer: &str, call: Call) {
 
 /// A network with two subnets. Two epochs have run, and the third is due in five blocks.
 fn original() -> MemoryChain {
-    let mut genesis = Genesis::dev(DevOptions::default());
+    let mut genesis = Genesis::dev(DevOptions::default()).with_newest_revision();
     // The hash of a block decides who claims root dividends, and the blocks of a fork have other hashes.
     genesis.params.insert("num_root_claims".to_owned(), 0.into());
     genesis.params.insert("pending_childkey_cooldown".to_owned(), 0.into());
@@ -123,7 +123,10 @@ fn the_next_epochs_of_a_fork_pay_the_same() {
 /// A network of runtime 495 in which every newer rule has left some state. Subnet 1 is below the gate's bar, and has
 /// three mechanisms, a split, collateral and baskets.
 fn newest(consensus: &str) -> MemoryChain {
-    let mut genesis = Genesis::dev(DevOptions::default()).with_runtime(Runtime::LATEST).with_live_settings();
+    let mut genesis = Genesis::dev(DevOptions::default())
+        .with_newest_revision()
+        .with_runtime(Runtime::LATEST)
+        .with_live_settings();
     genesis.params.insert("emission_bar_rank".to_owned(), 1.into());
     let mut second = genesis.subnets[0].clone();
     (second.netuid, second.tao) = (2, Tao::whole(9_000));
@@ -322,7 +325,7 @@ fn a_fork_copies_every_parameter_that_has_a_storage_item() {
     let mut source = source();
     for param in Param::all().filter(|param| param.storage_item().is_some() && param.min < param.max) {
         let runtime = Runtime::ALL.iter().find(|runtime| runtime.has(param.id)).expect("a runtime has it");
-        let mut genesis = Genesis::dev(DevOptions::default()).with_runtime(runtime);
+        let mut genesis = Genesis::dev(DevOptions::default()).with_newest_revision().with_runtime(runtime);
         let value = if param.new > param.min { param.new - 1 } else { param.new + 1 };
         let netuid = (param.scope != Scope::Network).then_some(NETUID);
         let params = if netuid.is_some() { &mut genesis.subnets[0].params } else { &mut genesis.params };

@@ -158,7 +158,8 @@ mod tests {
     }
 
     fn dev_chain() -> MemoryChain {
-        MemoryChain::new(&Genesis::dev(DevOptions::default())).expect("the preset builds")
+        MemoryChain::new(&Genesis::dev(DevOptions::default()).with_newest_revision())
+            .expect("the preset builds")
     }
 
     fn signed(chain: &MemoryChain, uri: &str, call: Call) -> Transaction {
@@ -202,7 +203,7 @@ mod tests {
     /// block hash, which depends on the state root. With automatic claims, any change to the state layout would
     /// therefore change the snapshots.
     fn run_without_draws(until: u64) -> Seen {
-        let mut genesis = Genesis::dev(DevOptions::default());
+        let mut genesis = Genesis::dev(DevOptions::default()).with_newest_revision();
         genesis.params.insert("num_root_claims".to_owned(), 0.into());
         run_on(MemoryChain::new(&genesis).expect("the preset builds"), until, |_| {})
     }
@@ -505,7 +506,7 @@ mod tests {
             idle.because.contains("mechanism") && idle.amount.abs_diff(explained.pending.miners / 2) < 10_000
         );
         // All TAO on root is staked with a miner's hotkey, so no validator has root stake.
-        let mut genesis = Genesis::dev(DevOptions::default());
+        let mut genesis = Genesis::dev(DevOptions::default()).with_newest_revision();
         for stake in &mut genesis.root.stakes {
             stake.hotkey = account(DEV_MINERS[0].0);
         }

@@ -280,7 +280,9 @@ mod tests {
 
     #[test]
     fn only_own_purchases_in_the_current_subnet_count_as_paid() {
-        let state = MemoryChain::new(&Genesis::dev(DevOptions::default())).expect("the preset builds").state;
+        let state = MemoryChain::new(&Genesis::dev(DevOptions::default()).with_newest_revision())
+            .expect("the preset builds")
+            .state;
         let (me, old, netuid) = (AccountId([1; 32]), AccountId([2; 32]), 1);
         let (tao, alpha, fee) = (Tao::new(5), Alpha::new(4), Tao::ZERO);
         let buys =

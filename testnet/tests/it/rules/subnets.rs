@@ -51,7 +51,7 @@ fn holders_gain_nothing_by_selling_before_a_dissolution() -> Result<(), PoolErro
 
 #[test]
 fn an_owner_sets_only_its_own_parameters_within_their_ranges() -> Result<(), Box<dyn std::error::Error>> {
-    let chain = MemoryChain::new(&Genesis::dev(DevOptions::default()))?;
+    let chain = MemoryChain::new(&Genesis::dev(DevOptions::default()).with_newest_revision())?;
     let mut state = Overlay::new(&chain.state);
     let account = |uri: &str| Keypair::from_uri(uri).expect("a URI").account();
     let set = |state: &mut Overlay<'_>, number, uri: &str, name: &str, netuid, value| {
@@ -83,7 +83,7 @@ fn an_owner_sets_only_its_own_parameters_within_their_ranges() -> Result<(), Box
 
 #[test]
 fn a_dispute_stops_a_thiefs_coldkey_swap() -> Result<(), Box<dyn std::error::Error>> {
-    let chain = MemoryChain::new(&Genesis::dev(DevOptions::default()))?;
+    let chain = MemoryChain::new(&Genesis::dev(DevOptions::default()).with_newest_revision())?;
     let mut state = Overlay::new(&chain.state);
     let account = |uri: &str| Keypair::from_uri(uri).expect("a URI").account();
     let send = |state: &mut Overlay<'_>, number, uri: &str, call: Call| {
