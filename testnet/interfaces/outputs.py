@@ -6,6 +6,7 @@ The commands of `session.txt` run on a real network, in a temporary folder.
 import json
 import os
 import re
+import shutil
 import socket
 import subprocess
 import sys
@@ -21,6 +22,8 @@ from facts import Fact
 # A command that takes longer than this many seconds is taken to hang.
 TIMEOUT = 300
 SDK_PORT = 9944
+# The session finds this network file as `market.toml`.
+MARKET = Path(__file__).resolve().parents[1] / "tests/releases/0.3.0/network.toml"
 TYPES = {bool: "bool", int: "number", float: "number", str: "text", list: "list", dict: "object"}
 # The fields that differ from run to run, even in commands whose values are recorded. Prices change with every block,
 # and the number of blocks that a network makes while it starts is not fixed.
@@ -64,6 +67,7 @@ def methods(status: Any) -> list[str]:
 
 def session(program: Path, folder: str) -> Iterator[Fact]:
     previous: Any = {}
+    shutil.copy(MARKET, Path(folder, "market.toml"))
     for line in Path(__file__).with_name("session.txt").read_text("utf-8").splitlines():
         if line in ("metrics", "methods"):
             read = metrics if line == "metrics" else methods
