@@ -1,5 +1,5 @@
 //! Measures one epoch of a full subnet with random weights and bonds. Every validator sets a weight for every miner.
-//! The baseline is the naive implementation that the tests use as their oracle.
+//! The baseline is the plain version of each epoch, in the modules `oracle`.
 
 /// Helpers that measure running time and count instructions.
 pub mod measure;

@@ -4,12 +4,12 @@
 //! turns all rows into two payments, *incentive* for miners and *dividends* for validators:
 //!
 //! ```text
-//! stake, activity, permits ──► active stake S                          stake.rs        E1 to E4
-//! weight rows ── masks, normalize ──► W                                masks.rs        E5
-//! S, W, kappa ──► consensus C (stake-weighted median per miner)        consensus.rs    E6
-//! W clipped at C ──► W̄ ──► rank = incentive I, validator trust         consensus.rs    E7, E8
-//! W, W̄, old bonds, S ──► new bonds B ──► dividends D                   bonds.rs        E9, section 7
-//! I + D ──► shares of the emission ──► payments                        yuma.rs         section 8
+//! stake, activity, permits ──► active stake S                          stake.rs
+//! weight rows ── masks, normalize ──► W                                masks.rs
+//! S, W, kappa ──► consensus C (stake-weighted median per miner)        consensus.rs
+//! W clipped at C ──► W̄ ──► rank = incentive I, validator trust         consensus.rs
+//! W, W̄, old bonds, S ──► new bonds B ──► dividends D                   bonds.rs
+//! I + D ──► shares of the emission ──► payments                        yuma.rs
 //! ```
 //!
 //! Each weight is clipped to the highest value that a majority of the stake supports. Clipping stops a minority from
@@ -19,10 +19,22 @@
 //! Related modules: [`stake`] computes the voting power of a neuron, [`schedule`] decides when an epoch runs,
 //! [`mechanisms`] runs one epoch for each mechanism of a subnet, and [`submission`] prepares weights for storage.
 //!
-//! The labels E1 to E9 are steps of yuma.md. The `oracle` module implements these steps literally, and the tests check
-//! that both implementations agree. This module is faster for five reasons. It reuses one sparse matrix for the weights
-//! and the bonds. It overwrites the old bonds with the new ones. It processes a large subnet in ranges of columns. It
-//! finds medians with histograms. It uses multiplications instead of repeated divisions by the same number.
+//! To learn the algorithm, read the reference version, [`oracle`]. The tests check that both versions agree. This one
+//! is faster for five reasons. It reuses one sparse matrix for the weights and the bonds. It overwrites the old bonds
+//! with the new ones. It processes a large subnet in ranges of columns. It finds medians with histograms. It uses
+//! multiplications instead of repeated divisions by the same number.
+//!
+//! Comments here cite the steps by their labels in yuma.md. The reference has a function for each:
+//!
+//! | label | function of the reference | here |
+//! |---|---|---|
+//! | E1, E2, E3, E4 | `activity`, `stake`, `permits`, `active_stake` | `stake.rs` |
+//! | E5 | `weights_in_force` | `masks.rs` |
+//! | E6, E7, E8, E9 | `consensus`, `clipped_weights`, `incentive`, `weights_for_bonds` | `consensus.rs` |
+//! | 7.1 | `old_bonds`, `moving_average` | `masks.rs`, `bonds.rs` |
+//! | 7.2, 7.3 | `relative_bonds`; `absolute_bonds` and `absolute_dividends` | `bonds.rs` |
+//! | 7.4 | `liquid::moving_average` | `liquid.rs` |
+//! | 8 | `emission_shares` | `yuma.rs` |
 
 #[doc(hidden)]
 pub use crate::old_names::yuma::*;
@@ -35,7 +47,6 @@ pub mod liquid;
 mod masks;
 pub mod matrix;
 pub mod mechanisms;
-#[cfg(any(test, feature = "oracle"))]
 pub mod oracle;
 pub mod schedule;
 pub mod stake;

@@ -1,132 +1,40 @@
-//! A literal, unoptimized implementation of an epoch as yuma.md defines it. It uses dense matrices and plain divisions.
-//! It finds medians by sorting, and computes one exponential for each validator-miner pair.
+//! The reference version of an epoch of Yuma consensus, written to be read. Start at `epoch_in_steps`.
 //!
-//! This is the test oracle and the baseline of the benchmark. It shares only the input types, the output types and the
-//! fixed-point operations with [`super::epoch`]. The code follows yuma.md line by line. A label such as E1 refers to a
-//! step of that document. A row must not contain a UID twice.
+//! Validators score miners with *weights*. An epoch turns the weights into pay for both, so that a minority of the
+//! stake cannot pay its own miners, and so that a validator gains by finding good miners early.
+//!
+//! A vector has one number for each neuron, by UID. A matrix has a row and a column for each neuron: `[i, j]` is what
+//! validator `i` says about miner `j`, or holds in it. To *normalize* numbers is to divide them by their sum. All
+//! numbers are fixed-point, and every product and quotient is rounded, so the order of the operations is part of the
+//! rules. Lines with `trace` only report intermediate results.
+//!
+//! Nodes run [`super::epoch`], which is faster and gives the same bits. The two share only their types and the
+//! fixed-point operations. The steps are named after the headings of yuma.md, sections 6 to 8.
+//!
+//! Time and memory grow with the square of the number of neurons. If a row has a UID twice, which the chain never
+//! stores, the two versions may differ.
 
-use ndarray::{Array1, Array2};
+mod arithmetic;
+mod liquid;
+mod report;
+mod sparse;
 
-use super::{Ballot, Output, Row, Subnet};
+pub use arithmetic::exp;
+#[doc(hidden)]
+pub use {
+    arithmetic::{normalized, to_u16},
+    liquid::rate as liquid_rate,
+};
+
+use ndarray::{Array1, ArrayView1, Axis, Zip};
+
+use super::{Ballot, Output, Params, Row, Step, Subnet, Trace};
 use crate::fixed::{I32F32, I64F64, I96F32, U96F32};
-
-const ZERO: I32F32 = I32F32::ZERO;
-const ONE: I32F32 = I32F32::ONE;
-
-type Vector = Array1<I32F32>;
-
-/// A matrix that distinguishes an explicit zero (`Some(0)`) from a missing entry (`None`). It also records the order in
-/// which each row lists its columns.
-#[derive(Clone)]
-struct Matrix {
-    cells: Array2<Option<I32F32>>,
-    order: Vec<Vec<usize>>,
-}
-
-impl Matrix {
-    /// Entry (i, j), 0 if there is none.
-    fn get(&self, i: usize, j: usize) -> I32F32 {
-        self.cells[[i, j]].unwrap_or(ZERO)
-    }
-
-    /// The columns in which row `i` has an entry, in the row's order.
-    fn columns(&self, i: usize) -> Vec<usize> {
-        self.order[i].iter().copied().filter(|&j| self.cells[[i, j]].is_some()).collect()
-    }
-
-    /// An `n` by `n` matrix with the entries `cell(i, j)`, where `None` means no entry. Each row lists its columns in
-    /// ascending order.
-    fn ascending(n: usize, cell: impl Fn(usize, usize) -> Option<I32F32>) -> Self {
-        let cells = Array2::from_shape_fn((n, n), |(i, j)| cell(i, j));
-        Self { cells, order: vec![(0..n).collect(); n] }
-    }
-
-    /// Builds a matrix from stored rows, with the entries for which `keep(i, j)` holds. The entries stay integers and
-    /// keep their stored order.
-    fn stored<'a>(n: usize, row: impl Fn(usize) -> &'a Row, keep: impl Fn(usize, usize) -> bool) -> Self {
-        let mut matrix = Self { cells: Array2::from_elem((n, n), None), order: vec![Vec::new(); n] };
-        for i in 0..n {
-            for &(uid, value) in row(i) {
-                let j = usize::from(uid);
-                if j < n && keep(i, j) {
-                    matrix.cells[[i, j]] = Some(I32F32::from_int(value));
-                    matrix.order[i].push(j);
-                }
-            }
-        }
-        matrix
-    }
-
-    /// Replaces every entry by `f(i, j, entry)`, keeping the order of the columns.
-    fn map(&self, f: impl Fn(usize, usize, I32F32) -> Option<I32F32>) -> Self {
-        let n = self.order.len();
-        let cell = |(i, j)| self.cells[[i, j]].and_then(|value| f(i, j, value));
-        Self { cells: Array2::from_shape_fn((n, n), cell), order: self.order.clone() }
-    }
-
-    fn column(&self, j: usize) -> impl Iterator<Item = I32F32> + '_ {
-        (0..self.order.len()).map(move |i| self.get(i, j))
-    }
-
-    fn row_normalized(&self) -> Self {
-        let sums: Vec<_> =
-            (0..self.order.len()).map(|i| sum((0..self.order.len()).map(|j| self.get(i, j)))).collect();
-        self.map(|i, _, value| Some(if sums[i] > ZERO { value.div(sums[i]) } else { value }))
-    }
-
-    fn column_normalized(&self) -> Self {
-        let sums: Vec<_> = (0..self.order.len()).map(|j| sum(self.column(j))).collect();
-        self.map(|_, j, value| Some(if sums[j] != ZERO { value.div(sums[j]) } else { value }))
-    }
-
-    fn column_max_upscaled(&self) -> Self {
-        let maxima: Vec<_> = (0..self.order.len()).map(|j| self.column(j).fold(ZERO, Ord::max)).collect();
-        self.map(|_, j, value| Some(if maxima[j] != ZERO { value.div(maxima[j]) } else { value }))
-    }
-
-    /// The product of the matrix with the vector `factors`.
-    fn times(&self, factors: &Vector) -> Vector {
-        let n = self.order.len();
-        (0..n).map(|i| sum((0..n).map(|j| self.get(i, j).mul(factors[j])))).collect()
-    }
-}
-
-fn sum(values: impl IntoIterator<Item = I32F32>) -> I32F32 {
-    values.into_iter().fold(ZERO, I32F32::add)
-}
-
-fn normalized(values: &Vector) -> Vector {
-    let total = sum(values.iter().copied());
-    if total == ZERO { values.clone() } else { values.mapv(|value| value.div(total)) }
-}
-
-fn ratio16(k: u16) -> I32F32 {
-    I32F32::from_int(k).div(I32F32::from_int(u16::MAX))
-}
-
-fn prop16(x: I32F32) -> u16 {
-    x.mul(I32F32::from_int(u16::MAX)).to_u16()
-}
-
-/// `e^x` (section 2.5).
-pub fn exp(x: I32F32) -> I32F32 {
-    let limit = I32F32::from_int(20);
-    let x = x.clamp(ZERO.sub(limit), limit);
-    if x == ZERO {
-        return ONE;
-    }
-    if x == ONE {
-        return I32F32::from_bits(22_802_600 << 9);
-    }
-    let a = x.max(ZERO.sub(x));
-    let (mut total, mut term) = (ONE.add(a), a);
-    for i in 2..=31 {
-        term = term.mul(a);
-        term = term.div(I32F32::from_int(i));
-        total = total.add(term);
-    }
-    if x < ZERO { ONE.saturating_div(total) } else { total }
-}
+use arithmetic::{
+    Matrix, ONE, Vector, ZERO, column_sums, divide_columns, from_u16, normalized_columns, normalized_rows,
+    row_sums, share, sum, times_rows, times_vector,
+};
+use sparse::Sparse;
 
 /// One epoch of one mechanism: what [`super::epoch`] must return, and the bonds that it must leave in `given`.
 pub fn epoch(subnet: &Subnet, given: &mut [Ballot], block: u64, emission: u64) -> Output {
@@ -135,223 +43,325 @@ pub fn epoch(subnet: &Subnet, given: &mut [Ballot], block: u64, emission: u64) -
 
 /// The same for [`super::epoch_after`]. `last` is the previous consensus.
 pub fn epoch_after(last: &[u16], subnet: &Subnet, given: &mut [Ballot], block: u64, emission: u64) -> Output {
-    let (params, neurons) = (&subnet.params, &subnet.neurons);
-    let n = neurons.len();
-    let mut ballots = given.to_vec();
-    ballots.resize(n, Ballot::default());
-    let owner = |uid: usize| subnet.owner_uid.map(usize::from) == Some(uid);
+    epoch_in_steps(last, subnet, given, block, emission, &mut ())
+}
 
-    // E1
-    let cutoff = (u64::from(params.activity_cutoff_factor) * u64::from(params.tempo) / 1_000).max(1);
-    let active: Vec<bool> =
-        ballots.iter().map(|ballot| ballot.last_update.saturating_add(cutoff) >= block).collect();
-    // E2
-    let (stake_raw, stake) = stake(subnet);
-    // E3
-    let permit: Vec<bool> = (0..n).map(|uid| neurons[uid].validator_permit || owner(uid)).collect();
-    let seats = top_k_nonzero(&stake, usize::from(params.max_allowed_validators));
-    let new_permit: Vec<bool> = (0..n).map(|uid| seats[uid] || owner(uid)).collect();
-    // E4
-    let votes = |uid: usize| if active[uid] && permit[uid] { stake[uid] } else { ZERO };
-    let active_stake = normalized(&(0..n).map(votes).collect());
-    // E5
-    let weights = weights(subnet, &ballots, &permit);
-    // E6
-    let consensus: Vector =
-        (0..n).map(|j| median(&weights, &active_stake, j, ratio16(params.kappa))).collect();
-    // E7
-    let clipped = weights.map(|_, j, weight| {
-        let dropped = weight > consensus[j] && consensus[j] == ZERO;
-        (!dropped).then_some(weight.min(consensus[j]))
-    });
-    let validator_trust: Vector = (0..n).map(|i| sum((0..n).map(|j| clipped.get(i, j)))).collect();
-    // E8
-    let rank = |j: usize| sum((0..n).map(|i| active_stake[i].mul(clipped.get(i, j))));
-    let incentive = normalized(&(0..n).map(rank).collect());
-    // E9
-    let penalty = ratio16(params.bonds_penalty);
-    let for_bonds = match params.bonds_penalty {
-        0 => weights,
-        u16::MAX => clipped,
-        _ => Matrix::ascending(n, |i, j| {
-            let (weight, clipped) = (weights.get(i, j), clipped.get(i, j));
-            Some(weight.add(penalty.mul(clipped.sub(weight)))).filter(|&value| value > ZERO)
-        }),
+/// The whole epoch. The matrices that `trace` gets are sorted by UID, and have no zeros.
+#[doc(hidden)]
+pub fn epoch_in_steps(
+    previous_consensus: &[u16],
+    subnet: &Subnet,
+    given: &mut [Ballot],
+    block: u64,
+    emission: u64,
+    trace: &mut dyn Trace,
+) -> Output {
+    let params = &subnet.params;
+    let mut ballots = given.to_vec();
+    ballots.resize(subnet.neurons.len(), Ballot::default());
+
+    // Who votes, and with how much stake?
+    let active = activity(params, &ballots, block);
+    let (stake_in_rao, stake) = stake(subnet, trace);
+    let (permit, new_permit) = permits(subnet, &stake);
+    let active_stake = active_stake(&stake, &active, &permit, trace);
+
+    // What is each miner worth?
+    let weights = weights_in_force(subnet, &ballots, &permit, trace);
+    let consensus = consensus(params, &weights.values, &active_stake, trace);
+    let (clipped, validator_trust) = clipped_weights(&weights.values, &consensus, trace);
+    let incentive = incentive(&clipped, &active_stake, trace);
+
+    // Which validators have backed the miners that earn?
+    let weights = weights_for_bonds(params, weights, &clipped, trace);
+    let old = old_bonds(subnet, &ballots, block);
+    let (bonds, dividends) = if params.yuma3 {
+        let compared = liquid::compared_consensus(params, previous_consensus, &consensus);
+        let bonds = absolute_bonds(params, &weights, old, compared, trace);
+        let dividends = absolute_dividends(&bonds.values, &incentive, &active_stake, trace);
+        (bonds, dividends)
+    } else {
+        relative_bonds(params, &weights.values, &old.values, &incentive, &active_stake, trace)
     };
-    // Section 7, and miners.md section 4
-    let stored = |j: usize| ratio16(last.get(j).copied().unwrap_or(0));
-    let compared = if last.is_empty() { consensus.clone() } else { (0..n).map(stored).collect() };
-    let (bonds, dividends) = bonds(subnet, &ballots, block, &for_bonds, &active_stake, &compared, &incentive);
-    // Section 8
-    let [server, validator, combined] = shares(&incentive, &dividends, &active_stake, &stake);
-    let pay = |share: &I32F32| share.convert::<I96F32>().mul(I96F32::from_int(emission)).to_u64();
-    let stored =
-        |i: usize| bonds.columns(i).into_iter().map(|j| (j as u16, prop16(bonds.get(i, j)))).collect();
-    for (i, ballot) in given.iter_mut().enumerate().take(n) {
-        ballot.bonds = if new_permit[i] { stored(i) } else { Row::new() };
+
+    // Who is paid, and what is stored? A validator that loses its permit loses its bonds.
+    let shares = emission_shares(&incentive, &dividends, &active_stake, &stake, trace);
+    let pay = |share: I32F32| share.convert::<I96F32>().mul(I96F32::from_int(emission)).to_u64();
+    let [server_emission, validator_emission, emission] = shares.map(|shares| shares.mapv(pay).to_vec());
+    for (uid, (ballot, &has_permit)) in given.iter_mut().zip(&new_permit).enumerate() {
+        ballot.bonds = if has_permit { bonds.stored_row(uid) } else { Row::new() };
     }
     Output {
-        stake_weight: stake.iter().copied().map(prop16).collect(),
-        consensus: consensus.iter().copied().map(prop16).collect(),
-        incentive: incentive.iter().copied().map(prop16).collect(),
-        dividends: dividends.iter().copied().map(prop16).collect(),
-        validator_trust: validator_trust.iter().copied().map(prop16).collect(),
-        emission: combined.iter().map(pay).collect(),
-        server_emission: server.iter().map(pay).collect(),
-        validator_emission: validator.iter().map(pay).collect(),
-        active,
-        stake: stake_raw,
-        validator_permit: new_permit,
+        active: active.to_vec(),
+        stake: stake_in_rao.to_vec(),
+        stake_weight: stake.mapv(to_u16).to_vec(),
+        consensus: consensus.mapv(to_u16).to_vec(),
+        incentive: incentive.mapv(to_u16).to_vec(),
+        dividends: dividends.mapv(to_u16).to_vec(),
+        validator_trust: validator_trust.mapv(to_u16).to_vec(),
+        validator_permit: new_permit.to_vec(),
+        emission,
+        server_emission,
+        validator_emission,
     }
 }
 
-/// Section 4, steps 2 to 5. Returns the stake weights in whole RAO, and each neuron's share of the stake.
-/// `stake_threshold` affects the shares, but not the returned stake weights.
-fn stake(subnet: &Subnet) -> (Vec<u64>, Vector) {
-    let tao_weight: I64F64 = U96F32::from_ratio(subnet.params.tao_weight, u64::MAX).convert();
-    let (mut raw, mut totals) = (Vec::new(), Vec::new());
-    for (uid, neuron) in subnet.neurons.iter().enumerate() {
-        let total =
-            I64F64::from_int(neuron.alpha_stake).add(I64F64::from_int(neuron.tao_stake).mul(tao_weight));
-        let exempt = subnet.owner_uid.map(usize::from) == Some(uid);
-        raw.push(total.to_u64());
-        totals.push(if total.to_u64() < subnet.params.stake_threshold && !exempt {
-            I64F64::ZERO
-        } else {
-            total
-        });
-    }
-    let all = totals.iter().fold(I64F64::ZERO, |sum, &total| sum.add(total));
-    (raw, totals.iter().map(|total| share(*total, all)).collect())
+/// Whether each neuron has set weights recently. A validator that stops scoring stops voting.
+fn activity(params: &Params, ballots: &[Ballot], block: u64) -> Array1<bool> {
+    let cutoff = (u64::from(params.activity_cutoff_factor) * u64::from(params.tempo) / 1_000).max(1);
+    ballots.iter().map(|ballot| ballot.last_update.saturating_add(cutoff) >= block).collect()
 }
 
-/// `floor(part * 2^32 / whole)` by the long division that section 4 describes.
-fn share(part: I64F64, whole: I64F64) -> I32F32 {
-    let (part, whole) = (part.to_bits() as u128, whole.to_bits() as u128);
-    if whole == 0 {
-        return ZERO;
-    }
-    let (mut quotient, mut rest) = (part / whole, part % whole);
-    for _ in 0..I32F32::FRACTION_BITS {
-        rest *= 2;
-        quotient *= 2;
-        if rest >= whole {
-            rest -= whole;
-            quotient += 1;
-        }
-    }
-    I32F32::from_bits(quotient as i64)
+/// Each neuron's stake in RAO, and its share of all stake. A stake below the threshold gets no share, unless it is the
+/// owner's.
+fn stake(subnet: &Subnet, trace: &mut dyn Trace) -> (Array1<u64>, Vector) {
+    let Subnet { params, neurons, .. } = subnet;
+    let totals = neurons.iter().map(|one| total_stake(one.alpha_stake, one.tao_stake, params.tao_weight));
+    let totals = Array1::from_iter(totals);
+    let counted = Zip::indexed(&totals).map_collect(|uid, &total| {
+        if total.to_u64() >= params.stake_threshold || subnet.is_owner(uid) { total } else { I64F64::ZERO }
+    });
+    let shares = stake_shares(&counted);
+    trace.stake_totals(&counted.to_vec());
+    report::vectors(trace, [(Step::Stake, &shares)]);
+    (totals.mapv(I64F64::to_u64), shares)
 }
 
-fn top_k_nonzero(values: &Vector, k: usize) -> Vec<bool> {
-    let mut chosen: Vec<bool> = values.iter().map(|&value| value != ZERO).collect();
-    let mut order: Vec<usize> = (0..values.len()).collect();
-    order.sort_by_key(|&uid| values[uid]);
-    for &uid in order.iter().take(values.len().saturating_sub(k)) {
-        chosen[uid] = false;
-    }
-    chosen
+/// Alpha on the subnet counts in full, and TAO on the root network counts by `tao_weight`.
+#[doc(hidden)]
+pub fn total_stake(alpha: u64, tao: u64, tao_weight: u64) -> I64F64 {
+    let tao_weight: I64F64 = U96F32::from_ratio(tao_weight, u64::MAX).convert();
+    I64F64::from_int(alpha).add(I64F64::from_int(tao).mul(tao_weight))
 }
 
-/// Step E5: the masked and normalized weights.
-fn weights(subnet: &Subnet, ballots: &[Ballot], permit: &[bool]) -> Matrix {
-    let registered = |j: usize| subnet.neurons[j].registered_at;
-    let in_force = |i: usize, j: usize| {
-        let itself = i == j && subnet.owner_uid.map(usize::from) != Some(i);
-        let outdated = ballots[i].last_update <= registered(j);
-        let hidden =
-            subnet.params.commit_reveal && ballots[i].oldest_commit.unwrap_or(u64::MAX) < registered(j);
-        permit[i] && !itself && !outdated && !hidden
-    };
-    Matrix::stored(ballots.len(), |i| &ballots[i].weights, in_force).row_normalized()
+/// Each stake as a share of their sum.
+#[doc(hidden)]
+pub fn stake_shares(totals: &Array1<I64F64>) -> Vector {
+    let all = totals.iter().copied().fold(I64F64::ZERO, I64F64::add);
+    totals.mapv(|total| share(total, all))
 }
 
-/// Step E6: the stake-weighted median of column `j`.
-fn median(weights: &Matrix, active_stake: &Vector, j: usize, kappa: I32F32) -> I32F32 {
-    let voters: Vec<usize> = (0..active_stake.len()).filter(|&i| active_stake[i] > ZERO).collect();
-    let stakes = normalized(&voters.iter().map(|&i| active_stake[i]).collect());
-    let minority = sum(stakes.iter().copied()).sub(kappa);
-    let mut votes: Vec<_> =
-        voters.iter().zip(&stakes).map(|(&i, &stake)| (weights.get(i, j), stake)).collect();
-    votes.sort();
-    let up_to = |score: I32F32| sum(votes.iter().filter(|vote| vote.0 <= score).map(|vote| vote.1));
-    let supported = votes.iter().find(|vote| up_to(vote.0) > minority);
-    supported.or(votes.last()).map_or(ZERO, |vote| vote.0)
+/// Who may vote in this epoch, and who in the next. The new permits go to the largest stakes, and in a tie to the
+/// higher UID. The owner always has a permit.
+fn permits(subnet: &Subnet, stake: &Vector) -> (Array1<bool>, Array1<bool>) {
+    let n = stake.len();
+    let permit = Array1::from_shape_fn(n, |uid| subnet.neurons[uid].validator_permit || subnet.is_owner(uid));
+    let new_permit = Array1::from_shape_fn(n, |uid| {
+        let ahead = (0..n).filter(|&other| (stake[other], other) > (stake[uid], uid)).count();
+        (stake[uid] > ZERO && ahead < usize::from(subnet.params.max_allowed_validators))
+            || subnet.is_owner(uid)
+    });
+    (permit, new_permit)
 }
 
-/// Section 7: the bonds to store and the dividends
-fn bonds(
+/// Each validator's share of the votes. Only the stake of active neurons with a permit counts.
+fn active_stake(
+    stake: &Vector,
+    active: &Array1<bool>,
+    permit: &Array1<bool>,
+    trace: &mut dyn Trace,
+) -> Vector {
+    let votes = active & permit;
+    let voting = Zip::from(stake).and(&votes).map_collect(|&stake, &votes| if votes { stake } else { ZERO });
+    let active_stake = normalized(&voting);
+    report::vectors(trace, [(Step::ActiveStake, &active_stake)]);
+    active_stake
+}
+
+/// The weights that count. Each row is normalized, so every validator has a total weight of 1 to give.
+fn weights_in_force(
     subnet: &Subnet,
     ballots: &[Ballot],
-    block: u64,
-    weights: &Matrix,
-    active_stake: &Vector,
-    consensus: &Vector,
-    incentive: &Vector,
-) -> (Matrix, Vector) {
-    let (params, n) = (&subnet.params, ballots.len());
+    permit: &Array1<bool>,
+    trace: &mut dyn Trace,
+) -> Sparse {
+    let mut weights = Sparse::read(ballots, |ballot| &ballot.weights);
+    // A weight needs a permit, and only the owner may vote for itself.
+    weights.retain(|i, j| permit[i] && (i != j || subnet.is_owner(i)));
+    // UIDs are reused. A weight from before a miner's registration was meant for the miner that it replaced.
+    let registered_at = |j: usize| subnet.neurons[j].registered_at;
+    weights.retain(|i, j| ballots[i].last_update > registered_at(j));
+    report::matrices(trace, [(Step::WeightsMasked, &weights.values)]);
+    // That may also be so while the validator has an unrevealed commit from before the registration.
+    if subnet.params.commit_reveal {
+        weights.retain(|i, j| ballots[i].oldest_commit.is_none_or(|commit| commit >= registered_at(j)));
+    }
+    weights.values = normalized_rows(&weights.values);
+    report::matrices(trace, [(Step::WeightsNorm, &weights.values)]);
+    weights
+}
+
+/// For each miner, the highest weight that a share `kappa` of the stake supports. By default, that is half of it.
+fn consensus(params: &Params, weights: &Matrix, active_stake: &Vector, trace: &mut dyn Trace) -> Vector {
+    let kappa = from_u16(params.kappa);
+    let consensus = weights.map_axis(Axis(0), |column| median(column, active_stake, kappa));
+    trace.scalar(Step::Kappa, kappa);
+    report::vectors(trace, [(Step::Consensus, &consensus)]);
+    consensus
+}
+
+/// The median of one miner's weights, by stake. It lines up the validators from the lowest weight to the highest, and
+/// passes over a minority of `1 - kappa` of the stake. The weight that it then stands at is the median.
+#[doc(hidden)]
+pub fn median(weights: ArrayView1<'_, I32F32>, active_stake: &Vector, kappa: I32F32) -> I32F32 {
+    // Normalizing the stake again changes only its rounding.
+    let stakes = normalized(&active_stake.mapv(|stake| stake.max(ZERO)));
+    let minority = sum(&stakes).sub(kappa);
+    let voters =
+        weights.indexed_iter().filter(|&(i, _)| active_stake.get(i).is_some_and(|&stake| stake > ZERO));
+    let mut votes = Vec::from_iter(voters.map(|(i, &weight)| (weight, stakes[i])));
+    votes.sort();
+    let mut passed = ZERO;
+    for &(weight, stake) in &votes {
+        passed = passed.add(stake);
+        if passed > minority {
+            return weight;
+        }
+    }
+    votes.last().map_or(ZERO, |&(highest, _)| highest)
+}
+
+/// Cuts every weight down to its miner's consensus. This is the defence against a cabal: what only a minority gives a
+/// miner counts for nothing. Also returns each validator's *trust*, which is what is left of its total weight of 1.
+fn clipped_weights(weights: &Matrix, consensus: &Vector, trace: &mut dyn Trace) -> (Matrix, Vector) {
+    let clipped =
+        Zip::from(weights).and_broadcast(consensus).map_collect(|&weight, &consensus| weight.min(consensus));
+    let validator_trust = row_sums(&clipped);
+    report::matrices(trace, [(Step::WeightsClipped, &clipped)]);
+    report::vectors(trace, [(Step::ValidatorTrust, &validator_trust)]);
+    (clipped, validator_trust)
+}
+
+/// Each miner's share of the miners' pay. It is the miner's *rank*, normalized: the sum of its clipped weights, each
+/// times its validator's stake.
+fn incentive(clipped: &Matrix, active_stake: &Vector, trace: &mut dyn Trace) -> Vector {
+    let rank = column_sums(&times_rows(clipped, active_stake));
+    let incentive = normalized(&rank);
+    report::vectors(trace, [(Step::RanksRaw, &rank), (Step::Incentive, &incentive)]);
+    incentive
+}
+
+/// The weights that bonds follow. With the default penalty of 1 these are the clipped weights, so exaggerating builds
+/// no bond. With a penalty of 0 they are the unclipped ones.
+fn weights_for_bonds(params: &Params, weights: Sparse, clipped: &Matrix, trace: &mut dyn Trace) -> Sparse {
+    let penalty = from_u16(params.bonds_penalty);
+    let penalized = Zip::from(&weights.values)
+        .and(clipped)
+        .map_collect(|&weight, &clipped| weight.add(penalty.mul(clipped.sub(weight))));
+    trace.scalar(Step::BondsPenalty, penalty);
+    report::matrices(trace, [(Step::WeightsForBonds, &penalized)]);
+    if penalty == ZERO || penalty == ONE {
+        weights.lowered_to(penalized)
+    } else {
+        Sparse::positive(penalized)
+    }
+}
+
+/// The bonds that the last epoch stored. A *bond* is a validator's claim on a miner's success, and follows its weight
+/// slowly. A miner that has registered since the last epoch starts without bonds.
+fn old_bonds(subnet: &Subnet, ballots: &[Ballot], block: u64) -> Sparse {
     let since = match subnet.last_step_block {
-        0 => block.saturating_sub(u64::from(params.tempo)),
+        0 => block.saturating_sub(u64::from(subnet.params.tempo)),
         last => last.saturating_add(1),
     };
-    let old = Matrix::stored(n, |i| &ballots[i].bonds, |_, j| since > subnet.neurons[j].registered_at);
-    let keep: I32F32 = I64F64::from_ratio(params.bonds_moving_average, 1_000_000).convert();
-    let alpha = ONE.sub(keep);
-    if !params.yuma3 {
-        let old = old.column_normalized();
-        let delta = weights.map(|i, _, weight| Some(weight.mul(active_stake[i]))).column_normalized();
-        let bonds = average(&delta, &old, alpha).column_normalized();
-        let dividends = normalized(&bonds.times(incentive));
-        return (bonds.column_max_upscaled(), dividends);
-    }
-    let old = old.map(|_, _, bond| Some(bond.div(I32F32::from_int(u16::MAX))));
-    let bonds = if params.liquid_alpha && consensus.iter().any(|&weight| weight != ZERO) {
-        liquid_average(subnet, weights, &old, consensus)
+    let mut bonds = Sparse::read(ballots, |ballot| &ballot.bonds);
+    bonds.retain(|_, j| subnet.neurons[j].registered_at < since);
+    bonds
+}
+
+/// Moves each bond a part of the way to its target: by default a tenth. So a validator that copies a weight later has
+/// the smaller bond for many epochs.
+fn moving_average(params: &Params, old: &Matrix, target: &Matrix) -> Sparse {
+    let rate = bonds_rate(params);
+    let moved = |&old, &target| rate.mul(target).add(ONE.sub(rate).mul(old));
+    Sparse::positive(Zip::from(old).and(target).map_collect(moved))
+}
+
+/// The part of a bond that each epoch replaces.
+fn bonds_rate(params: &Params) -> I32F32 {
+    ONE.sub(I64F64::from_ratio(params.bonds_moving_average, 1_000_000).convert())
+}
+
+/// The bonds of Yuma 3, which new subnets have. A bond follows the weight alone, so a small validator can build a full
+/// bond. With *liquid alpha*, each bond has its own rate, which depends on `liquid_consensus`.
+fn absolute_bonds(
+    params: &Params,
+    weights: &Sparse,
+    mut old: Sparse,
+    liquid_consensus: Option<Vector>,
+    trace: &mut dyn Trace,
+) -> Sparse {
+    old.values.mapv_inplace(|stored| stored.div(I32F32::from_int(u16::MAX)));
+    let bonds = match liquid_consensus {
+        None => moving_average(params, &old.values, &weights.values),
+        Some(consensus) => liquid::moving_average(params, &old, weights, &consensus, trace),
+    };
+    trace.scalar(Step::BondsAlpha, bonds_rate(params));
+    report::matrices(trace, [(Step::BondsPrev, &old.values), (Step::BondsEma, &bonds.values)]);
+    bonds
+}
+
+/// Each validator's share of the validators' pay under Yuma 3. A miner's incentive is divided by the bonds to that
+/// miner. What a validator gets from all miners is multiplied by its stake.
+fn absolute_dividends(
+    bonds: &Matrix,
+    incentive: &Vector,
+    active_stake: &Vector,
+    trace: &mut dyn Trace,
+) -> Vector {
+    let held = normalized_columns(bonds);
+    let worth = times_vector(&held, incentive);
+    report::matrices(trace, [(Step::BondsEmaNorm, &held)]);
+    report::vectors(trace, [(Step::BondsTimesIncentive, &worth)]);
+    normalized(&Zip::from(&worth).and(active_stake).map_collect(|worth, &stake| worth.mul(stake)))
+}
+
+/// The bonds and the dividends of Yuma 2. The bonds to a miner are shares that add up to 1, and follow
+/// `weight * stake`. A miner's incentive is divided by these shares.
+fn relative_bonds(
+    params: &Params,
+    weights: &Matrix,
+    stored: &Matrix,
+    incentive: &Vector,
+    active_stake: &Vector,
+    trace: &mut dyn Trace,
+) -> (Sparse, Vector) {
+    let backing = times_rows(weights, active_stake);
+    let (old, target) = (normalized_columns(stored), normalized_columns(&backing));
+    let mut bonds = moving_average(params, &old, &target);
+    let held = normalized_columns(&bonds.values);
+    let dividends = normalized(&times_vector(&held, incentive));
+    // A stored bond has only 16 bits. To use them all, the largest bond to each miner is stored as 1.
+    let largest = held.fold_axis(Axis(0), ZERO, |&largest, &bond| largest.max(bond));
+    bonds.values = divide_columns(&held, &largest);
+
+    trace.scalar(Step::BondsAlpha, bonds_rate(params));
+    report::matrices(trace, [(Step::BondsPrevRaw, stored), (Step::BondsPrev, &old)]);
+    report::matrices(trace, [(Step::BondsDelta, &backing), (Step::BondsDeltaNorm, &target)]);
+    report::matrices(trace, [(Step::BondsEmaNorm, &held)]);
+    (bonds, dividends)
+}
+
+/// Each neuron's share of the emission as a miner, as a validator, and in total. Incentive and dividends each add up to
+/// 1, so miners and validators get half each. Without usable weights, the active stake earns everything, or all stake
+/// if none is active.
+fn emission_shares(
+    incentive: &Vector,
+    dividends: &Vector,
+    active_stake: &Vector,
+    stake: &Vector,
+    trace: &mut dyn Trace,
+) -> [Vector; 3] {
+    let both =
+        Zip::from(incentive).and(dividends).map_collect(|incentive, &dividends| incentive.add(dividends));
+    let total = sum(&both);
+    let [miner, validator, combined] = if total == ZERO {
+        let earning = if sum(active_stake) == ZERO { stake } else { active_stake };
+        [Vector::from_elem(stake.len(), ZERO), earning.clone(), earning.clone()]
     } else {
-        average(weights, &old, alpha)
+        [incentive, dividends, &both].map(|earned| earned.mapv(|earned| earned.div(total)))
     };
-    let worth = bonds.column_normalized().times(incentive);
-    (bonds, normalized(&(0..n).map(|i| worth[i].mul(active_stake[i])).collect()))
-}
-
-/// Section 7.1: the moving average of the bonds.
-fn average(new: &Matrix, old: &Matrix, alpha: I32F32) -> Matrix {
-    Matrix::ascending(new.order.len(), |i, j| {
-        Some(alpha.mul(new.get(i, j)).add(ONE.sub(alpha).mul(old.get(i, j)))).filter(|&value| value > ZERO)
-    })
-}
-
-/// Section 7.4: the moving average of the bonds, with a separate rate for each entry (liquid alpha).
-fn liquid_average(subnet: &Subnet, weights: &Matrix, old: &Matrix, consensus: &Vector) -> Matrix {
-    let params = &subnet.params;
-    let (low, high) = (ratio16(params.alpha_low), ratio16(params.alpha_high));
-    let steepness = I32F32::from_int(params.alpha_sigmoid_steepness).saturating_div(I32F32::from_int(-100));
-    let seen = |matrix: &Matrix, i: usize, j: usize| {
-        let earlier_is_greater = matrix.columns(i).into_iter().take_while(|&k| k != j).any(|k| k > j);
-        if earlier_is_greater { ZERO } else { matrix.get(i, j) }
-    };
-    weights.map(|i, j, weight| {
-        let (w, b) = (seen(weights, i, j), seen(old, i, j));
-        let buy = w.sub(consensus[j]).clamp(ZERO, ONE);
-        let sell = b.sub(w).clamp(ZERO, ONE);
-        let distance = if w >= b { buy } else { sell };
-        let z = steepness.mul(distance.sub(I32F32::from_ratio(1, 2)));
-        let sigmoid = ONE.saturating_div(ONE.add(exp(z)));
-        let rate = low.add(sigmoid.mul(high.sub(low))).min(high).max(low);
-        let bond = ONE.sub(rate).mul(old.get(i, j)).add(rate.mul(weight).max(ZERO)).min(ONE);
-        Some(bond).filter(|&bond| bond > ZERO)
-    })
-}
-
-/// Section 8: each neuron's share of the emission as a miner, as a validator, and in total.
-fn shares(incentive: &Vector, dividends: &Vector, active_stake: &Vector, stake: &Vector) -> [Vector; 3] {
-    let combined: Vector = incentive.iter().zip(dividends).map(|(i, &d)| i.add(d)).collect();
-    let total = sum(combined.iter().copied());
-    if total == ZERO {
-        let nobody_votes = sum(active_stake.iter().copied()) == ZERO;
-        let fallback = if nobody_votes { stake } else { active_stake };
-        return [stake.mapv(|_| ZERO), fallback.clone(), fallback.clone()];
-    }
-    let part = |values: &Vector| values.mapv(|value| value.div(total));
-    [part(incentive), part(dividends), normalized(&combined)]
+    report::vectors(trace, [(Step::Dividends, dividends), (Step::CombinedShare, &combined)]);
+    report::vectors(trace, [(Step::ServerShare, &miner), (Step::ValidatorShare, &validator)]);
+    [miner, validator, combined]
 }

@@ -1,5 +1,7 @@
-//! Tests of the whole epoch. They check that it matches the literal implementation in `oracle` on random subnets, and
+//! Tests of the whole epoch. They check that it matches the reference version in `oracle` on random subnets, and
 //! that it accepts any input. They also cover the edge cases that the golden vectors omit (yuma.md section 12).
+
+use std::collections::{BTreeMap, BTreeSet};
 
 use proptest::{
     collection::vec,
@@ -64,6 +66,27 @@ proptest! {
         prop_assert_eq!(combined.total.emission.len(), n);
     }
 
+    /// A row with a UID twice has no defined result, but must not cause a panic.
+    #[test]
+    fn the_reference_accepts_every_input(mut case in anything()) {
+        prop_assert_eq!(case.run(oracle::epoch).0.active.len(), case.subnet.neurons.len());
+        for row in case.ballots.iter_mut().flat_map(|ballot| [&mut ballot.weights, &mut ballot.bonds]) {
+            let mut seen = BTreeSet::new();
+            row.retain(|&(uid, _)| seen.insert(uid));
+        }
+        prop_assert_eq!(case.run(epoch), case.run(oracle::epoch));
+    }
+
+    #[test]
+    fn both_versions_report_the_same_intermediate_results(case in legal()) {
+        let traced = |epoch: Traced| {
+            let mut results = Intermediate::default();
+            epoch(&[], &case.subnet, &mut case.ballots.clone(), case.block, case.emission, &mut results);
+            results.0
+        };
+        prop_assert_eq!(traced(epoch_after), traced(oracle::epoch_in_steps));
+    }
+
     #[test]
     fn one_mechanism_changes_nothing(case in legal()) {
         let mut mechanisms = [case.ballots.clone()];
@@ -80,6 +103,33 @@ proptest! {
         prop_assert!(
             paid(&output.server_emission) + paid(&output.validator_emission) <= u128::from(case.emission)
         );
+    }
+}
+
+type Traced = fn(&[u16], &Subnet, &mut [Ballot], u64, u64, &mut dyn Trace) -> Output;
+
+/// The intermediate results other than 0, by step, row and column.
+#[derive(Default)]
+struct Intermediate(BTreeMap<(Step, usize, usize), I32F32>);
+
+impl Intermediate {
+    fn add(&mut self, step: Step, i: usize, row: impl Iterator<Item = (usize, I32F32)>) {
+        self.0
+            .extend(row.filter(|&(_, value)| value != I32F32::ZERO).map(|(j, value)| ((step, i, j), value)));
+    }
+}
+
+impl Trace for Intermediate {
+    fn scalar(&mut self, step: Step, value: I32F32) {
+        self.vector(step, &[value]);
+    }
+
+    fn vector(&mut self, step: Step, values: &[I32F32]) {
+        self.add(step, 0, values.iter().copied().enumerate());
+    }
+
+    fn rows(&mut self, step: Step, rows: &Rows) {
+        (0..rows.len()).for_each(|i| self.add(step, i, rows.pairs(i)));
     }
 }
 

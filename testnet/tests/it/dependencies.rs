@@ -9,6 +9,7 @@
 //! 4. The simulator depends on no workspace crate except the crates in [`PURE`].
 //! 5. Each package is built in one version, except those in [`DUPLICATES`].
 //! 6. The tests enable the same package features as the program does, so that no package is compiled twice.
+//! 7. The program has `ndarray`, without the features that add threads or a C library.
 
 use serde_json::Value;
 use std::{
@@ -169,6 +170,13 @@ fn the_tests_compile_no_package_of_the_program_again() {
     let tests = tree(&["--workspace", "--edges", "normal,dev,no-proc-macro"]);
     let again: Vec<_> = program.difference(&tests).collect();
     assert!(again.is_empty(), "tests add features to {again:?}; enable the features for the program too");
+}
+
+#[test]
+fn the_program_has_ndarray_without_threads() {
+    let tree = tree(&["--package", "taonet-testnet", "--edges", "normal"]);
+    let ndarray = tree.iter().find(|line| line.starts_with("ndarray ")).expect("the reference epoch uses it");
+    assert_eq!(ndarray.rsplit(' ').next(), Some("std"), "{ndarray}");
 }
 
 /// Subnet authors add the simulator to their `[dev-dependencies]`, so it must stay quick to build.

@@ -1,6 +1,7 @@
 //! The view `yuma`: three validators rate three miners. The last validator and the last miner are a cabal.
 //!
 //! The subnet has the bonds of a new subnet. Dividends are not staked again, so the stakes stay as they were set.
+//! The reference version of Yuma consensus computes the epochs.
 
 use super::inputs::Inputs;
 use serde::Serialize;
@@ -11,7 +12,7 @@ use taonet_simulator::explain::whole;
 use taonet_subnets::{
     amount::Alpha,
     fixed::I32F32,
-    yuma::{Ballot, Neuron, Params, Rows, Step, Subnet, Trace, epoch_traced, submission::max_upscale},
+    yuma::{Ballot, Neuron, Params, Rows, Step, Subnet, Trace, oracle, submission::max_upscale},
 };
 
 const VALIDATORS: [&str; 3] = ["ann", "ben", "eve"];
@@ -112,7 +113,8 @@ impl Setup {
                 ballot.weights = (FIRST_MINER as u16..).zip(max_upscale(&row)).collect();
             }
             let mut epoch = Epoch::default();
-            let output = epoch_traced(&subnet, &mut ballots, block, EMISSION.units(), &mut epoch);
+            let output =
+                oracle::epoch_in_steps(&[], &subnet, &mut ballots, block, EMISSION.units(), &mut epoch);
             subnet.last_step_block = block;
             epoch.dividends = from_fn(|validator| whole(output.validator_emission[validator]));
             epoch.incentive = from_fn(|miner| whole(output.server_emission[FIRST_MINER + miner]));
