@@ -15,8 +15,8 @@ pub use econ::econ;
 pub use yuma::yuma;
 
 use record::{Fields, Outcome, Results};
-use serde_json::Value;
-use std::{fmt, fs, io, path::Path};
+use serde_json::{Value, json};
+use std::{error::Error, fmt, fs, io, path::Path};
 
 /// One difference between a golden vector and this implementation.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -31,6 +31,15 @@ pub struct Failure {
     pub expected: String,
     /// The result of this implementation, or the reason why the case could not be run.
     pub got: String,
+}
+
+impl Failure {
+    /// The failure as `taonet conformance --json` prints it.
+    #[doc(hidden)]
+    pub fn json(&self) -> Value {
+        let Self { file, case, field, expected, got } = self;
+        json!({ "file": file, "case": case, "field": field, "expected": expected, "got": got })
+    }
 }
 
 impl fmt::Display for Failure {
@@ -104,6 +113,18 @@ fn read(path: &Path) -> Outcome<Value> {
     Ok(serde_json::from_slice(&fs::read(path)?)?)
 }
 
+/// The error of a case that is skipped, with the reason. Such a case neither passes nor fails.
+#[derive(Debug)]
+struct LeftOut(String);
+
+impl fmt::Display for LeftOut {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.0)
+    }
+}
+
+impl Error for LeftOut {}
+
 /// The cases of one file.
 struct Cases<'a> {
     file: &'a str,
@@ -116,6 +137,10 @@ impl Cases<'_> {
     fn case(&mut self, name: &str, body: impl FnOnce(&mut Case) -> Outcome) -> bool {
         let mut case = Case::default();
         if let Err(reason) = body(&mut case) {
+            if reason.is::<LeftOut>() {
+                self.skip(&format!("{name}, as {reason}"));
+                return false;
+            }
             case.differences.push((String::new(), "a case that can be run".into(), reason.to_string()));
         }
         let passed = case.differences.is_empty();

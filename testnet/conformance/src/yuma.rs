@@ -1,8 +1,14 @@
 //! Checks the vectors of Yuma consensus. Some files test a single rule, and others test whole epochs with their
 //! intermediate results.
 
+mod comparison;
+mod versions;
+
+#[doc(hidden)]
+pub use comparison::Comparison;
+
 use super::{
-    Case, Cases, Outcome, Report,
+    Case, Cases, LeftOut, Outcome, Report,
     record::{Fields, Recorded, Results, object, read, results},
 };
 use serde_json::{Map, Value, json};
@@ -11,65 +17,78 @@ use taonet_subnets::{
     fixed::{I32F32, I64F64},
     yuma::{
         Ballot, Neuron, Output, Params, Row, Rows, Step, Subnet, Trace,
-        consensus::consensus,
-        epoch_traced,
-        exp::exp,
-        liquid::LiquidAlpha,
-        matrix,
-        mechanisms::{self, epochs, storage_index},
+        mechanisms::{self, epochs_with, storage_index},
         schedule::{Counters, EpochDecision},
         stake as stakes,
         submission::{self, Commitment},
     },
 };
+use versions::{FAST, Version};
 
-/// Runs a directory of Yuma vectors.
+/// Runs a directory of Yuma vectors with the version that nodes run.
 ///
 /// # Errors
 /// If the directory cannot be read or has no JSON file. Errors inside a file are in the report.
 pub fn yuma(dir: &Path) -> io::Result<Report> {
+    run_with(&FAST, dir)
+}
+
+fn run_with(version: &Version, dir: &Path) -> io::Result<Report> {
     super::run(dir, false, |cases, root| {
         if root["schema"] != 1 {
             return Err("its schema is not 1, the only one this version understands".into());
         }
         match root["kind"].as_str().ok_or("it does not say its kind")? {
-            "epoch" => check_epochs(cases, root),
-            kind => check_items(cases, kind, root),
+            "epoch" => check_epochs(version, cases, root),
+            kind => check_items(version, cases, kind, root),
         }
     })
 }
 
-type Rule = fn(&Fields<'_>) -> Outcome<Results>;
+/// Checks an item, and returns its results.
+#[derive(Clone, Copy)]
+enum Rule {
+    /// A rule that has one implementation. It runs with the fast version.
+    Single(fn(&Fields<'_>) -> Outcome<Results>),
+    /// A rule that each version has.
+    Versioned(fn(&Version, &Fields<'_>) -> Outcome<Results>),
+}
 
 /// The kinds of files that have a list of `items`. Each entry has the name of the kind, the names of the columns if the
 /// items are arrays, and the rule that checks an item.
 const KINDS: &[(&str, &[&str], Rule)] = &[
-    ("mechanisms", &[], mechanisms),
-    ("split", &[], split),
-    ("upscale", &[], |item| Ok(results! { out: submission::max_upscale(&item.get::<Vec<u16>>("in")?) })),
-    ("commit_hash", &[], commit_hash),
-    ("schedule", &[], schedule),
-    ("inherited", &[], inherited),
-    ("num_mul", &["a", "b", "result"], |item| binary(item, I32F32::mul)),
-    ("num_div_safe", &["a", "b", "result"], |item| binary(item, I32F32::div)),
-    ("num_div_saturating", &["a", "b", "result"], |item| binary(item, I32F32::saturating_div)),
-    ("num_exp", &["x", "exp"], |item| Ok(results! { exp: exp(item.get("x")?) })),
-    ("num_proportion_to_u16", &["x", "u16"], |item| {
-        Ok(results! { u16: matrix::proportion_to_u16(item.get("x")?) })
-    }),
-    ("num_weighted_median", &[], weighted_median),
-    ("num_liquid_alpha", &[], liquid_alpha),
-    ("num_normalize", &[], normalize),
-    ("num_stake", &[], stake),
+    ("mechanisms", &[], Rule::Versioned(mechanisms)),
+    ("split", &[], Rule::Single(split)),
+    ("upscale", &[], Rule::Single(upscale)),
+    ("commit_hash", &[], Rule::Single(commit_hash)),
+    ("schedule", &[], Rule::Single(schedule)),
+    ("inherited", &[], Rule::Single(inherited)),
+    ("num_mul", &["a", "b", "result"], Rule::Single(|item| binary(item, I32F32::mul))),
+    ("num_div_safe", &["a", "b", "result"], Rule::Single(|item| binary(item, I32F32::div))),
+    ("num_div_saturating", &["a", "b", "result"], Rule::Single(|item| binary(item, I32F32::saturating_div))),
+    ("num_exp", &["x", "exp"], Rule::Versioned(exp)),
+    ("num_proportion_to_u16", &["x", "u16"], Rule::Versioned(proportion_to_u16)),
+    ("num_weighted_median", &[], Rule::Versioned(weighted_median)),
+    ("num_liquid_alpha", &[], Rule::Versioned(liquid_alpha)),
+    ("num_normalize", &[], Rule::Versioned(normalize)),
+    ("num_stake", &[], Rule::Versioned(stake)),
 ];
 
-fn check_items(cases: &mut Cases<'_>, kind: &str, root: &Value) -> Outcome {
+fn check_items(version: &Version, cases: &mut Cases<'_>, kind: &str, root: &Value) -> Outcome {
     let known = KINDS.iter().find(|(name, ..)| *name == kind);
     let (_, columns, rule) = known.ok_or_else(|| format!("the kind {kind:?} is not known"))?;
     let items = root["items"].as_array().ok_or("it has no list of items")?;
+    if version.is_reference && matches!(rule, Rule::Single(_)) {
+        let unit = if items.len() == 1 { "case" } else { "cases" };
+        cases.skip(&format!("{} {unit}, as this rule has one version", items.len()));
+        return Ok(());
+    }
     for (position, item) in items.iter().enumerate() {
         let name = item["name"].as_str().map_or_else(|| format!("item {position}"), str::to_owned);
-        cases.item(&name, item, columns, rule);
+        cases.item(&name, item, columns, |item| match rule {
+            Rule::Single(rule) => rule(item),
+            Rule::Versioned(rule) => rule(version, item),
+        });
     }
     Ok(())
 }
@@ -78,39 +97,45 @@ fn binary(item: &Fields<'_>, operation: fn(I32F32, I32F32) -> I32F32) -> Outcome
     Ok(results! { result: operation(item.get("a")?, item.get("b")?) })
 }
 
-fn normalize(item: &Fields<'_>) -> Outcome<Results> {
-    let mut values: Vec<I32F32> = item.get("in")?;
-    matrix::normalize(&mut values);
-    Ok(results! { out: values })
+fn upscale(item: &Fields<'_>) -> Outcome<Results> {
+    Ok(results! { out: submission::max_upscale(&item.get::<Vec<u16>>("in")?) })
 }
 
-fn weighted_median(item: &Fields<'_>) -> Outcome<Results> {
-    let mut column = Rows::default();
-    for score in item.get::<Vec<I32F32>>("score")? {
-        column.push([(0, score)]);
-    }
-    let median = consensus(&column, &item.get::<Vec<_>>("stake")?, 1, item.get("kappa")?);
-    Ok(results! { median: median.first().copied() })
+fn exp(version: &Version, item: &Fields<'_>) -> Outcome<Results> {
+    Ok(results! { exp: (version.exp)(item.get("x")?) })
 }
 
-fn liquid_alpha(item: &Fields<'_>) -> Outcome<Results> {
-    let liquid = LiquidAlpha::new(&Params {
+fn proportion_to_u16(version: &Version, item: &Fields<'_>) -> Outcome<Results> {
+    Ok(results! { u16: (version.to_u16)(item.get("x")?) })
+}
+
+fn normalize(version: &Version, item: &Fields<'_>) -> Outcome<Results> {
+    Ok(results! { out: (version.normalized)(item.get("in")?) })
+}
+
+fn weighted_median(version: &Version, item: &Fields<'_>) -> Outcome<Results> {
+    let scores: Vec<I32F32> = item.get("score")?;
+    Ok(results! { median: (version.median)(&scores, item.get("stake")?, item.get("kappa")?) })
+}
+
+fn liquid_alpha(version: &Version, item: &Fields<'_>) -> Outcome<Results> {
+    let params = Params {
         alpha_low: item.get("alpha_low")?,
         alpha_high: item.get("alpha_high")?,
         alpha_sigmoid_steepness: item.get("steepness")?,
         ..Params::default()
-    });
-    let distance = LiquidAlpha::distance(item.get("consensus")?, item.get("weight")?, item.get("bond")?);
-    Ok(results! { alpha: liquid.rate(distance) })
+    };
+    let rate = (version.liquid_rate)(&params, item.get("consensus")?, item.get("weight")?, item.get("bond")?);
+    Ok(results! { alpha: rate })
 }
 
-fn stake(item: &Fields<'_>) -> Outcome<Results> {
+fn stake(version: &Version, item: &Fields<'_>) -> Outcome<Results> {
     let (alpha, tao): (Vec<u64>, Vec<u64>) = (item.get("alpha_stake")?, item.get("tao_stake")?);
     let tao_weight = item.get("tao_weight")?;
     let totals: Vec<_> =
-        alpha.iter().zip(&tao).map(|(&alpha, &tao)| stakes::total(alpha, tao, tao_weight)).collect();
+        alpha.iter().zip(&tao).map(|(&alpha, &tao)| (version.total_stake)(alpha, tao, tao_weight)).collect();
     let floors: Vec<u64> = totals.iter().map(|total| total.to_u64()).collect();
-    Ok(results! { total_bits: totals, total_floor: floors, normalized: stakes::shares(&totals) })
+    Ok(results! { total_bits: totals, total_floor: floors, normalized: (version.stake_shares)(&totals) })
 }
 
 fn inherited(item: &Fields<'_>) -> Outcome<Results> {
@@ -220,13 +245,13 @@ fn apply(action: &Fields<'_>, block: u64, subnets: &mut [(u16, Counters)]) -> Ou
 }
 
 /// Runs the epochs of a file, each as one case. Bonds, permits and `last_step_block` carry over to the next epoch.
-fn check_epochs(cases: &mut Cases<'_>, root: &Value) -> Outcome {
+fn check_epochs(version: &Version, cases: &mut Cases<'_>, root: &Value) -> Outcome {
     let object =
         |name: &str| root[name].as_object().cloned().ok_or_else(|| format!("{name} is not an object"));
-    let mut network = Network { params: object("params")?, state: object("state")? };
+    let mut network = Network { params: object("params")?, state: object("state")?, is_stale: false };
     let steps = root["epochs"].as_array().filter(|steps| !steps.is_empty());
     for (position, step) in steps.ok_or("it has no list of epochs")?.iter().enumerate() {
-        cases.case(&format!("epoch {position}"), |case| network.step(case, step));
+        cases.case(&format!("epoch {position}"), |case| network.step(version, case, step));
     }
     Ok(())
 }
@@ -235,20 +260,27 @@ fn check_epochs(cases: &mut Cases<'_>, root: &Value) -> Outcome {
 struct Network {
     params: Map<String, Value>,
     state: Map<String, Value>,
+    /// Whether an epoch was left out, so that its bonds and permits are missing from `state`.
+    is_stale: bool,
 }
 
 impl Network {
-    fn step(&mut self, case: &mut Case, step: &Value) -> Outcome {
+    fn step(&mut self, version: &Version, case: &mut Case, step: &Value) -> Outcome {
+        if self.is_stale {
+            return Err(LeftOut("it follows an epoch that was left out".into()).into());
+        }
         self.set(&step["set"])?;
         let recorded = Fields::new(step, &[], false)?;
         let (params, state) = (Value::Object(self.params.clone()), Value::Object(self.state.clone()));
         let state = Fields::new(&state, &[], false)?;
         let (subnet, mut ballots) = (subnet(&Fields::new(&params, &[], false)?, &state)?, ballots(&state)?);
         same_length(subnet.neurons.len(), &[ballots.len()])?;
+        version.accept(&ballots).inspect_err(|_| self.is_stale = true)?;
 
         let block = recorded.get("block")?;
         let mut recorder = Recorder::default();
-        let output = epoch_traced(&subnet, &mut ballots, block, recorded.get("emission")?, &mut recorder);
+        let output =
+            (version.epoch)(&[], &subnet, &mut ballots, block, recorded.get("emission")?, &mut recorder);
         let bonds = flat_bonds(&ballots);
         self.state.insert("bonds".into(), bonds.clone());
         self.state.insert("validator_permit".into(), bits(&output.validator_permit).write());
@@ -264,7 +296,9 @@ impl Network {
             case.equal(field, expected, find(&results, field)?);
         }
         match expect.get("trace") {
-            Some(trace) => recorder.compare(case, trace.as_object().ok_or("a trace is not an object")?),
+            Some(trace) => {
+                recorder.compare(version, case, trace.as_object().ok_or("a trace is not an object")?)
+            }
             None => Ok(()),
         }
     }
@@ -434,19 +468,31 @@ impl Trace for Recorder {
 }
 
 impl Recorder {
-    fn compare(&self, case: &mut Case, trace: &Map<String, Value>) -> Outcome {
+    fn compare(&self, version: &Version, case: &mut Case, trace: &Map<String, Value>) -> Outcome {
         for (name, expected) in trace {
             let got =
                 self.results.get(name.as_str()).ok_or_else(|| format!("the trace {name:?} is not known"))?;
             let field = format!("trace.{name}");
             if name == Step::Alphas.name() {
                 case.equal(&field, &pick(expected, got)?, got);
+            } else if version.is_reference && got[0].is_array() {
+                case.equal(&field, &sorted_without_zeros(expected)?, got);
             } else {
                 case.equal(&field, expected, got);
             }
         }
         Ok(())
     }
+}
+
+/// Sparse rows as the reference reports them. Its matrices have no order, and do not tell a 0 from a missing entry.
+fn sorted_without_zeros(rows: &Value) -> Outcome<Value> {
+    let sorted = |flat: &Vec<i64>| {
+        let mut pairs = Vec::from_iter(flat.chunks(2).filter(|pair| pair.get(1) != Some(&0)));
+        pairs.sort();
+        pairs.concat()
+    };
+    Ok(Vec::from_iter(Vec::<Vec<i64>>::read(rows)?.iter().map(sorted)).write())
 }
 
 /// Keeps only those entries of the dense matrix `expected` that also exist in the sparse matrix `got`. A file lists the
@@ -463,13 +509,16 @@ fn pick(expected: &Value, got: &Value) -> Outcome<Value> {
 }
 
 /// Checks one epoch of a subnet that has several mechanisms.
-fn mechanisms(item: &Fields<'_>) -> Outcome<Results> {
+fn mechanisms(version: &Version, item: &Fields<'_>) -> Outcome<Results> {
     let subnet = item.object("params", |params| item.object("state", |state| subnet(params, state)))?;
     let mut mechanisms = item.list("mechanisms", ballots)?;
     same_length(subnet.neurons.len(), &Vec::from_iter(mechanisms.iter().map(Vec::len)))?;
     let split: Option<Vec<u16>> = item.get("split")?;
-    let combined =
-        epochs(&subnet, &mut mechanisms, split.as_deref(), item.get("block")?, item.get("emission")?);
+    let (block, emission) = (item.get("block")?, item.get("emission")?);
+    mechanisms.iter().try_for_each(|ballots| version.accept(ballots))?;
+    let combined = epochs_with(mechanisms.len(), split.as_deref(), emission, |m, part| {
+        (version.epoch)(&[], &subnet, &mut mechanisms[m], block, part, &mut ())
+    });
     let netuid = item.get("netuid")?;
     let stored = (0..).zip(combined.incentive.iter().zip(&mechanisms)).map(|(m, (incentive, ballots))| {
         json!({ "storage_index": storage_index(m, netuid), "incentive": incentive, "bonds": flat_bonds(ballots) })

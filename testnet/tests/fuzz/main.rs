@@ -12,7 +12,7 @@ mod values;
 use engine::{Random, damaged_text, fuzz};
 use serde_json::Value;
 use std::{fs, path::Path};
-use taonet_conformance::{Report, econ, yuma};
+use taonet_conformance::{Report, econ, yuma::Comparison};
 use taonet_simulator::{
     HarnessError,
     scenario::{broken, expr, library, read, read_setup},
@@ -90,7 +90,11 @@ fn fuzzed_vectors_of_the_economy_fail_with_a_reason() {
 
 #[test]
 fn fuzzed_vectors_of_the_epoch_fail_with_a_reason() {
-    fuzzed_vectors("yuma", |dir| yuma(dir).expect("a file"));
+    fuzzed_vectors("yuma", |dir| {
+        let Comparison { mut fast, reference } = Comparison::run(dir).expect("a file");
+        fast.failures.extend(reference.failures);
+        fast
+    });
 }
 
 /// Runs damaged copies of the golden vectors, one at a time. Each copy must either pass, or produce a report that

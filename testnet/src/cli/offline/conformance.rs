@@ -3,11 +3,12 @@
 use crate::cli::output::{CliError, Outcome, Output, failure_if};
 use clap::Subcommand;
 use serde_json::json;
-use std::path::PathBuf;
+use std::{io, path::PathBuf};
+use taonet_conformance::{Failure, yuma::Comparison};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Conformance {
-    /// Check Yuma consensus epochs; each JSON file holds one case
+    /// Check the fast and the reference version of Yuma consensus; each JSON file holds one case
     Yuma {
         /// The directory with the files
         dir: PathBuf,
@@ -23,19 +24,23 @@ impl Conformance {
     /// Runs every file. The exit code is 0 if all cases pass, 1 if any case fails, and 2 if the directory cannot be
     /// read.
     pub(crate) fn run(self, output: Output) -> Outcome {
-        let result = match &self {
-            Conformance::Yuma { dir } => taonet_conformance::yuma(dir),
-            Conformance::Econ { dir } => taonet_conformance::econ(dir),
+        let unreadable =
+            |error: io::Error| CliError::usage(error, "Name a folder with the JSON files of the vectors.");
+        let failed = match &self {
+            Conformance::Yuma { dir } => {
+                let comparison = Comparison::run(dir).map_err(unreadable)?;
+                output.result(&comparison.json(), || comparison.to_string());
+                comparison.failed()
+            }
+            Conformance::Econ { dir } => {
+                let report = taonet_conformance::econ(dir).map_err(unreadable)?;
+                let failures = Vec::from_iter(report.failures.iter().map(Failure::json));
+                let value =
+                    json!({ "passed": report.passed, "failures": failures, "skipped": report.skipped });
+                output.result(&value, || report.to_string());
+                report.failed()
+            }
         };
-        let report = result
-            .map_err(|error| CliError::usage(error, "Name a folder with the JSON files of the vectors."))?;
-        let failures = report.failures.iter().map(|failure| {
-            let taonet_conformance::Failure { file, case, field, expected, got } = failure;
-            json!({ "file": file, "case": case, "field": field, "expected": expected, "got": got })
-        });
-        let failures: Vec<_> = failures.collect();
-        let value = json!({ "passed": report.passed, "failures": failures, "skipped": report.skipped });
-        output.result(&value, || report.to_string());
-        Ok(failure_if(!report.failures.is_empty()))
+        Ok(failure_if(failed > 0))
     }
 }
