@@ -205,8 +205,8 @@ pub(crate) fn stake_that_can_pay(
 #[cfg(test)]
 mod tests {
     use crate::{
-        AccountId, Body, Call, CallError, DevOptions, Event, InvalidTransaction, Receipt, Transaction, admit,
-        genesis::{Genesis, GenesisStake, ParamText},
+        AccountId, Body, Call, CallError, Event, InvalidTransaction, Receipt, Transaction, admit,
+        genesis::{GenesisStake, ParamText},
         ledger::{
             accounts,
             params::settings,
@@ -215,7 +215,7 @@ mod tests {
         },
         memory::MemoryChain,
         state::Overlay,
-        testing::{account, body, change, key},
+        testing::{account, body, change, dev_genesis, key},
         violations,
     };
     use taonet_subnets::amount::{Alpha, Tao};
@@ -224,7 +224,7 @@ mod tests {
     const POOR: &str = "//poor";
 
     fn chain_with(alpha: Alpha) -> MemoryChain {
-        let mut genesis = Genesis::dev(DevOptions::default());
+        let mut genesis = dev_genesis();
         let stake = GenesisStake { hotkey: account("//val-b"), coldkey: account(POOR), alpha };
         genesis.subnets[0].stakes.push(stake);
         genesis.params.insert("num_root_claims".to_owned(), ParamText::from(0));

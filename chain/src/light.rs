@@ -181,7 +181,7 @@ mod tests {
         ledger::accounts::BALANCES_PREFIX,
         memory::MemoryChain,
         state::{StateRead, tree::Tree},
-        testing::signed,
+        testing::{dev_genesis, signed},
     };
 
     const FIRST: [u16; 4] = [0, 1, 2, 3];
@@ -210,7 +210,7 @@ mod tests {
     }
 
     fn stage() -> Fixture {
-        let genesis = Genesis::dev(DevOptions::default());
+        let genesis = dev_genesis();
         let network = Network { genesis: genesis.hash(), branch: 0 };
         let mut chain = MemoryChain::new(&genesis).expect("the preset is valid");
         let mut headers = Vec::new();

@@ -1,4 +1,7 @@
 //! Shared test helpers: dev keys, a dev chain, and calls without signatures.
+//!
+//! These networks have the newest revision, as a new network does. The presets themselves have the first one, so a test
+//! starts from [`dev_genesis`], and names an old revision if it wants one.
 
 use crate::{
     AccountId, BlockContext, Body, Call, CallError, DevOptions, Event, Genesis, Keypair, Transaction,
@@ -10,6 +13,7 @@ use crate::{
     state::{MemoryState, Overlay},
 };
 use parity_scale_codec::{Compact, Encode};
+use proptest::{sample::select, strategy::Strategy};
 use taonet_subnets::amount::Tao;
 
 pub(crate) fn key(uri: &str) -> Keypair {
@@ -25,14 +29,34 @@ pub(crate) fn prefix(table: &str) -> u8 {
     tables().find(|info| info.name == table).expect("a table").prefix
 }
 
+/// The dev genesis under the newest revision.
+pub(crate) fn dev_genesis() -> Genesis {
+    dev_genesis_with(DevOptions::default())
+}
+
+/// Like [`dev_genesis`], with other options.
+pub(crate) fn dev_genesis_with(options: DevOptions) -> Genesis {
+    Genesis::dev(options).with_revision(Revision::LATEST)
+}
+
+/// Draws a revision for a property.
+pub(crate) fn any_revision() -> impl Strategy<Value = Revision> {
+    select(Vec::from_iter(Revision::all()))
+}
+
 /// A dev chain at block 0.
 pub(crate) fn chain() -> MemoryChain {
-    MemoryChain::new(&Genesis::dev(DevOptions::default())).expect("the preset builds")
+    chain_of(Revision::LATEST)
+}
+
+/// A dev chain of this revision, at block 0.
+pub(crate) fn chain_of(revision: Revision) -> MemoryChain {
+    MemoryChain::new(&dev_genesis().with_revision(revision)).expect("the preset builds")
 }
 
 /// The dev genesis under the newest runtime and revision.
 pub(crate) fn latest_genesis() -> Genesis {
-    Genesis::dev(DevOptions::default()).with_runtime(Runtime::LATEST).with_revision(Revision::LATEST)
+    dev_genesis().with_runtime(Runtime::LATEST)
 }
 
 /// A dev chain under the newest runtime, at block 0.

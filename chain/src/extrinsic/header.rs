@@ -69,11 +69,12 @@ pub(crate) fn marked(mut root: Hash, has_substrate_hash: bool) -> Hash {
 mod tests {
     use super::{SETTING, SubstrateHeader, marked};
     use crate::{
-        DevOptions, Error, Genesis, Hash, block::evidence_root, execute::execute, memory::MemoryChain,
+        Error, Genesis, Hash, block::evidence_root, execute::execute, memory::MemoryChain,
+        testing::dev_genesis,
     };
 
     fn genesis(setting: Option<&str>) -> Genesis {
-        let mut genesis = Genesis::dev(DevOptions::default());
+        let mut genesis = dev_genesis();
         genesis.params.extend(setting.map(|value| (SETTING.to_owned(), value.into())));
         genesis
     }

@@ -405,15 +405,12 @@ mod tests {
         call::SubnetIdentity,
         ledger::{accounts, issuance, params, subnets},
         memory::MemoryChain,
+        params::revisions::Revision,
         query,
-        testing::{account, chain},
+        testing::{account, chain, dev_genesis, dev_genesis_with},
         violations,
     };
     use taonet_subnets::amount::Tao;
-
-    fn dev() -> Genesis {
-        Genesis::dev(DevOptions::default())
-    }
 
     fn mainnet() -> Genesis {
         Genesis::mainnet(MainnetOptions {
@@ -422,22 +419,23 @@ mod tests {
             authorities: vec![account("//Bob")],
             accounts: vec![(account("//Alice"), Tao::whole(1))],
         })
+        .with_revision(Revision::LATEST)
     }
 
     fn localnet() -> Genesis {
-        Genesis::localnet("local".to_owned(), 2)
+        Genesis::localnet("local".to_owned(), 2).with_revision(Revision::LATEST)
     }
 
     /// The dev genesis, with a default history for the neuron `uid`.
     fn with_history(uid: usize) -> Genesis {
-        let mut genesis = dev();
+        let mut genesis = dev_genesis();
         genesis.subnets[0].neurons[uid].history = Some(NeuronHistory::default());
         genesis
     }
 
     #[test]
     fn presets_survive_their_file() {
-        for genesis in [dev(), mainnet(), localnet()] {
+        for genesis in [dev_genesis(), mainnet(), localnet()] {
             let text = genesis.to_toml();
             let read = Genesis::from_toml(&text).unwrap_or_else(|error| panic!("{error}\n{text}"));
             assert_eq!(read, genesis);
@@ -449,15 +447,15 @@ mod tests {
     #[test]
     fn every_option_changes_the_genesis_hash() {
         let hashes = [
-            dev(),
-            Genesis::dev(DevOptions { id: "other".to_owned(), ..DevOptions::default() }),
-            Genesis::dev(DevOptions { authorities: 1, ..DevOptions::default() }),
-            Genesis::dev(DevOptions { tempo: 21, ..DevOptions::default() }),
-            Genesis::dev(DevOptions { timestamp_ms: 1, ..DevOptions::default() }),
+            dev_genesis(),
+            dev_genesis_with(DevOptions { id: "other".to_owned(), ..DevOptions::default() }),
+            dev_genesis_with(DevOptions { authorities: 1, ..DevOptions::default() }),
+            dev_genesis_with(DevOptions { tempo: 21, ..DevOptions::default() }),
+            dev_genesis_with(DevOptions { timestamp_ms: 1, ..DevOptions::default() }),
             mainnet(),
             localnet(),
             Genesis { root_owner: None, ..localnet() },
-            Genesis { height: 7, ..dev() },
+            Genesis { height: 7, ..dev_genesis() },
             with_history(0),
             with_history(1),
         ]
@@ -466,8 +464,8 @@ mod tests {
             assert!(!hashes[..index].contains(hash), "{index}");
         }
         // Optional fields that are not set must not change the hash, so the encoding must end with `subnets`.
-        let bytes = borsh::to_vec(&dev()).expect("encoding cannot fail");
-        assert!(bytes.ends_with(&borsh::to_vec(&dev().subnets).expect("encoding cannot fail")));
+        let bytes = borsh::to_vec(&dev_genesis()).expect("encoding cannot fail");
+        assert!(bytes.ends_with(&borsh::to_vec(&dev_genesis().subnets).expect("encoding cannot fail")));
     }
 
     #[test]
@@ -485,12 +483,12 @@ mod tests {
         assert_eq!(subnet.pool.price, subnet.pool.moving_price);
         assert!(subnet.started && subnet.emits && subnet.emission_enabled);
         assert!(!params::subnet(&chain.state, 1).commit_reveal_enabled);
-        assert!(dev().is_dev() && dev().timing() == Timing::DEV);
+        assert!(dev_genesis().is_dev() && dev_genesis().timing() == Timing::DEV);
     }
 
     #[test]
     fn authorities_beyond_the_dev_accounts_have_keys_too() {
-        let genesis = Genesis::dev(DevOptions { authorities: 6, ..DevOptions::default() });
+        let genesis = dev_genesis_with(DevOptions { authorities: 6, ..DevOptions::default() });
         let accounts: Vec<_> = genesis.authorities.iter().map(|authority| authority.account).collect();
         let uris = ["//Bob", "//Charlie", "//Dave", "//Eve", "//authority//4", "//authority//5"];
         assert_eq!(accounts, uris.map(account));
@@ -559,7 +557,7 @@ mod tests {
             }),
         ];
         for (field, change) in table {
-            let mut genesis = dev();
+            let mut genesis = dev_genesis();
             change(&mut genesis);
             let error = genesis.build().expect_err(field);
             let Error::Genesis { field: found, sentence, remedy, .. } = &error else { panic!("{error}") };
@@ -570,7 +568,7 @@ mod tests {
 
     #[test]
     fn a_broken_file_names_the_line() {
-        let text = dev().to_toml();
+        let text = dev_genesis().to_toml();
         let table = [
             (text.replacen("id = ", "id == ", 1), Some(1)),
             (text.replacen("dev = true", "dev = maybe", 1), Some(2)),
@@ -590,9 +588,9 @@ mod tests {
 
     #[test]
     fn amounts_may_be_whole_tao_as_text_or_rao() {
-        let text = dev().to_toml();
+        let text = dev_genesis().to_toml();
         assert!(text.contains("balance = \"1000000\""), "{text}");
         let in_rao = text.replacen("balance = \"1000000\"", "balance = 1000000000000000", 1);
-        assert_eq!(Genesis::from_toml(&in_rao), Ok(dev()));
+        assert_eq!(Genesis::from_toml(&in_rao), Ok(dev_genesis()));
     }
 }

@@ -135,13 +135,13 @@ mod tests {
         contracts::{self, Message},
         ledger::{accounts, contracts::chain_id, invariants::violations, params},
         memory::MemoryChain,
-        params::{NetworkParams, SubnetParams},
+        params::{NetworkParams, SubnetParams, revisions::Revision},
         query,
     };
 
     fn started(slot_ms: u64) -> MemoryChain {
-        let mut chain =
-            MemoryChain::new(&Genesis::localnet_image("local".into(), 1, slot_ms)).expect("valid");
+        let genesis = Genesis::localnet_image("local".into(), 1, slot_ms).with_revision(Revision::LATEST);
+        let mut chain = MemoryChain::new(&genesis).expect("valid");
         chain.produce(Vec::new());
         assert_eq!(violations(&chain.state), []);
         chain

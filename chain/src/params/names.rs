@@ -70,11 +70,11 @@ fn edits(from: &[u8], to: &[u8]) -> usize {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{DevOptions, Genesis, ledger::params, memory::MemoryChain};
+    use crate::{ledger::params, memory::MemoryChain, testing::dev_genesis};
 
     #[test]
     fn a_genesis_takes_the_names_and_values_of_the_sdk_once() {
-        let mut genesis = Genesis::dev(DevOptions::default());
+        let mut genesis = dev_genesis();
         for (name, value) in [("weights_version", "7"), ("yuma_version", "3"), ("recycle_or_burn", "Recycle")]
         {
             genesis.subnets[0].params.insert(name.to_owned(), value.into());

@@ -115,8 +115,11 @@ impl FromStr for Revision {
 mod tests {
     use super::*;
     use crate::{
-        Call, CallError, DevOptions, Genesis, ledger::params::is_corrected, memory::MemoryChain,
-        state::Overlay, testing::call,
+        Call, CallError, DevOptions, Genesis,
+        ledger::params::is_corrected,
+        memory::MemoryChain,
+        state::Overlay,
+        testing::{call, chain_of},
     };
 
     #[test]
@@ -126,6 +129,14 @@ mod tests {
         let table = format!("| revision | correction |\n|---|---|\n{}\n\n", Vec::from_iter(rows).join("\n"));
         let page = include_str!("../../../docs/book/upgrade.md");
         assert!(page.contains(&table), "docs/book/upgrade.md needs this table:\n{table}");
+    }
+
+    #[test]
+    fn a_released_revision_keeps_its_number_of_corrections() {
+        for (released, count) in [(1, 0), (2, 27)] {
+            let rows = CORRECTIONS.iter().filter(|(revision, _)| *revision == Revision(released));
+            assert_eq!(rows.count(), count, "revision {released} is released: add rows to a newer one");
+        }
     }
 
     #[test]
@@ -145,7 +156,7 @@ mod tests {
 
     #[test]
     fn the_first_revision_knows_only_the_parameters_of_its_release() {
-        let base = MemoryChain::new(&Genesis::dev(DevOptions::default())).expect("a preset").state;
+        let base = chain_of(Revision::FIRST).state;
         let of_subnets = [1..=54, 57..=57, 60..=63, 65..=69];
         let of_network = [1..=42, 50..=54, 60..=66, 70..=75, 80..=84, 90..=90, 100..=105];
         for (netuid, start, known) in [(Some(1), 0, &of_subnets[..]), (None, 1_000, &of_network)] {
