@@ -30,8 +30,8 @@ use crate::{
     Error,
     call::{Call, MAX_TRANSACTION_BYTES},
     crypto::{AccountId, Hash, Signature},
-    ledger::{accounts, params::is_corrected},
-    params::revisions::Correction,
+    ledger::accounts,
+    old_rules,
     state::StateRead,
 };
 use blake2::{Blake2b, Digest, digest::consts::U32};
@@ -92,7 +92,7 @@ pub enum Form {
 impl Form {
     /// The form that a network's metadata describes.
     pub fn of(state: &dyn StateRead) -> Form {
-        if is_corrected(state, Correction::PublicExtrinsics) { Form::Public } else { Form::Short }
+        if old_rules::extrinsics::are_short(state) { Form::Short } else { Form::Public }
     }
 
     /// The version of the metadata that describes this form.

@@ -15,15 +15,16 @@ use crate::{
     extrinsic::{Extrinsic, Form, header::marked},
     ledger::{
         accounts,
-        added_params::runtime,
+        added_params::{has_rule, runtime},
         baskets, blocks, burned, collateral, neurons,
-        params::{Settings, is_corrected},
+        params::Settings,
         pools::Position,
         stakes,
         subnets::{self, SubnetState},
         swaps, voting_power, work,
     },
-    params::{SubnetParams, revisions::Correction},
+    old_rules,
+    params::{SubnetParams, runtimes::RuntimeRule},
     state::{Overlay, StateRead},
     transaction::{Body, Transaction},
 };
@@ -66,7 +67,7 @@ pub(crate) fn check_for_pool(
     transaction: &Transaction,
     fee: Tao,
 ) -> Result<(), InvalidTransaction> {
-    if transaction.extrinsic().is_none() || !is_corrected(state, Correction::PoolChecks) {
+    if transaction.extrinsic().is_none() || old_rules::extrinsics::skips_pool_checks(state) {
         return Ok(());
     }
     let body = &transaction.body;
@@ -74,7 +75,7 @@ pub(crate) fn check_for_pool(
         check_accounts(state, body, fee)?;
     }
     match body.call {
-        Call::SetCommitment { netuid, .. } if runtime(state).revised_checks => {
+        Call::SetCommitment { netuid, .. } if has_rule(state, RuntimeRule::RevisedPoolChecks) => {
             let has_uid = neurons::uid(state, netuid, &body.signer).is_some();
             ensure(subnets::exists(state, netuid), CallError::SubnetNotExists)
                 .and(ensure(has_uid, CallError::HotKeyNotRegisteredInSubNet))
@@ -89,7 +90,7 @@ pub(crate) fn check_for_pool(
 fn check_accounts(state: &dyn StateRead, body: &Body, needed: Tao) -> Result<(), InvalidTransaction> {
     let Body { signer, call, .. } = body;
     let exists = !accounts::balance(state, signer).is_zero()
-        || runtime(state).revised_checks
+        || has_rule(state, RuntimeRule::RevisedPoolChecks)
             && (accounts::nonce(state, signer) > 0 || stakes::has_more_hotkeys(state, signer, 0));
     // On the public network, a batch of free calls is free and needs no account.
     if !exists && call.makes(&|call| call.inner_calls().is_none() && !calls::is_free(state, call)) {

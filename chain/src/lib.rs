@@ -15,7 +15,7 @@
 //! The modules form layers. From the bottom up, these are: the basic types, [`state`], [`ledger`], [`calls`],
 //! [`contracts`], [`hooks`], [`step`] and [`fees`], [`admit`], [`execute`](mod@execute). A module uses only layers
 //! below its own. [`contracts`], [`ethereum`], [`extrinsic`] and the two folders named `extensions` are optional
-//! features, which a first reader can skip.
+//! features. A first reader can skip them, and also `old_rules`, which only networks of old revisions need.
 //!
 //! There is no I/O and no clock: the same block on the same state gives the same root on every machine.
 
@@ -47,6 +47,7 @@ pub mod keys;
 pub mod ledger;
 pub mod light;
 pub mod memory;
+mod old_rules;
 pub mod params;
 pub mod query;
 pub mod roles;

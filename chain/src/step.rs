@@ -44,7 +44,8 @@ use crate::{
         registration::{burn_rule, forget_old_work},
         subnets::{self, ROOT, SubnetState},
     },
-    params::{NetworkParams, SubnetParams, revisions::Correction},
+    old_rules,
+    params::{NetworkParams, SubnetParams},
     state::{Overlay, StateRead},
 };
 use std::collections::BTreeMap;
@@ -181,8 +182,8 @@ fn update_moving_prices(
 ) {
     let root_tao = root_tao(live);
     let weight = tao_weight(network.tao_weight);
-    let counts_reservoirs = added_params::runtime(state).reservoirs
-        && params::is_corrected(state, Correction::RootProportionWithReservoir);
+    let counts_reservoirs =
+        added_params::runtime(state).reservoirs && !old_rules::block_step::ignores_reservoirs(state);
     let reservoirs = if counts_reservoirs { emission::reservoirs(state) } else { BTreeMap::new() };
     for LoadedSubnet { netuid, params, subnet, .. } in live.iter_mut().filter(|live| live.is_eligible()) {
         let averaging = Averaging {

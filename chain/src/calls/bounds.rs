@@ -1,9 +1,7 @@
 //! Setting a subnet's parameter beyond one of its bounds (hyperparameters.md).
 //!
-//! Rules:
-//! 1. Some parameters have bounds with errors of their own. They are checked in the order of [`BOUNDS`], and before the
-//!    parameter's range.
-//! 2. Revision 1 knows none of these errors. It reports the error of the range, or `InvalidValue`.
+//! Some parameters have bounds with errors of their own. They are checked in the order of [`BOUNDS`], and before the
+//! parameter's range.
 
 use super::prelude::*;
 use crate::params::{Param, ParamId as Id, Scope, SubnetParams};
@@ -75,16 +73,19 @@ impl Change<'_> {
     /// Checks the new value against the bounds and the range of its parameter.
     pub(super) fn check(&self) -> Result<(), CallError> {
         let Change { state, netuid, param, value, is_by_owner, .. } = *self;
-        if params::is_corrected(state, Correction::SetterChecks) {
-            if netuid == ROOT {
-                self.check_on_root()?;
-            }
-            let old = params::subnet(state, netuid);
-            for (_, error, holds) in BOUNDS.iter().filter(|(id, ..)| *id == param.id) {
-                ensure(holds(self, &old), *error)?;
-            }
+        let range =
+            ensure(if is_by_owner { param.allows_owner(value) } else { param.allows(value) }, param.error);
+        if old_rules::setters::checks_only_range(state) {
+            return range;
         }
-        ensure(if is_by_owner { param.allows_owner(value) } else { param.allows(value) }, param.error)
+        if netuid == ROOT {
+            self.check_on_root()?;
+        }
+        let old = params::subnet(state, netuid);
+        for (_, error, holds) in BOUNDS.iter().filter(|(id, ..)| *id == param.id) {
+            ensure(holds(self, &old), *error)?;
+        }
+        range
     }
 
     fn check_on_root(&self) -> Result<(), CallError> {

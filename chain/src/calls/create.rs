@@ -75,11 +75,11 @@ pub(super) fn register_network(
     hotkey: &AccountId,
     identity: Option<&SubnetIdentity>,
 ) -> CallResult {
+    check_creator(state, now, origin, hotkey)?;
     if has_revised_checks(state) {
-        check_creator(state, now, origin, hotkey)?;
         ensure(identity.is_none_or(SubnetIdentity::is_valid), CallError::InvalidIdentity)?;
     }
-    let (cost, number) = check_creation(state, now, origin, hotkey)?;
+    let (cost, number) = check_creation(state, now, origin)?;
     let (netuid, mut events) = match number {
         Number::Free(netuid) => (netuid, Vec::new()),
         Number::Of(netuid) => {
@@ -147,15 +147,13 @@ pub(crate) fn create_subnet(
     subnets::insert(state, netuid, subnet, &start);
 }
 
-/// Checks that `origin` can create a subnet. Returns the lock cost and the netuid of the new subnet.
+/// Checks that there is room for a subnet, and that `origin` can pay for it. Returns the lock cost and the netuid.
 pub(super) fn check_creation(
     state: &dyn StateRead,
     now: u64,
     origin: &AccountId,
-    hotkey: &AccountId,
 ) -> Result<(Tao, Number), CallError> {
     let network = params::network(state);
-    check_creator(state, now, origin, hotkey)?;
     let number = match dissolve::live(state).len() >= usize::from(network.subnet_limit) {
         true => dissolve::weakest_subnet(state, now).map(Number::Of),
         false => free_number(state).map(Number::Free),
@@ -169,7 +167,8 @@ pub(super) fn check_creation(
     Ok((cost, number))
 }
 
-fn check_creator(
+/// Checks that `origin` may create a subnet with this owner hotkey now.
+pub(super) fn check_creator(
     state: &dyn StateRead,
     now: u64,
     origin: &AccountId,

@@ -24,7 +24,6 @@ use crate::{
         proxies::{Grant, Pure},
         suspension,
     },
-    params::revisions::Correction,
 };
 use taonet_subnets::fixed::I96F32;
 
@@ -63,15 +62,11 @@ pub(super) fn dispatch_as(
     })
 }
 
-/// Checks that a development call is made on a development network.
+/// Checks that a development call is made on a development network. One that is too new gets `NeedsNewerRevision`.
 pub(crate) fn check_development(state: &dyn StateRead, call: &Call) -> Result<(), CallError> {
     let is_allowed = !call.is_development() || params::settings(state).dev;
     ensure(is_allowed, CallError::NotADevelopmentNetwork)?;
-    let is_new = matches!(call, Call::DevSetStorage { .. });
-    ensure(
-        !is_new || params::is_corrected(state, Correction::StorageWritesParams),
-        CallError::NeedsNewerRevision,
-    )
+    old_rules::setters::check_call_is_known(state, call)
 }
 
 /// Checks whether a call would succeed now, by executing it without keeping its changes. `SwapColdkeyAnnounced` is too

@@ -58,9 +58,8 @@ const PER_ENTRY: u64 = 5;
 pub(super) fn dissolve_network(state: &mut Overlay<'_>, origin: Origin<'_>, netuid: u16) -> CallResult {
     ensure_sudo(state, origin)?;
     ensure(netuid != ROOT && subnets::exists(state, netuid), CallError::SubnetNotExists)?;
-    if params::is_corrected(state, Correction::SubnetChecks) {
-        ensure(!subnets::is_dissolving(state, netuid), CallError::SubnetNotExists)?;
-    }
+    let is_dissolving = subnets::is_dissolving(state, netuid);
+    ensure(!is_dissolving || old_rules::subnet_calls::may_dissolve_again(state), CallError::SubnetNotExists)?;
     Ok(dissolve(state, netuid))
 }
 

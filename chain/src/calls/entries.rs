@@ -120,7 +120,9 @@ pub fn count_entries(
             swap_coldkey::count(state, old_coldkey, &mut meter);
         }
         Call::RegisterNetwork { hotkey } | Call::RegisterNetworkWithIdentity { hotkey, .. } => {
-            if let Ok((_, Number::Of(netuid))) = create::check_creation(state, now, origin, hotkey) {
+            if create::check_creator(state, now, origin, hotkey).is_ok()
+                && let Ok((_, Number::Of(netuid))) = create::check_creation(state, now, origin)
+            {
                 dissolve::count(state, netuid, &mut meter);
             }
         }

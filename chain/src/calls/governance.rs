@@ -84,26 +84,24 @@ pub(super) fn set_param(
     (id, value): (ParamId, i128),
 ) -> CallResult {
     let param = Param::by_id(id).ok_or(CallError::InvalidValue)?;
-    ensure(id.correction().is_none_or(|one| params::is_corrected(state, one)), CallError::InvalidValue)?;
+    old_rules::setters::check_param(state, param, netuid)?;
     let runtime = added_params::runtime(state);
-    let is_corrected = params::is_corrected(state, Correction::SetterChecks);
-    if is_corrected && id == ParamId::pow_registration_allowed {
-        ensure(runtime.has(id), CallError::POWRegistrationDisabled)?;
-    }
-    ensure(runtime.has(id), CallError::NeedsNewerRuntime)?;
+    let too_new = match id {
+        ParamId::pow_registration_allowed => CallError::POWRegistrationDisabled,
+        _ => CallError::NeedsNewerRuntime,
+    };
+    ensure(runtime.has(id), too_new)?;
     ensure(!runtime.has_retired(id), CallError::Deprecated)?;
     let before = params::network(state);
     match (param.scope, netuid) {
         (Scope::Network, None) => set_network(state, setter, param, value)?,
-        (Scope::UserSubnet, Some(ROOT)) if !is_corrected => return Err(CallError::InvalidValue),
         (Scope::Subnet | Scope::UserSubnet, Some(netuid)) => {
             set_subnet(state, block.number, setter, netuid, (param, value))?;
         }
         _ => return Err(CallError::InvalidValue),
     }
     let mut events = vec![Event::ParamSet { netuid, setting: Setting { param: id, value } }];
-    let old_minimum =
-        if is_corrected { before.min_nomination() } else { before.nominator_min_required_stake };
+    let old_minimum = old_rules::setters::min_nomination(state, &before).unwrap_or(before.min_nomination());
     if id == ParamId::nominator_min_required_stake && value > i128::from(old_minimum) {
         events.extend(clear_all_small(state, block));
     }
@@ -167,7 +165,8 @@ fn set_subnet(
     let is_set =
         values.set(param.id, value) || added_params::set(state, Place::Subnet(netuid), param.id, value);
     ensure(is_set, param.error)?;
-    check_consistent(state, netuid, param, &values)?;
+    old_rules::setters::check_consistent(state, netuid, param.id, &values, shared_uids)?;
+    check_consistent(state, param, &values)?;
     choices::complete(state, (netuid, param.id), &before, &mut values)?;
     if param.id == ParamId::mechanism_count {
         epochs::set_mechanism_count(state, netuid, values.mechanism_count);
@@ -202,40 +201,18 @@ fn check_limits(change: &Change<'_>, origin: &AccountId, now: u64) -> Result<(),
     }
 }
 
-/// Checks that a new value is consistent with the subnet's other values, its neurons, and the network's values.
-/// After revision 1, `bounds.rs` has reported most of these conflicts already.
-fn check_consistent(
-    state: &dyn StateRead,
-    netuid: u16,
-    param: &Param,
-    values: &SubnetParams,
-) -> Result<(), CallError> {
-    let count = neurons::count(state, netuid);
-    let (min, max) = (values.min_allowed_uids, values.max_allowed_uids);
-    let uids_fit =
-        max.saturating_mul(u16::from(values.mechanism_count)) <= MAX_UIDS || is_null(state, netuid);
-    let (holds, error) = match param.id {
-        ParamId::max_allowed_uids => {
-            (max >= min && usize::from(max) >= count && uids_fit, CallError::InvalidValue)
-        }
-        ParamId::mechanism_count => {
-            let most = added_params::network(state).max_mechanism_count;
-            (values.mechanism_count <= most && uids_fit, CallError::InvalidValue)
-        }
-        ParamId::min_allowed_uids => (min < max && usize::from(min) < count, CallError::InvalidValue),
-        ParamId::max_allowed_validators => (values.max_allowed_validators <= max, CallError::InvalidValue),
-        ParamId::alpha_low | ParamId::alpha_high => {
-            (values.alpha_low <= values.alpha_high && values.liquid_alpha_enabled, CallError::InvalidValue)
-        }
-        ParamId::min_burn | ParamId::max_burn => (values.min_burn < values.max_burn, param.error),
+/// Checks that a new value is consistent with the subnet's other values and the network's. Conflicts that have errors
+/// of their own are in `bounds.rs`.
+fn check_consistent(state: &dyn StateRead, param: &Param, values: &SubnetParams) -> Result<(), CallError> {
+    let holds = match param.id {
+        ParamId::min_burn | ParamId::max_burn => values.min_burn < values.max_burn,
         ParamId::min_childkey_take => {
             let network = params::network(state);
-            let range = network.childkey_take_min..=network.childkey_take_max;
-            (range.contains(&values.min_childkey_take), param.error)
+            (network.childkey_take_min..=network.childkey_take_max).contains(&values.min_childkey_take)
         }
-        _ => return Ok(()),
+        _ => true,
     };
-    ensure(holds, error)
+    ensure(holds, param.error)
 }
 
 /// Replaces the appointed authorities, and releases the listed accounts from jail.

@@ -21,7 +21,7 @@ use crate::{
     call::stake_flow::{Kind, MoveKind, StakeFlow},
     ledger::{baskets, children::Link, identities::Identity, params::has_waited, stakes::MAX_HOTKEYS},
 };
-use std::collections::BTreeSet;
+use std::{cmp::Ordering, collections::BTreeSet};
 
 /// Once a coldkey has root stake with this many hotkeys, it cannot receive root stake for any other hotkey by transfer.
 /// Each root stake can have one dividend record per subnet, and a coldkey swap must move all these records. Without
@@ -140,12 +140,9 @@ pub(super) fn increase_take(
     hotkey: &AccountId,
     take: u16,
 ) -> CallResult {
-    check_take(state, coldkey, hotkey, take)?;
-    let is_raise = stakes::take(state, hotkey).is_none_or(|current| take > current);
-    ensure(is_raise, CallError::DelegateTakeTooLow)?;
-    let network = params::network(state);
-    ensure(take <= network.max_delegate_take, CallError::DelegateTakeTooHigh)?;
-    let (last, limit) = (stakes::take_set_at(state, hotkey), network.tx_delegate_take_rate_limit);
+    check_take(state, coldkey, hotkey, take, Ordering::Greater)?;
+    let (last, limit) =
+        (stakes::take_set_at(state, hotkey), params::network(state).tx_delegate_take_rate_limit);
     // On the public network, this rate limit lasts one block longer than most others.
     let has_waited = limit == 0 || has_waited(last, now, limit.saturating_add(1));
     ensure(has_waited, CallError::DelegateTxRateLimitExceeded)?;
@@ -161,28 +158,29 @@ pub(super) fn decrease_take(
     hotkey: &AccountId,
     take: u16,
 ) -> CallResult {
-    check_take(state, coldkey, hotkey, take)?;
-    let is_cut = stakes::take(state, hotkey).is_none_or(|current| take < current);
-    ensure(is_cut, CallError::DelegateTakeTooLow)?;
-    ensure(take >= params::network(state).min_delegate_take, CallError::DelegateTakeTooLow)?;
+    check_take(state, coldkey, hotkey, take, Ordering::Less)?;
     stakes::set_take(state, hotkey, take, now);
     Ok(vec![Event::TakeDecreased { coldkey: *coldkey, hotkey: *hotkey, take }])
 }
 
-/// The checks that come first in both directions.
+/// Checks a new take. `direction` is how it must compare with the present one.
 fn check_take(
     state: &dyn StateRead,
     coldkey: &AccountId,
     hotkey: &AccountId,
     take: u16,
+    direction: Ordering,
 ) -> Result<(), CallError> {
-    if params::is_corrected(state, Correction::TakeRange) {
-        let network = params::network(state);
-        ensure(take >= network.min_delegate_take, CallError::DelegateTakeTooLow)?;
-        ensure(take <= network.max_delegate_take, CallError::DelegateTakeTooHigh)?;
+    if let Some(old) = old_rules::staking::check_take(state, coldkey, hotkey, take, direction) {
+        return old;
     }
+    let network = params::network(state);
+    ensure(take >= network.min_delegate_take, CallError::DelegateTakeTooLow)?;
+    ensure(take <= network.max_delegate_take, CallError::DelegateTakeTooHigh)?;
     let owner = stakes::owner(state, hotkey).ok_or(CallError::HotKeyAccountNotExists)?;
-    ensure(owner == *coldkey, CallError::NonAssociatedColdKey)
+    ensure(owner == *coldkey, CallError::NonAssociatedColdKey)?;
+    let has_direction = stakes::take(state, hotkey).is_none_or(|current| take.cmp(&current) == direction);
+    ensure(has_direction, CallError::DelegateTakeTooLow)
 }
 
 /// Schedules `links` as the new children of `position.hotkey`.
@@ -240,7 +238,7 @@ pub(super) fn set_auto_parent_delegation(
     enabled: bool,
 ) -> CallResult {
     ensure(stakes::owner(state, hotkey) == Some(*origin), CallError::NonAssociatedColdKey)?;
-    let may_choose_early = corrected_runtime(state, Correction::RootLending).root_lending_follows_owner;
+    let may_choose_early = has_rule(state, RuntimeRule::LendingFollowsOwner);
     ensure(
         may_choose_early || neurons::uid(state, ROOT, hotkey).is_some(),
         CallError::HotKeyNotRegisteredInSubNet,

@@ -56,7 +56,7 @@ mod prelude {
         event::Event,
         ledger::{
             accounts,
-            added_params::{self, corrected_runtime},
+            added_params::{self, has_rule},
             authorities, children, claims, commits, epochs, identities, issuance, locks, neurons, params,
             pools::{self, Position, Terms},
             registration::{self, check_hotkey},
@@ -64,7 +64,8 @@ mod prelude {
             subnets::{self, ROOT, Subnet, SubnetState},
             swaps, timelocks,
         },
-        params::revisions::Correction,
+        old_rules,
+        params::runtimes::RuntimeRule,
         state::{Overlay, StateRead},
     };
     pub(super) use taonet_subnets::{
@@ -125,7 +126,7 @@ fn ensure_sudo(state: &dyn StateRead, origin: Origin<'_>) -> Result<(), CallErro
 
 /// Whether registrations and the calls of a subnet's owner have the checks that runtime 495 has added.
 fn has_revised_checks(state: &dyn StateRead) -> bool {
-    params::is_corrected(state, Correction::SubnetChecks) && added_params::runtime(state).revised_checks
+    has_rule(state, RuntimeRule::RevisedSubnetChecks)
 }
 
 /// How many of the signer's hotkeys a call can read at no extra cost (see `entries.rs`).

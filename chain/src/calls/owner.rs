@@ -39,10 +39,7 @@ pub(super) fn name_missing_subnet(
     error: CallError,
 ) -> CallError {
     let is_own = call.inner_calls().is_none() && !call.is_development();
-    if error != CallError::SubnetDoesNotExist
-        || !is_own
-        || !params::is_corrected(state, Correction::SetterChecks)
-    {
+    if error != CallError::SubnetDoesNotExist || !is_own || old_rules::setters::has_plain_errors(state) {
         return error;
     }
     match call {

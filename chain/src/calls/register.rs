@@ -45,11 +45,9 @@ pub(super) fn burned_register(
     hotkey: &AccountId,
     limit: Tao,
 ) -> CallResult {
-    let is_corrected = params::is_corrected(state, Correction::SubnetChecks);
-    ensure(netuid != ROOT || !is_corrected, CallError::RegistrationNotPermittedOnRootSubnet)?;
-    let is_too_expensive = subnets::state_of(state, netuid).is_some_and(|subnet| subnet.burn > limit);
-    ensure(!is_too_expensive, CallError::RegistrationPriceLimitExceeded)?;
+    old_rules::subnet_calls::check_limit_on_root(state, netuid, limit)?;
     let (subnet, rules) = open_subnet(state, netuid)?;
+    ensure(subnet.burn <= limit, CallError::RegistrationPriceLimitExceeded)?;
     ensure(rules.registration_allowed, CallError::SubNetRegistrationDisabled)?;
     if rules.uses_intervals() {
         check_counts(&subnet.registrations, &rules)?;
@@ -68,7 +66,7 @@ pub(super) fn burned_register(
     stakes::own(state, hotkey, origin);
     let paid = match charge {
         Some(charge) => collateral::pay(state, block, position, charge)?,
-        None if burned.is_zero() && is_corrected => Vec::new(),
+        None if burned.is_zero() && !old_rules::subnet_calls::refuses_free_slots(state) => Vec::new(),
         None => vec![pay_burn(state, origin, netuid, burned, rules.fee_rate)?],
     };
     let mut events = take_slot(state, netuid, hotkey, slot, now);

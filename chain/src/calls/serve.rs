@@ -40,8 +40,10 @@ pub(super) fn serve_axon(
     certificate: Option<Certificate>,
 ) -> CallResult {
     let endpoint = Endpoint { ip_type: info.ip_type, ip: info.ip, port: info.port, may_be_zero: true };
+    check_slot(state, netuid, origin)?;
+    check_address(state, &endpoint)?;
     let last = neurons::axon(state, netuid, origin).map(|axon| axon.block);
-    check(state, now, (origin, netuid), &endpoint, last)?;
+    check_rate_and_port(state, now, netuid, &endpoint, last)?;
     if let Some(certificate) = certificate {
         neurons::certify(state, netuid, origin, &certificate);
     }
@@ -58,27 +60,28 @@ pub(super) fn serve_prometheus(
     info: &PrometheusInfo,
 ) -> CallResult {
     let endpoint = Endpoint { ip_type: info.ip_type, ip: info.ip, port: info.port, may_be_zero: false };
-    if params::is_corrected(state, Correction::SubnetChecks) {
-        // Unlike that of an axon, this address is checked before the registration.
-        check_address(state, &endpoint)?;
-    }
+    old_rules::subnet_calls::check_slot_for_prometheus(state, netuid, origin)?;
+    // Unlike that of an axon, this address is checked before the registration.
+    check_address(state, &endpoint)?;
+    check_slot(state, netuid, origin)?;
     let last = neurons::prometheus(state, netuid, origin).map(|prometheus| prometheus.block);
-    check(state, now, (origin, netuid), &endpoint, last)?;
+    check_rate_and_port(state, now, netuid, &endpoint, last)?;
     neurons::serve_prometheus(state, netuid, origin, &Prometheus { info: *info, block: now });
     Ok(vec![Event::PrometheusServed { netuid, hotkey: *origin }])
 }
 
-/// Checks that `origin` can publish `endpoint` now. `last` is the block of the previous publication.
-fn check(
+fn check_slot(state: &dyn StateRead, netuid: u16, hotkey: &AccountId) -> Result<(), CallError> {
+    ensure(neurons::uid(state, netuid, hotkey).is_some(), CallError::HotKeyNotRegisteredInNetwork)
+}
+
+/// The last checks of a publication. `last` is the block of the previous one.
+fn check_rate_and_port(
     state: &dyn StateRead,
     now: u64,
-    (origin, netuid): (&AccountId, u16),
+    netuid: u16,
     endpoint: &Endpoint,
     last: Option<u64>,
 ) -> Result<(), CallError> {
-    let has_slot = neurons::uid(state, netuid, origin).is_some();
-    ensure(has_slot, CallError::HotKeyNotRegisteredInNetwork)?;
-    check_address(state, endpoint)?;
     let limit = params::subnet(state, netuid).serving_rate_limit;
     let has_waited = last.is_none_or(|last| now.saturating_sub(last) >= limit);
     ensure(has_waited, CallError::ServingRateLimitExceeded)?;

@@ -134,7 +134,7 @@ pub(super) fn remove_whole_stake(
     limit: Option<Limit>,
 ) -> CallResult {
     let Position { coldkey, hotkey, netuid } = position;
-    if corrected_runtime(state, Correction::StakeChecks).bounded_unstaking {
+    if has_rule(state, RuntimeRule::BoundedUnstaking) {
         ensure(subnets::exists(state, netuid), CallError::SubnetNotExists)?;
     }
     let all = stakes::stake(state, netuid, &hotkey, &coldkey);
@@ -234,7 +234,7 @@ pub(super) fn unstake_all_alpha(
 /// How many stakes `unstake_all` and `unstake_all_alpha` try to sell; `None` for all.
 #[doc(hidden)]
 pub fn max_unstaked(state: &dyn StateRead) -> Option<usize> {
-    corrected_runtime(state, Correction::StakeChecks).bounded_unstaking.then_some(MAX_UNSTAKED)
+    has_rule(state, RuntimeRule::BoundedUnstaking).then_some(MAX_UNSTAKED)
 }
 
 fn leave(

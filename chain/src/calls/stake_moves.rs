@@ -142,7 +142,7 @@ fn check(state: &dyn StateRead, now: u64, request: &Move) -> Result<Alpha, CallE
     ensure(!request.is_transfer() || are_allowed, CallError::TransferDisallowed)?;
     let is_given = from.coldkey != to.coldkey;
     let is_swapped = is_given
-        && !corrected_runtime(state, Correction::KeySwapChecks).merging_swaps
+        && !has_rule(state, RuntimeRule::MergingSwaps)
         && swaps::announcement(state, &to.coldkey).is_some();
     ensure(!is_swapped, CallError::ColdkeySwapAnnounced)?;
     check_not_bound(state, now, from)?;
@@ -172,7 +172,7 @@ fn within_subnet(
     amount: Alpha,
 ) -> Result<(Tao, Alpha, Vec<Event>), CallError> {
     let (Position { coldkey, hotkey, netuid }, to) = (request.from, request.to);
-    let follows = corrected_runtime(state, Correction::StakeChecks).locks_follow_stake;
+    let follows = has_rule(state, RuntimeRule::LocksFollowStake);
     locks::transfer(
         state,
         netuid,

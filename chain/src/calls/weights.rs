@@ -110,11 +110,13 @@ fn check(
     mechanism: Mechanism,
     submission: Submission<'_>,
 ) -> Result<(u16, u16), CallError> {
-    let netuid = mechanism.netuid;
     let Submission { uids, values, version_key } = submission;
-    if params::is_corrected(state, Correction::WeightPrechecks)
-        && let Some(uid) = neurons::uid(state, netuid, hotkey)
-    {
+    if let Some(old) = old_rules::weights::check(state, now, hotkey, mechanism, (uids, values), version_key) {
+        return old;
+    }
+    let netuid = mechanism.netuid;
+    let uid = neurons::uid(state, netuid, hotkey);
+    if let Some(uid) = uid {
         null::check_permit(state, netuid, uid)?;
     }
     ensure(netuid != ROOT, CallError::CanNotSetRootNetworkWeights)?;
@@ -125,7 +127,7 @@ fn check(
     ensure(uids.len() <= n, CallError::UidsLengthExceedUidsInSubNet)?;
     let most = null::most_weights(state, netuid);
     ensure(uids.len() <= most, CallError::TooManyWeightsForNullMechanism)?;
-    let uid = neurons::uid(state, netuid, hotkey).ok_or(CallError::HotKeyNotRegisteredInSubNet)?;
+    let uid = uid.ok_or(CallError::HotKeyNotRegisteredInSubNet)?;
     let is_owner = subnets::subnet(state, netuid).and_then(|subnet| subnet.owner_hotkey) == Some(*hotkey);
     let has_stake =
         || children::stake_weight(state, netuid, hotkey) >= params::network(state).stake_threshold;
@@ -136,7 +138,6 @@ fn check(
     let is_self_weight = uids == [uid];
     let has_permit = is_self_weight || is_owner || epochs::has_permit(state, netuid, uid);
     ensure(has_permit, CallError::NeuronNoValidatorPermit)?;
-    null::check_permit(state, netuid, uid)?;
     let distinct: BTreeSet<u16> = uids.iter().copied().collect();
     ensure(distinct.len() == uids.len(), CallError::DuplicateUids)?;
     let exist = distinct.last().is_none_or(|&largest| usize::from(largest) < n);
@@ -195,15 +196,17 @@ pub(super) fn commit_timelocked(
 ) -> CallResult {
     let Mechanism { netuid, number } = mechanism;
     let of_null = null::most_sealed_bytes(state, netuid);
-    let fits = bytes.len() <= of_null.unwrap_or(MAX_SEALED_BYTES);
-    if !corrected_runtime(state, Correction::WeightPrechecks).stricter_weight_prechecks {
-        ensure(
-            fits,
-            if of_null.is_some() { CallError::CommitPayloadTooLarge } else { CallError::CommitTooLong },
-        )?;
-    }
-    let (index, uid) = check_commit(state, now, origin, mechanism, version)?;
-    ensure(fits, CallError::CommitPayloadTooLarge)?;
+    let is_strict = has_rule(state, RuntimeRule::StrictWeightChecks);
+    let too_long = if is_strict || of_null.is_some() {
+        CallError::CommitPayloadTooLarge
+    } else {
+        CallError::CommitTooLong
+    };
+    let size = ensure(bytes.len() <= of_null.unwrap_or(MAX_SEALED_BYTES), too_long);
+    let commit = check_commit(state, now, origin, mechanism, version);
+    // Runtime 495 reports the size last, and 425 first.
+    let (index, uid) =
+        if is_strict { commit.and_then(|found| size.map(|()| found)) } else { size.and(commit) }?;
     let epoch = commits::now_epoch(state, netuid, now);
     null::forget_commit(state, netuid, (index, epoch), origin);
     let all = commits::timelocked(state, index, epoch);

@@ -32,9 +32,6 @@ const SUDO_SET_TEMPO: [u8; 2] = [19, 30];
 /// `SubtensorModule.set_tempo` and `set_activity_cutoff_factor`, which do nothing under runtime 495.
 const RETIRED: [[u8; 2]; 2] = [SET_TEMPO, [7, 140]];
 
-/// `SubtensorModule.register`, which the contracts of revision 1 cannot pass to a proxy.
-pub(crate) const REGISTER: [u8; 2] = [7, 6];
-
 /// A call of the public network.
 pub(crate) enum Request {
     /// A call without inner calls, and the origins that it accepts.

@@ -27,8 +27,8 @@ use crate::{
         subnets::{self, Creation, ROOT, Subnet},
     },
     params::{
-        NetworkParams, Param, ParamId, SubnetParams, WhoMaySet, names, revisions::Correction,
-        runtimes::Runtime,
+        NetworkParams, Param, ParamId, SubnetParams, WhoMaySet, names,
+        runtimes::{Runtime, RuntimeRule},
     },
     state::{Changes, MemoryState, Overlay, StateRead, tree::Tree},
 };
@@ -161,8 +161,7 @@ impl Genesis {
         set_params(state, Place::Network, "params", &self.params, |id, value| network.set(id, value))?;
         params::put_network(state, &network);
         let mut new = SubnetParams::fresh();
-        new.emission_enabled |=
-            added_params::corrected_runtime(state, Correction::NewSubnetsEmit).new_subnets_emit;
+        new.emission_enabled |= added_params::has_rule(state, RuntimeRule::NewSubnetsEmit);
         set_params(state, Place::NewSubnet, "new_subnet", &self.new_subnet, |id, value| new.set(id, value))?;
         check_slots(&new, false, "new_subnet")?;
         params::put_new_subnet(state, &new);

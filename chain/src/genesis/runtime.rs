@@ -21,7 +21,8 @@ use crate::{
         emission::{self, SPLIT_PARAMS},
         issuance, params, subnets,
     },
-    params::{Param, names, revisions::Correction, runtimes::Runtime},
+    old_rules,
+    params::{Param, names, runtimes::Runtime},
     state::Overlay,
 };
 use serde::de::DeserializeOwned;
@@ -87,10 +88,8 @@ impl Genesis {
         for (name, value) in runtime.live_settings {
             self.params.entry((*name).to_owned()).or_insert_with(|| value.into());
         }
-        if REVISION
-            .read(&self.params, "params")
-            .is_ok_and(|revision| revision.has(Correction::MainnetSettings))
-        {
+        let revision = REVISION.read(&self.params, "params");
+        if revision.is_ok_and(|revision| !old_rules::settings::has_fewer_live_settings(revision)) {
             add_missing(&mut self.params, runtime.corrected_settings);
             add_missing(&mut self.root.params, runtime.root_settings);
         }

@@ -8,8 +8,8 @@
 use super::params;
 use crate::{
     params::{
-        AddedNetworkParams, AddedSubnetParams, Param, ParamId, Scope, revisions::Correction,
-        runtimes::Runtime,
+        AddedNetworkParams, AddedSubnetParams, Param, ParamId, Scope,
+        runtimes::{Runtime, RuntimeRule},
     },
     state::{
         Overlay, StateRead,
@@ -51,11 +51,6 @@ pub fn subnet(state: &dyn StateRead, netuid: u16) -> AddedSubnetParams {
     values
 }
 
-/// The runtime to ask for a rule that came with `correction`. Without the correction, that is the first runtime.
-pub(crate) fn corrected_runtime(state: &dyn StateRead, correction: Correction) -> &'static Runtime {
-    if params::is_corrected(state, correction) { runtime(state) } else { Runtime::FIRST }
-}
-
 /// The added parameters of the network.
 pub fn network(state: &dyn StateRead) -> AddedNetworkParams {
     let mut values = AddedNetworkParams::DEFAULT;
@@ -71,6 +66,11 @@ pub fn runtime(state: &dyn StateRead) -> &'static Runtime {
     let number =
         ADDED_NETWORK_PARAMS.get(state, &ParamId::runtime).and_then(|number| u32::try_from(number).ok());
     number.map_or(Runtime::FIRST, Runtime::up_to)
+}
+
+/// Whether the network follows a rule of its runtime.
+pub(crate) fn has_rule(state: &dyn StateRead, rule: RuntimeRule) -> bool {
+    runtime(state).has_rule(rule, params::revision(state))
 }
 
 /// The value of any parameter, added or not, of a subnet, or of the network if `netuid` is `None`. Returns `None` if

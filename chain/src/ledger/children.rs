@@ -18,12 +18,12 @@
 
 pub use super::suspension::{children as counted_children, parents as counted_parents};
 
-use super::{added_params::corrected_runtime, neurons, params, stakes, subnets, subnets::ROOT, suspension};
+use super::{added_params::has_rule, neurons, params, stakes, subnets, subnets::ROOT, suspension};
 use crate::{
     crypto::AccountId,
     error::{CallError, ensure},
     event::Event,
-    params::revisions::Correction,
+    params::runtimes::RuntimeRule,
     state::{Overlay, StateRead, table::tables},
 };
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -210,7 +210,7 @@ pub(crate) fn grant_requests(state: &mut Overlay<'_>, netuid: u16, now: u64) -> 
 }
 
 fn is_checked_when_due(state: &dyn StateRead) -> bool {
-    corrected_runtime(state, Correction::ChildKeyChecks).children_checked_when_due
+    has_rule(state, RuntimeRule::ChildrenCheckedWhenDue)
 }
 
 /// Lets the members of root that lend everything to a subnet's `old` owner hotkey lend it to the `new` one, if the
@@ -221,7 +221,7 @@ pub(crate) fn follow_owner(
     old: &AccountId,
     new: &AccountId,
 ) -> Vec<Event> {
-    if old == new || !corrected_runtime(state, Correction::RootLending).root_lending_follows_owner {
+    if old == new || !has_rule(state, RuntimeRule::LendingFollowsOwner) {
         return Vec::new();
     }
     let mut events = Vec::new();

@@ -29,7 +29,7 @@ use super::{
 use crate::{
     crypto::AccountId,
     error::{CallError, ensure},
-    params::revisions::Correction,
+    old_rules,
     state::{Overlay, StateRead, table::tables},
 };
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -338,7 +338,7 @@ pub(crate) fn check_swap(
     now: u64,
 ) -> Result<(), CallError> {
     let is_unused =
-        params::is_corrected(state, Correction::KeySwapChecks) && !stakes::has_more_hotkeys(state, new, 0);
+        !old_rules::coldkey_swaps::locks_need_consent(state) && !stakes::has_more_hotkeys(state, new, 0);
     let is_accepted = is_unused || accepts_locked_alpha(state, new) || !has_mass(state, old, now);
     ensure(is_accepted, CallError::AccountRejectsLockedAlpha)
 }

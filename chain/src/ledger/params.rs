@@ -116,13 +116,18 @@ pub fn settings(state: &dyn StateRead) -> Settings {
     SETTINGS.read(state, &())
 }
 
+/// The revision of the network's rules.
+pub(super) fn revision(state: &dyn StateRead) -> Revision {
+    REVISION.read(state, &())
+}
+
 /// Whether the network's revision has a correction.
 #[doc(hidden)]
 pub fn is_corrected(state: &dyn StateRead, correction: Correction) -> bool {
-    REVISION.read(state, &()).has(correction)
+    revision(state).has(correction)
 }
 
-/// Whether `key` is what [`is_corrected`] reads. That read must be free, or asking would change the gas of old blocks.
+/// Whether `key` is what [`revision`] reads. That read must be free, or asking would change the gas of old blocks.
 pub(crate) fn is_revision_key(key: &[u8]) -> bool {
     key == [REVISION.prefix()]
 }

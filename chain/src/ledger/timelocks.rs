@@ -11,13 +11,12 @@
 use super::{
     added_params,
     identities::{Commitment, Field},
-    params,
 };
 use crate::{
     crypto::AccountId,
     drand::{Ciphertext, Due},
     error::{CallError, ensure},
-    params::revisions::Correction,
+    old_rules,
     state::{Overlay, StateRead, table::tables},
 };
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -37,7 +36,7 @@ pub const MAX_REVEALED: usize = 10;
 
 /// Whether the network accepts what is encrypted for the public beacon (rule 4).
 pub(crate) fn accepts_public(state: &dyn StateRead) -> bool {
-    params::is_corrected(state, Correction::PublicTimelocks) && added_params::network(state).public_timelocks
+    !old_rules::settings::ignores_public_timelocks(state) && added_params::network(state).public_timelocks
 }
 
 /// Applies rule 4. `sealed` is `None` for bytes in another format than drand's.

@@ -4,10 +4,13 @@
 //! 1. The genesis names a revision, and no call changes it. Without a name, it is the first one.
 //! 2. A correction is a row of the table below. A released revision never gains or loses a row, because stored blocks
 //!    are executed again.
-//! 3. Code asks for a correction by name, and never compares numbers: `ledger::params::is_corrected` where it has a
-//!    state, and [`Revision::has`] where it builds a genesis.
+//! 3. A rule does not ask for a correction. What a revision does without one is in `old_rules`, which asks by name and
+//!    never compares numbers. The parameters and the rules of a runtime that a correction brought are listed here.
 
-use super::ParamId;
+use super::{
+    ParamId,
+    runtimes::{Runtime, RuntimeRule},
+};
 use borsh::{BorshDeserialize, BorshSerialize};
 use serde::Serialize;
 use std::{fmt, str::FromStr};
@@ -64,6 +67,25 @@ impl ParamId {
             ParamId::public_timelocks => Some(Correction::PublicTimelocks),
             _ => None,
         }
+    }
+}
+
+impl Runtime {
+    /// Whether this runtime has a rule, and `revision` has the correction that brought it.
+    pub(crate) fn has_rule(&self, rule: RuntimeRule, revision: Revision) -> bool {
+        let correction = match rule {
+            RuntimeRule::StrictWeightChecks => Correction::WeightPrechecks,
+            RuntimeRule::UnbatchedWeightProxies => Correction::WeightProxies,
+            RuntimeRule::StrictProxies => Correction::ProxyChecks,
+            RuntimeRule::ChildrenCheckedWhenDue => Correction::ChildKeyChecks,
+            RuntimeRule::LendingFollowsOwner => Correction::RootLending,
+            RuntimeRule::BoundedUnstaking | RuntimeRule::LocksFollowStake => Correction::StakeChecks,
+            RuntimeRule::MergingSwaps | RuntimeRule::HotkeySwapsPerSubnet => Correction::KeySwapChecks,
+            RuntimeRule::NewSubnetsEmit => Correction::NewSubnetsEmit,
+            RuntimeRule::RevisedSubnetChecks => Correction::SubnetChecks,
+            RuntimeRule::RevisedPoolChecks => Correction::PoolChecks,
+        };
+        revision.has(correction) && self.rules.contains(&rule)
     }
 }
 

@@ -17,7 +17,7 @@ pub struct Runtime {
     pub month: &'static str,
     /// The parameters in which the public network differed from the defaults. The preset `mainnet` has these values.
     pub live_settings: &'static [(&'static str, u64)],
-    /// More such parameters, which only a network with `Correction::MainnetSettings` gets.
+    /// More such parameters, which a network of revision 1 does not get.
     pub(crate) corrected_settings: &'static [(&'static str, u64)],
     /// The same for the parameters of root.
     pub(crate) root_settings: &'static [(&'static str, u64)],
@@ -41,28 +41,12 @@ pub struct Runtime {
     pub liquid_alpha_modes: bool,
     /// Root dividends go into the baskets of validators, instead of being claimed subnet by subnet.
     pub baskets: bool,
-    /// A batch of weights has a limited length, and more checks of weights come before the call.
-    pub(crate) stricter_weight_prechecks: bool,
-    /// `Weights` and `Validate` proxies can send no batch.
-    pub(crate) unbatched_weight_proxies: bool,
-    /// A request for children is checked when it is due, against the stake and a fixed number of parents.
-    pub(crate) children_checked_when_due: bool,
-    /// What root's members lend to an owner hotkey follows that role. A hotkey can opt out before it is a member.
-    pub(crate) root_lending_follows_owner: bool,
-    /// A call that sells everything stops after a few stakes, or first checks its one subnet.
-    pub(crate) bounded_unstaking: bool,
-    /// Stake that arrives without a trade brings its lock to the hotkey, and makes the hotkey a delegate.
-    pub(crate) locks_follow_stake: bool,
-    /// A coldkey can be swapped into a used one. A swap of hotkeys is limited only per subnet.
-    pub(crate) merging_swaps: bool,
-    /// A subnet starts with `emission_enabled`.
-    pub(crate) new_subnets_emit: bool,
+    /// More rules. `added_params::has_rule` reads them, because a network needs a revision that knows them, too.
+    pub(super) rules: &'static [RuntimeRule],
     /// A move of more than the stake fails, unless the amount is the largest number. The least move is smaller.
     pub exact_moves: bool,
     /// `set_tempo` and `set_activity_cutoff_factor` of `SubtensorModule` succeed and do nothing.
     pub retired_owner_calls: bool,
-    /// Registrations, proxies, the mempool and an owner's calls have other checks, and some errors have new names.
-    pub(crate) revised_checks: bool,
     /// A slot on root costs TAO instead of stake.
     pub priced_root_slots: bool,
     /// Only a hotkey's own conviction counts for taking a subnet over, against the alpha that is not burned.
@@ -83,6 +67,35 @@ pub struct Runtime {
     pub cleanup_event: bool,
 }
 
+/// A rule of a runtime that not every revision knows.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum RuntimeRule {
+    /// A batch of weights has a limited length, and more checks of weights come before the call.
+    StrictWeightChecks,
+    /// `Weights` and `Validate` proxies can send no batch.
+    UnbatchedWeightProxies,
+    /// Only an `Any` proxy can agree to pay fees, and no proxy hides a nested `batch_all`.
+    StrictProxies,
+    /// A request for children is checked when it is due, against the stake and a fixed number of parents.
+    ChildrenCheckedWhenDue,
+    /// What root's members lend to an owner hotkey follows that role. A hotkey can opt out before it is a member.
+    LendingFollowsOwner,
+    /// A call that sells everything stops after a few stakes, or first checks its one subnet.
+    BoundedUnstaking,
+    /// Stake that arrives without a trade brings its lock to the hotkey, and makes the hotkey a delegate.
+    LocksFollowStake,
+    /// A coldkey can be swapped into a used one.
+    MergingSwaps,
+    /// A swap of hotkeys checks its subnet first, and is limited only per subnet.
+    HotkeySwapsPerSubnet,
+    /// A subnet starts with `emission_enabled`.
+    NewSubnetsEmit,
+    /// Registrations and an owner's calls have other checks, and some errors have new names.
+    RevisedSubnetChecks,
+    /// The mempool checks who makes a commitment, and counts more signers as accounts.
+    RevisedPoolChecks,
+}
+
 /// The rules of June 2026, which the recorded vectors pin.
 const R425: Runtime = Runtime {
     number: 425,
@@ -100,17 +113,9 @@ const R425: Runtime = Runtime {
     work_registration: false,
     liquid_alpha_modes: false,
     baskets: false,
-    stricter_weight_prechecks: false,
-    unbatched_weight_proxies: false,
-    children_checked_when_due: false,
-    root_lending_follows_owner: false,
-    bounded_unstaking: false,
-    locks_follow_stake: false,
-    merging_swaps: false,
-    new_subnets_emit: false,
+    rules: &[],
     exact_moves: false,
     retired_owner_calls: false,
-    revised_checks: false,
     priced_root_slots: false,
     takeover_by_leader: false,
     recycled_fees: false,
@@ -158,17 +163,22 @@ const R495: Runtime = Runtime {
     work_registration: true,
     liquid_alpha_modes: true,
     baskets: true,
-    stricter_weight_prechecks: true,
-    unbatched_weight_proxies: true,
-    children_checked_when_due: true,
-    root_lending_follows_owner: true,
-    bounded_unstaking: true,
-    locks_follow_stake: true,
-    merging_swaps: true,
-    new_subnets_emit: true,
+    rules: &[
+        RuntimeRule::StrictWeightChecks,
+        RuntimeRule::UnbatchedWeightProxies,
+        RuntimeRule::StrictProxies,
+        RuntimeRule::ChildrenCheckedWhenDue,
+        RuntimeRule::LendingFollowsOwner,
+        RuntimeRule::BoundedUnstaking,
+        RuntimeRule::LocksFollowStake,
+        RuntimeRule::MergingSwaps,
+        RuntimeRule::HotkeySwapsPerSubnet,
+        RuntimeRule::NewSubnetsEmit,
+        RuntimeRule::RevisedSubnetChecks,
+        RuntimeRule::RevisedPoolChecks,
+    ],
     exact_moves: true,
     retired_owner_calls: true,
-    revised_checks: true,
     priced_root_slots: true,
     takeover_by_leader: true,
     recycled_fees: true,

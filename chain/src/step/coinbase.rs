@@ -33,10 +33,10 @@
 use super::{LoadedSubnet, StepEvent, StepObserver, root_tao};
 use crate::{
     hooks,
-    ledger::{accounts, added_params, emission, issuance, params, pools, subnets::signed},
+    ledger::{accounts, added_params, emission, issuance, pools, subnets::signed},
+    old_rules,
     params::{
         NetworkParams,
-        revisions::Correction,
         rules::{Injection, Share},
     },
     state::Overlay,
@@ -133,7 +133,7 @@ fn pass_gate(
 ) -> Vec<U64F64> {
     let Some(gate) = emission::gate(state) else { return shares };
     let mut bar = gate.bar(emission::gate_bar(state), block, &shares);
-    if shares.len() < MANY_SUBNETS && params::is_corrected(state, Correction::SmallNetworkBar) {
+    if shares.len() < MANY_SUBNETS && !old_rules::block_step::lets_gate_overflow(state) {
         bar = gate.bar_without_overflow(bar, &shares);
     }
     emission::set_gate_bar(state, bar);

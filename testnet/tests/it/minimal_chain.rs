@@ -1,5 +1,6 @@
 //! The files of the minimal chain, which ARCHITECTURE.md lists, use no extension apart from [`EXCEPTIONS`].
 //! The reading path through them names functions that exist, and is as long as it says.
+//! No rule of the chain asks for a correction outside `old_rules`.
 
 use crate::tidy::{is_test, nothing, root, sources};
 use std::{collections::BTreeSet, fs};
@@ -144,4 +145,20 @@ fn the_reading_order_has_every_call_and_table_outside_the_extensions() {
     let (listed, paths) = (listed(), sources().into_iter().map(|(path, _)| path).filter(is_minimal));
     let missing: Vec<String> = paths.filter(|path| !listed.contains(path)).collect();
     nothing("these files are missing from the minimal chain in ARCHITECTURE.md", &missing);
+}
+
+#[test]
+fn only_the_old_rules_ask_for_a_correction() {
+    // Beside `old_rules`: the table of corrections, the read of the revision, and the helpers of tests.
+    let allowed = ["old_rules/", "params/revisions.rs", "ledger/params.rs", "testing.rs"];
+    let mut found = Vec::new();
+    for (path, text) in sources().into_iter().filter(|(path, _)| !is_test(path)) {
+        let Some(file) = path.strip_prefix("chain/src/") else { continue };
+        let mut code = text.lines().take_while(|line| *line != "mod tests {");
+        let asks = |line: &str| ["is_corrected", "Correction::"].iter().any(|word| line.contains(word));
+        if code.any(asks) && !allowed.iter().any(|place| file.starts_with(place)) {
+            found.push(path);
+        }
+    }
+    nothing("move what old revisions do from these files into chain/src/old_rules", &found);
 }

@@ -93,13 +93,13 @@ pub(in crate::calls) fn prepare(state: &mut Overlay<'_>, origin: &AccountId, cal
     };
     ensure(!names_escrow && *origin != ESCROW, CallError::CannotUseSystemAccount)?;
     if let Call::SetParam { param: ParamId::root_claim_threshold, netuid: Some(1..), .. } = call {
-        ensure(!params::is_corrected(state, Correction::StakeChecks), CallError::InvalidRootClaimThreshold)?;
+        return Err(
+            old_rules::staking::threshold_of_subnet(state).unwrap_or(CallError::InvalidRootClaimThreshold)
+        );
     }
     let is_gone = matches!(
         call,
-        Call::SetRootClaimType { .. }
-            | Call::SetParam { param: ParamId::num_root_claims, .. }
-            | Call::SetParam { param: ParamId::root_claim_threshold, netuid: Some(1..), .. }
+        Call::SetRootClaimType { .. } | Call::SetParam { param: ParamId::num_root_claims, .. }
     );
     ensure(!is_gone, CallError::ReplacedByBaskets)?;
     Ok(changed_on_root(call).filter_map(|hotkey| baskets::settle(state, hotkey)).collect())

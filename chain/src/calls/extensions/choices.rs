@@ -14,14 +14,15 @@ use crate::{
 
 /// The range of a parameter on this subnet, and who may set it there.
 pub fn terms(state: &dyn StateRead, netuid: u16, param: &Param) -> Param {
-    let is_corrected = params::is_corrected(state, Correction::SetterChecks);
+    if let Some(old) = old_rules::setters::terms(state, netuid, param) {
+        return old;
+    }
     let for_owner = |max| Param { max, who: WhoMaySet::Owner(param.min, max), rate: Rate::Setting, ..*param };
     match param.id {
         ParamId::max_allowed_uids if !is_null(state, netuid) => for_owner(MAX_UIDS.into()),
         ParamId::registration_allowed if has_two_ways(state, netuid) => {
-            Param { window: if is_corrected { Window::Frozen } else { Window::FrozenOwner }, ..for_owner(1) }
+            Param { window: Window::Frozen, ..for_owner(1) }
         }
-        _ if !is_corrected => *param,
         ParamId::difficulty | ParamId::min_difficulty if added_params::runtime(state).work_registration => {
             for_owner(param.max)
         }

@@ -20,8 +20,7 @@ pub(in crate::calls) fn associate_evm_key(
     evm_key: Address,
     (block_number, signature): (u64, &[u8]),
 ) -> CallResult {
-    let is_corrected = params::is_corrected(state, Correction::SubnetChecks);
-    ensure(is_corrected || stakes::owner(state, hotkey).is_some(), CallError::NonAssociatedColdKey)?;
+    old_rules::subnet_calls::check_owner_for_evm_key(state, hotkey)?;
     neurons::uid(state, netuid, hotkey).ok_or(CallError::HotKeyNotRegisteredInSubNet)?;
     let wait = added_params::network(state).evm_key_rate_limit;
     let has_waited =

@@ -140,7 +140,7 @@ fn call(state: &mut Overlay<'_>, context: Context<'_>, call: &Call, accepts: Acc
         (None, Accepts::Root | Accepts::Both) => Origin::key(&root),
         (Some(_), Accepts::Root) | (None, Accepts::Account) => return Err(CallError::BadOrigin),
     };
-    if params::is_corrected(state, Correction::SubstrateChecks)
+    if !old_rules::extrinsics::skips_substrate_checks(state)
         && let Err(error) = check_as_substrate(state, context, call)
     {
         return restrictions::check_call(state, context.block.number, origin, call).and(Err(error));
@@ -150,8 +150,7 @@ fn call(state: &mut Overlay<'_>, context: Context<'_>, call: &Call, accepts: Acc
         // The public network has no guardian. There only root enters safe mode.
         (CallError::NotGuardian, _) => CallError::BadOrigin,
         (CallError::InvalidValue, Call::SetParam { param, .. })
-            if !CHECKED_BY_SUBTENSOR.contains(param)
-                && params::is_corrected(state, Correction::SetterChecks) =>
+            if !CHECKED_BY_SUBTENSOR.contains(param) && !old_rules::setters::has_plain_errors(state) =>
         {
             CallError::InvalidAdminValue
         }

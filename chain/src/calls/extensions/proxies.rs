@@ -71,7 +71,7 @@ pub(super) fn check_filter(state: &dyn StateRead, filter: Filter, call: &Call) -
 
 /// Whether proxies have the checks that runtime 495 has added.
 pub(super) fn is_strict(state: &dyn StateRead) -> bool {
-    added_params::corrected_runtime(state, Correction::ProxyChecks).revised_checks
+    has_rule(state, RuntimeRule::StrictProxies)
 }
 
 /// The grant that a call uses (rule 1).

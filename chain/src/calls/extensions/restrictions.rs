@@ -34,7 +34,7 @@ pub(in crate::calls) fn check_call(
 fn shields_due_swap(state: &dyn StateRead, now: u64, signer: &AccountId, call: &Call) -> bool {
     // A ciphertext begins with a hash of 16 bytes, and the length of an encapsulated key of ML-KEM-768.
     matches!(call, Call::Remark { bytes } if bytes.get(16..18) == Some(&1_088u16.to_le_bytes()[..]))
-        && params::is_corrected(state, Correction::ShieldedSwaps)
+        && !old_rules::extrinsics::refuses_shielded_swaps(state)
         && swaps::announcement(state, signer).is_some_and(|swap| !swap.disputed && now >= swap.executable_at)
 }
 
@@ -79,7 +79,7 @@ pub fn is_free(state: &dyn StateRead, call: &Call) -> bool {
     match call {
         Call::Proxy { call, .. } | Call::DevImpersonate { call, .. } => is_free(state, call.call()),
         Call::ServeAxonTls { .. } => {
-            call.is_free() || params::is_corrected(state, Correction::FreeCertificates)
+            call.is_free() || !old_rules::extrinsics::charges_long_certificates(state)
         }
         _ => call.is_free(),
     }

@@ -42,11 +42,8 @@ pub(in crate::calls) fn buy(
         events.extend(stop_lending(state, &hotkey));
     }
     let price = subnets::state_of(state, ROOT).unwrap_or_default().burn;
-    let too_poor = if has_revised_checks(state) {
-        CallError::InsufficientTaoBalance
-    } else {
-        CallError::NotEnoughBalanceToStake
-    };
+    let too_poor =
+        old_rules::subnet_calls::too_poor_for_root(state).unwrap_or(CallError::InsufficientTaoBalance);
     ensure(accounts::spendable(state, origin) >= price, too_poor)?;
     accounts::withdraw(state, origin, price)?;
     issuance::destroy(state, price);
@@ -77,13 +74,10 @@ pub(in crate::calls) fn lend(state: &mut Overlay<'_>, netuid: u16, hotkey: &Acco
 /// Applies rule 4.
 fn stop_lending(state: &mut Overlay<'_>, hotkey: &AccountId) -> Vec<Event> {
     let mut netuids = subnets::netuids(state);
-    if corrected_runtime(state, Correction::RootLending).root_lending_follows_owner {
-        netuids.retain(|netuid| matches!(children::children(state, *netuid, hotkey)[..], [(u64::MAX, _)]));
-    } else {
-        netuids.retain(|netuid| {
-            all_to_owner(state, *netuid) == Some(children::children(state, *netuid, hotkey))
-        });
-    }
+    netuids.retain(|&netuid| match children::children(state, netuid, hotkey)[..] {
+        [(u64::MAX, child)] => !old_rules::staking::keeps_lending(state, netuid, &child),
+        _ => false,
+    });
     netuids.into_iter().filter_map(|netuid| children::set(state, netuid, hotkey, Vec::new())).collect()
 }
 

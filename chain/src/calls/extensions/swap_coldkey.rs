@@ -187,7 +187,7 @@ fn check_successor(
 }
 
 fn merges(state: &dyn StateRead) -> bool {
-    corrected_runtime(state, Correction::KeySwapChecks).merging_swaps
+    has_rule(state, RuntimeRule::MergingSwaps)
 }
 
 /// Checks rule 7.
@@ -222,7 +222,7 @@ fn swap(state: &mut Overlay<'_>, now: u64, old: &AccountId, new: &AccountId) -> 
     crate::ledger::collateral::swap_coldkey(state, old, new);
     let all = accounts::balance(state, old);
     accounts::transfer(state, old, new, all)?;
-    if params::is_corrected(state, Correction::KeySwapChecks) {
+    if !old_rules::coldkey_swaps::leaves_clock(state) {
         swaps::set_clock(state, new, now);
     }
     if is_complete {
@@ -270,10 +270,8 @@ pub(in crate::calls) fn set_disputed(
 
 /// Withdraws the announcement of `origin`.
 pub(in crate::calls) fn clear(state: &mut Overlay<'_>, now: u64, origin: &AccountId) -> CallResult {
-    let too_early = match params::is_corrected(state, Correction::KeySwapChecks) {
-        true => CallError::ColdkeySwapClearTooEarly,
-        false => CallError::ColdkeySwapReannouncedTooEarly,
-    };
+    let too_early =
+        old_rules::coldkey_swaps::early_clear(state).unwrap_or(CallError::ColdkeySwapClearTooEarly);
     ensure(is_replaceable(state, &pending(state, origin)?, now), too_early)?;
     swaps::set_announcement(state, origin, None);
     Ok(vec![Event::ColdkeySwapCleared { who: *origin }])

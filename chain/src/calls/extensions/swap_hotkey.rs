@@ -167,15 +167,7 @@ pub(in crate::calls) fn swap_hotkey(
     let network = params::network(state);
     let (coldkey, old_hotkey, new_hotkey) = (*origin, *swap.old, *swap.new);
     let cost = if swap.netuid.is_some() { network.key_swap_on_subnet_cost } else { network.key_swap_cost };
-    let check_interval = |state: &Overlay<'_>, netuid: u16| {
-        let has_waited =
-            has_waited(swaps::subnet_clock(state, netuid, origin), now, network.hotkey_swap_interval);
-        ensure(has_waited, CallError::HotKeySwapOnSubnetIntervalNotPassed)
-    };
-    let limited = limited_subnets(state, swap);
-    for &netuid in &limited {
-        check_interval(state, netuid)?;
-    }
+    let limited = check_intervals(state, now, origin, swap)?;
     let paid = pay(state, origin, Tao::new(cost), CallError::NotEnoughBalanceToPaySwapHotKey)?;
     swaps::set_clock(state, origin, now);
     let staying = match swap.keep_stake {
@@ -183,7 +175,6 @@ pub(in crate::calls) fn swap_hotkey(
         false => Staying::default(),
     };
     if let Some(netuid) = swap.netuid {
-        check_interval(state, netuid)?;
         stakes::own(state, swap.new, origin);
         swap_on(state, netuid, swap, staying, now)?;
         swaps::set_subnet_clock(state, netuid, origin, now);
@@ -203,17 +194,27 @@ pub(in crate::calls) fn swap_hotkey(
     Ok(vec![paid, Event::HotkeySwapped { coldkey, old_hotkey, new_hotkey }])
 }
 
-/// The subnets on which `hotkey_swap_interval` must have passed before the swap is paid: the one that it names, or else
-/// those on which the old hotkey has a UID or children.
-fn limited_subnets(state: &dyn StateRead, swap: &Swap<'_>) -> Vec<u16> {
-    if !params::is_corrected(state, Correction::KeySwapChecks) {
-        return Vec::new();
+/// Checks that `hotkey_swap_interval` has passed on the subnet that the swap names, or else on those on which the old
+/// hotkey has a UID or children. Returns these subnets.
+fn check_intervals(
+    state: &dyn StateRead,
+    now: u64,
+    origin: &AccountId,
+    swap: &Swap<'_>,
+) -> Result<Vec<u16>, CallError> {
+    if let Some(old) = old_rules::hotkey_swaps::check_intervals(state, now, origin, swap.netuid) {
+        return old;
     }
     let takes_part = |netuid| {
         neurons::uid(state, netuid, swap.old).is_some()
             || !children::children(state, netuid, swap.old).is_empty()
     };
-    swap.netuids(state).into_iter().filter(|netuid| swap.netuid.is_some() || takes_part(*netuid)).collect()
+    let mut netuids = swap.netuids(state);
+    netuids.retain(|netuid| swap.netuid.is_some() || takes_part(*netuid));
+    let interval = params::network(state).hotkey_swap_interval;
+    let has_passed = |netuid: &u16| has_waited(swaps::subnet_clock(state, *netuid, origin), now, interval);
+    ensure(netuids.iter().all(has_passed), CallError::HotKeySwapOnSubnetIntervalNotPassed)?;
+    Ok(netuids)
 }
 
 /// Withdraws `cost` from the coldkey and destroys the TAO. Fails with `error` if the balance is too low.
@@ -223,9 +224,8 @@ pub(in crate::calls) fn pay(
     cost: Tao,
     error: CallError,
 ) -> Result<Event, CallError> {
-    if params::is_corrected(state, Correction::KeySwapChecks) {
-        ensure(accounts::spendable(state, coldkey) >= cost, error)?;
-    }
+    let can_pay = accounts::spendable(state, coldkey) >= cost;
+    ensure(can_pay || old_rules::hotkey_swaps::may_spend_deposit(state), error)?;
     accounts::withdraw(state, coldkey, cost).map_err(|_| error)?;
     issuance::destroy(state, cost);
     Ok(Event::PricePaid { who: *coldkey, amount: cost })
@@ -239,28 +239,25 @@ fn has_waited(last: Option<u64>, now: u64, interval: u64) -> bool {
 
 fn check(state: &dyn StateRead, now: u64, origin: &AccountId, swap: &Swap<'_>) -> Result<(), CallError> {
     let Swap { old, new, netuid, keep_stake } = *swap;
-    let is_per_subnet = corrected_runtime(state, Correction::KeySwapChecks).merging_swaps;
-    let exists = || netuid.is_none_or(|netuid| subnets::exists(state, netuid));
-    ensure(!is_per_subnet || exists(), CallError::SubnetNotExists)?;
-    let is_own = stakes::owner(state, old) == Some(*origin) && stakes::is_new_or_owned(state, new, origin);
-    ensure(is_own, CallError::NonAssociatedColdKey)?;
-    ensure(old != new, CallError::NewHotKeyIsSameWithOld)?;
-    let has_collateral = |netuid| collateral::collateral(state, netuid, old, origin).is_some();
-    let is_blocked = keep_stake
-        && added_params::runtime(state).collateral
-        && swap.netuids(state).into_iter().any(has_collateral);
-    ensure(!is_blocked, CallError::KeepStakeBlockedByCollateral)?;
-    check_hotkey(new)?;
-    ensure(exists(), CallError::SubnetNotExists)?;
+    if let Some(result) = old_rules::hotkey_swaps::check(state, now, origin, (old, new), netuid, keep_stake) {
+        return result;
+    }
+    let is_per_subnet = has_rule(state, RuntimeRule::HotkeySwapsPerSubnet);
+    let subnet =
+        ensure(netuid.is_none_or(|netuid| subnets::exists(state, netuid)), CallError::SubnetNotExists);
+    let keys = check_keys(state, origin, swap);
+    // Runtime 495 reports the subnet first, and 425 the keys.
+    match is_per_subnet {
+        true => subnet.and(keys)?,
+        false => keys.and(subnet)?,
+    }
+    let limit = params::network(state).tx_rate_limit;
+    let has_waited = is_per_subnet || limit == 0 || has_waited(swaps::clock(state, origin), now, limit);
+    ensure(has_waited, CallError::HotKeySetTxRateLimitExceeded)?;
     let is_swapped_on = |on| netuid.is_none_or(|netuid| netuid == on);
     let counts = |on| on != ROOT || children::lends_to_new_subnets(state, new);
     let mut slots = neurons::registrations(state, new).into_iter().map(|(on, _)| on);
     let has_slot = slots.any(|on| is_swapped_on(on) && counts(on));
-    let is_rate_first = params::is_corrected(state, Correction::KeySwapChecks);
-    ensure(is_rate_first || !has_slot, CallError::HotKeyAlreadyRegisteredInSubNet)?;
-    let limit = params::network(state).tx_rate_limit;
-    let has_waited = is_per_subnet || limit == 0 || has_waited(swaps::clock(state, origin), now, limit);
-    ensure(has_waited, CallError::HotKeySetTxRateLimitExceeded)?;
     ensure(!has_slot, CallError::HotKeyAlreadyRegisteredInSubNet)?;
     if !is_swapped_on(ROOT) {
         return Ok(());
@@ -270,6 +267,20 @@ fn check(state: &dyn StateRead, now: u64, origin: &AccountId, swap: &Swap<'_>) -
     ensure(is_clean && has_room_for_basket, CallError::NewHotKeyNotCleanForRootSwap)?;
     let is_bound = !keep_stake && authorities::is_slashable(state, old, origin, now);
     ensure(!is_bound, CallError::StakeUnavailable)
+}
+
+/// Checks that `origin` can give up the old hotkey, and use the new one.
+fn check_keys(state: &dyn StateRead, origin: &AccountId, swap: &Swap<'_>) -> Result<(), CallError> {
+    let Swap { old, new, keep_stake, .. } = *swap;
+    let is_own = stakes::owner(state, old) == Some(*origin) && stakes::is_new_or_owned(state, new, origin);
+    ensure(is_own, CallError::NonAssociatedColdKey)?;
+    ensure(old != new, CallError::NewHotKeyIsSameWithOld)?;
+    let has_collateral = |netuid| collateral::collateral(state, netuid, old, origin).is_some();
+    let is_blocked = keep_stake
+        && added_params::runtime(state).collateral
+        && swap.netuids(state).into_iter().any(has_collateral);
+    ensure(!is_blocked, CallError::KeepStakeBlockedByCollateral)?;
+    check_hotkey(new)
 }
 
 /// Moves everything on one subnet.

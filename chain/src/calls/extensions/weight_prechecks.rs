@@ -28,11 +28,10 @@ pub(in crate::calls) fn check(
     hotkey: &AccountId,
     call: &Call,
 ) -> Result<(), CallError> {
-    if !params::is_corrected(state, Correction::WeightPrechecks) {
+    if old_rules::weights::skips_prechecks(state) {
         return Ok(());
     }
-    let caller =
-        Caller { state, now, hotkey, is_strict: added_params::runtime(state).stricter_weight_prechecks };
+    let caller = Caller { state, now, hotkey, is_strict: has_rule(state, RuntimeRule::StrictWeightChecks) };
     match call {
         Call::BatchSetWeights { netuids, weights, version_keys } => {
             caller.check_batch(netuids, &[weights.len(), version_keys.len()])

@@ -3,7 +3,8 @@
 use crate::{
     calls::COMMIT_REVEAL_VERSION,
     ledger::{added_params, contracts::chain_id, params, stakes::DEFAULT_TAKE, subnets},
-    params::{NetworkParams, SubnetParams, revisions::Correction},
+    old_rules,
+    params::{NetworkParams, SubnetParams},
 };
 
 const NETWORK: NetworkParams = NetworkParams::DEFAULT;
@@ -28,8 +29,8 @@ functions! { state, value, caller;
             ]
         };
         read "getGlobalProtocolConfig()" () => {
-            let is_seen = params::is_corrected(state, Correction::ContractsSeeMechanismLimit);
-            let limit = if is_seen { added_params::network(state).max_mechanism_count } else { 2 };
+            let old = old_rules::precompiles::mechanism_limit(state);
+            let limit = old.unwrap_or_else(|| added_params::network(state).max_mechanism_count);
             (u16::from(limit), COMMIT_REVEAL_VERSION, params::network(state).network_registration_start_block, 0u64)
         };
     }

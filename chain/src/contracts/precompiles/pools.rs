@@ -8,7 +8,8 @@ use crate::{
         emission, params,
         subnets::{self, ROOT, SubnetState},
     },
-    params::{ParamId, revisions::Correction},
+    old_rules,
+    params::ParamId,
     query::Price,
 };
 use taonet_subnets::{
@@ -66,8 +67,7 @@ fn subnet(state: &Metered<'_>, netuid: u16) -> SubnetState {
 }
 
 fn reservoir(state: &Metered<'_>, netuid: u16) -> Reservoir {
-    let is_seen = params::is_corrected(state, Correction::ContractsSeeReservoirs);
-    if is_seen { emission::reservoir(state, netuid) } else { Reservoir::default() }
+    old_rules::precompiles::reservoir(state).unwrap_or_else(|| emission::reservoir(state, netuid))
 }
 
 fn in_wei(price: U64F64) -> u128 {

@@ -8,12 +8,9 @@ use crate::{
     Call, CallError, ProxyType,
     calls::origins,
     contracts::abi::{self, Argument, Arguments},
-    extrinsic::request::{REGISTER, Request},
-    ledger::{
-        params::is_corrected,
-        proxies::{self, Deposit, MAX_PENDING, MAX_PROXIES, Pure},
-    },
-    params::revisions::Correction,
+    extrinsic::request::Request,
+    ledger::proxies::{self, Deposit, MAX_PENDING, MAX_PROXIES, Pure},
+    old_rules,
 };
 
 functions! { state, value, caller;
@@ -85,7 +82,7 @@ fn bytes(items: &[u16]) -> Result<Vec<u8>, CallError> {
 
 /// Makes an encoded `Proxy.proxy`, with the rights that it would have in an extrinsic. Fails if the inner call fails.
 fn proxy_call(caller: &mut Caller<'_, '_, '_>, encoded: &[u8]) -> Result<(), CallError> {
-    let unknown = (!is_corrected(caller.backend.state, Correction::SubnetChecks)).then_some(REGISTER);
+    let unknown = old_rules::precompiles::unknown_call(caller.backend.state);
     let request = Request::decode(encoded, unknown).ok_or(CallError::UndecodableCall)?;
     let Request::Proxy(call, ..) = &request else { return Err(CallError::UndecodableCall) };
     caller.pay_for(caller.address, call)?;

@@ -6,7 +6,8 @@ use crate::{
     call::SubnetIdentity,
     contracts::abi::Output,
     ledger::{added_params, emission, epochs, params, subnets, work},
-    params::{ParamId as Id, revisions::Correction},
+    old_rules,
+    params::ParamId as Id,
 };
 
 functions! { state, value, caller;
@@ -134,8 +135,7 @@ fn identity(texts: [String; 6], logo_url: String, additional: String) -> Box<Sub
 
 fn capacity(state: &Metered<'_>, netuid: u16) -> impl Output + use<> {
     let of = params::subnet(state, netuid);
-    let has_split = params::is_corrected(state, Correction::ContractsSeeOwnerCut)
-        && added_params::runtime(state).owner_split;
+    let has_split = !old_rules::precompiles::ignores_split(state) && added_params::runtime(state).owner_split;
     let has_cut = if has_split { emission::split(state, netuid).owner > 0 } else { of.owner_cut_enabled };
     (
         [of.min_allowed_uids, of.max_allowed_uids, of.max_allowed_validators, of.adjustment_interval],

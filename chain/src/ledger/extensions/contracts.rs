@@ -4,7 +4,7 @@ use crate::ledger::{added_params, params};
 use crate::{
     crypto::Hash,
     ethereum::{Address, DEV_CHAIN_ID, keccak},
-    params::revisions::Correction,
+    old_rules,
     state::{Overlay, StateRead, table::tables},
 };
 
@@ -48,7 +48,7 @@ pub(crate) fn init_chain_id(state: &mut Overlay<'_>, id: u64) {
 /// Gives a development network the CREATE2 deployer.
 pub(crate) fn init_deployer(state: &mut Overlay<'_>) {
     if params::settings(state).dev
-        && params::is_corrected(state, Correction::Create2Deployer)
+        && !old_rules::settings::has_no_deployer(state)
         && let (Some(address), Ok(code)) = (Address::from_hex(DEPLOYER), hex::decode(DEPLOYER_CODE))
     {
         put_code(state, address, code);

@@ -9,8 +9,8 @@ use crate::{
     call::{Call, ProxyType},
     crypto::{AccountId, Domain, Hash},
     extrinsic::blake2_256,
-    ledger::added_params::corrected_runtime,
-    params::revisions::Correction,
+    ledger::added_params::has_rule,
+    params::runtimes::RuntimeRule,
     state::{Overlay, StateRead, table::tables},
 };
 use borsh::{BorshDeserialize, BorshSerialize};
@@ -108,7 +108,7 @@ pub fn call_hash(call: &Call) -> Hash {
 #[doc(hidden)]
 pub fn may_batch(state: &dyn StateRead, proxy_type: ProxyType) -> bool {
     !matches!(proxy_type, ProxyType::Weights | ProxyType::Validate)
-        || !corrected_runtime(state, Correction::WeightProxies).unbatched_weight_proxies
+        || !has_rule(state, RuntimeRule::UnbatchedWeightProxies)
 }
 
 /// The grants of a real account.

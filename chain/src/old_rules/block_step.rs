@@ -1,0 +1,14 @@
+//! The block step under revision 1.
+
+use super::{Correction, lacks};
+use crate::state::StateRead;
+
+/// The stored root proportion does not count a reservoir's alpha as issued.
+pub(crate) fn ignores_reservoirs(state: &dyn StateRead) -> bool {
+    lacks(state, Correction::RootProportionWithReservoir)
+}
+
+/// The emission gate of a small network keeps a bar at which it overflows.
+pub(crate) fn lets_gate_overflow(state: &dyn StateRead) -> bool {
+    lacks(state, Correction::SmallNetworkBar)
+}

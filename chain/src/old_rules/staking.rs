@@ -1,0 +1,45 @@
+//! Takes, lending and claims under revision 1.
+
+use super::{Correction, lacks};
+use crate::{
+    crypto::AccountId,
+    error::{CallError, ensure},
+    ledger::{
+        params, stakes,
+        subnets::{self, ROOT},
+    },
+    state::StateRead,
+};
+use std::cmp::Ordering;
+
+/// The checks of a new take. The range comes last, and only the end towards which the take moves.
+pub(crate) fn check_take(
+    state: &dyn StateRead,
+    coldkey: &AccountId,
+    hotkey: &AccountId,
+    take: u16,
+    direction: Ordering,
+) -> Option<Result<(), CallError>> {
+    lacks(state, Correction::TakeRange).then(|| {
+        let owner = stakes::owner(state, hotkey).ok_or(CallError::HotKeyAccountNotExists)?;
+        ensure(owner == *coldkey, CallError::NonAssociatedColdKey)?;
+        let has_direction = stakes::take(state, hotkey).is_none_or(|current| take.cmp(&current) == direction);
+        ensure(has_direction, CallError::DelegateTakeTooLow)?;
+        let network = params::network(state);
+        match direction {
+            Ordering::Greater => ensure(take <= network.max_delegate_take, CallError::DelegateTakeTooHigh),
+            _ => ensure(take >= network.min_delegate_take, CallError::DelegateTakeTooLow),
+        }
+    })
+}
+
+/// A replaced member of root keeps lending everything to `child`, unless that is the subnet's owner hotkey.
+pub(crate) fn keeps_lending(state: &dyn StateRead, netuid: u16, child: &AccountId) -> bool {
+    let owner_hotkey = || subnets::subnet(state, netuid).filter(|_| netuid != ROOT)?.owner_hotkey;
+    lacks(state, Correction::RootLending) && owner_hotkey() != Some(*child)
+}
+
+/// The error for setting a subnet's `root_claim_threshold` on a network with baskets.
+pub(crate) fn threshold_of_subnet(state: &dyn StateRead) -> Option<CallError> {
+    lacks(state, Correction::StakeChecks).then_some(CallError::ReplacedByBaskets)
+}
