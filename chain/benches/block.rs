@@ -5,12 +5,13 @@ use criterion::{BatchSize, Criterion, criterion_group, criterion_main};
 use std::hint::black_box;
 use taonet_chain::{
     Body, Call, DevOptions, Genesis, Keypair, Transaction, keys::DEV_ACCOUNTS, memory::MemoryChain,
-    state::tree::Tree,
+    params::revisions::Revision, state::tree::Tree,
 };
 use taonet_subnets::amount::Tao;
 
 fn dev() -> MemoryChain {
-    MemoryChain::new(&Genesis::dev(DevOptions::default())).expect("the preset builds")
+    MemoryChain::new(&Genesis::dev(DevOptions::default()).with_revision(Revision::LATEST))
+        .expect("the preset builds")
 }
 
 /// Returns `count` signed transfers between the dev accounts, ordered by nonce.

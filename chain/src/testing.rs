@@ -129,13 +129,22 @@ pub(crate) type Row = (&'static str, Setup, &'static str, Call, CallError);
 
 /// Checks that the call of each row fails in block `number` with the expected error, and that the call changes nothing.
 pub(crate) fn check_errors(number: u64, rows: Vec<Row>) {
-    let base = dev_state();
+    check_errors_under(Revision::LATEST, number, rows);
+}
+
+/// Like [`check_errors`], for checks of which an old revision has its own copy.
+pub(crate) fn check_errors_under_all_revisions(number: u64, rows: &[Row]) {
+    Revision::all().for_each(|revision| check_errors_under(revision, number, rows.to_vec()));
+}
+
+fn check_errors_under(revision: Revision, number: u64, rows: Vec<Row>) {
+    let base = chain_of(revision).state;
     for (name, setup, signer, failing, error) in rows {
         let mut before = Overlay::new(&base);
         setup(&mut before);
         let mut after = Overlay::new(&base);
         setup(&mut after);
-        assert_eq!(call(&mut after, number, signer, &failing), Err(error), "{name}");
+        assert_eq!(call(&mut after, number, signer, &failing), Err(error), "{name}, revision {revision}");
         assert_eq!(after.into_changes(), before.into_changes(), "{name}: the failed call changed the state");
     }
 }

@@ -11,6 +11,7 @@ use taonet_chain::{
     AccountId, BlockContext, Call, Domain, Genesis, Hash, MainnetOptions, dispatch,
     genesis::{GenesisNeuron, GenesisRootStake, GenesisStake, GenesisSubnet, ParamText},
     memory::MemoryChain,
+    params::revisions::Revision,
     state::{Changes, Overlay, StateRead, tree::Tree},
 };
 use taonet_subnets::amount::{Alpha, Tao};
@@ -66,7 +67,8 @@ impl World {
             sudo: account(b's', 0, 0),
             authorities: vec![account(b'a', 0, 0)],
             accounts: (0..ROOT_STAKERS).map(|index| (root_staker(index), Tao::whole(10))).collect(),
-        });
+        })
+        .with_revision(Revision::LATEST);
         let texts = |values: &[(&str, i128)]| {
             values.iter().map(|(name, value)| ((*name).to_owned(), ParamText::from(value))).collect()
         };

@@ -50,7 +50,10 @@ use crate::{
     params::{NetworkParams, Param, ParamId, Scope, Setting, SubnetParams, WhoMaySet},
     state::{MemoryState, Overlay, StateRead},
     step::step,
-    testing::{Row, account, block, body, call, chain, check_errors, dev_state, key, prefix, signed},
+    testing::{
+        Row, account, block, body, call, chain, check_errors, check_errors_under_all_revisions, dev_genesis,
+        dev_genesis_with, dev_state, key, prefix, signed,
+    },
     violations,
 };
 use std::collections::{BTreeMap, BTreeSet};
@@ -358,7 +361,7 @@ fn the_receipt_has_the_inner_error_and_the_signer_pays() {
 
 #[test]
 fn other_networks_refuse_development_calls() {
-    let mut genesis = Genesis::dev(DevOptions::default());
+    let mut genesis = dev_genesis();
     genesis.dev = false;
     let mut chain = MemoryChain::new(&genesis).expect("the genesis builds");
     let calls = [fund(NOBODY, 7_000), dev_set(Some(1), "tempo", 7), as_account("//Bob", pay(NOBODY, 5_000))];

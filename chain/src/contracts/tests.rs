@@ -20,7 +20,7 @@ use super::{
     wei,
 };
 use crate::{
-    AccountId, AxonInfo, Call, DevOptions, Event, Genesis, Hash, PrometheusInfo, Reveal, dispatch,
+    AccountId, AxonInfo, Call, Event, Hash, PrometheusInfo, Reveal, dispatch,
     ethereum::keccak,
     genesis::GenesisSubnet,
     ledger::{accounts, params, subnets},
@@ -28,7 +28,7 @@ use crate::{
     params::ParamId,
     query,
     state::Overlay,
-    testing::{account, block, change, key},
+    testing::{account, block, change, dev_genesis, key},
 };
 use std::collections::BTreeSet;
 use taonet_subnets::{
@@ -71,7 +71,7 @@ impl World {
     /// Creates three subnets, two of which have a price below 1. Subnet 1 has run an epoch in which its validators set
     /// different weights.
     fn new() -> World {
-        let mut genesis = Genesis::dev(DevOptions::default());
+        let mut genesis = dev_genesis();
         genesis.params.insert("all_precompiles".to_owned(), true.into());
         for (netuid, tao) in [(2, Tao::whole(1_111)), (3, Tao::whole(2_777))] {
             let name = format!("copy{netuid}");

@@ -2,8 +2,8 @@
 //! building and executing a block give the same result.
 
 use crate::{
-    AccountId, AxonInfo, Block, Body, Call, CallError, Certificate, DevOptions, Error, Event, Evidence,
-    Genesis, Hash, InvalidTransaction, Proof, Transaction, Vote, VoteKind,
+    AccountId, AxonInfo, Block, Body, Call, CallError, Certificate, Error, Event, Evidence, Hash,
+    InvalidTransaction, Proof, Transaction, Vote, VoteKind,
     admit::{self, MAX_NONCE_AHEAD},
     authority::Authority,
     beacon::round_secret,
@@ -11,7 +11,7 @@ use crate::{
     fees,
     ledger::{accounts, authorities, issuance, params::settings, stakes},
     memory::MemoryChain,
-    testing::{account, body, chain, change, key, signed},
+    testing::{account, body, chain, change, dev_genesis, key, signed},
 };
 use taonet_subnets::amount::{Alpha, Tao};
 
@@ -129,7 +129,7 @@ fn a_nonce_is_used_once_and_in_order() {
 #[test]
 fn a_block_stays_within_bytes_and_cost() {
     for (bytes, cost) in [(2_000, 250_000), (1 << 20, 1_000)] {
-        let mut genesis = Genesis::dev(DevOptions::default());
+        let mut genesis = dev_genesis();
         (genesis.limits.block_bytes, genesis.limits.block_cost) = (bytes, cost);
         let mut chain = MemoryChain::new(&genesis).expect("the preset builds");
         let base = body(&chain, "//Alice", pay("//Bob", Tao::whole(1)));
@@ -155,7 +155,7 @@ fn serve(certificate: Vec<u8>) -> Call {
 
 #[test]
 fn free_calls_leave_half_of_a_block_to_paid_calls() {
-    let mut genesis = Genesis::dev(DevOptions::default());
+    let mut genesis = dev_genesis();
     genesis.limits.block_cost = 1_000;
     let chain = MemoryChain::new(&genesis).expect("the preset builds");
     let row = |signer: &str, call: Call| -> Vec<Transaction> {
@@ -266,7 +266,7 @@ fn proven_misbehaviour_takes_an_authority_off_the_list_once() {
 
 #[test]
 fn evidence_that_proves_nothing_is_left_out() {
-    let mut genesis = Genesis::dev(DevOptions::default());
+    let mut genesis = dev_genesis();
     genesis.limits.evidence_window = 2;
     let mut chain = MemoryChain::new(&genesis).expect("the preset builds");
     (0..4).for_each(|_| drop(chain.produce(Vec::new())));

@@ -2,14 +2,14 @@
 
 use super::*;
 use crate::{
-    Call, DevOptions, Event, Genesis,
+    Call, Event,
     conformance::{Write, write},
     genesis::ParamText,
     ledger::added_params,
     memory::MemoryChain,
     query,
     state::{Overlay, tree::Tree},
-    testing::{account, call, dev_state, latest_chain, latest_genesis},
+    testing::{account, call, dev_genesis, dev_state, latest_chain, latest_genesis},
     violations,
 };
 use std::{collections::BTreeSet, fmt::Write as _};
@@ -298,7 +298,7 @@ fn a_genesis_sets_added_parameters_where_they_belong() {
 
 #[test]
 fn new_subnets_start_with_the_added_parameters_of_the_genesis() {
-    let mut genesis = Genesis::dev(DevOptions::default());
+    let mut genesis = dev_genesis();
     genesis.new_subnet.insert("max_timelocked_commits".to_owned(), ParamText::from(3));
     let chain = MemoryChain::new(&genesis).expect("the genesis is valid");
     let mut state = Overlay::new(&chain.state);

@@ -22,7 +22,7 @@ use crate::{
     query,
     state::{MemoryState, Overlay, StateRead},
     step::step,
-    testing::{account, block, call, chain, dev_state, signed},
+    testing::{account, any_revision, block, call, chain, dev_genesis, dev_genesis_with, dev_state, signed},
     violations,
 };
 use proptest::prelude::*;
@@ -93,7 +93,7 @@ impl StateRead for Recording {
 #[test]
 fn a_quiet_block_touches_the_same_entries_however_many_neurons_there_are() {
     let touched = |more_miners: u8| {
-        let mut genesis = Genesis::dev(DevOptions::default());
+        let mut genesis = dev_genesis();
         let miner = |number| account(&format!("//more//{number}"));
         let miners = (0..more_miners).map(miner);
         let neuron = |hotkey| GenesisNeuron { hotkey, coldkey: hotkey, permit: false, history: None };
@@ -307,7 +307,7 @@ fn a_cap_that_is_too_low_starves_the_highest_subnets() {
     // epoch. With a cap of three, all seven do.
     let tempo = 3;
     for (cap, served) in [("2", 6), ("3", 7)] {
-        let mut genesis = Genesis::dev(DevOptions { tempo, ..DevOptions::default() });
+        let mut genesis = dev_genesis_with(DevOptions { tempo, ..DevOptions::default() });
         genesis.params.insert("max_epochs_per_block".to_owned(), ParamText::from(cap));
         let first = genesis.subnets[0].clone();
         genesis.subnets.extend((2..8).map(|netuid| GenesisSubnet { netuid, ..first.clone() }));
@@ -487,7 +487,7 @@ fn bought_alpha_left_circulation_under_the_first_rule() {
 
 #[test]
 fn genesis_names_the_rules() -> Result<(), Error> {
-    let mut genesis = Genesis::dev(DevOptions::default());
+    let mut genesis = dev_genesis();
     genesis.params.insert("share_rule".to_owned(), ParamText("flow".to_owned()));
     genesis.params.insert("injection_rule".to_owned(), ParamText("alpha_emission".to_owned()));
     let read = Genesis::from_toml(&genesis.to_toml())?;
@@ -534,8 +534,9 @@ proptest! {
     #[test]
     fn each_registration_price_falls_by_its_own_half_life(
         half_lives in prop::collection::vec(prop_oneof![1u32..4, 1u32..=36_100], 2..8),
+        revision in any_revision(),
     ) {
-        let mut genesis = Genesis::dev(DevOptions::default());
+        let mut genesis = dev_genesis().with_revision(revision);
         let first = genesis.subnets.remove(0);
         for (netuid, half_life) in (1..).zip(half_lives) {
             let mut subnet = GenesisSubnet { netuid, ..first.clone() };

@@ -2,14 +2,8 @@
 
 use super::{NOW, Row, SUBNETS, account, apply, block, genesis, row, stranger};
 use taonet_chain::{
-    Call,
-    extrinsic::calls::xxhash_128,
-    ledger::baskets,
-    memory::MemoryChain,
-    params::{revisions::Revision, runtimes::Runtime},
-    state::MemoryState,
-    state::Overlay,
-    step,
+    Call, extrinsic::calls::xxhash_128, ledger::baskets, memory::MemoryChain, params::runtimes::Runtime,
+    state::MemoryState, state::Overlay, step,
 };
 use taonet_subnets::amount::{Alpha, Tao};
 
@@ -48,7 +42,9 @@ pub(crate) fn crowded() -> MemoryState {
 pub(crate) fn rows() -> Vec<Row> {
     let split = taonet_subnets::emission::split::Split::with_owner_cut(1).parts();
     let (hotkey, new_hotkey, amount) = (account("//val-b"), account("//new"), Tao::whole(1_000));
+    let kappa = [xxhash_128("SubtensorModule"), xxhash_128("Kappa"), vec![1, 0]].concat();
     vec![
+        row("//Alice", Call::DevSetStorage { items: vec![(kappa, vec![9, 0]); 20] }),
         row("//Ferdie", Call::ClaimRoot { subnets: [].into() }),
         row("//Ferdie", Call::ClaimRootWithHotkey { hotkey }),
         row("//Two", Call::StakeIntoBasket { hotkey, amount }),
@@ -64,11 +60,4 @@ pub(crate) fn rows() -> Vec<Row> {
         row("//Alice", Call::DissolveNetwork { netuid: 2 }),
         row("//Three", Call::RegisterNetwork { hotkey: new_hotkey }),
     ]
-}
-
-/// A state of the newest revision, and the calls that only it has.
-pub(crate) fn corrected() -> (MemoryState, Vec<Row>) {
-    let state = MemoryChain::new(&genesis().with_revision(Revision::LATEST)).expect("it builds").state;
-    let key = [xxhash_128("SubtensorModule"), xxhash_128("Kappa"), vec![1, 0]].concat();
-    (state, vec![row("//Alice", Call::DevSetStorage { items: vec![(key, vec![9, 0]); 20] })])
 }

@@ -55,7 +55,7 @@ impl StateRead for Counted<'_> {
 
 /// The names of the calls that `rows()` does not cover.
 fn without_row() -> Vec<String> {
-    let rows = [rows(), latest::rows(), miners::rows(), latest::corrected().1];
+    let rows = [rows(), latest::rows(), miners::rows()];
     let named: BTreeSet<&str> = rows.iter().flatten().map(|row| row.call.name()).collect();
     let all = (0..=u8::MAX).filter_map(|number| {
         // The call's number, followed by enough zero bytes to decode the fields of any call.

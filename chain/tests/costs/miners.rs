@@ -5,7 +5,7 @@ use taonet_chain::{
     Call, DevOptions, Genesis, Hash,
     genesis::{GenesisNeuron, GenesisSubnet, ParamText},
     memory::MemoryChain,
-    params::{ParamId, runtimes::Runtime},
+    params::{ParamId, revisions::Revision, runtimes::Runtime},
     state::{MemoryState, Overlay},
     step,
 };
@@ -14,8 +14,9 @@ use taonet_subnets::{amount::Alpha, null::MAX_NULL_UIDS, registration::work::Cha
 /// All 2,500 slots of subnet 1 are taken, and the leader has weighted them all. `//Two` has collateral with 31 hotkeys.
 /// Subnet 2 is full under Yuma.
 pub(crate) fn crowded() -> MemoryState {
-    let mut genesis =
-        Genesis::dev(DevOptions { tempo: 100, ..DevOptions::default() }).with_runtime(Runtime::LATEST);
+    let mut genesis = Genesis::dev(DevOptions { tempo: 100, ..DevOptions::default() })
+        .with_runtime(Runtime::LATEST)
+        .with_revision(Revision::LATEST);
     let (hotkey, coldkey) = (|uid| stranger(b'm', uid), |uid| stranger(b'c', uid));
     let miner =
         |uid| GenesisNeuron { hotkey: hotkey(uid), coldkey: coldkey(uid), permit: false, history: None };

@@ -26,7 +26,7 @@ use taonet_chain::{
         swaps::coldkey_hash,
     },
     memory::MemoryChain,
-    params::Param,
+    params::{Param, revisions::Revision},
     roles::payments::ChannelView,
     state::{MemoryState, Overlay, StateRead},
     step,
@@ -158,7 +158,7 @@ fn nominate(state: &mut MemoryState) {
 }
 
 fn genesis() -> Genesis {
-    let mut genesis = Genesis::dev(DevOptions::default());
+    let mut genesis = Genesis::dev(DevOptions::default()).with_revision(Revision::LATEST);
     genesis.params.insert("all_precompiles".to_owned(), true.into());
     let values = [
         ("pending_childkey_cooldown", 0),
@@ -219,13 +219,8 @@ impl Row {
 }
 
 /// Each row with the worst-case state of its runtime.
-pub(crate) fn worlds() -> [(MemoryState, Vec<Row>); 4] {
-    [
-        (crowded(), rows()),
-        (latest::crowded(), latest::rows()),
-        (miners::crowded(), miners::rows()),
-        latest::corrected(),
-    ]
+pub(crate) fn worlds() -> [(MemoryState, Vec<Row>); 3] {
+    [(crowded(), rows()), (latest::crowded(), latest::rows()), (miners::crowded(), miners::rows())]
 }
 
 /// A row for each call of the first runtime.

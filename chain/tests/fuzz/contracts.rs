@@ -3,6 +3,7 @@
 use super::{
     engine::{Random, damaged, fuzz, one_form},
     replays::apply_explained,
+    under_all_rules,
     wallet::*,
 };
 use std::cell::Cell;
@@ -507,7 +508,7 @@ fn program(random: &mut Random, known: &[Address]) -> Vec<u8> {
 
 #[test]
 fn random_contracts_among_native_calls_conserve_tao_and_alpha() {
-    let (start, hotkey) = (chain(), account("//val-a"));
+    let (starts, hotkey) = (under_all_rules(&genesis()), account("//val-a"));
     let inputs = [
         add_stake(),
         input("addStake(bytes32,uint256,uint256)", &[hotkey.0, word(3 * TAO), word(1)]),
@@ -522,10 +523,10 @@ fn random_contracts_among_native_calls_conserve_tao_and_alpha() {
         input("simSwapAlphaForTao(uint16,uint64)", &[word(1), word(u64::MAX)]),
     ];
     let (mut cases, mut staked, mut full) = (0, 0, 0);
-    let execution_gas = settings(&start.state).execution_gas();
+    let execution_gas = settings(&chain().state).execution_gas();
     fuzz(60, |random| {
-        let (mut chain, mut known) =
-            (start.clone(), [1, 0x800, 0x804, 0x805, 0x805, 0x805, 0x808].map(precompile).to_vec());
+        let mut chain = random.pick(&starts).expect("some").clone();
+        let mut known = [1, 0x800, 0x804, 0x805, 0x805, 0x805, 0x808].map(precompile).to_vec();
         for _ in 0..10 {
             known.push(deploy(&mut chain, &program(random, &known)));
             // The filler burns all its gas with an invalid instruction, leaving too little for the other transactions.

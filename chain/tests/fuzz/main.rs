@@ -24,7 +24,7 @@ use taonet_chain::{
     keys::DEV_ACCOUNTS,
     ledger::accounts,
     memory::MemoryChain,
-    params::Param,
+    params::{Param, revisions::Revision, runtimes::Runtime},
     state::{StateRead, tree::Proof},
     violations,
 };
@@ -80,9 +80,24 @@ fn transactions(genesis: Hash) -> Vec<Transaction> {
     (0..).zip(calls()).map(|(nonce, call)| Transaction::sign(&key(), body(nonce, call))).collect()
 }
 
+/// The dev genesis under the newest revision.
+fn dev_genesis() -> Genesis {
+    Genesis::dev(DevOptions::default()).with_revision(Revision::LATEST)
+}
+
+/// The chain of a genesis under each runtime and each revision, for a case to draw from.
+fn under_all_rules(genesis: &Genesis) -> Vec<MemoryChain> {
+    let under = |runtime, revision| {
+        MemoryChain::new(&genesis.clone().with_runtime(runtime).with_revision(revision)).expect("it builds")
+    };
+    Revision::all()
+        .flat_map(|revision| Runtime::ALL.iter().map(move |runtime| under(runtime, revision)))
+        .collect()
+}
+
 /// A dev chain after a few blocks, and its last block.
 fn chain() -> (MemoryChain, Block) {
-    let mut chain = MemoryChain::new(&Genesis::dev(DevOptions::default())).expect("a preset");
+    let mut chain = MemoryChain::new(&dev_genesis()).expect("a preset");
     chain.produce(Vec::new());
     let block = chain.produce(transactions(chain.genesis())).0;
     (chain, block)
@@ -218,7 +233,7 @@ fn proofs_decode_or_fail_and_no_change_proves_anything() {
 #[test]
 fn stored_values_decode_or_fail() {
     let (chain, _) = chain();
-    let mut fresh = MemoryChain::new(&Genesis::dev(DevOptions::default())).expect("a preset");
+    let mut fresh = MemoryChain::new(&dev_genesis()).expect("a preset");
     let (_, outcome) = fresh.produce(transactions(chain.genesis()));
     assert!(outcome.receipts.iter().any(|receipt| receipt.result.is_err()), "{:?}", outcome.receipts);
     decoders::<Head>(&[chain.head], |_| {});
@@ -271,10 +286,10 @@ fn no_call_breaks_the_ledger() {
     let mut known: Vec<AccountId> = keys.iter().map(Keypair::account).collect();
     known.extend(DEV_ACCOUNTS.iter().map(|uri| Keypair::from_uri(uri).expect("a URI").account()));
     known.push(AccountId([0; 32]));
-    let start = MemoryChain::new(&Genesis::dev(DevOptions::default())).expect("a preset");
+    let starts = under_all_rules(&dev_genesis());
     let (mut done, mut all) = (0, 0);
     fuzz(16, |random| {
-        let mut chain = start.clone();
+        let mut chain = random.pick(&starts).expect("the list is not empty").clone();
         for _ in 0..random.between(1, 30) {
             let count = random.below(CALLS_PER_BLOCK);
             let transactions: Vec<Transaction> =
@@ -298,7 +313,8 @@ const WORDS: [&str; 12] =
 #[test]
 fn an_accepted_genesis_makes_a_valid_chain() {
     let small = Genesis::dev(DevOptions { authorities: 1, ..DevOptions::default() });
-    let good: Vec<String> = vec![small.to_toml()];
+    let good =
+        Vec::from_iter(Revision::all().map(|revision| small.clone().with_revision(revision).to_toml()));
     let mut read = 0u64;
     fuzz(150, |random| {
         let text = damaged_text(random, &good, &WORDS);

@@ -13,7 +13,7 @@ use taonet_subnets::pool::DEFAULT_SELL_LIMIT;
 
 /// The genesis of a dev network with runtime 495 and two equal subnets.
 pub(super) fn genesis_495() -> Genesis {
-    let mut genesis = Genesis::dev(DevOptions { tempo: 5, ..DevOptions::default() });
+    let mut genesis = dev_genesis_with(DevOptions { tempo: 5, ..DevOptions::default() });
     genesis.params.insert("runtime".to_owned(), ParamText::from(495));
     genesis.subnets.push(GenesisSubnet { netuid: 2, ..genesis.subnets[0].clone() });
     genesis
@@ -326,7 +326,7 @@ fn errors() {
         (buy(u64::MAX), CallError::NotEnoughBalanceToStake),
         (Call::SetRootClaimType { claim_type: RootClaimType::Keep }, CallError::ReplacedByBaskets),
         (set(None, ParamId::num_root_claims), CallError::ReplacedByBaskets),
-        (set(Some(1), ParamId::root_claim_threshold), CallError::ReplacedByBaskets),
+        (set(Some(1), ParamId::root_claim_threshold), CallError::InvalidRootClaimThreshold),
         (give, CallError::CannotUseSystemAccount),
         (
             Call::SwapColdkey { old_coldkey: ESCROW, new_coldkey: account("//new") },
@@ -383,7 +383,8 @@ fn a_basket_follows_the_root_stake_in_a_hotkey_swap() {
 fn a_hotkey_swap_merges_no_baskets() {
     let (mut net, new_hotkey) = (filled(), account("//new"));
     net.must("//Ferdie", Call::TryAssociateHotkey { hotkey: new_hotkey });
-    net.must("//Dave", Call::RootRegister { hotkey: new_hotkey });
+    net.must("//Ferdie", Call::SetAutoParentDelegationEnabled { hotkey: new_hotkey, enabled: false });
+    net.must("//Ferdie", Call::RootRegister { hotkey: new_hotkey });
     net.must("//Dave", Call::StakeIntoBasket { hotkey: new_hotkey, amount: Tao::whole(1) });
     let swap = |keep_stake| Call::SwapHotkeyV2 { hotkey: val(), new_hotkey, netuid: None, keep_stake };
     assert_eq!(net.call("//Ferdie", &swap(false)), Err(CallError::NewHotKeyNotCleanForRootSwap));

@@ -8,6 +8,7 @@ use crate::{
         Subnet,
         payments::{ChannelView, DEFAULT_PRICE as PRICE, Seller},
     },
+    testing::{any_revision, chain_of},
 };
 use proptest::prelude::*;
 
@@ -178,9 +179,10 @@ proptest! {
     /// The miner can replay an old voucher. Governance can dissolve the subnet.
     #[test]
     fn in_any_order_the_miner_gets_what_it_sold_and_the_customer_the_rest(
-        steps in prop::collection::vec(0..200_usize, 1..200)
+        steps in prop::collection::vec(0..200_usize, 1..200),
+        revision in any_revision(),
     ) {
-        let (base, payer, channel, close) = (dev_state(), key("//Charlie"), channel(), close());
+        let (base, payer, channel, close) = (chain_of(revision).state, key("//Charlie"), channel(), close());
         let (mut state, mut seller, mut sold) = (Overlay::new(&base), Seller::new(None), Vec::new());
         // At the end the customer tries to close in every block.
         for (height, step) in (1..).zip(steps.into_iter().chain([100; 45])) {

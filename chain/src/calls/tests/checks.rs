@@ -18,7 +18,7 @@ const OWNER: &str = "//Charlie";
 
 /// The owner has subnet 1, with 8 neurons and a tempo of 20, and root.
 fn network(runtime: &Runtime, revision: Revision) -> MemoryChain {
-    let genesis = Genesis::dev(DevOptions::default()).with_runtime(runtime).with_revision(revision);
+    let genesis = dev_genesis().with_runtime(runtime).with_revision(revision);
     let mut chain = MemoryChain::new(&genesis).expect("the preset builds");
     for netuid in [ROOT, 1] {
         prepare(&mut chain, SUDO, &Call::DevSetSubnetOwner { netuid, owner: account(OWNER) });
@@ -72,6 +72,7 @@ const SETTERS: &str = "
     425 495 | | sudo | min_allowed_uids=8 | InvalidValue | MinAllowedUidsGreaterThanCurrentUids
     425 495 | | sudo | max_allowed_validators=257 | ValueNotInBounds | MaxValidatorsLargerThanMaxUIds
     425 495 | | sudo | max_allowed_validators=256 | ok | ok
+    425 495 | max_allowed_uids=64 | sudo | max_allowed_validators=65 | InvalidValue | MaxValidatorsLargerThanMaxUIds
     495 | epoch_consensus=1 | sudo | max_allowed_validators=2 | ok | InvalidValue
     495 | epoch_consensus=1 | sudo | max_allowed_validators=1 | ok | ok
     425 495 | | owner | bonds_moving_average=975001 | ValueNotInBounds | BondsMovingAverageMaxReached
@@ -79,6 +80,8 @@ const SETTERS: &str = "
     425 495 | | owner | alpha_sigmoid_steepness=-1 | ValueNotInBounds | NegativeSigmoidSteepness
     425 495 | | sudo | alpha_sigmoid_steepness=-1 | ok | ok
     425 495 | | owner | alpha_low=2000 | InvalidValue | LiquidAlphaDisabled
+    425 495 | | owner | alpha_high=60000 | InvalidValue | LiquidAlphaDisabled
+    425 495 | liquid_alpha_enabled=1 | owner | alpha_high=2000 | InvalidValue | AlphaLowOutOfRange
     425 495 | liquid_alpha_enabled=1 | owner | alpha_low=60000 | InvalidValue | AlphaLowOutOfRange
     425 495 | liquid_alpha_enabled=1 | owner | alpha_high=1637 | ValueNotInBounds | AlphaHighTooLow
     425 495 | | sudo | activity_cutoff=359 | ValueNotInBounds | ActivityCutoffTooLow
@@ -97,6 +100,7 @@ const SETTERS: &str = "
     495 | | sudo | difficulty=5@0 | ok | ok
     425 | admin_freeze_window=20 | sudo | registration_allowed=0 | ok | ok
     495 | pow_registration_allowed=1 admin_freeze_window=20 | sudo | registration_allowed=0 | ok | frozen
+    495 | pow_registration_allowed=1 admin_freeze_window=20 | owner | registration_allowed=0 | frozen | frozen
     425 | | owner | pow_registration_allowed=1 | NeedsNewerRuntime | POWRegistrationDisabled
     425 495 | | sudo | burn_half_life=0@0 | InvalidValue | NotPermittedOnRootSubnet
     425 495 | | owner | emission_enabled=1@0 | InvalidValue | BadOrigin
@@ -104,6 +108,10 @@ const SETTERS: &str = "
     425 495 | | owner | rho=1@9 | SubnetDoesNotExist | BadOrigin
     425 495 | | sudo | rho=1@9 | SubnetDoesNotExist | SubnetDoesNotExist
     425 495 | | sudo | mechanism_count=1@9 | SubnetDoesNotExist | MechanismDoesNotExist
+    495 | | sudo | owner_cut_enabled=1@9 | Deprecated | Deprecated
+    495 | | sudo | owner_cut_enabled=1 | Deprecated | Deprecated
+    425 495 | | sudo | fee_rate=1@9 | SubnetDoesNotExist | MechanismDoesNotExist
+    495 | | sudo | epoch_consensus=1@9 | SubnetDoesNotExist | SubnetNotExists
     425 | | sudo | tempo=1@9 | SubnetDoesNotExist | SubnetDoesNotExist
     495 | | sudo | tempo=1@9 | SubnetDoesNotExist | SubnetNotExists";
 
@@ -168,6 +176,10 @@ fn calls_of_owners() {
     let trim = Call::TrimSubnet { netuid: 9, max_n: 64 };
     compare(|_| {}, OWNER, trim.clone(), "SubnetDoesNotExist BadOrigin BadOrigin");
     compare(|_| {}, SUDO, trim, "SubnetDoesNotExist SubnetNotExists SubnetNotExists");
+    let move_owner = Call::SetOwnerHotkey { netuid: 9, hotkey: account("//new") };
+    compare(|_| {}, SUDO, move_owner, "SubnetDoesNotExist SubnetNotExists SubnetNotExists");
+    let shares = Call::SetMechanismSplit { netuid: 9, split: None };
+    compare(|_| {}, SUDO, shares, "SubnetDoesNotExist MechanismDoesNotExist MechanismDoesNotExist");
     let parts = Call::SetEmissionSplit { netuid: 9, slots: Vec::new() };
     compare(|_| {}, SUDO, parts, "SubnetDoesNotExist NeedsNewerRuntime SubnetNotExists");
     let identity = Box::new(SubnetIdentity { subnet_name: "x".repeat(257), ..SubnetIdentity::default() });
@@ -231,6 +243,14 @@ fn addresses() {
         serves.map(|serve| result(&chain, "//m1", &serve)),
         ["InvalidIpAddress", "InvalidIpAddress", "ok"]
     );
+}
+
+#[test]
+fn only_a_corrected_network_has_the_newer_parameters() {
+    for text in ["loopback_axons=0", "public_timelocks=1"] {
+        let (netuid, param, value) = setting(text);
+        compare(|_| {}, SUDO, Call::DevSetParam { netuid, param, value }, "InvalidValue ok ok");
+    }
 }
 
 #[test]

@@ -201,7 +201,7 @@ pub(super) fn stranger(number: usize) -> AccountId {
 
 /// A dev chain on which `count` accounts have staked to //val-b on subnet 1.
 fn with_stakers(count: usize) -> MemoryChain {
-    let mut genesis = Genesis::dev(DevOptions::default());
+    let mut genesis = dev_genesis();
     let stake = |number| GenesisStake {
         hotkey: account("//val-b"),
         coldkey: stranger(number),

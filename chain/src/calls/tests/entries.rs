@@ -102,7 +102,7 @@ fn hotkeys_that_others_gave_do_not_make_a_coldkey_too_large_to_swap() {
 
 #[test]
 fn only_the_entries_of_the_last_call_exceed_a_block() {
-    let mut genesis = Genesis::dev(DevOptions::default());
+    let mut genesis = dev_genesis();
     // The block has room for one announcement with its entries, plus the base cost of a second announcement.
     genesis.limits.block_cost = 10_000;
     let mut chain = MemoryChain::new(&genesis).expect("it builds");
@@ -132,16 +132,17 @@ fn an_announced_swap_is_admitted_without_counting_and_then_succeeds() {
         call(state, 0, "//old", &announce("//fresh")).expect("works");
     });
     let swap = signed(&chain, "//old", swap_to("//fresh"));
-    let refusal = InvalidTransaction::Call(CallError::AccountRejectsLockedAlpha);
-    assert_eq!(admit(&chain.state, 1, &swap), Err(refusal));
-    change(&mut chain, |state| locks::set_accepts_locked_alpha(state, &account("//fresh"), true));
+    let mut used = chain.clone();
+    change(&mut used, |state| stakes::own(state, &account("//new"), &account("//fresh")));
+    let refusal = InvalidTransaction::Call(CallError::ColdKeyAlreadyAssociated);
+    assert_eq!(admit(&used.state, 1, &swap), Err(refusal));
     assert!(reads(&chain.state, |state| assert_eq!(admit(state, 1, &swap), Ok(()))) < 100);
     assert_eq!(chain.produce(vec![swap]).1.receipts[0].result, Ok(()));
 }
 
 #[test]
 fn an_announced_swap_that_became_too_large_pays_once_and_waits_again() {
-    let mut genesis = Genesis::dev(DevOptions::default());
+    let mut genesis = dev_genesis();
     genesis.limits.block_cost = 22_000;
     let mut chain = MemoryChain::new(&genesis).expect("it builds");
     change(&mut chain, |state| {
@@ -293,7 +294,7 @@ fn a_swap_pays_for_the_parents_of_its_hotkey_and_for_all_requests() {
 
 #[test]
 fn locks_and_parents_on_many_subnets_cannot_prevent_a_swap_that_keeps_the_stake() {
-    let mut genesis = Genesis::dev(DevOptions::default());
+    let mut genesis = dev_genesis();
     // The block has room for the call itself, for the locks on one subnet, and for the parents on two subnets.
     genesis.limits.block_cost = 20_000 + 12_000 + 2_500;
     let first = genesis.subnets[0].clone();
@@ -357,10 +358,12 @@ fn a_dissolution_sums_many_pools_in_steps_and_swaps_do_not_change_the_sum() {
     call(&mut state, 50, "//Alice", &dissolve).expect("works");
     // The dissolution has added up the stake of only some hotkeys so far. At least one of these swaps moves stake
     // between a counted hotkey and an uncounted hotkey.
-    with_network(&mut state, |network| network.tx_rate_limit = 0);
-    for pair in [account("//val-b"), AccountId([1; 32]), AccountId([254; 32])].windows(2) {
+    with_network(&mut state, |network| (network.tx_rate_limit, network.hotkey_swap_interval) = (0, 0));
+    for (number, pair) in
+        (50..).zip([account("//val-b"), AccountId([1; 32]), AccountId([254; 32])].windows(2))
+    {
         let swap = Call::SwapHotkey { hotkey: pair[0], new_hotkey: pair[1], netuid: None };
-        call(&mut state, 50, "//Ferdie", &swap).expect("works");
+        call(&mut state, number, "//Ferdie", &swap).expect("works");
         let Dissolution { claims, summed_to, .. } = subnets::dissolutions(&state)[0].1;
         let summed = stakes::share_pools(&state, 1).into_iter().filter(|(key, _)| Some(*key) <= summed_to);
         assert_eq!(claims, summed.map(|(_, pool)| u128::from(pool.value.units())).sum());
@@ -375,7 +378,7 @@ fn a_dissolution_sums_many_pools_in_steps_and_swaps_do_not_change_the_sum() {
 
 #[test]
 fn a_large_subnet_is_dissolved_with_small_blocks_too() {
-    let mut genesis = Genesis::dev(DevOptions::default());
+    let mut genesis = dev_genesis();
     genesis.limits.block_cost = 60_000;
     let mut chain = MemoryChain::new(&genesis).expect("it builds");
     change(&mut chain, |state| {

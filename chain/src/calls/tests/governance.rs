@@ -43,9 +43,10 @@ fn errors() {
                 |_| {},
                 "//Alice",
                 set(Some(ROOT), "burn_half_life", 1),
-                CallError::InvalidValue,
+                CallError::NotPermittedOnRootSubnet,
             ),
-            ("no such subnet", |_| {}, "//nobody", set(Some(9), "tempo", 1), CallError::SubnetDoesNotExist),
+            ("no such subnet", |_| {}, "//Alice", set(Some(9), "tempo", 1), CallError::SubnetDoesNotExist),
+            ("a stranger on no subnet", |_| {}, "//nobody", set(Some(9), "tempo", 1), CallError::BadOrigin),
             ("a stranger", |_| {}, "//Bob", set(Some(1), "tempo", 360), CallError::BadOrigin),
             (
                 "a stranger sets a network parameter",
@@ -101,28 +102,28 @@ fn errors() {
                 |_| {},
                 "//Alice",
                 set(Some(1), "min_allowed_uids", 8),
-                CallError::InvalidValue,
+                CallError::MinAllowedUidsGreaterThanCurrentUids,
             ),
             (
                 "max_allowed_uids is below min_allowed_uids",
                 |_| {},
                 "//Alice",
                 set(Some(1), "max_allowed_uids", 63),
-                CallError::InvalidValue,
+                CallError::MaxAllowedUidsLessThanMinAllowedUids,
             ),
             (
                 "more validators than UIDs",
                 |state| drop(call(state, 5, "//Alice", &set(Some(1), "max_allowed_uids", 100))),
                 "//Alice",
                 set(Some(1), "max_allowed_validators", 101),
-                CallError::InvalidValue,
+                CallError::MaxValidatorsLargerThanMaxUIds,
             ),
             (
                 "liquid alpha is disabled",
                 |_| {},
                 "//Alice",
                 set(Some(1), "alpha_low", 2_000),
-                CallError::InvalidValue,
+                CallError::LiquidAlphaDisabled,
             ),
         ],
     );
@@ -179,7 +180,7 @@ fn governance_can_set_every_parameter_but_the_fixed_ones() {
         let shown = Event::ParamSet { netuid, setting: Setting { param: param.id, value } };
         let expected = match param.name {
             // The default value is valid only on a subnet with at least 65 neurons.
-            "min_allowed_uids" => Err(CallError::InvalidValue),
+            "min_allowed_uids" => Err(CallError::MinAllowedUidsGreaterThanCurrentUids),
             _ => Ok(vec![shown]),
         };
         assert_eq!(events, expected, "{param}");
@@ -220,15 +221,24 @@ const STRANGER: &str = "//Bob";
 const NOW: u64 = 5;
 const TEMPO: u64 = 20;
 
-/// Values that are in range, but conflict with the other settings of the test subnet. That subnet has 8 neurons, 256
-/// slots, bond rates from 45,875 to 58,982, and a maximum childkey take of 11,796.
-const ALONE: [(&str, i128); 6] = [
-    ("max_allowed_uids", 1),
-    ("min_allowed_uids", 256),
-    ("alpha_low", 65_535),
-    ("alpha_high", 1_638),
-    ("min_childkey_take", 65_535),
-    ("mechanism_count", 16),
+/// Values that break a bound with an error of its own, or conflict with the other settings of the test subnet. That
+/// subnet has 8 neurons, 256 slots, bond rates from 45,875 to 58,982, and a maximum childkey take of 11,796.
+const REFUSED: &[(&str, &[i128], CallError)] = &[
+    ("max_allowed_uids", &[0], CallError::MaxAllowedUidsLessThanMinAllowedUids),
+    ("max_allowed_uids", &[1], CallError::MaxAllowedUIdsLessThanCurrentUIds),
+    ("max_allowed_uids", &[257], CallError::MaxAllowedUidsGreaterThanDefaultMaxAllowedUids),
+    ("min_allowed_uids", &[256, 257], CallError::MinAllowedUidsGreaterThanMaxAllowedUids),
+    ("max_allowed_validators", &[257], CallError::MaxValidatorsLargerThanMaxUIds),
+    ("bonds_moving_average", &[975_001], CallError::BondsMovingAverageMaxReached),
+    ("alpha_sigmoid_steepness", &[-1], CallError::NegativeSigmoidSteepness),
+    ("alpha_low", &[1_637, 65_535, 65_536], CallError::AlphaLowOutOfRange),
+    ("alpha_high", &[1_637], CallError::AlphaHighTooLow),
+    ("alpha_high", &[1_638], CallError::AlphaLowOutOfRange),
+    ("activity_cutoff", &[359], CallError::ActivityCutoffTooLow),
+    ("reveal_period", &[0], CallError::RevealPeriodTooSmall),
+    ("reveal_period", &[101], CallError::RevealPeriodTooLarge),
+    ("min_childkey_take", &[65_535], CallError::InvalidValue),
+    ("mechanism_count", &[16], CallError::InvalidValue),
 ];
 
 /// A state in which //Eve owns subnet 1. Rate limits and liquid alpha are on, and there is no freeze window.
@@ -280,10 +290,11 @@ fn stored(state: &Overlay<'_>, param: &Param) -> Option<i128> {
 fn check_value(base: &MemoryState, signer: &str, param: &Param, value: i128, (min, max): (i128, i128)) {
     let mut state = Overlay::new(base);
     let before = stored(&state, param);
-    let expected = match value {
-        value if value < min || value > max => Err(param.error),
-        value if ALONE.contains(&(param.name, value)) => Err(CallError::InvalidValue),
-        _ => {
+    let refused = REFUSED.iter().find(|(name, values, _)| *name == param.name && values.contains(&value));
+    let expected = match refused {
+        Some((.., error)) => Err(*error),
+        None if value < min || value > max => Err(param.error),
+        None => {
             let setting = Setting { param: param.id, value };
             Ok(Some(Event::ParamSet { netuid: place(param), setting }))
         }
@@ -306,8 +317,12 @@ fn each_signer_can_set_the_parameters_of_its_range() {
         };
         for &(signer, range) in ranges {
             let Some((min, max)) = range else { continue };
-            // More slots need Null consensus.
-            let max = if param.id == ParamId::max_allowed_uids { 256 } else { max };
+            let max = match param.id {
+                // More slots need Null consensus.
+                ParamId::max_allowed_uids => 256,
+                ParamId::max_burn => u64::MAX.into(),
+                _ => max,
+            };
             for value in [min - 1, min, ordinary(param).clamp(min, max), max, max + 1] {
                 check_value(&base, signer, param, value, (min, max));
             }
@@ -332,13 +347,19 @@ fn fixed_parameters_cannot_be_set() {
 fn a_parameter_is_set_where_it_belongs() {
     let base = prepared();
     for param in params_of_425() {
+        let missing = match param.id {
+            ParamId::mechanism_count | ParamId::fee_rate => CallError::MechanismDoesNotExist,
+            _ => CallError::SubnetDoesNotExist,
+        };
+        let on_root = match param.who {
+            WhoMaySet::Fixed | WhoMaySet::Constant => CallError::CallDisabled,
+            _ => CallError::NotPermittedOnRootSubnet,
+        };
         let wrong: &[(Option<u16>, CallError)] = match param.scope {
-            Scope::Subnet => &[(None, CallError::InvalidValue), (Some(9), CallError::SubnetDoesNotExist)],
-            Scope::UserSubnet => &[
-                (None, CallError::InvalidValue),
-                (Some(ROOT), CallError::InvalidValue),
-                (Some(9), CallError::SubnetDoesNotExist),
-            ],
+            Scope::Subnet => &[(None, CallError::InvalidValue), (Some(9), missing)],
+            Scope::UserSubnet => {
+                &[(None, CallError::InvalidValue), (Some(ROOT), on_root), (Some(9), missing)]
+            }
             Scope::Network => &[(Some(1), CallError::InvalidValue)],
         };
         for &(netuid, error) in wrong {
@@ -353,11 +374,12 @@ fn a_parameter_is_set_where_it_belongs() {
 }
 
 /// Applies `freeze` to the state. Then lets each signer change each subnet parameter. The change must fail exactly if
-/// the registry marks the parameter as frozen for that signer.
+/// the registry marks the parameter as frozen for that signer. Only `adjustment_interval` is open despite its row.
 fn check_frozen(freeze: impl Fn(&mut Overlay<'_>)) {
     let base = prepared();
     for param in of_subnets() {
-        let bound: &[(&str, bool)] = match (param.who, param.window) {
+        let window = if param.id == ParamId::adjustment_interval { Window::Open } else { param.window };
+        let bound: &[(&str, bool)] = match (param.who, window) {
             (WhoMaySet::Fixed | WhoMaySet::Constant, _) => &[],
             (WhoMaySet::Root, window) => &[(SUDO, window == Window::Frozen)],
             (_, window) => &[(SUDO, window == Window::Frozen), (OWNER, window != Window::Open)],
@@ -440,11 +462,11 @@ fn bounds_of_two_values_that_depend_on_each_other() {
             "max_allowed_uids",
             129,
             vec![subnet("max_allowed_uids", 128), subnet("mechanism_count", 2)],
-            CallError::InvalidValue,
+            CallError::TooManyUIDsPerMechanism,
         ),
         ("min_childkey_take", 9, vec![network("childkey_take_min", 10)], CallError::InvalidValue),
         ("min_childkey_take", 9, vec![network("childkey_take_max", 8)], CallError::InvalidValue),
-        ("alpha_low", 2_000, vec![subnet("liquid_alpha_enabled", 0)], CallError::InvalidValue),
+        ("alpha_low", 2_000, vec![subnet("liquid_alpha_enabled", 0)], CallError::LiquidAlphaDisabled),
     ];
     for (name, value, before, error) in rows {
         let mut state = Overlay::new(&base);

@@ -331,7 +331,7 @@ struct Net {
 
 impl Net {
     fn new(rule: u8, change: impl FnOnce(&mut Genesis)) -> Net {
-        let mut genesis = Genesis::dev(DevOptions::default());
+        let mut genesis = dev_genesis();
         genesis.params.insert("num_root_claims".to_owned(), ParamText::from(0));
         genesis.params.insert("payout_rule".to_owned(), ParamText::from(rule));
         change(&mut genesis);

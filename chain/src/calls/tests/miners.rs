@@ -14,7 +14,7 @@ use CallError::*;
 const OWNER: &str = "//Charlie";
 
 fn genesis(runtime: u16, values: &[(&str, &str)]) -> Genesis {
-    let mut genesis = Genesis::dev(DevOptions::default());
+    let mut genesis = dev_genesis();
     genesis.params.insert("runtime".into(), ParamText::from(runtime));
     let subnet = &mut genesis.subnets[0];
     (subnet.owner, subnet.owner_hotkey) = (account(OWNER), account("//owner-hotkey"));
@@ -99,7 +99,6 @@ fn runtime_425_has_none_of_the_choices() {
         set("epoch_consensus", "null"),
         set("collateral_lock_share", "100"),
         set("collateral_drain_ratio", "2.0"),
-        set("pow_registration_allowed", "true"),
         set("liquid_alpha_consensus_mode", "current"),
         Call::TrimNullUids { netuid, target: 64 },
         Call::AddCollateral { netuid, hotkey, alpha, limit: u64::MAX },
@@ -108,7 +107,8 @@ fn runtime_425_has_none_of_the_choices() {
     ] {
         chain.refuses(OWNER, call, NeedsNewerRuntime);
     }
-    chain.refuses(OWNER, set("max_allowed_uids", "257"), ValueNotInBounds);
+    chain.refuses(OWNER, set("pow_registration_allowed", "true"), POWRegistrationDisabled);
+    chain.refuses(OWNER, set("max_allowed_uids", "257"), MaxAllowedUidsGreaterThanDefaultMaxAllowedUids);
     chain.refuses(OWNER, set("registration_allowed", "false"), BadOrigin);
     chain.next_epoch();
     assert_eq!(crate::ledger::liquid::stored(&chain.state, 1), [0u16; 0]);

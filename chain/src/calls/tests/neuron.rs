@@ -400,14 +400,13 @@ fn the_earlier_rule_limits_registrations() {
 }
 
 #[test]
-fn a_limit_price_is_checked_first() {
+fn a_limit_price_is_checked_first_except_on_root() {
     let base = dev_state();
     let mut state = Overlay::new(&base);
     let price = prices(&state).0;
     let table = [
+        (0, 0, CallError::RegistrationNotPermittedOnRootSubnet),
         (1, price - 1, CallError::RegistrationPriceLimitExceeded),
-        (0, 0, CallError::RegistrationPriceLimitExceeded),
-        (0, u64::MAX, CallError::RegistrationNotPermittedOnRootSubnet),
         (9, 0, CallError::SubnetNotExists),
     ];
     for (netuid, limit, error) in table {
@@ -461,7 +460,7 @@ fn errors_of_addresses() {
         check_errors(
             54,
             vec![
-                ("no UID", |_| {}, "//nobody", serve(5, 0, 0), CallError::HotKeyNotRegisteredInNetwork),
+                ("no UID", |_| {}, "//nobody", serve(4, 1, 0), CallError::HotKeyNotRegisteredInNetwork),
                 ("unknown IP type", |_| {}, "//m1", serve(5, u128::MAX, 0), CallError::InvalidIpType),
                 ("broadcast", served, "//m1", serve(4, u32::MAX.into(), 0), CallError::InvalidIpAddress),
                 ("all bits set", |_| {}, "//m1", serve(6, u128::MAX, 0), CallError::InvalidIpAddress),

@@ -90,7 +90,7 @@ fn a_sudo_key_that_signs_as_owner_has_the_limits_of_an_owner() {
         send(&mut chain, "//Alice", &sudo(&immunity)),
         Ok(vec![was_set(ParamId::immunity_period, 7), DONE])
     );
-    assert_eq!(send(&mut chain, "//Alice", &admin(26, 990_000u64)), Err(ValueNotInBounds));
+    assert_eq!(send(&mut chain, "//Alice", &admin(26, 990_000u64)), Err(BondsMovingAverageMaxReached));
     assert_eq!(send(&mut chain, "//Alice", &admin(30, 400u16)), Ok(vec![was_set(ParamId::tempo, 400)]));
     change(&mut chain, |state| with_network(state, |network| network.admin_freeze_window = u16::MAX));
     assert_eq!(send(&mut chain, "//Alice", &cutoff), Err(AdminActionProhibitedDuringWeightsWindow));

@@ -290,7 +290,7 @@ fn errors_of_trimming() {
                 |_| {},
                 "//Alice",
                 Call::TrimSubnet { netuid: 9, max_n: 4 },
-                CallError::SubnetDoesNotExist,
+                CallError::SubnetNotExists,
             ),
             ("not the owner", |_| {}, "//Eve", trim(4), CallError::BadOrigin),
             (
@@ -404,8 +404,8 @@ fn errors_of_mechanisms() {
     check_errors(
         50,
         vec![
-            ("a split on root", |_| {}, "//Alice", split(ROOT, &[65_535]), CallError::SubnetDoesNotExist),
-            ("no such subnet", |_| {}, "//Alice", split(9, &[65_535]), CallError::SubnetDoesNotExist),
+            ("a split on root", |_| {}, "//Alice", split(ROOT, &[65_535]), CallError::MechanismDoesNotExist),
+            ("no such subnet", |_| {}, "//Alice", split(9, &[65_535]), CallError::MechanismDoesNotExist),
             ("not the owner", |_| {}, "//Bob", split(1, &[65_535]), CallError::BadOrigin),
             (
                 "frozen",
@@ -419,8 +419,14 @@ fn errors_of_mechanisms() {
             ("a wrong sum", two, "//Alice", split(1, &[65_535, 1]), CallError::InvalidValue),
             ("zero mechanisms", |_| {}, "//Alice", count(0), CallError::InvalidValue),
             ("more than the network allows", two, "//Alice", count(3), CallError::InvalidValue),
-            ("too many slots", |_| {}, "//Alice", count(2), CallError::InvalidValue),
-            ("too many slots", two, "//Alice", set("max_allowed_uids", 129), CallError::InvalidValue),
+            ("too many slots", |_| {}, "//Alice", count(2), CallError::TooManyUIDsPerMechanism),
+            (
+                "too many slots",
+                two,
+                "//Alice",
+                set("max_allowed_uids", 129),
+                CallError::TooManyUIDsPerMechanism,
+            ),
             ("no such mechanism", two, "//val-b", score(2, &[3], &[1]), CallError::MechanismDoesNotExist),
         ],
     );

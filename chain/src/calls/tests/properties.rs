@@ -10,9 +10,10 @@ use crate::{
     calls::{self, COMMIT_REVEAL_VERSION},
     genesis::{GenesisSubnet, ParamText},
     ledger::{commits::MAX_OPEN_COMMITS, subnets::SubnetState},
-    params::runtimes::Runtime,
+    params::{revisions::Revision, runtimes::Runtime},
     state::tree::Tree,
     step,
+    testing::any_revision,
 };
 use proptest::prelude::*;
 use taonet_subnets::yuma::submission::{Commitment, WeightsPayload};
@@ -36,11 +37,12 @@ const NETWORK: [(&str, u64); 14] = [
 ];
 
 pub(super) fn fast_chain() -> MemoryChain {
-    fast_chain_under(Runtime::FIRST)
+    fast_chain_under(Runtime::FIRST, Revision::LATEST)
 }
 
-fn fast_chain_under(runtime: &Runtime) -> MemoryChain {
-    let mut genesis = Genesis::dev(DevOptions { tempo: 5, ..DevOptions::default() }).with_runtime(runtime);
+fn fast_chain_under(runtime: &Runtime, revision: Revision) -> MemoryChain {
+    let options = DevOptions { tempo: 5, ..DevOptions::default() };
+    let mut genesis = dev_genesis_with(options).with_runtime(runtime).with_revision(revision);
     let set = |(name, value): (&str, u64)| (name.to_owned(), ParamText::from(value));
     genesis.params.extend(NETWORK.map(set));
     genesis.root.params.extend([set(("max_allowed_uids", 4))]);
@@ -71,12 +73,12 @@ pub(super) struct Bare {
 
 impl Bare {
     pub(super) fn new() -> Bare {
-        Bare::under(Runtime::FIRST)
+        Bare::under(Runtime::FIRST, Revision::LATEST)
     }
 
-    fn under(runtime: &Runtime) -> Bare {
+    fn under(runtime: &Runtime, revision: Revision) -> Bare {
         let block = BlockContext { number: 0, author: Some(account("//Bob")), parent_hash: Hash::default() };
-        Bare { state: fast_chain_under(runtime).state, block }
+        Bare { state: fast_chain_under(runtime, revision).state, block }
     }
 
     pub(super) fn next_block(&mut self) -> Vec<Event> {
@@ -161,8 +163,10 @@ proptest! {
         calls in prop::collection::vec(any_call(), 1..60),
         per_block in 1usize..5,
         runtime in prop::sample::select(Runtime::ALL),
+        revision in any_revision(),
     ) {
-        let (mut builder, mut follower) = (fast_chain_under(&runtime), fast_chain_under(&runtime));
+        let mut builder = fast_chain_under(&runtime, revision);
+        let mut follower = builder.clone();
         for calls in calls.chunks(per_block) {
             let mut transactions = Vec::new();
             let mut ahead: BTreeMap<&str, u64> = BTreeMap::new();
@@ -191,8 +195,9 @@ proptest! {
     fn a_failed_call_changes_nothing_and_no_trade_lowers_a_pool(
         calls in prop::collection::vec(any_call(), 1..120),
         runtime in prop::sample::select(Runtime::ALL),
+        revision in any_revision(),
     ) {
-        let mut chain = Bare::under(&runtime);
+        let mut chain = Bare::under(&runtime, revision);
         for (index, (signer, call)) in calls.iter().enumerate() {
             if index % 6 == 0 {
                 check_events(&chain.next_block());
@@ -247,14 +252,18 @@ const RARE: &[&str] = &[
 ];
 
 /// Makes at least 24 runs of 120 blocks each. One long run would test less, because a random governance call can stop
-/// the network permanently. More runs follow until every kind of call has succeeded once. The runtimes take turns.
+/// the network permanently. The runtimes and the revisions take turns. More runs of the newest revision follow, until
+/// every kind of call has succeeded once under it.
 #[test]
 fn random_histories_hold_every_invariant_and_use_every_call() {
     let mut missing: BTreeSet<&str> =
         CALLS.iter().map(|call| call.0).filter(|name| !RARE.contains(name) && *name != "Ethereum").collect();
-    for (seed, runtime) in (0..200).zip(Runtime::ALL.iter().cycle()) {
+    let in_turns =
+        Vec::from_iter(Revision::all().flat_map(|revision| Runtime::ALL.iter().map(move |_| revision)));
+    let revisions = in_turns.into_iter().cycle().take(24).chain(std::iter::repeat(Revision::LATEST));
+    for (seed, (runtime, revision)) in (0..200).zip(Runtime::ALL.iter().cycle().zip(revisions)) {
         let mut rng = Rng::new(seed);
-        let mut chain = Bare::under(runtime);
+        let mut chain = Bare::under(runtime, revision);
         for block in 1..=120 {
             chain.next_block();
             for _ in 0..20 {
@@ -263,7 +272,7 @@ fn random_histories_hold_every_invariant_and_use_every_call() {
                 let hotkeys = |chain: &Bare| stakes::staking_hotkeys(&chain.state, &origin).len();
                 let (before, added) =
                     (hotkeys(&chain), calls::keys::added_hotkey(&chain.state, &origin, &call));
-                if chain.call(signer, &call).is_ok() {
+                if chain.call(signer, &call).is_ok() && revision == Revision::LATEST {
                     missing.remove(name(&call));
                 }
                 // A coldkey swap moves a whole list.
@@ -295,7 +304,7 @@ const VALIDATORS: [&str; 4] = ["//Alice", "//val-a", "//val-b", "//m1"];
 
 /// A network on which epochs pass quickly.
 fn genesis() -> Genesis {
-    Genesis::dev(DevOptions { tempo: 3, ..DevOptions::default() })
+    dev_genesis_with(DevOptions { tempo: 3, ..DevOptions::default() })
 }
 
 /// What a signer does. The actions use only a few different rows of weights, so that a random reveal often matches an
@@ -425,8 +434,9 @@ proptest! {
     #[test]
     fn commits_never_linger(
         actions in prop::collection::vec((prop::sample::select(&VALIDATORS[..]), action(), (0u8..2, 0u8..3)), 1..80),
+        revision in any_revision(),
     ) {
-        let genesis = genesis();
+        let genesis = genesis().with_revision(revision);
         let (mut builder, mut follower) =
             (MemoryChain::new(&genesis).expect("it builds"), MemoryChain::new(&genesis).expect("it builds"));
         let setup = [set("max_allowed_uids", 128), set("commit_reveal_enabled", 1)];

@@ -233,7 +233,7 @@ fn tips_and_entries_count_and_the_owner_can_still_freeze() {
 
 #[test]
 fn a_frozen_coldkey_with_too_many_stakes_for_a_block_is_swapped_in_parts() {
-    let mut genesis = Genesis::dev(DevOptions::default());
+    let mut genesis = dev_genesis();
     genesis.limits.block_cost = 44_000;
     let more: Vec<_> = (2..=6)
         .map(|netuid| crate::genesis::GenesisSubnet { netuid, ..genesis.subnets[0].clone() })

@@ -167,7 +167,7 @@ fn with_root(net: &mut Bare, change: impl FnOnce(&mut SubnetParams)) {
 fn a_slot_on_root_costs_tao_and_lends_to_every_owner() {
     let mut net = Bare::of_495();
     net.next_block();
-    assert_eq!(net.call("//nobody", &join_root("//new")), Err(CallError::NotEnoughBalanceToStake));
+    assert_eq!(net.call("//nobody", &join_root("//new")), Err(CallError::InsufficientTaoBalance));
     let (price, issued) = (net.subnet(ROOT).burn, issuance::issuance(&net.state).total);
     assert!(
         net.must("//Eve", join_root("//new"))

@@ -2,13 +2,13 @@
 
 use super::draw::{CALLS, Rng};
 use crate::{
-    Call, DevOptions, Error, Extrinsic, Genesis, InvalidTransaction, Proof, Signature, Transaction,
+    Call, Error, Extrinsic, InvalidTransaction, Proof, Signature, Transaction,
     admit::admit,
     call::Field,
     extrinsic::{Form, SPEC_VERSION, TRANSACTION_VERSION, calls::RuntimeCall, types::Data},
     memory::MemoryChain,
     params::{ParamId, revisions::Revision},
-    testing::{body, chain, extrinsic, key},
+    testing::{body, chain, dev_genesis, extrinsic, key},
 };
 use parity_scale_codec::{Compact, Decode, Encode};
 use scale_info::{PortableRegistry, Registry, TypeDef, TypeDefPrimitive as Primitive, meta_type};
@@ -128,7 +128,7 @@ fn only_a_corrected_network_takes_the_public_form() {
     for (revision, expected) in
         [(Revision::FIRST, Some(InvalidTransaction::BadSignature)), (Revision::LATEST, None)]
     {
-        let genesis = Genesis::dev(DevOptions::default()).with_revision(revision);
+        let genesis = dev_genesis().with_revision(revision);
         let (mut chain, key) = (MemoryChain::new(&genesis).expect("a preset"), key("//Alice"));
         let unsent = (Form::Public.spec_version(), TRANSACTION_VERSION, [chain.genesis(); 2], None::<u8>);
         let with_mode = |mode: u8| {

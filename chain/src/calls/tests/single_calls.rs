@@ -88,7 +88,7 @@ fn an_association_needs_a_neuron_and_the_signature_of_the_address() {
         }
     };
     let rows: Vec<Row> = vec![
-        ("no owner", |_| {}, "//new", of("//new"), NonAssociatedColdKey),
+        ("no owner", |_| {}, "//new", of("//new"), HotKeyNotRegisteredInSubNet),
         ("no UID", |_| {}, "//m1", evm_association(9, &account("//m1"), 1), HotKeyNotRegisteredInSubNet),
         ("too soon", associated, "//m1", of("//m1"), EvmKeyAssociateRateLimitExceeded),
         ("short", |_| {}, "//m1", changed(|_, signature| signature.truncate(64)), UnableToRecoverPublicKey),

@@ -388,7 +388,8 @@ fn a_higher_minimum_pays_out_small_nominations_at_once() {
     // not affected either.
     let events = call(&mut state, 1, "//Alice", &minimum(50_000_000)).expect("works");
     assert_eq!((events.len(), stake(&state, ROOT, "//Eve")), (1, Alpha::new(100_000_000)));
-    let events = call(&mut state, 1, "//Alice", &minimum(50_001_000)).expect("works");
+    // Like subtensor, the call compares the new factor with the old minimum in RAO, so the factor must double.
+    let events = call(&mut state, 1, "//Alice", &minimum(100_000_001)).expect("works");
     assert!(
         matches!(events[..], [Event::ParamSet { .. }, Event::StakeRemoved { netuid: ROOT, .. }]),
         "{events:?}"
@@ -397,7 +398,7 @@ fn a_higher_minimum_pays_out_small_nominations_at_once() {
     assert_eq!(stake(&state, 1, "//Two"), Alpha::whole(1_000));
     // Lowering the minimum does not unstake any nomination.
     call(&mut state, 1, "//Eve", &add).expect("works");
-    let events = call(&mut state, 1, "//Alice", &minimum(50_000_500)).expect("works");
+    let events = call(&mut state, 1, "//Alice", &minimum(100_000_000)).expect("works");
     assert_eq!((events.len(), stake(&state, ROOT, "//Eve")), (1, Alpha::new(100_000_000)));
     assert_eq!(violations(&state), []);
 }

@@ -8,9 +8,9 @@ use crate::{
     },
     ledger::{added_params, emission, params, subnets},
     memory::MemoryChain,
-    params::{Param, Scope, runtimes::Runtime},
+    params::{Param, Scope, revisions::Revision, runtimes::Runtime},
     state::Overlay,
-    testing::{account, call, dev_state, latest_genesis},
+    testing::{account, call, chain_of, latest_genesis},
 };
 
 type Item = (Vec<u8>, Vec<u8>);
@@ -78,5 +78,8 @@ fn a_refusal_names_the_item() {
 #[test]
 fn the_first_revision_writes_no_parameter() {
     let items = vec![item("AdminFreezeWindow", (), 0u16)];
-    assert_eq!(write(&mut Overlay::new(&dev_state()), items), Err(CallError::NeedsNewerRevision));
+    assert_eq!(
+        write(&mut Overlay::new(&chain_of(Revision::FIRST).state), items),
+        Err(CallError::NeedsNewerRevision)
+    );
 }

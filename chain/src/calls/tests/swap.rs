@@ -37,9 +37,9 @@ fn announced(state: &mut Overlay<'_>) {
 
 #[test]
 fn errors_of_hotkeys() {
-    check_errors(
+    check_errors_under_all_revisions(
         50,
-        vec![
+        &[
             (
                 "not the owner",
                 |_| {},
@@ -203,7 +203,13 @@ fn errors_of_coldkeys() {
                 CallError::NotEnoughBalanceToPaySwapColdKey,
             ),
             ("replaced too early", announced, "//Alice", announce("//other"), again),
-            ("withdrawn too early", announced, "//Alice", Call::ClearColdkeySwapAnnouncement, again),
+            (
+                "withdrawn too early",
+                announced,
+                "//Alice",
+                Call::ClearColdkeySwapAnnouncement,
+                CallError::ColdkeySwapClearTooEarly,
+            ),
             (
                 "nothing announced",
                 |_| {},
@@ -421,10 +427,7 @@ fn a_coldkey_about_to_be_swapped_pays_neither_large_tips_nor_for_calls_that_fail
         (Transaction::sign(&key("//Eve"), tipped), CallError::TipTooHigh),
         (dispute(&chain, 1_000_000_001), CallError::TipTooHigh),
         (signed(&chain, "//Eve", swap_to("//fresh")), CallError::ColdkeySwapTooEarly),
-        (
-            signed(&chain, "//Eve", Call::ClearColdkeySwapAnnouncement),
-            CallError::ColdkeySwapReannouncedTooEarly,
-        ),
+        (signed(&chain, "//Eve", Call::ClearColdkeySwapAnnouncement), CallError::ColdkeySwapClearTooEarly),
     ];
     for (transaction, error) in refusals {
         assert_eq!(admit(&chain.state, 2, &transaction), Err(InvalidTransaction::Call(error)));

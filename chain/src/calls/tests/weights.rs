@@ -11,27 +11,12 @@ fn set(netuid: u16, uids: &[u16], values: &[u16]) -> Call {
 fn errors() {
     let threshold =
         |state: &mut Overlay<'_>| with_network(state, |network| network.stake_threshold = 1 << 60);
-    check_errors(
+    check_errors_under_all_revisions(
         50,
-        vec![
+        &[
             ("root", |_| {}, "//nobody", set(ROOT, &[1], &[]), CallError::CanNotSetRootNetworkWeights),
             ("unequal lists", |_| {}, "//nobody", set(9, &[1], &[]), CallError::WeightVecNotEqualSize),
             ("no such subnet", |_| {}, "//nobody", set(9, &[1], &[1]), CallError::MechanismDoesNotExist),
-            (
-                "commit-reveal is enabled",
-                |state| with_params(state, |params| params.commit_reveal_enabled = true),
-                "//nobody",
-                set(1, &[0; 9], &[0; 9]),
-                CallError::CommitRevealEnabled,
-            ),
-            (
-                "more weights than UIDs",
-                |_| {},
-                "//nobody",
-                set(1, &[0; 9], &[0; 9]),
-                CallError::UidsLengthExceedUidsInSubNet,
-            ),
-            ("a stranger", threshold, "//nobody", set(1, &[0], &[1]), CallError::HotKeyNotRegisteredInSubNet),
             (
                 "too little stake",
                 threshold,
@@ -40,11 +25,11 @@ fn errors() {
                 CallError::NotEnoughStakeToSetWeights,
             ),
             (
-                "an old version",
-                |state| with_params(state, |params| params.weights_version_key = 4),
-                "//m1",
-                set(1, &[0], &[1]),
-                CallError::IncorrectWeightVersionKey,
+                "commit-reveal is enabled",
+                |state| with_params(state, |params| params.commit_reveal_enabled = true),
+                "//nobody",
+                set(1, &[0; 9], &[0; 9]),
+                CallError::CommitRevealEnabled,
             ),
             (
                 "too soon",
@@ -55,6 +40,21 @@ fn errors() {
                 "//m1",
                 set(1, &[0], &[1]),
                 CallError::SettingWeightsTooFast,
+            ),
+            (
+                "more weights than UIDs",
+                |_| {},
+                "//nobody",
+                set(1, &[0; 9], &[0; 9]),
+                CallError::UidsLengthExceedUidsInSubNet,
+            ),
+            ("a stranger", |_| {}, "//nobody", set(1, &[0], &[1]), CallError::HotKeyNotRegisteredInSubNet),
+            (
+                "an old version",
+                |state| with_params(state, |params| params.weights_version_key = 4),
+                "//m1",
+                set(1, &[0], &[1]),
+                CallError::IncorrectWeightVersionKey,
             ),
             ("no permit", |_| {}, "//m1", set(1, &[4, 4], &[1, 1]), CallError::NeuronNoValidatorPermit),
             ("a repeated UID", |_| {}, "//val-b", set(1, &[9, 9], &[1, 1]), CallError::DuplicateUids),
@@ -308,7 +308,7 @@ fn a_reveal_stores_the_row_keeps_the_last_update_and_ends_older_commits() {
     assert_eq!(epochs::last_update(&state, 1)[1], NOW);
     assert_eq!(commits::by_hash(&state, 1, &hotkey).len(), 1);
     let older = call(&mut state, NOW + 3, "//val-b", &reveal(0, rows[0].clone()));
-    assert_eq!(older, Err(CallError::InvalidRevealCommitHashNotMatch));
+    assert_eq!(older, Err(CallError::NoWeightsCommitFound));
     call(&mut state, NOW + 3, "//val-b", &reveal(0, rows[2].clone())).expect("the newer commit remains");
     let again = call(&mut state, NOW + 3, "//val-b", &reveal(0, rows[2].clone()));
     assert_eq!(again, Err(CallError::NoWeightsCommitFound));
@@ -335,7 +335,6 @@ fn errors_of_reveals() {
     check_errors(
         NOW,
         vec![
-            ("commit-reveal is off", |_| {}, "//val-b", reveal(0, legal()), CallError::CommitRevealDisabled),
             ("no such subnet", |_| {}, "//val-b", missing, CallError::NoWeightsCommitFound),
             ("no such mechanism", hidden, "//val-b", reveal(16, legal()), CallError::NoWeightsCommitFound),
             ("never committed", hidden, "//val-b", reveal(0, legal()), CallError::NoWeightsCommitFound),
@@ -347,11 +346,11 @@ fn errors_of_reveals() {
                 CallError::RevealTooEarly,
             ),
             (
-                "too late",
+                "too late, which subtensor calls too early",
                 |state| legal_then(state, 7),
                 "//val-b",
                 reveal(0, legal()),
-                CallError::ExpiredWeightCommit,
+                CallError::RevealTooEarly,
             ),
             (
                 "another row after all commits expired",
@@ -365,7 +364,7 @@ fn errors_of_reveals() {
                 |state| legal_then(state, 6),
                 "//val-b",
                 reveal(0, row(&[3, 4], &[1, 2], 8)),
-                CallError::InvalidRevealCommitHashNotMatch,
+                CallError::NoWeightsCommitFound,
             ),
             (
                 "somebody else's commit",
@@ -373,6 +372,16 @@ fn errors_of_reveals() {
                 "//val-c",
                 reveal(0, legal()),
                 CallError::NoWeightsCommitFound,
+            ),
+            (
+                "commit-reveal is off",
+                |state| {
+                    legal_then(state, 6);
+                    with_params(state, |params| params.commit_reveal_enabled = false);
+                },
+                "//val-b",
+                reveal(0, legal()),
+                CallError::CommitRevealDisabled,
             ),
         ],
     );
@@ -454,7 +463,7 @@ fn a_batch_reveals_all_its_commits_or_none() {
 
     let table = [
         (5, vec![&rows[0]], CallError::RevealTooEarly),
-        (7, vec![&rows[0]], CallError::ExpiredWeightCommit),
+        (7, vec![&rows[0]], CallError::RevealTooEarly),
         (6, vec![&rows[0], &rows[0]], CallError::InvalidRevealCommitHashNotMatch),
     ];
     for (epoch, reveals, error) in table {
@@ -484,7 +493,7 @@ fn the_hash_of_one_mechanism_does_not_open_another() {
     call(&mut state, NOW, "//val-b", &commit(1, wrong)).expect("any hash can be committed");
     at_epoch(&mut state, 6);
     let refused = call(&mut state, NOW, "//val-b", &reveal(1, row.clone()));
-    assert_eq!(refused, Err(CallError::InvalidRevealCommitHashNotMatch));
+    assert_eq!(refused, Err(CallError::NoWeightsCommitFound));
     at_epoch(&mut state, 8);
     call(&mut state, NOW, "//val-b", &commit(1, right)).expect("works");
     at_epoch(&mut state, 9);
@@ -524,5 +533,5 @@ fn commits_move_with_a_swapped_hotkey() {
     assert!(commits::by_hash(&state, 1, &account("//val-b")).is_empty());
     at_epoch(&mut state, 6);
     let revealed = call(&mut state, NOW, "//new", &reveal(0, row(&[3], &[1], 7)));
-    assert_eq!(revealed, Err(CallError::InvalidRevealCommitHashNotMatch));
+    assert_eq!(revealed, Err(CallError::NoWeightsCommitFound));
 }

@@ -2,7 +2,7 @@
 
 use super::{AXON, ME, VALUE, World, encoded, in_wei, n, owners::own_a_subnet};
 use crate::{
-    AccountId, BatchMode, Call, DevOptions, Genesis, Hash, Inner, PrometheusInfo, Reveal,
+    AccountId, BatchMode, Call, Hash, Inner, PrometheusInfo, Reveal,
     call::Identity,
     ethereum::Address,
     ledger::{baskets, children, commits, contracts, epochs, locks, stakes, subnets, swaps},
@@ -10,7 +10,7 @@ use crate::{
     params::ParamId as Id,
     query,
     state::Overlay,
-    testing::{account, change},
+    testing::{account, change, dev_genesis},
 };
 use taonet_subnets::{
     amount::{Alpha, Tao},
@@ -196,7 +196,7 @@ fn delegation(world: &mut World) {
 }
 
 fn moves_and_baskets(world: &mut World) {
-    let mut genesis = Genesis::dev(DevOptions::default());
+    let mut genesis = dev_genesis();
     genesis.params.insert("all_precompiles".to_owned(), true.into());
     genesis.params.insert("runtime".to_owned(), 495.into());
     world.chain = MemoryChain::new(&genesis).expect("it builds");

@@ -2,10 +2,10 @@
 
 use super::{ME, World, owners::own_a_subnet};
 use crate::{
-    Call, DevOptions, Genesis,
+    Call,
     memory::MemoryChain,
     params::{ParamId as Id, runtimes::Runtime},
-    testing::account,
+    testing::{account, dev_genesis},
 };
 use taonet_subnets::amount::Alpha;
 
@@ -14,7 +14,7 @@ pub(super) fn choices(world: &mut World) {
     world.gives("getEpochConsensus(uint16)", 1u16, 0u16);
     world.gives("getNullPruningState(uint16)", 1u16, [0u16; 3]);
     world.gives("getSavedYumaValidatorLimit(uint16)", 1u16, [0u16; 2]);
-    let mut genesis = Genesis::dev(DevOptions::default()).with_runtime(Runtime::LATEST);
+    let mut genesis = dev_genesis().with_runtime(Runtime::LATEST);
     for netuid in [2, 3] {
         let name = format!("copy{netuid}");
         genesis.subnets.push(crate::genesis::GenesisSubnet { netuid, name, ..genesis.subnets[0].clone() });

@@ -4,6 +4,7 @@ use super::*;
 use crate::{
     ProxyType::{Any, Staking, Transfer},
     ledger::{evm_keys::association, proxies::Pure, voting_power},
+    params::revisions::Revision,
 };
 use parity_scale_codec::{Compact, Encode};
 
@@ -69,7 +70,7 @@ fn as_delegate(world: &mut World) {
     assert!(proxy_call(world, real, &([7u8, 92], 1u16).encode()).starts_with("ProxyFiltered"));
     assert!(proxy_call(world, real, &transfer[..20]).starts_with("UndecodableCall"));
     let register = ([7u8, 6], 1u16, [0u64; 2], vec![0u8; 32], new, real).encode();
-    assert!(proxy_call(world, real, &register).starts_with("UndecodableCall"), "revision 1 lacks this call");
+    assert!(proxy_call(world, real, &register).starts_with("ProxyFiltered"));
     // The sudo key is root only inside `Sudo.sudo`, as in an extrinsic.
     world.native("//Alice", &Call::AddProxy { delegate: ME.account(), proxy_type: Any, delay: 0 });
     let set_balance = ([5u8, 8, 0], new, Compact(7_000u64)).encode();
@@ -134,4 +135,18 @@ fn validators(world: &mut World) {
     let end = world.now().block.number + 100_800;
     world.makes("disableVotingPowerTracking(uint16)", 1u16, &Call::DisableVotingPowerTracking { netuid: 1 });
     world.gives("getVotingPowerDisableAtBlock(uint16)", 1u16, end);
+}
+
+#[test]
+fn the_first_revision_cannot_pass_register_to_a_proxy() {
+    let real = account("//Alice");
+    let register = ([7u8, 6], 1u16, [0u64; 2], vec![0u8; 32], account("//new"), real).encode();
+    for (revision, error) in [(Revision::FIRST, "UndecodableCall"), (Revision::LATEST, "NotProxy")] {
+        let mut genesis = dev_genesis().with_revision(revision);
+        genesis.params.insert("all_precompiles".to_owned(), true.into());
+        let chain = MemoryChain::new(&genesis).expect("it builds");
+        let mut world = World { chain, precompile: 0x80b, checked: BTreeSet::new() };
+        world.native("//Bob", &Call::Transfer { to: ME.account(), amount: Tao::whole(1_000) });
+        assert!(proxy_call(&mut world, real, &register).starts_with(error), "{revision}");
+    }
 }

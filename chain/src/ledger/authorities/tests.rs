@@ -14,7 +14,7 @@ use crate::{
     },
     memory::MemoryChain,
     params::Param,
-    testing::{account, key, signed},
+    testing::{account, any_revision, dev_genesis_with, key, signed},
     violations,
 };
 use proptest::prelude::*;
@@ -29,7 +29,7 @@ fn chain(consensus: ConsensusMode, params: &[(&str, u64)]) -> MemoryChain {
 }
 
 fn genesis(consensus: ConsensusMode, params: &[(&str, u64)]) -> Genesis {
-    let mut genesis = Genesis::dev(DevOptions { consensus, ..DevOptions::default() });
+    let mut genesis = dev_genesis_with(DevOptions { consensus, ..DevOptions::default() });
     genesis.params.extend(params.iter().map(|(name, value)| ((*name).to_owned(), ParamText::from(value))));
     genesis
 }
@@ -435,9 +435,10 @@ proptest! {
         era_length in 1u64..6,
         (max, min) in (1u64..6, 1u64..4),
         share in 0u64..65_536,
+        revision in any_revision(),
     ) {
         let mode = if stake { ConsensusMode::Stake } else { ConsensusMode::Authority };
-        let mut chain = chain(mode, &[
+        let genesis = genesis(mode, &[
             ("era_length", era_length),
             ("max_authorities", max.max(min)),
             ("min_authorities", min),
@@ -445,6 +446,7 @@ proptest! {
             ("max_missed_slots", 2),
             ("jail_burn_share", share),
         ]);
+        let mut chain = MemoryChain::new(&genesis.with_revision(revision)).expect("the preset builds");
         for action in actions {
             let is_last = chain.head.height + 1 == last_block(&chain);
             let draft = draft(&chain, &action);

@@ -225,6 +225,8 @@ fn swapped_keys_hand_their_locks_over() {
     let (eve, new) = (account("//Eve"), account("//new"));
     set_perpetual(&mut state, NETUID, &eve, true, 1);
     add_lock(&mut state, "//Eve", "//val-b", 500_000, 1);
+    // Only a successor with hotkeys must consent.
+    crate::ledger::stakes::own(&mut state, &account("//other"), &new);
     assert_eq!(swap_coldkey(&mut state, &eve, &new, 1), Err(CallError::AccountRejectsLockedAlpha));
     set_accepts_locked_alpha(&mut state, &new, true);
     assert_eq!(swap_coldkey(&mut state, &eve, &new, 1), Ok(()));

@@ -1,7 +1,7 @@
 //! The emission of runtime 495 on a dev network: the gate, the split, the reservoir and the schedule.
 
 use crate::{
-    Call, CallError, DevOptions, Event, Genesis,
+    Call, CallError, Event, Genesis,
     genesis::{DEV_VALIDATORS, GenesisSubnet},
     ledger::{
         added_params, emission, epochs, params,
@@ -11,7 +11,7 @@ use crate::{
     params::{ParamId, revisions::Revision, runtimes::Runtime},
     state::{MemoryState, Overlay, StateRead},
     step::step,
-    testing::{account, block, call, dev_state, latest_chain, latest_genesis},
+    testing::{account, block, call, dev_genesis, dev_state, latest_chain, latest_genesis},
     violations,
 };
 use taonet_subnets::{
@@ -63,7 +63,7 @@ fn set_weights(state: &mut Overlay<'_>) {
 
 #[test]
 fn a_genesis_without_a_runtime_keeps_its_hash() {
-    let plain = Genesis::dev(DevOptions::default()).with_revision(Revision::LATEST);
+    let plain = dev_genesis();
     assert_eq!(latest_genesis().with_runtime(Runtime::FIRST).hash(), plain.hash());
     assert_ne!(latest_genesis().hash(), plain.hash());
     let named = |line: &str| Genesis::from_toml(&format!("{line}\n{}", plain.to_toml()));
@@ -75,7 +75,7 @@ fn a_genesis_without_a_runtime_keeps_its_hash() {
 
 #[test]
 fn a_genesis_refuses_what_a_call_would_refuse() {
-    let mut older = Genesis::dev(DevOptions::default());
+    let mut older = dev_genesis();
     with(&mut older, &[("emission_bar_rank", "2")]);
     let table = [
         (older, "runtime 425 does not have this parameter"),

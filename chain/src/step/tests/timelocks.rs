@@ -15,13 +15,12 @@ use crate::{
         added_params::{self, Place},
         commits, epochs,
         identities::{self, Commitment},
-        params,
         timelocks::{self, Dropped},
     },
     memory::MemoryChain,
     params::{ParamId, revisions::Revision},
     query,
-    testing::{account, chain, change, extrinsic, signed},
+    testing::{account, chain, chain_of, change, extrinsic, signed},
     violations,
 };
 use taonet_subnets::yuma::submission::WeightsPayload;
@@ -57,7 +56,11 @@ fn go_to(chain: &mut MemoryChain, height: u64) -> Vec<Event> {
 
 /// A chain at block 4 whose subnet uses commit-reveal. Its epochs run in the blocks 20, 40 and 60.
 fn hidden() -> MemoryChain {
-    let mut chain = chain();
+    hidden_under(Revision::LATEST)
+}
+
+fn hidden_under(revision: Revision) -> MemoryChain {
+    let mut chain = chain_of(revision);
     let param = ParamId::commit_reveal_enabled;
     send(&mut chain, "//Alice", Call::SetParam { netuid: Some(NETUID), param, value: 1 });
     go_to(&mut chain, 4);
@@ -113,7 +116,7 @@ fn no_commit_of_the_sdk_vanishes_without_a_reason() {
             timelocks::dropped(&chain.state, NETUID, &hotkey),
             Some(Dropped { committed: 5, block, error })
         );
-        send(&mut chain, "//val-b", commit(weights("//val-b", 3), 0));
+        send(&mut chain, "//val-b", commit(weights("//val-b", 3), block));
         go_to(&mut chain, 60);
         assert_eq!(timelocks::dropped(&chain.state, NETUID, &hotkey), None);
     }
@@ -185,13 +188,15 @@ fn what_could_never_be_opened_is_refused() {
 
 #[test]
 fn with_public_timelocks_it_is_accepted_and_never_opens() {
-    let (mut chain, hotkey) = (hidden(), account("//val-b"));
-    let weights = commit(for_another_round(), 35_000_000);
-    change(&mut chain, |state| {
-        assert!(added_params::set(state, Place::Network, ParamId::public_timelocks, 1));
+    let (hotkey, weights) = (account("//val-b"), commit(for_another_round(), 35_000_000));
+    let [old, mut chain] = [Revision::FIRST, Revision::LATEST].map(|revision| {
+        let mut chain = hidden_under(revision);
+        change(&mut chain, |state| {
+            assert!(added_params::set(state, Place::Network, ParamId::public_timelocks, 1));
+        });
+        chain
     });
-    assert_eq!(refusal(&chain, "//val-b", weights.clone()), CallError::TimelockNeedsShim);
-    change(&mut chain, |state| params::init_revision(state, Revision::LATEST));
+    assert_eq!(refusal(&old, "//val-b", weights.clone()), CallError::TimelockNeedsShim);
     send(&mut chain, "//val-b", weights);
     send(&mut chain, "//m1", publish(vec![Field::Timelocked { encrypted: for_another_round(), round: 9 }]));
     let error = CallError::TimelockNeedsShim;

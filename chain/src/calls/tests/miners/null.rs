@@ -6,6 +6,7 @@ use crate::{
     calls::COMMIT_REVEAL_VERSION,
     genesis::GenesisSubnet,
     ledger::{null, subnets::Pending},
+    params::revisions::Revision,
     step::{StepEvent, step_observed},
 };
 use taonet_subnets::yuma::submission::WeightsPayload;
@@ -22,7 +23,11 @@ fn permits(chain: &Bare) -> Vec<usize> {
 }
 
 fn timelocked(mechanism: u8, commit: Vec<u8>) -> Call {
-    Call::CommitTimelockedWeights { netuid: 1, mechanism, commit, round: 2, version: COMMIT_REVEAL_VERSION }
+    for_round(2, mechanism, commit)
+}
+
+fn for_round(round: u64, mechanism: u8, commit: Vec<u8>) -> Call {
+    Call::CommitTimelockedWeights { netuid: 1, mechanism, commit, round, version: COMMIT_REVEAL_VERSION }
 }
 
 /// A Null subnet with `count` neurons that are not immune.
@@ -42,13 +47,13 @@ fn the_switch_leaves_one_permit_and_the_way_back_restores_the_seats() {
         chain.succeeds(OWNER, set("epoch_consensus", "null"));
         assert_eq!((permits(&chain), params::subnet(&chain.state, 1).max_allowed_validators), (vec![0], 1));
     }
-    chain.refuses(OWNER, set("max_allowed_uids", "2501"), ValueNotInBounds);
+    chain.refuses(OWNER, set("max_allowed_uids", "2501"), MaxAllowedUidsGreaterThanDefaultMaxAllowedUids);
     chain.succeeds(OWNER, set("max_allowed_uids", "2500"));
     chain.succeeds(OWNER, set("mechanism_count", "2"));
     chain.succeeds(OWNER, set("epoch_consensus", "yuma"));
     let values = params::subnet(&chain.state, 1);
     assert_eq!((values.max_allowed_uids, values.max_allowed_validators), (128, 64));
-    chain.refuses(OWNER, set("max_allowed_uids", "257"), ValueNotInBounds);
+    chain.refuses(OWNER, set("max_allowed_uids", "257"), MaxAllowedUidsGreaterThanDefaultMaxAllowedUids);
 }
 
 #[test]
@@ -184,7 +189,7 @@ fn a_timelocked_commit_replaces_the_earlier_one_and_bars_the_switch() {
     chain.refuses(OWNER, set("epoch_consensus", "yuma"), InvalidValue);
     chain.next_epoch();
     chain.succeeds(OWNER, set("epoch_consensus", "yuma"));
-    chain.succeeds(LEADER, timelocked(0, vec![1]));
+    chain.succeeds(LEADER, for_round(chain.block.number, 0, vec![1]));
     chain.refuses(OWNER, set("epoch_consensus", "null"), InvalidValue);
 }
 
@@ -211,7 +216,7 @@ fn a_large_subnet_returns_to_yuma_in_batches() {
     chain.succeeds(LEADER, weights(&row));
     chain.next_epoch();
     chain.succeeds(OWNER, set("commit_reveal_enabled", "true"));
-    chain.succeeds(LEADER, timelocked(0, vec![1]));
+    chain.succeeds(LEADER, for_round(chain.block.number, 0, vec![1]));
     let before = neurons::neurons(&chain.state, 1);
     chain.refuses(OWNER, Call::TrimSubnet { netuid: 1, max_n: 335 }, InvalidValue);
     chain.refuses("//Eve", batch(256), BadOrigin);
@@ -242,4 +247,23 @@ fn a_dissolved_subnet_leaves_nothing_behind() {
     chain.next_epoch();
     chain.succeeds("//Alice", Call::DissolveNetwork { netuid: 1 });
     assert!(!subnets::exists(&chain.state, 1));
+}
+
+#[test]
+fn only_a_corrected_network_keeps_more_than_256_slots_at_least() {
+    let crowded = with_neurons(genesis(495, &[NULL, ("max_allowed_uids", "400")]), 300);
+    let found = [Revision::FIRST, Revision::LATEST].map(|revision| {
+        start(&crowded.clone().with_revision(revision)).call("//Alice", &set("min_allowed_uids", "257")).err()
+    });
+    assert_eq!(found, [Some(CallError::ValueNotInBounds), None]);
+}
+
+#[test]
+fn the_first_revision_limits_a_row_too_and_exempts_nobody_from_the_permit() {
+    let values = [NULL, ("max_allowed_uids", "2500"), ("mechanism_count", "2")];
+    let mut chain = start(&with_neurons(genesis(495, &values), 1_251).with_revision(Revision::FIRST));
+    let row = |count: u16| weights(&Vec::from_iter((0..count).map(|uid| (uid, 1))));
+    chain.refuses(LEADER, row(1_251), TooManyWeightsForNullMechanism);
+    chain.succeeds(LEADER, row(1_250));
+    chain.refuses("//m1", weights(&[(3, 1)]), NeuronNoValidatorPermit);
 }

@@ -80,3 +80,42 @@ fn the_lending_of_root_follows_the_owner_hotkey() {
     });
     assert_eq!(found, [["//val-a"; 2].map(all_to), ["//next", "//val-b"].map(all_to)]);
 }
+
+#[test]
+fn a_member_that_loses_its_slot_on_root_stops_lending_to_any_only_child() {
+    for (child, stays) in [("//val-a", [false, false]), ("//m2", [true, false])] {
+        let found = under_495(|net| {
+            net.change(|state| {
+                let root =
+                    SubnetParams { max_allowed_uids: 4, immunity_period: 0, ..params::subnet(state, ROOT) };
+                params::put_subnet(
+                    state,
+                    ROOT,
+                    &SubnetParams { target_registrations: 9, max_registrations_per_block: 9, ..root },
+                );
+            });
+            net.must("//Two", Call::RootRegister { hotkey: account("//m1") });
+            net.change(|state| children::set(state, 1, &account("//m1"), all_to(child)));
+            assert_eq!(children_of(net, "//m1"), all_to(child));
+            net.must("//Two", Call::RootRegister { hotkey: account("//new") });
+            assert_eq!(neurons::uid(&net.state, ROOT, &account("//m1")), None);
+            !children_of(net, "//m1").is_empty()
+        });
+        assert_eq!(found, stays, "{child}");
+    }
+}
+
+#[test]
+fn the_request_of_the_owner_hotkey_needs_no_stake_when_it_is_due() {
+    let found = results(|net| {
+        net.change(|state| with_network(state, |network| network.pending_childkey_cooldown = 0));
+        net.must(
+            "//Alice",
+            Call::SetChildren { hotkey: account("//val-a"), netuid: 1, children: all_to("//m2") },
+        );
+        net.set_threshold(1_000_000);
+        net.advance_to(7);
+        children_of(net, "//val-a").len()
+    });
+    assert_eq!(found, [1; 3]);
+}

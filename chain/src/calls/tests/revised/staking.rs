@@ -94,6 +94,29 @@ fn a_first_take_must_be_in_the_range() {
 }
 
 #[test]
+fn a_take_first_has_its_range_checked_and_then_its_owner_and_direction() {
+    let increase = |uri, take| Call::IncreaseTake { hotkey: account(uri), take };
+    let decrease = |uri, take| Call::DecreaseTake { hotkey: account(uri), take };
+    let table = [
+        (increase("//nobody", u16::MAX), Err(HotKeyAccountNotExists), Err(DelegateTakeTooHigh)),
+        (decrease("//m2", 99), Err(NonAssociatedColdKey), Err(DelegateTakeTooLow)),
+        (increase("//m1", 500), Err(DelegateTakeTooLow), Err(DelegateTakeTooLow)),
+        (decrease("//m1", u16::MAX), Err(DelegateTakeTooLow), Err(DelegateTakeTooHigh)),
+        (increase("//m1", u16::MAX), Err(DelegateTakeTooHigh), Err(DelegateTakeTooHigh)),
+        (decrease("//m1", 99), Err(DelegateTakeTooLow), Err(DelegateTakeTooLow)),
+        (decrease("//m1", 100), OK, OK),
+    ];
+    for (call, old, right) in table {
+        let found = results(|net| {
+            net.change(|state| with_network(state, |network| network.min_delegate_take = 100));
+            net.must("//Two", increase("//m1", 500));
+            net.verdict("//Two", &call)
+        });
+        assert_eq!(found, [old, right, right], "{call:?}");
+    }
+}
+
+#[test]
 fn only_root_has_a_threshold_for_baskets() {
     let call = Call::SetParam { netuid: Some(1), param: ParamId::root_claim_threshold, value: 1 };
     assert_eq!(

@@ -1,7 +1,7 @@
 //! Swaps of keys.
 
 use super::*;
-use crate::ledger::swaps::coldkey_hash;
+use crate::{ConsensusMode, ledger::swaps::coldkey_hash};
 
 fn announce(net: &mut Bare, old: &str, new: &str) {
     net.must(old, Call::AnnounceColdkeySwap { new_coldkey_hash: coldkey_hash(&account(new)) });
@@ -111,4 +111,70 @@ fn the_price_of_a_swap_must_leave_the_existential_deposit() {
         net.verdict("//poor", &Call::AnnounceColdkeySwap { new_coldkey_hash: Hash::ZERO })
     });
     assert_eq!(found, [OK, Err(NotEnoughBalanceToPaySwapColdKey), Err(NotEnoughBalanceToPaySwapColdKey)]);
+}
+
+#[test]
+fn a_successor_can_have_announced_a_swap_of_its_own() {
+    let found = results(|net| {
+        net.must("//Alice", pay("//new", Tao::whole(1).units()));
+        announce(net, "//new", "//newer");
+        swap_to(net, "//new")
+    });
+    assert_eq!(found, [Err(ColdkeySwapAnnounced), Err(ColdkeySwapAnnounced), Ok(1_000)]);
+}
+
+#[test]
+fn a_swap_of_hotkeys_first_checks_the_subnet() {
+    let swap = Call::SwapHotkey { hotkey: account("//m1"), new_hotkey: account("//a"), netuid: Some(9) };
+    let expected = [NonAssociatedColdKey, NonAssociatedColdKey, SubnetNotExists].map(Err);
+    assert_eq!(results(|net| net.verdict("//Eve", &swap)), expected);
+    assert_eq!(results(|net| net.verdict("//Two", &swap)), [Err(SubnetNotExists); 3]);
+}
+
+#[test]
+fn a_swap_on_all_subnets_waits_only_where_the_hotkey_has_a_uid_or_children() {
+    let swap = |old, new, netuid| Call::SwapHotkey { hotkey: account(old), new_hotkey: account(new), netuid };
+    for (has_child, right) in [(false, OK), (true, Err(HotKeySwapOnSubnetIntervalNotPassed))] {
+        let found = results(|net| {
+            let hotkey = account("//idle");
+            net.must("//Two", Call::TryAssociateHotkey { hotkey });
+            if has_child {
+                net.change(|state| children::set(state, 1, &hotkey, vec![(u64::MAX, account("//m2"))]));
+            }
+            net.must("//Two", swap("//m1", "//a", Some(1)));
+            net.block.number += 7_200;
+            net.verdict("//Two", &swap("//idle", "//b", None))
+        });
+        assert_eq!(found, [OK, right, right], "{has_child}");
+    }
+}
+
+#[test]
+fn no_revision_swaps_a_hotkey_away_from_its_collateral_or_its_duties() {
+    let swap = |old, keep_stake| Call::SwapHotkeyV2 {
+        hotkey: account(old),
+        new_hotkey: account("//a"),
+        netuid: None,
+        keep_stake,
+    };
+    let found = under_495(|net| {
+        net.must(
+            "//Alice",
+            Call::SetParam { netuid: Some(1), param: ParamId::collateral_lock_share, value: 100 },
+        );
+        let (hotkey, alpha) = (account("//m1"), Alpha::whole(1));
+        net.must("//Two", Call::AddCollateral { netuid: 1, hotkey, alpha, limit: u64::MAX });
+        net.verdict("//Two", &swap("//m1", true))
+    });
+    assert_eq!(found, [Err(KeepStakeBlockedByCollateral); 2]);
+    let by_stake = |genesis| {
+        let options = DevOptions { consensus: ConsensusMode::Stake, ..DevOptions::default() };
+        let Genesis { consensus, root, .. } = dev_genesis_with(options);
+        Genesis { consensus, root, ..genesis }
+    };
+    let found = results_of(by_stake, |net| {
+        net.change(|state| with_network(state, |network| network.jail_burn_share = 1));
+        net.verdict("//Dave", &swap("//Dave", false))
+    });
+    assert_eq!(found, [Err(StakeUnavailable); 3]);
 }

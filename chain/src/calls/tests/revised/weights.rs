@@ -1,7 +1,12 @@
 //! The checks before calls about weights, and the proxies for them.
 
 use super::*;
-use crate::{call::ProxyType, calls::weights::hash, drand};
+use crate::{
+    call::ProxyType,
+    calls::weights::{check_revealed, hash},
+    drand,
+    ledger::epochs::Mechanism,
+};
 
 fn hide(net: &mut Bare) {
     net.change(|state| with_params(state, |subnet| subnet.commit_reveal_enabled = true));
@@ -54,6 +59,18 @@ fn every_call_first_needs_the_stake_except_from_the_owner_hotkey() {
 }
 
 #[test]
+fn a_stranger_first_hears_about_its_stake() {
+    let found = results(|net| {
+        net.set_threshold(1);
+        net.verdict("//nobody", &open())
+    });
+    assert_eq!(
+        found,
+        [HotKeyNotRegisteredInSubNet, NotEnoughStakeToSetWeights, NotEnoughStakeToSetWeights].map(Err)
+    );
+}
+
+#[test]
 fn a_round_that_has_passed_is_refused_unless_a_client_has_just_missed_it() {
     let of_sdk = drand::seal(&[1; 32], b"weights").expect("it encrypts");
     // The last block is 43, and an epoch ran in every fifth block.
@@ -94,6 +111,23 @@ fn a_reveal_needs_a_commit_that_is_due() {
 }
 
 #[test]
+fn a_batch_of_reveals_needs_commits_that_are_due() {
+    let table = [
+        (12, 0, ExpiredWeightCommit, RevealTooEarly),
+        (7, 1, InvalidRevealCommitHashNotMatch, NoWeightsCommitFound),
+    ];
+    for (number, salt, old, right) in table {
+        let found = results(|net| {
+            hide(net);
+            net.must("//val-b", commit());
+            net.advance_to(number);
+            net.verdict("//val-b", &Call::BatchRevealWeights { netuid: 1, reveals: vec![row(salt)] })
+        });
+        assert_eq!(found, [old, right, right].map(Err), "block {number}");
+    }
+}
+
+#[test]
 fn the_rate_limit_and_the_registration_come_before_the_checks_of_the_call() {
     let unequal = Call::SetWeights { netuid: 1, uids: vec![3], values: vec![], version_key: 0 };
     let table = [
@@ -124,6 +158,8 @@ fn a_batch_is_checked_as_a_whole() {
         net.verdict("//m1", &batch(&[1, 2]))
     });
     assert_eq!(found, [OK, Err(NotEnoughStakeToSetWeights), Err(NotEnoughStakeToSetWeights)]);
+    let unequal = Call::BatchCommitWeights { netuids: vec![1], commit_hashes: Vec::new() };
+    assert_eq!(results(|net| net.verdict("//val-b", &unequal)), [Err(InputLengthsUnequal); 3]);
     assert_eq!(results(|net| net.verdict("//val-b", &batch(&[1; 3]))), [OK; 3]);
     assert_eq!(results(|net| net.verdict("//val-b", &batch(&[1; 4]))), [OK, OK, Err(InvalidBatchLength)]);
     let found = results(|net| {
@@ -155,6 +191,22 @@ fn under_null_the_permit_comes_first() {
         found,
         [[IncorrectWeightVersionKey, CommitRevealDisabled].map(Err), [Err(NeuronNoValidatorPermit); 2]]
     );
+}
+
+#[test]
+fn under_null_a_timelocked_row_and_its_commit_first_need_the_permit() {
+    let found = under_495(|net| {
+        net.must("//Alice", Call::SetParam { netuid: Some(1), param: ParamId::epoch_consensus, value: 1 });
+        hide(net);
+        let unequal = Reveal { values: Vec::new(), ..row(0) };
+        let mechanism = Mechanism { netuid: 1, number: 0 };
+        let revealed = check_revealed(&net.state, 1, &account("//val-c"), mechanism, &unequal);
+        let long = timelocked(vec![0; 100_000], 9);
+        [revealed, net.verdict("//val-c", &long), net.verdict("//val-a", &long)]
+    });
+    let old = [WeightVecNotEqualSize, CommitPayloadTooLarge, CommitPayloadTooLarge];
+    let right = [NeuronNoValidatorPermit, NeuronNoValidatorPermit, CommitPayloadTooLarge];
+    assert_eq!(found, [old.map(Err), right.map(Err)]);
 }
 
 #[test]
