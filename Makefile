@@ -142,6 +142,7 @@ lint: setup
 	@$(CARGO) fmt --all --check
 	@$(CARGO) clippy --release --locked --workspace --all-targets -- -D warnings
 	@$(CARGO) clippy --release --locked --workspace --test ethereum -- -D warnings
+	@RUSTDOCFLAGS='-D warnings' $(CARGO) doc --release --locked --workspace --lib --no-deps --document-private-items
 
 # Simulates a thousand networks of four to ten nodes for an hour of virtual time each, with crashes, partitions and
 # Byzantine nodes; then a hundred more, whose authorities are elected by stake.

@@ -13,7 +13,7 @@
 //!    the state tree and the hash of the receipts.
 //!
 //! The modules form layers. From the bottom up, these are: the basic types, [`state`], [`ledger`], [`calls`],
-//! [`contracts`], [`hooks`], [`step`] and [`fees`], [`admit`], [`execute`](mod@execute). A module uses only layers
+//! [`contracts`], [`hooks`], [`step`] and [`fees`], [`admit()`], [`execute`](mod@execute). A module uses only layers
 //! below its own. [`contracts`], [`ethereum`], [`extrinsic`] and the two folders named `extensions` are optional
 //! features. A first reader can skip them, and also `old_rules`, which only networks of old revisions need.
 //!

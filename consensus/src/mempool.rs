@@ -6,7 +6,7 @@
 //!    byte go first. If tips are equal, accounts take turns: the block takes one transaction from each account, then a
 //!    second from each, and so on. Within a turn, the account that has waited longest goes first.
 //! 3. The pool limits the number of transactions, their total size, and the number per account. If the pool is full, it
-//!    finds the account with the lowest [`Rank`] and evicts that account's last transaction. A new transaction is
+//!    finds the account with the lowest `Rank` and evicts that account's last transaction. A new transaction is
 //!    rejected if its own account would rank lowest. As a result, higher tips win, and an account with many
 //!    transactions cannot crowd out the first transaction of another account.
 //! 4. An account's balance must cover the fees and tips of all its waiting transactions.

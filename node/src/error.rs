@@ -21,7 +21,7 @@ pub const EXIT_CONFIG: u8 = 78;
 /// The longest line of an error message, in characters.
 const WIDTH: usize = 100;
 
-/// An error message for people: what is wrong, then what to try, wrapped at [`WIDTH`] characters.
+/// An error message for people: what is wrong, then what to try, wrapped at `WIDTH` characters.
 pub fn report(what: &str, remedy: &str) -> String {
     wrap("error: ", 7, what) + &wrap("try:   ", 7, remedy)
 }

@@ -1,7 +1,7 @@
-//! The calls of accounts. Start reading at [`dispatch`], which routes each call to the function that executes it.
+//! The calls of accounts. Start reading at [`dispatch()`], which routes each call to the function that executes it.
 //!
 //! Rules:
-//! 1. Calls enter through [`dispatch`], after the checks of signature, nonce and fee. A failed call changes nothing.
+//! 1. Calls enter through [`dispatch()`], after the checks of signature, nonce and fee. A failed call changes nothing.
 //! 2. The checks of a call run in the same order as on the public network, so that a call fails with the same error.
 
 mod bounds;

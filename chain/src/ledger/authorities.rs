@@ -29,7 +29,7 @@
 //! 9. Up to `jail_burn` TAO of the authority's free balance is burned. In stake mode, the coldkey that owns the
 //!    authority is slashed too. This owner loses the fraction `jail_burn_share` of the TAO that it has staked with the
 //!    authority on root. Both parameters are 0 by default. Nominators lose nothing, because they do not run the node.
-//! 10. The owner cannot move this stake while it could be slashed ([`is_slashable`]). That period starts at the
+//! 10. The owner cannot move this stake while it could be slashed (`is_slashable`). That period starts at the
 //!     election, and ends `evidence_window` blocks after the authority's term.
 //!
 //! Rules for missed slots:

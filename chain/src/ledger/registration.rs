@@ -5,7 +5,7 @@
 //! 1. In a full subnet, a new neuron replaces the neuron that earned least. The subnet's owner hotkey is never
 //!    replaced. If the owner hotkey's slot is selected, the owner hotkey keeps it. The new hotkey then pays the price
 //!    but gets no slot, as in subtensor.
-//! 2. A proof of work is based on the hash of one of the last [`WORK_WINDOW`] blocks. Each proof pays for only one
+//! 2. A proof of work is based on the hash of one of the last `WORK_WINDOW` blocks. Each proof pays for only one
 //!    registration.
 //!
 //! A block's hash enters the state only when the next block starts. A mempool therefore cannot check a proof of work

@@ -9,10 +9,10 @@
 //!    catching up, it makes one call for many blocks. With `--no-sync`, the call does not wait for the disk.
 //! 3. The disk must have free space when a node starts and before each commit ([`RocksStore::keep_free`]). If space is
 //!    short, the store fails before it writes. So the WAL stays intact, and the node can continue later.
-//! 4. The store is used by the *driver* thread, which runs the replica. If the store fails, [`fatal`] unwinds that
+//! 4. The store is used by the *driver* thread, which runs the replica. If the store fails, `fatal` unwinds that
 //!    thread, and the node stops. Other threads read through a [`Reader`], which returns errors instead and never stops
 //!    the node.
-//! 5. Only two threads write: the driver thread, and the thread that copies the state for snapshot sync ([`snapshot`]).
+//! 5. Only two threads write: the driver thread, and the thread that copies the state for snapshot sync (`snapshot`).
 //! 6. After [`RocksStore::group_commits`], consecutive blocks share a batch. A state key that several of these blocks
 //!    change is written only once. The store writes the batch before any operation that needs the database to be up to
 //!    date. Until the batch is written, readers do not see its blocks, and a crash loses them. Afterwards, the

@@ -2,7 +2,7 @@
 //!
 //! Rules:
 //! 1. A miner publishes its address if its entry on the chain is missing or shows a different address. The miner waits
-//!    at least [`SERVE_INTERVAL`] blocks before it tries again, because the chain limits how often a neuron may publish
+//!    at least `SERVE_INTERVAL` blocks before it tries again, because the chain limits how often a neuron may publish
 //!    its address.
 //! 2. A miner answers only hotkeys with a validator permit on the subnet (keys-and-axons.md section 2).
 //! 3. A miner answers at most [`MAX_REQUESTS_PER_BLOCK`] requests per caller and block.

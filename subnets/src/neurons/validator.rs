@@ -2,13 +2,13 @@
 //!
 //! Rules:
 //! 1. In a round, a validator sends the same challenge to every miner with an address. There are five rounds per tempo.
-//!    A long tempo has more, because rounds are scheduled at most [`LONGEST_PAUSE`] blocks apart. A round starts only
+//!    A long tempo has more, because rounds are scheduled at most `LONGEST_PAUSE` blocks apart. A round starts only
 //!    after the previous round has ended.
 //! 2. A validator without a permit does nothing, because miners would reject its requests and the chain would reject
 //!    its weights.
 //! 3. Each miner's scores are combined into a moving average ([`Ratings`]). A missing verdict counts as 0.
 //! 4. Weights matter only when an epoch runs, so they are set once per epoch. This happens in the last quarter of the
-//!    tempo, but no more than [`LONGEST_LEAD`] blocks before the epoch. A validator's very first weights are set as
+//!    tempo, but no more than `LONGEST_LEAD` blocks before the epoch. A validator's very first weights are set as
 //!    soon as it has scores. If the chain rejects the weights, the validator tries again after the usual pause between
 //!    rounds. At most one transaction with weights is pending at any time.
 //! 5. A development chain can be reverted to an earlier height. The validator then resets its schedule, but keeps its
@@ -362,7 +362,7 @@ const MEMORY: u64 = 8;
 
 /// What a validator remembers about one miner.
 ///
-/// The miner's score is the mean of the first [`MEMORY`] rounds. After that, each new score updates the average:
+/// The miner's score is the mean of the first `MEMORY` rounds. After that, each new score updates the average:
 /// `average += (score - average) / MEMORY`. An improvement thus shows within a few rounds, and one missed round costs
 /// little.
 ///

@@ -1,7 +1,7 @@
 //! Vectors and sparse matrices of fixed-point numbers (yuma.md section 2).
 //!
-//! Each step of an epoch combines the entries of a row with one value per column. The steps use the loops [`map`],
-//! [`zip`], [`zip3`] and [`fold`]. These loops use the processor's widest vector instructions, and compute the same
+//! Each step of an epoch combines the entries of a row with one value per column. The steps use the loops `map`,
+//! `zip`, `zip3` and `fold`. These loops use the processor's widest vector instructions, and compute the same
 //! integers on every processor.
 
 use std::{borrow::Cow, iter::repeat_n, ops::Range};

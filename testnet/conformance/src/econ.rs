@@ -6,7 +6,7 @@
 //! string value are comments.
 //!
 //! If a file has a top-level list named `steps`, the file is a recording of whole blocks. These blocks are replayed on
-//! the chain's own code; see [`run`].
+//! the chain's own code; see `run`.
 
 mod pool;
 mod run;

@@ -1,6 +1,6 @@
 //! The command line of `taonet`.
 //!
-//! [`Command`] lists the commands that work on whole networks. `commands.rs` runs the commands that talk to one node:
+//! `Command` lists the commands that work on whole networks. `commands.rs` runs the commands that talk to one node:
 //! queries, transactions and wallets.
 //!
 //! The exit code is 0 on success, 1 on failure, 2 for wrong usage, and 130 after Ctrl-C. `taonet node` has additional

@@ -2,7 +2,7 @@
 //!
 //! Rules:
 //! 1. A network description ([`NetworkSpec`]) gives each neuron its name, keys, subnet and policy.
-//! 2. A neuron may be a user's own *custom program*, which may use the official SDK ([`super::programs::sdk`]). Only a
+//! 2. A neuron may be a user's own *custom program*, which may use the official SDK (`super::programs::sdk`). Only a
 //!    scenario can run trading accounts, or miners that join later. Outside a scenario, a description with either is
 //!    refused.
 //! 3. Each neuron has a folder with its key (mode 0600) and its log. If neurons on two subnets have the same name, the

@@ -3,7 +3,7 @@
 //! Rules:
 //! 1. A neuron's pay is what an epoch adds to its own coldkey's stake with it. The cut of the subnet's owner is no pay,
 //!    and nominators sell nothing.
-//! 2. The part to sell adds up until it is worth a [`LOT`], and is then sold in the block after an epoch.
+//! 2. The part to sell adds up until it is worth a `LOT`, and is then sold in the block after an epoch.
 //! 3. Locked stake and collateral wait until they are free.
 
 use crate::explain::{payout::Payout, worth};

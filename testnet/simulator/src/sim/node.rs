@@ -6,7 +6,7 @@
 //! 1. A disk counts its writes, which are the calls of mutating [`Store`] methods. If the disk fails at write `n`, that
 //!    write and all later writes are lost.
 //! 2. A crash can also lose earlier operations that were not synced. The oldest unsynced operations survive, and the
-//!    [`CrashPoint`] sets their number.
+//!    `CrashPoint` sets their number.
 //! 3. A replica on a failed disk finishes its step as if nothing had happened; the simulation then drops that step's
 //!    messages and crashes the node.
 

@@ -1,7 +1,7 @@
 //! Saves a network to one file, and starts a network from it. [`Saved`] defines the file's layout.
 //!
 //! Rules:
-//! 1. The file has one node's chain, and a [`Description`]: the genesis, and the names and keys of nodes and neurons.
+//! 1. The file has one node's chain, and a `Description`: the genesis, and the names and keys of nodes and neurons.
 //! 2. It has no command, path or address. A neuron that ran a custom program gets one from the options, or has none.
 //! 3. The names in it become folders, so they are checked as those of `taonet net add` are.
 //! 4. A network that could not go on from the file is not saved.
