@@ -21,8 +21,8 @@ const WRITE: u64 = 4;
 const FAILING: [(&str, &str); 4] = [
     // Proof of work and commit-reveal are disabled in this state; separate tests cover both.
     ("register", "SubNetRegistrationDisabled"),
-    ("reveal_weights", "CommitRevealDisabled"),
-    ("batch_reveal_weights", "CommitRevealDisabled"),
+    ("reveal_weights", "NoWeightsCommitFound"),
+    ("batch_reveal_weights", "NoWeightsCommitFound"),
     ("unjail_authority", "NotJailed"),
 ];
 

@@ -203,7 +203,15 @@ fn registrations() {
     let just_the_price = |chain: &mut MemoryChain| {
         let price = subnets::state_of(&chain.state, 1).expect("subnet 1").burn;
         prepare(chain, SUDO, &pay("//poor", price.units()));
+        prepare(chain, SUDO, &Call::TryAssociateHotkey { hotkey: account("//taken") });
     };
+    let taken = Call::BurnedRegister { netuid: 1, hotkey: account("//taken") };
+    compare(
+        just_the_price,
+        "//poor",
+        taken,
+        "NonAssociatedColdKey NonAssociatedColdKey NotEnoughBalanceToStake",
+    );
     compare(just_the_price, "//poor", burned(), "NotEnoughBalanceToStake ok NotEnoughBalanceToStake");
     let on_root = "RegistrationPriceLimitExceeded RegistrationNotPermittedOnRootSubnet \
                    RegistrationNotPermittedOnRootSubnet";

@@ -189,7 +189,7 @@ fn what_could_never_be_opened_is_refused() {
 #[test]
 fn with_public_timelocks_it_is_accepted_and_never_opens() {
     let (hotkey, weights) = (account("//val-b"), commit(for_another_round(), 35_000_000));
-    let [old, mut chain] = [Revision::FIRST, Revision::LATEST].map(|revision| {
+    let [mut old, mut chain] = [Revision::FIRST, Revision::LATEST].map(|revision| {
         let mut chain = hidden_under(revision);
         change(&mut chain, |state| {
             assert!(added_params::set(state, Place::Network, ParamId::public_timelocks, 1));
@@ -203,6 +203,11 @@ fn with_public_timelocks_it_is_accepted_and_never_opens() {
     let event = Event::TimelockedWeightsDropped { netuid: NETUID, mechanism: 0, hotkey, committed: 5, error };
     assert!(go_to(&mut chain, 40).contains(&event));
     assert!(matches!(fields(&chain, "//m1").as_deref(), Some([Field::NotRevealed { .. }])));
+    // The first revision takes only what the shim has encrypted, so it never blames the shim.
+    send(&mut old, "//val-b", commit(seal(b"secret"), 35_000_000));
+    let error = CallError::TimelockExpired;
+    let event = Event::TimelockedWeightsDropped { netuid: NETUID, mechanism: 0, hotkey, committed: 5, error };
+    assert!(go_to(&mut old, 40).contains(&event));
 }
 
 #[test]

@@ -1,7 +1,10 @@
 //! Swaps of keys.
 
 use super::*;
-use crate::{ConsensusMode, ledger::swaps::coldkey_hash};
+use crate::{
+    ConsensusMode,
+    ledger::{guards, swaps::coldkey_hash},
+};
 
 fn announce(net: &mut Bare, old: &str, new: &str) {
     net.must(old, Call::AnnounceColdkeySwap { new_coldkey_hash: coldkey_hash(&account(new)) });
@@ -38,6 +41,18 @@ fn a_coldkey_merges_into_a_used_one() {
         });
         assert_eq!(found, [used, used, right]);
     }
+}
+
+#[test]
+fn a_coldkey_that_merges_into_itself_keeps_its_guard() {
+    let coldkey = account("//new");
+    let found = results(|net| {
+        net.must("//Alice", pay("//new", Tao::whole(1).units()));
+        net.must("//new", Call::SetGuard { daily: Some(Tao::whole(1)), rescuer: None });
+        net.must("//Alice", Call::SwapColdkey { old_coldkey: coldkey, new_coldkey: coldkey });
+        guards::guard(&net.state, &coldkey, 1) != guards::Guard::default()
+    });
+    assert_eq!(found, [false, false, true]);
 }
 
 #[test]
