@@ -78,9 +78,9 @@ pub struct EntryCost {
     pub error: Option<CallError>,
 }
 
-/// Counts the extra cost of the state entries that a call touches ([`mod@calls`]). Counting stops with an error when the
-/// cost exceeds one of three limits: the block's cost limit, the signer's balance after the base fee, or the highest
-/// fee that the signer may pay.
+/// Counts the extra cost of the state entries that a call touches ([`mod@calls`]). Counting stops with an error when
+/// the cost exceeds one of three limits: the block's cost limit, the signer's balance after the base fee, or the
+/// highest fee that the signer may pay.
 pub fn cost_of_entries(state: &dyn StateRead, block: &BlockContext, body: &Body) -> EntryCost {
     if !calls::can_have_entries(&body.call) {
         return EntryCost { units: 0, error: None };
