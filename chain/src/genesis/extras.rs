@@ -50,7 +50,9 @@ pub(super) fn is_extra(place: Place, key: &str) -> bool {
 }
 
 impl<T: FromStr<Err: Display> + Display + Default + PartialEq> Extra<T> {
-    const fn new(key: &'static str, remedy: &'static str) -> Extra<T> {
+    /// Declares an entry. Another crate must take its own entries out of the parameters before it builds a genesis.
+    #[doc(hidden)]
+    pub const fn new(key: &'static str, remedy: &'static str) -> Extra<T> {
         Extra { key, remedy, value: PhantomData }
     }
 
