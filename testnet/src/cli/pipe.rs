@@ -26,7 +26,7 @@ use super::{
     input::{
         lookup::Source,
         names::{self, Names},
-        questions,
+        questions, spellings,
     },
     output::{Outcome, system},
 };
@@ -160,7 +160,9 @@ impl Pipe {
                 Ok(json!(account))
             }
             (Request::Simulate { description }, sim) => {
-                Ok(sim.insert(sim::Simulation::new(checked(&description)?.1, self.names)?).neurons())
+                let (text, setup) = checked(&description)?;
+                spellings::remark_on_file("the description", &text, false);
+                Ok(sim.insert(sim::Simulation::new(setup, self.names)?).neurons())
             }
             (Request::Send { words }, sim) => {
                 let (all, line) = self.grammar.get_or_insert_with(|| grammar(self.names));

@@ -9,7 +9,7 @@
 //! 4. Every query about the state takes `--block`.
 
 use super::{
-    effects,
+    effects::successor::Swap,
     session::{Plan, PlannedCall, Session},
     signing::Signing,
 };
@@ -136,11 +136,9 @@ impl ChainCommand {
         match &self.action {
             Action::Call(call) => {
                 let call = call(matches, signer, session.names)?;
-                // The call has only the hash of the new coldkey.
-                if let (Call::AnnounceColdkeySwap { .. }, Ok(Some(new))) =
-                    (&call, matches.try_get_one::<String>("new_coldkey"))
-                {
-                    effects::warn_of_hopeless_swap(session, signer, session.names.account(new)?).await;
+                if let Some(swap) = Swap::of(&call, matches, signer, session.names) {
+                    let outlook = session.read(move |state, height| swap.outlook(state, height)).await?;
+                    swap.check(outlook, session.names)?;
                 }
                 Ok(call.into())
             }

@@ -3,9 +3,11 @@
 //! Rules:
 //! 1. A remark comes from the transaction's events, or from the states before and after its block.
 //! 2. Remarks go to stderr. They never change the result: if a state cannot be read, there is no remark.
+//! 3. The dry run of a hotkey's swap has its remarks too, from a copy of the state.
 
 mod keys;
 mod stakes;
+pub(crate) mod successor;
 
 use super::{proxied, session::Session};
 use crate::cli::{
@@ -13,16 +15,15 @@ use crate::cli::{
     output::{grouped, wrap},
 };
 use taonet_chain::{
-    AccountId, Call, ConsensusMode,
+    AccountId, BlockContext, Call, ConsensusMode, Hash,
     call::stake_flow::Kind,
+    dispatch,
     ledger::{accounts, children, neurons, stakes as ledger_stakes, subnets},
     params::ParamId,
     query,
-    state::StateRead,
+    state::{Overlay, StateRead},
 };
 use taonet_node::proto::ExecutedTransaction;
-
-pub(crate) use keys::warn_of_hopeless_swap;
 
 /// A call that succeeded, and the account for which it was made.
 struct Done {
@@ -59,10 +60,7 @@ pub(crate) async fn print(session: &Session, signer: AccountId, call: &Call, exe
     if session.output.quiet {
         return;
     }
-    let (actor, call) = match proxied::innermost(signer, call) {
-        (_, Call::DevImpersonate { account, call }) => (*account, call.call()),
-        innermost => innermost,
-    };
+    let (actor, call) = acting(signer, call);
     let done = || Done { names: session.names, actor, call: call.clone(), executed: executed.clone() };
     let mut remarks = stakes::of_trade(&done());
     remarks.extend(always(call).map(str::to_owned));
@@ -72,8 +70,37 @@ pub(crate) async fn print(session: &Session, signer: AccountId, call: &Call, exe
             session.read_at(Some(height), move |state, _| rule(state, &done)).await.unwrap_or_default(),
         );
     }
+    show(session, &remarks);
+}
+
+/// Prints the remarks about a dry run (rule 3).
+pub(crate) async fn foresee(session: &Session, signer: AccountId, call: &Call) {
+    let (actor, call) = acting(signer, call);
+    if session.output.quiet || !matches!(call, Call::SwapHotkey { .. } | Call::SwapHotkeyV2 { .. }) {
+        return;
+    }
+    let mut done = Done { names: session.names, actor, call: call.clone(), executed: Default::default() };
+    let read = move |before: &dyn StateRead, height: u64| {
+        done.executed.height = height + 1;
+        let mut after = Overlay::new(before);
+        let block = BlockContext { number: height + 1, author: None, parent_hash: Hash::ZERO };
+        dispatch(&mut after, &block, &actor, &done.call).ok()?;
+        Some([keys::before(before, &done), keys::after(&after, &done)].concat())
+    };
+    show(session, &session.read(read).await.ok().flatten().unwrap_or_default());
+}
+
+/// The call inside proxies and an impersonation, and the account for which it is made.
+fn acting(signer: AccountId, call: &Call) -> (AccountId, &Call) {
+    match proxied::innermost(signer, call) {
+        (_, Call::DevImpersonate { account, call }) => (*account, call.call()),
+        innermost => innermost,
+    }
+}
+
+fn show(session: &Session, remarks: &[String]) {
     for remark in remarks {
-        session.output.warn(wrap("note: ", 6, &remark).trim_end());
+        session.output.warn(wrap("note: ", 6, remark).trim_end());
     }
 }
 

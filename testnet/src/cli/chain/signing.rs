@@ -212,6 +212,7 @@ impl Session {
         if signing.dry_run {
             let forecast = forecast?;
             self.output.result(&forecast, || screens::forecast(call.name(), &forecast, self.names));
+            effects::foresee(self, signer.account(), &plan.call).await;
             return Ok(());
         }
         if let Some(price) = screens::price_paid(events.unwrap_or_default()) {

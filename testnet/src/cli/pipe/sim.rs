@@ -18,7 +18,10 @@ use super::{
     results::Results,
 };
 use crate::cli::{
-    chain::commands::{Action, ChainCommand},
+    chain::{
+        commands::{Action, ChainCommand},
+        effects::successor::Swap,
+    },
     input::names::Names,
 };
 use clap::ArgMatches;
@@ -247,6 +250,9 @@ impl Simulation {
         };
         let key = self.names.key(key.as_deref().unwrap_or("//Alice"))?;
         let call = call(arguments, key.account(), self.names)?;
+        if let Some(swap) = Swap::of(&call, arguments, key.account(), self.names) {
+            swap.check(swap.outlook(self.now.sim.state(), self.now.sim.height()), self.names)?;
+        }
         Ok(json!(self.now.send(key, call)?))
     }
 

@@ -64,13 +64,49 @@ fn swaps_say_what_stays_with_the_old_key_and_what_cannot_be_finished() {
     );
     net.says(
         "wallet swap-coldkey announce val-a -k //Bob --dry-run",
-        &["warning: as things are, the swap to val-a will fail"],
+        &["warning: as things are, the swap to val-a will fail", "signs this after the announcement"],
     );
     net.run("proxy add //Eve -k //Dave --type any; dev set-param coldkey_swap_delay 1");
     let announced =
         net.says("wallet swap-coldkey announce //fresh -k //Dave", &["can now make no other calls"]);
     assert!(!announced.contains("warning"), "{announced}");
     net.says("wallet swap-coldkey execute //fresh -k //Dave", &["the old key //Dave keeps", "proxies (1)"]);
+}
+
+#[test]
+fn a_swap_to_a_coldkey_that_cannot_take_over_is_not_announced() {
+    for (runtime, is_refused) in [("425", true), ("495", false)] {
+        let net = Net::with(&["--runtime", runtime]);
+        net.run("dev set-param coldkey_swap_delay 1; wallet swap-coldkey announce //fresh -k //Eve");
+        // Only under 495 can a coldkey that is being swapped itself take over.
+        for command in ["wallet swap-coldkey announce", "tx announce-coldkey-swap"] {
+            let says: &[&str] = if is_refused { &["//Eve cannot take over from //Dave"] } else { &[] };
+            net.check(&format!("{command} //Eve -k //Dave --dry-run"), !is_refused, says);
+        }
+        if is_refused {
+            net.refuses("wallet swap-coldkey announce //Eve -k //Dave", &["ColdkeySwapAnnounced"]);
+        }
+        // A used coldkey can take over locked stake, with the commands that the warning names.
+        net.run("stake add -u 1 -k //Dave -H val-b --amount 10; lock add -u 1 -k //Dave -H val-b --amount 5");
+        net.run("stake add -u 1 -k //Bob -H val-b --amount 10");
+        net.says("wallet swap-coldkey announce //Bob -k //Dave", &["announcement: taonet lock reject off"]);
+        net.run("lock reject off -k //Bob; wallet swap-coldkey execute //Bob -k //Dave");
+    }
+}
+
+#[test]
+fn a_swap_on_root_says_that_the_links_of_subnets_stay_behind() {
+    let net = Net::new();
+    net.run("dev set-param tx_rate_limit 0; dev set-param pending_childkey_cooldown 0");
+    net.run("stake child set -u 1 -k //Ferdie -H val-b --children m1 --proportions 0.1");
+    let swap = "wallet swap-hotkey -k //Ferdie -H val-b --new-hotkey //next -u";
+    net.says(&format!("{swap} 0 --dry-run"), &["to its pending children on the subnets 1"]);
+    net.epoch();
+    for more in [" --dry-run", " --dry-run --json", ""] {
+        let says = "these links stay behind with the old hotkey: to its children on the subnets 1.";
+        net.says(&format!("{swap} 0{more}"), &[says]);
+    }
+    assert!(!net.says(&format!("{swap} 1"), &[]).contains("stay behind"));
 }
 
 #[test]

@@ -1,15 +1,15 @@
-//! Remarks about swaps of keys: what stays with the old key, and a swap that could not be completed.
+//! Remarks about swaps of keys: what a swap ends, and what stays with the old key.
 
 use super::Done;
-use crate::cli::{
-    chain::session::Session,
-    output::{amount, grouped, wrap},
-};
+use crate::cli::output::{amount, grouped};
 use taonet_chain::{
-    AccountId, BlockContext, Call, CallError, Hash, dispatch,
-    ledger::{accounts, epochs::Mechanism, guards, neurons, params, proxies, stakes, subnets, swaps},
+    AccountId, Call,
+    ledger::{
+        accounts, authorities, children, claims, epochs::Mechanism, guards, locks, neurons, params, proxies,
+        stakes, subnets, swaps,
+    },
     query,
-    state::{Overlay, StateRead},
+    state::StateRead,
 };
 
 /// Joins the descriptions whose condition holds; `None` if there is none.
@@ -54,10 +54,14 @@ pub(super) fn before(state: &dyn StateRead, Done { actor, call, executed, .. }: 
         let swapped = neurons::registrations(state, hotkey).into_iter().map(|(netuid, _)| netuid);
         let lost =
             numbers(swapped.filter(|netuid| only.is_none_or(|only| only == *netuid)).filter(has_commits));
+        let leaves_root = only.is_none_or(|only| only == subnets::ROOT)
+            && !matches!(call, Call::SwapHotkeyV2 { keep_stake: true, .. });
+        let ended = (leaves_root && authorities::candidates(state).iter().any(|(one, _)| one == hotkey))
+            .then(|| "the candidacy for authority ends, and does not pass to the new hotkey".to_owned());
         let remark = format!(
             "the committed weights on the subnets {lost} name the old hotkey, and can never be revealed"
         );
-        return Vec::from_iter((!lost.is_empty()).then_some(remark));
+        return Vec::from_iter((!lost.is_empty()).then_some(remark).into_iter().chain(ended));
     }
     let old = if let Call::SwapColdkey { old_coldkey, .. } = call { old_coldkey } else { actor };
     let terms = guards::guard(state, old, executed.height).terms;
@@ -67,21 +71,57 @@ pub(super) fn before(state: &dyn StateRead, Done { actor, call, executed, .. }: 
     )
 }
 
+/// The subnets for which a condition holds, as text.
+fn subnets_where(state: &dyn StateRead, holds: impl Fn(u16) -> bool) -> String {
+    numbers(subnets::netuids(state).into_iter().filter(|netuid| holds(*netuid)))
+}
+
+/// What a swapped hotkey still has, besides its links.
+fn kept_by_hotkey(state: &dyn StateRead, hotkey: &AccountId) -> Option<String> {
+    let uids = numbers(neurons::registrations(state, hotkey).into_iter().map(|(netuid, _)| netuid));
+    let staked = subnets_where(state, |netuid| !stakes::hotkey_total(state, netuid, hotkey).is_zero());
+    let locked = subnets_where(state, |netuid| {
+        let sum = |perpetual| locks::lock_sum(state, netuid, Some(hotkey), perpetual);
+        [false, true].into_iter().filter_map(sum).any(|lock| !lock.mass.is_zero())
+    });
+    let owned = subnets_where(state, |netuid| {
+        subnets::subnet(state, netuid).is_some_and(|subnet| subnet.owner_hotkey == Some(*hotkey))
+    });
+    let dividends = numbers(claims::rates(state, hotkey).into_iter().map(|(netuid, _)| netuid));
+    let balance = accounts::balance(state, hotkey);
+    listed([
+        (!uids.is_empty(), format!("its UIDs on the subnets {uids}")),
+        (!staked.is_empty(), format!("the stake with it on the subnets {staked}")),
+        (!locked.is_empty(), format!("the locks for it on the subnets {locked}")),
+        (!owned.is_empty(), format!("the role of the owner's hotkey on the subnets {owned}")),
+        (!dividends.is_empty(), format!("any unclaimed root dividends from the subnets {dividends}")),
+        (!balance.is_zero(), format!("its own balance of {} τ", amount(balance.units()))),
+    ])
+}
+
+/// Links belong to a subnet. So they stay after a swap on root, although the stake that they lend has moved.
+fn links_left(state: &dyn StateRead, hotkey: &AccountId) -> Option<String> {
+    let lent = subnets_where(state, |netuid| !children::children(state, netuid, hotkey).is_empty());
+    let borrowed = subnets_where(state, |netuid| !children::parents(state, netuid, hotkey).is_empty());
+    let pending = subnets_where(state, |netuid| children::pending(state, netuid, hotkey).is_some());
+    let links = listed([
+        (!lent.is_empty(), format!("to its children on the subnets {lent}")),
+        (!borrowed.is_empty(), format!("to its parents on the subnets {borrowed}")),
+        (!pending.is_empty(), format!("to its pending children on the subnets {pending}")),
+    ])?;
+    Some(format!(
+        "these links stay behind with the old hotkey: {links}. The new hotkey lends and borrows no stake weight \
+         through them. To move them, swap on each of those subnets too, with --netuid"
+    ))
+}
+
 /// What stays with the old key.
 pub(super) fn after(state: &dyn StateRead, Done { actor, call, names, .. }: &Done) -> Vec<String> {
     let keeps = |old: &AccountId, what: String| format!("the old key {} keeps {what}", names.show(old));
     Vec::from_iter(match call {
         Call::SwapHotkey { hotkey, .. } | Call::SwapHotkeyV2 { hotkey, .. } => {
-            let has_stake = |netuid: &u16| !stakes::hotkey_total(state, *netuid, hotkey).is_zero();
-            let staked = numbers(subnets::netuids(state).into_iter().filter(has_stake));
-            let uids = numbers(neurons::registrations(state, hotkey).into_iter().map(|(netuid, _)| netuid));
-            let balance = accounts::balance(state, hotkey);
-            let parts = [
-                (!uids.is_empty(), format!("its UIDs on the subnets {uids}")),
-                (!staked.is_empty(), format!("the stake with it on the subnets {staked}")),
-                (!balance.is_zero(), format!("its own balance of {} τ", amount(balance.units()))),
-            ];
-            listed(parts).map(|what| keeps(hotkey, what))
+            let kept = kept_by_hotkey(state, hotkey).map(|what| keeps(hotkey, what));
+            return kept.into_iter().chain(links_left(state, hotkey)).collect();
         }
         Call::SwapColdkey { old_coldkey, .. } => holdings(state, old_coldkey).map(|what| keeps(old_coldkey, what)),
         Call::SwapColdkeyAnnounced { .. } => holdings(state, actor).map(|what| keeps(actor, what)),
@@ -97,26 +137,4 @@ pub(super) fn after(state: &dyn StateRead, Done { actor, call, names, .. }: &Don
             )
         }),
     })
-}
-
-/// Warns if the swap that `old` is about to announce would fail. It tries both steps on a copy of the state.
-pub(crate) async fn warn_of_hopeless_swap(session: &Session, old: AccountId, new: AccountId) {
-    let failure = move |state: &dyn StateRead, height: u64| -> Option<CallError> {
-        let mut state = Overlay::new(state);
-        let block = |number| BlockContext { number, author: None, parent_hash: Hash::ZERO };
-        let announce = Call::AnnounceColdkeySwap { new_coldkey_hash: swaps::coldkey_hash(&new) };
-        dispatch(&mut state, &block(height + 1), &old, &announce).ok()?;
-        let due = swaps::announcement(&state, &old)?.executable_at;
-        dispatch(&mut state, &block(due), &old, &Call::SwapColdkeyAnnounced { new_coldkey: new }).err()
-    };
-    if let Ok(Some(error)) = session.read(failure).await {
-        let text = format!(
-            "as things are, the swap to {} will fail, while the announcement stops all other calls of {}. {} {}",
-            session.names.show(&new),
-            session.names.show(&old),
-            error.sentence(),
-            error.remedy()
-        );
-        session.output.warn(wrap("warning: ", 9, &text).trim_end());
-    }
 }
