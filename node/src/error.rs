@@ -26,14 +26,19 @@ pub fn report(what: &str, remedy: &str) -> String {
     wrap("error: ", 7, what) + &wrap("try:   ", 7, remedy)
 }
 
+/// What to try if the disk is full.
+#[doc(hidden)]
+pub const FREE_THE_DISK: &str =
+    "The disk is full: free some space first. `taonet up -d --name NAME` starts nodes that have ended.";
+
+/// The words by which [`Error::NoSpace`] is found in a log.
+const NO_SPACE: &str = "MiB are free on the disk";
+
 /// What to try if this message tells of a full disk. RocksDB's errors and those in a log are known only as text.
 #[doc(hidden)]
 pub fn remedy_for_full_disk(message: &str) -> Option<&'static str> {
-    let signs = ["No space left on device", "uota exceeded", "MiB are free on the disk"];
-    let is_full = signs.iter().any(|sign| message.contains(sign));
-    is_full.then_some(
-        "The disk is full: free some space first. `taonet up -d --name NAME` starts nodes that have ended.",
-    )
+    let signs = ["No space left on device", "uota exceeded", NO_SPACE];
+    signs.iter().any(|sign| message.contains(sign)).then_some(FREE_THE_DISK)
 }
 
 /// Prints the error that ends a process, if there is one, and returns the exit code.
@@ -85,7 +90,8 @@ pub enum Error {
     Corrupt { dir: PathBuf, detail: String },
     /// The disk is too full for the next block.
     #[error(
-        "only {free_mib} MiB are free on the disk of {}; the node keeps {needed_mib} MiB free for blocks",
+        "only {free_mib} {} of {}; the node keeps {needed_mib} MiB free for blocks",
+        NO_SPACE,
         dir.display()
     )]
     NoSpace { dir: PathBuf, free_mib: u64, needed_mib: u64 },

@@ -25,11 +25,18 @@ pub(crate) struct RpcError {
     code: i32,
     message: String,
     data: Option<String>,
+    /// Whether this is a refusal whose reason is only in `data`.
+    is_terse_refusal: bool,
 }
 
 impl RpcError {
     pub(crate) fn new(code: i32, message: impl Into<String>) -> RpcError {
-        RpcError { code, message: message.into(), data: None }
+        RpcError { code, message: message.into(), data: None, is_terse_refusal: false }
+    }
+
+    /// A transaction is refused. As on the public network, the message does not say why.
+    pub(crate) fn refusal(reason: String) -> RpcError {
+        RpcError { is_terse_refusal: true, ..RpcError::new(1010, REFUSED).with_data(reason) }
     }
 
     pub(crate) fn with_data(self, data: String) -> RpcError {
@@ -108,7 +115,7 @@ pub(crate) fn response(request: &Value, answer: Answer) -> Bytes {
                 response["result"] = "error".into();
             }
             // For this method, the same versions show only `message`. For a watched extrinsic, they show both fields.
-            if request["method"] == "author_submitExtrinsic" && error.message == REFUSED {
+            if request["method"] == "author_submitExtrinsic" && error.is_terse_refusal {
                 response["error"]["message"] =
                     format!("{REFUSED}: {}", error.data.unwrap_or_default()).into();
             }

@@ -131,7 +131,7 @@ pub(super) fn refused(error: &ApiError) -> RpcError {
         ("TimelockNeedsShim", _) => RpcError::new(1010, format!("{REFUSED}: {reason}")).with_data(reason),
         ("AccountFull", _) => RpcError::new(1014, "Priority is too low").with_data(reason),
         ("Full", _) => RpcError::new(1016, "Immediately Dropped").with_data(reason),
-        _ => RpcError::new(1010, REFUSED).with_data(reason),
+        _ => RpcError::refusal(reason),
     }
 }
 

@@ -134,7 +134,7 @@ pub enum HarnessError {
     #[error("{what}: the parts add up to {parts}, but the total is {whole}")]
     Sum { what: String, parts: u128, whole: u128 },
 
-    /// A network has too many subnets or neurons.
+    /// A network has too many subnets or neurons, or a run too many blocks.
     #[error("{0}")]
     TooLarge(String),
 }

@@ -142,7 +142,7 @@ pub fn fork(
     if blocks > MAX_FORK_BLOCKS {
         let sentence =
             format!("{epochs} epochs take {blocks} blocks, but at most {MAX_FORK_BLOCKS} are compared");
-        return Err(HarnessError::Backend(sentence));
+        return Err(HarnessError::TooLarge(sentence));
     }
     let lacks_seat = |stake: &GenesisRootStake| {
         stake.hotkey != BURN_ACCOUNT && neurons::uid(&second.state, ROOT, &stake.hotkey).is_none()

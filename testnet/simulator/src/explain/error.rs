@@ -168,6 +168,27 @@ fn parameter(word: &str) -> Option<&'static Param> {
     Param::by_name(word.trim_end_matches([',', '.', ';', ':'])).filter(|param| param.name.contains('_'))
 }
 
+/// The parameter that says how long a call fails with this error.
+fn waiting_time(error: CallError) -> Option<ParamId> {
+    use CallError::*;
+    Some(match error {
+        DelegateTxRateLimitExceeded => ParamId::tx_delegate_take_rate_limit,
+        TxChildkeyTakeRateLimitExceeded => ParamId::tx_childkey_take_rate_limit,
+        NetworkTxRateLimitExceeded => ParamId::network_rate_limit,
+        NeedWaitingMoreBlocksToStarCall | StartCallNotReady => ParamId::start_call_delay,
+        SettingWeightsTooFast | CommittingWeightsTooFast => ParamId::weights_set_rate_limit,
+        RevealTooEarly => ParamId::reveal_period,
+        ServingRateLimitExceeded => ParamId::serving_rate_limit,
+        HotKeySetTxRateLimitExceeded => ParamId::tx_rate_limit,
+        HotKeySwapOnSubnetIntervalNotPassed => ParamId::hotkey_swap_interval,
+        ColdkeySwapTooEarly => ParamId::coldkey_swap_delay,
+        ColdkeySwapReannouncedTooEarly | ColdkeySwapClearTooEarly => ParamId::coldkey_swap_reannounce_delay,
+        JailNotOver => ParamId::jail_blocks,
+        EvmKeyAssociateRateLimitExceeded => ParamId::evm_key_rate_limit,
+        _ => return None,
+    })
+}
+
 impl FailedCall<'_> {
     fn with_value(&self, word: &str) -> String {
         let with_value = parameter(word).and_then(|param| {
@@ -235,8 +256,10 @@ impl FailedCall<'_> {
         let rate = |id| Param::by_id(id).map_or(Rate::Setting, |param| param.rate);
         let rate = match self.call {
             _ if self.error != CallError::TxRateLimitExceeded => {
-                let named = self.error.remedy().split(' ').find_map(parameter);
-                return named.map(Param::to_string).unwrap_or_default();
+                return waiting_time(self.error)
+                    .and_then(Param::by_id)
+                    .map(Param::to_string)
+                    .unwrap_or_default();
             }
             Call::SetChildren { .. } => return "set_children_rate_limit".into(),
             Call::SetOwnerHotkey { .. } => return "owner_hotkey_rate_limit".into(),
@@ -363,6 +386,16 @@ mod tests {
         assert!(explain("slippage").iter().any(|error| error.name == "SlippageTooHigh"));
         assert_eq!(explain("nonsense"), []);
         assert_eq!(explain(""), []);
+    }
+
+    #[test]
+    fn the_waiting_time_of_an_error_is_the_parameter_in_its_remedy() {
+        let own_rules = [CallError::TxRateLimitExceeded, CallError::AdminActionProhibitedDuringWeightsWindow];
+        for error in CallError::ALL.iter().filter(|error| !own_rules.contains(error)) {
+            let waits = matches!(error.code(), Code::RateLimited | Code::TooEarly);
+            let named = error.remedy().split(' ').find_map(parameter).filter(|_| waits);
+            assert_eq!(waiting_time(*error), named.map(|param| param.id), "{error:?}");
+        }
     }
 
     #[test]

@@ -130,7 +130,7 @@ fn run_blocks(
     let mut run = Run::new(checked);
     while !run.is_over(backend)? {
         if backend.view()?.height() >= MAX_BLOCKS {
-            return Err(HarnessError::Backend(format!(
+            return Err(HarnessError::TooLarge(format!(
                 "the scenario did not end within {MAX_BLOCKS} blocks"
             )));
         }

@@ -115,9 +115,9 @@ impl Compare {
     }
 
     fn cannot_run(&self, error: &HarnessError) -> CliError {
-        let hint = match error.to_string().contains("did not end") {
-            true => "Run fewer epochs, with --epochs.",
-            false => "Check that both runtimes have what the file and --set use.",
+        let hint = match error {
+            HarnessError::TooLarge(_) => "Run fewer epochs, with --epochs.",
+            _ => "Check that both runtimes have what the file and --set use.",
         };
         CliError::usage(format!("{} cannot be compared: {error}", self.what), hint)
     }

@@ -47,7 +47,9 @@ impl From<ApiError> for CliError {
 
 /// Converts an error of the operating system to an [`ApiError`].
 pub(crate) fn system(what: impl Display, error: &io::Error) -> ApiError {
-    let hint = "Check the permissions and limits (`ulimit -a`) of this user.";
-    let hint = taonet_node::error::remedy_for_full_disk(&error.to_string()).unwrap_or(hint);
+    let hint = match error.kind() {
+        io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded => taonet_node::error::FREE_THE_DISK,
+        _ => "Check the permissions and limits (`ulimit -a`) of this user.",
+    };
     ApiError::new(Code::Internal, "System", format!("{what}: {error}"), hint)
 }

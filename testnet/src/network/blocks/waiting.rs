@@ -73,7 +73,7 @@ pub(crate) async fn before_block(
                 if started.elapsed() > patience {
                     let check =
                         format!("it has {missing} after {patience:?}, so the next block cannot be made");
-                    return Err(of_program(neuron, check));
+                    return Err(of_program(neuron, check).error);
                 }
                 waiting(&format!(" waiting for {}, which has {missing}", neuron.name));
             }

@@ -12,7 +12,7 @@ use crate::network::{
     node::{failure, stuck},
     plan::limits::MAX_NEURON_PROCESSES,
     process::{Ports, stop_all},
-    programs::{assignment, sdk, serving},
+    programs::{assignment, failure::Diagnosis, sdk, serving},
     stored::{
         folders::{remove_folder, unwritable},
         names,
@@ -168,14 +168,15 @@ impl Record {
         drop(lock);
         let neuron = &self.neurons[index];
         let mut works =
-            async { serving::serving_again(&chain.client, neuron, started?.1, self.slot_ms).await }.await;
+            async { serving::diagnose_start(&chain.client, neuron, started?.1, self.slot_ms).await }.await;
         if neuron.is_marked(OPENED) {
             let remedy = "add it under another name with --sdk, which gives it sr25519 keys".into();
             works =
-                Err(ApiError { remedy, ..failure(&new.name, "its program has opened a wallet of the SDK") });
+                Err(ApiError { remedy, ..failure(&new.name, "its program has opened a wallet of the SDK") }
+                    .into());
         }
-        let Err(mut error) = works else { return Ok(added) };
-        if error.remedy.starts_with("correct") {
+        let Err(Diagnosis { mut error, blames_program }) = works else { return Ok(added) };
+        if blames_program {
             error.remedy = "correct the program and add it again; if it sends nothing, use --no-wait".into();
         }
         self.remove(&[&new.name]).await?;

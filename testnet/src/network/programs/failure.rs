@@ -31,8 +31,21 @@ const SHOWN_REFUSALS: usize = 5;
 const SHOWN_TRACEBACK: usize = 30;
 const SHOWN_LINES: usize = 20;
 
+/// Why a neuron does not work.
+pub(crate) struct Diagnosis {
+    pub(crate) error: ApiError,
+    /// Whether the only known remedy is to correct the neuron's program.
+    pub(crate) blames_program: bool,
+}
+
+impl From<ApiError> for Diagnosis {
+    fn from(error: ApiError) -> Diagnosis {
+        Diagnosis { error, blames_program: false }
+    }
+}
+
 /// Builds the error for a neuron that failed a check. The remedy is addressed to the author of the neuron's program.
-pub(crate) fn of_program(neuron: &NeuronRecord, check: impl fmt::Display) -> ApiError {
+pub(crate) fn of_program(neuron: &NeuronRecord, check: impl fmt::Display) -> Diagnosis {
     let (refused, log) = (refused(neuron), tail(&neuron.log, SEARCHED_LINES));
     let mut text = check.to_string();
     let mut section = |title: &str, lines: &[String]| {
@@ -49,15 +62,14 @@ pub(crate) fn of_program(neuron: &NeuronRecord, check: impl fmt::Display) -> Api
         }
         None => section("its last lines", last(run, if refused.is_empty() { SHOWN_LINES } else { 5 })),
     }
-    let error = failure(&neuron.name, text);
-    ApiError { remedy: remedy(neuron, &error.sentence, &refused), ..error }
+    with_remedy(neuron, failure(&neuron.name, text), &refused)
 }
 
-fn remedy(neuron: &NeuronRecord, shown: &str, refused: &[String]) -> String {
+fn with_remedy(neuron: &NeuronRecord, error: ApiError, refused: &[String]) -> Diagnosis {
     let restart = format!("if the network still runs, `taonet restart {}` starts it again", neuron.name);
     let netuid = |line: &String| line.split_once(": ")?.0.split_once(" on subnet ")?.1.parse::<u16>().ok();
     let other = refused.iter().rev().filter_map(netuid).find(|netuid| ![0, neuron.netuid].contains(netuid));
-    match (sdk::remedy(shown), &neuron.program, other) {
+    let remedy = match (sdk::remedy(&error.sentence), &neuron.program, other) {
         (Some(remedy), ..) => remedy.to_owned(),
         (_, _, Some(other)) => format!(
             "the program uses subnet {other}, but {} is on subnet {}; write `netuid = {other}` under [[subnet]] in \
@@ -65,9 +77,13 @@ fn remedy(neuron: &NeuronRecord, shown: &str, refused: &[String]) -> String {
             neuron.name, neuron.netuid
         ),
         _ if neuron.is_marked(OPENED) => wallet::DECLARE.to_owned(),
-        (_, Some(program), _) if !neuron.is_killed() => format!("correct the program `{program}`; {restart}"),
+        (_, Some(program), _) if !neuron.is_killed() => {
+            let remedy = format!("correct the program `{program}`; {restart}");
+            return Diagnosis { error: ApiError { remedy, ..error }, blames_program: true };
+        }
         _ => restart,
-    }
+    };
+    ApiError { remedy, ..error }.into()
 }
 
 fn last(lines: &[String], count: usize) -> &[String] {

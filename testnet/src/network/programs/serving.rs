@@ -1,6 +1,10 @@
 //! Waits until a network's neurons work, and notices those that end.
 
-use super::{failure::of_program, start_order::HeldBack, wallet};
+use super::{
+    failure::{Diagnosis, of_program},
+    start_order::HeldBack,
+    wallet,
+};
 use crate::network::{
     neurons::VALIDATOR,
     node::{Node, request_failure},
@@ -112,7 +116,7 @@ pub(crate) async fn serving_since(
                 if finished_for.get(neuron.name.as_str()) > Some(&BLOCKS_AFTER_EXIT) {
                     error = error.or_else(|| Some(finished_early(neuron)));
                 } else if started.elapsed() > limit {
-                    error = error.or_else(|| Some(too_late(neuron, limit)));
+                    error = error.or_else(|| Some(too_late(neuron, limit).error));
                 }
             }
             // A wallet with the wrong keys may be the cause of the error.
@@ -153,6 +157,16 @@ pub async fn serving_again(
     nonce: u64,
     slot_ms: u64,
 ) -> Result<(), ApiError> {
+    diagnose_start(client, neuron, nonce, slot_ms).await.map_err(|diagnosis| diagnosis.error)
+}
+
+/// Like [`serving_again`], and tells whether the neuron's program is to blame.
+pub(crate) async fn diagnose_start(
+    client: &Client,
+    neuron: &NeuronRecord,
+    nonce: u64,
+    slot_ms: u64,
+) -> Result<(), Diagnosis> {
     let is_held = client.control().await.is_ok_and(|control| control.production() != Production::Interval);
     if !neuron.is_awaited()
         || has_offline_times(neuron)
@@ -179,7 +193,7 @@ pub async fn serving_again(
         }
         sleep(POLL_INTERVAL).await;
     }
-    if neuron.is_finished() || has_crashed_as_declared(neuron) { Ok(()) } else { Err(has_ended(neuron)) }
+    if neuron.is_finished() || has_crashed_as_declared(neuron) { Ok(()) } else { Err(of_end(neuron)) }
 }
 
 /// Waits until the restarted miners that had an axon serve again, but only for as long as one may take. `started` has
@@ -223,20 +237,21 @@ pub(crate) fn lack(neuron: &NeuronRecord) -> &'static str {
 }
 
 /// Like [`of_program`], for a neuron that has not done its work.
-fn of_lack(neuron: &NeuronRecord, check: String) -> ApiError {
-    let mut error = of_program(neuron, check);
-    if neuron.role != VALIDATOR && error.remedy.starts_with("correct") {
-        error.remedy += ". If this miner sends nothing to the chain, write `wait = false` beside its command";
+fn of_lack(neuron: &NeuronRecord, check: String) -> Diagnosis {
+    let mut diagnosis = of_program(neuron, check);
+    if neuron.role != VALIDATOR && diagnosis.blames_program {
+        diagnosis.error.remedy +=
+            ". If this miner sends nothing to the chain, write `wait = false` beside its command";
     }
-    error
+    diagnosis
 }
 
-fn too_late(neuron: &NeuronRecord, limit: Duration) -> ApiError {
+fn too_late(neuron: &NeuronRecord, limit: Duration) -> Diagnosis {
     of_lack(neuron, format!("it has {} after {limit:?}", lack(neuron)))
 }
 
 pub(crate) fn finished_early(neuron: &NeuronRecord) -> ApiError {
-    of_lack(neuron, format!("its program has ended with code 0, but has {}", lack(neuron)))
+    of_lack(neuron, format!("its program has ended with code 0, but has {}", lack(neuron))).error
 }
 
 /// Whether a neuron works, as [`serving`] defines it. `signers` have sent a successful transaction.
@@ -305,6 +320,10 @@ pub fn none_ended(record: &mut Record, counts: impl Fn(&NeuronRecord) -> bool) -
 
 /// The error of a neuron that has ended.
 pub fn has_ended(neuron: &NeuronRecord) -> ApiError {
+    of_end(neuron).error
+}
+
+fn of_end(neuron: &NeuronRecord) -> Diagnosis {
     of_program(neuron, "its program has ended")
 }
 
