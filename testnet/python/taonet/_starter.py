@@ -23,6 +23,11 @@ from ._shim import shim_for
 from ._sim import Sim
 from ._units import Duration, Value, seconds
 
+# The paths of overrides that only a new chain can follow.
+OF_GENESIS = re.compile(
+    r"(network|account)\b|subnet\.[^.]+\.(params|tempo|tao|alpha|owner|started|shares_per_unit|.+\.(stake|root)$)"
+)
+
 
 class Taonet(Auditor):
     """Starts networks, each with its own folder and ports. They end with the `with` block, or with the test.
@@ -70,14 +75,15 @@ class Taonet(Auditor):
         changes the description by paths such as `subnet.0.miners.lazy.command`; `None` removes a key or an entry.
         `market` places the first subnet among others: `True`, or a dict such as `{"share": 0.01}`.
 
-        `state` is a file of `Network.save`. The chain then continues from there, and `file` gives only the programs.
+        `state` is a file of `Network.save`. The chain then continues from there, and `file` gives only the programs,
+        and `market` the sellers. `params` and `runtime` are refused.
         `may_crash` is that of `AnyNetwork`, for neurons that may crash already during the start.
         With `sync`, nodes wait for the disk, as those of a network that must survive a power cut do.
         """
         __tracebackhide__ = True
         overrides = with_market(overrides, market)
-        if state is not None and params:
-            raise invalid("a saved network has its parameters already", "Change them with `set_param` after the start.")
+        if state is not None or any(str(option).partition("=")[0] == "--state" for option in options):
+            check_saved(params, with_runtime(overrides, runtime))
         if file is None and (params or overrides):
             raise invalid("the built-in network has no description to change", "Pass a file or a dict.")
         # Variables of the user's shell could name another network.
@@ -152,6 +158,18 @@ def start(words: list[object], env: Mapping[str, str], timeout: float | None) ->
         # Those logs end with the temporary home.
         sentence = re.sub(r"\n *the logs are kept in .*", "", error.sentence)
         raise TaonetError(error.name, sentence, error.remedy) from None
+
+
+def check_saved(params: Mapping[str, Value] | None, overrides: Mapping[str, Any]) -> None:
+    """Refuses or points out the arguments that would change the genesis of a saved network."""
+    __tracebackhide__ = True
+    if params:
+        raise invalid("a saved network has its parameters already", "Change them with `set_param` after the start.")
+    for path in overrides:
+        if rules := re.fullmatch(r"(?:network\.(?:params\.)?)?(runtime|revision)", path):
+            raise invalid(f"a saved network has its {rules[1]} already", "Leave it out, or start without `state`.")
+        if OF_GENESIS.match(path):
+            print(f"note: the override {path} has no effect, because a saved network has its chain", file=sys.stderr)
 
 
 def listed(names: Iterable[str]) -> list[str]:

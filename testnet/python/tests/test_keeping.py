@@ -25,6 +25,22 @@ def test_a_saved_network_continues_elsewhere_with_the_programs_of_a_network_file
         taonet.up("subnet.toml", state=file, params={"kappa": 0.3})
 
 
+def test_a_saved_network_ignores_no_argument(taonet, tmp_path, capsys):
+    description = {"network": {"authorities": 1}, "subnet": [{"name": "s"}]}
+    file = taonet.up(description).save(tmp_path / "s.taonet")
+    for source, options, arguments, says in [
+        (description, [], {"state": file, "runtime": 495}, "has its runtime already"),
+        (None, [], {"state": file, "runtime": 495}, "has its runtime already"),
+        (description, ["--state", str(file)], {"runtime": 495}, "has its runtime already"),
+        (description, [f"--state={file}"], {"params": {"kappa": 0.3}}, "has its parameters already"),
+        (description, [], {"state": file, "overrides": {"network.revision": 1}}, "has its revision already"),
+    ]:
+        with pytest.raises(TaonetError, match=says):
+            taonet.up(source, *options, **arguments)
+    taonet.up(description, state=file, overrides={"subnet.0.tempo": 77})
+    assert "the override subnet.0.tempo has no effect" in capsys.readouterr().err
+
+
 def test_nodes_and_authorities_join_and_leave_a_running_network(taonet):
     net = taonet.up(None, "--bare", "--nodes", "1")
     assert [net.add_node(), net.add_node(authority=True)] == ["n1", "n2"]
