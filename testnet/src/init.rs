@@ -71,7 +71,7 @@ const RESERVED: &str = "abstract alloc as async await become box break const con
     serde-json static std struct super taonet test trait true try type typeof unsafe unsized use virtual where while \
     yield";
 
-/// A name that is valid for a crate, a folder and a subnet.
+/// A name that is valid for a folder and a subnet, and in Rust for a crate.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Name(String);
 
@@ -84,6 +84,18 @@ impl Name {
     /// # Errors
     /// Fails if the name is invalid or reserved.
     pub fn new(text: &str) -> Result<Name, ApiError> {
+        let name = Name::without_crate(text)?;
+        if RESERVED.split_whitespace().any(|word| word == text) || text.starts_with("taonet-") {
+            let sentence = format!(
+                "the name `{text}` is reserved: it is a keyword of Rust, or a crate that every subnet uses"
+            );
+            return Err(ApiError::invalid(sentence, "choose another name, such as my-subnet"));
+        }
+        Ok(name)
+    }
+
+    /// Checks the name of a subnet in Python, where no package or module is named after it.
+    pub(crate) fn without_crate(text: &str) -> Result<Name, ApiError> {
         let plain = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
         let begins = text.starts_with(|c: char| c.is_ascii_lowercase());
         if !begins || text.ends_with('-') || text.len() > Name::MAX || !text.chars().all(plain) {
@@ -93,12 +105,6 @@ impl Name {
                 Name::MAX
             );
             return Err(ApiError::invalid(sentence, "taonet init my-subnet"));
-        }
-        if RESERVED.split_whitespace().any(|word| word == text) || text.starts_with("taonet-") {
-            let sentence = format!(
-                "the name `{text}` is reserved: it is a keyword of Rust, or a crate that every subnet uses"
-            );
-            return Err(ApiError::invalid(sentence, "choose another name, such as my-subnet"));
         }
         Ok(Name(text.to_owned()))
     }

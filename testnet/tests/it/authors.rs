@@ -692,6 +692,15 @@ fn errors_say_what_to_do() {
 }
 
 #[test]
+fn a_subnet_in_python_may_have_a_name_that_rust_reserves() {
+    let home = Home::new();
+    for words in [&["match"][..], &["--sdk", "serde"]] {
+        let told = taonet(home.0.path(), &[&["init", "--python"], words].concat());
+        assert!(told.status.success(), "{}", String::from_utf8_lossy(&told.stderr));
+    }
+}
+
+#[test]
 fn json_names_the_files_and_quiet_prints_only_the_folder() {
     let home = Home::new();
     let here = home.0.path();

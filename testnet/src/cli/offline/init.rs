@@ -109,7 +109,8 @@ impl Init {
         let folder = std::path::absolute(&self.folder).unwrap_or_default();
         let name = folder.file_name().unwrap_or(self.folder.as_os_str()).to_string_lossy();
         // Folders are also called `my_subnet` or `my subnet`.
-        Name::new(&name.replace(['_', ' '], "-"))
+        let name = name.replace(['_', ' '], "-");
+        if self.python { Name::without_crate(&name) } else { Name::new(&name) }
     }
 
     fn origin(&self) -> Result<Dependency, ApiError> {
