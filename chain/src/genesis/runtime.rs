@@ -96,9 +96,16 @@ impl Genesis {
         self
     }
 
-    /// Checks that the runtime exists, and that it has all parameters that the genesis names (rule 2).
+    /// Checks that the runtime and the revision are named by their numbers, and that the runtime has all parameters
+    /// that the genesis names (rule 2).
     pub(super) fn check_runtime(&self) -> Result<(), Error> {
         let runtime = self.runtime();
+        let revision = REVISION.read(&self.params, "params")?.to_string();
+        // A stored chain needs the same genesis under the next release, in which `latest` means something else.
+        if self.params.get(REVISION.key).is_some_and(|text| text.0 != revision) {
+            let sentence = format!("a genesis must name its revision by number; the latest is {revision}");
+            return Err(Error::genesis(REVISION.key, sentence, "Write that number."));
+        }
         if let Some(ParamText(text)) =
             self.params.get(KEY).filter(|text| text.0 != runtime.number.to_string())
         {

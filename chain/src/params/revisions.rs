@@ -127,7 +127,11 @@ impl fmt::Display for Revision {
 impl FromStr for Revision {
     type Err = String;
 
+    /// Reads a number, or `latest`.
     fn from_str(text: &str) -> Result<Revision, String> {
+        if text.trim().eq_ignore_ascii_case("latest") {
+            return Ok(Revision::LATEST);
+        }
         let known = Revision::all().find(|revision| revision.to_string() == text);
         known.ok_or_else(|| format!("this version of taonet has the revisions 1 to {}", Revision::LATEST))
     }

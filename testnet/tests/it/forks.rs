@@ -3,6 +3,10 @@
 use crate::home::{Home, number, text};
 use serde_json::Value;
 use std::fs;
+use taonet_chain::{
+    DevOptions, Genesis,
+    params::{revisions::Revision, runtimes::Runtime},
+};
 
 const SOURCE: &str = r#"
 runtime = 495
@@ -97,6 +101,23 @@ fn a_fork_of_runtime_495_pays_the_same_next_epoch_as_its_source_and_as_its_compa
         let refused = home.taonet(words);
         let said = String::from_utf8_lossy(&refused.stderr).split_whitespace().collect::<Vec<_>>().join(" ");
         assert!(!refused.status.success() && said.contains("cut short"), "{said}");
+    }
+}
+
+#[test]
+fn a_fork_stores_the_numbers_of_the_latest_runtime_and_revision() {
+    let home = Home::new();
+    let latest = "runtime = \"latest\"\nrevision = \"latest\"\n";
+    let plain = Genesis::dev(DevOptions::default()).to_toml();
+    let (old, new) =
+        (write(&home, "old.toml", &plain), write(&home, "new.toml", &format!("{latest}{plain}")));
+    let setup = write(&home, "setup.toml", &format!("{latest}network.authorities = 1\n"));
+    for words in [["--fork", &new, "--nodes", "1"], ["--fork", &old, "--setup", &setup]] {
+        let fork = home.up(&[&words[..], &["--blocks", "manual"]].concat());
+        let stored = fs::read_to_string(format!("{}/genesis.toml", text(&fork, "dir"))).expect("a genesis");
+        let numbers =
+            format!("revision = \"{}\"\nruntime = \"{}\"", Revision::LATEST, Runtime::LATEST.number);
+        assert!(stored.contains(&numbers), "{stored}");
     }
 }
 

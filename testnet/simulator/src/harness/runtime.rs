@@ -30,7 +30,9 @@ impl NetworkSpec {
             spec.network.params.insert(REVISION.key.to_owned(), revision.into());
             spec
         };
-        if REVISION.is_in(&self.network.params) {
+        // A chain that was started under `latest` keeps the revision of that time.
+        let is_number = |text: &ParamText| text.0.parse::<u16>().is_ok();
+        if self.network.params.get(REVISION.key).is_some_and(is_number) {
             vec![self.clone()]
         } else {
             Revision::all().map(under).collect()
@@ -100,6 +102,19 @@ mod tests {
             assert!(!REVISION.is_in(&genesis(&text).params));
             assert_eq!(genesis(&network_tables(&text).expect("a network file")), genesis(&text));
         }
+    }
+
+    #[test]
+    fn the_latest_revision_is_stored_as_its_number() {
+        for table in ["", "[network]\n", "[network.params]\n"] {
+            let text = format!("{table}revision = \"latest\"\n");
+            assert_eq!(genesis(&text), genesis(""));
+            let stored = read_setup(&text).expect(&text).under_each_revision();
+            assert_eq!(stored, read_setup("").expect("valid").under_each_revision());
+        }
+        let file = format!("revision = \"latest\"\n{}", genesis("revision = 1").to_toml());
+        let error = Genesis::from_toml(&file).expect_err("a genesis must not change").to_string();
+        assert!(error.contains(&format!("by number; the latest is {}", Revision::LATEST)), "{error}");
     }
 
     #[test]

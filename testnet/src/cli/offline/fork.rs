@@ -14,11 +14,16 @@ use crate::{
 };
 use clap::Args;
 use serde_json::json;
-use std::{cell::RefCell, path::Path, process::ExitCode};
+use std::{cell::RefCell, convert::Infallible, path::Path, process::ExitCode};
 use taonet_chain::{
     Genesis,
-    genesis::{GenesisSubnet, extras::FORK, fork::check_whole_subnets},
-    params::runtimes::Runtime,
+    genesis::{
+        GenesisSubnet,
+        extras::{FORK, REVISION},
+        fork::check_whole_subnets,
+        runtime,
+    },
+    params::{revisions::Revision, runtimes::Runtime},
 };
 use taonet_node::{ApiError, config::read_genesis, substrate::Progress};
 use taonet_simulator::harness::NetworkSpec;
@@ -134,6 +139,7 @@ fn of_file(file: &str) -> Result<Genesis, CliError> {
     }
     let text = read_genesis(file.as_ref()).map_err(ApiError::from)?;
     spellings::remark_on_file(file, &text, true);
+    let text = with_numbers(&text);
     let whole = Genesis::from_toml(&text).and_then(|genesis| check_whole_subnets(&genesis).map(|()| genesis));
     whole.map_err(|error| {
         let is_of_setup = |line: &str| {
@@ -146,6 +152,18 @@ fn of_file(file: &str) -> Result<Genesis, CliError> {
         };
         CliError::new(format!("{file}: {error}"), hint)
     })
+}
+
+/// Replaces `latest` by the number of the runtime or the revision, which a genesis needs.
+fn with_numbers(text: &str) -> String {
+    let Ok(text) = toml_strings::replace(text, |found| {
+        Ok::<_, Infallible>(match found.path.trim_start_matches("params.") {
+            runtime::KEY => Runtime::parse(found.value).ok().map(|runtime| runtime.number.to_string()),
+            key if key == REVISION.key => found.value.parse().ok().as_ref().map(Revision::to_string),
+            _ => None,
+        })
+    });
+    text
 }
 
 fn warn(genesis: &Genesis, output: Output) {

@@ -18,7 +18,10 @@ use crate::network::{
 use std::{cmp::Reverse, collections::BTreeMap};
 use taonet_chain::{
     Genesis,
-    genesis::{DevOptions, GenesisAccount, GenesisAuthority, GenesisNeuron, GenesisSubnet, ParamTexts},
+    genesis::{
+        DevOptions, GenesisAccount, GenesisAuthority, GenesisNeuron, GenesisSubnet, ParamTexts,
+        extras::REVISION,
+    },
     params::names,
 };
 use taonet_simulator::harness::{
@@ -168,13 +171,20 @@ impl Fork {
     ) -> Result<Genesis, String> {
         let names_runtime = setup.network.params.contains_key("runtime");
         let mut genesis = if names_runtime { genesis.with_runtime(described.runtime()) } else { genesis };
+        // The description may say `latest`. Its genesis has the numbers.
+        let mut of_network = setup.network.params.clone();
+        for key in ["runtime", REVISION.key] {
+            if let Some(text) = of_network.get_mut(key).filter(|text| text.0.parse::<u16>().is_err()) {
+                *text = described.params.get(key).unwrap_or(text).clone();
+            }
+        }
         let set = |params: &mut ParamTexts, new: &ParamTexts| {
             params.retain(|own, _| new.keys().all(|name| names::own(name) != own));
             let mut new = new.clone();
             taonet_chain::genesis::spellings::as_typed(&mut new);
             params.append(&mut new);
         };
-        set(&mut genesis.params, &setup.network.params);
+        set(&mut genesis.params, &of_network);
         set(&mut genesis.new_subnet, &setup.network.new_subnet);
         let subnet = genesis.subnets.iter_mut().find(|subnet| subnet.netuid == self.netuid);
         if let (Some(subnet), Some(_), Some(own)) = (subnet, only_subnet(setup)?, described.subnets.first()) {
