@@ -169,7 +169,7 @@ pub(super) fn check_genesis(database: &Database, expected: &Hash) -> Result<(), 
 
 pub(super) fn open_files(dir: &Path, create: bool, lock: Arc<Lock>) -> Result<Database, Error> {
     if create {
-        empty::write(dir, Column::all().map(Column::name)).map_err(|error| Error::storage(dir, error))?;
+        empty::copy_to(dir).map_err(|error| Error::storage(dir, error))?;
     }
     let (cache, pruned) = (Cache::new_lru_cache(CACHE_BYTES), Arc::default());
     let columns = Column::all()
