@@ -122,6 +122,19 @@ def test_a_market_gives_its_share_and_its_neurons_sell(start, runtime):
     assert judge.sold > 0 == boss.sold and ann.note == ""
 
 
+@pytest.mark.parametrize(("frozen", "other"), [("ann", "judge"), ("judge", "ann")])
+def test_a_refused_sale_stops_no_other(taonet, frozen, other):
+    net = taonet.up(network(), market={"price": 0.05})
+    net.set_weights("judge", {"ann": 1})
+    net.send("wallet", "swap-coldkey", "announce", "//heir", "-k", f"{frozen}.cold")
+    net.epochs(1)
+    with pytest.raises(TaonetError) as refusal:
+        net.blocks(1)
+    assert refusal.value.name == "ColdkeySwapAnnounced"
+    net.blocks(2)
+    assert len(net.events("StakeRemoved")) == 1 and net.result(other).sold > 0
+
+
 def test_neurons_sell_while_blocks_come_by_themselves(taonet):
     net = taonet.up(network(5), market={"price": 0.05}, blocks="100ms")
     while not net.events("StakeRemoved"):

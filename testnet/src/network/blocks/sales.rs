@@ -5,6 +5,10 @@
 //! 2. A command that makes blocks with the neurons sells before each block, so a test finds no sale under way. While
 //!    blocks come by themselves, the process `taonet sell` does it. A scenario sends the sales itself.
 //! 3. After a revert, what was unsold stays unsold. So does the pay of epochs whose state the node no longer has.
+//! 4. Alpha counts as sold only when a node has taken its sale. A sale that fails does not stop the others, and is
+//!    tried again after the next epoch.
+//! 5. The file names each sale before it is sent. If the answer is lost, or the process ends, the coldkey's nonce shows
+//!    whether a node took it. So nothing is sold twice.
 
 use crate::network::{
     node::system_failure,
@@ -13,7 +17,7 @@ use crate::network::{
 };
 use serde::{Deserialize, Serialize};
 use std::{fs, io, path::Path, process::ExitCode, thread, time::Duration};
-use taonet_chain::{Code, Keypair, SigningKey, Sr25519Keypair, WalletKey};
+use taonet_chain::{AccountId, Call, Code, Keypair, SigningKey, Sr25519Keypair, WalletKey};
 use taonet_node::{ApiError, Client, client::BlockingClient, files, proto::Production};
 use taonet_simulator::{
     explain::payout::Payout,
@@ -31,12 +35,95 @@ struct Saved {
     sellers: Sellers,
     /// The branch of the chain and its last counted block; `None` before the first look.
     counted: Option<(u32, u64)>,
+    /// The sale that was sent last, while its outcome is unknown (rule 5).
+    under_way: Option<Sale>,
+}
+
+#[derive(Clone, Copy, Serialize, Deserialize)]
+struct Sale {
+    hotkey: AccountId,
+    coldkey: AccountId,
+    alpha: u64,
+    /// The coldkey's next nonce before the sale.
+    nonce: u64,
+}
+
+/// What sending a sale needs of a node.
+trait Node {
+    /// The next nonce of an account, after its transactions in the mempool.
+    fn next_nonce(&self, account: &AccountId) -> Result<u64, ApiError>;
+    fn submit(&self, key: SigningKey, call: Call) -> Result<(), ApiError>;
+}
+
+impl Node for BlockingClient {
+    fn next_nonce(&self, account: &AccountId) -> Result<u64, ApiError> {
+        Ok(self.ask(|client| client.prepare(account))?.nonce)
+    }
+
+    fn submit(&self, key: SigningKey, call: Call) -> Result<(), ApiError> {
+        self.ask(|client| async move { client.signer(key).submit(call).await }).map(drop)
+    }
 }
 
 impl Saved {
+    fn read(folder: &Path) -> io::Result<Saved> {
+        Ok(serde_json::from_str(&files::read_own(&folder.join(FILE))?)?)
+    }
+
     fn write(&self, folder: &Path) -> io::Result<()> {
         files::replace(&folder.join(FILE), &serde_json::to_vec(self)?)
     }
+
+    /// Sends the sales that [`Sellers::sell`] has returned, and saves the outcome (rule 4). Returns the first error.
+    fn send(
+        &mut self,
+        folder: &Path,
+        node: &impl Node,
+        sales: Vec<(SigningKey, Call)>,
+    ) -> Result<(), ApiError> {
+        // `sell` has already subtracted them.
+        for (hotkey, alpha) in sales.iter().filter_map(|(_, call)| sold_by(call)) {
+            *self.sellers.unsold.entry(hotkey).or_default() += alpha;
+        }
+        let mut outcome = Ok(());
+        for (key, call) in sales {
+            let Some((hotkey, alpha)) = sold_by(&call) else { continue };
+            let coldkey = key.account();
+            let sale = Sale { hotkey, coldkey, alpha, nonce: node.next_nonce(&coldkey)? };
+            self.under_way = Some(sale);
+            self.write(folder).map_err(failed)?;
+            match node.submit(key, call) {
+                Ok(()) => self.mark_sold(sale),
+                Err(error) => {
+                    self.settle(node)?;
+                    outcome = outcome.and(Err(error));
+                }
+            }
+        }
+        self.write(folder).map_err(failed)?;
+        outcome
+    }
+
+    /// Finds out whether a node has taken the sale under way (rule 5).
+    fn settle(&mut self, node: &impl Node) -> Result<(), ApiError> {
+        match self.under_way {
+            Some(sale) if node.next_nonce(&sale.coldkey)? > sale.nonce => self.mark_sold(sale),
+            _ => self.under_way = None,
+        }
+        Ok(())
+    }
+
+    fn mark_sold(&mut self, sale: Sale) {
+        let unsold = self.sellers.unsold.entry(sale.hotkey).or_default();
+        *unsold = unsold.saturating_sub(sale.alpha);
+        self.under_way = None;
+    }
+}
+
+/// The hotkey and the alpha of a sale.
+fn sold_by(call: &Call) -> Option<(AccountId, u64)> {
+    let Call::RemoveStake { hotkey, amount, .. } = call else { return None };
+    Some((*hotkey, amount.units()))
 }
 
 fn failed(error: io::Error) -> ApiError {
@@ -49,7 +136,7 @@ pub(crate) fn start(record: &Record, setup: Option<&NetworkSpec>) -> Result<(), 
     if !folder.join(FILE).exists() {
         let Some(sellers) = setup.and_then(NetworkSpec::sellers) else { return Ok(()) };
         fs::create_dir_all(&folder)
-            .and_then(|()| Saved { sellers, counted: None }.write(&folder))
+            .and_then(|()| Saved { sellers, counted: None, under_way: None }.write(&folder))
             .map_err(failed)?;
     }
     if Writers::below(&folder).others().is_empty() {
@@ -98,31 +185,28 @@ fn connect(record: &Record) -> Result<BlockingClient, ApiError> {
 fn sell(record: &Record, production: Production) -> Result<(), ApiError> {
     let (client, folder) = (connect(record)?, record.dir.join(FOLDER));
     let _lock = fs::File::open(&folder).and_then(|lock| lock.lock().map(|()| lock)).map_err(failed)?;
-    let text = files::read_own(&folder.join(FILE)).map_err(failed)?;
-    let Saved { mut sellers, counted } = serde_json::from_str(&text).map_err(|error| failed(error.into()))?;
+    let mut saved = Saved::read(&folder).map_err(failed)?;
     let now = client.ask(Client::control)?;
-    let since = match counted {
+    let since = match saved.counted {
         Some((branch, _)) if branch == now.branch && now.production() != production => return Ok(()),
         Some((branch, height)) if branch == now.branch => height,
         _ => {
-            sellers.unsold.clear();
+            saved.sellers.unsold.clear();
             now.height
         }
     };
+    saved.settle(&client)?;
     let state = client.state_after(now.height);
-    let sales = if count(&client, &mut sellers, since, now.height)? {
-        sellers.sell(&state, now.height)
+    let sales = if count(&client, &mut saved.sellers, since, now.height)? {
+        saved.sellers.sell(&state, now.height)
     } else {
         Vec::new()
     };
     state.finish()?;
-    Saved { sellers, counted: Some((now.branch, now.height)) }.write(&folder).map_err(failed)?;
-    for (coldkey, call) in sales {
-        if let Some(key) = record.neurons.iter().filter_map(coldkey_of).find(|key| key.account() == coldkey) {
-            client.ask(|client| async move { client.signer(key).submit(call).await })?;
-        }
-    }
-    Ok(())
+    saved.counted = Some((now.branch, now.height));
+    let key_of = |coldkey| record.neurons.iter().filter_map(coldkey_of).find(|key| key.account() == coldkey);
+    let sales = sales.into_iter().filter_map(|(coldkey, call)| Some((key_of(coldkey)?, call)));
+    saved.send(&folder, &client, sales.collect())
 }
 
 /// Counts the pay of the epochs after the block `since`, up to `height`. Returns whether there were any.
@@ -157,5 +241,79 @@ fn coldkey_of(neuron: &NeuronRecord) -> Option<SigningKey> {
         WalletKey::from_secret(&key.secret()).map(SigningKey::Sr25519)
     } else {
         Keypair::from_uri(&neuron.coldkey_uri).ok().map(SigningKey::from)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::cell::{Cell, RefCell};
+    use taonet_subnets::amount::Alpha;
+
+    /// What happens to the second of three sales.
+    #[derive(Clone, Copy, Debug)]
+    struct Fault {
+        is_taken: bool,
+        ends_the_connection: bool,
+    }
+
+    struct FaultyNode {
+        fault: Fault,
+        is_down: Cell<bool>,
+        /// The signers of the sales in the mempool.
+        taken: RefCell<Vec<AccountId>>,
+    }
+
+    impl Node for FaultyNode {
+        fn next_nonce(&self, account: &AccountId) -> Result<u64, ApiError> {
+            if self.is_down.get() {
+                return Err(ApiError::stopping());
+            }
+            Ok(self.taken.borrow().iter().filter(|signer| *signer == account).count() as u64)
+        }
+
+        fn submit(&self, key: SigningKey, _: Call) -> Result<(), ApiError> {
+            let fails = key.account() == seller(2).account();
+            if !fails || self.fault.is_taken {
+                self.taken.borrow_mut().push(key.account());
+            }
+            self.is_down.set(fails && self.fault.ends_the_connection);
+            if fails { Err(ApiError::stopping()) } else { Ok(()) }
+        }
+    }
+
+    fn seller(number: u8) -> SigningKey {
+        Keypair::from_seed([number; 32]).into()
+    }
+
+    #[test]
+    fn after_an_error_exactly_the_sales_that_no_node_took_are_unsold() {
+        for (is_taken, ends_the_connection, expected) in [
+            (false, false, [0, 70, 0]),
+            (true, false, [0, 0, 0]),
+            (false, true, [0, 70, 70]),
+            (true, true, [0, 0, 70]),
+        ] {
+            let (fault, folder) =
+                (Fault { is_taken, ends_the_connection }, tempfile::tempdir().expect("a folder"));
+            let node = FaultyNode { fault, is_down: Cell::new(false), taken: RefCell::default() };
+            // As release 0.3.0 wrote it.
+            let file =
+                r#"{"sellers":{"netuid":1,"of_miners":5,"of_validators":5,"unsold":{}},"counted":[0,9]}"#;
+            let mut saved: Saved = serde_json::from_str(file).expect("sellers");
+            let sales = [1, 2, 3].map(seller).map(|key| {
+                let call = Call::RemoveStake { hotkey: key.account(), netuid: 1, amount: Alpha::new(70) };
+                (key, call)
+            });
+            assert!(saved.send(folder.path(), &node, sales.into()).is_err(), "{fault:?}");
+
+            node.is_down.set(false);
+            let mut saved = Saved::read(folder.path()).expect("the file");
+            for _look in 0..2 {
+                saved.settle(&node).expect("an answer");
+                let unsold = [1, 2, 3].map(|number| saved.sellers.unsold[&seller(number).account()]);
+                assert_eq!(unsold, expected, "{fault:?}");
+            }
+        }
     }
 }
