@@ -60,6 +60,31 @@ def test_a_wait_gets_exactly_its_blocks(net, blocks):
     assert net.height == start + 13
 
 
+def test_a_blocking_wait_needs_no_look_at_the_stack(net, monkeypatch):
+    stacks, looks = import_module("taonet_stacks"), []
+    real = stacks.waiting_call
+    monkeypatch.setattr(stacks, "waiting_call", lambda thread: looks.append(thread) or real(thread))
+    with bt.Subtensor(net.sdk_url) as client:
+        client.wait_for_block(goal := net.height + 3)
+    assert (net.height, looks) == (goal, [])
+
+
+def test_the_shim_says_which_clients_read_every_notice(net):
+    def headers():
+        shim = import_module("taonet_shim")
+        return [one.request.headers.get("Taonet-Shim") for one in shim.CHAINS.connections if shim.is_open(one)]
+
+    async def of_an_asynchronous_client():
+        async with (bt.Subtensor if IS_11 else bt.AsyncSubtensor)(net.sdk_url) as client:
+            await (client.block() if IS_11 else client.get_current_block())
+            return headers()
+
+    with bt.Subtensor(net.sdk_url) as client:
+        assert client.block == net.height
+        assert headers() == ["reads-every-notice"]
+    assert asyncio.run(of_an_asynchronous_client()) == ["reads-every-notice" if IS_11 else None]
+
+
 def test_an_asynchronous_wait_gets_its_blocks(net):
     async def wait(height):
         async with (bt.Subtensor if IS_11 else bt.AsyncSubtensor)(net.sdk_url) as client:

@@ -5,6 +5,7 @@ import os
 import re
 import signal
 import urllib.request
+from concurrent.futures import ThreadPoolExecutor
 
 import bittensor as bt
 import pytest
@@ -12,7 +13,7 @@ from async_substrate_interface.errors import StateDiscardedError
 from bittensor_wallet import Keypair
 from websockets.sync.client import connect
 
-ALICE, EVE = (Keypair.create_from_uri(name) for name in ("//Alice", "//Eve"))
+ALICE, BOB, EVE = (Keypair.create_from_uri(name) for name in ("//Alice", "//Bob", "//Eve"))
 
 
 def message(method, params):
@@ -115,6 +116,19 @@ def test_the_node_describes_itself(manual):
     assert address.startswith("/ip4/127.0.0.1/tcp/") and post(manual, "system_localPeerId").startswith("12D3KooW")
     assert post(manual, "system_nodeRoles") == ["Authority"] and post(manual, "system_peers") == []
     assert post(manual, "system_syncState")["currentBlock"] == int(post(manual, "eth_blockNumber"), 16) >= 3
+
+
+def test_a_client_that_reads_every_notice_gets_finalized_before_its_next_answer(manual, sign):
+    with connect(manual.url, additional_headers={"Taonet-Shim": "reads-every-notice"}) as socket:
+        request = {"jsonrpc": "2.0", "method": "author_submitAndWatchExtrinsic", "params": [sign(BOB)], "id": 1}
+        socket.send(json.dumps(request))
+        assert "result" in json.loads(socket.recv()) and "ready" in socket.recv()
+        with ThreadPoolExecutor() as threads:
+            mined = threads.submit(manual.taonet, "dev mine 1")
+            assert "inBlock" in socket.recv()
+            socket.send(message("system_name", []))
+            assert "finalized" in socket.recv() and "taonet" in socket.recv()
+            mined.result()
 
 
 def test_notices_come_in_substrates_order(manual, sign):

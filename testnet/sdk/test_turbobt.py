@@ -1,6 +1,7 @@
 """turbobt, in its releases 0.3 and 1: it sends parameters by name, and has its own code for signing and waiting."""
 
 import asyncio
+import sys
 from importlib import import_module
 from importlib.metadata import version
 from types import SimpleNamespace
@@ -56,6 +57,10 @@ def test_a_subnet_from_its_registration_to_its_weights(localnet):
     run(localnet, test)
 
 
+def test_the_shim_says_that_turbobt_reads_every_notice(localnet):
+    localnet.run("taonet", "run", "--", "python", __file__, localnet.url)
+
+
 def test_an_old_block_has_its_own_hash_and_then_loses_its_state(start):
     network = start("--bare", "--nodes", "1", "--blocks", "manual")
 
@@ -70,3 +75,13 @@ def test_an_old_block_has_its_own_hash_and_then_loses_its_state(start):
             await client.subnet(1).get_state(first.hash)
 
     run(network, test)
+
+
+async def check_header(client):
+    await client.head.get()
+    [connection] = import_module("taonet_shim").CHAINS.connections
+    assert connection.request.headers["Taonet-Shim"] == "reads-every-notice"
+
+
+if __name__ == "__main__":
+    run(SimpleNamespace(url=sys.argv[1]), check_header)

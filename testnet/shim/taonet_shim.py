@@ -10,8 +10,9 @@ Rules:
    program, it is 127.0.0.2, because `taonet localnet` then refuses an axon at 127.0.0.1.
 4. The shim imports no client. It patches each module when the program loads it.
 5. A test is told when a client waits for the block of an extrinsic, or for the next block, so that it can make it.
-6. A node delays `finalized` for requests that end with their id, as those of SDK 9 and 10 do. Only their asynchronous
-   clients need that, so the shim moves the id of a blocking client to the front.
+   It is also told when a thread enters and exits a blocking wait of the SDK, such as `wait_for_block`.
+6. A node delays `finalized`, because some clients would miss `inBlock`. For the clients that read every notice, the
+   shim says so in a header of the handshake: SDK 11, turbobt, and the blocking clients of SDK 9 and 10.
 """
 
 from __future__ import annotations
@@ -25,9 +26,11 @@ from collections.abc import AsyncIterator, Callable, Iterator, Sequence
 from contextlib import contextmanager, suppress
 from functools import wraps
 from importlib.machinery import ModuleSpec
-from types import FrameType, ModuleType
+from types import ModuleType
 from typing import TYPE_CHECKING, Any
 from weakref import WeakKeyDictionary
+
+from taonet_stacks import Polls
 
 #: drand's signature of round 1, and when it appeared. A round follows every three seconds.
 SIGNATURE = "b55e7cb2d5c613ee0b2e28d6750aabbb78c39dcc96bd9d38c2c2e12198df95571de8e8e402a0cc48871c7089a2b3af4b"
@@ -42,10 +45,6 @@ ANSWER_TIME, MAX_ANSWER = 20, 65_536
 #: How many of its latest ciphertexts the shim recognizes in a message.
 MAX_REMEMBERED = 4_096
 
-#: A line of code waits for a block if it has read the same height this often, and for this many seconds.
-POLLS, POLLING_TIME = 3, 3
-LONG_AGO = float("-inf")
-
 #: The first parameters of the functions that encrypt weights, up to the hotkey.
 OF_WEIGHTS = {
     "get_encrypted_commit": "uids weights version_key tempo current_block netuid subnet_reveal_period_epochs",
@@ -56,6 +55,7 @@ OF_WEIGHTS = {
 # Every Python program of a network loads this file, also one that runs on Python 3.8.
 if TYPE_CHECKING:
     Function = Callable[..., Any]
+    Patch = Callable[[ModuleType], None]
 
 
 class ShimError(RuntimeError):
@@ -159,40 +159,15 @@ class Subscriber:
         return result
 
 
-class Polls(threading.local):
-    """Finds the loops of a thread that read the height until it changes."""
-
-    def __init__(self) -> None:
-        # The call that has read the height last. For each of its lines: that height, how often, and since when.
-        self.caller: FrameType | None = None
-        self.lines: dict[int, tuple[int, int, float]] = {}
-
-    def note(self, height: int) -> int:
-        if "TAONET_TEST_PIPES" not in os.environ:
-            return height
-        frame = sys._getframe(1)
-        getters = ("block", "get_latest_round", "<lambda>")
-        while frame.f_back and (frame.f_globals is globals() or frame.f_code.co_name in getters):
-            frame = frame.f_back
-        # The event loop of a blocking client runs the reads of all its callers.
-        if str(frame.f_globals.get("__name__")).startswith("asyncio"):
-            return height
-        if frame is not self.caller:
-            self.caller, self.lines = frame, {}
-        now = time.monotonic()
-        last, count, since = self.lines.get(frame.f_lasti, (height, 0, now))
-        if height != last:
-            # A loop that has waited before needs only one more read.
-            count, since = (0, now) if since > LONG_AGO else (POLLS - 2, since)
-        if count + 1 >= POLLS and now >= since + POLLING_TIME:
-            since = LONG_AGO
-            is_main = threading.current_thread() is threading.main_thread()
-            tell_tests("polls" if is_main else "waits", "loop", CHAINS.port(), height)
-        self.lines[frame.f_lasti] = height, count + 1, since
-        return height
-
-
 HEIGHT_POLLS = Polls()
+
+
+def note_height(height: int) -> int:
+    """Looks at a height that the program has read."""
+    if "TAONET_TEST_PIPES" in os.environ and HEIGHT_POLLS.is_waiting(height):
+        is_main = threading.current_thread() is threading.main_thread()
+        tell_tests("polls" if is_main else "waits", "loop", CHAINS.port(), height)
+    return height
 
 
 def is_open(connection: Any) -> bool:
@@ -301,7 +276,7 @@ class Timelocks:
         return self.envelope(data, reveal_round)
 
     def get_latest_round(self) -> int:
-        return HEIGHT_POLLS.note(CHAINS.height())
+        return note_height(CHAINS.height())
 
     def get_signature_for_round(self, reveal_round: int) -> str:
         height = CHAINS.height()
@@ -376,21 +351,6 @@ def patch_websockets(module: Any) -> None:
     watch(module.ClientConnection, url_of)
 
 
-def patch_blocking_websockets(module: Any) -> None:
-    real = module.ClientConnection.send
-
-    def send(connection: Any, message: Any, *values: Any, **named: Any) -> Any:
-        """Rule 6."""
-        if CHAINS.networks and isinstance(message, str) and '"author_submitAndWatchExtrinsic"' in message:
-            import re
-
-            message = re.sub(r'^{(.*), ?("id": ?"?\w+"?)}$', r"{\2, \1}", message)
-        return real(connection, message, *values, **named)
-
-    module.ClientConnection.send = send
-    patch_websockets(module)
-
-
 def patch_websocket_client(module: Any) -> None:
     real = module.WebSocket.connect
 
@@ -400,6 +360,30 @@ def patch_websocket_client(module: Any) -> None:
 
     module.WebSocket.connect = connect
     watch(module.WebSocket, lambda connection: getattr(connection, "taonet_url", ""))
+
+
+def with_header(real: Function) -> Function:
+    """Wraps a function that takes the options of `connect` in the package `websockets` (rule 6)."""
+
+    def connect(*values: Any, **named: Any) -> Any:
+        from websockets.datastructures import Headers
+
+        headers = Headers(named.pop("additional_headers", None) or {})
+        headers["Taonet-Shim"] = "reads-every-notice"
+        return real(*values, additional_headers=headers, **named)
+
+    return while_active(connect, real)
+
+
+def blocking_wait(real: Function) -> Function:
+    def method(*values: Any, **named: Any) -> Any:
+        tell_tests("enters", threading.get_ident())
+        try:
+            return real(*values, **named)
+        finally:
+            tell_tests("exits", threading.get_ident())
+
+    return method
 
 
 def blocking_handler(real: Function) -> Function:
@@ -441,17 +425,17 @@ def header_stream(real: Function) -> Function:
 
 
 def blocking_height(real: Function) -> Function:
-    return lambda *values, **named: HEIGHT_POLLS.note(real(*values, **named))
+    return lambda *values, **named: note_height(real(*values, **named))
 
 
 def async_height(real: Function) -> Function:
     async def method(*values: Any, **named: Any) -> int:
-        return HEIGHT_POLLS.note(await real(*values, **named))
+        return note_height(await real(*values, **named))
 
     return method
 
 
-def methods(class_name: str, names: str, wrap: Callable[[Function], Function]) -> Callable[[ModuleType], None]:
+def methods(class_name: str, names: str, wrap: Callable[[Function], Function]) -> Patch:
     """A patch that wraps methods or properties, as far as this release of the module has them."""
 
     def patch(module: ModuleType) -> None:
@@ -466,25 +450,50 @@ def methods(class_name: str, names: str, wrap: Callable[[Function], Function]) -
     return patch
 
 
-HANDLERS = "get_block_handler _get_block_handler"
+def imported(name: str, wrap: Callable[[Function], Function]) -> Patch:
+    """A patch that wraps a function for one module that has imported it, if this release of the module has."""
 
-PATCHES: dict[str, Callable[[ModuleType], None]] = {
-    "bittensor_drand": patch_drand,
-    "bittensor_core": patch_timelocks,
-    "bittensor.utils.networking": patch_address,
+    def patch(module: ModuleType) -> None:
+        if hasattr(module, name):
+            setattr(module, name, wrap(getattr(module, name)))
+
+    return patch
+
+
+HANDLERS = "get_block_handler _get_block_handler"
+WAITS = "wait_for_block wait_for_epoch wait_for_timestamp"
+
+PATCHES: dict[str, list[Patch]] = {
+    "bittensor_drand": [patch_drand],
+    "bittensor_core": [patch_timelocks],
+    "bittensor.utils.networking": [patch_address],
     # SDK 9 and 10.
-    "async_substrate_interface.sync_substrate": methods("SubstrateInterface", HANDLERS, blocking_handler),
-    "async_substrate_interface.async_substrate": methods("AsyncSubstrateInterface", HANDLERS, async_handler),
-    "bittensor.core.subtensor": methods("Subtensor", "get_current_block", blocking_height),
-    "bittensor.core.async_subtensor": methods("AsyncSubtensor", "get_current_block", async_height),
+    "async_substrate_interface.sync_substrate": [
+        methods("SubstrateInterface", HANDLERS, blocking_handler),
+        imported("connect", with_header),
+    ],
+    "async_substrate_interface.async_substrate": [methods("AsyncSubstrateInterface", HANDLERS, async_handler)],
+    "bittensor.core.subtensor": [
+        methods("Subtensor", "get_current_block", blocking_height),
+        methods("Subtensor", WAITS, blocking_wait),
+    ],
+    "bittensor.core.async_subtensor": [methods("AsyncSubtensor", "get_current_block", async_height)],
     # SDK 11.
-    "bittensor._substrate": methods("RpcSubstrate", "blocks", header_stream),
-    "bittensor.sync": methods("SyncClient", "block", blocking_height),
-    "bittensor.client": methods("Client", "block", async_height),
-    "websockets.sync.client": patch_blocking_websockets,
-    "websockets.asyncio.client": patch_websockets,
-    "websocket._core": patch_websocket_client,
+    "bittensor._substrate": [methods("RpcSubstrate", "blocks", header_stream)],
+    "bittensor._transport.rpc": [imported("ws_connect", with_header)],
+    "bittensor.sync": [methods("SyncClient", "block", blocking_height), methods("SyncClient", WAITS, blocking_wait)],
+    "bittensor.client": [methods("Client", "block", async_height)],
+    # turbobt, and the libraries of all clients.
+    "turbobt.substrate.transports.websocket": [methods("WebSocketTransport", "__init__", with_header)],
+    "websockets.sync.client": [patch_websockets],
+    "websockets.asyncio.client": [patch_websockets],
+    "websocket._core": [patch_websocket_client],
 }
+
+
+def apply_patches(name: str, module: ModuleType) -> None:
+    for patch in PATCHES[name]:
+        patch(module)
 
 
 class Finder:
@@ -511,16 +520,16 @@ class Loader:
     def exec_module(self, module: Any) -> None:
         module.__loader__ = module.__spec__.loader = self.real
         self.real.exec_module(module)
-        PATCHES[module.__name__](module)
+        apply_patches(module.__name__, module)
 
 
 def install(url: str | None) -> None:
     """Makes the shim active in this process. `url` is the endpoint of its network, if that is known."""
     if not any(isinstance(finder, Finder) for finder in sys.meta_path):
         sys.meta_path.insert(0, Finder())
-        for name, patch in PATCHES.items():
+        for name in PATCHES:
             if name in sys.modules:
-                patch(sys.modules[name])
+                apply_patches(name, sys.modules[name])
     CHAINS.last = None
     CHAINS.networks.append(url)
 

@@ -5,33 +5,21 @@
 //! 2. Before release 1.5, the asynchronous client of async-substrate-interface keeps only the newest notice, and looks
 //!    at it up to 100 ms later. Since then, a notice that crosses its `unwatch` keeps it from reconnecting.
 //!
-//! So only Python's other clients, SDK 11 and turbobt, get no pause. They name their WebSocket library and not
-//! themselves, but async-substrate-interface, in all its releases, differs from them by putting `id` last in a request.
+//! Python's clients name only their WebSocket library, and the protocol does not say how a client reads. So every
+//! client gets a pause, unless taonet's shim says in the handshake that this one needs none.
 
-use axum::http::{HeaderMap, header};
+use axum::http::HeaderMap;
 use std::time::Duration;
 
 /// The time between `inBlock` and `finalized` for clients that may need it. It is shorter than a fast slot, so a client
 /// that waits for finality can still send an extrinsic in every block.
 const FINALITY_PAUSE: Duration = Duration::from_millis(150);
 
-/// Who has opened a WebSocket.
-#[derive(Clone, Copy)]
-pub(super) struct UserAgent {
-    is_python: bool,
-}
-
-impl UserAgent {
-    pub(super) fn of(headers: &HeaderMap) -> UserAgent {
-        let name = headers.get(header::USER_AGENT);
-        UserAgent { is_python: name.is_some_and(|name| name.as_bytes().starts_with(b"Python/")) }
-    }
-
-    /// The pause for the extrinsics of a message.
-    pub(super) fn pause(self, message: &[u8]) -> Duration {
-        let last_field = message.rsplit(|byte| *byte == b',').next().unwrap_or_default();
-        let ends_with_id = last_field.trim_ascii_start().starts_with(b"\"id\"");
-        if self.is_python && !ends_with_id { Duration::ZERO } else { FINALITY_PAUSE }
+/// The pause for the extrinsics of a WebSocket that was opened with these headers.
+pub(super) fn pause(headers: &HeaderMap) -> Duration {
+    match headers.get("taonet-shim") {
+        Some(client) if client == "reads-every-notice" => Duration::ZERO,
+        _ => FINALITY_PAUSE,
     }
 }
 
@@ -41,16 +29,13 @@ mod tests {
 
     #[test]
     fn only_clients_that_read_every_notice_get_no_pause() {
-        let python = "Python/3.11 websockets/16.1.1";
-        for (name, message, pauses) in [
-            (python, r#"{"jsonrpc": "2.0", "id": 7, "method": "m", "params": ["0x00"]}"#, false),
-            (python, r#"{"method": "m", "params": {"bytes": "0x00"}, "id": 7, "jsonrpc": "2.0"}"#, false),
-            (python, r#"{"jsonrpc": "2.0", "method": "m", "params": ["0x00"], "id": 7}"#, true),
-            (python, r#"{"jsonrpc":"2.0","method":"m","params":["0x00"],"id":"xY7"}"#, true),
-            ("node", r#"{"id":7,"jsonrpc":"2.0","method":"m","params":["0x00"]}"#, true),
+        for (name, value, expected) in [
+            ("Taonet-Shim", "reads-every-notice", Duration::ZERO),
+            ("Taonet-Shim", "other", FINALITY_PAUSE),
+            ("User-Agent", "Python/3.11 websockets/16.1.1", FINALITY_PAUSE),
         ] {
-            let headers = HeaderMap::from_iter([(header::USER_AGENT, name.parse().expect("a header"))]);
-            assert_eq!(!UserAgent::of(&headers).pause(message.as_bytes()).is_zero(), pauses, "{message}");
+            let header = (name.parse().expect("a name"), value.parse().expect("a value"));
+            assert_eq!(pause(&HeaderMap::from_iter([header])), expected, "{name}: {value}");
         }
     }
 }

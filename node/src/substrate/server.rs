@@ -6,7 +6,7 @@
 //! 2. Only HTTP/1 is served. So a connection has one message at a time, and the same limits fit HTTP and WebSockets.
 //! 3. All addresses of the endpoint share these limits.
 
-use super::{Endpoint, finality::UserAgent, session::Session};
+use super::{Endpoint, finality, session::Session};
 use crate::{
     api_error::ApiError,
     connections::{CLIENT, Connection, Limits, Stream},
@@ -123,15 +123,14 @@ fn upgrade(session: Session, request: Request) -> Response {
     let config = WebSocketConfig::default()
         .max_message_size(Some(MAX_MESSAGE_BYTES))
         .max_frame_size(Some(MAX_MESSAGE_BYTES));
-    let agent = UserAgent::of(request.headers());
+    let finality_pause = finality::pause(request.headers());
     let upgraded = hyper::upgrade::on(request);
     tokio::spawn(CLIENT.scope(session.connection.address, async move {
         let served = async {
             let stream: Box<dyn Stream> =
                 Box::new(TokioIo::new(upgraded.await.map_err(|error| error.to_string())?));
-            session
-                .run(WebSocketStream::from_raw_socket(stream, Role::Server, Some(config)).await, agent)
-                .await
+            let socket = WebSocketStream::from_raw_socket(stream, Role::Server, Some(config)).await;
+            session.run(socket, finality_pause).await
         };
         tokio::select! {
             ended = served => if let Err(reason) = ended {

@@ -9,7 +9,6 @@
 
 use super::{
     Endpoint, errors,
-    finality::UserAgent,
     params::Params,
     subscriptions::{Subscriptions, is_subscription},
 };
@@ -54,10 +53,10 @@ pub(super) struct Session {
 
 impl Session {
     /// Serves a WebSocket connection until the client disconnects or breaks a rule.
-    pub(super) async fn run(&self, mut socket: Socket, agent: UserAgent) -> Result<(), Ended> {
+    pub(super) async fn run(&self, mut socket: Socket, finality_pause: Duration) -> Result<(), Ended> {
         let mut progress = self.endpoint.context.progress.clone();
         let mut branch = self.endpoint.context.branch.subscribe();
-        let mut subscriptions = Subscriptions::new(Arc::clone(&self.endpoint));
+        let mut subscriptions = Subscriptions::new(Arc::clone(&self.endpoint), finality_pause);
         let ended = |error: RpcError| error.to_json().to_string();
         loop {
             let _permit = (!subscriptions.is_empty()).then(|| self.connection.begin_request());
@@ -65,9 +64,7 @@ impl Session {
                 message = socket.next() => match message.transpose().map_err(|error| error.to_string())? {
                     Some(message @ (Message::Text(_) | Message::Binary(_))) => {
                         let _permit = self.connection.begin_request();
-                        let message = message.into_data();
-                        subscriptions.finality_pause = agent.pause(&message);
-                        let parts = self.respond(&message, Some(&mut subscriptions)).await;
+                        let parts = self.respond(&message.into_data(), Some(&mut subscriptions)).await;
                         send(&mut socket, parts).await?;
                     }
                     // Sending nothing flushes the reply that the library has queued.

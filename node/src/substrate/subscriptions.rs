@@ -41,8 +41,8 @@ pub(super) struct Subscriptions {
     all: Vec<Subscription>,
     /// The headers that were reported last, and their heights. They are cached for the other subscriptions.
     headers: (Range<u64>, Vec<Value>),
-    /// The pause before `finalized` for the extrinsics that are submitted now.
-    pub(super) finality_pause: Duration,
+    /// The time between `inBlock` and `finalized`.
+    finality_pause: Duration,
 }
 
 struct Subscription {
@@ -52,7 +52,6 @@ struct Subscription {
     /// The height of the next block to report.
     next: u64,
     topic: Topic,
-    finality_pause: Duration,
 }
 
 enum Topic {
@@ -85,13 +84,8 @@ impl Subscription {
 }
 
 impl Subscriptions {
-    pub(super) fn new(endpoint: Arc<Endpoint>) -> Subscriptions {
-        Subscriptions {
-            endpoint,
-            all: Vec::new(),
-            headers: Default::default(),
-            finality_pause: Duration::ZERO,
-        }
+    pub(super) fn new(endpoint: Arc<Endpoint>, finality_pause: Duration) -> Subscriptions {
+        Subscriptions { endpoint, all: Vec::new(), headers: Default::default(), finality_pause }
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -130,13 +124,7 @@ impl Subscriptions {
             "chain_subscribeFinalizedHeads" => ("chain_finalizedHead", Topic::Heads),
             other => return Err(errors::unknown_method(other)),
         };
-        self.all.push(Subscription {
-            id: id.clone(),
-            method,
-            next,
-            topic,
-            finality_pause: self.finality_pause,
-        });
+        self.all.push(Subscription { id: id.clone(), method, next, topic });
         Ok(id.into())
     }
 
@@ -150,13 +138,7 @@ impl Subscriptions {
         }
         let id = self.new_id()?;
         let topic = Topic::Ethereum(self.endpoint.ethereum.subscribe(request).await?);
-        self.all.push(Subscription {
-            id: id.clone(),
-            method: "eth_subscription",
-            next: 0,
-            topic,
-            finality_pause: Duration::ZERO,
-        });
+        self.all.push(Subscription { id: id.clone(), method: "eth_subscription", next: 0, topic });
         Ok(id.into())
     }
 
@@ -250,7 +232,7 @@ impl Subscriptions {
                 match outcome {
                     Outcome::Waiting => {}
                     Outcome::InBlock(hash) => {
-                        one.topic = Topic::Finality(*watched, hash, Instant::now() + one.finality_pause);
+                        one.topic = Topic::Finality(*watched, hash, Instant::now() + self.finality_pause);
                     }
                     Outcome::Gone => one.topic = Topic::Ended,
                 }

@@ -7,8 +7,9 @@ Rules:
 2. Such an extrinsic gets one block when it is in the mempool, if blocks are made on request. A refused one gets none.
 3. The extrinsic of a program waits `PATIENCE` first, because the test may be about to make blocks for that program.
 4. No such block is made during a command of the test, and a command waits until the block is finished.
-5. A client that waits for the next block gets it only while the test waits too: at once in the SDK's `wait_for_…`
-   methods, or after `PATIENCE` in any other call. So a listener in the background sees only the blocks of the test.
+5. A client that waits for the next block gets it only while the test waits too, so that a listener in the background
+   sees only the blocks of the test. It comes at once if the shim says that the test is in a wait of the SDK. For any
+   other call, the shim's `taonet_stacks` must have found the test waiting there for `PATIENCE`.
 """
 
 from __future__ import annotations
@@ -22,8 +23,8 @@ import time
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import closing, contextmanager, suppress
 from http.client import HTTPConnection, HTTPException
+from importlib import import_module
 from pathlib import Path
-from types import FrameType
 from typing import NamedTuple
 from urllib.parse import urlsplit
 
@@ -37,10 +38,6 @@ PATIENCE, POLL_INTERVAL, ANSWER_TIME, MEMORY = 2, 0.05, 5, 30
 # The variable in which the shim finds the pipes, one in each line. `Taonet.up` does not pass it to neurons.
 PIPES = "TAONET_TEST_PIPES"
 
-# The packages in which a test waits for the chain, a thread or a program.
-WAITING_PACKAGES = {"async_substrate_interface", "bittensor", "taonet_shim", "websockets"}
-WAITING_PACKAGES |= {"asyncio", "concurrent", "multiprocessing", "queue", "selectors", "subprocess", "threading"}
-
 
 class Wish(NamedTuple):
     """A client waits for the block after `height`."""
@@ -48,15 +45,6 @@ class Wish(NamedTuple):
     height: int
     #: Whether the test itself asks for the height again and again.
     is_polled: bool
-
-
-def waiting_calls(thread: int) -> list[FrameType]:
-    """The innermost calls of a thread, as far as they are in `WAITING_PACKAGES`."""
-    frame, calls = sys._current_frames().get(thread), []
-    while frame and str(frame.f_globals.get("__name__")).split(".")[0] in WAITING_PACKAGES:
-        calls.append(frame)
-        frame = frame.f_back
-    return calls
 
 
 class SdkBlocks:
@@ -72,9 +60,11 @@ class SdkBlocks:
         # When each extrinsic is due, by its first digits.
         self._due: dict[str, float] = {}
         self._wishes: dict[tuple[str, str], Wish] = {}
-        # The thread of the test, the call in which it was last seen waiting, and since when.
+        # The thread of the test, and whether it is in a wait of the SDK.
         self._test = threading.get_ident()
-        self._waits_in: FrameType | None = None
+        self._is_in_sdk_wait = False
+        # The other call in which it was last seen waiting, and since when.
+        self._waits_in: object = None
         self._since = 0.0
 
     @contextmanager
@@ -135,6 +125,9 @@ class SdkBlocks:
         if kind == "sends":
             self._due[key] = time.monotonic() + (0 if is_own else PATIENCE)
             self._waits_in = None
+        elif kind in ("enters", "exits"):
+            if is_own and int(key) == self._test:
+                self._is_in_sdk_wait = kind == "enters"
         elif kind == "leaves":
             self._wishes.pop((process, key), None)
         elif any(address.endswith(f":{port}") for address in self._addresses()):
@@ -161,12 +154,12 @@ class SdkBlocks:
 
     def _test_waits(self) -> bool:
         """Rule 5."""
-        calls = waiting_calls(self._test)
-        if any(call.f_code.co_name.startswith("wait_for_") for call in calls):
+        if self._is_in_sdk_wait:
             return True
-        if calls and calls[-1] is not self._waits_in:
-            self._waits_in, self._since = calls[-1], time.monotonic()
-        return bool(calls) and time.monotonic() >= self._since + PATIENCE
+        call = import_module("taonet_stacks").waiting_call(self._test)
+        if call and call is not self._waits_in:
+            self._waits_in, self._since = call, time.monotonic()
+        return bool(call) and time.monotonic() >= self._since + PATIENCE
 
     def _height_if(self, *modes: str) -> int | None:
         """The last block, if blocks are made in one of these ways."""

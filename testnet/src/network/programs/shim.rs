@@ -10,8 +10,9 @@ use std::{
 };
 use taonet_node::files;
 
-/// The files of the shim. Python runs the second one, which imports the first.
-const FILES: [(&str, &str); 2] = [
+/// The files of the shim. Python runs the last one, and each imports the one before it.
+const FILES: [(&str, &str); 3] = [
+    ("taonet_stacks.py", include_str!("../../../shim/taonet_stacks.py")),
     ("taonet_shim.py", include_str!("../../../shim/taonet_shim.py")),
     ("sitecustomize.py", include_str!("../../../shim/sitecustomize.py")),
 ];
