@@ -8,6 +8,8 @@
 //! 4. A file that ends in `.csv` or `.tsv` is a table with the answer in its first column.
 //! 5. So is a file without tabs whose lines have a comma or a semicolon in their first word, outside a number.
 //! 6. Anything else is `ANSWER INPUT`, and stays as it is.
+//!
+//! Comments ([`is_comment`]) have no part in that decision, and become empty lines.
 
 mod table;
 #[cfg(test)]
@@ -16,7 +18,7 @@ mod tests;
 use serde::de::IgnoredAny;
 use serde_json::{Map, Value};
 use std::{collections::BTreeSet, path::Path};
-use taonet_subnets::neurons::beliefs::questions::{LINE_BREAK, pairs};
+use taonet_subnets::neurons::beliefs::questions::{LINE_BREAK, is_comment, pairs};
 
 /// The maximum number of lines in a file of questions, or of words for the subnet `text`, where each word can become a
 /// question.
@@ -72,6 +74,8 @@ impl Questions {
                 return Err(format!("it has {count} {what}, and the limit is {MAX_QUESTIONS_IN_FILE}"));
             }
         }
+        // In a table, such a line may be a part of a quoted cell. So a table is read from the whole text.
+        let (whole, text) = (text, &without_comments(text));
         if text.trim_start().starts_with('[') && serde_json::from_str::<IgnoredAny>(text).is_ok() {
             return Err(
                 "it is one JSON array; write one object in each line, as `jq -c '.[]'` does".to_owned()
@@ -81,25 +85,49 @@ impl Questions {
         let is_json =
             ["json", "jsonl", "ndjson"].contains(&&*extension) && text.trim_start().starts_with('{');
         let mut lines = Lines { text: String::new(), ended: 0, are_sentences };
-        let mut has_names = true;
+        let (mut has_names, mut comment) = (true, None);
         let form = if is_json || text.lines().any(|line| line.starts_with('{') && object(line).is_ok()) {
             lines.add_json(text)?;
             "JSON Lines"
-        } else if let Some(separator) = table::separator(text, &extension, are_sentences) {
-            has_names = table::read(text, separator, &mut lines)?;
+        } else if let Some(separator) = table::separator(whole, &extension, are_sentences) {
+            has_names = table::read(whole, separator, &mut lines)?;
+            comment = table::doubtful_comment(whole, separator);
             if separator == '\t' { "TSV" } else { "CSV" }
         } else {
             (lines.text, has_names) = (without_header(text, are_sentences), false);
+            comment = doubtful_comment(whole);
             if text.contains('\t') { "TSV" } else { "plain lines" }
         };
         let summary = lines.summary(form)?;
         let remark = if has_names || are_sentences { None } else { remark(&lines.text) };
-        Ok(Questions { remark, text: lines.text, summary })
+        Ok(Questions { remark: remark.or(comment), text: lines.text, summary })
     }
 }
 
 fn is_fence(line: &str) -> bool {
     ["```", "~~~"].iter().any(|fence| line.trim_start().starts_with(fence))
+}
+
+fn without_comments(text: &str) -> String {
+    let emptied = text.split('\n').map(|line| if is_comment(line) { "" } else { line });
+    emptied.collect::<Vec<_>>().join("\n")
+}
+
+/// A remark on a plain line that begins with `#`, if it may be a comment as well as a question. That is a comment below
+/// the first question or with a question mark, or a first question that alone begins with the sign.
+fn doubtful_comment(text: &str) -> Option<String> {
+    let lines = (1..).zip(text.lines().map(str::trim)).filter(|(_, line)| !line.is_empty());
+    let mut questions = lines.clone().filter(|(_, line)| !is_comment(line));
+    let (first, question) = questions.next()?;
+    let mut comments = lines.filter(|(_, line)| is_comment(line));
+    if let Some((number, _)) = comments.find(|(number, line)| *number > first || line.ends_with('?')) {
+        return Some(format!(
+            "line {number} counts as a comment; if it is a question, put a tab after its `#`"
+        ));
+    }
+    let is_alone = question.starts_with('#') && !questions.any(|(_, line)| line.starts_with('#'));
+    (is_alone && !question.contains('\t'))
+        .then(|| format!("line {first} counts as a question; if it is a comment, put a space after its `#`"))
 }
 
 /// Empties a first line such as `ANSWER INPUT`.
@@ -171,6 +199,10 @@ impl Lines {
     fn add(&mut self, number: usize, answer: &str, input: &str) -> Result<(), String> {
         match (answer.trim(), input.trim()) {
             (_, "") => return Err(format!("line {number}: the input is missing")),
+            // The tab keeps the sentence from becoming a comment.
+            (_, sentence) if self.are_sentences && is_comment(sentence) => {
+                self.add_line(number, &sentence.replacen(char::is_whitespace, "\t", 1));
+            }
             (_, sentence) if self.are_sentences => self.add_line(number, sentence),
             ("", _) => return Err(format!("line {number}: the answer is missing")),
             (answer, _) if answer.contains('\t') => {

@@ -2,6 +2,7 @@
 
 use super::{ANSWERS, INPUTS, Lines, column};
 use csv::{ReaderBuilder, StringRecord};
+use taonet_subnets::neurons::beliefs::questions::is_comment;
 
 /// The separators. Of two that fit equally well, the later one is taken, because it is rarer in text.
 const SEPARATORS: [char; 3] = [',', ';', '\t'];
@@ -15,6 +16,8 @@ struct Row {
     cells: StringRecord,
     /// Whether every cell that begins with a quote also ends with one.
     is_well_quoted: bool,
+    /// Whether the row is written like a comment. It may still be a header such as `# id,input,answer`.
+    is_like_comment: bool,
 }
 
 impl Row {
@@ -37,6 +40,13 @@ impl Row {
         Some((if are_sentences { input } else { column(cells.iter().copied(), &ANSWERS)? }, input))
     }
 
+    /// A spreadsheet adds quotes and empty cells to a comment. A single cell cannot be a question with its answer.
+    fn is_comment(&self) -> bool {
+        // Prose, as in `# id, input, answer`, has spaces after its commas.
+        let is_header = self.columns(false).is_some() && !self.cell(1).starts_with(' ');
+        self.is_like_comment && !is_header || self.width() == 1 && is_comment(self.cell(0))
+    }
+
     /// Whether this row seems to be a header: it has only single words, one of which is the name of a column.
     fn is_like_header(&self) -> bool {
         let is_word = |cell: &str| cell.trim().chars().all(|one| one.is_alphabetic() || one == '_');
@@ -45,13 +55,25 @@ impl Row {
     }
 }
 
-/// The rows that are not empty. The comments at the top are left out, and so is the line `sep=;` that tells Excel the
-/// separator.
+/// The rows that are neither empty nor comments. The line `sep=;`, which tells Excel the separator, is left out.
 fn rows(text: &str, separator: char, quoting: bool) -> impl Iterator<Item = Row> {
+    let filled = all_rows(text, separator, quoting).filter(|row| row.width() > 0 && !row.is_comment());
+    filled.skip_while(|row| row.width() == 1 && row.cell(0) == "sep=")
+}
+
+/// A remark on the first comment that has the cells of a question.
+pub(super) fn doubtful_comment(text: &str, separator: char) -> Option<String> {
+    let Row { line, .. } = all_rows(text, separator, true).find(|row| row.is_comment() && row.width() > 1)?;
+    Some(format!(
+        "line {line} counts as a comment; if it is a question, put its first cell into double quotes"
+    ))
+}
+
+fn all_rows(text: &str, separator: char, quoting: bool) -> impl Iterator<Item = Row> {
     let mut builder = ReaderBuilder::new();
     builder.delimiter(separator as u8).quoting(quoting).has_headers(false).flexible(true);
     let (mut reader, mut start, mut next_line) = (builder.from_reader(text.as_bytes()), 0, 1);
-    let all = std::iter::from_fn(move || {
+    std::iter::from_fn(move || {
         let mut cells = StringRecord::new();
         // Reading cannot fail: the text is UTF-8, and rows may differ in length.
         reader.read_record(&mut cells).ok().filter(|is_read| *is_read)?;
@@ -60,10 +82,11 @@ fn rows(text: &str, separator: char, quoting: bool) -> impl Iterator<Item = Row>
         let written = read.trim_start_matches(['\r', '\n']);
         let line = next_line + read[..read.len() - written.len()].matches('\n').count();
         (start, next_line) = (end, next_line + read.matches('\n').count());
-        Some(Row { line, is_well_quoted: !quoting || is_well_quoted(written, &cells), cells })
-    });
-    let is_comment = |row: &Row| row.width() == 1 && (row.cell(0) == "sep=" || row.cell(0).starts_with("# "));
-    all.filter(|row| row.width() > 0).skip_while(is_comment)
+        let is_well_quoted = !quoting || is_well_quoted(written, &cells);
+        // A comment is one line. If a quote in it swallows the next ones, the row must be reported.
+        let is_like_comment = is_comment(written) && !written.trim_end().contains('\n');
+        Some(Row { line, cells, is_well_quoted, is_like_comment })
+    })
 }
 
 /// The library reads any text, also one in which an open quote swallows all later lines. So compare what it has read
@@ -95,7 +118,8 @@ pub(super) fn separator(text: &str, extension: &str, are_sentences: bool) -> Opt
     if are_sentences {
         return None;
     }
-    let lines: Vec<&str> = text.lines().map(str::trim).filter(|line| !line.is_empty()).take(SAMPLE).collect();
+    let lines = text.lines().map(str::trim).filter(|line| !line.is_empty() && !is_comment(line));
+    let lines: Vec<&str> = lines.take(SAMPLE).collect();
     let signs = |separator: char| lines.iter().filter(|line| ends_first_cell(line, separator)).count();
     let widths =
         |separator| rows(text, separator, true).take(SAMPLE).map(|row| row.width()).collect::<Vec<_>>();

@@ -149,3 +149,63 @@ fn a_fence_of_markdown_is_named() {
     assert!(remark("```\noff with her head\n```\n", "text").is_some_and(|text| text.contains("fence")));
     assert_eq!(remark("answer,input\n2,\"what is\n```\n1 + 1\n```\n\"\n", "qa"), None);
 }
+
+#[test]
+fn a_comment_is_no_question_in_any_form_or_place() {
+    for (file, text) in FORMS {
+        let (text, expected) = (text.trim_start_matches('\u{feff}'), read(file, text));
+        for comment in ["# the test set", "#", "## v2, \"hard\"; {new}", "  # input, answer", "# saved\t\t"] {
+            let (first, rest) = text.split_once('\n').expect("two lines");
+            let places = [
+                format!("\u{feff}{comment}\r\n{text}"),
+                format!("{first}\n{comment}\n{rest}"),
+                format!("{text}\n{comment}"),
+            ];
+            for commented in places {
+                assert_eq!(read(file, &commented), expected, "{file}: {commented}");
+            }
+        }
+    }
+    let sentences = Questions::read("# the test set\nOff with her head\n", "q".as_ref(), "text");
+    assert_eq!(sentences.expect("a sentence").text, "\nOff with her head\n");
+    assert_eq!(read("q", "# the test set\n"), Err("it has no question".to_owned()));
+    // A description in Rust gives its questions to the task as they are.
+    assert_eq!(pairs("# the test set\nParis capital?"), Ok(vec![(2, "Paris", "capital?")]));
+}
+
+#[test]
+fn a_question_may_begin_with_the_sign_of_a_comment() {
+    let table = [
+        ("q", "#ff0000 red?\n#00ff00 green?", "#ff0000", "red?"),
+        ("q", "#\twhat begins a comment?", "#", "what begins a comment?"),
+        ("q.tsv", "# of legs\twhat is 4?", "# of legs", "what is 4?"),
+        ("q.csv", "#,what begins a comment?", "#", "what begins a comment?"),
+        ("q.csv", "\"# of legs\",what is 4?", "# of legs", "what is 4?"),
+        ("q.csv", "# id,input,answer\n1,sum?,2", "2", "sum?"),
+        ("q.csv", "2,\"sum?\n# easy\n1 + 1\"", "2", "sum?\u{2028}# easy\u{2028}1 + 1"),
+        ("q", r##"{"answer":"#","input":"# sign?"}"##, "#", "# sign?"),
+    ];
+    for (file, text, answer, input) in table {
+        let questions = Questions::read(text, file.as_ref(), "qa").expect(text);
+        assert!(questions.remark.is_none_or(|remark| !remark.contains("comment")), "{text}");
+        // A validator reads the result once more.
+        assert_eq!(read("q", &questions.text).expect(text)[0], [answer, input], "{text}");
+    }
+    let sentence =
+        Questions::read(r##"{"text":"# of the queen"}"##, "q".as_ref(), "text").expect("valid").text;
+    assert_eq!(Questions::read(&sentence, "q".as_ref(), "text").expect("valid").text, "#\tof the queen\n");
+}
+
+#[test]
+fn a_line_that_may_be_a_comment_or_a_question_gets_a_remark() {
+    let remark = |file: &str, text| Questions::read(text, file.as_ref(), "qa").expect(text).remark;
+    assert_eq!(remark("q", "# the test set\nParis capital?"), None);
+    for (file, text, says) in [
+        ("q", "# what begins a comment?\nParis capital?", "line 1 counts as a comment"),
+        ("q", "Paris capital?\n# the sign of comments", "line 2 counts as a comment"),
+        ("q.csv", "answer,input\nParis,capital?\n# of legs,what is 4?", "line 3 counts as a comment"),
+        ("q", "#the test set\nParis capital?", "line 1 counts as a question"),
+    ] {
+        assert!(remark(file, text).is_some_and(|remark| remark.starts_with(says)), "{text}");
+    }
+}

@@ -3,7 +3,7 @@
 //! Rules:
 //! 1. If a line has a tab, the answer is before the first tab, and the input after it.
 //! 2. Otherwise the answer is the first word, or several words in double quotes. The rest is the input.
-//! 3. Empty lines and the spaces around an answer or an input do not count.
+//! 3. Empty lines, comments such as `# the test set`, and the spaces around an answer or an input do not count.
 //! 4. [`LINE_BREAK`] in an answer or an input stands for a line break.
 //! 5. An error begins with the number of its line.
 
@@ -16,7 +16,15 @@ const MAX_LINE_BYTES: usize = 900;
 /// Unicode's line separator.
 pub const LINE_BREAK: &str = "\u{2028}";
 
-/// The answer and the input of each line that is not empty, with the number of that line.
+/// Whether a line is a comment: its first word is `#` or a row of them, and it has no tab between its words.
+#[doc(hidden)]
+pub fn is_comment(line: &str) -> bool {
+    let line = line.trim();
+    let rest = line.trim_start_matches('#');
+    rest != line && rest.chars().next().is_none_or(char::is_whitespace) && !rest.contains('\t')
+}
+
+/// The answer and the input of each line that is neither empty nor a comment, with the number of that line.
 ///
 /// # Errors
 /// A line is too long, or lacks its answer or its input.
@@ -40,14 +48,14 @@ fn pair(line: &str, is_table: bool) -> Option<(&str, &str)> {
     cells.or_else(quoted).or_else(|| trimmed.split_once(' '))
 }
 
-/// The lines that are not empty, with their numbers.
+/// The lines that are neither empty nor comments, with their numbers.
 pub(super) fn lines(text: &str) -> Result<Vec<(usize, &str)>, Error> {
     let lines = (1..).zip(text.trim_start_matches('\u{feff}').lines());
     let short = |(number, line): (usize, _)| match str::trim(line).len() {
         0..=MAX_LINE_BYTES => Ok((number, line)),
         length => Err(at(number, &Error::expected(&format!("at most {MAX_LINE_BYTES} bytes, not {length}")))),
     };
-    lines.filter(|(_, line)| !line.trim().is_empty()).map(short).collect()
+    lines.filter(|(_, line)| !line.trim().is_empty() && !is_comment(line)).map(short).collect()
 }
 
 /// The questions of a text, each of which offers `options` and has passed `check`.
