@@ -8,11 +8,15 @@
 //!    read again. So the number of readings is at most the number of keys.
 //! 4. Where an integer means base units or the chain's own integer, [`remarks`] says how it is read.
 
-use super::{Genesis, ParamText, ParamTexts};
-use crate::params::{Param, names};
+use super::{Genesis, ParamText, ParamTexts, extras};
+use crate::params::{Param, Unit, names};
 use serde::de::DeserializeOwned;
 use std::{collections::BTreeMap, ops::Range};
-use taonet_subnets::{Error, values};
+use taonet_subnets::{
+    Error,
+    amount::{MAX_SUPPLY, RAO_PER_TAO},
+    values,
+};
 use toml::{
     Spanned,
     de::{DeTable, DeValue, Deserializer},
@@ -26,7 +30,14 @@ pub(super) fn located(error: toml::de::Error) -> Located {
 }
 
 /// The keys of a genesis whose amounts taonet writes in quotes, as whole TAO or alpha.
-const AMOUNTS: [&str; 6] = ["balance", "tao", "alpha", "locked", "burn", "other_alpha"];
+const AMOUNTS: [&str; 8] =
+    ["balance", "tao", "alpha", "locked", "burn", "other_alpha", "fee_per_cost", "jail_burn"];
+
+/// The keys of the table `[fork]` whose amounts taonet writes in base units.
+const BASE_UNITS: [&str; 5] = ["burned", "locked", "min_locked", "earned", "waiting"];
+
+/// Among parameters, taonet writes amounts as base units in quotes. Below this size, one is likelier a person's.
+const SMALL_PARAMETER: u64 = 100_000;
 
 /// How many remarks on one file are spelled out.
 const REMARKS: usize = 5;
@@ -145,13 +156,9 @@ fn rewrite_key(
 /// Says how the integers of a genesis or of a network file are read, wherever a reader may expect something else.
 pub fn remarks(text: &str, is_genesis: bool) -> Vec<String> {
     let Ok(mut file) = DeTable::parse(text) else { return Vec::new() };
-    let mut found = Vec::new();
+    let mut found = of_holdings(file.get_ref()).unwrap_or_default();
     each_value(file.get_mut(), &mut Vec::new(), &mut |keys, value| {
-        // In a genesis, the integers in quotes are those that taonet has written.
-        if value.get_ref().is_integer() || !is_genesis {
-            let remark = text_of(value.get_ref()).and_then(|written| remark(keys, &written, is_genesis));
-            found.extend(remark.map(|remark| (value.span().start, remark)));
-        }
+        found.extend(remark(keys, value.get_ref(), is_genesis).map(|remark| (value.span().start, remark)));
     });
     found.sort();
     let line = |at: usize| text.bytes().take(at).filter(|byte| *byte == b'\n').count() + 1;
@@ -162,19 +169,54 @@ pub fn remarks(text: &str, is_genesis: bool) -> Vec<String> {
     first.chain(more).collect()
 }
 
-fn remark(keys: &[String], written: &str, is_genesis: bool) -> Option<String> {
+fn remark(keys: &[String], value: &DeValue<'_>, is_genesis: bool) -> Option<String> {
     let [.., table, key] = keys else { return None };
+    let (written, is_bare) = (text_of(value)?, value.is_integer());
+    let units = written.parse::<u64>().ok().filter(|units| *units > 0);
     if table == "params" || table == "new_subnet" {
+        let is_small = units.is_some_and(|units| units < SMALL_PARAMETER);
+        if extras::OF_SUBNET.contains(&key.as_str()) {
+            return Some(of_base_units(key, units?, false)).filter(|_| is_genesis && (is_bare || is_small));
+        }
         let param = Param::by_name(names::own(key))?;
-        let value = if is_genesis { param.parse(written) } else { param.read(written).ok() };
-        return param.remark(written, value?);
+        let value = if is_genesis { param.parse(&written) } else { param.read(&written).ok() };
+        let is_typed = is_bare || !is_genesis || is_small && matches!(param.unit, Unit::Rao | Unit::Alpha);
+        return param.remark(&written, value?).filter(|_| is_typed);
     }
-    let is_amount = is_genesis && AMOUNTS.contains(&key.as_str()) && keys[0] != super::extras::FORK.key;
-    let units = written.parse::<u64>().ok().filter(|units| is_amount && *units > 0)?;
-    let whole = values::show_amount(units);
-    Some(format!(
-        "{key} = {units} is read as base units (RAO), which is \"{whole}\"; for whole TAO or alpha, write \"{units}\""
-    ))
+    let units = units.filter(|_| is_genesis)?;
+    let (is_of_fork, takes_whole) = (keys[0] == extras::FORK.key, key != "min_locked");
+    let is_doubtful = match is_of_fork && BASE_UNITS.contains(&key.as_str()) || table == "pending" {
+        // Such an integer is usually taonet's own, unless it could be a number of whole tokens.
+        true => is_like_whole(units),
+        false => AMOUNTS.contains(&key.as_str()),
+    };
+    (is_doubtful && (is_bare || !takes_whole)).then(|| of_base_units(key, units, takes_whole))
+}
+
+/// The remark on an integer that is read as base units. If the key `takes_whole` tokens, it does so in quotes.
+fn of_base_units(key: &str, units: u64, takes_whole: bool) -> String {
+    let (whole, zeros) = (values::show_amount(units), if takes_whole { "" } else { "000000000" });
+    format!(
+        "{key} = {units} is read as base units (RAO), which is \"{whole}\"; for whole TAO or alpha, write \
+         \"{units}{zeros}\""
+    )
+}
+
+/// Remarks on the `holdings` of a fork's baskets, which are pairs of a netuid and an amount.
+fn of_holdings(file: &DeTable<'_>) -> Option<Vec<(usize, String)>> {
+    let baskets = file.get(extras::FORK.key)?.get_ref().get("baskets")?.get_ref().as_array()?;
+    let pairs = baskets.iter().filter_map(|basket| basket.get_ref().get("holdings")?.get_ref().as_array());
+    let of_pair = |pair: &Spanned<DeValue<'_>>| {
+        let amount = pair.get_ref().get(1).filter(|amount| amount.get_ref().is_integer())?;
+        let units = text_of(amount.get_ref())?.parse().ok().filter(|units| is_like_whole(*units))?;
+        Some((amount.span().start, of_base_units("holdings", units, true)))
+    };
+    Some(pairs.flatten().filter_map(of_pair).collect())
+}
+
+/// Whether an integer could be an amount in whole TAO or alpha.
+fn is_like_whole(units: u64) -> bool {
+    (1..=MAX_SUPPLY / RAO_PER_TAO).contains(&units)
 }
 
 /// Writes whole numbers of fixed-point parameters with a point, so that a genesis means what [`Param::read`] reads.

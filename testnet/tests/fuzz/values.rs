@@ -135,6 +135,33 @@ fn a_genesis_keeps_the_meaning_of_its_integers_and_says_so() {
 }
 
 #[test]
+fn no_small_integer_of_a_genesis_means_base_units_without_a_remark() {
+    let table = [
+        ("[[subnets.stakes]]\nalpha = 700000", Some("write \"700000\"")),
+        ("[limits]\nfee_per_cost = 1", Some("write \"1\"")),
+        ("[limits]\njail_burn = 100", Some("write \"100\"")),
+        ("[params]\nstake_threshold = \"1000\"", Some("write `1000 TAO`")),
+        ("[params]\nstake_threshold = \"1000000000000\"", None),
+        ("[subnets.params]\ntao_reservoir = 5", Some("write \"5000000000\"")),
+        ("[subnets.params]\ntao_reservoir = \"5\"", Some("write \"5000000000\"")),
+        ("[subnets.params]\ntao_reservoir = \"5000000000\"", None),
+        ("[subnets.history.pending]\nserver = 40", Some("write \"40\"")),
+        ("[subnets.history.pending]\nserver = 40000000000", None),
+        ("[fork]\nburned = 700000", Some("write \"700000\"")),
+        ("[[fork.collateral]]\nlocked = 50", Some("write \"50\"")),
+        ("[[fork.collateral]]\nlocked = \"50\"", None),
+        ("[[fork.collateral]]\nlocked = 50000000000", None),
+        ("[[fork.collateral]]\nmin_locked = \"50\"", Some("write \"50000000000\"")),
+        ("[[fork.baskets]]\nholdings = [[1, 50], [2, 50000000000]]", Some("write \"50\"")),
+    ];
+    for (text, says) in table {
+        let found = remarks(text, true);
+        assert_eq!(found.len(), usize::from(says.is_some()), "{text}: {found:?}");
+        assert!(says.is_none_or(|says| found[0].ends_with(says)), "{text}: {found:?}");
+    }
+}
+
+#[test]
 fn fuzzed_values_are_read_back_as_they_are_printed() {
     let params: Vec<&Param> = Param::all().collect();
     fuzz(2_000, |random| {
