@@ -86,10 +86,14 @@ impl TypeInfo for RuntimeEvent {
 
 /// The type of a pallet's events.
 pub(crate) fn of_pallet(index: u8, module: &'static str) -> Type {
-    let own = |(pallet, event): &table::Row| (*pallet == index).then_some(*event);
-    let emitted = table::EVENTS.iter().chain(table::OF_PARAMETERS.iter().map(|(_, row)| row));
+    let own = |(pallet, event): table::Row| (pallet == index).then_some(event);
+    let emitted =
+        table::EVENTS.iter().copied().chain(table::OF_PARAMETERS.iter().map(table::OfParameter::row));
     let emitted = enum_type(module, "Event", &emitted.filter_map(own).collect::<Vec<_>>());
-    add_not_modelled(emitted, &not_modelled::events::EVENTS.iter().filter_map(own).collect::<Vec<_>>())
+    add_not_modelled(
+        emitted,
+        &not_modelled::events::EVENTS.iter().copied().filter_map(own).collect::<Vec<_>>(),
+    )
 }
 
 /// The events of a block so far.

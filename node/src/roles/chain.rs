@@ -333,17 +333,25 @@ pub struct RoleArgs {
     pub netuid: u16,
 }
 
-static NAMES: OnceLock<fn(&AccountId) -> Option<&'static str>> = OnceLock::new();
+type NameOf = dyn Fn(&AccountId) -> Option<String> + Send + Sync;
+
+static NAMES: OnceLock<Box<NameOf>> = OnceLock::new();
 
 /// Sets the function that looks up account names for the logs and errors of this process. Only the first call has an
 /// effect.
 pub fn use_names(name_of: fn(&AccountId) -> Option<&'static str>) {
-    NAMES.get_or_init(|| name_of);
+    use_names_from(move |account| name_of(account).map(str::to_owned));
+}
+
+/// Like [`use_names`], for a function that owns its names.
+#[doc(hidden)]
+pub fn use_names_from(name_of: impl Fn(&AccountId) -> Option<String> + Send + Sync + 'static) {
+    NAMES.get_or_init(|| Box::new(name_of));
 }
 
 /// The name of an account, or its address if it has no name.
 pub(super) fn name(account: &AccountId) -> String {
-    NAMES.get().and_then(|name_of| name_of(account)).map_or_else(|| account.to_string(), str::to_owned)
+    NAMES.get().and_then(|name_of| name_of(account)).unwrap_or_else(|| account.to_string())
 }
 
 /// Loads the key, and creates a client for each node in `args`. The nodes do not have to be running yet.

@@ -55,11 +55,8 @@ class Child:
         stdout, _, ending = stdout.partition("\0")
         if not ending:
             return Finished(self.process.wait() or 1, stdout, stderr)
-        if (answer := json.loads(ending)) is None:
+        if (has_succeeded := json.loads(ending)) is None:
             return None
-        has_succeeded, is_last = answer
-        if is_last:
-            self.close()
         return Finished(0 if has_succeeded else 1, stdout, stderr)
 
     def interrupt(self) -> None:

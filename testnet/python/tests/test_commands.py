@@ -39,6 +39,34 @@ def test_each_call_has_its_notes_its_error_and_the_current_folder(net, capsys, t
     assert (tmp_path / "here.taonet").is_file()
 
 
+def test_the_same_child_answers_after_an_error_without_its_notes(net, capsys, monkeypatch):
+    net.run("status")
+    started, popen = [], subprocess.Popen
+    monkeypatch.setattr(subprocess, "Popen", lambda line, **options: started.append(line) or popen(line, **options))
+    for _ in range(2):
+        with pytest.raises(TaonetError, match="unknown key `nobody`"):
+            net.run("tx", "transfer", "--key", "//alice", "--to", "nobody", "--amount", 1)
+        assert capsys.readouterr().err.count("//alice is not //Alice") == 1
+        net.run("wallet", "balance", "//Bob")
+        assert capsys.readouterr().err == ""
+    assert started == []
+
+
+def test_a_call_that_fails_holds_the_network_no_longer(taonet):
+    net = taonet.up(IDLE, blocks="instant", sync=True)
+    env = net.environment()
+    with ThreadPoolExecutor() as threads:
+        mining = threads.submit(net.run, "dev", "mine", 1_000_000)
+        while [node["blocks"] for node in net.run("dev", "blocks")] != ["manual"]:
+            assert not mining.done()
+        net.run("kill", "n0")
+        assert mining.exception().name == "StillHeld"
+    # Another process must see that nobody is at work, although the child that mined is still there.
+    for words in "restart n0", "dev mine 1":
+        subprocess.run(["taonet", *words.split()], env=env, check=True)
+    assert [node["blocks"] for node in net.run("dev", "blocks")] == ["instant"]
+
+
 def test_a_waiting_call_holds_up_no_other(net):
     with ThreadPoolExecutor() as threads:
         sent = threads.submit(net.run, "tx", "transfer", "--to", "//zoe", "--amount", 1)

@@ -263,7 +263,7 @@ mod tests {
 
     fn typed(words: &str) -> (Command, clap::Error) {
         let words: Vec<OsString> = words.split(' ').map(OsString::from).collect();
-        let mut line = grammar(&chain_commands(), &words, crate::cli::Names::new(&[]));
+        let mut line = grammar(&chain_commands(), &words, &crate::cli::Names::new(&[]));
         let error = line.try_get_matches_from_mut(words).expect_err("the help, or an error");
         (line, error)
     }
@@ -299,7 +299,7 @@ mod tests {
 
     #[test]
     fn every_example_is_a_valid_command() {
-        let mut line = grammar(&chain_commands(), &[], crate::cli::Names::new(&[]));
+        let mut line = grammar(&chain_commands(), &[], &crate::cli::Names::new(&[]));
         for (name, text) in EXAMPLES {
             assert_eq!(examples(name).count(), text.lines().count(), "{name}");
             for (words, _) in examples(name) {

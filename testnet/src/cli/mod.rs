@@ -21,15 +21,10 @@ use input::{globals, names::Names, old_forms};
 use networks::{dev, load, localnet, machines, net, page, run, save, shim, status, up};
 use offline::{compare, conformance, fork, init, lab, playground, scenario, sim};
 use output::{Outcome, Output, stdout};
-use std::{
-    ffi::OsString,
-    path::PathBuf,
-    process::ExitCode,
-    sync::{OnceLock, atomic::Ordering},
-};
+use std::{ffi::OsString, path::PathBuf, process::ExitCode, sync::atomic::Ordering};
 use taonet_node::{
     cli::{Global, NodeCommand},
-    roles::{MinerArgs, ValidatorArgs, run_miner, run_validator, use_names},
+    roles::{MinerArgs, ValidatorArgs, run_miner, run_validator, use_names_from},
 };
 
 /// A lightweight reference network for Bittensor subnets, in one binary
@@ -151,7 +146,7 @@ enum Command {
 pub fn run() -> ExitCode {
     let commands = chain_commands();
     let words = localnet::mark_ignored(old_forms::arguments());
-    let names = Names::new(&words);
+    let names = &Names::new(&words);
     let parse = || {
         match short_grammar(&words, names).try_get_matches_from(&words) {
             Ok(matches) => return matches,
@@ -170,14 +165,15 @@ pub fn run() -> ExitCode {
     let global = Global::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     // The Python package passes `--quiet`, and yet shows the remarks on input.
     output::IS_QUIET.store(global.quiet && matches.subcommand_name() != Some("pipe"), Ordering::Relaxed);
-    name_accounts_in_logs(names);
+    let for_logs = names.clone();
+    use_names_from(move |account| for_logs.of_account(account));
     let matches = if names.use_network(&global) { parse() } else { matches };
     let outcome = execute(&commands, &matches, names);
     stdout::finish(outcome.unwrap_or_else(|error| Output::from(&global).error(&error)))
 }
 
 /// Runs a command that has been parsed.
-fn execute(commands: &[commands::ChainCommand], matches: &ArgMatches, names: Names) -> Outcome {
+fn execute(commands: &[commands::ChainCommand], matches: &ArgMatches, names: &Names) -> Outcome {
     let is_query = |(one, _): (&commands::ChainCommand, _)| matches!(one.action, commands::Action::Query(_));
     if commands::typed(commands, matches).is_some_and(is_query)
         || matches.subcommand_name() == Some("explain")
@@ -193,21 +189,14 @@ fn execute(commands: &[commands::ChainCommand], matches: &ArgMatches, names: Nam
     }
 }
 
-/// Gives the names to miners, validators and customers, which take only a plain function.
-fn name_accounts_in_logs(names: Names) {
-    static NAMES: OnceLock<Names> = OnceLock::new();
-    NAMES.get_or_init(|| names);
-    use_names(|account| NAMES.get()?.of_account(account));
-}
-
 /// All commands and options. `words` are the arguments of this process.
-fn grammar(commands: &[commands::ChainCommand], words: &[OsString], names: Names) -> clap::Command {
+fn grammar(commands: &[commands::ChainCommand], words: &[OsString], names: &Names) -> clap::Command {
     help::add_to(old_forms::add_to(commands::add_to(Taonet::command(), commands, names)), commands, words)
 }
 
 /// The grammar without the chain's commands that `words` do not name. It accepts the same `words`, but only [`grammar`]
 /// can print help and errors. Building that takes longer than most commands run.
-fn short_grammar(words: &[OsString], names: Names) -> clap::Command {
+fn short_grammar(words: &[OsString], names: &Names) -> clap::Command {
     // A node runs long, and would keep the memory that the other commands' grammar has used.
     if words.get(1).is_some_and(|word| word == "node") {
         let node = NodeCommand::augment_args(clap::Command::new("node"));
@@ -219,7 +208,7 @@ fn short_grammar(words: &[OsString], names: Names) -> clap::Command {
     old_forms::add_to(commands::add_to(Taonet::command(), &commands, names))
 }
 
-fn run_network_command(matches: &ArgMatches, names: Names) -> Outcome {
+fn run_network_command(matches: &ArgMatches, names: &Names) -> Outcome {
     let command = Command::from_arg_matches(matches).unwrap_or_else(|error| error.exit());
     let global = &globals::of_command(matches, names.global())?;
     let output = Output::from(global);
@@ -282,7 +271,7 @@ mod tests {
     use taonet_chain::Call;
 
     fn line(commands: &[ChainCommand]) -> clap::Command {
-        grammar(commands, &[], Names::new(&[]))
+        grammar(commands, &[], &Names::new(&[]))
     }
 
     /// Parses a command line as [`run`] does.

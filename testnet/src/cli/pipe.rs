@@ -105,8 +105,8 @@ struct Pipe {
 }
 
 /// Answers requests until the input ends.
-pub(super) fn run(names: Names) -> Outcome {
-    let mut pipe = Pipe { names, node: node::Node::new(names), sim: None, grammar: None };
+pub(super) fn run(names: &Names) -> Outcome {
+    let mut pipe = Pipe { names: names.clone(), node: node::Node::new(names), sim: None, grammar: None };
     while let Some(line) = read_line()? {
         let request = serde_json::from_slice(&line).map_err(|error| {
             let remedy =
@@ -162,10 +162,10 @@ impl Pipe {
             (Request::Simulate { description }, sim) => {
                 let (text, setup) = checked(&description)?;
                 spellings::remark_on_file("the description", &text, false);
-                Ok(sim.insert(sim::Simulation::new(setup, self.names)?).neurons())
+                Ok(sim.insert(sim::Simulation::new(setup, &self.names)?).neurons())
             }
             (Request::Send { words }, sim) => {
-                let (all, line) = self.grammar.get_or_insert_with(|| grammar(self.names));
+                let (all, line) = self.grammar.get_or_insert_with(|| grammar(&self.names));
                 let matches = parse(line, words)?;
                 let signs =
                     |(one, _): &(&ChainCommand, _)| matches!(one.action, Action::Call(_) | Action::Plan(_));
@@ -181,7 +181,7 @@ impl Pipe {
             (Request::Advice { height, id }, _) => {
                 self.node.advice(height, &Hash::from_hex(&id).unwrap_or_default())
             }
-            (Request::Get(get), Some(sim)) => get.from(sim, self.names),
+            (Request::Get(get), Some(sim)) => get.from(sim, &self.names),
             (Request::Get(get), None) => self.node.get(&get),
             (Request::Report { about }, Some(sim)) => Ok(sim.report(about).map_err(of_harness)?.into()),
             (Request::Report { about }, None) => self.node.report(about),
@@ -204,7 +204,7 @@ fn is_other_account(text: &str) -> bool {
         || (text.len() > 40 && (is_hex || is_like_address))
 }
 
-fn grammar(names: Names) -> (Vec<ChainCommand>, Command) {
+fn grammar(names: &Names) -> (Vec<ChainCommand>, Command) {
     let all = chain_commands();
     let line = commands::add_to(Taonet::command(), &all, names).no_binary_name(true);
     (all, line)

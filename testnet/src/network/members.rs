@@ -225,14 +225,14 @@ impl Chain {
     /// Mines blocks on the node that has the transactions, and restores the way in which blocks are made.
     async fn mine(&self, blocks: u64) -> Result<(), ApiError> {
         let control = TimeControl::of(&self.record).await?;
-        let before = control.will_restore().await?;
+        let holding = control.will_restore().await?;
         let mined = async {
             control.hold().await?;
             let mined = control.mine(Until::Blocks(blocks), |_| {}).await?;
             control.wait_for_all(mined.height, TimeControl::time_limit(blocks), |_| {}).await
         };
         let mined = mined.await;
-        control.release(before).await.and(mined)
+        control.release(holding.mode).await.and(mined)
     }
 
     /// Waits for something that needs blocks.

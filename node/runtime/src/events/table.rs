@@ -182,6 +182,21 @@ events! {
     }
 }
 
+/// An event that reports a new value of a parameter.
+pub(crate) struct OfParameter {
+    param: &'static Param,
+    pallet: u8,
+    number: u8,
+    name: String,
+    fields: Vec<FieldInfo>,
+}
+
+impl OfParameter {
+    pub(super) fn row(&'static self) -> Row {
+        (self.pallet, (self.number, &self.name, &self.fields))
+    }
+}
+
 /// A row has the number of an event and its parameter, from which the name and the types follow. If the fields have
 /// names, that of the value is in braces. A second event of one parameter has its name after `as`.
 macro_rules! parameters {
@@ -189,14 +204,14 @@ macro_rules! parameters {
         $($number:literal $param:ident $({ $value:ident })? $(as $name:literal)?;)*
     })*) => {
         /// The events that report a new value of a parameter. Their fields are the netuid, if any, and the value.
-        pub(crate) static OF_PARAMETERS: LazyLock<Vec<(&Param, Row)>> = LazyLock::new(|| {
+        pub(crate) static OF_PARAMETERS: LazyLock<Vec<OfParameter>> = LazyLock::new(|| {
             let rows = [$($(
                 (ParamId::$param, $index, $number, [$(Some($name),)? None][0], stringify!($($value)?)),
             )*)*];
-            let event = |(id, pallet, number, name, value): (_, _, _, Option<&'static str>, _)| {
+            let event = |(id, pallet, number, name, value): (_, _, _, Option<&str>, _)| {
                 let param = Param::by_id(id)?;
-                let name = name.unwrap_or_else(|| param.event_name().leak());
-                Some((param, (pallet, (number, name, fields(param, value)))))
+                let name = name.map_or_else(|| param.event_name(), str::to_owned);
+                Some(OfParameter { param, pallet, number, name, fields: fields(param, value) })
             };
             rows.into_iter().filter_map(event).collect()
         });
@@ -204,17 +219,17 @@ macro_rules! parameters {
 }
 
 /// The fields of a parameter's event. They have no names if `value` is empty.
-fn fields(param: &Param, value: &'static str) -> &'static [FieldInfo] {
+fn fields(param: &Param, value: &'static str) -> Vec<FieldInfo> {
     let (public, has_names) = (PublicType::of(param), !value.is_empty());
     let netuid: FieldInfo = (has_names.then_some("netuid"), meta_type::<u16>, Some("u16"));
     let value = (has_names.then_some(value), public.meta, Some(public.name));
-    Vec::leak(if param.scope == Scope::Network { vec![value] } else { vec![netuid, value] })
+    if param.scope == Scope::Network { vec![value] } else { vec![netuid, value] }
 }
 
 /// The encoded events that report a setting. The public network has none for some parameters, and two for one.
 pub(super) fn of_setting(netuid: Option<u16>, setting: Setting) -> impl Iterator<Item = Vec<u8>> {
-    let own = OF_PARAMETERS.iter().filter(move |(param, _)| param.id == setting.param);
-    own.map(move |&(param, (pallet, (number, ..)))| {
+    let own = OF_PARAMETERS.iter().filter(move |event| event.param.id == setting.param);
+    own.map(move |&OfParameter { param, pallet, number, .. }| {
         let netuid = netuid.as_ref().map(u16::encode).unwrap_or_default();
         [vec![pallet, number], netuid, PublicType::of(param).encode(setting.value)].concat()
     })

@@ -78,7 +78,7 @@ struct Buyer {
 }
 
 impl Buyer {
-    async fn connect(&self, names: Names) -> Result<(Client, Market, AccountId), ApiError> {
+    async fn connect(&self, names: &Names) -> Result<(Client, Market, AccountId), ApiError> {
         let global = names.global();
         let client = global.access.connect(&lookup::address(global)?).await?;
         let (status, output) = (client.status().await?, Output::from(global));
@@ -98,7 +98,7 @@ impl Buyer {
 }
 
 impl Gateway {
-    pub(crate) fn run(self, names: Names) -> Outcome {
+    pub(crate) fn run(self, names: &Names) -> Outcome {
         let global = names.global();
         block_on(async {
             let mut signals = Signals::listen()?;
@@ -152,7 +152,7 @@ struct Effect {
 }
 
 impl Ask {
-    pub(crate) fn run(self, names: Names) -> Outcome {
+    pub(crate) fn run(self, names: &Names) -> Outcome {
         let global = names.global();
         block_on(async {
             let (client, market, payer) = self.buyer.connect(names).await?;

@@ -69,11 +69,11 @@ type Task<'a, T> = Pin<Box<dyn Future<Output = Result<T, ApiError>> + 'a>>;
 #[allow(clippy::type_complexity)] // each type is used once, here
 pub(crate) enum Action {
     /// Works without a node.
-    Local(Box<dyn Fn(Output, &ArgMatches, Names) -> Result<(), ApiError>>),
+    Local(Box<dyn Fn(Output, &ArgMatches, &Names) -> Result<(), ApiError>>),
     /// Asks a node and prints the answer.
     Query(Box<dyn for<'a> Fn(&'a Session, &'a ArgMatches) -> Task<'a, ()>>),
     /// Builds a call for the signer.
-    Call(Box<dyn Fn(&ArgMatches, AccountId, Names) -> Result<Call, ApiError>>),
+    Call(Box<dyn Fn(&ArgMatches, AccountId, &Names) -> Result<Call, ApiError>>),
     /// Queries a node, and then builds a call for the signer.
     Plan(Box<dyn for<'a> Fn(&'a Session, &'a ArgMatches, AccountId) -> Task<'a, PlannedCall>>),
 }
@@ -135,10 +135,10 @@ impl ChainCommand {
     pub(crate) async fn plan(&self, session: &Session, matches: &ArgMatches, signer: AccountId) -> Plan {
         match &self.action {
             Action::Call(call) => {
-                let call = call(matches, signer, session.names)?;
-                if let Some(swap) = Swap::of(&call, matches, signer, session.names) {
+                let call = call(matches, signer, &session.names)?;
+                if let Some(swap) = Swap::of(&call, matches, signer, &session.names) {
                     let outlook = session.read(move |state, height| swap.outlook(state, height)).await?;
-                    swap.check(outlook, session.names)?;
+                    swap.check(outlook, &session.names)?;
                 }
                 Ok(call.into())
             }
@@ -150,7 +150,7 @@ impl ChainCommand {
     }
 
     /// Runs the command. After Ctrl-C, a query exits with code 0, and any other command exits with code 130.
-    pub(crate) fn run(&self, matches: &ArgMatches, names: Names, makes_blocks: bool) -> Outcome {
+    pub(crate) fn run(&self, matches: &ArgMatches, names: &Names, makes_blocks: bool) -> Outcome {
         let global = names.global();
         let output = Output::from(global);
         let submitted = Rc::new(OnceCell::new());
@@ -220,32 +220,32 @@ struct BlockOption {
 /// A command that needs no node.
 pub(crate) fn local<T: Args>(
     name: &str,
-    run: impl Fn(Output, T, Names) -> Result<(), ApiError> + 'static,
+    run: impl Fn(Output, T, &Names) -> Result<(), ApiError> + 'static,
 ) -> ChainCommand {
-    let run = move |output, matches: &ArgMatches, names| run(output, read(matches)?, names);
+    let run = move |output, matches: &ArgMatches, names: &Names| run(output, read(matches)?, names);
     ChainCommand::new::<T>(name, Action::Local(Box::new(run)))
 }
 
 /// A query that fetches one value and prints it.
 pub(crate) fn query<T: Args, V: Serialize + 'static>(
     name: &str,
-    text: fn(&V, Names) -> String,
-    fetch: impl AsyncFn(&Client, T, Names) -> Result<V, ApiError> + Copy + 'static,
+    text: fn(&V, &Names) -> String,
+    fetch: impl AsyncFn(&Client, T, &Names) -> Result<V, ApiError> + Copy + 'static,
 ) -> ChainCommand {
-    let json = |value: &V, _| serde_json::to_value(value).unwrap_or_default();
+    let json = |value: &V, _: &Names| serde_json::to_value(value).unwrap_or_default();
     query_part(name, text, json, fetch)
 }
 
 /// Like [`query`], but the function `json` builds the JSON output from the node's answer.
 pub(crate) fn query_part<T: Args, V: 'static>(
     name: &str,
-    text: fn(&V, Names) -> String,
-    json: fn(&V, Names) -> Value,
-    fetch: impl AsyncFn(&Client, T, Names) -> Result<V, ApiError> + Copy + 'static,
+    text: fn(&V, &Names) -> String,
+    json: fn(&V, &Names) -> Value,
+    fetch: impl AsyncFn(&Client, T, &Names) -> Result<V, ApiError> + Copy + 'static,
 ) -> ChainCommand {
     stream(name, async move |session: &Session, arguments: T| {
-        let answer = fetch(&session.client, arguments, session.names).await?;
-        session.output.result(&json(&answer, session.names), || text(&answer, session.names));
+        let answer = fetch(&session.client, arguments, &session.names).await?;
+        session.output.result(&json(&answer, &session.names), || text(&answer, &session.names));
         Ok(())
     })
 }
@@ -264,9 +264,9 @@ pub(crate) fn stream<T: Args>(
 /// A transaction whose call depends only on the arguments and the signer.
 pub(crate) fn tx<T: Args>(
     name: &str,
-    call: impl Fn(T, AccountId, Names) -> Result<Call, ApiError> + 'static,
+    call: impl Fn(T, AccountId, &Names) -> Result<Call, ApiError> + 'static,
 ) -> ChainCommand {
-    let call = move |matches: &ArgMatches, signer, names| call(read(matches)?, signer, names);
+    let call = move |matches: &ArgMatches, signer, names: &Names| call(read(matches)?, signer, names);
     ChainCommand::new::<T>(name, Action::Call(Box::new(call)))
 }
 
@@ -287,7 +287,7 @@ pub(crate) fn read<T: Args>(matches: &ArgMatches) -> Result<T, ApiError> {
 }
 
 /// Adds the groups and their commands to the command line.
-pub(crate) fn add_to(mut line: Command, commands: &[ChainCommand], names: Names) -> Command {
+pub(crate) fn add_to(mut line: Command, commands: &[ChainCommand], names: &Names) -> Command {
     for (name, about) in GROUPS {
         let group = Command::new("").about(about).subcommand_required(true).arg_required_else_help(true);
         line = insert(line, name, &group);

@@ -61,7 +61,8 @@ pub(crate) async fn print(session: &Session, signer: AccountId, call: &Call, exe
         return;
     }
     let (actor, call) = acting(signer, call);
-    let done = || Done { names: session.names, actor, call: call.clone(), executed: executed.clone() };
+    let done =
+        || Done { names: session.names.clone(), actor, call: call.clone(), executed: executed.clone() };
     let mut remarks = stakes::of_trade(&done());
     remarks.extend(always(call).map(str::to_owned));
     for (rule, height) in rules(call).into_iter().zip([executed.height.saturating_sub(1), executed.height]) {
@@ -79,7 +80,8 @@ pub(crate) async fn foresee(session: &Session, signer: AccountId, call: &Call) {
     if session.output.quiet || !matches!(call, Call::SwapHotkey { .. } | Call::SwapHotkeyV2 { .. }) {
         return;
     }
-    let mut done = Done { names: session.names, actor, call: call.clone(), executed: Default::default() };
+    let mut done =
+        Done { names: session.names.clone(), actor, call: call.clone(), executed: Default::default() };
     let read = move |before: &dyn StateRead, height: u64| {
         done.executed.height = height + 1;
         let mut after = Overlay::new(before);

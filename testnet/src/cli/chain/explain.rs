@@ -153,7 +153,7 @@ struct Neurons {
 
 impl Explain {
     /// The exit code is 1 if there is nothing to explain, or if the explanation differs from what the chain did.
-    pub(crate) fn run(self, names: Names) -> Outcome {
+    pub(crate) fn run(self, names: &Names) -> Outcome {
         let global = names.global();
         let node = || Node::connect(names, self.block);
         let Some(what) = self.what else {
@@ -257,7 +257,7 @@ fn wait_for_epoch(subnet: &proto::Subnet) -> String {
 
 impl Node {
     /// Connects to the node, and warns if its version differs from the version of this program.
-    fn connect(names: Names, block: Option<u64>) -> Result<Node, CliError> {
+    fn connect(names: &Names, block: Option<u64>) -> Result<Node, CliError> {
         let global = names.global();
         let (client, output) =
             (BlockingClient::connect(&address(global)?, &global.access)?, Output::from(global));
@@ -267,7 +267,13 @@ impl Node {
                 format!("the node has version {}, but this program has version {own}", status.version);
             output.note(format!("warning: {versions}; explanations may fail"));
         }
-        Ok(Node { names, output, client, height: block.unwrap_or(status.height), is_past: block.is_some() })
+        Ok(Node {
+            names: names.clone(),
+            output,
+            client,
+            height: block.unwrap_or(status.height),
+            is_past: block.is_some(),
+        })
     }
 
     /// Calls `read` with the state after the block that is being explained.
@@ -393,7 +399,7 @@ impl Node {
             let heading =
                 format!("The validators' current scores (all miners: taonet explain scores -u {netuid})");
             if !scores.is_empty() {
-                format!("{text}\n{heading}\n{}", screens::scores(&scores, self.names))
+                format!("{text}\n{heading}\n{}", screens::scores(&scores, &self.names))
             } else if self.is_past && neuron.weights.is_empty() && !self.validators(netuid).is_empty() {
                 format!(
                     "{text}\nThe validators' current scores for each miner: taonet explain scores -u {netuid}"
@@ -449,7 +455,7 @@ impl Node {
                         $TAONET_SCORES_FILE. A built-in one scores the miners that have published an address.";
             return Err(CliError::new("no validator on this computer has matching scores yet", hint));
         }
-        self.output.result(&scores_json(&scores), || screens::scores(&scores, self.names));
+        self.output.result(&scores_json(&scores), || screens::scores(&scores, &self.names));
         Ok(())
     }
 

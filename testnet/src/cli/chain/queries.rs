@@ -167,25 +167,25 @@ fn about_subnets() -> Vec<ChainCommand> {
     ]
 }
 
-async fn economy(client: &Client, (): (), _: Names) -> Result<proto::Economy, ApiError> {
+async fn economy(client: &Client, (): (), _: &Names) -> Result<proto::Economy, ApiError> {
     client.economy().await
 }
 
 async fn account(session: &Session, of: Account) -> Result<(), ApiError> {
     let (account, json) = account_with_note(session, of).await?;
-    session.output.result(&json, || screens::account(&account, session.names));
+    session.output.result(&json, || screens::account(&account, &session.names));
     Ok(())
 }
 
 async fn stakes(session: &Session, of: Account) -> Result<(), ApiError> {
     let (account, json) = account_with_note(session, of).await?;
-    session.output.result(&json["stakes"], || screens::stakes_of(&account, session.names));
+    session.output.result(&json["stakes"], || screens::stakes_of(&account, &session.names));
     Ok(())
 }
 
 /// An account and its JSON. Prints the note about the worth of its stakes.
 async fn account_with_note(session: &Session, of: Account) -> Result<(proto::Account, Value), ApiError> {
-    let account = session.client.account(&of.account(session.names)?).await?;
+    let account = session.client.account(&of.account(&session.names)?).await?;
     let mut json = json!(account);
     if !account.stakes.is_empty() {
         let note = MarketNote::read(&session.client).await?;
@@ -197,15 +197,15 @@ async fn account_with_note(session: &Session, of: Account) -> Result<(proto::Acc
     Ok((account, json))
 }
 
-async fn coldkey(client: &Client, of: Account, names: Names) -> Result<proto::Coldkey, ApiError> {
+async fn coldkey(client: &Client, of: Account, names: &Names) -> Result<proto::Coldkey, ApiError> {
     client.coldkey(&of.account(names)?).await
 }
 
-async fn metagraph(client: &Client, of: Subnet, names: Names) -> Result<proto::Metagraph, ApiError> {
+async fn metagraph(client: &Client, of: Subnet, names: &Names) -> Result<proto::Metagraph, ApiError> {
     client.metagraph(of.netuid(names)).await
 }
 
-async fn subnet(client: &Client, of: Subnet, names: Names) -> Result<proto::Subnet, ApiError> {
+async fn subnet(client: &Client, of: Subnet, names: &Names) -> Result<proto::Subnet, ApiError> {
     client.subnet(of.netuid(names)).await
 }
 
@@ -235,7 +235,7 @@ async fn block(session: &Session, wanted: Block) -> Result<(), ApiError> {
         _ => Err(ApiError::invalid(format!("invalid block `{text}`"), "Use a height, or 64 hex digits.")),
     }?;
     screens::add_hotkeys(client, session.output, Some(block.height), &mut block.events).await;
-    session.output.result(&block, || screens::block(&block, session.names));
+    session.output.result(&block, || screens::block(&block, &session.names));
     Ok(())
 }
 
@@ -248,7 +248,7 @@ struct TransactionId {
 
 async fn transaction(session: &Session, wanted: TransactionId) -> Result<(), ApiError> {
     let executed = session.client.transaction(&wanted.id).await?;
-    print_executed(&session.client, session.names, executed).await;
+    print_executed(&session.client, &session.names, executed).await;
     Ok(())
 }
 
@@ -307,7 +307,7 @@ async fn events(session: &Session, wanted: Events) -> Result<(), ApiError> {
         screens::add_hotkeys(&session.client, session.output, Some(height), &mut events).await;
         for event in events {
             let at = EventAt { height, event };
-            session.output.line(&at, || screens::event(&format!("{height:>8} "), &at.event, session.names));
+            session.output.line(&at, || screens::event(&format!("{height:>8} "), &at.event, &session.names));
         }
         if height == last || stdout::has_failed() {
             break;
@@ -339,12 +339,12 @@ struct ChannelOf {
 }
 
 impl Account {
-    pub(crate) fn account(self, names: Names) -> Result<AccountId, ApiError> {
+    pub(crate) fn account(self, names: &Names) -> Result<AccountId, ApiError> {
         names.account(&self.text())
     }
 
     /// Only an ed25519 key can sign the vouchers of a channel.
-    fn payer(self, names: Names) -> Result<AccountId, ApiError> {
+    fn payer(self, names: &Names) -> Result<AccountId, ApiError> {
         names.account(&names.as_ed25519(&self.text()))
     }
 
@@ -368,14 +368,14 @@ struct Hotkey {
 }
 
 impl Hotkey {
-    fn account(&self, names: Names) -> Result<AccountId, ApiError> {
+    fn account(&self, names: &Names) -> Result<AccountId, ApiError> {
         // Clap requires one of the two arguments.
         names.account(self.positional.as_ref().or(self.hotkey.as_ref()).map_or("", String::as_str))
     }
 }
 
 async fn claims(session: &Session, of: Account) -> Result<(), ApiError> {
-    let key = of.account(session.names)?;
+    let key = of.account(&session.names)?;
     let answer = (session.client.account(&key).await?, session.client.coldkey(&key).await?);
     let read =
         move |state: &dyn StateRead, _| runtime(state).baskets.then(|| explain::baskets::shares(state, &key));
@@ -389,7 +389,7 @@ async fn claims(session: &Session, of: Account) -> Result<(), ApiError> {
     json["note"] = note.into();
     market_note::print(note, session.output);
     session.output.result(&json, || match shares.as_deref() {
-        None => screens::claims(&answer, session.names),
+        None => screens::claims(&answer, &session.names),
         Some([]) => "nothing to claim\n".into(),
         Some(shares) => explain::screen::shares(shares, &|key| session.names.show(key)),
     });
@@ -419,7 +419,7 @@ fn claims_json((account, coldkey): &(proto::Account, proto::Coldkey)) -> Value {
         "keep_netuids": coldkey.keep_netuids, "claims": claims })
 }
 
-fn metagraph_json(metagraph: &proto::Metagraph, names: Names) -> Value {
+fn metagraph_json(metagraph: &proto::Metagraph, names: &Names) -> Value {
     let mut value = json!(metagraph);
     for (uid, neuron) in metagraph.neurons.iter().enumerate() {
         value["neurons"][uid]["name"] = names.get(&neuron.hotkey).into();
@@ -428,21 +428,21 @@ fn metagraph_json(metagraph: &proto::Metagraph, names: Names) -> Value {
     value
 }
 
-fn mechanisms_json(subnet: &proto::Subnet, _: Names) -> Value {
+fn mechanisms_json(subnet: &proto::Subnet, _: &Names) -> Value {
     let split = &subnet.mechanism_split;
     json!({ "height": subnet.height, "netuid": subnet.netuid, "count": split.len(), "split": split })
 }
 
-fn identity_json(subnet: &proto::Subnet, _: Names) -> Value {
+fn identity_json(subnet: &proto::Subnet, _: &Names) -> Value {
     let identity = &subnet.identity_json;
     json!({ "height": subnet.height, "netuid": subnet.netuid, "identity_json": identity })
 }
 
-fn lock_cost_json(economy: &proto::Economy, _: Names) -> Value {
+fn lock_cost_json(economy: &proto::Economy, _: &Names) -> Value {
     json!({ "height": economy.height, "lock_cost": economy.lock_cost })
 }
 
-fn price_json(subnet: &proto::Subnet, _: Names) -> Value {
+fn price_json(subnet: &proto::Subnet, _: &Names) -> Value {
     let pool = subnet.pool.clone().unwrap_or_default();
     json!({ "height": subnet.height, "netuid": subnet.netuid, "price": pool.price,
         "moving_price": pool.moving_price })
@@ -459,7 +459,7 @@ struct Subnet {
 }
 
 impl Subnet {
-    fn netuid(&self, names: Names) -> u16 {
+    fn netuid(&self, names: &Names) -> u16 {
         names.netuid(self.named.or(self.positional))
     }
 }
@@ -480,7 +480,7 @@ struct Weights {
 async fn weights(
     client: &Client,
     of: Weights,
-    names: Names,
+    names: &Names,
 ) -> Result<(proto::Weights, Vec<proto::Neuron>), ApiError> {
     let netuid = of.subnet.netuid(names);
     let uid = match &of.uid {
@@ -528,7 +528,7 @@ struct Parameter {
     of: Parameters,
 }
 
-async fn parameter(client: &Client, wanted: Parameter, _: Names) -> Result<proto::Parameters, ApiError> {
+async fn parameter(client: &Client, wanted: Parameter, _: &Names) -> Result<proto::Parameters, ApiError> {
     let mut answer = client.parameters(wanted.of.netuid()).await?;
     let name = wanted.name.replace('-', "_");
     answer.parameters.retain(|parameter| parameter.name == taonet_chain::params::names::own(&name));

@@ -63,11 +63,11 @@ impl SecretFile {
 impl Session {
     pub(crate) fn new(
         client: Client,
-        names: Names,
+        names: &Names,
         makes_blocks: bool,
         submitted: Rc<OnceCell<Hash>>,
     ) -> Session {
-        Session { client, output: names.global().into(), names, makes_blocks, submitted }
+        Session { client, output: names.global().into(), names: names.clone(), makes_blocks, submitted }
     }
 
     /// Calls `read` with the node's latest state and the height of that state.
@@ -84,9 +84,9 @@ impl Session {
         height: Option<u64>,
         read: impl FnOnce(&dyn StateRead, u64) -> T + Send + 'static,
     ) -> Result<T, ApiError> {
-        let (address, access) = (self.client.address().to_owned(), &self.names.global().access);
+        let (address, access) = (self.client.address().to_owned(), self.names.global().access.clone());
         let done = tokio::task::spawn_blocking(move || {
-            let client = BlockingClient::connect(&address, access)?;
+            let client = BlockingClient::connect(&address, &access)?;
             let height = height.map_or_else(|| client.ask(Client::status).map(|status| status.height), Ok)?;
             let state = client.state_after(height);
             let value = read(&state, height);

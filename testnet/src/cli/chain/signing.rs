@@ -85,7 +85,7 @@ pub(crate) fn key_name(named: Option<String>, status: &Status, output: Output) -
 }
 
 /// Prints the receipt of a transaction.
-pub(crate) async fn print_executed(client: &Client, names: Names, mut executed: ExecutedTransaction) {
+pub(crate) async fn print_executed(client: &Client, names: &Names, mut executed: ExecutedTransaction) {
     let output = Output::from(names.global());
     screens::add_hotkeys(client, output, Some(executed.height), &mut executed.events).await;
     output.result(&executed, || screens::executed(&executed, names));
@@ -211,7 +211,7 @@ impl Session {
         let loses_much = self.warn_of_price_impact(events.unwrap_or_default()).await?;
         if signing.dry_run {
             let forecast = forecast?;
-            self.output.result(&forecast, || screens::forecast(call.name(), &forecast, self.names));
+            self.output.result(&forecast, || screens::forecast(call.name(), &forecast, &self.names));
             effects::foresee(self, signer.account(), &plan.call).await;
             return Ok(());
         }
@@ -222,7 +222,7 @@ impl Session {
             return Err(not_confirmed("not signed"));
         }
         let effect = match &forecast {
-            Ok(forecast) => screens::forecast(call.name(), forecast, self.names),
+            Ok(forecast) => screens::forecast(call.name(), forecast, &self.names),
             Err(error) => format!("{} would fail now: {error}\n", call.name()),
         };
         confirm(
@@ -273,7 +273,7 @@ impl Session {
             // The secret is public now, so a leftover file does no harm.
             let _ = fs::remove_file(file);
         }
-        print_executed(&self.client, self.names, executed.clone()).await;
+        print_executed(&self.client, &self.names, executed.clone()).await;
         effects::print(self, signer.account(), &call, &executed).await;
         if executed.fee > 0
             && status.authorities.iter().any(|one| one.account == executed.signer)

@@ -72,7 +72,7 @@ enum Goal {
 }
 
 impl Wait {
-    pub(crate) fn run(mut self, names: Names) -> Outcome {
+    pub(crate) fn run(mut self, names: &Names) -> Outcome {
         let global = names.global();
         let output = Output::from(global);
         names.only_reads();
@@ -161,7 +161,7 @@ impl Wait {
 
 /// Returns `TAONET_NETUID`, or else the first subnet. If the hotkey is registered only on other subnets,
 /// returns the first of those subnets instead.
-async fn default_netuid(client: &Client, hotkey: Option<AccountId>, names: Names) -> Result<u16, ApiError> {
+async fn default_netuid(client: &Client, hotkey: Option<AccountId>, names: &Names) -> Result<u16, ApiError> {
     let text = env::var("TAONET_NETUID").ok().filter(|text| !text.is_empty());
     let own = text.map(|text| names.subnet(&text)).transpose().map_err(|why| {
         ApiError::invalid(format!("invalid TAONET_NETUID: {why}"), "Correct the variable, or pass --netuid.")

@@ -54,7 +54,7 @@ struct NewKey {
 }
 
 /// Saves a key under `name`. The key is the one that `from` names, or a new random key if `from` is `None`.
-fn create(name: &str, from: Option<&str>, names: Names) -> Result<NamedKey, ApiError> {
+fn create(name: &str, from: Option<&str>, names: &Names) -> Result<NamedKey, ApiError> {
     if !is_name(name) {
         return Err(ApiError::invalid(
             format!("invalid name {}", names::quoted(name)),

@@ -112,7 +112,7 @@ fn walk(name: &str, command: &Command, visit: &mut impl FnMut(&str, &Command)) {
 }
 
 fn built() -> Command {
-    let mut line = grammar(&chain_commands(), &[], crate::cli::Names::new(&[]));
+    let mut line = grammar(&chain_commands(), &[], &crate::cli::Names::new(&[]));
     line.build();
     line
 }

@@ -35,13 +35,13 @@ use crate::{
     network::stored::{accounts::Named, names},
 };
 use clap::{Arg, Command};
-use known::Known;
+use known::{Known, Name};
 use std::{
     any::TypeId,
     ffi::OsString,
     path::Path,
     sync::{
-        Mutex, MutexGuard, OnceLock, PoisonError,
+        Arc, Mutex, MutexGuard, OnceLock, PoisonError,
         atomic::{AtomicBool, Ordering},
     },
     thread,
@@ -57,9 +57,9 @@ use taonet_node::{
 };
 use taonet_simulator::explain;
 
-/// The names that one command knows. They last as long as the process, because parsers and threads use them.
-#[derive(Clone, Copy)]
-pub(crate) struct Names(&'static Shared);
+/// The names that one command knows. Its parsers and threads share them through clones.
+#[derive(Clone)]
+pub(crate) struct Names(Arc<Shared>);
 
 #[derive(Default)]
 struct Shared {
@@ -82,49 +82,44 @@ impl Names {
     /// The names for a command with these arguments.
     pub(crate) fn new(words: &[OsString]) -> Names {
         let words = words.iter().map(|word| word.to_string_lossy().into_owned()).collect();
-        Names(Box::leak(Box::new(Shared { words, ..Shared::default() })))
+        Names(Arc::new(Shared { words, ..Shared::default() }))
     }
 
     /// Chooses the network whose names are used. Returns `true` if the command line must be parsed again: it has
     /// the name of a subnet, and the first parse did not know which network to ask.
-    pub(crate) fn use_network(self, global: &Global) -> bool {
+    pub(crate) fn use_network(&self, global: &Global) -> bool {
         self.0.global.get_or_init(|| global.clone());
         self.take_unresolved()
     }
 
     /// Whether the name of a subnet was parsed without a network since the last call.
-    pub(crate) fn take_unresolved(self) -> bool {
+    pub(crate) fn take_unresolved(&self) -> bool {
         self.0.unresolved.swap(false, Ordering::Relaxed)
     }
 
-    /// How many names have been read.
-    pub(crate) fn count(self) -> usize {
-        self.known().all.len()
-    }
-
     /// The options that choose the network.
-    pub(crate) fn global(self) -> &'static Global {
+    pub(crate) fn global(&self) -> &Global {
         self.0.global.get_or_init(Global::default)
     }
 
     /// Records that the command uses a name that is safe only on a development network.
-    fn distrust(self, reason: &str, remedy: &str) {
+    fn distrust(&self, reason: &str, remedy: &str) {
         let sentence = format!("this is not a development network, and {reason}");
         self.0.untrusted.get_or_init(|| ApiError::invalid(sentence, remedy));
     }
 
     /// Fails if the command has used an untrusted name (rule 5), unless `status` comes from a development network.
-    pub(crate) fn require_trusted(self, status: &Status) -> Result<(), ApiError> {
+    pub(crate) fn require_trusted(&self, status: &Status) -> Result<(), ApiError> {
         if status.dev { Ok(()) } else { self.0.untrusted.get().cloned().map_or(Ok(()), Err) }
     }
 
     /// Adds the plain URIs of this command line to the network's names, so that later commands can show them as names.
-    pub(crate) fn remember(self) {
+    pub(crate) fn remember(&self) {
         let mut typed = known::typed_uris(&self.0.words);
         typed.retain(|(name, _)| {
             let is_shown =
-                |one: Named| one.uri.is_some() && self.search(|first| first.key == one.key) == Some(one);
-            self.find(name).is_some_and(is_shown) && !self.known().in_use.contains(&name.as_str())
+                |one: Name| one.uri.is_some() && self.search(|first| first.key == one.key) == Some(one);
+            self.find(name).is_some_and(is_shown) && !self.known().in_use.contains(name)
         });
         if !typed.is_empty()
             && let Some(record) = record(self.global())
@@ -135,12 +130,12 @@ impl Names {
     }
 
     /// Returns all names of the network as the table that `taonet explain` uses.
-    pub(crate) fn all(self) -> explain::Names {
+    pub(crate) fn all(&self) -> explain::Names {
         known::table(self.global(), &self.0.words)
     }
 
     /// Finds the first account that `is_wanted` accepts. If there is none, reads the names again (rule 4).
-    fn search(self, is_wanted: impl Fn(&Named) -> bool) -> Option<Named<'static>> {
+    fn search(&self, is_wanted: impl Fn(&Name) -> bool) -> Option<Name> {
         let (global, mut known) = (self.0.global.get()?, self.known());
         let found = known.find(&is_wanted);
         if found.is_some() || known.read_at.is_some_and(|at| at.elapsed().as_secs() == 0) {
@@ -150,30 +145,30 @@ impl Names {
         known.find(is_wanted)
     }
 
-    fn known(self) -> MutexGuard<'static, Known> {
+    fn known(&self) -> MutexGuard<'_, Known> {
         self.0.known.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Gives the key with this URI a name for the rest of this process, unless the name is taken. Returns its account.
-    pub(crate) fn learn(self, name: &str, uri: &str) -> Result<AccountId, ApiError> {
+    /// Gives the key with this URI a name for the rest of this command, unless the name is taken. Returns its account.
+    pub(crate) fn learn(&self, name: &str, uri: &str) -> Result<AccountId, ApiError> {
         let account = self.read_key(uri)?.account();
-        self.known().add(Named::line(account, name, uri));
+        self.known().add(&Named::line(account, name, uri));
         Ok(account)
     }
 
     /// Finds an account by its name. A known URI may be written without its slashes.
-    fn find(self, name: &str) -> Option<Named<'static>> {
+    fn find(&self, name: &str) -> Option<Name> {
         let uri = development_uri(name).map_or_else(|| format!("//{name}"), str::to_owned);
         self.search(|one| one.name == name).or_else(|| self.search(|one| one.name == uri))
     }
 
     /// The account that has this name, if any.
-    pub(crate) fn find_account(self, name: &str) -> Option<AccountId> {
-        self.find(name)?.account()
+    pub(crate) fn find_account(&self, name: &str) -> Option<AccountId> {
+        config::hex_bytes(&self.find(name)?.key).map(AccountId)
     }
 
     /// Remarks on a URI that differs from a known one only in case, because it is quite another key.
-    fn check_case(self, uri: &str) {
+    fn check_case(&self, uri: &str) {
         fn root(uri: &str) -> Option<&str> {
             uri.strip_prefix(config::OF_SDK).unwrap_or(uri).strip_prefix("//")?.split('/').next()
         }
@@ -182,43 +177,43 @@ impl Names {
         let of_network = || {
             self.0.words.iter().find(|word| word.contains(uri.trim_start_matches(config::OF_SDK)))?;
             let is_alike = |root: &str| root.eq_ignore_ascii_case(own);
-            let first = self.search(|one| root(one.uri.unwrap_or(one.name)).is_some_and(is_alike))?;
+            let first =
+                self.search(|one| root(one.uri.as_ref().unwrap_or(&one.name)).is_some_and(is_alike))?;
             first.uri.or(Some(first.name))
         };
-        if let Some(known) =
-            development_uri(own).or_else(of_network).and_then(root).filter(|known| *known != own)
-        {
+        let known = development_uri(own).map(str::to_owned).or_else(of_network);
+        if let Some(known) = known.as_deref().and_then(root).filter(|known| *known != own) {
             remark(&format!("//{own} is not //{known}: in a URI, another case gives another key"));
         }
     }
 
-    pub(crate) fn of_account(self, account: &AccountId) -> Option<&'static str> {
+    pub(crate) fn of_account(&self, account: &AccountId) -> Option<String> {
         let key = hex::encode(account.0);
         self.search(|one| one.key == key).map(|one| one.name)
     }
 
     /// The name of an address, if it has one.
-    pub(crate) fn get(self, address: &str) -> Option<&'static str> {
+    pub(crate) fn get(&self, address: &str) -> Option<String> {
         self.of_account(&address.parse().ok()?)
     }
 
     /// Returns the name of an address, or `address` itself if it has no name.
-    pub(crate) fn of(self, address: &str) -> &str {
-        self.get(address).unwrap_or(address)
+    pub(crate) fn of(&self, address: &str) -> String {
+        self.get(address).unwrap_or_else(|| address.to_owned())
     }
 
     /// Like [`Names::of`], for an account.
-    pub(crate) fn show(self, account: &AccountId) -> String {
-        self.of_account(account).map_or_else(|| account.to_string(), str::to_owned)
+    pub(crate) fn show(&self, account: &AccountId) -> String {
+        self.of_account(account).unwrap_or_else(|| account.to_string())
     }
 
     /// Formats an address as `NAME (ADDRESS)` if it has a name.
-    pub(crate) fn with_address(self, address: &str) -> String {
+    pub(crate) fn with_address(&self, address: &str) -> String {
         self.get(address).map_or_else(|| address.to_owned(), |name| format!("{name} ({address})"))
     }
 
     /// The ed25519 key that `text` names.
-    pub(crate) fn key(self, text: &str) -> Result<Keypair, ApiError> {
+    pub(crate) fn key(&self, text: &str) -> Result<Keypair, ApiError> {
         match self.signing_key(text)? {
             SigningKey::Ed25519(key) => Ok(*key),
             SigningKey::Sr25519(_) => {
@@ -231,12 +226,12 @@ impl Names {
     }
 
     /// Like [`Names::key`], but also accepts a mnemonic and the key file of an SDK wallet, which can sign transactions.
-    pub(crate) fn signing_key(self, text: &str) -> Result<SigningKey, ApiError> {
+    pub(crate) fn signing_key(&self, text: &str) -> Result<SigningKey, ApiError> {
         self.check_signer(text);
         self.read_key(text)
     }
 
-    fn read_key(self, text: &str) -> Result<SigningKey, ApiError> {
+    fn read_key(&self, text: &str) -> Result<SigningKey, ApiError> {
         if !is_secret(text) {
             let place = self.locate(text)?;
             let of_file = || config::load_signing_key(Path::new(&place)).map_err(keys::bad_file);
@@ -252,7 +247,7 @@ impl Names {
     }
 
     /// Resolves the name of a key to the path of its file or to its URI.
-    pub(crate) fn locate(self, text: &str) -> Result<String, ApiError> {
+    pub(crate) fn locate(&self, text: &str) -> Result<String, ApiError> {
         if text.is_empty() {
             let hint = "Look for a comma too many in a list, or for a variable that is not set.";
             return Err(ApiError::new(Code::NotFound, "UnknownKey", "a key or an account is empty", hint));
@@ -265,18 +260,18 @@ impl Names {
             return Ok(text.to_owned());
         }
         let named = self.find(text).and_then(|named| named.uri).filter(|uri| names::is_development(uri));
-        let place = named.or_else(|| development_uri(text)).ok_or_else(|| {
+        let place = named.or_else(|| development_uri(text).map(str::to_owned)).ok_or_else(|| {
             let hint =
                 "Use a name from `taonet wallet list` or `taonet status`, a file, a //URI, or 64 hex digits.";
             ApiError::new(Code::NotFound, "UnknownKey", format!("unknown key {}", quoted(text)), hint)
         })?;
         let reason = format!("`{text}` is a development key, whose secret is public");
         self.distrust(&reason, "Use an address, or one of your own keys in `taonet wallet list`.");
-        Ok(place.to_owned())
+        Ok(place)
     }
 
     /// The account that `text` names.
-    pub(crate) fn account(self, text: &str) -> Result<AccountId, ApiError> {
+    pub(crate) fn account(&self, text: &str) -> Result<AccountId, ApiError> {
         let text = text.trim();
         self.check_both(text);
         // This is how `with_address` prints an account.
@@ -315,12 +310,12 @@ impl Names {
     }
 
     /// Like [`Names::account`], for an optional argument.
-    pub(crate) fn optional(self, text: Option<&String>) -> Result<Option<AccountId>, ApiError> {
+    pub(crate) fn optional(&self, text: Option<&String>) -> Result<Option<AccountId>, ApiError> {
         text.map(|text| self.account(text)).transpose()
     }
 
     /// The account of a key. Its file need not have the secret.
-    fn account_of_key(self, text: &str) -> Result<AccountId, ApiError> {
+    fn account_of_key(&self, text: &str) -> Result<AccountId, ApiError> {
         let place = if is_secret(text) { text.to_owned() } else { self.locate(text)? };
         match is_secret(&place) {
             true => self.read_key(&place).map(|key| key.account()),
@@ -332,7 +327,7 @@ impl Names {
     }
 
     /// Resolves a number or the name of a neuron to a UID.
-    pub(crate) async fn uid(self, client: &Client, netuid: u16, text: &str) -> Result<u16, ApiError> {
+    pub(crate) async fn uid(&self, client: &Client, netuid: u16, text: &str) -> Result<u16, ApiError> {
         if let Ok(uid) = text.parse() {
             return Ok(uid);
         }
@@ -341,13 +336,13 @@ impl Names {
         subnets
             .first()
             .and_then(|one| u16::try_from(one.uid?).ok())
-            .ok_or_else(|| no_uid(self.of(&hotkey.to_string()), netuid))
+            .ok_or_else(|| no_uid(&self.show(&hotkey), netuid))
     }
 
     /// Resolves a UID or the name of a neuron to a netuid and a hotkey. If `netuid` is `None`, a UID refers to the
     /// first subnet, and a name refers to the first subnet on which the neuron is registered.
     pub(crate) async fn neuron(
-        self,
+        &self,
         client: &Client,
         netuid: Option<u16>,
         text: &str,
@@ -370,7 +365,7 @@ impl Names {
 
     /// Completes the arguments of a miner or a validator: resolves the name of its key, and uses the running network if
     /// no node is given.
-    pub(crate) fn for_role(self, role: &mut RoleArgs) -> Result<(), CliError> {
+    pub(crate) fn for_role(&self, role: &mut RoleArgs) -> Result<(), CliError> {
         let global = self.global();
         if role.rpc.is_empty() {
             role.rpc = vec![lookup::address(global)?];
@@ -393,7 +388,7 @@ impl Names {
     }
 
     /// Makes every netuid argument also accept the name of a subnet.
-    pub(crate) fn for_subnets(self, command: Command) -> Command {
+    pub(crate) fn for_subnets(&self, command: Command) -> Command {
         // In these two commands, the netuid refers to a subnet of another network.
         if ["up", "fork"].contains(&command.get_name()) {
             return command;
@@ -403,18 +398,19 @@ impl Names {
             let is_named = arg.get_long().is_some_and(|long| long.contains("netuid"));
             (is_positional || is_named) && arg.get_value_parser().type_id() == TypeId::of::<u16>()
         };
-        let parser = move |text: &str| self.subnet(text);
+        let names = self.clone();
+        let parser = move |text: &str| names.subnet(text);
         let command = command.mut_args(|arg| match arg.get_long() {
             _ if !is_netuid(&arg) => arg,
-            None | Some("netuid") => arg.value_parser(parser).value_name("SUBNET"),
-            Some(_) => arg.value_parser(parser),
+            None | Some("netuid") => arg.value_parser(parser.clone()).value_name("SUBNET"),
+            Some(_) => arg.value_parser(parser.clone()),
         });
         command.mut_subcommands(|command| self.for_subnets(command))
     }
 
     /// The subnet that a command means. If it names none: subnet 1, or the first subnet of a genesis that lacks subnet
     /// 1.
-    pub(crate) fn netuid(self, named: Option<u16>) -> u16 {
+    pub(crate) fn netuid(&self, named: Option<u16>) -> u16 {
         let first = || {
             let text = files::read_own(&record(self.0.global.get()?)?.dir.join("genesis.toml")).ok()?;
             let netuids = Genesis::from_toml(&text).ok()?.subnets.into_iter().map(|subnet| subnet.netuid);
@@ -424,7 +420,7 @@ impl Names {
     }
 
     /// Resolves a number or the name of a subnet to a netuid.
-    pub(crate) fn subnet(self, text: &str) -> Result<u16, String> {
+    pub(crate) fn subnet(&self, text: &str) -> Result<u16, String> {
         let text = text.trim_matches([' ', '[', ']']);
         if text.bytes().all(|byte| byte.is_ascii_digit()) {
             return text.parse().map_err(|_| "expected a number up to 65535, or a name".into());
@@ -438,7 +434,8 @@ impl Names {
             || BlockingClient::connect(&lookup::address(global)?, &global.access)?.ask(Client::subnets);
         // `BlockingClient` runs its own tokio runtime, which is not allowed inside an async task. The caller may be
         // such a task, so use a new thread.
-        let answer = thread::spawn(fetch).join().unwrap_or_else(|_| Err(ApiError::stopping()));
+        let answer =
+            thread::scope(|scope| scope.spawn(fetch).join()).unwrap_or_else(|_| Err(ApiError::stopping()));
         let all = answer.map_err(|error| format!("{error}. {}", error.remedy))?.subnets;
         let found: Vec<_> = all.iter().filter(|subnet| subnet.name == text).collect();
         match found.as_slice() {
@@ -494,6 +491,18 @@ mod tests {
         for text in [ALICE, "//Alice", "alice", "Alice", &format!("{DEV_SEED}//Alice")] {
             assert_eq!(Names::new(&[]).account(text).expect(text).to_string(), ALICE);
         }
+    }
+
+    #[test]
+    fn the_names_end_with_their_last_user() {
+        let names = Names::new(&[]);
+        let shared = Arc::downgrade(&names.0);
+        let netuid = Arg::new("netuid").long("netuid").value_parser(clap::value_parser!(u16));
+        let grammar = names.for_subnets(Command::new("show").arg(netuid));
+        drop(names);
+        assert!(shared.upgrade().is_some(), "the parser of the netuid needs them");
+        drop(grammar);
+        assert!(shared.upgrade().is_none());
     }
 
     #[test]

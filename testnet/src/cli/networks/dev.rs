@@ -84,7 +84,7 @@ fn production(name: &str) -> Result<Production, &'static str> {
 }
 
 impl Dev {
-    pub(crate) fn run(self, global: &Global, names: Names) -> Outcome {
+    pub(crate) fn run(self, global: &Global, names: &Names) -> Outcome {
         let (record, output) = (find(global.network.as_deref())?, Output::from(global));
         let mut screen = output.screen();
         let (value, text) = block_on(async {
@@ -103,7 +103,7 @@ impl Dev {
         time_control: &TimeControl,
         record: &Record,
         screen: &mut Screen,
-        names: Names,
+        names: &Names,
     ) -> Result<(Value, String), CliError> {
         match self {
             Dev::Mine { blocks, with_neurons } => {
@@ -186,9 +186,9 @@ async fn restored<T>(
     work: impl AsyncFnOnce(&mut Signals) -> Result<T, CliError>,
 ) -> Result<T, CliError> {
     let mut signals = Signals::listen()?;
-    let before = time_control.will_restore().await?;
+    let holding = time_control.will_restore().await?;
     let done = work(&mut signals).await;
-    match (done, time_control.release(before).await) {
+    match (done, time_control.release(holding.mode).await) {
         (done, Ok(())) => done,
         (Ok(_), Err(still_paused)) => Err(still_paused.into()),
         (Err(failed), Err(still_paused)) => {
@@ -386,7 +386,7 @@ pub(crate) struct Warp {
 }
 
 impl Warp {
-    fn until(&self, names: Names) -> Until {
+    fn until(&self, names: &Names) -> Until {
         match (self.length.epochs, self.length.blocks) {
             (Some(count), _) => Until::Epochs(Epochs { netuid: names.netuid(self.netuid).into(), count }),
             (None, Some(count)) => Until::Blocks(count),
@@ -492,7 +492,7 @@ mod tests {
                 no_mint: false,
                 with_neurons: false,
             }
-            .until(Names::new(&[]))
+            .until(&Names::new(&[]))
         };
         assert_eq!(until(Some(3), None, false), Until::Epochs(Epochs { netuid: 2, count: 3 }));
         assert_eq!(until(None, Some(9), false), Until::Blocks(9));

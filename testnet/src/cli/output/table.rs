@@ -65,10 +65,10 @@ impl<'r, T> Table<'r, T> {
     pub(crate) fn address<C: ToString>(
         self,
         title: &str,
-        names: Names,
+        names: &Names,
         cell: impl Fn(&'r T) -> C,
     ) -> Table<'r, T> {
-        self.column(ColumnKind::Address, title, |row| names.of(&cell(row).to_string()).to_owned())
+        self.column(ColumnKind::Address, title, |row| names.of(&cell(row).to_string()))
     }
 
     fn column<C: ToString>(
@@ -130,8 +130,8 @@ impl<T> Display for Table<'_, T> {
 pub(crate) struct Fields(pub(crate) String, Names);
 
 impl Fields {
-    pub(crate) fn new(names: Names) -> Fields {
-        Fields(String::new(), names)
+    pub(crate) fn new(names: &Names) -> Fields {
+        Fields(String::new(), names.clone())
     }
 
     /// Adds a line. If the value is an address that has a name, the line shows the name and the address.
@@ -170,7 +170,7 @@ mod tests {
 
     #[test]
     fn a_table_that_is_too_wide_is_cut_where_it_is_widest() {
-        let names = Names::new(&[]);
+        let names = &Names::new(&[]);
         let rows = ["short", "a text that needs its room"];
         let table = Table::new(&rows)
             .address("HOTKEY", names, |_| ALICE)

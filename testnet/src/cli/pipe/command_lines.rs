@@ -2,9 +2,10 @@
 //!
 //! Rules:
 //! 1. Each line of stdin has the words of a command, as a list in JSON. The command prints what it always prints. Then
-//!    follow a zero byte, which no command prints, and a line with its [`End`].
-//! 2. A command that may start a process is refused, and so is wrong usage. Python runs these on their own.
-//! 3. The process ends after an error, because a command may leave a note that counts until its process has ended.
+//!    follow a zero byte, which no command prints, and a line that says whether the command has succeeded.
+//! 2. A command that may start a process is refused, and so is wrong usage. That line is then `null`, and Python
+//!    runs the command on its own.
+//! 3. Each command has its own names and remarks, and holds no network after its end. So an error ends no process.
 
 use super::{grammar, read_line};
 use crate::cli::{
@@ -18,33 +19,20 @@ use serde_json::json;
 use std::{ffi::OsString, process::ExitCode, sync::atomic::Ordering};
 use taonet_node::cli::Global;
 
-/// The process ends when its commands have read so many names of accounts, because names are never freed.
-const MAX_NAMES_READ: usize = 300_000;
-
-/// How a command has ended.
-struct End {
-    has_succeeded: bool,
-    /// Whether the process ends too.
-    is_last: bool,
-}
-
 struct CommandLines {
     commands: Vec<ChainCommand>,
     grammar: Command,
     /// The names in `grammar`, which belong to no network.
     placeholder: Names,
-    names_read: usize,
 }
 
 /// Runs commands until the input ends.
 pub(in crate::cli) fn run() -> Outcome {
     let placeholder = Names::new(&[]);
-    let (commands, grammar) = grammar(placeholder);
-    let mut lines = CommandLines { commands, grammar, placeholder, names_read: 0 };
+    let (commands, grammar) = grammar(&placeholder);
+    let mut lines = CommandLines { commands, grammar, placeholder };
     while let Some(line) = read_line()? {
-        let end = lines.run(&line);
-        let answer = json!(end.as_ref().map(|end| [end.has_succeeded, end.is_last]));
-        if !stdout::print(&format!("\0{answer}")) || end.is_some_and(|end| end.is_last) {
+        if !stdout::print(&format!("\0{}", json!(lines.run(&line)))) {
             break;
         }
     }
@@ -52,8 +40,8 @@ pub(in crate::cli) fn run() -> Outcome {
 }
 
 impl CommandLines {
-    /// Returns `None` if the command is refused.
-    fn run(&mut self, line: &[u8]) -> Option<End> {
+    /// Returns whether the command has succeeded; `None` if it is refused.
+    fn run(&mut self, line: &[u8]) -> Option<bool> {
         let words: Vec<String> = serde_json::from_slice(line).ok()?;
         let words = Vec::from_iter(words.into_iter().map(OsString::from));
         output::forget_remarks();
@@ -62,17 +50,15 @@ impl CommandLines {
         if !self.serves(&matches) {
             return None;
         }
-        let (global, names) = (Global::from_arg_matches(&matches).ok()?, Names::new(&words));
+        let (global, names) = (Global::from_arg_matches(&matches).ok()?, &Names::new(&words));
         output::IS_QUIET.store(global.quiet, Ordering::Relaxed);
         names.use_network(&global);
         if self.placeholder.take_unresolved() {
             matches = grammar(names).1.try_get_matches_from(&words).ok()?;
         }
         let outcome = execute(&self.commands, &matches, names);
-        self.names_read += names.count();
-        let is_last = outcome.is_err() || self.names_read > MAX_NAMES_READ;
         let code = outcome.unwrap_or_else(|error| Output::from(&global).error(&error));
-        Some(End { has_succeeded: code == ExitCode::SUCCESS, is_last })
+        Some(code == ExitCode::SUCCESS)
     }
 
     fn serves(&self, matches: &ArgMatches) -> bool {

@@ -45,8 +45,8 @@ pub(super) struct Node {
 }
 
 impl Node {
-    pub(super) fn new(names: Names) -> Node {
-        Node { names, client: None }
+    pub(super) fn new(names: &Names) -> Node {
+        Node { names: names.clone(), client: None }
     }
 
     fn with(&mut self, request: impl FnOnce(&BlockingClient) -> Answer) -> Answer {
@@ -64,7 +64,7 @@ impl Node {
     }
 
     pub(super) fn get(&mut self, get: &Get) -> Answer {
-        let (was_connected, names) = (self.client.is_some(), self.names);
+        let (was_connected, names) = (self.client.is_some(), &self.names.clone());
         match self.with(|client| get.from(client, names)) {
             Err(_) if was_connected && self.client.is_none() => self.with(|client| get.from(client, names)),
             answer => answer,
@@ -90,7 +90,7 @@ impl Node {
     }
 
     pub(super) fn report(&mut self, about: String) -> Answer {
-        let names = self.names;
+        let names = &self.names.clone();
         // The node may have restarted since the last request.
         self.client = None;
         self.with(|client| report::of_node(client, names, about).map(Value::from))
@@ -98,7 +98,7 @@ impl Node {
 
     /// The metagraph, as soon as the last block is not at `height`.
     pub(super) fn next(&mut self, netuid: u16, height: Option<u64>) -> Answer {
-        let names = self.names;
+        let names = &self.names.clone();
         self.with(|client| {
             if let Some(height) = height {
                 client.ask(|client| async move {
@@ -119,7 +119,7 @@ impl Node {
         arguments: &ArgMatches,
         key: Option<String>,
     ) -> Answer {
-        let names = self.names;
+        let names = &self.names.clone();
         self.with(|client| {
             client.ask(|client| async move {
                 let session = Session::new(client.clone(), names, false, Rc::default());
@@ -233,7 +233,7 @@ impl Chain for BlockingClient {
         Ok(metagraph)
     }
 
-    fn results(&self, netuid: u16, names: Names) -> Answer {
+    fn results(&self, netuid: u16, names: &Names) -> Answer {
         let last = self.ask(|client| client.subnet(netuid))?.height;
         let genesis = Genesis::from_toml(&self.ask(Client::genesis)?.toml);
         let first =
@@ -288,7 +288,7 @@ impl Chain for BlockingClient {
         self.ask(|client| async move { client.past_events(client.status().await?.height, &all).await })
     }
 
-    fn state(&self, get: &OfState, names: Names) -> Answer {
+    fn state(&self, get: &OfState, names: &Names) -> Answer {
         let height = self.ask(Client::status)?.height;
         let state = self.state_after(height);
         let answer = get.from(&state, height, names);

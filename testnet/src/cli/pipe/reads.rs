@@ -72,14 +72,14 @@ pub(super) trait Chain {
     fn metagraph(&self, netuid: u16) -> Result<Metagraph, ApiError>;
     /// At most `epochs` metagraphs, newest first, each with the payments of its epoch.
     fn history(&self, netuid: u16, epochs: usize) -> Result<Vec<(Metagraph, Payout)>, ApiError>;
-    fn results(&self, netuid: u16, names: Names) -> Answer;
+    fn results(&self, netuid: u16, names: &Names) -> Answer;
     /// The first block that is kept, and all events since.
     fn events(&self) -> Result<(u64, Vec<(u64, Event)>), ApiError>;
-    fn state(&self, get: &OfState, names: Names) -> Answer;
+    fn state(&self, get: &OfState, names: &Names) -> Answer;
 }
 
 impl Get {
-    pub(super) fn from(&self, chain: &impl Chain, names: Names) -> Answer {
+    pub(super) fn from(&self, chain: &impl Chain, names: &Names) -> Answer {
         match self {
             Get::Metagraph { netuid } => Ok(chain.metagraph(*netuid)?.json(names)),
             Get::History { netuid, epochs } => {
@@ -114,7 +114,7 @@ impl Get {
 }
 
 impl OfState {
-    pub(super) fn from(&self, state: &dyn StateRead, height: u64, names: Names) -> Answer {
+    pub(super) fn from(&self, state: &dyn StateRead, height: u64, names: &Names) -> Answer {
         let subnet = |netuid: &u16| query::subnet(state, *netuid).ok_or(CallError::SubnetNotExists);
         Ok(match self {
             OfState::Height {} => height.into(),
@@ -167,7 +167,7 @@ pub(super) fn advice(state: &dyn StateRead, record: &Record, id: &Hash) -> Optio
     Some(explain::error::advice(state, height, &sent.body.signer, &sent.body.call, error))
 }
 
-fn stake_rows(state: &dyn StateRead, subnet: &SubnetInfo, names: Names) -> Vec<Value> {
+fn stake_rows(state: &dyn StateRead, subnet: &SubnetInfo, names: &Names) -> Vec<Value> {
     let (netuid, price) = (subnet.netuid, whole(subnet.pool.price.rao));
     let (note, mut rows) = (worth::note(state, netuid).unwrap_or_default(), Vec::new());
     let locked = collateral::of_subnet(state, netuid);
@@ -192,7 +192,7 @@ fn sums(payout: &Payout) -> Map<String, Value> {
     payout.payments.keys().flatten().map(of).collect()
 }
 
-fn payments(after: &Metagraph, payout: &Payout, names: Names) -> Vec<Value> {
+fn payments(after: &Metagraph, payout: &Payout, names: &Names) -> Vec<Value> {
     let mut rows = Vec::new();
     for (hotkey, own) in &payout.payments {
         let neuron = hotkey.map(|hotkey| participant(&hotkey, names)).unwrap_or_default();
@@ -221,7 +221,7 @@ pub(super) fn integer_for_one(param: &Param) -> Option<u64> {
 }
 
 /// The participant whose key this is: `ann` for `ann.cold` and `//ann`. Otherwise the address.
-pub(super) fn participant(account: &AccountId, names: Names) -> String {
+pub(super) fn participant(account: &AccountId, names: &Names) -> String {
     names.show(account).trim_start_matches("//").trim_end_matches(".cold").trim_end_matches(".hot").to_owned()
 }
 
@@ -236,8 +236,8 @@ pub(super) fn named(event: &Event) -> (String, Map<String, Value>) {
     (event.public_name().unwrap_or(name), fields)
 }
 
-fn readable(event: &str, fields: Map<String, Value>, names: Names) -> Map<String, Value> {
-    fn convert(value: Value, is_amount: bool, names: Names) -> Value {
+fn readable(event: &str, fields: Map<String, Value>, names: &Names) -> Map<String, Value> {
+    fn convert(value: Value, is_amount: bool, names: &Names) -> Value {
         match value {
             Value::Array(all) => all.into_iter().map(|one| convert(one, is_amount, names)).collect(),
             Value::String(text) => {
@@ -264,7 +264,7 @@ pub(super) struct Metagraph {
 
 impl Metagraph {
     /// Like a [`Row`], it has the order of the Python class.
-    pub(super) fn json(self, names: Names) -> Value {
+    pub(super) fn json(self, names: &Names) -> Value {
         let rows = Vec::from_iter(self.neurons.into_iter().map(|neuron| row(neuron, names)));
         json!([self.height, self.epochs, self.price, rows, self.extras])
     }
@@ -274,14 +274,14 @@ impl Metagraph {
 /// dividends, consensus and trust; the block of the registration, and whether the neuron is active.
 type Row = (u32, String, String, String, bool, u64, Option<String>, f64, f64, f64, f64, f64, f64, u64, bool);
 
-fn row(neuron: proto::Neuron, names: Names) -> Row {
+fn row(neuron: proto::Neuron, names: &Names) -> Row {
     let share = |part: u32| f64::from(part) / f64::from(u16::MAX);
     let address = |axon: proto::Axon| {
         Some(SocketAddr::new(axon.ip.parse::<IpAddr>().ok()?, axon.port.try_into().ok()?).to_string())
     };
     (
         neuron.uid,
-        names.of(&neuron.hotkey).to_owned(),
+        names.of(&neuron.hotkey),
         neuron.hotkey,
         neuron.coldkey,
         neuron.validator_permit,

@@ -45,7 +45,7 @@ impl Run {
 }
 
 /// The report of the last blocks of a node.
-pub(super) fn of_node(client: &BlockingClient, names: Names, about: String) -> Result<String, ApiError> {
+pub(super) fn of_node(client: &BlockingClient, names: &Names, about: String) -> Result<String, ApiError> {
     let global = names.global();
     let (status, names, mut recording) = (client.ask(Client::status)?, names.all(), Recording::default());
     for height in status.height.saturating_sub(BLOCKS) + 1..=status.height {

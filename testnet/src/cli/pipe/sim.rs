@@ -181,7 +181,7 @@ fn neurons(setup: &NetworkSpec) -> Vec<(u16, &str, &str, &str)> {
 
 impl Simulation {
     /// Starts the network, and gives its keys the names that they have on a network of processes.
-    pub(super) fn new(mut setup: NetworkSpec, names: Names) -> Result<Simulation, ApiError> {
+    pub(super) fn new(mut setup: NetworkSpec, names: &Names) -> Result<Simulation, ApiError> {
         let (sellers, mut coldkeys) = (setup.take_sellers(), BTreeMap::new());
         let first = Sim::new(setup, &BTreeMap::new()).map_err(of_harness)?;
         for (_, name, owner, _) in neurons(first.setup()) {
@@ -216,7 +216,7 @@ impl Simulation {
         };
         let genesis = first.genesis().hash();
         Ok(Simulation {
-            names,
+            names: names.clone(),
             first,
             genesis,
             now,
@@ -249,9 +249,9 @@ impl Simulation {
             return Err(ApiError::invalid("this command reads from a node, and a Sim has none", remedy));
         };
         let key = self.names.key(key.as_deref().unwrap_or("//Alice"))?;
-        let call = call(arguments, key.account(), self.names)?;
-        if let Some(swap) = Swap::of(&call, arguments, key.account(), self.names) {
-            swap.check(swap.outlook(self.now.sim.state(), self.now.sim.height()), self.names)?;
+        let call = call(arguments, key.account(), &self.names)?;
+        if let Some(swap) = Swap::of(&call, arguments, key.account(), &self.names) {
+            swap.check(swap.outlook(self.now.sim.state(), self.now.sim.height()), &self.names)?;
         }
         Ok(json!(self.now.send(key, call)?))
     }
@@ -271,8 +271,8 @@ impl Simulation {
             Control::Register { netuid, coldkey, hotkey } => {
                 let (key, hotkey) = (self.names.key(&coldkey)?, self.names.account(&hotkey)?);
                 for account in [key.account(), hotkey] {
-                    let address = account.to_string();
-                    let name = self.names.of(&address).trim_end_matches(".cold");
+                    let shown = self.names.show(&account);
+                    let name = shown.trim_end_matches(".cold");
                     now.sim.name(account, name);
                     self.first.name(account, name);
                 }
@@ -365,7 +365,7 @@ impl Simulation {
                     .collect();
                 let told = Told { neurons, commitments: extras::commitments(now.sim.state(), netuid) };
                 if self.told.get(&netuid) != Some(&told) {
-                    changed.insert(netuid, now.metagraph(netuid)?.json(self.names));
+                    changed.insert(netuid, now.metagraph(netuid)?.json(&self.names));
                     self.told.insert(netuid, told);
                 }
             }
@@ -527,7 +527,7 @@ impl Chain for Simulation {
         self.now.metagraph(netuid)
     }
 
-    fn results(&self, netuid: u16, names: Names) -> Answer {
+    fn results(&self, netuid: u16, names: &Names) -> Answer {
         query::epoch_info(self.now.sim.state(), netuid).ok_or(CallError::SubnetNotExists)?;
         Ok(self.now.results.json(self.now.sim.state(), netuid, |coldkey| reads::participant(coldkey, names)))
     }
@@ -546,7 +546,7 @@ impl Chain for Simulation {
         Ok((1, blocks.flat_map(|(height, all)| all.iter().map(|event| (*height, event.clone()))).collect()))
     }
 
-    fn state(&self, get: &OfState, names: Names) -> Answer {
+    fn state(&self, get: &OfState, names: &Names) -> Answer {
         get.from(self.now.sim.state(), self.now.sim.height(), names)
     }
 }

@@ -37,7 +37,7 @@ impl Running {
             return self.start_neurons();
         }
         let control = TimeControl::of(&self.record).await.map_err(request_failure)?;
-        control.will_release(Production::Interval)?;
+        let _holding = control.will_release(Production::Interval)?;
         let height = control.hold().await.map_err(request_failure)?;
         self.start_neurons()?;
         let all_sent = async {

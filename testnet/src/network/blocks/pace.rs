@@ -142,9 +142,10 @@ pub(crate) async fn during<T>(
     let Ok(mut control) = TimeControl::of(record).await else { return work.await };
     // Repeated weights would look like the validators' own.
     control.validators.clear();
+    let holding = control.will_release(Production::Interval);
     let mine = async || {
         let mut pace = Pace::default();
-        control.will_release(Production::Interval)?;
+        holding.as_ref().map_err(ApiError::clone)?;
         control.hold().await?;
         loop {
             let started = Instant::now();

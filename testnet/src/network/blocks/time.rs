@@ -20,7 +20,7 @@ pub use super::held::mode_name;
 
 use super::{
     health::{Health, with_quorum},
-    held::Held,
+    held::{Held, Holding},
 };
 use crate::network::{
     neurons::VALIDATOR,
@@ -214,7 +214,7 @@ impl TimeControl {
         self.need_all()?;
         // This mode replaces the one that another command would restore.
         Held::remove(self.dir())?;
-        self.will_release(production)?;
+        let _holding = self.will_release(production)?;
         self.produce(production, 0).await?;
         Held::remove(self.dir())
     }
@@ -225,22 +225,22 @@ impl TimeControl {
     }
 
     /// Notes the mode that this command will pass to [`TimeControl::release`].
-    pub(crate) fn will_release(&self, mode: Production) -> Result<(), ApiError> {
+    pub(crate) fn will_release(&self, mode: Production) -> Result<Holding, ApiError> {
         Held::write(self.dir(), mode)
     }
 
-    /// Notes and returns the mode that the network has when no command holds it (rule 4).
-    pub(crate) async fn will_restore(&self) -> Result<Production, ApiError> {
+    /// Notes the mode that the network has when no command holds it (rule 4).
+    pub(crate) async fn will_restore(&self) -> Result<Holding, ApiError> {
         let mode = match Held::read(self.dir()) {
             Some(held) => held.mode,
             None => self.production().await?,
         };
-        self.will_release(mode).map(|()| mode)
+        self.will_release(mode)
     }
 
     /// Stops all nodes at the same block, and then sets their mode.
     pub(crate) async fn switch_to(&self, mode: Production) -> Result<u64, ApiError> {
-        self.will_release(mode)?;
+        let _holding = self.will_release(mode)?;
         let height = self.hold().await;
         self.release(mode).await.and(height)
     }
@@ -325,7 +325,7 @@ impl TimeControl {
     /// Mines up to `height`, unless the network has come so far. Then sets the mode, and returns the height
     /// at which it did so. If nothing can be mined, blocks come in their slots instead, and the result is `None`.
     pub(crate) async fn skip_to(&self, height: u64, mode: Production) -> Result<Option<u64>, ApiError> {
-        self.will_release(mode)?;
+        let _holding = self.will_release(mode)?;
         let held = self.hold().await?;
         let missing = height.saturating_sub(held);
         if missing > 0 {

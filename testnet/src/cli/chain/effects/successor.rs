@@ -36,7 +36,7 @@ pub(crate) enum Outlook {
 
 impl Swap {
     /// The swap that a command with these arguments announces, if its call is an announcement.
-    pub(crate) fn of(call: &Call, arguments: &ArgMatches, old: AccountId, names: Names) -> Option<Swap> {
+    pub(crate) fn of(call: &Call, arguments: &ArgMatches, old: AccountId, names: &Names) -> Option<Swap> {
         let Call::AnnounceColdkeySwap { .. } = call else { return None };
         let new = names.account(arguments.try_get_one::<String>("new_coldkey").ok()??).ok()?;
         Some(Swap { old, new })
@@ -76,7 +76,7 @@ impl Swap {
     }
 
     /// Applies rules 2 and 3.
-    pub(crate) fn check(self, outlook: Outlook, names: Names) -> Result<(), ApiError> {
+    pub(crate) fn check(self, outlook: Outlook, names: &Names) -> Result<(), ApiError> {
         let (old, new) = (names.show(&self.old), names.show(&self.new));
         match outlook {
             Outlook::Clear => Ok(()),

@@ -73,7 +73,7 @@ impl Node {
             true => format!("nobody stakes with {}", names.of(&hotkey)),
             false => Table::new(&all)
                 .number("NETUID", |one| one.netuid)
-                .address("COLDKEY", self.names, |one| &one.coldkey)
+                .address("COLDKEY", &self.names, |one| &one.coldkey)
                 .number("STAKE", |one| {
                     format!("{} {}", amount(one.stake), if one.netuid == 0 { "τ" } else { "α" })
                 })

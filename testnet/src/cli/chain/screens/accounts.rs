@@ -11,7 +11,7 @@ use serde_json::Value;
 use taonet_chain::ledger::stakes::DEFAULT_TAKE;
 use taonet_node::proto;
 
-pub(crate) fn account(account: &proto::Account, names: Names) -> String {
+pub(crate) fn account(account: &proto::Account, names: &Names) -> String {
     let mut lines = Fields::new(names)
         .add("account", &account.account)
         .add("balance", format_args!("{} τ", exact(account.balance)))
@@ -24,7 +24,7 @@ pub(crate) fn account(account: &proto::Account, names: Names) -> String {
 }
 
 /// The stakes that an account owns. For a hotkey, it also says how to see the stakes with it.
-pub(crate) fn stakes_of(account: &proto::Account, names: Names) -> String {
+pub(crate) fn stakes_of(account: &proto::Account, names: &Names) -> String {
     let name = names.of(&account.account);
     let stakers = format!("Who stakes with the hotkey {name}: taonet explain stakers {name}\n");
     match (account.owner.is_empty(), account.stakes.is_empty()) {
@@ -36,7 +36,7 @@ pub(crate) fn stakes_of(account: &proto::Account, names: Names) -> String {
     }
 }
 
-fn stakes(stakes: &[proto::Stake], names: Names) -> String {
+fn stakes(stakes: &[proto::Stake], names: &Names) -> String {
     if stakes.is_empty() {
         return "no stake\n".into();
     }
@@ -48,7 +48,7 @@ fn stakes(stakes: &[proto::Stake], names: Names) -> String {
     format!("{table}For the cost and history of these stakes: taonet explain stake ACCOUNT\n")
 }
 
-pub(crate) fn coldkey(coldkey: &proto::Coldkey, names: Names) -> String {
+pub(crate) fn coldkey(coldkey: &proto::Coldkey, names: &Names) -> String {
     let mut lines = Fields::new(names)
         .add("coldkey", &coldkey.coldkey)
         .add("dividends", claim_type(&coldkey.claim_type, &coldkey.keep_netuids));
@@ -90,7 +90,7 @@ fn claim_type(claim_type: &str, keep: &[u32]) -> String {
     }
 }
 
-pub(crate) fn hotkey(hotkey: &proto::Hotkey, names: Names) -> String {
+pub(crate) fn hotkey(hotkey: &proto::Hotkey, names: &Names) -> String {
     let owner = if hotkey.owner.is_empty() { "nobody" } else { &hotkey.owner };
     let take = match hotkey.take {
         Some(take) => format!("the owner keeps {} of the dividends", share(take)),
@@ -115,7 +115,7 @@ pub(crate) fn hotkey(hotkey: &proto::Hotkey, names: Names) -> String {
     hotkey.subnets.iter().fold(lines.0, |text, subnet| format!("{text}\n{}", on_subnet(subnet, names)))
 }
 
-fn on_subnet(subnet: &proto::HotkeyOnSubnet, names: Names) -> String {
+fn on_subnet(subnet: &proto::HotkeyOnSubnet, names: &Names) -> String {
     let uid = subnet.uid.map_or_else(|| "no UID".into(), |uid| format!("UID {uid}"));
     let part = |link: &proto::Link| ratio(link.proportion, u64::MAX);
     let unit = if subnet.netuid == 0 { "τ" } else { "α" };
@@ -165,7 +165,7 @@ fn published(json: &str) -> String {
     format!("{} in block {}", fields.join(", "), value["block"])
 }
 
-pub(crate) fn locks(locks: &proto::Locks, names: Names) -> String {
+pub(crate) fn locks(locks: &proto::Locks, names: &Names) -> String {
     if locks.locks.is_empty() && locks.convictions.is_empty() {
         return format!("nothing is locked on subnet {}\n", locks.netuid);
     }
@@ -175,7 +175,7 @@ pub(crate) fn locks(locks: &proto::Locks, names: Names) -> String {
     format!("{convictions}\n{}", lock_table(&locks.locks, names))
 }
 
-fn lock_table(locks: &[proto::Lock], names: Names) -> Table<'_, proto::Lock> {
+fn lock_table<'l>(locks: &'l [proto::Lock], names: &Names) -> Table<'l, proto::Lock> {
     Table::new(locks)
         .number("NETUID", |lock| lock.netuid)
         .address("LOCKED BY", names, |lock| &lock.coldkey)
@@ -191,7 +191,7 @@ pub(crate) fn claimable(account: &proto::Account) -> impl Iterator<Item = &proto
     account.stakes.iter().filter(|stake| stake.claimable > 0)
 }
 
-pub(crate) fn claims((account, coldkey): &(proto::Account, proto::Coldkey), names: Names) -> String {
+pub(crate) fn claims((account, coldkey): &(proto::Account, proto::Coldkey), names: &Names) -> String {
     let lines = Fields::new(names)
         .add("account", &account.account)
         .add("dividends", claim_type(&coldkey.claim_type, &coldkey.keep_netuids));
@@ -206,7 +206,7 @@ pub(crate) fn claims((account, coldkey): &(proto::Account, proto::Coldkey), name
     format!("{}\n{table}", lines.0)
 }
 
-pub(crate) fn commits(commits: &proto::Commits, names: Names) -> String {
+pub(crate) fn commits(commits: &proto::Commits, names: &Names) -> String {
     let plural = if commits.reveal_period == 1 { "" } else { "s" };
     let lines = Fields::new(names)
         .add("subnet", format_args!("{}, mechanism {}", commits.netuid, commits.mechanism))

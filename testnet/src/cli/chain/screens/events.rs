@@ -120,7 +120,7 @@ async fn hotkeys(client: &Client, height: Option<u64>, netuid: u16) -> Option<BT
 }
 
 /// Lists the miners that earned something in an epoch, and how much each earned.
-fn earnings(fields: &Map<String, Value>, names: Names) -> Option<String> {
+fn earnings(fields: &Map<String, Value>, names: &Names) -> Option<String> {
     let paid = fields.get("amounts")?.as_array()?.iter().enumerate().filter(|(_, amount)| **amount != 0);
     let paid = paid.map(|(uid, amount)| {
         let hotkey = fields.get("hotkeys").and_then(|all| all.get(uid.to_string()));
@@ -178,7 +178,7 @@ pub(crate) fn unit(event: &str, field: &str) -> Option<char> {
 const JOINER: &str = "\u{ffff}";
 
 /// Formats the value of a field. Proportions, such as a take, are shown as decimals from 0 to 1.
-fn text(event: &str, field: &str, value: &Value, names: Names) -> String {
+fn text(event: &str, field: &str, value: &Value, names: &Names) -> String {
     match (value, value.as_u64()) {
         (_, Some(number)) => match (field, unit(event, field)) {
             (_, Some(unit)) => format!("{}{JOINER}{unit}", exact(number)),
@@ -186,7 +186,7 @@ fn text(event: &str, field: &str, value: &Value, names: Names) -> String {
             ("children", _) => ratio(number, u64::MAX),
             _ => number.to_string(),
         },
-        (Value::String(text), _) => printable(names.of(text)),
+        (Value::String(text), _) => printable(&names.of(text)),
         (Value::Array(items), _) => {
             format!(
                 "[{}]",
@@ -202,7 +202,7 @@ fn text(event: &str, field: &str, value: &Value, names: Names) -> String {
 }
 
 /// Formats fields as `name=value`. The `arguments` of a call inside a call have the units of the inner `call`.
-fn listed(event: &str, fields: &Map<String, Value>, names: Names) -> String {
+fn listed(event: &str, fields: &Map<String, Value>, names: &Names) -> String {
     let field = |(name, value): (&String, &Value)| match (value, fields.get("call")) {
         (Value::Object(arguments), Some(Value::String(call))) => {
             format!("{name}=({})", listed(call, arguments, names))
@@ -223,7 +223,7 @@ fn show_setting(fields: &mut Map<String, Value>) {
 }
 
 /// Formats an event, with `label` at the start of its line.
-pub(crate) fn event(label: &str, event: &proto::Event, names: Names) -> String {
+pub(crate) fn event(label: &str, event: &proto::Event, names: &Names) -> String {
     let mut fields = fields(event);
     show_setting(&mut fields);
     let field = |name: &str| match (name, traded(&fields)) {
@@ -246,7 +246,7 @@ pub(crate) fn event(label: &str, event: &proto::Event, names: Names) -> String {
     wrap(&format!("{label}  {} ", event.name), label.len() + 6, &text).replace(JOINER, " ")
 }
 
-pub(super) fn events(events: &[proto::Event], names: Names) -> String {
+pub(super) fn events(events: &[proto::Event], names: &Names) -> String {
     events.iter().map(|one| event("", one, names)).collect()
 }
 
@@ -270,7 +270,7 @@ mod tests {
                 let shown = event(
                     "",
                     &proto::Event { name: name.into(), fields_json: fields.to_string(), netuid: None },
-                    Names::new(&[]),
+                    &Names::new(&[]),
                 );
                 assert!(shown.contains(&format!("{field}={} {unit}", exact(1_500_000_000))), "{shown}");
             }

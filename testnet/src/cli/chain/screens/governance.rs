@@ -17,7 +17,7 @@ fn later(block: u64, height: u64) -> String {
     format!("block {} (in {})", grouped(block), grouped(block.saturating_sub(height)))
 }
 
-pub(crate) fn governance(answer: &proto::Governance, names: Names) -> String {
+pub(crate) fn governance(answer: &proto::Governance, names: &Names) -> String {
     let mut lines = with_governance(Fields::new(names), answer, names);
     if let Some(block) = answer.next_count {
         lines = lines.add(
@@ -46,7 +46,7 @@ pub(crate) fn governance(answer: &proto::Governance, names: Names) -> String {
     format!("{}\n{table}", lines.0)
 }
 
-fn with_governance(lines: Fields, answer: &proto::Governance, names: Names) -> Fields {
+fn with_governance(lines: Fields, answer: &proto::Governance, names: &Names) -> Fields {
     let guardian = answer.guardian.as_ref().zip(answer.guardian_until);
     let guardian =
         guardian.map(|(guardian, until)| format!("{} until block {}", names.of(guardian), grouped(until)));
@@ -64,7 +64,7 @@ pub(crate) fn safe_mode_notice(until: u64) -> String {
     format!("safe mode: no value moves until block {}", grouped(until))
 }
 
-pub(crate) fn safe_mode(answer: &proto::Governance, names: Names) -> String {
+pub(crate) fn safe_mode(answer: &proto::Governance, names: &Names) -> String {
     let lines = Fields::new(names).add("safe mode", safe_mode_state(answer.safe_mode_until, answer.height));
     let lines = with_governance(lines, answer, names);
     match answer.guardian.is_some() && answer.next_safe_mode > answer.height + 1 {
@@ -80,7 +80,7 @@ pub(crate) fn safe_mode(answer: &proto::Governance, names: Names) -> String {
     }
 }
 
-pub(crate) fn proposal(answer: &proto::Proposal, names: Names) -> String {
+pub(crate) fn proposal(answer: &proto::Proposal, names: &Names) -> String {
     let one = answer.summary.clone().unwrap_or_default();
     let (count, now) = (later(one.ends_at, answer.height), if one.passing { "passes" } else { "fails" });
     let status = match one.status.as_str() {
@@ -109,7 +109,7 @@ pub(crate) fn proposal(answer: &proto::Proposal, names: Names) -> String {
 }
 
 /// Formats a proposed call. The proposer can put any text into the call, so control characters are escaped.
-fn call(index: usize, call: &proto::ProposedCall, names: Names) -> String {
+fn call(index: usize, call: &proto::ProposedCall, names: &Names) -> String {
     let arguments: Value = serde_json::from_str(&call.arguments_json).unwrap_or_default();
     if let Some(bytes) = arguments["bytes"].as_str().and_then(|digits| hex::decode(digits).ok()) {
         return wrap(
@@ -129,7 +129,7 @@ fn failure(failed: &proto::FailedCall) -> String {
 }
 
 /// Formats what a proposal would change.
-pub(super) fn preview(preview: &proto::Preview, names: Names) -> String {
+pub(super) fn preview(preview: &proto::Preview, names: &Names) -> String {
     if let Some(failed) = &preview.failure {
         return format!("\nIf it were executed now, nothing would change.\n{}", failure(failed));
     }
@@ -149,7 +149,7 @@ pub(super) fn preview(preview: &proto::Preview, names: Names) -> String {
     }
 }
 
-pub(crate) fn guard(coldkey: &proto::Coldkey, names: Names) -> String {
+pub(crate) fn guard(coldkey: &proto::Coldkey, names: &Names) -> String {
     let lines = with_guard(Fields::new(names).add("coldkey", &coldkey.coldkey), coldkey);
     let lines = if coldkey.guard.is_none() { lines.add("guard", "none") } else { lines };
     match &coldkey.swap {

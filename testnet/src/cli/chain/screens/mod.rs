@@ -27,11 +27,11 @@ use std::{
 };
 use taonet_node::proto;
 
-pub(crate) fn status(status: &proto::Status, names: Names) -> String {
+pub(crate) fn status(status: &proto::Status, names: &Names) -> String {
     let proto::Status { network, era, consensus_mode, .. } = status;
     let kind = if status.dev { "development" } else { "network" };
     let authorities: Vec<String> =
-        status.authorities.iter().map(|authority| shorten(names.of(&authority.account), 13, true)).collect();
+        status.authorities.iter().map(|authority| shorten(&names.of(&authority.account), 13, true)).collect();
     let last_block = grouped(status.era_last_block);
     Fields::new(names)
         .add("node", format_args!("{} (taonet {})", status.name, status.version))
@@ -56,7 +56,7 @@ fn date(timestamp_ms: u64) -> String {
     httpdate::fmt_http_date(UNIX_EPOCH + Duration::from_secs((timestamp_ms / 1_000).min(LAST)))
 }
 
-pub(crate) fn block(block: &proto::Block, names: Names) -> String {
+pub(crate) fn block(block: &proto::Block, names: &Names) -> String {
     let mut text = Fields::new(names)
         .add("block", grouped(block.height))
         .add("hash", &block.hash)
@@ -83,7 +83,7 @@ pub(crate) fn block(block: &proto::Block, names: Names) -> String {
     text + &events(&notable, names)
 }
 
-pub(crate) fn executed(executed: &proto::ExecutedTransaction, names: Names) -> String {
+pub(crate) fn executed(executed: &proto::ExecutedTransaction, names: &Names) -> String {
     let lines = Fields::new(names)
         .add("call", format_args!("{} by {}", executed.call, names.of(&executed.signer)))
         .add("transaction", &executed.id)
@@ -102,7 +102,7 @@ pub(crate) fn executed(executed: &proto::ExecutedTransaction, names: Names) -> S
     lines.0 + &events(&events::with_addresses(&executed.events), names)
 }
 
-pub(crate) fn forecast(call: &str, forecast: &proto::Forecast, names: Names) -> String {
+pub(crate) fn forecast(call: &str, forecast: &proto::Forecast, names: &Names) -> String {
     let price = price_paid(&forecast.events).map(|price| format!("a price of {} τ and ", exact(price)));
     format!("{call} would succeed now, for {}a fee of {} τ\n", price.unwrap_or_default(), exact(forecast.fee))
         + &events(&forecast.events, names)
@@ -115,7 +115,7 @@ pub(crate) fn price_paid(events: &[proto::Event]) -> Option<u64> {
     paid.filter_map(|event| fields(event).get("amount")?.as_u64()).reduce(u64::saturating_add)
 }
 
-pub(crate) fn economy(economy: &proto::Economy, names: Names) -> String {
+pub(crate) fn economy(economy: &proto::Economy, names: &Names) -> String {
     Fields::new(names)
         .add("issuance", format_args!("{} τ", amount(economy.issuance)))
         .add("staked", format_args!("{} τ", amount(economy.staked)))
@@ -126,7 +126,7 @@ pub(crate) fn economy(economy: &proto::Economy, names: Names) -> String {
         .0
 }
 
-pub(crate) fn channel(channel: &proto::Channel, _: Names) -> String {
+pub(crate) fn channel(channel: &proto::Channel, _: &Names) -> String {
     let (account, balance, collected) = (&channel.account, exact(channel.balance), exact(channel.collected));
     let closing = channel
         .closes_at
@@ -137,7 +137,7 @@ pub(crate) fn channel(channel: &proto::Channel, _: Names) -> String {
     )
 }
 
-pub(crate) fn authorities(answer: &proto::Authorities, names: Names) -> String {
+pub(crate) fn authorities(answer: &proto::Authorities, names: &Names) -> String {
     let mode = match answer.mode == answer.next_mode {
         true => answer.mode.clone(),
         false => format!("{} (changes to {} in the next era)", answer.mode, answer.next_mode),

@@ -12,7 +12,7 @@ use taonet_chain::params::Param;
 use taonet_node::{proto, roles::MinerScore};
 use taonet_simulator::explain::screen::SLOW_MOVING_PRICE;
 
-pub(crate) fn subnets(answer: &proto::Subnets, _: Names) -> String {
+pub(crate) fn subnets(answer: &proto::Subnets, _: &Names) -> String {
     // The root network has no emission of its own.
     let emission = |subnet: &proto::Subnet| match (subnet.netuid, subnet.emits, subnet.emission_enabled) {
         (0, ..) => "",
@@ -54,7 +54,7 @@ fn pool(subnet: &proto::Subnet) -> proto::Pool {
     subnet.pool.clone().unwrap_or_default()
 }
 
-pub(crate) fn subnet(metagraph: &proto::Metagraph, names: Names) -> String {
+pub(crate) fn subnet(metagraph: &proto::Metagraph, names: &Names) -> String {
     let Some(subnet) = &metagraph.subnet else { return String::new() };
     let owner = if subnet.owner.is_empty() { "nobody" } else { &subnet.owner };
     let (pool, last) = (pool(subnet), subnet.last_block.unwrap_or_default());
@@ -109,7 +109,7 @@ pub(crate) fn why_no_emission(subnet: &proto::Subnet) -> Vec<String> {
     failed.map(|(_, reason)| reason).collect()
 }
 
-pub(crate) fn metagraph(metagraph: &proto::Metagraph, names: Names) -> String {
+pub(crate) fn metagraph(metagraph: &proto::Metagraph, names: &Names) -> String {
     let height = metagraph.subnet.as_ref().map_or(0, |subnet| subnet.height);
     // For an axon on this computer, show only the port.
     let axon = |axon: &proto::Axon| match axon.ip.as_str() {
@@ -162,10 +162,10 @@ pub(crate) fn incentive(neuron: &proto::Neuron, split: &[u32]) -> u32 {
     parts.map_or(neuron.incentive, |sum| sum / u32::from(u16::MAX))
 }
 
-pub(crate) fn weights((weights, neurons): &(proto::Weights, Vec<proto::Neuron>), names: Names) -> String {
+pub(crate) fn weights((weights, neurons): &(proto::Weights, Vec<proto::Neuron>), names: &Names) -> String {
     let name = |uid: u32| {
         let name = neurons.get(uid as usize).and_then(|neuron| names.get(&neuron.hotkey));
-        name.map_or_else(|| uid.to_string(), str::to_owned)
+        name.unwrap_or_else(|| uid.to_string())
     };
     let line = |row: &proto::WeightsRow| {
         let total: u64 = row.values.iter().map(|&value| u64::from(value)).sum();
@@ -205,11 +205,11 @@ pub(crate) fn rating(scores: &[(String, MinerScore)], uid: u16) -> Option<String
 }
 
 /// Formats the scores of miners as a table. Each score comes with the name of its validator.
-pub(crate) fn scores(scores: &[(String, MinerScore)], names: Names) -> String {
+pub(crate) fn scores(scores: &[(String, MinerScore)], names: &Names) -> String {
     let name = |miner: &MinerScore| miner.hotkey.and_then(|hotkey| names.get(&hotkey.to_string()));
     let table = Table::new(scores)
         .uncut()
-        .text("MINER", |(_, miner)| name(miner).map_or_else(|| miner.uid.to_string(), str::to_owned))
+        .text("MINER", |(_, miner)| name(miner).unwrap_or_else(|| miner.uid.to_string()))
         .text("METHOD", |(_, miner)| printable(&miner.method))
         .text("VALIDATOR", |(validator, _)| validator)
         .number("ROUNDS", |(_, miner)| miner.asked)
@@ -232,7 +232,7 @@ pub(crate) fn parameter_value(name: &str, text: &str) -> String {
     Param::by_name(name).map_or_else(|| text.to_owned(), |param| param.display_shown(text))
 }
 
-pub(crate) fn parameters(answer: &proto::Parameters, names: Names) -> String {
+pub(crate) fn parameters(answer: &proto::Parameters, names: &Names) -> String {
     let shown = |one: &proto::Parameter, text: &str| parameter_value(&one.name, text);
     let range = |one: &proto::Parameter| format!("{}..{}", shown(one, &one.min), shown(one, &one.max));
     // A share and an amount show their own unit.
@@ -271,23 +271,23 @@ pub(crate) fn parameters(answer: &proto::Parameters, names: Names) -> String {
         .0
 }
 
-pub(crate) fn price(subnet: &proto::Subnet, _: Names) -> String {
+pub(crate) fn price(subnet: &proto::Subnet, _: &Names) -> String {
     let pool = pool(subnet);
     let (price, moving_price) = (amount(pool.price), amount(pool.moving_price));
     format!("1 α of subnet {} = {price} τ   (moving {moving_price} τ)", subnet.netuid)
 }
 
-pub(crate) fn lock_cost(economy: &proto::Economy, _: Names) -> String {
+pub(crate) fn lock_cost(economy: &proto::Economy, _: &Names) -> String {
     let (cost, block) = (exact(economy.lock_cost), grouped(economy.height + 1));
     format!("a new subnet costs {cost} τ in block {block}")
 }
 
-pub(crate) fn mechanisms(subnet: &proto::Subnet, _: Names) -> String {
+pub(crate) fn mechanisms(subnet: &proto::Subnet, _: &Names) -> String {
     let rows: Vec<_> = subnet.mechanism_split.iter().enumerate().collect();
     Table::new(&rows).number("MECHANISM", |row| row.0).number("EMISSION", |row| share(*row.1)).to_string()
 }
 
-pub(crate) fn subnet_identity(subnet: &proto::Subnet, names: Names) -> String {
+pub(crate) fn subnet_identity(subnet: &proto::Subnet, names: &Names) -> String {
     let lines = Fields::new(names).add("subnet", subnet.netuid);
     match &subnet.identity_json {
         Some(json) => lines.add_texts(json).0,

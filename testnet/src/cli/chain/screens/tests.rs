@@ -72,7 +72,7 @@ fn narrow(text: &str) {
 
 #[test]
 fn a_subnet_with_its_metagraph() {
-    let text = subnet(&example(), names());
+    let text = subnet(&example(), &names());
     narrow(&text);
     insta::assert_snapshot!(text, @r"
     subnet        1 tour α
@@ -98,7 +98,7 @@ fn a_subnet_that_does_not_emit_shows_why_and_what_to_do() {
     let mut example = example();
     let one = example.subnet.as_mut().expect("a subnet");
     (one.started, one.emits, one.emission_enabled) = (false, false, false);
-    let text = subnet(&example, names());
+    let text = subnet(&example, &names());
     narrow(&text);
     assert!(text.contains("not started: its owner can run `taonet subnets start -u 1`"), "{text}");
     assert!(text.contains("taonet hparams set emission_enabled true --netuid 1"), "{text}");
@@ -107,7 +107,7 @@ fn a_subnet_that_does_not_emit_shows_why_and_what_to_do() {
 #[test]
 fn the_list_of_subnets() {
     let text =
-        subnets(&proto::Subnets { height: 143, subnets: example().subnet.into_iter().collect() }, names());
+        subnets(&proto::Subnets { height: 143, subnets: example().subnet.into_iter().collect() }, &names());
     narrow(&text);
     insta::assert_snapshot!(text, @r"
     NETUID NAME   PRICE(τ) MOVING(τ)  POOL(τ) POOL(α) NEURONS REGISTER(τ) TEMPO EMISSION
@@ -128,7 +128,7 @@ fn a_failed_transaction_shows_why_and_what_to_try() {
             error: Some(error),
             ..proto::ExecutedTransaction::default()
         },
-        names(),
+        &names(),
     );
     narrow(&text);
     insta::assert_snapshot!(text, @r"
@@ -160,7 +160,7 @@ fn an_account_with_stakes() {
             stakes: vec![stake],
             ..proto::Account::default()
         },
-        names(),
+        &names(),
     );
     narrow(&text);
     insta::assert_snapshot!(text, @r"
@@ -179,7 +179,7 @@ fn long_events_are_broken_into_lines() {
     let fields =
         format!("{{\"coldkey\":\"{ALICE}\",\"hotkey\":\"{BOB}\",\"tao_in\":5000000000,\"netuid\":1}}");
     let event = proto::Event { name: "StakeAdded".into(), fields_json: fields, netuid: Some(1) };
-    let text = super::event("       9 ", &event, names());
+    let text = super::event("       9 ", &event, &names());
     narrow(&text);
     assert!(text.contains(ALICE) && text.contains(BOB), "{text}");
 }
@@ -208,7 +208,7 @@ fn authorities_candidates_and_jailed_accounts() {
                 proto::Standing { appointed: true, jail: Some(jail), ..standing(CAROL, 0) },
             ],
         },
-        names(),
+        &names(),
     );
     narrow(&text);
     for line in [
@@ -256,7 +256,7 @@ fn a_coldkey_with_all_its_settings() {
             }),
             identity_json: Some(r#"{"name":"alice","url":"","github_repo":"https://code.example"}"#.into()),
         },
-        names(),
+        &names(),
     );
     narrow(&text);
     insta::assert_snapshot!(text, @r#"
@@ -278,7 +278,7 @@ fn a_coldkey_with_all_its_settings() {
 fn a_swap_shows_when_it_is_possible() {
     let screen = |executable_at, disputed| {
         let swap = proto::ColdkeySwap { new_coldkey_hash: "ab".repeat(32), executable_at, disputed };
-        coldkey(&proto::Coldkey { height: 99, swap: Some(swap), ..proto::Coldkey::default() }, names())
+        coldkey(&proto::Coldkey { height: 99, swap: Some(swap), ..proto::Coldkey::default() }, &names())
     };
     assert!(screen(101, false).contains("possible from block 101"));
     assert!(screen(100, false).contains("possible now"));
@@ -310,7 +310,7 @@ fn a_hotkey_with_children_and_parents() {
                 ),
             }],
         },
-        names(),
+        &names(),
     );
     narrow(&text);
     insta::assert_snapshot!(text, @r#"
@@ -331,7 +331,7 @@ fn a_hotkey_with_children_and_parents() {
 
 #[test]
 fn an_unused_hotkey() {
-    let text = hotkey(&proto::Hotkey { hotkey: BOB.into(), ..proto::Hotkey::default() }, names());
+    let text = hotkey(&proto::Hotkey { hotkey: BOB.into(), ..proto::Hotkey::default() }, &names());
     assert!(text.contains("owned by      nobody") && text.contains("the default"), "{text}");
 }
 
@@ -340,7 +340,7 @@ fn locks_with_their_conviction() {
     let conviction = proto::Conviction { hotkey: BOB.into(), conviction: 1_250_000_000 };
     let text = locks(
         &proto::Locks { height: 99, netuid: 1, convictions: vec![conviction], locks: vec![lock()] },
-        names(),
+        &names(),
     );
     narrow(&text);
     insta::assert_snapshot!(text, @r#"
@@ -350,7 +350,7 @@ fn locks_with_their_conviction() {
     NETUID LOCKED BY                   FOR HOTKEY                 LOCKED(α) FREE(α) CONVICTION MODE
          1 5FA9nQDVg267D…ndqSYGiN9TTpu 5GoNkf6WdbxCF…wTh6DGg6gN3E    5.0000 20.0000     1.2500 perpetual
     "#);
-    let none = locks(&proto::Locks { netuid: 1, ..proto::Locks::default() }, names());
+    let none = locks(&proto::Locks { netuid: 1, ..proto::Locks::default() }, &names());
     assert_eq!(none, "nothing is locked on subnet 1\n");
 }
 
@@ -365,7 +365,7 @@ fn claims_with_their_type() {
         ..proto::Account::default()
     };
     let decided = proto::Coldkey { claim_type: "swap".into(), ..proto::Coldkey::default() };
-    let text = claims(&(account.clone(), decided.clone()), names());
+    let text = claims(&(account.clone(), decided.clone()), &names());
     narrow(&text);
     insta::assert_snapshot!(text, @r#"
     account       5FA9nQDVg267DEd8m1ZypXLBnvN7SFxYwV7ndqSYGiN9TTpu
@@ -375,7 +375,7 @@ fn claims_with_their_type() {
          1 5GoNkf6WdbxCFnPdAnYYQyCjAKPJgLNxXwPjwTh6DGg6gN3E      2.5000
     "#);
     let nothing = (proto::Account { stakes: vec![], ..account }, decided);
-    assert!(claims(&nothing, names()).ends_with("to claim      nothing\n"));
+    assert!(claims(&nothing, &names()).ends_with("to claim      nothing\n"));
 }
 
 #[test]
@@ -393,7 +393,7 @@ fn commits_with_their_reveal_epoch() {
             by_hash: [5, 6, 7].map(commit).into(),
             timelocked: vec![sealed],
         },
-        names(),
+        &names(),
     );
     narrow(&text);
     insta::assert_snapshot!(text, @r#"
@@ -407,7 +407,7 @@ fn commits_with_their_reveal_epoch() {
     5GoNkf6WdbxCFnP…wPjwTh6DGg6gN3E     7   140 in epoch 8                cdcdcdcdcdcdcdc…cdcdcdcdcdcdcd
     5FA9nQDVg267DEd…V7ndqSYGiN9TTpu     7   150 automatic, from block 160
     "#);
-    assert!(commits(&proto::Commits::default(), names()).ends_with("no commits\n"));
+    assert!(commits(&proto::Commits::default(), &names()).ends_with("no commits\n"));
 }
 
 #[test]
@@ -418,12 +418,12 @@ fn mechanisms_and_identities() {
         identity_json: Some(r#"{"subnet_name":"tour","discord":""}"#.into()),
         ..proto::Subnet::default()
     };
-    insta::assert_snapshot!(mechanisms(&subnet, names()), @r#"
+    insta::assert_snapshot!(mechanisms(&subnet, &names()), @r#"
     MECHANISM EMISSION
             0   0.7500
             1   0.2500
     "#);
-    assert_eq!(subnet_identity(&subnet, names()), "subnet        1\nname          tour\n");
+    assert_eq!(subnet_identity(&subnet, &names()), "subnet        1\nname          tour\n");
 }
 
 #[test]
@@ -435,7 +435,7 @@ fn a_proposer_cannot_hide_calls_with_control_codes() {
         serde_json::json!({ "bytes": hex::encode(text) }),
         serde_json::json!({ "symbol": text, "identity": { "name": text } }),
     ];
-    let screen = proposal(&proto::Proposal { calls: calls.map(call).into(), ..Default::default() }, names());
+    let screen = proposal(&proto::Proposal { calls: calls.map(call).into(), ..Default::default() }, &names());
     assert!(
         screen.matches("2J").count() == 3 && !screen.replace('\n', "").contains(char::is_control),
         "{screen:?}"
@@ -480,5 +480,5 @@ fn an_ipv6_axon_has_brackets_before_its_port() {
     let mut example = example();
     example.neurons.remove(0);
     example.neurons[0].axon.as_mut().expect("an axon").ip = "::1".into();
-    assert!(metagraph(&example, names()).contains("[::1]:41233"), "{}", metagraph(&example, names()));
+    assert!(metagraph(&example, &names()).contains("[::1]:41233"), "{}", metagraph(&example, &names()));
 }

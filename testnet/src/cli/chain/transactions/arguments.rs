@@ -33,7 +33,7 @@ pub(super) struct Hotkey {
 }
 
 impl Hotkey {
-    pub(super) fn or(&self, signer: AccountId, names: Names) -> Result<AccountId, ApiError> {
+    pub(super) fn or(&self, signer: AccountId, names: &Names) -> Result<AccountId, ApiError> {
         account_or(self.hotkey.as_ref(), signer, names)
     }
 }
@@ -50,7 +50,7 @@ pub(super) struct HotkeyOnSubnet {
 pub(super) fn account_or(
     name: Option<&String>,
     signer: AccountId,
-    names: Names,
+    names: &Names,
 ) -> Result<AccountId, ApiError> {
     name.map_or(Ok(signer), |name| names.account(name))
 }

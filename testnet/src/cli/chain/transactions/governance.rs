@@ -134,7 +134,7 @@ struct SetAuthorities {
     authorities: Vec<String>,
 }
 
-fn authority(text: &str, names: Names) -> Result<Authority, ApiError> {
+fn authority(text: &str, names: &Names) -> Result<Authority, ApiError> {
     let (name, power) = text.split_once('=').unwrap_or((text, "1"));
     let invalid =
         |_| ApiError::invalid(format!("invalid power `{power}`"), "Use ACCOUNT=NUMBER, or ACCOUNT alone.");
@@ -168,7 +168,7 @@ struct DevSetParam {
 fn dev_set_param(
     DevSetParam { setting, third }: DevSetParam,
     _: AccountId,
-    names: Names,
+    names: &Names,
 ) -> Result<Call, ApiError> {
     let SetParam { name, value, netuid } = match third {
         None => setting,
@@ -207,7 +207,7 @@ async fn impersonate(session: &Session, other: Impersonate, _: AccountId) -> Pla
 /// Parses the command line of a wrapped transaction, and builds its call as if `account` were the signer.
 pub(super) async fn inner_plan(session: &Session, words: &[String], account: AccountId) -> Plan {
     let commands = super::commands();
-    let line = inner_line(&commands, words, session.names)?;
+    let line = inner_line(&commands, words, &session.names)?;
     let (command, matches) = typed(&commands, &line).ok_or_else(ApiError::stopping)?;
     command.plan(session, matches, account).await
 }
@@ -217,7 +217,7 @@ pub(super) async fn inner_plan(session: &Session, words: &[String], account: Acc
 pub(super) fn inner_line(
     commands: &[ChainCommand],
     words: &[String],
-    names: Names,
+    names: &Names,
 ) -> Result<clap::ArgMatches, ApiError> {
     let line = commands::add_to(clap::Command::new("taonet"), commands, names);
     let words = ["taonet", "tx"].into_iter().chain(words.iter().map(String::as_str));

@@ -180,7 +180,7 @@ async fn announce(session: &Session, later: ForReal, _: AccountId) -> Plan {
 
 async fn execute(session: &Session, now: Execute, signer: AccountId) -> Plan {
     let real = session.names.account(&now.transaction.real)?;
-    let delegate = account_or(now.delegate.as_ref(), signer, session.names)?;
+    let delegate = account_or(now.delegate.as_ref(), signer, &session.names)?;
     let plan = inner_plan(session, &now.transaction.words, real).await?;
     let (force_proxy_type, call) = with_type(session, real, delegate, plan.call).await?;
     Ok(PlannedCall { call: Call::ProxyAnnounced { delegate, real, force_proxy_type, call }, ..plan })
@@ -282,17 +282,17 @@ fn listing(state: &dyn StateRead, account: AccountId) -> Listing {
 }
 
 async fn list(session: &Session, of: Account) -> Result<(), ApiError> {
-    let account = of.account(session.names)?;
+    let account = of.account(&session.names)?;
     let all = session.read(move |state, _| listing(state, account)).await?;
     session.output.result(&all, || {
-        let head = Fields::new(session.names)
+        let head = Fields::new(&session.names)
             .add("account", account)
             .add("reserved", format_args!("{} τ", exact(all.reserved)))
             .0;
         let table = Table::new(&all.proxies)
             .uncut()
-            .address("PROXY", session.names, |row| row.delegate)
-            .address("ACTS FOR", session.names, |row| row.real)
+            .address("PROXY", &session.names, |row| row.delegate)
+            .address("ACTS FOR", &session.names, |row| row.real)
             .text("TYPE", |row| row.proxy_type.name())
             .number("DELAY", |row| row.delay)
             .text("FEES", |row| if row.real_pays_fee { "real account" } else { "proxy" });
@@ -317,7 +317,7 @@ struct TypeRow {
     calls: Vec<&'static str>,
 }
 
-fn types(output: Output, (): (), _: Names) -> Result<(), ApiError> {
+fn types(output: Output, (): (), _: &Names) -> Result<(), ApiError> {
     // Some calls are allowed only with certain arguments, so these stand in for the calls with empty arguments.
     let example = |call: Call, proxy_type: ProxyType| match call {
         Call::SetParam { netuid, value, .. } => Call::SetParam { netuid, param: ParamId::tempo, value },

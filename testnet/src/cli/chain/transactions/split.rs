@@ -105,14 +105,14 @@ struct Shown {
     weights: [u64; 5],
 }
 
-async fn show(client: &Client, subnet: Subnet, _: Names) -> Result<Shown, ApiError> {
+async fn show(client: &Client, subnet: Subnet, _: &Names) -> Result<Shown, ApiError> {
     let netuid = subnet.netuid();
     let weights = read(client, netuid).await?.parts();
     let [burn, recycle, owner, validator, miner] = weights.map(|part| part as f64 / WHOLE as f64);
     Ok(Shown { netuid, burn, recycle, owner, validator, miner, weights })
 }
 
-fn text(split: &Shown, _: Names) -> String {
+fn text(split: &Shown, _: &Names) -> String {
     let Shown { burn, recycle, owner, validator, miner, .. } = *split;
     let parts = [
         ("burned", burn),

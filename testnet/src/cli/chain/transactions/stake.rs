@@ -282,7 +282,7 @@ struct TransferStake {
     route: Route,
 }
 
-fn transfer_stake(to: TransferStake, signer: AccountId, names: Names) -> Result<Call, ApiError> {
+fn transfer_stake(to: TransferStake, signer: AccountId, names: &Names) -> Result<Call, ApiError> {
     let (destination_coldkey, hotkey) =
         (names.account(&to.destination_coldkey)?, to.hotkey.or(signer, names)?);
     let (origin_netuid, destination_netuid) = (to.route.origin_netuid, to.route.destination_netuid());
@@ -337,7 +337,7 @@ struct MoveStakeLimit {
     allow_partial: bool,
 }
 
-fn move_stake_limit(to: MoveStakeLimit, signer: AccountId, names: Names) -> Result<Call, ApiError> {
+fn move_stake_limit(to: MoveStakeLimit, signer: AccountId, names: &Names) -> Result<Call, ApiError> {
     let MoveStakeLimit { origin_netuid, destination_netuid, amount, allow_partial, .. } = to;
     let origin_hotkey = account_or(to.origin_hotkey.as_ref(), signer, names)?;
     let (destination_hotkey, limit) = (names.account(&to.destination_hotkey)?, to.limit.units());
@@ -501,7 +501,7 @@ struct Take {
 }
 
 async fn set_take(session: &Session, to: Take, signer: AccountId) -> Plan {
-    let hotkey = to.hotkey.or(signer, session.names)?;
+    let hotkey = to.hotkey.or(signer, &session.names)?;
     let present = session.client.hotkey(&hotkey, None).await?.take;
     Ok(change_take(hotkey, present, to.take.of_u16()).into())
 }
@@ -526,7 +526,7 @@ struct Children {
     proportions: Vec<Fraction>,
 }
 
-fn set_children(to: Children, signer: AccountId, names: Names) -> Result<Call, ApiError> {
+fn set_children(to: Children, signer: AccountId, names: &Names) -> Result<Call, ApiError> {
     let (children, proportions) = (to.children.len(), to.proportions.len());
     if children != proportions {
         let sentence = format!("got {children} children but {proportions} proportions");
@@ -581,7 +581,7 @@ enum ClaimChoice {
     Keep,
 }
 
-fn set_claim_type(to: ClaimType, _: AccountId, _: Names) -> Result<Call, ApiError> {
+fn set_claim_type(to: ClaimType, _: AccountId, _: &Names) -> Result<Call, ApiError> {
     let claim_type = match (to.choice, to.netuids.as_slice()) {
         (ClaimChoice::Swap, []) => RootClaimType::Swap,
         (ClaimChoice::Keep, []) => RootClaimType::Keep,

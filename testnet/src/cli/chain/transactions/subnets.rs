@@ -229,7 +229,7 @@ pub(super) struct Register {
 impl Register {
     /// Builds the call. `price` is the current registration price, which serves as the limit if the user gave none. A
     /// limit is needed because other registrations can raise the price a hundredfold within the same block.
-    pub(super) fn at(&self, signer: AccountId, price: Tao, names: Names) -> Result<Call, ApiError> {
+    pub(super) fn at(&self, signer: AccountId, price: Tao, names: &Names) -> Result<Call, ApiError> {
         let (netuid, hotkey) = (self.on.subnet.netuid(), self.on.hotkey.or(signer, names)?);
         Ok(match self.limit {
             // Registration on root has no price (registration.md section 6).
@@ -248,7 +248,7 @@ async fn register(session: &Session, on: Register, signer: AccountId) -> Plan {
     if on.limit.is_none() && netuid != ROOT {
         price = Tao::new(session.client.subnet(netuid).await?.burn);
     }
-    on.at(signer, price, session.names).map(PlannedCall::from)
+    on.at(signer, price, &session.names).map(PlannedCall::from)
 }
 
 #[derive(Args)]
@@ -269,7 +269,7 @@ impl RegisterPow {
         &self,
         signer: AccountId,
         solution: &Solution,
-        names: Names,
+        names: &Names,
     ) -> Result<Call, ApiError> {
         let Solution { block_number, nonce, seal } = *solution;
         let (netuid, coldkey) = (self.subnet.netuid(), account_or(self.coldkey.as_ref(), signer, names)?);
@@ -299,8 +299,8 @@ async fn register_pow(session: &Session, on: RegisterPow, signer: AccountId) -> 
         ApiError::invalid(format!("invalid difficulty `{difficulty}`"), hint)
     })?;
     // Reject an invalid coldkey now, before the search begins.
-    account_or(on.coldkey.as_ref(), signer, session.names)?;
+    account_or(on.coldkey.as_ref(), signer, &session.names)?;
     let solution = solve(session, Sealer::Historic { hotkey: signer }, difficulty, on.threads).await?;
     session.client.wait_for_height(solution.block_number.saturating_add(1)).await?;
-    Ok(on.with(signer, &solution, session.names)?.into())
+    Ok(on.with(signer, &solution, &session.names)?.into())
 }

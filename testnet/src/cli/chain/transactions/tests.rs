@@ -34,7 +34,7 @@ fn signer() -> AccountId {
 }
 
 fn matches(words: &str) -> clap::ArgMatches {
-    let line = commands::add_to(clap::Command::new("taonet"), &chain_commands(), Names::new(&[]));
+    let line = commands::add_to(clap::Command::new("taonet"), &chain_commands(), &Names::new(&[]));
     let words = ["taonet", "tx"].into_iter().chain(words.split_whitespace());
     line.try_get_matches_from(words).unwrap_or_else(|error| panic!("{error}"))
 }
@@ -53,7 +53,7 @@ fn call(words: &str) -> Result<Call, ApiError> {
     let (commands, matches) = (chain_commands(), matches(words));
     let (command, matches) = typed(&commands, &matches).expect("a transaction");
     let Action::Call(call) = &command.action else { panic!("{words} needs a node") };
-    call(matches, signer(), Names::new(&[]))
+    call(matches, signer(), &Names::new(&[]))
 }
 
 /// Asserts that each command line becomes the given call.
@@ -337,7 +337,7 @@ fn the_transaction_of_another_account_is_read_like_any_other() {
     let commands = chain_commands();
     let inner = |text: &str| {
         let words: Vec<String> = text.split_whitespace().map(str::to_owned).collect();
-        inner_line(&commands, &words, Names::new(&[]))
+        inner_line(&commands, &words, &Names::new(&[]))
             .map(|line| line.subcommand().and_then(|(_, tx)| tx.subcommand_name().map(str::to_owned)))
     };
     assert_eq!(inner("transfer --to //Eve --amount 1"), Ok(Some("transfer".into())));
@@ -499,7 +499,7 @@ fn timelocked_weights_open_at_their_round_and_not_before() {
 fn the_shown_price_is_the_limit_of_a_registration() {
     let (hotkey, netuid) = (account("//val-a"), 1);
     let call =
-        |words| arguments::<Register>(words).at(signer(), Tao::whole(3), Names::new(&[])).expect("a call");
+        |words| arguments::<Register>(words).at(signer(), Tao::whole(3), &Names::new(&[])).expect("a call");
     let within = |limit| Call::RegisterLimit { netuid, hotkey, limit: Tao::whole(limit) };
     assert_eq!(call("burned-register 1 -H //val-a"), within(3));
     assert_eq!(call("burned-register 1 -H //val-a --limit-price 2"), within(2));
@@ -510,7 +510,7 @@ fn the_shown_price_is_the_limit_of_a_registration() {
 fn a_solution_becomes_a_registration() {
     let solution = Solution { block_number: 9, nonce: 77, seal: [3; 32] };
     let call =
-        |words| arguments::<RegisterPow>(words).with(signer(), &solution, Names::new(&[])).expect("a call");
+        |words| arguments::<RegisterPow>(words).with(signer(), &solution, &Names::new(&[])).expect("a call");
     let expected =
         |coldkey| Call::Register { netuid: 1, block_number: 9, nonce: 77, work: Hash([3; 32]), coldkey };
     assert_eq!(call("register 1 --coldkey //Bob --threads 2"), expected(account("//Bob")));

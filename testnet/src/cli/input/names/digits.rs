@@ -21,18 +21,18 @@ use taonet_node::{ApiError, client::BlockingClient, config::hex_bytes, files};
 
 impl Names {
     /// Says that this command changes nothing (rule 3).
-    pub(crate) fn only_reads(self) {
+    pub(crate) fn only_reads(&self) {
         self.0.only_reads.store(true, Ordering::Relaxed);
     }
 
-    fn check_secret(self, digits: [u8; 32]) -> Result<(), ApiError> {
+    fn check_secret(&self, digits: [u8; 32]) -> Result<(), ApiError> {
         let Some(name) = self.of_account(&AccountId(digits)) else { return Ok(()) };
         let sentence = format!("these 64 hex digits are the public key of {name}, not a secret seed");
         Err(ApiError::invalid(sentence, "Use its name instead."))
     }
 
     /// Checks digits that are used as a secret key.
-    pub(super) fn check_seed(self, seed: [u8; 32]) -> Result<(), ApiError> {
+    pub(super) fn check_seed(&self, seed: [u8; 32]) -> Result<(), ApiError> {
         self.check_secret(seed)?;
         *self.0.signer.lock().unwrap_or_else(PoisonError::into_inner) =
             Some(Keypair::from_seed(seed).account());
@@ -40,7 +40,7 @@ impl Names {
     }
 
     /// Refuses a key file whose digits are a known public key, because they would be taken as a seed.
-    pub(super) fn check_file(self, file: &Path) -> Result<(), ApiError> {
+    pub(super) fn check_file(&self, file: &Path) -> Result<(), ApiError> {
         files::read(file)
             .ok()
             .and_then(|text| hex_bytes(text.trim()))
@@ -48,7 +48,7 @@ impl Names {
     }
 
     /// The account that `text` names; `None` if the text has none of these forms.
-    pub(super) fn of_digits(self, text: &str) -> Option<Result<AccountId, ApiError>> {
+    pub(super) fn of_digits(&self, text: &str) -> Option<Result<AccountId, ApiError>> {
         let (kind, digits) = text.split_once(':').unwrap_or(("", text));
         let public = AccountId(hex_bytes(digits)?);
         let of_seed = Keypair::from_seed(public.0).account();
@@ -76,14 +76,14 @@ impl Names {
     }
 
     /// Whether the local network knows the account; false if no node answers.
-    fn exists(self, account: AccountId) -> bool {
+    fn exists(&self, account: AccountId) -> bool {
         let Some(global) = self.0.global.get().filter(|global| global.rpc.is_empty()) else { return false };
         let fetch = move || {
             let client = BlockingClient::connect(&lookup::address(global)?, &global.access)?;
             client.ask(|client| client.account(&account))
         };
         // As in `subnet`: the caller may be an async task, in which a `BlockingClient` cannot run.
-        thread::spawn(fetch).join().ok().and_then(Result::ok).is_some_and(|one| {
+        thread::scope(|scope| scope.spawn(fetch).join()).ok().and_then(Result::ok).is_some_and(|one| {
             one.balance > 0
                 || one.nonce > 0
                 || !one.owner.is_empty()

@@ -23,24 +23,38 @@ use taonet_chain::{
 use taonet_node::{cli::Global, config};
 use taonet_simulator::explain;
 
+/// A [`Named`] that owns its texts.
+#[derive(Clone, PartialEq)]
+pub(super) struct Name {
+    pub(super) key: String,
+    pub(super) name: String,
+    pub(super) uri: Option<String>,
+}
+
+impl From<Named<'_>> for Name {
+    fn from(Named { key, name, uri }: Named<'_>) -> Name {
+        Name { key: key.to_owned(), name: name.to_owned(), uri: uri.map(str::to_owned) }
+    }
+}
+
 /// The names that a command has read or learned. A name can stand several times, and only its first place counts.
 #[derive(Default)]
 pub(super) struct Known {
-    pub(super) all: Vec<Named<'static>>,
+    all: Vec<Name>,
     /// The URIs of the keys that the network uses.
-    pub(super) in_use: Vec<&'static str>,
+    pub(super) in_use: Vec<String>,
     pub(super) read_at: Option<Instant>,
 }
 
 impl Known {
-    pub(super) fn find(&self, is_wanted: impl Fn(&Named) -> bool) -> Option<Named<'static>> {
-        let counts = |one: &Named| self.all.iter().find(|first| first.name == one.name) == Some(one);
-        self.all.iter().find(|one| is_wanted(one) && counts(one)).copied()
+    pub(super) fn find(&self, is_wanted: impl Fn(&Name) -> bool) -> Option<Name> {
+        let counts = |one: &Name| self.all.iter().find(|first| first.name == one.name) == Some(one);
+        self.all.iter().find(|one| is_wanted(one) && counts(one)).cloned()
     }
 
-    pub(super) fn add(&mut self, lines: String) -> &[Named<'static>] {
+    pub(super) fn add(&mut self, lines: &str) -> &[Name] {
         let old = self.all.len();
-        self.all.extend(lines.leak().lines().filter_map(Named::parse));
+        self.all.extend(lines.lines().filter_map(Named::parse).map(Name::from));
         &self.all[old..]
     }
 
@@ -48,16 +62,17 @@ impl Known {
     pub(super) fn read(&mut self, global: &Global, words: &[String]) {
         let Lines { first, network, last, is_localnet } = Lines::read(global, words);
         if self.read_at.replace(Instant::now()).is_some() {
-            let old: HashSet<&str> = self.all.iter().map(|one| one.name).collect();
+            let old: HashSet<&str> = self.all.iter().map(|one| one.name.as_str()).collect();
             let is_new = |line: &&str| Named::parse(line).is_some_and(|one| !old.contains(one.name));
-            self.add([first, network, last].concat().split_inclusive('\n').filter(is_new).collect());
+            let new: String = [first, network, last].concat().split_inclusive('\n').filter(is_new).collect();
+            self.add(&new);
             return;
         }
-        self.add(first);
-        self.in_use = self.add(network).iter().filter_map(|one| one.uri).collect();
-        self.add(last);
+        self.add(&first);
+        self.in_use = self.add(&network).iter().filter_map(|one| one.uri.clone()).collect();
+        self.add(&last);
         if is_localnet {
-            self.in_use.extend(DEV_ACCOUNTS.map(|uri| &*format!("{}{uri}", config::OF_SDK).leak()));
+            self.in_use.extend(DEV_ACCOUNTS.map(|uri| format!("{}{uri}", config::OF_SDK)));
         }
     }
 }
