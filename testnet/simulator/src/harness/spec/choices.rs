@@ -6,7 +6,7 @@
 //! 3. The choices are entries of [`SubnetSpec::params`], because a [`SubnetSpec`] can be written as a literal and so
 //!    cannot get new fields. Only [`Choice`] knows their keys.
 
-use super::{HarnessError, Member, NetworkSpec, SubnetSpec, market};
+use super::{HarnessError, Member, NetworkSpec, SubnetSpec, market::MARKET};
 use std::collections::BTreeSet;
 use taonet_chain::{AccountId, Sr25519Keypair, genesis::ParamTexts};
 
@@ -80,7 +80,7 @@ impl SubnetSpec {
         self.params
             .clone()
             .into_iter()
-            .filter(|(key, _)| Choice::read(key).is_none() && !market::KEYS.contains(&key.as_str()))
+            .filter(|(key, _)| Choice::read(key).is_none() && key != MARKET.key)
             .collect()
     }
 

@@ -12,10 +12,10 @@
 use super::{HarnessError, NetworkSpec, Preset, SubnetSpec};
 use crate::harness::sellers::{Sellers, WHOLE};
 use serde::{Deserialize, Deserializer, de};
-use std::{collections::BTreeMap, fmt};
+use std::{collections::BTreeMap, fmt, ops::RangeInclusive, str::FromStr};
 use taonet_chain::{
     AccountId, Genesis, Keypair,
-    genesis::{GenesisAccount, GenesisSubnet, ParamText, ParamTexts, SubnetHistory},
+    genesis::{GenesisAccount, GenesisSubnet, ParamText, ParamTexts, SubnetHistory, extras::Extra},
     params::{names, revisions::Correction},
 };
 use taonet_subnets::{
@@ -37,8 +37,41 @@ const ASSUMED_SALES: u64 = WHOLE / 2;
 
 const RANK: &str = "emission_bar_rank";
 
-/// The market's entries in [`SubnetSpec::params`], in billionths.
-pub(super) const KEYS: [&str; 3] = ["market.share", "market.miners_sell", "market.validators_sell"];
+const SHARES: RangeInclusive<u64> = WHOLE / 100_000..=WHOLE / 2;
+
+/// The market's entry in [`SubnetSpec::params`], which never reaches a genesis.
+pub(super) const MARKET: Extra<Market> =
+    Extra::new("market", "Write `market` beside the subnet's name, not among its `params`.");
+
+/// What a subnet keeps of its table `market`, in billionths. The rest of the table goes into its pool.
+#[derive(Clone, Copy, Default, PartialEq)]
+pub(super) struct Market {
+    /// The subnet's share of the TAO.
+    share: u64,
+    miners_sell: u64,
+    validators_sell: u64,
+}
+
+impl fmt::Display for Market {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} {} {}", self.share, self.miners_sell, self.validators_sell)
+    }
+}
+
+impl FromStr for Market {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Market, &'static str> {
+        match Vec::from_iter(text.split(' ').map(str::parse))[..] {
+            [Ok(share), Ok(miners_sell @ ..=WHOLE), Ok(validators_sell @ ..=WHOLE)]
+                if SHARES.contains(&share) =>
+            {
+                Ok(Market { share, miners_sell, validators_sell })
+            }
+            _ => Err("a market is no parameter"),
+        }
+    }
+}
 
 /// The table `market`.
 #[derive(Default, Deserialize)]
@@ -80,15 +113,23 @@ impl MarketTable {
         tao: Option<Tao>,
         alpha: Option<Alpha>,
     ) -> Result<(), String> {
-        let parts = [
-            (self.share, MEDIAN_SHARE),
-            (self.miners_sell, ASSUMED_SALES),
-            (self.validators_sell, ASSUMED_SALES),
-        ];
-        for (key, (text, default)) in KEYS.into_iter().zip(parts) {
-            let part = text.map_or(Ok(default), |text| values::ratio(&text.0, WHOLE));
-            subnet.params.insert(key.to_owned(), part.map_err(|error| format!("{key}: {error}"))?.into());
+        let part = |key: &str, text: Option<ParamText>, default: u64| {
+            text.map_or(Ok(default), |text| {
+                values::ratio(&text.0, WHOLE).map_err(|error| format!("market.{key}: {error}"))
+            })
+        };
+        let market = Market {
+            share: part("share", self.share, MEDIAN_SHARE)?,
+            miners_sell: part("miners_sell", self.miners_sell, ASSUMED_SALES)?,
+            validators_sell: part("validators_sell", self.validators_sell, ASSUMED_SALES)?,
+        };
+        if !SHARES.contains(&market.share) {
+            return Err("market.share: expected 0.001% to 50%".into());
         }
+        if MARKET.is_in(&subnet.params) {
+            return Err("a market is no parameter; remove `market` from the subnet's `params`".into());
+        }
+        MARKET.write(&mut subnet.params, market);
         if self.tao.is_some() && tao.is_some() || self.price.is_some() && alpha.is_some() {
             return Err(
                 "the market and the subnet both set the pool; remove the subnet's `tao` and `alpha`".into()
@@ -117,17 +158,15 @@ impl MarketTable {
 }
 
 impl SubnetSpec {
-    /// The values of [`KEYS`], if the subnet has a market.
-    fn market(&self) -> Option<[u64; 3]> {
-        let [share, miners, validators] =
-            KEYS.map(|key| self.params.get(key)?.0.parse::<u64>().ok().filter(|part| *part <= WHOLE));
-        Some([share?, miners?, validators?])
+    /// The subnet's market. An invalid entry is none here, and an error of the genesis.
+    fn market(&self) -> Option<Market> {
+        self.has_market().then(|| MARKET.read(&self.params, "params").ok())?
     }
 
     /// Whether the subnet has the key `market`.
     #[doc(hidden)]
     pub fn has_market(&self) -> bool {
-        self.market().is_some()
+        MARKET.is_in(&self.params)
     }
 }
 
@@ -135,7 +174,7 @@ impl NetworkSpec {
     /// The neurons that sell, if any do.
     #[doc(hidden)]
     pub fn sellers(&self) -> Option<Sellers> {
-        let (netuid, [_, of_miners, of_validators]) =
+        let (netuid, Market { miners_sell: of_miners, validators_sell: of_validators, .. }) =
             self.numbered().find_map(|(netuid, subnet)| Some((netuid, subnet.market()?)))?;
         (of_miners + of_validators > 0).then(|| Sellers {
             netuid,
@@ -149,8 +188,10 @@ impl NetworkSpec {
     #[doc(hidden)]
     pub fn take_sellers(&mut self) -> Option<Sellers> {
         let sellers = self.sellers();
-        for subnet in self.subnets.iter_mut().filter(|subnet| subnet.has_market()) {
-            subnet.params.extend(KEYS[1..].iter().map(|key| ((*key).to_owned(), 0.into())));
+        for subnet in &mut self.subnets {
+            if let Some(market) = subnet.market() {
+                MARKET.write(&mut subnet.params, Market { miners_sell: 0, validators_sell: 0, ..market });
+            }
         }
         sellers
     }
@@ -173,8 +214,9 @@ impl NetworkSpec {
 
     /// Adds the rest of the network to a genesis that has the described subnets and accounts.
     pub(super) fn add_market(&self, genesis: &mut Genesis) -> Result<(), HarnessError> {
-        let mut placed = self.subnets.iter().enumerate().filter_map(|(at, one)| Some((at, one.market()?[0])));
-        let Some((at, share)) = placed.next() else { return Ok(()) };
+        let mut placed = (0..self.subnets.len()).filter(|at| self.subnets[*at].has_market());
+        let Some(at) = placed.next() else { return Ok(()) };
+        let Market { share, .. } = MARKET.read(&self.subnets[at].params, &format!("subnets[{at}].params"))?;
         let invalid = |sentence: &str| HarnessError::Number {
             subnet: self.subnets[at].name.clone(),
             sentence: sentence.to_owned(),
@@ -183,9 +225,6 @@ impl NetworkSpec {
             return Err(invalid(
                 "another subnet has a `market` too; keep one, and give the other `tao` and `alpha`",
             ));
-        }
-        if !(WHOLE / 100_000..=WHOLE / 2).contains(&share) {
-            return Err(invalid("market.share: expected 0.001% to 50%"));
         }
         if !self.subnets[at].started || self.subnets[at].shares_per_unit.is_some() {
             return Err(invalid("a market needs a moving price; remove `started` and `shares_per_unit`"));
@@ -242,6 +281,9 @@ fn stand_in(netuid: u16, name: &str, price: f64, owner: AccountId) -> GenesisSub
 
 /// The prices of the described subnets. Only the four basic operations are used, so every computer gets the same
 /// genesis.
+///
+/// A stored chain is found by the hash of that genesis, so every bit of the result must stay. That is why
+/// [`Prices::share`] takes an exact cube, and not the rounded power of [`taonet_subnets::emission::gate`].
 struct Prices {
     own: f64,
     rivals: Vec<f64>,
@@ -282,5 +324,71 @@ impl Prices {
             (low, high) = if self.share(middle) > share { (middle, high) } else { (low, middle) };
         }
         Some(low)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::scenario::read_setup;
+    use taonet_chain::{ledger::emission, memory::MemoryChain};
+    use taonet_subnets::{
+        emission::{Candidate, price_shares},
+        fixed::U64F64,
+    };
+
+    /// The genesis of a market alone, and beside another subnet.
+    fn both(head: &str, share: &str) -> [Genesis; 2] {
+        ["", "[[subnet]]\nname = 'rival'\ntao = 4"].map(|rival| {
+            let text = format!(
+                "{head}\n[network]\nauthorities = 1\n[[subnet]]\nname = 's'\nmarket.share = '{share}'\n{rival}"
+            );
+            read_setup(&text).expect(&text).genesis().expect(&text)
+        })
+    }
+
+    #[test]
+    fn a_market_has_the_genesis_of_0_3_0() {
+        let table = [
+            (425, "0.001%", ["0a591baaeb28a7bd", "f025bcb104ba0b4a"]),
+            (425, "0.21%", ["83c073ec8eebdb97", "c7230b43d8948051"]),
+            (425, "50%", ["6089a6f52435ee32", "1f07a4cb99f010bc"]),
+            (495, "0.001%", ["490baa4c4a94576e", "e935ea7881632a5d"]),
+            (495, "0.21%", ["1d2b3dc21e30acc8", "2d2c2a4b96123ee3"]),
+            (495, "50%", ["743e2f39e4605e3b", "c24e92041673eea4"]),
+        ];
+        for (runtime, share, hashes) in table {
+            let found = both(&format!("runtime = {runtime}\nrevision = 2"), share);
+            assert_eq!(found.map(|one| hex::encode(&one.hash().0[..8])), hashes, "{runtime} {share}");
+        }
+    }
+
+    #[test]
+    fn the_chains_gate_gives_a_market_its_share() {
+        let real = |share: U64F64| share.to_bits() as f64 / U64F64::ONE.to_bits() as f64;
+        for percent in [0.001, 0.21, 2.0, 12.0, 50.0] {
+            for genesis in both("runtime = 495", &format!("{percent}%")) {
+                let candidate = |subnet: &GenesisSubnet| {
+                    let of_pool = I96F32::from_ratio(subnet.tao.units(), subnet.alpha.units());
+                    let moving_price = subnet.history.as_ref().map_or(of_pool, |one| one.moving_price);
+                    Candidate { moving_price, ..Candidate::default() }
+                };
+                let shares = price_shares(&Vec::from_iter(genesis.subnets.iter().map(candidate)));
+                let gate =
+                    emission::gate(&MemoryChain::new(&genesis).expect("a chain").state).expect("a gate");
+                let found = 100.0 * real(gate.pass(gate.bar(U64F64::ZERO, 0, &shares), &shares)[0]);
+                assert!((found / percent - 1.0).abs() < 1e-5, "{found} % instead of {percent} %");
+            }
+        }
+    }
+
+    #[test]
+    fn a_market_among_the_parameters_is_refused() {
+        for lines in
+            ["params.market = true", "params.market = '0 0 0'", "params.market = true\nmarket = true"]
+        {
+            let error = read_setup(&format!("[[subnet]]\nname = 's'\n{lines}")).expect_err(lines).to_string();
+            assert!(error.contains("a market is no parameter"), "{error}");
+        }
     }
 }
