@@ -155,8 +155,9 @@ def start(words: list[object], env: Mapping[str, str], timeout: float | None) ->
     try:
         return json.loads(call(words, env, timeout=timeout, awaited=lambda: awaited(env)))["network"]
     except TaonetError as error:
-        # Those logs end with the temporary home.
-        sentence = re.sub(r"\n *the logs are kept in .*", "", error.sentence)
+        # The kept logs end with the temporary home, so no line may point to them.
+        logs = os.path.join(env["TAONET_HOME"], "logs", "")
+        sentence = "\n".join(line for line in error.sentence.split("\n") if logs not in line)
         raise TaonetError(error.name, sentence, error.remedy) from None
 
 
