@@ -169,3 +169,15 @@ def test_the_runtime_of_a_file_can_be_changed(taonet, subnet, runtime):
     assert sim["smart"].incentive == pytest.approx(0.75, abs=0.001)
     with pytest.raises(TaonetError, match="runtime") if runtime == 425 else nullcontext():
         sim.set_param("emission_bar_rank", 5)
+
+
+def test_a_sim_refuses_a_swap_to_a_coldkey_that_cannot_take_over(taonet):
+    sim = taonet.sim({"subnet": [{"name": "s"}]})
+    sim.send("tx", "announce-coldkey-swap", "//fresh", "--key", "//Eve")
+    with pytest.raises(TaonetError, match="Eve cannot take over from Dave"):
+        sim.send("tx", "announce-coldkey-swap", "//Eve", "--key", "//Dave")
+
+
+def test_a_sim_says_that_a_bare_integer_in_a_dict_is_in_rao(taonet, capfd):
+    taonet.sim({"subnet": [{"name": "s", "params": {"min_burn": 600000}}]})
+    assert "min_burn = 600000 is read as the chain's integer" in capfd.readouterr().err

@@ -62,6 +62,8 @@ fn swaps_say_what_stays_with_the_old_key_and_what_cannot_be_finished() {
         "wallet swap-hotkey -k //Ferdie -H val-b --new-hotkey //next -u 1 --keep-stake",
         &["the old key val-b keeps", "the stake with it on the subnets", "its own balance of"],
     );
+    net.refuses("wallet swap-coldkey announce val-a -k //Bob", &["is a hotkey", "has no TAO for the fee"]);
+    net.run("wallet transfer --to val-a --amount 1");
     net.says(
         "wallet swap-coldkey announce val-a -k //Bob --dry-run",
         &["warning: as things are, the swap to val-a will fail", "signs this after the announcement"],

@@ -4,7 +4,8 @@
 //! Rules:
 //! 1. The whole swap is tried on a copy of the state, so the checks are those of the network's runtime and revision.
 //! 2. If the swap works only after the new coldkey has agreed, a warning names the commands for that.
-//! 3. If it fails even then, the announcement is refused.
+//! 3. If it fails even then, the announcement is refused. So it is if the new coldkey has no TAO for the fee of its
+//!    consent, because the old one could not send any afterwards.
 
 use crate::cli::{
     input::names::Names,
@@ -13,7 +14,7 @@ use crate::cli::{
 use clap::ArgMatches;
 use taonet_chain::{
     AccountId, BlockContext, Call, CallError, Hash, dispatch,
-    ledger::swaps,
+    ledger::{accounts, params, swaps},
     state::{Overlay, StateRead},
 };
 use taonet_node::ApiError;
@@ -31,6 +32,8 @@ pub(crate) enum Outlook {
     Clear,
     /// It fails with this error, unless the new coldkey signs these commands.
     NeedsConsent(CallError, Vec<String>),
+    /// The same, but the new coldkey cannot pay for them.
+    NeedsFee(CallError),
     Hopeless(CallError),
 }
 
@@ -50,11 +53,13 @@ impl Swap {
             format!("taonet wallet swap-coldkey accept {}", self.old),
         );
         let take_locks = (Call::SetRejectLockedAlpha { enabled: false }, "taonet lock reject off".to_owned());
-        let mut last = error;
+        let has_fees = !params::settings(state).limits.fee_per_cost.is_zero();
+        let (cannot_pay, mut last) = (has_fees && accounts::spendable(state, &self.new).is_zero(), error);
         for consent in [vec![accept.clone()], vec![take_locks.clone()], vec![accept, take_locks]] {
             let (calls, commands): (Vec<Call>, _) = consent.into_iter().unzip();
             match self.failure(state, height, &calls) {
                 Some(remaining) => last = remaining,
+                None if cannot_pay => return Outlook::NeedsFee(error),
                 None => return Outlook::NeedsConsent(error, commands),
             }
         }
@@ -90,6 +95,15 @@ impl Swap {
                 Output::from(names.global()).warn(wrap("warning: ", 9, &text).trim_end());
                 Ok(())
             }
+            Outlook::NeedsFee(error) => Err(ApiError {
+                sentence: format!(
+                    "{new} cannot take over from {old}, so nothing was announced. {} So it must agree, but it has \
+                     no TAO for the fee of that call.",
+                    error.sentence()
+                ),
+                remedy: format!("Announce an unused coldkey, or first transfer a little TAO to {new}."),
+                ..error.into()
+            }),
             Outlook::Hopeless(error) => Err(ApiError {
                 sentence: format!(
                     "{new} cannot take over from {old}, even if it agrees, so nothing was announced. The swap would \
