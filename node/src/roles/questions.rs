@@ -52,14 +52,9 @@ impl Questions {
     /// What is wrong, beginning with the line if the fault is in one.
     pub fn read(text: &str, file: &Path, subnet: &str) -> Result<Questions, String> {
         let text = text.trim_start_matches('\u{feff}');
-        let read = Questions::read_any_form(text, file, subnet == SENTENCES);
-        // A quoted question may have fences of its own, so only the first line and that of an error count.
-        let first = text.lines().take_while(|line| line.trim().is_empty()).count() + 1;
-        let wrong = read.as_ref().err().and_then(|error| error.split([' ', ':', ',']).nth(1)?.parse().ok());
-        let fence = (1..)
-            .zip(text.lines())
-            .find(|&(number, line)| (number == first || Some(number) == wrong) && is_fence(line));
-        let Some((number, _)) = fence else { return read };
+        let read_any_form = |text: &str| Questions::read_any_form(text, file, subnet == SENTENCES);
+        let read = read_any_form(text);
+        let Some(number) = stray_fence(text, read.as_ref().err(), read_any_form) else { return read };
         let sentence = format!("line {number}: this line is a fence of Markdown; remove both fences");
         match read {
             Ok(questions) => Ok(Questions { remark: Some(sentence), ..questions }),
@@ -102,6 +97,24 @@ impl Questions {
         let remark = if has_names || are_sentences { None } else { remark(&lines.text) };
         Ok(Questions { remark: remark.or(comment), text: lines.text, summary })
     }
+}
+
+/// The number of a line that is a fence of Markdown around the questions. A quoted question may have fences of its own.
+/// So a fence counts only at the start of the text, or if it is the first or the last one and has caused the `error`.
+fn stray_fence(
+    text: &str,
+    error: Option<&String>,
+    read: impl Fn(&str) -> Result<Questions, String>,
+) -> Option<usize> {
+    let start = text.lines().take_while(|line| line.trim().is_empty()).count() + 1;
+    let is_cause = |fence: usize| {
+        let others = (1..).zip(text.lines()).map(|(number, line)| if number == fence { "" } else { line });
+        error.is_some() && read(&(Vec::from_iter(others).join("\n") + "\n")).as_ref().err() != error
+    };
+    // A line with a quote may end a quoted question.
+    let fences = || (1..).zip(text.lines()).filter(|(_, line)| is_fence(line) && !line.contains('"'));
+    let outer = fences().next().into_iter().chain(fences().last());
+    outer.map(|(number, _)| number).find(|&number| number == start || is_cause(number))
 }
 
 fn is_fence(line: &str) -> bool {

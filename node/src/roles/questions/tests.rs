@@ -145,6 +145,10 @@ fn a_fence_of_markdown_is_named() {
         }
     }
     assert!(read("q.txt", "Paris capital?\n```\n").is_err_and(|error| error.contains("fence")));
+    let quoted = "answer,input\n2,\"what is\n```\n1 + 1\n```\n\"\n";
+    let error = |last: &str| read("q.csv", &format!("{quoted}{last}\n")).expect_err(last);
+    assert!(error("```").starts_with("line 7: this line is a fence"), "{}", error("```"));
+    assert!(error("3,").starts_with("line 7") && !error("3,").contains("fence"), "{}", error("3,"));
     let remark = |text, subnet| Questions::read(text, "q.csv".as_ref(), subnet).expect(text).remark;
     assert!(remark("```\noff with her head\n```\n", "text").is_some_and(|text| text.contains("fence")));
     assert_eq!(remark("answer,input\n2,\"what is\n```\n1 + 1\n```\n\"\n", "qa"), None);
