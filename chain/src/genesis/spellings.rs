@@ -29,9 +29,11 @@ pub(super) fn located(error: toml::de::Error) -> Located {
     (error.message().to_owned(), error.span())
 }
 
-/// The keys of a genesis whose amounts taonet writes in quotes, as whole TAO or alpha.
-const AMOUNTS: [&str; 8] =
-    ["balance", "tao", "alpha", "locked", "burn", "other_alpha", "fee_per_cost", "jail_burn"];
+/// The keys of a genesis for what accounts and pools hold. taonet writes them in quotes, as whole TAO or alpha.
+const HOLDINGS: [&str; 5] = ["balance", "tao", "alpha", "locked", "other_alpha"];
+
+/// It writes these prices in the same way. They are often a few RAO.
+const PRICES: [&str; 3] = ["burn", "fee_per_cost", "jail_burn"];
 
 /// The keys of the table `[fork]` whose amounts taonet writes in base units.
 const BASE_UNITS: [&str; 5] = ["burned", "locked", "min_locked", "earned", "waiting"];
@@ -161,12 +163,40 @@ pub fn remarks(text: &str, is_genesis: bool) -> Vec<String> {
         found.extend(remark(keys, value.get_ref(), is_genesis).map(|remark| (value.span().start, remark)));
     });
     found.sort();
-    let line = |at: usize| text.bytes().take(at).filter(|byte| *byte == b'\n').count() + 1;
+    let line = |at| line_at(text, at);
     let first = found.iter().take(REMARKS).map(|(at, remark)| format!("line {}: {remark}", line(*at)));
     let more = found.get(REMARKS).map(|(at, _)| {
         format!("line {}: from here on, {} more integers are read likewise", line(*at), found.len() - REMARKS)
     });
     first.chain(more).collect()
+}
+
+/// Refuses a holding without quotes that could be whole tokens as well as base units. taonet writes none, so it is a
+/// person's.
+///
+/// # Errors
+/// The first such line, with both spellings.
+#[doc(hidden)]
+pub fn check_holdings(text: &str) -> Result<(), String> {
+    let Ok(mut file) = DeTable::parse(text) else { return Ok(()) };
+    let mut found = Vec::new();
+    each_value(file.get_mut(), &mut Vec::new(), &mut |keys, value| {
+        let [first, .., key] = keys else { return };
+        let is_holding = HOLDINGS.contains(&key.as_str()) && !(first == extras::FORK.key && key == "locked");
+        let units = text_of(value.get_ref()).and_then(|written| written.parse().ok());
+        let units = units.filter(|units| is_holding && value.get_ref().is_integer() && is_like_whole(*units));
+        found.extend(units.map(|units| (value.span().start, key.clone(), units)));
+    });
+    let Some((at, key, units)) = found.into_iter().min() else { return Ok(()) };
+    Err(format!(
+        "line {}: {key} = {units} could be whole tokens, written \"{units}\", or base units (RAO), written \"{}\"",
+        line_at(text, at),
+        values::show_amount(units)
+    ))
+}
+
+fn line_at(text: &str, at: usize) -> usize {
+    text.bytes().take(at).filter(|byte| *byte == b'\n').count() + 1
 }
 
 fn remark(keys: &[String], value: &DeValue<'_>, is_genesis: bool) -> Option<String> {
@@ -188,7 +218,7 @@ fn remark(keys: &[String], value: &DeValue<'_>, is_genesis: bool) -> Option<Stri
     let is_doubtful = match is_of_fork && BASE_UNITS.contains(&key.as_str()) || table == "pending" {
         // Such an integer is usually taonet's own, unless it could be a number of whole tokens.
         true => is_like_whole(units),
-        false => AMOUNTS.contains(&key.as_str()),
+        false => HOLDINGS.contains(&key.as_str()) || PRICES.contains(&key.as_str()),
     };
     (is_doubtful && (is_bare || !takes_whole)).then(|| of_base_units(key, units, takes_whole))
 }

@@ -220,11 +220,20 @@ fn a_fork_and_a_scenario_say_how_they_read_an_integer() {
     let check = format!("scenario check {}", secret_file(home.0.path(), "raw.toml", scenario.as_bytes()));
     says(&home, &check, true, &["line 4: kappa = 50 is read as", "min_burn = 1 is read as"]);
     let written = Genesis::dev(DevOptions::default()).to_toml();
-    let line = written.lines().find(|line| line.starts_with("balance = ")).expect("an account");
-    let file =
-        secret_file(home.0.path(), "fork.toml", written.replacen(line, "balance = 50000", 1).as_bytes());
-    let up = format!("up --fork {file} --netuid 1 --detach --bare --nodes 1 --blocks 1.5s");
-    says(&home, &up, true, &["balance = 50000 is read as base units", "write \"50000\""]);
+    let fork_with = |key: &str, units: u64| {
+        let line = written.lines().find(|line| line.starts_with(&format!("{key} = "))).expect(key);
+        let text = written.replacen(line, &format!("{key} = {units}"), 1);
+        secret_file(home.0.path(), "fork.toml", text.as_bytes())
+    };
+    let up = |file: String| format!("up --fork {file} --netuid 1 --detach --bare --nodes 1 --blocks 1.5s");
+    for key in ["balance", "tao", "alpha"] {
+        let both = [&format!("{key} = 700000 could be whole tokens"), "\"700000\"", "\"0.0007\""];
+        says(&home, &up(fork_with(key, 700_000)), false, &both);
+        says(&home, &format!("compare {} --set kappa=60%", fork_with(key, 700_000)), false, &both);
+    }
+    // That is more than the supply of whole tokens.
+    let file = fork_with("balance", 50_000_000_000);
+    says(&home, &up(file), true, &["balance = 50000000000 is read as base units"]);
 }
 
 #[test]

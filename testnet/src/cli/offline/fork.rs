@@ -22,6 +22,7 @@ use taonet_chain::{
         extras::{FORK, REVISION},
         fork::check_whole_subnets,
         runtime,
+        spellings::check_holdings,
     },
     params::{revisions::Revision, runtimes::Runtime},
 };
@@ -138,6 +139,9 @@ fn of_file(file: &str) -> Result<Genesis, CliError> {
         return Err(CliError::new(message, "Name a file, or a node with ws:// or wss://."));
     }
     let text = read_genesis(file.as_ref()).map_err(ApiError::from)?;
+    check_holdings(&text).map_err(|error| {
+        CliError::new(format!("{file}, {error}"), "Write the amount in quotes, in one of these two ways.")
+    })?;
     spellings::remark_on_file(file, &text, true);
     let text = with_numbers(&text);
     let whole = Genesis::from_toml(&text).and_then(|genesis| check_whole_subnets(&genesis).map(|()| genesis));
