@@ -93,7 +93,11 @@ impl Variant {
 
     /// Says in which run an error occurred.
     pub(super) fn failed(&self, error: &HarnessError) -> HarnessError {
-        HarnessError::Backend(format!("under {self}: {error}"))
+        let sentence = format!("under {self}: {error}");
+        match error {
+            HarnessError::TooLarge(_) => HarnessError::TooLarge(sentence),
+            _ => HarnessError::Backend(sentence),
+        }
     }
 
     /// Refuses a parameter that has given way to another rule, because changing it would do nothing or mislead.
