@@ -47,7 +47,9 @@ pub(crate) struct Ask {
     /// The name or netuid of a subnet; join several subnets with +
     #[arg(value_name = "SUBNET")]
     subnets: String,
-    #[arg(help = "The input: a text, hex digits, or points such as [[1,2],[3,4],...] [default: a random example]")]
+    #[arg(
+        help = "The input: a text, hex digits, or points such as [[1,2],[3,4],...] [default: a random example]"
+    )]
     input: Option<String>,
     /// Wait until the miners have collected the payments, and show how much alpha the payments bought
     #[arg(long)]

@@ -34,7 +34,10 @@ pub(crate) enum Outlook {
     NeedsConsent(CallError, Vec<String>),
     /// The same, but the new coldkey cannot pay for them.
     NeedsFee(CallError),
+    /// It fails even with consent, and would work with an unused coldkey.
     Hopeless(CallError),
+    /// It would fail with an unused coldkey too, so the cause is the old one.
+    Impossible(CallError),
 }
 
 impl Swap {
@@ -63,7 +66,8 @@ impl Swap {
                 None => return Outlook::NeedsConsent(error, commands),
             }
         }
-        Outlook::Hopeless(last)
+        let unused = Swap { new: AccountId(swaps::coldkey_hash(&self.new).0), ..self };
+        unused.failure(state, height, &[]).map_or(Outlook::Hopeless(last), Outlook::Impossible)
     }
 
     /// Why the swap fails, if the new coldkey makes the calls of `consent` after the announcement.
@@ -102,6 +106,10 @@ impl Swap {
                     error.sentence()
                 ),
                 remedy: format!("Announce an unused coldkey, or first transfer a little TAO to {new}."),
+                ..error.into()
+            }),
+            Outlook::Impossible(error) => Err(ApiError {
+                sentence: format!("{old} cannot be swapped, so nothing was announced. {}", error.sentence()),
                 ..error.into()
             }),
             Outlook::Hopeless(error) => Err(ApiError {
