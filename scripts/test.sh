@@ -12,7 +12,7 @@ step "1/4 compiling everything in release (some minutes the first time)"
 cargo test --release --locked --workspace --no-run
 
 step "2/4 tests: rules, properties, vectors, simulation, whole processes, dependency checks, doc tests"
-cargo test --release --locked --workspace
+cargo test --release --locked --workspace --no-fail-fast
 
 step "3/4 a running network: four processes, two epochs, checked from outside"
 "${CARGO_TARGET_DIR:-target}/release/taonet" up --until-epoch 2 --json

@@ -1,8 +1,8 @@
 #!/bin/sh
 # Builds what a release consists of, in target/dist: a wheel, an archive, and the files of the container image.
 #
-# The program has the profile `optimized`. On Linux it is linked statically, with the distribution's
-# librocksdb.a. On macOS, `ROCKSDB_FROM_SOURCE=1 make wheel` links everything but the system's libraries.
+# The program has the profile `optimized`, or that of WHEEL_PROFILE. On Linux it is linked statically, with the
+# distribution's librocksdb.a. On macOS, `ROCKSDB_FROM_SOURCE=1 make wheel` links everything but the system's libraries.
 set -eu
 cd "$(dirname "$0")/.."
 
@@ -12,6 +12,7 @@ die() { say "$1"; say "what to do: $2"; exit 1; }
 mkdir -p "${CARGO_TARGET_DIR:-target}"
 target=$(cd "${CARGO_TARGET_DIR:-target}" && pwd)
 dist=$target/dist
+profile=${WHEEL_PROFILE:-optimized}
 version=$(awk -F'"' '/^version/ { print $2; exit }' Cargo.toml)
 stage=$(mktemp -d)
 trap 'rm -rf "$stage"' EXIT
@@ -34,20 +35,20 @@ link_statically() {
     echo "GROUP($archives)" > "$target/static/librocksdb.so"
     echo "GROUP($(cc -print-file-name=libstdc++.a))" > "$target/static/libstdc++.so"
     cc -c -fPIE -Wall -Werror scripts/name_services.c -o "$target/static/name_services.o"
-    "${CARGO:-cargo}" rustc --profile optimized --locked -p taonet-testnet --bin taonet -- \
+    "${CARGO:-cargo}" rustc --profile "$profile" --locked -p taonet-testnet --bin taonet -- \
         -C target-feature=+crt-static -L "native=$target/static" \
         -C "link-arg=$target/static/name_services.o" -C link-arg=-l:libc.a ||
         die "the program cannot be linked statically" \
             "install static libraries (Debian: g++ librocksdb-dev), or run ROCKSDB_FROM_SOURCE=1 make wheel"
-    ! readelf -d "$target/optimized/taonet" | grep NEEDED >&2 ||
+    ! readelf -d "$target/$profile/taonet" | grep NEEDED >&2 ||
         die "the program still needs these libraries" "run ROCKSDB_FROM_SOURCE=1 make wheel"
 }
 
-say "compiling taonet with all optimizations (about 10 minutes the first time on two cores)"
+say "compiling taonet with the profile $profile (up to 10 minutes the first time on two cores)"
 machine=$(uname -m)
 if [ "$(uname)" = Darwin ]; then
-    "${CARGO:-cargo}" build --profile optimized --locked -p taonet-testnet --bin taonet
-    ! otool -L "$target/optimized/taonet" | grep -q rocksdb ||
+    "${CARGO:-cargo}" build --profile "$profile" --locked -p taonet-testnet --bin taonet
+    ! otool -L "$target/$profile/taonet" | grep -q rocksdb ||
         die "the program needs the RocksDB of this computer" "run ROCKSDB_FROM_SOURCE=1 make wheel"
     # The compilers build for the version in this variable, or else at most for that of this computer.
     oldest=${MACOSX_DEPLOYMENT_TARGET:-$(sw_vers -productVersion)}
@@ -56,7 +57,7 @@ else
     link_statically
     system=linux platform=manylinux_2_17_$machine.musllinux_1_1_$machine
 fi
-cp "$target/optimized/taonet" "$stage/bin"
+cp "$target/$profile/taonet" "$stage/bin"
 
 tools="${XDG_CACHE_HOME:-$HOME/.cache}/taonet/wheel"
 [ -x "$tools/bin/pip" ] || python3 -m venv "$tools" ||
