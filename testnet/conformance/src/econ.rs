@@ -10,6 +10,7 @@
 
 mod pool;
 mod run;
+mod take_guard;
 
 use super::{
     Cases, Outcome, Report,

@@ -4,7 +4,7 @@
 //! 1. the block step (the chain's `on_initialize`) runs, except in block 0. Epochs are not recomputed: their outcome is
 //!    taken from the recording. Only each epoch's height and total alpha are compared;
 //! 2. the users' calls are executed through `dispatch`, and each result is compared. If the recording tool wrote to the
-//!    state directly, [`taonet_chain::conformance`] repeats that write;
+//!    state directly, [`taonet_chain::conformance`] repeats that write. A take outside its range needs [`take_guard`];
 //! 3. the state is compared, if the run recorded it for this block;
 //! 4. the invariants of economics.md section 5 are checked. If a subnet's pool was written directly, the TAO and alpha
 //!    totals of that subnet are not checked.
@@ -12,6 +12,7 @@
 //! One block is one case. A run stops at the first block that differs, because the difference would carry over into all
 //! later blocks.
 
+use super::take_guard;
 use crate::{
     Case, Cases, Outcome,
     record::{Fields, Recorded, Results, account, object, read, results},
@@ -168,9 +169,11 @@ impl History {
                 }
                 // A call without an origin comes from the sudo account.
                 let origin = fields.get::<Option<AccountId>>("origin")?.unwrap_or_default();
-                let result = dispatch(state, block, &origin, &call);
+                let (expected, result) = take_guard::replay(state, &call, &op["result"], |state| {
+                    dispatch(state, block, &origin, &call)
+                })?;
                 let got = result.as_ref().map_or_else(|error| error.name(), |_| "Ok");
-                case.equal(&format!("{place} result"), &op["result"], &got.into());
+                case.equal(&format!("{place} result"), &expected, &got.into());
                 for event in result.unwrap_or_default() {
                     if let Event::NetworkAdded { netuid, .. } = event {
                         *self.created.entry(netuid).or_default() += 1;
