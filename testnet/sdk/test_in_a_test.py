@@ -70,9 +70,13 @@ def test_a_blocking_wait_needs_no_look_at_the_stack(net, monkeypatch):
 
 
 def test_the_shim_says_which_clients_read_every_notice(net):
+    shim = import_module("taonet_shim")
+    # Other tests may have left connections open.
+    older = list(shim.CHAINS.connections)
+
     def headers():
-        shim = import_module("taonet_shim")
-        return [one.request.headers.get("Taonet-Shim") for one in shim.CHAINS.connections if shim.is_open(one)]
+        new = [one for one in shim.CHAINS.connections if one not in older and shim.is_open(one)]
+        return [one.request.headers.get("Taonet-Shim") for one in new]
 
     async def of_an_asynchronous_client():
         async with (bt.Subtensor if IS_11 else bt.AsyncSubtensor)(net.sdk_url) as client:

@@ -227,7 +227,9 @@ fn a_kept_network_has_its_values_and_goes_on() {
         }
         stored.run("net restart all");
         stored.agree_on(stored.height());
-        assert_eq!(number(&stored.run("status"), "revision"), revision(&release));
+        // `status` fails, because the neurons are stopped.
+        let status = serde_json::from_slice(&stored.home.taonet(&["status", "--json"]).stdout).expect("JSON");
+        assert_eq!(number(&status, "revision"), revision(&release));
         stored.compare("kept", "");
         let saved = number(&stored.run("dev checkpoints")[0], "height");
         stored.compare("checkpoint", &format!(" --block {saved}"));

@@ -223,13 +223,14 @@ fn a_fork_and_a_scenario_say_how_they_read_an_integer() {
     let fork_with = |key: &str, units: u64| {
         let line = written.lines().find(|line| line.starts_with(&format!("{key} = "))).expect(key);
         let text = written.replacen(line, &format!("{key} = {units}"), 1);
-        secret_file(home.0.path(), "fork.toml", text.as_bytes())
+        secret_file(home.0.path(), &format!("{key}-{units}.toml"), text.as_bytes())
     };
     let up = |file: String| format!("up --fork {file} --netuid 1 --detach --bare --nodes 1 --blocks 1.5s");
     for key in ["balance", "tao", "alpha"] {
         let both = [&format!("{key} = 700000 could be whole tokens"), "\"700000\"", "\"0.0007\""];
-        says(&home, &up(fork_with(key, 700_000)), false, &both);
-        says(&home, &format!("compare {} --set kappa=60%", fork_with(key, 700_000)), false, &both);
+        let file = fork_with(key, 700_000);
+        says(&home, &format!("compare {file} --set kappa=60%"), false, &both);
+        says(&home, &up(file), false, &both);
     }
     // That is more than the supply of whole tokens.
     let file = fork_with("balance", 50_000_000_000);

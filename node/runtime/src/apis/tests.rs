@@ -60,7 +60,8 @@ fn transfer() -> Vec<u8> {
     let dest = MultiAddress::Id(key("//Bob").account());
     let call = ([5u8, 3], dest, Compact(1_000u64));
     let head = (0x84u8, MultiAddress::Id(key("//Alice").account()), MultiSignature::Sr25519([0; 64]));
-    (head, (0u8, Compact(0u32), Compact(7u64)), call).encode().encode()
+    let checks_metadata = false;
+    (head, (0u8, Compact(0u32), Compact(7u64), checks_metadata), call).encode().encode()
 }
 
 /// Encoded example arguments for a method. Each example is chosen by the type of the argument.
