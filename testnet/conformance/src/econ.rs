@@ -8,6 +8,7 @@
 //! If a file has a top-level list named `steps`, the file is a recording of whole blocks. These blocks are replayed on
 //! the chain's own code; see `run`.
 
+mod ops;
 mod pool;
 mod run;
 mod take_guard;
