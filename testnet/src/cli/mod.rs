@@ -18,7 +18,7 @@ use crate::network::wrap;
 use chain::{ask, commands, explain, queries, transactions, wait, wallet};
 use clap::{ArgMatches, Args, CommandFactory, FromArgMatches, Parser, Subcommand, error::ErrorKind};
 use input::{globals, names::Names, old_forms};
-use networks::{dev, load, localnet, machines, net, page, run, save, shim, status, up};
+use networks::{dev, load, localnet, logs, machines, net, page, run, save, shim, status, up};
 use offline::{compare, conformance, fork, init, lab, playground, scenario, sim};
 use output::{Outcome, Output, stdout};
 use std::{ffi::OsString, path::PathBuf, process::ExitCode, sync::atomic::Ordering};
@@ -73,7 +73,7 @@ enum Command {
     /// Wait for an axon, weights, an epoch or a block
     Wait(wait::Wait),
     /// Show the logs of a network's processes
-    Logs(status::Logs),
+    Logs(logs::Logs),
     /// Show the funded development accounts
     Accounts(status::Accounts),
     /// Control a development network: mine, warp, revert; mint, set parameters, impersonate

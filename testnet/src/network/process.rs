@@ -142,6 +142,11 @@ impl Process {
         kilobytes.map_or(stat.resident_bytes, |kilobytes| kilobytes * 1_024)
     }
 
+    /// The resident memory of a neuron's program, in bytes.
+    pub(crate) fn resident_bytes_of_program(&self) -> u64 {
+        self.resident_bytes()
+    }
+
     /// The processor time, in ticks of 10 ms, of the process group that this process has started. `None` if a process
     /// of that group is running or ready to run, or if the system does not tell.
     pub(super) fn ticks_of_sleeping_program(&self) -> Option<u64> {

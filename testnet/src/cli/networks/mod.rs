@@ -3,6 +3,7 @@
 pub(crate) mod dev;
 pub(crate) mod load;
 pub(crate) mod localnet;
+pub(crate) mod logs;
 pub(crate) mod machines;
 pub(crate) mod members;
 pub(crate) mod net;
