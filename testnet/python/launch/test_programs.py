@@ -8,7 +8,9 @@ import time
 from contextlib import closing, contextmanager, suppress
 from http.client import HTTPConnection
 from importlib import import_module
-from threading import Thread
+from pathlib import Path
+from threading import Event, Thread
+from types import SimpleNamespace
 
 import bittensor as bt
 import pytest
@@ -17,6 +19,7 @@ from conftest import until
 
 BODY = b'{"question": [[0, 1, 4, 9, 16]]}'
 OK = b"HTTP/1.1 200 OK\r\n"
+HERE = Path(__file__).parent
 
 
 def wallet(net, name):
@@ -58,6 +61,38 @@ def test_the_miner_answers_only_signed_fresh_requests_of_validators(taonet):
     assert send(sign()).startswith("200")
 
 
+def test_the_miners_answer_under_the_newest_sdk_and_publish_another_port(taonet):
+    newest = f"python3 {HERE / 'newest_sdk.py'}"
+    miners = [
+        {"name": "smart", "command": f"{newest} miner.py --external-port 4242", "sdk": True},
+        {"name": "example", "command": f"{newest} {HERE.parents[1] / 'sdk/neurons/miner_11.py'}", "sdk": True},
+    ]
+    net = taonet.up("subnet.toml", overrides={"subnet.0.validators.judge.command": False, "subnet.0.miners": miners})
+    assert net["smart"].axon == "127.0.0.1:4242"
+
+    def status(name, key):
+        port = net.run("run", "--neuron", name)["environment"]["BT_AXON_PORT"]
+        body = b'{"question": [[0, 1, 4, 9, 16]], "challenge": [[0, 0]]}'
+        headers = bt.http_auth.sign(key, method="POST", path="/", body=body, receiver_ss58=net[name].hotkey)
+        with closing(HTTPConnection("127.0.0.1", int(port), timeout=60)) as connection:
+            connection.request("POST", "/", body, headers)
+            return connection.getresponse().status
+
+    keys = [wallet(net, "judge"), Keypair.create_from_uri("//val-a", bt.wallets.CRYPTO_ED25519)]
+    assert [status(name, key) for name in ("smart", "example") for key in keys] == [200, 401, 401, 200]
+
+
+def test_the_miner_looks_up_no_name_and_logs_an_answer_that_is_no_json(monkeypatch, caplog):
+    monkeypatch.delattr("socket.getfqdn")
+    key = Keypair.create_from_uri("//judge")
+    with import_module("miner").Axon(("127.0.0.1", 0), key.ss58_address, set, "sr25519") as axon:
+        axon.validators = {key.ss58_address}
+        Thread(target=axon.handle_request, daemon=True).start()
+        caplog.set_level("INFO")
+        assert ask(f"127.0.0.1:{axon.server_address[1]}") is None
+    assert "set is not JSON serializable" in caplog.text and "status 500" in caplog.text
+
+
 @contextmanager
 def miner_that_sends(first, for_ever=b""):
     def serve():
@@ -74,9 +109,9 @@ def miner_that_sends(first, for_ever=b""):
         yield f"127.0.0.1:{listener.getsockname()[1]}"
 
 
-def ask(axon, allow_private=True):
+def ask(axon, allow_private=True, question=()):
     key = Keypair.create_from_uri("//judge")
-    return import_module("validator").RemoteMiner(1, key.ss58_address, "", 0, axon, key, allow_private).ask([])
+    return import_module("validator").RemoteMiner(1, key.ss58_address, "", 0, axon, key, allow_private).ask(question)
 
 
 BAD_ANSWERS = {
@@ -99,13 +134,71 @@ def test_a_bad_answer_counts_as_none(name, monkeypatch):
         assert ask(axon) is None
 
 
+def test_a_question_or_an_answer_that_is_too_large_is_named(caplog):
+    caplog.set_level("INFO")
+    with miner_that_sends(OK + b'\r\n{"answer": "' + b"x" * 32 * 1024 + b'"}') as axon:
+        assert ask(axon) is None and "more than 32768 bytes, which is MAX_BODY" in caplog.text
+        with pytest.raises(ValueError, match="a question of 5000016 bytes is too large"):
+            ask(axon, question="x" * 5_000_000)
+
+
+@pytest.fixture
+def follow(monkeypatch):
+    """Runs `Chain.follow` against a node with blocks of 12 s, without waiting. Returns its pauses and connections."""
+    chains = import_module("chain")
+
+    def run(step, block=lambda seconds: seconds // 12, count=8):
+        pauses, connections = [], []
+
+        class Node:
+            block_time = staticmethod(lambda _: 12)
+            block = property(lambda _: block(sum(pauses)))
+            __init__ = staticmethod(connections.append)
+            close = staticmethod(list)
+
+        def sleep(seconds):
+            pauses.append(seconds)
+            if len(pauses) == count:
+                raise InterruptedError
+
+        monkeypatch.setattr(bt, "Subtensor", Node)
+        monkeypatch.setattr(chains, "time", SimpleNamespace(sleep=sleep, monotonic=lambda: sum(pauses)))
+        chain = chains.Chain("local", 1, SimpleNamespace(hotkey=Keypair.create_from_uri("//judge")))
+        with pytest.raises(InterruptedError):
+            chain.follow(lambda: step(chain))
+        return pauses, len(connections)
+
+    return run
+
+
+def raising(error):
+    def request(_):
+        raise error
+
+    return lambda chain: chain.ask(request)
+
+
+def test_the_programs_read_once_a_minute_back_off_and_stay_away_when_told(follow):
+    steps = []
+    assert follow(steps.append, count=50) == ([12] * 50, 1) and len(steps) == 10
+    assert follow(raising(OSError()))[0] == [12, 24, 48, 96, 192, 300, 300, 300]
+    assert follow(raising(bt.RpcPolicyError("429", retry_after="60")))[0][:4] == [60, 60, 60, 96]
+
+
+def test_the_programs_leave_a_node_that_stands_still_or_never_answers(follow, monkeypatch, caplog):
+    assert follow(id, block=lambda _: 7, count=20)[1] == 2 and "has been at block 7 for 180 s" in caplog.text
+    monkeypatch.setattr("chain.STALL_SECONDS", 0.5)
+    assert follow(lambda chain: chain.ask(lambda _: Event().wait()), count=1)[1] == 2
+    assert "has not answered in 0.5 s" in caplog.text
+
+
 def test_a_private_address_is_asked_only_if_that_is_allowed():
     with miner_that_sends(OK + b'\r\n{"answer": 7}') as axon:
         assert ask(axon, allow_private=False) is None
         assert ask(axon) == 7
 
 
-def test_the_validator_keeps_its_scores_and_sees_the_miners_as_on_a_sim(taonet, tmp_path):
+def test_the_validator_keeps_its_scores_and_sees_the_miners_as_on_a_sim(taonet, tmp_path, caplog):
     chains, scoring, validators = map(import_module, ["chain", "scoring", "validator"])
     idle = {"subnet.0.validators.judge.command": False, "subnet.0.miners.lazy": None}
     net, state = taonet.up("subnet.toml", overrides=idle, params={"weights_version": 2}), tmp_path / "state.json"
@@ -116,10 +209,10 @@ def test_the_validator_keeps_its_scores_and_sees_the_miners_as_on_a_sim(taonet, 
         return json.loads(state.read_text())["averages"][net["smart"].hotkey]
 
     # Neither refused weights nor a restart repeat a round, or its weights.
-    net.set_param("commit_reveal_enabled", False)
     net.epochs(1)
-    with pytest.raises(chains.Retry, match="(?i)version"):
+    with pytest.raises(chains.Retry, match="needs version 2, and this validator has 1; update this program"):
         restart_and_step()
+    net.set_param("commit_reveal_enabled", False)
     net.set_param("weights_version", 1)
     height = net.height
     assert [restart_and_step(), restart_and_step(), net.height] == [0.3, 0.3, height + 1]
@@ -142,6 +235,10 @@ def test_the_validator_keeps_its_scores_and_sees_the_miners_as_on_a_sim(taonet, 
     assert restart_and_step() == 0 < net["smart"].incentive
     net.epochs(1)
     assert net["smart"].incentive == 0
+    net.set_param("weights_set_rate_limit", 100)
+    caplog.set_level("INFO")
+    restart_and_step()
+    assert f"rate limit allows weights from block {net['judge'].last_update + 100} on" in caplog.text
     chain.client.close()
 
 

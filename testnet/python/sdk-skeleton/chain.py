@@ -4,15 +4,23 @@ import logging
 import os
 import time
 from argparse import ArgumentParser, Namespace
-from collections.abc import Callable, Iterator
-from contextlib import contextmanager
-from typing import Any, NoReturn
+from collections.abc import Callable
+from concurrent.futures import Future, wait
+from functools import partial
+from threading import Thread
+from typing import Any, NoReturn, TypeVar
 
 import bittensor as bt
 
 # The limit for a question and for an answer, in bytes.
 MAX_BODY = 32 * 1024
-RETRY_SECONDS = 3
+# A public node allows about one request a second. There, these blocks take one minute and five minutes.
+STEP_BLOCKS = 5
+LONGEST_PAUSE_BLOCKS = 25
+# After this time without an answer or a new block, the program connects anew.
+STALL_SECONDS = 180
+
+T = TypeVar("T")
 
 log = logging.getLogger("my-subnet")
 
@@ -36,7 +44,27 @@ def options(description: str) -> ArgumentParser:
 
 
 class Retry(Exception):
-    """The chain has refused something, or cannot be reached."""
+    """The chain has refused something, or cannot be reached. A node may say for how many seconds to stay away."""
+
+    def __init__(self, reason: str, seconds: float = 0) -> None:
+        super().__init__(reason)
+        self.seconds = seconds
+
+
+def within(seconds: float, work: Callable[[], T]) -> T:
+    """The result of `work`, which is left behind in its thread if it takes longer."""
+    result: Future[T] = Future()
+
+    def run() -> None:
+        try:
+            result.set_result(work())
+        except Exception as error:
+            result.set_exception(error)
+
+    Thread(target=run, daemon=True).start()
+    if not wait([result], seconds).done:
+        raise TimeoutError(f"the node has not answered in {seconds} s")
+    return result.result()
 
 
 class Chain:
@@ -46,22 +74,33 @@ class Chain:
         self.network, self.netuid, self.wallet = network, netuid, wallet
         self.client = bt.Subtensor(network)
         self.hotkey: str = wallet.hotkey.ss58_address
+        self.last_height, self.last_change = 0, time.monotonic()
 
-    @contextmanager
-    def connection(self) -> Iterator[bt.Subtensor]:
-        """Turns each failure of the SDK into `Retry`. Unless the chain has answered, the next use connects anew."""
+    def ask(self, request: Callable[[bt.Subtensor], T]) -> T:
+        """Turns each failure into `Retry`, after which the next request connects anew."""
         try:
-            yield self.client
+            # The SDK would wait for ever for a transaction to become final.
+            return within(STALL_SECONDS, partial(request, self.client))
         except Exception as error:
-            if not isinstance(error, bt.ChainError):
-                self.client.close()
-                self.client = bt.Subtensor(self.network)
-            raise Retry(f"{type(error).__name__}: {error}") from error
+            self.client.close()
+            self.client = bt.Subtensor(self.network)
+            retry_after = getattr(error, "retry_after", None) or ""
+            seconds = min(float(retry_after), 3600) if retry_after.isdecimal() else 0
+            raise Retry(f"{type(error).__name__}: {error}", seconds) from error
+
+    def height(self, client: bt.Subtensor) -> int:
+        """A node that has fallen out of the network still answers, but its height stands still."""
+        height, now = int(client.block), time.monotonic()
+        if height != self.last_height:
+            self.last_height, self.last_change = height, now
+        elif now - self.last_change > STALL_SECONDS:
+            self.last_change = now
+            raise TimeoutError(f"the node has been at block {height} for {STALL_SECONDS} s; check it, or use another")
+        return height
 
     def read(self) -> tuple[bt.Metagraph, bt.MetagraphNeuron]:
         """The metagraph, and this neuron in it."""
-        with self.connection() as client:
-            metagraph = client.subnets.metagraph(self.netuid, commitments=False)
+        metagraph = self.ask(lambda client: client.subnets.metagraph(self.netuid, commitments=False))
         if metagraph is None:
             raise Retry(f"{self.network} has no subnet {self.netuid}; check --network and --netuid")
         if (me := metagraph.by_hotkey(self.hotkey)) is None:
@@ -69,26 +108,27 @@ class Chain:
         return metagraph, me
 
     def send(self, intent: bt.Intent) -> None:
-        with self.connection() as client:
-            client.execute(intent, self.wallet).raise_for_failure()
+        self.ask(lambda client: client.execute(intent, self.wallet).raise_for_failure())
         log.info("done: %s", intent.summary())
 
     def follow(self, step: Callable[[], None]) -> NoReturn:
-        """Calls `step` whenever the height has changed, and again after `Retry`. Other errors end the program."""
-        done, trouble = None, ""
+        """Calls `step` every few blocks, and ever more rarely while it raises `Retry`. Other errors end the program."""
+        block_time, failures = 3.0, 0
         while True:
             try:
-                with self.connection() as client:
-                    height, block_time = client.block, client.block_time()
-                if height != done:
-                    step()
-                done, trouble = height, ""
-                time.sleep(block_time / 2)
+                block_time, height = self.ask(bt.Subtensor.block_time), self.ask(self.height)
+                step()
+                failures = 0
+                for _ in range(STEP_BLOCKS):
+                    time.sleep(block_time)
+                    # The blocks of a test come faster.
+                    if abs(self.ask(self.height) - height) >= STEP_BLOCKS:
+                        break
             except Retry as error:
-                if str(error) != trouble:
-                    log.warning("%s (trying again every %d s)", error, RETRY_SECONDS)
-                trouble = str(error)
-                time.sleep(RETRY_SECONDS)
+                pause = max(error.seconds, block_time * min(2**failures, LONGEST_PAUSE_BLOCKS))
+                log.warning("%s (trying again in %g s)", error, pause)
+                failures += 1
+                time.sleep(pause)
 
 
 def start(args: Namespace) -> Chain:

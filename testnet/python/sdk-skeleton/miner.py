@@ -1,13 +1,14 @@
-"""The miner. Replace `forward`; the rest serves it to validators."""
+"""The miner. Replace `forward` and `lazy`; the rest serves them to validators."""
 
 import json
 import time
 from collections.abc import Callable
-from functools import partial
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from inspect import signature
 from ipaddress import IPv4Address
 from math import comb
 from operator import mul
+from socketserver import TCPServer
 from threading import Thread
 from typing import Any
 
@@ -22,13 +23,26 @@ def forward(question: list[list[int]], degree: int = 4) -> list[int]:
     return [sum(map(mul, factors, reversed(series))) for series in question]
 
 
+def lazy(question: list[list[int]]) -> list[int]:
+    """A worse miner, with which the tests compare `forward`. It gets half of the series right."""
+    return forward(question, degree=2)
+
+
 class Axon(ThreadingHTTPServer):
     request_queue_size = 128
 
-    def __init__(self, address: tuple[str, int], hotkey: str, answer: Callable[[Any], object]) -> None:
+    def __init__(self, address: tuple[str, int], hotkey: str, answer: Callable[[Any], object], key_type: str) -> None:
         super().__init__(address, Request)
-        self.hotkey, self.answer, self.started_ns = hotkey, answer, time.time_ns()
+        self.answer, self.started_ns = answer, time.time_ns()
         self.validators: set[str] = set()
+        self.checks: dict[str, Any] = {"method": "POST", "self_hotkey_ss58": hotkey}
+        # SDK 11.3.0 takes the sender's type of key from the request. SDK 11.3.11 must be told.
+        if "expected_crypto_type" in signature(bt.http_auth.verify).parameters:
+            self.checks["expected_crypto_type"] = bt.wallets.parse_crypto_type(key_type)
+
+    def server_bind(self) -> None:
+        """`HTTPServer` would also look up this computer's name, which can take half a minute."""
+        TCPServer.server_bind(self)
 
 
 class Request(BaseHTTPRequestHandler):
@@ -36,24 +50,26 @@ class Request(BaseHTTPRequestHandler):
     timeout = 5
 
     def do_POST(self) -> None:
-        status, value = self.reply()
+        status, text = self.reply()
         if status != 200:
-            log.warning("refused %s: %s", self.client_address[0], value)
-        body = json.dumps({"answer" if status == 200 else "error": value}).encode()
+            log.warning("refused %s: %s", self.client_address[0], text)
+            text = json.dumps({"error": text})
+        body = text.encode()
         self.send_response_only(status)
         self.send_header("Content-Type", "application/json")
         self.send_header("Content-Length", str(len(body)))
         self.end_headers()
         self.wfile.write(body)
 
-    def reply(self) -> tuple[int, object]:
+    def reply(self) -> tuple[int, str]:
+        """The status, and the answer as JSON or the reason for a refusal."""
         axon, length = self.server, self.headers.get("Content-Length", "")
         if not length.isdecimal() or float(length) > MAX_BODY:
             return 413, f"send a Content-Length of at most {MAX_BODY}"
         headers, body = dict(self.headers), self.rfile.read(int(length))
         try:
             # The request must be signed for this hotkey, at most ten seconds old, and not seen before.
-            caller = bt.http_auth.verify(headers, body, method="POST", path=self.path, self_hotkey_ss58=axon.hotkey)
+            caller = bt.http_auth.verify(headers, body, path=self.path, **axon.checks)
         except bt.http_auth.AuthError as error:
             return 401, str(error)
         if caller.nonce_ns < axon.started_ns:
@@ -61,7 +77,7 @@ class Request(BaseHTTPRequestHandler):
         if caller.hotkey_ss58 not in axon.validators:
             return 403, "only validators with a permit and enough stake may ask"
         try:
-            return 200, axon.answer(json.loads(body)["question"])
+            return 200, json.dumps({"answer": axon.answer(json.loads(body)["question"])})
         except Exception:
             log.exception("no answer for %s", caller.hotkey_ss58)
             return 500, "the miner has failed on this question"
@@ -70,13 +86,16 @@ class Request(BaseHTTPRequestHandler):
 def main() -> None:
     parser = options("The miner of my-subnet.")
     option(parser, "--ip --axon.ip", "BT_AXON_IP", "0.0.0.0", help="the address to listen on")
-    option(parser, "--port --axon.port", "BT_AXON_PORT", 8091, type=int, help="the port to listen on and to publish")
+    option(parser, "--port --axon.port", "BT_AXON_PORT", 8091, type=int, help="the port to listen on")
     option(parser, "--external-ip --axon.external_ip", "BT_AXON_EXTERNAL_IP", type=IPv4Address, help="to publish")
+    option(parser, "--external-port --axon.external_port", "BT_AXON_EXTERNAL_PORT", 0, type=int, help="if not --port")
+    parser.add_argument("--key-type", default="sr25519", choices=["sr25519", "ed25519"], help="that of validators")
     parser.add_argument("--min-stake", type=float, default=1000, help="the stake weight that a validator needs")
-    parser.add_argument("--degree", type=int, default=4, choices=range(5), help="how good this miner is")
+    parser.add_argument("--lazy", action="store_true", help="answer with `lazy`, for tests")
     args = parser.parse_args()
     chain = start(args)
-    axon = Axon((args.ip, args.port), chain.hotkey, partial(forward, degree=args.degree))
+    axon = Axon((args.ip, args.port), chain.hotkey, lazy if args.lazy else forward, args.key_type)
+    ip, port = str(args.external_ip), args.external_port or axon.server_address[1]
     serving = Thread(target=axon.serve_forever, daemon=True)
 
     def step() -> None:
@@ -87,8 +106,8 @@ def main() -> None:
         # After a restart, requests wait until the validators are known.
         if not serving.is_alive():
             serving.start()
-        if me.axon != f"{args.external_ip}:{axon.server_port}":
-            chain.send(bt.ServeAxon(netuid=chain.netuid, ip=str(args.external_ip), port=axon.server_port))
+        if me.axon != f"{ip}:{port}":
+            chain.send(bt.ServeAxon(netuid=chain.netuid, ip=ip, port=port))
 
     chain.follow(step)
 

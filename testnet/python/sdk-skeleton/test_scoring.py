@@ -1,14 +1,10 @@
 """The design, on a Sim: the real chain without nodes, where neurons are functions."""
 
-from functools import partial
-
 import pytest
 from taonet import Sim, Taonet
 
-from miner import forward
+from miner import forward, lazy
 from scoring import Scoring
-
-lazy = partial(forward, degree=2)
 
 
 @pytest.fixture

@@ -20,7 +20,7 @@ from scoring import Scoring
 
 TIMEOUT_SECONDS = 10
 PARALLEL_REQUESTS = 64
-# Raise it with each change of the scoring. The owner then sets `weights_version`, and older validators are refused.
+# Raise it with each change of the scoring. The owner then sets `weights_version`, and older validators stop.
 VERSION = 1
 
 
@@ -39,9 +39,11 @@ def post(axon: str, body: bytes, headers: dict[str, str], allow_private: bool) -
                 # Python reads a chunk of negative size without a limit.
                 if response.chunked:
                     raise ValueError("the answer must not be chunked")
-                reply = response.read(MAX_BODY)
+                reply = response.read(MAX_BODY + 1)
         finally:
             deadline.cancel()
+    if len(reply) > MAX_BODY:
+        raise ValueError(f"the answer has more than {MAX_BODY} bytes, which is MAX_BODY in chain.py")
     if response.status != 200:
         raise ValueError(f"status {response.status}: {reply!r}")
     return json.loads(reply)["answer"]
@@ -61,6 +63,8 @@ class RemoteMiner:
 
     def ask(self, question: Any) -> object:
         body = json.dumps({"question": question}).encode()
+        if len(body) > MAX_BODY:
+            raise ValueError(f"a question of {len(body)} bytes is too large for miners; raise MAX_BODY in chain.py")
         headers = bt.http_auth.sign(self._wallet, method="POST", path="/forward", body=body, receiver_ss58=self.hotkey)
         try:
             return post(self._axon, body, headers, self._allow_private)
@@ -93,15 +97,24 @@ class Validator:
             self.save()
             # A UID may have passed to a newcomer during the round.
             metagraph, me = self.chain.read()
-        is_due = me.last_update < max(self.epoch, me.block_at_registration + 1)
-        if is_due and (me.last_update == 0 or metagraph.block - me.last_update >= metagraph.raw["weights_rate_limit"]):
-            weights = self.scoring.weights(self.miners(metagraph))
-            if not any(weights.values()):
-                # Older weights would go on paying. The owner's incentive is burned, and a weight on oneself is ignored.
-                weights = {(metagraph.by_hotkey(metagraph.owner_hotkey) or me).uid: 1}
-            # The SDK commits the weights if the subnet has commit-reveal, and the chain reveals them.
-            uids, values = list(weights), list(weights.values())
-            self.chain.send(bt.SetWeights(netuid=metagraph.netuid, uids=uids, weights=values, version_key=VERSION))
+        if me.last_update < max(self.epoch, me.block_at_registration + 1):
+            self.set_weights(metagraph, me)
+
+    def set_weights(self, metagraph: bt.Metagraph, me: bt.MetagraphNeuron) -> None:
+        # The chain would take the commit, and drop it in silence at its reveal.
+        if (needed := metagraph.raw["weights_version"]) > VERSION:
+            raise Retry(f"the subnet needs version {needed}, and this validator has {VERSION}; update this program")
+        allowed = me.last_update + metagraph.raw["weights_rate_limit"]
+        if me.last_update and metagraph.block < allowed:
+            log.info("block %d: the subnet's rate limit allows weights from block %d on", metagraph.block, allowed)
+            return
+        weights = self.scoring.weights(self.miners(metagraph))
+        if not any(weights.values()):
+            # Older weights would go on paying. The owner's incentive is burned, and a weight on oneself is ignored.
+            weights = {(metagraph.by_hotkey(metagraph.owner_hotkey) or me).uid: 1}
+        # The SDK commits the weights if the subnet has commit-reveal, and the chain reveals them.
+        uids, values = list(weights), list(weights.values())
+        self.chain.send(bt.SetWeights(netuid=metagraph.netuid, uids=uids, weights=values, version_key=VERSION))
 
     def miners(self, metagraph: bt.Metagraph) -> list[RemoteMiner]:
         wallet, private = self.chain.wallet, self.allow_private

@@ -4,6 +4,7 @@ import json
 import sys
 import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from socketserver import TCPServer
 
 from btauth import Receiver, Refused
 from taonet import Chain, TaonetError
@@ -16,6 +17,11 @@ def forward(sentences, lazy="--lazy" in sys.argv):
     if lazy:
         return [True] * len(sentences)
     return [sentence.endswith(("good", "great")) != (" not " in sentence) for sentence in sentences]
+
+
+class Server(ThreadingHTTPServer):
+    # `HTTPServer` would also look up this computer's name, which can take half a minute.
+    server_bind = TCPServer.server_bind
 
 
 class Axon(BaseHTTPRequestHandler):
@@ -49,7 +55,7 @@ class Axon(BaseHTTPRequestHandler):
 if __name__ == "__main__":
     chain = Chain()
     receiver, metagraph = Receiver(chain.hotkey), chain.metagraph()
-    server = ThreadingHTTPServer(chain.listen, Axon)
+    server = Server(chain.listen, Axon)
     threading.Thread(target=server.serve_forever, args=[None], daemon=True).start()
     ip, port = server.server_address
     for metagraph in chain.blocks():

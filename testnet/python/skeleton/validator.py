@@ -51,7 +51,9 @@ def ask(miner, sentences):
             # Python reads a chunk of negative size without a limit.
             if response.chunked:
                 raise ValueError("the answer must not be chunked")
-            return json.loads(response.read(MAX_BODY))["answer"]
+            if len(reply := response.read(MAX_BODY + 1)) > MAX_BODY:
+                raise ValueError(f"the answer is over MAX_BODY, {MAX_BODY} bytes")
+            return json.loads(reply)["answer"]
         finally:
             deadline.cancel()
 

@@ -1,13 +1,22 @@
-"""A miner of SDK 11 in the place of a built-in one. docs/book/own-programs.md says what it is asked."""
+"""A miner of SDK 11 in the place of a built-in one. docs/book/own-programs.md says what it is asked.
+
+Its argument is the validators' type of key. The default is that of the built-in ones.
+"""
 
 import json
 import math
 import os
+import sys
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from inspect import signature
 
 import bittensor as bt
 
 wallet = bt.Wallet(os.environ["BT_WALLET"], path=os.environ["BT_WALLET_PATH"])
+checks = {"method": "POST", "self_hotkey_ss58": wallet.hotkey.ss58_address}
+# SDK 11.3.0 takes the sender's type of key from the request. SDK 11.3.11 must be told.
+if "expected_crypto_type" in signature(bt.http_auth.verify).parameters:
+    checks["expected_crypto_type"] = bt.wallets.parse_crypto_type(sys.argv[1] if sys.argv[1:] else "ed25519")
 
 
 def tour(points):
@@ -22,9 +31,8 @@ def tour(points):
 class Axon(BaseHTTPRequestHandler):
     def do_POST(self):
         body = self.rfile.read(int(self.headers["Content-Length"]))
-        me = wallet.hotkey.ss58_address
         try:
-            bt.http_auth.verify(self.headers, body, method="POST", path=self.path, self_hotkey_ss58=me)
+            bt.http_auth.verify(self.headers, body, path=self.path, **checks)
             status, answer = 200, {"method": "sdk", "answer": tour(json.loads(body)["challenge"])}
         except bt.http_auth.AuthError as error:
             status, answer = 401, {"error": "not_proven", "message": str(error)}
