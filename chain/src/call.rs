@@ -399,6 +399,9 @@ calls! {
     /// Sets parameters by the keys and encoded values of the public network's storage.
     155 dev_set_storage DevSetStorage { items: Vec<(Vec<u8>, Vec<u8>)> }
         costs 200 * items.len().max(1) as u64, by ONLY_ANY, Development;
+    /// Like `burned_register`, but replaces the neuron with this UID, even if it is immune or a slot is free.
+    156 dev_register_at DevRegisterAt { netuid: u16, uid: u16, hotkey: AccountId }
+        costs 1_000, by ONLY_ANY, Development;
 
     // Proxies (proxies.md). A *delegate* makes calls in the name of a *real* account.
 

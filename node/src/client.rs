@@ -26,7 +26,7 @@ use crate::{
     proto::{
         self, GetBlockRequest, GetTransactionRequest, Production, chain_client::ChainClient,
         development_client::DevelopmentClient, get_block_request::Block as BlockId,
-        links_client::LinksClient, mine_request::Until,
+        links_client::LinksClient, mine_request::Until, neuron_links_client::NeuronLinksClient,
     },
     rpc::{HEIGHT_HEADER, MAX_ANSWER_BYTES},
 };
@@ -196,6 +196,13 @@ requests! {
     /// Saves the current state as a checkpoint. With `replace`, it overwrites a checkpoint of the same name.
     checkpoint(name: &str, replace: bool) -> proto::Checkpoint
         = development.make_checkpoint(proto::MakeCheckpointRequest { name: name.to_owned(), replace });
+
+    /// The neurons that have ports of their own, with their faults and counts.
+    #[doc(hidden)]
+    neuron_links() -> proto::NeuronLinkList = neuron_service.get_neuron_links(proto::GetNeuronLinksRequest {});
+    /// Replaces those ports and faults.
+    #[doc(hidden)]
+    set_neuron_links(list: proto::NeuronLinkList) -> proto::NeuronLinkList = neuron_service.set_neuron_links(list);
 }
 
 impl Client {
@@ -228,6 +235,10 @@ impl Client {
 
     fn link_service(&self) -> LinksClient<Connection> {
         LinksClient::new(self.connection.clone())
+    }
+
+    fn neuron_service(&self) -> NeuronLinksClient<Connection> {
+        NeuronLinksClient::new(self.connection.clone())
     }
 
     /// The address, as `http://host:port` or `https://host:port`.

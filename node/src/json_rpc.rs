@@ -27,16 +27,26 @@ pub(crate) struct RpcError {
     data: Option<String>,
     /// Whether this is a refusal whose reason is only in `data`.
     is_terse_refusal: bool,
+    /// The seconds after which a client that is over a limit may ask again.
+    retry_after: Option<u64>,
 }
 
 impl RpcError {
     pub(crate) fn new(code: i32, message: impl Into<String>) -> RpcError {
-        RpcError { code, message: message.into(), data: None, is_terse_refusal: false }
+        RpcError { code, message: message.into(), data: None, is_terse_refusal: false, retry_after: None }
     }
 
     /// A transaction is refused. As on the public network, the message does not say why.
     pub(crate) fn refusal(reason: String) -> RpcError {
         RpcError { is_terse_refusal: true, ..RpcError::new(1010, REFUSED).with_data(reason) }
+    }
+
+    /// A client has sent too many requests. The SDK knows this error by its code and the keys of its `data`.
+    pub(crate) fn limited(reason: String, retry_after: u64) -> RpcError {
+        RpcError {
+            retry_after: Some(retry_after),
+            ..RpcError::new(-32005, "Rate limit exceeded").with_data(reason)
+        }
     }
 
     pub(crate) fn with_data(self, data: String) -> RpcError {
@@ -56,7 +66,8 @@ impl RpcError {
     pub(crate) fn to_json(&self) -> Value {
         let mut error = json!({ "code": self.code, "message": self.message });
         if let Some(data) = &self.data {
-            error["data"] = data.as_str().into();
+            let limited = |seconds| json!({ "reason": data, "retry_after": seconds });
+            error["data"] = self.retry_after.map_or_else(|| data.as_str().into(), limited);
         }
         error
     }

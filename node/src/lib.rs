@@ -30,6 +30,8 @@ mod ethereum;
 pub mod files;
 mod json_rpc;
 pub mod links;
+#[doc(hidden)]
+pub mod neuron_links;
 pub mod node;
 pub mod page;
 pub mod refusals;

@@ -8,6 +8,7 @@ use crate::{
     driver::{self, MAX_WAITING_REQUESTS},
     error::Error,
     ethereum, links,
+    neuron_links::NeuronLinks,
     rpc::{self, Branch, Context, Guard, Shared, StateReader},
     store::{Checkpoints, Revert, RocksStore, Syncs},
     substrate::{self, Options, Runtime},
@@ -84,6 +85,7 @@ async fn begin_branch(shared: &Shared, filters: &ethereum::Filters, revert: Reve
     let request = |reply| driver::Request::Revert { revert: Box::new(revert), reply };
     shared.context.ask(request).await?.map_err(|error| rpc::broken_checkpoint(&error))?;
     shared.history.clear();
+    shared.context.neuron_links.forget_refusals();
     filters.restart(branch.first_height);
     shared.context.branch.send_replace(branch);
     Ok(())
@@ -129,11 +131,13 @@ pub(crate) async fn start(
         metrics: Metrics::new(registry),
         peers: peers.peers.clone(),
         links: peers.links.clone(),
+        neuron_links: NeuronLinks::new(progress.clone()),
         requests,
         checkpoints: Checkpoints::of(&config.dir),
         reverts: revert,
         progress,
     });
+    context.neuron_links.load(&config.dir, &config.genesis)?;
     let reader = Arc::new(StateReader::new(store.reader()));
     let driving = drive(&config, &context, (store, peers), (received_requests, published)).await?;
     tracing::info!("node {} serves clients on {address}", context.name);

@@ -107,22 +107,23 @@ const MILLION: u64 = 1_000_000;
 /// Rules:
 /// 1. A write is divided into packets. The whole write gets the delay of its slowest packet.
 /// 2. Each packet is delayed by the latency, plus or minus a random amount of at most the jitter. A lost packet is sent
-///    again after [`RETRANSMISSION`]. This time doubles with each further loss, up to [`RETRIES`] losses.
+///    again after `RETRANSMISSION`. This time doubles with each further loss, up to `RETRIES` losses.
 /// 3. A write is never sent before an earlier write of the same connection.
+#[doc(hidden)]
 #[derive(Debug)]
-pub(crate) struct Delays {
+pub struct Delays {
     /// The state of SplitMix64.
     random: u64,
     last: Option<Instant>,
 }
 
 impl Delays {
-    pub(crate) fn new(seed: u64) -> Delays {
+    pub fn new(seed: u64) -> Delays {
         Delays { random: seed, last: None }
     }
 
     /// Returns the time at which to send `bytes` bytes that were written at `now`.
-    pub(crate) fn send_time(&mut self, now: Instant, link: &Link, bytes: usize) -> Instant {
+    pub fn send_time(&mut self, now: Instant, link: &Link, bytes: usize) -> Instant {
         let packets = bytes.div_ceil(PACKET_BYTES).max(1);
         let delay = (0..packets).map(|_| self.packet_delay(link)).max().unwrap_or_default();
         let due = (now + delay).max(self.last.unwrap_or(now));

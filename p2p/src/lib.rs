@@ -59,6 +59,13 @@ pub use network::{Config, Network, spawn};
 pub use queue::{Event, Events, GossipId};
 pub use swarm_loop::Command;
 
+// A node shapes the connections of neurons in the same way.
+#[doc(hidden)]
+pub use {
+    faults::Delays,
+    shaped_stream::{PIECE_BYTES, PIPE_BYTES},
+};
+
 // The names that the first release had.
 #[doc(hidden)]
 pub use {

@@ -46,10 +46,10 @@ use tokio::{
 
 /// The maximum number of delayed bytes per stream. At the longest latency (one second) this allows 2 Mibit/s. The total
 /// memory use stays small: a connection has at most 64 streams, and an honest peer keeps only three streams open.
-const PIPE_BYTES: usize = 256 * 1024;
+pub const PIPE_BYTES: usize = 256 * 1024;
 
 /// A longer write is divided into pieces of this length, each with its own delay.
-const PIECE_BYTES: usize = 32 * 1024;
+pub const PIECE_BYTES: usize = 32 * 1024;
 
 struct Piece {
     due: Instant,

@@ -151,7 +151,7 @@ impl Call {
             | BatchSetWeights { .. } | BatchCommitWeights { .. } | AssociateEvmKey { .. }
             | EnableVotingPowerTracking { .. } | DisableVotingPowerTracking { .. } | ForceSetBalance { .. }
             | AddCollateral { .. } | SetMinCollateral { .. } | PowRegister { .. } | TrimNullUids { .. }
-            | ClaimRootWithHotkey { .. } | StakeIntoBasket { .. } => return None,
+            | ClaimRootWithHotkey { .. } | StakeIntoBasket { .. } | DevRegisterAt { .. } => return None,
         })
     }
 

@@ -223,10 +223,10 @@ fn execute(state: &mut Overlay<'_>, block: &BlockContext, caller: Origin<'_>, ca
         Call::SetEmissionSplit { netuid, slots } => split::replace(state, now, caller, *netuid, slots),
 
         Call::BurnedRegister { netuid, hotkey } => {
-            register::burned_register(state, block, origin, *netuid, hotkey, Tao::MAX)
+            register::burned_register(state, block, origin, (*netuid, None), hotkey, Tao::MAX)
         }
         Call::RegisterLimit { netuid, hotkey, limit } => {
-            register::burned_register(state, block, origin, *netuid, hotkey, *limit)
+            register::burned_register(state, block, origin, (*netuid, None), hotkey, *limit)
         }
         Call::RootRegister { hotkey } => register::root_register(state, now, origin, hotkey),
         Call::Register { netuid, block_number, nonce, work, coldkey } => {
@@ -387,6 +387,9 @@ fn execute(state: &mut Overlay<'_>, block: &BlockContext, caller: Origin<'_>, ca
         }
         Call::DevSetStorage { items } => {
             storage::set_storage(state, block, items, |state, call| dispatch_as(state, block, caller, call))
+        }
+        Call::DevRegisterAt { netuid, uid, hotkey } => {
+            register::burned_register(state, block, origin, (*netuid, Some(*uid)), hotkey, Tao::MAX)
         }
         Call::DevSetMovingPrice { netuid, price } => {
             ensure(subnets::exists(state, *netuid), CallError::SubnetNotExists)?;

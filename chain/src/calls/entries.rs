@@ -68,6 +68,7 @@ pub fn can_have_entries(call: &Call) -> bool {
             | Call::RootRegister { .. }
             | Call::BurnedRegister { .. }
             | Call::RegisterLimit { .. }
+            | Call::DevRegisterAt { .. }
             | Call::TrimSubnet { .. }
             | Call::SetParam { .. }
     );

@@ -39,6 +39,7 @@ pub(super) fn added_hotkey(
         | Call::SetColdkeyAutoStakeHotkey { hotkey, .. }
         | Call::BurnedRegister { hotkey, .. }
         | Call::RegisterLimit { hotkey, .. }
+        | Call::DevRegisterAt { hotkey, .. }
         | Call::PowRegister { hotkey, .. }
         | Call::RootRegister { hotkey }
         | Call::RegisterNetwork { hotkey }

@@ -36,12 +36,13 @@ pub(super) struct Work {
     pub(super) seal: Hash,
 }
 
-/// Registers a hotkey of `origin` on a subnet, unless the price is above `limit`.
+/// Registers a hotkey of `origin` on a subnet, unless the price is above `limit`. Only a development call names
+/// the `uid`.
 pub(super) fn burned_register(
     state: &mut Overlay<'_>,
     block: &BlockContext,
     origin: &AccountId,
-    netuid: u16,
+    (netuid, uid): (u16, Option<u16>),
     hotkey: &AccountId,
     limit: Tao,
 ) -> CallResult {
@@ -62,7 +63,7 @@ pub(super) fn burned_register(
     ensure(funds >= total, CallError::NotEnoughBalanceToStake)?;
     check_hotkey(hotkey)?;
     ensure(stakes::is_new_or_owned(state, hotkey, origin), CallError::NonAssociatedColdKey)?;
-    let slot = choose_slot(state, netuid, now)?;
+    let slot = uid.map_or_else(|| choose_slot(state, netuid, now), |uid| named_slot(state, netuid, uid))?;
     stakes::own(state, hotkey, origin);
     let paid = match charge {
         Some(charge) => collateral::pay(state, block, position, charge)?,
@@ -82,6 +83,14 @@ pub(super) fn burned_register(
     });
     events.extend(paid);
     Ok(events)
+}
+
+/// The slot with this UID, unless it is free or the subnet's owner hotkey holds it.
+fn named_slot(state: &dyn StateRead, netuid: u16, uid: u16) -> Result<SlotChoice, CallError> {
+    let holder = neurons::neurons(state, netuid).get(usize::from(uid)).map(|neuron| neuron.hotkey);
+    let owner = subnets::subnet(state, netuid).and_then(|subnet| subnet.owner_hotkey);
+    ensure(holder.is_some() && holder != owner, CallError::NoNeuronIdAvailable)?;
+    Ok(SlotChoice::Of(uid))
 }
 
 /// Buys alpha with the price of a registration, and destroys it (rule 1).

@@ -471,6 +471,7 @@ fn neurons() -> Vec<Row> {
     vec![
         row("//Two", Call::BurnedRegister { netuid, hotkey }),
         row("//Two", Call::RegisterLimit { netuid, hotkey, limit: Tao::whole(100) }),
+        row("//Two", Call::DevRegisterAt { netuid, uid: 7, hotkey }),
         row("//Two", Call::RootRegister { hotkey }),
         row("//Two", work),
         row("//m1", Call::ServeAxon { netuid, axon }),

@@ -9,6 +9,7 @@ use super::{
 use crate::{
     api_error::ApiError,
     driver::Request,
+    neuron_links,
     proto::{self, chain_server::Chain},
     store::View,
     telemetry,
@@ -93,6 +94,7 @@ grpc_service! {
 
     async fn submit_transaction(service, request: SubmitTransactionRequest) -> proto::SubmitTransactionReply {
         let transaction = Box::new(convert::transaction(&request.transaction)?);
+        neuron_links::check_call(&transaction).inspect_err(|error| crate::refusals::log(&transaction.body, error))?;
         let id = transaction.id().to_string();
         let logged = service.context.genesis.is_dev().then(|| transaction.body.clone());
         let submitted = service.context.ask(|reply| Request::Submit { transaction, reply }).await?;
@@ -109,6 +111,9 @@ grpc_service! {
         let _permits = service.batch_room.acquire_many(request.transactions.len() as u32).await;
         let decoded = request.transactions.iter().map(|bytes| convert::transaction(bytes).map(Box::new));
         let transactions = decoded.collect::<Result<Vec<_>, _>>()?;
+        for one in &transactions {
+            neuron_links::check_call(one).inspect_err(|error| crate::refusals::log(&one.body, error))?;
+        }
         let room = service.context.requests.reserve_many(transactions.len()).await;
         let mut answers = Vec::new();
         for (permit, transaction) in room.map_err(|_| ApiError::stopping())?.zip(transactions) {

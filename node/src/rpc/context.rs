@@ -14,6 +14,7 @@ use crate::{
     api_error::ApiError,
     connections::{CLIENT, ConnectionLimiter, locked},
     driver,
+    neuron_links::NeuronLinks,
     store::{Checkpoints, Reader, Revert, View},
     telemetry::{Metrics, Progress},
 };
@@ -59,6 +60,7 @@ pub(crate) struct Context {
     pub(crate) peers: watch::Receiver<Vec<NodeId>>,
     /// The link faults of this node.
     pub(crate) links: FaultControl,
+    pub(crate) neuron_links: NeuronLinks,
     /// Requests to the driver.
     pub(crate) requests: mpsc::Sender<driver::Request>,
     pub(crate) checkpoints: Checkpoints,
@@ -378,6 +380,7 @@ pub(crate) fn without_driver() -> (tempfile::TempDir, Arc<Context>, Arc<StateRea
         metrics: Metrics::new(Default::default()),
         peers: watch::channel(Vec::new()).1,
         links: FaultControl::new(Default::default()).expect("no faults"),
+        neuron_links: NeuronLinks::new(watch::channel(Default::default()).1),
         requests: mpsc::channel(1).0,
         checkpoints: Checkpoints::of(folder.path()),
         reverts: mpsc::channel(1).0,

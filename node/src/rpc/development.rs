@@ -1,5 +1,5 @@
-//! The services `taonet.v1.Development` and `taonet.v1.Links`: they control block production and simulated network
-//! faults.
+//! The services `taonet.v1.Development`, `taonet.v1.Links` and `taonet.v1.NeuronLinks`: they control block production
+//! and simulated network faults.
 //!
 //! Rules:
 //! 1. These services refuse every request unless the genesis marks the network as a development network.
@@ -16,7 +16,10 @@ use crate::{
     api_error::{ApiError, quoted},
     driver::{ControlStatus, Request},
     links::{from_proto, to_proto},
-    proto::{self, development_server::Development, links_server::Links, mine_request::Until},
+    proto::{
+        self, development_server::Development, links_server::Links, mine_request::Until,
+        neuron_links_server::NeuronLinks,
+    },
     store::{CheckpointInfo, MAX_CHECKPOINTS, Revert, View, is_valid_name},
 };
 use taonet_chain::{Code, ledger::subnets};
@@ -261,5 +264,20 @@ grpc_service! {
         links.set(from_proto(&request)?).map_err(invalid)?;
         tracing::info!("{} links have faults now, as a client requested", request.links.len());
         Ok(to_proto(&links.get()))
+    }
+}
+
+grpc_service! {
+    impl NeuronLinks for Service;
+
+    async fn get_neuron_links(service, _: GetNeuronLinksRequest) -> proto::NeuronLinkList {
+        service.check_links()?;
+        Ok(service.context.neuron_links.get())
+    }
+
+    async fn set_neuron_links(service, request: NeuronLinkList) -> proto::NeuronLinkList {
+        service.check_links()?;
+        service.context.neuron_links.set(request)?;
+        Ok(service.context.neuron_links.get())
     }
 }

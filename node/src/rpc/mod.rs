@@ -27,7 +27,7 @@ pub use convert::arguments;
 pub(crate) use development::broken_checkpoint;
 pub(crate) use guard::{Guard, SCHEME, is_json};
 pub(crate) use history::History;
-pub(crate) use server::serve as serve_router;
+pub(crate) use server::{neurons, serve as serve_router};
 
 #[cfg(test)]
 mod fuzz;
@@ -35,7 +35,7 @@ mod fuzz;
 #[cfg(test)]
 pub(crate) use context::without_driver;
 
-use crate::{api_error::ApiError, config::ApiCredentials, driver, proto};
+use crate::{api_error::ApiError, config::ApiCredentials, driver, neuron_links::Port, proto};
 use axum::{
     Router,
     body::Body,
@@ -72,9 +72,17 @@ pub(crate) async fn serve<F: Future<Output = Response> + Send + 'static>(
         if is_json(&request) { json_rpc(request.into_body()).await } else { not_substrate().into_response() }
     });
     let batch_room = Arc::new(Semaphore::new(driver::MAX_WAITING_REQUESTS / 2));
-    let service = Service { context, reader, history, batch_room };
+    let service = Service { context: Arc::clone(&context), reader, history, batch_room };
     let router = router(service, root).await.layer(from_fn_with_state(guard, guard::check));
-    server::serve(listener, tls, router, limiter, stop).await;
+    // The ports of neurons have no TLS, so they must not offer what the common port protects with it.
+    let (has_tls, common) = (tls.is_some(), router.clone());
+    let of_neuron = move |link: &Arc<_>| match has_tls {
+        true => Router::new(),
+        false => common.clone().layer(from_fn_with_state(Arc::clone(link), neurons::admit)),
+    };
+    let links = (&context.neuron_links, Port::Api);
+    let of_neurons = neurons::serve(links, of_neuron, Arc::clone(&limiter), context.stopped());
+    tokio::join!(server::serve(listener, tls, router, limiter, stop), of_neurons);
 }
 
 /// Whether only this computer can reach a listener.
@@ -85,6 +93,7 @@ pub(crate) fn is_local(listener: &TcpListener) -> bool {
 async fn router(service: Service, root: MethodRouter) -> Router {
     use proto::{
         chain_server::ChainServer, development_server::DevelopmentServer, links_server::LinksServer,
+        neuron_links_server::NeuronLinksServer,
     };
     let context = Arc::clone(&service.context);
     let (reporter, health) = tonic_health::server::health_reporter();
@@ -94,6 +103,7 @@ async fn router(service: Service, root: MethodRouter) -> Router {
         .max_encoding_message_size(MAX_ANSWER_BYTES);
     let mut grpc = tonic::service::Routes::new(chain)
         .add_service(DevelopmentServer::new(service.clone()).max_decoding_message_size(MAX_REQUEST_BYTES))
+        .add_service(NeuronLinksServer::new(service.clone()).max_decoding_message_size(MAX_REQUEST_BYTES))
         .add_service(LinksServer::new(service).max_decoding_message_size(MAX_REQUEST_BYTES))
         .add_service(health);
     let reflection = tonic_reflection::server::Builder::configure()

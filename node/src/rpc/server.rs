@@ -8,6 +8,8 @@
 //! 3. HTTP/2 pings detect clients that disappeared, so that their streams end.
 //! 4. A server with TLS answers every plain HTTP request with an error that asks for TLS.
 
+pub(crate) mod neurons;
+
 use super::guard::Protocol;
 use crate::{
     api_error::ApiError,

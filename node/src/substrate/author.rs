@@ -97,12 +97,17 @@ impl Endpoint {
         let birth = move |view: &View<'_>| {
             let last = view.head()?.height;
             let height = era.map_or(0, |era| era.birth(last));
-            Ok((height, blocks::hash(view, &endpoint.context, height)?, Form::of(view)))
+            Ok((
+                height,
+                blocks::hash(view, &endpoint.context, height)?,
+                Form::of(view),
+                endpoint.version_raise(last),
+            ))
         };
-        let (birth, birth_hash, form) = self.read(birth).await?;
+        let (birth, birth_hash, form, raise) = self.read(birth).await?;
         let extrinsic = Extrinsic {
             genesis: self.context.genesis_hash,
-            spec_version: form.spec_version(),
+            spec_version: form.spec_version() + raise,
             birth,
             birth_hash: birth_hash.unwrap_or_default(),
             bytes,
@@ -117,6 +122,10 @@ impl Endpoint {
 
     /// Puts a transaction into the mempool (rule 2).
     async fn add(&self, transaction: &Transaction) -> Answer<()> {
+        if let Some(Err(error)) = self.neuron.as_ref().map(|link| link.check_call(transaction)) {
+            refusals::log(&transaction.body, &error);
+            return Err(refused(&error));
+        }
         let submitted = Box::new(transaction.clone());
         match self.context.ask(|reply| Request::Submit { transaction: submitted, reply }).await? {
             Ok(()) | Err(taonet_consensus::Error::Known) => Ok(()),

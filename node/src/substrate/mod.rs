@@ -12,6 +12,7 @@ mod author;
 mod blocks;
 mod client;
 mod errors;
+mod faults;
 mod finality;
 mod methods;
 mod params;
@@ -30,6 +31,7 @@ use crate::{
     connections::{ConnectionLimiter, Limits},
     ethereum,
     json_rpc::hex_text,
+    neuron_links::NeuronLink,
     rpc::{Context, History, Shared, StateReader},
     store::Results,
 };
@@ -66,6 +68,7 @@ impl Options {
 }
 
 /// The parts of the node that the endpoint uses.
+#[derive(Clone)]
 pub(crate) struct Endpoint {
     runtime: &'static dyn Runtime,
     context: Arc<Context>,
@@ -75,6 +78,8 @@ pub(crate) struct Endpoint {
     /// The addresses on which the node listens for peers.
     listening: Vec<Address>,
     limiter: Arc<ConnectionLimiter>,
+    /// The neuron whose own port this is.
+    neuron: Option<Arc<NeuronLink>>,
 }
 
 impl Endpoint {
@@ -85,7 +90,7 @@ impl Endpoint {
         listening: Vec<Address>,
     ) -> Endpoint {
         let limiter = ConnectionLimiter::new(Limits { connections_per_address, ..server::LIMITS });
-        Endpoint { runtime, context, reader, history, ethereum, listening, limiter }
+        Endpoint { runtime, context, reader, history, ethereum, listening, limiter, neuron: None }
     }
 }
 

@@ -10,7 +10,8 @@ use super::{Endpoint, finality, session::Session};
 use crate::{
     api_error::ApiError,
     connections::{CLIENT, Connection, Limits, Stream},
-    rpc::{self, MAX_ANSWER_BYTES},
+    neuron_links::Port,
+    rpc::{self, MAX_ANSWER_BYTES, neurons},
 };
 use axum::{
     Extension, Router,
@@ -19,7 +20,7 @@ use axum::{
     http::{HeaderValue, Method, StatusCode, Version, header},
     response::{IntoResponse, Response},
 };
-use futures::future::join_all;
+use futures::future::{OptionFuture, join_all};
 use hyper_util::rt::TokioIo;
 use std::sync::Arc;
 use tokio::net::TcpListener;
@@ -50,15 +51,23 @@ pub(super) const LIMITS: Limits = Limits {
 
 /// Serves clients on the listeners until the driver has ended.
 pub(crate) async fn serve(listeners: Vec<(TcpListener, rpc::Guard)>, endpoint: Arc<Endpoint>) {
-    let serve = |(listener, guard)| {
-        let (limiter, stop) = (Arc::clone(&endpoint.limiter), endpoint.context.stopped());
+    let Endpoint { context, limiter, .. } = &*endpoint;
+    let of_neurons = listeners.first().map(|&(_, guard)| {
         let endpoint = Arc::clone(&endpoint);
-        let handler = move |Extension(connection): Extension<Arc<Connection>>, request: Request| {
-            handle(Session { endpoint, connection }, guard, request)
-        };
-        rpc::serve_router(listener, None, Router::new().fallback(handler), limiter, stop)
+        let router = move |link: &Arc<_>| router(Arc::new(endpoint.of_neuron(link)), guard);
+        neurons::serve((&context.neuron_links, Port::Sdk), router, Arc::clone(limiter), context.stopped())
+    });
+    let serve = |(listener, guard)| {
+        let router = router(Arc::clone(&endpoint), guard);
+        rpc::serve_router(listener, None, router, Arc::clone(limiter), context.stopped())
     };
-    join_all(listeners.into_iter().map(serve)).await;
+    tokio::join!(join_all(listeners.into_iter().map(serve)), OptionFuture::from(of_neurons));
+}
+
+fn router(endpoint: Arc<Endpoint>, guard: rpc::Guard) -> Router {
+    Router::new().fallback(move |Extension(connection): Extension<Arc<Connection>>, request: Request| {
+        handle(Session { endpoint, connection }, guard, request)
+    })
 }
 
 pub(super) async fn handle(session: Session, guard: rpc::Guard, request: Request) -> Response {
@@ -70,6 +79,13 @@ pub(super) async fn handle(session: Session, guard: rpc::Guard, request: Request
         let needs_token = name == "TokenNeeded" && !is_upgrade;
         let code = if needs_token { StatusCode::UNAUTHORIZED } else { StatusCode::FORBIDDEN };
         return (code, format!("{sentence}\n{remedy}\n")).into_response();
+    }
+    // The requests in the body of a message are counted one by one, unless the whole message is refused.
+    let is_limited = session.endpoint.neuron.as_ref().is_some_and(|link| link.retry_after().is_some());
+    if (is_upgrade || is_limited)
+        && let Err(limited) = session.endpoint.admit()
+    {
+        return neurons::too_many_requests(request.headers(), limited);
     }
     let origin = request.headers().get(header::ORIGIN).cloned();
     let mut response = match *request.method() {

@@ -8,7 +8,7 @@
 //!    subscriptions.
 
 use super::{
-    Endpoint, errors,
+    Endpoint, errors, faults,
     params::Params,
     subscriptions::{Subscriptions, is_subscription},
 };
@@ -123,6 +123,7 @@ impl Session {
     }
 
     async fn answer(&self, request: &Value, subscriptions: Option<&mut Subscriptions>) -> Answer {
+        self.endpoint.admit().map_err(faults::limit_exceeded)?;
         let method = request["method"].as_str().unwrap_or_default();
         if ethereum::is_method(method) {
             return match subscriptions.filter(|_| matches!(method, "eth_subscribe" | "eth_unsubscribe")) {

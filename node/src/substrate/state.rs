@@ -3,7 +3,7 @@
 use super::{
     Endpoint, Runtime,
     blocks::{self, At},
-    errors, hex_text,
+    errors, faults, hex_text,
     params::{Params, as_hash, as_number},
 };
 use crate::{
@@ -47,22 +47,27 @@ impl WatchedKeys {
 
 impl Endpoint {
     pub(super) async fn state(self: &Arc<Self>, params: &Params<'_>) -> Answer {
-        let runtime = self.runtime;
+        let (runtime, endpoint) = (self.runtime, Arc::clone(self));
         let texts = |keys: Vec<Vec<u8>>| keys.iter().map(|key| hex_text(key)).collect();
         let answer = match params.method {
             "state_getRuntimeVersion" => {
-                self.require_state(params.block(0)?).await?;
-                return self.runtime_version().await;
+                return self.runtime_version(self.require_state(params.block(0)?).await?).await;
             }
             "state_getMetadata" => {
-                self.require_state(params.block(0)?).await?;
+                let height = self.require_state(params.block(0)?).await?;
                 // Encoding this long answer must not block tokio's threads, which serve all clients.
-                self.at(None, move |at| Ok(hex_text(&runtime.metadata_at(at, 14).unwrap_or_default()).into()))
+                self.at(None, move |at| {
+                    let metadata = runtime.metadata_at(at, 14).unwrap_or_default();
+                    Ok(hex_text(&endpoint.with_version(at, height, metadata)?).into())
+                })
             }
             "state_call" => {
                 let (name, arguments) =
                     (params.required(0, "text", Value::as_str)?.to_owned(), params.bytes(1)?);
                 self.at(params.block(2)?, move |at| match runtime.call(at, &name, &arguments) {
+                    Ok(result) if faults::has_version(&name) => {
+                        Ok(hex_text(&endpoint.with_version(at, at.height, result)?).into())
+                    }
                     Ok(result) => Ok(hex_text(&result).into()),
                     Err(error) => Err(errors::failed_call(&name, &error)),
                 })
@@ -110,11 +115,14 @@ impl Endpoint {
         answer.await?
     }
 
-    /// What tools need to decode the state and to sign. It is the same after every block.
-    pub(super) async fn runtime_version(self: &Arc<Self>) -> Answer {
+    /// What tools need to decode the state and to sign. Without a fault, it is the same at every height.
+    pub(super) async fn runtime_version(self: &Arc<Self>, height: u64) -> Answer {
         type Version = (String, String, u32, u32, u32, Vec<([u8; 8], u32)>, u32, u8);
-        let runtime = self.runtime;
-        let bytes = self.at(None, move |at| runtime.call(at, "Core_version", &[])).await??;
+        let endpoint = Arc::clone(self);
+        let read = move |at: &At<'_>| {
+            endpoint.with_version(at, height, endpoint.runtime.call(at, "Core_version", &[])?)
+        };
+        let bytes = self.at(None, read).await??;
         let (name, implementation, authoring, spec, version, apis, transaction, system) =
             Version::decode(&mut &*bytes).map_err(|error| RpcError::new(-32603, error.to_string()))?;
         let apis: Vec<Value> = apis.iter().map(|(id, version)| json!([hex_text(id), version])).collect();
@@ -208,8 +216,14 @@ impl Endpoint {
     }
 
     fn height(&self, view: &View<'_>, block: Option<Hash>) -> Answer<u64> {
-        blocks::height(view, &self.context, block)?
-            .ok_or_else(|| errors::unknown_block(block.unwrap_or_default()))
+        let height = blocks::height(view, &self.context, block)?
+            .ok_or_else(|| errors::unknown_block(block.unwrap_or_default()))?;
+        if let Some(link) = self.neuron.as_ref().filter(|_| block.is_some())
+            && let Err(advice) = link.check_state(view.head()?.height.saturating_sub(height))
+        {
+            return Err(self.discarded(view, height)?.with_data(advice));
+        }
+        Ok(height)
     }
 
     fn discarded(&self, view: &View<'_>, height: u64) -> Answer<RpcError> {

@@ -60,8 +60,8 @@ enum Topic {
     Extrinsic(Watched),
     /// An extrinsic is in this block, and will be reported as finalized at this time.
     Finality(Watched, Hash, Instant),
-    /// The version of the metadata, which never changes while the node runs.
-    Version,
+    /// The version of the runtime, with its raise that was reported last. Only a fault changes it.
+    Version(Option<u32>),
     Ethereum(Filter),
     /// Everything has been reported.
     Ended,
@@ -98,7 +98,6 @@ impl Subscriptions {
         for one in &mut self.all {
             match &mut one.topic {
                 Topic::Ethereum(filter) => filter.revert(height),
-                Topic::Version => {}
                 _ => one.next = height,
             }
         }
@@ -118,7 +117,7 @@ impl Subscriptions {
                 ("author_extrinsicUpdate", Topic::Extrinsic(Watched::new(&transaction)))
             }
             "state_subscribeStorage" => ("state_storage", self.storage(params.keys(0)?)?),
-            "state_subscribeRuntimeVersion" => ("state_runtimeVersion", Topic::Version),
+            "state_subscribeRuntimeVersion" => ("state_runtimeVersion", Topic::Version(None)),
             "chain_subscribeNewHeads" => ("chain_newHead", Topic::Heads),
             "chain_subscribeAllHeads" => ("chain_allHead", Topic::Heads),
             "chain_subscribeFinalizedHeads" => ("chain_finalizedHead", Topic::Heads),
@@ -204,9 +203,13 @@ impl Subscriptions {
     async fn news(&mut self, one: &mut Subscription, height: u64) -> Answer<Vec<Value>> {
         let (endpoint, next, after) = (Arc::clone(&self.endpoint), one.next, height.saturating_add(1));
         match &mut one.topic {
-            Topic::Version => {
-                one.next = u64::MAX;
-                Ok(vec![endpoint.runtime_version().await?])
+            Topic::Version(reported) => {
+                one.next = after;
+                let raise = endpoint.version_raise(height);
+                match reported.replace(raise) == Some(raise) {
+                    true => Ok(Vec::new()),
+                    false => Ok(vec![endpoint.runtime_version(height).await?]),
+                }
             }
             Topic::Heads => {
                 one.next = after.min(next.saturating_add(MAX_REPORTED));

@@ -168,6 +168,25 @@ impl Faults {
     }
 }
 
+/// Describes the faults of a link: `latency 40 ms ± 10 ms, loss 1 %`.
+pub(crate) fn describe(link: &Link) -> String {
+    let (latency, jitter) = (link.latency_ms, link.jitter_ms);
+    let parts = [
+        (link.status != LinkStatus::Open).then(|| status_name(link.status).to_owned()),
+        (latency + jitter > 0).then(|| format!("latency {latency} ms ± {jitter} ms")),
+        (link.loss_ppm > 0).then(|| format!("loss {} %", f64::from(link.loss_ppm) / 10_000.0)),
+    ];
+    parts.into_iter().flatten().collect::<Vec<_>>().join(", ")
+}
+
+pub(crate) fn status_name(status: LinkStatus) -> &'static str {
+    match status {
+        LinkStatus::Open => "open",
+        LinkStatus::Mute => "mute",
+        LinkStatus::Cut => "cut",
+    }
+}
+
 /// All ordered pairs of different nodes.
 fn pairs(nodes: usize) -> impl Iterator<Item = (usize, usize)> {
     (0..nodes).flat_map(move |from| (0..nodes).filter(move |&to| to != from).map(move |to| (from, to)))

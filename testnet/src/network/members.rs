@@ -8,6 +8,7 @@
 mod loopback;
 mod neurons;
 mod nodes;
+pub(crate) mod replaced;
 
 pub use neurons::{AddedNeuron, NewNeuron};
 
@@ -18,6 +19,7 @@ use super::{
         time::TimeControl,
     },
     links::Quorum,
+    neuron_links::ports,
     node::{self, NodeState, failure, system_failure},
     plan::Preset,
     process::{Process, Writers},
@@ -68,7 +70,7 @@ impl Record {
                 self.remove_node(index).await?;
             }
         }
-        Ok(())
+        ports::refresh(self).await
     }
 
     /// Reads the record again if another command has added or removed a node or a neuron. Returns whether one has.

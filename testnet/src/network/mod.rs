@@ -52,6 +52,7 @@ pub(crate) mod blocks;
 mod key;
 pub mod links;
 pub mod members;
+pub(crate) mod neuron_links;
 pub mod neurons;
 pub mod node;
 pub mod plan;
@@ -188,6 +189,7 @@ impl Running {
             if !options.held {
                 blocks::sales::start(&network.record, options.setup.as_ref())?;
             }
+            neuron_links::ports::open_all(&network.record).await?;
             if !network.runs_neurons() {
                 return Ok(network);
             }

@@ -18,6 +18,7 @@
 
 use super::{
     key,
+    neuron_links::ports::{self, OwnLink},
     node::{NodeState, failure, not_running, request_failure, stuck, system_failure},
     process::{Ports, Process, stop_all, wait_until},
     programs::{sdk, shim, wallet, wrapper},
@@ -200,8 +201,12 @@ pub(super) fn start(network: &Record, index: usize) -> io::Result<Option<Process
 pub(super) fn command(network: &Record, index: usize) -> io::Result<std::process::Command> {
     let neuron = network.neurons.get(index).ok_or(io::ErrorKind::NotFound)?;
     let (before, from) = network.nodes.split_at(index % network.nodes.len().max(1));
-    let (rpc, access): (Vec<String>, Vec<Access>) =
-        from.iter().chain(before).map(NodeRecord::api_access).unzip();
+    let own = OwnLink::of(neuron).unwrap_or_default();
+    let api_access = |node: &NodeRecord| {
+        let (common, access) = node.api_access();
+        (own.rpc(node).unwrap_or(common), access)
+    };
+    let (rpc, access): (Vec<String>, Vec<Access>) = from.iter().chain(before).map(api_access).unzip();
     // One token and one certificate are enough, because all nodes of a network share them.
     let access = access.into_iter().next().unwrap_or_default();
     let dir = neuron.log.parent().ok_or(io::ErrorKind::NotFound)?;
@@ -332,6 +337,9 @@ pub async fn restart(network: &mut Record, index: usize) -> Result<(Client, u64)
     let node = network.nodes.iter().find(|node| NodeState::of(node.process) == NodeState::Running);
     let none = || request_failure(ApiError::not_found("no node runs", &network.how_to_resume()));
     let client = node.ok_or_else(none)?.connect().await.map_err(request_failure)?;
+    if neuron.program.is_some() && !neuron.is_idle() || OwnLink::of(neuron).is_some() {
+        ports::open(network, &[neuron]).await?;
+    }
     let _lock = lock_for_restart(neuron)?;
     let nonce = replace_process(network, index, &client).await;
     for name in [KILLED, RESTARTING] {

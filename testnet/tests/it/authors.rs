@@ -98,8 +98,12 @@ fn a_custom_program_gets_its_settings_and_ends_with_the_network() {
 
     let log = fs::read_to_string(text(miner, "log")).expect("its log is kept");
     let told: Vec<&str> = log.trim().split('|').collect();
-    let all = network["nodes"].as_array().expect("nodes").iter().map(|node| text(node, "rpc"));
-    assert_eq!(told[0].split(',').collect::<BTreeSet<_>>(), all.collect(), "{log}");
+    let name_at = |rpc| text(&home.json(&["query", "status", "--json", "--rpc", rpc]), "name").to_owned();
+    assert_eq!(
+        told[0].split(',').map(name_at).collect::<BTreeSet<_>>(),
+        ["n0".into(), "n1".into()].into(),
+        "{log}"
+    );
     assert_eq!(told[1], "1", "{log}");
     let key = Path::new(told[2]);
     assert_eq!(fs::metadata(key).expect("a key file").permissions().mode() & 0o777, 0o600);

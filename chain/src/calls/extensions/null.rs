@@ -29,7 +29,9 @@ const MAX_NULL_SEALED_BYTES: usize = 32 * 1024;
 /// Counts the neurons that a registration or a trim reads. The fixed cost of these calls covers only [`MAX_UIDS`].
 pub(in crate::calls) fn count_neurons(state: &dyn StateRead, call: &Call, meter: &mut CostMeter) {
     let (netuid, cost) = match *call {
-        Call::BurnedRegister { netuid, .. } | Call::RegisterLimit { netuid, .. } => (netuid, 2),
+        Call::BurnedRegister { netuid, .. }
+        | Call::RegisterLimit { netuid, .. }
+        | Call::DevRegisterAt { netuid, .. } => (netuid, 2),
         Call::TrimSubnet { netuid, .. } => (netuid, 10),
         _ => return,
     };

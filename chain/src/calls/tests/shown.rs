@@ -72,6 +72,7 @@ fn public_part(mut call: Call) -> Call {
         Call::SetCommitment { fields, .. } => {
             *fields = fields.iter().map(|field| Field::from(Data::from(field))).collect();
         }
+        &mut Call::DevRegisterAt { netuid, hotkey, .. } => return Call::BurnedRegister { netuid, hotkey },
         Call::Batch { calls, .. } => calls.iter_mut().for_each(inner),
         Call::Proxy { call, .. } | Call::ProxyAnnounced { call, .. } => inner(call),
         _ => {}

@@ -1,7 +1,8 @@
 //! The way back: each call of this network in the public network's encoding, as blocks show it.
 //!
 //! Rules:
-//! 1. A call is shown as the public network's call that is translated into it. `min_received` is left out.
+//! 1. A call is shown as the public network's call that is translated into it. `min_received` is left out, and
+//!    so is the UID of `dev_register_at`.
 //! 2. If there is no such call, or it cannot hold the arguments, the call belongs to the pallet `Taonet`.
 
 use super::{
@@ -95,6 +96,7 @@ shown! {
         disable_voting_power_tracking = DisableVotingPowerTracking { netuid };
 
         burned_register = BurnedRegister { netuid, hotkey };
+        burned_register = DevRegisterAt { netuid, hotkey };
         root_register = RootRegister { hotkey };
         register_limit = RegisterLimit { netuid, hotkey, limit };
         pow_register = PowRegister { netuid, work_block, nonce, work, hotkey };

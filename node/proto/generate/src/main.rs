@@ -21,6 +21,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     fs::create_dir_all(&written)?;
     tonic_prost_build::configure()
         .type_attribute(".", "#[derive(serde::Serialize)]")
+        .type_attribute(".taonet.v1.NeuronFaults", "#[derive(serde::Deserialize)]")
         // In Rust, the former names of these two messages are aliases of the new ones.
         .extern_path(".taonet.v1.ListTurnsRequest", "crate::proto::ListAuthoritySetChangesRequest")
         .extern_path(".taonet.v1.Turns", "crate::proto::AuthoritySetChanges")

@@ -5,6 +5,7 @@ use crate::{
     cli::output::{CliError, EXIT_USAGE, remark},
     network::{
         Options, hosts,
+        neuron_links::ports::OwnLink,
         node::NodeState,
         record::{Home, NodeRecord, Record},
     },
@@ -119,7 +120,18 @@ pub(crate) fn record(global: &Global) -> Option<Record> {
     let Some(address) = address else { return find(global.network.as_deref()).ok() };
     let socket = |url: &str| url.trim_end_matches('/').rsplit('/').next().map(str::to_owned);
     let has_node = |record: &Record| record.nodes.iter().any(|node| socket(&node.rpc) == socket(address));
-    Home::find().records().into_iter().filter(has_node).max_by_key(Record::is_running)
+    // A neuron's program has addresses of its own.
+    let has_link = |record: &Record| {
+        let mut links = record.neurons.iter().filter_map(OwnLink::of);
+        links.any(|own| {
+            record.nodes.iter().filter_map(|node| own.rpc(node)).any(|rpc| socket(&rpc) == socket(address))
+        })
+    };
+    Home::find()
+        .records()
+        .into_iter()
+        .filter(|one| has_node(one) || has_link(one))
+        .max_by_key(Record::is_running)
 }
 
 /// The text of a scenario or of a network file. `name` is the file's path, or the name of a bundled scenario.

@@ -67,6 +67,9 @@ pub(crate) struct Add {
     /// Do not wait for the neuron's first transaction, now or before a block
     #[arg(long, requires = "neuron")]
     no_wait: bool,
+    /// Take the UID of this neuron, as a newcomer does on a full subnet; `taonet net heal NAME` gives it back
+    #[arg(long, value_name = "NAME", requires = "neuron")]
+    replace: Option<String>,
 }
 
 impl Members {
@@ -107,6 +110,7 @@ impl Add {
         (new.is_validator, new.netuid, new.sdk, new.no_wait) =
             (self.validator, self.netuid, self.sdk, self.no_wait);
         (new.policy, new.coldkey, new.stake) = (self.policy, self.coldkey, self.stake);
+        new.replaces = self.replace;
         let mut screen = output.screen();
         screen.status(&format!(" registering {}, and waiting until it works", new.name));
         let added = record.add_neuron(&new).await;

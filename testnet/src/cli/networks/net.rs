@@ -13,6 +13,8 @@
 //! 6. If the action fails for one process, the command continues with the others.
 //! 7. `restart` starts all neurons before it waits for any of them, because a validator only works once its miners run.
 
+mod neuron_faults;
+
 use super::{
     members::Members,
     status::{statuses, why_no_blocks},
@@ -27,7 +29,8 @@ use crate::{
     },
     network::{
         blocks::health::Health,
-        links::{Change, Faults, Quorum},
+        links::{Change, Faults, Quorum, describe, status_name},
+        neuron_links::{self, ports},
         neurons,
         node::{self, Node, NodeState},
         process::Process,
@@ -38,6 +41,7 @@ use crate::{
     screen::Screen,
 };
 use clap::{Args, Subcommand};
+use neuron_faults::NeuronArgs;
 use serde_json::{Value, json};
 use std::{process::ExitCode, time::Instant};
 use taonet_consensus::{Link, LinkStatus};
@@ -46,7 +50,7 @@ use taonet_subnets::values;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Net {
-    /// Show the nodes and every link with a fault
+    /// Show the nodes, the requests of programs, and every fault
     Show,
     #[command(flatten)]
     Members(Members),
@@ -60,13 +64,16 @@ pub(crate) enum Net {
         #[arg(required = true, value_name = "NODES [/ NODES]...")]
         groups: Vec<String>,
     },
-    /// Open every cut or muted link, and wait until all nodes agree again
+    /// Open every cut or muted link, end the faults of the neurons' links, and wait until all nodes agree again
     Heal {
-        /// Remove latency, jitter and loss too
-        #[arg(long)]
+        /// Take back only the faults of these neurons, and give them their UIDs back
+        #[arg(value_name = "NEURONS", value_delimiter = ',')]
+        names: Vec<String>,
+        /// Also remove latency, jitter and loss between nodes, and give replaced neurons their UIDs back
+        #[arg(long, conflicts_with = "names")]
         all: bool,
     },
-    /// Make the link between two nodes slow, lossy or cut, in both directions
+    /// Make the link between two nodes, or that of a neuron to all nodes, slow, lossy, cut or faulty
     Link(LinkArgs),
 }
 
@@ -91,12 +98,12 @@ pub(crate) struct Names {
 
 #[derive(Debug, Args)]
 pub(crate) struct LinkArgs {
-    /// The first end of the link: a node, or `all`
+    /// The first end of the link: a node, `all`, or a neuron
     from: String,
     /// The other end of the link: a node, or `all`
     #[arg(default_value = "all")]
     to: String,
-    /// The delay of the link, such as 40ms; latency plus jitter must not exceed 1s
+    /// The delay of the link, such as 40ms; latency plus jitter must not exceed 1s, or 10s for a neuron
     #[arg(long, value_parser = time)]
     latency: Option<u64>,
     /// The random variation of the latency
@@ -108,7 +115,7 @@ pub(crate) struct LinkArgs {
     /// Cut the connection
     #[arg(long, group = "status")]
     cut: bool,
-    /// Hold back the messages that FROM sends; FROM still receives messages
+    /// Hold back the messages that FROM sends; a node still receives messages, and a neuron does not
     #[arg(long, group = "status")]
     mute: bool,
     /// Reopen a link that is cut or muted
@@ -120,6 +127,8 @@ pub(crate) struct LinkArgs {
     /// The random seed for jitter and loss
     #[arg(long)]
     seed: Option<u64>,
+    #[command(flatten)]
+    of_neuron: NeuronArgs,
 }
 
 /// Parses a duration such as `40ms` or `0.5s`, and returns it in milliseconds.
@@ -163,6 +172,7 @@ impl Processes {
         if action == Action::Resume {
             // Send the link settings again, because a paused node has missed any changes.
             read(record)?.send(record).await?;
+            ports::refresh(record).await?;
         }
         done
     }
@@ -183,15 +193,18 @@ impl Net {
             Net::Members(members) => return members.run(record, output).await,
             Net::Processes(processes) => processes.apply(&mut record, with_neurons, output).await?,
             Net::Partition { groups } => cut(&record, &groups).await?,
-            Net::Heal { all } => heal(&record, all, output).await?,
-            Net::Link(link) => change(&record, link).await?,
+            Net::Heal { names, all } => heal(&record, names, all, output).await?,
+            Net::Link(link) => change(&mut record, link, output).await?,
         };
         let (faults, statuses) = (read(&record)?, statuses(&record).await);
         let (quorum, productions) = (Quorum::of(&record, &statuses), Productions::ask(&record).await);
         let mut value = as_json(&record, &faults, &statuses, quorum, &done);
         value["blocks"] = json!(productions.common().map(mode_name));
+        let (traffic, replaced) = (neuron_links::traffic(&record).await, record.replaced().await);
+        (value["neurons"], value["replaced"]) = (json!(traffic), json!(replaced));
         output.result(&value, || {
-            let what = if done.is_empty() { show(&record, &faults, &statuses) } else { done.clone() + "\n" };
+            let all = || show(&record, &faults, &statuses) + &neuron_faults::show(&traffic, &replaced);
+            let what = if done.is_empty() { all() } else { done.clone() + "\n" };
             what + &why_no_blocks((!starts_nodes).then_some(quorum), &productions)
         });
         Ok(())
@@ -222,7 +235,29 @@ async fn cut(record: &Record, groups: &[String]) -> Result<String, CliError> {
     Ok(format!("cut: {}{later}", sides.join(" / ")))
 }
 
-async fn heal(record: &Record, all: bool, output: Output) -> Result<String, CliError> {
+/// Heals the named neurons, or else the whole network.
+async fn heal(
+    record: &Record,
+    mut names: Vec<String>,
+    all: bool,
+    output: Output,
+) -> Result<String, CliError> {
+    names.iter().try_for_each(|name| neuron_links::position(record, name).map(drop))?;
+    let is_whole = names.is_empty();
+    if is_whole {
+        names = record.neurons.iter().map(|neuron| neuron.name.clone()).collect();
+    }
+    let mut lines = neuron_faults::heal(record, &names).await?;
+    if is_whole {
+        lines.push(heal_nodes(record, all, output).await?);
+    }
+    if all || !is_whole {
+        lines.extend(neuron_faults::give_uids_back(record, &names).await?);
+    }
+    Ok(if lines.is_empty() { format!("no fault to heal: {}", names.join(" ")) } else { lines.join("\n") })
+}
+
+async fn heal_nodes(record: &Record, all: bool, output: Output) -> Result<String, CliError> {
     let mut faults = if all { Faults::default() } else { read(record)? };
     faults.open(record.nodes.len());
     let started = Instant::now();
@@ -260,7 +295,7 @@ async fn heal(record: &Record, all: bool, output: Output) -> Result<String, CliE
     Ok(format!("healed: {} nodes {agreed}, after {seconds:.1} s{later}", nodes.len()))
 }
 
-async fn change(record: &Record, args: LinkArgs) -> Result<String, CliError> {
+async fn change(record: &mut Record, args: LinkArgs, output: Output) -> Result<String, CliError> {
     let status = match (args.cut, args.mute, args.open) {
         (true, ..) => Some(LinkStatus::Cut),
         (_, true, _) => Some(LinkStatus::Mute),
@@ -268,6 +303,24 @@ async fn change(record: &Record, args: LinkArgs) -> Result<String, CliError> {
         _ => None,
     };
     let change = Change { status, latency_ms: args.latency, jitter_ms: args.jitter, loss_ppm: args.loss };
+    if record.neurons.iter().any(|neuron| neuron.name == args.from) {
+        if args.to != "all" || args.one_way || args.seed.is_some() {
+            let hint = format!(
+                "Leave out the second name, --one-way and --seed: taonet net link {} --cut",
+                args.from
+            );
+            return Err(CliError::new(
+                "the faults of a neuron hold for all nodes and both directions",
+                &hint,
+            ));
+        }
+        return neuron_faults::change(record, &args.from, (change, args.of_neuron), output).await;
+    }
+    select_of(record, std::slice::from_ref(&args.from), record.members().count(), 0)?;
+    if args.of_neuron != NeuronArgs::default() {
+        let message = "--stall, --limit, --keep-states, --fail-next and --upgrade are faults of one neuron";
+        return Err(CliError::new(message, "Name a miner or a validator from `taonet status`."));
+    }
     if change == Change::default() && args.seed.is_none() {
         let hint = "Use one or more of: --latency 40ms --jitter 10ms --loss 1% --cut --mute --open";
         return Err(CliError::new("nothing to change", hint));
@@ -326,25 +379,6 @@ fn links(record: &Record, faults: &Faults) -> Vec<String> {
     faults.faulty_links().filter_map(line).collect()
 }
 
-/// Describes the faults of a link: `latency 40 ms ± 10 ms, loss 1 %`.
-fn describe(link: &Link) -> String {
-    let (latency, jitter) = (link.latency_ms, link.jitter_ms);
-    let parts = [
-        (link.status != LinkStatus::Open).then(|| name(link.status).to_owned()),
-        (latency + jitter > 0).then(|| format!("latency {latency} ms ± {jitter} ms")),
-        (link.loss_ppm > 0).then(|| format!("loss {} %", f64::from(link.loss_ppm) / 10_000.0)),
-    ];
-    parts.into_iter().flatten().collect::<Vec<_>>().join(", ")
-}
-
-fn name(status: LinkStatus) -> &'static str {
-    match status {
-        LinkStatus::Open => "open",
-        LinkStatus::Mute => "mute",
-        LinkStatus::Cut => "cut",
-    }
-}
-
 fn as_json(
     record: &Record,
     faults: &Faults,
@@ -361,7 +395,7 @@ fn as_json(
         let link = json!({
             "from": record.nodes.get(from).map(|node| &node.name),
             "to": record.nodes.get(to).map(|node| &node.name),
-            "status": name(link.status),
+            "status": status_name(link.status),
             "latency_ms": link.latency_ms,
             "jitter_ms": link.jitter_ms,
             "loss_ppm": link.loss_ppm,
@@ -440,6 +474,8 @@ impl Action {
                 Err(failure) => failed = failed.or(Some(failure)),
             }
         }
+        // A neuron that is cut off cannot show that it works.
+        starting.retain(|(index, _)| !neuron_links::is_cut_off(&record.neurons[*index]));
         for (index, (client, nonce)) in starting {
             let neuron = &record.neurons[index];
             screen.status(&format!(" waiting until {} works", neuron.name));

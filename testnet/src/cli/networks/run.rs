@@ -6,6 +6,7 @@ use crate::{
         output::{CliError, Outcome, Output, block_on, system},
     },
     network::{
+        neuron_links::ports,
         plan::Preset,
         programs::{sdk, shim},
         record::Record,
@@ -45,6 +46,12 @@ impl Run {
                 return Err(CliError::usage("--rpc names no network of this computer", hint));
             }
         };
+        let neuron = network.neurons.iter().find(|one| Some(&one.name) == self.neuron.as_ref());
+        if let Some(neuron) =
+            neuron.filter(|one| one.is_idle() && !self.command.is_empty() && network.is_running())
+        {
+            block_on(async { Ok(ports::open(&network, &[neuron]).await?) })?;
+        }
         let mut variables = variables(&network, self.neuron.as_deref())?;
         if network.is_stand_in() && !self.command.is_empty() {
             if block_on(async { Ok(network.accept_loopback().await?) })? {

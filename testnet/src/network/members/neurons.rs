@@ -5,7 +5,7 @@
 //! 2. Its coldkey pays for the registration, unless the hotkey has a UID already. On a full subnet it replaces one.
 //! 3. If its program fails at the start, the neuron is removed again. It keeps its UID for another attempt.
 
-use super::{Chain, signing_key};
+use super::{Chain, replaced::Replaced, signing_key};
 use crate::network::{
     key,
     neurons::{self, VALIDATOR},
@@ -54,6 +54,8 @@ pub struct NewNeuron {
     pub stake: Option<Tao>,
     /// Whether nothing waits for the neuron's first transaction, now or before a block.
     pub no_wait: bool,
+    /// The name of the neuron whose UID it takes. Only on a development network.
+    pub replaces: Option<String>,
 }
 
 impl NewNeuron {
@@ -136,7 +138,8 @@ impl Record {
         let lock = self.lock()?;
         self.check_new_name(&new.name)?;
         let chain = Chain::of(self).await?;
-        let netuid = chain.only_subnet(new.netuid).await?;
+        let old = self.neurons.iter().find(|one| Some(&one.name) == new.replaces.as_ref());
+        let netuid = chain.only_subnet(new.netuid.or(old.map(|old| old.netuid))).await?;
         let before = chain.client.metagraph(netuid).await?;
         let neuron = self.plan_neuron(new, netuid, &before)?;
         if self.is_stand_in() && !neuron.is_idle() {
@@ -151,7 +154,7 @@ impl Record {
                 "Remove one, or add this one without a program: --run \"\"",
             ));
         }
-        let added = chain.register(&neuron, new.stake, &before).await?;
+        let added = chain.register(&neuron, new, &before).await?;
 
         remove_folder(&self.dir.join(&new.name)).map_err(unwritable)?;
         let neuron = neurons::write(neuron, &self.dir, &mut Ports::default()).map_err(unwritable)?;
@@ -254,7 +257,7 @@ impl Chain {
     async fn register(
         &self,
         neuron: &NeuronRecord,
-        stake: Option<Tao>,
+        new: &NewNeuron,
         before: &Metagraph,
     ) -> Result<AddedNeuron, ApiError> {
         let (netuid, hotkey) = (neuron.netuid, neuron.account()?);
@@ -263,8 +266,14 @@ impl Chain {
             before.subnet.clone().unwrap_or_default(),
         );
         let registers = before.neurons.iter().all(|one| one.hotkey != neuron.hotkey);
-        let stake = stake.unwrap_or(if registers && neuron.role == VALIDATOR { STAKE } else { Tao::ZERO });
-        let mut calls = Vec::from_iter(registers.then_some(Call::BurnedRegister { netuid, hotkey }));
+        let stake =
+            new.stake.unwrap_or(if registers && neuron.role == VALIDATOR { STAKE } else { Tao::ZERO });
+        let chosen =
+            new.replaces.as_ref().map(|old| Replaced::plan(self, old, neuron, before)).transpose()?;
+        let mut calls = Vec::from_iter(registers.then_some(match chosen {
+            Some(Replaced { uid, .. }) => Call::DevRegisterAt { netuid, uid, hotkey },
+            None => Call::BurnedRegister { netuid, hotkey },
+        }));
         calls.extend((!stake.is_zero()).then_some(Call::AddStake { hotkey, netuid, amount: stake }));
         let price = Tao::new(if registers { subnet.burn } else { 0 });
         let mut needs = vec![(coldkey.account(), price.saturating_add(stake))];
@@ -275,6 +284,7 @@ impl Chain {
         needs.extend(key.map(|key| (customer_key(&key).account(), Tao::ZERO)));
         let funded = self.fund(&needs).await?;
         self.send(coldkey, calls).await?;
+        chosen.iter().try_for_each(|chosen| chosen.write(&self.record))?;
 
         let after = self.client.metagraph(netuid).await?;
         let own = after.neurons.iter().find(|one| one.hotkey == neuron.hotkey);

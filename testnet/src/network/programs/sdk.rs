@@ -19,6 +19,7 @@
 use super::wallet;
 use crate::network::{
     key::{self, account},
+    neuron_links::ports::OwnLink,
     stored::record::{NeuronRecord, Record},
 };
 use std::{ffi::OsString, path::Path};
@@ -174,7 +175,9 @@ pub(crate) const ENDPOINTS: [&str; 4] =
 /// The environment variables that configure btcli and the SDK. Some settings have several names, to cover all SDK
 /// releases.
 pub(crate) fn environment(network: &Record, neuron: &NeuronRecord) -> Vec<(&'static str, OsString)> {
-    let endpoint = network.nodes.iter().find_map(|node| node.substrate.clone()).unwrap_or_default();
+    let own = OwnLink::of(neuron).unwrap_or_default();
+    let common = || network.nodes.iter().find_map(|node| node.substrate.clone());
+    let endpoint = own.sdk_url().or_else(common).unwrap_or_default();
     let mut all: Vec<(&str, OsString)> =
         ENDPOINTS.into_iter().map(|name| (name, endpoint.clone().into())).collect();
     all.extend([
@@ -190,6 +193,7 @@ pub(crate) fn environment(network: &Record, neuron: &NeuronRecord) -> Vec<(&'sta
         ("BT_NETUID", neuron.netuid.to_string().into()),
         ("NETUID", neuron.netuid.to_string().into()),
     ]);
+    all.extend(own.sdk_ports(network).map(|ports| ("TAONET_SDK_PORTS", ports.into())));
     all.extend(neuron.axon_port.map(|port| ("BT_AXON_PORT", port.to_string().into())));
     all
 }

@@ -1,0 +1,111 @@
+"""Faults for one neuron, and the counts that show what they did."""
+
+from __future__ import annotations
+
+from abc import ABC, abstractmethod
+from dataclasses import dataclass, fields
+from datetime import timedelta
+from typing import Any
+
+from ._program import TaonetError
+from ._units import Duration, decimal, is_number
+
+
+@dataclass(frozen=True)
+class Hits:
+    """How often each fault has hit a neuron.
+
+    `cut` counts connections, `muted` and `delayed` pieces of bytes, `limited` requests, and `discarded` reads of old
+    states. Of its calls, `failed` were refused by `fail_next`, and `outdated` for their runtime version. `announced`
+    answers had the new version.
+    """
+
+    cut: int
+    muted: int
+    delayed: int
+    limited: int
+    discarded: int
+    failed: int
+    outdated: int
+    announced: int
+
+
+@dataclass(frozen=True)
+class Traffic:
+    """A neuron's connections and requests in the last `seconds`, since it got its address, and its present `faults`.
+
+    `calls` are transactions. If `is_partial`, counts are missing, because a node has restarted or does not answer.
+    """
+
+    name: str
+    faults: list[str]
+    connections: int
+    open_connections: int
+    requests: int
+    json_rpc_requests: int
+    calls: int
+    seconds: float
+    requests_per_second: float
+    peak_per_second: int
+    peak_per_minute: int
+    hits: Hits
+    is_partial: bool
+
+
+def traffic_of(row: dict[str, Any]) -> Traffic:
+    return Traffic(**{field.name: row[field.name] for field in fields(Traffic)} | {"hits": Hits(**row["hits"])})
+
+
+def time(value: Duration | None) -> str | None:
+    """A duration as a flag takes it."""
+    number = value.total_seconds() if isinstance(value, timedelta) else value
+    return None if number is None else f"{decimal(number):f}s" if is_number(number) else str(number)
+
+
+class NeuronFaults(ABC):
+    """The methods of a `Network` for the faults of single neurons."""
+
+    @abstractmethod
+    def _query(self, *words: object) -> Any: ...
+
+    def link(
+        self,
+        name: str,
+        *,
+        cut: bool = False,
+        mute: bool = False,
+        stall: bool = False,
+        latency: Duration | None = None,
+        jitter: Duration | None = None,
+        loss: float | None = None,
+        limit: int | None = None,
+        per: Duration | None = None,
+        keep_states: int | None = None,
+        fail_next: int | None = None,
+        upgrade: bool = False,
+    ) -> None:
+        """Adds faults to a neuron's link to the nodes, as `taonet net link` does. `loss` is a fraction, such as 0.01."""
+        __tracebackhide__ = True
+        switches = {"cut": cut, "mute": mute, "stall": stall, "upgrade": upgrade}
+        values: dict[str, object] = {"latency": time(latency), "jitter": time(jitter), "per": time(per)}
+        values |= {"limit": limit, "keep-states": keep_states, "fail-next": fail_next}
+        values["loss"] = None if loss is None else f"{decimal(loss) * 100:f}%"
+        flags = [f"--{flag}" for flag, is_on in switches.items() if is_on]
+        flags += [f"--{flag}={value}" for flag, value in values.items() if value is not None]
+        self._query("net", "link", name, *flags)
+
+    def heal(self, *names: str) -> None:
+        """Takes back the faults of these neurons, and gives them their UIDs back. Without names, heals everything."""
+        __tracebackhide__ = True
+        self._query("net", "heal", *names or ["--all"])
+
+    def traffic(self, name: str) -> Traffic:
+        """What the nodes have counted for a program, and how often its faults have hit it."""
+        __tracebackhide__ = True
+        rows = self._query("net", "show")["neurons"]
+        for row in rows:
+            if row["name"] == name:
+                return traffic_of(row)
+        counted = " ".join(row["name"] for row in rows) or "none"
+        remedy = f"Name a neuron that has a program or has had a fault. The nodes count for: {counted}"
+        raise TaonetError("NotFound", f"the requests of {name} are not counted", remedy)

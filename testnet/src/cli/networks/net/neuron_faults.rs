@@ -1,0 +1,130 @@
+//! `taonet net link`, `heal` and `show` for the faults of single neurons.
+
+use crate::{
+    cli::output::{CliError, Output, table::Table},
+    network::{
+        links::Change,
+        members::replaced::Replaced,
+        neuron_links::{self, NeuronChange, Traffic, ports},
+        neurons,
+        programs::serving,
+        record::Record,
+    },
+};
+use clap::Args;
+use taonet_subnets::values;
+
+/// The period of a limit on requests unless `--per` gives another, in milliseconds.
+const MINUTE_MS: u64 = 60_000;
+
+#[derive(Debug, Default, PartialEq, Eq, Args)]
+#[command(next_help_heading = "Only for a neuron")]
+pub(super) struct NeuronArgs {
+    /// Let the connections that are open now fall silent; new ones work
+    #[arg(long, group = "status")]
+    stall: bool,
+    /// Answer only this many requests in each period, and refuse the others with Retry-After, as a public node does
+    #[arg(long, value_name = "REQUESTS")]
+    limit: Option<u32>,
+    /// The period of --limit, from 1s to 1h [default: 1min]
+    #[arg(long, value_name = "TIME", requires = "limit", value_parser = period)]
+    per: Option<u64>,
+    /// Have the states of only this many past blocks; public nodes keep about 300
+    #[arg(long, value_name = "BLOCKS")]
+    keep_states: Option<u32>,
+    /// Refuse this many of its next transactions
+    #[arg(long, value_name = "CALLS")]
+    fail_next: Option<u32>,
+    /// Announce a new runtime version with the next block, and refuse extrinsics that are signed for the old one
+    #[arg(long)]
+    upgrade: bool,
+}
+
+fn period(text: &str) -> Result<u64, taonet_subnets::Error> {
+    values::millis(text, None)
+}
+
+/// Changes the faults of a neuron, and returns those that it has now.
+pub(super) async fn change(
+    record: &mut Record,
+    name: &str,
+    (link, args): (Change, NeuronArgs),
+    output: Output,
+) -> Result<String, CliError> {
+    let NeuronArgs { stall, limit, per, keep_states, fail_next, upgrade } = args;
+    let limit = limit.map(|limit| (limit, per.unwrap_or(MINUTE_MS)));
+    let change = NeuronChange { link, stall, limit, kept_states: keep_states, fail_next, upgrade };
+    if change == NeuronChange::default() {
+        let hint = "Use one or more of: --cut --mute --stall --open --latency 2s --limit 60 --keep-states 300 \
+                    --fail-next 1 --upgrade";
+        return Err(CliError::new("nothing to change", hint));
+    }
+    let index = neuron_links::position(record, name)?;
+    let neuron = &record.neurons[index];
+    change.check(neuron)?;
+    if neuron.program.is_none() && ports::OwnLink::of(neuron).is_none() && ports::are_possible(record).await?
+    {
+        ports::open(record, &[neuron]).await?;
+        if neuron.is_running() {
+            output.note(format!("restarting the built-in {name}, to give it an address of its own"));
+            let (client, nonce) = neurons::restart(record, index).await?;
+            serving::serving_again(&client, &record.neurons[index], nonce, record.slot_ms).await?;
+        }
+    }
+    neuron_links::change(record, name, &change).await?;
+    let row =
+        neuron_links::traffic(record).await.into_iter().find(|row| row.name == name).unwrap_or_default();
+    if row.connections == 0 && !row.is_partial && record.neurons[index].program.is_some() {
+        output.warn(format!(
+            "{name} has not connected to its own address yet; `taonet net show` counts the hits"
+        ));
+    }
+    Ok(line(&row).unwrap_or_else(|| format!("{name} has no fault")))
+}
+
+/// Takes back the faults of the links of these neurons. Returns a line for each that had one.
+pub(super) async fn heal(record: &Record, names: &[String]) -> Result<Vec<String>, CliError> {
+    let mut faulty = neuron_links::traffic(record).await;
+    faulty.retain(|row| names.contains(&row.name) && !row.faults.is_empty());
+    for name in names {
+        neuron_links::heal(record, name).await?;
+    }
+    Ok(faulty.iter().map(|row| format!("healed: {} ({})", row.name, row.faults.join(", "))).collect())
+}
+
+/// Gives these neurons their UIDs back. Returns a line for each that had lost it.
+pub(super) async fn give_uids_back(record: &Record, names: &[String]) -> Result<Vec<String>, CliError> {
+    let mut lines = Vec::new();
+    for name in names {
+        lines.extend(record.give_uid_back(name).await?.map(|Replaced { uid, by, .. }| {
+            format!("healed: {name} has UID {uid} again, and {by} has none; to publish its axon: taonet restart {name}")
+        }));
+    }
+    Ok(lines)
+}
+
+fn line(row: &Traffic) -> Option<String> {
+    (!row.faults.is_empty()).then(|| format!("{} ↔ nodes  {}", row.name, row.faults.join(", ")))
+}
+
+/// The counts of the neurons that have addresses of their own, and a line for each fault.
+pub(super) fn show(rows: &[Traffic], replaced: &[Replaced]) -> String {
+    let table = Table::new(rows)
+        .text("NEURON", |row| &row.name)
+        .number("CONNECTIONS", |row| row.connections)
+        .number("OPEN", |row| row.open_connections)
+        .number("REQUESTS", |row| row.requests)
+        .number("A SECOND", |row| format!("{:.1}", row.requests_per_second))
+        .number("PEAK", |row| row.peak_per_second)
+        .number("CALLS", |row| row.calls);
+    let hits = rows.iter().map(|row| (&row.name, row.hits_in_words())).filter(|(_, hits)| !hits.is_empty());
+    let partial = rows.iter().any(|row| row.is_partial);
+    let lines = (rows.iter().filter_map(line))
+        .chain(replaced.iter().map(|one| format!("{} has lost UID {} to {}", one.name, one.uid, one.by)))
+        .chain(hits.map(|(name, hits)| format!("{name} was hit: {hits}")))
+        .chain(
+            partial.then(|| "counts are missing, because a node has restarted or does not answer".to_owned()),
+        );
+    let table = if rows.is_empty() { String::new() } else { format!("\n{table}") };
+    lines.fold(table, |text, line| text + &line + "\n")
+}

@@ -1,0 +1,104 @@
+//! Gives the UID of a chosen neuron to a newcomer, and back.
+//!
+//! Rules:
+//! 1. The newcomer registers and pays as usual, and the chain clears the UID as it does on a full subnet. Only the
+//!    choice of the UID differs, so no parameter changes.
+//! 2. A file in the folder of the replaced neuron names the newcomer. It counts while the chain agrees with it.
+//! 3. The neuron gets its UID back by registering in the newcomer's place, so it is as new as any other newcomer.
+
+use super::{Chain, signing_key};
+use crate::network::{
+    neuron_links::position,
+    stored::{
+        folders::unwritable,
+        record::{NeuronRecord, Record},
+    },
+};
+use serde::{Deserialize, Serialize};
+use std::io;
+use taonet_chain::Call;
+use taonet_node::{ApiError, files, proto::Metagraph};
+use taonet_subnets::amount::Tao;
+
+const FILE: &str = "replaced.json";
+
+/// A neuron whose UID a newcomer was given.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct Replaced {
+    pub(crate) name: String,
+    pub(crate) uid: u16,
+    /// The name of the newcomer.
+    pub(crate) by: String,
+    by_hotkey: String,
+}
+
+impl Replaced {
+    /// Checks that `new` can take the UID of the neuron `name`.
+    pub(super) fn plan(
+        chain: &Chain,
+        name: &str,
+        new: &NeuronRecord,
+        subnet: &Metagraph,
+    ) -> Result<Replaced, ApiError> {
+        let old = &chain.record.neurons[position(&chain.record, name)?];
+        let uid =
+            |hotkey: &str| subnet.neurons.iter().find(|one| one.hotkey == hotkey).map(|one| one.uid as u16);
+        let (sentence, remedy) = match uid(&old.hotkey) {
+            _ if !chain.is_dev => (
+                "only on a development network can a newcomer choose its UID".to_owned(),
+                "Leave out --replace.",
+            ),
+            _ if uid(&new.hotkey).is_some() => {
+                (format!("{} has a UID already", new.name), "Choose another name for the newcomer.")
+            }
+            None => (format!("{name} has no UID on subnet {}", new.netuid), "See `taonet query metagraph`."),
+            Some(uid) => {
+                return Ok(Replaced {
+                    name: name.into(),
+                    uid,
+                    by: new.name.clone(),
+                    by_hotkey: new.hotkey.clone(),
+                });
+            }
+        };
+        Err(ApiError::invalid(sentence, remedy))
+    }
+
+    pub(super) fn write(&self, record: &Record) -> Result<(), ApiError> {
+        let text = serde_json::to_vec(self).map_err(io::Error::other);
+        text.and_then(|text| files::replace(&record.dir.join(&self.name).join(FILE), &text))
+            .map_err(unwritable)
+    }
+
+    /// Rule 2.
+    async fn of(record: &Record, neuron: &NeuronRecord) -> Result<Option<Replaced>, ApiError> {
+        let text = files::read_own(&neuron.log.with_file_name(FILE)).unwrap_or_default();
+        let Ok(replaced) = serde_json::from_str::<Replaced>(&text) else { return Ok(None) };
+        let all = Chain::of(record).await?.client.metagraph(neuron.netuid).await?.neurons;
+        let is_held =
+            all.iter().any(|one| one.uid == u32::from(replaced.uid) && one.hotkey == replaced.by_hotkey);
+        Ok((is_held && all.iter().all(|one| one.hotkey != neuron.hotkey)).then_some(replaced))
+    }
+}
+
+impl Record {
+    /// The neurons whose UIDs newcomers were given, as far as a node can confirm that.
+    pub(crate) async fn replaced(&self) -> Vec<Replaced> {
+        let mut all = Vec::new();
+        for neuron in &self.neurons {
+            all.extend(Replaced::of(self, neuron).await.ok().flatten());
+        }
+        all
+    }
+
+    /// Rule 3. Returns `None` if no newcomer has the neuron's UID.
+    pub(crate) async fn give_uid_back(&self, name: &str) -> Result<Option<Replaced>, ApiError> {
+        let neuron = &self.neurons[position(self, name)?];
+        let Some(replaced) = Replaced::of(self, neuron).await? else { return Ok(None) };
+        let (chain, netuid) = (Chain::of(self).await?, neuron.netuid);
+        let coldkey = signing_key(&neuron.coldkey_uri, neuron.sdk_coldkey)?;
+        chain.fund(&[(coldkey.account(), Tao::new(chain.client.subnet(netuid).await?.burn))]).await?;
+        let call = Call::DevRegisterAt { netuid, uid: replaced.uid, hotkey: neuron.account()? };
+        chain.send(coldkey, vec![call]).await.map(|()| Some(replaced))
+    }
+}

@@ -1,0 +1,200 @@
+//! Faults on the link between one neuron and the nodes, while blocks go on.
+//!
+//! Rules:
+//! 1. The nodes tell neurons apart by the port at which a connection arrives ([`ports`]). They apply the faults.
+//! 2. A neuron's faults last until they are healed or the network stops. They outlast restarts.
+//! 3. The calls that are to fail are counted by one node: the one that the neuron uses most.
+//! 4. A fault is refused if the counts show that it cannot reach the neuron.
+//! 5. No block waits for a neuron that is cut off, or that a fault has refused something in the current epoch.
+
+pub(crate) mod ports;
+mod traffic;
+
+pub(crate) use traffic::{Traffic, traffic};
+
+use super::{
+    links::Change,
+    node::{NodeState, request_failure},
+    stored::record::{NeuronRecord, Record},
+};
+use ports::OwnLink;
+use taonet_chain::Code;
+use taonet_consensus::LinkStatus;
+use taonet_node::{
+    ApiError, Client, neuron_links,
+    proto::{self, NeuronFaults},
+};
+use traffic::Reports;
+
+/// A change to the faults of a neuron. What is `None` or `false` stays as it is.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct NeuronChange {
+    /// Opening the link also ends its stalls.
+    pub(crate) link: Change,
+    /// Mutes the connections that are open now.
+    pub(crate) stall: bool,
+    /// So many requests in so many milliseconds.
+    pub(crate) limit: Option<(u32, u64)>,
+    pub(crate) kept_states: Option<u32>,
+    pub(crate) fail_next: Option<u32>,
+    /// Announces a new runtime version with the next block.
+    pub(crate) upgrade: bool,
+}
+
+impl NeuronChange {
+    fn apply(&self, faults: &mut NeuronFaults, height: u64) {
+        // The check of the faults refuses the largest value.
+        let short = |ms: u64| u32::try_from(ms).unwrap_or(u32::MAX);
+        let Change { status, latency_ms, jitter_ms, loss_ppm } = self.link;
+        match status {
+            Some(LinkStatus::Open) => (faults.status, faults.stalls) = (proto::LinkStatus::Open.into(), 0),
+            Some(LinkStatus::Mute) => faults.set_status(proto::LinkStatus::Mute),
+            Some(LinkStatus::Cut) => faults.set_status(proto::LinkStatus::Cut),
+            None => {}
+        }
+        faults.stalls = faults.stalls.saturating_add(self.stall.into());
+        faults.latency_ms = latency_ms.map_or(faults.latency_ms, short);
+        faults.jitter_ms = jitter_ms.map_or(faults.jitter_ms, short);
+        faults.loss_ppm = loss_ppm.unwrap_or(faults.loss_ppm);
+        if let Some((limit, period_ms)) = self.limit {
+            (faults.limit, faults.period_ms) = (Some(limit), short(period_ms));
+        }
+        faults.kept_states = self.kept_states.or(faults.kept_states);
+        faults.upgrades.extend(self.upgrade.then_some(height + 1));
+    }
+
+    /// Fails if a value is out of its range, or if the kind of neuron rules out the fault.
+    pub(crate) fn check(&self, neuron: &NeuronRecord) -> Result<(), ApiError> {
+        let mut faults = NeuronFaults::default();
+        self.apply(&mut faults, 0);
+        neuron_links::check(&faults)?;
+        if neuron.program.is_none() { self.check_grpc(neuron) } else { Ok(()) }
+    }
+
+    /// Fails unless the faults apply to a neuron that uses only gRPC.
+    fn check_grpc(&self, neuron: &NeuronRecord) -> Result<(), ApiError> {
+        if self.kept_states.is_none() && !self.upgrade {
+            return Ok(());
+        }
+        let why = "it uses only taonet's own API, but old states and runtime versions are faults of the SDK's endpoint";
+        Err(cannot_apply(
+            neuron,
+            why,
+            "Choose another fault: --cut, --mute, --latency, --limit or --fail-next.",
+        ))
+    }
+}
+
+fn cannot_apply(neuron: &NeuronRecord, why: &str, remedy: &str) -> ApiError {
+    let sentence = format!("the fault cannot reach {}: {why}", neuron.name);
+    ApiError::new(Code::PolicyViolation, "FaultCannotApply", sentence, remedy)
+}
+
+/// The place of a neuron in the record.
+pub(crate) fn position(record: &Record, name: &str) -> Result<usize, ApiError> {
+    record.neurons.iter().position(|neuron| neuron.name == name).ok_or_else(|| {
+        let known: Vec<&str> = record.neurons.iter().map(|neuron| neuron.name.as_str()).collect();
+        let remedy = match known.is_empty() {
+            true => "Add one with `taonet net add`.".to_owned(),
+            false => format!("Name one of: {}", known.join(" ")),
+        };
+        ApiError::not_found(format!("{} has no neuron {name}", record.id), &remedy)
+    })
+}
+
+/// Changes the faults of a neuron. They are in force when this returns.
+pub(crate) async fn change(record: &Record, name: &str, change: &NeuronChange) -> Result<(), ApiError> {
+    let index = position(record, name)?;
+    let neuron = &record.neurons[index];
+    change.check(neuron)?;
+    let _lock = ports::lock(record).await?;
+    let Some(mut own) = OwnLink::of(neuron) else { return Err(without_ports(record, neuron).await) };
+    let (client, reports) = (first_running(record).await?, Reports::ask(record).await);
+    check_reach(&client, neuron, &reports, change).await?;
+    change.apply(&mut own.faults, client.status().await.map_err(request_failure)?.height);
+    neuron_links::check(&own.faults)?;
+    own.may_fail |= change.fail_next.is_some();
+    own.write(neuron)?;
+    let node = reports.most_used(record, index);
+    let failures = |at: &str| change.fail_next.map(|count| if Some(at) == node { count } else { 0 });
+    ports::send(record, |at, one| failures(at).filter(|_| one == name)).await.map(drop)
+}
+
+/// Takes back all faults of a neuron's link.
+pub(crate) async fn heal(record: &Record, name: &str) -> Result<(), ApiError> {
+    let neuron = &record.neurons[position(record, name)?];
+    let _lock = ports::lock(record).await?;
+    let Some(own) = OwnLink::of(neuron).filter(OwnLink::has_faults) else { return Ok(()) };
+    OwnLink { faults: NeuronFaults::default(), may_fail: false, ..own }.write(neuron)?;
+    ports::send(record, |_, one| (one == name).then_some(0)).await.map(drop)
+}
+
+async fn first_running(record: &Record) -> Result<Client, ApiError> {
+    let node = record.nodes.iter().find(|node| NodeState::of(node.process) == NodeState::Running);
+    let none = || ApiError::not_found("no node runs", "Start one with `taonet net restart all`.");
+    node.ok_or_else(none)?.connect().await.map_err(request_failure)
+}
+
+/// Why a neuron has no ports of its own.
+async fn without_ports(record: &Record, neuron: &NeuronRecord) -> ApiError {
+    let name = &neuron.name;
+    match ports::are_possible(record).await {
+        Err(error) => error,
+        Ok(false) => {
+            let why = "only a development network whose nodes listen on 127.0.0.1 without TLS tells its neurons apart";
+            cannot_apply(neuron, why, "Start a new network with `taonet up`.")
+        }
+        Ok(true) if neuron.is_idle() => {
+            let remedy = format!("Start one for it: taonet run --neuron {name} -- COMMAND");
+            cannot_apply(neuron, "it has no program", &remedy)
+        }
+        Ok(true) => cannot_apply(
+            neuron,
+            "it has no address of its own",
+            &format!("Give it one: taonet restart {name}"),
+        ),
+    }
+}
+
+/// Rule 4.
+async fn check_reach(
+    client: &Client,
+    neuron: &NeuronRecord,
+    reports: &Reports,
+    change: &NeuronChange,
+) -> Result<(), ApiError> {
+    let Some(seen) = reports.of(neuron) else { return Ok(()) };
+    if change.stall && seen.open_connections == 0 {
+        let remedy = "Wait until it has one. --mute also holds back the connections that it opens later.";
+        return Err(cannot_apply(neuron, "it has no open connection that could stall", remedy));
+    }
+    if seen.is_partial {
+        return Ok(());
+    }
+    if seen.requests > 0 && seen.json_rpc_requests == 0 {
+        change.check_grpc(neuron)?;
+    }
+    let may_bypass = seen.connections == 0 && neuron.program.is_some() && neuron.is_running();
+    if may_bypass && neuron.next_nonce(client).await.map_err(request_failure)? > 0 {
+        let why = "it has sent transactions, but has never connected to its own address";
+        let remedy = "Let the program take its address from BT_CHAIN_ENDPOINT or TAONET_RPC. Its command can pass it \
+                      on: --subtensor.network $BT_CHAIN_ENDPOINT";
+        return Err(cannot_apply(neuron, why, remedy));
+    }
+    Ok(())
+}
+
+/// Whether the link of a neuron is cut, mute or stalled.
+pub(crate) fn is_cut_off(neuron: &NeuronRecord) -> bool {
+    OwnLink::of(neuron)
+        .is_some_and(|own| own.faults.status() != proto::LinkStatus::Open || own.faults.stalls > 0)
+}
+
+/// Rule 5. `since` is the height at which the current epoch began. Asks the nodes only if the neuron has a fault.
+pub(crate) async fn is_excused(record: &Record, neuron: &NeuronRecord, since: u64) -> bool {
+    if !OwnLink::of(neuron).is_some_and(|own| own.has_faults()) {
+        return false;
+    }
+    is_cut_off(neuron)
+        || Reports::ask(record).await.of(neuron).is_some_and(|seen| seen.refused_at >= Some(since))
+}

@@ -1,0 +1,236 @@
+//! The ports that a neuron has to itself: one at each node for the API, and one for the SDK's endpoint.
+//!
+//! Rules:
+//! 1. A program gets its ports when it starts, and a built-in neuron with its first fault.
+//! 2. A file in the neuron's folder has its ports and its faults. What the nodes are told follows from these files.
+//! 3. A neuron keeps its ports until the network stops. One that another program has taken is replaced at a restart.
+
+use super::first_running;
+use crate::network::{
+    node::{NodeState, TIMEOUT, failure, request_failure, system_failure},
+    process::Ports,
+    stored::record::{NeuronRecord, NodeRecord, Record},
+};
+use serde::{Deserialize, Serialize};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fs::{self, File},
+    io,
+    path::Path,
+    time::Duration,
+};
+use taonet_node::{
+    ApiError, files, neuron_links,
+    proto::{NeuronFaults, NeuronLink, NeuronLinkList},
+};
+use tokio::time::{sleep, timeout};
+
+const FILE: &str = "link.json";
+
+/// The maximum number of programs that get ports of their own when a network starts. Each takes open files.
+const MAX_PROGRAMS_WITH_PORTS: usize = 128;
+
+/// How often new ports are tried if other programs take them first.
+const ATTEMPTS: usize = 4;
+
+/// The pause between two attempts to get the lock.
+const POLL_INTERVAL: Duration = Duration::from_millis(5);
+
+const HOST: &str = "127.0.0.1";
+
+/// The contents of a neuron's file.
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub(crate) struct OwnLink {
+    /// By the name of the node.
+    pub(super) api_ports: BTreeMap<String, u16>,
+    pub(super) sdk_port: Option<u16>,
+    pub(super) faults: NeuronFaults,
+    /// Whether a node has been told to fail calls.
+    pub(super) may_fail: bool,
+}
+
+impl OwnLink {
+    /// `None` if the neuron has no ports of its own.
+    pub(crate) fn of(neuron: &NeuronRecord) -> Option<OwnLink> {
+        OwnLink::in_folder(neuron.log.parent()?)
+    }
+
+    fn in_folder(dir: &Path) -> Option<OwnLink> {
+        serde_json::from_str(&files::read_own(&dir.join(FILE)).ok()?).ok()
+    }
+
+    pub(super) fn write(&self, neuron: &NeuronRecord) -> Result<(), ApiError> {
+        let text = serde_json::to_vec(self).map_err(io::Error::other);
+        text.and_then(|text| files::replace(&neuron.log.with_file_name(FILE), &text)).map_err(unwritable)
+    }
+
+    pub(super) fn has_faults(&self) -> bool {
+        self.may_fail || self.faults != NeuronFaults::default()
+    }
+
+    /// The neuron's address for the API of a node.
+    pub(crate) fn rpc(&self, node: &NodeRecord) -> Option<String> {
+        self.api_ports.get(&node.name).map(|port| format!("http://{HOST}:{port}"))
+    }
+
+    /// The neuron's address for the SDK.
+    pub(crate) fn sdk_url(&self) -> Option<String> {
+        self.sdk_port.map(|port| format!("ws://{HOST}:{port}"))
+    }
+
+    /// The common port for the SDK and the neuron's own, as the shim reads them.
+    pub(crate) fn sdk_ports(&self, record: &Record) -> Option<String> {
+        Some(format!("{}:{}", sdk_node(record)?.1, self.sdk_port?))
+    }
+
+    /// Chooses the ports that are missing, and adds them to `taken`.
+    fn complete(&mut self, record: &Record, has_program: bool, taken: &mut BTreeSet<u16>) -> io::Result<()> {
+        let mut ports = Ports::default();
+        let mut free = || loop {
+            let port = ports.reserve_plain(0)?;
+            if taken.insert(port) {
+                return io::Result::Ok(port);
+            }
+        };
+        for node in &record.nodes {
+            if !self.api_ports.contains_key(&node.name) {
+                self.api_ports.insert(node.name.clone(), free()?);
+            }
+        }
+        if has_program && self.sdk_port.is_none() && sdk_node(record).is_some() {
+            self.sdk_port = Some(free()?);
+        }
+        Ok(())
+    }
+}
+
+fn unwritable(error: io::Error) -> ApiError {
+    system_failure("the ports and faults of the neurons cannot be stored", &error)
+}
+
+/// The node that programs of the SDK use, and its common port.
+pub(super) fn sdk_node(record: &Record) -> Option<(&str, &str)> {
+    let (node, url) = record.nodes.iter().find_map(|node| Some((node, node.substrate.as_deref()?)))?;
+    Some((&node.name, url.strip_prefix(&format!("ws://{HOST}:"))?))
+}
+
+/// Lets one command at a time change the files, for as long as the result is open.
+pub(super) async fn lock(record: &Record) -> Result<File, ApiError> {
+    let file = files::append(&record.dir.join("neuron-links.lock")).map_err(unwritable)?;
+    let locking = async {
+        while matches!(file.try_lock(), Err(fs::TryLockError::WouldBlock)) {
+            sleep(POLL_INTERVAL).await;
+        }
+    };
+    let late =
+        |_| failure(&record.id, format!("another command has been changing a neuron's link for {TIMEOUT:?}"));
+    timeout(TIMEOUT, locking).await.map_err(late).map(|()| file)
+}
+
+/// Whether the nodes can give ports to neurons.
+pub(crate) async fn are_possible(record: &Record) -> Result<bool, ApiError> {
+    if !record.nodes.iter().all(|node| node.api_access().0.starts_with(&format!("http://{HOST}:"))) {
+        return Ok(false);
+    }
+    match first_running(record).await?.neuron_links().await {
+        // The node may have been started by an earlier release.
+        Err(error) if matches!(error.name.as_str(), "NotDev" | "Unimplemented") => Ok(false),
+        answer => answer.map(|_| true).map_err(request_failure),
+    }
+}
+
+/// Forgets the ports and faults of an earlier run, and gives the programs new ports.
+pub(crate) async fn open_all(record: &Record) -> Result<(), ApiError> {
+    let had: Vec<&NeuronRecord> = record.neurons.iter().filter(|one| OwnLink::of(one).is_some()).collect();
+    had.iter().try_for_each(|one| fs::remove_file(one.log.with_file_name(FILE))).map_err(unwritable)?;
+    if !had.is_empty() && are_possible(record).await? {
+        send(record, |_, _| None).await?;
+    }
+    let mut programs: Vec<&NeuronRecord> =
+        record.neurons.iter().filter(|one| one.program.is_some() && !one.is_idle()).collect();
+    // Faults are mostly tried on validators.
+    programs.sort_by_key(|one| one.role != "validator");
+    programs.truncate(MAX_PROGRAMS_WITH_PORTS);
+    open(record, &programs).await
+}
+
+/// Makes sure that every node listens for these neurons, if the network allows that.
+pub(crate) async fn open(record: &Record, neurons: &[&NeuronRecord]) -> Result<(), ApiError> {
+    if neurons.is_empty() || !are_possible(record).await? {
+        return Ok(());
+    }
+    let _lock = lock(record).await?;
+    // Nothing may listen yet on the port of an axon, or on those at a stopped node.
+    let known = record.neurons.iter().filter_map(OwnLink::of);
+    let mut taken: BTreeSet<u16> =
+        known.flat_map(|own| own.api_ports.into_values().chain(own.sdk_port)).collect();
+    taken.extend(record.neurons.iter().filter_map(|one| one.axon_port));
+    let mut all: Vec<OwnLink> = neurons.iter().map(|one| OwnLink::of(one).unwrap_or_default()).collect();
+    for _ in 0..ATTEMPTS {
+        for (neuron, own) in neurons.iter().zip(&mut all) {
+            own.complete(record, neuron.program.is_some(), &mut taken).map_err(unwritable)?;
+            own.write(neuron)?;
+        }
+        let mut is_complete = true;
+        for (node, link) in send(record, |_, _| None).await? {
+            let Some(own) = neurons.iter().position(|one| one.name == link.name).map(|at| &mut all[at])
+            else {
+                continue;
+            };
+            is_complete &= link.api_port != 0 || own.api_ports.remove(node).is_none();
+            let has_sdk = sdk_node(record).is_some_and(|(name, _)| name == node);
+            is_complete &= !has_sdk || link.sdk_port != 0 || own.sdk_port.take().is_none();
+        }
+        if is_complete {
+            return Ok(());
+        }
+    }
+    Err(failure(&record.id, "the nodes cannot open ports for the neurons; their logs say why"))
+}
+
+/// Tells the nodes the ports and faults again, after a node has missed a change or the network has lost a member.
+pub(crate) async fn refresh(record: &Record) -> Result<(), ApiError> {
+    if record.neurons.iter().any(|one| OwnLink::of(one).is_some()) {
+        let _lock = lock(record).await?;
+        send(record, |_, _| None).await?;
+    }
+    Ok(())
+}
+
+/// Stores the links in the folder of every node, and sends them to those that run (rule 2). `fail_next` gets the names
+/// of a node and a neuron. Returns the answers, each with the name of its node.
+pub(super) async fn send(
+    record: &Record,
+    fail_next: impl Fn(&str, &str) -> Option<u32>,
+) -> Result<Vec<(&str, NeuronLink)>, ApiError> {
+    // The folders also have a neuron that another command is adding.
+    let folders = fs::read_dir(&record.dir).map_err(unwritable)?.flatten();
+    let all: Vec<(String, OwnLink)> = folders
+        .filter_map(|entry| Some((entry.file_name().into_string().ok()?, OwnLink::in_folder(&entry.path())?)))
+        .collect();
+    let mut answers = Vec::new();
+    for node in &record.nodes {
+        let has_sdk = sdk_node(record).is_some_and(|(name, _)| name == node.name);
+        let link = |(name, own): &(String, OwnLink)| NeuronLink {
+            name: name.clone(),
+            api_port: own.api_ports.get(&node.name).map_or(0, |port| u32::from(*port)),
+            sdk_port: own.sdk_port.filter(|_| has_sdk).map_or(0, u32::from),
+            faults: Some(own.faults.clone()),
+            ..NeuronLink::default()
+        };
+        let mut list = NeuronLinkList { links: all.iter().map(link).collect() };
+        neuron_links::save(&node.dir, &list).map_err(unwritable)?;
+        if NodeState::of(node.process) != NodeState::Running {
+            continue;
+        }
+        for (link, (_, own)) in list.links.iter_mut().zip(&all) {
+            link.fail_next = fail_next(&node.name, &link.name).or((!own.has_faults()).then_some(0));
+        }
+        let answer = timeout(TIMEOUT, async { node.connect().await?.set_neuron_links(list).await }).await;
+        let answer = answer.map_err(|_| node.failure(format!("no answer in {TIMEOUT:?}")))?;
+        let answer =
+            answer.map_err(|error| node.failure(format!("cannot change its links to neurons: {error}")))?;
+        answers.extend(answer.links.into_iter().map(|link| (node.name.as_str(), link)));
+    }
+    Ok(answers)
+}

@@ -1,0 +1,191 @@
+//! What the nodes have counted at the ports of each neuron, and which faults it has.
+//!
+//! The counts of all running nodes are added. A peak is the highest that one node has seen.
+
+use super::ports::{OwnLink, sdk_node};
+use crate::network::{
+    links::describe,
+    node::NodeState,
+    stored::record::{NeuronRecord, Record},
+};
+use serde::Serialize;
+use std::{fmt, time::Duration};
+use taonet_consensus::{Link, LinkStatus};
+use taonet_node::proto::{self, FaultHits, NeuronFaults, NeuronLink, NeuronTraffic};
+use tokio::time::timeout;
+
+/// How long a node may take to report its counts.
+const ANSWER_TIMEOUT: Duration = Duration::from_secs(20);
+
+/// The links that the nodes report, each with the name of its node.
+pub(super) struct Reports {
+    links: Vec<(String, NeuronLink)>,
+    /// Whether a node has not answered.
+    is_partial: bool,
+}
+
+impl Reports {
+    pub(super) async fn ask(record: &Record) -> Reports {
+        let mut reports = Reports { links: Vec::new(), is_partial: false };
+        for node in &record.nodes {
+            let ask = timeout(ANSWER_TIMEOUT, async { node.connect().await?.neuron_links().await });
+            if NodeState::of(node.process) == NodeState::Running
+                && let Ok(Ok(list)) = ask.await
+            {
+                reports.links.extend(list.links.into_iter().map(|link| (node.name.clone(), link)));
+            } else {
+                reports.is_partial = true;
+            }
+        }
+        reports
+    }
+
+    fn links<'r>(&'r self, neuron: &'r NeuronRecord) -> impl Iterator<Item = &'r NeuronLink> {
+        self.links.iter().map(|(_, link)| link).filter(|link| link.name == neuron.name)
+    }
+
+    /// The counts of a neuron; `None` if no node has any.
+    pub(super) fn of(&self, neuron: &NeuronRecord) -> Option<NeuronTraffic> {
+        let sum = self.links(neuron).filter_map(|link| link.traffic).reduce(add)?;
+        Some(NeuronTraffic { is_partial: sum.is_partial || self.is_partial, ..sum })
+    }
+
+    /// The running node to which a neuron has sent most. If it has sent nothing, the one that it will ask first.
+    pub(super) fn most_used<'r>(&self, record: &'r Record, index: usize) -> Option<&'r str> {
+        let (neuron, count) = (&record.neurons[index], record.nodes.len());
+        let of_sdk = sdk_node(record).filter(|_| neuron.sdk == Some(true)).map(|(name, _)| name);
+        let ranks = record.nodes.iter().enumerate().filter_map(|(place, node)| {
+            let (_, link) =
+                self.links.iter().find(|(at, link)| *at == node.name && link.name == neuron.name)?;
+            let (seen, name) = (link.traffic?, node.name.as_str());
+            let turn = (place + count - index % count) % count;
+            Some((seen.calls, seen.requests, of_sdk == Some(name), count - turn, name))
+        });
+        ranks.max().map(|(.., name)| name)
+    }
+}
+
+fn add(one: NeuronTraffic, other: NeuronTraffic) -> NeuronTraffic {
+    let (hits, more) = (one.hits.unwrap_or_default(), other.hits.unwrap_or_default());
+    NeuronTraffic {
+        connections: one.connections + other.connections,
+        open_connections: one.open_connections + other.open_connections,
+        requests: one.requests + other.requests,
+        json_rpc_requests: one.json_rpc_requests + other.json_rpc_requests,
+        calls: one.calls + other.calls,
+        counted_ms: one.counted_ms.max(other.counted_ms),
+        peak_per_second: one.peak_per_second.max(other.peak_per_second),
+        peak_per_minute: one.peak_per_minute.max(other.peak_per_minute),
+        hits: Some(FaultHits {
+            cut: hits.cut + more.cut,
+            muted: hits.muted + more.muted,
+            delayed: hits.delayed + more.delayed,
+            limited: hits.limited + more.limited,
+            discarded: hits.discarded + more.discarded,
+            failed: hits.failed + more.failed,
+            outdated: hits.outdated + more.outdated,
+            announced: hits.announced + more.announced,
+        }),
+        refused_at: one.refused_at.max(other.refused_at),
+        is_partial: one.is_partial || other.is_partial,
+    }
+}
+
+/// The connections, requests and faults of a neuron. `links.proto` explains the counts.
+#[derive(Clone, Debug, Default, Serialize)]
+pub(crate) struct Traffic {
+    pub(crate) name: String,
+    /// Those in force, in words.
+    pub(crate) faults: Vec<String>,
+    pub(crate) connections: u64,
+    pub(crate) open_connections: u64,
+    pub(crate) requests: u64,
+    pub(crate) json_rpc_requests: u64,
+    pub(crate) calls: u64,
+    pub(crate) seconds: f64,
+    pub(crate) requests_per_second: f64,
+    pub(crate) peak_per_second: u64,
+    pub(crate) peak_per_minute: u64,
+    pub(crate) hits: FaultHits,
+    /// Whether counts are missing, because a node has restarted or does not answer.
+    pub(crate) is_partial: bool,
+}
+
+/// A row for each neuron that has ports of its own.
+pub(crate) async fn traffic(record: &Record) -> Vec<Traffic> {
+    let with_ports: Vec<_> = record.neurons.iter().filter_map(|one| Some((one, OwnLink::of(one)?))).collect();
+    if with_ports.is_empty() {
+        return Vec::new();
+    }
+    let reports = Reports::ask(record).await;
+    let row = |(neuron, own): (&NeuronRecord, OwnLink)| {
+        let seen =
+            reports.of(neuron).unwrap_or(NeuronTraffic { is_partial: true, ..NeuronTraffic::default() });
+        let seconds = seen.counted_ms as f64 / 1_000.0;
+        Traffic {
+            name: neuron.name.clone(),
+            faults: words(&own.faults, reports.links(neuron).filter_map(|link| link.fail_next).max()),
+            connections: seen.connections,
+            open_connections: seen.open_connections,
+            requests: seen.requests,
+            json_rpc_requests: seen.json_rpc_requests,
+            calls: seen.calls,
+            seconds,
+            requests_per_second: seen.requests as f64 / seconds.max(1.0),
+            peak_per_second: seen.peak_per_second,
+            peak_per_minute: seen.peak_per_minute,
+            hits: seen.hits.unwrap_or_default(),
+            is_partial: seen.is_partial,
+        }
+    };
+    with_ports.into_iter().map(row).collect()
+}
+
+fn words(faults: &NeuronFaults, fail_next: Option<u32>) -> Vec<String> {
+    let status = match faults.status() {
+        proto::LinkStatus::Open => LinkStatus::Open,
+        proto::LinkStatus::Mute => LinkStatus::Mute,
+        proto::LinkStatus::Cut => LinkStatus::Cut,
+    };
+    let delay = Link::delay(faults.latency_ms.into(), faults.jitter_ms.into());
+    let period = Duration::from_millis(faults.period_ms.into());
+    let all = [
+        Some(describe(&Link { status, loss_ppm: faults.loss_ppm, ..delay }))
+            .filter(|words| !words.is_empty()),
+        (faults.stalls > 0).then(|| "stalled".to_owned()),
+        faults.limit.map(|limit| format!("limit {} in {period:?}", counted(limit.into(), "request"))),
+        faults.kept_states.map(|kept| format!("keeps {}", counted(kept.into(), "state"))),
+        fail_next.filter(|left| *left > 0).map(|left| format!("{} to fail", counted(left.into(), "call"))),
+        faults.upgrades.last().map(|height| format!("new runtime version from block {height}")),
+    ];
+    all.into_iter().flatten().collect()
+}
+
+fn counted(count: u64, thing: &str) -> String {
+    format!("{count} {thing}{}", if count == 1 { "" } else { "s" })
+}
+
+impl Traffic {
+    /// How often each fault has hit the neuron: `cut 3, limited 1`.
+    pub(crate) fn hits_in_words(&self) -> String {
+        let FaultHits { cut, muted, delayed, limited, discarded, failed, outdated, announced } = self.hits;
+        let names = "cut muted delayed limited discarded failed outdated announced".split(' ');
+        let all = names.zip([cut, muted, delayed, limited, discarded, failed, outdated, announced]);
+        Vec::from_iter(all.filter(|(_, count)| *count > 0).map(|(name, count)| format!("{name} {count}")))
+            .join(", ")
+    }
+}
+
+/// Prints `3 connections (1 open), 120 requests, 0.8 a second, at most 14`.
+impl fmt::Display for Traffic {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Traffic { open_connections, requests_per_second, peak_per_second, .. } = self;
+        write!(f, "{} ({open_connections} open), ", counted(self.connections, "connection"))?;
+        write!(
+            f,
+            "{}, {requests_per_second:.1} a second, at most {peak_per_second}",
+            counted(self.requests, "request")
+        )?;
+        if self.is_partial { write!(f, "; a node's counts are missing") } else { Ok(()) }
+    }
+}
