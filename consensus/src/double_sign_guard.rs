@@ -1,28 +1,47 @@
 //! Prevents double signing by a node that lost its data but not its key.
 //!
-//! Such a node may already have voted at the current height. It must not vote at that height again, because it no
-//! longer knows what it signed.
-//!
-//! A node that still has its data knows its votes from its write-ahead log (`replica/wal.rs`).
+//! Such a node may have voted at the height in progress, and no longer knows how. It must not sign in the same round
+//! again, and must respect the lock that it may have had. A node that still has its data knows both from its
+//! write-ahead log (`replica/wal.rs`).
 //!
 //! Rules:
-//! 1. A node at block 0 with an empty log *observes*: it follows the chain and signs nothing.
-//! 2. The node waits for height reports from *other* authorities that hold more than two thirds of the power. It then
+//! 1. A node at block 0 with an empty log *observes*: it follows the chain, signs nothing, and starts no height by
+//!    itself. It logs [`WalEntry::Observing`](crate::store::WalEntry), so that it still observes after a restart.
+//! 2. If a node's key has never signed anything, the operator can set [`Config::trust_empty`](crate::Config). The node
+//!    then votes at once. The nodes of a new network also start with this option.
+//!
+//! If the others decide without the node, it waits until they have passed all that it may have signed:
+//!
+//! 3. The node waits for height reports from *other* authorities that hold more than two thirds of the power. It then
 //!    catches up with all of them. Let `h` be the highest reported height. At least one of these authorities is honest
 //!    and took part in the last decision before the data was lost. So the node cannot have voted above `h + 1`, and it
 //!    may vote again from `h + 2` on.
-//! 3. A report counts only if its sender is an authority at the node's own height. While the node is behind, its
+//! 4. A report counts only if its sender is an authority at the node's own height. While the node is behind, its
 //!    authority set may be outdated, so reports from these authorities prove nothing. This is why the node must catch
 //!    up first.
-//! 4. If a node's key has never signed anything, the operator can set [`Config::trust_empty`](crate::Config). The node
-//!    then votes at once. The nodes of a new network also start with this option.
-//! 5. An authority that is a quorum by itself votes at once, because it cannot learn from the others what it signed.
-//! 6. An observing node writes [`WalEntry::Observing`](crate::store::WalEntry) to its log, so that it still observes
-//!    after a restart.
 //!
-//! If a third or more of the authorities lose their data at once, the chain stops until an operator confirms that the
-//! nodes have not voted ([`Config::trust_empty`](crate::Config)). A Byzantine authority can delay a node that lost its
-//! data, but cannot make that node vote too early.
+//! If no heights pass, because the network is idle or needs this node, it passes rounds instead (`replica/rejoin.rs`):
+//!
+//! 5. The node asks *all* other authorities about the height in progress. Those that have their logs are *witnesses*.
+//!    Every quorum contains an honest witness, unless the other authorities are a quorum (rule 9). The node does not
+//!    ask for its own votes: some may still be on their way, so no answer could be complete.
+//! 6. *Rounds.* A round begins only after a quorum has precommitted or abstained in the round before. So the witnesses
+//!    know a round that nobody has reached. The node *abstains* from all earlier rounds, and tells the others. For
+//!    their timeouts an abstention counts like a vote, so these rounds end without the node. It counts for no block.
+//! 7. *Locks.* If no witness has started the height, no block had a quorum of prevotes, and the node had no lock.
+//!    Otherwise the node waits until all witnesses have left the rounds in which it abstains. If a quorum precommitted
+//!    a block in one of these, a witness is now locked in that round or a later one. The node takes the latest such
+//!    round as its own lock, and prevotes only a block that comes with a quorum of prevotes from then or later.
+//! 8. *The next height.* If a witness is locked, the node may have decided this height and voted at the next one. It
+//!    then observes there, and these rules apply again.
+//! 9. If the authorities without a log are a quorum, they may have decided blocks that no witness knows of. The node
+//!    then also asks all its configured peers, and continues the longest chain that any peer has. What only the lost
+//!    stores held is gone. If nobody has a block and there is no witness, it keeps observing until rule 2 applies.
+//! 10. An authority that is a quorum by itself begins a chain without rule 2 only if it is not known to have had
+//!     blocks, and none of its configured peers has one.
+//!
+//! So a node never signs twice, unless the authorities that are Byzantine or without a log are a quorum. A Byzantine
+//! authority can delay a node that lost its data, by its silence or by naming a late round.
 
 use crate::message::NodeId;
 use taonet_chain::AuthoritySet;
@@ -54,9 +73,7 @@ impl DoubleSignGuard {
     ) -> DoubleSignGuard {
         if self == DoubleSignGuard::Observing {
             let (power, highest) = other_authorities(authorities, me, reported);
-            if authorities.is_quorum(authorities.power(me).into()) {
-                self = DoubleSignGuard::MayVote;
-            } else if authorities.is_quorum(power) && height >= highest {
+            if authorities.is_quorum(power) && height >= highest {
                 self = DoubleSignGuard::ObservingBelow(highest.saturating_add(2));
             }
         }
@@ -146,19 +163,6 @@ mod tests {
         assert_eq!(
             DoubleSignGuard::MayVote.update(1, &set, &node(0), [].into_iter()),
             DoubleSignGuard::MayVote
-        );
-    }
-
-    #[test]
-    fn an_authority_that_decides_alone_asks_nobody() {
-        let set = AuthoritySet::equal([node(0)]);
-        assert_eq!(
-            DoubleSignGuard::Observing.update(1, &set, &node(0), [].into_iter()),
-            DoubleSignGuard::MayVote
-        );
-        assert_eq!(
-            DoubleSignGuard::Observing.update(1, &set, &node(1), [].into_iter()),
-            DoubleSignGuard::Observing
         );
     }
 }

@@ -15,8 +15,8 @@
 //!
 //! **Crashes.** Every input of a height is appended to a write-ahead log before it is handled. The log is synced to
 //! disk before the node sends any signed message (`replica/wal.rs`). A restarted node replays its log and repeats its
-//! messages. A node that lost its log does not know what it signed, and does not vote for a while
-//! ([`double_sign_guard`]).
+//! messages. A node that lost its log does not know what it signed, and votes only where it cannot have voted
+//! before ([`double_sign_guard`]).
 //!
 //! **Development networks.** Block production can pause until a command or a transaction arrives. A node can mine
 //! blocks at full speed, and the clocks of the nodes then follow the timestamps of these blocks ([`control`]).
@@ -64,6 +64,8 @@ pub use interface::{Acceptance, Committed, Config, Incoming, Misbehavior, Outgoi
 pub use link::{Link, LinkStatus};
 pub use mempool::Mempool;
 pub use message::{Lane, MAX_MESSAGE_BYTES, Message, NodeId, ProposedBlock, Status};
+#[doc(hidden)]
+pub use replica::{Rejoining, Surroundings};
 pub use replica::{Replica, control};
 pub use snapshot::{Chunk, Position, Snapshot, SnapshotManifest};
 pub use store::{MemoryStore, Store, WalEntry};

@@ -40,6 +40,7 @@ use queue::{Entry, Next, Queue, Rank};
 use std::{
     cmp::Reverse,
     collections::{BTreeMap, BTreeSet, BinaryHeap},
+    ops::Bound,
 };
 use taonet_chain::{
     AccountId, Hash, InvalidTransaction, MAX_TRANSACTION_BYTES, Transaction, Verifier, admit_verified,
@@ -120,6 +121,22 @@ impl Mempool {
     /// All waiting transactions, by account and nonce.
     pub fn transactions(&self) -> impl Iterator<Item = &Transaction> {
         self.accounts.values().flat_map(|queue| queue.entries.values()).map(|entry| &entry.transaction)
+    }
+
+    /// Like [`Mempool::transactions`], but begins with the accounts after `account`, and ends with the others.
+    pub(crate) fn transactions_after(
+        &self,
+        account: Option<AccountId>,
+    ) -> impl Iterator<Item = &Transaction> {
+        let later =
+            self.accounts.range((account.map_or(Bound::Unbounded, Bound::Excluded), Bound::Unbounded));
+        let earlier = account.into_iter().flat_map(|account| self.accounts.range(..=account));
+        later.chain(earlier).flat_map(|(_, queue)| queue.entries.values()).map(|entry| &entry.transaction)
+    }
+
+    /// The waiting transaction of an account with this nonce.
+    pub(crate) fn waiting(&self, account: &AccountId, nonce: u64) -> Option<&Transaction> {
+        self.get(account, nonce).map(|entry| &entry.transaction)
     }
 
     /// Whether the transaction with this hash is in the pool.

@@ -12,6 +12,7 @@ use crate::{
     Error,
     snapshot::{Chunk, MAX_KEY_BYTES, MAX_RESPONSE_BYTES, MAX_SET_CHANGES, Position, SnapshotManifest},
     tendermint::Step,
+    timing::{Control, Time},
 };
 use borsh::{BorshDeserialize, BorshSerialize};
 use taonet_chain::{
@@ -33,6 +34,9 @@ pub const MAX_BLOCKS_PER_RESPONSE: usize = 512;
 /// The maximum number of votes in a response: the prevotes and precommits of two rounds, from the largest possible
 /// authority set.
 pub const MAX_VOTES_PER_RESPONSE: usize = 4 * MAX_AUTHORITIES;
+
+/// The maximum number of waiting transactions that are sent again in one message. Checking them takes about 15 ms.
+pub(crate) const MAX_RESENT: usize = 256;
 
 /// A proposal with its block.
 #[derive(Clone, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
@@ -59,6 +63,35 @@ pub struct Status {
     pub prevotes: u128,
     /// Which precommits the node has for that round, in the same form.
     pub precommits: u128,
+}
+
+/// What a node knows about its height in progress, for a peer that has lost its log ([`crate::double_sign_guard`]).
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct Recollection {
+    /// Repeats the value in the question.
+    pub(crate) asked: Time,
+    pub(crate) height: u64,
+    /// Whether the node knows what it has signed itself.
+    pub(crate) remembers: bool,
+    /// `None` if the node has not started the height.
+    pub(crate) round: Option<u32>,
+    /// The first round that no node can have reached with this node's help.
+    pub(crate) unreached_round: u32,
+    pub(crate) locked_round: Option<u32>,
+    /// `None` if the node has lost them too.
+    pub(crate) settings: Option<Settings>,
+}
+
+/// The mode and the clock of a node of a development network.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, BorshSerialize, BorshDeserialize)]
+pub struct Settings {
+    pub(crate) control: Control,
+    /// The system time of the command that set the mode.
+    pub(crate) changed: Time,
+    /// The time that the node's clock shows.
+    pub(crate) clock: Time,
 }
 
 /// A message between nodes.
@@ -92,6 +125,21 @@ pub enum Message {
     /// The response to `FetchChunks`: as many chunks as fit, sorted by number. Empty chunks are skipped. If
     /// `unfinished` is set, the response holds a piece of a single chunk, and more pieces follow.
     Chunks { height: u64, from: Position, chunks: Vec<Chunk>, unfinished: bool },
+    /// Asks what the receiver knows about its height in progress. `asked` is when the sender started.
+    #[doc(hidden)]
+    Recall { asked: Time },
+    /// The response to `Recall`.
+    #[doc(hidden)]
+    Recollection(Recollection),
+    /// The sender signs nothing at `height` in the rounds before `below`.
+    #[doc(hidden)]
+    Abstain { height: u64, below: u32 },
+    /// The sender's mode and clock.
+    #[doc(hidden)]
+    Settings(Settings),
+    /// Transactions that wait in the sender's mempool.
+    #[doc(hidden)]
+    Waiting(Vec<Transaction>),
 }
 
 /// The priority of a message. The lanes are listed by descending priority. Each lane has its own limits, and the
@@ -128,6 +176,7 @@ impl Message {
         match self {
             Message::Transaction(transaction) => of_one(transaction),
             Message::Proposal(proposed) => proposed.block.transactions.iter().map(of_one).sum(),
+            Message::Waiting(transactions) => transactions.iter().map(of_one).sum(),
             Message::Blocks(blocks) => {
                 blocks.iter().flat_map(|next| &next.block.transactions).map(of_one).sum()
             }
@@ -141,9 +190,26 @@ impl Message {
             Message::Proposal(_) | Message::Vote(_) | Message::Votes(_) | Message::Status(_) => {
                 Lane::Agreement
             }
-            Message::Transaction(_) => Lane::Transactions,
+            Message::Recall { .. }
+            | Message::Recollection(_)
+            | Message::Abstain { .. }
+            | Message::Settings(_) => Lane::Agreement,
+            Message::Transaction(_) | Message::Waiting(_) => Lane::Transactions,
             _ => Lane::Sync,
         }
+    }
+
+    /// Whether this is one of the messages that help a node that was away. Nodes before version 0.4.0 cannot read them.
+    #[doc(hidden)]
+    pub fn is_for_healing(&self) -> bool {
+        matches!(
+            self,
+            Message::Recall { .. }
+                | Message::Recollection(_)
+                | Message::Abstain { .. }
+                | Message::Settings(_)
+                | Message::Waiting(_)
+        )
     }
 
     /// Whether the message is for all nodes. All others go to one peer.
@@ -162,7 +228,12 @@ impl Message {
             | Message::Vote(_)
             | Message::Status(_)
             | Message::Fetch(_)
-            | Message::FetchAuthoritySetChanges(_) => true,
+            | Message::FetchAuthoritySetChanges(_)
+            | Message::Recall { .. }
+            | Message::Recollection(_)
+            | Message::Abstain { .. }
+            | Message::Settings(_) => true,
+            Message::Waiting(transactions) => transactions.len() <= MAX_RESENT,
             Message::FetchChunks { from, .. } => from.key.len() <= MAX_KEY_BYTES,
             Message::Snapshot(manifest) => manifest.chunks.len() == CHUNKS && is_small(&manifest.change),
             Message::AuthoritySetChanges(set_changes) => {
@@ -372,6 +443,11 @@ mod tests {
             ),
             ("hashes of a manifest", offer(CHUNKS, 1, 1), offer(CHUNKS + 1, 1, 1)),
             ("chunks", chunks(vec![chunk(1); CHUNKS]), chunks(vec![chunk(1); CHUNKS + 1])),
+            (
+                "waiting transactions",
+                Message::Waiting(vec![transaction(); MAX_RESENT]),
+                Message::Waiting(vec![transaction(); MAX_RESENT + 1]),
+            ),
             ("key in a request", after_key(MAX_KEY_BYTES), after_key(MAX_KEY_BYTES + 1)),
         ];
         for (name, most, more) in cases {

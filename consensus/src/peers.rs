@@ -98,6 +98,8 @@ struct Peer {
     failures: u32,
     /// The height of the oldest block that the peer may still have.
     oldest: u64,
+    /// Whether the peer has been at this node's height, or above it, since it connected.
+    has_caught_up: bool,
 }
 
 impl Peer {
@@ -170,6 +172,19 @@ impl Peers {
     pub(crate) fn set_status(&mut self, peer: &NodeId, status: Status) {
         if let Some(peer) = self.all.get_mut(peer) {
             peer.status = Some(status);
+        }
+    }
+
+    /// Records that `peer` has caught up, and returns whether that is new.
+    pub(crate) fn catches_up(&mut self, peer: &NodeId) -> bool {
+        self.all.get_mut(peer).is_some_and(|peer| !std::mem::replace(&mut peer.has_caught_up, true))
+    }
+
+    /// Adapts the rate limits and the request in progress to a clock that may have been set back to `now`.
+    pub(crate) fn set_clock_back(&mut self, now: Time) {
+        self.all.values_mut().for_each(|peer| peer.limiter.updated = peer.limiter.updated.min(now));
+        if let Some(request) = &mut self.request {
+            request.until = now.saturating_add(MAX_RESPONSE_MS);
         }
     }
 

@@ -12,11 +12,18 @@
 //! 5. Each signature is checked only once: a duplicate of a counted vote is not verified again.
 
 mod agreement;
+mod branches;
 pub mod control;
 mod messages;
+mod rejoin;
+mod resend;
 mod restore;
+mod settings;
 mod sync;
 mod wal;
+
+#[doc(hidden)]
+pub use rejoin::{Rejoining, Surroundings};
 
 use crate::{
     Error,
@@ -31,7 +38,10 @@ use crate::{
 };
 use agreement::CurrentHeight;
 use messages::NextHeight;
+use rejoin::Recall;
+use resend::Resend;
 use restore::Restore;
+use settings::Following;
 use std::collections::BTreeSet;
 use sync::ReceivedBlocks;
 use taonet_chain::{AuthorityId, CertifiedHeader, Evidence, Head, Network, state::tree::Tree};
@@ -41,15 +51,19 @@ use taonet_chain::{AuthorityId, CertifiedHeader, Evidence, Head, Network, state:
 pub struct Replica<S> {
     config: Config,
     me: NodeId,
-    /// The current time on this node's clock. It never goes backwards.
+    surroundings: Surroundings,
+    /// The current time on this node's clock. It goes backwards only if the node had lost its store (`settings.rs`).
     now: Time,
     control: Control,
+    following: Following,
     chain: Chain<S>,
     guard: DoubleSignGuard,
+    recall: Recall,
     current: CurrentHeight,
     next: NextHeight,
     backoff: Backoff,
     mempool: Mempool,
+    resend: Resend,
     evidence: Vec<Evidence>,
     peers: Peers,
     received: Option<ReceivedBlocks>,
@@ -72,24 +86,40 @@ impl<S: Store> Replica<S> {
     /// Opens a store, replays the log of the height in progress, and adds the first outputs to `out`. If the node
     /// signed messages before a crash, it signs and sends them again.
     pub fn open(config: Config, store: S, now: Time, out: &mut Vec<Outgoing>) -> Result<Replica<S>, Error> {
+        Replica::open_in(Surroundings::default(), config, store, now, out)
+    }
+
+    /// Like [`Replica::open`], for a node that knows more than its store does.
+    #[doc(hidden)]
+    pub fn open_in(
+        surroundings: Surroundings,
+        config: Config,
+        store: S,
+        now: Time,
+        out: &mut Vec<Outgoing>,
+    ) -> Result<Replica<S>, Error> {
         let chain = Chain::open(config.network, store)?;
         let wal = chain.read_checked_wal()?;
         let observed = |entry: &WalEntry| matches!(entry, WalEntry::Observing | WalEntry::Joined);
         let may_vote = !chain.is_new() && !wal.iter().any(observed);
         let guard = if may_vote { DoubleSignGuard::MayVote } else { DoubleSignGuard::Observing };
         let (me, control) = (config.key.account(), chain.store.control());
-        let now = control.clock(now);
+        let (recall, now) = (Recall::new(now), control.clock(now));
         let mut replica = Replica {
             current: CurrentHeight::new(chain.agreement(may_vote.then_some(me)), now),
             config,
             me,
+            surroundings,
             now,
             control,
+            following: Following::default(),
             chain,
             guard,
+            recall,
             next: NextHeight::default(),
             backoff: Backoff::default(),
             mempool: Mempool::default(),
+            resend: Resend::default(),
             evidence: Vec::new(),
             peers: Peers::default(),
             received: None,
@@ -119,6 +149,7 @@ impl<S: Store> Replica<S> {
             self.append_to_wal_and_handle(WalEntry::Joined);
         }
         self.update_guard();
+        self.load_settings();
         self.await_start();
         self.settle();
         self.heartbeat();
@@ -242,13 +273,17 @@ impl<S: Store> Replica<S> {
             self.append_to_wal_and_handle(WalEntry::Joined);
         } else {
             self.guard = guard;
+            self.rejoin();
         }
     }
 
     /// The double sign guard for the height after `head`.
     fn guard_after(&self, head: &Head) -> DoubleSignGuard {
         let height = head.height.saturating_add(1);
-        self.guard.update(height, &head.authorities, &self.me, self.peers.heights())
+        let may_have_signed = height > self.height() && self.current.agreement.has_inherited_lock();
+        let guard = if may_have_signed { DoubleSignGuard::Observing } else { self.guard };
+        let reported = self.peers.heights().filter(|(peer, _)| !self.recall.has_forgotten(peer));
+        guard.update(height, &head.authorities, &self.me, reported)
     }
 
     fn height(&self) -> u64 {

@@ -18,12 +18,13 @@
 use crate::{
     snapshot::{Chunk, Snapshot, SnapshotManifest},
     tendermint::{Step, Validity},
-    timing::Control,
+    timing::{Control, Time},
 };
 use borsh::{BorshDeserialize, BorshSerialize};
 use std::collections::{BTreeMap, VecDeque};
 use taonet_chain::{
-    AuthoritySetChange, Block, CommittedBlock, Head, Header, Network, Outcome, Proposal, Vote, next_head,
+    AuthorityId, AuthoritySetChange, Block, CommittedBlock, Head, Header, Network, Outcome, Proposal, Vote,
+    next_head,
     state::{
         Changes, MemoryState, StateRead,
         chunks::{Entry, chunk_of},
@@ -49,6 +50,12 @@ pub enum WalEntry {
     Vote(Vote),
     /// The timeout of a step expired.
     Timeout { round: u32, step: Step },
+    /// An authority signs nothing in the rounds before `below`. It may be this node.
+    #[doc(hidden)]
+    Abstained { authority: AuthorityId, below: u32 },
+    /// Like `Joined`, but the node skips to `round`, and has a lock of the round `locked`.
+    #[doc(hidden)]
+    Rejoined { round: u32, locked: Option<u32> },
 }
 
 impl WalEntry {
@@ -56,6 +63,7 @@ impl WalEntry {
     pub fn belongs_to(&self, height: u64, network: &Network) -> bool {
         match self {
             WalEntry::Observing | WalEntry::Joined | WalEntry::Start | WalEntry::Timeout { .. } => true,
+            WalEntry::Abstained { .. } | WalEntry::Rejoined { .. } => true,
             WalEntry::Value { block, .. } => block.header.height == height,
             WalEntry::Proposal { proposal, block, .. } => {
                 proposal.height == height && proposal.value == block.id() && proposal.verify(network)
@@ -89,6 +97,16 @@ pub trait Store: StateRead {
 
     /// Stores the developer's settings.
     fn keep_control(&mut self, control: &Control);
+
+    /// The system time of the last command that set the mode of block production; 0 if none was stored.
+    #[doc(hidden)]
+    fn production_changed(&self) -> Time {
+        0
+    }
+
+    /// Stores that time.
+    #[doc(hidden)]
+    fn keep_production_changed(&mut self, _at: Time) {}
 
     /// Makes the log and all other earlier writes durable.
     fn sync_wal(&mut self);
@@ -163,6 +181,7 @@ pub struct MemoryStore {
     head: Head,
     log: Vec<WalEntry>,
     control: Control,
+    production_changed: Time,
     blocks: BTreeMap<u64, StoredBlock>,
     history: u64,
     set_changes: BTreeMap<u64, AuthoritySetChange>,
@@ -199,6 +218,7 @@ impl MemoryStore {
             head,
             log: Vec::new(),
             control: Control::default(),
+            production_changed: 0,
             blocks: BTreeMap::new(),
             history: history.max(1),
             set_changes: BTreeMap::new(),
@@ -279,6 +299,14 @@ impl Store for MemoryStore {
     fn keep_control(&mut self, control: &Control) {
         let before = std::mem::replace(&mut self.control, *control);
         self.unsynced.push_back(Operation::SetControl { before });
+    }
+
+    fn production_changed(&self) -> Time {
+        self.production_changed
+    }
+
+    fn keep_production_changed(&mut self, at: Time) {
+        self.production_changed = at;
     }
 
     fn sync_wal(&mut self) {

@@ -22,7 +22,11 @@
 //! 4. *A certificate has the same effect as the precommits that it contains* (L49). This is how a node decides the
 //!    blocks that it gets by synchronization.
 //! 5. *Only votes make a node skip to a later round* (L55). Proposals do not count for this.
+//! 6. *An authority can abstain* from the first rounds, because it has lost its log ([`crate::double_sign_guard`]). It
+//!    then counts towards the timers of L34 and L47, as it would by voting nil. Nodes do not forward an abstention, so
+//!    it counts only after the node's own vote: a node that leaves a round because of it owes the others nothing.
 
+mod joining;
 mod rules;
 mod votes;
 
@@ -34,7 +38,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use taonet_chain::{
     AuthorityId, AuthoritySet, BlockId, Certificate, Evidence, Hash, Proposal, Signature, Vote, VoteKind,
 };
-use votes::Window;
+use votes::{RoundMessages, Window};
 
 pub use votes::{ROUNDS_AHEAD, ROUNDS_BEHIND, Validity};
 
@@ -67,6 +71,12 @@ pub enum Input {
     Timeout { round: u32, step: Step },
     /// A valid certificate of this round, for a block that the node has.
     Certified { round: u32, value: BlockId },
+    /// An authority signs nothing in the rounds before `below`.
+    #[doc(hidden)]
+    Abstain { authority: AuthorityId, below: u32 },
+    /// An observer votes from now on. It skips to `round`, and is locked on an unknown block in the round `locked`.
+    #[doc(hidden)]
+    Join { me: AuthorityId, round: u32, locked: Option<u32> },
 }
 
 /// An action that the node must take.
@@ -113,6 +123,10 @@ pub struct Agreement {
     window: Window,
     /// The latest vote of each authority in rounds that are too far ahead for `window`.
     beyond: BTreeMap<AuthorityId, Vote>,
+    /// The authorities that abstain, each with the first round in which it votes.
+    abstentions: BTreeMap<AuthorityId, u32>,
+    /// Whether this node has joined with the lock of another.
+    has_inherited_lock: bool,
     decided: Option<(u32, BlockId)>,
 }
 
@@ -130,6 +144,8 @@ impl Agreement {
             valid: None,
             window: Window::default(),
             beyond: BTreeMap::new(),
+            abstentions: BTreeMap::new(),
+            has_inherited_lock: false,
             decided: None,
         }
     }
@@ -152,6 +168,8 @@ impl Agreement {
             Input::Vote(vote) => self.keep_vote(vote, out),
             Input::Timeout { round, step } => self.on_timeout(round, step, out),
             Input::Certified { round, value } => self.decide(round, value, out),
+            Input::Abstain { authority, below } => drop(self.abstentions.insert(authority, below)),
+            Input::Join { me, round, locked } => self.join_late(me, round, locked, out),
         }
         while self.decided.is_none() && self.fire(out) {}
     }
@@ -272,6 +290,15 @@ impl Agreement {
     /// The counted votes of one kind in `round`.
     pub fn votes(&self, round: u32, kind: VoteKind) -> impl Iterator<Item = &Vote> {
         self.window.get(round).into_iter().flat_map(move |round| round.tally(kind).votes())
+    }
+
+    /// Whether there is a vote or a proposal of any round.
+    pub(crate) fn has_messages(&self) -> bool {
+        let has_votes = |round: &RoundMessages| {
+            [VoteKind::Prevote, VoteKind::Precommit].iter().any(|kind| round.tally(*kind).power() > 0)
+        };
+        !self.beyond.is_empty()
+            || self.window.iter().any(|(_, round)| !round.proposals.is_empty() || has_votes(round))
     }
 
     /// The first proposal seen in `round`.

@@ -61,6 +61,9 @@ use taonet_consensus::snapshot::MAX_CHUNK_BYTES;
 pub const FILE_NAME: &str = "node.toml";
 /// The name of the database in a node's directory.
 pub const DATABASE_NAME: &str = "db";
+/// The name of a marker file in a node's directory. It says that the node has had blocks.
+#[doc(hidden)]
+pub const HAS_BLOCKS: &str = "has-blocks";
 
 /// The file `node.toml`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

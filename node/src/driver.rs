@@ -18,9 +18,11 @@
 
 mod clock;
 mod mining;
+mod rejoin;
 mod revert;
 
 pub(crate) use mining::ControlStatus;
+pub(crate) use rejoin::Rejoin;
 
 use crate::{
     error::Error,
@@ -39,13 +41,14 @@ use std::{
     time::{Duration, Instant},
 };
 use taonet_chain::{
-    AccountId, AuthoritySet, CertifiedHeader, Head, Transaction,
+    AccountId, AuthoritySet, CertifiedHeader, Genesis, Head, Transaction,
     ledger::params::settings,
     state::{StateRead, tree::Tree},
     violations,
 };
 use taonet_consensus::{
     Acceptance, Committed, Config, Incoming, Lane, Message, NodeId, Outgoing, Production, Replica,
+    Surroundings,
 };
 use taonet_p2p::{Command, Event, GossipId, Network};
 use tokio::{
@@ -81,6 +84,8 @@ pub(crate) enum Request {
     },
     /// Reverts to a checkpoint. After an error nothing has changed.
     Revert { revert: Box<Revert>, reply: oneshot::Sender<Result<(), Error>> },
+    /// Drops the chain, and begins at block 0 of a later branch. After an error nothing has changed.
+    Follow { genesis: Box<Genesis>, branch: u32, reply: oneshot::Sender<Result<(), Error>> },
     /// The state tree after the last block; `None` if there is no block yet.
     StateTree { reply: oneshot::Sender<Option<CertifiedTree>> },
 }
@@ -98,6 +103,7 @@ pub(crate) type Ended = oneshot::Receiver<Result<(), Error>>;
 /// What a driver needs.
 pub(crate) struct Parts {
     pub(crate) replica: Config,
+    pub(crate) rejoin: Rejoin,
     pub(crate) store: RocksStore,
     pub(crate) network: Network,
     /// The servers end when this and `progress` are dropped.
@@ -145,10 +151,11 @@ async fn run(parts: Parts) -> Result<(), Error> {
     let Parts { mut requests, progress, ready, mut stop, mut store, .. } = parts;
     store.group_commits();
     let mut clock = Clock::new();
-    let (replica, out) = open_replica(&parts.replica, store, &mut clock)?;
+    let (replica, out) = open_replica(parts.rejoin.surroundings.clone(), &parts.replica, store, &mut clock)?;
     let mut driver = Driver {
         replica,
         config: parts.replica,
+        rejoin: parts.rejoin,
         clock,
         network: parts.network,
         progress,
@@ -163,7 +170,7 @@ async fn run(parts: Parts) -> Result<(), Error> {
         verdicts: Vec::new(),
     };
     driver.check_invariants()?;
-    driver.warn_of_missing_log();
+    driver.check_lost_chain()?;
     driver.join_branch(out).await?;
     // The receiver may be gone.
     let _ = ready.send(());
@@ -179,12 +186,13 @@ async fn run(parts: Parts) -> Result<(), Error> {
 
 /// Opens a replica, and returns it with its first actions.
 fn open_replica(
+    surroundings: Surroundings,
     config: &Config,
     store: RocksStore,
     clock: &mut Clock,
 ) -> Result<(Replica<RocksStore>, Vec<Outgoing>), Error> {
     let (dir, mut out) = (store.dir().to_owned(), Vec::new());
-    match Replica::open(config.clone(), store, clock.now(), &mut out) {
+    match Replica::open_in(surroundings, config.clone(), store, clock.now(), &mut out) {
         Ok(replica) => Ok((replica, out)),
         Err(error) => Err(Error::Corrupt { dir, detail: error.to_string() }),
     }
@@ -212,6 +220,7 @@ struct Driver {
     network: Network,
     /// The configuration of the replica, with the branch that it is on.
     config: Config,
+    rejoin: Rejoin,
     progress: watch::Sender<Progress>,
     metrics: Metrics,
     timers: Timers,
@@ -275,19 +284,6 @@ impl Driver {
         Ok(())
     }
 
-    /// Warns if this node is an authority that may not vote yet. An authority without a write-ahead log does not vote
-    /// at first, because it could contradict votes that were in a lost log. If the key is new, the operator can let the
-    /// authority vote at once.
-    fn warn_of_missing_log(&self) {
-        let is_authority = self.replica.head().authorities.power(&self.replica.id()) > 0;
-        if is_authority && !self.replica.guard().is_open() {
-            tracing::warn!(
-                "this authority does not know what its key has signed, so it votes only after two blocks were decided \
-                 without it; if the key is new, start the node with trust_empty = true"
-            );
-        }
-    }
-
     fn check_invariants(&self) -> Result<(), Error> {
         if self.check_invariants {
             check_invariants(self.replica.store(), self.replica.head().height)?;
@@ -308,6 +304,10 @@ impl Driver {
                 Ok(())
             }
             Event::Branch => Ok(()),
+            Event::LaterBranch { node, branch } => {
+                self.on_later_branch(node, branch);
+                Ok(())
+            }
         }
     }
 
@@ -321,6 +321,7 @@ impl Driver {
                 self.step(Incoming::Submitted(*transaction), Origin::Client(reply)).await?;
             }
             Request::Revert { revert, reply } => self.prepare_revert(*revert, reply),
+            Request::Follow { genesis, branch, reply } => self.prepare_to_follow(&genesis, branch, reply),
             Request::StateTree { reply } => {
                 let header = self.replica.certified_head();
                 let tree = |header| CertifiedTree { header, tree: self.replica.tree().clone() };
@@ -411,6 +412,7 @@ impl Driver {
             self.metrics.refused.inc_by(u64::from(rejection.is_some()));
         }
         self.update_authorities().await;
+        self.watch_rejoining();
         self.publish_progress();
         halted.map_or(Ok(()), Err)
     }

@@ -183,8 +183,8 @@ impl Error {
                  sync from other peers"
             }
             Error::Halted { .. } => {
-                "run the same version of taonet as the other nodes; if you already do, move the database away, keep it \
-                 for a bug report, and sync again"
+                "run the same version of taonet as the other nodes; if you already do, move the folder `db` out of the \
+                 node's directory and start the node again: it takes the chain of its peers"
             }
             Error::Internal(_) => "keep the log for a bug report, move the database away and sync again",
         };

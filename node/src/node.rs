@@ -76,19 +76,61 @@ pub(crate) async fn run_with(
     node.stop().await
 }
 
-/// Lets the driver revert to a checkpoint, and tells the servers. Meanwhile the reads of clients wait, so that no
-/// answer mixes two branches.
-async fn begin_branch(shared: &Shared, filters: &ethereum::Filters, revert: Revert) -> Result<(), ApiError> {
-    shared.context.check_new_branch(revert.branch)?;
-    let branch = Branch { number: revert.branch, first_height: revert.checkpoint.head.height };
+/// Lets the driver move to a new branch, and tells the servers. Meanwhile the reads of clients wait, so that no answer
+/// mixes two branches.
+async fn begin_branch(
+    shared: &Shared,
+    filters: &ethereum::Filters,
+    branch: Branch,
+    request: impl FnOnce(oneshot::Sender<Result<(), Error>>) -> driver::Request,
+) -> Result<(), ApiError> {
+    shared.context.check_new_branch(branch.number)?;
     let _reads = shared.reader.pause().await;
-    let request = |reply| driver::Request::Revert { revert: Box::new(revert), reply };
     shared.context.ask(request).await?.map_err(|error| rpc::broken_checkpoint(&error))?;
     shared.history.clear();
     shared.context.neuron_links.forget_refusals();
     filters.restart(branch.first_height);
     shared.context.branch.send_replace(branch);
     Ok(())
+}
+
+/// Carries out the reverts that clients ask for, and follows those of the peers. They are carried out here, one by one,
+/// so that a client that disconnects cannot interrupt one.
+async fn change_branches(
+    shared: Shared,
+    ethereum: Arc<ethereum::Endpoint>,
+    mut reverts: mpsc::Receiver<(Revert, oneshot::Sender<Result<(), ApiError>>)>,
+    mut later_branches: mpsc::Receiver<u32>,
+) {
+    loop {
+        tokio::select! {
+            biased;
+            Some((revert, reply)) = reverts.recv() => {
+                let branch = Branch { number: revert.branch, first_height: revert.checkpoint.head.height };
+                let request = |reply| driver::Request::Revert { revert: Box::new(revert), reply };
+                // The client may have disconnected.
+                let _ = reply.send(begin_branch(&shared, &ethereum.filters, branch, request).await);
+            }
+            Some(number) = later_branches.recv() => follow(&shared, &ethereum.filters, number).await,
+            else => return,
+        }
+    }
+}
+
+/// Follows the peers to the branch with this number, unless the node is there already.
+async fn follow(shared: &Shared, filters: &ethereum::Filters, number: u32) {
+    if number <= shared.context.network().branch {
+        return;
+    }
+    tracing::warn!(
+        "the network was reverted without this node, which now fetches the chain of branch {number}"
+    );
+    let genesis = Box::new(shared.context.genesis.clone());
+    let branch = Branch { number, first_height: genesis.height };
+    let request = |reply| driver::Request::Follow { genesis, branch: number, reply };
+    if let Err(error) = begin_branch(shared, filters, branch, request).await {
+        tracing::error!("cannot move to branch {number}: {}", error.sentence);
+    }
 }
 
 /// Returns a future that resolves when the process receives SIGTERM or SIGINT.
@@ -121,7 +163,7 @@ pub(crate) async fn start(
 
     let (requests, received_requests) = mpsc::channel(MAX_WAITING_REQUESTS);
     let (published, progress) = watch::channel(Progress::default());
-    let (revert, mut reverts) = mpsc::channel::<(_, oneshot::Sender<_>)>(1);
+    let ((revert, reverts), (follow, later_branches)) = (mpsc::channel(1), mpsc::channel(1));
     let context = Arc::new(Context {
         name: config.settings.name.clone(),
         node: config.key.account(),
@@ -139,18 +181,12 @@ pub(crate) async fn start(
     });
     context.neuron_links.load(&config.dir, &config.genesis)?;
     let reader = Arc::new(StateReader::new(store.reader()));
-    let driving = drive(&config, &context, (store, peers), (received_requests, published)).await?;
+    let driving = drive(&config, &context, (store, peers), (received_requests, published), follow).await?;
     tracing::info!("node {} serves clients on {address}", context.name);
     let shared = Shared { context, reader, history: Arc::default() };
     let ethereum = Arc::new(ethereum::Endpoint::new(shared.clone()));
     let serving = serve(ports, shared.clone(), Arc::clone(&ethereum), peer_addresses.clone());
-    // Reverts are carried out here, one by one, so that a client that disconnects cannot interrupt one.
-    let reverting = async move {
-        while let Some((revert, reply)) = reverts.recv().await {
-            // The client may have disconnected.
-            let _ = reply.send(begin_branch(&shared, &ethereum.filters, revert).await);
-        }
-    };
+    let reverting = change_branches(shared, ethereum, reverts, later_branches);
     let server = tokio::spawn(async move {
         tokio::select! {
             () = serving => {}
@@ -166,6 +202,7 @@ async fn drive(
     context: &Context,
     (store, network): (RocksStore, taonet_p2p::Network),
     (requests, progress): (mpsc::Receiver<driver::Request>, watch::Sender<Progress>),
+    follow: mpsc::Sender<u32>,
 ) -> Result<Driving, Error> {
     let is_new = take_never_signed(&config.dir).map_err(|error| {
         let remedy = "make the node's directory writable for this user";
@@ -179,9 +216,13 @@ async fn drive(
         trust: config.settings.trust.map(|TrustedBlock { height, id }| (height, id)),
         chunk_bytes: config.settings.storage.chunk_mib.saturating_mul(1 << 20),
     };
+    // `join_peers` has checked the addresses.
+    let peers =
+        config.settings.p2p.peers.iter().flat_map(|text| text.parse::<Address>()).map(|peer| peer.node());
     let ((stop, stopping), (opened, ready)) = (oneshot::channel(), oneshot::channel());
     let mut ended = driver::spawn(driver::Parts {
         replica,
+        rejoin: driver::Rejoin::new(&config.dir, peers.collect(), follow),
         store,
         network,
         requests,

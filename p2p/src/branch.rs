@@ -6,6 +6,7 @@
 //!    gossip. On branch 0 there is no such prefix.
 //! 2. A message of another branch is dropped. It is no violation, because nodes do not revert at the same moment. It
 //!    counts as useless, unless an authority sent it.
+//! 3. A direct message of a later branch is reported, because the node may have missed a revert or lost its database.
 
 use crate::{Event, messages::BodyCache, metrics::Violation, swarm_loop::SwarmLoop};
 use libp2p::PeerId;
@@ -40,10 +41,7 @@ impl SwarmLoop {
 
     /// Received bytes without their prefix; `None` if they belong to another branch (rule 2).
     pub(crate) fn of_our_branch<'a>(&mut self, peer: PeerId, bytes: &'a [u8]) -> Option<&'a [u8]> {
-        let (branch, rest) = match bytes.split_first_chunk::<PREFIX_BYTES>() {
-            Some(([TAG, number @ ..], rest)) => (u32::from_le_bytes(*number), rest),
-            _ => (0, bytes),
-        };
+        let (branch, rest) = split(bytes);
         if branch == self.branch {
             return Some(rest);
         }
@@ -52,6 +50,24 @@ impl SwarmLoop {
             self.add_violation(peer, Violation::Useless);
         }
         None
+    }
+
+    /// Rule 3.
+    pub(crate) fn report_later_branch(&self, peer: &PeerId, bytes: &[u8]) {
+        let (branch, _) = split(bytes);
+        if branch > self.branch
+            && let Some(node) = self.peers.node(peer)
+        {
+            self.events.push(Lane::Agreement, Event::LaterBranch { node, branch }, 0);
+        }
+    }
+}
+
+/// The branch of received bytes, and the bytes without their prefix.
+fn split(bytes: &[u8]) -> (u32, &[u8]) {
+    match bytes.split_first_chunk::<PREFIX_BYTES>() {
+        Some(([TAG, number @ ..], rest)) => (u32::from_le_bytes(*number), rest),
+        _ => (0, bytes),
     }
 }
 

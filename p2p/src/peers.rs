@@ -18,6 +18,10 @@ use std::collections::{HashMap, HashSet, VecDeque};
 use taonet_consensus::NodeId;
 use tokio::time::Instant;
 
+/// The word in the agent version of a node that can read all messages. Others would count some as malformed
+/// ([`taonet_consensus::Message::is_for_healing`]).
+pub(crate) const HEALING: &str = "healing";
+
 #[derive(Debug)]
 struct Peer {
     node: NodeId,
@@ -26,6 +30,8 @@ struct Peer {
     /// The time at which the peer is disconnected, unless it is admitted before then.
     deadline: Option<Instant>,
     refused: bool,
+    /// Whether the peer has named a version without [`HEALING`].
+    is_old: bool,
     record: Record,
     waiting: usize,
     waiting_bytes: usize,
@@ -73,6 +79,7 @@ impl Peers {
             topics: HashSet::new(),
             deadline: Some(now + HANDSHAKE_TIME),
             refused: false,
+            is_old: false,
             record: record.unwrap_or_else(|| Record::clean(now)),
             waiting: 0,
             waiting_bytes: 0,
@@ -110,6 +117,18 @@ impl Peers {
         peer.admitted = true;
         peer.deadline = None;
         Some(peer.node)
+    }
+
+    /// Records the agent version of a peer.
+    pub(crate) fn identified(&mut self, id: &PeerId, agent_version: &str) {
+        if let Some(peer) = self.connected.get_mut(id) {
+            peer.is_old = agent_version.split(' ').all(|word| word != HEALING);
+        }
+    }
+
+    /// Whether a peer has named a version without [`HEALING`].
+    pub(crate) fn is_old(&self, id: &PeerId) -> bool {
+        self.connected.get(id).is_some_and(|peer| peer.is_old)
     }
 
     /// Adds a subscription. Returns whether the peer is now subscribed to both topics, so that broadcasts reach it.

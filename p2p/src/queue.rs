@@ -46,6 +46,9 @@ pub enum Event {
     /// The network is on the branch that the node named. Earlier events that were still waiting are lost, and earlier
     /// messages need no verdict.
     Branch,
+    /// A message was dropped because its sender is on this branch, which is later than the node's.
+    #[doc(hidden)]
+    LaterBranch { node: NodeId, branch: u32 },
 }
 
 /// The id of a message that came by gossip. The transactions of a batch share one id, so the node must report their

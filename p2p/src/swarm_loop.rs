@@ -22,7 +22,7 @@ use crate::{
     gossip::{self, Gossip, GossipEvent},
     messages::{BodyCache, Fetch},
     metrics::{DropReason, Metrics, RefusalReason, Violation},
-    peers::Peers,
+    peers::{HEALING, Peers},
     queue::{Event, EventSender, GossipId},
     reach::{self, Reach},
     transport::Throttle,
@@ -93,7 +93,11 @@ impl Behaviour {
     /// Sets up the protocols for the node with `key`. `names` has the protocol names of the node's network.
     pub(crate) fn new(key: &Keypair, names: &Names, limits: &Limits) -> Result<Behaviour, Error> {
         let identify = identify::Config::new(names.network.clone(), key.public())
-            .with_agent_version(format!("taonet/{} {}", env!("CARGO_PKG_VERSION"), reach::CAPABILITY))
+            .with_agent_version(format!(
+                "taonet/{} {} {HEALING}",
+                env!("CARGO_PKG_VERSION"),
+                reach::CAPABILITY
+            ))
             .with_hide_listen_addrs(true)
             .with_cache_size(0);
         Ok(Behaviour {
@@ -272,8 +276,13 @@ impl SwarmLoop {
             tracing::debug!(node = %to, "message not sent: the node is not connected");
             return self.metrics.dropped(DropReason::NotConnected);
         };
+        if message.is_for_healing() && self.peers.is_old(&peer) {
+            return tracing::debug!(node = %to, "message not sent: the node is too old to read it");
+        }
         let Some(bytes) = self.encode(message) else { return };
-        let is_surplus = matches!(message, Message::Status(_)) && self.peers.waiting(&peer) >= STATUS_BACKLOG;
+        let is_repeated =
+            matches!(message, Message::Status(_) | Message::Recall { .. } | Message::Settings(_));
+        let is_surplus = is_repeated && self.peers.waiting(&peer) >= STATUS_BACKLOG;
         if is_surplus || !self.peers.reserve(&peer, bytes.len()) {
             tracing::debug!(node = %to, "message not sent: the send queue to this node is full");
             return self.metrics.dropped(DropReason::Slow);
@@ -431,6 +440,7 @@ impl SwarmLoop {
         match (counted, event) {
             (Err(violation), _) => self.add_violation(peer_id, violation),
             (Ok(()), Received { info, .. }) => {
+                self.peers.identified(&peer_id, &info.agent_version);
                 self.reach.identified(peer_id, &info.agent_version);
                 self.on_identified(peer_id, &info.protocol_version);
             }

@@ -17,7 +17,8 @@
 //!    checks only the last certificate of each response. This is enough because the last block's hash covers the
 //!    earlier blocks. The node still executes every block.
 //! 4. The settings are stored and survive a crash. These rules apply only if the genesis marks the network as a
-//!    development network. Other networks use the system time.
+//!    development network. Other networks use the system time. A node that was away gets the settings from its peers
+//!    (`settings.rs`).
 
 use super::Replica;
 use crate::{
@@ -28,7 +29,7 @@ use crate::{
     tendermint::{Input, Step},
     timing::{self, Control, Production, Time},
 };
-use taonet_chain::{AccountId, Vote, VoteKind, keys::DevKey, ledger::params::settings};
+use taonet_chain::{AccountId, Vote, keys::DevKey, ledger::params::settings};
 
 impl<S: Store> Replica<S> {
     /// The developer's settings.
@@ -48,6 +49,8 @@ impl<S: Store> Replica<S> {
     /// Rule 1: whether the height in progress may start once its slot has come.
     pub(super) fn may_start(&self) -> bool {
         match self.control.production {
+            // An observer may not know the mode yet.
+            _ if !self.guard.is_open() => self.has_messages(),
             Production::Interval => true,
             Production::Manual { horizon } => self.height() <= horizon,
             Production::Instant => {
@@ -63,17 +66,7 @@ impl<S: Store> Replica<S> {
 
     /// Whether another node has started the height in progress.
     fn has_messages(&self) -> bool {
-        let agreement = &self.current.agreement;
-        let has_votes = |kind| agreement.votes(0, kind).next().is_some();
-        agreement.proposal(0).is_some() || has_votes(VoteKind::Prevote) || has_votes(VoteKind::Precommit)
-    }
-
-    pub(super) fn set_production(&mut self, production: Production) {
-        if production != self.control.production && settings(&self.chain.store).dev {
-            self.control.production = production;
-            self.chain.store.keep_control(&self.control);
-            self.must_sync = true;
-        }
+        self.current.agreement.has_messages()
     }
 
     /// Rule 2: sets the clock forward to the timestamp of the head.
@@ -89,7 +82,7 @@ impl<S: Store> Replica<S> {
         }
     }
 
-    fn forward_clock(&mut self, to: Time) {
+    pub(super) fn forward_clock(&mut self, to: Time) {
         let ahead = to.saturating_sub(self.now);
         if ahead > 0 && settings(&self.chain.store).dev {
             self.now = to;

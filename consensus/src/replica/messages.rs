@@ -45,6 +45,11 @@ impl<S: Store> Replica<S> {
             | Message::Snapshot(_)
             | Message::AuthoritySetChanges(_)
             | Message::Chunks { .. } => self.on_response(from, message),
+            Message::Recall { asked } => self.on_recall(from, asked),
+            Message::Recollection(answer) => self.on_recollection(from, answer),
+            Message::Abstain { height, below } => self.on_abstain(from, height, below),
+            Message::Settings(settings) => self.on_settings(from, settings),
+            Message::Waiting(transactions) => self.on_waiting(transactions),
         }
     }
 
@@ -68,7 +73,7 @@ impl<S: Store> Replica<S> {
         self.mempool.insert_with(&self.chain.store, height, transaction, &is_checked).map(drop)
     }
 
-    fn on_transaction(&mut self, transaction: Transaction) -> Acceptance {
+    pub(super) fn on_transaction(&mut self, transaction: Transaction) -> Acceptance {
         match self.add_to_mempool(transaction) {
             Ok(()) => Acceptance::Accept,
             Err(Error::Invalid(

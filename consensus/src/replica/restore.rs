@@ -6,11 +6,12 @@
 //!    peer may still have the blocks, or may offer the same snapshot.
 //! 2. No part of a snapshot is stored before the snapshot's header is verified. No chunk is stored before its hash is
 //!    verified.
-//! 3. After the snapshot is installed, there is no risk of double signing: the node has never been at the new height.
+//! 3. After the snapshot is installed, there is no risk of double signing: the node has never been at the new height,
+//!    or else it has lost its log and still observes.
 //! 4. Installing a snapshot deletes all stored blocks, so an archive node that already has blocks refuses snapshots. A
 //!    node also abandons a snapshot from a non-authority as soon as some authority may be able to send the blocks.
 
-use super::{Chain, Replica, messages::NextHeight};
+use super::{Chain, Replica, branches::Branches, messages::NextHeight};
 use crate::{
     interface::{Acceptance, Config, Misbehavior, Outgoing},
     message::{Message, NodeId},
@@ -39,6 +40,7 @@ pub(super) struct Restore {
     /// The light client that verifies the changes of authorities up to the snapshot's header. If the operator has
     /// configured a trusted block above our head, this is `None` until that block's header has arrived.
     light: Option<LightChain>,
+    branches: Branches,
     /// The height of this node's head when the restore began; `None` if the verification starts at the trusted header
     /// instead.
     start: Option<u64>,
@@ -75,7 +77,7 @@ impl Restore {
             let Some(light) = &self.light else {
                 return Next::Request(Message::FetchAuthoritySetChanges(trusted));
             };
-            match light.clone().apply(&self.manifest.change) {
+            match self.branches.apply(&mut light.clone(), &self.manifest.change) {
                 Ok(()) => self.begin(&mut chain.store),
                 Err(taonet_chain::Error::OtherAuthorities) => {
                     return Next::Request(Message::FetchAuthoritySetChanges(light.height()));
@@ -112,7 +114,7 @@ impl Restore {
                 // Headers that change no authorities are skipped. Otherwise a server could delay this node by sending
                 // every header of the chain.
                 (Some(_), _) if !changes_authorities(&set_change.certified.header) => continue,
-                (Some(light), _) => light.apply(&set_change),
+                (Some(light), _) => self.branches.apply(light, &set_change),
                 (light @ None, Some((height, id))) if set_change.height() == height => {
                     LightChain::at_header(config.network, &id, &set_change)
                         .map(|trusted| *light = Some(trusted))
@@ -194,6 +196,7 @@ impl<S: Store> Replica<S> {
             bytes: 0,
             manifest,
             light,
+            branches: self.branches(0),
             start,
             set_changes,
             missing,

@@ -25,6 +25,8 @@ pub(super) struct ReceivedBlocks {
     /// Whether the certificate of the last block also proves the earlier blocks. If so, their certificates are not
     /// checked.
     is_proven: bool,
+    /// The branch on which the last executed block was signed.
+    branch: u32,
 }
 
 impl<S: Store> Replica<S> {
@@ -33,8 +35,12 @@ impl<S: Store> Replica<S> {
         let heartbeat = self.backoff.heartbeat(&self.config.timing);
         // A node that mines needs the heights of its followers, however fast they move.
         let is_moving = self.now < self.current.entered.saturating_add(heartbeat) && !self.is_held();
-        for peer in self.peers.status_receivers(self.me, &self.chain.head.authorities, is_moving) {
-            self.send_status(peer);
+        let receivers = self.peers.status_receivers(self.me, &self.chain.head.authorities, is_moving);
+        receivers.iter().for_each(|peer| self.send_status(*peer));
+        self.tell_settings_if_due(&receivers);
+        self.resend_if_due(&receivers);
+        if !self.guard.is_open() {
+            Vec::from_iter(self.peers.ids()).into_iter().for_each(|peer| self.ask_to_recall(peer));
         }
         self.request_blocks();
         self.wake_at(self.now.saturating_add(heartbeat), Timer::Heartbeat);
@@ -42,15 +48,16 @@ impl<S: Store> Replica<S> {
 
     pub(super) fn send_statuses(&mut self) {
         let peers: Vec<NodeId> = self.peers.ids().collect();
-        for peer in peers {
-            self.send_status(peer);
-        }
+        peers.iter().for_each(|peer| self.send_status(*peer));
     }
 
     pub(super) fn add_peer(&mut self, peer: NodeId) {
         if peer != self.me {
             self.peers.add(peer, self.now);
+            self.following.may_have_missed_a_command();
+            self.ask_to_recall(peer);
             self.send_status(peer);
+            self.tell_settings(&[peer]);
         }
     }
 
@@ -61,6 +68,9 @@ impl<S: Store> Replica<S> {
         self.peers.set_status(&from, status);
         self.update_guard();
         self.start_if_ready();
+        if status.height >= self.height() && self.peers.catches_up(&from) {
+            self.send_waiting(from);
+        }
         match status.height.cmp(&self.height()) {
             Ordering::Greater => self.request_blocks(),
             Ordering::Less | Ordering::Equal if !self.peers.allows(&from, self.now) => {}
@@ -82,6 +92,7 @@ impl<S: Store> Replica<S> {
         if !votes.is_empty() {
             self.respond(to, Message::Votes(votes));
         }
+        self.repeat_abstention(to, status);
         if !status.proposal {
             self.send_proposal(to, status.round);
         }
@@ -101,7 +112,7 @@ impl<S: Store> Replica<S> {
         self.outgoing.push(Outgoing::Send { to, message });
     }
 
-    fn respond(&mut self, to: NodeId, response: Message) {
+    pub(super) fn respond(&mut self, to: NodeId, response: Message) {
         self.peers.count_response(&to, borsh::object_length(&response).unwrap_or(usize::MAX));
         self.send(to, response);
     }
@@ -179,7 +190,9 @@ impl<S: Store> Replica<S> {
         // unchecked, so the shortcut is allowed only for blocks mined on development networks.
         let are_mined = self.is_held() && self.chain.head.authorities.power(&from) > 0;
         let is_proven = are_mined && self.last_proves_all(&blocks);
-        self.received = Some(ReceivedBlocks { from, blocks: blocks.into_iter(), is_proven });
+        let branch = self.config.network.branch;
+        self.received = Some(ReceivedBlocks { from, blocks: blocks.into_iter(), is_proven, branch });
+        self.following.may_have_missed_a_command();
         Acceptance::Accept
     }
 
@@ -199,9 +212,14 @@ impl<S: Store> Replica<S> {
         let height = self.height();
         let Some(received) = &mut self.received else { return };
         let (from, is_proven) = (received.from, received.is_proven);
+        let branch = received.branch;
         // Skip the blocks that this node has decided by itself in the meantime.
         let next = received.blocks.find(|next| next.block.header.height >= height);
-        let is_wrong = next.is_some_and(|next| !self.apply_block(next, is_proven));
+        let is_wrong = next.is_some_and(|next| {
+            let network = self.branches(branch).of(&next.certificate);
+            self.received.iter_mut().for_each(|received| received.branch = network.branch);
+            !self.apply_block(next, network, is_proven)
+        });
         let is_last = self.received.as_ref().is_none_or(|received| received.blocks.len() == 0);
         if is_wrong {
             self.peers.distrust(&from);
@@ -224,23 +242,28 @@ impl<S: Store> Replica<S> {
     fn apply_block(
         &mut self,
         CommittedBlock { block, certificate }: CommittedBlock,
+        network: Network,
         is_proven: bool,
     ) -> bool {
         let id = block.id();
         // The id covers only the header. Check the body too, so that a wrong body cannot replace a known block with
         // this id.
         let fits = (certificate.height, certificate.value) == (self.height(), id) && block.is_whole();
-        let is_certified = || certificate.verify(&self.config.network, &self.chain.head.authorities).is_ok();
+        let is_certified = || certificate.verify(&network, &self.chain.head.authorities).is_ok();
         if !fits || !(is_proven || is_certified()) {
             return false;
         }
-        if let Err(reason) = self.execute(id, block) {
+        // The evidence in the block was signed on the same branch as its certificate.
+        self.chain.network = network;
+        let executed = self.execute(id, block);
+        self.chain.network = self.config.network;
+        if let Err(reason) = executed {
             self.halt(reason);
             return true;
         }
         // An authority has double signed if its vote in the certificate differs from the vote that it sent us.
         let agreement = &self.current.agreement;
-        let verified = certificate.votes().filter(|_| !is_proven);
+        let verified = certificate.votes().filter(|_| !is_proven && network == self.config.network);
         let evidence: Vec<_> = verified.filter_map(|vote| agreement.contradiction(&vote)).collect();
         evidence.into_iter().for_each(|evidence| self.add_evidence(evidence));
         let round = certificate.round;

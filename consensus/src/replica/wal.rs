@@ -48,13 +48,9 @@ impl<S: Store> Replica<S> {
     fn handle_wal_entry(&mut self, entry: WalEntry) {
         match entry {
             WalEntry::Observing => {}
-            WalEntry::Joined => {
-                // This entry must be durable. After a restart, `Config::trust_empty` may no longer be set. The node
-                // then relies on this entry to know that it may vote.
-                self.must_sync = true;
-                self.guard = DoubleSignGuard::MayVote;
-                self.current.agreement.join(self.me);
-            }
+            WalEntry::Joined => self.join(0, None),
+            WalEntry::Rejoined { round, locked } => self.join(round, locked),
+            WalEntry::Abstained { authority, below } => self.feed(Input::Abstain { authority, below }),
             WalEntry::Start => self.feed(Input::Start),
             WalEntry::Value { round, block } => {
                 let value = self.keep_block(block);
@@ -68,6 +64,14 @@ impl<S: Store> Replica<S> {
             WalEntry::Vote(vote) => self.feed(Input::Vote(vote)),
             WalEntry::Timeout { round, step } => self.feed(Input::Timeout { round, step }),
         }
+    }
+
+    fn join(&mut self, round: u32, locked: Option<u32>) {
+        // This entry must be durable. After a restart, `Config::trust_empty` may no longer be set. The node then relies
+        // on this entry to know that it may vote.
+        self.must_sync = true;
+        self.guard = DoubleSignGuard::MayVote;
+        self.feed(Input::Join { me: self.me, round, locked });
     }
 }
 

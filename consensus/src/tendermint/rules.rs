@@ -54,7 +54,7 @@ impl Agreement {
     }
 
     fn is_proposer(&self) -> bool {
-        self.me.is_some() && self.proposer(self.round) == self.me
+        self.signer().is_some() && self.proposer(self.round) == self.me
     }
 
     // L18, L19: the requested block was built.
@@ -105,8 +105,9 @@ impl Agreement {
 
     // L34: 2f + 1 prevotes for anything.
     fn upon_any_prevotes(&mut self, out: &mut Vec<Output>) -> bool {
-        let Some(round) = self.window.get_mut(self.round) else { return false };
-        let enough = self.authorities.is_quorum(round.tally(VoteKind::Prevote).power());
+        let abstaining = self.abstaining_power(VoteKind::Prevote);
+        let Some(round) = self.window.at(self.round, self.round) else { return false };
+        let enough = self.authorities.is_quorum(round.tally(VoteKind::Prevote).power() + abstaining);
         if self.step != Step::Prevote || round.prevote_timer || !enough {
             return false;
         }
@@ -150,8 +151,9 @@ impl Agreement {
 
     // L47: 2f + 1 precommits for anything.
     fn upon_any_precommits(&mut self, out: &mut Vec<Output>) -> bool {
-        let Some(round) = self.window.get_mut(self.round) else { return false };
-        let enough = self.authorities.is_quorum(round.tally(VoteKind::Precommit).power());
+        let abstaining = self.abstaining_power(VoteKind::Precommit);
+        let Some(round) = self.window.at(self.round, self.round) else { return false };
+        let enough = self.authorities.is_quorum(round.tally(VoteKind::Precommit).power() + abstaining);
         if round.precommit_timer || !enough {
             return false;
         }
@@ -218,8 +220,8 @@ impl Agreement {
         self.vote(VoteKind::Precommit, value, out);
     }
 
-    fn vote(&mut self, kind: VoteKind, value: Option<BlockId>, out: &mut Vec<Output>) {
-        if self.me.is_some() {
+    pub(super) fn vote(&mut self, kind: VoteKind, value: Option<BlockId>, out: &mut Vec<Output>) {
+        if self.signer().is_some() {
             out.push(Output::Vote { round: self.round, kind, value });
         }
     }

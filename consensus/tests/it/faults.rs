@@ -180,6 +180,17 @@ fn storms_of_elections_break_neither_agreement_nor_progress() {
     assert!(all.eras > 150 && all.set_changes > 400 && all.punished > 20 && all.snapshots > 10, "{all:#?}");
 }
 
+/// With two or three nodes every vote is needed, also that of a node that has lost its disk.
+#[test]
+fn storms_of_small_networks_break_neither_agreement_nor_progress() {
+    let mut all = Report::default();
+    for seed in 0..48 {
+        let storm = Storm::short(seed, 2 + (seed / 2 % 2) as u16);
+        all.add(&run(&if seed % 3 == 0 { storm.by_stake() } else { storm }));
+    }
+    assert!(all.wiped > 40, "{all:#?}");
+}
+
 /// A run depends only on its seed, so the digests must be the same in every build and on every machine.
 #[test]
 fn a_seed_has_one_digest() {
@@ -189,7 +200,7 @@ fn a_seed_has_one_digest() {
         assert_eq!(first, second, "seed {seed}");
         first.digest
     });
-    assert_eq!(digests, [0xcf82_91b3_91a8_3490, 0x1b66_daa6_7fa1_a316], "the digests are now {digests:#x?}");
+    assert_eq!(digests, [0xe6d0_da7a_ac86_a236, 0x2c1b_b128_5375_9aad], "the digests are now {digests:#x?}");
 }
 
 /// A valid genesis state, and a broken copy from which one funded account was deleted.

@@ -5,6 +5,7 @@ mod faults;
 mod network;
 mod oracle;
 mod overload;
+mod rejoin;
 
 /// The in-memory network; the crate `taonet-simulator` compiles the same files.
 #[path = "../../../testnet/simulator/src/sim/mod.rs"]

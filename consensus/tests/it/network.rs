@@ -142,10 +142,12 @@ fn half_against_half_decides_nothing() -> Result<(), Violation> {
 
 #[test]
 fn a_wiped_node_observes_before_it_votes_again() -> Result<(), Violation> {
-    let mut world = World::new(calm(4), 11)?;
+    let mut world = World::new(calm(7), 11)?;
     assert!(world.run_to_height(50, 50 * SLOT_MS + 4_000)?);
     world.crash(1);
     world.wipe(1);
+    // Node 3 cannot tell what it knows, so there is no faster way back.
+    world.crash(3);
     let wiped_at = world.highest();
     world.start(1)?;
     let mut first_open = None;
@@ -162,7 +164,7 @@ fn a_wiped_node_observes_before_it_votes_again() -> Result<(), Violation> {
         first_open >= wiped_at + 2,
         "wiped at height {wiped_at}, but votes already at height {first_open}"
     );
-    assert!(world.run_to_height(first_open + 8, 10 * SLOT_MS + 2_000)?);
+    assert!(world.run_to_height(first_open + 8, 10 * SLOT_MS + 4_000)?);
     Ok(())
 }
 
@@ -173,6 +175,7 @@ fn a_wiped_node_that_restarts_still_observes() -> Result<(), Violation> {
     assert!(world.run_to_height(10, 10 * SLOT_MS + 4_000)?);
     world.crash(1);
     world.wipe(1);
+    world.cut(3, 1)?;
     world.start(1)?;
     world.run_for(60)?;
     world.split([false, true, false, false])?;
@@ -211,11 +214,11 @@ fn transactions_travel_and_are_executed_everywhere() -> Result<(), Violation> {
     Ok(())
 }
 
-fn key(uri: &str) -> Keypair {
+pub(crate) fn key(uri: &str) -> Keypair {
     Keypair::from_uri(uri).expect("a development key")
 }
 
-fn transfer(world: &World, from: &Keypair, nonce: u64, whole: u64) -> Transaction {
+pub(crate) fn transfer(world: &World, from: &Keypair, nonce: u64, whole: u64) -> Transaction {
     let call = Call::Transfer { to: key("//Bob").account(), amount: Tao::whole(whole) };
     let body = Body {
         signer: from.account(),

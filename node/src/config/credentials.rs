@@ -1,12 +1,12 @@
 //! Secrets in a node's directory: its key, the token for clients, and the certificate for TLS.
 //!
 //! The file `never-signed` states that the key in the same directory has signed nothing yet. A node without a
-//! write-ahead log cannot tell whether it is new or has lost its data, so it normally observes two heights before it
+//! write-ahead log cannot tell whether it is new or has lost its data, so it normally observes before it
 //! votes ([`taonet_consensus::double_sign_guard`]). With this file, a new node votes immediately:
 //! 1. The program that generates the key for a node creates the file.
 //! 2. The node removes the file before it signs anything. If the database is deleted later, the file is already gone,
 //!    so the node is not treated as new.
-//! 3. If the power fails after the file is removed and before the log is written, the node observes two heights before
+//! 3. If the power fails after the file is removed and before the log is written, the node observes before
 //!    it votes. This is slower, but safe.
 
 use super::{Config, FILE_NAME, NodeFile, TlsSettings, load_signing_key, read};

@@ -5,13 +5,16 @@ use crate::{
     error::Error,
     store::{Difference, Revert},
 };
-use taonet_consensus::{Incoming, Outgoing};
+use taonet_chain::{Genesis, Transaction};
+use taonet_consensus::{Incoming, Outgoing, Surroundings};
 use taonet_p2p::{Command, Event};
 use tokio::sync::oneshot;
 
 /// A revert whose writes are known.
 pub(super) struct Reverting {
-    revert: Revert,
+    branch: u32,
+    /// The mempool on the new branch.
+    transactions: Vec<Transaction>,
     difference: Difference,
     reply: oneshot::Sender<Result<(), Error>>,
 }
@@ -19,8 +22,30 @@ pub(super) struct Reverting {
 impl Driver {
     /// Reads the checkpoint. If that fails, the node continues as before.
     pub(super) fn prepare_revert(&mut self, revert: Revert, reply: oneshot::Sender<Result<(), Error>>) {
-        match self.replica.store().difference(&revert) {
-            Ok(difference) => self.reverting = Some(Reverting { revert, difference, reply }),
+        let difference = self.replica.store().difference(&revert);
+        self.prepare(difference, revert.branch, revert.checkpoint.transactions, reply);
+    }
+
+    /// Prepares to follow a revert of the peers: the node begins at block 0 of their branch.
+    pub(super) fn prepare_to_follow(
+        &mut self,
+        genesis: &Genesis,
+        branch: u32,
+        reply: oneshot::Sender<Result<(), Error>>,
+    ) {
+        let difference = self.replica.store().difference_to_block_zero(genesis, branch);
+        self.prepare(difference, branch, Vec::new(), reply);
+    }
+
+    fn prepare(
+        &mut self,
+        difference: Result<Difference, Error>,
+        branch: u32,
+        transactions: Vec<Transaction>,
+        reply: oneshot::Sender<Result<(), Error>>,
+    ) {
+        match difference {
+            Ok(difference) => self.reverting = Some(Reverting { branch, transactions, difference, reply }),
             // The client may have disconnected.
             Err(error) => drop(reply.send(Err(error))),
         }
@@ -28,17 +53,20 @@ impl Driver {
 
     /// Rewrites the database, and continues on the new branch with the checkpoint's mempool.
     pub(super) async fn revert(mut self, reverting: Reverting) -> Result<Driver, Error> {
-        let Reverting { revert, difference, reply } = reverting;
+        let Reverting { branch, transactions, difference, reply } = reverting;
         self.send_batch().await;
         let mut store = self.replica.into_store();
         store.revert(difference);
-        self.config.network.branch = revert.branch;
-        let (replica, out) = open_replica(&self.config, store, &mut self.clock)?;
+        // From now on only the log says whether the node may vote.
+        (self.config.network.branch, self.config.trust_empty) = (branch, false);
+        self.rejoin.later.clear();
+        let surroundings = Surroundings { had_blocks: true, ..self.rejoin.surroundings.clone() };
+        let (replica, out) = open_replica(surroundings, &self.config, store, &mut self.clock)?;
         self.replica = replica;
         (self.timers, self.mining, self.last_block_ms) = (Timers::default(), None, None);
         self.check_invariants()?;
         self.join_branch(out).await?;
-        for transaction in revert.checkpoint.transactions {
+        for transaction in transactions {
             self.step(Incoming::Submitted(transaction), Origin::Driver).await?;
         }
         // The client may have disconnected.

@@ -13,6 +13,7 @@
 //! | log     | sequence, `u64` big endian  | a write-ahead log record for the current height         |
 //! | meta    | `format`, `genesis`, `tip`  | `u32`, [`Hash`](taonet_chain::Hash), [`Head`](taonet_chain::Head) |
 //! | meta    | `control`, `branch`         | [`Control`](taonet_consensus::Control), `u32`; 0 if missing |
+//! |         | `production-changed`        | the system time of the last command that set the mode, a `u64` |
 //! |         | `snapshot`                  | the manifest, which describes the snapshot |
 //! |         | `pruned`                    | [`Pruned`] |
 //! |         | `writer`                    | the version of the program that last opened the database, a `String` |
@@ -100,6 +101,7 @@ pub(super) mod meta {
     pub(in crate::store) const SNAPSHOT: &[u8] = b"snapshot";
     pub(in crate::store) const HEAD: &[u8] = b"tip";
     pub(in crate::store) const CONTROL: &[u8] = b"control";
+    pub(in crate::store) const PRODUCTION_CHANGED: &[u8] = b"production-changed";
     pub(in crate::store) const BRANCH: &[u8] = b"branch";
     pub(in crate::store) const PRUNED: &[u8] = b"pruned";
     pub(in crate::store) const WRITER: &[u8] = b"writer";

@@ -67,7 +67,7 @@ use taonet_chain::{
     state::{Changes, MemoryState, StateRead, chunks::Entry as StateEntry},
 };
 use taonet_consensus::{
-    Chunk, Control, Snapshot, SnapshotManifest, Store, WalEntry, store::changes_authorities,
+    Chunk, Control, Snapshot, SnapshotManifest, Store, Time, WalEntry, store::changes_authorities,
 };
 
 /// The number of undo records that are kept by default. They cover four minutes at a block time of 250 ms, or three
@@ -438,6 +438,16 @@ impl Store for RocksStore {
                 self.database.put(Column::Meta, meta::CONTROL, control).unwrap_or_else(|error| fatal(error));
             }
         }
+    }
+
+    fn production_changed(&self) -> Time {
+        let kept =
+            self.database.get(Column::Meta, meta::PRODUCTION_CHANGED).unwrap_or_else(|error| fatal(error));
+        kept.unwrap_or_default()
+    }
+
+    fn keep_production_changed(&mut self, at: Time) {
+        self.flushed().put(Column::Meta, meta::PRODUCTION_CHANGED, &at).unwrap_or_else(|error| fatal(error));
     }
 
     fn sync_wal(&mut self) {

@@ -32,7 +32,7 @@ use std::{
     path::{Path, PathBuf},
     sync::{Arc, Mutex, PoisonError},
 };
-use taonet_chain::{Genesis, Hash};
+use taonet_chain::{Genesis, Hash, Head};
 
 /// The version of this program.
 const VERSION: &str = env!("CARGO_PKG_VERSION");
@@ -125,9 +125,20 @@ pub(super) fn require_log(dir: &Path) -> Result<(), Error> {
 }
 
 pub(super) fn write_block_zero(database: &Database, genesis: &Genesis) -> Result<(), Error> {
+    let mut batch = WriteBatch::default();
+    put_block_zero(database, genesis, &mut batch)?;
+    database.write(batch)?;
+    database.fsync_wal()
+}
+
+/// Adds the state and the head of block 0 to a batch, and returns that head.
+pub(super) fn put_block_zero(
+    database: &Database,
+    genesis: &Genesis,
+    batch: &mut WriteBatch,
+) -> Result<Head, Error> {
     let unbuilt = |error| Error::storage(&database.dir, format!("block 0 cannot be built: {error}"));
     let (head, state) = genesis.build().map_err(unbuilt)?;
-    let mut batch = WriteBatch::default();
     let column = database.column(Column::State)?;
     for (key, value) in state {
         if let Some(value) = value {
@@ -139,8 +150,7 @@ pub(super) fn write_block_zero(database: &Database, genesis: &Genesis) -> Result
     batch.put_cf(column, meta::FORMAT, encode(&FORMAT));
     batch.put_cf(column, meta::GENESIS, encode(&genesis.hash()));
     batch.put_cf(column, meta::HEAD, encode(&head));
-    database.write(batch)?;
-    database.fsync_wal()
+    Ok(head)
 }
 
 /// The format of the database in `dir`, and the version that wrote it, if that is recorded. Changes no file. Returns

@@ -6,17 +6,20 @@
 //! 2. The same batch begins a new *branch* of the chain. It drops the consensus log and the snapshot, because their
 //!    signatures belong to the old branch. Block production becomes manual, so the node waits for a command.
 //! 3. If the checkpoint's last block is in the database, the blocks that both have are not compared.
+//! 4. A node that follows a revert of its peers does not know the checkpoint. It goes back to block 0 instead.
 
 use super::{
     RocksStore, TableCache,
     checkpoint::Saved,
     columns::{Column, Pruned, encode, meta},
     fatal,
+    open::put_block_zero,
+    snapshot::END,
 };
 use crate::Error;
 use rocksdb::WriteBatch;
 use std::{cmp::Ordering, sync::PoisonError};
-use taonet_chain::Head;
+use taonet_chain::{Genesis, Head};
 use taonet_consensus::{Control, Production, SnapshotManifest, WalEntry};
 
 /// A revert to a checkpoint.
@@ -58,6 +61,28 @@ impl RocksStore {
         // The log must not be empty, or a node at block 0 would assume that it has lost its log.
         self.replace_wal(&mut batch, &[WalEntry::Joined])?;
         Ok(Difference { batch, head: head.clone(), pruned })
+    }
+
+    /// Computes the writes that leave a database like a new one, but on `branch` (rule 4).
+    pub(crate) fn difference_to_block_zero(
+        &self,
+        genesis: &Genesis,
+        branch: u32,
+    ) -> Result<Difference, Error> {
+        let (database, mut batch) = (self.flushed(), WriteBatch::default());
+        self.require_space()?;
+        for column in Column::of_blocks() {
+            batch.delete_range_cf(database.column(column)?, &[][..], &END[..]);
+        }
+        let head = put_block_zero(database, genesis, &mut batch)?;
+        let column = database.column(Column::Meta)?;
+        for key in [meta::PRUNED, meta::CONTROL, meta::PRODUCTION_CHANGED, meta::MIGRATED] {
+            batch.delete_cf(column, key);
+        }
+        batch.put_cf(column, meta::BRANCH, encode(&branch));
+        // The node may have lost a database in which it had signed on that branch.
+        self.replace_wal(&mut batch, &[WalEntry::Observing])?;
+        Ok(Difference { batch, head, pruned: Pruned::default() })
     }
 
     /// Carries out a revert, and syncs it to the disk. An error stops the node.

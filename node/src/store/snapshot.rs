@@ -38,7 +38,7 @@ use taonet_chain::{
 use taonet_consensus::{Chunk, Snapshot, SnapshotManifest, WalEntry};
 
 /// A key that sorts after every real key in every column.
-const END: [u8; 64] = [u8::MAX; 64];
+pub(super) const END: [u8; 64] = [u8::MAX; 64];
 /// A batch is written when it has this many bytes, so that a copy of the state needs little memory.
 const BATCH_BYTES: usize = 1 << 20;
 

@@ -8,6 +8,7 @@ mod dependencies;
 mod faults;
 mod files;
 mod forks;
+mod healing;
 mod home;
 mod instant;
 mod kept;

@@ -3,12 +3,12 @@
 use super::*;
 use crate::{
     interface::{Config, Incoming, Timer},
-    message::Message,
+    message::{Message, Settings},
     store::{MemoryStore, WalEntry},
 };
 use std::collections::{BTreeMap, VecDeque};
 use taonet_chain::{
-    BlockId, Body, Call, ConsensusMode, Keypair, Network, Transaction,
+    BlockId, Body, Call, ConsensusMode, Keypair, Network, Transaction, VoteKind,
     genesis::{DevOptions, Genesis, ParamText},
     ledger::{accounts, authorities::era},
 };
@@ -346,14 +346,22 @@ struct Four {
     wall: Time,
     timers: BTreeMap<(Time, usize), (usize, Timer)>,
     messages: VecDeque<(usize, usize, Message)>,
+    /// The node that gets no input.
+    away: Option<usize>,
 }
 
 impl Four {
     fn new() -> Four {
         let solo = SingleNode::new(4);
         let (head, changes) = solo.genesis.build().expect("a preset");
-        let mut four =
-            Four { nodes: Vec::new(), wall: NOW, timers: BTreeMap::new(), messages: VecDeque::new(), solo };
+        let mut four = Four {
+            nodes: Vec::new(),
+            wall: NOW,
+            timers: BTreeMap::new(),
+            messages: VecDeque::new(),
+            solo,
+            away: None,
+        };
         for index in 0..4 {
             let mut keys = four.solo.keys.clone();
             keys.rotate_left(index);
@@ -372,6 +380,9 @@ impl Four {
     }
 
     fn step(&mut self, node: usize, incoming: Incoming) {
+        if self.away == Some(node) {
+            return;
+        }
         let mut out = Vec::new();
         self.nodes[node].step(self.wall, incoming, &mut out);
         self.apply(node, out);
@@ -481,4 +492,132 @@ fn a_transaction_starts_one_height_on_all_nodes() {
     assert_eq!(four.height(), rest + 1);
     four.pass(60_000);
     assert_eq!(four.height(), rest + 1);
+}
+
+impl Four {
+    /// Lets a node miss everything while `happen` runs. It comes back with its store, or with an empty one.
+    fn without(&mut self, node: usize, loses_store: bool, happen: impl FnOnce(&mut Four)) {
+        let (head, changes) = self.solo.genesis.build().expect("a preset");
+        let store = match loses_store {
+            true => MemoryStore::new(head, &changes, 2_000),
+            false => self.nodes[node].store().clone(),
+        };
+        self.away = Some(node);
+        happen(self);
+        self.away = None;
+        self.timers.retain(|_, (owner, _)| *owner != node);
+        let (config, mut out) =
+            (Config { trust_empty: false, ..self.nodes[node].config.clone() }, Vec::new());
+        self.nodes[node] = Replica::open(config, store, self.wall, &mut out).expect("the store is valid");
+        self.apply(node, out);
+        for other in (0..4).filter(|other| *other != node) {
+            let ids = (self.nodes[node].me, self.nodes[other].me);
+            self.step(other, Incoming::Disconnected(ids.0));
+            self.step(other, Incoming::Connected(ids.0));
+            self.step(node, Incoming::Connected(ids.1));
+        }
+    }
+
+    /// Holds the network, and lets node 0 mine.
+    fn mine(&mut self, blocks: u64) {
+        let horizon = self.nodes[0].height();
+        self.all(Production::Manual { horizon });
+        self.pass(3_000);
+        let (keys, mut out) = (dev_keys(&self.solo.keys), Vec::new());
+        (0..blocks).for_each(|_| self.nodes[0].mine(self.wall, &keys, &mut out).expect("it can mine"));
+        self.nodes[0].finish_mining(self.wall, &mut out);
+        self.apply(0, out);
+    }
+
+    /// How far the offsets of the clocks are apart.
+    fn spread(&self) -> u64 {
+        let offsets = || self.nodes.iter().map(|replica| replica.control.offset_ms);
+        offsets().max().unwrap_or(0).abs_diff(offsets().min().unwrap_or(0))
+    }
+}
+
+#[test]
+fn a_node_that_was_away_gets_the_clock_and_the_mode_of_the_others() {
+    let mut four = Four::new();
+    four.pass(2_000);
+    four.without(3, false, |four| {
+        four.mine(100);
+        four.pass(8_000);
+    });
+    four.pass(3_000);
+    assert!(four.spread() <= 100 && four.nodes[3].control.offset_ms > 20_000, "{} ms", four.spread());
+    assert_eq!(four.nodes[3].control.production, four.nodes[0].control.production);
+
+    // A paused node keeps its connections.
+    four.away = Some(2);
+    four.mine(100);
+    four.pass(8_000);
+    four.all(Production::Instant);
+    four.away = None;
+    four.step(2, Incoming::Wake(Timer::Heartbeat));
+    four.pass(3_000);
+    assert!(four.spread() <= 100, "{} ms", four.spread());
+    assert_eq!(four.nodes[2].control.production, Production::Instant);
+}
+
+#[test]
+fn a_stale_mode_does_not_spread_and_a_stranger_changes_nothing() {
+    let mut four = Four::new();
+    four.pass(2_000);
+    four.all(Production::Instant);
+    four.without(3, false, |four| {
+        four.pass(1_000);
+        four.all(Production::Interval);
+    });
+    four.pass(3_000);
+    assert!(four.nodes.iter().all(|replica| replica.control.production == Production::Interval));
+
+    let before = four.nodes[3].control;
+    let control = Control { production: Production::Instant, offset_ms: i64::MAX };
+    let message = Message::Settings(Settings { control, changed: Time::MAX, clock: Time::MAX });
+    four.step(3, Incoming::Received { from: key("//stranger").account(), message });
+    assert_eq!(four.nodes[3].control, before);
+}
+
+#[test]
+fn a_node_that_lost_its_store_votes_again_on_an_idle_network_and_starts_no_height() {
+    for production in [Production::Instant, Production::Manual { horizon: 0 }] {
+        let mut four = Four::new();
+        four.pass(2_000);
+        four.mine(50);
+        four.pass(2_000);
+        four.all(production);
+        four.pass(2_000);
+        let height = four.height();
+        four.without(1, true, |four| four.pass(9_000));
+        four.pass(2_000);
+        let back = &four.nodes[1];
+        assert_eq!((back.guard.is_open(), back.control.production), (true, production));
+        assert!(four.spread() <= 100, "{} ms", four.spread());
+        assert!(four.nodes.iter().all(|replica| replica.agreement().step() == Step::Waiting));
+        assert_eq!(four.height(), height);
+        // Now every vote of the rebuilt node is needed.
+        four.away = Some(2);
+        four.all(Production::Interval);
+        four.pass(10_000);
+        assert!(four.nodes[1].head().height > height + 3, "{production:?}");
+    }
+}
+
+#[test]
+fn trust_empty_lets_an_observer_cast_the_votes_that_the_others_wait_for() {
+    let mut four = Four::new();
+    four.pass(2_000);
+    four.without(1, true, |_| {});
+    four.away = Some(2);
+    four.pass(20_000);
+    let stopped = four.nodes[0].head().height;
+    assert_eq!((four.nodes[1].guard.is_open(), four.nodes[1].agreement().step()), (false, Step::Prevote));
+    let (store, config) = (four.nodes[1].store().clone(), four.nodes[1].config.clone());
+    let mut out = Vec::new();
+    four.nodes[1] = Replica::open(Config { trust_empty: true, ..config }, store, four.wall, &mut out)
+        .expect("the store is valid");
+    four.apply(1, out);
+    four.pass(10_000);
+    assert!(four.nodes[0].head().height > stopped + 3);
 }

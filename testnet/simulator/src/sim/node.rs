@@ -141,6 +141,8 @@ pub(super) struct Node {
     /// Whether the node's key is known to have signed nothing so far. The flag becomes false when the node starts for
     /// the first time, or when it loses its disk.
     pub(super) never_signed: bool,
+    /// Whether the node has lost a disk with blocks.
+    pub(super) has_lost_blocks: bool,
     /// The number of restarts. Timers from before a restart are not delivered.
     pub(super) restarts: u32,
     pub(super) crash_point: CrashPoint,
@@ -184,6 +186,7 @@ impl Node {
             key,
             state: State::Down(Box::new(store)),
             never_signed: true,
+            has_lost_blocks: false,
             restarts: 0,
             crash_point: CrashPoint::default(),
             skew_ms: 0,

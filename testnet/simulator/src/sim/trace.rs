@@ -39,7 +39,11 @@ pub(super) fn is_shown(message: &Message) -> bool {
     !matches!(
         message,
         Message::Transaction(_)
+            | Message::Waiting(_)
             | Message::Status(_)
+            | Message::Settings(_)
+            | Message::Recall { .. }
+            | Message::Recollection(_)
             | Message::FetchAuthoritySetChanges(_)
             | Message::FetchChunks { .. }
     )
@@ -78,6 +82,9 @@ fn received(from: usize, message: &Message) -> (&'static str, String) {
             let kind = if vote.kind == VoteKind::Prevote { "prevote" } else { "precommit" };
             let value = vote.value.map_or_else(|| "nil".to_owned(), |value| value.short());
             (kind, format!("height {} round {} {value} from {from}", vote.height, vote.round))
+        }
+        Message::Abstain { height, below } => {
+            ("abstain", format!("height {height} before round {below} from {from}"))
         }
         Message::Votes(votes) => ("votes", count(votes.len())),
         Message::Fetch(height) => ("fetch", format!("node {from} requests blocks from height {height} on")),

@@ -198,7 +198,8 @@ impl World {
         let config = Config { trust_empty, ..self.config(node) };
         let disk = Disk::new(store, self.nodes[node].crash_point.clone());
         let (now, mut out) = (self.nodes[node].clock(self.now), Vec::new());
-        let replica = Replica::open(config, disk, now, &mut out).map_err(|_| Violation::Open { node })?;
+        let replica = Replica::open_in(self.surroundings(node), config, disk, now, &mut out)
+            .map_err(|_| Violation::Open { node })?;
         let has_failed = replica.store().has_failed();
         self.nodes[node].state = State::Up(Box::new(replica));
         if has_failed {

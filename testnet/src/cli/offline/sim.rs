@@ -39,9 +39,9 @@ use taonet_simulator::{
 };
 use taonet_subnets::values;
 
-/// The allowed numbers of nodes. Fewer than 4 nodes tolerate no fault. The upper limit exists because the work of a
-/// simulation grows with the square of the number of nodes.
-const NODES: RangeInclusive<i64> = 4..=32;
+/// The allowed numbers of nodes. Fewer than 4 nodes tolerate no Byzantine one. The upper limit exists because the
+/// work of a simulation grows with the square of the number of nodes.
+const NODES: RangeInclusive<i64> = 2..=32;
 
 /// The width of the progress bar.
 const BAR: usize = 24;
@@ -114,7 +114,7 @@ fn nodes(text: &str) -> Result<(u16, u16), &'static str> {
     let number =
         |text: &str| values::count::<u16>(text).ok().filter(|nodes| NODES.contains(&i64::from(*nodes)));
     let range = number(first).zip(number(last)).filter(|(first, last)| first <= last);
-    range.ok_or("expected a number or a range from 4 to 32, such as 4..10")
+    range.ok_or("expected a number or a range from 2 to 32, such as 4..10")
 }
 
 /// Parses `0..1000` or `7`. The range excludes its end.
@@ -356,7 +356,7 @@ mod tests {
     fn ranges_of_nodes_include_their_last_and_those_of_seeds_do_not() {
         assert_eq!((nodes("4..10"), nodes("5")), (Ok((4, 10)), Ok((5, 5))));
         assert_eq!((seeds("3..6"), seeds("7")), (Ok(3..6), Ok(7..8)));
-        for text in ["", "3", "4..", "..9", "9..4", "4..33", "four"] {
+        for text in ["", "1", "4..", "..9", "9..4", "4..33", "four"] {
             assert!(nodes(text).is_err(), "{text}");
         }
         for text in ["", "5..5", "9..2", "x", "18446744073709551615"] {

@@ -5,8 +5,8 @@
 //! 1. The seed and the number of nodes determine everything: the nodes (`Plan`), the faults, and the
 //!    transactions of clients. A failed storm can therefore be repeated with one command (`taonet sim replay`).
 //! 2. Faulty nodes always hold less than a third of the voting power in total. These are Byzantine nodes, twins (two
-//!    nodes with one key) and nodes that lost their disk. All other nodes are honest, but may crash, be cut off or be
-//!    slow at any time.
+//!    nodes with one key) and, beside them, nodes that lost their disk. Without Byzantine nodes and twins, any nodes
+//!    that are no quorum may lose their disks. All other nodes are honest, but may crash, be cut off or be slow.
 //! 3. After each period of faults all honest nodes are up and connected, and must decide within a few rounds.
 //! 4. After the last period of faults, only a random quorum recovers. All other honest nodes stay down or cut off. The
 //!    quorum must still decide blocks.
@@ -233,9 +233,10 @@ impl Plan {
         plan
     }
 
-    /// Draws the settings of stake mode. In this mode governance does not replace the authorities, and no disk is lost.
+    /// Draws the settings of stake mode. In this mode governance does not replace the authorities. The powers change,
+    /// so disks are lost only if no node is Byzantine.
     fn draw_for_stake_mode(&mut self, random: &mut Random) {
-        (self.replaces_authorities, self.wipes) = (false, false);
+        (self.replaces_authorities, self.wipes) = (false, self.byzantine_power() == 0);
         self.era_length = random.between(ERAS.0, ERAS.1);
         self.history = if random.chance(30) { SHORT_HISTORY } else { HISTORY };
         let total: u64 = self.powers.iter().sum();

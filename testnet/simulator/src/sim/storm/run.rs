@@ -1,45 +1,31 @@
 //! Runs a storm, which is a simulation with random faults. A storm injects crashes, lost disks, partitions, one-way
 //! cuts, bad links, and calls that change the authorities. It then checks that the network makes progress.
 //!
-//! Safety requires that Byzantine nodes have less than a third of the power in every authority set. This must hold no
-//! matter which of the submitted calls are executed. When authorities are elected by stake (*stake mode*), the storm
-//! follows three rules:
-//! 1. The stake of a Byzantine node never grows.
-//! 2. The stake of an honest node never falls below its genesis amount.
-//! 3. At most one genesis authority withdraws its candidacy.
-//!
-//! The storm may compute a call from an outdated ledger, but such a call cannot break these rules. If the sender has
-//! changed its stake in the meantime, the call's nonce is outdated too, and the chain rejects the call.
-//!
 //! A group of honest nodes must make progress if its members are connected, have not lost their disks, and together
 //! hold more than two thirds of the power. These nodes first get [`GRACE_ROUNDS`] rounds to catch up. Then each of them
 //! gets one turn as proposer, and the current height must be decided within those turns. A fixed number of rounds would
 //! not work. Nodes that are locked on a block may reject all proposals until the node with the most recent lock becomes
 //! the proposer.
 
-use super::{Load, Plan, Report, Storm, replace_authorities, submit};
+mod authorities;
+
+use super::{Load, Plan, Report, Storm};
 use crate::sim::{
     Link, START_MS,
     checks::Violation,
-    node::{Options, observer_key},
+    node::{Disk, Options},
     random::Random,
     world::World,
 };
+use authorities::{change_authorities, elect_by_stake, next_set};
 use std::collections::BTreeSet;
 use taonet_chain::{
-    AccountId, Authority, AuthoritySet, Call, ConsensusMode, Genesis, Keypair,
-    genesis::{GenesisAccount, GenesisRootStake, ParamText, Timing},
-    ledger::{
-        authorities::{appointed, candidates, era, jail_term, ranked},
-        stakes,
-        subnets::ROOT,
-    },
-    params::revisions::Revision,
-    params::runtimes::Runtime,
-    state::StateRead,
+    AccountId, AuthoritySet,
+    genesis::Timing,
+    ledger::authorities::era,
+    params::{revisions::Revision, runtimes::Runtime},
 };
-use taonet_consensus::{Agreement, DoubleSignGuard, Replica, Store, Time};
-use taonet_subnets::amount::{Alpha, Tao};
+use taonet_consensus::{Agreement, Replica, Store, Time, WalEntry};
 
 /// The length of a period of faults, in slots.
 const FAULTY_SLOTS: Time = 16;
@@ -192,9 +178,13 @@ impl Faults {
         self.cut(world)
     }
 
-    /// Nodes that lost their disk and do not vote yet.
+    /// Nodes that lost their disk and have not voted from the beginning of a height since.
     fn wiped(&mut self, world: &World) -> &BTreeSet<usize> {
-        self.wiped.retain(|node| world.replica(*node).map(Replica::guard) != Some(DoubleSignGuard::MayVote));
+        let is_late = |entry: &WalEntry| matches!(entry, WalEntry::Rejoined { .. });
+        let is_back = |replica: &Replica<Disk>| {
+            replica.guard().is_open() && !replica.store().read_wal().iter().any(is_late)
+        };
+        self.wiped.retain(|node| !world.replica(*node).is_some_and(is_back));
         &self.wiped
     }
 
@@ -274,7 +264,10 @@ fn inject(run: &mut Run) -> Result<(), Violation> {
 
 /// Handles a node that is down. Two random draws decide whether it loses its disk, and whether it starts.
 fn restart(run: &mut Run, node: usize) -> Result<(), Violation> {
-    if run.plan.wipes && run.random.chance(5) && may_wipe(run, node) {
+    if run.plan.wipes
+        && run.random.chance(if run.plan.authorities < 4 { 30 } else { 5 })
+        && may_wipe(run, node)
+    {
         run.world.wipe(node);
         run.faults.wiped.insert(node);
         run.report.wiped += 1;
@@ -282,7 +275,7 @@ fn restart(run: &mut Run, node: usize) -> Result<(), Violation> {
     if run.random.chance(60) { run.world.start(node) } else { Ok(()) }
 }
 
-/// Whether `node` may lose its disk. Byzantine and non-voting nodes together must stay below a third of the power.
+/// Whether `node` may lose its disk. See rule 2 of the storm.
 fn may_wipe(run: &mut Run, node: usize) -> bool {
     let Run { world, plan, faults, .. } = run;
     let wiped = faults.wiped(world);
@@ -290,153 +283,22 @@ fn may_wipe(run: &mut Run, node: usize) -> bool {
     let suspects = (0..plan.nodes_without_twins())
         .filter(|other| *other == node || plan.is_byzantine(*other) || wiped.contains(other));
     let power: u128 = suspects.map(|other| u128::from(authorities.power(&world.id(other)))).sum();
-    world.height(node) > 0 && world.is_honest(node) && power * 3 < authorities.total()
-}
-
-/// The number of heights for which a call that changes the authorities is valid. The number is small, so that these
-/// calls expire instead of being executed after the faults have ended.
-const VALIDITY: u64 = 2;
-
-/// The smallest number of authorities that tolerates one Byzantine authority.
-const MIN_AUTHORITIES: usize = 4;
-
-/// The stake for each unit of power at genesis, in whole TAO. This is ten times the minimum stake of a candidate.
-const STAKE_PER_POWER: u64 = 10_000;
-
-/// The free balance of every node, in whole TAO.
-const BALANCE: u64 = 100_000;
-
-/// The fraction of a double signer's stake that is burned: 8,192 / 65,535, or about an eighth.
-const BURN_SHARE: u64 = 8_192;
-
-/// Sometimes submits a call that changes the authorities.
-fn change_authorities(run: &mut Run) -> Result<(), Violation> {
-    if run.plan.by_stake && run.random.chance(40) {
-        change_stakes(run)
-    } else if run.plan.replaces_authorities && run.random.chance(8) {
-        replace(run)
+    let is_tolerated = if plan.byzantine_power() == 0 {
+        !authorities.is_quorum(power)
     } else {
-        Ok(())
-    }
-}
-
-/// Submits a governance call that replaces the authorities with a random set. The new set leaves out one particular
-/// authority: the first proposer of the earliest height at which the change can take effect. Does nothing if the set
-/// would be too small, or if Byzantine nodes would have a third of its power.
-fn replace(run: &mut Run) -> Result<(), Violation> {
-    let Run { world, plan, random, report, .. } = run;
-    let node = random.below(world.len() as u64) as usize;
-    if !world.is_up(node) {
-        return Ok(());
-    }
-    // The call is executed in the next block at the earliest, and takes effect one block later.
-    let next = world.highest() + 2;
-    let removed = world.checks().agreement.authorities().proposer(&world.network().genesis, next, 0);
-    let equal = random.chance(50);
-    let (mut byzantine, mut authorities) = (0, Vec::new());
-    for node in 0..plan.nodes_without_twins() {
-        let id = world.id(node);
-        if removed != Some(id) && random.chance(85) {
-            let power = if equal { 1 } else { random.between(1, 5) };
-            byzantine += if plan.is_byzantine(node) { power } else { 0 };
-            authorities.push(Authority { id, power });
-        }
-    }
-    let total: u64 = authorities.iter().map(|authority| authority.power).sum();
-    if authorities.len() < MIN_AUTHORITIES || byzantine * 3 >= total {
-        return Ok(());
-    }
-    report.set_changes += 1;
-    replace_authorities(world, node, authorities, VALIDITY)
-}
-
-/// Changes a genesis to stake mode. Each authority gets a stake in proportion to its power.
-fn elect_by_stake(genesis: &mut Genesis, plan: &Plan) {
-    genesis.consensus = ConsensusMode::Stake;
-    let stakes = genesis.authorities.iter().map(|authority| GenesisRootStake {
-        hotkey: authority.account,
-        coldkey: authority.account,
-        tao: Tao::whole(STAKE_PER_POWER * authority.power),
-    });
-    genesis.root.stakes.extend(stakes);
-    let authorities = genesis.authorities.iter().map(|authority| authority.account);
-    let observers = usize::from(plan.authorities)..plan.nodes_without_twins();
-    let nodes: Vec<AccountId> =
-        authorities.chain(observers.map(|index| observer_key(index).account())).collect();
-    for account in nodes {
-        if genesis.accounts.iter().all(|known| known.account != account) {
-            genesis.accounts.push(GenesisAccount { account, balance: Tao::whole(BALANCE) });
-        }
-    }
-    let params = [
-        ("era_length", plan.era_length),
-        ("jail_blocks", plan.era_length / 2),
-        ("jail_burn_share", BURN_SHARE),
-    ];
-    genesis.params.extend(params.map(|(name, value)| (name.to_owned(), ParamText::from(value))));
-}
-
-/// Submits a call that changes a node's stake or candidacy. Occasionally it instead submits a governance call that
-/// switches the consensus mode.
-fn change_stakes(run: &mut Run) -> Result<(), Violation> {
-    let Run { world, plan, random, report, .. } = run;
-    let through = random.below(world.len() as u64) as usize;
-    let node = random.below(plan.nodes_without_twins() as u64) as usize;
-    let Some(ledger) = world.ledger(through).filter(|_| world.is_up(through)) else { return Ok(()) };
-    let (signer, call) = if random.chance(4) {
-        let mode = match era(ledger).next_mode {
-            ConsensusMode::Stake => ConsensusMode::Authority,
-            ConsensusMode::Authority => ConsensusMode::Stake,
-        };
-        (Keypair::from_uri("//Alice").ok(), Some(Call::SetConsensusMode { mode }))
-    } else {
-        (Some(world.key(node).clone()), candidate_call(ledger, plan, node, world.id(node), random))
+        power * 3 < authorities.total()
     };
-    let Some((signer, call)) = signer.zip(call) else { return Ok(()) };
-    report.set_changes += 1;
-    submit(world, through, &signer, call, Tao::whole(1), VALIDITY)
-}
-
-/// The next call by which a node changes its own stake or candidacy. A node uses one key as hotkey and coldkey.
-fn candidate_call(
-    ledger: &dyn StateRead,
-    plan: &Plan,
-    node: usize,
-    hotkey: AccountId,
-    random: &mut Random,
-) -> Option<Call> {
-    if plan.is_byzantine(node) {
-        return jail_term(ledger, &hotkey).map(|_| Call::UnjailAuthority { authority: hotkey });
-    }
-    let least = Alpha::whole(STAKE_PER_POWER * plan.powers.get(node).copied().unwrap_or(1)).units();
-    let stake = stakes::stake(ledger, ROOT, &hotkey, &hotkey).units();
-    let is_candidate = candidates(ledger).iter().any(|(candidate, _)| *candidate == hotkey);
-    let may_leave = node >= usize::from(plan.authorities) || plan.may_leave == Some(node);
-    let add = |units| Some(Call::AddStake { hotkey, netuid: ROOT, amount: Tao::new(units) });
-    match random.below(6) {
-        _ if stakes::owner(ledger, &hotkey).is_none() => Some(Call::TryAssociateHotkey { hotkey }),
-        _ if stake < least => add(least - stake),
-        _ if !is_candidate => Some(Call::JoinAuthorities { hotkey }),
-        0 if may_leave => Some(Call::LeaveAuthorities { hotkey }),
-        0..=3 => add(random.between(1, STAKE_PER_POWER) * Tao::whole(1).units()),
-        _ if stake > least => {
-            let amount = Alpha::new(random.between(1, stake - least));
-            Some(Call::RemoveStake { hotkey, netuid: ROOT, amount })
-        }
-        _ => None,
-    }
-}
-
-/// The authorities of the next era if no stake changes and nobody is jailed until then.
-fn next_set(ledger: &dyn StateRead) -> AuthoritySet {
-    match era(ledger).next_mode {
-        ConsensusMode::Stake => AuthoritySet::new(ranked(ledger)),
-        ConsensusMode::Authority => appointed(ledger),
-    }
+    world.height(node) > 0 && world.is_honest(node) && is_tolerated
 }
 
 /// The number of extra rounds that nodes get to catch up after the faults have ended.
 const GRACE_ROUNDS: u32 = 2;
+
+/// The number of further rounds if nodes have lost their disks, because they abstain from some.
+const ABSTAINED_ROUNDS: u32 = 4;
+
+/// After this many calm periods, a node that lost its disk votes like any other.
+const MAX_RECOVERIES: usize = 3;
 
 /// The number of heights that must be decided: the current height and the next.
 const HEIGHTS: u64 = 2;
@@ -477,6 +339,12 @@ fn recover_everyone(run: &mut Run) -> Result<(), Violation> {
 /// Ends the faults of a random quorum of honest authorities, and checks that the quorum decides. All other honest nodes
 /// are stopped or cut off.
 fn recover_quorum(run: &mut Run) -> Result<(), Violation> {
+    // A node that lost its disk needs all others to come back.
+    for _ in 0..MAX_RECOVERIES {
+        if !run.faults.wiped(&run.world).is_empty() && run.plan.byzantine_power() == 0 {
+            recover_everyone(run)?;
+        }
+    }
     let wiped = run.faults.wiped(&run.world);
     let quorum = draw_quorum(&run.world, Vec::new(), wiped, &mut run.random);
     run.faults.clear(&mut run.world)?;
@@ -560,7 +428,8 @@ fn check_progress(run: &mut Run, nodes: &[usize]) -> Result<(), Violation> {
     }
     let blocks = nodes.iter().filter_map(|node| world.replica(*node)?.store().block(height));
     let to = blocks.map(|block| block.certificate.round).min().unwrap_or(0);
-    let latest = latest_round(world, nodes, &authorities.unwrap_or_default(), height, from);
+    let abstained = if run.faults.wiped.is_empty() { 0 } else { ABSTAINED_ROUNDS };
+    let latest = latest_round(world, nodes, &authorities.unwrap_or_default(), height, from + abstained);
     run.report.rounds = run.report.rounds.max(to.saturating_sub(from));
     run.report.recovery_ms = run.report.recovery_ms.max(world.now() - began);
     if to > latest { Err(Violation::Slow { height, from, to, latest }) } else { Ok(()) }

@@ -8,7 +8,7 @@ use std::{
     collections::{BTreeMap, BTreeSet},
     mem,
 };
-use taonet_consensus::{Incoming, Link, LinkStatus, Time};
+use taonet_consensus::{Incoming, Link, LinkStatus, Surroundings, Time};
 
 /// The maximum extra delay of a reordered message, as a multiple of `latency_ms + jitter_ms`.
 const MAX_HOLD: Time = 10;
@@ -24,9 +24,17 @@ impl World {
 
     /// Empties the disk of a node that is down. The node keeps its key.
     pub fn wipe(&mut self, node: usize) {
+        self.nodes[node].has_lost_blocks |= self.height(node) > self.options.genesis.height;
         self.nodes[node].state = State::Down(Box::new(empty_store(&self.options)));
         self.nodes[node].never_signed = false;
         self.record(node, Event::Wiped);
+    }
+
+    /// What a node knows beside its disk. After a loss of blocks, all other nodes are its configured peers.
+    pub(super) fn surroundings(&self, node: usize) -> Surroundings {
+        let had_blocks = self.nodes[node].has_lost_blocks;
+        let peers = self.nodes.iter().filter(|_| had_blocks).map(|peer| Some(peer.id));
+        Surroundings { peers: peers.collect(), had_blocks }
     }
 
     /// Makes a node Byzantine.

@@ -1,0 +1,137 @@
+//! Gives a node of a development network that was away the mode and the clock of the others (see [`super::control`]).
+//!
+//! Rules:
+//! 1. A node tells its [`Settings`] to a peer that connects, and with a status every [`PERIOD_MS`]. It
+//!    stays silent while nobody has changed them. It listens only to authorities and configured peers.
+//! 2. *Clock.* A node moves its clock forward to a peer's, but its offset never passes the peer's offset. So neither a
+//!    fast nor a slow system clock pushes the other nodes ahead.
+//! 3. *Mode.* The mode that a command has set last wins. A command reaches each running node by itself, so a node takes
+//!    a peer's mode only if it may have missed a command: after it has started, met a peer, or fetched blocks. If the
+//!    node has configured peers, it takes a mode only from them.
+//! 4. A node that has lost its store takes the first peer's clock even if that is behind, as it is after a revert.
+//!    Until then it tells nobody its own settings.
+
+use super::Replica;
+use crate::{
+    interface::Acceptance,
+    message::{Message, NodeId, Settings},
+    store::Store,
+    timing::{Control, Production, Time},
+};
+use taonet_chain::ledger::params::settings;
+
+/// See rule 1.
+const PERIOD_MS: Time = 1_000;
+
+/// A clock that is behind by less than this stays as it is. Messages take time, so clocks never look equal.
+const TOLERANCE_MS: Time = 100;
+
+/// Stands for the time of a command if only the mode is known. It is earlier than every real time.
+const LONG_AGO: Time = 1;
+
+/// What a node knows about its own settings.
+#[derive(Debug, Default)]
+pub(super) struct Following {
+    /// The system time of the command that set the mode; 0 if there was none.
+    changed: Time,
+    /// Whether the clock is that of the network (rule 4).
+    has_clock: bool,
+    /// Whether a command has set the mode since this node may have missed one (rule 3).
+    is_commanded: bool,
+    /// When the peers are told next.
+    due: Time,
+}
+
+impl Following {
+    pub(super) fn may_have_missed_a_command(&mut self) {
+        self.is_commanded = false;
+    }
+}
+
+impl<S: Store> Replica<S> {
+    /// Finds out what the store knows, once the log has been replayed.
+    pub(super) fn load_settings(&mut self) {
+        let is_set = self.guard.is_open() && self.control != Control::default();
+        let changed = self.chain.store.production_changed().max(if is_set { LONG_AGO } else { 0 });
+        self.following =
+            Following { changed, has_clock: changed > 0 || self.guard.is_open(), ..Following::default() };
+    }
+
+    /// Sets the mode on a command.
+    pub(super) fn set_production(&mut self, production: Production) {
+        if settings(&self.chain.store).dev {
+            let changed = self.control.wall(self.now).max(self.following.changed.saturating_add(1));
+            self.keep_production(production, changed);
+            self.following.is_commanded = true;
+        }
+    }
+
+    fn keep_production(&mut self, production: Production, changed: Time) {
+        if production != self.control.production {
+            self.control.production = production;
+            self.chain.store.keep_control(&self.control);
+            self.must_sync = true;
+        }
+        self.following.changed = changed;
+        self.chain.store.keep_production_changed(changed);
+    }
+
+    pub(super) fn lacks_settings(&self) -> bool {
+        !self.following.has_clock && !self.guard.is_open() && settings(&self.chain.store).dev
+    }
+
+    pub(super) fn own_settings(&self) -> Option<Settings> {
+        let settings = Settings { control: self.control, changed: self.following.changed, clock: self.now };
+        (!self.lacks_settings()).then_some(settings)
+    }
+
+    /// Rule 1.
+    pub(super) fn tell_settings(&mut self, peers: &[NodeId]) {
+        let is_changed = |own: &Settings| own.changed > LONG_AGO || own.control != Control::default();
+        if let Some(own) = self.own_settings().filter(is_changed) {
+            peers.iter().for_each(|peer| self.send(*peer, Message::Settings(own)));
+        }
+    }
+
+    pub(super) fn tell_settings_if_due(&mut self, peers: &[NodeId]) {
+        let wall = self.control.wall(self.now);
+        if wall >= self.following.due {
+            self.following.due = wall.saturating_add(PERIOD_MS);
+            self.tell_settings(peers);
+        }
+    }
+
+    pub(super) fn on_settings(&mut self, from: NodeId, theirs: Settings) -> Acceptance {
+        if !self.trusts(&from) || !settings(&self.chain.store).dev {
+            return Acceptance::Ignore;
+        }
+        let (is_first, changed) = (self.lacks_settings(), theirs.changed.max(LONG_AGO));
+        let is_configured =
+            self.configured_peers().next().is_none() || self.configured_peers().any(|peer| peer == from);
+        if changed > self.following.changed && (is_first || is_configured) && !self.following.is_commanded {
+            self.keep_production(theirs.control.production, changed);
+        }
+        let offsets = theirs.control.offset_ms.saturating_sub(self.control.offset_ms).max(0).unsigned_abs();
+        let behind = theirs.clock.saturating_sub(self.now).min(offsets);
+        if is_first {
+            self.take_clock(theirs.control.offset_ms);
+            self.await_start();
+        } else if behind > TOLERANCE_MS {
+            self.forward_clock(self.now.saturating_add(behind));
+            self.await_start();
+        }
+        Acceptance::Accept
+    }
+
+    /// Rule 4. Only here can the clock go back.
+    fn take_clock(&mut self, offset_ms: i64) {
+        let wall = self.control.wall(self.now);
+        self.control.offset_ms = offset_ms;
+        self.chain.store.keep_control(&self.control);
+        self.now = self.control.clock(wall);
+        self.follow_chain_clock();
+        self.peers.set_clock_back(self.now);
+        (self.current.entered, self.current.is_due) = (self.current.entered.min(self.now), false);
+        self.following.has_clock = true;
+    }
+}

@@ -1,0 +1,70 @@
+//! What the agreement does for an authority that has lost its log: abstentions, and joining in the middle of a height.
+//! The paper has neither. [`crate::double_sign_guard`] says why they are safe.
+
+use super::{Agreement, Output, Step};
+use taonet_chain::{AuthorityId, Hash, VoteKind};
+
+impl Agreement {
+    /// Lets an observer vote. The others may wait for its votes in the steps that it has passed, so it votes nil there.
+    pub(super) fn join_late(
+        &mut self,
+        me: AuthorityId,
+        round: u32,
+        locked: Option<u32>,
+        out: &mut Vec<Output>,
+    ) {
+        self.join(me);
+        self.has_inherited_lock = locked.is_some();
+        if locked > self.locked_round() {
+            // No block has this id, so only L29 lets the node prevote for a block.
+            self.locked = locked.map(|round| (round, Hash::ZERO));
+        }
+        if round > self.round {
+            return self.start_round(round, out);
+        }
+        for kind in [VoteKind::Prevote, VoteKind::Precommit] {
+            if self.has_passed(kind) && self.votes(self.round, kind).all(|vote| vote.voter != me) {
+                self.vote(kind, None, out);
+            }
+        }
+    }
+
+    /// Whether the time for this node's vote of this kind in the current round has come.
+    fn has_passed(&self, kind: VoteKind) -> bool {
+        self.step >= if kind == VoteKind::Prevote { Step::Prevote } else { Step::Precommit }
+    }
+
+    /// This node's id, if it signs in the current round.
+    pub(super) fn signer(&self) -> Option<AuthorityId> {
+        self.me.filter(|me| self.abstention(me) <= Some(self.round))
+    }
+
+    /// The power of the authorities that abstain from the current round, and whose vote of this kind is not counted.
+    pub(super) fn abstaining_power(&self, kind: VoteKind) -> u128 {
+        let abstaining =
+            self.abstentions.iter().filter(|(_, below)| self.has_passed(kind) && self.round < **below);
+        let is_uncounted = |id: &&AuthorityId| self.votes(self.round, kind).all(|vote| vote.voter != **id);
+        self.power_of(abstaining.map(|(id, _)| id).filter(is_uncounted))
+    }
+
+    /// The first round in which an authority votes, if it abstains.
+    pub(crate) fn abstention(&self, authority: &AuthorityId) -> Option<u32> {
+        self.abstentions.get(authority).copied()
+    }
+
+    /// The first round that no node can have reached with the help of this node's precommits and abstention.
+    pub(crate) fn unreached_round(&self) -> u32 {
+        let reached = self.round.saturating_add((self.step == Step::Precommit).into());
+        reached.max(self.me.and_then(|me| self.abstention(&me)).unwrap_or(0)).saturating_add(1)
+    }
+
+    /// The round of this node's lock.
+    pub(crate) fn locked_round(&self) -> Option<u32> {
+        self.locked.map(|(round, _)| round)
+    }
+
+    /// Whether this node has joined with the lock of another.
+    pub(crate) fn has_inherited_lock(&self) -> bool {
+        self.has_inherited_lock
+    }
+}

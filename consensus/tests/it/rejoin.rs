@@ -1,0 +1,167 @@
+//! Nodes that were away: lost disks in small networks, and transactions that no authority has.
+//!
+//! The simulator checks every signed message, also those that never arrive, so no test here passes if a node signs
+//! twice.
+
+use crate::{
+    calm,
+    network::{key, transfer},
+    sim::{Link, Options, Random, Violation, World},
+};
+use taonet_chain::ledger::accounts;
+use taonet_consensus::{Rejoining, Replica};
+
+/// Time enough for any recovery.
+const LONG_MS: u64 = 120_000;
+
+fn lose(world: &mut World, nodes: &[usize]) -> Result<(), Violation> {
+    for &node in nodes {
+        world.crash(node);
+        world.wipe(node);
+    }
+    nodes.iter().try_for_each(|node| world.start(*node))
+}
+
+fn goes_on(world: &mut World) -> Result<bool, Violation> {
+    let votes = |world: &World| (0..world.len()).all(|node| rejoining(world, node).is_none());
+    Ok(world.run_to_height(world.highest() + 3, LONG_MS)? && world.run_until(LONG_MS, votes)?)
+}
+
+fn rejoining(world: &World, node: usize) -> Option<Rejoining> {
+    world.replica(node).and_then(Replica::rejoining)
+}
+
+/// The disks are lost at any moment of a height. Messages are slow, so many are still on their way.
+#[test]
+fn lost_disks_stop_no_network_of_any_size() -> Result<(), Violation> {
+    let cases: [(Options, &[usize]); 7] = [
+        (calm(2), &[1]),
+        (calm(3), &[2]),
+        (calm(3), &[0, 1]),
+        (calm(3).history(2), &[1]),
+        (calm(3).powers(&[3, 2, 1]), &[0, 2]),
+        (calm(4), &[1, 3]),
+        (calm(4).gossip(true), &[0]),
+    ];
+    for (options, lost) in cases {
+        for seed in 0..12 {
+            let mut random = Random::new(seed);
+            let mut world = World::new(options.clone().link(Link::ROUGH), seed)?;
+            assert!(world.run_to_height(4, LONG_MS)?);
+            for _ in 0..3 {
+                world.run_for(random.below(600))?;
+                lose(&mut world, lost)?;
+                assert!(
+                    goes_on(&mut world)?,
+                    "{lost:?} of {}, seed {seed}: at {}",
+                    world.len(),
+                    world.lowest()
+                );
+            }
+        }
+    }
+    Ok(())
+}
+
+/// The node hears everything, but its own messages stop arriving at some moment. So it may lock on a block, decide it,
+/// and vote at the next height, and nobody knows.
+#[test]
+fn a_node_that_went_on_unheard_contradicts_nothing() -> Result<(), Violation> {
+    for count in [2, 3] {
+        for moment in 0..60 {
+            let mut world = World::new(calm(count).link(Link::delay(20, 5)), moment)?;
+            assert!(world.run_to_height(3, LONG_MS)?);
+            world.run_for(10 * moment)?;
+            (1..world.len()).try_for_each(|other| world.cut(0, other))?;
+            world.run_for(3_000)?;
+            lose(&mut world, &[0])?;
+            world.heal()?;
+            assert!(goes_on(&mut world)?, "{count} nodes, moment {moment}");
+        }
+    }
+    Ok(())
+}
+
+#[test]
+fn a_node_may_lose_its_disk_again_while_it_rejoins() -> Result<(), Violation> {
+    for moment in 0..40 {
+        let mut world = World::new(calm(3).link(Link::delay(20, 5)), moment)?;
+        assert!(world.run_to_height(3, LONG_MS)?);
+        lose(&mut world, &[0])?;
+        world.run_for(50 * moment)?;
+        lose(&mut world, &[(moment % 2) as usize])?;
+        assert!(goes_on(&mut world)?, "moment {moment}");
+    }
+    Ok(())
+}
+
+#[test]
+fn a_node_waits_for_every_authority_and_names_the_missing_one() -> Result<(), Violation> {
+    let mut world = World::new(calm(4), 1)?;
+    assert!(world.run_to_height(3, LONG_MS)?);
+    world.crash(3);
+    lose(&mut world, &[0])?;
+    world.run_for(20_000)?;
+    assert_eq!(rejoining(&world, 0), Some(Rejoining::WaitsFor(vec![world.id(3)])));
+    world.wipe(3);
+    world.start(3)?;
+    assert!(goes_on(&mut world)?);
+    Ok(())
+}
+
+#[test]
+fn the_only_authority_takes_the_chain_from_a_follower() -> Result<(), Violation> {
+    let mut world = World::new(calm(1).observers(1), 2)?;
+    assert!(world.run_to_height(20, LONG_MS)?);
+    world.crash(1);
+    lose(&mut world, &[0])?;
+    world.run_for(20_000)?;
+    assert_eq!((world.height(0), rejoining(&world, 0)), (0, Some(Rejoining::WaitsFor(vec![world.id(1)]))));
+    world.start(1)?;
+    assert!(goes_on(&mut world)?);
+    Ok(())
+}
+
+#[test]
+fn no_new_chain_begins_when_all_have_lost_theirs() -> Result<(), Violation> {
+    for all in [&[0][..], &[0, 1], &[0, 1, 2, 3]] {
+        let mut world = World::new(calm(all.len() as u16), 3)?;
+        assert!(world.run_to_height(3, LONG_MS)?);
+        lose(&mut world, all)?;
+        world.run_for(20_000)?;
+        for &node in all {
+            assert_eq!((world.height(node), rejoining(&world, node)), (0, Some(Rejoining::ChainIsGone)));
+        }
+    }
+    Ok(())
+}
+
+/// Node 0 is the authority. Node 2 reaches it only through node 1.
+#[test]
+fn waiting_transactions_reach_an_authority_that_was_down_or_did_not_hear() -> Result<(), Violation> {
+    for is_down in [true, false] {
+        let mut world = World::new(calm(1).observers(2), 4)?;
+        assert!(world.run_to_height(3, LONG_MS)?);
+        world.cut(2, 0)?;
+        if is_down {
+            world.crash(0);
+        } else {
+            world.cut(2, 1)?;
+        }
+        // These are more than one message holds.
+        let senders = ["//Alice", "//Bob", "//Charlie", "//Dave", "//Eve"].map(key);
+        for (sender, nonce) in senders.iter().flat_map(|sender| (0..60).map(move |nonce| (sender, nonce))) {
+            world.submit(2, transfer(&world, sender, nonce, 1))?;
+        }
+        world.run_for(20_000)?;
+        world.rewire_all(|from, to| (from, to) == (2, 0))?;
+        if is_down {
+            world.start(0)?;
+        }
+        let nonce = |world: &World, account| world.ledger(0).map(|ledger| accounts::nonce(ledger, &account));
+        let are_executed =
+            |world: &World| senders.iter().all(|sender| nonce(world, sender.account()) == Some(60));
+        assert!(world.run_until(20_000, are_executed)?, "down: {is_down}");
+    }
+    Ok(())
+}
