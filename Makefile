@@ -149,6 +149,14 @@ lint: setup
 storm: optimized
 	@$(TARGET)/optimized/taonet sim storm --nodes 4..10 --seeds 0..1000 --hours 1 $(ARGS)
 	@$(TARGET)/optimized/taonet sim storm --nodes 4..10 --seeds 0..100 --hours 1 --consensus stake $(ARGS)
+	@$(MAKE) --no-print-directory storm-operators
+
+# Applies random commands and accidents to real nodes, and checks that they heal or say why not.
+SEEDS ?= 0..200
+
+.PHONY: storm-operators
+storm-operators: setup
+	@TAONET_OPERATOR_SEEDS=$(SEEDS) $(CARGO) test --release --locked --workspace --test it storm_of_operators -- --nocapture
 
 # Every bundled scenario on one chain, on a simulated cluster and on real nodes, and each with the change that must make
 # it fail. The real nodes take six minutes: they make their blocks in real time.

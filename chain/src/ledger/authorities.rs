@@ -293,6 +293,16 @@ fn update_least_stakes(state: &mut Overlay<'_>, era_begins: bool) {
     }
 }
 
+/// The set that the elections will settle on if no stake, candidate or parameter changes. `None` if too few qualify.
+#[doc(hidden)]
+pub fn lasting_choice(state: &dyn StateRead) -> Option<AuthoritySet> {
+    let mut later = Overlay::new(state);
+    for (hotkey, _) in candidates(state) {
+        CANDIDATES.put(&mut later, &hotkey, &Candidate { since: 0, least_stake: root_stake(state, &hotkey) });
+    }
+    choose(&later, era(state).next_mode).ok()
+}
+
 /// The set that `mode` would choose now.
 fn choose(state: &dyn StateRead, mode: ConsensusMode) -> Result<AuthoritySet, TooFew> {
     let network = params::network(state);

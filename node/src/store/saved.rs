@@ -68,9 +68,15 @@ impl Saved {
     /// Like [`Saved::height_of`], with the number of the branch.
     #[doc(hidden)]
     pub fn branch_and_height_of(dir: &Path) -> Option<(u32, u64)> {
+        Saved::branch_and_head_of(dir).map(|(branch, head)| (branch, head.height))
+    }
+
+    /// Like [`Saved::branch_and_height_of`], with the last block.
+    #[doc(hidden)]
+    pub fn branch_and_head_of(dir: &Path) -> Option<(u32, Head)> {
         let database = open_to_read(dir, iter::once(Column::Meta), Lock::for_reader(dir).ok()?).ok()?;
         let head = database.get::<Head>(Column::Meta, meta::HEAD).ok()??;
-        Some((database.get(Column::Meta, meta::BRANCH).ok()?.unwrap_or(0), head.height))
+        Some((database.get(Column::Meta, meta::BRANCH).ok()?.unwrap_or(0), head))
     }
 
     /// Reads the database in `dir`, which no process may be writing.

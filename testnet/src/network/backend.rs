@@ -264,7 +264,8 @@ impl ProcessBackend {
         // This node has the scenario's own transactions.
         let (node, mut nodes) = (self.head.node, self.network.nodes.clone());
         nodes.swap(0, node);
-        let control = TimeControl { nodes, absent: Vec::new(), validators: Vec::new() };
+        let control =
+            TimeControl { nodes, absent: Vec::new(), validators: Vec::new(), turn: Default::default() };
         self.runtime.block_on(async {
             if pace.wait(control.client(), &self.network.record).await? == 0 {
                 return Ok(None);

@@ -3,7 +3,8 @@
 //! Rules:
 //! 1. The chain learns of a change through ordinary transactions. If blocks are made by hand, their blocks are mined.
 //! 2. A development network mints the TAO that a newcomer needs. On another network, Alice pays.
-//! 3. One change happens at a time: each locks the network's folder, and then reads the record again.
+//! 3. One change happens at a time: each waits for its turn, and then reads the record again.
+//! 4. No node is removed before another one has all its blocks.
 
 mod loopback;
 mod neurons;
@@ -23,9 +24,12 @@ use super::{
     node::{self, NodeState, failure, system_failure},
     plan::Preset,
     process::{Process, Writers},
-    stored::{folders::check_name, names::spelled, record::Record},
+    stored::{folders::check_name, names::spelled, record::Record, turn::Turn},
 };
-use std::{fs::File, time::Duration};
+use std::{
+    sync::{Arc, Weak},
+    time::Duration,
+};
 use taonet_chain::{AccountId, Call, Code, SigningKey, keys::DEV_ACCOUNTS};
 use taonet_node::{
     ApiError, Client,
@@ -52,7 +56,7 @@ impl Record {
     /// Fails before anything changes if a name is unknown, or no node would remain. Also fails if an authority cannot
     /// leave its seat.
     pub async fn remove(&mut self, names: &[&str]) -> Result<(), ApiError> {
-        let _lock = self.lock()?;
+        let turn = self.take_turn("removing nodes or neurons").await?;
         if let Some(name) = names.iter().find(|name| self.member_names().all(|known| known != **name)) {
             let known: Vec<&str> = self.member_names().collect();
             let sentence = format!("{} has no node or neuron {name}", self.id);
@@ -63,11 +67,12 @@ impl Record {
                 "Add another first with `taonet net add --authority`, or stop everything with `taonet down`.";
             return Err(ApiError::invalid("a network needs a node", remedy));
         }
+        self.keep_chain_without(names).await?;
         for name in names {
             if let Some(index) = self.neurons.iter().position(|neuron| neuron.name == *name) {
                 self.remove_neuron(index)?;
             } else if let Some(index) = self.nodes.iter().position(|node| node.name == *name) {
-                self.remove_node(index).await?;
+                self.remove_node(index, &turn).await?;
             }
         }
         ports::refresh(self).await
@@ -90,14 +95,16 @@ impl Record {
         }
     }
 
-    /// Rule 3. The folder is locked for as long as the returned file is open.
-    pub(super) fn lock(&mut self) -> Result<File, ApiError> {
-        let lock = File::open(&self.dir).and_then(|folder| folder.lock().map(|()| folder));
-        let both = lock.and_then(|lock| Ok((lock, Record::read(&self.dir)?)));
-        let (lock, read) =
-            both.map_err(|error| system_failure("the network's folder cannot be read", &error))?;
-        self.adopt(read);
-        Ok(lock)
+    /// Rule 3. `work` completes the sentence "another command is …".
+    pub(crate) async fn take_turn(&mut self, work: &str) -> Result<Arc<Turn>, ApiError> {
+        let turn = Turn::take(&self.dir, work).await?;
+        self.read_again().map(|()| Arc::new(turn))
+    }
+
+    pub(super) fn read_again(&mut self) -> Result<(), ApiError> {
+        let read = Record::read(&self.dir);
+        self.adopt(read.map_err(|error| system_failure("the network's folder cannot be read", &error))?);
+        Ok(())
     }
 
     /// What to do about a network that is stopped.
@@ -160,9 +167,15 @@ struct Chain {
     record: Record,
     client: Client,
     is_dev: bool,
+    turn: Weak<Turn>,
 }
 
 impl Chain {
+    /// Like [`Chain::of`], for a command that has its turn.
+    async fn in_turn(record: &Record, turn: &Arc<Turn>) -> Result<Chain, ApiError> {
+        Ok(Chain { turn: Arc::downgrade(turn), ..Chain::of(record).await? })
+    }
+
     /// Connects to the first running node.
     async fn of(record: &Record) -> Result<Chain, ApiError> {
         let Some(node) = record.nodes.iter().find(|node| NodeState::of(node.process) == NodeState::Running)
@@ -172,7 +185,7 @@ impl Chain {
         };
         Health::of(record).await.missed_revert.map_or(Ok(()), Err)?;
         let client = node.connect().await?;
-        Ok(Chain { record: record.clone(), is_dev: client.status().await?.dev, client })
+        Ok(Chain { record: record.clone(), is_dev: client.status().await?.dev, client, turn: Weak::new() })
     }
 
     async fn production(&self) -> Result<Production, ApiError> {
@@ -226,7 +239,7 @@ impl Chain {
 
     /// Mines blocks on the node that has the transactions, and restores the way in which blocks are made.
     async fn mine(&self, blocks: u64) -> Result<(), ApiError> {
-        let control = TimeControl::of(&self.record).await?;
+        let control = TimeControl { turn: self.turn.clone(), ..TimeControl::of(&self.record).await? };
         let holding = control.will_restore().await?;
         let mined = async {
             control.hold().await?;

@@ -55,6 +55,7 @@ pub mod members;
 pub(crate) mod neuron_links;
 pub mod neurons;
 pub mod node;
+pub(crate) mod outlook;
 pub mod plan;
 pub mod process;
 pub(crate) mod programs;

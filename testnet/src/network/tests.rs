@@ -519,7 +519,12 @@ fn an_absent_node_is_named_with_a_remedy() {
         [absent("n0", NodeState::Ended), absent("n2", NodeState::Paused), absent("n3", NodeState::Running)];
     assert_eq!(list(&all), "n0 does not run, n2 is paused, n3 does not answer");
     assert_eq!(remedies(&all[..2]), "taonet net restart n0; taonet net resume n2");
-    let control = TimeControl { nodes: Vec::new(), absent: all[..1].to_vec(), validators: Vec::new() };
+    let control = TimeControl {
+        nodes: Vec::new(),
+        absent: all[..1].to_vec(),
+        validators: Vec::new(),
+        turn: Default::default(),
+    };
     let error = control.need_all().expect_err("n0 is absent");
     assert_eq!(error.sentence, "n0 does not run, and all nodes must take part");
 }

@@ -13,7 +13,7 @@ use std::{
 
 const TRANSFER: &str = "wallet transfer --to //Zed --amount 1";
 
-fn spawn(home: &Home, line: &str) -> Child {
+pub(crate) fn spawn(home: &Home, line: &str) -> Child {
     let mut command = Command::new(TAONET);
     command.args(line.split(' ')).env("TAONET_HOME", home.0.path()).current_dir(home.0.path());
     command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().expect("taonet runs")
@@ -21,7 +21,7 @@ fn spawn(home: &Home, line: &str) -> Child {
 
 /// Waits for a command, and checks its exit code and that it has printed all these parts.
 #[track_caller]
-fn ends(mut command: Child, code: i32, says: &[&str]) {
+pub(crate) fn ends(mut command: Child, code: i32, says: &[&str]) {
     until("the command ends", || command.try_wait().expect("a process").is_some());
     let Output { status, stdout, stderr } = command.wait_with_output().expect("its output");
     let talk =
@@ -29,7 +29,7 @@ fn ends(mut command: Child, code: i32, says: &[&str]) {
     assert!(status.code() == Some(code) && says.iter().all(|part| talk.contains(part)), "{status}: {talk}");
 }
 
-fn kill(mut command: Child) {
+pub(crate) fn kill(mut command: Child) {
     command.kill().and_then(|()| command.wait()).expect("it ends");
 }
 
@@ -83,7 +83,7 @@ fn a_transaction_without_a_quorum_stays_pending_and_a_wait_outlasts_a_partition(
 }
 
 /// Starts mining without end, and returns when the network is held.
-fn mining(home: &Home) -> Child {
+pub(crate) fn mining(home: &Home) -> Child {
     let height = || number(&run(home, "query status"), "height");
     let (before, command) = (height(), spawn(home, "dev mine 1000000"));
     until("a block is mined", || height() > before);

@@ -16,6 +16,7 @@ mod layout;
 mod minimal_chain;
 mod neurons;
 mod old_forms;
+mod operators;
 mod page;
 mod platforms;
 mod policies;

@@ -93,7 +93,7 @@ pub(crate) async fn foresee(session: &Session, signer: AccountId, call: &Call) {
 }
 
 /// The call inside proxies and an impersonation, and the account for which it is made.
-fn acting(signer: AccountId, call: &Call) -> (AccountId, &Call) {
+pub(super) fn acting(signer: AccountId, call: &Call) -> (AccountId, &Call) {
     match proxied::innermost(signer, call) {
         (_, Call::DevImpersonate { account, call }) => (*account, call.call()),
         innermost => innermost,

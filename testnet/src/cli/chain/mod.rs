@@ -10,6 +10,7 @@ mod proof;
 pub(crate) mod proxied;
 pub(crate) mod queries;
 pub(crate) mod screens;
+mod seats;
 pub(crate) mod session;
 pub(crate) mod signing;
 pub(crate) mod transactions;

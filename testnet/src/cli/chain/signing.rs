@@ -10,7 +10,7 @@
 //!    networks.
 
 use super::{
-    effects, proxied, screens,
+    effects, proxied, screens, seats,
     session::{Plan, PlannedCall, SecretFile, Session},
 };
 use crate::cli::{
@@ -209,6 +209,7 @@ impl Session {
             return Err(ApiError::not_found("the signer has no sellable stake with this hotkey", hint));
         }
         let loses_much = self.warn_of_price_impact(events.unwrap_or_default()).await?;
+        let stops = seats::foresee(self, signer.account(), &plan.call, status).await?;
         if signing.dry_run {
             let forecast = forecast?;
             self.output.result(&forecast, || screens::forecast(call.name(), &forecast, &self.names));
@@ -218,7 +219,8 @@ impl Session {
         if let Some(price) = screens::price_paid(events.unwrap_or_default()) {
             self.output.note(format!("this costs about {} τ in addition to the fee", amount(price)));
         }
-        if loses_much && status.dev && !self.names.global().yes && ask("Trade anyway?") == Some(false) {
+        let question = if stops { "Sign anyway?" } else { "Trade anyway?" };
+        if (stops || loses_much) && status.dev && !self.names.global().yes && ask(question) == Some(false) {
             return Err(not_confirmed("not signed"));
         }
         let effect = match &forecast {

@@ -9,6 +9,7 @@
 //! `--until-halving` mints most of the missing TAO for the account [`HOLDER`], and mines only the last [`LAST`] blocks.
 //! `--no-mint` turns the shortcut off.
 
+use super::stalled::naming_paused_nodes;
 use crate::{
     cli::{
         input::{limits, lookup::find, names::Names},
@@ -18,7 +19,9 @@ use crate::{
     },
     network::{
         blocks::health::Health,
+        outlook::will_stop,
         record::{Home, NodeRecord, Record},
+        stored::turn::Turn,
         time::{TimeControl, mode_name},
     },
     screen::Screen,
@@ -27,13 +30,16 @@ use clap::{Args, Subcommand};
 use serde_json::{Value, json};
 use std::{
     process::ExitCode,
+    sync::Arc,
     time::{Duration, Instant},
 };
 use taonet_chain::{Call, Code, Keypair, keys::DEV_ACCOUNTS};
 use taonet_node::{
     ApiError, Client,
     cli::Global,
+    config::DATABASE_NAME,
     proto::{Epochs, Mined, Production, mine_request::Until},
+    store::Saved,
 };
 use taonet_subnets::{
     amount::{MAX_SUPPLY, RAO_PER_TAO, Tao},
@@ -85,11 +91,19 @@ fn production(name: &str) -> Result<Production, &'static str> {
 
 impl Dev {
     pub(crate) fn run(self, global: &Global, names: &Names) -> Outcome {
-        let (record, output) = (find(global.network.as_deref())?, Output::from(global));
+        let (mut record, output) = (find(global.network.as_deref())?, Output::from(global));
         let mut screen = output.screen();
         let (value, text) = block_on(async {
-            let time_control = TimeControl::of(&record).await?;
-            let result = self.execute(&time_control, &record, &mut screen, names).await;
+            let (turn, time_control) = match self.work() {
+                Some(work) => {
+                    let turn = record.take_turn(work).await?;
+                    let time_control = TimeControl::in_turn(&record, &turn).await?;
+                    (Some(turn), time_control)
+                }
+                None => (None, TimeControl::of(&record).await?),
+            };
+            let work = self.execute(&time_control, turn, &record, &mut screen, names);
+            let result = naming_paused_nodes(&record, output, work).await;
             screen.end_status();
             result
         })?;
@@ -97,22 +111,35 @@ impl Dev {
         Ok(ExitCode::SUCCESS)
     }
 
+    /// What the command does in its turn; `None` if it changes nothing.
+    fn work(&self) -> Option<&'static str> {
+        match self {
+            Dev::Mine { .. } | Dev::Warp(_) => Some("mining"),
+            Dev::Checkpoint { .. } => Some("making a checkpoint"),
+            Dev::Revert { .. } => Some("reverting"),
+            Dev::Blocks { mode } => mode.map(|_| "changing how blocks are made"),
+            Dev::Checkpoints => None,
+        }
+    }
+
     /// Runs the command, and returns its result as JSON and as text.
     async fn execute(
         self,
         time_control: &TimeControl,
+        turn: Option<Arc<Turn>>,
         record: &Record,
         screen: &mut Screen,
         names: &Names,
     ) -> Result<(Value, String), CliError> {
         match self {
             Dev::Mine { blocks, with_neurons } => {
-                mine(time_control, Until::Blocks(blocks), false, with_neurons.then_some(record), screen).await
+                let with_neurons = with_neurons.then_some(record);
+                mine(time_control, turn, Until::Blocks(blocks), false, with_neurons, screen).await
             }
             Dev::Warp(warp) => {
                 let with_neurons = warp.with_neurons.then_some(record);
                 let (mut value, mut text) =
-                    mine(time_control, warp.until(names), !warp.no_mint, with_neurons, screen).await?;
+                    mine(time_control, turn, warp.until(names), !warp.no_mint, with_neurons, screen).await?;
                 if warp.length.until_halving {
                     let emission = time_control.client().economy().await?.block_emission;
                     let (now, before) = (amount(emission), amount(2 * emission));
@@ -133,6 +160,9 @@ impl Dev {
                 Ok((json!(made), text))
             }
             Dev::Revert { name } => {
+                if let Some(warning) = stop_by_revert(record, &name).await {
+                    Screen::new(false).line(warning);
+                }
                 let to = restored(time_control, async |_| Ok(time_control.revert(&name).await?)).await?;
                 let text = format!("back at {name}: block {}, root {}…", to.height, prefix(&to.state_root));
                 let mut value = json!(to);
@@ -162,6 +192,14 @@ impl Dev {
 }
 
 /// A revert brings back the authorities of its time, but no removed node.
+async fn stop_by_revert(record: &Record, name: &str) -> Option<String> {
+    let checkpoint = record.nodes.first()?.dir.join("checkpoints").join(name).join(DATABASE_NAME);
+    record.has_removed_nodes().then_some(())?;
+    let (_, head) = Saved::branch_and_head_of(&checkpoint)?;
+    will_stop(record, |now| now.with_authorities(&head.authorities)).await
+}
+
+/// What is wrong with the seats after a revert.
 async fn seat_warnings(time_control: &TimeControl, record: &Record) -> Result<Vec<String>, ApiError> {
     let seats = time_control.client().status().await?.authorities;
     let is_vacant = seats.iter().any(|seat| record.vacancy(&seat.account, &[]).is_some());
@@ -268,10 +306,11 @@ pub(crate) async fn make_block(address: &str) -> Result<(), ApiError> {
         let sentence = "the transaction waits for a block that must be made manually on another computer";
         ApiError::not_found(sentence, "Run `taonet dev mine 1` there.")
     })?;
+    let turn = record.take_turn("mining").await?;
     // `TimeControl` mines on the first node in `record.nodes`. Move the node at `address` to the front, because the
     // other nodes may not have the transaction yet.
     record.nodes.sort_by_key(|node| !is_there(node));
-    let time_control = TimeControl::of(&record).await?;
+    let time_control = TimeControl::in_turn(&record, &turn).await?;
     let work = async {
         let mined = time_control.mine(Until::Blocks(1), |_| {}).await?;
         Ok(time_control.wait_for_all(mined.height, TimeControl::time_limit(1), |_| {}).await?)
@@ -282,14 +321,12 @@ pub(crate) async fn make_block(address: &str) -> Result<(), ApiError> {
 
 async fn mine(
     time_control: &TimeControl,
+    mut turn: Option<Arc<Turn>>,
     until: Until,
     may_mint: bool,
     with_neurons: Option<&Record>,
     screen: &mut Screen,
 ) -> Result<(Value, String), CliError> {
-    for absent in time_control.absent() {
-        screen.line(format!("{absent}; it will catch up on the mined blocks later. {}", absent.remedy()));
-    }
     let work = async {
         let goal = Goal::new(&until, may_mint, time_control, screen).await?;
         let started = Instant::now();
@@ -297,7 +334,11 @@ async fn mine(
             screen.long_progress(waiting.unwrap_or(&goal.progress(mined, started.elapsed().as_secs_f64())));
         };
         let mined = match with_neurons {
-            Some(record) => time_control.mine_with_neurons(record, goal.blocks.max(1), show).await?,
+            Some(record) => {
+                // Each block takes a turn of its own, because the neurons' programs may need one meanwhile.
+                drop(turn.take());
+                time_control.mine_with_neurons(record, goal.blocks.max(1), show).await?
+            }
             None => time_control.mine(until, |mined| show(mined, None)).await?,
         };
         let mined_s = started.elapsed().as_secs_f64();
@@ -309,6 +350,9 @@ async fn mine(
     };
     let (mined, minted, mined_s, all_s) =
         paused(time_control, async |signals| or_signal(signals, work).await).await?;
+    for absent in time_control.absent() {
+        screen.line(format!("{absent}; it will catch up on the mined blocks later. {}", absent.remedy()));
+    }
     let rate = |seconds: f64| mined.blocks as f64 / seconds.max(0.001);
     let (blocks, height, nodes) = (mined.blocks, mined.height, time_control.count());
     let value = json!({

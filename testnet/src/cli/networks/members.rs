@@ -1,19 +1,25 @@
 //! `taonet net add` and `taonet net remove`: change the nodes and neurons of a running network.
 
-use super::status::{statuses, why_no_blocks};
+use super::{
+    stalled::naming_paused_nodes,
+    status::{statuses, why_no_blocks},
+};
 use crate::{
     cli::output::{CliError, Output, exact},
     network::{
         links::Quorum,
         members::{AddedNeuron, NewNeuron},
+        outlook::will_stop,
         record::Record,
         time::Productions,
     },
+    screen::Screen,
 };
 use clap::{ArgGroup, Args, Subcommand};
 use serde_json::json;
-use std::path::PathBuf;
+use std::{path::PathBuf, pin::pin, time::Duration};
 use taonet_subnets::amount::Tao;
+use tokio::time::timeout;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Members {
@@ -74,16 +80,21 @@ pub(crate) struct Add {
 
 impl Members {
     pub(crate) async fn run(self, mut record: Record, output: Output) -> Result<(), CliError> {
+        let before = record.clone();
         match self {
-            Members::Add(add) => add.run(&mut record, output).await,
-            Members::Remove { names } => remove(&mut record, &names, output).await,
+            Members::Add(add) => naming_paused_nodes(&before, output, add.run(&mut record, output)).await,
+            Members::Remove { names } => {
+                naming_paused_nodes(&before, output, remove(&mut record, &names, output)).await
+            }
         }
     }
 }
 
 impl Add {
     async fn node(&self, record: &mut Record, output: Output) -> Result<(), CliError> {
-        let node = record.add_node(self.name.as_deref()).await?;
+        let (mut screen, added) = (output.screen(), record.add_node(self.name.as_deref()));
+        let node =
+            telling(&mut screen, " starting the node, and waiting until it follows the chain", added).await?;
         let name = &node.name;
         if self.authority {
             output.note(format!("{name} follows the chain; waiting until it is an authority"));
@@ -123,6 +134,18 @@ impl Add {
     }
 }
 
+/// Shows what a command is doing while `work` runs. Without a terminal, only long work prints a line.
+async fn telling<T>(screen: &mut Screen, what: &str, work: impl Future<Output = T>) -> T {
+    let mut work = pin!(work);
+    loop {
+        screen.long_progress(what);
+        if let Ok(done) = timeout(Duration::from_secs(1), &mut work).await {
+            screen.end_status();
+            return done;
+        }
+    }
+}
+
 fn describe(added: &AddedNeuron, record: &Record) -> String {
     let AddedNeuron { name, role, netuid, uid, .. } = added;
     let replaced = added.replaced.as_ref().map(|old| match record.member_names().any(|name| name == old) {
@@ -149,9 +172,15 @@ async fn remove(record: &mut Record, names: &[String], output: Output) -> Result
         record.nodes.iter().find(|node| node.substrate.is_some()).map(|one| one.name.clone())
     };
     let (before, mut screen) = (endpoint(record), output.screen());
-    screen.status(" removing; an elected authority leaves at the end of its era");
-    let removed = record.remove(&names).await;
-    screen.end_status();
+    if let Some(warning) = will_stop(record, |now| now.without_seats(&names)).await {
+        output.warn(warning);
+    }
+    let removed = telling(
+        &mut screen,
+        " removing; an elected authority leaves at the end of its era",
+        record.remove(&names),
+    )
+    .await;
     removed?;
     let statuses = statuses(record).await;
     let height = statuses.iter().flatten().map(|status| status.height).max();

@@ -6,14 +6,9 @@
 //!    blocks.
 //! 3. `heal` waits until all running nodes agree on a new block. If blocks are made only on request, there might be
 //!    no new block, so `heal` waits for agreement on the latest block.
-//!
-//! Rules for `kill`, `pause`, `resume` and `restart`:
-//! 4. Before it changes anything, the command checks that the action is possible for every named process.
-//! 5. `all` selects only the processes that the action would change. The other processes are listed as unchanged.
-//! 6. If the action fails for one process, the command continues with the others.
-//! 7. `restart` starts all neurons before it waits for any of them, because a validator only works once its miners run.
 
 mod neuron_faults;
+mod processes;
 
 use super::{
     members::Members,
@@ -31,17 +26,15 @@ use crate::{
         blocks::health::Health,
         links::{Change, Faults, Quorum, describe, status_name},
         neuron_links::{self, ports},
-        neurons,
         node::{self, Node, NodeState},
-        process::Process,
-        programs::serving,
+        outlook::will_stop,
         record::{NodeRecord, Record},
         time::{Productions, mode_name},
     },
-    screen::Screen,
 };
 use clap::{Args, Subcommand};
 use neuron_faults::NeuronArgs;
+use processes::Action;
 use serde_json::{Value, json};
 use std::{process::ExitCode, time::Instant};
 use taonet_consensus::{Link, LinkStatus};
@@ -192,8 +185,8 @@ impl Net {
             Net::Show => String::new(),
             Net::Members(members) => return members.run(record, output).await,
             Net::Processes(processes) => processes.apply(&mut record, with_neurons, output).await?,
-            Net::Partition { groups } => cut(&record, &groups).await?,
-            Net::Heal { names, all } => heal(&record, names, all, output).await?,
+            Net::Partition { groups } => cut(&mut record, &groups, output).await?,
+            Net::Heal { names, all } => heal(&mut record, names, all, output).await?,
             Net::Link(link) => change(&mut record, link, output).await?,
         };
         let (faults, statuses) = (read(&record)?, statuses(&record).await);
@@ -217,7 +210,10 @@ fn read(record: &Record) -> Result<Faults, CliError> {
 
 /// Stores the link settings and sends them to the running nodes. Returns a note that lists the nodes that are not
 /// running.
-async fn apply(record: &Record, faults: &Faults) -> Result<String, CliError> {
+async fn apply(record: &Record, faults: &Faults, output: Output) -> Result<String, CliError> {
+    if let Some(warning) = will_stop(record, |now| now.with_faults(faults)).await {
+        output.warn(warning);
+    }
     faults.write(record).map_err(|error| system("links.toml", &error))?;
     let absent = faults.send(record).await?;
     if absent.is_empty() {
@@ -226,18 +222,19 @@ async fn apply(record: &Record, faults: &Faults) -> Result<String, CliError> {
     Ok(format!("\nnot running: {}; these nodes get the change when they start", absent.join(" ")))
 }
 
-async fn cut(record: &Record, groups: &[String]) -> Result<String, CliError> {
+async fn cut(record: &mut Record, groups: &[String], output: Output) -> Result<String, CliError> {
+    let _turn = record.take_turn("changing links").await?;
     let groups = partition(record, groups)?;
     let mut faults = read(record)?;
     faults.partition(&groups, record.nodes.len());
-    let later = apply(record, &faults).await?;
+    let later = apply(record, &faults, output).await?;
     let sides: Vec<String> = groups.iter().map(|group| named(record, group)).collect();
     Ok(format!("cut: {}{later}", sides.join(" / ")))
 }
 
 /// Heals the named neurons, or else the whole network.
 async fn heal(
-    record: &Record,
+    record: &mut Record,
     mut names: Vec<String>,
     all: bool,
     output: Output,
@@ -257,11 +254,12 @@ async fn heal(
     Ok(if lines.is_empty() { format!("no fault to heal: {}", names.join(" ")) } else { lines.join("\n") })
 }
 
-async fn heal_nodes(record: &Record, all: bool, output: Output) -> Result<String, CliError> {
+async fn heal_nodes(record: &mut Record, all: bool, output: Output) -> Result<String, CliError> {
+    let _turn = record.take_turn("changing links").await?;
     let mut faults = if all { Faults::default() } else { read(record)? };
     faults.open(record.nodes.len());
     let started = Instant::now();
-    let later = apply(record, &faults).await?;
+    let later = apply(record, &faults, output).await?;
     let mut nodes = Vec::new();
     for node in record.nodes.iter().filter(|node| NodeState::of(node.process) == NodeState::Running) {
         let client = node.connect().await.map_err(|error| node.failure(error))?;
@@ -316,6 +314,7 @@ async fn change(record: &mut Record, args: LinkArgs, output: Output) -> Result<S
         }
         return neuron_faults::change(record, &args.from, (change, args.of_neuron), output).await;
     }
+    let _turn = record.take_turn("changing links").await?;
     select_of(record, std::slice::from_ref(&args.from), record.members().count(), 0)?;
     if args.of_neuron != NeuronArgs::default() {
         let message = "--stall, --limit, --keep-states, --fail-next and --upgrade are faults of one neuron";
@@ -343,7 +342,7 @@ async fn change(record: &mut Record, args: LinkArgs, output: Output) -> Result<S
         }
     }
     faults.check().map_err(|error| CliError::new(error, "Choose smaller values."))?;
-    let later = apply(record, &faults).await?;
+    let later = apply(record, &faults, output).await?;
     let links = links(record, &faults);
     Ok(if links.is_empty() { "no link has a fault".to_owned() } else { links.join("\n") } + &later)
 }
@@ -411,116 +410,6 @@ fn as_json(
         "reach": quorum,
         "moving": quorum.suffices(),
     })
-}
-
-/// What a command does to the processes of nodes and neurons.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Action {
-    Kill,
-    Pause,
-    Resume,
-    Restart,
-}
-
-impl Action {
-    fn past(self) -> &'static str {
-        match self {
-            Action::Kill => "killed",
-            Action::Pause => "paused",
-            Action::Resume => "resumed",
-            Action::Restart => "restarted",
-        }
-    }
-
-    /// Whether the action changes a process that is in this state.
-    fn changes(self, state: NodeState) -> bool {
-        match self {
-            Action::Kill => state != NodeState::Ended,
-            Action::Pause => state == NodeState::Running,
-            Action::Resume => state == NodeState::Paused,
-            Action::Restart => true,
-        }
-    }
-
-    /// Applies the action and returns a summary. On failure, the summary is part of the error. If `with_neurons` is
-    /// set, `all` includes the neurons.
-    async fn run(
-        self,
-        record: &mut Record,
-        names: &[String],
-        with_neurons: bool,
-        screen: &mut Screen,
-    ) -> Result<String, CliError> {
-        let (chosen, unchanged) = self.choose(record, names, with_neurons)?;
-        let (mut done, mut failed, mut starting) = (Vec::new(), None, Vec::new());
-        for index in chosen {
-            let result = match (self, index.checked_sub(record.nodes.len())) {
-                (Action::Kill, None) => node::kill(&record.nodes[index]),
-                (Action::Pause, None) => node::pause(&record.nodes[index]),
-                (Action::Resume, None) => node::resume(&record.nodes[index]).await.map(drop),
-                (Action::Restart, None) => node::restart(record, index).await.map(drop),
-                (Action::Kill, Some(neuron)) => neurons::kill(&record.neurons[neuron]),
-                (Action::Pause, Some(neuron)) => neurons::pause(&record.neurons[neuron]),
-                (Action::Resume, Some(neuron)) => {
-                    record.neurons[neuron].process.iter().for_each(Process::resume);
-                    Ok(())
-                }
-                (Action::Restart, Some(neuron)) => {
-                    neurons::restart(record, neuron).await.map(|started| starting.push((neuron, started)))
-                }
-            };
-            match result {
-                Ok(()) => done.push(index),
-                Err(failure) => failed = failed.or(Some(failure)),
-            }
-        }
-        // A neuron that is cut off cannot show that it works.
-        starting.retain(|(index, _)| !neuron_links::is_cut_off(&record.neurons[*index]));
-        for (index, (client, nonce)) in starting {
-            let neuron = &record.neurons[index];
-            screen.status(&format!(" waiting until {} works", neuron.name));
-            if let Err(failure) = serving::serving_again(&client, neuron, nonce, record.slot_ms).await {
-                done.retain(|one| *one != record.nodes.len() + index);
-                failed = failed.or(Some(failure));
-            }
-            screen.end_status();
-        }
-        let done = if done.is_empty() { "none".to_owned() } else { named(record, &done) };
-        let summary = format!("{}: {done}{}", self.past(), left_as_they_are(record, &unchanged));
-        let Some(mut error) = failed else { return Ok(summary) };
-        // The summary goes between the message and the log lines below it.
-        let end = error.sentence.find('\n').unwrap_or(error.sentence.len());
-        error.sentence.insert_str(end, &format!("\n{summary}"));
-        Err(error.into())
-    }
-
-    /// Returns two lists of indices: the processes to change, and the processes to leave unchanged (rules 4 and 5). The
-    /// indices refer to `record.members()`, which lists the nodes and then the neurons.
-    fn choose(
-        self,
-        record: &Record,
-        names: &[String],
-        with_neurons: bool,
-    ) -> Result<(Vec<usize>, Vec<usize>), CliError> {
-        let members: Vec<_> = record.members().collect();
-        let all = if with_neurons { members.len() } else { record.nodes.len() };
-        let chosen = select_of(record, names, members.len(), all)?;
-        let state = |index: &usize| NodeState::of(members[*index].1);
-        if split(names).any(|name| name == "all") {
-            return Ok(chosen.into_iter().partition(|index| self.changes(state(index))));
-        }
-        match chosen.iter().find(|index| self != Action::Restart && state(index) == NodeState::Ended) {
-            Some(&ended) => Err(node::not_running(members[ended].0, members[ended].2).into()),
-            None => Ok((chosen, Vec::new())),
-        }
-    }
-}
-
-fn left_as_they_are(record: &Record, indices: &[usize]) -> String {
-    let left = indices.iter().filter_map(|index| record.members().nth(*index));
-    let left: Vec<_> =
-        left.map(|(name, process, _)| format!("{name} ({})", NodeState::of(process).name())).collect();
-    if left.is_empty() { String::new() } else { format!("\nleft as they are: {}", left.join(" ")) }
 }
 
 fn split(names: &[String]) -> impl Iterator<Item = &str> {

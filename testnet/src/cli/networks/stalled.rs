@@ -1,11 +1,23 @@
 //! Ends a command's wait for a block that cannot come, on a network of this computer.
 
 use crate::{
-    cli::input::{keys, lookup},
-    network::blocks::health::{self, Health},
+    cli::{
+        input::{keys, lookup},
+        output::Output,
+    },
+    network::{
+        blocks::health::{self, Health},
+        node::NodeState,
+        record::{NodeRecord, Record},
+    },
 };
+use std::{pin::pin, time::Duration};
 use taonet_chain::Hash;
 use taonet_node::{ApiError, Client, cli::Global};
+use tokio::time::timeout;
+
+/// How often a command looks whether a node has been paused.
+const PAUSE_INTERVAL: Duration = Duration::from_secs(2);
 
 /// Runs `work`, which needs blocks of this node.
 pub(crate) async fn needing_blocks<T>(
@@ -35,6 +47,28 @@ async fn unless<T>(
         done = work => done,
         // The program of a neuron must outlast every fault.
         error = health::lasting(|| lookup::record(global), cause), if keys::of_neuron().is_none() => Err(error),
+    }
+}
+
+/// Runs `work`, which asks the nodes that run now. A node that is paused meanwhile answers only when it is resumed, so
+/// the user is told of it.
+pub(crate) async fn naming_paused_nodes<T>(
+    record: &Record,
+    output: Output,
+    work: impl Future<Output = T>,
+) -> T {
+    let is_paused = |node: &NodeRecord| NodeState::of(node.process) == NodeState::Paused;
+    let mut running = Vec::from_iter(record.nodes.iter().filter(|node| !is_paused(node)));
+    let mut work = pin!(work);
+    loop {
+        if let Ok(done) = timeout(PAUSE_INTERVAL, &mut work).await {
+            return done;
+        }
+        for NodeRecord { name, .. } in running.extract_if(.., |node| is_paused(node)) {
+            output.warn(format!(
+                "{name} has been paused, so this command waits for `taonet net resume {name}`"
+            ));
+        }
     }
 }
 

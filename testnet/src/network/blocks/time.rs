@@ -5,9 +5,8 @@
 //!    highest height that any node has started. Afterwards all nodes have the same last block, and no vote is in
 //!    transit.
 //! 2. *Mining* makes blocks on request. The first node builds the blocks, and the other nodes fetch them. A node that
-//!    is down catches up later.
-//! 3. Every node makes a *checkpoint* at the same block. *Reverting* restores that state and its clock on every node.
-//!    Each revert starts a new *branch* of the chain, with a higher number.
+//!    is down catches up later, unless that could fork the chain (`one_chain.rs`).
+//! 3. Mining and the end of a hold wait for their turn (`turn.rs`), unless the command has it already.
 //! 4. A command restores the previous production mode when it ends, even after an error or a signal. The command
 //!    refuses to start if the nodes have different modes, because there would be no single mode to restore. If it is
 //!    killed, the next command restores the mode (`held.rs`).
@@ -26,18 +25,22 @@ use crate::network::{
     neurons::VALIDATOR,
     node::{Node, NodeState},
     programs::serving,
-    stored::record::{NodeRecord, Record},
+    stored::{
+        record::{NodeRecord, Record},
+        turn::Turn,
+    },
 };
 use std::{
     fmt,
     path::Path,
-    time::{Duration, SystemTime, UNIX_EPOCH},
+    sync::{Arc, Weak},
+    time::Duration,
 };
 use taonet_chain::Code;
 use taonet_node::{
     ApiError,
     client::Client,
-    proto::{Checkpoint, Control, Mined, Production, RevertRequest, mine_request::Until},
+    proto::{Control, Mined, Production, mine_request::Until},
 };
 use taonet_subnets::neurons::Policy;
 use tokio::{
@@ -46,7 +49,7 @@ use tokio::{
 };
 
 /// The timeout for the nodes to reach the same block, and for a node to revert. Both normally take far less time.
-const SYNC_TIMEOUT: Duration = Duration::from_secs(60);
+pub(super) const SYNC_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// How long a node may take to answer before it counts as absent.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(10);
@@ -145,6 +148,8 @@ pub struct TimeControl {
     /// The hotkeys of the working validators. Mining leaves validators no time to set weights, so the mining node keeps
     /// these validators from becoming inactive.
     pub(crate) validators: Vec<String>,
+    /// The command's turn, for as long as it has one (rule 3).
+    pub(crate) turn: Weak<Turn>,
 }
 
 impl TimeControl {
@@ -159,7 +164,7 @@ impl TimeControl {
         }
         if let Some(first) = nodes.first() {
             let validators = working_validators(record, first.client.control().await?.height);
-            return Ok(TimeControl { nodes, absent, validators });
+            return Ok(TimeControl { nodes, absent, validators, turn: Weak::new() });
         }
         let sentence = format!("no node of {} answers: {}", record.id, list(&absent));
         let remedy = match absent.iter().any(|absent| absent.state != NodeState::Ended) {
@@ -167,6 +172,19 @@ impl TimeControl {
             false => record.how_to_resume(),
         };
         Err(ApiError::not_found(sentence, &remedy))
+    }
+
+    /// Like [`TimeControl::of`], for a command that has its turn.
+    pub(crate) async fn in_turn(record: &Record, turn: &Arc<Turn>) -> Result<TimeControl, ApiError> {
+        Ok(TimeControl { turn: Arc::downgrade(turn), ..TimeControl::of(record).await? })
+    }
+
+    /// Rule 3.
+    async fn turn(&self, work: &str) -> Result<Arc<Turn>, ApiError> {
+        match self.turn.upgrade() {
+            Some(turn) => Ok(turn),
+            None => Turn::take(self.dir(), work).await.map(Arc::new),
+        }
     }
 
     /// The nodes that are stopped, paused, or do not answer.
@@ -185,7 +203,10 @@ impl TimeControl {
     }
 
     /// Asks all nodes at once, and returns their answers in the order of the nodes. Waits for all, even if one fails.
-    async fn ask_all<T: Send + 'static, F: Future<Output = Result<T, ApiError>> + Send + 'static>(
+    pub(super) async fn ask_all<
+        T: Send + 'static,
+        F: Future<Output = Result<T, ApiError>> + Send + 'static,
+    >(
         &self,
         ask: impl Fn(Node) -> F,
     ) -> Result<Vec<T>, ApiError> {
@@ -212,6 +233,8 @@ impl TimeControl {
     /// Sets the production mode of all nodes. If a node is absent, nothing changes (rule 5).
     pub async fn produce_everywhere(&self, production: Production) -> Result<(), ApiError> {
         self.need_all()?;
+        let _turn = self.turn("changing how blocks are made").await?;
+        self.prepare_mode(production).await?;
         // This mode replaces the one that another command would restore.
         Held::remove(self.dir())?;
         let _holding = self.will_release(production)?;
@@ -220,7 +243,7 @@ impl TimeControl {
     }
 
     /// The folder of the network.
-    fn dir(&self) -> &Path {
+    pub(super) fn dir(&self) -> &Path {
         self.nodes[0].record.dir.parent().unwrap_or(Path::new(""))
     }
 
@@ -262,23 +285,32 @@ impl TimeControl {
     /// Holds the network (rule 1), and returns the height at which all nodes have stopped. The caller must call
     /// [`TimeControl::release`] afterwards, even after an error.
     pub async fn hold(&self) -> Result<u64, ApiError> {
-        let held = self.produce(Production::Manual, 0).await?;
-        if held.windows(2).any(|pair| pair[0].branch != pair[1].branch) {
-            if let Some(record) = Record::with_processes(self.dir()) {
-                Health::of(&record).await.missed_revert.map_or(Ok(()), Err)?;
-            }
-            return Err(disagreement("the nodes are on different branches"));
+        let mut held = self.produce(Production::Manual, 0).await?;
+        self.need_one_branch(&held).await?;
+        if held.iter().any(|control| control.height != held[0].height) && self.has_mined() {
+            self.fetch_highest().await?;
+            held = self.produce(Production::Manual, 0).await?;
         }
         let height = held.iter().map(|control| control.started.max(control.height)).max().unwrap_or(0);
         if held.iter().all(|control| control.height == height && control.hash == held[0].hash) {
             return Ok(height);
         }
         self.produce(Production::Manual, height).await?;
-        // After interrupted mining, nodes may be thousands of blocks behind.
+        // A node that has been away may be thousands of blocks behind.
         let lowest = held.iter().map(|control| control.height).min().unwrap_or(height);
         self.wait_for_all(height, TimeControl::time_limit(height - lowest), |_| {}).await?;
         self.produce(Production::Manual, 0).await?;
         Ok(height)
+    }
+
+    pub(super) async fn need_one_branch(&self, all: &[Control]) -> Result<(), ApiError> {
+        if all.windows(2).all(|pair| pair[0].branch == pair[1].branch) {
+            return Ok(());
+        }
+        if let Some(record) = Record::with_processes(self.dir()) {
+            Health::of(&record).await.missed_revert.map_or(Ok(()), Err)?;
+        }
+        Err(disagreement("the nodes are on different branches"))
     }
 
     /// Restores a production mode on all nodes that can be reached (rule 4). If another command holds the network, that
@@ -287,6 +319,8 @@ impl TimeControl {
         if Held::by_another(self.dir()) {
             return Ok(());
         }
+        let _turn = self.turn("changing how blocks are made").await?;
+        self.prepare_mode(before).await?;
         let unless_released = |node: Node| async move {
             let answer = timeout(ANSWER_TIMEOUT, node.client.produce(before, 0)).await;
             Ok((!matches!(answer, Ok(Ok(_)))).then_some(node.record.name))
@@ -312,6 +346,8 @@ impl TimeControl {
         until: Until,
         mut progress: impl FnMut(&Mined),
     ) -> Result<Mined, ApiError> {
+        let _turn = self.turn("mining").await?;
+        self.prepare_mining().await?;
         let mut stream = self.client().mine(until, validators).await?;
         while let Some(mined) = stream.message().await? {
             if mined.done {
@@ -421,59 +457,6 @@ impl TimeControl {
         let sentence = format!("{}, and all nodes must take part", list(&self.absent));
         Err(ApiError::new(Code::PolicyViolation, "NodesMissing", sentence, &remedies(&self.absent)))
     }
-
-    /// Makes a checkpoint on every node of a held network. If only some of the nodes already have a checkpoint with
-    /// this name, replaces those incomplete checkpoints.
-    pub async fn checkpoint(&self, name: &str) -> Result<Checkpoint, ApiError> {
-        self.need_all()?;
-        let replace = self.checkpoints().await?.iter().all(|one| one.name != name);
-        let make = |node: Node| {
-            let name = name.to_owned();
-            async move { node.client.checkpoint(&name, replace).await.map_err(|error| of_node(&node, error)) }
-        };
-        self.ask_all(make).await?.into_iter().next().ok_or_else(ApiError::stopping)
-    }
-
-    /// The checkpoints that all nodes have.
-    pub async fn checkpoints(&self) -> Result<Vec<Checkpoint>, ApiError> {
-        let mut all = self.ask_all(|node| async move { node.client.checkpoints().await }).await?.into_iter();
-        let mut common = all.next().unwrap_or_default();
-        for own in all {
-            common.retain(|one| own.iter().any(|other| (&other.name, &other.hash) == (&one.name, &one.hash)));
-        }
-        Ok(common)
-    }
-
-    /// Reverts every node to a checkpoint, regardless of the node's current height or branch. This also reunites nodes
-    /// on different branches. If a node cannot open the checkpoint, no node is reverted.
-    pub async fn revert(&self, name: &str) -> Result<Checkpoint, ApiError> {
-        self.need_all()?;
-        let known = self.checkpoints().await?;
-        let target = known.into_iter().find(|one| one.name == name).ok_or_else(|| {
-            let sentence = format!("not every node has a checkpoint `{name}`");
-            ApiError::not_found(sentence, "List the usable checkpoints with `taonet dev checkpoints`.")
-        })?;
-        let branches = self.controls().await?.into_iter().map(|(_, control)| control.branch);
-        let branch = branches.max().unwrap_or(0).saturating_add(1);
-        let offset_ms = clock_offset(target.clock_ms);
-        let revert = |node: Node, dry_run: bool| {
-            let request = RevertRequest { name: name.to_owned(), branch, offset_ms, dry_run };
-            async move { node.client.revert(request).await.map_err(|error| of_node(&node, error)) }
-        };
-        if self.nodes.len() > 1 {
-            self.ask_all(|node| revert(node, true)).await?;
-        }
-        self.ask_all(|node| revert(node, false)).await?;
-        for node in &self.nodes {
-            let name = &node.record.name;
-            let reverted = timeout(SYNC_TIMEOUT, reverted(node, branch)).await;
-            let control = reverted.unwrap_or_else(|_| Err(late(name, target.height, 0, SYNC_TIMEOUT)))?;
-            if control.hash != target.hash {
-                return Err(disagreement(format!("{name} continues with the wrong block {}", control.hash)));
-            }
-        }
-        Ok(target)
-    }
 }
 
 /// The hotkeys of the running validators. Excludes a validator if its policy takes it offline after `height`.
@@ -505,47 +488,17 @@ async fn connect(node: &NodeRecord) -> Result<Result<Client, NodeState>, ApiErro
 }
 
 /// Pauses between two requests of a wait that began at `begun`. Most waits are short, so the first pauses are too.
-async fn pause_since(begun: Instant) {
+pub(super) async fn pause_since(begun: Instant) {
     sleep(POLL_INTERVAL.min(begun.elapsed() / 8)).await;
 }
 
-/// Waits until a node is on `branch` or a later branch. A node of version 0.1.0 answers before it has reverted.
-async fn reverted(node: &Node, branch: u32) -> Result<Control, ApiError> {
-    let begun = Instant::now();
-    loop {
-        match node.client.control().await {
-            Ok(control) if control.branch >= branch => return Ok(control),
-            _ if node.record.is_running() => pause_since(begun).await,
-            _ => {
-                let (name, log) = (&node.record.name, node.record.log.display());
-                let sentence = format!("{name} ended during the revert");
-                let remedy =
-                    format!("Read {log}, run `taonet net restart {name}`, and revert all nodes again.");
-                return Err(ApiError::new(Code::Internal, "NodeEnded", sentence, &remedy));
-            }
-        }
-    }
-}
-
-/// The offset to add to the system clock so that it shows `clock_ms` now.
-fn clock_offset(clock_ms: u64) -> i64 {
-    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    let wall = i64::try_from(since.as_millis()).unwrap_or(i64::MAX);
-    i64::try_from(clock_ms).unwrap_or(i64::MAX).saturating_sub(wall)
-}
-
-/// Adds the name of a node to its error.
-fn of_node(node: &Node, error: ApiError) -> ApiError {
-    ApiError { sentence: format!("{}: {}", node.record.name, error.sentence), ..error }
-}
-
-fn disagreement(sentence: impl fmt::Display) -> ApiError {
+pub(super) fn disagreement(sentence: impl fmt::Display) -> ApiError {
     let remedy = "Revert all nodes to a checkpoint: `taonet dev checkpoints`, `taonet dev revert NAME`. Unless a \
                   node failed earlier, this is a bug: keep the network's folder for a bug report.";
     ApiError::new(Code::Internal, "Disagreement", sentence, remedy)
 }
 
-fn late(name: &str, height: u64, at: u64, time_limit: Duration) -> ApiError {
+pub(super) fn late(name: &str, height: u64, at: u64, time_limit: Duration) -> ApiError {
     let sentence = format!("{name} did not reach block {height} within {time_limit:?}; it is at block {at}");
     ApiError::new(Code::Internal, "NodeLate", sentence, "See `taonet status` and `taonet logs`.")
 }

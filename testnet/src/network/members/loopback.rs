@@ -14,8 +14,8 @@ impl Record {
     /// Lets the network accept loopback addresses from now on. Returns whether it has refused them so far.
     pub(crate) async fn accept_loopback(&mut self) -> Result<bool, ApiError> {
         // Programs that start together would otherwise sign with the same nonce.
-        let _lock = self.lock()?;
-        Chain::of(self).await?.accept_loopback().await
+        let turn = self.take_turn("starting a program").await?;
+        Chain::in_turn(self, &turn).await?.accept_loopback().await
     }
 }
 

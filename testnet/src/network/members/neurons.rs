@@ -135,9 +135,9 @@ impl Record {
     /// # Errors
     /// Fails if the name is taken, the chain refuses the registration, or the program fails.
     pub async fn add_neuron(&mut self, new: &NewNeuron) -> Result<AddedNeuron, ApiError> {
-        let lock = self.lock()?;
+        let turn = self.take_turn("adding a neuron").await?;
         self.check_new_name(&new.name)?;
-        let chain = Chain::of(self).await?;
+        let chain = Chain::in_turn(self, &turn).await?;
         let old = self.neurons.iter().find(|one| Some(&one.name) == new.replaces.as_ref());
         let netuid = chain.only_subnet(new.netuid.or(old.map(|old| old.netuid))).await?;
         let before = chain.client.metagraph(netuid).await?;
@@ -168,7 +168,7 @@ impl Record {
         let index = self.neurons.len() - 1;
         let started = neurons::restart(self, index).await;
         // Several programs may take their time together.
-        drop(lock);
+        drop(turn);
         let neuron = &self.neurons[index];
         let mut works =
             async { serving::diagnose_start(&chain.client, neuron, started?.1, self.slot_ms).await }.await;

@@ -22,9 +22,10 @@ use crate::network::{
         folders::{copy_folder, remove_folder, unwritable},
         record::{NodeRecord, Record},
         seats::KEYS,
+        turn::Turn,
     },
 };
-use std::{fs, time::Duration};
+use std::{fs, sync::Arc, time::Duration};
 use taonet_chain::{AccountId, Authority, Call, DevOptions, Inner};
 use taonet_node::{
     ApiError,
@@ -46,8 +47,8 @@ impl Record {
     /// # Errors
     /// Fails if the name is taken, no node runs, or the new node does not start.
     pub async fn add_node(&mut self, name: Option<&str>) -> Result<NodeRecord, ApiError> {
-        let _lock = self.lock()?;
-        let chain = Chain::of(self).await?;
+        let turn = self.take_turn("adding a node").await?;
+        let chain = Chain::in_turn(self, &turn).await?;
         if self.nodes.len() >= MAX_NODES {
             let sentence = format!("at most {MAX_NODES} nodes run as processes");
             return Err(ApiError::invalid(sentence, "Remove a node, or simulate more with `taonet sim`."));
@@ -90,7 +91,7 @@ impl Record {
     }
 
     async fn start_node(&mut self, name: &str, uri: &str) -> Result<NodeRecord, ApiError> {
-        let source = self.furthest_node().await?;
+        let source = self.source(|node| NodeState::of(node.process) == NodeState::Running).await?;
         let archive = source.settings().map_err(unwritable)?.storage.archive;
         remove_folder(&self.dir.join(name)).map_err(unwritable)?;
         let new = folders::write(&self.dir, name, uri, None, archive, &mut Ports::default());
@@ -129,15 +130,15 @@ impl Record {
     /// # Errors
     /// Fails if the chain refuses the change, or makes no blocks.
     pub async fn set_authority(&mut self, name: &str, wanted: bool) -> Result<(), ApiError> {
-        let _lock = self.lock()?;
+        let turn = self.take_turn("changing the authorities").await?;
         let node = self.nodes.iter().find(|node| node.name == name);
         let node =
             node.ok_or_else(|| ApiError::not_found(format!("no node {name}"), "See `taonet status`."))?;
-        Chain::of(self).await?.set_authority(node, wanted).await
+        Chain::in_turn(self, &turn).await?.set_authority(node, wanted).await
     }
 
-    pub(super) async fn remove_node(&mut self, index: usize) -> Result<(), ApiError> {
-        let chain = Chain::of(self).await?;
+    pub(super) async fn remove_node(&mut self, index: usize, turn: &Arc<Turn>) -> Result<(), ApiError> {
+        let chain = Chain::in_turn(self, turn).await?;
         chain.set_authority(&self.nodes[index], false).await?;
         let height = chain.client.status().await?.height;
         for other in self.nodes.iter().filter(|node| NodeState::of(node.process) == NodeState::Running) {
@@ -145,6 +146,7 @@ impl Record {
             let has_block = async { other.connect().await?.wait_for_height(height).await };
             let _ = timeout(Duration::from_secs(5), has_block).await;
         }
+        self.keep_chain_without(&[&self.nodes[index].name]).await?;
         self.note_removal(&self.nodes[index]).map_err(unwritable)?;
         let gone = self.forget_node(index)?;
         let faults = Faults::read(self).and_then(|faults| faults.write(self).map(|()| faults));

@@ -10,6 +10,7 @@ use super::{
     folders::unwritable,
     record::{Home, NOT_AWAITED, Record},
     syncs,
+    turn::Turn,
     unfinished::RESERVED,
 };
 use crate::{
@@ -28,7 +29,7 @@ use crate::{
     },
     screen::Screen,
 };
-use std::{fs, io, path::Path};
+use std::{fs, io, path::Path, sync::Arc};
 use taonet_node::{ApiError, files, proto::Block, store::Syncs};
 
 /// A marker file in the folder of a network that stays when its processes end.
@@ -189,7 +190,7 @@ impl Running {
         screen: &mut Screen,
     ) -> Result<Running, ApiError> {
         record.binary.clone_from(&options.binary);
-        let folder = record.lock()?;
+        let turn = record.take_turn("starting the network").await?;
         record.prepare(options, sdk_port, screen)?;
         let (nodes, agreement, was_running) = (Vec::new(), Block::default(), record.is_running());
         if !was_running {
@@ -205,9 +206,9 @@ impl Running {
             true => Running { record, nodes, agreement, lock: None, keep_folder: true, mode_set_at: None },
             false => Running::own(record, options, true)?,
         };
-        network.start_ended_nodes(screen).await?;
+        network.start_ended_nodes(&turn, screen).await?;
         crate::network::blocks::sales::start(&network.record, options.setup.as_ref())?;
-        drop(folder);
+        drop(turn);
         network.start_ended_neurons(!was_running, screen).await.map(|()| network)
     }
 
@@ -234,7 +235,11 @@ impl Running {
     }
 
     /// Starts the nodes that do not run, and waits until all have the same block, unless a fault prevents that.
-    pub(crate) async fn start_ended_nodes(&mut self, screen: &mut Screen) -> Result<(), ApiError> {
+    pub(crate) async fn start_ended_nodes(
+        &mut self,
+        turn: &Arc<Turn>,
+        screen: &mut Screen,
+    ) -> Result<(), ApiError> {
         let mut started = Vec::new();
         // One at a time, because a node that migrates its database reads those of its neighbours.
         for index in 0..self.record.nodes.len() {
@@ -266,7 +271,7 @@ impl Running {
             && !is_split
             && self.nodes.len() == all
         {
-            TimeControl::of(&self.record).await?.release(held.mode).await?;
+            TimeControl::in_turn(&self.record, turn).await?.release(held.mode).await?;
         }
         Health::of(&self.record).await.warnings().iter().for_each(|line| screen.line(format!(" {line}")));
         if has_faults || self.nodes.len() < all {

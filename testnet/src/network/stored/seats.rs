@@ -30,6 +30,10 @@ impl Record {
         writeln!(files::append(&self.dir.join(REMOVED))?, "{} {}", node.authority, node.name)
     }
 
+    pub(crate) fn has_removed_nodes(&self) -> bool {
+        self.dir.join(REMOVED).exists()
+    }
+
     /// The seat of this authority, if it is vacant. A node among `connected` may have been started by hand.
     pub(crate) fn vacancy(&self, account: &str, connected: &[String]) -> Option<Vacancy> {
         if self.nodes.iter().any(|node| node.authority == account) {

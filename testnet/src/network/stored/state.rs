@@ -1,15 +1,16 @@
 //! Saves a network to one file, and starts a network from it. [`Saved`] defines the file's layout.
 //!
 //! Rules:
-//! 1. The file has one node's chain, and a `Description`: the genesis, and the names and keys of nodes and neurons.
+//! 1. The file has the chain of the node that has come furthest, also if that node is stopped. It also has a
+//!    `Description`: the genesis, and the names and keys of nodes and neurons.
 //! 2. It has no command, path or address. A neuron that ran a custom program gets one from the options, or has none.
 //! 3. The names in it become folders, so they are checked as those of `taonet net add` are.
 //! 4. A network that could not go on from the file is not saved.
 
 use super::{
-    folders::{check_name, copy_database, remove_folder, unwritable},
+    folders::{check_name, unwritable},
     kept::Named,
-    record::{AccountRecord, Home, NOT_AWAITED, NeuronRecord, NodeRecord, Record, SCHEMA},
+    record::{AccountRecord, Home, NOT_AWAITED, NeuronRecord, Record, SCHEMA},
     seats::Vacancy,
     syncs,
 };
@@ -23,7 +24,6 @@ use crate::{
         key,
         links::Quorum,
         neurons::{self, MINER, VALIDATOR},
-        node::NodeState,
         plan::{
             self,
             limits::{MAX_NEURON_PROCESSES, MAX_NODES},
@@ -170,9 +170,9 @@ impl Record {
     /// # Errors
     /// Fails if the chain cannot be read, is too large, or the file cannot be written.
     pub async fn save(&mut self, file: &Path) -> Result<Written, ApiError> {
-        let _lock = self.lock()?;
+        self.read_again()?;
         Health::of(self).await.missed_revert.map_or(Ok(()), Err)?;
-        let (source, held) = (self.furthest_node().await?, Held::read(&self.dir));
+        let (source, held) = (self.source(|_| true).await?, Held::read(&self.dir));
         let mut saved = self.read_chain(&source, Saved::of_database)?;
         match held.or_else(|| Held::read(&self.dir)).map(|held| held.mode) {
             Some(proto::Production::Interval) => saved.control.production = Production::Interval,
@@ -220,33 +220,6 @@ impl Record {
         let quorum = Quorum::count(seats.iter().map(|(power, vacancy)| (*power, vacancy.is_none())));
         let remedies = Vec::from_iter(seats.iter().flat_map(|(_, vacancy)| vacancy).map(Vacancy::remedy));
         if quorum.suffices() { Ok(()) } else { Err(no_quorum(quorum, &remedies)) }
-    }
-
-    /// The node with the highest block of the newest branch. A running node is preferred; those must share a branch.
-    pub(crate) async fn furthest_node(&self) -> Result<NodeRecord, ApiError> {
-        let runs = |node: &NodeRecord| NodeState::of(node.process) == NodeState::Running;
-        let (any_runs, mut best) = (self.nodes.iter().any(runs), None);
-        for node in self.nodes.iter().filter(|node| runs(node) || !any_runs) {
-            let place = match any_runs {
-                true => Some((0, node.connect().await?.status().await?.height)),
-                false => Saved::branch_and_height_of(&node.dir.join(DATABASE_NAME)),
-            };
-            best = best.filter(|(furthest, _)| *furthest >= place).or(Some((place, node.clone())));
-        }
-        best.map(|(_, node)| node)
-            .ok_or_else(|| ApiError::not_found("the network has no node", "Start a new one."))
-    }
-
-    /// Calls `read` with a copy of a node's database. The caller holds the lock.
-    pub(crate) fn read_chain<T>(
-        &self,
-        node: &NodeRecord,
-        read: impl FnOnce(&Path) -> Result<T, taonet_node::Error>,
-    ) -> Result<T, ApiError> {
-        let copy = self.dir.join(".copy");
-        let copied = copy_database(&node.dir.join(DATABASE_NAME), &copy);
-        let result = copied.map_err(unwritable).and_then(|()| Ok(read(&copy)?));
-        remove_folder(&copy).map_err(unwritable).and(result)
     }
 }
 
@@ -391,7 +364,9 @@ impl Running {
         screen.done("state", format!("block {height}, saved by taonet {}", writer.escape_debug()));
         notes.into_iter().flatten().for_each(|note| screen.line(note));
         let started = async {
-            network.start_ended_nodes(screen).await?;
+            let turn = network.record.take_turn("starting the network").await?;
+            network.start_ended_nodes(&turn, screen).await?;
+            drop(turn);
             network::blocks::sales::start(&network.record, options.setup.as_ref())?;
             network.start_ended_neurons(true, screen).await
         };

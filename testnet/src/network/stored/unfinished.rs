@@ -16,7 +16,7 @@ use taonet_node::files;
 pub(super) const RESERVED: [&str; 2] = ["keys", "logs"];
 
 /// What a network's folder has besides its record and the folders of its nodes and neurons.
-const ENTRIES: [&str; 17] = [
+const ENTRIES: [&str; 20] = [
     "genesis.toml",
     "names",
     "names.new",
@@ -29,7 +29,10 @@ const ENTRIES: [&str; 17] = [
     "kept",
     "held.json",
     "removed.txt",
+    ".turn",
+    ".mined",
     ".copy",
+    ".copy.lock",
     ".market",
     NO_SYNC,
     ".page",

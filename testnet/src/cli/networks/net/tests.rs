@@ -1,7 +1,7 @@
 //! Tests of the arguments of `taonet net`.
 
-use super::*;
-use crate::cli::input::lookup::tests::record;
+use super::{processes::left_as_they_are, *};
+use crate::{cli::input::lookup::tests::record, network::process::Process};
 
 #[test]
 fn times_and_losses_are_read_with_their_units() {

@@ -1,0 +1,141 @@
+//! `kill`, `pause`, `resume` and `restart`, for nodes and neurons.
+//!
+//! Rules:
+//! 1. Before it changes anything, the command checks that the action is possible for every named process.
+//! 2. `all` selects only the processes that the action would change. The other processes are listed as unchanged.
+//! 3. If the action fails for one process, the command continues with the others.
+//! 4. `restart` starts all neurons before it waits for any of them, because a validator only works once its miners run.
+
+use super::{named, select_of, split};
+use crate::{
+    cli::output::CliError,
+    network::{
+        neuron_links, neurons,
+        node::{self, NodeState},
+        outlook::will_stop,
+        process::Process,
+        programs::serving,
+        record::Record,
+    },
+    screen::Screen,
+};
+
+/// What a command does to the processes of nodes and neurons.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Action {
+    Kill,
+    Pause,
+    Resume,
+    Restart,
+}
+
+impl Action {
+    fn past(self) -> &'static str {
+        match self {
+            Action::Kill => "killed",
+            Action::Pause => "paused",
+            Action::Resume => "resumed",
+            Action::Restart => "restarted",
+        }
+    }
+
+    /// Whether the action changes a process that is in this state.
+    fn changes(self, state: NodeState) -> bool {
+        match self {
+            Action::Kill => state != NodeState::Ended,
+            Action::Pause => state == NodeState::Running,
+            Action::Resume => state == NodeState::Paused,
+            Action::Restart => true,
+        }
+    }
+
+    /// Applies the action and returns a summary. On failure, the summary is part of the error. If `with_neurons` is
+    /// set, `all` includes the neurons.
+    pub(super) async fn run(
+        self,
+        record: &mut Record,
+        names: &[String],
+        with_neurons: bool,
+        screen: &mut Screen,
+    ) -> Result<String, CliError> {
+        let turn = if self == Action::Restart { Some(record.take_turn("restarting").await?) } else { None };
+        let (chosen, unchanged) = self.choose(record, names, with_neurons)?;
+        let nodes =
+            Vec::from_iter(chosen.iter().filter_map(|index| Some(record.nodes.get(*index)?.name.as_str())));
+        if matches!(self, Action::Kill | Action::Pause)
+            && !nodes.is_empty()
+            && let Some(warning) = will_stop(record, |now| now.without(&nodes)).await
+        {
+            screen.line(warning);
+        }
+        let (mut done, mut failed, mut starting) = (Vec::new(), None, Vec::new());
+        for index in chosen {
+            let result = match (self, index.checked_sub(record.nodes.len())) {
+                (Action::Kill, None) => node::kill(&record.nodes[index]),
+                (Action::Pause, None) => node::pause(&record.nodes[index]),
+                (Action::Resume, None) => node::resume(&record.nodes[index]).await.map(drop),
+                (Action::Restart, None) => node::restart(record, index).await.map(drop),
+                (Action::Kill, Some(neuron)) => neurons::kill(&record.neurons[neuron]),
+                (Action::Pause, Some(neuron)) => neurons::pause(&record.neurons[neuron]),
+                (Action::Resume, Some(neuron)) => {
+                    record.neurons[neuron].process.iter().for_each(Process::resume);
+                    Ok(())
+                }
+                (Action::Restart, Some(neuron)) => {
+                    neurons::restart(record, neuron).await.map(|started| starting.push((neuron, started)))
+                }
+            };
+            match result {
+                Ok(()) => done.push(index),
+                Err(failure) => failed = failed.or(Some(failure)),
+            }
+        }
+        drop(turn);
+        // A neuron that is cut off cannot show that it works.
+        starting.retain(|(index, _)| !neuron_links::is_cut_off(&record.neurons[*index]));
+        for (index, (client, nonce)) in starting {
+            let neuron = &record.neurons[index];
+            screen.status(&format!(" waiting until {} works", neuron.name));
+            if let Err(failure) = serving::serving_again(&client, neuron, nonce, record.slot_ms).await {
+                done.retain(|one| *one != record.nodes.len() + index);
+                failed = failed.or(Some(failure));
+            }
+            screen.end_status();
+        }
+        let done = if done.is_empty() { "none".to_owned() } else { named(record, &done) };
+        let summary = format!("{}: {done}{}", self.past(), left_as_they_are(record, &unchanged));
+        let Some(mut error) = failed else { return Ok(summary) };
+        // The summary goes between the message and the log lines below it.
+        let end = error.sentence.find('\n').unwrap_or(error.sentence.len());
+        error.sentence.insert_str(end, &format!("\n{summary}"));
+        Err(error.into())
+    }
+
+    /// Returns two lists of indices: the processes to change, and the processes to leave unchanged (rules 1 and 2). The
+    /// indices refer to `record.members()`, which lists the nodes and then the neurons.
+    pub(super) fn choose(
+        self,
+        record: &Record,
+        names: &[String],
+        with_neurons: bool,
+    ) -> Result<(Vec<usize>, Vec<usize>), CliError> {
+        let members: Vec<_> = record.members().collect();
+        let all = if with_neurons { members.len() } else { record.nodes.len() };
+        let chosen = select_of(record, names, members.len(), all)?;
+        let state = |index: &usize| NodeState::of(members[*index].1);
+        if split(names).any(|name| name == "all") {
+            return Ok(chosen.into_iter().partition(|index| self.changes(state(index))));
+        }
+        match chosen.iter().find(|index| self != Action::Restart && state(index) == NodeState::Ended) {
+            Some(&ended) => Err(node::not_running(members[ended].0, members[ended].2).into()),
+            None => Ok((chosen, Vec::new())),
+        }
+    }
+}
+
+pub(super) fn left_as_they_are(record: &Record, indices: &[usize]) -> String {
+    let left = indices.iter().filter_map(|index| record.members().nth(*index));
+    let left: Vec<_> =
+        left.map(|(name, process, _)| format!("{name} ({})", NodeState::of(process).name())).collect();
+    if left.is_empty() { String::new() } else { format!("\nleft as they are: {}", left.join(" ")) }
+}

@@ -1,0 +1,100 @@
+//! Makes checkpoints on all nodes of a development network, and reverts to them.
+//!
+//! Every node makes a *checkpoint* at the same block. *Reverting* restores that state and its clock on every node. Each
+//! revert starts a new *branch* of the chain, with a higher number.
+
+use super::time::{SYNC_TIMEOUT, TimeControl, disagreement, late, pause_since};
+use crate::network::node::Node;
+use std::time::{SystemTime, UNIX_EPOCH};
+use taonet_chain::Code;
+use taonet_node::{
+    ApiError,
+    proto::{Checkpoint, Control, RevertRequest},
+};
+use tokio::time::{Instant, timeout};
+
+#[allow(clippy::missing_errors_doc)]
+impl TimeControl {
+    /// Makes a checkpoint on every node of a held network. If only some of the nodes already have a checkpoint with
+    /// this name, replaces those incomplete checkpoints.
+    pub async fn checkpoint(&self, name: &str) -> Result<Checkpoint, ApiError> {
+        self.need_all()?;
+        let replace = self.checkpoints().await?.iter().all(|one| one.name != name);
+        let make = |node: Node| {
+            let name = name.to_owned();
+            async move { node.client.checkpoint(&name, replace).await.map_err(|error| of_node(&node, error)) }
+        };
+        self.ask_all(make).await?.into_iter().next().ok_or_else(ApiError::stopping)
+    }
+
+    /// The checkpoints that all nodes have.
+    pub async fn checkpoints(&self) -> Result<Vec<Checkpoint>, ApiError> {
+        let mut all = self.ask_all(|node| async move { node.client.checkpoints().await }).await?.into_iter();
+        let mut common = all.next().unwrap_or_default();
+        for own in all {
+            common.retain(|one| own.iter().any(|other| (&other.name, &other.hash) == (&one.name, &one.hash)));
+        }
+        Ok(common)
+    }
+
+    /// Reverts every node to a checkpoint, regardless of the node's current height or branch. This also reunites nodes
+    /// on different branches. If a node cannot open the checkpoint, no node is reverted.
+    pub async fn revert(&self, name: &str) -> Result<Checkpoint, ApiError> {
+        self.need_all()?;
+        let known = self.checkpoints().await?;
+        let target = known.into_iter().find(|one| one.name == name).ok_or_else(|| {
+            let sentence = format!("not every node has a checkpoint `{name}`");
+            ApiError::not_found(sentence, "List the usable checkpoints with `taonet dev checkpoints`.")
+        })?;
+        let branches = self.controls().await?.into_iter().map(|(_, control)| control.branch);
+        let branch = branches.max().unwrap_or(0).saturating_add(1);
+        let offset_ms = clock_offset(target.clock_ms);
+        let revert = |node: Node, dry_run: bool| {
+            let request = RevertRequest { name: name.to_owned(), branch, offset_ms, dry_run };
+            async move { node.client.revert(request).await.map_err(|error| of_node(&node, error)) }
+        };
+        if self.nodes.len() > 1 {
+            self.ask_all(|node| revert(node, true)).await?;
+        }
+        self.ask_all(|node| revert(node, false)).await?;
+        for node in &self.nodes {
+            let name = &node.record.name;
+            let reverted = timeout(SYNC_TIMEOUT, reverted(node, branch)).await;
+            let control = reverted.unwrap_or_else(|_| Err(late(name, target.height, 0, SYNC_TIMEOUT)))?;
+            if control.hash != target.hash {
+                return Err(disagreement(format!("{name} continues with the wrong block {}", control.hash)));
+            }
+        }
+        Ok(target)
+    }
+}
+
+/// Waits until a node is on `branch` or a later branch. A node of version 0.1.0 answers before it has reverted.
+async fn reverted(node: &Node, branch: u32) -> Result<Control, ApiError> {
+    let begun = Instant::now();
+    loop {
+        match node.client.control().await {
+            Ok(control) if control.branch >= branch => return Ok(control),
+            _ if node.record.is_running() => pause_since(begun).await,
+            _ => {
+                let (name, log) = (&node.record.name, node.record.log.display());
+                let sentence = format!("{name} ended during the revert");
+                let remedy =
+                    format!("Read {log}, run `taonet net restart {name}`, and revert all nodes again.");
+                return Err(ApiError::new(Code::Internal, "NodeEnded", sentence, &remedy));
+            }
+        }
+    }
+}
+
+/// The offset to add to the system clock so that it shows `clock_ms` now.
+fn clock_offset(clock_ms: u64) -> i64 {
+    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+    let wall = i64::try_from(since.as_millis()).unwrap_or(i64::MAX);
+    i64::try_from(clock_ms).unwrap_or(i64::MAX).saturating_sub(wall)
+}
+
+/// Adds the name of a node to its error.
+fn of_node(node: &Node, error: ApiError) -> ApiError {
+    ApiError { sentence: format!("{}: {}", node.record.name, error.sentence), ..error }
+}

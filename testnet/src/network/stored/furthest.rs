@@ -1,0 +1,112 @@
+//! Finds the node that has the most of the chain, whether it runs or not, and copies its database.
+
+use super::{
+    folders::{copy_database, remove_folder, unwritable},
+    record::{NodeRecord, Record},
+};
+use crate::network::node::NodeState;
+use std::{path::Path, time::Duration};
+use taonet_chain::Code;
+use taonet_node::{ApiError, config::DATABASE_NAME, files, store::Saved};
+use tokio::time::{Instant, sleep, timeout};
+
+/// How long a running node may take to say where it is. After that, its database is read instead.
+const ANSWER_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// How long a running node may go without a new block before it counts as left behind.
+const CATCH_UP_TIME: Duration = Duration::from_secs(10);
+
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
+
+/// A node's branch and its height. Every block of a newer branch is further than all blocks of an older one.
+pub(crate) type Place = (u32, u64);
+
+impl NodeRecord {
+    /// How far the node has come; `None` if it has no database that can be read.
+    pub(crate) async fn place(&self) -> Option<Place> {
+        let ask = async {
+            let client = self.connect().await.ok()?;
+            let status = client.status().await.ok()?;
+            Some((if status.dev { client.control().await.ok()?.branch } else { 0 }, status.height))
+        };
+        let answer = match NodeState::of(self.process) {
+            NodeState::Running => timeout(ANSWER_TIMEOUT, ask).await.ok().flatten(),
+            NodeState::Paused | NodeState::Ended => None,
+        };
+        answer.or_else(|| Saved::branch_and_height_of(&self.dir.join(DATABASE_NAME)))
+    }
+}
+
+/// The one of these nodes that has come furthest. Among equals, a running one is preferred.
+pub(crate) async fn furthest<'a>(
+    nodes: impl IntoIterator<Item = &'a NodeRecord>,
+) -> Option<(Place, &'a NodeRecord)> {
+    let mut best = None;
+    for node in nodes {
+        let Some(place) = node.place().await else { continue };
+        let rank = (place, NodeState::of(node.process) == NodeState::Running);
+        best = best.filter(|(furthest, _)| *furthest >= rank).or(Some((rank, node)));
+    }
+    best.map(|((place, _), node)| (place, node))
+}
+
+impl Record {
+    /// The one of these nodes from which the chain should be copied.
+    pub(crate) async fn source(&self, among: impl Fn(&NodeRecord) -> bool) -> Result<NodeRecord, ApiError> {
+        let nodes = Vec::from_iter(self.nodes.iter().filter(|node| among(node)));
+        let found = furthest(nodes).await.map(|(_, node)| node.clone());
+        let sentence = format!("no node of {} has a database that can be read", self.id);
+        found.ok_or_else(|| ApiError::not_found(sentence, "`taonet logs` shows why its nodes have ended."))
+    }
+
+    /// Calls `read` with a copy of a node's database.
+    pub(crate) fn read_chain<T>(
+        &self,
+        node: &NodeRecord,
+        read: impl FnOnce(&Path) -> Result<T, taonet_node::Error>,
+    ) -> Result<T, ApiError> {
+        let copy = self.dir.join(".copy");
+        let lock = files::append(&copy.with_extension("lock")).and_then(|file| file.lock().map(|()| file));
+        let _lock = lock.map_err(unwritable)?;
+        let copied = copy_database(&node.dir.join(DATABASE_NAME), &copy);
+        let result = copied.map_err(unwritable).and_then(|()| Ok(read(&copy)?));
+        remove_folder(&copy).map_err(unwritable).and(result)
+    }
+
+    /// Waits until a node that stays has all blocks of those that leave. Fails if none gets them.
+    pub(crate) async fn keep_chain_without(&self, leaving: &[&str]) -> Result<(), ApiError> {
+        let (leave, stay): (Vec<_>, Vec<_>) =
+            self.nodes.iter().partition(|node| leaving.contains(&node.name.as_str()));
+        let Some((last, owner)) = furthest(leave).await else { return Ok(()) };
+        let can_get_it = owner.is_running() && stay.iter().any(|node| node.is_running());
+        let (mut reached, mut since) = (None, Instant::now());
+        loop {
+            let now = furthest(stay.clone()).await.map(|(place, _)| place);
+            if now >= Some(last) {
+                return Ok(());
+            }
+            if now > reached {
+                (reached, since) = (now, Instant::now());
+            }
+            if !can_get_it || since.elapsed() > CATCH_UP_TIME {
+                return Err(only_copy(owner, last, &stay));
+            }
+            sleep(POLL_INTERVAL).await;
+        }
+    }
+}
+
+fn only_copy(owner: &NodeRecord, (_, height): Place, others: &[&NodeRecord]) -> ApiError {
+    let back = |node: &NodeRecord| match NodeState::of(node.process) {
+        NodeState::Running => None,
+        NodeState::Paused => Some(format!("`taonet net resume {}`", node.name)),
+        NodeState::Ended => Some(format!("`taonet net restart {}`", node.name)),
+    };
+    let mut steps = Vec::from_iter([owner].iter().chain(others).filter_map(|node| back(node)));
+    if steps.is_empty() {
+        steps.push("`taonet net heal`".to_owned());
+    }
+    let sentence = format!("{} was not removed, because no other node has its block {height}", owner.name);
+    let remedy = format!("Let another node fetch the block with {}, and try again.", steps.join(" and "));
+    ApiError::new(Code::PolicyViolation, "OnlyCopy", sentence, &remedy)
+}

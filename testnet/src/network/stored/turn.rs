@@ -1,0 +1,61 @@
+//! Commands that change a network take turns.
+//!
+//! Rules:
+//! 1. A turn is a lock on the network's folder. The operating system releases it when its command ends or is killed.
+//! 2. A command that has to wait says for whom. It waits without a limit, because mining can take hours.
+//! 3. No command keeps its turn while it waits for a user's program, which may need a turn itself.
+//! 4. `kill`, `pause` and `resume` stand for accidents, which wait for nobody. `save` and all queries change nothing.
+
+use super::folders::unwritable;
+use crate::screen::Screen;
+use std::{
+    fs::{self, File, TryLockError},
+    path::Path,
+    process,
+    time::{Duration, Instant},
+};
+use taonet_node::{ApiError, files};
+
+/// The file that says whose turn it is.
+const HOLDER: &str = ".turn";
+
+/// Most turns are shorter than this, and a wait for them is not worth a line.
+const SILENT_WAIT: Duration = Duration::from_secs(1);
+
+const POLL_INTERVAL: Duration = Duration::from_millis(5);
+
+/// The turn lasts until this value is dropped.
+#[must_use]
+pub(crate) struct Turn(File);
+
+impl Turn {
+    /// Waits for the turn on the network in `dir`. `work` completes the sentence "another command is …".
+    pub(crate) async fn take(dir: &Path, work: &str) -> Result<Turn, ApiError> {
+        let (folder, begun, mut said) = (File::open(dir).map_err(unwritable)?, Instant::now(), String::new());
+        loop {
+            match folder.try_lock() {
+                Ok(()) => break,
+                Err(TryLockError::Error(error)) => return Err(unwritable(error)),
+                Err(TryLockError::WouldBlock) if begun.elapsed() < SILENT_WAIT => {}
+                Err(TryLockError::WouldBlock) => {
+                    let holder = files::read_own(&dir.join(HOLDER)).unwrap_or_default();
+                    if holder != said && !holder.is_empty() {
+                        Screen::new(false).line(format!("waiting for its turn: another command is {holder}"));
+                        said = holder;
+                    }
+                }
+            }
+            tokio::time::sleep(POLL_INTERVAL).await;
+        }
+        // The file only informs others. On a full disk, commands that free some space must still get their turn.
+        let _ = fs::write(dir.join(HOLDER), format!("{work} (process {})", process::id()));
+        Ok(Turn(folder))
+    }
+}
+
+impl Drop for Turn {
+    /// While another thread starts a program, the new process has a copy of the open folder, which would keep the lock.
+    fn drop(&mut self) {
+        let _ = self.0.unlock();
+    }
+}

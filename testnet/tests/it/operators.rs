@@ -1,0 +1,201 @@
+//! What operators do to a network: commands at the same time, and commands that could split, stop or lose the chain.
+
+mod storm;
+
+use crate::{
+    accidents::{ends, kill, mining, spawn},
+    home::{Home, interrupt, number, text, until},
+    kept::{column, refused, run, status},
+};
+use serde_json::Value;
+use std::{
+    fs,
+    io::{BufRead, BufReader},
+    process::Child,
+};
+
+const FUND: &str = "dev fund //Zed 1";
+
+fn network(options: &str) -> Home {
+    let home = Home::new();
+    run(&home, &format!("up -d --name a --bare {options}"));
+    home
+}
+
+/// Waits until a running command prints a line with this part on stderr.
+#[track_caller]
+fn says(command: &mut Child, part: &str) {
+    let mut lines = BufReader::new(command.stderr.as_mut().expect("piped")).lines();
+    assert!(lines.any(|line| line.expect("text").contains(part)), "it has ended without saying `{part}`");
+}
+
+/// Checks that a new block comes, and that all nodes get the same one.
+#[track_caller]
+fn is_one_chain(home: &Home) {
+    let height = number(&run(home, FUND), "height");
+    let blocks = column(&status(home), "nodes", "rpc");
+    let hash = |rpc: &Value| {
+        let block = run(home, &format!("query block {height} --wait --rpc {}", rpc.as_str().expect("text")));
+        text(&block, "hash").to_owned()
+    };
+    let hashes = Vec::from_iter(blocks.as_array().expect("a list").iter().map(hash));
+    assert!(hashes.iter().all(|hash| *hash == hashes[0]), "{hashes:?}");
+}
+
+#[test]
+fn reverts_at_the_same_time_take_turns() {
+    let home = network("--blocks instant");
+    for line in
+        ["dev checkpoint z", FUND, "dev checkpoint c", "dev revert z", "dev fund //Zed 2", "dev checkpoint d"]
+    {
+        run(&home, line);
+    }
+    for round in 0..5 {
+        let both = ["dev revert c", "dev revert d"].map(|line| spawn(&home, line));
+        both.into_iter().for_each(|command| ends(command, 0, &["back at"]));
+        let nodes = run(&home, "dev blocks");
+        let nodes = nodes.as_array().expect("a list");
+        assert!(nodes.iter().all(|node| node["branch"] == 3 + 2 * round && node["hash"] == nodes[0]["hash"]));
+    }
+    is_one_chain(&home);
+}
+
+#[test]
+fn a_command_says_whose_turn_it_waits_for_and_gets_the_turn_of_a_killed_one() {
+    let home = network("--blocks instant --nodes 2");
+    let mut miner = mining(&home);
+    let mut waiting = ["dev checkpoint c", "net link n0 n1 --latency 1ms"].map(|line| spawn(&home, line));
+    let holder = format!("another command is mining (process {})", miner.id());
+    waiting.iter_mut().for_each(|command| says(command, &holder));
+    run(&home, "pause n0");
+    says(&mut miner, "waits for `taonet net resume n0`");
+    run(&home, "resume n0");
+    kill(miner);
+    waiting.into_iter().for_each(|command| ends(command, 0, &[]));
+    assert_eq!(run(&home, "status")["blocks"], "instant");
+}
+
+#[test]
+fn nothing_is_mined_while_other_nodes_could_decide_the_same_heights() {
+    let home = network("--blocks instant");
+    let height = || number(&run(&home, "query status"), "height");
+    let before = height();
+    for (fault, cause, remedy) in [
+        ("net partition n0", "links keep n1 n2 n3 from n0", "net heal"),
+        ("net link n0 all --mute", "links keep n1 n2 n3 from n0", "net heal"),
+        ("net kill n1 n2 n3", "could make other blocks", "net restart n1"),
+    ] {
+        run(&home, fault);
+        ends(spawn(&home, "dev mine 5"), 1, &["nothing was mined", cause, &format!("`taonet {remedy}`")]);
+        assert_eq!(height(), before);
+        run(&home, remedy);
+    }
+    run(&home, "dev mine 5");
+    run(&home, "net restart n2 n3");
+    is_one_chain(&home);
+}
+
+#[test]
+fn mining_and_saving_respect_a_stopped_node_that_is_ahead() {
+    let home = network("--blocks manual --nodes 2");
+    run(&home, "kill n0");
+    let height = number(&run(&home, FUND), "height");
+    run(&home, "kill n1");
+    run(&home, "restart n0");
+    refused(&home, "dev mine 1", &format!("n1 does not run, and only it has block {height}"));
+    assert_eq!(run(&home, &format!("save {}/s", home.0.path().display()))["height"], height);
+    run(&home, "restart n1");
+    is_one_chain(&home);
+}
+
+#[test]
+fn blocks_come_again_only_when_all_nodes_have_the_mined_ones() {
+    let home = network("--nodes 4");
+    // The others hear of the mined blocks much later than their next slot comes.
+    run(&home, "net link n0 all --latency 400ms");
+    let mine = || {
+        let height = || number(&run(&home, "query status"), "height");
+        let (before, command) = (height(), spawn(&home, "dev mine 1000000"));
+        until("blocks are mined", || status(&home)["blocks"] == "manual" && height() > before + 20);
+        command
+    };
+    let interrupted = mine();
+    interrupt(&interrupted);
+    ends(interrupted, 130, &[]);
+    let orphaned = mine();
+    run(&home, "kill n0");
+    ends(orphaned, 1, &["blocks stay manual", "`taonet net restart n0`", "`taonet dev blocks interval`"]);
+    for line in ["net restart n0", "dev blocks interval", "net heal --all"] {
+        run(&home, line);
+    }
+    is_one_chain(&home);
+}
+
+#[test]
+fn the_only_copy_of_the_chain_is_not_removed() {
+    let home = network("--blocks manual --nodes 2");
+    let height = number(&run(&home, FUND), "height");
+    run(&home, "kill n1");
+    fs::remove_dir_all(home.0.path().join("a/n1/db")).expect("deleted");
+    let cause = format!("no other node has its block {height}");
+    ends(spawn(&home, "net remove n0"), 1, &[&cause, "`taonet net restart n1`"]);
+    run(&home, "net restart n1");
+    run(&home, "net remove n0");
+    assert_eq!(run(&home, "wallet balance //Zed")["balance"], 1_000_000_000_u64);
+}
+
+/// Runs a command that must succeed, and returns what it has said on stderr.
+fn talk(home: &Home, line: &str) -> String {
+    let output = home.taonet(&line.split(' ').collect::<Vec<_>>());
+    let talk = String::from_utf8_lossy(&output.stderr).split_whitespace().collect::<Vec<_>>().join(" ");
+    assert!(output.status.success(), "{line}: {talk}");
+    talk
+}
+
+const STOPS: &str = "warning: this stops the chain";
+
+#[test]
+fn a_fault_or_a_removal_that_stops_the_chain_says_so() {
+    let home = network("--blocks instant");
+    for (line, stops) in [
+        ("net partition n0", false),
+        ("net partition n0,n1", true),
+        ("net heal", false),
+        ("dev checkpoint c", false),
+        ("pause n3", false),
+        ("kill n2", true),
+        ("restart n2", false),
+        ("net link n0 all --mute", true),
+        ("net heal", false),
+        ("net remove n2", true),
+        ("resume n3", false),
+        ("net remove n3", false),
+        ("dev revert c", true),
+    ] {
+        let talk = talk(&home, line);
+        assert_eq!(talk.contains(STOPS), stops, "{line}: {talk}");
+    }
+}
+
+#[test]
+fn a_transaction_says_who_will_have_the_seats_and_whether_their_nodes_run() {
+    let home = network("--blocks instant --nodes 1");
+    for key in ["//Bob", "//Ferdie"] {
+        run(&home, &format!("wallet associate-hotkey -H {key} -k {key}"));
+        run(&home, &format!("stake add -u 0 --amount 20000 -H {key} -k {key}"));
+    }
+    for (line, part, stops) in [
+        ("authorities set-mode stake --dry-run", "too few candidates", false),
+        ("authorities join -k //Bob", "", false),
+        ("authorities set-mode stake", "the authorities will be //Bob (100.0 %)", false),
+        ("authorities join -k //Ferdie --dry-run", "No node is connected for //Ferdie", true),
+        ("dev mine 80", "", false),
+        ("authorities leave -k //Bob", "these seats stay, and their nodes must keep running: //Bob", false),
+        ("authorities set-mode authority", "the authorities will be //Bob", false),
+        ("dev mine 80", "", false),
+        ("tx set-authorities --authority //Ferdie --dry-run", "No node is connected for //Ferdie", true),
+    ] {
+        let talk = talk(&home, line);
+        assert!(talk.contains(part) && talk.contains(STOPS) == stops, "{line}: {talk}");
+    }
+}

@@ -1,0 +1,378 @@
+//! A storm of operators: random documented commands and accidents on real nodes, some of them at the same time.
+//!
+//! Rules:
+//! 1. No command may panic, or run for [`SILENCE`] without a word. One that has said what it waits for is interrupted.
+//! 2. After [`STEPS`] steps, the faults are undone as the manual says. While `status` fails, its remedy is run as
+//!    printed.
+//! 3. Then `status` must be well, a transfer must be executed, and all nodes must have the same block.
+//! 4. No receipt may be lost or be missing from a saved file, unless a revert has asked for that. So the only database
+//!    with a block is never deleted.
+//!
+//! `TAONET_OPERATOR_SEEDS=0..200` chooses the seeds. A seed fixes the commands, but not the timing of the processes.
+
+use crate::home::{Home, TAONET, interrupt};
+use serde_json::Value;
+use std::{
+    collections::BTreeMap,
+    env, fs,
+    ops::Range,
+    path::{Path, PathBuf},
+    process::{Child, Command, Stdio},
+    sync::Mutex,
+    thread,
+    time::{Duration, Instant},
+};
+use taonet_node::store::Saved;
+use taonet_simulator::sim::Random;
+
+const STEPS: usize = 12;
+
+/// No working command needs this long, even on a busy computer.
+const SILENCE: Duration = Duration::from_secs(120);
+
+/// How long the operator watches a command that has said what it waits for.
+const PATIENCE: Duration = Duration::from_secs(8);
+
+/// How often a remedy may be needed. Each mends one problem, and may uncover the next.
+const REMEDIES: usize = 6;
+
+/// Most of a storm is waiting, so several run side by side.
+const SIDE_BY_SIDE: usize = 6;
+
+type Verdict<T = ()> = Result<T, String>;
+
+/// The accounts that were paid with a receipt, and the heights of the payments.
+type Receipts = BTreeMap<String, u64>;
+
+/// What happens to a command besides running.
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum Fate {
+    /// The operator gives up when it keeps waiting.
+    Watched,
+    /// It must come to its end.
+    Awaited,
+    Interrupted(Duration),
+    Killed(Duration),
+}
+
+struct Running {
+    line: String,
+    fate: Fate,
+    child: Child,
+    /// The files with its stdout and its stderr.
+    files: [PathBuf; 2],
+    begun: Instant,
+}
+
+struct Ended {
+    line: String,
+    succeeded: bool,
+    result: Value,
+}
+
+struct Storm {
+    home: Home,
+    random: Random,
+    /// All commands so far, with what they said.
+    diary: Vec<String>,
+    commands: usize,
+    receipts: Receipts,
+    /// The receipts that each checkpoint is sure to contain.
+    checkpoints: BTreeMap<String, Receipts>,
+    /// A revert has not come to its end, so some nodes may be on a branch that will be given up.
+    may_be_split: bool,
+}
+
+impl Storm {
+    fn below(&mut self, limit: usize) -> usize {
+        self.random.below(limit as u64) as usize
+    }
+
+    fn pick<T: Clone>(&mut self, all: &[T]) -> T {
+        all[self.below(all.len())].clone()
+    }
+
+    fn folder(&self) -> PathBuf {
+        self.home.0.path().join("a")
+    }
+
+    /// The name and the address of each node.
+    fn nodes(&self) -> Vec<(String, String)> {
+        let record = fs::read(self.folder().join("network.json")).expect("a record");
+        let record: Value = serde_json::from_slice(&record).expect("JSON");
+        let field = |node: &Value, name: &str| node[name].as_str().expect("text").to_owned();
+        crate::home::nodes(&record).iter().map(|node| (field(node, "name"), field(node, "rpc"))).collect()
+    }
+
+    /// Starts a line of the shell, in which `taonet` is this build.
+    fn start(&mut self, line: &str, fate: Fate) -> Running {
+        self.commands += 1;
+        let files = ["out", "err"].map(|kind| self.home.0.path().join(format!("{}.{kind}", self.commands)));
+        let [out, err] = files.each_ref().map(|file| fs::File::create(file).expect("created"));
+        let programs = Path::new(TAONET).parent().expect("a folder").display().to_string();
+        let mut command = Command::new("sh");
+        command.args(["-c", &format!("exec {line}")]).current_dir(self.home.0.path());
+        command.env("PATH", format!("{programs}:{}", env::var("PATH").unwrap_or_default()));
+        command.env("TAONET_HOME", self.home.0.path()).stdin(Stdio::null()).stdout(out).stderr(err);
+        let child = command.spawn().expect("sh runs");
+        Running { line: line.to_owned(), fate, child, files, begun: Instant::now() }
+    }
+
+    /// Rule 1.
+    fn finish(&mut self, mut command: Running) -> Verdict<Ended> {
+        let read = |file: &PathBuf| fs::read_to_string(file).unwrap_or_default();
+        let (mut signalled, mut hangs) = (false, false);
+        let status = loop {
+            if let Some(status) = command.child.try_wait().expect("a process") {
+                break status;
+            }
+            let (time, has_spoken) = (command.begun.elapsed(), !read(&command.files[1]).is_empty());
+            let gives_up = match command.fate {
+                Fate::Watched => time > PATIENCE && has_spoken,
+                Fate::Awaited => false,
+                Fate::Interrupted(after) | Fate::Killed(after) => time > after,
+            };
+            hangs |= time > SILENCE && (command.fate == Fate::Awaited || !has_spoken);
+            match command.fate {
+                _ if hangs || signalled && time > 3 * PATIENCE && has_spoken => {
+                    command.child.kill().expect("it runs")
+                }
+                Fate::Killed(_) if gives_up => command.child.kill().expect("it runs"),
+                _ if gives_up && !signalled => interrupt(&command.child),
+                _ => {}
+            }
+            signalled |= gives_up;
+            thread::sleep(Duration::from_millis(10));
+        };
+        let ([out, err], line) = (command.files.each_ref().map(read), command.line);
+        let result: Value = serde_json::from_str(&out).unwrap_or_default();
+        let said = format!("{err} {}", if status.success() { "" } else { &out });
+        let said = String::from_iter(said.split_whitespace().collect::<Vec<_>>().join(" ").chars().take(700));
+        let fate = if signalled { format!("{:?}, ", command.fate) } else { String::new() };
+        self.diary.push(format!("{line}  # {fate}{status}, {:.1?}; {said}", command.begun.elapsed()));
+        match hangs || err.contains("panicked") {
+            true => Err(format!("`{line}` hangs or panics")),
+            false => Ok(Ended { line, succeeded: status.success(), result }),
+        }
+    }
+
+    /// Runs commands at the same time.
+    fn together(&mut self, lines: &[(String, Fate)]) -> Verdict<Vec<Ended>> {
+        if lines.len() > 1 {
+            self.diary.push(format!("# the next {} at the same time", lines.len()));
+        }
+        let mut running = Vec::from_iter(lines.iter().map(|(line, fate)| self.start(line, *fate)));
+        // A command that waits for its turn must not keep the operator from ending the one that has it.
+        running.sort_by_key(|command| matches!(command.fate, Fate::Watched | Fate::Awaited));
+        let ended = Vec::from_iter(running.into_iter().map(|command| self.finish(command)));
+        let ended = ended.into_iter().collect::<Verdict<Vec<Ended>>>()?;
+        self.account_for(&ended).map(|()| ended)
+    }
+
+    fn run(&mut self, line: &str, fate: Fate) -> Verdict<Ended> {
+        Ok(self.together(&[(format!("taonet --json {line}"), fate)])?.remove(0))
+    }
+
+    fn must(&mut self, line: &str) -> Verdict<Value> {
+        let ended = self.run(line, Fate::Awaited)?;
+        if ended.succeeded { Ok(ended.result) } else { Err(format!("`{line}` fails")) }
+    }
+
+    /// Rule 4: notes which receipts must be there after these commands.
+    fn account_for(&mut self, all: &[Ended]) -> Verdict {
+        let after =
+            |ended: &Ended, words: &str| Some(ended.line.split_once(words)?.1.split(' ').next()?.to_owned());
+        let mut has_reverted = false;
+        for ended in all {
+            let Some(name) = after(ended, "dev revert ") else { continue };
+            let was_refused =
+                ["NodesMissing", "NotFound"].iter().any(|name| ended.result["error"]["name"] == *name);
+            if !was_refused {
+                let kept = self.checkpoints.get(&name).cloned().unwrap_or_default();
+                self.receipts.retain(|account, _| kept.contains_key(account));
+                self.may_be_split = !ended.succeeded || has_reverted && self.may_be_split;
+                has_reverted = true;
+            }
+        }
+        let highest = self.receipts.values().max().copied();
+        for ended in all {
+            if let Some(name) = after(ended, "dev checkpoint ") {
+                self.checkpoints.insert(name, self.receipts.clone());
+            }
+            if ended.succeeded && after(ended, "save ").is_some() && ended.result["height"].as_u64() < highest
+            {
+                return Err(format!("`{}` has left out the receipt in block {highest:?}", ended.line));
+            }
+        }
+        for ended in all.iter().filter(|ended| ended.succeeded && !has_reverted && !self.may_be_split) {
+            let paid = after(ended, "//Paid").zip(ended.result["height"].as_u64());
+            self.receipts.extend(paid.map(|(number, height)| (format!("//Paid{number}"), height)));
+        }
+        Ok(())
+    }
+
+    /// A random command. Commands that run together have different `places`.
+    fn command(&mut self, place: usize) -> (String, Fate) {
+        let (nodes, number) = (self.nodes(), self.commands + place);
+        let ((node, rpc), (other, _)) = (self.pick(&nodes), self.pick(&nodes));
+        let names = Vec::from_iter(self.checkpoints.keys().cloned().chain(["start".to_owned()]));
+        let (checkpoint, key) = (self.pick(&names), ["//Ferdie", "//One", "//Two"][place]);
+        let transfer = format!("wallet transfer -k {key} --to //Paid{number} --amount 1 --rpc {rpc}");
+        let soon = Duration::from_millis(self.below(400) as u64);
+        let line = match self.below(30) {
+            0..=2 => format!("kill {node}"),
+            3 => format!("pause {node}"),
+            4 => "net resume all".to_owned(),
+            5..=7 => format!("restart {node}"),
+            8 => format!("net partition {node}"),
+            9 => format!("net link {node} {other} {}", self.pick(&["--cut", "--mute", "--latency 100ms"])),
+            10 | 11 => "net heal".to_owned(),
+            12 | 13 => transfer,
+            14 => format!("{transfer} --no-wait"),
+            15 | 16 => format!("dev fund //Paid{number} 1 -k {key} --rpc {rpc}"),
+            17 | 18 => format!("dev mine {}", self.pick(&[1, 5, 100])),
+            19 => format!("dev checkpoint c{number}"),
+            20 | 21 => format!("dev revert {checkpoint}"),
+            22 => format!("dev blocks {}", self.pick(&["interval", "manual", "instant"])),
+            23 => self.pick(&["net add", "net add --authority"]).to_owned(),
+            24 => format!("net remove {node}"),
+            25 => format!("save s{number}"),
+            26 => self.pick(&["down --keep", "up -d --name a"]).to_owned(),
+            27 => return ("taonet --json dev mine 2000".to_owned(), Fate::Interrupted(soon)),
+            _ => {
+                let (revert, remove) = (format!("dev revert {checkpoint}"), format!("net remove {node}"));
+                let line = self.pick(&["dev mine 2000", &revert, "net add --authority", &remove]);
+                return (format!("taonet --json {line}"), Fate::Killed(soon / 2));
+            }
+        };
+        (format!("taonet --json {line}"), Fate::Watched)
+    }
+
+    /// Kills a node and deletes its database, if another one has all its blocks.
+    fn lose_a_database(&mut self) -> Verdict {
+        let nodes = self.nodes();
+        let (node, _) = self.pick(&nodes);
+        self.run(&format!("kill {node}"), Fate::Watched)?;
+        let place = |name: &str| Saved::branch_and_height_of(&self.folder().join(name).join("db"));
+        if nodes
+            .iter()
+            .any(|(other, _)| *other != node && place(other).is_some() && place(other) >= place(&node))
+        {
+            self.together(&[(format!("rm -rf a/{node}/db"), Fate::Awaited)])?;
+        }
+        if self.below(2) == 0 {
+            self.run(&format!("restart {node}"), Fate::Watched)?;
+        }
+        Ok(())
+    }
+
+    fn rage(&mut self) -> Verdict {
+        let (nodes, blocks) =
+            (self.pick(&[1, 2, 2, 3, 3, 4, 4, 5]), self.pick(&["interval", "manual", "instant"]));
+        let consensus = self.pick(&["authority", "authority", "stake"]);
+        let options = format!("--nodes {nodes} --blocks {blocks} --consensus {consensus}");
+        self.must(&format!("up -d --name a --bare --sdk-port 0 {options}"))?;
+        self.must("dev fund //Paid0 1")?;
+        self.must("dev checkpoint start")?;
+        for _ in 0..STEPS {
+            let count = self.pick(&[0, 1, 1, 1, 1, 1, 1, 1, 1, 2, 2, 3]);
+            let lines = Vec::from_iter((0..count).map(|place| self.command(place)));
+            if lines.is_empty() {
+                self.lose_a_database()?
+            } else {
+                drop(self.together(&lines)?)
+            }
+            // The operator does not leave the network down for the rest of the storm.
+            if lines.iter().any(|(line, _)| line.ends_with("down --keep")) {
+                self.run("up -d --name a", Fate::Watched)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Rule 2. The commands of the manual may fail, as long as `status` then knows what to do.
+    fn repair(&mut self) -> Verdict {
+        for line in ["net resume all", "up -d --name a", "net heal --all"] {
+            self.run(line, Fate::Awaited)?;
+        }
+        for _ in 0..REMEDIES {
+            let status = self.run("status", Fate::Awaited)?.result;
+            if status["well"] == true {
+                return Ok(());
+            }
+            self.diary.push(format!("# {}", status["problems"]));
+            let remedy = status["problems"][0]["remedy"].as_str().ok_or("`status` fails without a remedy")?;
+            for line in remedy.split('`').skip(1).step_by(2) {
+                self.together(&[(line.to_owned(), Fate::Awaited)])?;
+            }
+        }
+        Err("the remedies of `status` do not work".to_owned())
+    }
+
+    /// Rules 3 and 4.
+    fn check(&mut self) -> Verdict {
+        let nodes = self.nodes();
+        let (_, rpc) = self.pick(&nodes);
+        // This key may have transactions that have been waiting since the storm.
+        let transfer = format!("wallet transfer -k //Ferdie --to //Last --amount 1 --no-wait --rpc {rpc}");
+        self.must(&transfer)?;
+        let height = self.must(&format!("dev fund //Last 1 -k //Ferdie --rpc {rpc}"))?["height"].clone();
+        let mut hashes = Vec::new();
+        for (_, rpc) in &nodes {
+            hashes.push(self.must(&format!("query block {height} --wait --rpc {rpc}"))?["hash"].clone());
+        }
+        if hashes.iter().any(|hash| *hash != hashes[0] || hash.is_null()) {
+            return Err(format!("the nodes have different blocks {height}: {hashes:?}"));
+        }
+        let paid = Vec::from_iter(self.receipts.keys().map(|account| (account.clone(), 1)));
+        for (account, tao) in paid.into_iter().chain([("//Last".to_owned(), 2)]) {
+            if self.must(&format!("wallet balance {account}"))?["balance"].as_u64()
+                < Some(tao * 1_000_000_000)
+            {
+                return Err(format!("a payment to {account} is lost"));
+            }
+        }
+        self.must("status").map(drop)
+    }
+}
+
+/// Runs one storm. Its failure has all its commands.
+fn storm(seed: u64) -> Verdict {
+    let mut storm = Storm {
+        home: Home::new(),
+        random: Random::new(seed),
+        diary: Vec::new(),
+        commands: 0,
+        receipts: Receipts::new(),
+        checkpoints: BTreeMap::new(),
+        may_be_split: false,
+    };
+    let verdict = storm.rage().and_then(|()| storm.repair()).and_then(|()| storm.check());
+    verdict.map_err(|why| {
+        let ends = ["status", "logs --lines 8"]
+            .map(|line| storm.home.taonet(&Vec::from_iter(line.split(' '))).stdout);
+        format!("seed {seed}: {why}\n{}\n{}", storm.diary.join("\n"), String::from_utf8_lossy(&ends.concat()))
+    })
+}
+
+fn seeds() -> Range<u64> {
+    let Ok(text) = env::var("TAONET_OPERATOR_SEEDS") else { return 0..3 };
+    let range = text.split_once("..").and_then(|(first, end)| Some(first.parse().ok()?..end.parse().ok()?));
+    range.expect("TAONET_OPERATOR_SEEDS is a range such as 0..200")
+}
+
+#[test]
+fn a_network_survives_a_storm_of_operators() {
+    let (left, failed) = (Mutex::new(seeds()), Mutex::new(Vec::new()));
+    let next = || left.lock().expect("no thread panics with it").next();
+    let work = || {
+        while let Some(seed) = next() {
+            let verdict = storm(seed);
+            eprintln!("{}", verdict.as_ref().err().unwrap_or(&format!("seed {seed} holds")));
+            failed.lock().expect("no thread panics with it").extend(verdict.err().map(|_| seed));
+        }
+    };
+    thread::scope(|scope| (0..SIDE_BY_SIDE).for_each(|_| drop(scope.spawn(work))));
+    let failed = failed.into_inner().expect("no thread panics with it");
+    assert!(failed.is_empty(), "these seeds fail: {failed:?}; TAONET_OPERATOR_SEEDS=7..8 runs seed 7 again");
+}
