@@ -11,6 +11,7 @@
 //!    certificate.
 
 mod blocking;
+mod facts;
 mod light;
 mod signer;
 

@@ -26,6 +26,7 @@ pub(crate) use rejoin::Rejoin;
 
 use crate::{
     error::Error,
+    health::observer::Observer,
     proto::{self, mine_request::Until},
     store::{Revert, RocksStore},
     telemetry::{Metrics, Progress},
@@ -110,6 +111,7 @@ pub(crate) struct Parts {
     pub(crate) requests: mpsc::Receiver<Request>,
     pub(crate) progress: watch::Sender<Progress>,
     pub(crate) metrics: Metrics,
+    pub(crate) observer: Observer,
     /// Whether the invariants of the economy are checked after every block.
     pub(crate) check_invariants: bool,
     /// Signals that the replica is open.
@@ -160,6 +162,7 @@ async fn run(parts: Parts) -> Result<(), Error> {
         network: parts.network,
         progress,
         metrics: parts.metrics,
+        observer: parts.observer,
         timers: Timers::default(),
         check_invariants: parts.check_invariants,
         authorities: AuthoritySet::default(),
@@ -223,6 +226,7 @@ struct Driver {
     rejoin: Rejoin,
     progress: watch::Sender<Progress>,
     metrics: Metrics,
+    observer: Observer,
     timers: Timers,
     check_invariants: bool,
     /// The authorities that were last sent to the network layer.
@@ -244,6 +248,7 @@ impl Driver {
         stop: &mut oneshot::Receiver<()>,
     ) -> Result<(), Error> {
         while self.reverting.is_none() {
+            self.observer.observe(&self.replica, &self.config, self.clock.now());
             let timer = self.timers.due(self.clock.now());
             let mut is_busy = timer.is_some() || self.may_mine();
             match timer {
@@ -300,6 +305,7 @@ impl Driver {
                 self.step(Incoming::Received { from, message }, origin).await
             }
             Event::Refused { node, network } => {
+                self.observer.refused(node);
                 tracing::warn!("refused the peer {node}: it belongs to the network {network}");
                 Ok(())
             }

@@ -28,6 +28,8 @@ pub mod config;
 pub mod error;
 mod ethereum;
 pub mod files;
+#[doc(hidden)]
+pub mod health;
 mod json_rpc;
 pub mod links;
 #[doc(hidden)]

@@ -7,7 +7,9 @@ use crate::{
     connections::listen,
     driver::{self, MAX_WAITING_REQUESTS},
     error::Error,
-    ethereum, links,
+    ethereum,
+    health::{self, monitor::Monitor, observer::Observer},
+    links,
     neuron_links::NeuronLinks,
     rpc::{self, Branch, Context, Guard, Shared, StateReader},
     store::{Checkpoints, Revert, RocksStore, Syncs},
@@ -67,11 +69,14 @@ pub(crate) async fn run_with(
     syncs: Syncs,
     stop: impl Future<Output = ()>,
 ) -> Result<(), Error> {
-    let mut node = start(config, Some(options), syncs).await?;
+    let dir = config.dir.clone();
+    health::note_end(&dir, None);
+    let failed = |error: &Error| health::note_end(&dir, Some(error));
+    let mut node = start(config, Some(options), syncs).await.inspect_err(failed)?;
     node.substrate.iter().for_each(|address| tracing::info!("the Substrate endpoint is on {address}"));
     tokio::select! {
         () = stop => tracing::info!("stopping"),
-        error = end_reason(&mut node.driving.ended) => return Err(error),
+        error = end_reason(&mut node.driving.ended) => return Err(error).inspect_err(failed),
     }
     node.stop().await
 }
@@ -181,16 +186,21 @@ pub(crate) async fn start(
     });
     context.neuron_links.load(&config.dir, &config.genesis)?;
     let reader = Arc::new(StateReader::new(store.reader()));
-    let driving = drive(&config, &context, (store, peers), (received_requests, published), follow).await?;
+    let monitor = Monitor::new(&context.name, &peers, context.metrics.clone());
+    let driving =
+        drive(&config, &context, (store, peers, monitor.observer()), (received_requests, published), follow)
+            .await?;
     tracing::info!("node {} serves clients on {address}", context.name);
     let shared = Shared { context, reader, history: Arc::default() };
     let ethereum = Arc::new(ethereum::Endpoint::new(shared.clone()));
-    let serving = serve(ports, shared.clone(), Arc::clone(&ethereum), peer_addresses.clone());
+    let serving =
+        serve(ports, shared.clone(), Arc::clone(&ethereum), peer_addresses.clone(), monitor.routes());
     let reverting = change_branches(shared, ethereum, reverts, later_branches);
     let server = tokio::spawn(async move {
         tokio::select! {
             () = serving => {}
             () = reverting => {}
+            () = monitor.keep_log() => {}
         }
     });
     Ok(Handle { address, access, peer_addresses, driving, server, substrate })
@@ -200,7 +210,7 @@ pub(crate) async fn start(
 async fn drive(
     config: &Config,
     context: &Context,
-    (store, network): (RocksStore, taonet_p2p::Network),
+    (store, network, observer): (RocksStore, taonet_p2p::Network, Observer),
     (requests, progress): (mpsc::Receiver<driver::Request>, watch::Sender<Progress>),
     follow: mpsc::Sender<u32>,
 ) -> Result<Driving, Error> {
@@ -228,6 +238,7 @@ async fn drive(
         requests,
         progress,
         metrics: context.metrics.clone(),
+        observer,
         check_invariants: config.settings.check_invariants,
         ready: opened,
         stop: stopping,
@@ -286,13 +297,14 @@ async fn serve(
     shared: Shared,
     ethereum: Arc<ethereum::Endpoint>,
     peer_addresses: Vec<Address>,
+    monitoring: axum::Router,
 ) {
     let substrate = options.map(|options| {
         let endpoint =
             substrate::Endpoint::new(options, shared.clone(), Arc::clone(&ethereum), peer_addresses);
         substrate::serve(substrate, Arc::new(endpoint))
     });
-    let api = rpc::serve(api, shared.clone(), credentials, |body| ethereum.serve(body));
+    let api = rpc::serve(api, shared.clone(), credentials, monitoring, |body| ethereum.serve(body));
     tokio::join!(api, OptionFuture::from(substrate));
     shared.reader.close().await;
 }

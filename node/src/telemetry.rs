@@ -5,8 +5,8 @@
 //! 2. If a parent process redirects the log to a file, it passes the path of that file in [`LOG_FILE_VARIABLE`]. When
 //!    the file gets too long, the child process moves the contents to `<file>.old`, replacing any earlier file of that
 //!    name.
-//! 3. Metrics are served at `/metrics` in the Prometheus text format, and include the metrics of the peer-to-peer
-//!    network.
+//! 3. Metrics are served at `/metrics` in Prometheus' text format, or as OpenMetrics if the client accepts that. They
+//!    include the metrics of the peer-to-peer network.
 
 use crate::files;
 use prometheus_client::{
@@ -20,7 +20,7 @@ use std::{
     fs::{self, File},
     io::{self, Read, Seek, SeekFrom},
     path::{Path, PathBuf},
-    sync::Arc,
+    sync::{Arc, atomic::AtomicU64},
     thread,
     time::Duration,
 };
@@ -160,6 +160,8 @@ pub(crate) struct Metrics {
     step: Histogram,
     commit: Histogram,
     memory: Gauge,
+    pub(crate) well: Gauge,
+    last_block: Gauge<f64, AtomicU64>,
     registry: Arc<Registry>,
 }
 
@@ -179,17 +181,46 @@ impl Metrics {
             step: add(own, "step_seconds", "Duration of one consensus step", work()),
             commit: add(own, "commit_seconds", "Duration of a step that committed a block", work()),
             memory: add(own, "resident_memory_bytes", "Resident memory of the process", Gauge::default()),
+            well: add(
+                own,
+                "well",
+                "1 if the network is well, and 0 if /health names a problem",
+                Gauge::default(),
+            ),
+            last_block: add(
+                own,
+                "last_block_timestamp_seconds",
+                "Timestamp of the last block",
+                Gauge::default(),
+            ),
             registry: Arc::new(registry),
         }
     }
 
-    /// All metrics in the Prometheus text format.
+    /// All metrics in the format OpenMetrics.
     pub(crate) fn page(&self) -> String {
         self.memory.set(i64::try_from(resident_bytes()).unwrap_or(i64::MAX));
         let mut page = String::new();
         // Writing into a string cannot fail.
         let _ = encode(&mut page, &self.registry);
         page
+    }
+
+    /// All metrics in Prometheus' text format 0.0.4. There the description of a counter has the name of its samples,
+    /// with `_total`. The lines `# UNIT` and `# EOF` are comments.
+    pub(crate) fn plain_page(&self) -> String {
+        let page = self.page();
+        let types = page.lines().filter_map(|line| line.strip_prefix("# TYPE "));
+        let counters = Vec::from_iter(types.filter_map(|rest| rest.strip_suffix(" counter")));
+        let plain = |line: &str| match Vec::from_iter(line.splitn(4, ' '))[..] {
+            ["#", word, name, rest] if counters.contains(&name) => format!("# {word} {name}_total {rest}\n"),
+            _ => format!("{line}\n"),
+        };
+        page.lines().map(plain).collect()
+    }
+
+    pub(crate) fn set_last_block(&self, timestamp_ms: u64) {
+        self.last_block.set(Duration::from_millis(timestamp_ms).as_secs_f64());
     }
 
     pub(crate) fn set_progress(&self, progress: &Progress) {
@@ -245,7 +276,10 @@ mod tests {
         let page = metrics.page();
         assert!(page.contains("\ntaonet_height 7\n"), "{page}");
         assert!(page.contains("\ntaonet_commit_seconds_count 1\n"), "{page}");
-        assert!(page.ends_with("# EOF\n"), "{page}");
+        assert!(page.ends_with("# EOF\n") && page.contains("\n# TYPE taonet_refused counter\n"), "{page}");
+        let counter = "# HELP taonet_refused_total Transactions refused.\n# TYPE taonet_refused_total counter\n\
+                       taonet_refused_total 0\n";
+        assert!(metrics.plain_page().contains(counter), "{}", metrics.plain_page());
     }
 
     #[test]

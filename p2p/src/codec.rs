@@ -151,6 +151,8 @@ pub(crate) enum Request {
     Body(Hash),
     /// Lists the nodes that get the sender's votes directly ([`crate::reach`]).
     Reach(Vec<NodeId>),
+    /// Asks how the receiver is ([`crate::reports`]).
+    Report,
 }
 
 /// The response to a direct request.
@@ -158,9 +160,9 @@ pub(crate) enum Request {
 pub(crate) enum Response {
     /// The message has arrived.
     Received,
-    /// The announced message.
+    /// The announced message, or a report.
     Body(Vec<u8>),
-    /// The announced message is not available.
+    /// What was requested is not available.
     Missing,
 }
 

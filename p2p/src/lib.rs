@@ -48,6 +48,7 @@ mod network;
 mod peers;
 mod queue;
 mod reach;
+mod reports;
 mod shaped_stream;
 mod swarm_loop;
 mod transport;
@@ -57,6 +58,8 @@ pub use config::Limits;
 pub use faults::{FaultControl, MAX_DELAY, MAX_LOSS_PPM, NodeFaults, check_link};
 pub use network::{Config, Network, spawn};
 pub use queue::{Event, Events, GossipId};
+#[doc(hidden)]
+pub use reports::{NoAnswer, Reports};
 pub use swarm_loop::Command;
 
 // A node shapes the connections of neurons in the same way.

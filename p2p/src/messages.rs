@@ -222,6 +222,12 @@ impl SwarmLoop {
                 Some(body) => Response::Body(body.to_vec()),
                 None => Response::Missing,
             },
+            Request::Report => {
+                if self.peers.add_useless(&peer, 1, Instant::now()) {
+                    self.add_violation(peer, Violation::Useless);
+                }
+                self.reporting.own()
+            }
             Request::Reach(nodes) => {
                 self.on_reach(peer, nodes);
                 Response::Received
@@ -249,6 +255,12 @@ impl SwarmLoop {
     }
 
     fn on_response(&mut self, peer: PeerId, request: OutboundRequestId, response: Response) {
+        if let Some(reply) = self.reporting.finish(request) {
+            if !crate::reports::deliver(reply, response) {
+                self.add_violation(peer, Violation::BadBytes);
+            }
+            return;
+        }
         let Some(pending) = self.finish(request) else { return };
         match (pending.fetch, response) {
             (None, Response::Received) => {}
@@ -283,6 +295,7 @@ impl SwarmLoop {
     }
 
     fn on_failure(&mut self, peer: PeerId, request: OutboundRequestId, error: &OutboundFailure) {
+        self.reporting.finish(request);
         let Some(pending) = self.finish(request) else { return };
         tracing::debug!(%peer, %error, "direct request failed");
         match pending.fetch {

@@ -14,6 +14,7 @@ use crate::{
     peers::Peers,
     queue::event_queue,
     reach::Reach,
+    reports::{Reporting, Reports},
     swarm_loop::{Behaviour, Command, SwarmLoop},
     transport::{self, Throttle},
 };
@@ -59,6 +60,9 @@ pub struct Network {
     pub listening: Vec<Address>,
     /// The link faults, which can be changed at any time.
     pub links: FaultControl,
+    /// Asks peers how they are, and answers them.
+    #[doc(hidden)]
+    pub reports: Reports,
     /// The sender is dropped when the network has stopped and its ports are free.
     pub(crate) ended: oneshot::Receiver<()>,
 }
@@ -121,6 +125,7 @@ async fn start(
     let (commands, receiver) = mpsc::channel(COMMAND_QUEUE);
     let (sender, events) = event_queue();
     let (connected, peers) = watch::channel(Vec::new());
+    let (reporting, reports) = Reporting::new();
     let mut swarm_loop = SwarmLoop {
         swarm: Swarm::new(transport, behaviour, key.public().to_peer_id(), swarm_config),
         names,
@@ -132,6 +137,7 @@ async fn start(
         peers: Peers::new(&config.limits),
         dialer: Dialer::default(),
         reach: Reach::default(),
+        reporting,
         bodies: BodyCache::default(),
         batches: HashMap::new(),
         pending: HashMap::new(),
@@ -140,5 +146,5 @@ async fn start(
     };
     let listening = swarm_loop.listen(&config.listen).await?;
     config.peers.into_iter().for_each(|address| swarm_loop.add_target(address));
-    Ok((Network { commands, events, peers, listening, links, ended }, swarm_loop))
+    Ok((Network { commands, events, peers, listening, links, reports, ended }, swarm_loop))
 }

@@ -25,6 +25,7 @@ use crate::{
     peers::{HEALING, Peers},
     queue::{Event, EventSender, GossipId},
     reach::{self, Reach},
+    reports::{self, Reporting},
     transport::Throttle,
 };
 use futures::StreamExt;
@@ -94,9 +95,10 @@ impl Behaviour {
     pub(crate) fn new(key: &Keypair, names: &Names, limits: &Limits) -> Result<Behaviour, Error> {
         let identify = identify::Config::new(names.network.clone(), key.public())
             .with_agent_version(format!(
-                "taonet/{} {} {HEALING}",
+                "taonet/{} {} {} {HEALING}",
                 env!("CARGO_PKG_VERSION"),
-                reach::CAPABILITY
+                reach::CAPABILITY,
+                reports::CAPABILITY
             ))
             .with_hide_listen_addrs(true)
             .with_cache_size(0);
@@ -142,6 +144,7 @@ pub(crate) struct SwarmLoop {
     pub(crate) peers: Peers,
     pub(crate) dialer: Dialer,
     pub(crate) reach: Reach,
+    pub(crate) reporting: Reporting,
     pub(crate) bodies: BodyCache,
     pub(crate) batches: HashMap<MessageId, Batch>,
     pub(crate) pending: HashMap<OutboundRequestId, Pending>,
@@ -188,6 +191,9 @@ impl SwarmLoop {
                 },
                 event = self.swarm.select_next_some(), if has_room => self.on_swarm_event(event),
                 () = self.events.drained() => {}
+                Some((node, reply)) = self.reporting.questions.recv() => {
+                    self.reporting.ask(&mut self.swarm.behaviour_mut().direct, self.peers.id_of(&node), reply);
+                }
                 // After a change to the injected faults, a link may work again. So the dialer retries immediately.
                 Ok(()) = self.links.changed() => {
                     self.dialer.retry_now(Instant::now());
@@ -411,6 +417,7 @@ impl SwarmLoop {
         self.dialer.disconnected(peer, Instant::now());
         self.bodies.forget_peer(&peer);
         self.reach.forget(&peer);
+        self.reporting.forget(&peer);
         if let Some(node) = self.peers.closed(&peer) {
             tracing::info!(%node, ?cause, "disconnected");
             self.publish_peers(Event::Disconnected(node));
@@ -442,6 +449,7 @@ impl SwarmLoop {
             (Ok(()), Received { info, .. }) => {
                 self.peers.identified(&peer_id, &info.agent_version);
                 self.reach.identified(peer_id, &info.agent_version);
+                self.reporting.identified(peer_id, &info.agent_version);
                 self.on_identified(peer_id, &info.protocol_version);
             }
             (Ok(()), _) => {}

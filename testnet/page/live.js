@@ -79,7 +79,14 @@ async function poll() {
     });
   }
   const until = network.safe_mode_until;
-  return network.problem ?? (until && `safe mode: no value moves until block ${until.toLocaleString('en')}`);
+  const safeMode = until && `safe mode: no value moves until block ${until.toLocaleString('en')}`;
+  return verdict(network) ?? network.problem ?? safeMode;
+}
+
+/** The first problem of a network that is not well, with its remedy. */
+function verdict({ problems: [first, ...others] }) {
+  const more = others.length > 0 ? ` (and ${others.length} more: see taonet status)` : '';
+  return first && `${first.sentence}${more}. Try: ${first.remedy}`;
 }
 
 /** The last items. Marks of contract calls are dropped first. */

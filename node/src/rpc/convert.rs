@@ -22,7 +22,7 @@ pub(super) fn account(text: &str) -> Result<AccountId, ApiError> {
     })
 }
 
-pub(super) fn hash(text: &str) -> Result<Hash, ApiError> {
+pub(crate) fn hash(text: &str) -> Result<Hash, ApiError> {
     let error = || ApiError::invalid(format!("invalid hash `{}`", quoted(text)), "Send 64 hex digits.");
     Hash::from_hex(text).ok_or_else(error)
 }

@@ -1,4 +1,4 @@
-//! The API of a node: gRPC, the [Ethereum endpoint](crate::ethereum), and the metrics at `/metrics`, on one address.
+//! The API of a node: gRPC, the [Ethereum endpoint](crate::ethereum), `/health` and `/metrics`, on one address.
 //!
 //! Rules:
 //! 1. Each read gets its own snapshot of the database, and so sees the state after exactly one committed block.
@@ -40,10 +40,10 @@ use axum::{
     Router,
     body::Body,
     extract::Request,
-    http::{StatusCode, header::CONTENT_TYPE},
+    http::StatusCode,
     middleware::{from_fn_with_state, map_response},
     response::{IntoResponse, Response},
-    routing::{MethodRouter, any, get},
+    routing::{MethodRouter, any},
 };
 use context::Service;
 use std::sync::Arc;
@@ -55,14 +55,13 @@ use tonic::{Code, Status};
 pub(crate) const MAX_ANSWER_BYTES: usize = 16 << 20;
 /// The size limit for a request. It is enough for the longest transaction in a gRPC message.
 const MAX_REQUEST_BYTES: usize = 64 * 1024;
-/// The content type of `/metrics`.
-const OPEN_METRICS: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";
 
 /// Serves clients on `listener` until the driver has ended. `json_rpc` answers the JSON that is posted to `/`.
 pub(crate) async fn serve<F: Future<Output = Response> + Send + 'static>(
     listener: TcpListener,
     Shared { context, reader, history }: Shared,
     ApiCredentials { token, tls }: ApiCredentials,
+    monitoring: Router,
     json_rpc: impl FnOnce(Body) -> F + Clone + Send + Sync + 'static,
 ) {
     let stop = context.stopped();
@@ -73,7 +72,7 @@ pub(crate) async fn serve<F: Future<Output = Response> + Send + 'static>(
     });
     let batch_room = Arc::new(Semaphore::new(driver::MAX_WAITING_REQUESTS / 2));
     let service = Service { context: Arc::clone(&context), reader, history, batch_room };
-    let router = router(service, root).await.layer(from_fn_with_state(guard, guard::check));
+    let router = router(service, root, monitoring).await.layer(from_fn_with_state(guard, guard::check));
     // The ports of neurons have no TLS, so they must not offer what the common port protects with it.
     let (has_tls, common) = (tls.is_some(), router.clone());
     let of_neuron = move |link: &Arc<_>| match has_tls {
@@ -90,12 +89,11 @@ pub(crate) fn is_local(listener: &TcpListener) -> bool {
     listener.local_addr().is_ok_and(|address| address.ip().is_loopback())
 }
 
-async fn router(service: Service, root: MethodRouter) -> Router {
+async fn router(service: Service, root: MethodRouter, monitoring: Router) -> Router {
     use proto::{
         chain_server::ChainServer, development_server::DevelopmentServer, links_server::LinksServer,
         neuron_links_server::NeuronLinksServer,
     };
-    let context = Arc::clone(&service.context);
     let (reporter, health) = tonic_health::server::health_reporter();
     reporter.set_serving::<ChainServer<Service>>().await;
     let chain = ChainServer::new(service.clone())
@@ -114,10 +112,7 @@ async fn router(service: Service, root: MethodRouter) -> Router {
         Ok(reflection) => grpc = grpc.add_service(reflection),
         Err(error) => tracing::warn!("gRPC reflection is not available: {error}"),
     }
-    grpc.into_axum_router()
-        .layer(map_response(with_detail))
-        .route("/metrics", get(async move || ([(CONTENT_TYPE, OPEN_METRICS)], context.metrics.page())))
-        .route("/", root)
+    grpc.into_axum_router().layer(map_response(with_detail)).merge(monitoring).route("/", root)
 }
 
 /// Converts tonic's own errors to the error format of this API. tonic rejects two kinds of messages before the service
@@ -141,8 +136,8 @@ async fn with_detail(response: Response) -> Response {
 
 /// The answer to clients that expect a Substrate node at this address.
 fn not_substrate() -> impl IntoResponse {
-    let text = "This is a taonet node. It speaks gRPC (package taonet.v1; list it with reflection) and shows its \
-                metrics at /metrics. For the official SDK and btcli, set `[rpc] substrate` in node.toml and connect \
+    let text = "This is a taonet node. It speaks gRPC (package taonet.v1; list it with reflection) and serves \
+                /health and /metrics. For the official SDK and btcli, set `[rpc] substrate` in node.toml and connect \
                 to that address. For a page that shows the network, run `taonet page`. Ethereum's tools post \
                 application/json here.\n";
     (StatusCode::NOT_FOUND, text)

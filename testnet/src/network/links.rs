@@ -270,14 +270,8 @@ impl Quorum {
 /// Prints `2 of 4 authorities reachable, 3 needed`. If the authorities have different powers, prints percentages too.
 impl fmt::Display for Quorum {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (reached, all) = (self.authorities, self.all_authorities);
-        let even = self.all_power.checked_rem(all as u64) == Some(0)
-            && u128::from(self.power) * all as u128 == u128::from(self.all_power) * reached as u128;
-        write!(f, "{reached} of {all} authorities reachable")?;
-        if even || self.all_power == 0 {
-            return write!(f, ", {} needed", all * 2 / 3 + 1);
-        }
-        let percent = u128::from(self.power) * 100 / u128::from(self.all_power);
-        write!(f, " with {percent} % of the power, more than 66 % needed")
+        let (reached, all) =
+            ((self.authorities, self.power.into()), (self.all_authorities, self.all_power.into()));
+        f.write_str(&taonet_node::health::describe_quorum(reached, all))
     }
 }

@@ -103,7 +103,7 @@ fn the_mode_returns_after_a_killed_command_and_a_revert_reunites_the_nodes() {
     assert_eq!(run(&home, "status")["blocks"], "instant");
 
     go_back_alone(text(&nodes(&network)[0], "rpc"), "c");
-    let missed = ["n1 missed a revert; run `taonet dev revert c`"];
+    let missed = ["n1 missed a revert", "run `taonet dev revert c`"];
     for line in ["status", "save s", "net add", "dev mine 1", TRANSFER] {
         ends(spawn(&home, line), 1, &missed);
     }

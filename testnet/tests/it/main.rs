@@ -31,6 +31,7 @@ mod syncs;
 mod tidy;
 mod time;
 mod values;
+mod verdicts;
 mod whole_network;
 
 // Compile the template files of `taonet init`. They refer to `my_subnet::registry` and `crate::task`, so this crate

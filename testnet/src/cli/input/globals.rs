@@ -2,13 +2,17 @@
 //!
 //! Rules:
 //! 1. A command that works on a whole network of this computer finds it by the address of any of its nodes, too. If no
-//!    network has that node, the command fails instead of working on another network.
+//!    network has that node, the command fails instead of working on another network. Only `status` asks that node.
 //! 2. If such an option has no effect on a command, the command says so and goes on, because scripts pass the same
 //!    options to every command. For `up`, `--network` is the name of the network.
-//! 3. Variables of the environment are defaults, so they cause neither an error nor a note.
+//! 3. Variables of the environment are defaults, so they cause no note, and an error only if this computer has no
+//!    network at all.
 
 use super::lookup;
-use crate::cli::output::{CliError, Output};
+use crate::{
+    cli::output::{CliError, Output},
+    network::record::Home,
+};
 use clap::{ArgMatches, parser::ValueSource};
 use taonet_node::cli::Global;
 
@@ -25,6 +29,7 @@ pub(crate) fn of_command(matches: &ArgMatches, global: &Global) -> Result<Global
     let is_typed = |option: &str| matches.value_source(option) == Some(ValueSource::CommandLine);
     let is_in = |list: &str| list.split(' ').any(|one| one == name);
     let unused: &[&str] = match name {
+        "status" => &[],
         "up" => &["rpc", "token", "ca", "insecure"],
         "node" | "localnet" => &["network", "rpc", "token", "ca"],
         _ if is_in(OF_NONE) => &["network", "rpc", "token", "ca", "insecure"],
@@ -35,18 +40,20 @@ pub(crate) fn of_command(matches: &ArgMatches, global: &Global) -> Result<Global
         Output::from(&global).warn(format!("--{option} has no effect on `taonet {name}`"));
     }
     let by_network = global.network.clone().filter(|network| network.contains(':'));
-    let by_rpc = if is_typed("rpc") { global.rpc.first().cloned() } else { None };
+    let has_no_other = || name != "down" && global.network.is_none() && Home::find().records().is_empty();
+    let by_rpc = global.rpc.first().filter(|_| is_typed("rpc") || has_no_other()).cloned();
     let (Some(address), true) = (by_rpc.or(by_network), is_in(OF_A_NETWORK)) else { return Ok(global) };
-    let record =
-        lookup::record(&Global { rpc: vec![address.clone()], ..Global::default() }).ok_or_else(|| {
-            let message = format!(
-                "`taonet {name}` works on a network of this computer, and none has the node {address}"
-            );
-            CliError::usage(
-                message,
-                "Name one from `taonet ls` with --network. For any node: taonet query status",
-            )
-        })?;
+    let Some(record) = lookup::record(&Global { rpc: vec![address.clone()], ..Global::default() }) else {
+        if name == "status" {
+            let rpc = if global.rpc.contains(&address) { global.rpc } else { vec![address] };
+            return Ok(Global { rpc, network: None, ..global });
+        }
+        let message =
+            format!("`taonet {name}` works on a network of this computer, and none has the node {address}");
+        let remedy = "Name one from `taonet ls` with --network. `taonet status` and `taonet query status` work with \
+                      any node.";
+        return Err(CliError::usage(message, remedy));
+    };
     let named = global.network.as_ref().filter(|network| is_typed("network") && !network.contains(':'));
     if named.is_some_and(|named| !record.id.starts_with(named.as_str())) {
         return Err(CliError::usage("--network and --rpc name two networks", "Leave out one of them."));

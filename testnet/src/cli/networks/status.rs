@@ -2,12 +2,14 @@
 
 mod members;
 mod processor;
+mod remote;
+mod verdict;
 
 use crate::{
     cli::{
         chain::screens,
-        input::lookup::{find, find_only},
-        output::{self, CliError, Outcome, Output, block_on, failure_if, grouped, prefix, table::Table},
+        input::lookup::{self, find, find_only},
+        output::{self, CliError, Outcome, Output, block_on, grouped, prefix, table::Table},
     },
     network::{
         blocks::health::Health,
@@ -205,15 +207,30 @@ pub(crate) struct Status {
 }
 
 impl Status {
-    /// Shows every node and neuron. The exit code is 1 if any of them is neither running nor finished, or if
-    /// the network has another problem than a partition.
+    /// Shows every node and neuron, and the verdict. A network of another computer is shown as its nodes see it.
     pub(crate) fn run(self, global: &Global) -> Outcome {
-        let record = find(self.id.as_deref().or(global.network.as_deref()))?;
+        let name = self.id.as_deref().or(global.network.as_deref());
+        let record = match (name, global.rpc.is_empty()) {
+            (None, false) => lookup::record(global),
+            _ => Some(find(name)?),
+        };
+        match record {
+            Some(record) => Status::show(&record, global),
+            None => remote::show(global),
+        }
+    }
+
+    fn show(record: &Record, global: &Global) -> Outcome {
+        let look = async || {
+            // Another command may restart or remove nodes meanwhile.
+            let record = Record::with_processes(&record.dir).unwrap_or_else(|| record.clone());
+            Ok(Health::of(&record).await.judge().await)
+        };
+        let (_, verdict) = block_on(verdict::settled(look, Output::from(global)))?;
+        let record = Record::with_processes(&record.dir).unwrap_or_else(|| record.clone());
         let (statuses, productions) =
             block_on(async { Ok((statuses(&record).await, Productions::ask(&record).await)) })?;
         let quorum = Quorum::of(&record, &statuses);
-        let health = block_on(async { Ok(Health::of(&record).await) })?;
-        let (is_sound, warnings) = (health.problem().is_none(), health.warnings());
         let members = block_on(async { Ok(Members::of(&record, &statuses).await) })?;
         let processor = block_on(async { Ok(Processor::of(&record, &statuses, &productions).await) })?;
         let state = |node: &NodeRecord, status: &Option<proto::Status>| match NodeState::of(node.process) {
@@ -224,19 +241,16 @@ impl Status {
         let nodes = record.nodes.iter().zip(statuses);
         let nodes: Vec<_> =
             nodes.map(|(node, status)| (node, state(node, &status), status.unwrap_or_default())).collect();
-        let is_healthy = nodes.iter().all(|(_, state, _)| *state == "running")
-            && record.neurons.iter().all(|neuron| neuron_state(neuron) == "running" || neuron.is_finished());
         let newest = nodes.iter().map(|(.., status)| status).max_by_key(|status| status.height);
         let safe_mode = newest.and_then(|status| status.safe_mode_until);
         let (runtime, revision) = (record.runtime().map(|runtime| runtime.number), record.revision());
-        let value = json!({ "id": record.id, "well": is_healthy && is_sound, "warnings": warnings,
-            "moving": quorum.suffices(), "reach": quorum,
+        let value = json!({ "id": record.id, "reach": quorum,
             "blocks": productions.common().map(mode_name),
             "nodes": nodes.iter().map(|node| node_json(node, &members)).collect::<Vec<_>>(),
             "neurons": record.neurons.iter().map(neuron_json).collect::<Vec<_>>(), "safe_mode_until": safe_mode,
             "revision": revision, "newest_revision": Revision::LATEST,
             "runtime": runtime, "processor": processor.name() });
-        Output::from(global).result(&value, || {
+        Output::from(global).result(&verdict::with_json(&verdict, value), || {
             let nodes = Table::new(&nodes)
                 .text("NODE", |(node, ..)| &node.name)
                 .text("STATE", |(_, state, _)| state)
@@ -255,9 +269,8 @@ impl Status {
                 .number("RSS", |neuron| megabytes(resident_bytes(neuron)))
                 .text("HOTKEY", |neuron| &neuron.hotkey);
             let (id, genesis) = (&record.id, prefix(&record.genesis));
-            let warnings: String = warnings.iter().map(|line| output::wrap("", 2, line)).collect();
-            let blocks = why_no_blocks(is_sound.then_some(quorum), &productions);
-            let why_no_blocks = members.notes(&record, warnings + &blocks + &processor.line());
+            let blocks = why_no_blocks(None, &productions) + &processor.line() + &verdict::text(&verdict);
+            let why_no_blocks = members.notes(&record, blocks);
             let sdk = substrate(&record).map(|url| format!("   SDK {url}")).unwrap_or_default();
             let tables = crate::screen::with_colored_states(&format!("{nodes}{neurons}"));
             let notice = safe_mode.map(|until| screens::safe_mode_notice(until) + "\n").unwrap_or_default();
@@ -266,7 +279,7 @@ impl Status {
             let heading = format!("network {id}   genesis {genesis}…{runtime}{revision}{sdk}");
             format!("{heading}\n{newer}{notice}{tables}{why_no_blocks}")
         });
-        Ok(failure_if(!is_healthy || health.healed().problem().is_some()))
+        Ok(verdict::exit_code(&verdict))
     }
 }
 

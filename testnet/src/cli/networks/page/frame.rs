@@ -359,7 +359,7 @@ fn light(is_on: bool) -> char {
 }
 
 fn header(seen: &Overview) -> Vec<Line> {
-    let Network { id, height, nodes, links, production, slot_ms, problem, .. } = &seen.network;
+    let Network { id, height, nodes, links, production, slot_ms, problem, problems, .. } = &seen.network;
     let lights: String = nodes.iter().map(|node| light(node.state == "running")).collect();
     let (open, all) = (links.iter().filter(|link| link.state == "open").count(), links.len());
     let block = grouped(*height);
@@ -387,7 +387,10 @@ fn header(seen: &Overview) -> Vec<Line> {
         );
     }
     lines.extend(seen.network.safe_mode_until.map(|until| heading(format!("○ {}", safe_mode_notice(until)))));
-    lines.extend(problem.iter().map(|problem| heading(format!("✘ {problem}"))));
+    let more = if problems.len() > 1 { format!(" (and {} more)", problems.len() - 1) } else { String::new() };
+    let first = problems.first().map(|first| &first.sentence).or(problem.as_ref());
+    lines.extend(first.map(|sentence| heading(format!("✘ {sentence}{more}"))));
+    lines.extend(problems.first().map(|first| plain(format!("  try: {}", first.remedy))));
     lines
 }
 

@@ -9,10 +9,10 @@ use crate::{
     cli::{
         chain::{explain::execute, market_note::MarketNote},
         input::names::known,
-        output::system,
+        output::{block_on, system},
     },
     network::{
-        links::Quorum,
+        blocks::health::Health,
         node::NodeState,
         record::{NeuronRecord, NodeRecord, Record},
         time::mode_name,
@@ -27,7 +27,9 @@ use std::{
 };
 use taonet_chain::{AccountId, Code, Event, Receipt, ledger::subnets, query::Price};
 use taonet_consensus::LinkStatus;
-use taonet_node::{ApiError, Client, cli::Global, client::BlockingClient, config::load_genesis, proto};
+use taonet_node::{
+    ApiError, Client, cli::Global, client::BlockingClient, config::load_genesis, health::Problem, proto,
+};
 use taonet_p2p::NodeFaults;
 use taonet_simulator::{
     explain::{self, epoch::epoch, whole},
@@ -61,8 +63,11 @@ pub(super) struct Network {
     pub(super) branch: u32,
     pub(super) slot_ms: u64,
     pub(super) production: &'static str,
-    /// What is wrong, if anything: the nodes have no quorum, or the chain cannot be read.
+    /// Why no blocks are made, or why the chain cannot be read.
     pub(super) problem: Option<String>,
+    /// The verdict of `taonet status`.
+    pub(super) well: bool,
+    pub(super) problems: Vec<Problem>,
     pub(super) safe_mode_until: Option<u64>,
     pub(super) holders_govern: bool,
     pub(super) proposals: Vec<Proposal>,
@@ -191,10 +196,13 @@ impl Live {
             safe_mode_until: newest.and_then(|one| one.status.safe_mode_until),
             ..Network::default()
         };
-        if network.links.iter().any(|link| link.state != "open") {
-            let statuses: Vec<_> = reached.iter().map(|one| Some(one.as_ref()?.status.clone())).collect();
-            let quorum = Quorum::of(&record, &statuses);
-            network.problem = (!quorum.suffices()).then(|| format!("no quorum, so no blocks: {quorum}"));
+        match block_on(async { Ok(Health::of(&record).await.judge().await) }) {
+            Ok((_, verdict)) => {
+                let stopping = verdict.problems.iter().find(|problem| problem.stops_blocks());
+                network.problem = stopping.map(|problem| problem.sentence.clone());
+                (network.well, network.problems) = (verdict.is_well(), verdict.problems);
+            }
+            Err(error) => network.problem = Some(error.error.sentence),
         }
         if let Err(error) = highest(reached).and_then(|client| read_chain(&client, &mut network)) {
             network.problem = Some(error.sentence);

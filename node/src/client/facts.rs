@@ -1,0 +1,43 @@
+//! Asks a node for the facts on which a verdict rests.
+
+use super::{Client, other_version};
+use crate::{
+    ApiError,
+    health::{FACTS_PATHS, Facts, Seen},
+    proto::Control,
+    rpc::MAX_ANSWER_BYTES,
+};
+use axum::{
+    body::{Body, to_bytes},
+    http::Request,
+};
+use std::future::poll_fn;
+use tonic::{body::Body as RequestBody, codegen::Service};
+
+impl Client {
+    /// The facts of the node, and with `of_peers` also those of its peers. A node of another version tells fewer facts,
+    /// and none of its peers.
+    #[doc(hidden)]
+    pub async fn facts(&self, of_peers: bool) -> Result<Seen, ApiError> {
+        if let Some(seen) = self.seen_at(FACTS_PATHS[usize::from(of_peers)]).await {
+            return Ok(seen);
+        }
+        // If the node is down or needs a token, this request has the error for it.
+        let status = self.status().await?;
+        let control = if status.dev { self.control().await? } else { Control::default() };
+        let facts = Facts::of_status(status, &control);
+        let facts = facts.ok_or_else(|| other_version("the node's status cannot be read"))?;
+        Ok(Seen { nodes: vec![facts], ..Seen::default() })
+    }
+
+    async fn seen_at(&self, path: &str) -> Option<Seen> {
+        let (mut connection, request) =
+            (self.connection.clone(), Request::get(path).body(RequestBody::empty()).ok()?);
+        poll_fn(|context| Service::<Request<RequestBody>>::poll_ready(&mut connection, context))
+            .await
+            .ok()?;
+        let answer = connection.call(request).await.ok().filter(|answer| answer.status().is_success())?;
+        let bytes = to_bytes(Body::new(answer.into_body()), MAX_ANSWER_BYTES).await.ok()?;
+        borsh::from_slice::<Seen>(&bytes).ok().filter(|seen| !seen.nodes.is_empty())
+    }
+}

@@ -1,0 +1,148 @@
+//! Finds the nodes that take no part in a network, and whether the others are a quorum.
+
+use super::{
+    facts::Facts,
+    problem::{Kind, NO_QUORUM, Problem},
+    seen::{Process, Seen, duration, power_of},
+};
+use taonet_chain::AccountId;
+
+/// Returns `2 of 4 authorities reachable, 3 needed`, with percentages if the authorities have different powers. Both
+/// arguments are a number of authorities and their power.
+pub fn describe_quorum((reached, power): (usize, u128), (all, all_power): (usize, u128)) -> String {
+    let is_even =
+        all_power.checked_rem(all as u128) == Some(0) && power * all as u128 == all_power * reached as u128;
+    let needed = match (power * 100).checked_div(all_power) {
+        Some(percent) if !is_even => format!(" with {percent} % of the power, more than 66 % needed"),
+        _ => format!(", {} needed", all * 2 / 3 + 1),
+    };
+    format!("{reached} of {all} authorities reachable{needed}")
+}
+
+impl Seen {
+    /// The problem if `node` hears no quorum. Its remedy mends all causes.
+    pub fn no_quorum(&self, node: &Facts) -> Option<Problem> {
+        let mut heard = self.heard_by(node);
+        heard.retain(|account| node.authorities.power(account) > 0);
+        let (power, all) = (power_of(node, &heard), &node.authorities);
+        if all.is_quorum(power) {
+            return None;
+        }
+        let causes = self.absences(node);
+        let remedies =
+            Vec::from_iter(causes.iter().map(|cause| format!("{}: {}", cause.sentence, cause.remedy)));
+        Some(Problem {
+            name: NO_QUORUM,
+            sentence: format!(
+                "no quorum: {}",
+                describe_quorum((heard.len(), power), (all.len(), all.total()))
+            ),
+            remedy: remedies.join("; "),
+            kind: causes.iter().map(|cause| cause.kind).min().unwrap_or(Kind::Passing),
+        })
+    }
+
+    /// Why nodes do not exchange messages with `node`.
+    pub(super) fn absences(&self, node: &Facts) -> Vec<Problem> {
+        let mut problems = self.not_answering();
+        for (_, name) in &self.recorded.vacant {
+            let sentence = format!("{name} has a seat as authority, but no node");
+            problems.push(Problem::lasting("VacantSeat", sentence, self.command(&format!("net add {name}"))));
+        }
+        problems.extend(self.apart_from(node));
+        problems
+    }
+
+    /// The nodes that are stopped, paused or silent.
+    pub(super) fn not_answering(&self) -> Vec<Problem> {
+        let has_other_copy = self.trusted().any(|node| node.height > 0);
+        let members = self.recorded.members.iter().filter_map(|member| {
+            let (name, account) = (&member.name, &member.account);
+            let (problem, what, remedy) = match member.process {
+                Process::Running => return None,
+                Process::Paused => ("NodePaused", "is paused", self.command(&format!("net resume {name}"))),
+                Process::NeedsSync if self.recorded.members.len() == 1 => {
+                    return Some(self.chain_is_gone(account));
+                }
+                Process::NeedsSync if has_other_copy => {
+                    ("NodeDown", "cannot go on with its database", self.sync_again(account))
+                }
+                Process::Ended | Process::NeedsSync => ("NodeDown", "does not run", self.restart(account)),
+            };
+            Some(Problem::lasting(problem, format!("{name} {what}"), remedy))
+        });
+        let silent = |account: &AccountId, what: String| {
+            Problem::passing("NodeSilent", format!("{} {what}", self.name(account)), self.restart(account))
+        };
+        let unanswered = self.silent.iter().filter(|account| self.is_trusted(account));
+        let stuck = self.nodes.iter().filter(|node| node.stuck_ms > node.patience_ms);
+        members
+            .chain(unanswered.map(|account| silent(account, "does not answer".into())))
+            .chain(
+                stuck.map(|node| silent(&node.account, format!("has hung for {}", duration(node.stuck_ms)))),
+            )
+            .collect()
+    }
+
+    /// The nodes and authorities that may run, but do not hear `node` or are not heard by it.
+    fn apart_from(&self, node: &Facts) -> Vec<Problem> {
+        let (heard, reached) = (self.heard_by(node), self.reached_by(node));
+        let unasked = node.authorities.iter().map(|seat| seat.id).filter(|id| !self.was_asked(id));
+        let mut apart = Vec::from_iter(self.nodes.iter().map(|other| other.account).chain(unasked));
+        apart.retain(|account| {
+            let is_reverted = |other: &Facts| other.genesis == node.genesis && other.branch != node.branch;
+            !(heard.contains(account) && reached.contains(account))
+                && !self.facts(account).is_some_and(is_reverted)
+                && self.recorded.vacant.iter().all(|(vacant, _)| vacant != account)
+        });
+        let is_cut = |account: &mut AccountId| {
+            let mut others = heard.iter().chain(&reached);
+            others.any(|other| self.is_closed(account, other) || self.is_closed(other, account))
+        };
+        let cut = Vec::from_iter(apart.extract_if(.., is_cut));
+        let mut problems = Vec::from_iter(apart.iter().map(|account| self.not_connected(account, node)));
+        if !cut.is_empty() {
+            let (names, name) = (self.names_of(&cut), self.name(&node.account));
+            let remedy = match self.is_local() {
+                true => self.command("net heal"),
+                false => "run taonet net heal on the computer of the network".into(),
+            };
+            let sentence = format!("links are cut or muted, which parts {names} from {name}");
+            problems.push(Problem { name: "LinksCut", sentence, remedy, kind: Kind::Injected });
+        }
+        problems
+    }
+
+    fn not_connected(&self, account: &AccountId, node: &Facts) -> Problem {
+        let (name, other, facts) = (self.name(account), self.name(&node.account), self.facts(account));
+        let is_refused = || self.trusted().any(|one| one.refused.contains(account));
+        if facts.map_or_else(is_refused, |facts| facts.genesis != node.genesis) {
+            let remedy = format!(
+                "start {name} from the same network file or genesis as {other}, whose genesis is {}",
+                node.genesis.short()
+            );
+            return Problem::passing(
+                "OtherGenesis",
+                format!("{name} has another genesis than {other}"),
+                remedy,
+            );
+        }
+        let check = "check that its peers' addresses are right, and that no firewall closes their ports";
+        match (facts, self.member(account)) {
+            (None, _) => {
+                let sentence = format!("the authority {name} is connected to no node that answers");
+                Problem::passing(
+                    "AuthorityAbsent",
+                    sentence,
+                    format!("start it on its computer, and {check}"),
+                )
+            }
+            (Some(_), member) => {
+                let sentence =
+                    format!("{name} is cut off from {other}, so blocks and transactions do not pass");
+                let remedy = if member.is_some() { self.restart(account) } else { check.into() };
+                Problem::passing("CutOff", sentence, remedy)
+            }
+        }
+    }
+}

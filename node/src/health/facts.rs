@@ -1,0 +1,143 @@
+//! What a node tells about itself.
+
+use crate::{proto, rpc::convert};
+use borsh::{BorshDeserialize, BorshSerialize};
+use std::time::UNIX_EPOCH;
+use taonet_chain::{AccountId, Authority, AuthoritySet, Hash, genesis::Timing};
+use taonet_consensus::Production;
+
+/// How long a block may be overdue, beyond the timeouts of [`PATIENT_ROUNDS`] rounds. A computer under a heavy load
+/// needs a part of this time.
+const PATIENCE_MS: u64 = 30_000;
+const PATIENT_ROUNDS: u64 = 4;
+
+/// The state of one node at one moment. Durations are in milliseconds, and end at that moment.
+#[derive(Clone, Debug, Default, BorshSerialize, BorshDeserialize)]
+pub struct Facts {
+    /// The name in its settings.
+    pub name: String,
+    /// The account of its key.
+    pub account: AccountId,
+    /// The hash of its genesis.
+    pub genesis: Hash,
+    /// How often it has gone back to a checkpoint.
+    pub branch: u32,
+    /// The height of its last block.
+    pub height: u64,
+    /// The hash of that block.
+    pub hash: Hash,
+    /// The timestamp of that block.
+    pub block_ms: u64,
+    /// What its clock shows.
+    pub clock_ms: u64,
+    /// How far a timestamp may be ahead of the clock.
+    pub drift_ms: u64,
+    /// How long something may be overdue before that is a failure.
+    pub patience_ms: u64,
+    /// When it starts a height.
+    pub production: Production,
+    /// The authorities of the next height.
+    pub authorities: AuthoritySet,
+    /// Whether the double sign guard lets it vote.
+    pub may_vote: bool,
+    /// Whether it has lost its blocks, and has learned that no other node has any.
+    pub chain_is_gone: bool,
+    /// The round of the next height.
+    pub round: u32,
+    /// The authorities whose prevotes of that round it has.
+    pub prevotes: Vec<AccountId>,
+    /// For how long the next block has been due.
+    pub due_ms: Option<u64>,
+    /// For how long it has got neither a block nor a part of a snapshot.
+    pub still_ms: u64,
+    /// For how much of that time an authority has reported a greater height.
+    pub behind_ms: u64,
+    /// For how long its replica has not taken a step.
+    pub stuck_ms: u64,
+    /// The number of transactions in its mempool.
+    pub mempool: u64,
+    /// One of them that the next block could include.
+    pub waiting: Option<Waiting>,
+    /// Its connected peers.
+    pub connected: Vec<AccountId>,
+    /// The nodes to which it has cut or muted its link.
+    pub closed: Vec<AccountId>,
+    /// The authorities that it has lately refused, because they have another genesis.
+    pub refused: Vec<AccountId>,
+}
+
+/// A valid transaction, and how long it has waited.
+#[derive(Clone, Copy, Debug, Default, BorshSerialize, BorshDeserialize)]
+pub struct Waiting {
+    /// The transaction.
+    pub id: Hash,
+    /// The time that it has waited.
+    pub ms: u64,
+    /// The blocks that were decided without it.
+    pub blocks: u64,
+}
+
+pub(super) fn patience_ms(timing: &Timing) -> u64 {
+    let round = timing.propose_ms.saturating_add(timing.vote_ms.saturating_mul(2));
+    PATIENCE_MS.saturating_add(round.saturating_mul(PATIENT_ROUNDS))
+}
+
+impl Facts {
+    /// The name of its mode in `taonet dev blocks`.
+    pub fn mode(&self) -> &'static str {
+        match self.production {
+            Production::Interval => "interval",
+            Production::Manual { .. } => "manual",
+            Production::Instant => "instant",
+        }
+    }
+
+    /// Whether it is an authority of the next height.
+    pub fn has_seat(&self) -> bool {
+        self.authorities.power(&self.account) > 0
+    }
+
+    /// Whether both nodes follow the same branch of the same network.
+    pub(super) fn shares_chain(&self, other: &Facts) -> bool {
+        (self.genesis, self.branch) == (other.genesis, other.branch)
+    }
+
+    /// As many facts as a node of another version tells. `None` if an account or a hash is invalid.
+    pub(crate) fn of_status(status: proto::Status, control: &proto::Control) -> Option<Facts> {
+        let wall = u64::try_from(UNIX_EPOCH.elapsed().ok()?.as_millis()).ok()?;
+        let clock_ms = if status.dev { control.clock_ms } else { wall };
+        let is_asked_for = control.horizon.max(control.started) > control.height;
+        let (production, due_ms) = match control.production() {
+            proto::Production::Interval => (
+                Production::Interval,
+                clock_ms.checked_sub(status.timestamp_ms.saturating_add(status.slot_ms)),
+            ),
+            proto::Production::Manual => {
+                (Production::Manual { horizon: control.horizon }, is_asked_for.then_some(0))
+            }
+            proto::Production::Instant => (Production::Instant, is_asked_for.then_some(0)),
+        };
+        let seat =
+            |one: &proto::Authority| Some(Authority { id: one.account.parse().ok()?, power: one.power });
+        Some(Facts {
+            account: status.node_id.parse().ok()?,
+            genesis: convert::hash(&status.genesis).ok()?,
+            branch: control.branch,
+            height: status.height,
+            hash: convert::hash(&status.hash).ok()?,
+            block_ms: status.timestamp_ms,
+            clock_ms,
+            drift_ms: Timing::MAINNET.max_drift_ms,
+            patience_ms: patience_ms(&Timing::MAINNET),
+            production,
+            authorities: AuthoritySet::new(status.authorities.iter().map(seat).collect::<Option<Vec<_>>>()?),
+            may_vote: true,
+            round: status.round,
+            due_ms,
+            mempool: status.mempool,
+            connected: status.connected.iter().map(|one| one.parse().ok()).collect::<Option<_>>()?,
+            name: status.name,
+            ..Facts::default()
+        })
+    }
+}

@@ -1,0 +1,84 @@
+//! A verdict, and the problems of which it consists.
+
+use crate::ApiError;
+use serde::Serialize;
+use taonet_chain::{AccountId, Code};
+
+/// The name of the problem, and of the error, for a missing quorum.
+pub const NO_QUORUM: &str = "NoQuorum";
+
+/// Whether a problem can pass without the operator.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Kind {
+    /// It may be over in a moment, as when a node has just started.
+    Passing,
+    /// It stays until somebody mends it.
+    Lasting,
+    /// It stays, and somebody has asked for it with `taonet net partition` or `taonet net link`.
+    Injected,
+}
+
+/// One reason why a network is not well.
+#[derive(Clone, Debug, Serialize)]
+pub struct Problem {
+    /// A stable name for programs.
+    pub name: &'static str,
+    /// What is wrong.
+    pub sentence: String,
+    /// What to do. Whatever stands in backticks is a whole command, and the commands are in their order.
+    pub remedy: String,
+    /// Whether it can pass.
+    #[serde(skip)]
+    pub kind: Kind,
+}
+
+impl Problem {
+    /// A problem that stays until somebody mends it.
+    pub fn lasting(name: &'static str, sentence: String, remedy: String) -> Problem {
+        Problem { name, sentence, remedy, kind: Kind::Lasting }
+    }
+
+    /// A problem that may be over in a moment.
+    pub fn passing(name: &'static str, sentence: String, remedy: String) -> Problem {
+        Problem { name, sentence, remedy, kind: Kind::Passing }
+    }
+
+    /// Whether no node gets a block while it lasts.
+    pub fn stops_blocks(&self) -> bool {
+        [NO_QUORUM, "NetworkDown", "ChainIsGone", "StillHeld", "BlockAhead", "NoBlocks"].contains(&self.name)
+    }
+}
+
+impl From<Problem> for ApiError {
+    fn from(problem: Problem) -> ApiError {
+        ApiError::new(Code::PolicyViolation, problem.name, problem.sentence, &problem.remedy)
+    }
+}
+
+/// What one look at a network has shown.
+#[derive(Clone, Debug, Default)]
+pub struct Verdict {
+    /// In the order in which to mend them.
+    pub problems: Vec<Problem>,
+    /// What is worth knowing, and no failure.
+    pub notes: Vec<String>,
+    /// The nodes to which a block is due, each with its height. Only a later look shows whether it comes.
+    pub awaited: Vec<(AccountId, u64)>,
+}
+
+impl Verdict {
+    /// Whether there is no problem.
+    pub fn is_well(&self) -> bool {
+        self.problems.is_empty()
+    }
+
+    /// Whether a later look may show other problems, although nobody has done anything.
+    pub fn may_pass(&self) -> bool {
+        self.problems.iter().any(|problem| problem.kind == Kind::Passing)
+    }
+
+    /// The keys that `/health` and `taonet status --json` share.
+    pub fn to_json(&self) -> serde_json::Value {
+        serde_json::json!({ "well": self.is_well(), "problems": self.problems, "notes": self.notes })
+    }
+}

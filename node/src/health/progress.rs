@@ -1,0 +1,137 @@
+//! Finds out whether nodes that hear each other get on: votes, blocks and transactions.
+//!
+//! A cause that a node can tell counts at once. Otherwise a slow network cannot be told from a stopped one, so
+//! something must be overdue by [`Facts::patience_ms`].
+
+use super::{
+    facts::Facts,
+    problem::{Problem, Verdict},
+    seen::{Seen, duration},
+};
+use taonet_consensus::Production;
+
+/// A note says that a block is late, or that a node is catching up, only beyond these.
+const NOTED_MS: u64 = 2_000;
+const NOTED_BLOCKS: u64 = 2;
+
+/// A transaction reaches every connected node in far less time than this.
+const SPREAD_MS: u64 = 10_000;
+/// A transaction that an authority holds is proposed within this many blocks, if it has spread.
+const PASSED_BLOCKS: u64 = 16;
+
+impl Seen {
+    /// Judges the nodes in `together`, which hear a quorum. `best` is one of them, and has the highest block.
+    pub(super) fn judge_progress(&self, best: &Facts, together: &[&Facts], verdict: &mut Verdict) {
+        let ahead = together.iter().filter_map(|node| self.block_ahead(node));
+        verdict.problems.extend(ahead.take(1));
+        match together.iter().find(|node| node.chain_is_gone && best.hash == best.genesis) {
+            Some(node) => verdict.problems.push(self.chain_is_gone(&node.account)),
+            None => verdict.problems.extend(together.iter().filter_map(|node| self.observing(node, best))),
+        }
+        for node in together.iter().filter(|node| node.height < best.height) {
+            self.judge_behind(node, best, verdict);
+        }
+        // A follower's mode says nothing about whether a block is due, unless no authority can be asked.
+        let sees_authority = together.iter().any(|node| node.has_seat());
+        let level = together.iter().filter(|node| node.height == best.height);
+        let due = level.filter(|node| node.due_ms.is_some() && (node.has_seat() || !sees_authority));
+        if let Some(node) = due.max_by_key(|node| node.due_ms) {
+            self.judge_due(node, verdict);
+        }
+        verdict.problems.extend(together.iter().filter_map(|node| self.stuck_transaction(node, together)));
+    }
+
+    fn block_ahead(&self, node: &Facts) -> Option<Problem> {
+        let ahead = node.block_ms.checked_sub(node.clock_ms).filter(|ahead| *ahead > node.drift_ms)?;
+        let (name, time) = (self.name(&node.account), duration(ahead));
+        let sentence = format!("the last block is {time} ahead of the clock of {name}");
+        let seconds = ahead.saturating_add(node.patience_ms.saturating_mul(4)) / 1_000;
+        let wait = self.command(&format!("wait block {} --timeout {seconds}", node.height.saturating_add(1)));
+        let wait = if self.is_local() { format!(": {wait}") } else { String::new() };
+        let remedy = format!(
+            "if that computer's clock is wrong, set it right. If not, blocks come again in {time}{wait}"
+        );
+        Some(Problem::lasting("BlockAhead", sentence, remedy))
+    }
+
+    fn observing(&self, node: &Facts, best: &Facts) -> Option<Problem> {
+        if node.may_vote || best.authorities.power(&node.account) == 0 {
+            return None;
+        }
+        let name = self.name(&node.account);
+        let sentence =
+            format!("the authority {name} only observes, because it does not know what it has signed");
+        let remedy = format!(
+            "it votes again when all other authorities have answered it; {}",
+            self.restart(&node.account)
+        );
+        Some(Problem::passing("Observing", sentence, remedy))
+    }
+
+    fn judge_behind(&self, node: &Facts, best: &Facts, verdict: &mut Verdict) {
+        let (name, height, top) = (self.name(&node.account), node.height, best.height);
+        let due_ms = node.due_ms.filter(|_| node.mode() == best.mode()).unwrap_or(0);
+        let overdue = node.behind_ms.max(due_ms).max(node.still_ms.min(best.still_ms));
+        if overdue > node.patience_ms {
+            let time = duration(overdue);
+            let sentence =
+                format!("{name} has stayed at block {height} for {time}, and others have block {top}");
+            return verdict.problems.push(Problem::passing("Behind", sentence, self.restart(&node.account)));
+        }
+        verdict.awaited.push((node.account, height));
+        if top - height > NOTED_BLOCKS {
+            verdict.notes.push(format!("{name} is catching up: it has block {height} of {top}"));
+        }
+    }
+
+    fn judge_due(&self, node: &Facts, verdict: &mut Verdict) {
+        let late = node.due_ms.unwrap_or(0);
+        if late <= node.patience_ms {
+            verdict.awaited.push((node.account, node.height));
+            let next = node.height.saturating_add(1);
+            verdict
+                .notes
+                .extend((late > NOTED_MS).then(|| format!("block {next} is {} late", duration(late))));
+        } else if verdict.is_well() {
+            verdict.problems.push(self.no_blocks(node));
+        }
+    }
+
+    /// The problem that the next block of `node` does not come, although nothing that was checked is wrong.
+    pub fn no_blocks(&self, node: &Facts) -> Problem {
+        let (name, next, round) = (self.name(&node.account), node.height.saturating_add(1), node.round);
+        let voters = if node.prevotes.is_empty() { "nobody".into() } else { self.names_of(&node.prevotes) };
+        let sentence = format!(
+            "block {next} does not come, and the cause is unknown: {name} is in round {round}, \
+             with prevotes of {voters}"
+        );
+        let [logs, restart] = ["logs", "net restart all"].map(|words| self.command(words));
+        let remedy = match node.production {
+            _ if !self.is_local() => {
+                "look for warnings in the nodes' logs, compare their clocks, and restart them".into()
+            }
+            // This also lets all nodes finish a height that only some were told to start.
+            Production::Manual { .. } => {
+                format!("look for warnings in {logs}; {restart}; {}", self.command("dev blocks manual"))
+            }
+            _ => format!("look for warnings in {logs}; {restart}"),
+        };
+        Problem::passing("NoBlocks", sentence, remedy)
+    }
+
+    /// An authority with an empty mempool lacks the transaction for certain. On a busy network there is none.
+    fn stuck_transaction(&self, node: &Facts, together: &[&Facts]) -> Option<Problem> {
+        let waiting = node.waiting.filter(|waiting| waiting.ms > SPREAD_MS)?;
+        let lacks_it = |other: &&&Facts| other.mempool == 0 && other.height == node.height;
+        let authorities = || together.iter().filter(|other| other.has_seat());
+        let lacking = authorities().filter(lacks_it).count();
+        let is_stuck = lacking > 0 && (waiting.blocks > PASSED_BLOCKS || lacking == authorities().count());
+        is_stuck.then(|| {
+            let (name, id, time) = (self.name(&node.account), waiting.id, duration(waiting.ms));
+            let sentence =
+                format!("the transaction {id} has waited at {name} for {time}, and authorities lack it");
+            let remedy = format!("{}, which drops it, and then send it again", self.restart(&node.account));
+            Problem::passing("TransactionStuck", sentence, remedy)
+        })
+    }
+}

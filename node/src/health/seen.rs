@@ -1,0 +1,262 @@
+//! All that is known about a network at one moment: who the nodes are, who hears whom, and how to mend a node.
+
+use super::facts::Facts;
+use super::problem::Problem;
+use crate::config::{DATABASE_NAME, NEVER_SIGNED};
+use borsh::{BorshDeserialize, BorshSerialize};
+use std::{cmp::Reverse, collections::BTreeSet, path::PathBuf};
+use taonet_chain::{AccountId, text::quoted};
+
+/// A node that gives itself a longer name, or one with other signs than these, is shown by its account.
+const NAME_LENGTH: usize = 64;
+const NAME_SIGNS: &str = "-_.";
+
+/// The input of a verdict.
+#[derive(Clone, Debug, Default, BorshSerialize, BorshDeserialize)]
+pub struct Seen {
+    /// The nodes that have answered. One that was asked directly comes first.
+    pub nodes: Vec<Facts>,
+    /// The nodes that were asked, and have not answered.
+    pub silent: Vec<AccountId>,
+    /// The names that authorities had when they last answered.
+    pub names: Vec<(AccountId, String)>,
+    /// Empty unless the network was started on this computer.
+    #[borsh(skip)]
+    pub recorded: Recorded,
+}
+
+/// What the folder and the processes of a network tell.
+#[derive(Clone, Debug, Default)]
+pub struct Recorded {
+    /// The nodes that commands of this computer can restart.
+    pub members: Vec<Member>,
+    /// The seats without a node, each with the name of the node that would take it.
+    pub vacant: Vec<(AccountId, String)>,
+    /// The links that are cut or muted, by sender and receiver.
+    pub closed: BTreeSet<(AccountId, AccountId)>,
+    /// The checkpoint at which the nodes of the newest branch still are.
+    pub checkpoint: Option<String>,
+    /// Whether a command is changing the nodes one by one, so that they may differ.
+    pub is_changing: bool,
+    /// What a command needs at its end to find this network among others.
+    pub flag: String,
+}
+
+/// A node of this computer.
+#[derive(Clone, Debug)]
+pub struct Member {
+    /// Its name in commands.
+    pub name: String,
+    /// The account of its key.
+    pub account: AccountId,
+    /// The state of its process.
+    pub process: Process,
+    /// Its folder.
+    pub dir: PathBuf,
+    /// A free name in that folder, to which its database can be moved; `None` if it has no database.
+    pub aside: Option<String>,
+}
+
+/// The state of a node's process.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Process {
+    /// It runs.
+    Running,
+    /// It is paused.
+    Paused,
+    /// It has ended.
+    Ended,
+    /// It has ended, because it cannot go on with its database.
+    NeedsSync,
+}
+
+impl Seen {
+    /// The facts of a node, if it has answered.
+    pub fn facts(&self, account: &AccountId) -> Option<&Facts> {
+        self.nodes.iter().find(|node| node.account == *account)
+    }
+
+    /// Adds what another node has seen of the nodes that are not known yet.
+    pub fn add(&mut self, other: Seen) {
+        for node in other.nodes {
+            if self.facts(&node.account).is_none() && self.member(&node.account).is_none() {
+                self.silent.retain(|account| *account != node.account);
+                self.nodes.push(node);
+            }
+        }
+        for account in other.silent {
+            if !self.was_asked(&account) {
+                self.silent.push(account);
+            }
+        }
+        self.names.extend(other.names);
+    }
+
+    /// Whether a node has answered, has failed to, or is a member.
+    pub fn was_asked(&self, account: &AccountId) -> bool {
+        self.facts(account).is_some() || self.silent.contains(account) || self.member(account).is_some()
+    }
+
+    /// The same network when time has mended what it can: every running member answers and is connected.
+    pub fn in_time(mut self) -> Seen {
+        let members = self.recorded.members.iter().filter(|member| member.process == Process::Running);
+        let running = Vec::from_iter(members.map(|member| member.account));
+        self.nodes.iter_mut().for_each(|node| node.connected.extend(&running));
+        Seen { silent: Vec::new(), ..self }
+    }
+
+    pub(super) fn member(&self, account: &AccountId) -> Option<&Member> {
+        self.recorded.members.iter().find(|member| member.account == *account)
+    }
+
+    /// The nodes by which the others are judged. Anybody can connect as a peer and claim anything, so only the node
+    /// that was asked, its authorities and the members count.
+    pub(super) fn trusted(&self) -> impl Iterator<Item = &Facts> {
+        self.nodes.iter().filter(|node| self.is_trusted(&node.account))
+    }
+
+    pub(super) fn is_trusted(&self, account: &AccountId) -> bool {
+        let is_known = |first: &Facts| first.account == *account || first.authorities.power(account) > 0;
+        self.nodes.first().is_some_and(is_known) || self.member(account).is_some()
+    }
+
+    /// The name of a node, or else its account.
+    pub fn name(&self, account: &AccountId) -> String {
+        let is_plain = |name: &&String| {
+            (1..=NAME_LENGTH).contains(&name.len())
+                && name.chars().all(|sign| sign.is_ascii_alphanumeric() || NAME_SIGNS.contains(sign))
+        };
+        let earlier = || self.names.iter().find(|(known, _)| known == account).map(|(_, name)| name);
+        let own = self.facts(account).map(|node| &node.name).or_else(earlier).filter(is_plain);
+        self.member(account)
+            .map(|member| &member.name)
+            .or(own)
+            .cloned()
+            .unwrap_or_else(|| account.to_string())
+    }
+
+    pub(super) fn names_of(&self, accounts: &[AccountId]) -> String {
+        Vec::from_iter(accounts.iter().map(|account| self.name(account))).join(" ")
+    }
+
+    /// Whether the link between two nodes is cut, or muted by the sender.
+    pub(super) fn is_closed(&self, from: &AccountId, to: &AccountId) -> bool {
+        self.recorded.closed.contains(&(*from, *to))
+            || self.facts(from).is_some_and(|node| node.closed.contains(to))
+    }
+
+    /// Whether a node may be taking part in the chain of `node`.
+    fn may_take_part(&self, account: &AccountId, node: &Facts) -> bool {
+        self.member(account).is_none_or(|member| member.process == Process::Running)
+            && !self.silent.contains(account)
+            && self.recorded.vacant.iter().all(|(vacant, _)| vacant != account)
+            && self.facts(account).is_none_or(|other| other.shares_chain(node))
+    }
+
+    fn sends_to(&self, from: &AccountId, to: &AccountId) -> bool {
+        let ends =
+            [(from, to), (to, from)].map(|(own, peer)| Some(self.facts(own)?.connected.contains(peer)));
+        ends.contains(&Some(true)) && !ends.contains(&Some(false)) && !self.is_closed(from, to)
+    }
+
+    /// The nodes whose messages reach `node`, also by way of others.
+    pub fn heard_by(&self, node: &Facts) -> Vec<AccountId> {
+        self.spread(node, |known, other| self.sends_to(other, known))
+    }
+
+    /// The nodes that the messages of `node` reach, also by way of others.
+    pub(super) fn reached_by(&self, node: &Facts) -> Vec<AccountId> {
+        self.spread(node, |known, other| self.sends_to(known, other))
+    }
+
+    fn spread(&self, node: &Facts, is_linked: impl Fn(&AccountId, &AccountId) -> bool) -> Vec<AccountId> {
+        let all = self.nodes.iter().flat_map(|one| one.connected.iter().chain([&one.account]));
+        let mut rest = Vec::from_iter(BTreeSet::from_iter(all.copied()));
+        rest.retain(|account| *account != node.account && self.may_take_part(account, node));
+        let (mut found, mut done) = (vec![node.account], 0);
+        while let Some(known) = found.get(done).copied() {
+            found.extend(rest.extract_if(.., |other| is_linked(&known, other)));
+            done += 1;
+        }
+        found
+    }
+
+    /// The node that speaks for the network. It has the first node's genesis and the newest branch, is on the side of a
+    /// partition that has a quorum if any has, and has the highest block there.
+    pub fn best(&self) -> Option<&Facts> {
+        let genesis = self.nodes.first()?.genesis;
+        let mut all = Vec::from_iter(self.trusted().filter(|node| node.genesis == genesis));
+        all.sort_by_key(|node| Reverse((node.branch, node.height)));
+        let highest = *all.first()?;
+        let mut sides =
+            all.iter().filter(|node| node.branch == highest.branch).map(|node| (node, self.heard_by(node)));
+        let side = sides.find(|(node, heard)| node.authorities.is_quorum(power_of(node, heard)));
+        let Some((first, heard)) = side else { return Some(highest) };
+        let higher = all.iter().find(|node| node.height > first.height && heard.contains(&node.account));
+        Some(*higher.unwrap_or(first))
+    }
+
+    /// A command for this network, as a remedy prints it.
+    pub fn command(&self, words: &str) -> String {
+        format!("`taonet {words}{}`", self.recorded.flag)
+    }
+
+    pub(super) fn is_local(&self) -> bool {
+        !self.recorded.members.is_empty()
+    }
+
+    /// The remedy that restarts a node.
+    pub(super) fn restart(&self, account: &AccountId) -> String {
+        match self.member(account) {
+            Some(member) => self.command(&format!("net restart {}", member.name)),
+            None => format!("restart {} on its computer", self.name(account)),
+        }
+    }
+
+    /// The remedy that lets a node fetch the chain from the others. Its own blocks are kept beside the database.
+    pub(super) fn sync_again(&self, account: &AccountId) -> String {
+        let name = self.name(account);
+        match self.member(account) {
+            Some(member) => format!("let {name} fetch the chain again; {}", self.start_empty(member, None)),
+            None => format!("stop {name} on its computer, move its folder db aside, and start it again"),
+        }
+    }
+
+    /// The problem that no node has the chain any more. `account` is the node that can begin a new one.
+    pub(super) fn chain_is_gone(&self, account: &AccountId) -> Problem {
+        let name = self.name(account);
+        let how = match self.member(account) {
+            Some(member) => self.start_empty(member, Some(NEVER_SIGNED)),
+            None => format!("create the file {NEVER_SIGNED} in the folder of {name}, and restart that node"),
+        };
+        let sentence = format!("{name} has lost its blocks, and no other node has the chain");
+        let remedy =
+            format!("put a copy of its database back if you have one, or else begin a new chain; {how}");
+        Problem::lasting("ChainIsGone", sentence, remedy)
+    }
+
+    /// The commands that start a member without its database, and with the file `marker`.
+    fn start_empty(&self, member: &Member, marker: Option<&str>) -> String {
+        let path = |name: &str| quoted(&member.dir.join(name).to_string_lossy());
+        let has_process = matches!(member.process, Process::Running | Process::Paused);
+        let commands = [
+            has_process.then(|| self.command(&format!("net kill {}", member.name))),
+            member.aside.as_ref().map(|aside| format!("`mv {} {}`", path(DATABASE_NAME), path(aside))),
+            marker.map(|marker| format!("`touch {}`", path(marker))),
+            Some(self.restart(&member.account)),
+        ];
+        Vec::from_iter(commands.into_iter().flatten()).join("; ")
+    }
+}
+
+/// The power that these accounts have among the authorities of `node`.
+pub(super) fn power_of(node: &Facts, accounts: &[AccountId]) -> u128 {
+    accounts.iter().map(|account| u128::from(node.authorities.power(account))).sum()
+}
+
+/// A duration in the largest unit that fits twice.
+pub(super) fn duration(ms: u64) -> String {
+    let units = [(86_400_000, "days"), (3_600_000, "hours"), (60_000, "minutes")];
+    let (length, unit) = units.into_iter().find(|(length, _)| ms >= 2 * length).unwrap_or((1_000, "s"));
+    format!("{} {unit}", ms.saturating_add(length / 2) / length)
+}

@@ -1,0 +1,83 @@
+//! `taonet status` for a network of which only addresses are known. Each of these nodes also asks its peers.
+
+use super::verdict;
+use crate::{
+    cli::output::{CliError, Outcome, Output, block_on, failure_if, table::Table},
+    network::blocks::health::SURVEY_TIMEOUT,
+};
+use serde_json::json;
+use taonet_chain::Code;
+use taonet_node::{
+    ApiError,
+    cli::Global,
+    client::Access,
+    health::{Facts, Problem, Seen, Verdict},
+};
+use tokio::{task::JoinSet, time::timeout};
+
+pub(super) fn show(global: &Global) -> Outcome {
+    let output = Output::from(global);
+    let (seen, verdict) = block_on(verdict::settled(async || look(global).await, output))?;
+    let mut nodes = Vec::from_iter(seen.nodes.iter().map(|node| (seen.name(&node.account), node)));
+    nodes.sort_by_key(|(name, _)| (name.len(), name.clone()));
+    let json = |(name, node): &(String, &Facts)| {
+        json!({ "name": name, "state": "running", "height": node.height, "hash": node.hash.to_string(),
+            "peers": node.connected.len(), "mempool": node.mempool, "authority": node.has_seat() })
+    };
+    let (genesis, mode) = seen.best().map(|best| (best.genesis, best.mode())).unwrap_or_default();
+    let value = json!({ "genesis": genesis.to_string(), "blocks": mode, "neurons": [],
+        "nodes": Vec::from_iter(nodes.iter().map(json)) });
+    output.result(&verdict::with_json(&verdict, value), || {
+        let table = Table::new(&nodes)
+            .text("NODE", |(name, _)| name)
+            .text("ROLE", |(_, node)| if node.has_seat() { "authority" } else { "follower" })
+            .number("HEIGHT", |(_, node)| node.height)
+            .text("BLOCK", |(_, node)| node.hash.short())
+            .number("PEERS", |(_, node)| node.connected.len());
+        let (addresses, genesis) = (global.rpc.join(" "), genesis.short());
+        format!(
+            "network at {addresses}   genesis {genesis}…   blocks {mode}\n{table}{}",
+            verdict::text(&verdict)
+        )
+    });
+    Ok(failure_if(!verdict.is_well()))
+}
+
+async fn ask(access: Access, address: String) -> Result<Seen, ApiError> {
+    let asked = timeout(SURVEY_TIMEOUT, async { access.connect(&address).await?.facts(true).await }).await;
+    asked.unwrap_or_else(|_| {
+        let sentence = format!("{address} has not answered in {SURVEY_TIMEOUT:?}");
+        Err(ApiError::new(
+            Code::Unknown,
+            "NodeSilent",
+            sentence,
+            "Restart that node, or name another with --rpc.",
+        ))
+    })
+}
+
+/// Fails if no address answers.
+async fn look(global: &Global) -> Result<(Seen, Verdict), CliError> {
+    let requests = global.rpc.iter().enumerate().map(|(index, address)| {
+        let answer = ask(global.access.clone(), address.clone());
+        async move { (index, answer.await) }
+    });
+    let mut answers = JoinSet::from_iter(requests).join_all().await;
+    answers.sort_by_key(|(index, _)| *index);
+    let (mut seen, mut errors) = (Seen::default(), Vec::new());
+    for (index, answer) in answers {
+        match answer {
+            Ok(part) => seen.add(part),
+            Err(error) => errors.push((&global.rpc[index], error)),
+        }
+    }
+    if let Some((_, error)) = errors.pop_if(|_| seen.nodes.is_empty()) {
+        return Err(error.into());
+    }
+    let mut verdict = seen.verdict();
+    verdict.problems.extend(errors.into_iter().map(|(address, error)| {
+        let sentence = format!("{address} cannot be asked: {}", error.sentence);
+        Problem::lasting("NodeSilent", sentence, "start or restart that node on its computer".into())
+    }));
+    Ok((seen, verdict))
+}

@@ -1,0 +1,105 @@
+//! What only the folder and the processes of a network tell about its health.
+
+use crate::network::{
+    blocks::held::Held,
+    links::Faults,
+    node::NodeState,
+    stored::{
+        record::{NeuronRecord, NodeRecord, Record},
+        seats::Vacancy,
+    },
+};
+use std::fs;
+use taonet_chain::{AccountId, text::quoted};
+use taonet_consensus::LinkStatus;
+use taonet_node::{
+    Client,
+    config::{DATABASE_NAME, HAS_BLOCKS},
+    health::{self, Member, Problem, Process, Recorded, Seen},
+};
+
+pub(super) fn of(record: &Record, seen: &Seen, checkpoint: Option<String>) -> Recorded {
+    let account = |index: usize| record.nodes[index].authority.parse::<AccountId>().ok();
+    // The running nodes tell their own links, and `taonet net show` reports unreadable settings.
+    let faults = Faults::read(record).unwrap_or_default();
+    let closed = faults.faulty_links().flat_map(|((from, to), link)| match link.status {
+        LinkStatus::Open => vec![],
+        LinkStatus::Mute => vec![(from, to)],
+        LinkStatus::Cut => vec![(from, to), (to, from)],
+    });
+    let folders =
+        record.dir.parent().and_then(|home| fs::read_dir(home).ok()).into_iter().flatten().flatten();
+    let has_neighbours = folders.filter(|folder| folder.path().join("network.json").exists()).count() > 1;
+    Recorded {
+        members: record.nodes.iter().filter_map(|node| member(node, record.nodes.len() == 1)).collect(),
+        vacant: vacancies(record, seen)
+            .into_iter()
+            .map(|(account, vacancy)| (account, vacancy.name))
+            .collect(),
+        closed: closed.filter_map(|(from, to)| account(from).zip(account(to))).collect(),
+        checkpoint,
+        flag: if has_neighbours { format!(" --network {}", quoted(&record.id)) } else { String::new() },
+        is_changing: Held::by_another(&record.dir),
+    }
+}
+
+fn member(node: &NodeRecord, is_alone: bool) -> Option<Member> {
+    let has = |name: &str| node.dir.join(name).exists();
+    let process = match NodeState::of(node.process) {
+        NodeState::Running => Process::Running,
+        NodeState::Paused => Process::Paused,
+        NodeState::Ended if health::needs_sync(&node.dir) && has(DATABASE_NAME) => Process::NeedsSync,
+        NodeState::Ended if is_alone && has(HAS_BLOCKS) && !has(DATABASE_NAME) => Process::NeedsSync,
+        NodeState::Ended => Process::Ended,
+    };
+    let mut names = (1..=u16::MAX).map(|number| format!("{DATABASE_NAME}-old-{number}"));
+    let aside = names.find(|name| !has(name)).filter(|_| has(DATABASE_NAME));
+    Some(Member {
+        name: node.name.clone(),
+        account: node.authority.parse().ok()?,
+        process,
+        dir: node.dir.clone(),
+        aside,
+    })
+}
+
+/// If some nodes have missed a revert: the checkpoint of all nodes at which the others still are. `clients` has the
+/// connection to each node of `seen`.
+pub(super) async fn checkpoint(seen: &Seen, clients: &[Client]) -> Option<String> {
+    let newest = seen.nodes.iter().max_by_key(|node| (node.branch, node.height))?;
+    seen.nodes.iter().find(|node| node.branch != newest.branch)?;
+    let mut common: Option<Vec<String>> = None;
+    for client in clients {
+        let own =
+            client.checkpoints().await.ok()?.into_iter().filter(|one| one.hash == newest.hash.to_string());
+        let names =
+            own.map(|one| one.name).filter(|name| common.as_ref().is_none_or(|all| all.contains(name)));
+        common = Some(names.collect());
+    }
+    common?.pop()
+}
+
+/// The seats that have no node.
+pub(super) fn vacancies(record: &Record, seen: &Seen) -> Vec<(AccountId, Vacancy)> {
+    let newest = seen.nodes.iter().max_by_key(|node| (node.branch, node.height));
+    let seats = newest.into_iter().flat_map(|node| node.authorities.iter());
+    let vacancy = |account: AccountId| {
+        let is_connected = seen.nodes.iter().any(|node| node.connected.contains(&account));
+        let text = account.to_string();
+        Some((account, record.vacancy(&text, is_connected.then(|| text.clone()).as_slice())?))
+    };
+    seats.filter_map(|seat| vacancy(seat.id)).collect()
+}
+
+/// Why a neuron does not work.
+pub(super) fn neuron_problem(neuron: &NeuronRecord, seen: &Seen) -> Option<Problem> {
+    let (what, verb) = match NodeState::of(neuron.process) {
+        _ if neuron.is_finished() => return None,
+        NodeState::Running if !neuron.is_killed() => return None,
+        NodeState::Paused => ("is paused", "resume"),
+        NodeState::Running | NodeState::Ended => ("does not run", "restart"),
+    };
+    let (name, role) = (&neuron.name, &neuron.role);
+    let remedy = seen.command(&format!("{verb} {name}"));
+    Some(Problem::lasting("NeuronDown", format!("the {role} {name} {what}"), remedy))
+}

@@ -1,0 +1,379 @@
+//! Plants faults in real networks. Each must be named by `taonet status`, and mended by the remedy that it prints.
+//! Sound networks must stay well.
+
+use crate::{
+    home::{Home, TAONET, nodes, number, text, until},
+    kept::{column, refused, run, status},
+    time::go_back_alone,
+};
+use serde_json::{Value, json};
+use std::{
+    env, fs,
+    io::{Read, Write},
+    net::TcpStream,
+    path::{Path, PathBuf},
+    process::{Command, Output, Stdio},
+    time::UNIX_EPOCH,
+};
+use taonet_chain::Network;
+use taonet_consensus::{Incoming, Replica, Timer};
+use taonet_node::{
+    Client, Config,
+    proto::{Production, mine_request::Until},
+    store::RocksStore,
+};
+
+const TRANSFER: &str = "wallet transfer -k //Alice -y --to //Zed --amount 1";
+
+struct Net {
+    home: Home,
+    record: Value,
+}
+
+impl Net {
+    fn up(options: &str) -> Net {
+        let home = Home::new();
+        let record = run(&home, &format!("up -d --name a {options}"))["network"].clone();
+        Net { home, record }
+    }
+
+    fn run(&self, line: &str) -> Value {
+        run(&self.home, line)
+    }
+
+    fn rpc(&self, node: usize) -> String {
+        text(&nodes(&self.record)[node], "rpc").to_owned()
+    }
+
+    fn file(&self, path: &str) -> PathBuf {
+        self.home.0.path().join("a").join(path)
+    }
+
+    fn edit(&self, path: &str, old: &str, new: &str) {
+        let text = fs::read_to_string(self.file(path)).expect("readable");
+        assert!(text.contains(old), "{text}");
+        fs::write(self.file(path), text.replace(old, new)).expect("written");
+    }
+
+    /// Talks to one node, as no command would.
+    fn with<T>(&self, node: usize, work: impl AsyncFnOnce(Client) -> T) -> T {
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime");
+        runtime.block_on(async { work(Client::connect(&self.rpc(node)).await.expect("it answers")).await })
+    }
+
+    fn produce(&self, node: usize, mode: Production, horizon: u64) {
+        self.with(node, async |client| client.produce(mode, horizon).await.expect("set"));
+    }
+
+    fn mine_alone(&self, node: usize, blocks: u64) {
+        self.with(node, async |client| {
+            let mut reports = client.mine(Until::Blocks(blocks), &[]).await.expect("it mines");
+            while reports.message().await.expect("a report").is_some() {}
+        });
+    }
+
+    /// The status code and the body of a node's answer.
+    fn get(&self, node: usize, path: &str) -> (u16, String) {
+        let mut stream = TcpStream::connect(&self.rpc(node)["http://".len()..]).expect("it listens");
+        write!(stream, "GET {path} HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\n\r\n").expect("sent");
+        let mut answer = String::new();
+        stream.read_to_string(&mut answer).expect("an answer");
+        (
+            answer[9..12].parse().expect("a status"),
+            answer.split_once("\r\n\r\n").expect("a body").1.to_owned(),
+        )
+    }
+
+    /// Runs a command on a computer that knows only the address of a node.
+    fn afar(&self, node: usize, line: &str) -> Output {
+        let (elsewhere, mut command) = (Home::new(), Command::new(TAONET));
+        command
+            .args(line.split(' '))
+            .env("TAONET_HOME", elsewhere.0.path())
+            .env("TAONET_RPC", self.rpc(node));
+        command.stdin(Stdio::null()).output().expect("taonet runs")
+    }
+
+    /// Waits until `/health` and the metric of a node show these problems.
+    #[track_caller]
+    fn node_sees(&self, node: usize, names: &[&str]) {
+        until(&format!("n{node} sees {names:?}"), || {
+            let (code, body) = self.get(node, "/health");
+            let verdict: Value = serde_json::from_str(&body).expect("JSON");
+            assert_eq!(
+                (code, code == 200),
+                (if verdict["well"] == true { 200 } else { 503 }, verdict["well"] == true)
+            );
+            column(&verdict, "problems", "name") == json!(names)
+                && self
+                    .get(node, "/metrics")
+                    .1
+                    .contains(&format!("\ntaonet_well {}\n", u8::from(names.is_empty())))
+        });
+    }
+
+    /// Checks that `status` names these problems, and returns its answer.
+    #[track_caller]
+    fn has(&self, names: &[&str]) -> Value {
+        let output = self.home.taonet(&["status", "--json"]);
+        let verdict: Value = serde_json::from_slice(&output.stdout).expect("JSON");
+        assert_eq!(column(&verdict, "problems", "name"), json!(names), "{verdict}");
+        assert_eq!(verdict["well"], names.is_empty());
+        assert_eq!(output.status.success(), names.iter().all(|name| *name == "LinksCut"));
+        verdict
+    }
+
+    /// Runs the remedy of the first problem as it is printed. Then the network must be well, have kept its chain, and
+    /// execute a transfer.
+    #[track_caller]
+    fn mend(&self, names: &[&str]) {
+        let verdict = self.has(names);
+        let programs = Path::new(TAONET).parent().expect("a folder").display().to_string();
+        let path = format!("{programs}:{}", env::var("PATH").expect("a path"));
+        let commands = Vec::from_iter(text(&verdict["problems"][0], "remedy").split('`').skip(1).step_by(2));
+        assert!(!commands.is_empty(), "{verdict}");
+        for line in commands {
+            let mut shell = Command::new("sh");
+            shell.args(["-c", line]).env("PATH", &path).env("TAONET_HOME", self.home.0.path());
+            let output = shell.stdin(Stdio::null()).output().expect("it runs");
+            assert!(output.status.success(), "{line}: {}", String::from_utf8_lossy(&output.stderr));
+        }
+        self.has(&[]);
+        self.pay();
+    }
+
+    fn balance(&self) -> u64 {
+        number(&self.run("wallet balance //Zed"), "balance") / 1_000_000_000
+    }
+
+    #[track_caller]
+    fn pay(&self) {
+        let before = self.balance();
+        if status(&self.home)["blocks"] == "manual" {
+            self.run("dev blocks instant");
+            self.run(TRANSFER);
+            self.run("dev blocks manual");
+        } else {
+            self.run(TRANSFER);
+        }
+        assert_eq!(self.balance(), before + 1);
+    }
+}
+
+#[test]
+fn nodes_that_are_away_are_named_everywhere_and_brought_back() {
+    let net = Net::up("--bare --blocks instant --nodes 4");
+    net.node_sees(0, &[]);
+    net.run("net kill n3");
+    net.node_sees(0, &["AuthorityAbsent"]);
+    let log = || fs::read_to_string(text(&nodes(&net.record)[0], "log")).expect("a log");
+    until("the node logs it", || log().contains("not well: the authority n3 is connected to no node"));
+    net.mend(&["NodeDown"]);
+    until("the node logs it", || log().contains("well again"));
+    assert_eq!(log().matches("not well: the authority n3").count(), 1);
+
+    net.run("net kill n2");
+    net.run("net pause n3");
+    net.node_sees(0, &["NoQuorum"]);
+    let shown = &net.run("top")["network"];
+    assert_eq!((&shown["well"], &shown["problems"]), (&json!(false), &net.has(&["NoQuorum"])["problems"]));
+    net.mend(&["NoQuorum"]);
+
+    net.run("net partition n3");
+    net.node_sees(0, &["LinksCut"]);
+    net.mend(&["LinksCut"]);
+    net.run("net kill all");
+    net.mend(&["NetworkDown"]);
+    assert_eq!(net.balance(), 4);
+}
+
+#[test]
+fn a_silent_node_a_stopped_neuron_and_a_second_network_get_remedies_that_work() {
+    let net = Net::up("--subnets tour --nodes 1");
+    net.run("kill m1");
+    net.mend(&["NeuronDown"]);
+    // The node runs, and does not listen where its file says.
+    net.run("net add");
+    let added = text(&net.has(&[])["nodes"][1], "rpc")["http://".len()..].to_owned();
+    let free = std::net::TcpListener::bind("127.0.0.1:0").and_then(|port| port.local_addr()).expect("a port");
+    net.edit("n1/node.toml", &added, &free.to_string());
+    net.mend(&["NodeSilent"]);
+
+    net.run("up -d --name b --bare --nodes 1");
+    net.run("kill n1 -n a");
+    let verdict: Value =
+        serde_json::from_slice(&net.home.taonet(&["status", "a", "--json"]).stdout).expect("JSON");
+    assert_eq!(verdict["problems"][0]["remedy"], "`taonet net restart n1 --network a`");
+}
+
+#[test]
+fn a_fork_is_found_and_its_smaller_side_fetches_the_chain_again() {
+    let net = Net::up("--bare --blocks manual --nodes 3");
+    net.pay();
+    let fork = |blocks: u64| {
+        net.run("net partition n2");
+        net.run(&format!("dev fund //Yan 1 --no-wait --rpc {}", net.rpc(2)));
+        net.mine_alone(2, 1);
+        net.mine_alone(0, blocks);
+        // The command notices that the nodes do not agree.
+        net.home.taonet(&["net", "heal"]);
+    };
+    fork(1);
+    net.node_sees(0, &["Fork"]);
+    let afar = net.afar(1, "status");
+    assert!(
+        !afar.status.success() && String::from_utf8_lossy(&afar.stdout).contains("stop n2 on its computer")
+    );
+    net.mend(&["Fork"]);
+    // A node ends when it gets a block that does not follow its own.
+    fork(2);
+    until("n2 ends", || status(&net.home)["nodes"][2]["state"] == "stopped");
+    net.mend(&["NoQuorum"]);
+    assert_eq!(net.balance(), 3);
+}
+
+#[test]
+fn nodes_that_differ_in_their_mode_or_branch_are_united() {
+    let net = Net::up("--bare --blocks instant --nodes 3");
+    net.pay();
+    [Production::Instant, Production::Instant, Production::Manual]
+        .into_iter()
+        .enumerate()
+        .for_each(|(node, mode)| net.produce(node, mode, 0));
+    net.node_sees(0, &["ModesDiffer"]);
+    net.mend(&["ModesDiffer"]);
+    net.run("dev checkpoint c");
+    go_back_alone(&net.rpc(0), "c");
+    net.node_sees(1, &["Disagreement"]);
+    net.mend(&["Disagreement"]);
+    assert_eq!(net.balance(), 3);
+}
+
+#[test]
+fn an_authority_that_only_observes_is_named() {
+    let net = Net::up("--bare --blocks instant --nodes 4");
+    net.pay();
+    net.run("net kill n2 n3");
+    fs::remove_dir_all(net.file("n2/db")).expect("removed");
+    net.run("net restart n2");
+    net.node_sees(0, &["AuthorityAbsent", "Observing"]);
+    net.mend(&["NodeDown", "Observing"]);
+    assert_eq!(net.balance(), 2);
+}
+
+#[test]
+fn a_chain_that_is_gone_is_named_and_a_new_one_begins_on_request() {
+    for (count, names) in [(1, &["n0"][..]), (2, &["n0", "n1"])] {
+        let net = Net::up(&format!("--bare --nodes {count}"));
+        net.run("net kill all");
+        names.iter().for_each(|name| fs::remove_dir_all(net.file(name).join("db")).expect("removed"));
+        // A lone node refuses to start.
+        net.home.taonet(&["net", "restart", "all"]);
+        net.mend(&["ChainIsGone"]);
+    }
+}
+
+#[test]
+fn a_transaction_at_a_follower_that_nobody_hears_is_executed_after_the_remedy() {
+    let net = Net::up("--bare --blocks instant --nodes 1");
+    let follower = text(&net.run("net add"), "rpc").to_owned();
+    net.run("net link n1 n0 --mute --one-way");
+    net.run(&format!("dev fund //Yan 1 -k //Bob --no-wait --rpc {follower}"));
+    net.mend(&["LinksCut"]);
+    until("it is executed", || net.run("wallet balance //Yan")["balance"] == 1_000_000_000);
+}
+
+#[test]
+fn a_block_that_does_not_come_fails_also_if_the_cause_is_unknown() {
+    let net = Net::up("--bare --blocks manual --nodes 2");
+    net.produce(0, Production::Manual, number(&net.run("query status"), "height") + 1);
+    let verdict = net.has(&["NoBlocks"]);
+    assert!(
+        verdict["moving"] == false && text(&verdict["problems"][0], "sentence").contains("cause is unknown")
+    );
+    net.node_sees(1, &["NoBlocks"]);
+    net.mend(&["NoBlocks"]);
+}
+
+#[test]
+fn a_block_that_is_ahead_of_the_clock_is_named() {
+    let net = Net::up("--preset mainnet --nodes 1");
+    net.run("net kill n0");
+    // Let the node's replica decide one block while its clock is fast.
+    let config = Config::load(&net.file("n0")).expect("its files");
+    let store =
+        RocksStore::open(&config.database(), &config.genesis, config.history()).expect("its database");
+    let settings = taonet_consensus::Config {
+        network: Network { genesis: config.genesis.hash(), branch: 0 },
+        timing: config.genesis.timing(),
+        key: config.key,
+        trust_empty: false,
+        trust: None,
+        chunk_bytes: 1 << 20,
+    };
+    let fast = UNIX_EPOCH.elapsed().expect("a time").as_millis() as u64 + 3_600_000;
+    let mut replica = Replica::open(settings, store, fast, &mut Vec::new()).expect("it opens");
+    replica.step(fast, Incoming::Wake(Timer::Start { height: replica.head().height + 1 }), &mut Vec::new());
+    drop(replica);
+    net.run("net restart n0");
+    let problem = &net.has(&["BlockAhead"])["problems"][0];
+    assert!(text(problem, "sentence").ends_with(" minutes ahead of the clock of n0"), "{problem}");
+    net.node_sees(0, &["BlockAhead"]);
+    assert!(
+        net.get(0, "/metrics").1.contains(&format!("\ntaonet_last_block_timestamp_seconds {}", fast / 1_000))
+    );
+}
+
+#[test]
+fn a_node_with_another_genesis_is_named() {
+    let net = Net::up("--bare --nodes 4 --blocks instant");
+    net.run("net kill n3");
+    fs::copy(net.file("genesis.toml"), net.file("n3/other.toml")).expect("copied");
+    net.edit("n3/other.toml", "max_drift_ms = 5000", "max_drift_ms = 5001");
+    net.edit("n3/node.toml", "../genesis.toml", "other.toml");
+    fs::remove_dir_all(net.file("n3/db")).expect("removed");
+    net.run("net restart n3");
+    net.has(&["OtherGenesis"]);
+    net.node_sees(0, &["OtherGenesis"]);
+}
+
+#[test]
+fn a_slow_idle_or_mining_network_is_well_also_from_afar() {
+    let net = Net::up("--bare --nodes 2");
+    let is_well = || {
+        net.has(&[]);
+        let afar = net.afar(1, "status --json");
+        let verdict: Value = serde_json::from_slice(&afar.stdout).expect("JSON");
+        assert!(afar.status.success() && verdict["well"] == true, "{verdict}");
+        assert_eq!(column(&verdict, "nodes", "name"), json!(["n0", "n1"]));
+    };
+    is_well();
+    for line in
+        ["net link all --latency 200ms --loss 1%", "net heal --all", "dev mine 400", "dev blocks manual"]
+    {
+        net.run(line);
+        is_well();
+    }
+    let (height, mut command) = (number(&net.run("query status"), "height"), Command::new(TAONET));
+    command.args(["dev", "mine", "100000000"]).env("TAONET_HOME", net.home.0.path());
+    let mut mining = command.stdout(Stdio::null()).stderr(Stdio::null()).spawn().expect("taonet runs");
+    until("blocks are mined", || number(&net.run("query status"), "height") > height);
+    is_well();
+    mining.kill().and_then(|()| mining.wait()).expect("it ends");
+
+    for line in ["page", "top", "save file"] {
+        let talk = String::from_utf8_lossy(&net.afar(0, line).stderr)
+            .split_whitespace()
+            .collect::<Vec<_>>()
+            .join(" ");
+        assert!(talk.contains("`taonet status` and `taonet query status` work with any node"), "{talk}");
+    }
+    refused(&Home::new(), "status --rpc http://127.0.0.1:1", "127.0.0.1:1");
+}
+
+#[test]
+fn blocks_of_twelve_seconds_are_well() {
+    let net = Net::up("--preset mainnet --nodes 2");
+    net.has(&[]);
+    net.node_sees(1, &[]);
+}
