@@ -160,3 +160,45 @@ if IS_11:
 
 if __name__ == "__main__":
     assert transfer(bt.Subtensor(sys.argv[1]))
+
+
+PROGRAM = """
+import os, threading, time, traceback
+import bittensor as bt
+
+wallet, client = bt.Wallet("judge"), bt.Subtensor(os.environ["BT_NETWORK"])
+def loop():
+    try:
+        while not os.path.exists("break") or 1 / 0:
+            if hasattr(bt, "SetWeights"):
+                client.execute(bt.SetWeights(netuid=1, weights={1: 1}), wallet)
+            else:
+                client.set_weights(wallet, 1, [1], [1], wait_for_inclusion=True)
+            time.sleep(1200)
+    except ZeroDivisionError:
+        traceback.print_exc()
+threading.Thread(target=loop, daemon=True).start()
+while True:
+    print("running")
+    time.sleep(1)
+"""
+
+
+def test_a_sleeping_validator_is_followed_shared_between_tests_and_found_dead(tmp_path):
+    (tmp_path / "validator.py").write_text(PROGRAM)
+    judge = {"name": "judge", "stake": 10_000, "command": "python validator.py"}
+    subnet = {"name": "s", "tempo": 10, "validators": [judge], "miners": [{"name": "one", "command": False}]}
+    with Taonet(tmp_path) as taonet:
+        net = taonet.up({"network": {"authorities": 1}, "subnet": [subnet]}, max_sleep=0.5, timeout=180)
+        net.timeout = 180
+        # This is what the fixture `taonet_module` does before each test.
+        for _ in range(2):
+            taonet._reset()
+            epoch = net.subnet().epochs
+            net.epochs(2)
+            start = net.height
+            net.until(lambda start=start: net["judge"].last_update > start + 5)
+            assert net.subnet().epochs >= epoch + 2 and net["one"].incentive == 1
+        (tmp_path / "break").touch()
+        with pytest.raises(Exception, match=r"(?s)judge: .*has ended with a traceback.*ZeroDivisionError"):
+            net.until(lambda: False)

@@ -19,5 +19,12 @@ def run_hidden() -> None:
         spec.loader.exec_module(module)
 
 
+# Only the program of a neuron has this variable.
+if notes := os.environ.get("TAONET_FAILURE_FILE"):
+    import taonet_failures
+    import taonet_sleeps
+
+    taonet_failures.install(notes)
+    taonet_sleeps.install(os.environ.get("TAONET_MAX_SLEEP_MS"), os.environ.get("TAONET_MAX_SLEEP_FILE"))
 taonet_shim.install(os.environ.get("TAONET_SDK_URL"))
 run_hidden()

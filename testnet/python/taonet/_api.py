@@ -5,16 +5,21 @@ from __future__ import annotations
 import math
 import os
 from abc import ABC, abstractmethod
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from pathlib import Path
-from typing import Any
+from typing import Any, TypeVar
 
 from ._chain import Metagraph, Neuron, commit_command, from_rows
 from ._description import Function
 from ._pipe import Pipe
-from ._program import TaonetError
+from ._program import TaonetError, Wait
 from ._rows import EpochRow, Event, Payment, Result, Score, Stake, Subnet
-from ._units import Amount, Duration, Value, amount, from_chain, to_chain
+from ._units import Amount, Duration, Value, amount, from_chain, seconds, to_chain
+
+T = TypeVar("T")
+
+# The timeout of `until` in seconds, if the test names none.
+UNTIL_SECONDS = 120
 
 
 def by_uid(scores: Mapping[Any, float], uids: Mapping[Any, int], who: str) -> list[tuple[int, float]]:
@@ -142,6 +147,23 @@ class AnyNetwork(ABC):
     @abstractmethod
     def scores(self, netuid: int = 1) -> list[Score]:
         """The scores that the validators have reported last."""
+
+    def until(self, condition: Callable[[], T], *, timeout: Duration | None = None) -> T:
+        """Makes one block after another until `condition()` is true, and returns its value.
+
+        No block waits for weights, so a validator may sleep, count blocks or be rate limited. Without a timeout here or
+        in `timeout`, it fails after two minutes.
+        """
+        __tracebackhide__ = True
+        if not callable(condition):
+            remedy = 'Pass a function, as in until(lambda: net["one"].incentive > 0).'
+            raise TaonetError("InvalidArgument", f"the condition is {condition!r:.80}, which cannot change", remedy)
+        limit = seconds(self._pipe, self.timeout if timeout is None else timeout)
+        wait = self._wait_for("the condition of `until`", UNTIL_SECONDS if limit is None else limit)
+        while not (value := condition()):
+            wait.left()
+            self._follow()
+        return value
 
     @property
     def height(self) -> int:
@@ -313,6 +335,14 @@ class AnyNetwork(ABC):
         self._register(owner, record["hotkey"], netuid)
         self._neurons.setdefault(name, record | {"netuid": netuid})
         return self.metagraph(netuid)[record["hotkey"]]
+
+    def _wait_for(self, what: str, timeout: float) -> Wait:
+        return Wait(timeout, what)
+
+    def _follow(self) -> None:
+        """Makes the next block of `until`."""
+        __tracebackhide__ = True
+        self.blocks(1)
 
     @abstractmethod
     def _register(self, coldkey: str, hotkey: str, netuid: int) -> None: ...

@@ -1,19 +1,19 @@
-"""Says what a network of processes waits for, when a timeout has passed."""
+"""Says what a network of processes waits for, during a long wait and after its timeout."""
 
 from __future__ import annotations
 
 import json
-from collections.abc import Callable, Iterator, Mapping
+import sys
+from collections.abc import Callable, Mapping
 from contextlib import closing, suppress
 from pathlib import Path
 from typing import Any
 
-from ._chain import from_rows
 from ._pipe import Pipe
-from ._program import TaonetError, call
+from ._program import RAISE_TIMEOUT, TaonetError, Wait, call
 
-# How many of the missing things are named.
-SHOWN = 5
+# The last of these shows a line to the user while a test runs. The plugin adds one that pytest does not capture.
+SPEAKERS: list[Callable[[str], None]] = [lambda line: print(line, file=sys.stderr)]
 
 
 def states(env: Mapping[str, str], run: Callable[..., str] = call) -> dict[str, str]:
@@ -32,42 +32,37 @@ def record(env: Mapping[str, str]) -> Any:
     return None
 
 
-def awaited(env: Mapping[str, str]) -> str:
-    """What the network lacks for its next step, such as `the weights of judge`."""
-    try:
-        network = record(env)
-        return lacking(network, env) if network else "its genesis"
-    except (TaonetError, ValueError) as error:
-        return f"something that taonet cannot find out: {error}"
+class NetworkWait(Wait):
+    """A wait for the network in the home of `env`. `what` is its goal, if that is not just the next block."""
 
+    def __init__(self, env: Mapping[str, str], timeout: float | None, what: str = "") -> None:
+        super().__init__(timeout, what)
+        self._env = env
 
-def lacking(network: Any, env: Mapping[str, str]) -> str:
-    now = states(env)
-    nodes = [one["name"] for one in network["nodes"]]
-    absent = [f"the node {name}, which is {now.get(name, 'stopped')}" for name in nodes if now.get(name) != "running"]
-    missing = []
-    if len(absent) < len(nodes):
+    def notice(self, elapsed: float) -> None:
         try:
-            missing = list(unsent([one for one in network["neurons"] if now.get(one["name"]) == "running"], env))
+            lacking = self._ask("awaited")
         except TaonetError:
-            # An absent node explains both the wait and this error.
-            if not absent:
-                raise
-    missing = missing or absent or ["its next block"]
-    return ", ".join(missing[:SHOWN]) + (f" and {len(missing) - SHOWN} more" if len(missing) > SHOWN else "")
+            # The command that waits reports what is wrong with the network.
+            lacking = "its nodes"
+        SPEAKERS[-1](f"taonet: {self._sentence(round(elapsed), lacking)}")
 
+    def timed_out(self, timeout: float) -> TaonetError:
+        try:
+            known = self._ask("timeout")
+        except TaonetError as error:
+            known = {"awaited": f"something that taonet cannot find out: {error.sentence}"}
+        lines = [self._sentence(timeout, known["awaited"]), known.get("diagnosis"), known.get("logs")]
+        remedy = f"{RAISE_TIMEOUT} Or: {known['remedy']}." if known.get("remedy") else RAISE_TIMEOUT
+        return TaonetError("Timeout", "\n".join(filter(None, lines)), remedy)
 
-def unsent(neurons: list[Any], env: Mapping[str, str]) -> Iterator[str]:
-    """What these neurons have not sent yet. Axons come first, because validators need them."""
-    with closing(Pipe(env)) as pipe:
-        for netuid in sorted({one["netuid"] for one in neurons}):
-            last_epoch = pipe.ask("get.state.subnet", netuid=netuid)["last_epoch"]
-            on_chain = {one.hotkey: one for one in from_rows(pipe.ask("get.metagraph", netuid=netuid))}
-            own = [(one, on_chain.get(one["hotkey"])) for one in neurons if one["netuid"] == netuid]
-            for one, neuron in own:
-                if neuron and one["role"] == "miner" and not neuron.axon:
-                    yield f"the axon of {one['name']}"
-            for one, neuron in own:
-                is_due = neuron and neuron.validator_permit and one["role"] == "validator" and one.get("program")
-                if neuron and is_due and neuron.last_update < max(last_epoch, neuron.registered_at + 1):
-                    yield f"the weights of {one['name']}"
+    def _sentence(self, seconds: float, lacking: str) -> str:
+        if self.what:
+            lacking = self.what if lacking == "its next block" else f"{self.what}, and lacks {lacking}"
+        return f"after {seconds:g} s, the network still waits for {lacking}"
+
+    def _ask(self, request: str) -> Any:
+        for file in Path(self._env["TAONET_HOME"]).glob("*/network.json"):
+            with closing(Pipe(self._env)) as pipe:
+                return pipe.ask("programs", dir=str(file.parent), ask=request)
+        raise TaonetError("NotFound", "the network has no genesis yet")

@@ -16,11 +16,11 @@ import signal
 import subprocess
 import time
 import weakref
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Iterable, Mapping
 from contextlib import suppress
 
 from ._home import HELD, release
-from ._program import STOP_SECONDS, Finished, call, program, timed_out
+from ._program import STOP_SECONDS, Finished, TaonetError, Wait, call, program
 
 
 def end(process: subprocess.Popen[bytes], requests: int, owner: int) -> None:
@@ -47,11 +47,12 @@ class Child:
             self.process = subprocess.Popen(line, env=env, stdin=far, stdout=pipe, stderr=pipe, start_new_session=True)
         self.close = weakref.finalize(self, end, self.process, self._requests, os.getpid())
 
-    def run(self, words: list[str], timeout: float | None) -> Finished | None:
+    def run(self, words: list[str], wait: Wait) -> Finished | None:
         """`None` if the command is refused."""
+        __tracebackhide__ = True
         with suppress(BrokenPipeError), open(self._requests, "wb", closefd=False) as requests:
             requests.write(json.dumps(words).encode() + b"\n")
-        stdout, stderr = self._read(timeout)
+        stdout, stderr = self._read(wait)
         stdout, _, ending = stdout.partition("\0")
         if not ending:
             return Finished(self.process.wait() or 1, stdout, stderr)
@@ -64,23 +65,21 @@ class Child:
         deadline = time.monotonic() + STOP_SECONDS
         while time.monotonic() < deadline:
             self.process.send_signal(signal.SIGINT)
-            with suppress(subprocess.TimeoutExpired):
-                self._read(0.1)
+            with suppress(TaonetError):
+                self._read(Wait(0.1))
                 return
 
-    def _read(self, timeout: float | None) -> tuple[str, str]:
+    def _read(self, wait: Wait) -> tuple[str, str]:
         """The output and the notes, up to the end of the command or of the child."""
+        __tracebackhide__ = True
         assert self.process.stdout and self.process.stderr
-        stdout, stderr, started = bytearray(), bytearray(), time.monotonic()
+        stdout, stderr = bytearray(), bytearray()
         selector = selectors.PollSelector()
         selector.register(self.process.stdout, selectors.EVENT_READ, stdout)
         selector.register(self.process.stderr, selectors.EVENT_READ, stderr)
         while selector.get_map():
             has_ended = stdout.endswith(b"\n") and b"\0" in stdout[-20:]
-            left = None if timeout is None else started + timeout - time.monotonic()
-            if left is not None and left <= 0 and not has_ended:
-                raise subprocess.TimeoutExpired(program(), timeout or 0)
-            ready = selector.select(0 if has_ended else left)
+            ready = selector.select(0 if has_ended else wait.left())
             if has_ended and not ready:
                 break
             for key, _ in ready:
@@ -104,17 +103,13 @@ class Commands:
         env: Mapping[str, str],
         *,
         check: bool = True,
-        timeout: float | None = None,
-        awaited: Callable[[], str] = lambda: "its command",
+        wait: Wait | None = None,
     ) -> str:
         """Like the function `call`."""
         __tracebackhide__ = True
-        line, child = list(map(str, words)), self._take(env)
+        line, child, wait = list(map(str, words)), self._take(env), wait or Wait()
         try:
-            try:
-                finished = child.run(line, timeout)
-            except subprocess.TimeoutExpired as expired:
-                raise timed_out(expired.timeout, awaited()) from None
+            finished = child.run(line, wait)
         except BaseException:
             # `dev` restores the way in which blocks are made, and `save` removes its temporary files.
             if child.close.alive and {"dev", "save"} & set(line):
@@ -122,7 +117,7 @@ class Commands:
             child.close()
             raise
         self._idle.append(child)
-        return finished.result(check) if finished else call(line, env, check=check, timeout=timeout, awaited=awaited)
+        return finished.result(check) if finished else call(line, env, check=check, wait=wait)
 
     def close(self) -> None:
         while self._idle:

@@ -5,19 +5,20 @@ from __future__ import annotations
 import json
 import math
 import os
+import warnings
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
 from ._api import AnyNetwork
-from ._awaited import awaited, record, states
+from ._awaited import NetworkWait, record, states
 from ._chain import Metagraph, Neuron
 from ._commands import Commands
 from ._description import Function, invalid
 from ._governance import GovernanceQueries
 from ._pipe import Pipe
-from ._program import TaonetError
+from ._program import TaonetError, Wait
 from ._rows import Score
 from ._sdk_blocks import SdkBlocks
 from ._units import Amount, Duration, amount, seconds
@@ -58,6 +59,7 @@ class Network(GovernanceQueries, AnyNetwork):
         #: The first node's endpoint for the official SDK.
         self.sdk_url: str = record["nodes"][0]["substrate"]
         self._env, self._folder = env, Path(folder).absolute()
+        self._dir = Path(record["dir"])
         self._nodes: dict[str, str] = {node["name"]: node["uri"] for node in record["nodes"]}
         # The neurons that may crash, and those that were killed after their crash.
         self._may_crash: set[str] = set()
@@ -79,8 +81,13 @@ class Network(GovernanceQueries, AnyNetwork):
         return {**self._env, **self.run("run")["environment"], **self._sdk_blocks.variables}
 
     def run(self, *words: object) -> Any:
-        """Runs any command of `taonet` on this network, and returns its JSON result."""
+        """Runs any command of `taonet` on this network, and returns its JSON result.
+
+        `status` also returns its result if the network is not well.
+        """
         __tracebackhide__ = True
+        if words[:1] == ("status",):
+            return json.loads(self._commands.call(["--json", *words], self._command_env, check=False))
         result = self._wait(words, None, f"`taonet {' '.join(map(str, words))}`")
         if "down" in map(str, words):
             self._is_down = record(self._env) is None
@@ -91,7 +98,7 @@ class Network(GovernanceQueries, AnyNetwork):
     def send(self, *words: object) -> Any:
         __tracebackhide__ = True
         submitted = self.run(*words, "--no-wait")
-        self.blocks(1)
+        self.blocks(1, wait=False)
         receipt = self.run("query", "tx", submitted["id"])
         if error := receipt.get("error"):
             advice = self._pipe.ask("advice", height=receipt["height"], id=submitted["id"])
@@ -186,7 +193,7 @@ class Network(GovernanceQueries, AnyNetwork):
         options += ["--coldkey", coldkey.removesuffix(".cold")] if coldkey else []
         hotkey = self._add(name, netuid, options, timeout)
         # This block has the miner's axon.
-        self.blocks(1, timeout=timeout)
+        self.blocks(1, wait=False, timeout=timeout)
         return self.metagraph(netuid)[hotkey]
 
     def add_validator(
@@ -242,27 +249,51 @@ class Network(GovernanceQueries, AnyNetwork):
         __tracebackhide__ = True
         if self._is_down:
             return []
-        return [name for name, state in self._states().items() if state == "stopped" and name not in self._nodes]
+        ended = [name for name, state in self._states().items() if state == "stopped" and name not in self._nodes]
+        return ended + [name for name, _ in self._ask("troubles")["dead"]]
+
+    def folder(self, name: str) -> Path:
+        """The folder of a node or a neuron. A neuron's has its log, its wallet, and its program's `HOME` as `home`."""
+        __tracebackhide__ = True
+        return self._dir / (name if name in self._nodes else self._known(name))
 
     def logs(self, *names: str, lines: int = 20) -> str:
         """The last lines of these processes, or of all."""
         return self._call(["logs", *names, "--lines", lines])
 
     def check(self) -> None:
-        """Fails if a neuron has ended by itself, unless it may crash. The plugin calls this after each test."""
+        """Fails if a neuron has crashed, unless it may. The plugin calls this after each test."""
         __tracebackhide__ = True
-        for name in self.crashed():
+        crashed = self.crashed()
+        troubles = {"dead": [], "warnings": []} if self._is_down else self._ask("troubles")
+        for name in crashed:
             if name not in self._may_crash | self._killed:
+                death = dict(troubles["dead"]).get(name)
+                sentence = death["sentence"] if death else f"{name}: its program has ended\n{self.logs(name)}"
                 remedy = f'Correct the program. If the test expects this, call may_crash("{name}") first.'
-                raise TaonetError("CommandFailed", f"{name}: its program has ended\n{self.logs(name)}", remedy)
+                raise TaonetError("CommandFailed", sentence, remedy)
+        for warning in troubles["warnings"]:
+            warnings.warn(warning, stacklevel=2)
+
+    def _ask(self, request: object) -> Any:
+        """Asks about the network's programs."""
+        __tracebackhide__ = True
+        return self._pipe.ask("programs", dir=str(self._dir), ask=request)
+
+    def _wait_for(self, what: str, timeout: float) -> Wait:
+        return NetworkWait(self._env, timeout, what)
+
+    def _follow(self) -> None:
+        __tracebackhide__ = True
+        with self._sdk_blocks.paused():
+            self._ask({"follow": {"may_crash": sorted(self._may_crash | self._killed)}})
 
     def _wait(self, words: Iterable[object], timeout: Duration | None, what: str = "") -> Any:
         __tracebackhide__ = True
         limit = seconds(self._pipe, self.timeout if timeout is None else timeout)
         self._command_env = env = for_waiting(self._env, limit, self._may_crash | self._killed)
         with self._sdk_blocks.paused():
-            line = ["--json", *words]
-            return json.loads(self._commands.call(line, env, timeout=limit, awaited=lambda: what or awaited(self._env)))
+            return json.loads(self._commands.call(["--json", *words], env, wait=NetworkWait(self._env, limit, what)))
 
     def _call(self, words: Iterable[object]) -> str:
         """Runs a command that waits for no neuron."""
@@ -339,6 +370,16 @@ class Network(GovernanceQueries, AnyNetwork):
         # A revert needs all nodes, and only those. A neuron that starts must find the reverted chain.
         bring_back([name for name in lost if name in self._nodes])
         self.remove(*(name for name in now if name not in saved.states))
+        # The SDK remembers nonces and the hashes of blocks, which the revert takes back.
+        dead = self.crashed()
+        running = (name for name, state in saved.states.items() if state == "running" and name in saved.neurons)
+        stale = [name for name in running if name in dead or saved.neurons[name].get("sdk")]
+        if alive := [name for name in stale if now[name] in ("running", "paused")]:
+            self.run("kill", *alive)
         self.revert(SHARED)
         self._neurons, self._may_crash, self._killed = dict(saved.neurons), set(saved.may_crash), set()
-        bring_back(name for name in lost if name not in self._nodes)
+        bring_back(name for name in lost if name not in self._nodes and name not in stale)
+        # As at the start, a validator's first round finds the miners.
+        for role in ("miner", "validator"):
+            if names := [name for name in stale if saved.neurons[name]["role"] == role]:
+                self.restart(*names)

@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import json
+import math
 import os
 import signal
 import subprocess
 import sys
-from collections.abc import Callable, Iterable, Mapping
+import time
+from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from functools import cache
 from importlib import metadata
@@ -15,6 +17,11 @@ from typing import Any, NamedTuple
 
 # How long a command may take to end after its timeout.
 STOP_SECONDS = 20
+
+# How often a long wait says what it waits for, in seconds.
+NOTICE_SECONDS = 10
+
+RAISE_TIMEOUT = "To wait longer, pass a higher `timeout=`, or set `net.timeout`."
 
 
 class TaonetError(Exception):
@@ -55,6 +62,8 @@ class Finished(NamedTuple):
             error = answer["error"] if check and self.code else answer.get("error")
         except (ValueError, LookupError, TypeError, AttributeError):
             sentence = (self.stdout + self.stderr).strip() or f"{program()} has ended with the code {self.code}"
+            if sentence.startswith(("{", "[")):
+                sentence = f"the command has ended with the code {self.code}, and with this result:\n{sentence}"
             raise TaonetError("CommandFailed", sentence) from None
         print(self.stderr, end="", file=sys.stderr)
         if error:
@@ -62,9 +71,30 @@ class Finished(NamedTuple):
         return self.stdout
 
 
-def timed_out(seconds: float, awaited: str) -> TaonetError:
-    remedy = "Read the logs, or raise the timeout. With wait=False, blocks and epochs wait for no neuron."
-    return TaonetError("Timeout", f"after {seconds:g} s, the network still waits for {awaited}", remedy)
+class Wait:
+    """The time of one wait. This class knows nothing about its cause."""
+
+    def __init__(self, timeout: float | None = None, what: str = "") -> None:
+        self.timeout, self.what, self._started, self._notices = timeout, what, time.monotonic(), 1
+
+    def left(self) -> float:
+        """The seconds until the next call. Raises the error of the timeout, or says what the wait is for."""
+        __tracebackhide__ = True
+        elapsed = time.monotonic() - self._started
+        if self.timeout is not None and elapsed >= self.timeout:
+            raise self.timed_out(self.timeout)
+        if elapsed >= self._notices * NOTICE_SECONDS:
+            self.notice(elapsed)
+            self._notices = int((time.monotonic() - self._started) // NOTICE_SECONDS) + 1
+        until = min(self._notices * NOTICE_SECONDS, math.inf if self.timeout is None else self.timeout)
+        return max(0, self._started + until - time.monotonic())
+
+    def notice(self, elapsed: float) -> None:
+        """Tells the user what the wait is for."""
+
+    def timed_out(self, timeout: float) -> TaonetError:
+        sentence = f"after {timeout:g} s, the test still waits for {self.what or 'its command'}"
+        return TaonetError("Timeout", sentence, RAISE_TIMEOUT)
 
 
 def call(
@@ -72,26 +102,27 @@ def call(
     env: Mapping[str, str] | None = None,
     *,
     check: bool = True,
-    timeout: float | None = None,
-    awaited: Callable[[], str] = lambda: "its command",
+    wait: Wait | None = None,
 ) -> str:
     """Returns what a command prints, and passes its notes on to stderr.
 
-    Without `check`, a result in JSON counts whatever the exit code is. `awaited` explains a timeout.
+    Without `check`, a result in JSON counts whatever the exit code is.
     """
     __tracebackhide__ = True
     line = [program(), *map(str, words)]
-    pipe = subprocess.PIPE
+    pipe, wait = subprocess.PIPE, wait or Wait()
     with subprocess.Popen(line, env=env, stdin=subprocess.DEVNULL, stdout=pipe, stderr=pipe, encoding="utf-8") as child:
         try:
-            stdout, stderr = child.communicate(timeout=timeout)
-        except subprocess.TimeoutExpired:
-            error = timed_out(timeout or 0, awaited())
+            while True:
+                with suppress(subprocess.TimeoutExpired):
+                    stdout, stderr = child.communicate(timeout=wait.left())
+                    break
+        except TaonetError:
             # After this signal a command cleans up: `dev` restores the way in which blocks are made.
             child.send_signal(signal.SIGINT)
             with suppress(subprocess.TimeoutExpired):
                 child.communicate(timeout=STOP_SECONDS)
-            raise error from None
+            raise
         finally:
             child.kill()
     return Finished(child.returncode, stdout, stderr).result(check)

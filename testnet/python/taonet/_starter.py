@@ -12,13 +12,13 @@ from pathlib import Path
 from typing import Any
 
 from ._audit import Auditor
-from ._awaited import awaited
+from ._awaited import NetworkWait
 from ._commands import Commands
 from ._description import Function, Market, Source, describe, drop_functions, invalid, locate, with_market
 from ._home import temporary_home
 from ._network import SHARED, Network, for_waiting
 from ._pipe import Pipe
-from ._program import TaonetError, call
+from ._program import call
 from ._shim import shim_for
 from ._sim import Sim
 from ._units import Duration, Value, seconds
@@ -27,6 +27,9 @@ from ._units import Duration, Value, seconds
 OF_GENESIS = re.compile(
     r"(network|account)\b|subnet\.[^.]+\.(params|tempo|tao|alpha|owner|started|shares_per_unit|.+\.(stake|root)$)"
 )
+
+# The variables of taonet that a network gets from the user's shell.
+PASSED_ON = ("TAONET_LOG", "TAONET_MAX_SLEEP", "TAONET_NEURON_TIMEOUT")
 
 
 class Taonet(Auditor):
@@ -65,6 +68,7 @@ class Taonet(Auditor):
         may_crash: Iterable[str] = (),
         timeout: Duration | None = None,
         sync: bool = False,
+        max_sleep: Duration | None = None,
     ) -> Network:
         """Starts the network of a file or a dict, or the built-in one, and waits until all its programs work.
 
@@ -79,6 +83,7 @@ class Taonet(Auditor):
         and `market` the sellers. `params` and `runtime` are refused.
         `may_crash` is that of `AnyNetwork`, for neurons that may crash already during the start.
         With `sync`, nodes wait for the disk, as those of a network that must survive a power cut do.
+        `max_sleep` shortens the longer sleeps of your Python programs to this time.
         """
         __tracebackhide__ = True
         overrides = with_market(overrides, market)
@@ -87,11 +92,16 @@ class Taonet(Auditor):
         if file is None and (params or overrides):
             raise invalid("the built-in network has no description to change", "Pass a file or a dict.")
         # Variables of the user's shell could name another network.
-        own = {key: value for key, value in os.environ.items() if key == "TAONET_LOG" or not key.startswith("TAONET_")}
+        own = {key: value for key, value in os.environ.items() if key in PASSED_ON or not key.startswith("TAONET_")}
+        # The network's own home is temporary.
+        home = Path(os.environ.get("TAONET_HOME") or os.path.expanduser("~/.taonet"))
+        own["TAONET_KEPT_LOGS"] = str(home.absolute() / "logs")
         # `python3` in a command is the Python of this test, also if its environment is not activated.
         own["PATH"] = os.pathsep.join([os.path.dirname(sys.executable), *os.get_exec_path()])
         own = self._cleanup.enter_context(temporary_home(own | dict(env or {})))
         pipe = self._cleanup.enter_context(closing(Pipe(own)))
+        if max_sleep is not None:
+            own["TAONET_MAX_SLEEP"] = f"{(seconds(pipe, max_sleep) or 0) * 1000:.0f}ms"
         commands = self._cleanup.enter_context(closing(Commands()))
         commands.prepare(for_waiting(own, None, []))
         words: list[object] = ["--json", "up", "--detach", "--sdk-port", 0, "--blocks", blocks, *options]
@@ -110,7 +120,7 @@ class Taonet(Auditor):
             if isinstance(file, (str, os.PathLike)):
                 words += ["--setup", locate(folder, file)]
                 folder = locate(folder, file).parent
-        record = start(words, for_waiting(own, limit, may_crash), limit)
+        record = json.loads(call(words, for_waiting(own, limit, may_crash), wait=NetworkWait(own, limit)))["network"]
         # A scenario's programs start beside the network file that it names.
         folders = (Path(one["workdir"]) for one in record["neurons"] if one["program"] and file is not None)
         network = Network(record, own, next(folders, folder))
@@ -147,18 +157,6 @@ class Taonet(Auditor):
         for number, sim in enumerate(self._sims):
             (sim.revert if number < self._saved_sims else sim.checkpoint)(SHARED)
         self._saved_sims = len(self._sims)
-
-
-def start(words: list[object], env: Mapping[str, str], timeout: float | None) -> Any:
-    """Runs `taonet up`, and returns the network's record."""
-    __tracebackhide__ = True
-    try:
-        return json.loads(call(words, env, timeout=timeout, awaited=lambda: awaited(env)))["network"]
-    except TaonetError as error:
-        # The kept logs end with the temporary home, so no line may point to them.
-        logs = os.path.join(env["TAONET_HOME"], "logs", "")
-        sentence = "\n".join(line for line in error.sentence.split("\n") if logs not in line)
-        raise TaonetError(error.name, sentence, error.remedy) from None
 
 
 def check_saved(params: Mapping[str, Value] | None, overrides: Mapping[str, Any]) -> None:

@@ -2,18 +2,22 @@
 
 Rules:
 1. The networks of a test end with it. Those of a module end with the module, and are reverted between its tests.
-2. A test fails if one of its neurons has ended by itself, unless the test has said that it may crash.
+2. A test fails if one of its neurons has crashed, unless the test has said that it may.
 3. The report of a failed test has the last lines of every process.
-4. Every run of pytest loads this file, also in other projects. So only the fixtures may need pytest 7.
+4. A long wait says what it waits for on the terminal, although pytest captures the output of a test.
+5. Every run of pytest loads this file, also in other projects. So only the fixtures may need pytest 7.
 """
 
 from __future__ import annotations
 
+import sys
 from collections.abc import Generator, Iterator
+from contextlib import contextmanager, nullcontext
 from typing import Any
 
 import pytest
 
+from ._awaited import SPEAKERS
 from ._network import Network
 from ._program import TaonetError
 from ._starter import Taonet
@@ -24,11 +28,23 @@ if _HAS_STASH:
     SHARED = pytest.StashKey[list[Network]]()
 
 
-def _starter(request: pytest.FixtureRequest) -> Taonet:
+@contextmanager
+def _starter(request: pytest.FixtureRequest) -> Iterator[Taonet]:
     if not _HAS_STASH:
         cause = f"taonet needs pytest 7 or newer, and this is {pytest.__version__}"
         pytest.fail(f"{cause}; try: pip install --upgrade pytest", pytrace=False)
-    return Taonet(request.path.parent)
+    capture = request.config.pluginmanager.getplugin("capturemanager")
+
+    def speak(line: str) -> None:
+        with capture.global_and_fixture_disabled() if capture else nullcontext():
+            print(f"\n{line}", file=sys.stderr, flush=True)
+
+    SPEAKERS.append(speak)
+    try:
+        with Taonet(request.path.parent) as starter:
+            yield starter
+    finally:
+        SPEAKERS.remove(speak)
 
 
 @pytest.fixture

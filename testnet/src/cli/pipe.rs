@@ -11,6 +11,7 @@ pub(super) mod command_lines;
 mod extras;
 mod functions;
 mod node;
+mod programs;
 mod reads;
 mod report;
 mod results;
@@ -30,6 +31,7 @@ use super::{
     },
     output::{Outcome, system},
 };
+use crate::network::blocks::follow::Follower;
 use clap::{ArgMatches, Args, Command, CommandFactory, parser::ValueSource};
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -88,6 +90,8 @@ enum Request {
     Next { netuid: u16, height: Option<u64> },
     /// What to do about a transaction that failed on a node.
     Advice { height: u64, id: String },
+    /// Asks about the programs of the network in a folder.
+    Programs { dir: PathBuf, ask: programs::Ask },
     /// Reads the chain.
     Get(reads::Get),
     /// The HTML report of the blocks so far.
@@ -100,13 +104,15 @@ struct Pipe {
     names: Names,
     node: node::Node,
     sim: Option<sim::Simulation>,
+    follower: Follower,
     /// The command line. It is built for the first transaction.
     grammar: Option<(Vec<ChainCommand>, Command)>,
 }
 
 /// Answers requests until the input ends.
 pub(super) fn run(names: &Names) -> Outcome {
-    let mut pipe = Pipe { names: names.clone(), node: node::Node::new(names), sim: None, grammar: None };
+    let (node, follower) = (node::Node::new(names), Follower::default());
+    let mut pipe = Pipe { names: names.clone(), node, sim: None, follower, grammar: None };
     while let Some(line) = read_line()? {
         let request = serde_json::from_slice(&line).map_err(|error| {
             let remedy =
@@ -181,6 +187,7 @@ impl Pipe {
             (Request::Advice { height, id }, _) => {
                 self.node.advice(height, &Hash::from_hex(&id).unwrap_or_default())
             }
+            (Request::Programs { dir, ask }, _) => ask.answer(&dir, &mut self.follower),
             (Request::Get(get), Some(sim)) => get.from(sim, &self.names),
             (Request::Get(get), None) => self.node.get(&get),
             (Request::Report { about }, Some(sim)) => Ok(sim.report(about).map_err(of_harness)?.into()),

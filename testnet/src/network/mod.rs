@@ -71,12 +71,12 @@ pub use remote::{hosts, kubernetes};
 pub use stored::{record, state};
 
 use crate::screen::Screen;
-use blocks::{pace, time::TimeControl};
+use blocks::{awaited, forbidden, pace, time::TimeControl};
 use links::Faults;
 use node::{Node, failure, system_failure};
 use plan::Preset;
 use process::{OwnerLock, Process};
-use programs::{failure, serving, start_order, wallet};
+use programs::{failure, serving, sleeps, start_order, wallet};
 use record::{Home, NeuronRecord, NodeRecord, Record};
 use std::{
     fs,
@@ -187,6 +187,7 @@ impl Running {
             let attempt = wallet::Attempt::begin();
             let mut network = Running::start_nodes(new, screen).await?;
             nodes_agree(screen);
+            sleeps::store(&network.record, options.setup.as_ref())?;
             if !options.held {
                 blocks::sales::start(&network.record, options.setup.as_ref())?;
             }
@@ -212,8 +213,14 @@ impl Running {
             screen.status(" waiting until all miners and validators work");
             let since = Some(network.agreement.height);
             let serving = serving::serving_since(&network.nodes[0], &network.record, since, held_back);
-            match network.with_early_blocks(options, serving).await {
-                Ok(()) => return Ok(network),
+            let serving = network.with_early_blocks(options, serving);
+            match awaited::saying(&network.record, screen, serving).await {
+                Ok(()) => {
+                    let warnings = forbidden::warnings(&network.nodes[0].client, &network.record).await?;
+                    screen.end_status();
+                    warnings.iter().for_each(|one| Screen::new(false).line(format!("warning: {one}")));
+                    return Ok(network);
+                }
                 Err(error) if error.name == wallet::OPENED_WALLET && attempt.has_learned() => {
                     screen.line(format!(
                         " {}; starting again with sr25519 keys (`sdk = true` saves this)\n",

@@ -5,7 +5,7 @@
 //! 2. The command fails immediately if the neuron that it waits for has ended. When waiting for an epoch, the command
 //!    fails if any neuron has ended, unless it has finished or `taonet kill` ended it. However, if a neuron's program
 //!    started the command, no neurons are checked during the wait for an epoch. A neuron that is being restarted does
-//!    not count as ended.
+//!    not count as ended, but one that is dead after a traceback does.
 //! 3. After `--timeout` seconds the command fails with the error `Timeout`. It fails earlier if no block can come
 //!    for another reason than a partition.
 //! 4. If `--rpc` names a node that has not started yet, the command waits for the node. This wait counts toward
@@ -22,7 +22,14 @@ use crate::{
         networks::stalled,
         output::{CliError, Outcome, Output, block_on},
     },
-    network::{programs::serving, record::NeuronRecord},
+    network::{
+        blocks::awaited::Awaited,
+        programs::{
+            failure::{keep_logs, of_program},
+            serving, trouble,
+        },
+        record::{NeuronRecord, Record},
+    },
     screen::Screen,
 };
 use clap::{Args, Subcommand};
@@ -113,7 +120,15 @@ impl Wait {
                     return Err(serving::has_ended(one).into());
                 }
                 if started.elapsed() >= self.timeout {
-                    return Err(self.too_late(&client).await);
+                    return Err(self.too_late(&client, record.as_ref()).await);
+                }
+                let mut neurons = record.iter().flat_map(|record| &record.neurons);
+                let left = self.timeout.saturating_sub(started.elapsed());
+                let is_lost = |one: &&NeuronRecord| trouble::of(one).is_some_and(|one| one.outlasts(left));
+                if let Some(one) = neurons.find(|one| name.is_some() && counts(one)).filter(is_lost) {
+                    return Err(of_program(one, format!("it is of no use to wait for {}", self.goal.text()))
+                        .error
+                        .into());
                 }
                 screen.long_progress(&format!(
                     " waiting for {} · {:.0} s",
@@ -146,15 +161,21 @@ impl Wait {
         }
     }
 
-    async fn too_late(&self, client: &Client) -> CliError {
+    async fn too_late(&self, client: &Client, record: Option<&Record>) -> CliError {
         let remedy = match client.control().await.map(|control| control.production()) {
             Ok(Production::Manual | Production::Instant) => {
-                "Blocks are made only on request: taonet dev warp --epochs 1 --with-neurons"
+                "Blocks are made only on request: taonet dev warp --epochs 1 --with-neurons. \
+                 To wait longer, use --timeout."
             }
             _ => "See `taonet status` and `taonet logs`, or wait longer with --timeout.",
         };
-        let sentence =
+        let mut sentence =
             format!("timed out after {} s waiting for {}", self.timeout.as_secs_f64(), self.goal.text());
+        // A program's own wait needs no diagnosis of that program.
+        if let Some(record) = record.filter(|_| self.goal.neuron().is_some() && keys::of_neuron().is_none()) {
+            let (diagnosis, _) = Awaited::of(record).await.diagnosis();
+            sentence = format!("{sentence}\n{diagnosis}\n  {}", keep_logs(record));
+        }
         ApiError::new(Code::LimitExceeded, "Timeout", sentence, remedy).into()
     }
 }

@@ -21,7 +21,7 @@ use crate::{
         neurons::VALIDATOR,
         node::{self, Node},
         plan,
-        programs::serving::{EPOCHS_TO_WEIGHTS, parameter},
+        programs::{on_chain::parameter, serving::EPOCHS_TO_WEIGHTS},
         stored::record::{AccountRecord, NeuronRecord, Record},
     },
     screen::Screen,

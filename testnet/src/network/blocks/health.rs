@@ -15,8 +15,9 @@ use super::held::{Held, mode_name};
 use crate::network::{
     links::Quorum,
     node::NodeState,
+    programs::serving,
     stored::{
-        record::{NodeRecord, Record},
+        record::{NeuronRecord, NodeRecord, Record},
         seats::Vacancy,
     },
 };
@@ -115,6 +116,8 @@ impl Health {
         }
         let neurons = self.record.neurons.iter();
         verdict.problems.extend(neurons.filter_map(|neuron| recorded::neuron_problem(neuron, &self.seen)));
+        let is_well = |neuron: &&NeuronRecord| recorded::neuron_problem(neuron, &self.seen).is_none();
+        verdict.notes.extend(self.record.neurons.iter().filter(is_well).filter_map(serving::warning));
         (self.seen, verdict)
     }
 

@@ -12,19 +12,29 @@
 //!    tempo and the rate limit have passed since its last weights.
 //! 5. If an epoch will wait for weights, they are also due in the last [`LAST_BLOCKS`] blocks before it, because a
 //!    program may need new blocks to notice the epoch.
+//! 6. For a caller that waits for no weights (`follow.rs`), rule 4 applies to every custom validator, and a commit that
+//!    it has yet to reveal is due too. A block comes after [`LONGEST_PAUSE`] at the latest. It takes that long while a
+//!    validator computes whose weights are due, so that a transaction does not expire while it is being signed.
 
 use super::{
+    forbidden::RATE_LIMIT,
     time::TimeControl,
-    waiting::{before_block, has_submitted, metagraph},
+    waiting::{before_block, has_submitted},
 };
-use crate::network::{
-    neurons::VALIDATOR,
-    node::{NodeState, request_failure},
-    programs::serving::parameter,
-    stored::record::{NeuronRecord, Record},
+use crate::{
+    network::{
+        neurons::VALIDATOR,
+        node::{NodeState, request_failure},
+        programs::{
+            on_chain::{metagraph, parameter},
+            serving::warning,
+        },
+        stored::record::{NeuronRecord, Record},
+    },
+    screen::Screen,
 };
 use std::{
-    collections::{BTreeMap, VecDeque},
+    collections::{BTreeMap, BTreeSet, VecDeque},
     future::pending,
     time::Duration,
 };
@@ -44,6 +54,9 @@ const QUIET: Duration = Duration::from_millis(250);
 /// eight blocks.
 const BATCH: u64 = 4;
 
+/// See rule 6.
+const LONGEST_PAUSE: Duration = Duration::from_secs(1);
+
 /// The shortest time for a block, and how often the neurons are checked.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
@@ -57,6 +70,8 @@ pub(crate) fn has_sdk_programs(record: &Record) -> bool {
 pub(crate) struct Pace {
     /// Whether rule 5 applies.
     epochs_wait: bool,
+    /// Whether rule 6 applies.
+    follows: bool,
     /// The rate limit for weights, by netuid.
     rate_limits: BTreeMap<u16, u64>,
     /// The processor time of each validator at recent moments, by name.
@@ -69,6 +84,11 @@ impl Pace {
         Pace { epochs_wait: true, ..Pace::default() }
     }
 
+    /// The pace for a caller that waits for no weights.
+    pub(crate) fn following() -> Pace {
+        Pace { follows: true, ..Pace::default() }
+    }
+
     /// Waits until the next block may come. Returns how many blocks may come early; 0 after a slot.
     pub(crate) async fn wait(&mut self, client: &Client, record: &Record) -> Result<u64, ApiError> {
         // Each neuron that may need time, and how many blocks may pass while it sleeps.
@@ -76,13 +96,20 @@ impl Pace {
         let running = record.neurons.iter().filter(|one| NodeState::of(one.process) == NodeState::Running);
         for neuron in running {
             if neuron.role == VALIDATOR {
-                let of_sdk = neuron.sdk == Some(true);
-                needs.push((neuron, if of_sdk { self.until_due(client, neuron).await? } else { 0 }));
+                let may_sleep = neuron.sdk == Some(true) || self.follows && neuron.program.is_some();
+                needs.push((neuron, if may_sleep { self.until_due(client, neuron).await? } else { 0 }));
             } else if neuron.is_awaited() && client.account(&neuron.account()?).await?.nonce == 0 {
                 needs.push((neuron, 0));
             }
         }
-        'poll: while started.elapsed() < Duration::from_millis(record.slot_ms) {
+        let slot = Duration::from_millis(record.slot_ms);
+        let slot = if self.follows { slot.min(LONGEST_PAUSE) } else { slot };
+        'poll: loop {
+            let is_signing =
+                self.follows && self.due_one_computes(&needs) && started.elapsed() < LONGEST_PAUSE;
+            if started.elapsed() >= slot && !is_signing {
+                return Ok(0);
+            }
             sleep(POLL_INTERVAL).await;
             let mut blocks = BATCH;
             for (neuron, spare) in &needs {
@@ -96,7 +123,13 @@ impl Pace {
             }
             return Ok(blocks);
         }
-        Ok(0)
+    }
+
+    fn due_one_computes(&mut self, needs: &[(&NeuronRecord, u64)]) -> bool {
+        let due =
+            needs.iter().filter(|(one, spare)| *spare == 0 && one.role == VALIDATOR && one.program.is_some());
+        // Other systems do not tell who computes. Each validator must be looked at, to keep its history.
+        cfg!(target_os = "linux") && due.filter(|(one, _)| self.computes(one)).count() > 0
     }
 
     async fn until_due(&mut self, client: &Client, validator: &NeuronRecord) -> Result<u64, ApiError> {
@@ -104,9 +137,13 @@ impl Pace {
         let Some(metagraph) = metagraph(client, netuid).await? else { return Ok(BATCH) };
         let on_chain = metagraph.neurons.iter().find(|one| one.hotkey == validator.hotkey);
         let Some((subnet, on_chain)) = metagraph.subnet.as_ref().zip(on_chain) else { return Ok(BATCH) };
-        let rate_limit = match self.rate_limits.get(&netuid) {
+        if self.follows && !client.commits(netuid, 0, Some(&validator.account()?)).await?.by_hash.is_empty() {
+            return Ok(0);
+        }
+        // The caller of rule 6 may change a parameter between two blocks.
+        let rate_limit = match self.rate_limits.get(&netuid).filter(|_| !self.follows) {
             Some(known) => *known,
-            None => parameter(client, netuid, "weights_set_rate_limit").await?,
+            None => parameter(client, netuid, RATE_LIMIT).await?,
         };
         self.rate_limits.insert(netuid, rate_limit);
         Ok(until_due(subnet, on_chain, rate_limit, self.epochs_wait))
@@ -179,12 +216,20 @@ impl TimeControl {
         let (mut mined, mut record) = (Mined::default(), record.clone());
         let mut pace = (blocks > LAST_BLOCKS && has_sdk_programs(&record)).then(Pace::before_waiting_epochs);
         let slot = Duration::from_millis(if pace.is_some() { 0 } else { record.slot_ms });
+        let mut said = BTreeSet::new();
         for blocks in 1..=blocks {
             if let Some(pace) = &mut pace {
                 record.find_restarted();
                 pace.wait(self.client(), &record).await.map_err(request_failure)?;
             }
-            before_block(self.client(), &mut record, Some(slot), |text| progress(&mined, Some(text))).await?;
+            let waited =
+                before_block(self.client(), &mut record, Some(slot), |text| progress(&mined, Some(text)));
+            for text in waited.await?.into_iter().chain(record.neurons.iter().filter_map(warning)) {
+                // The numbers in a warning may change from block to block.
+                if said.insert(text.replace(|one: char| one.is_ascii_digit(), "")) {
+                    Screen::new(false).line(format!("warning: {text}"));
+                }
+            }
             super::sales::before_block(&record).await?;
             mined = Mined {
                 blocks,

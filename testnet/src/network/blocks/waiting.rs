@@ -5,46 +5,57 @@
 //!    run, a sleeping validator of the official SDK is left out (`pace.rs`).
 //! 2. The last block before an epoch waits until every custom validator has submitted weights for that epoch. A
 //!    scenario waits only for a validator's first weights. Later weights might never arrive, because the scenario may
-//!    cut links.
+//!    cut links. No block waits for weights that the chain would refuse (`forbidden.rs`), or for a neuron
+//!    that a fault of its connection keeps from sending.
 //! 3. If a custom miner has been registered for at least [`BLOCKS_TO_SERVE`] blocks, a block waits until the miner has
 //!    submitted its axon, or any other first transaction.
 //! 4. No block waits for a neuron that is paused, was killed, has finished, or has crashed as `TAONET_MAY_CRASH`
 //!    allows. If a neuron has ended in another way, mining fails. Other commands may pause, kill and restart neurons
 //!    while a block waits.
+//! 5. Mining also fails if a program's loop has ended after a traceback, or if a block waits for a program that will
+//!    not wake in time after one (`programs/trouble.rs`).
 
+use super::forbidden;
 use crate::network::{
+    neuron_links,
     neurons::VALIDATOR,
     node::{NodeState, request_failure},
     programs::{
-        failure::of_program,
+        failure::with_kept_logs,
+        on_chain::metagraph,
         serving::{
-            BLOCKS_TO_SERVE, finished_early, has_crashed_as_declared, lack, none_ended, serving_timeout,
+            BLOCKS_TO_SERVE, finished_early, give_up, has_crashed_as_declared, lack, none_ended,
+            serving_timeout,
         },
         wallet,
     },
     stored::record::{NeuronRecord, Record},
 };
 use std::{collections::BTreeMap, time::Duration};
-use taonet_chain::{AccountId, Code};
+use taonet_chain::AccountId;
 use taonet_node::{ApiError, client::Client, proto::Metagraph};
 use tokio::time::{Instant, sleep};
 
 /// How often the mempool is polled. The API has no stream of pending transactions.
 const MEMPOOL_INTERVAL: Duration = Duration::from_millis(10);
 
-/// Waits until the next block may be made. `slot` is the limit of rule 1. A scenario passes `None`, because each of its
+/// How often a block that waits for weights asks again whether the chain forbids them.
+const RULES_INTERVAL: Duration = Duration::from_millis(500);
+
+/// Waits until the next block may be made. Returns a sentence for each neuron that it had to leave out.
+/// `slot` is the limit of rule 1. A scenario passes `None`, because each of its
 /// blocks takes its own time.
 pub(crate) async fn before_block(
     client: &Client,
     record: &mut Record,
     slot: Option<Duration>,
     mut waiting: impl FnMut(&str),
-) -> Result<(), ApiError> {
+) -> Result<Vec<String>, ApiError> {
     let (started, patience, in_scenario) = (Instant::now(), serving_timeout()?, slot.is_none());
     let is_excused = |one: &NeuronRecord| {
         one.is_killed() || has_crashed_as_declared(one) || NodeState::of(one.process) == NodeState::Paused
     };
-    let mut metagraphs = BTreeMap::new();
+    let (mut metagraphs, mut left_out) = (BTreeMap::new(), Vec::new());
     for (index, neuron) in record.neurons.clone().iter().enumerate().filter(|(_, one)| one.is_awaited()) {
         // If the subnet was dissolved, there is no metagraph and nothing to wait for.
         if neuron.program.is_some() && !metagraphs.contains_key(&neuron.netuid) {
@@ -56,11 +67,19 @@ pub(crate) async fn before_block(
         if missing.is_some() && has_done_its_part(client, neuron).await.map_err(request_failure)? {
             missing = None;
         }
-        let is_awaited = || missing.is_some() || neuron.role == VALIDATOR && Some(started.elapsed()) < slot;
-        while is_awaited() && !is_excused(&record.neurons[index]) {
+        let (is_validator, mut ask_at) = (neuron.role == VALIDATOR, Instant::now());
+        while (missing.is_some() || is_validator && Some(started.elapsed()) < slot)
+            && !is_excused(&record.neurons[index])
+        {
             let is_finished = neuron.is_finished();
             if has_submitted(client, neuron).await.map_err(request_failure)? {
                 break;
+            }
+            if missing.is_some() && Instant::now() >= ask_at {
+                ask_at = Instant::now() + RULES_INTERVAL;
+                let reason = excuse(client, record, neuron, metagraph).await.map_err(request_failure)?;
+                missing = missing.filter(|_| reason.is_none());
+                left_out.extend(reason);
             }
             check(record, in_scenario).await?;
             if is_finished {
@@ -70,25 +89,30 @@ pub(crate) async fn before_block(
                 break;
             }
             if let Some(missing) = missing {
-                if started.elapsed() > patience {
-                    let check =
-                        format!("it has {missing} after {patience:?}, so the next block cannot be made");
-                    return Err(of_program(neuron, check).error);
+                if let Some(failure) = give_up(&record.neurons[index], missing, started, patience) {
+                    return Err(with_kept_logs(record, failure.error));
                 }
                 waiting(&format!(" waiting for {}, which has {missing}", neuron.name));
             }
             sleep(MEMPOOL_INTERVAL).await;
         }
     }
-    check(record, in_scenario).await
+    check(record, in_scenario).await.map(|()| left_out)
 }
 
-/// The metagraph of a subnet; `None` if the subnet was dissolved.
-pub(super) async fn metagraph(client: &Client, netuid: u16) -> Result<Option<Metagraph>, ApiError> {
-    match client.metagraph(netuid).await {
-        Err(error) if error.code == Code::SubnetNotExists => Ok(None),
-        answer => answer.map(Some),
+/// Why the neuron cannot send what a block waits for: it has a fault, or the chain forbids its weights.
+async fn excuse(
+    client: &Client,
+    record: &Record,
+    neuron: &NeuronRecord,
+    metagraph: Option<&Metagraph>,
+) -> Result<Option<String>, ApiError> {
+    let epoch = metagraph.and_then(|one| one.subnet.as_ref()).map_or(0, |subnet| subnet.last_epoch_block);
+    if neuron_links::is_excused(record, neuron, epoch).await {
+        return Ok(Some(format!("not waiting for {}, because its connection has a fault", neuron.name)));
     }
+    let refusal = if neuron.role == VALIDATOR { forbidden::why(client, neuron).await? } else { None };
+    Ok(refusal.map(|refusal| forbidden::not_awaited(neuron, &refusal)))
 }
 
 /// Rule 4. A scenario also fails if a program has opened a wallet with the wrong keys, and then starts again.

@@ -4,7 +4,7 @@
 //! 1. Neurons are matched by name and role. They keep their keys, because the chain knows them by those.
 //! 2. The file decides what a neuron runs: a command, or a built-in policy with its questions.
 
-use super::sdk;
+use super::{imports, sdk};
 use crate::network::{
     Options, neurons,
     process::Ports,
@@ -81,7 +81,15 @@ fn with_work_of(old: &NeuronRecord, new: &NeuronRecord) -> Result<NeuronRecord, 
     if is_built_in && old.sdk == Some(true) {
         return Err(format!("{name} is registered with keys of the SDK, which a built-in neuron cannot use"));
     }
-    if new.sdk == Some(true) && old.sdk != Some(true) && !new.is_idle() {
+    // A program with the SDK in another file may never open its wallet, and a stored network may have run it so.
+    let may_do_without = |command: &String| {
+        !imports::directly(command, &new.workdir) && imports::indirectly(command, &new.workdir)
+    };
+    if new.sdk == Some(true)
+        && old.sdk != Some(true)
+        && !new.is_idle()
+        && !new.program.iter().any(may_do_without)
+    {
         return Err(format!(
             "the program of {name} uses the SDK, but {name} is registered with ed25519 keys"
         ));

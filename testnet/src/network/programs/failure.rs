@@ -2,17 +2,17 @@
 //!
 //! Rules:
 //! 1. The error shows the neuron's refused transactions, which the nodes have logged ([`refusals`]).
-//! 2. It shows the last Python traceback of the program's latest run. If there is none, it shows the last lines.
-//! 3. A network that fails to start is removed, but its logs are kept in `logs/ID` beside the networks. Only the logs
-//!    of the last [`KEPT`] failures stay.
+//! 2. It shows the last traceback of the program's latest run. If there is none, it shows the last lines.
+//! 3. A network that fails to start is removed, but its logs are kept in `logs/ID` beside the networks. So are those
+//!    after a timeout. Only the logs of the last [`KEPT`] failures stay.
 
-use super::{sdk, wallet, wrapper::ENDED};
+use super::{sdk, traceback, trouble, wallet, wrapper::ENDED};
 use crate::network::{
     node::{failure, tail},
     stored::record::{NeuronRecord, OPENED, Record},
 };
 use std::{
-    fmt,
+    env, fmt,
     fs::{self, DirBuilder},
     io,
     os::unix::fs::DirBuilderExt,
@@ -22,6 +22,11 @@ use taonet_node::{ApiError, refusals};
 
 /// The number of failed starts whose logs are kept.
 const KEPT: usize = 10;
+
+const KEPT_IN: &str = "the logs are kept in";
+
+/// The variable with another folder for them. The Python package sets it, because its networks have temporary homes.
+const KEPT_VARIABLE: &str = "TAONET_KEPT_LOGS";
 
 /// How many lines from the end of a log are searched.
 const SEARCHED_LINES: usize = 5_000;
@@ -47,7 +52,8 @@ impl From<ApiError> for Diagnosis {
 /// Builds the error for a neuron that failed a check. The remedy is addressed to the author of the neuron's program.
 pub(crate) fn of_program(neuron: &NeuronRecord, check: impl fmt::Display) -> Diagnosis {
     let (refused, log) = (refused(neuron), tail(&neuron.log, SEARCHED_LINES));
-    let mut text = check.to_string();
+    let trouble = trouble::of(neuron);
+    let mut text = trouble.iter().fold(check.to_string(), |text, trouble| format!("{text}; {trouble}"));
     let mut section = |title: &str, lines: &[String]| {
         if !lines.is_empty() {
             text = lines.iter().fold(format!("{text}\n  {title}:"), |text, line| text + "\n    " + line);
@@ -55,7 +61,10 @@ pub(crate) fn of_program(neuron: &NeuronRecord, check: impl fmt::Display) -> Dia
     };
     section("its refused transactions", last(&refused, SHOWN_REFUSALS));
     let run = latest_run(&log);
-    match traceback(run) {
+    // A program that goes on printing may have pushed the traceback out of reach.
+    let known =
+        trouble.as_ref().filter(|one| one.kind == trouble::Kind::Ended).map(|one| (&one.traceback[..], run));
+    match known.or_else(|| traceback::last(run)) {
         Some((traceback, after)) => {
             section("its last traceback", last(traceback, SHOWN_TRACEBACK));
             section("its last lines", last(after, 3));
@@ -118,16 +127,16 @@ fn latest_run(log: &[String]) -> &[String] {
     &log[earlier.map_or(0, |end| end + 1)..]
 }
 
-/// The last traceback with its exception, and the lines after it. The library `rich` draws a frame around a traceback.
-fn traceback(log: &[String]) -> Option<(&[String], &[String])> {
-    let from = &log[log.iter().rposition(|line| line.contains("Traceback (most recent call last)"))?..];
-    let is_frame = |line: &&String| line.starts_with([' ', '\t', '│', '╰']);
-    Some(from.split_at(from.len().min(from[1..].iter().take_while(is_frame).count() + 2)))
+/// The last traceback of a program's latest run; empty if there is none.
+#[allow(dead_code)]
+pub(crate) fn last_traceback(neuron: &NeuronRecord) -> Vec<String> {
+    let of_log = || Some(traceback::last(latest_run(&tail(&neuron.log, SEARCHED_LINES)))?.0.to_vec());
+    trouble::of(neuron).map(|one| one.traceback).or_else(of_log).unwrap_or_default()
 }
 
 /// Keeps the logs of a network that is about to be removed, and says in `error` where they are.
 pub(crate) fn with_kept_logs(record: &Record, mut error: ApiError) -> ApiError {
-    if error.name != wallet::OPENED_WALLET {
+    if error.name != wallet::OPENED_WALLET && !error.sentence.contains(KEPT_IN) {
         error.sentence += &format!("\n  {}", keep_logs(record));
     }
     error
@@ -136,13 +145,13 @@ pub(crate) fn with_kept_logs(record: &Record, mut error: ApiError) -> ApiError {
 /// Keeps the logs of a network (rule 3), and returns a sentence that says where.
 pub(crate) fn keep_logs(record: &Record) -> String {
     match copy_logs(record) {
-        Ok(folder) => format!("the logs are kept in {}", folder.display()),
+        Ok(folder) => format!("{KEPT_IN} {}", folder.display()),
         Err(error) => format!("the logs could not be kept: {error}"),
     }
 }
 
 fn copy_logs(record: &Record) -> io::Result<PathBuf> {
-    let all = record.dir.with_file_name("logs");
+    let all = env::var_os(KEPT_VARIABLE).map_or_else(|| record.dir.with_file_name("logs"), PathBuf::from);
     let folder = all.join(&record.id);
     DirBuilder::new().recursive(true).mode(0o700).create(&folder)?;
     for (name, _, log) in record.members().filter(|(.., log)| log.is_file()) {
@@ -168,7 +177,7 @@ mod tests {
         let head = "Traceback (most recent call last):";
         let found = |lines: &[&str]| {
             let log: Vec<String> = lines.iter().map(|line| (*line).to_owned()).collect();
-            traceback(latest_run(&log)).map(|(traceback, after)| (traceback.join("|"), after.len()))
+            traceback::last(latest_run(&log)).map(|(traceback, after)| (traceback.join("|"), after.len()))
         };
         let two = [head, "  File a", "KeyError: 1", head, "  File b", "OSError: 2", "noise", ENDED];
         assert_eq!(found(&two), Some((format!("{head}|  File b|OSError: 2"), 2)));

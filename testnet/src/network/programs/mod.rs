@@ -3,10 +3,15 @@
 pub(crate) mod assignment;
 pub(crate) mod ended;
 pub(crate) mod failure;
+mod imports;
+pub(crate) mod on_chain;
 pub(crate) mod sdk;
 pub(crate) mod serving;
 pub(crate) mod shim;
+pub(crate) mod sleeps;
 pub(crate) mod start_order;
+mod traceback;
+pub(crate) mod trouble;
 pub(crate) mod user_home;
 pub(crate) mod wallet;
 pub(crate) mod wrapper;

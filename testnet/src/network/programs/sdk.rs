@@ -6,9 +6,9 @@
 //! 2. A neuron normally has ed25519 keys. A program that uses the SDK gets sr25519 keys instead, derived from the same
 //!    URIs. The reason is that `Axon` and `Dendrite` accept only sr25519, and older SDK releases support no other key
 //!    type. In both cases, the genesis registers the keys that the neuron actually uses.
-//! 3. The description can declare `sdk = true` or `false`. Otherwise a neuron has the SDK's keys if its command names a
-//!    Python file that imports `bittensor`, or if the start does not wait for it. Any other program is *undecided*: it
-//!    gets them if it opens its wallet.
+//! 3. The description can declare `sdk = true` or `false`. Otherwise a neuron has the SDK's keys if its files import
+//!    `bittensor` (`imports.rs`), or if the start does not wait for it. Any other program is *undecided*: it gets them
+//!    if it opens its wallet.
 //! 4. The SDK derives an sr25519 key from `//Alice`, whereas `taonet` derives an ed25519 key. These keys have different
 //!    accounts, and the genesis gives both accounts the same balance. The other development URIs are treated in the
 //!    same way.
@@ -16,7 +16,7 @@
 //!    A scenario also omits the extra accounts of rule 4, so that real nodes and the simulator start with the same
 //!    issuance.
 
-use super::wallet;
+use super::{imports, wallet};
 use crate::network::{
     key::{self, account},
     neuron_links::ports::OwnLink,
@@ -32,22 +32,10 @@ pub(crate) const PORT: u16 = 9944;
 /// The address on which the programs listen.
 const LOCALHOST: &str = "127.0.0.1";
 
-/// Whether a command names a Python file that imports the SDK, as in `python miner.py` or `python -m neurons.miner`.
-fn imports_sdk(command: &str, folder: &Path) -> bool {
-    let imports = |line: &str| {
-        let line = line.trim_start();
-        line.starts_with("import bittensor") || line.starts_with("from bittensor")
-    };
-    let files = command.split_whitespace().flat_map(|word| [word.to_owned(), word.replace('.', "/") + ".py"]);
-    let texts = files
-        .filter(|file| file.ends_with(".py"))
-        .filter_map(|file| taonet_node::files::read(&folder.join(file)).ok());
-    texts.into_iter().any(|text| text.lines().any(imports))
-}
-
 /// `Some(true)` if a command is known to use the SDK.
 fn found(command: &str, folder: &Path) -> Option<bool> {
-    (wallet::is_opened_by(command, folder) || imports_sdk(command, folder)).then_some(true)
+    let ways = [wallet::is_opened_by, imports::directly, imports::indirectly];
+    ways.iter().any(|is_found| is_found(command, folder)).then_some(true)
 }
 
 /// What a description says about the keys of a neuron (rule 3).

@@ -1,11 +1,15 @@
 //! Waits until a network's neurons work, and notices those that end.
 
+pub use super::on_chain::open_axon;
+
 use super::{
     failure::{Diagnosis, of_program},
     start_order::HeldBack,
+    trouble::{self, Kind},
     wallet,
 };
 use crate::network::{
+    blocks::forbidden,
     neurons::VALIDATOR,
     node::{Node, request_failure},
     stored::record::{NeuronRecord, OPENED, Record},
@@ -13,18 +17,14 @@ use crate::network::{
 use std::{
     collections::{BTreeMap, BTreeSet},
     env,
-    net::SocketAddr,
     time::Duration,
 };
 use taonet_node::{
     ApiError, Client,
-    proto::{Metagraph, Neuron, Production},
+    proto::{Metagraph, Production},
 };
 use taonet_subnets::{neurons::MinerPolicy, values};
-use tokio::{
-    net::TcpStream,
-    time::{Instant, sleep, timeout},
-};
+use tokio::time::{Instant, sleep, timeout};
 
 /// How long a neuron may take to start working. The time of the blocks that the neuron needs is added.
 pub(crate) const SERVING_TIMEOUT: Duration = Duration::from_secs(60);
@@ -38,6 +38,11 @@ const TIMEOUT_VARIABLE: &str = "TAONET_NEURON_TIMEOUT";
 /// The environment variable with the names of the neurons that may crash, separated by commas.
 const MAY_CRASH_VARIABLE: &str = "TAONET_MAY_CRASH";
 
+/// What helps if a validator is sound, but does not set weights while the chain stands still.
+pub(crate) const IF_IT_SLEEPS: &str = "if a validator sleeps or counts blocks between its weights, make blocks without \
+    waiting for it (in Python, until(…) or wait=False; here, leave out --with-neurons), or shorten its sleeps with \
+    TAONET_MAX_SLEEP=1s (in Python, max_sleep=1)";
+
 /// A miner must publish its axon within this number of blocks.
 pub(crate) const BLOCKS_TO_SERVE: u64 = 4;
 
@@ -50,8 +55,8 @@ pub(crate) const EPOCHS_TO_WEIGHTS: u64 = 3;
 /// How often the processes of neurons are checked.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
-/// How long an axon may take to accept a connection.
-const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
+/// How often the chain is asked whether it forbids the weights that a start waits for.
+const RULES_INTERVAL: Duration = Duration::from_secs(1);
 
 /// How long a neuron may take to start working, or to send what a block waits for.
 pub(crate) fn serving_timeout() -> Result<Duration, ApiError> {
@@ -60,15 +65,17 @@ pub(crate) fn serving_timeout() -> Result<Duration, ApiError> {
     values::millis(&text, None).map(Duration::from_millis).map_err(invalid)
 }
 
-/// Whether a neuron has ended that was declared to crash. Nothing waits for it, and nothing fails because of it.
+/// Whether a neuron that was declared to crash has ended, or is dead after a traceback. Nothing waits for it, and
+/// nothing fails because of it.
 pub(crate) fn has_crashed_as_declared(neuron: &NeuronRecord) -> bool {
     let is_named = |names: String| values::list(&names).any(|name| name == neuron.name);
-    env::var(MAY_CRASH_VARIABLE).is_ok_and(is_named) && !neuron.is_running()
+    env::var(MAY_CRASH_VARIABLE).is_ok_and(is_named)
+        && (!neuron.is_running() || trouble::of(neuron).is_some_and(|one| one.kind != Kind::Waits))
 }
 
 /// Waits until every neuron works. A built-in miner works once it has published its axon, unless its policy takes it
 /// offline. A custom miner works once a transaction of its hotkey has succeeded; if it has finished, one of its coldkey
-/// counts too. A custom validator works once it has set or committed weights.
+/// counts too. A custom validator works once it has set or committed weights, or if the chain forbids that.
 ///
 /// # Errors
 /// Fails if a neuron has ended without working, or does not start working in time.
@@ -91,6 +98,7 @@ pub(crate) async fn serving_since(
     let mut blocks = node.client.blocks(height).await.map_err(failed)?;
     // The signers of successful transactions, and for how many blocks each finished program has not been working.
     let (mut signers, mut finished_for) = (BTreeSet::new(), BTreeMap::<&str, u64>::new());
+    let (begun, mut rules) = (started, Rules::default());
     loop {
         let mut metagraphs = BTreeMap::new();
         for netuid in record.netuids() {
@@ -98,6 +106,7 @@ pub(crate) async fn serving_since(
         }
         let late = record.neurons.iter().filter(|one| !works(one, &metagraphs[&one.netuid], &signers));
         let mut late: Vec<&NeuronRecord> = late.collect();
+        rules.excuse(&node.client, &mut late, &metagraphs).await.map_err(failed)?;
         let block = loop {
             late.retain(|one| !has_crashed_as_declared(one));
             // After an opened wallet the network starts again, so validators must show now whether they open theirs.
@@ -106,18 +115,22 @@ pub(crate) async fn serving_since(
             if held_back.extract_if(.., |validator| is_over || !is_loading(validator.netuid)).count() > 0 {
                 started = Instant::now();
             }
-            let mut error = ended(record).next().map(has_ended);
+            let mut error = first_failure(record);
             for neuron in &late {
-                let limit = patience.saturating_add(time_of_blocks(
-                    neuron,
-                    &metagraphs[&neuron.netuid],
-                    record.slot_ms,
-                ));
+                let blocks = time_of_blocks(neuron, &metagraphs[&neuron.netuid], record.slot_ms);
+                let limit = patience.saturating_add(blocks);
                 if finished_for.get(neuron.name.as_str()) > Some(&BLOCKS_AFTER_EXIT) {
                     error = error.or_else(|| Some(finished_early(neuron)));
-                } else if started.elapsed() > limit {
-                    error = error.or_else(|| Some(too_late(neuron, limit).error));
+                } else {
+                    // A miner's time begins again with the validators that were held back for it.
+                    let since = if neuron.role == VALIDATOR { started } else { begun };
+                    let again = started - since;
+                    let limit = limit.saturating_add(Duration::from_secs(again.as_secs()));
+                    error = error.or_else(|| Some(give_up(neuron, lack(neuron), since, limit)?.error));
                 }
+            }
+            if late.is_empty() && error.is_none() {
+                wallet::settle(&record.neurons).await;
             }
             // A wallet with the wrong keys may be the cause of the error.
             wallet::check(record).await?;
@@ -141,6 +154,39 @@ pub(crate) async fn serving_since(
         for neuron in late.iter().filter(|neuron| is_newest && neuron.is_finished()) {
             *finished_for.entry(&neuron.name).or_default() += 1;
         }
+    }
+}
+
+/// Which validators the chain keeps from setting their first weights.
+#[derive(Default)]
+struct Rules {
+    asked: Option<Instant>,
+    forbidden: BTreeSet<String>,
+    /// The number of epochs of each subnet at the first look.
+    epochs: BTreeMap<u16, u64>,
+}
+
+impl Rules {
+    /// Takes those validators out of `late`. Those that wait for a permit or for the rate limit get one epoch first.
+    async fn excuse(
+        &mut self,
+        client: &Client,
+        late: &mut Vec<&NeuronRecord>,
+        metagraphs: &BTreeMap<u16, Metagraph>,
+    ) -> Result<(), ApiError> {
+        if self.asked.get_or_insert_with(Instant::now).elapsed() > RULES_INTERVAL {
+            self.asked = None;
+            for one in late.iter().filter(|one| one.role == VALIDATOR) {
+                let now = metagraphs[&one.netuid].subnet.as_ref().map_or(0, |subnet| subnet.epochs);
+                let has_had_epoch = now > *self.epochs.entry(one.netuid).or_insert(now);
+                let is_lasting = |why: ApiError| has_had_epoch || !forbidden::may_pass(&why);
+                if forbidden::why(client, one).await?.is_some_and(is_lasting) {
+                    self.forbidden.insert(one.name.clone());
+                }
+            }
+        }
+        late.retain(|one| !self.forbidden.contains(&one.name));
+        Ok(())
     }
 }
 
@@ -174,7 +220,7 @@ pub(crate) async fn diagnose_start(
     {
         return Ok(());
     }
-    let started = Instant::now();
+    let (started, mut rules) = (Instant::now(), Rules::default());
     while neuron.is_running() {
         let metagraph = client.metagraph(neuron.netuid).await.map_err(request_failure)?;
         let Some(on_chain) = metagraph.neurons.iter().find(|one| one.hotkey == neuron.hotkey) else {
@@ -186,10 +232,18 @@ pub(crate) async fn diagnose_start(
             return Ok(());
         }
         let limit = serving_timeout()? + time_of_blocks(neuron, &metagraph, slot_ms);
-        if started.elapsed() > limit {
-            // A miner without an axon need not commit again what the chain has already.
-            let has_committed = neuron.role != VALIDATOR && on_chain.axon.is_none() && nonce > 0;
-            return if has_committed { Ok(()) } else { Err(too_late(neuron, limit)) };
+        // A miner without an axon need not commit again what the chain has already.
+        let has_committed = neuron.role != VALIDATOR && on_chain.axon.is_none() && nonce > 0;
+        if started.elapsed() > limit && has_committed || has_crashed_as_declared(neuron) {
+            return Ok(());
+        }
+        if let Some(failure) = give_up(neuron, lack(neuron), started, limit) {
+            return Err(failure);
+        }
+        let (mut late, metagraphs) = (vec![neuron], BTreeMap::from([(neuron.netuid, metagraph)]));
+        rules.excuse(client, &mut late, &metagraphs).await.map_err(request_failure)?;
+        if late.is_empty() {
+            return Ok(());
         }
         sleep(POLL_INTERVAL).await;
     }
@@ -220,13 +274,6 @@ pub(crate) async fn axons_again(
     timeout(serving_timeout()?, all).await.unwrap_or(Ok(()))
 }
 
-/// The address of a neuron's axon, if it accepts connections.
-pub async fn open_axon(neuron: &Neuron) -> Option<SocketAddr> {
-    let axon = neuron.axon.as_ref()?;
-    let address = SocketAddr::new(axon.ip.parse().ok()?, axon.port.try_into().ok()?);
-    timeout(CONNECT_TIMEOUT, TcpStream::connect(address)).await.ok()?.ok().map(|_| address)
-}
-
 /// What a neuron has not done, although it should have.
 pub(crate) fn lack(neuron: &NeuronRecord) -> &'static str {
     match (neuron.role == VALIDATOR, &neuron.program) {
@@ -246,8 +293,31 @@ fn of_lack(neuron: &NeuronRecord, check: String) -> Diagnosis {
     diagnosis
 }
 
-fn too_late(neuron: &NeuronRecord, limit: Duration) -> Diagnosis {
-    of_lack(neuron, format!("it has {} after {limit:?}", lack(neuron)))
+/// The failure of a wait for a neuron that still has `lack`: if the limit has passed, or if its program will do nothing
+/// until then, after a traceback.
+pub(crate) fn give_up(
+    neuron: &NeuronRecord,
+    lack: &str,
+    since: Instant,
+    limit: Duration,
+) -> Option<Diagnosis> {
+    let left = limit.checked_sub(since.elapsed());
+    let trouble = trouble::of(neuron).filter(|one| one.outlasts(left.unwrap_or_default()));
+    if left.is_some() && trouble.is_none() {
+        return None;
+    }
+    let after =
+        format!(" after {limit:?} ({TIMEOUT_VARIABLE}=5min raises this limit, or timeout= in Python)");
+    let mut diagnosis = of_lack(neuron, format!("it has {lack}{}", if left.is_some() { "" } else { &after }));
+    let first = match trouble.map(|one| one.kind) {
+        _ if !diagnosis.blames_program => return Some(diagnosis),
+        Some(Kind::Ended) => return Some(diagnosis),
+        Some(Kind::Silent) => "if it only waits to try again, let it print a line after the traceback",
+        _ if neuron.role == VALIDATOR => IF_IT_SLEEPS,
+        _ => "if it only needs longer to start, raise the limit",
+    };
+    diagnosis.error.remedy = format!("{first}. Otherwise {}", diagnosis.error.remedy);
+    Some(diagnosis)
 }
 
 pub(crate) fn finished_early(neuron: &NeuronRecord) -> ApiError {
@@ -271,18 +341,6 @@ fn works(neuron: &NeuronRecord, metagraph: &Metagraph, signers: &BTreeSet<String
         || is_own && (signers.contains(&neuron.hotkey) || has_paid())
 }
 
-/// The value of a subnet's parameter that is a number or a flag.
-pub(crate) async fn parameter(client: &Client, netuid: u16, name: &str) -> Result<u64, ApiError> {
-    let all = client.parameters(Some(netuid)).await?.parameters;
-    let value = all.into_iter().find(|one| one.name == name).unwrap_or_default().value;
-    value.parse().or_else(|_| value.parse::<bool>().map(u64::from)).map_err(|_| {
-        ApiError::not_found(
-            format!("the node has no value for `{name}`"),
-            "Restart it with this version of taonet.",
-        )
-    })
-}
-
 /// The time of the blocks that a neuron needs to start working. A validator needs some epochs before it sets weights.
 fn time_of_blocks(neuron: &NeuronRecord, metagraph: &Metagraph, slot_ms: u64) -> Duration {
     let tempo = metagraph.subnet.as_ref().map_or(0, |subnet| u64::from(subnet.tempo));
@@ -303,7 +361,7 @@ pub fn ended(record: &Record) -> impl Iterator<Item = &NeuronRecord> {
 /// restarted a neuron, stores the new process in `record`.
 ///
 /// # Errors
-/// Fails if a neuron has ended and is not being restarted.
+/// Fails if a neuron has ended and is not being restarted, or if its loop has ended after a traceback.
 pub fn none_ended(record: &mut Record, counts: impl Fn(&NeuronRecord) -> bool) -> Result<(), ApiError> {
     // Check the process first, and `is_restarting` second. A restart sets that flag before the old process ends, and
     // clears the flag once the new process runs. If the two checks were swapped, a restart that begins between them
@@ -315,7 +373,26 @@ pub fn none_ended(record: &mut Record, counts: impl Fn(&NeuronRecord) -> bool) -
     let is_unchanged = |old: &&NeuronRecord| {
         record.neurons.iter().any(|one| one.name == old.name && one.process == old.process)
     };
-    gone.iter().find(is_unchanged).map_or(Ok(()), |neuron| Err(has_ended(neuron)))
+    gone.iter().find(is_unchanged).map_or(Ok(()), |neuron| Err(has_ended(neuron)))?;
+    record.neurons.iter().filter(|one| counts(one)).find_map(death).map_or(Ok(()), Err)
+}
+
+/// The error of a program whose process runs, but whose loop has ended after a traceback.
+pub(crate) fn death(neuron: &NeuronRecord) -> Option<ApiError> {
+    trouble::of(neuron).filter(|one| one.kind == Kind::Ended && !has_crashed_as_declared(neuron))?;
+    Some(of_program(neuron, "its program has stopped working").error)
+}
+
+/// The error of the first neuron that has ended or is dead.
+fn first_failure(record: &Record) -> Option<ApiError> {
+    ended(record).next().map(has_ended).or_else(|| record.neurons.iter().find_map(death))
+}
+
+/// What a user should know about a program, although nothing fails because of it.
+pub(crate) fn warning(neuron: &NeuronRecord) -> Option<String> {
+    let trouble = trouble::of(neuron).filter(|one| one.kind != Kind::Ended).map(|one| one.sentence());
+    let about = neuron.is_marked(OPENED).then(|| wallet::DECLARE.to_owned()).or(trouble)?;
+    Some(format!("{}: {about}", neuron.name))
 }
 
 /// The error of a neuron that has ended.
@@ -330,8 +407,8 @@ fn of_end(neuron: &NeuronRecord) -> Diagnosis {
 /// Waits until a neuron has ended.
 pub async fn until_one_ends(record: &Record) -> ApiError {
     loop {
-        match ended(record).next() {
-            Some(neuron) => return has_ended(neuron),
+        match first_failure(record) {
+            Some(error) => return error,
             None => sleep(POLL_INTERVAL).await,
         }
     }

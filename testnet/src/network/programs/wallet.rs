@@ -7,6 +7,8 @@
 //!    watches the wallet. Only Linux can do that.
 //! 3. If such a program opens the wallet, the start fails with [`OPENED_WALLET`]. This process remembers the command,
 //!    and the caller starts again ([`Attempt`]). This time the neuron gets sr25519 keys.
+//! 4. A program may open its wallet after its first transaction. So a start ends only when the undecided programs have
+//!    come to rest ([`settle`]). If one opens its wallet later still, waits and `status` warn of it.
 
 use crate::network::{
     key,
@@ -45,6 +47,11 @@ pub(crate) const DECLARE: &str =
 /// How long the other programs may take to open their wallets too, so that one new start serves them all.
 const GRACE: Duration = Duration::from_secs(3);
 
+/// A program is at rest once it has been found asleep at so many looks. One that keeps computing gets [`SETTLE_TIME`].
+const LOOKS_AT_REST: u32 = 6;
+const LOOK_INTERVAL: Duration = Duration::from_millis(50);
+const SETTLE_TIME: Duration = Duration::from_secs(5);
+
 /// The folders and commands of the programs that have opened their wallets.
 static OPENERS: Mutex<BTreeSet<(PathBuf, String)>> = Mutex::new(BTreeSet::new());
 
@@ -82,6 +89,20 @@ pub(crate) fn write(dir: &Path, neuron: &NeuronRecord) -> io::Result<()> {
 /// Whether this command has opened its wallet in an earlier start.
 pub(crate) fn is_opened_by(command: &str, folder: &Path) -> bool {
     folder.canonicalize().is_ok_and(|folder| openers().contains(&(folder, command.to_owned())))
+}
+
+/// Waits until the undecided programs among these have come to rest, or have opened their wallets (rule 4).
+pub(crate) async fn settle(neurons: &[NeuronRecord]) {
+    let undecided = neurons.iter().filter(|one| cfg!(target_os = "linux") && one.is_marked(UNDECIDED));
+    let (mut busy, started) = (Vec::from_iter(undecided.map(|one| (one, 0))), Instant::now());
+    while !busy.is_empty() && started.elapsed() < SETTLE_TIME {
+        sleep(LOOK_INTERVAL).await;
+        busy.retain_mut(|(one, looks)| {
+            *looks +=
+                u32::from(one.process.and_then(|wrapper| wrapper.ticks_of_sleeping_program()).is_some());
+            *looks < LOOKS_AT_REST && one.is_running() && !one.is_marked(OPENED)
+        });
+    }
 }
 
 /// Fails if a program has opened a wallet with the wrong keys (rule 3).

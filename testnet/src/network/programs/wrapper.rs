@@ -7,11 +7,11 @@
 //!    the group and returns the program's exit code.
 //! 2. The wrapper cannot catch SIGSTOP or SIGKILL in order to forward them, so substitute signals are used. SIGUSR1
 //!    pauses the group and the wrapper, SIGCONT resumes both, and SIGUSR2 kills the group.
-//! 3. The wrapper gives the program its home ([`user_home`]), watches its wallet ([`Watch`]), and marks the neuron as
-//!    finished if the program exits with code 0.
+//! 3. The wrapper gives the program its home ([`user_home`]), watches its wallet ([`Watch`]) and its tracebacks
+//!    ([`trouble`]), and marks the neuron as finished if the program exits with code 0.
 //! 4. On Linux, a stopped wrapper ends after the whole group. A program can outlast its shell, and keep its port open.
 
-use super::{user_home, wallet::Watch};
+use super::{sleeps, trouble, user_home, wallet::Watch};
 use crate::network::{process::Process, stored::record::FINISHED};
 use rustix::process::{Pid, Signal, WaitOptions, kill_process_group, waitpgid};
 use std::{
@@ -87,7 +87,10 @@ async fn run(folder: &Path, command: &str, dir: Option<&Path>) -> io::Result<Opt
         () = received(kill) => return Ok(None),
     }
     let (mut watch, home) = (dir.and_then(Watch::start), dir.map(user_home::of).filter(|home| home.is_dir()));
+    let mut troubles = Box::pin(trouble::watch(dir));
     let mut child = Command::new("sh")
+        .envs(dir.map(|dir| (trouble::NOTE_VARIABLE, dir.join(trouble::NOTE))))
+        .envs(dir.map(sleeps::environment).transpose()?.unwrap_or_default())
         .envs(home.iter().map(|home| ("HOME", home)))
         .env_remove(DIR_VARIABLE)
         .args(["-c", command])
@@ -119,8 +122,10 @@ async fn run(folder: &Path, command: &str, dir: Option<&Path>) -> io::Result<Opt
             () = received(terminate) => break None,
             () = received(interrupt) => break None,
             () = received(hangup) => break None,
+            never = &mut troubles => match never {},
         }
     };
+    drop(troubles);
     if ended.is_none() {
         adopt_orphans();
         pass_on(Signal::TERM);

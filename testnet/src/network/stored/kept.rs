@@ -207,6 +207,7 @@ impl Running {
             false => Running::own(record, options, true)?,
         };
         network.start_ended_nodes(&turn, screen).await?;
+        crate::network::programs::sleeps::store(&network.record, options.setup.as_ref())?;
         crate::network::blocks::sales::start(&network.record, options.setup.as_ref())?;
         drop(turn);
         network.start_ended_neurons(!was_running, screen).await.map(|()| network)

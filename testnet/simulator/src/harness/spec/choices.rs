@@ -1,4 +1,5 @@
-//! What a description chooses for a subnet besides parameters: its netuid, UIDs, and miners that nobody waits for.
+//! What a description chooses for a subnet besides parameters: its netuid, UIDs, miners that nobody waits for, and
+//! how long programs may sleep.
 //!
 //! Rules:
 //! 1. A subnet may choose its netuid, and a neuron its UID. The others get the lowest free numbers, in their order.
@@ -7,8 +8,9 @@
 //!    cannot get new fields. Only [`Choice`] knows their keys.
 
 use super::{HarnessError, Member, NetworkSpec, SubnetSpec, market::MARKET};
-use std::collections::BTreeSet;
+use std::{collections::BTreeSet, time::Duration};
 use taonet_chain::{AccountId, Sr25519Keypair, genesis::ParamTexts};
+use taonet_subnets::values;
 
 /// The highest netuid or UID that can be chosen. The subnet's `max_allowed_uids` limits UIDs too.
 const HIGHEST: u16 = 4_095;
@@ -19,6 +21,7 @@ enum Choice<'a> {
     Netuid,
     Uid(&'a str),
     NoWait(&'a str),
+    MaxSleep,
 }
 
 impl Choice<'_> {
@@ -26,6 +29,7 @@ impl Choice<'_> {
         match key.split_once('.') {
             Some(("uid", neuron)) => Some(Choice::Uid(neuron)),
             Some(("wait", miner)) => Some(Choice::NoWait(miner)),
+            Some(("programs", "max_sleep")) => Some(Choice::MaxSleep),
             _ => (key == "netuid").then_some(Choice::Netuid),
         }
     }
@@ -35,6 +39,7 @@ impl Choice<'_> {
             Choice::Netuid => "netuid".to_owned(),
             Choice::Uid(neuron) => format!("uid.{neuron}"),
             Choice::NoWait(miner) => format!("wait.{miner}"),
+            Choice::MaxSleep => "programs.max_sleep".to_owned(),
         }
     }
 }
@@ -73,6 +78,30 @@ impl SubnetSpec {
     /// Whether a network of processes waits for the first transaction of this miner's program.
     pub fn waits_for(&self, miner: &str) -> bool {
         !self.params.contains_key(&Choice::NoWait(miner).key())
+    }
+
+    /// Shortens the longer sleeps of the subnet's Python programs to this time.
+    #[doc(hidden)]
+    pub fn max_sleep(self, limit: Duration) -> SubnetSpec {
+        self.param(Choice::MaxSleep.key(), format!("{}ms", limit.as_millis()))
+    }
+
+    /// The limit of [`SubnetSpec::max_sleep`].
+    #[doc(hidden)]
+    pub fn chosen_max_sleep(&self) -> Option<Duration> {
+        SubnetSpec::read_max_sleep(&self.params.get(&Choice::MaxSleep.key())?.0).ok()
+    }
+
+    /// Reads a limit for sleeps, such as `1s`.
+    ///
+    /// # Errors
+    /// The text is no duration, or it is zero.
+    #[doc(hidden)]
+    pub fn read_max_sleep(text: &str) -> Result<Duration, String> {
+        match values::millis(text, None).map_err(|error| error.to_string())? {
+            0 => Err("a program that never sleeps would flood its node; use 1ms or more".to_owned()),
+            millis => Ok(Duration::from_millis(millis)),
+        }
     }
 
     /// The entries of `params` that are parameters of the chain.

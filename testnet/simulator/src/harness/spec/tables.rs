@@ -6,6 +6,7 @@ use super::{
     market::{self, MarketTable},
 };
 use serde::{Deserialize, Deserializer, de};
+use std::time::Duration;
 use taonet_chain::genesis::ParamTexts;
 use taonet_subnets::{
     amount::{Alpha, Tao},
@@ -30,6 +31,8 @@ pub(super) struct SubnetTable {
     params: ParamTexts,
     #[serde(alias = "patience_ms")]
     timeout_ms: Option<u64>,
+    #[serde(default, deserialize_with = "max_sleep")]
+    max_sleep: Option<Duration>,
     #[serde(default)]
     validators: Vec<ValidatorTable>,
     #[serde(default)]
@@ -87,6 +90,12 @@ fn command<'de, D: Deserializer<'de>>(from: D) -> Result<Option<String>, D::Erro
     }
 }
 
+fn max_sleep<'de, D: Deserializer<'de>>(from: D) -> Result<Option<Duration>, D::Error> {
+    let value = toml::Value::deserialize(from)?;
+    let text = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
+    SubnetSpec::read_max_sleep(&text).map(Some).map_err(de::Error::custom)
+}
+
 fn count<'de, D: Deserializer<'de>>(from: D) -> Result<Option<u16>, D::Error> {
     let count = u16::try_from(i64::deserialize(from)?)
         .ok()
@@ -122,6 +131,7 @@ impl TryFrom<SubnetTable> for SubnetSpec {
             ..usual
         };
         subnet = table.netuid.into_iter().fold(subnet, SubnetSpec::netuid);
+        subnet = table.max_sleep.into_iter().fold(subnet, SubnetSpec::max_sleep);
         for ValidatorTable { name, count, uid, stake, root, coldkey, policy, command, sdk } in
             table.validators
         {

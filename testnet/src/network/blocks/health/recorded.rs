@@ -4,6 +4,7 @@ use crate::network::{
     blocks::held::Held,
     links::Faults,
     node::NodeState,
+    programs::trouble::{self, Kind},
     stored::{
         record::{NeuronRecord, NodeRecord, Record},
         seats::Vacancy,
@@ -93,6 +94,11 @@ pub(super) fn vacancies(record: &Record, seen: &Seen) -> Vec<(AccountId, Vacancy
 
 /// Why a neuron does not work.
 pub(super) fn neuron_problem(neuron: &NeuronRecord, seen: &Seen) -> Option<Problem> {
+    if let Some(trouble) = trouble::of(neuron).filter(|one| one.kind != Kind::Waits) {
+        let (name, role) = (&neuron.name, &neuron.role);
+        let sentence = format!("the {role} {name} runs, but {}", trouble.sentence());
+        return Some(Problem::lasting("NeuronDead", sentence, seen.command(&format!("restart {name}"))));
+    }
     let (what, verb) = match NodeState::of(neuron.process) {
         _ if neuron.is_finished() => return None,
         NodeState::Running if !neuron.is_killed() => return None,

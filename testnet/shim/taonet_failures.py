@@ -1,0 +1,270 @@
+"""Tells a neuron's wrapper whether the program has outlived its last traceback (see `programs/trouble.rs`).
+
+A *worker* is a thread, or an asyncio task that nothing awaits.
+
+Rules:
+1. The shim notes which workers talk to the chain: through the SDK, the package `taonet` or the program `taonet`.
+2. It notes the worker in which a traceback is formatted, whether the error was handled or not.
+3. The program is *dead* if that worker has talked to the chain and has ended, and nothing stands in for it. Nobody has
+   called its `join` or `is_alive`, no other worker has run the same function, and no living one has sent a transaction
+   since it began to talk.
+4. The program is *alive* while that worker lives. If the worker never talked to the chain, one that did counts too.
+5. Otherwise the shim says nothing, and the wrapper has only the log.
+"""
+
+from __future__ import annotations
+
+import _thread
+import itertools
+import os
+import sys
+import threading
+import time
+import weakref
+from contextlib import suppress
+from contextvars import ContextVar
+from typing import TYPE_CHECKING, Any
+
+from taonet_shim import PATCHES, imported, methods
+
+if TYPE_CHECKING:
+    from taonet_shim import Function
+
+#: The seconds between two looks at the workers that have had a traceback.
+POLL_INTERVAL = 0.5
+
+#: How many workers with a traceback, and how many functions of workers, are remembered.
+MAX_FAILURES, MAX_JOBS = 64, 4_096
+
+# The shim's own calls must not count as those of the program.
+is_thread_alive, pause = threading.Thread.is_alive, time.sleep
+
+
+class Worker:
+    """What is known about a thread or a task. Python logs the error of a task when it frees it, so none is kept."""
+
+    def __init__(self, runner: Any) -> None:
+        self.runner = weakref.ref(runner)
+        if isinstance(runner, threading.Thread):
+            target = getattr(runner, "_target", None) or runner.run
+            self.job: object = getattr(target, "__code__", type(target))
+            self.name = f"thread {runner.name}"
+        else:
+            self.job = getattr(runner.get_coro(), "__qualname__", None)
+            self.name = f"task {self.job}"
+        #: The number of its first talk with the chain; 0 if there was none.
+        self.first_talk = 0
+        self.is_watched = False
+        #: When its sleep ends.
+        self.wakes_at: float | None = None
+
+    def is_alive(self) -> bool:
+        runner = self.runner()
+        return is_thread_alive(runner) if isinstance(runner, threading.Thread) else bool(runner and not runner.done())
+
+
+def worker_of(runner: Any) -> Worker:
+    if not hasattr(runner, "_taonet_worker"):
+        runner._taonet_worker = Worker(runner)
+    worker: Worker = runner._taonet_worker
+    return worker
+
+
+#: The worker for which the event loop of a blocking client runs a coroutine.
+CALLER: ContextVar[Worker | None] = ContextVar("taonet_caller", default=None)
+
+
+def current() -> Worker:
+    if caller := CALLER.get():
+        return caller
+    with suppress(KeyError, AttributeError, RuntimeError):
+        task = sys.modules["asyncio"].current_task()
+        # Whoever awaits a task gives it a callback.
+        if task and not task._callbacks:
+            return worker_of(task)
+    return worker_of(threading.current_thread())
+
+
+class Program:
+    """What this process knows about its workers."""
+
+    def __init__(self) -> None:
+        self.file = ""
+        self.talks = itertools.count(1)
+        #: How many workers have run each function and talked to the chain.
+        self.jobs: dict[object, int] = {}
+        #: Who has talked last, and who has sent the last transaction in which talk.
+        self.talker: Worker | None = None
+        self.sender: tuple[Worker, int] | None = None
+        #: The last traceback of each worker, oldest first.
+        self.failures: dict[Worker, Any] = {}
+        #: The process in which `follow` runs.
+        self.followed_in = 0
+
+    def talk(self, sends: bool) -> None:
+        """Rule 1."""
+        self.talker = worker = current()
+        number = next(self.talks)
+        if not worker.first_talk:
+            worker.first_talk = number
+            if worker.job in self.jobs or len(self.jobs) < MAX_JOBS:
+                self.jobs[worker.job] = self.jobs.get(worker.job, 0) + 1
+        if sends:
+            self.sender = worker, number
+
+    def fail(self, worker: Worker, traceback: Any) -> None:
+        """Rule 2."""
+        self.failures.pop(worker, None)
+        self.failures[worker] = traceback
+        for old in list(self.failures)[:-MAX_FAILURES]:
+            if not self.is_dead(old):
+                self.failures.pop(old, None)
+        if self.followed_in != os.getpid():
+            self.followed_in = os.getpid()
+            # The program does not see such a thread. None can start while Python ends.
+            with suppress(RuntimeError):
+                _thread.start_new_thread(self.follow, ())
+
+    def is_dead(self, worker: Worker) -> bool:
+        """Rule 3."""
+        sender, sent_in = self.sender or (worker, 0)
+        has_deputy = self.jobs.get(worker.job, 0) > 1 or (sent_in > worker.first_talk and sender.is_alive())
+        return worker.first_talk > 0 and not (worker.is_alive() or worker.is_watched or has_deputy)
+
+    def note(self) -> dict[str, Any] | None:
+        failures = list(self.failures.items())
+        for worker, traceback in failures:
+            if self.is_dead(worker):
+                return {"ended": worker.name, "traceback": "".join(traceback.format()).splitlines()}
+        for worker, _ in failures[-1:]:
+            talker = self.talker or worker
+            if worker.is_alive() or (not worker.first_talk and talker.is_alive()):
+                return {"wakes_at": talker.wakes_at}
+        return None
+
+    def follow(self) -> None:
+        """Keeps the note in the file up to date."""
+        import json
+
+        written = None
+        while True:
+            pause(POLL_INTERVAL)
+            # The neuron's folder may have been removed.
+            with suppress(OSError):
+                if (note := self.note()) == written:
+                    continue
+                written = note
+                if note is None:
+                    os.remove(self.file)
+                    continue
+                with open(f"{self.file}.{os.getpid()}", "w", encoding="utf-8") as file:
+                    json.dump({**note, "pid": os.getpid()}, file)
+                os.replace(file.name, self.file)
+
+
+PROGRAM = Program()
+
+
+def before(notice: Function) -> Function:
+    """A wrapper that shows the arguments of each call to `notice`."""
+
+    def wrap(real: Function) -> Function:
+        def function(*values: Any, **named: Any) -> Any:
+            notice(*values, **named)
+            return real(*values, **named)
+
+        return function
+
+    return wrap
+
+
+def on_request(*values: Any, **named: Any) -> None:
+    """A request of the SDK. Its method is an argument, or a field of one."""
+    parts = [one.get("method") if isinstance(one, dict) else one for one in (*values, *named.values())]
+    PROGRAM.talk(any(isinstance(part, str) and part.startswith("author_submit") for part in parts))
+
+
+def on_command(*values: Any, **named: Any) -> None:
+    command = named.get("args") or next((one for one in values if isinstance(one, (str, list, tuple))), "")
+    words = command.split() if isinstance(command, str) else command if isinstance(command, (list, tuple)) else []
+    if any(os.path.basename(str(word)) == "taonet" for word in words):
+        PROGRAM.talk("pipe" not in words)
+
+
+def on_watch(thread: threading.Thread, *_: Any, **__: Any) -> None:
+    worker_of(thread).is_watched = True
+
+
+def on_uncaught(error: BaseException | None, runner: Any = None) -> None:
+    import traceback
+
+    if error and not isinstance(error, (SystemExit, KeyboardInterrupt)):
+        # This calls `with_traceback`.
+        token = CALLER.set(worker_of(runner or threading.current_thread()))
+        traceback.TracebackException.from_exception(error)
+        CALLER.reset(token)
+
+
+def on_loop_error(_: Any, context: dict[str, Any]) -> None:
+    task = context.get("future")
+    if hasattr(task, "get_coro"):
+        on_uncaught(context.get("exception"), task)
+
+
+def with_traceback(real: Function) -> Function:
+    """Python's `logging`, `traceback` and most other libraries build a `TracebackException` to print an error."""
+
+    def method(self: Any, exc_type: Any, exc_value: Any, *values: Any, **named: Any) -> None:
+        real(self, exc_type, exc_value, *values, **named)
+        if isinstance(exc_value, Exception) and exc_value.__traceback__:
+            PROGRAM.fail(current(), self)
+
+    return method
+
+
+def for_caller(real: Function) -> Function:
+    def method(*values: Any, **named: Any) -> Any:
+        token = CALLER.set(current())
+        try:
+            return real(*values, **named)
+        finally:
+            CALLER.reset(token)
+
+    return method
+
+
+def noted_coroutine(real: Function) -> Function:
+    async def method(*values: Any, **named: Any) -> Any:
+        on_request(*values, **named)
+        return await real(*values, **named)
+
+    return method
+
+
+def install(file: str) -> None:
+    """Must be called before `taonet_shim.install`, which applies the patches."""
+    PROGRAM.file = file
+    on_pipe = before(lambda _, request, /, **__: PROGRAM.talk(request == "send"))
+    patches = {
+        "traceback": [methods("TracebackException", "__init__", with_traceback)],
+        "sys": [imported("excepthook", before(lambda _, error, __: on_uncaught(error)))],
+        "threading": [
+            imported("excepthook", before(lambda failure: on_uncaught(failure.exc_value))),
+            methods("Thread", "join is_alive", before(on_watch)),
+        ],
+        "asyncio.base_events": [methods("BaseEventLoop", "call_exception_handler", before(on_loop_error))],
+        "os": [imported("system", before(on_command))],
+        "subprocess": [methods("Popen", "__init__", before(on_command))],
+        "taonet._pipe": [methods("Pipe", "ask", on_pipe)],
+        # SDK 9 and 10.
+        "async_substrate_interface.sync_substrate": [
+            methods("SubstrateInterface", "rpc_request", before(on_request)),
+            methods("SubstrateInterface", "submit_extrinsic", before(lambda *_, **__: PROGRAM.talk(True))),
+        ],
+        "async_substrate_interface.async_substrate": [methods("Websocket", "send", noted_coroutine)],
+        # SDK 11.
+        "bittensor._transport.rpc": [methods("RpcSession", "request subscribe", noted_coroutine)],
+        "bittensor.sync": [methods("_Loop", "call", for_caller)],
+    }
+    for module, own in patches.items():
+        PATCHES.setdefault(module, []).extend(own)

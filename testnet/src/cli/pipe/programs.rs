@@ -1,0 +1,66 @@
+//! The pipe's requests about the programs of a network of processes.
+
+use super::Answer;
+use crate::{
+    cli::output::block_on,
+    network::{
+        blocks::{awaited::Awaited, follow::Follower},
+        programs::{
+            failure::keep_logs,
+            serving::{self, IF_IT_SLEEPS},
+        },
+        record::Record,
+    },
+};
+use serde::Deserialize;
+use serde_json::{Value, json};
+use std::path::Path;
+use taonet_node::ApiError;
+
+#[derive(Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum Ask {
+    /// Makes a block that waits for no weights. Fails if a neuron has crashed that is not among these.
+    Follow { may_crash: Vec<String> },
+    /// What the network waits for.
+    Awaited,
+    /// The same with the diagnosis of a timeout and its remedy. Keeps the logs.
+    Timeout,
+    /// The error of each program that runs but is dead, by name, and the warnings about the others.
+    Troubles,
+}
+
+impl Ask {
+    /// Answers for the network in `dir`.
+    pub(super) fn answer(self, dir: &Path, follower: &mut Follower) -> Answer {
+        let gone = || ApiError::not_found("the network's record cannot be read", "Start a new network.");
+        let mut record = Record::with_processes(dir).ok_or_else(gone)?;
+        let answer = block_on(async {
+            Ok(match self {
+                Ask::Follow { may_crash } => {
+                    serving::none_ended(&mut record, |one| {
+                        !one.is_killed() && !may_crash.contains(&one.name)
+                    })?;
+                    follower.next_block(&record).await?.into()
+                }
+                Ask::Awaited => Awaited::of(&record).await.summary().into(),
+                Ask::Timeout => {
+                    let awaited = Awaited::of(&record).await;
+                    let (diagnosis, remedy) = awaited.diagnosis();
+                    json!({
+                        "awaited": awaited.summary(), "diagnosis": diagnosis, "logs": keep_logs(&record),
+                        "remedy": remedy.or(awaited.has_validator().then(|| IF_IT_SLEEPS.to_owned())),
+                    })
+                }
+                Ask::Troubles => troubles(&record),
+            })
+        });
+        answer.map_err(|error| error.error)
+    }
+}
+
+fn troubles(record: &Record) -> Value {
+    let dead = record.neurons.iter().filter_map(|one| Some((&one.name, serving::death(one)?.to_detail())));
+    let warnings = record.neurons.iter().filter_map(serving::warning);
+    json!({ "dead": Vec::from_iter(dead), "warnings": Vec::from_iter(warnings) })
+}

@@ -1,0 +1,143 @@
+//! Says what a network lacks for its next step, during a long wait and after a timeout.
+
+use super::forbidden;
+use crate::network::{
+    neurons::VALIDATOR,
+    node::NodeState,
+    programs::{failure::of_program, on_chain::metagraph, serving::lack, trouble},
+    stored::record::{NeuronRecord, Record},
+};
+use crate::screen::Screen;
+use std::time::Duration;
+use taonet_node::ApiError;
+use tokio::time::{sleep, timeout};
+
+/// How many of the missing things are named, and for how many programs the logs are quoted.
+const SHOWN: usize = 5;
+const DIAGNOSED: usize = 3;
+
+/// How long a node may take to answer.
+const ANSWER_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// How often a long wait says what it waits for.
+const NOTICE_INTERVAL: Duration = Duration::from_secs(10);
+
+/// What a network waits for.
+#[derive(Default)]
+pub(crate) struct Awaited {
+    /// Such as `the weights of judge`.
+    missing: Vec<String>,
+    /// The neurons that may explain a timeout, the likeliest first, each with what is known about it.
+    suspects: Vec<(NeuronRecord, String)>,
+}
+
+impl Awaited {
+    pub(crate) async fn of(record: &Record) -> Awaited {
+        let mut awaited = Awaited::default();
+        let asked = timeout(ANSWER_TIMEOUT, awaited.ask_chain(record)).await;
+        if awaited.missing.is_empty() {
+            let states = record.nodes.iter().map(|node| (&node.name, NodeState::of(node.process)));
+            let absent = states.filter(|(_, state)| *state != NodeState::Running);
+            awaited
+                .missing
+                .extend(absent.map(|(name, state)| format!("the node {name}, which is {}", state.name())));
+        }
+        if awaited.missing.is_empty() {
+            awaited.missing.push(match asked {
+                Ok(Ok(())) => "its next block".to_owned(),
+                Ok(Err(error)) => format!("an answer of its first node: {}", error.sentence),
+                Err(_) => "an answer of its first node".to_owned(),
+            });
+        }
+        for neuron in record.neurons.iter().filter(|one| trouble::of(one).is_some()) {
+            if awaited.suspects.iter().all(|(one, _)| one.name != neuron.name) {
+                awaited.suspects.push((neuron.clone(), "its process runs".to_owned()));
+            }
+        }
+        awaited.suspects.sort_by_key(|(neuron, _)| trouble::of(neuron).is_none());
+        awaited
+    }
+
+    async fn ask_chain(&mut self, record: &Record) -> Result<(), ApiError> {
+        let runs = |process| NodeState::of(process) == NodeState::Running;
+        let Some(node) = record.nodes.iter().find(|node| runs(node.process)) else { return Ok(()) };
+        let (client, mut others) = (node.connect().await?, Vec::new());
+        for netuid in record.netuids() {
+            let metagraph = metagraph(&client, netuid).await?.unwrap_or_default();
+            let last_epoch = metagraph.subnet.as_ref().map_or(0, |subnet| subnet.last_epoch_block);
+            let mut own = Vec::from_iter(record.neurons.iter().filter(|one| one.netuid == netuid));
+            own.retain(|one| one.is_awaited() && runs(one.process));
+            // Axons come first, because validators need them.
+            own.sort_by_key(|one| one.role == VALIDATOR);
+            for neuron in own {
+                let on_chain = metagraph.neurons.iter().find(|one| one.hotkey == neuron.hotkey);
+                if neuron.role != VALIDATOR {
+                    if on_chain.is_some_and(|one| one.axon.is_none())
+                        && neuron.next_nonce(&client).await? == 0
+                    {
+                        self.add("axon", neuron, format!("it has {}", lack(neuron)));
+                    }
+                } else if neuron.program.is_some() {
+                    let set_in =
+                        on_chain.filter(|one| one.last_update > one.registered_at).map(|one| one.last_update);
+                    let last = set_in.map_or("it has set no weights".to_owned(), |block| {
+                        format!("its last weights are of block {block}")
+                    });
+                    match forbidden::why(&client, neuron).await? {
+                        Some(why) => {
+                            others.push((neuron.clone(), format!("{last}; {}", forbidden::sentence(&why))))
+                        }
+                        None if set_in < Some(last_epoch) => self.add("weights", neuron, last),
+                        None => others.push((neuron.clone(), last)),
+                    }
+                }
+            }
+        }
+        self.suspects.extend(others);
+        Ok(())
+    }
+
+    fn add(&mut self, what: &str, neuron: &NeuronRecord, known: String) {
+        let trouble = trouble::of(neuron).map(|one| format!(" ({})", one.sentence())).unwrap_or_default();
+        self.missing.push(format!("the {what} of {}{trouble}", neuron.name));
+        self.suspects.push((neuron.clone(), known));
+    }
+
+    /// The missing things in one line.
+    pub(crate) fn summary(&self) -> String {
+        let named = self.missing[..self.missing.len().min(SHOWN)].join(", ");
+        match self.missing.len().saturating_sub(SHOWN) {
+            0 => named,
+            more => format!("{named} and {more} more"),
+        }
+    }
+
+    /// Whether the likeliest cause is a validator.
+    pub(crate) fn has_validator(&self) -> bool {
+        self.suspects.first().is_some_and(|(neuron, _)| neuron.role == VALIDATOR)
+    }
+
+    /// For each program that may be the cause: its refused transactions, and its traceback or its last lines. The
+    /// remedy is set if one is known that is better than to correct the program.
+    pub(crate) fn diagnosis(&self) -> (String, Option<String>) {
+        let all = Vec::from_iter(
+            self.suspects.iter().take(DIAGNOSED).map(|(neuron, known)| of_program(neuron, known)),
+        );
+        let text = Vec::from_iter(all.iter().map(|one| one.error.sentence.as_str())).join("\n");
+        let is_special =
+            |index: &usize| !all[*index].blames_program && self.suspects[*index].0.program.is_some();
+        (text, (0..all.len()).find(is_special).map(|index| all[index].error.remedy.clone()))
+    }
+}
+
+/// Runs `work`, and shows every [`NOTICE_INTERVAL`] what the network waits for.
+pub(crate) async fn saying<T>(record: &Record, screen: &mut Screen, work: impl Future<Output = T>) -> T {
+    let say = async {
+        loop {
+            sleep(NOTICE_INTERVAL).await;
+            let summary = Awaited::of(record).await.summary();
+            screen.progress(&format!(" waiting for {summary} · {:.0} s", screen.seconds()));
+        }
+    };
+    tokio::select! { done = work => done, never = say => never }
+}

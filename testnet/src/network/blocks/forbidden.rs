@@ -1,0 +1,114 @@
+//! Asks the chain whether it would take a validator's weights, so that nothing waits for weights that it forbids.
+//!
+//! Rules:
+//! 1. The node tries the call with which the validator would set or commit weights, and keeps nothing of it.
+//! 2. The official SDK sends only when *more* blocks than the rate limit have passed. So the rate limit counts for two
+//!    blocks longer here than on the chain.
+//! 3. The chain takes a commit without a permit, but would refuse its weights.
+
+use crate::network::{
+    neurons::VALIDATOR,
+    programs::on_chain::{metagraph, parameter},
+    stored::{
+        names::spelled,
+        record::{NeuronRecord, Record},
+    },
+};
+use taonet_chain::{Call, CallError, Code, Hash, calls::COMMIT_REVEAL_VERSION};
+use taonet_node::{ApiError, Client, config::parse_secret};
+
+/// The parameter with the blocks between two weights of a validator.
+pub(crate) const RATE_LIMIT: &str = "weights_set_rate_limit";
+
+/// Why the chain would refuse the weights of a validator in the next block; `None` if it would take them.
+pub(crate) async fn why(client: &Client, validator: &NeuronRecord) -> Result<Option<ApiError>, ApiError> {
+    let netuid = validator.netuid;
+    let metagraph = metagraph(client, netuid).await?.unwrap_or_default();
+    let own = metagraph.neurons.iter().find(|one| one.hotkey == validator.hotkey);
+    let Some((subnet, own)) = metagraph.subnet.as_ref().zip(own) else {
+        return Ok(Some(CallError::HotKeyNotRegisteredInSubNet.into()));
+    };
+    let commits = parameter(client, netuid, "commit_reveal_enabled").await? == 1;
+    let calls = if commits {
+        let (round, version) = (subnet.height.saturating_add(subnet.tempo.into()), COMMIT_REVEAL_VERSION);
+        vec![
+            Call::CommitWeights { netuid, mechanism: 0, hash: Hash::default() },
+            Call::CommitTimelockedWeights { netuid, mechanism: 0, commit: vec![0], round, version },
+        ]
+    } else {
+        let least = parameter(client, netuid, "min_allowed_weights").await?.max(2);
+        let uids = Vec::from_iter((0..=u16::MAX).take(metagraph.neurons.len().min(least as usize)));
+        vec![Call::SetWeights { netuid, values: vec![1; uids.len()], uids, version_key: u64::MAX }]
+    };
+    for call in calls {
+        if let Some(refusal) = refusal(client, validator, call).await? {
+            return Ok(Some(refusal));
+        }
+    }
+    if commits && !own.validator_permit && subnet.owner_hotkey != own.hotkey {
+        return Ok(Some(CallError::NeuronNoValidatorPermit.into()));
+    }
+    let allowed_after = own.last_update.saturating_add(parameter(client, netuid, RATE_LIMIT).await?);
+    let is_early = (1..allowed_after).contains(&own.last_update) && subnet.height <= allowed_after;
+    Ok(is_early.then(|| CallError::SettingWeightsTooFast.into()))
+}
+
+/// Whether a refusal may end by itself: with the rate limit, or with an epoch that gives a permit.
+pub(crate) fn may_pass(refusal: &ApiError) -> bool {
+    is_rate_limit(refusal) || refusal.name == CallError::NeuronNoValidatorPermit.name()
+}
+
+fn is_rate_limit(refusal: &ApiError) -> bool {
+    [CallError::SettingWeightsTooFast, CallError::CommittingWeightsTooFast]
+        .iter()
+        .any(|one| one.name() == refusal.name)
+}
+
+/// Rule 1.
+async fn refusal(
+    client: &Client,
+    validator: &NeuronRecord,
+    call: Call,
+) -> Result<Option<ApiError>, ApiError> {
+    let key = parse_secret(&spelled(&validator.uri, validator.sdk == Some(true)));
+    let key = key.map_err(|error| ApiError::invalid(error, "Start a new network."))?;
+    match client.dry_run(&client.signer(key).sign(call).await?).await {
+        Ok(forecast) => Ok(forecast.error.map(ApiError::from)),
+        Err(error) if matches!(error.code, Code::Unknown | Code::Internal) => Err(error),
+        // The validator has just sent a transaction of its own.
+        Err(error) if error.name.starts_with("Nonce") => Ok(None),
+        Err(error) => Ok(Some(error)),
+    }
+}
+
+/// What a user is told about a refusal.
+pub(crate) fn sentence(refusal: &ApiError) -> String {
+    format!("the chain would refuse its weights: {}: {}", refusal.name, refusal.sentence)
+}
+
+/// What a user is told when a wait goes on without the weights of a validator.
+pub(crate) fn not_awaited(validator: &NeuronRecord, refusal: &ApiError) -> String {
+    format!("not waiting for {}, because {}", validator.name, sentence(refusal))
+}
+
+/// What a user should know about the custom validators of a network that has just started.
+pub(crate) async fn warnings(client: &Client, record: &Record) -> Result<Vec<String>, ApiError> {
+    let mut all = Vec::new();
+    for one in
+        record.neurons.iter().filter(|one| one.role == VALIDATOR && one.program.is_some() && !one.is_idle())
+    {
+        let netuid = one.netuid;
+        let (tempo, limit) =
+            (client.subnet(netuid).await?.tempo, parameter(client, netuid, RATE_LIMIT).await?);
+        let too_short = format!(
+            "subnet {netuid} has a tempo of {tempo}, but validators must wait {limit} blocks between their weights, \
+             so epochs will run without new weights; to change that, set {RATE_LIMIT} = 0"
+        );
+        if u64::from(tempo) < limit && !all.contains(&too_short) {
+            all.push(too_short);
+        }
+        let refusal = why(client, one).await?.filter(|refusal| !is_rate_limit(refusal));
+        all.extend(refusal.map(|refusal| not_awaited(one, &refusal)));
+    }
+    Ok(all)
+}

@@ -1,0 +1,65 @@
+//! The limit for the sleeps of programs, which the shim applies (`shim/taonet_sleeps.py`).
+//!
+//! A network stores the limit of each subnet when it starts, so a restarted program keeps it. The variable
+//! [`VARIABLE`] replaces the `max_sleep` of a network file.
+
+use crate::network::stored::{folders::unwritable, record::Record};
+use std::{
+    env,
+    ffi::OsString,
+    fs, io,
+    path::{Path, PathBuf},
+    time::Duration,
+};
+use taonet_node::{ApiError, files};
+use taonet_simulator::harness::{NetworkSpec, SubnetSpec};
+
+/// The variable with which a user sets the limit.
+const VARIABLE: &str = "TAONET_MAX_SLEEP";
+
+fn file(network: &Path, netuid: u16) -> PathBuf {
+    network.join(format!("max-sleep.{netuid}"))
+}
+
+fn of_variable() -> io::Result<Option<Duration>> {
+    let text = env::var(VARIABLE).ok().filter(|text| !text.is_empty());
+    let invalid = |error| io::Error::new(io::ErrorKind::InvalidInput, format!("{VARIABLE}: {error}"));
+    text.map(|text| SubnetSpec::read_max_sleep(&text)).transpose().map_err(invalid)
+}
+
+/// Sets the limit for the programs of a subnet that start from now on. Running programs that started with a limit lose
+/// it with `None`, and get it back with another call.
+pub(crate) fn set(network: &Path, netuid: u16, limit: Option<Duration>) -> io::Result<()> {
+    let file = file(network, netuid);
+    match limit {
+        Some(limit) => files::replace(&file, format!("{}ms", limit.as_millis()).as_bytes()),
+        None if file.exists() => fs::remove_file(file),
+        None => Ok(()),
+    }
+}
+
+/// Stores the limits that the variable or a description give. Without either, the stored ones stay.
+pub(crate) fn store(record: &Record, setup: Option<&NetworkSpec>) -> Result<(), ApiError> {
+    let given = of_variable().map_err(|error| ApiError::invalid(error, "Example: 1s"))?;
+    if given.is_none() && setup.is_none() {
+        return Ok(());
+    }
+    let subnets = Vec::from_iter(setup.into_iter().flat_map(NetworkSpec::numbered));
+    for netuid in record.netuids() {
+        // The only subnet of a file may stand for a fork's, which has another netuid.
+        let subnet = subnets.iter().find(|(number, _)| *number == netuid || subnets.len() == 1);
+        set(&record.dir, netuid, given.or_else(|| subnet?.1.chosen_max_sleep())).map_err(unwritable)?;
+    }
+    Ok(())
+}
+
+/// The variables that tell the limit to the program that this wrapper starts, for the neuron in `dir`.
+pub(super) fn environment(dir: &Path) -> io::Result<Vec<(&'static str, OsString)>> {
+    let millis = |limit: Duration| ("TAONET_MAX_SLEEP_MS", limit.as_millis().to_string().into());
+    let stored = || {
+        let file = file(dir.parent()?, env::var("TAONET_NETUID").ok()?.parse().ok()?);
+        let limit = SubnetSpec::read_max_sleep(&files::read_own(&file).ok()?).ok()?;
+        Some(vec![millis(limit), ("TAONET_MAX_SLEEP_FILE", file.into())])
+    };
+    Ok(of_variable()?.map(|limit| vec![millis(limit)]).or_else(stored).unwrap_or_default())
+}
