@@ -63,24 +63,36 @@ class Network:
         return "".join(self.run(language, "-c", part) for part in (code.splitlines() if language == "sh" else [code]))
 
 
+#: The networks that the fixture `start` has started, and not yet ended.
+NETWORKS = []
+
+
+def give_up(*_):
+    """Ends the tests, and their networks, and shows the state of the newest network."""
+    ask = {"capture_output": True, "text": True, "timeout": 120}
+    commands = [["taonet", "status"], ["taonet", "logs", "--lines", "6"]]
+    answers = [subprocess.run(words, env=one.environment, **ask) for one in NETWORKS[-1:] for words in commands]
+    lines = [line[:300] for answer in answers for line in (answer.stdout + answer.stderr).splitlines()]
+    raise KeyboardInterrupt("\n".join([f"{os.environ.get('PYTEST_CURRENT_TEST')} waits in vain", *lines]))
+
+
 def pytest_runtest_logstart():
-    """Ends the tests, and their networks, if one or its fixtures wait for what does not come."""
-    signal.signal(signal.SIGALRM, signal.default_int_handler)
+    """Gives up if a test or its fixtures wait for what does not come."""
+    signal.signal(signal.SIGALRM, give_up)
     signal.alarm(600)
 
 
 @pytest.fixture(scope="module")
 def start(tmp_path_factory):
     """Starts networks, which end with the tests of a file."""
-    networks = []
 
     def start(*options, **environment):
-        networks.append(Network(tmp_path_factory.mktemp("taonet"), *options, **environment))
-        return networks[-1]
+        NETWORKS.append(Network(tmp_path_factory.mktemp("taonet"), *options, **environment))
+        return NETWORKS[-1]
 
     yield start
-    for network in networks:
-        network.run("taonet", "down")
+    while NETWORKS:
+        NETWORKS.pop().run("taonet", "down")
 
 
 @pytest.fixture(scope="module")
