@@ -132,6 +132,21 @@ fn blocks_come_again_only_when_all_nodes_have_the_mined_ones() {
 }
 
 #[test]
+fn a_start_that_mines_for_a_program_of_the_sdk_leaves_one_chain() {
+    let home = Home::new();
+    let file = home.0.path().join("subnet.toml");
+    let miner = "taonet axon set 1 --ip 127.0.0.1 --port 9 --no-wait && exec tail -f /dev/null";
+    let subnet = format!("name = 's'\nminers = [{{ name = 'm', sdk = true, command = '{miner}' }}]");
+    fs::write(&file, format!("[network]\nauthorities = 4\n[[subnet]]\n{subnet}")).expect("written");
+    // The start ends with a mined block. Whether the other nodes have it by then is a matter of chance.
+    for _ in 0..5 {
+        run(&home, &format!("up -d --setup {}", file.display()));
+        is_one_chain(&home);
+        run(&home, "down");
+    }
+}
+
+#[test]
 fn the_only_copy_of_the_chain_is_not_removed() {
     let home = network("--blocks manual --nodes 2");
     let height = number(&run(&home, FUND), "height");

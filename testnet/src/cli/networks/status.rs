@@ -135,7 +135,13 @@ impl Down {
             // remaining processes.
             stop_all(&[supervisor]);
         }
-        let left: Vec<String> = record.stop().iter().map(|process| process.pid.to_string()).collect();
+        // A command that has the turn ends when its nodes do, unless it is starting some. These are stopped afterwards.
+        let mut left = record.stop();
+        let turn = block_on(async { Ok(record.take_turn("stopping the network").await?) });
+        if turn.is_ok() && record.is_running() {
+            left = record.stop();
+        }
+        let left: Vec<String> = left.iter().map(|process| process.pid.to_string()).collect();
         if !left.is_empty() {
             let message = format!("these processes of {} did not exit: {}", record.id, left.join(" "));
             return Err(CliError::new(

@@ -35,7 +35,6 @@ use crate::{
 };
 use std::{
     collections::{BTreeMap, BTreeSet, VecDeque},
-    future::pending,
     time::Duration,
 };
 use taonet_node::{
@@ -179,14 +178,19 @@ pub(crate) async fn during<T>(
     let Ok(mut control) = TimeControl::of(record).await else { return work.await };
     // Repeated weights would look like the validators' own.
     control.validators.clear();
-    let holding = control.will_release(Production::Interval);
+    let (holding, is_done) = (control.will_release(Production::Interval), tokio::sync::Notify::new());
     let mine = async || {
         let mut pace = Pace::default();
         holding.as_ref().map_err(ApiError::clone)?;
         control.hold().await?;
         loop {
             let started = Instant::now();
-            let blocks = pace.wait(control.client(), record).await?.max(1);
+            // Only this wait may be cut short. A request to hold or to mine could arrive after the release.
+            let blocks = tokio::select! {
+                biased;
+                () = is_done.notified() => return Ok(()),
+                blocks = pace.wait(control.client(), record) => blocks?.max(1),
+            };
             let height = control.mine(Until::Blocks(blocks), |_| {}).await?.height;
             control.wait_for_all(height, TimeControl::time_limit(blocks), |_| {}).await?;
             sleep_until(started + POLL_INTERVAL * blocks as u32).await;
@@ -195,11 +199,14 @@ pub(crate) async fn during<T>(
     let blocks = async {
         // A program may have mined a block itself, or stopped a node. If that matters, `work` fails.
         let _: Result<(), ApiError> = mine().await;
-        let _ = control.release(Production::Interval).await;
-        pending().await
+        control.release(Production::Interval).await
     };
-    let done = tokio::select! { done = work => done, never = blocks => never };
-    let released = control.release(Production::Interval).await;
+    let work = async {
+        let done = work.await;
+        is_done.notify_one();
+        done
+    };
+    let (done, released) = tokio::join!(work, blocks);
     done.and_then(|done| released.map(|()| done))
 }
 
