@@ -127,7 +127,8 @@ impl<S: Store> Replica<S> {
         } else {
             // Answering this kind of request reads a whole block, even if the answer is short.
             let reads_block = matches!(request, Message::FetchAuthoritySetChanges(_));
-            if let Some(response) = self.chain.respond(request, self.restore.is_some()) {
+            let trusted = self.config.trust.map(|(height, _)| height);
+            if let Some(response) = self.chain.respond(request, self.restore.is_some(), trusted) {
                 self.respond(from, response);
             }
             if reads_block {
@@ -312,7 +313,7 @@ fn position_bit(agreement: &Agreement, voter: &AuthorityId) -> u128 {
 impl<S: Store> Chain<S> {
     /// The response to a peer's request; `None` if the data is not available. The store holds only one snapshot, so a
     /// node that is receiving a snapshot cannot serve one.
-    fn respond(&mut self, request: Message, is_restoring: bool) -> Option<Message> {
+    fn respond(&mut self, request: Message, is_restoring: bool, trusted: Option<u64>) -> Option<Message> {
         match request {
             Message::Fetch(height @ 1..) if height <= self.head.height => {
                 match fit_blocks(self.store.blocks_from(height)) {
@@ -322,7 +323,7 @@ impl<S: Store> Chain<S> {
                 }
             }
             Message::FetchAuthoritySetChanges(height) => {
-                self.changes_from(height).map(Message::AuthoritySetChanges)
+                self.changes_from(height, trusted).map(Message::AuthoritySetChanges)
             }
             Message::FetchChunks { height, first, from } if !is_restoring => self.chunks(height, first, from),
             _ => None,
@@ -381,10 +382,12 @@ impl<S: Store> Chain<S> {
     }
 
     /// All changes of authorities after `height`, preceded by the header at `height` if that header is stored. Returns
-    /// `None` if this node started from a later snapshot and therefore lacks some of these changes.
-    fn changes_from(&self, height: u64) -> Option<Vec<AuthoritySetChange>> {
-        let knows_all =
-            |first: &&AuthoritySetChange| first.height() <= height || is_first(&first.certified.header);
+    /// `None` if this node started from a later `trusted` block and therefore lacks some of these changes. Any other
+    /// node has verified its way from the genesis, so its changes suffice, even if it has never seen the first block.
+    fn changes_from(&self, height: u64, trusted: Option<u64>) -> Option<Vec<AuthoritySetChange>> {
+        let knows_all = |first: &&AuthoritySetChange| {
+            first.height() <= height || is_first(&first.certified.header) || trusted != Some(first.height())
+        };
         self.store.authority_set_changes(0, 1).first().filter(knows_all)?;
         let mut set_changes = self.store.authority_set_changes(height, MAX_SET_CHANGES);
         if set_changes.first().map(AuthoritySetChange::height) != Some(height) {

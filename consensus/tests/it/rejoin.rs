@@ -6,10 +6,10 @@
 use crate::{
     calm,
     network::{key, transfer},
-    sim::{Link, Options, Random, Violation, World},
+    sim::{Link, Options, Random, Violation, World, storm},
 };
-use taonet_chain::ledger::accounts;
-use taonet_consensus::{Rejoining, Replica};
+use taonet_chain::{Authority, ledger::accounts};
+use taonet_consensus::{Rejoining, Replica, snapshot::LIFE};
 
 /// Time enough for any recovery.
 const LONG_MS: u64 = 120_000;
@@ -163,5 +163,23 @@ fn waiting_transactions_reach_an_authority_that_was_down_or_did_not_hear() -> Re
             |world: &World| senders.iter().all(|sender| nonce(world, sender.account()) == Some(60));
         assert!(world.run_until(20_000, are_executed)?, "down: {is_down}");
     }
+    Ok(())
+}
+
+/// Node 0 has never seen the first block, because it came back by a snapshot. Node 1 must still learn from it how the
+/// authorities have changed since.
+#[test]
+fn a_node_that_came_back_by_a_snapshot_brings_back_the_next() -> Result<(), Violation> {
+    let mut world = World::new(calm(2).history(2), 5)?;
+    assert!(world.run_to_height(8, LONG_MS)?);
+    lose(&mut world, &[0])?;
+    assert!(goes_on(&mut world)?);
+    let authorities = vec![Authority { id: world.id(0), power: 3 }, Authority { id: world.id(1), power: 2 }];
+    storm::replace_authorities(&mut world, 0, authorities, 100)?;
+    // A snapshot is served for a long time, so the first one must have expired.
+    assert!(world.run_to_height(LIFE + 20, 2 * LONG_MS)?);
+    assert_eq!(world.checks().agreement.authorities().total(), 5);
+    lose(&mut world, &[1])?;
+    assert!(goes_on(&mut world)?);
     Ok(())
 }

@@ -8,7 +8,7 @@ use std::{
     collections::{BTreeMap, BTreeSet},
     mem,
 };
-use taonet_consensus::{Incoming, Link, LinkStatus, Surroundings, Time};
+use taonet_consensus::{Incoming, Lane, Link, LinkStatus, Surroundings, Time};
 
 /// The maximum extra delay of a reordered message, as a multiple of `latency_ms + jitter_ms`.
 const MAX_HOLD: Time = 10;
@@ -22,11 +22,15 @@ impl World {
         self.nodes[node].crash_point.set(call, survive);
     }
 
-    /// Empties the disk of a node that is down. The node keeps its key.
+    /// Empties the disk of a node that is down. The node keeps its key. The blocks and snapshots that it had asked
+    /// for no longer arrive, but delayed votes do.
     pub fn wipe(&mut self, node: usize) {
         self.nodes[node].has_lost_blocks |= self.height(node) > self.options.genesis.height;
         self.nodes[node].state = State::Down(Box::new(empty_store(&self.options)));
         self.nodes[node].never_signed = false;
+        self.queue.retain(|_, (to, event)| {
+            *to != node || !matches!(event, super::Event::Deliver { packet, .. } if packet.message.lane() == Lane::Sync)
+        });
         self.record(node, Event::Wiped);
     }
 
