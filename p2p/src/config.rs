@@ -102,6 +102,9 @@ pub(crate) const DIRECT_WAITING: usize = 256;
 /// statuses only as fast as it handles them.
 pub(crate) const STATUS_BACKLOG: usize = 2;
 
+/// The same limit for the repeated messages that help a node that was away: questions, settings and transactions.
+pub(crate) const HEALING_BACKLOG: usize = 6;
+
 /// The maximum total length of the direct messages that are queued for one peer.
 pub(crate) const DIRECT_WAITING_BYTES: usize = 4 * MAX_MESSAGE_BYTES;
 

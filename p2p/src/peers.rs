@@ -13,7 +13,7 @@
 //!    this node's memory.
 
 use crate::{address::peer_id, config::*};
-use libp2p::{PeerId, gossipsub::TopicHash};
+use libp2p::{PeerId, gossipsub::TopicHash, request_response::OutboundRequestId};
 use std::collections::{HashMap, HashSet, VecDeque};
 use taonet_consensus::NodeId;
 use tokio::time::Instant;
@@ -32,6 +32,8 @@ struct Peer {
     refused: bool,
     /// Whether the peer has named a version without [`HEALING`].
     is_old: bool,
+    /// The requests with messages for healing that may still be on their way.
+    healing: Vec<OutboundRequestId>,
     record: Record,
     waiting: usize,
     waiting_bytes: usize,
@@ -80,6 +82,7 @@ impl Peers {
             deadline: Some(now + HANDSHAKE_TIME),
             refused: false,
             is_old: false,
+            healing: Vec::new(),
             record: record.unwrap_or_else(|| Record::clean(now)),
             waiting: 0,
             waiting_bytes: 0,
@@ -129,6 +132,11 @@ impl Peers {
     /// Whether a peer has named a version without [`HEALING`].
     pub(crate) fn is_old(&self, id: &PeerId) -> bool {
         self.connected.get(id).is_some_and(|peer| peer.is_old)
+    }
+
+    /// The requests with messages for healing that were sent to a peer.
+    pub(crate) fn healing(&mut self, id: &PeerId) -> Option<&mut Vec<OutboundRequestId>> {
+        self.connected.get_mut(id).map(|peer| &mut peer.healing)
     }
 
     /// Adds a subscription. Returns whether the peer is now subscribed to both topics, so that broadcasts reach it.

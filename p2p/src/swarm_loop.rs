@@ -17,7 +17,10 @@ use crate::{
     admission::Admission,
     batch::Batch,
     codec::{self, Announcement, Frames, Names, Request},
-    config::{DIRECT_STREAMS, DIRECT_TIMEOUT, FIRST_RETRY, GOSSIP_BYTES, REFUSED_RETRY, STATUS_BACKLOG},
+    config::{
+        DIRECT_STREAMS, DIRECT_TIMEOUT, FIRST_RETRY, GOSSIP_BYTES, HEALING_BACKLOG, REFUSED_RETRY,
+        STATUS_BACKLOG,
+    },
     dialer::Dialer,
     gossip::{self, Gossip, GossipEvent},
     messages::{BodyCache, Fetch},
@@ -286,10 +289,7 @@ impl SwarmLoop {
             return tracing::debug!(node = %to, "message not sent: the node is too old to read it");
         }
         let Some(bytes) = self.encode(message) else { return };
-        let is_repeated =
-            matches!(message, Message::Status(_) | Message::Recall { .. } | Message::Settings(_));
-        let is_surplus = is_repeated && self.peers.waiting(&peer) >= STATUS_BACKLOG;
-        if is_surplus || !self.peers.reserve(&peer, bytes.len()) {
+        if self.is_surplus(&peer, message) || !self.peers.reserve(&peer, bytes.len()) {
             tracing::debug!(node = %to, "message not sent: the send queue to this node is full");
             return self.metrics.dropped(DropReason::Slow);
         }
@@ -304,6 +304,22 @@ impl SwarmLoop {
         let request = Ok(Request::Message(self.with_branch(bytes)));
         let request = self.swarm.behaviour_mut().direct.send_request(&peer, request);
         self.pending.insert(request, pending);
+        if let Some(healing) = self.peers.healing(&peer).filter(|_| message.is_for_healing()) {
+            healing.push(request);
+        }
+    }
+
+    /// Whether a message that will be repeated anyway would only pile up at a slow peer. Statuses and messages for
+    /// healing are counted apart, so that neither kind keeps the other from being sent.
+    fn is_surplus(&mut self, peer: &PeerId, message: &Message) -> bool {
+        let Some(healing) = self.peers.healing(peer) else { return false };
+        healing.retain(|request| self.pending.contains_key(request));
+        let healing = healing.len();
+        match message {
+            Message::Status(_) => self.peers.waiting(peer).saturating_sub(healing) >= STATUS_BACKLOG,
+            Message::Recall { .. } | Message::Settings(_) | Message::Waiting(_) => healing >= HEALING_BACKLOG,
+            _ => false,
+        }
     }
 
     fn on_verdicts(&mut self, verdicts: &[(NodeId, Option<GossipId>, Acceptance)]) {

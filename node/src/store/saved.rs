@@ -95,13 +95,14 @@ impl Saved {
     }
 
     /// Like [`Saved::of_database`] followed by [`Saved::restore`], for a chain of any size. Returns its height.
+    /// If the new node's key `may_have_signed` at the next height, the node rejoins as if it had lost its log.
     #[doc(hidden)]
-    pub fn copy_database(from: &Path, to: &Path) -> Result<u64, Error> {
+    pub fn copy_database(from: &Path, to: &Path, may_have_signed: bool) -> Result<u64, Error> {
         let (source, mut new) = (open_source(from)?, NewDatabase::create(to)?);
         for_each_entry(&source, |place, key, value| new.put(COLUMNS[usize::from(place)], key, value))?;
         let head = source.get::<Head>(Column::Meta, meta::HEAD)?;
         let head = head.ok_or_else(|| source.corrupt(Column::Meta, "the last block is missing"))?;
-        new.finish().map(|()| head.height)
+        new.finish(if may_have_signed { WalEntry::Observing } else { WalEntry::Joined }).map(|()| head.height)
     }
 
     fn new(description: String, entries: Vec<u8>) -> Option<Saved> {
@@ -202,7 +203,7 @@ impl Saved {
             new.put(column, key, value)?;
         }
         new.put(Column::Meta, meta::CONTROL, &encode(&self.control))?;
-        new.finish()
+        new.finish(WalEntry::Joined)
     }
 }
 
@@ -251,9 +252,9 @@ impl NewDatabase {
         Ok(())
     }
 
-    fn finish(mut self) -> Result<(), Error> {
-        // With an empty log, the node would assume that it has lost its votes.
-        self.put(Column::Log, &0u64.to_be_bytes(), &encode(&WalEntry::Joined))?;
+    fn finish(mut self, log: WalEntry) -> Result<(), Error> {
+        // An empty log would mean that the node may vote, unless it is at block 0.
+        self.put(Column::Log, &0u64.to_be_bytes(), &encode(&log))?;
         self.database.write(self.batch)?;
         self.database.fsync_wal()
     }
@@ -312,7 +313,7 @@ mod tests {
             database.put(Column::Undo, &height.to_be_bytes(), &value).expect("written");
         }
         drop(database);
-        assert_eq!(Saved::copy_database(&from, &to).expect("copied"), 0);
+        assert_eq!(Saved::copy_database(&from, &to, false).expect("copied"), 0);
         let copied = open_source(&to).and_then(|copy| copy.get(Column::Undo, &last.to_be_bytes()));
         assert!(copied.expect("readable") == Some(value));
     }

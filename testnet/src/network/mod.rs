@@ -51,6 +51,7 @@ pub mod backend;
 pub(crate) mod blocks;
 mod key;
 pub mod links;
+pub(crate) mod lost;
 pub mod members;
 pub(crate) mod neuron_links;
 pub mod neurons;

@@ -29,7 +29,7 @@ use taonet_chain::Code;
 use taonet_node::{
     ApiError,
     client::Client,
-    error::{EXIT_IN_USE, remedy_for_full_disk},
+    error::{EXIT_CONFIG, EXIT_IN_USE, remedy_for_full_disk},
     files,
     proto::Block,
     store::Syncs,
@@ -88,7 +88,14 @@ impl NodeRecord {
     fn ended_early(&self) -> ApiError {
         let check = "the process ended before it answered";
         let Some(number) = self.process.and_then(|process| process.signal_that_ended()) else {
-            return self.failure(check);
+            let failure = self.failure(check);
+            return match self.process.and_then(|process| process.exit_code()) == Some(EXIT_CONFIG.into()) {
+                true => ApiError {
+                    remedy: "Do what the node says above, and run the command again.".into(),
+                    ..failure
+                },
+                false => failure,
+            };
         };
         let name = super::process::signal_name(number);
         let failure = self.failure(format!("{check}, by {name}"));
@@ -307,6 +314,7 @@ pub async fn restart(record: &mut Record, index: usize) -> Result<Node, ApiError
         let check = format!("another process answers at {address}");
         return Err(ApiError { remedy, ..node.failure(check) });
     }
+    node.note_lost_database().map_err(system)?;
     let process = start(record, node).map_err(system)?;
     record.nodes[index].process = Some(process);
     record.write().map_err(system)?;

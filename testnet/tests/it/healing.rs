@@ -69,6 +69,13 @@ fn a_chain_that_waits_for_a_node_without_a_database_goes_on() {
     pay(&home, &nodes, 2);
     lose(&home, &["n1", "n2"]);
     pay(&home, &nodes, 3);
+    // The new node of a seat has the chain, but not the votes of its predecessor.
+    for line in ["dev checkpoint c", "net remove n2", "dev revert c", "net add n2"] {
+        run(&home, line);
+    }
+    let log = fs::read_to_string(home.0.path().join("a/n2/log")).expect("readable");
+    assert!(log.contains("does not know what its key has signed"), "{log}");
+    pay(&home, &crate::home::nodes(&status(&home)), 4);
 }
 
 #[test]
@@ -120,6 +127,7 @@ fn a_lone_node_begins_a_new_chain_only_on_request_and_prefers_that_of_a_follower
     let (home, nodes) = start("--nodes 1 --blocks instant");
     pay(&home, &nodes, 1);
     delete_database(&home, "n0");
+    fs::remove_file(home.0.path().join("a/n0/has-blocks")).expect("the node has written it");
     refused(&home, "restart n0", "has lost its chain");
     refused(&home, "restart n0", "n0/never-signed");
     fs::write(home.0.path().join("a/n0/never-signed"), "").expect("written");
@@ -141,4 +149,15 @@ fn a_transaction_at_a_follower_is_executed_when_the_authority_is_back() {
     run(&home, &format!("{TRANSFER} --no-wait --rpc {follower}"));
     run(&home, "restart n0");
     has(&home, &first, 1);
+}
+
+#[test]
+fn nodes_that_have_all_lost_the_chain_say_so_and_begin_again_on_request() {
+    let (home, nodes) = start("--nodes 2 --blocks instant");
+    pay(&home, &nodes, 1);
+    ["n0", "n1"].iter().for_each(|node| delete_database(&home, node));
+    refused(&home, "restart n0 n1", "never-signed");
+    fs::write(home.0.path().join("a/n1/never-signed"), "").expect("written");
+    run(&home, "restart n1");
+    pay(&home, &nodes, 1);
 }

@@ -96,8 +96,11 @@ impl Record {
         remove_folder(&self.dir.join(name)).map_err(unwritable)?;
         let new = folders::write(&self.dir, name, uri, None, archive, &mut Ports::default());
         let new = new.map_err(unwritable)?;
-        let copied =
-            self.read_chain(&source, |copy| Saved::copy_database(copy, &new.dir.join(DATABASE_NAME)))?;
+        // The node that had this seat may have voted at the height in progress.
+        let seats = node::connect(&source).await?.client.status().await?.authorities;
+        let has_seat = seats.iter().any(|seat| seat.account == new.authority);
+        let copied = self
+            .read_chain(&source, |copy| Saved::copy_database(copy, &new.dir.join(DATABASE_NAME), has_seat))?;
         let checkpoints = source.dir.join("checkpoints");
         if checkpoints.is_dir() {
             copy_folder(&checkpoints, &new.dir.join("checkpoints")).map_err(unwritable)?;

@@ -10,6 +10,7 @@ use super::{named, select_of, split};
 use crate::{
     cli::output::CliError,
     network::{
+        lost::wait_for_chain,
         neuron_links, neurons,
         node::{self, NodeState},
         outlook::will_stop,
@@ -69,6 +70,10 @@ impl Action {
             screen.line(warning);
         }
         let (mut done, mut failed, mut starting) = (Vec::new(), None, Vec::new());
+        let is_lost = |index: &usize| {
+            self == Action::Restart && record.nodes.get(*index).is_some_and(|node| node.has_lost_database())
+        };
+        let lost = Vec::from_iter(chosen.iter().copied().filter(is_lost));
         for index in chosen {
             let result = match (self, index.checked_sub(record.nodes.len())) {
                 (Action::Kill, None) => node::kill(&record.nodes[index]),
@@ -91,6 +96,9 @@ impl Action {
             }
         }
         drop(turn);
+        for index in lost.into_iter().filter(|index| done.contains(index)) {
+            failed = failed.or(wait_for_chain(record, &record.nodes[index], screen).await.err());
+        }
         // A neuron that is cut off cannot show that it works.
         starting.retain(|(index, _)| !neuron_links::is_cut_off(&record.neurons[*index]));
         for (index, (client, nonce)) in starting {
