@@ -268,7 +268,7 @@ impl Storm {
 
     fn rage(&mut self) -> Verdict {
         let (nodes, blocks) =
-            (self.pick(&[1, 2, 2, 3, 3, 4, 4, 5]), self.pick(&["interval", "manual", "instant"]));
+            (self.pick(&[1, 2, 2, 3, 3, 4, 4, 5]), self.pick(&["250ms", "manual", "instant"]));
         let consensus = self.pick(&["authority", "authority", "stake"]);
         let options = format!("--nodes {nodes} --blocks {blocks} --consensus {consensus}");
         self.must(&format!("up -d --name a --bare --sdk-port 0 {options}"))?;
