@@ -6,7 +6,8 @@
 //! 2. The mempool accepts a nonce that is up to [`MAX_NONCE_AHEAD`] above the signer's next nonce. A block executes
 //!    only the transaction with the next nonce.
 //! 3. A call without a fee is admitted only if it would succeed. Otherwise anybody could fill blocks with failing calls
-//!    for free. The same check applies to every call of a signer for whom an extension demands it.
+//!    for free. The same check applies to every call of a signer for whom an extension demands it. But the public
+//!    network's tools must see its failures, so a few of their calls may fail in each block (`predict_failure`).
 //! 4. A transaction that would not even fit into an empty block is rejected. Otherwise it would occupy the mempool
 //!    without ever paying a fee.
 
@@ -116,7 +117,27 @@ pub fn admit_verified(
     transaction: &Transaction,
 ) -> Result<(), InvalidTransaction> {
     check_body(state, height, transaction)?;
-    check_execution(state, height, &transaction.body)
+    predict_failure(state, height, transaction).map(drop)
+}
+
+/// Runs the expensive checks of [`admit_verified`]. Returns the call's error, if the call has no fee and is admitted
+/// although it would fail (rule 3).
+///
+/// # Errors
+/// The first check that fails.
+#[doc(hidden)]
+pub fn predict_failure(
+    state: &dyn StateRead,
+    height: u64,
+    transaction: &Transaction,
+) -> Result<Option<CallError>, InvalidTransaction> {
+    hooks::check_pool(state, height, transaction).map_err(InvalidTransaction::Call)?;
+    match check_execution(state, height, &transaction.body) {
+        Err(InvalidTransaction::Call(error)) if hooks::may_fail(state, height, transaction, error) => {
+            Ok(Some(error))
+        }
+        checked => checked.map(|()| None),
+    }
 }
 
 /// Runs only the cheap checks of [`admit_verified`]. Callers can run them before they verify the signature.
@@ -173,7 +194,7 @@ pub(crate) fn check(
     Ok(needed)
 }
 
-/// Runs the expensive checks of [`admit_verified`]. Callers should verify the signature first.
+/// Runs the expensive checks of [`admit_verified`] for a native transaction. Callers should verify the signature first.
 ///
 /// Some calls, such as unstaking, can pay their fee out of the signer's stake. If the signer's balance is too low, this
 /// function checks that the stake can pay instead.

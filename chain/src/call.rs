@@ -32,7 +32,7 @@ use taonet_subnets::amount::{Alpha, Tao};
 /// A flag of a call.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Flag {
-    /// The call has no fee. To prevent spam, it can enter a block only if it succeeds.
+    /// The call has no fee. To prevent spam, few such calls that fail can enter a block.
     Free,
     /// The call exists on development networks only.
     Development,
@@ -515,7 +515,7 @@ impl Call {
         (0..=u8::MAX).filter_map(|number| Call::read(&mut io::repeat(0), number, 0).ok())
     }
 
-    /// Whether the call has no fee. Such a call can enter a block only if it succeeds.
+    /// Whether the call has no fee. In a native transaction, such a call can enter a block only if it succeeds.
     pub fn is_free(&self) -> bool {
         match self {
             // An oversized certificate is ignored, not rejected. Under revision 1 such a call pays a fee. The chain

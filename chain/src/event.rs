@@ -306,7 +306,7 @@ pub enum Event {
     CommitmentRevealed { netuid: u16, who: AccountId } = 195,
     /// A timelocked field of a commitment could not be opened.
     CommitmentRevealFailed { netuid: u16, who: AccountId, reveal_round: u64, error: RevealFailure } = 196,
-    /// Weights that the SDK committed in the block `committed` will never take effect.
+    /// Timelocked weights that were committed in the block `committed` will never take effect.
     TimelockedWeightsDropped {
         netuid: u16,
         mechanism: u8,

@@ -7,20 +7,20 @@ use crate::{
     admit::InvalidTransaction,
     block::{BlockContext, Head, Header},
     call::Call,
-    calls::{self, origins},
+    calls::{self, free_failures, origins},
     contracts::{self, Environment},
     crypto::Hash,
-    error::{CallError, ensure},
+    error::CallError,
     event::Event,
     extrinsic::{Extrinsic, Form, header::marked},
     ledger::{
         accounts,
         added_params::{has_rule, runtime},
-        baskets, blocks, burned, collateral, neurons,
+        baskets, blocks, burned, collateral,
         params::Settings,
         pools::Position,
         stakes,
-        subnets::{self, SubnetState},
+        subnets::SubnetState,
         swaps, voting_power, work,
     },
     old_rules,
@@ -28,6 +28,7 @@ use crate::{
     state::{Overlay, StateRead},
     transaction::{Body, Transaction},
 };
+pub(crate) use free_failures::{FreeFailures, check_pool, may_fail};
 pub(crate) use origins::dispatch_transaction as dispatch;
 use taonet_subnets::amount::{Alpha, Tao};
 
@@ -74,15 +75,7 @@ pub(crate) fn check_for_pool(
     if !fee.is_zero() {
         check_accounts(state, body, fee)?;
     }
-    match body.call {
-        Call::SetCommitment { netuid, .. } if has_rule(state, RuntimeRule::RevisedPoolChecks) => {
-            let has_uid = neurons::uid(state, netuid, &body.signer).is_some();
-            ensure(subnets::exists(state, netuid), CallError::SubnetNotExists)
-                .and(ensure(has_uid, CallError::HotKeyNotRegisteredInSubNet))
-                .map_err(InvalidTransaction::Call)
-        }
-        _ => Ok(()),
-    }
+    free_failures::check_commitment(state, &body.signer, &body.call).map_err(InvalidTransaction::Call)
 }
 
 /// Checks that the signer has an account, even if a stake or a real account pays, and that the fee leaves its payer the

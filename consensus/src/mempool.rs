@@ -32,10 +32,18 @@
 //!     a call if the block builder has room for the call but refuses it. Without this rule, an attacker could make the
 //!     builder refuse the call in every block, by placing another transaction before it. The call would then stay in
 //!     the pool without ever paying a fee.
+//! 12. A few free calls may fail in each block, and the others wait. So the pool has at most `MAX_FAILING` transactions
+//!     that will fail for free, or that wait behind such a one. It drops any other free extrinsic that the block
+//!     builder refuses, for the reason of rule 11.
 
+mod dropped;
 mod queue;
 
+#[doc(hidden)]
+pub use dropped::{Cause, MAX_DROPPED};
+
 use crate::Error;
+use dropped::Dropped;
 use queue::{Entry, Next, Queue, Rank};
 use std::{
     cmp::Reverse,
@@ -43,9 +51,11 @@ use std::{
     ops::Bound,
 };
 use taonet_chain::{
-    AccountId, Hash, InvalidTransaction, MAX_TRANSACTION_BYTES, Transaction, Verifier, admit_verified,
-    calls::can_have_entries,
-    check_body, check_execution,
+    AccountId, Hash, InvalidTransaction, MAX_TRANSACTION_BYTES, Transaction, Verifier,
+    admit::predict_failure,
+    admit_verified,
+    calls::{can_have_entries, is_free},
+    check_body,
     execute::Waiting,
     fees, hooks,
     ledger::{accounts, neurons, params::settings},
@@ -73,6 +83,9 @@ const MAX_PROTECTED_COST: u64 = 1_000;
 /// The maximum size of a protected call in memory. The limit prevents a few hundred such calls from filling the pool.
 const MAX_PROTECTED_BYTES: usize = 8 * 1024;
 
+/// The maximum number of waiting transactions that will fail for free (rule 12). Four blocks take them all.
+const MAX_FAILING: usize = 256;
+
 /// A transaction *expires soon* (rule 10) if it has fewer than `MIN_LIFETIME` blocks left. The value is large enough
 /// that several proposers get a chance to include the transaction.
 const MIN_LIFETIME: u64 = 6;
@@ -90,6 +103,9 @@ pub struct Mempool {
     /// No waiting transaction expires before this height.
     first_expiry: u64,
     verifier: Verifier,
+    /// The transactions that rule 12 counts. Some may have left the pool.
+    failing: BTreeSet<Hash>,
+    dropped: Dropped,
 }
 
 impl Default for Mempool {
@@ -103,6 +119,8 @@ impl Default for Mempool {
             bytes: 0,
             first_expiry: u64::MAX,
             verifier: Verifier::default(),
+            failing: BTreeSet::new(),
+            dropped: Dropped::default(),
         }
     }
 }
@@ -219,17 +237,24 @@ impl Mempool {
         if !is_checked(&entry.id) && !entry.transaction.verify_with(&mut self.verifier) {
             return Err(Error::Invalid(InvalidTransaction::BadSignature));
         }
-        check_execution(state, height, &entry.transaction.body).map_err(Error::Invalid)?;
+        if self.count_failure(state, height, &entry)? {
+            entry.is_protected = false;
+        }
         let id = entry.id;
         let mut removed: Vec<_> =
             others.into_iter().filter_map(|nonce| self.remove(&entry.account(), nonce)).collect();
         removed.extend(self.put(state, entry));
+        let replaced = removed.len();
         while self.len() > self.max_count || self.bytes > self.max_bytes {
             let Some(lowest) = self.ranks.first() else { break };
             let (account, nonce) = (lowest.account, lowest.last_nonce);
             removed.extend(self.remove(&account, nonce));
         }
         if self.known.contains(&id) {
+            for (index, entry) in removed.into_iter().enumerate() {
+                self.dropped
+                    .add(entry.transaction, if index < replaced { Cause::Replaced } else { Cause::Evicted });
+            }
             return Ok(id);
         }
         // The new transaction was itself evicted, so evicting the others was pointless. Put them back.
@@ -237,6 +262,25 @@ impl Mempool {
             self.put(state, entry);
         }
         Err(Error::MempoolFull)
+    }
+
+    /// Runs the expensive checks of a new transaction. Returns whether rule 12 counts it.
+    fn count_failure(&mut self, state: &dyn StateRead, height: u64, entry: &Entry) -> Result<bool, Error> {
+        let failure = predict_failure(state, height, &entry.transaction).map_err(Error::Invalid)?;
+        let earlier = entry.nonce().checked_sub(1).and_then(|nonce| self.get(&entry.account(), nonce));
+        let is_behind = earlier.is_some_and(|earlier| self.failing.contains(&earlier.id))
+            && is_free(state, &entry.transaction.body.call);
+        if failure.is_none() && !is_behind {
+            return Ok(false);
+        }
+        self.failing.retain(|id| self.known.contains(id));
+        if self.failing.len() >= MAX_FAILING {
+            return Err(
+                failure.map_or(Error::MempoolFull, |error| Error::Invalid(InvalidTransaction::Call(error)))
+            );
+        }
+        self.failing.insert(entry.id);
+        Ok(true)
     }
 
     /// The transactions for the block at `height`, best first.
@@ -272,27 +316,47 @@ impl Mempool {
         }
     }
 
+    /// Like [`Mempool::forget`], and keeps the causes for [`Mempool::take_dropped`].
+    pub(crate) fn discard(&mut self, stale: Vec<(AccountId, u64, Cause)>) {
+        for (account, nonce, cause) in stale {
+            if let Some(entry) = self.remove(&account, nonce) {
+                self.dropped.add(entry.transaction, cause);
+            }
+        }
+    }
+
+    /// Takes the transactions that have left the pool without entering a block, oldest first.
+    pub(crate) fn take_dropped(&mut self) -> Vec<(Transaction, Cause)> {
+        self.dropped.0.drain(..).collect()
+    }
+
     /// Updates the pool after a block was committed. `settled` holds the block's transactions. Removes waiting
     /// transactions whose nonce is now used, and transactions that expire before `height`.
     pub fn settle<'t>(&mut self, settled: impl IntoIterator<Item = &'t Transaction>, height: u64) {
-        // Within a block, an account's nonces ascend. The last insertion into the map is therefore the highest nonce.
-        let last: BTreeMap<_, _> = settled.into_iter().map(|one| (one.body.signer, one.body.nonce)).collect();
+        let settled: BTreeMap<_, _> =
+            settled.into_iter().map(|one| ((one.body.signer, one.body.nonce), one)).collect();
+        // An account's nonces ascend. The last insertion into the map is therefore the highest nonce.
+        let last: BTreeMap<_, _> = settled.keys().copied().collect();
         for (account, nonce) in last {
             let used: Vec<_> = self.change(account, |queue| {
                 queue.next = queue.next.max(nonce.saturating_add(1));
                 queue.settled = height;
                 queue.entries.extract_if(..=nonce, |_, _| true).collect()
             });
-            for (_, entry) in used {
+            for (nonce, entry) in used {
                 self.known.remove(&entry.id);
                 self.bytes -= entry.size;
+                if settled.get(&(account, nonce)).is_none_or(|executed| **executed != entry.transaction) {
+                    self.dropped.add(entry.transaction, Cause::Replaced);
+                }
             }
         }
         if self.first_expiry < height {
             let waiting = self.transactions().map(|transaction| &transaction.body);
             let expired = waiting.filter(|body| body.valid_until < height);
-            let expired = expired.map(|body| (body.signer, body.nonce)).collect();
-            self.forget(expired);
+            let cause = |until| Cause::Invalid(InvalidTransaction::Expired(until));
+            let expired = expired.map(|body| (body.signer, body.nonce, cause(body.valid_until))).collect();
+            self.discard(expired);
             let left = self.transactions().map(|transaction| transaction.body.valid_until);
             self.first_expiry = left.min().unwrap_or(u64::MAX);
         }
@@ -313,9 +377,10 @@ impl Mempool {
         ready.sort_unstable();
         for (_, account, nonce) in ready.into_iter().take(MAX_RECHECKED) {
             self.change(account, |queue| queue.checked = height);
-            match self.get(&account, nonce).map(|entry| &entry.transaction) {
-                Some(first) if admit_verified(state, height, first).is_ok() => valid.push(first.clone()),
-                _ => drop(self.remove(&account, nonce)),
+            let Some(Entry { transaction: first, .. }) = self.get(&account, nonce) else { continue };
+            match admit_verified(state, height, first) {
+                Ok(()) => valid.push(first.clone()),
+                Err(error) => self.discard(vec![(account, nonce, Cause::Invalid(error))]),
             }
         }
         valid
@@ -323,7 +388,7 @@ impl Mempool {
 
     /// Refuses a free call after a nonce gap, unless its signer is a neuron (rule 6).
     fn check_gap(&self, state: &dyn StateRead, entry: &Entry) -> Result<(), Error> {
-        if taonet_chain::calls::is_free(state, &entry.transaction.body.call) {
+        if is_free(state, &entry.transaction.body.call) {
             let next = self.next_nonce(state, &entry.account());
             if entry.nonce() > next && neurons::registrations(state, &entry.account()).is_empty() {
                 return Err(Error::Invalid(InvalidTransaction::NonceAhead(next)));
@@ -431,26 +496,39 @@ pub struct Selection<'a> {
     next: BinaryHeap<Next>,
     /// The transaction that was last handed to the block builder.
     last: Option<Next>,
-    /// The account and nonce of each transaction that became invalid.
-    stale: Vec<(AccountId, u64)>,
+    /// The account and nonce of each transaction that became invalid, and the cause.
+    stale: Vec<(AccountId, u64, Cause)>,
 }
 
 impl Selection<'_> {
     /// The transactions that became invalid, for [`Mempool::forget`].
     pub fn into_stale(self) -> Vec<(AccountId, u64)> {
+        self.stale.into_iter().map(|(account, nonce, _)| (account, nonce)).collect()
+    }
+
+    /// The transactions that became invalid, for [`Mempool::discard`].
+    pub(crate) fn into_causes(self) -> Vec<(AccountId, u64, Cause)> {
         self.stale
+    }
+
+    /// Whether a transaction must leave the pool if the block builder refuses it (rules 11 and 12).
+    fn has_one_chance(&self, Entry { transaction, id, .. }: &Entry) -> bool {
+        let call = &transaction.body.call;
+        can_have_entries(call)
+            || transaction.extrinsic().is_some()
+                && is_free(self.state, call)
+                && !self.pool.failing.contains(id)
     }
 }
 
 impl Waiting for Selection<'_> {
     fn next(&mut self, was_taken: bool, may_fit: &dyn Fn(&Transaction) -> bool) -> Option<Transaction> {
         if let Some(Next { account, nonce, position, .. }) = self.last.take() {
-            let has_entries = |entry: &Entry| can_have_entries(&entry.transaction.body.call);
             if was_taken {
                 let following = |next| self.pool.next(&account, next, position.0 + 1, self.height);
                 self.next.extend(nonce.checked_add(1).and_then(following));
-            } else if self.pool.get(&account, nonce).is_some_and(has_entries) {
-                self.stale.push((account, nonce));
+            } else if self.pool.get(&account, nonce).is_some_and(|entry| self.has_one_chance(entry)) {
+                self.stale.push((account, nonce, Cause::LeftOut));
             }
         }
         while let Some(next) = self.next.pop() {
@@ -463,7 +541,7 @@ impl Waiting for Selection<'_> {
                     self.last = Some(next);
                     return Some(entry.transaction.clone());
                 }
-                Err(_) => self.stale.push((next.account, next.nonce)),
+                Err(error) => self.stale.push((next.account, next.nonce, Cause::Invalid(error))),
             }
         }
         None

@@ -320,6 +320,12 @@ impl<S: Store> Replica<S> {
         &self.mempool
     }
 
+    /// Takes the transactions that have left the mempool without entering a block.
+    #[doc(hidden)]
+    pub fn take_dropped(&mut self) -> Vec<(taonet_chain::Transaction, crate::mempool::Cause)> {
+        self.mempool.take_dropped()
+    }
+
     /// The double sign guard, which says whether this node may vote.
     pub fn guard(&self) -> DoubleSignGuard {
         self.guard

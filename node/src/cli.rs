@@ -113,6 +113,12 @@ impl NodeCommand {
         exit_code(self.run_node(substrate))
     }
 
+    /// The node's directory.
+    #[doc(hidden)]
+    pub fn dir(&self) -> &std::path::Path {
+        &self.dir
+    }
+
     fn run_node(self, substrate: &'static dyn Runtime) -> Result<(), Error> {
         let mut config = Config::load(&self.dir)?;
         config.settings.check_invariants |= self.check_invariants;

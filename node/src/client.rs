@@ -81,6 +81,9 @@ macro_rules! requests {
 }
 
 requests! {
+    /// The calls of an account, and what became of them.
+    #[doc(hidden)]
+    calls(request: proto::ListCallsRequest) -> proto::AccountCalls = call_service.list_calls(request);
     /// The node, its network, and its last block.
     status() -> proto::Status = chain.get_status(proto::GetStatusRequest {});
     /// The genesis.
@@ -228,6 +231,11 @@ impl Client {
 
     fn chain(&self) -> ChainClient<Connection> {
         ChainClient::new(self.connection.clone()).max_decoding_message_size(MAX_ANSWER_BYTES)
+    }
+
+    fn call_service(&self) -> proto::calls_client::CallsClient<Connection> {
+        proto::calls_client::CallsClient::new(self.connection.clone())
+            .max_decoding_message_size(MAX_ANSWER_BYTES)
     }
 
     fn development(&self) -> DevelopmentClient<Connection> {

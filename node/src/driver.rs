@@ -25,9 +25,11 @@ pub(crate) use mining::ControlStatus;
 pub(crate) use rejoin::Rejoin;
 
 use crate::{
+    calls::inner::concerns,
     error::Error,
     health::observer::Observer,
     proto::{self, mine_request::Until},
+    refusals::Refusals,
     store::{Revert, RocksStore},
     telemetry::{Metrics, Progress},
 };
@@ -38,18 +40,18 @@ use std::{
     any::Any,
     mem, panic,
     panic::AssertUnwindSafe,
+    sync::Arc,
     thread,
     time::{Duration, Instant},
 };
 use taonet_chain::{
     AccountId, AuthoritySet, CertifiedHeader, Genesis, Head, Transaction,
-    ledger::params::settings,
     state::{StateRead, tree::Tree},
     violations,
 };
 use taonet_consensus::{
     Acceptance, Committed, Config, Incoming, Lane, Message, NodeId, Outgoing, Production, Replica,
-    Surroundings,
+    Surroundings, mempool::MAX_PER_ACCOUNT,
 };
 use taonet_p2p::{Command, Event, GossipId, Network};
 use tokio::{
@@ -74,6 +76,8 @@ pub(crate) enum Request {
     Control { change: Option<Production>, reply: oneshot::Sender<ControlStatus> },
     /// The first `limit` transactions in the mempool.
     Mempool { limit: usize, reply: oneshot::Sender<Vec<Transaction>> },
+    /// The transactions in the mempool that an account has signed or that act for it, as many as one signer can have.
+    WaitingFor { account: AccountId, reply: oneshot::Sender<Vec<Transaction>> },
     /// Whether a transaction is in the mempool.
     IsWaiting { id: taonet_chain::Hash, reply: oneshot::Sender<bool> },
     /// Mines until the goal is reached or the client disconnects.
@@ -112,6 +116,7 @@ pub(crate) struct Parts {
     pub(crate) progress: watch::Sender<Progress>,
     pub(crate) metrics: Metrics,
     pub(crate) observer: Observer,
+    pub(crate) refusals: Arc<Refusals>,
     /// Whether the invariants of the economy are checked after every block.
     pub(crate) check_invariants: bool,
     /// Signals that the replica is open.
@@ -163,6 +168,7 @@ async fn run(parts: Parts) -> Result<(), Error> {
         progress,
         metrics: parts.metrics,
         observer: parts.observer,
+        refusals: parts.refusals,
         timers: Timers::default(),
         check_invariants: parts.check_invariants,
         authorities: AuthoritySet::default(),
@@ -227,6 +233,7 @@ struct Driver {
     progress: watch::Sender<Progress>,
     metrics: Metrics,
     observer: Observer,
+    refusals: Arc<Refusals>,
     timers: Timers,
     check_invariants: bool,
     /// The authorities that were last sent to the network layer.
@@ -342,6 +349,10 @@ impl Driver {
                 }
                 let _ = reply.send(self.control_status());
             }
+            Request::WaitingFor { account, reply } => {
+                let own = self.replica.mempool().transactions().filter(|one| concerns(&one.body, &account));
+                let _ = reply.send(own.take(MAX_PER_ACCOUNT).cloned().collect());
+            }
             Request::IsWaiting { id, reply } => {
                 let _ = reply.send(self.replica.mempool().contains(&id));
             }
@@ -368,6 +379,7 @@ impl Driver {
     }
 
     async fn carry_out(&mut self, out: Vec<Outgoing>, mut origin: Origin) -> Result<(), Error> {
+        self.refusals.dropped(self.replica.head().height.saturating_add(1), self.replica.take_dropped());
         let (mut rejection, mut halted) = (None, None);
         let mut is_urgent = !matches!(
             origin,
@@ -460,11 +472,7 @@ impl Driver {
             self.metrics.block_interval.observe(interval.as_secs_f64());
         }
         self.metrics.transactions.inc_by(committed.receipts.len() as u64);
-        if committed.receipts.iter().any(|receipt| receipt.result.is_err())
-            && settings(self.replica.store()).dev
-        {
-            crate::refusals::log_failed(committed);
-        }
+        self.refusals.log_block(committed);
         tracing::debug!(
             height = header.height,
             id = %committed.id.short(),

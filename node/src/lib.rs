@@ -42,6 +42,7 @@ pub mod store;
 pub mod substrate;
 pub mod telemetry;
 
+mod calls;
 mod connections;
 mod driver;
 mod rpc;
@@ -62,8 +63,11 @@ pub mod proto {
 #[test]
 fn the_generated_code_is_up_to_date() {
     use sha2::{Digest, Sha256};
-    let descriptions =
-        [include_str!("../proto/taonet/v1/node.proto"), include_str!("../proto/taonet/v1/links.proto")];
+    let descriptions = [
+        include_str!("../proto/taonet/v1/node.proto"),
+        include_str!("../proto/taonet/v1/links.proto"),
+        include_str!("../proto/taonet/v1/calls.proto"),
+    ];
     let hash = hex::encode(Sha256::digest(descriptions.concat()));
     let code = include_str!("../proto/taonet.v1.rs");
     let command = "cargo run --manifest-path node/proto/generate/Cargo.toml --example generate";

@@ -354,12 +354,18 @@ fn execute(state: &mut Overlay<'_>, block: &BlockContext, caller: Origin<'_>, ca
             proxies::set_real_pays_fee(state, origin, delegate, *pays_fee)
         }
 
-        Call::BatchSetWeights { netuids, weights, version_keys } => {
-            weight_batches::set(state, block, caller, (netuids, weights, version_keys))
-        }
-        Call::BatchCommitWeights { netuids, commit_hashes } => {
-            weight_batches::commit(state, block, caller, (netuids, commit_hashes))
-        }
+        Call::BatchSetWeights { netuids, weights, version_keys } => weight_batches::set(
+            state,
+            &|state, one| dispatch_as(state, block, caller, one),
+            caller,
+            (netuids, weights, version_keys),
+        ),
+        Call::BatchCommitWeights { netuids, commit_hashes } => weight_batches::commit(
+            state,
+            &|state, one| dispatch_as(state, block, caller, one),
+            caller,
+            (netuids, commit_hashes),
+        ),
         Call::AssociateEvmKey { netuid, evm_key, block_number, signature } => {
             for_contracts::associate_evm_key(
                 state,

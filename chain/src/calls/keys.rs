@@ -175,13 +175,23 @@ fn check_take(
     if let Some(old) = old_rules::staking::check_take(state, coldkey, hotkey, take, direction) {
         return old;
     }
+    check_range_and_owner(state, coldkey, hotkey, take)?;
+    let has_direction = stakes::take(state, hotkey).is_none_or(|current| take.cmp(&current) == direction);
+    ensure(has_direction, CallError::DelegateTakeTooLow)
+}
+
+/// Checks that a take is in its range, and that `coldkey` owns the hotkey.
+pub(super) fn check_range_and_owner(
+    state: &dyn StateRead,
+    coldkey: &AccountId,
+    hotkey: &AccountId,
+    take: u16,
+) -> Result<(), CallError> {
     let network = params::network(state);
     ensure(take >= network.min_delegate_take, CallError::DelegateTakeTooLow)?;
     ensure(take <= network.max_delegate_take, CallError::DelegateTakeTooHigh)?;
     let owner = stakes::owner(state, hotkey).ok_or(CallError::HotKeyAccountNotExists)?;
-    ensure(owner == *coldkey, CallError::NonAssociatedColdKey)?;
-    let has_direction = stakes::take(state, hotkey).is_none_or(|current| take.cmp(&current) == direction);
-    ensure(has_direction, CallError::DelegateTakeTooLow)
+    ensure(owner == *coldkey, CallError::NonAssociatedColdKey)
 }
 
 /// Schedules `links` as the new children of `position.hotkey`.

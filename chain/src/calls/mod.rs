@@ -34,7 +34,7 @@ pub use entries::{can_have_entries, can_have_many_entries, count_entries};
 pub use extensions::restrictions::{max_fee, payer};
 pub(crate) use extensions::{
     channels::collection_fee,
-    origins,
+    free_failures, origins,
     proposals::{enact, end_phases},
     restrictions, work,
 };
@@ -90,12 +90,14 @@ struct Origin<'a> {
     filter: Filter,
     /// The position of the transaction in its block, counted from 1; 0 if it is not known.
     position: u32,
+    /// Whether the call has come in an extrinsic.
+    is_extrinsic: bool,
 }
 
 impl Origin<'_> {
     /// The origin of a native transaction: the account with all its rights.
     const fn key(account: &AccountId) -> Origin<'_> {
-        Origin { account, may_govern: true, filter: Filter::OPEN, position: 0 }
+        Origin { account, may_govern: true, filter: Filter::OPEN, position: 0, is_extrinsic: false }
     }
 }
 

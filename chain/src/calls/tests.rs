@@ -12,6 +12,7 @@ mod checks;
 mod dissolve;
 mod draw;
 mod entries;
+mod free_failures;
 mod governance;
 mod keys;
 mod locking;

@@ -13,6 +13,7 @@
 //!    assigned a cost ([`calls::cost_of_fee_check`]), and the total is capped at `block_cost`. Once the cap is reached,
 //!    the proposer skips every transaction whose fee might have to come from a stake.
 //! 5. An extension that runs transactions itself can have a further limit, its [`Budget`].
+//! 6. Only a few calls without a fee may fail in a block ([`FreeFailures`]).
 
 use super::{MAX_EVIDENCE, Outcome, Replay, Waiting};
 use crate::{
@@ -24,7 +25,7 @@ use crate::{
     error::CallError,
     event::Event,
     fees,
-    hooks::{self, Budget},
+    hooks::{self, Budget, FreeFailures},
     ledger::{
         accounts, authorities,
         epochs::EpochFunction,
@@ -50,6 +51,7 @@ pub(super) struct Run<'a> {
     room: BlockSpace,
     /// What the proposer has spent so far on checking whether stakes can pay fees (limit 4).
     fee_checks: Cell<u64>,
+    failures: FreeFailures,
 }
 
 impl<'a> Run<'a> {
@@ -80,6 +82,7 @@ impl<'a> Run<'a> {
             receipts: Vec::new(),
             room,
             fee_checks: Cell::new(0),
+            failures: FreeFailures::default(),
         }
     }
 
@@ -235,6 +238,11 @@ impl<'a> Run<'a> {
                 None => calls::check_price_signed(state, body)
                     .and_then(|()| hooks::dispatch(state, &block, transaction, self.receipts.len())),
             };
+            if must_succeed && self.failures.take(state, block.number, transaction, &result) {
+                return Ok((paid, of_fee, result));
+            }
+            let result = result
+                .and_then(|events| restrictions::check_outcome(state, &body.call, &events).map(|()| events));
             match result {
                 Err(error) if must_succeed && entries.units == 0 => {
                     return Err(InvalidTransaction::Call(error));

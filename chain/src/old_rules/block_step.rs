@@ -1,4 +1,4 @@
-//! The block step under revision 1.
+//! The block step under old revisions.
 
 use super::{Correction, lacks};
 use crate::state::StateRead;
@@ -6,6 +6,11 @@ use crate::state::StateRead;
 /// The stored root proportion does not count a reservoir's alpha as issued.
 pub(crate) fn ignores_reservoirs(state: &dyn StateRead) -> bool {
     lacks(state, Correction::RootProportionWithReservoir)
+}
+
+/// No event says that a timelocked commit was dropped, unless it is in the SDK's format.
+pub(crate) fn drops_commits_silently(state: &dyn StateRead) -> bool {
+    lacks(state, Correction::DroppedCommits)
 }
 
 /// The emission gate of a small network keeps a bar at which it overflows.

@@ -1,4 +1,4 @@
-//! Extrinsics, their admission and their fees under revision 1.
+//! Extrinsics, their admission and their fees under old revisions.
 
 use super::{Correction, lacks};
 use crate::state::StateRead;
@@ -11,6 +11,11 @@ pub(crate) fn are_short(state: &dyn StateRead) -> bool {
 /// The mempool checks an extrinsic like any other transaction.
 pub(crate) fn skips_pool_checks(state: &dyn StateRead) -> bool {
     lacks(state, Correction::PoolChecks)
+}
+
+/// An extrinsic without a fee enters a block only if its call succeeds, and the mempool does not check a take.
+pub(crate) fn refuses_free_failures(state: &dyn StateRead) -> bool {
+    lacks(state, Correction::FreeFailures)
 }
 
 /// The calls of `Balances` and `SafeMode` have only the checks of native calls.

@@ -57,6 +57,8 @@ corrections! {
     2 PoolChecks "The mempool checks an extrinsic's signer, fee, commitment and MEV shield as subtensor does.";
     2 ShieldedSwaps "A coldkey whose announced swap is due can use the MEV shield, as `btcli` does by default.";
     2 ProxyChecks "Under 495, only `Any` proxies can agree to pay fees, and no proxy hides a nested `batch_all`.";
+    3 FreeFailures "An extrinsic without a fee that subtensor's pool accepts enters a block, even if it fails.";
+    3 DroppedCommits "`TimelockedWeightsDropped` reports every dropped commit, and not only those of the SDK.";
 }
 
 impl ParamId {

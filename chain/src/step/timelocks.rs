@@ -8,7 +8,8 @@
 //!    has come by the block that runs the epoch, the weights count in that epoch. The official SDK names a round three
 //!    blocks later, so its weights count from the epoch after.
 //! 3. A commit is removed if it cannot be decrypted, is malformed, names another hotkey, or contains invalid weights.
-//!    If it is in the SDK's format ([`crate::drand`]), an event says why, and so it does when the commit expires.
+//!    An event says why, and so it does when the commit expires. For a commit in the SDK's format ([`crate::drand`]),
+//!    the state keeps the reason too.
 //!
 //! Rules for commitments:
 //! 4. A timelocked field whose round has come leaves its commitment, and its payload is published. A commitment that
@@ -31,6 +32,7 @@ use crate::{
         params,
         timelocks::{self, Dropped},
     },
+    old_rules,
     params::NetworkParams,
     state::Overlay,
 };
@@ -117,10 +119,15 @@ fn open_subnet(
                     room.of_sdk -= usize::from(is_of_sdk);
                     set_opened(state, beacon, mechanism, &commit, &sealed)
                 };
+                let error = result.as_ref().err().copied();
                 if is_of_sdk {
-                    let error = result.as_ref().err().copied();
-                    events.extend(note(state, beacon.height, (mechanism, index), &commit, error));
+                    let dropped =
+                        error.map(|error| Dropped { committed: commit.block, block: beacon.height, error });
+                    timelocks::set_dropped(state, index, &commit.hotkey, dropped);
                 }
+                let is_told =
+                    |_: &CallError| is_of_sdk || !old_rules::block_step::drops_commits_silently(state);
+                events.extend(error.filter(is_told).map(|error| dropped_event(mechanism, &commit, error)));
                 events.extend(result.unwrap_or_default());
             }
             commits::keep_timelocked(state, index, epoch, &kept);
@@ -158,17 +165,13 @@ fn set_opened(
     Ok(events)
 }
 
-/// Records what became of a commit in the SDK's format. Other commits leave no trace, because blocks of earlier
-/// releases contain them, and must keep their results.
-fn note(
-    state: &mut Overlay<'_>,
-    block: u64,
-    (Mechanism { netuid, number }, index): (Mechanism, u16),
-    &Timelocked { hotkey, block: committed, .. }: &Timelocked,
-    error: Option<CallError>,
-) -> Option<Event> {
-    timelocks::set_dropped(state, index, &hotkey, error.map(|error| Dropped { committed, block, error }));
-    Some(Event::TimelockedWeightsDropped { netuid, mechanism: number, hotkey, committed, error: error? })
+const fn dropped_event(
+    Mechanism { netuid, number }: Mechanism,
+    commit: &Timelocked,
+    error: CallError,
+) -> Event {
+    let Timelocked { hotkey, block: committed, .. } = *commit;
+    Event::TimelockedWeightsDropped { netuid, mechanism: number, hotkey, committed, error }
 }
 
 /// Opens the timelocked fields of commitments that are due in a block with this height and timestamp.

@@ -1,5 +1,7 @@
 //! Admission to the mempool, eviction, and the selection for a block.
 
+mod failures;
+
 use super::*;
 use proptest::prelude::*;
 use taonet_chain::{

@@ -168,8 +168,7 @@ impl<S: Store> Replica<S> {
         let draft = Draft { timestamp_ms, proposer, evidence, transactions: Vec::new(), beacon };
         let mut selection = self.mempool.offer(store, self.height());
         let (block, outcome) = execute::build_from(network, head, store, tree, draft, &mut selection);
-        let stale = selection.into_stale();
-        self.mempool.forget(stale);
+        self.mempool.discard(selection.into_causes());
         let candidate =
             Candidate { block: block.clone(), result: Some(Ok(outcome)), checked: BTreeSet::new() };
         self.current.blocks.insert(block.id(), candidate);

@@ -63,6 +63,7 @@ impl Driver {
         let surroundings = Surroundings { had_blocks: true, ..self.rejoin.surroundings.clone() };
         let (replica, out) = open_replica(surroundings, &self.config, store, &mut self.clock)?;
         self.replica = replica;
+        self.refusals.restart(self.replica.head().height.saturating_add(1));
         (self.timers, self.mining, self.last_block_ms) = (Timers::default(), None, None);
         self.check_invariants()?;
         self.join_branch(out).await?;

@@ -69,6 +69,7 @@ impl Endpoint {
             note("a transaction that is sent again gets its hash, and not the error `already known`");
             return Ok(hex_text(&hash.0).into());
         }
+        self.context.refusals.note(self.context.next_height(), &transaction, &error.into());
         let next = self.context.ask(|reply| Request::NextNonce { account, reply }).await?;
         // A transaction behind a gap does not count for the next nonce.
         let is_rival =

@@ -94,12 +94,13 @@ grpc_service! {
 
     async fn submit_transaction(service, request: SubmitTransactionRequest) -> proto::SubmitTransactionReply {
         let transaction = Box::new(convert::transaction(&request.transaction)?);
-        neuron_links::check_call(&transaction).inspect_err(|error| crate::refusals::log(&transaction.body, error))?;
+        neuron_links::check_call(&transaction).inspect_err(|error| service.context.refuse(&transaction, error))?;
         let id = transaction.id().to_string();
-        let logged = service.context.genesis.is_dev().then(|| transaction.body.clone());
         let submitted = service.context.ask(|reply| Request::Submit { transaction, reply }).await?;
-        let log = |error: &ApiError| logged.iter().for_each(|body| crate::refusals::log(body, error));
-        submitted.map_err(ApiError::from).inspect_err(log)?;
+        if let Err(error) = submitted.map_err(ApiError::from) {
+            service.context.refuse(&convert::transaction(&request.transaction)?, &error);
+            return Err(error);
+        }
         Ok(proto::SubmitTransactionReply { id })
     }
 
@@ -112,7 +113,7 @@ grpc_service! {
         let decoded = request.transactions.iter().map(|bytes| convert::transaction(bytes).map(Box::new));
         let transactions = decoded.collect::<Result<Vec<_>, _>>()?;
         for one in &transactions {
-            neuron_links::check_call(one).inspect_err(|error| crate::refusals::log(&one.body, error))?;
+            neuron_links::check_call(one).inspect_err(|error| service.context.refuse(one, error))?;
         }
         let room = service.context.requests.reserve_many(transactions.len()).await;
         let mut answers = Vec::new();
@@ -125,7 +126,13 @@ grpc_service! {
         // The driver answers in order. Await the last answer first, so that this task is woken only once.
         while let Some(answer) = answers.pop() {
             if let Err(error) = answer.await.map_err(|_| ApiError::stopping())? {
-                reply.refused.insert(answers.len() as u32, ApiError::from(error).to_detail());
+                let (is_known, error) = (error == taonet_consensus::Error::Known, ApiError::from(error));
+                // These refusals come by the thousand under load, so they are not logged.
+                if let Some(bytes) = request.transactions.get(answers.len()).filter(|_| !is_known) {
+                    let block = service.context.next_height();
+                    service.context.refusals.note(block, &convert::transaction(bytes)?, &error);
+                }
+                reply.refused.insert(answers.len() as u32, error.to_detail());
             }
         }
         Ok(reply)

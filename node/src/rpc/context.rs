@@ -12,9 +12,11 @@
 use super::{history::History, server};
 use crate::{
     api_error::ApiError,
+    calls::index::Index,
     connections::{CLIENT, ConnectionLimiter, locked},
     driver,
     neuron_links::NeuronLinks,
+    refusals::Refusals,
     store::{Checkpoints, Reader, Revert, View},
     telemetry::{Metrics, Progress},
 };
@@ -24,7 +26,9 @@ use std::{
     sync::{Arc, Mutex},
     time::Duration,
 };
-use taonet_chain::{AccountId, Call, Code, Genesis, Hash, Network, calls::can_have_many_entries};
+use taonet_chain::{
+    AccountId, Call, Code, Genesis, Hash, Network, Transaction, calls::can_have_many_entries,
+};
 use taonet_consensus::NodeId;
 use taonet_p2p::FaultControl;
 use tokio::{
@@ -63,6 +67,9 @@ pub(crate) struct Context {
     pub(crate) neuron_links: NeuronLinks,
     /// Requests to the driver.
     pub(crate) requests: mpsc::Sender<driver::Request>,
+    pub(crate) refusals: Arc<Refusals>,
+    /// Where the calls of accounts are.
+    pub(crate) calls: Mutex<Index>,
     pub(crate) checkpoints: Checkpoints,
     /// Requests to revert to a checkpoint, each with the channel for its result.
     pub(crate) reverts: mpsc::Sender<(Revert, oneshot::Sender<Result<(), ApiError>>)>,
@@ -86,6 +93,18 @@ impl Context {
     /// The connected peers.
     pub(crate) fn peers(&self) -> Vec<NodeId> {
         self.peers.borrow().clone()
+    }
+
+    /// The height of the next block.
+    pub(crate) fn next_height(&self) -> u64 {
+        self.progress.borrow().height.saturating_add(1)
+    }
+
+    /// Notes that a client's transaction was refused. A transaction that already waits is not refused.
+    pub(crate) fn refuse(&self, transaction: &Transaction, error: &ApiError) {
+        if *error != taonet_consensus::Error::Known.into() {
+            self.refusals.refuse(self.next_height(), transaction, error);
+        }
     }
 
     /// Sends a request to the driver and waits for the answer.
@@ -382,6 +401,8 @@ pub(crate) fn without_driver() -> (tempfile::TempDir, Arc<Context>, Arc<StateRea
         links: FaultControl::new(Default::default()).expect("no faults"),
         neuron_links: NeuronLinks::new(watch::channel(Default::default()).1),
         requests: mpsc::channel(1).0,
+        refusals: Arc::new(Refusals::new(1, false)),
+        calls: Mutex::default(),
         checkpoints: Checkpoints::of(folder.path()),
         reverts: mpsc::channel(1).0,
         progress: watch::channel(Default::default()).1,

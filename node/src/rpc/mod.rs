@@ -11,6 +11,7 @@
 //!    come from web pages.
 
 mod blocks;
+mod calls;
 mod chain;
 mod context;
 pub(crate) mod convert;
@@ -91,8 +92,8 @@ pub(crate) fn is_local(listener: &TcpListener) -> bool {
 
 async fn router(service: Service, root: MethodRouter, monitoring: Router) -> Router {
     use proto::{
-        chain_server::ChainServer, development_server::DevelopmentServer, links_server::LinksServer,
-        neuron_links_server::NeuronLinksServer,
+        calls_server::CallsServer, chain_server::ChainServer, development_server::DevelopmentServer,
+        links_server::LinksServer, neuron_links_server::NeuronLinksServer,
     };
     let (reporter, health) = tonic_health::server::health_reporter();
     reporter.set_serving::<ChainServer<Service>>().await;
@@ -100,6 +101,7 @@ async fn router(service: Service, root: MethodRouter, monitoring: Router) -> Rou
         .max_decoding_message_size(MAX_REQUEST_BYTES)
         .max_encoding_message_size(MAX_ANSWER_BYTES);
     let mut grpc = tonic::service::Routes::new(chain)
+        .add_service(CallsServer::new(service.clone()).max_decoding_message_size(MAX_REQUEST_BYTES))
         .add_service(DevelopmentServer::new(service.clone()).max_decoding_message_size(MAX_REQUEST_BYTES))
         .add_service(NeuronLinksServer::new(service.clone()).max_decoding_message_size(MAX_REQUEST_BYTES))
         .add_service(LinksServer::new(service).max_decoding_message_size(MAX_REQUEST_BYTES))

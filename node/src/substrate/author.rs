@@ -115,7 +115,11 @@ impl Endpoint {
         if let Some(ciphertext) = extrinsic.encrypted()
             && self.read(|view| Ok(is_corrected(view, Correction::PoolChecks))).await?
         {
-            shield::check(era, &ciphertext).map_err(|error| refused(&error))?;
+            shield::check(era, &ciphertext).map_err(|error| {
+                let transaction = Transaction::from_extrinsic(extrinsic.clone());
+                transaction.iter().for_each(|transaction| self.context.refuse(transaction, &error));
+                refused(&error)
+            })?;
         }
         Transaction::from_extrinsic(extrinsic).map_err(invalid)
     }
@@ -123,7 +127,7 @@ impl Endpoint {
     /// Puts a transaction into the mempool (rule 2).
     async fn add(&self, transaction: &Transaction) -> Answer<()> {
         if let Some(Err(error)) = self.neuron.as_ref().map(|link| link.check_call(transaction)) {
-            refusals::log(&transaction.body, &error);
+            self.context.refuse(transaction, &error);
             return Err(refused(&error));
         }
         let submitted = Box::new(transaction.clone());
@@ -145,9 +149,7 @@ impl Endpoint {
                     error.remedy +=
                         " The metadata hash must be that of this node's metadata, for TAO with 9 decimals.";
                 }
-                if self.context.genesis.is_dev() {
-                    refusals::log(&transaction.body, &error);
-                }
+                self.context.refuse(transaction, &error);
                 Err(refused(&error))
             }
         }

@@ -37,9 +37,23 @@ const CUSTOM_ERRORS: &[(&str, u8)] = &[
     ("HotKeyNotRegisteredInSubNet", 19),
     ("EvmKeyAssociateRateLimitExceeded", 20),
     ("ColdkeySwapDisputed", 21),
+    ("NotProxy", 22),
+    ("ProxyFiltered", 22),
+    ("Unannounced", 22),
     ("NonAssociatedColdKey", 25),
     ("DelegateTakeTooLow", 26),
     ("DelegateTakeTooHigh", 27),
+    ("CommitRevealEnabled", 255),
+    ("HotKeyAlreadyRegisteredInSubNet", 255),
+    ("InvalidBatchLength", 255),
+    ("InvalidDifficulty", 255),
+    ("InvalidIpType", 255),
+    ("InvalidSeal", 255),
+    ("InvalidWorkBlock", 255),
+    ("NeuronNoValidatorPermit", 255),
+    ("RegistrationNotPermittedOnRootSubnet", 255),
+    ("SubNetRegistrationDisabled", 255),
+    ("TooManyRegistrationsThisBlock", 255),
 ];
 
 /// The other refusals, with the index and the words of their variant of Substrate's `InvalidTransaction`.

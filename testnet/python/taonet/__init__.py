@@ -6,6 +6,7 @@
 
 from ._api import AnyNetwork
 from ._audit import Attack, Audit, AuditRow, Ballot, Turn
+from ._calls import Call, Calls
 from ._chain import Chain, Metagraph, Neuron
 from ._governance import Governance, Guard, Proposal
 from ._network import Network
@@ -20,6 +21,8 @@ __all__ = [
     "Audit",
     "AuditRow",
     "Ballot",
+    "Call",
+    "Calls",
     "Chain",
     "Commitment",
     "EpochRow",

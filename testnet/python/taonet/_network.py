@@ -13,6 +13,7 @@ from typing import Any
 
 from ._api import AnyNetwork
 from ._awaited import NetworkWait, record, states
+from ._calls import Calls
 from ._chain import Metagraph, Neuron
 from ._commands import Commands
 from ._description import Function, invalid
@@ -146,6 +147,11 @@ class Network(GovernanceQueries, AnyNetwork):
         names = {neuron.uid: neuron.name for neuron in self.metagraph(netuid)}
         rows = ((row["validator"], row["miner"]) for row in self.run("explain", "scores", "--netuid", netuid))
         return [Score(name, names.get(one["uid"], str(one["uid"])), one["score"], one["why"]) for name, one in rows]
+
+    def calls(self, account: str, since: int = 0, last: int = 1000) -> Calls:
+        """The `last` calls of an account from the block `since` on. A neuron's name means both its keys."""
+        __tracebackhide__ = True
+        return Calls(self.run("calls", account, "--since", since, "--last", last))
 
     def explain(self, netuid: int = 1) -> str:
         netuid = self._netuid(netuid)

@@ -255,7 +255,10 @@ fn run_network_command(matches: &ArgMatches, names: &Names) -> Outcome {
         Command::Sell { folder } => Ok(crate::network::blocks::sales::run(&folder)),
         Command::Pipe { commands: false } => pipe::run(names),
         Command::Pipe { commands: true } => pipe::command_lines::run(),
-        Command::Node(node) => Ok(node.run(&taonet_runtime::Subtensor)),
+        Command::Node(node) => {
+            crate::network::calls::name_signers(node.dir());
+            Ok(node.run(&taonet_runtime::Subtensor))
+        }
     }
 }
 

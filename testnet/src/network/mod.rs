@@ -49,6 +49,7 @@
 
 pub mod backend;
 pub(crate) mod blocks;
+pub(crate) mod calls;
 mod key;
 pub mod links;
 pub(crate) mod lost;

@@ -3,6 +3,7 @@
 mod accidents;
 mod answers;
 mod authors;
+mod calls;
 mod commands;
 mod dependencies;
 mod faults;

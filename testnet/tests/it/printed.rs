@@ -382,6 +382,7 @@ fn the_commands_of_the_miner_tutorial_work() {
 
 #[test]
 fn the_commands_of_the_explanations_work() {
+    Reader::new().reads("docs/book/calls.md");
     Reader::new().reads("docs/book/explaining.md");
 }
 

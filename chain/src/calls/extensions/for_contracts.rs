@@ -21,11 +21,8 @@ pub(in crate::calls) fn associate_evm_key(
     (block_number, signature): (u64, &[u8]),
 ) -> CallResult {
     old_rules::subnet_calls::check_owner_for_evm_key(state, hotkey)?;
-    neurons::uid(state, netuid, hotkey).ok_or(CallError::HotKeyNotRegisteredInSubNet)?;
-    let wait = added_params::network(state).evm_key_rate_limit;
-    let has_waited =
-        evm_keys::take(state, netuid, hotkey).is_none_or(|(_, last)| now.saturating_sub(last) >= wait);
-    ensure(has_waited, CallError::EvmKeyAssociateRateLimitExceeded)?;
+    check_association(state, now, netuid, hotkey)?;
+    evm_keys::take(state, netuid, hotkey);
     let signer = match signature.split_last() {
         Some((v @ (0 | 1 | 27 | 28), rest)) => {
             recover(evm_keys::signed_hash(hotkey, block_number), rest, matches!(v, 1 | 28))
@@ -40,6 +37,20 @@ pub(in crate::calls) fn associate_evm_key(
     ensure(has_room, CallError::EvmKeyAssociationLimitExceeded)?;
     evm_keys::put(state, netuid, hotkey, (evm_key, now));
     Ok(vec![Event::EvmKeyAssociated { netuid, hotkey: *hotkey, evm_key, block_associated: now }])
+}
+
+/// Checks that `hotkey` is a neuron that has waited long enough since its last association.
+pub(super) fn check_association(
+    state: &dyn StateRead,
+    now: u64,
+    netuid: u16,
+    hotkey: &AccountId,
+) -> Result<(), CallError> {
+    neurons::uid(state, netuid, hotkey).ok_or(CallError::HotKeyNotRegisteredInSubNet)?;
+    let wait = added_params::network(state).evm_key_rate_limit;
+    let has_waited =
+        evm_keys::of_hotkey(state, netuid, hotkey).is_none_or(|(_, last)| now.saturating_sub(last) >= wait);
+    ensure(has_waited, CallError::EvmKeyAssociateRateLimitExceeded)
 }
 
 /// Starts to track voting power, or withdraws the request to stop.

@@ -8,6 +8,7 @@ pub(super) mod channels;
 pub(super) mod choices;
 pub(super) mod collateral;
 pub(super) mod for_contracts;
+pub(crate) mod free_failures;
 pub(super) mod null;
 pub(crate) mod origins;
 pub(super) mod proposals;

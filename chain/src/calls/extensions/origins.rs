@@ -59,7 +59,13 @@ struct Context<'a> {
 impl<'a> Context<'a> {
     /// The origin of a call of `account`, without the rights of governance.
     const fn origin(&self, account: &'a AccountId) -> Origin<'a> {
-        Origin { account, may_govern: false, filter: self.filter, position: self.position }
+        Origin {
+            account,
+            may_govern: false,
+            filter: self.filter,
+            position: self.position,
+            is_extrinsic: true,
+        }
     }
 }
 
@@ -78,11 +84,10 @@ pub(crate) fn dispatch_transaction(
     let Body { signer, call, .. } = &transaction.body;
     // Tools see the time of the block as extrinsic 0.
     let position = u32::try_from(earlier.saturating_add(1)).unwrap_or(u32::MAX);
-    let events = match transaction.extrinsic().and_then(Extrinsic::request) {
-        Some(request) => dispatch(state, block, signer, position, &request)?,
-        None => dispatch_as(state, block, Origin { position, ..Origin::key(signer) }, call)?,
-    };
-    restrictions::check_outcome(state, call, &events).map(|()| events)
+    match transaction.extrinsic().and_then(Extrinsic::request) {
+        Some(request) => dispatch(state, block, signer, position, &request),
+        None => dispatch_as(state, block, Origin { position, ..Origin::key(signer) }, call),
+    }
 }
 
 /// Executes the request of an extrinsic. A request that fails changes nothing.

@@ -10,7 +10,7 @@
 //! 5. The delegate pays the fee, unless the real account has agreed to pay it. The real account never pays a tip, and
 //!    pays nothing while it is frozen or has announced a swap. Under runtime 495, only a proxy of the type `Any` can
 //!    agree for it.
-//! 6. A call without a fee has none through a proxy either, and then enters a block only if the inner call succeeds.
+//! 6. A call without a fee has none through a proxy either. It counts as failed if the inner call fails.
 
 use crate::{
     call::{Filter, ProxyType},
@@ -67,6 +67,18 @@ pub(super) fn check_filter(state: &dyn StateRead, filter: Filter, call: &Call) -
     let is_allowed = filter.all(|one| one.allows(call) && (!is_batch || proxies::may_batch(state, one)));
     let needs_any = matches!(call, Call::SetRealPaysFee { pays_fee: true, .. }) && is_strict(state);
     ensure(is_allowed && (!needs_any || filter == Filter::OPEN), CallError::ProxyFiltered)
+}
+
+/// Checks that `delegate` may make `call` for `real` without an announcement.
+pub(super) fn check_grant(
+    state: &dyn StateRead,
+    (real, delegate): (&AccountId, &AccountId),
+    forced: Option<ProxyType>,
+    call: &Call,
+) -> Result<(), CallError> {
+    let grant = find(state, real, delegate, forced)?;
+    ensure(grant.delay == 0, CallError::Unannounced)?;
+    check_filter(state, Filter::OPEN.and(grant.proxy_type), call)
 }
 
 /// Whether proxies have the checks that runtime 495 has added.
@@ -227,11 +239,11 @@ pub(super) fn payer<'a>(state: &dyn StateRead, body: &'a Body) -> &'a AccountId 
     payer
 }
 
-/// Fails with the error of the inner call. `events` are those of a proxy's call without a fee (rule 6).
-pub(super) fn check_free_call(events: &[Event]) -> Result<(), CallError> {
+/// The error of the inner call. `events` are those of a proxy's call without a fee (rule 6).
+pub(super) fn inner_error(events: &[Event]) -> Option<CallError> {
     let failure = |event: &Event| match *event {
         Event::ProxyExecuted { error, .. } | Event::Sudid { error } => error,
         _ => None,
     };
-    events.iter().find_map(failure).map_or(Ok(()), Err)
+    events.iter().find_map(failure)
 }

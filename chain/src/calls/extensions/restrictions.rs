@@ -4,7 +4,7 @@
 //! order. A new restriction on a signer is one more line in one of these functions. On a chain whose extensions nobody
 //! has used, every check passes and nothing is counted.
 
-use super::{protection, proxies};
+use super::{free_failures, protection, proxies};
 use crate::{
     calls::prelude::*,
     ledger::{governance, guards, params::Limits},
@@ -64,11 +64,12 @@ pub(in crate::calls) fn within_limits(
     protection::within_guard(state, now, (origin, call), execute)
 }
 
-/// Fails if a call has succeeded, but must be treated as failed. This is true of a proxy's call without a fee, if the
-/// call inside it has failed.
+/// Fails if a call without a fee has succeeded, but must be treated as failed: the calls inside it have all failed.
 pub(crate) fn check_outcome(state: &dyn StateRead, call: &Call, events: &[Event]) -> Result<(), CallError> {
-    if matches!(call, Call::Proxy { .. }) && is_free(state, call) {
-        proxies::check_free_call(events)
+    let has_calls =
+        matches!(call, Call::Proxy { .. } | Call::BatchSetWeights { .. } | Call::BatchCommitWeights { .. });
+    if has_calls && is_free(state, call) {
+        free_failures::hidden_error(events).map_or(Ok(()), Err)
     } else {
         Ok(())
     }

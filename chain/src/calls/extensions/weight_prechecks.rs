@@ -5,9 +5,10 @@
 //! 2. The hotkey needs the stake for weights on every subnet that the call names, and under Null the permit.
 //! 3. A reveal needs a commit that is due. A timelocked commit cannot name a round that has passed.
 //! 4. A single row or commit must keep the rate limit.
+//! 5. The pool makes these checks for an extrinsic. Under runtime 425, it lets a row pass while commit-reveal is on.
 //!
-//! Deviations: a single call for root, or for a subnet or mechanism that does not exist, reports that instead. A round
-//! that a client has predicted may have passed a few blocks ago.
+//! Deviations: outside the pool, a single call for root, or for a subnet or mechanism that does not exist, reports that
+//! instead. A round that a client has predicted may have passed a few blocks ago.
 
 use super::null;
 use crate::{
@@ -31,16 +32,17 @@ pub(in crate::calls) fn check(
     if old_rules::weights::skips_prechecks(state) {
         return Ok(());
     }
-    let caller = Caller { state, now, hotkey, is_strict: has_rule(state, RuntimeRule::StrictWeightChecks) };
-    match call {
-        Call::BatchSetWeights { netuids, weights, version_keys } => {
-            caller.check_batch(netuids, &[weights.len(), version_keys.len()])
-        }
-        Call::BatchCommitWeights { netuids, commit_hashes } => {
-            caller.check_batch(netuids, &[commit_hashes.len()])
-        }
-        _ => mechanism_of(call).map_or(Ok(()), |mechanism| caller.check_single(mechanism, call)),
-    }
+    Caller::new(state, now, hotkey).check(call)
+}
+
+/// Like [`check`], for an extrinsic that is not in a block yet (rule 5).
+pub(super) fn check_for_pool(
+    state: &dyn StateRead,
+    now: u64,
+    hotkey: &AccountId,
+    call: &Call,
+) -> Result<(), CallError> {
+    Caller { is_pool: true, ..Caller::new(state, now, hotkey) }.check(call)
 }
 
 const fn mechanism_of(call: &Call) -> Option<Mechanism> {
@@ -61,9 +63,27 @@ struct Caller<'a> {
     now: u64,
     hotkey: &'a AccountId,
     is_strict: bool,
+    is_pool: bool,
 }
 
-impl Caller<'_> {
+impl<'a> Caller<'a> {
+    fn new(state: &'a dyn StateRead, now: u64, hotkey: &'a AccountId) -> Caller<'a> {
+        let is_strict = has_rule(state, RuntimeRule::StrictWeightChecks);
+        Caller { state, now, hotkey, is_strict, is_pool: false }
+    }
+
+    fn check(&self, call: &Call) -> Result<(), CallError> {
+        match call {
+            Call::BatchSetWeights { netuids, weights, version_keys } => {
+                self.check_batch(netuids, &[weights.len(), version_keys.len()])
+            }
+            Call::BatchCommitWeights { netuids, commit_hashes } => {
+                self.check_batch(netuids, &[commit_hashes.len()])
+            }
+            _ => mechanism_of(call).map_or(Ok(()), |mechanism| self.check_single(mechanism, call)),
+        }
+    }
+
     fn check_batch(&self, netuids: &[u16], lengths: &[usize]) -> Result<(), CallError> {
         ensure(lengths.iter().all(|length| *length == netuids.len()), CallError::InputLengthsUnequal)?;
         self.check_length(netuids.len())?;
@@ -75,9 +95,11 @@ impl Caller<'_> {
         if let Call::BatchRevealWeights { reveals, .. } = call {
             self.check_length(reveals.len())?;
         }
-        let (Some(index), false) = (epochs::existing(self.state, mechanism), netuid == ROOT) else {
-            return Ok(());
+        let index = match self.is_pool {
+            true => mechanism.index(),
+            false => epochs::existing(self.state, mechanism).filter(|_| netuid != ROOT),
         };
+        let Some(index) = index else { return Ok(()) };
         self.check_stake(netuid)?;
         match call {
             Call::RevealWeights { reveal, .. } => {
@@ -94,7 +116,7 @@ impl Caller<'_> {
                 self.check_rate(mechanism, CallError::CommittingWeightsTooFast)
             }
             _ if params::subnet(self.state, netuid).commit_reveal_enabled => {
-                Err(CallError::CommitRevealEnabled)
+                ensure(self.is_pool && !self.is_strict, CallError::CommitRevealEnabled)
             }
             _ => self.check_rate(mechanism, CallError::SettingWeightsTooFast),
         }

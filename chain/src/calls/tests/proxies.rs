@@ -412,6 +412,11 @@ fn an_extrinsic_is_announced_by_the_hash_of_its_own_bytes() {
 fn sudo_hides_no_failure_of_a_free_call() {
     let chain = after([(REAL, pay("//val-a", 1_000_000_000)), ("//val-a", add("//poor", Any, 0))]);
     let weights = ([12u8, 0, 7, 0], 1u16, vec![3u16], vec![1u16], 0u64).encode();
-    let transaction = extrinsic(&chain, "//poor", SPEC_VERSION, &encoded_proxy("//val-a", &weights));
-    assert!(chain.build(chain.draft(vec![transaction])).0.transactions.is_empty());
+    let (mut later, most) = (chain.clone(), crate::calls::free_failures::MAX_PER_SIGNER);
+    let flood = Vec::from_iter((0..=most).map(|_| {
+        let next = extrinsic(&later, "//poor", SPEC_VERSION, &encoded_proxy("//val-a", &weights));
+        later.produce(vec![next.clone()]);
+        next
+    }));
+    assert_eq!(chain.build(chain.draft(flood)).0.transactions.len(), most);
 }

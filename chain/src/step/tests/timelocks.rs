@@ -123,16 +123,21 @@ fn no_commit_of_the_sdk_vanishes_without_a_reason() {
 }
 
 #[test]
-fn other_commits_vanish_as_in_the_blocks_of_earlier_releases() {
-    let mut chain = hidden();
-    send(&mut chain, "//val-a", commit(vec![7; 300], 20));
-    send(&mut chain, "//val-b", commit(vec![7; 300], 35_000_000));
-    for height in [20, 40] {
-        let events = go_to(&mut chain, height);
-        assert!(!events.iter().any(|event| matches!(event, Event::TimelockedWeightsDropped { .. })));
+fn other_commits_leave_only_an_event_and_under_revision_2_nothing() {
+    for (revision, is_told) in [("2".parse().expect("a revision"), false), (Revision::LATEST, true)] {
+        let mut chain = hidden_under(revision);
+        send(&mut chain, "//val-a", commit(vec![7; 300], 20));
+        send(&mut chain, "//val-b", commit(vec![7; 300], 35_000_000));
+        for height in [20, 40] {
+            let events = go_to(&mut chain, height);
+            assert_eq!(
+                events.iter().any(|event| matches!(event, Event::TimelockedWeightsDropped { .. })),
+                is_told
+            );
+        }
+        assert!(commits::waiting(&chain.state).is_empty());
+        assert_eq!(crate::ledger::keys::DROPPED.list(&chain.state, &()), []);
     }
-    assert!(commits::waiting(&chain.state).is_empty());
-    assert_eq!(crate::ledger::keys::DROPPED.list(&chain.state, &()), []);
 }
 
 #[test]

@@ -12,7 +12,7 @@ use prost::Message;
 use sha2::{Digest, Sha256};
 use std::{error::Error, fs, path::Path};
 
-const DESCRIPTIONS: [&str; 2] = ["taonet/v1/node.proto", "taonet/v1/links.proto"];
+const DESCRIPTIONS: [&str; 3] = ["taonet/v1/node.proto", "taonet/v1/links.proto", "taonet/v1/calls.proto"];
 
 fn main() -> Result<(), Box<dyn Error>> {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).parent().ok_or("this crate is in no folder")?;

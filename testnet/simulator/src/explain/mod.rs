@@ -115,6 +115,12 @@ fn long_decimal(value: U64F64) -> f64 {
     value.to_bits() as f64 / 2f64.powi(64)
 }
 
+/// The number of a subnet, and its name if that says more.
+#[doc(hidden)]
+pub fn numbered(netuid: impl std::fmt::Display, name: &str) -> String {
+    if name == format!("subnet {netuid}") { netuid.to_string() } else { format!("{netuid} {name}") }
+}
+
 #[cfg(test)]
 mod tests {
     use super::{

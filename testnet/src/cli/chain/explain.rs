@@ -5,7 +5,7 @@
 mod market;
 mod terms;
 
-use super::{screens, signing::print_executed};
+use super::{calls, screens, signing::print_executed};
 use crate::{
     cli::{
         input::{
@@ -387,14 +387,19 @@ impl Node {
         let all = if self.is_past { Vec::new() } else { self.ask_validators(netuid, None) };
         let scores: Vec<_> = all.iter().filter(|(_, score)| score.hotkey == hotkey).cloned().collect();
         let rating = scores.first().and_then(|(_, own)| screens::rating(&all, own.uid));
+        let (hotkey, until) = (hotkey.unwrap_or_default(), self.is_past.then_some(self.height));
+        let refusal = self.client.ask(|client| calls::first_refusal(&self.names, client, hotkey, until));
+        let unknown = |error: &_| self.output.warn(format!("its refused calls are unknown: {error}"));
+        let (refusal, about_refusal) = refusal.inspect_err(unknown).ok().flatten().unzip();
         let value = json!({
             "block": explained.block, "netuid": netuid, "index": explained.index, "rules": explained.rules,
             "neuron": neuron, "payments": payments, "ignored": ignored.collect::<Vec<_>>(),
-            "scores": scores_json(&scores), "rating": rating,
+            "scores": scores_json(&scores), "rating": rating, "first_refusal": refusal,
         });
         self.output.result(&value, || {
             let mut explained = explained.clone();
-            explained.neurons[neuron.uid].summary.extend(rating.map(|rating| format!(" {rating}")));
+            let more = about_refusal.into_iter().chain(rating);
+            explained.neurons[neuron.uid].summary.extend(more.map(|sentence| format!(" {sentence}")));
             let text = screen::neuron(&explained, neuron.uid, wanted.formulas).unwrap_or_default();
             let heading =
                 format!("The validators' current scores (all miners: taonet explain scores -u {netuid})");

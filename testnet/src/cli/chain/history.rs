@@ -17,7 +17,10 @@ use clap::Args;
 use serde_json::{Map, Value, json};
 use taonet_chain::{Code, Event, step::Payment};
 use taonet_node::{ApiError, Client, proto};
-use taonet_simulator::explain::payout::{Payout, is_received, is_withheld};
+use taonet_simulator::explain::{
+    numbered,
+    payout::{Payout, is_received, is_withheld},
+};
 use taonet_subnets::amount::{Alpha, Tao};
 
 #[derive(Args)]
@@ -117,8 +120,8 @@ pub(crate) async fn show(session: &Session, wanted: History) -> Result<(), ApiEr
     session.output.result(&value, || match wanted.csv {
         true => csv(&rows),
         false => format!(
-            "{of}subnet {netuid} {}, after each epoch\n{}\n{legend}\n{withheld}",
-            now.name,
+            "{of}subnet {}, after each epoch\n{}\n{legend}\n{withheld}",
+            numbered(netuid, &now.name),
             table(&rows)
         ),
     });

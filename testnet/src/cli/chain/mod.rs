@@ -1,6 +1,7 @@
 //! The commands that talk to one node: queries, transactions and explanations.
 
 pub(crate) mod ask;
+mod calls;
 pub(crate) mod commands;
 pub(crate) mod effects;
 pub(crate) mod explain;

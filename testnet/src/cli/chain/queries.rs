@@ -1,6 +1,7 @@
 //! Declares the queries and their arguments.
 
 use super::{
+    calls,
     commands::{ChainCommand, query, query_part, stream},
     history,
     market_note::{self, MarketNote},
@@ -125,6 +126,10 @@ fn about_subnets() -> Vec<ChainCommand> {
         query_part("metagraph", screens::metagraph, metagraph_json, metagraph)
             .about("The neurons of a subnet")
             .also("subnets metagraph"),
+        stream("calls", calls::show)
+            .about("What an account has sent, and what became of it: executed, failed, refused, dropped or revealed")
+            .also("calls")
+            .without_block(),
         stream("history", history::show)
             .about("The history of a subnet or a neuron, with one row per epoch, as a table or as CSV")
             .also("history, subnets history"),

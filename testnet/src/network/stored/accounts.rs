@@ -11,6 +11,7 @@ use crate::network::key;
 use std::{
     collections::{HashMap, HashSet},
     hash::{BuildHasher, BuildHasherDefault, DefaultHasher},
+    path::Path,
 };
 use taonet_chain::AccountId;
 use taonet_node::{config, files};
@@ -61,6 +62,12 @@ fn account(uri: &str) -> Option<AccountId> {
     }
     let path = uri.trim_start_matches(config::OF_SDK);
     Some(key::of_uri(path.trim_end(), path != uri).ok()?.account)
+}
+
+/// The name that the file in a network's folder has for an account. No key is derived, so this is always quick.
+pub(crate) fn stored_name(dir: &Path, account: &AccountId) -> Option<String> {
+    let (text, key) = (files::read_own(&dir.join(FILE)).ok()?, hex::encode(account.0));
+    text.lines().filter_map(Named::parse).find(|one| one.key == key).map(|one| one.name.to_owned())
 }
 
 impl Record {

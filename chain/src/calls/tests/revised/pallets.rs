@@ -168,7 +168,7 @@ fn a_fee_leaves_the_existential_deposit() {
 fn the_pool_of_495_says_why_a_hotkey_cannot_commit() {
     let old = Err("AccountNotAllowedCommit");
     for (netuid, name) in [(1u16, "HotKeyNotRegisteredInSubNet"), (77, "SubnetNotExists")] {
-        assert_eq!(admitted(&[], ([18u8, 0], netuid, Compact(0u32))), [old, old, Err(name)]);
+        assert_eq!(admitted(&[], ([18u8, 0], netuid, Compact(0u32))), [old, Ok(()), Err(name)]);
     }
 }
 

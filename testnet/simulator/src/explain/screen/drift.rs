@@ -14,7 +14,8 @@ pub fn drift(drift: &Drift) -> String {
         _ => format!("rose by {change}"),
     };
     let (from, to) = (grouped(*from), grouped(*to));
-    page.line(&format!("The price on subnet {netuid} {name} {moved} from block {from} to block {to}."));
+    let subnet = crate::explain::numbered(netuid, name);
+    page.line(&format!("The price on subnet {subnet} {moved} from block {from} to block {to}."));
     step!(
         page,
         " 1 price",

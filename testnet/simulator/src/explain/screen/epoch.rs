@@ -41,7 +41,8 @@ pub fn epoch(epoch: &Epoch, formulas: bool) -> String {
 pub(super) fn header(page: &mut Page, epoch: &Epoch) {
     let Epoch { index, netuid, name, mechanism, mechanisms, .. } = epoch;
     let (since, block, total) = (grouped(epoch.since), grouped(epoch.block), exact(epoch.pending.total()));
-    page.line(&format!("Epoch {index} of subnet {netuid} {name} (blocks {since}–{block}), {total} α to pay"));
+    let subnet = crate::explain::numbered(netuid, name);
+    page.line(&format!("Epoch {index} of subnet {subnet} (blocks {since}–{block}), {total} α to pay"));
     if mechanisms.len() > 1 {
         let (count, part) =
             (mechanisms.len(), exact(mechanisms.get(*mechanism).copied().unwrap_or_default()));

@@ -329,7 +329,7 @@ pub fn price(price: &Price) -> String {
         if price.side == "buy" { ("Buying with", "τ", "α") } else { ("Selling", "α", "τ") };
     let mut page = Page::new(false);
     let (amount, height) = (exact(price.amount), grouped(price.height));
-    let subnet = format!("subnet {} {}", price.netuid, price.name);
+    let subnet = format!("subnet {}", crate::explain::numbered(price.netuid, &price.name));
     page.line(&format!("{verb} {amount} {give} on {subnet}, on the state after block {height}"));
     if price.fixed {
         page.step(" 1 price", "this subnet has no market: 1 α is 1 τ, without fee or slippage");

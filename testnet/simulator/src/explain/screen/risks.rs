@@ -56,7 +56,7 @@ fn trade(trade: &StakeChange) -> String {
 /// Adds the stake on one subnet. If the node has pruned old events, `known_from` is the oldest block whose events are
 /// still available.
 fn position(page: &mut Page, one: &Position, known_from: Option<u64>) {
-    page.line(&format!("Subnet {} {}", one.netuid, one.name));
+    page.line(&format!("Subnet {}", crate::explain::numbered(one.netuid, &one.name)));
     let unit = if one.netuid == ROOT { "τ" } else { "α" };
     let hotkeys = one.hotkeys.iter().map(|(name, alpha)| format!("{} {unit} with {name}", amount(*alpha)));
     page.list_or(" holds", hotkeys, "nothing");

@@ -1,0 +1,94 @@
+//! Free extrinsics that fail in their block, and the causes for which transactions are dropped.
+
+use super::*;
+use taonet_chain::{
+    CallError, Extrinsic,
+    extrinsic::{
+        SPEC_VERSION, TRANSACTION_VERSION,
+        codec::{Compact, Encode},
+    },
+};
+
+fn chain() -> MemoryChain {
+    MemoryChain::new(&ledger().0).expect("a preset")
+}
+
+/// `set_weights` on subnet 1 for one UID, as the public network's tools sign it.
+fn weights(chain: &MemoryChain, signer: &str, nonce: u64, uid: u16) -> Transaction {
+    let (key, genesis) = (Keypair::from_uri(signer).expect("a URI"), chain.genesis());
+    let call = ([7u8, 0], 1u16, vec![uid], vec![1u16], 0u64);
+    let extensions = (0u8, Compact(nonce), Compact(0u64));
+    let signed = (&call, extensions, SPEC_VERSION, TRANSACTION_VERSION, genesis, genesis).encode();
+    let bytes =
+        ([0x84u8, 0], key.account(), 0u8, key.sign_raw(&signed).0, extensions, &call).encode().encode();
+    let extrinsic = Extrinsic { genesis, spec_version: SPEC_VERSION, birth: 0, birth_hash: genesis, bytes };
+    Transaction::from_extrinsic(extrinsic).expect("a call")
+}
+
+/// Makes a block from the pool, and returns how many of its transactions succeed and how many fail.
+fn mine(chain: &mut MemoryChain, pool: &mut Mempool) -> (usize, usize) {
+    let mut offer = pool.offer(&chain.state, chain.head.height + 1);
+    let (block, outcome) = chain.build_from(chain.draft(Vec::new()), &mut offer);
+    pool.discard(offer.into_causes());
+    chain.commit(&block, &outcome);
+    pool.settle(&block.transactions, chain.head.height + 1);
+    let failed = outcome.receipts.iter().filter(|receipt| receipt.result.is_err()).count();
+    (outcome.receipts.len() - failed, failed)
+}
+
+fn causes(pool: &mut Mempool) -> Vec<Cause> {
+    pool.take_dropped().into_iter().map(|(_, cause)| cause).collect()
+}
+
+#[test]
+fn a_flood_of_free_failures_fills_neither_the_pool_nor_a_block() {
+    let (mut chain, mut pool) = (chain(), Mempool::default());
+    let mut insert =
+        |signer: &str, nonce, uid| pool.insert(&chain.state, 1, weights(&chain, signer, nonce, uid));
+    for stranger in 0..MAX_FAILING + 50 {
+        let refusal = insert(&format!("//flood-{stranger}"), 0, 3).err();
+        let cause = Error::Invalid(InvalidTransaction::Call(CallError::HotKeyNotRegisteredInSubNet));
+        assert_eq!(refusal, (stranger >= MAX_FAILING).then_some(cause));
+    }
+    assert_eq!(insert("//flood-0", 1, 3), Err(Error::MempoolFull), "nothing waits behind a failure either");
+    insert("//val-a", 0, 3).expect("a validator still sets weights");
+    let blocks = [(); 5].map(|()| mine(&mut chain, &mut pool));
+    assert_eq!(blocks, [(1, 64), (0, 64), (0, 64), (0, 64), (0, 0)]);
+    assert!(pool.is_empty() && causes(&mut pool).is_empty());
+    pool.insert(&chain.state, 6, weights(&chain, "//flood-0", 1, 3)).expect("there is room again");
+}
+
+#[test]
+fn the_failures_of_one_signer_wait_for_later_blocks() {
+    let (mut chain, mut pool) = (chain(), Mempool::default());
+    for nonce in 0..10 {
+        pool.insert(&chain.state, 1, weights(&chain, "//val-a", nonce, 200)).expect("the pool accepts it");
+    }
+    assert_eq!([(); 3].map(|()| mine(&mut chain, &mut pool)), [(0, 4), (0, 4), (0, 2)]);
+}
+
+#[test]
+fn failures_that_the_pool_has_not_counted_cannot_wait() {
+    let (mut chain, mut pool) = (chain(), Mempool::default());
+    for (nonce, uid) in (0..).zip([3, 200, 200, 200, 200, 200]) {
+        pool.insert(&chain.state, 1, weights(&chain, "//val-a", nonce, uid)).expect("the pool accepts it");
+    }
+    assert_eq!(mine(&mut chain, &mut pool), (1, 4));
+    assert_eq!(causes(&mut pool), [Cause::LeftOut]);
+}
+
+#[test]
+fn every_dropped_transaction_has_its_cause() {
+    let (genesis, state) = ledger();
+    let mut pool = bounded(2, MAX_BYTES);
+    for (account, tip) in [(0, 10), (0, 20), (1, 30), (2, 40)] {
+        pool.insert(&state, 1, transfer(&genesis, account, 0, tip)).expect("it ranks higher");
+    }
+    assert_eq!(pool.insert(&state, 1, transfer(&genesis, 3, 0, 1)), Err(Error::MempoolFull));
+    assert_eq!(causes(&mut pool), [Cause::Replaced, Cause::Evicted]);
+    pool.settle(&[transfer(&genesis, 1, 0, 30), transfer(&genesis, 2, 0, 99)], 2);
+    assert_eq!(causes(&mut pool), [Cause::Replaced], "an executed transaction is not dropped");
+    pool.insert(&state, 2, transfer(&genesis, 3, 5, 1)).expect("there is room");
+    pool.settle(&[], 51);
+    assert_eq!(causes(&mut pool), [Cause::Invalid(InvalidTransaction::Expired(50))]);
+}

@@ -1,0 +1,264 @@
+//! The service `taonet.v1.Calls`: what an account has sent, and what became of it.
+//!
+//! Rules:
+//! 1. Calls in blocks come from the stored blocks and events ([`crate::calls::index`]). The others come from the
+//!    mempool, and from what this node has refused and dropped ([`crate::refusals`]).
+//! 2. A transaction that is in a block is listed only there, even if this node has dropped it.
+//! 3. An answer has the newest calls, within [`MAX_CALLS`] and [`MAX_BYTES`].
+
+use super::{
+    blocks::StoredBlock,
+    context::{Context, Service, grpc_service},
+    convert::{self, arguments},
+};
+use crate::{
+    api_error::ApiError,
+    calls::{
+        index::{Commit, Fate},
+        inner::{self, Leaf, concerns},
+    },
+    connections::locked,
+    driver::Request,
+    proto::{self, AccountCall, CallOutcome, calls_server::Calls},
+    refusals::Refusal,
+    store::View,
+};
+use serde_json::json;
+use std::{collections::BTreeMap, ops::RangeInclusive, sync::Arc};
+use taonet_chain::{
+    AccountId, Call, Hash, Transaction,
+    beacon::{LocalBeacon, Opened},
+    ledger::epochs::Mechanism,
+};
+use taonet_subnets::yuma::submission::WeightsPayload;
+
+/// The maximum number of calls in an answer.
+const MAX_CALLS: usize = 1_000;
+
+/// An answer has no further calls once their arguments have this many bytes.
+const MAX_BYTES: usize = 4 << 20;
+
+grpc_service! {
+    impl Calls for Service;
+
+    async fn list_calls(service, request: ListCallsRequest) -> proto::AccountCalls {
+        let (account, limit) = (convert::account(&request.account)?, request.limit as usize);
+        if !(1..=MAX_CALLS).contains(&limit) {
+            let remedy = "Ask for fewer calls. `until` leads to the older ones.";
+            return Err(ApiError::invalid(format!("the limit must be from 1 to {MAX_CALLS}"), remedy));
+        }
+        // The mempool is read first, so that no transaction is missed on its way into a block.
+        let waiting = service.context.ask(|reply| Request::WaitingFor { account, reply }).await?;
+        let (refusals_from, refusals) = service.context.refusals.list(|body| concerns(body, &account));
+        let query = Query { account, blocks: request.since..=request.until.unwrap_or(u64::MAX), limit };
+        let context = Arc::clone(&service.context);
+        let read = move |view: &View<'_>| {
+            let height = view.head()?.height;
+            let mut answer = proto::AccountCalls { height, refusals_from, ..Default::default() };
+            answer.calls = query.outside_blocks(view, refusals, &waiting)?;
+            if !request.outside_blocks {
+                query.add_blocks(view, &context, &mut answer)?;
+            }
+            query.cut(&mut answer);
+            Ok(answer)
+        };
+        service.reader.read_slow(read).await
+    }
+}
+
+struct Query {
+    account: AccountId,
+    blocks: RangeInclusive<u64>,
+    limit: usize,
+}
+
+impl Query {
+    /// The calls of a transaction that concern the account, with the fields that all results have.
+    fn rows<'a>(
+        &self,
+        (transaction, id): (&Transaction, Hash),
+        block: u64,
+        mut leaves: Vec<Leaf<'a>>,
+    ) -> Vec<(Leaf<'a>, AccountCall)> {
+        let signer = transaction.body.signer;
+        leaves.retain(|leaf| [leaf.account, signer].contains(&self.account));
+        let leaves = leaves.split_off(leaves.len().saturating_sub(self.limit + 1));
+        let row = |leaf: Leaf<'a>| {
+            let row = AccountCall {
+                block,
+                count: 1,
+                last_block: block,
+                account: leaf.account.to_string(),
+                signer: signer.to_string(),
+                transaction: id.to_string(),
+                call: leaf.call.name().into(),
+                arguments_json: arguments(&leaf.call).to_string(),
+                within: leaf.within.iter().map(ToString::to_string).collect(),
+                ..AccountCall::default()
+            };
+            (leaf, row)
+        };
+        leaves.into_iter().map(row).collect()
+    }
+
+    /// The calls that were refused or dropped, and those that wait, oldest first.
+    fn outside_blocks(
+        &self,
+        view: &View<'_>,
+        refusals: Vec<Refusal>,
+        waiting: &[Transaction],
+    ) -> Result<Vec<AccountCall>, ApiError> {
+        let next = view.head()?.height.saturating_add(1);
+        let waiting = waiting.iter().map(|transaction| (transaction, None));
+        let all = refusals.iter().map(|refusal| (&*refusal.transaction, Some(refusal))).chain(waiting);
+        let mut calls = Vec::new();
+        for (transaction, refusal) in all.rev() {
+            let (block, last_block, count) =
+                refusal.map_or((next, next, 1), |one| (one.block, one.last_block, one.count));
+            let result = match refusal {
+                Some(Refusal { is_dropped: false, .. }) => CallOutcome::Refused,
+                Some(_) => CallOutcome::Dropped,
+                None => CallOutcome::Waiting,
+            };
+            let (id, is_wanted) =
+                (transaction.id(), last_block >= *self.blocks.start() && block <= *self.blocks.end());
+            if !is_wanted
+                || calls.len() > self.limit
+                || result != CallOutcome::Refused && view.location_of(&id)?.is_some()
+            {
+                continue;
+            }
+            let error = refusal.map(|refusal| refusal.error.to_detail());
+            for (_, row) in self
+                .rows((transaction, id), block, inner::leaves(&transaction.body, None, &[]))
+                .into_iter()
+                .rev()
+            {
+                calls.push(AccountCall {
+                    last_block,
+                    count,
+                    result: result.into(),
+                    error: error.clone(),
+                    ..row
+                });
+            }
+        }
+        calls.reverse();
+        Ok(calls)
+    }
+
+    /// Adds the calls in blocks, with one more than the limit if there is one.
+    fn add_blocks(
+        &self,
+        view: &View<'_>,
+        context: &Context,
+        answer: &mut proto::AccountCalls,
+    ) -> Result<(), ApiError> {
+        let mut index = locked(&context.calls);
+        index.cover(view, &self.account, &self.blocks, self.limit + 1)?;
+        answer.first_block = index.first().max(*self.blocks.start());
+        let (mut calls, mut bytes) = (Vec::new(), 0);
+        let (mut stored, mut fates) = (None::<StoredBlock>, BTreeMap::new());
+        let places = Vec::from_iter(index.transactions(&self.account, &self.blocks).take(self.limit + 1));
+        let oldest = places.last().map_or(0, |(block, _)| *block);
+        for (block, position) in places {
+            if calls.len() > self.limit || bytes > MAX_BYTES {
+                break;
+            }
+            if stored.as_ref().is_none_or(|stored| stored.committed.block.header.height != block) {
+                stored = view
+                    .block(block)?
+                    .zip(view.results(block)?)
+                    .map(|(committed, results)| StoredBlock { committed, results });
+            }
+            let Some(StoredBlock { committed, results }) = &stored else { break };
+            let mut pairs = committed.block.transactions.iter().zip(&results.receipts);
+            let Some((transaction, receipt)) = pairs.nth(position as usize) else { continue };
+            let leaves =
+                inner::leaves(&transaction.body, Some(receipt.result), receipt.events(&results.events));
+            for (leaf, mut row) in
+                self.rows((transaction, receipt.transaction), block, leaves).into_iter().rev()
+            {
+                add_result(&mut row, &leaf);
+                if let (Call::CommitTimelockedWeights { .. }, Some(Ok(()))) = (&*leaf.call, leaf.result) {
+                    let fates =
+                        fates.entry(leaf.account).or_insert_with(|| index.fates(view, &leaf.account, oldest));
+                    add_fate(&mut row, &leaf.call, fates, context.genesis_hash);
+                }
+                bytes += row.arguments_json.len();
+                calls.push(row);
+            }
+        }
+        answer.first_block = first_kept(view, answer.first_block, answer.height)?;
+        answer.calls.extend(calls.into_iter().rev());
+        Ok(())
+    }
+
+    /// Sorts the calls, and keeps the newest (rule 3). What happened before a block comes before its calls.
+    fn cut(&self, answer: &mut proto::AccountCalls) {
+        answer.calls.sort_by_key(|call| call.block);
+        let mut bytes = 0;
+        let has_room = |call: &&AccountCall| {
+            let has_room = bytes <= MAX_BYTES;
+            bytes += call.arguments_json.len();
+            has_room
+        };
+        let kept = answer.calls.iter().rev().take(self.limit).take_while(has_room).count();
+        answer.is_cut = kept < answer.calls.len() || bytes > MAX_BYTES;
+        answer.calls.drain(..answer.calls.len() - kept);
+    }
+}
+
+/// The first block from `first` on that is still stored. Blocks may have been pruned since the index read them.
+fn first_kept(view: &View<'_>, mut first: u64, last: u64) -> Result<u64, ApiError> {
+    let mut kept = last.saturating_add(1);
+    while first < kept {
+        let middle = first.midpoint(kept);
+        match view.results(middle)? {
+            Some(_) => kept = middle,
+            None => first = middle + 1,
+        }
+    }
+    Ok(first)
+}
+
+fn add_result(row: &mut AccountCall, leaf: &Leaf<'_>) {
+    row.set_result(match leaf.result {
+        Some(Ok(())) => CallOutcome::Executed,
+        Some(Err(_)) => CallOutcome::Failed,
+        None => CallOutcome::Skipped,
+    });
+    row.error = leaf.result.and_then(Result::err).map(|error| ApiError::from(error).to_detail());
+    let sets_weights = matches!(
+        *leaf.call,
+        Call::SetWeights { .. }
+            | Call::SetMechanismWeights { .. }
+            | Call::RevealWeights { .. }
+            | Call::BatchRevealWeights { .. }
+    );
+    row.counted_in = (sets_weights && leaf.result == Some(Ok(()))).then_some(row.block);
+}
+
+/// Says what became of an executed timelocked commit, and takes it from `fates`. Rows must come newest first.
+fn add_fate(row: &mut AccountCall, call: &Call, fates: &mut BTreeMap<Commit, Fate>, genesis: Hash) {
+    let &Call::CommitTimelockedWeights { netuid, mechanism, ref commit, round, .. } = call else { return };
+    let index = Mechanism { netuid, number: mechanism }.index().unwrap_or_default();
+    let key = fates.range((index, round, row.block, 0)..=(index, round, row.block, u32::MAX)).next_back();
+    let (height, result) = match key.map(|(key, _)| *key).and_then(|key| fates.remove(&key)) {
+        Some(Fate::Ended(height, result)) => (height, result),
+        Some(Fate::Waits) => return row.set_result(CallOutcome::Committed),
+        Some(Fate::Unknown) | None => return row.set_result(CallOutcome::Unknown),
+    };
+    row.set_result(if result.is_ok() { CallOutcome::Revealed } else { CallOutcome::FailedAtReveal });
+    (row.reveal_block, row.counted_in) = (Some(height), result.is_ok().then_some(height));
+    row.error = result.err().map(|error| ApiError::from(error).to_detail());
+    if let Opened::Bytes(bytes) = (LocalBeacon { genesis, height }).open(round, commit)
+        && let Some(WeightsPayload { uids, values, version_key, .. }) = WeightsPayload::decode(&bytes)
+    {
+        let opened = json!({
+            "netuid": netuid, "mecid": mechanism, "reveal_round": round, "uids": uids, "values": values,
+            "version_key": version_key,
+        });
+        row.arguments_json = opened.to_string();
+    }
+}

@@ -1,0 +1,146 @@
+//! `taonet calls`: what an account has sent, and what became of it.
+//!
+//! The name of a neuron means its hotkey and its coldkey. If the network is on this computer, all its nodes are asked.
+
+use super::session::Session;
+use crate::{
+    cli::{
+        input::{lookup, names::Names},
+        output::table::Table,
+    },
+    network::{
+        calls::{Calls, MAX_CALLS, Row, Wanted},
+        neuron_links::{Traffic, traffic},
+    },
+};
+use clap::Args;
+use serde_json::{Value, json};
+use std::collections::BTreeMap;
+use taonet_chain::AccountId;
+use taonet_node::{ApiError, Client};
+
+#[derive(Args)]
+pub(crate) struct Arguments {
+    /// A name or an address. The name of a neuron means its hotkey and its coldkey; NAME.hot and NAME.cold mean one
+    #[arg(value_name = "ACCOUNT")]
+    account: String,
+    /// The first block
+    #[arg(long, value_name = "HEIGHT", default_value_t = 0)]
+    since: u64,
+    /// The last block [default: the next one]
+    #[arg(long, value_name = "HEIGHT")]
+    until: Option<u64>,
+    /// The number of calls, up to 1,000
+    #[arg(long, value_name = "N", default_value_t = 20)]
+    #[arg(value_parser = clap::value_parser!(u16).range(1..=MAX_CALLS as i64))]
+    last: u16,
+}
+
+pub(crate) async fn show(session: &Session, arguments: Arguments) -> Result<(), ApiError> {
+    let (names, Arguments { account, since, until, last }) = (&session.names, arguments);
+    let mut accounts = vec![names.account(&account)?];
+    accounts.extend(names.find_account(&format!("{account}.cold")).filter(|coldkey| *coldkey != accounts[0]));
+    let calls =
+        list(names, &session.client, Wanted { accounts: accounts.clone(), since, until, last: last.into() })
+            .await?;
+    let mut value = json!(calls);
+    value["accounts"] = json!(accounts);
+    let addresses = calls.calls.iter().flat_map(|row| [&row.account, &row.signer]);
+    value["names"] = json!(BTreeMap::from_iter(addresses.filter_map(|one| Some((one, names.get(one)?)))));
+    let connection = connection(names, &accounts[0]).await;
+    value["connection"] = json!(connection);
+    let about = |traffic: &Traffic| format!("\nThe program of {}: {traffic}", traffic.name);
+    session.output.result(&value, || {
+        text(&calls, &accounts, names) + &connection.as_ref().map(about).unwrap_or_default()
+    });
+    Ok(())
+}
+
+/// The connections and requests of the program that has this hotkey, if the nodes count them.
+async fn connection(names: &Names, hotkey: &AccountId) -> Option<Traffic> {
+    let (record, address) = (lookup::record(names.global())?, hotkey.to_string());
+    let neuron = record.neurons.iter().find(|neuron| neuron.hotkey == address)?;
+    traffic(&record).await.into_iter().find(|traffic| traffic.name == neuron.name)
+}
+
+async fn list(names: &Names, client: &Client, wanted: Wanted) -> Result<Calls, ApiError> {
+    match lookup::record(names.global()) {
+        Some(record) => wanted.in_network(&record).await,
+        None => wanted.at_node(client).await,
+    }
+}
+
+/// The first of a hotkey's calls that had an error, and a sentence about it. `until` is the last block of interest.
+pub(super) async fn first_refusal(
+    names: &Names,
+    client: &Client,
+    hotkey: AccountId,
+    until: Option<u64>,
+) -> Result<Option<(Row, String)>, ApiError> {
+    let calls =
+        list(names, client, Wanted { accounts: vec![hotkey], since: 0, until, last: MAX_CALLS }).await?;
+    let Some(first) = calls.first_refusal() else { return Ok(None) };
+    let counted =
+        calls.calls.iter().filter(|row| row.block >= first.block).filter_map(|row| row.counted_in).max();
+    let since = match counted {
+        _ if !first.is_about_weights() => String::new(),
+        Some(block) => format!(" Its weights last counted in block {block}."),
+        None => " No weights that it sent since then have counted.".into(),
+    };
+    let among = if calls.is_cut { " among its newest calls" } else { "" };
+    let name = names.show(&hotkey);
+    let sentence =
+        format!("Its first refusal{among} came at {first}.{since} `taonet calls {name}` lists its calls.");
+    Ok(Some((first.clone(), sentence)))
+}
+
+fn text(calls: &Calls, accounts: &[AccountId], names: &Names) -> String {
+    let whose = Vec::from_iter(accounts.iter().map(|account| names.show(account))).join(" and ");
+    let call = |row: &Row| {
+        let by =
+            if row.signer == row.account { String::new() } else { format!(" by {}", names.of(&row.signer)) };
+        let within =
+            if row.within.is_empty() { String::new() } else { format!(" in {}", row.within.join(", ")) };
+        format!("{}{within}{by}", row.call)
+    };
+    let result =
+        |row: &Row| row.error.iter().fold(row.fate(), |fate, error| format!("{fate}: {}", error.name));
+    let table = Table::new(&calls.calls)
+        .uncut()
+        .number("BLOCK", |row| row.block)
+        .text("ACCOUNT", |row| names.of(&row.account))
+        .text("CALL", call)
+        .text("RESULT", result)
+        .text("ARGUMENTS", |row| brief(&row.arguments, names));
+    let mut text = match calls.calls.is_empty() {
+        true => format!("No calls of {whose}.\n"),
+        false => format!("Calls of {whose}, up to block {}\n{table}\n", calls.height),
+    };
+    let errors =
+        BTreeMap::from_iter(calls.calls.iter().flat_map(|row| &row.error).map(|one| (&one.name, one)));
+    for (name, error) in errors {
+        text += &format!("{name}: {}. {}\n", error.sentence.trim_end_matches('.'), error.remedy);
+    }
+    text += &match calls.calls.first().filter(|_| calls.is_cut) {
+        Some(first) => format!("Older calls are left out: use --last, or --until {}.", first.block),
+        None => format!("The record begins at block {}.", calls.first_block),
+    };
+    if calls.refusals_from > calls.first_block {
+        text += &format!(" Refused and dropped calls are known from block {} on.", calls.refusals_from);
+    }
+    if !calls.unreachable.is_empty() {
+        text += &format!("\nWhat {} refused is unknown: no answer came.", calls.unreachable.join(", "));
+    }
+    text
+}
+
+/// The arguments of a call in one short line. `--json` has them whole.
+fn brief(arguments: &Value, names: &Names) -> String {
+    const LONGEST_VALUE: usize = 24;
+    let field = |(key, value): (&String, &Value)| {
+        let text = value.as_str().and_then(|address| names.get(address)).unwrap_or_else(|| value.to_string());
+        let cut = if text.chars().count() > LONGEST_VALUE { "…" } else { "" };
+        format!("{key}={}{cut}", String::from_iter(text.chars().take(LONGEST_VALUE)))
+    };
+    Vec::from_iter(arguments.as_object().into_iter().flatten().map(field)).join(" ")
+}
