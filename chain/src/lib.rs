@@ -194,7 +194,8 @@ error::errors! {
 
 impl Error {
     fn genesis(field: impl Into<String>, sentence: impl Into<String>, remedy: &'static str) -> Error {
-        Error::Genesis { line: None, field: field.into(), sentence: sentence.into(), remedy }
+        let (field, sentence) = (text::shortened(field.into()), text::shortened(sentence.into()));
+        Error::Genesis { line: None, field, sentence, remedy }
     }
 
     /// Whether this is one of the errors that [`Certificate::verify`] can return.

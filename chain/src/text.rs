@@ -1,7 +1,13 @@
 //! Keeps text from doing anything but being read, in a terminal, a page, a table or a printed command. Also
 //! names characters that cannot be seen.
 
+#[doc(hidden)]
+pub mod places;
+
 use std::borrow::Cow;
+
+/// A message with more characters is shortened. Only one that quotes a long input has so many.
+const LONGEST_MESSAGE: usize = 700;
 
 /// Whether a character acts on the text around it: a C0 or C1 control, a separator of lines or paragraphs, or one of
 /// Unicode's controls of direction, which can reverse the rest of a line.
@@ -56,6 +62,26 @@ pub fn pasted(text: &str, at: usize) -> Option<&'static str> {
         _ => return None,
     };
     toml::de::DeTable::parse(text).is_err().then_some(found)
+}
+
+/// Cuts the middle out of a message that is too long to read: first out of its long words, then out of the whole. The
+/// end stays, because it has the remedy.
+#[doc(hidden)]
+pub fn shortened(message: String) -> String {
+    if message.chars().nth(LONGEST_MESSAGE).is_none() {
+        return message;
+    }
+    let words: Vec<String> = message.split(' ').map(|word| ends_of(word, 40, 30)).collect();
+    ends_of(&words.join(" "), 120, 360)
+}
+
+/// The first and the last characters of a text, with `…` between them.
+fn ends_of(text: &str, first: usize, last: usize) -> String {
+    let offsets = || text.char_indices().map(|(at, _)| at);
+    match (offsets().nth(first), offsets().nth_back(last - 1)) {
+        (Some(from), Some(until)) if from < until => format!("{}…{}", &text[..from], &text[until..]),
+        _ => text.to_owned(),
+    }
 }
 
 /// Quotes a word for the shell, if necessary.

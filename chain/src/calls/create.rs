@@ -101,7 +101,7 @@ pub(super) fn register_network(
     stakes::own(state, hotkey, origin);
     let subnet = Subnet {
         name: format!("subnet {netuid}"),
-        symbol: free_symbol(state, netuid),
+        symbol: free_symbol(&taken_symbols(state), netuid),
         owner: Some(*origin),
         owner_hotkey: Some(*hotkey),
         registered_at: now,
@@ -204,8 +204,7 @@ pub(super) fn taken_symbols(state: &dyn StateRead) -> BTreeSet<String> {
 }
 
 /// The symbol of a new subnet's token.
-pub(crate) fn free_symbol(state: &dyn StateRead, netuid: u16) -> String {
-    let taken = taken_symbols(state);
+pub(crate) fn free_symbol(taken: &BTreeSet<String>, netuid: u16) -> String {
     let is_free = |symbol: &String| !taken.contains(symbol);
     let own = symbols().nth(usize::from(netuid)).filter(is_free);
     own.or_else(|| symbols().skip(1).find(is_free)).or_else(|| symbols().next()).unwrap_or_default()

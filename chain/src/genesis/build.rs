@@ -8,7 +8,7 @@
 //! 4. A subnet that is copied from another network gets its first emission block and its moving price from its recorded
 //!    history instead ([`super::history`]).
 
-use super::{Genesis, GenesisNeuron, GenesisSubnet, ParamText, ParamTexts, Timing, extras};
+use super::{Genesis, GenesisSubnet, ParamText, ParamTexts, Timing, extras};
 use crate::{
     Error,
     authority::{AuthoritySet, ConsensusMode, MAX_AUTHORITIES},
@@ -19,11 +19,11 @@ use crate::{
         accounts,
         added_params::{self, Place},
         authorities, blocks, claims, contracts,
-        epochs::{self, Mechanism},
+        epochs::Mechanism,
         governance::{Governance, put_governance},
-        issuance, neurons, null,
+        issuance, null,
         params::{self, Settings},
-        pools, registration, stakes,
+        pools, stakes,
         subnets::{self, Creation, ROOT, Subnet},
     },
     params::{
@@ -32,6 +32,7 @@ use crate::{
     },
     state::{Changes, MemoryState, Overlay, StateRead, tree::Tree},
 };
+use std::collections::BTreeSet;
 use taonet_subnets::{
     amount::{Alpha, MAX_SUPPLY, Tao},
     pool::Pool,
@@ -177,14 +178,18 @@ impl Genesis {
         check_slots(&values, false, "root.params")?;
         let root = Subnet {
             name: "root".to_owned(),
-            symbol: free_symbol(state, ROOT),
+            symbol: free_symbol(&BTreeSet::new(), ROOT),
             owner: self.root_owner.map(|owner| owner.coldkey),
             owner_hotkey: self.root_owner.map(|owner| owner.hotkey),
             ..Subnet::default()
         };
         create_subnet(state, ROOT, &root, &values, Pool::stable(Tao::ZERO, Alpha::ZERO));
+        // Once all symbols are taken, every subnet gets the same one.
+        let (mut taken, mut shared) = (BTreeSet::from([root.symbol]), None::<String>);
         for (index, subnet) in self.subnets.iter().enumerate() {
-            subnet.add(state, &format!("subnets[{index}]"), self.height)?;
+            let symbol = shared.clone().unwrap_or_else(|| free_symbol(&taken, subnet.netuid));
+            shared = taken.replace(symbol.clone());
+            subnet.add(state, &format!("subnets[{index}]"), self.height, symbol)?;
         }
         // Assign each subnet's owner hotkey to the subnet's owner. In a copied subnet, that hotkey may already belong
         // to another coldkey, and `own` then changes nothing.
@@ -223,7 +228,7 @@ impl Genesis {
 
 impl GenesisSubnet {
     /// Adds the subnet to a genesis at `height`.
-    fn add(&self, state: &mut Overlay<'_>, field: &str, height: u64) -> Result<(), Error> {
+    fn add(&self, state: &mut Overlay<'_>, field: &str, height: u64, symbol: String) -> Result<(), Error> {
         let has_index = Mechanism { netuid: self.netuid, number: 0 }.index().is_some();
         if self.netuid == ROOT || !has_index || subnets::exists(state, self.netuid) {
             let sentence = format!("the netuid {} is 0 (root), used twice, or above 4095", self.netuid);
@@ -246,7 +251,7 @@ impl GenesisSubnet {
         values.subtoken_enabled |= self.started;
         let subnet = Subnet {
             name: self.name.clone(),
-            symbol: free_symbol(state, self.netuid),
+            symbol,
             owner: Some(self.owner),
             owner_hotkey: Some(self.owner_hotkey),
             registered_at: height,
@@ -265,10 +270,7 @@ impl GenesisSubnet {
         if is_new {
             set_owner(state, field, &self.owner_hotkey, &self.owner)?;
         }
-        for (index, neuron) in self.neurons.iter().enumerate() {
-            let field = format!("{field}.neurons[{index}]");
-            self.add_neuron(state, neuron, &field, values.max_allowed_uids, height)?;
-        }
+        self.add_neurons(state, field, values.max_allowed_uids, height)?;
         if let Some(history) = &self.history {
             self.restore(state, history, field)?;
         }
@@ -278,34 +280,6 @@ impl GenesisSubnet {
             subnets::update(state, self.netuid, |subnet| {
                 subnet.alpha_out = subnet.alpha_out.saturating_add(stake.alpha);
             });
-        }
-        Ok(())
-    }
-
-    fn add_neuron(
-        &self,
-        state: &mut Overlay<'_>,
-        neuron: &GenesisNeuron,
-        field: &str,
-        max: u16,
-        height: u64,
-    ) -> Result<(), Error> {
-        set_owner(state, field, &neuron.hotkey, &neuron.coldkey)?;
-        if neurons::uid(state, self.netuid, &neuron.hotkey).is_some() {
-            let sentence = format!("the hotkey {} is listed twice", neuron.hotkey);
-            return Err(Error::genesis(field, sentence, "List each hotkey of a subnet once."));
-        }
-        if neurons::count(state, self.netuid) >= usize::from(max) {
-            let sentence = format!("the subnet has slots for only {max} neurons");
-            let remedy =
-                "Remove neurons, or raise max_allowed_uids: up to 256, or to 2500 with Null consensus.";
-            return Err(Error::genesis(field, sentence, remedy));
-        }
-        let registered_at = neuron.history.as_ref().map_or(height, |history| history.registered_at);
-        let uid = registration::append(state, self.netuid, &neuron.hotkey, registered_at);
-        match &neuron.history {
-            Some(history) => neuron.restore(state, self.netuid, uid, history, field)?,
-            None => epochs::set_permit(state, self.netuid, uid, neuron.permit),
         }
         Ok(())
     }
@@ -344,7 +318,7 @@ fn check_owned(state: &dyn StateRead, field: &str, hotkey: &AccountId) -> Result
     Err(Error::genesis(field, sentence, "List the hotkey and its coldkey as a neuron of a subnet."))
 }
 
-fn set_owner(
+pub(super) fn set_owner(
     state: &mut Overlay<'_>,
     field: &str,
     hotkey: &AccountId,
@@ -568,12 +542,16 @@ mod tests {
     #[test]
     fn a_broken_file_names_the_line() {
         let text = dev_genesis().to_toml();
+        let line_of = |start| Some(text.lines().position(|line| line.starts_with(start)).expect(start) + 1);
         let table = [
             (text.replacen("id = ", "id == ", 1), Some(1)),
             (text.replacen("dev = true", "dev = maybe", 1), Some(2)),
             (text.replacen("dev = true", "devil = true", 1), Some(2)),
             (text.replacen("slot_ms = 250", "slot_ms = -250", 1), None),
             (String::new(), None),
+            (text.replacen("netuid = 1", "netuid = 0", 1), line_of("netuid = 1")),
+            (text.replacen("tempo = ", "tempi = ", 1), line_of("tempo = ")),
+            (format!("\n\nrevision = 999\n{}", text.replace("revision = ", "# ")), Some(3)),
         ];
         for (text, line) in table {
             let error = Genesis::from_toml(&text).expect_err("the file is invalid");

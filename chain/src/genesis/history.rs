@@ -258,7 +258,7 @@ impl GenesisSubnet {
 }
 
 impl GenesisNeuron {
-    /// Restores the history of the neuron.
+    /// Restores the history of the neuron. Returns its results, which the caller stores.
     pub(super) fn restore(
         &self,
         state: &mut Overlay<'_>,
@@ -266,7 +266,7 @@ impl GenesisNeuron {
         uid: u16,
         history: &NeuronHistory,
         field: &str,
-    ) -> Result<(), Error> {
+    ) -> Result<Slot, Error> {
         for (name, row) in [("weights", &history.weights), ("bonds", &history.bonds)] {
             let mut seen = BTreeSet::new();
             if let Some((twice, _)) = row.iter().find(|(uid, _)| !seen.insert(*uid)) {
@@ -286,7 +286,6 @@ impl GenesisNeuron {
             validator_trust: history.validator_trust,
             emission: history.emission,
         };
-        epochs::put_slot(state, netuid, uid, &slot);
         // Weights and bonds are stored by mechanism index. For the first mechanism, that index equals the netuid.
         epochs::set_weights(state, netuid, uid, &history.weights);
         epochs::set_bonds(state, netuid, uid, &history.bonds);
@@ -294,7 +293,7 @@ impl GenesisNeuron {
         if history.childkey_take > 0 {
             children::set_take(state, netuid, &self.hotkey, history.childkey_take);
         }
-        Ok(())
+        Ok(slot)
     }
 }
 

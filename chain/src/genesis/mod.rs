@@ -18,6 +18,7 @@ pub mod extras;
 pub mod fork;
 pub mod history;
 mod localnet;
+mod neurons;
 mod presets;
 pub mod runtime;
 pub mod spellings;
@@ -316,9 +317,14 @@ impl Genesis {
             let pasted = before.and_then(|before| crate::text::pasted(text, before.len()));
             let sentence = pasted.unwrap_or(&message).trim_end_matches('.').replace('\n', "; ");
             let remedy = "Correct this line; for an example, see the genesis.toml that `taonet up` writes.";
-            Error::Genesis { line, field: String::new(), sentence, remedy }
+            Error::Genesis { line, field: String::new(), sentence: crate::text::shortened(sentence), remedy }
         })?;
-        genesis.build()?;
+        genesis.build().map_err(|mut error| {
+            if let Error::Genesis { line, field, .. } = &mut error {
+                *line = line_of_field(text, field);
+            }
+            error
+        })?;
         Ok(genesis)
     }
 
@@ -376,5 +382,16 @@ impl Genesis {
     /// The slot time and the timeouts of consensus.
     pub fn timing(&self) -> Timing {
         self.timing
+    }
+}
+
+/// The line of a field such as `subnets[0].tao`. The runtime and the revision may be at the top, or among `params`.
+fn line_of_field(text: &str, field: &str) -> Option<usize> {
+    let line_of = |path: &str| crate::text::places::line_of(text, path);
+    match field.strip_prefix("params.").unwrap_or(field) {
+        key if key == runtime::KEY || key == extras::REVISION.key => {
+            line_of(key).or_else(|| line_of(&format!("params.{key}")))
+        }
+        _ => line_of(&field.replace('[', ".").replace(']', "")),
     }
 }

@@ -9,7 +9,10 @@
 //! 4. Where an integer means base units or the chain's own integer, [`remarks`] says how it is read.
 
 use super::{Genesis, ParamText, ParamTexts, extras};
-use crate::params::{Param, Unit, names};
+use crate::{
+    params::{Param, Unit, names},
+    text::places::line_at,
+};
 use serde::de::DeserializeOwned;
 use std::{collections::BTreeMap, ops::Range};
 use taonet_subnets::{
@@ -193,10 +196,6 @@ pub fn check_holdings(text: &str) -> Result<(), String> {
         line_at(text, at),
         values::show_amount(units)
     ))
-}
-
-fn line_at(text: &str, at: usize) -> usize {
-    text.bytes().take(at).filter(|byte| *byte == b'\n').count() + 1
 }
 
 fn remark(keys: &[String], value: &DeValue<'_>, is_genesis: bool) -> Option<String> {

@@ -362,6 +362,7 @@ pub(crate) fn set_mechanism_count(state: &mut Overlay<'_>, netuid: u16, count: u
 }
 
 /// Grants or revokes a validator permit; only the genesis uses this.
+#[cfg(test)]
 pub(crate) fn set_permit(state: &mut Overlay<'_>, netuid: u16, uid: u16, permit: bool) {
     set_slot(&PERMITS, state, netuid, uid, permit);
 }
@@ -394,22 +395,29 @@ pub(crate) fn set_bonds(state: &mut Overlay<'_>, index: u16, uid: u16, row: &Row
 
 /// Initializes a slot that was given to a new neuron in `block`.
 pub(crate) fn reset_slot(state: &mut Overlay<'_>, netuid: u16, uid: u16, block: u64) {
-    put_slot(state, netuid, uid, &Slot { last_update: block, active: true, ..Slot::default() });
+    put_slots(state, netuid, uid, &[Slot::new(block)]);
 }
 
-/// Stores the results of a neuron. All mechanisms get the same values.
-pub(crate) fn put_slot(state: &mut Overlay<'_>, netuid: u16, uid: u16, slot: &Slot) {
-    for index in indices(state, netuid) {
-        set_slot(&LAST_UPDATE, state, index, uid, slot.last_update);
-        set_slot(&INCENTIVE, state, index, uid, slot.incentive);
+impl Slot {
+    /// The results of a neuron that has registered in `block`.
+    pub(crate) fn new(block: u64) -> Slot {
+        Slot { last_update: block, active: true, ..Slot::default() }
     }
-    set_slot(&ACTIVE, state, netuid, uid, slot.active);
-    set_slot(&PERMITS, state, netuid, uid, slot.permit);
-    set_slot(&EMISSION, state, netuid, uid, slot.emission);
-    set_slot(&STAKE_WEIGHT, state, netuid, uid, slot.stake_weight);
-    set_slot(&CONSENSUS, state, netuid, uid, slot.consensus);
-    set_slot(&DIVIDENDS, state, netuid, uid, slot.dividends);
-    set_slot(&VALIDATOR_TRUST, state, netuid, uid, slot.validator_trust);
+}
+
+/// Stores the results of the neurons from `uid` on. All mechanisms get the same values.
+pub(crate) fn put_slots(state: &mut Overlay<'_>, netuid: u16, uid: u16, slots: &[Slot]) {
+    for index in indices(state, netuid) {
+        set_slots(&LAST_UPDATE, state, index, uid, slots.iter().map(|slot| slot.last_update));
+        set_slots(&INCENTIVE, state, index, uid, slots.iter().map(|slot| slot.incentive));
+    }
+    set_slots(&ACTIVE, state, netuid, uid, slots.iter().map(|slot| slot.active));
+    set_slots(&PERMITS, state, netuid, uid, slots.iter().map(|slot| slot.permit));
+    set_slots(&EMISSION, state, netuid, uid, slots.iter().map(|slot| slot.emission));
+    set_slots(&STAKE_WEIGHT, state, netuid, uid, slots.iter().map(|slot| slot.stake_weight));
+    set_slots(&CONSENSUS, state, netuid, uid, slots.iter().map(|slot| slot.consensus));
+    set_slots(&DIVIDENDS, state, netuid, uid, slots.iter().map(|slot| slot.dividends));
+    set_slots(&VALIDATOR_TRUST, state, netuid, uid, slots.iter().map(|slot| slot.validator_trust));
 }
 
 /// Sets an element of a vector, or appends it.
@@ -420,10 +428,23 @@ fn set_slot<T: BorshSerialize + BorshDeserialize>(
     uid: u16,
     value: T,
 ) {
+    set_slots(table, state, key, uid, [value]);
+}
+
+/// Sets the elements of a vector from `first` on, or appends them.
+fn set_slots<T: BorshSerialize + BorshDeserialize>(
+    table: &Table<u16, Vec<T>>,
+    state: &mut Overlay<'_>,
+    key: u16,
+    first: u16,
+    values: impl IntoIterator<Item = T>,
+) {
     let mut vector = table.read(state, &key);
-    match vector.get_mut(usize::from(uid)) {
-        Some(old) => *old = value,
-        None => vector.push(value),
+    for (uid, value) in (usize::from(first)..).zip(values) {
+        match vector.get_mut(uid) {
+            Some(old) => *old = value,
+            None => vector.push(value),
+        }
     }
     table.put(state, &key, &vector);
 }

@@ -114,6 +114,12 @@ pub(super) fn append(state: &mut Overlay<'_>, netuid: u16, hotkey: &AccountId, b
     uid
 }
 
+/// Gives the slots of an empty subnet to these neurons; only the genesis uses this.
+pub(crate) fn fill(state: &mut Overlay<'_>, netuid: u16, all: &Vec<Neuron>) {
+    NEURONS.put(state, &netuid, all);
+    (0..).zip(all).for_each(|(uid, neuron)| UIDS.put(state, &(neuron.hotkey, netuid), &uid));
+}
+
 /// Gives an occupied slot to a hotkey.
 pub(super) fn replace(state: &mut Overlay<'_>, netuid: u16, uid: u16, hotkey: &AccountId, block: u64) {
     let mut all = neurons(state, netuid);

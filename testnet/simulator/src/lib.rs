@@ -161,8 +161,20 @@ impl HarnessError {
 
     /// The error for an unknown name. Its message lists the known names.
     fn unknown<'n>(name: &str, kind: &str, known: impl IntoIterator<Item = &'n str>) -> HarnessError {
-        let known = known.into_iter().collect::<Vec<_>>().join(", ");
+        let known = listed(known.into_iter().map(str::to_owned));
         HarnessError::Unknown { name: name.to_owned(), known: format!("{kind} {known}") }
+    }
+}
+
+/// How many names an error lists.
+const LISTED_NAMES: usize = 20;
+
+/// Joins the first names with commas, and counts the others.
+fn listed(mut names: impl Iterator<Item = String>) -> String {
+    let first = names.by_ref().take(LISTED_NAMES).collect::<Vec<_>>().join(", ");
+    match names.count() {
+        0 => first,
+        more => format!("{first} and {more} more"),
     }
 }
 

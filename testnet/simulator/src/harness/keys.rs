@@ -62,8 +62,8 @@ pub fn uri(name: &str, which: KeyName) -> Option<String> {
     })
 }
 
-/// When a thread has cached this many accounts, it starts afresh.
-const CACHED_ACCOUNTS: usize = 16_384;
+/// When a thread has cached this many accounts, it starts afresh. One network has fewer.
+const CACHED_ACCOUNTS: usize = 1 << 20;
 
 thread_local! {
     /// The accounts derived so far, by URI. Checking and building a genesis needs each of them many times.

@@ -20,7 +20,7 @@
 use super::{
     HarnessError, joining,
     keys::{KeyName, VALIDITY_BLOCKS, hot, key},
-    spec::{MinerSpec, NetworkSpec, SubnetSpec},
+    spec::{MinerSpec, NetworkSpec, Roster, SubnetSpec},
     traders::{SellingNeurons, Trader},
     view::{Directory, View},
 };
@@ -157,12 +157,12 @@ impl Participants {
             let netuid = directory.netuid(&trade.subnet)?;
             let subnet = directory.subnet(&trade.subnet)?;
             let with = trade.with.as_deref().or_else(|| subnet.neurons().next()).unwrap_or(&subnet.owner);
-            let (key, hotkey) = (key(&account.name, KeyName::Cold)?, directory.setup.hotkey(with)?);
+            let (key, hotkey) = (key(&account.name, KeyName::Cold)?, directory.roster.hotkey(with)?);
             traders.push(Trader { key, netuid, hotkey, policy: trade.policy });
         }
         let neurons = |(netuid, subnet): (u16, &SubnetSpec)| {
             let task = tasks.get(&subnet.name).cloned().map_or_else(|| subnet.task(), Ok)?;
-            Neurons::new(&directory.setup, netuid, subnet, &task)
+            Neurons::new(&directory.roster, netuid, subnet, &task)
         };
         let subnets = directory.setup.numbered().map(neurons).collect::<Result<_, _>>()?;
         Ok(Participants {
@@ -244,13 +244,13 @@ impl Participants {
 
 impl Neurons {
     fn new(
-        network: &NetworkSpec,
+        roster: &Roster,
         netuid: u16,
         setup: &SubnetSpec,
         task: &AnyTask,
     ) -> Result<Neurons, HarnessError> {
         let miner =
-            |(at, one): (u16, &MinerSpec)| Miner::new(network, FIRST_PORT.saturating_add(at), one, task);
+            |(at, one): (u16, &MinerSpec)| Miner::new(roster, FIRST_PORT.saturating_add(at), one, task);
         let miners: Vec<Miner> = (0..).zip(&setup.miners).map(miner).collect::<Result<_, _>>()?;
         let positions = miners.iter().enumerate().map(|(at, miner)| (miner.key.account(), at)).collect();
         let mut validators = Vec::new();
@@ -266,12 +266,7 @@ impl Neurons {
 }
 
 impl Miner {
-    fn new(
-        network: &NetworkSpec,
-        port: u16,
-        setup: &MinerSpec,
-        task: &AnyTask,
-    ) -> Result<Miner, HarnessError> {
+    fn new(roster: &Roster, port: u16, setup: &MinerSpec, task: &AnyTask) -> Result<Miner, HarnessError> {
         let owner = setup.coldkey.as_deref().unwrap_or(&setup.name);
         let unknown = |name: &str| HarnessError::unknown(name, "the methods", task.methods());
         let method = |name: &str| Ok((name.to_owned(), task.miner(name).ok_or_else(|| unknown(name))?));
@@ -279,7 +274,7 @@ impl Miner {
         Ok(Miner {
             key: key(&setup.name, KeyName::Hot)?,
             joins: match setup.joins {
-                Some(block) => Some((key(owner, KeyName::Cold)?, network.hotkey(&setup.name)?, block)),
+                Some(block) => Some((key(owner, KeyName::Cold)?, roster.hotkey(&setup.name)?, block)),
                 None => None,
             },
             role: MinerRole::new(SocketAddr::from((Ipv4Addr::LOCALHOST, port))),

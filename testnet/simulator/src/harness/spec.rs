@@ -13,7 +13,12 @@
 mod choices;
 pub(crate) mod limits;
 mod market;
+mod refusal;
+mod roster;
 pub(crate) mod tables;
+
+pub(crate) use refusal::Refusal;
+pub(crate) use roster::Roster;
 
 use super::{
     HarnessError,
@@ -27,7 +32,7 @@ use std::{
     str::FromStr,
 };
 use taonet_chain::{
-    AccountId, DevOptions, Genesis, MainnetOptions, Sr25519Keypair, Timing,
+    AccountId, DevOptions, Genesis, MainnetOptions, Timing,
     genesis::{
         GenesisAccount, GenesisNeuron, GenesisRootStake, GenesisStake, GenesisSubnet, ParamText, ParamTexts,
         SubnetHistory,
@@ -233,19 +238,6 @@ impl NetworkSpec {
         self.members().any(|member| member.has_command)
     }
 
-    /// The participant whose coldkey owns the neuron `name`; `name` itself if no other owner is given.
-    pub(crate) fn owner<'a>(&'a self, name: &'a str) -> &'a str {
-        self.members().filter(|one| one.name == name).find_map(|one| one.coldkey).unwrap_or(name)
-    }
-
-    /// The hotkey of a participant on the running network. A program of the official SDK has an sr25519 key.
-    pub(crate) fn hotkey(&self, name: &str) -> Result<AccountId, HarnessError> {
-        let uses_sdk = self.members().any(|one| one.name == name && one.uses_sdk);
-        let uri = if uses_sdk { uri(name, KeyName::Hot) } else { None };
-        let key = uri.and_then(|uri| Sr25519Keypair::from_uri(&uri).ok());
-        key.map_or_else(|| hot(name), |key| Ok(key.account()))
-    }
-
     /// The index of the subnet with this name in `subnets`.
     pub fn subnet(&self, name: &str) -> Option<usize> {
         self.subnets.iter().position(|subnet| subnet.name == name)
@@ -277,6 +269,13 @@ pub(super) struct Member<'a> {
     /// Whether the neuron has no program.
     pub(super) is_idle: bool,
     uses_sdk: bool,
+}
+
+impl Member<'_> {
+    /// The hotkey and the coldkey in the genesis.
+    fn keys(self) -> Result<(AccountId, AccountId), HarnessError> {
+        Ok((hot(self.name)?, cold(self.coldkey.unwrap_or(self.name))?))
+    }
 }
 
 impl SubnetSpec {
@@ -410,15 +409,15 @@ impl NetworkSpec {
     /// # Errors
     /// The description is invalid.
     pub fn genesis(&self) -> Result<Genesis, HarnessError> {
-        let genesis = self.unchecked_genesis()?;
+        let genesis = self.unchecked_genesis().map_err(|refusal| *refusal.error)?;
         genesis.build()?;
         Ok(genesis)
     }
 
     /// The genesis, which the chain may still refuse.
-    pub(crate) fn unchecked_genesis(&self) -> Result<Genesis, HarnessError> {
+    pub(crate) fn unchecked_genesis(&self) -> Result<Genesis, Refusal> {
         if !(1..=128).contains(&self.network.authorities) {
-            return Err(HarnessError::Authorities(self.network.authorities));
+            return Err(HarnessError::Authorities(self.network.authorities).into());
         }
         self.check_limits()?;
         let mut genesis = self.preset();
@@ -439,7 +438,8 @@ impl NetworkSpec {
         self.check_netuids()?;
         for (netuid, subnet) in self.numbered() {
             for validator in subnet.validators.iter().filter(|one| !one.root.is_zero()) {
-                let (hotkey, coldkey) = (hot(&validator.name)?, subnet.coldkey_of(&validator.name)?);
+                let owner = validator.coldkey.as_ref().unwrap_or(&validator.name);
+                let (hotkey, coldkey) = (hot(&validator.name)?, cold(owner)?);
                 genesis.root.stakes.push(GenesisRootStake { hotkey, coldkey, tao: validator.root });
             }
             genesis.subnets.push(subnet.genesis(netuid)?);
@@ -522,22 +522,22 @@ impl SubnetSpec {
         cold(member.and_then(|member| member.coldkey).unwrap_or(name))
     }
 
-    fn genesis(&self, netuid: u16) -> Result<GenesisSubnet, HarnessError> {
+    fn genesis(&self, netuid: u16) -> Result<GenesisSubnet, Refusal> {
         unique(self.neurons())?;
         let mut params = self.chain_params();
         params.extend(self.tempo.map(|tempo| ("tempo".to_owned(), tempo.into())));
         let (mut neurons, mut stakes) = (Vec::new(), Vec::new());
+        let validators: BTreeSet<&str> = self.validators.iter().map(|one| one.name.as_str()).collect();
         for (uid, member) in self.by_uid()?.into_iter().enumerate() {
             let (hotkey, coldkey) = match member {
-                Some(member) => (hot(member.name)?, self.coldkey_of(member.name)?),
+                Some(member) => member.keys()?,
                 None => choices::vacant(netuid, uid).map(|key| (key, key))?,
             };
-            let permit =
-                member.is_some_and(|member| self.validators.iter().any(|one| one.name == member.name));
+            let permit = member.is_some_and(|member| validators.contains(member.name));
             neurons.push(GenesisNeuron { hotkey, coldkey, permit, history: None });
         }
         for member in self.members().filter(|member| !member.stake.is_zero()) {
-            let (hotkey, coldkey) = (hot(member.name)?, self.coldkey_of(member.name)?);
+            let (hotkey, coldkey) = member.keys()?;
             stakes.push(GenesisStake { hotkey, coldkey, alpha: member.stake });
         }
         let history = |shares_per_unit| SubnetHistory {

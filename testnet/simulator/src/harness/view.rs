@@ -7,7 +7,7 @@
 use super::{
     HarnessError,
     keys::{KeyName, account, key, node, signs},
-    spec::{NetworkSpec, SubnetSpec},
+    spec::{NetworkSpec, Roster, SubnetSpec},
 };
 use crate::explain::{
     self, Names, Record,
@@ -337,6 +337,7 @@ impl View<'_> {
 #[derive(Clone, Debug)]
 pub(super) struct Directory {
     pub(super) setup: NetworkSpec,
+    pub(super) roster: Roster,
     pub(super) genesis: Genesis,
     /// The hash of the genesis.
     pub(super) id: Hash,
@@ -347,12 +348,12 @@ pub(super) struct Directory {
 impl Directory {
     pub(super) fn new(setup: NetworkSpec) -> Result<Directory, HarnessError> {
         let genesis = setup.genesis()?;
-        let mut names = Names::default();
+        let (mut names, roster) = (Names::default(), Roster::of(&setup));
         for name in setup.participants() {
             names.add(account(name, KeyName::Cold), name);
-            names.add(setup.hotkey(name).ok(), name);
+            names.add(roster.hotkey(name).ok(), name);
         }
-        Ok(Directory { id: genesis.hash(), setup, genesis, names })
+        Ok(Directory { id: genesis.hash(), setup, roster, genesis, names })
     }
 
     /// Like [`Directory::new`], but fails if a neuron has a shell command, which a simulation cannot run.
@@ -371,13 +372,17 @@ impl Directory {
 
     /// The number of a subnet.
     pub(super) fn netuid(&self, subnet: &str) -> Result<u16, HarnessError> {
-        let names = || self.setup.subnets.iter().map(|one| one.name.as_str());
-        self.setup.netuid(subnet).ok_or_else(|| HarnessError::unknown(subnet, "the subnets", names()))
+        self.find(subnet).map(|(netuid, _)| netuid)
     }
 
     /// The description of a subnet.
     pub(super) fn subnet(&self, name: &str) -> Result<&SubnetSpec, HarnessError> {
-        self.netuid(name).map(|_| &self.setup.subnets[self.setup.subnet(name).unwrap_or_default()])
+        self.find(name).map(|(_, index)| &self.setup.subnets[index])
+    }
+
+    fn find(&self, subnet: &str) -> Result<(u16, usize), HarnessError> {
+        let names = || self.setup.subnets.iter().map(|one| one.name.as_str());
+        self.roster.subnet(subnet).ok_or_else(|| HarnessError::unknown(subnet, "the subnets", names()))
     }
 
     /// The key with which a participant or a node signs a call.
@@ -388,7 +393,7 @@ impl Directory {
     /// The account of a participant or a node: its coldkey, except for names like `alice.hot`.
     pub(super) fn account(&self, who: &str) -> Result<AccountId, HarnessError> {
         match who.strip_suffix(".hot") {
-            Some(name) => self.setup.hotkey(name),
+            Some(name) => self.roster.hotkey(name),
             None => Ok(self.key(who, KeyName::Cold)?.account()),
         }
     }
@@ -400,9 +405,9 @@ impl Directory {
         }
         match who.rsplit_once('.') {
             Some((name, "hot")) => key(name, KeyName::Hot),
-            Some((name, "cold")) => key(self.setup.owner(name), KeyName::Cold),
+            Some((name, "cold")) => key(self.roster.owner(name), KeyName::Cold),
             _ if default == KeyName::Hot => key(who, KeyName::Hot),
-            _ => key(self.setup.owner(who), KeyName::Cold),
+            _ => key(self.roster.owner(who), KeyName::Cold),
         }
     }
 
@@ -410,7 +415,7 @@ impl Directory {
     pub(super) fn neuron(&self, subnet: &str, name: &str) -> Result<AccountId, HarnessError> {
         let setup = self.subnet(subnet)?;
         match setup.neurons().any(|neuron| neuron == name) {
-            true => self.setup.hotkey(name),
+            true => self.roster.hotkey(name),
             false => Err(HarnessError::unknown(name, "the neurons", setup.neurons())),
         }
     }

@@ -10,6 +10,7 @@ use crate::{
         AnyTask, Builder, Cluster, HarnessError, NetworkSpec, Sim, View,
         keys::{self, SUDO},
         or_calm,
+        spec::Roster,
     },
     sim::Link,
 };
@@ -298,12 +299,13 @@ type Submission = (String, Call, Tao);
 /// token holders.
 pub(super) struct CallBuilder<'a> {
     setup: &'a NetworkSpec,
-    names: Names<'a>,
+    roster: Roster,
+    pub(super) names: Names<'a>,
 }
 
 impl<'a> CallBuilder<'a> {
     pub(super) fn new(setup: &'a NetworkSpec) -> CallBuilder<'a> {
-        CallBuilder { setup, names: Names::of(setup) }
+        CallBuilder { setup, roster: Roster::of(setup), names: Names::of(setup) }
     }
 
     /// The calls that carry out an action. The list is empty for an action that changes nodes or links.
@@ -339,7 +341,7 @@ impl<'a> CallBuilder<'a> {
                 add(from, Call::LockStake { hotkey: self.hot(to)?, netuid: first, amount: *alpha });
             }
             Action::TransferStake(AlphaAction { from, to, alpha }) => {
-                let to = keys::cold(self.setup.owner(to)).map_err(|error| error.to_string())?;
+                let to = keys::cold(self.roster.owner(to)).map_err(|error| error.to_string())?;
                 add(from, transfer_stake(to, self.hot(from)?, first, *alpha));
             }
             _ => {}
@@ -374,15 +376,15 @@ impl<'a> CallBuilder<'a> {
     }
 
     fn cold(&self, name: &str) -> Result<AccountId, String> {
-        keys::cold(self.setup.owner(self.name(name)?)).map_err(|error| error.to_string())
+        keys::cold(self.roster.owner(self.name(name)?)).map_err(|error| error.to_string())
     }
 
     fn hot(&self, name: &str) -> Result<AccountId, String> {
-        self.setup.hotkey(self.name(name)?).map_err(|error| error.to_string())
+        self.roster.hotkey(self.name(name)?).map_err(|error| error.to_string())
     }
 
     fn netuid(&self, name: &str) -> Result<u16, String> {
-        self.names.subnet(name).map(|()| self.setup.netuid(name).unwrap_or_default())
+        self.names.subnet(name).map(|()| self.roster.subnet(name).unwrap_or_default().0)
     }
 
     fn authority(&self, node: &str) -> Result<Authority, String> {

@@ -37,13 +37,16 @@ use crate::{
     sim::Link,
 };
 use serde::{Deserialize, Deserializer, Serialize, de};
-use std::{collections::BTreeMap, fmt};
-use taonet_chain::genesis::ParamTexts;
-use taonet_subnets::amount::{Alpha, Tao};
-use toml::{
-    Spanned,
-    de::{DeTable, DeValue},
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fmt,
 };
+use taonet_chain::{
+    genesis::ParamTexts,
+    text::{places, shortened},
+};
+use taonet_subnets::amount::{Alpha, Tao};
+use toml::Spanned;
 
 /// The version of the format that this program reads.
 pub const SCHEMA: u32 = 1;
@@ -378,44 +381,20 @@ impl HarnessError {
         HarnessError::Scenario {
             line: head.matches('\n').count() + 1,
             column: head[line_start..].chars().count() + 1,
-            sentence: sentence.into(),
+            sentence: shortened(sentence.into()),
         }
     }
 
     /// An error at the value with this path.
     pub(super) fn at_value(text: &str, path: &str, sentence: impl Into<String>) -> HarnessError {
-        HarnessError::at(text, position(text, path).1, sentence)
+        HarnessError::at(text, places::of(text, path).value, sentence)
     }
-}
-
-/// The byte offsets of the key and of the value at `path`. A path joins keys and indices (from 0) with dots, such as
-/// `subnet.0.miners.1.policy`. If the value is missing, returns the position of the table or list that would hold it.
-pub(super) fn position(text: &str, path: &str) -> (usize, usize) {
-    let Ok(root) = DeTable::parse(text) else { return (0, 0) };
-    let span = root.span();
-    let (mut key, mut found) = (span.start, &Spanned::new(span, DeValue::Table(root.into_inner())));
-    for step in path.split('.') {
-        let next = match found.get_ref() {
-            DeValue::Table(table) => table
-                .iter()
-                .find(|(name, _)| name.get_ref() == step)
-                .map(|(name, value)| (name.span(), value)),
-            DeValue::Array(array) => {
-                let value = step.parse().ok().and_then(|index: usize| array.get(index));
-                value.map(|value| (value.span(), value))
-            }
-            _ => None,
-        };
-        let Some((span, value)) = next else { break };
-        (key, found) = (span.start, value);
-    }
-    (key, found.span().start)
 }
 
 /// The names in a scenario.
 pub(super) struct Names<'a> {
-    subnets: Vec<&'a str>,
-    participants: Vec<&'a str>,
+    subnets: BTreeSet<&'a str>,
+    participants: BTreeSet<&'a str>,
     nodes: Vec<String>,
 }
 
@@ -438,15 +417,20 @@ impl<'a> Names<'a> {
     }
 
     pub(super) fn subnet(&self, name: &str) -> Result<(), String> {
-        known("subnet", name, self.subnets.iter().copied())
+        known_in("subnet", name, &self.subnets)
     }
 
     pub(super) fn participant(&self, name: &str) -> Result<(), String> {
-        known("neuron or account", name, self.participants.iter().copied())
+        known_in("neuron or account", name, &self.participants)
     }
 }
 
-/// Checks that `name` is among `names`. The error suggests the most similar name, or lists all names.
+/// Like [`known`], for names of which there can be thousands.
+pub(super) fn known_in(what: &str, name: &str, names: &BTreeSet<&str>) -> Result<(), String> {
+    if names.contains(name) { Ok(()) } else { known(what, name, names.iter().copied()) }
+}
+
+/// Checks that `name` is among `names`. The error suggests the most similar name, or lists the names.
 pub(super) fn known<'n>(
     what: &str,
     name: &str,
@@ -457,10 +441,7 @@ pub(super) fn known<'n>(
         return Ok(());
     }
     let hint = nearest(name, names.iter().copied()).map(|right| format!("did you mean `{right}`?"));
-    let all = || {
-        let names: Vec<String> = names.iter().map(|name| format!("`{name}`")).collect();
-        format!("there are {}", names.join(", "))
-    };
+    let all = || format!("there are {}", crate::listed(names.iter().map(|name| format!("`{name}`"))));
     Err(format!("there is no {what} `{name}`; {}", hint.unwrap_or_else(all)))
 }
 

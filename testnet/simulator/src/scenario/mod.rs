@@ -226,7 +226,7 @@ about = "Then both work alike."
             ),
             ("schema = 1", "schema = 2", "line 1, column 10: this program reads schema 1", ""),
             ("\"two-honest\"", "\"Two Honest\"", "line 2, column 8: a scenario's name is", ""),
-            ("[\"n0\"]", "[\"n7\"]", "line 20, column 6: there is no node `n7`", "`n"),
+            ("[\"n0\"]", "[\"n7\"]", "line 20, column 22: there is no node `n7`", "`n"),
             ("\"heal\"", "\"heel\"", "line 24, column 6: unknown variant `heel`", "did you mean `heal`?"),
             (
                 "incentive('good')",

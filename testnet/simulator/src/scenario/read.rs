@@ -25,7 +25,7 @@ use super::{
     facts::{Fact, Kind},
     file::{
         Action, Assertion, BackendKind, Change, Checked, Names, SCHEMA, Scenario, Until, When, known,
-        nearest, position,
+        known_in, nearest,
     },
     runtime,
 };
@@ -84,7 +84,7 @@ fn read_unchanged(text: &str) -> Result<Checked, HarnessError> {
     }
     let setup = scenario.setup();
     runtime::check(text, &setup)?;
-    let expressions = located(text, check_names(&scenario, &setup))?;
+    let expressions = located(text, check_names(text, &scenario, &setup))?;
     located(text, check_network(&setup).and_then(|()| check_duration(&scenario, &setup)))?;
     Ok(Checked { scenario, expressions, text: text.to_owned() })
 }
@@ -147,7 +147,7 @@ pub fn with_network(text: &str, tables: &str) -> Result<String, HarnessError> {
         let sentence = format!("`setup` names a network file; move `{key}` into that file");
         return Err(HarnessError::at_value(text, key, sentence));
     }
-    let (before, after) = text.split_at(position(text, "setup").0);
+    let (before, after) = text.split_at(taonet_chain::text::places::of(text, "setup").key);
     Ok(format!("{before}# {after}\n{tables}"))
 }
 
@@ -194,7 +194,7 @@ fn changed(text: &str, change: &Change) -> Option<String> {
 }
 
 /// Checks the names in a scenario, and parses its assertions.
-fn check_names(scenario: &Scenario, setup: &NetworkSpec) -> Valid<Vec<Expr>> {
+fn check_names(text: &str, scenario: &Scenario, setup: &NetworkSpec) -> Valid<Vec<Expr>> {
     if scenario.schema != SCHEMA {
         return invalid("schema", format!("this program reads schema {SCHEMA} only"));
     }
@@ -210,10 +210,11 @@ fn check_names(scenario: &Scenario, setup: &NetworkSpec) -> Valid<Vec<Expr>> {
         known("plot", plot.get_ref(), PLOTS.split(' '))
             .or_else(|error| invalid(format!("report.plots.{index}"), error))?;
     }
-    let names = Names::of(setup);
+    let calls = CallBuilder::new(setup);
+    let names = &calls.names;
     for (index, scheduled) in scenario.actions.iter().enumerate() {
-        let found = names.check_action(&scheduled.action, setup);
-        found.or_else(|error| invalid(format!("at.{index}.do"), error))?;
+        let found = names.check_action(&scheduled.action, &calls);
+        found.map_err(|error| places::of_action_error(text, index, names, error))?;
     }
     let expression = |(index, assertion): (usize, &Assertion)| {
         let checked = expr::parse(&assertion.expr).and_then(|expression| {
@@ -228,7 +229,7 @@ fn check_names(scenario: &Scenario, setup: &NetworkSpec) -> Valid<Vec<Expr>> {
 }
 
 impl Names<'_> {
-    fn check_action(&self, action: &Action, setup: &NetworkSpec) -> Result<(), String> {
+    fn check_action(&self, action: &Action, calls: &CallBuilder<'_>) -> Result<(), String> {
         match action {
             Action::Partition(groups) => groups.iter().flatten().try_for_each(|node| self.node(node)),
             Action::JoinAuthorities(nodes) => nodes.keys().try_for_each(|node| self.node(node)),
@@ -242,7 +243,7 @@ impl Names<'_> {
             Action::Lock(one) | Action::TransferStake(one) => {
                 self.participant(&one.from).and(self.participant(&one.to))
             }
-            Action::Send(_) | Action::Try(_) => CallBuilder::new(setup).of_action(action).map(drop),
+            Action::Send(_) | Action::Try(_) => calls.of_action(action).map(drop),
             Action::Heal | Action::StakeMode => Ok(()),
         }
     }
@@ -291,7 +292,8 @@ fn check_network(setup: &NetworkSpec) -> Valid {
         check_params(&format!("subnet.{index}.params"), &subnet.chain_params(), false)?;
     }
     check_references(setup)?;
-    setup.genesis().map(drop).map_err(|error| places::of_genesis_error(setup, &error))
+    let built = setup.unchecked_genesis().and_then(|genesis| Ok(genesis.build()?));
+    built.map(drop).map_err(|refusal| places::of_genesis_error(setup, &refusal))
 }
 
 fn check_params(path: &str, params: &ParamTexts, of_network: bool) -> Valid {
@@ -347,7 +349,7 @@ fn check_param(
 /// Checks that every subnet or participant named in a trade or a policy exists.
 fn check_references(setup: &NetworkSpec) -> Valid {
     let (names, participants) = (Names::of(setup), setup.participants());
-    let participant = |name: &String| known("neuron or account", name, participants.iter().copied());
+    let participant = |name: &String| known_in("neuron or account", name, &participants);
     for (index, account) in setup.accounts.iter().enumerate() {
         for (trade_index, trade) in account.trades.iter().enumerate() {
             let path = format!("account.{index}.trades.{trade_index}");

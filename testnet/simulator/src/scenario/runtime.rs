@@ -2,11 +2,11 @@
 //!
 //! Each belongs at the top of a file. It may also be under `[network]`, or among the network's parameters.
 
-use super::file::position;
 use crate::harness::{HarnessError, NetworkSpec};
 use taonet_chain::{
     genesis::{extras::REVISION, runtime::KEY},
     params::{Param, runtimes::Runtime},
+    text::places,
 };
 use toml::{Table, Value};
 
@@ -32,7 +32,7 @@ pub(super) fn check(text: &str, setup: &NetworkSpec) -> Result<(), HarnessError>
             let sentence = format!(
                 "`{name}` needs a newer runtime than {older}; write `runtime = {latest}` at the top of the file"
             );
-            return Err(HarnessError::at(text, position(text, &format!("{path}.{name}")).0, sentence));
+            return Err(HarnessError::at(text, places::of(text, &format!("{path}.{name}")).key, sentence));
         }
     }
     Ok(())
@@ -62,7 +62,7 @@ pub(super) fn move_to_network(file: &mut Table) {
 /// The text of a valid scenario file with `runtime` at its top, unless a line of the file has the key already.
 pub fn name_runtime(text: &str, runtime: &Runtime) -> String {
     let line = format!("{KEY} = {}\n", runtime.number);
-    let start = position(text, "name").0;
+    let start = places::of(text, "name").key;
     let (before, after) = text.split_at(text[..start].rfind('\n').map_or(0, |end| end + 1));
     if text.contains(&format!("\n{KEY} = ")) { text.to_owned() } else { format!("{before}{line}{after}") }
 }

@@ -7,7 +7,7 @@
 //! 3. The choices are entries of [`SubnetSpec::params`], because a [`SubnetSpec`] can be written as a literal and so
 //!    cannot get new fields. Only [`Choice`] knows their keys.
 
-use super::{HarnessError, Member, NetworkSpec, SubnetSpec, market::MARKET};
+use super::{HarnessError, Member, NetworkSpec, Refusal, SubnetSpec, market::MARKET};
 use std::{collections::BTreeSet, time::Duration};
 use taonet_chain::{AccountId, Sr25519Keypair, genesis::ParamTexts};
 use taonet_subnets::values;
@@ -46,12 +46,9 @@ impl Choice<'_> {
 
 /// The chosen numbers, with the lowest free numbers from `first` on in the place of `None`.
 fn filled(chosen: &[Option<u16>], first: u16) -> Vec<u16> {
-    let mut free = (first..=u16::MAX).filter(|number| !chosen.contains(&Some(*number)));
+    let taken: BTreeSet<u16> = chosen.iter().flatten().copied().collect();
+    let mut free = (first..=u16::MAX).filter(|number| !taken.contains(number));
     chosen.iter().map(|number| number.or_else(|| free.next()).unwrap_or(u16::MAX)).collect()
-}
-
-fn invalid<T>(subnet: &SubnetSpec, sentence: String) -> Result<T, HarnessError> {
-    Err(HarnessError::Number { subnet: subnet.name.clone(), sentence })
 }
 
 impl SubnetSpec {
@@ -118,17 +115,19 @@ impl SubnetSpec {
     }
 
     /// The neurons of the genesis by UID; `None` is a vacant neuron.
-    pub(super) fn by_uid(&self) -> Result<Vec<Option<Member<'_>>>, HarnessError> {
+    pub(super) fn by_uid(&self) -> Result<Vec<Option<Member<'_>>>, Refusal> {
         let members: Vec<Member<'_>> = self.members().filter(|member| !member.joins).collect();
+        let names: BTreeSet<&str> = members.iter().map(|member| member.name).collect();
+        let invalid = |name, sentence: String| Err(self.refusal(self.key_of(name, "uid"), sentence));
         for (key, value) in &self.params {
             let Some(Choice::Uid(name)) = Choice::read(key) else { continue };
-            if members.iter().all(|member| member.name != name) {
+            if !names.contains(name) {
                 let sentence = format!("{name} is not registered from the start, so it cannot choose a UID");
-                return invalid(self, sentence);
+                return invalid(name, sentence);
             }
             if self.chosen_uid(name).is_none_or(|uid| uid > HIGHEST) {
                 let sentence = format!("invalid UID {} for {name}; use one below max_allowed_uids", value.0);
-                return invalid(self, sentence);
+                return invalid(name, sentence);
             }
         }
         let chosen: Vec<_> = members.iter().map(|one| self.chosen_uid(one.name)).collect();
@@ -136,7 +135,10 @@ impl SubnetSpec {
         let mut all = vec![None; uids.iter().max().map_or(0, |highest| usize::from(*highest) + 1)];
         for (uid, member) in uids.into_iter().zip(members) {
             if let Some(Member { name, .. }) = all[usize::from(uid)].replace(member) {
-                return invalid(self, format!("{name} and {} both have UID {uid}; change one", member.name));
+                return invalid(
+                    member.name,
+                    format!("{name} and {} both have UID {uid}; change one", member.name),
+                );
             }
         }
         Ok(all)
@@ -165,16 +167,17 @@ impl NetworkSpec {
         self.numbered().next().map_or(1, |(netuid, _)| netuid)
     }
 
-    pub(super) fn check_netuids(&self) -> Result<(), HarnessError> {
+    pub(super) fn check_netuids(&self) -> Result<(), Refusal> {
         let mut seen = BTreeSet::new();
         for (netuid, subnet) in self.numbered() {
+            let invalid = |sentence: String| Err(subnet.refusal("netuid", sentence));
             let is_valid =
                 subnet.chosen(Choice::Netuid).is_some_and(|netuid| (1..=HIGHEST).contains(&netuid));
             if !is_valid && let Some(text) = subnet.params.get(&Choice::Netuid.key()) {
-                return invalid(subnet, format!("invalid netuid {}; use 1 to {HIGHEST}", text.0));
+                return invalid(format!("invalid netuid {}; use 1 to {HIGHEST}", text.0));
             }
             if !seen.insert(netuid) {
-                return invalid(subnet, format!("another subnet has netuid {netuid} too; change one"));
+                return invalid(format!("another subnet has netuid {netuid} too; change one"));
             }
         }
         Ok(())

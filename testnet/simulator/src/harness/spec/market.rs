@@ -9,7 +9,7 @@
 //! The figures are those of the public network at block 8,791,253, on 7 August 2026, from the file
 //! `registry/native/finney-subnets.json` of JSONbored/metagraphed. Medians are over the 75 subnets that got TAO.
 
-use super::{HarnessError, NetworkSpec, Preset, SubnetSpec};
+use super::{HarnessError, NetworkSpec, Preset, Refusal, SubnetSpec};
 use crate::harness::sellers::{Sellers, WHOLE};
 use serde::{Deserialize, Deserializer, de};
 use std::{collections::BTreeMap, fmt, ops::RangeInclusive, str::FromStr};
@@ -34,6 +34,8 @@ const OTHER_POOL: Tao = Tao::whole(1_017_000);
 const BAR: f64 = 0.0082;
 /// No public figure says how much of their pay neurons sell.
 const ASSUMED_SALES: u64 = WHOLE / 2;
+
+const NO_PRICE: &str = "an empty pool has no price; raise `tao`";
 
 const RANK: &str = "emission_bar_rank";
 
@@ -105,6 +107,15 @@ pub(super) fn read<'de, D: Deserializer<'de>>(from: D) -> Result<Option<MarketTa
     from.deserialize_any(Forms)
 }
 
+/// A key of a subnet's table that cannot be accepted.
+#[derive(Debug, thiserror::Error)]
+#[error("{sentence}")]
+pub(super) struct WrongKey {
+    /// Its path within the table.
+    pub(super) key: &'static str,
+    pub(super) sentence: String,
+}
+
 impl MarketTable {
     /// Gives a subnet this market. `tao` and `alpha` are the subnet's own keys.
     pub(super) fn place(
@@ -112,46 +123,55 @@ impl MarketTable {
         subnet: &mut SubnetSpec,
         tao: Option<Tao>,
         alpha: Option<Alpha>,
-    ) -> Result<(), String> {
-        let part = |key: &str, text: Option<ParamText>, default: u64| {
+    ) -> Result<(), WrongKey> {
+        let wrong = |key, sentence: &str| Err(WrongKey { key, sentence: sentence.to_owned() });
+        let invalid = |key, error: &dyn fmt::Display| WrongKey { key, sentence: format!("{key}: {error}") };
+        let part = |key, text: Option<ParamText>, default: u64| {
             text.map_or(Ok(default), |text| {
-                values::ratio(&text.0, WHOLE).map_err(|error| format!("market.{key}: {error}"))
+                values::ratio(&text.0, WHOLE).map_err(|error| invalid(key, &error))
             })
         };
         let market = Market {
-            share: part("share", self.share, MEDIAN_SHARE)?,
-            miners_sell: part("miners_sell", self.miners_sell, ASSUMED_SALES)?,
-            validators_sell: part("validators_sell", self.validators_sell, ASSUMED_SALES)?,
+            share: part("market.share", self.share, MEDIAN_SHARE)?,
+            miners_sell: part("market.miners_sell", self.miners_sell, ASSUMED_SALES)?,
+            validators_sell: part("market.validators_sell", self.validators_sell, ASSUMED_SALES)?,
         };
         if !SHARES.contains(&market.share) {
-            return Err("market.share: expected 0.001% to 50%".into());
+            return Err(invalid("market.share", &"expected 0.001% to 50%"));
         }
         if MARKET.is_in(&subnet.params) {
-            return Err("a market is no parameter; remove `market` from the subnet's `params`".into());
-        }
-        MARKET.write(&mut subnet.params, market);
-        if self.tao.is_some() && tao.is_some() || self.price.is_some() && alpha.is_some() {
-            return Err(
-                "the market and the subnet both set the pool; remove the subnet's `tao` and `alpha`".into()
+            return wrong(
+                "params.market",
+                "a market is no parameter; remove `market` from the subnet's `params`",
             );
         }
-        let amount = |key: &str, text: Option<ParamText>, default: Tao| {
-            text.map_or(Ok(default), |text| {
-                text.0.parse::<Tao>().map_err(|error| format!("market.{key}: {error}"))
-            })
-        };
-        let price = amount("price", self.price, MEDIAN_PRICE)?.units();
-        if !(WHOLE / 10_000..=WHOLE).contains(&price) {
-            return Err("market.price: expected 0.0001 to 1 TAO for one alpha".into());
+        MARKET.write(&mut subnet.params, market);
+        let sets_tao_twice = self.tao.is_some() && tao.is_some();
+        if sets_tao_twice || self.price.is_some() && alpha.is_some() {
+            let sentence =
+                "the market and the subnet both set the pool; remove the subnet's `tao` and `alpha`";
+            return wrong(if sets_tao_twice { "tao" } else { "alpha" }, sentence);
         }
-        subnet.tao = amount("tao", self.tao, tao.unwrap_or(MEDIAN_POOL))?;
+        let sizes = [("alpha", alpha.is_some()), ("market.tao", self.tao.is_some()), ("tao", tao.is_some())];
+        let key_of_size =
+            sizes.into_iter().find(|(_, is_set)| *is_set).map_or("market.price", |(key, _)| key);
+        let amount = |key, text: Option<ParamText>, default: Tao| {
+            text.map_or(Ok(default), |text| text.0.parse::<Tao>().map_err(|error| invalid(key, &error)))
+        };
+        let price = amount("market.price", self.price, MEDIAN_PRICE)?.units();
+        if !(WHOLE / 10_000..=WHOLE).contains(&price) {
+            return Err(invalid("market.price", &"expected 0.0001 to 1 TAO for one alpha"));
+        }
+        subnet.tao = amount("market.tao", self.tao, tao.unwrap_or(MEDIAN_POOL))?;
         let at_price = u128::from(subnet.tao.units()) * u128::from(WHOLE) / u128::from(price);
         subnet.alpha = alpha.unwrap_or(Alpha::new(at_price.try_into().unwrap_or(u64::MAX)));
         if subnet.alpha.units() >= MAX_SUPPLY / 2 {
-            return Err(
-                "the market's pool would hold half of all alpha; raise its `price`, or lower its `tao`"
-                    .into(),
-            );
+            let sentence =
+                "the market's pool would hold half of all alpha; raise its `price`, or lower its `tao`";
+            return wrong(key_of_size, sentence);
+        }
+        if subnet.tao.is_zero() {
+            return wrong(if tao.is_some() { "tao" } else { "market.tao" }, NO_PRICE);
         }
         Ok(())
     }
@@ -213,30 +233,29 @@ impl NetworkSpec {
     }
 
     /// Adds the rest of the network to a genesis that has the described subnets and accounts.
-    pub(super) fn add_market(&self, genesis: &mut Genesis) -> Result<(), HarnessError> {
+    pub(super) fn add_market(&self, genesis: &mut Genesis) -> Result<(), Refusal> {
         let mut placed = (0..self.subnets.len()).filter(|at| self.subnets[*at].has_market());
         let Some(at) = placed.next() else { return Ok(()) };
         let Market { share, .. } = MARKET.read(&self.subnets[at].params, &format!("subnets[{at}].params"))?;
-        let invalid = |sentence: &str| HarnessError::Number {
-            subnet: self.subnets[at].name.clone(),
-            sentence: sentence.to_owned(),
-        };
-        if placed.next().is_some() {
-            return Err(invalid(
-                "another subnet has a `market` too; keep one, and give the other `tao` and `alpha`",
-            ));
+        let subnet = &self.subnets[at];
+        if let Some(second) = placed.next() {
+            let sentence =
+                "another subnet has a `market` too; keep one, and give the other `tao` and `alpha`";
+            return Err(self.subnets[second].refusal("market", sentence));
         }
-        if !self.subnets[at].started || self.subnets[at].shares_per_unit.is_some() {
-            return Err(invalid("a market needs a moving price; remove `started` and `shares_per_unit`"));
+        if !subnet.started || subnet.shares_per_unit.is_some() {
+            let sentence = "a market needs a moving price; remove `started` and `shares_per_unit`";
+            return Err(subnet.refusal(if subnet.started { "shares_per_unit" } else { "started" }, sentence));
         }
-        if self.subnets[at].tao.is_zero() {
-            return Err(invalid("an empty pool has no price; raise `tao`"));
+        if subnet.tao.is_zero() {
+            return Err(subnet.refusal("tao", NO_PRICE));
         }
         let price = |one: &SubnetSpec| one.tao.units() as f64 / one.alpha.units().max(1) as f64;
         let rivals = self.subnets.iter().filter(|one| one.started && !one.has_market()).map(price).collect();
-        let prices = Prices { own: price(&self.subnets[at]), rivals, has_gate: self.runtime().emission_gate };
+        let prices = Prices { own: price(subnet), rivals, has_gate: self.runtime().emission_gate };
         let others = prices.others_for(share as f64 / WHOLE as f64).ok_or_else(|| {
-            invalid(
+            subnet.refusal(
+                "market.share",
                 "the other subnets leave less than market.share; lower their prices with `tao` and `alpha`",
             )
         })?;

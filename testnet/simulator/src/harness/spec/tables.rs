@@ -3,11 +3,11 @@
 use super::{
     MinerSpec, SubnetSpec, ValidatorSpec, as_text,
     limits::MAX_NEURONS_IN_SUBNET,
-    market::{self, MarketTable},
+    market::{self, MarketTable, WrongKey},
 };
 use serde::{Deserialize, Deserializer, de};
 use std::time::Duration;
-use taonet_chain::genesis::ParamTexts;
+use taonet_chain::genesis::{ParamTexts, runtime::read_toml};
 use taonet_subnets::{
     amount::{Alpha, Tao},
     neurons::{MinerPolicy, Policy},
@@ -111,10 +111,23 @@ fn numbered(name: &str, uid: Option<u16>, count: Option<u16>) -> Vec<(String, Op
     count.map_or_else(|| vec![(name.to_owned(), uid)], |count| (0..count).map(one).collect())
 }
 
-impl TryFrom<SubnetTable> for SubnetSpec {
-    type Error = String;
+/// The path of the key to which a message of the TOML reader belongs, if [`WrongKey`] has caused it. The reader knows
+/// only the place of the whole table.
+pub(crate) fn path_of_wrong_key(text: &str, message: &str) -> Option<String> {
+    #[derive(Deserialize)]
+    struct File {
+        subnet: Vec<SubnetTable>,
+    }
+    let tables = read_toml::<File>(text, &[]).ok()?.subnet.into_iter().enumerate();
+    let mut all = tables.filter_map(|(index, table)| Some((index, SubnetSpec::try_from(table).err()?)));
+    let (index, WrongKey { key, sentence }) = all.next()?;
+    (sentence == message).then(|| format!("subnet.{index}.{key}"))
+}
 
-    fn try_from(table: SubnetTable) -> Result<SubnetSpec, String> {
+impl TryFrom<SubnetTable> for SubnetSpec {
+    type Error = WrongKey;
+
+    fn try_from(table: SubnetTable) -> Result<SubnetSpec, WrongKey> {
         let (tao, alpha) = (table.tao.map(|tao| tao.0), table.alpha.map(|alpha| alpha.0));
         let SubnetTable { questions, tempo, shares_per_unit, params, .. } = table;
         let usual = SubnetSpec::named(table.name);

@@ -47,12 +47,16 @@ fn located(text: &str, found: Vec<Found>) -> Vec<HarnessError> {
 /// Checks the number of neurons that the entries stand for (rule 1).
 pub(super) fn check_counts(text: &str) -> Result<(), HarnessError> {
     let file: Table = text.parse().unwrap_or_default();
-    let size = |(_, subnet): (usize, &Value)| {
-        neurons(subnet)
-            .fold(0_usize, |sum, (_, one)| sum.saturating_add(number(one.get("count")).unwrap_or(1)))
-    };
-    check_sizes(&items(file.get("subnet")).map(size).collect::<Vec<_>>())
-        .map_err(|(index, sentence)| HarnessError::at_value(text, &format!("subnet.{index}"), sentence))
+    let subnets: Vec<&Value> = items(file.get("subnet")).map(|(_, subnet)| subnet).collect();
+    let count = |entry: &Value| number(entry.get("count")).unwrap_or(1);
+    let size =
+        |subnet: &&Value| neurons(subnet).fold(0_usize, |sum, (_, one)| sum.saturating_add(count(one)));
+    check_sizes(&subnets.iter().map(size).collect::<Vec<_>>()).map_err(|(index, sentence)| {
+        let largest =
+            neurons(subnets[index]).filter(|(_, one)| count(one) > 1).max_by_key(|(_, one)| count(one));
+        let key = largest.map(|(path, _)| format!("{path}.count")).unwrap_or_default();
+        HarnessError::at_value(text, &format!("subnet.{index}.{key}"), sentence)
+    })
 }
 
 const A_FILE: &str = "a file in the network's folder";

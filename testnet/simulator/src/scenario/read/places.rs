@@ -1,8 +1,12 @@
 //! Finds the place in a file to which an error belongs.
 
-use super::{HarnessError, NetworkSpec, Table, lints::number, position};
-use crate::harness::keys::cold;
-use taonet_chain::{Error, ledger::accounts::EXISTENTIAL_DEPOSIT};
+use super::{HarnessError, Names, NetworkSpec, Table, Value, lints::number};
+use crate::harness::{
+    SubnetSpec,
+    keys::{cold, set_param},
+    spec::Refusal,
+};
+use taonet_chain::{Error, ledger::accounts::EXISTENTIAL_DEPOSIT, text::places};
 use taonet_subnets::amount::{MAX_SUPPLY, Tao};
 
 /// An invalid part of a file, and what is wrong with it.
@@ -14,8 +18,6 @@ pub(super) enum At {
     Key(String),
     /// A byte offset within the string that is the value at this path.
     Byte(String, usize),
-    /// The last place at which this name occurs in quotes.
-    Name(String),
 }
 
 pub(super) type Valid<T = ()> = Result<T, Invalid>;
@@ -28,24 +30,22 @@ pub(super) fn invalid<T>(path: impl Into<String>, sentence: impl Into<String>) -
 pub(super) fn located<T>(text: &str, result: Valid<T>) -> Result<T, HarnessError> {
     result.map_err(|Invalid(at, sentence)| {
         let byte = match at {
-            At::Value(path) => position(text, &as_written(text, &path).unwrap_or(path)).1,
-            At::Key(path) => position(text, &path).0,
+            At::Value(path) => places::of(text, &as_written(text, &path).unwrap_or(path)).value,
+            At::Key(path) => places::of(text, &path).key,
             // If the string has an escape sequence before the error, the reported column is too small. This case is
             // rare, so it is not handled.
-            At::Byte(path, byte) => position(text, &path).1 + 1 + byte,
-            At::Name(name) => {
-                let find = |name: &str| {
-                    let places = |quote| Vec::from_iter(text.match_indices(&format!("{quote}{name}{quote}")));
-                    // An assertion may quote the name too, so the value of a key comes first.
-                    let all = ['"', '\''].into_iter().flat_map(places).map(|(byte, _)| byte);
-                    all.max_by_key(|byte| (text[..*byte].trim_end().ends_with('='), *byte))
-                };
-                // An entry with a count adds a number to its name.
-                find(&name).or_else(|| find(name.rsplit_once('-')?.0)).unwrap_or(0)
-            }
+            At::Byte(path, byte) => after_quotes(text, places::of(text, &path).value) + byte,
         };
         HarnessError::at(text, byte, sentence)
     })
+}
+
+/// The offset of the first character of the string whose quotes begin at `start`.
+fn after_quotes(text: &str, start: usize) -> usize {
+    let string = text.get(start..).unwrap_or_default();
+    let Some(rest) = string.strip_prefix("\"\"\"").or(string.strip_prefix("'''")) else { return start + 1 };
+    // TOML skips a line end after three quotes.
+    text.len() - rest.strip_prefix("\r\n").or(rest.strip_prefix('\n')).unwrap_or(rest).len()
 }
 
 /// The path in the file for a path that has the index of a neuron. An entry with a `count` stands for several neurons.
@@ -60,13 +60,47 @@ fn as_written(text: &str, path: &str) -> Option<String> {
     Some(format!("subnet.{subnet}.{role}.{entry}.{key}"))
 }
 
-/// The place of an error of [`NetworkSpec::genesis`].
-pub(super) fn of_genesis_error(setup: &NetworkSpec, error: &HarnessError) -> Invalid {
-    let path = match error {
-        HarnessError::Name(name) | HarnessError::Twice(name) => {
-            return Invalid(At::Name(name.clone()), error.to_string());
+/// The place of an error in the action with this index: the key or the value that causes the same error by itself.
+pub(super) fn of_action_error(text: &str, index: usize, names: &Names<'_>, error: String) -> Invalid {
+    let is_cause = |value: &Value| {
+        let errors = match (value, value.get("name").and_then(Value::as_str), value.get("value")) {
+            (Value::String(name), ..) => vec![names.node(name), names.subnet(name), names.participant(name)],
+            (_, Some(name), Some(value)) => {
+                let value = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
+                vec![set_param(None, name, &value).map(drop).map_err(|error| error.to_string())]
+            }
+            _ => Vec::new(),
+        };
+        errors.iter().any(|result| result.as_ref().err() == Some(&error))
+    };
+    let (file, path) = (text.parse::<Table>().unwrap_or_default(), format!("at.{index}.do"));
+    let action = file.get("at").and_then(|all| all.get(index)?.get("do"));
+    Invalid(action.and_then(|action| find(action, &path, &is_cause)).unwrap_or(At::Value(path)), error)
+}
+
+/// The first wanted key or value within the value at `path`.
+fn find(value: &Value, path: &str, is_wanted: &dyn Fn(&Value) -> bool) -> Option<At> {
+    match value {
+        _ if is_wanted(value) => Some(At::Value(path.to_owned())),
+        Value::Array(items) => {
+            items.iter().enumerate().find_map(|(at, item)| find(item, &format!("{path}.{at}"), is_wanted))
         }
-        HarnessError::Number { subnet, .. } => setup.subnet(subnet).map(|index| format!("subnet.{index}")),
+        Value::Table(table) => table.iter().find_map(|(key, item)| {
+            let path = format!("{path}.{key}");
+            if is_wanted(&key.as_str().into()) { Some(At::Key(path)) } else { find(item, &path, is_wanted) }
+        }),
+        _ => None,
+    }
+}
+
+/// The place of an error of [`NetworkSpec::genesis`].
+pub(super) fn of_genesis_error(setup: &NetworkSpec, Refusal { error, key }: &Refusal) -> Invalid {
+    let path = match &**error {
+        HarnessError::Name(name) => first_use(setup, name),
+        HarnessError::Twice(name) => second_definition(setup, name),
+        HarnessError::Number { subnet, .. } => {
+            setup.subnet(subnet).map(|index| format!("subnet.{index}.{key}"))
+        }
         HarnessError::Genesis(Error::Genesis { field, sentence, remedy, .. }) => {
             if let Some(index) = invalid_balance(setup, field) {
                 let sentence = format!("account `{}`: {sentence}. {remedy}", setup.accounts[index].name);
@@ -77,6 +111,54 @@ pub(super) fn of_genesis_error(setup: &NetworkSpec, error: &HarnessError) -> Inv
         _ => None,
     };
     Invalid(At::Value(path.unwrap_or_else(|| "subnet".to_owned())), error.to_string())
+}
+
+/// The path of the first key that has this participant as its value.
+fn first_use(setup: &NetworkSpec, wanted: &str) -> Option<String> {
+    let in_subnet = |(index, subnet): (usize, &SubnetSpec)| {
+        let of_neuron = subnet.entries().find_map(|(name, coldkey, path)| match name == wanted {
+            true => Some(format!("{path}.name")),
+            false => (coldkey == Some(wanted)).then(|| format!("{path}.coldkey")),
+        });
+        let key = of_neuron.or_else(|| (subnet.owner == wanted).then(|| "owner".to_owned()))?;
+        Some(format!("subnet.{index}.{key}"))
+    };
+    let account = setup.accounts.iter().position(|one| one.name == wanted);
+    account
+        .map(|at| format!("account.{at}.name"))
+        .or_else(|| setup.subnets.iter().enumerate().find_map(in_subnet))
+}
+
+/// The path of the second subnet, neuron of one subnet, or account that has this name.
+fn second_definition(setup: &NetworkSpec, wanted: &str) -> Option<String> {
+    let subnets = || setup.subnets.iter().enumerate();
+    let of_subnet =
+        subnets().filter(|(_, one)| one.name == wanted).nth(1).map(|(at, _)| format!("subnet.{at}"));
+    let of_neuron = subnets().find_map(|(at, subnet)| {
+        let (.., path) = subnet.entries().filter(|(name, ..)| *name == wanted).nth(1)?;
+        Some(format!("subnet.{at}.{path}"))
+    });
+    let account = setup.accounts.iter().enumerate().filter(|(_, one)| one.name == wanted).nth(1);
+    Some(of_subnet.or(of_neuron).or(account.map(|(at, _)| format!("account.{at}")))? + ".name")
+}
+
+/// The path of the key that is to blame if the genesis refuses the neuron with this UID.
+fn path_of_neuron(setup: &NetworkSpec, index: usize, uid: usize) -> Option<String> {
+    let subnet = setup.subnets.get(index)?;
+    let name = subnet.neuron_from(uid)?;
+    let owner = |subnet: &SubnetSpec| {
+        subnet
+            .entries()
+            .find(|(other, ..)| *other == name)
+            .map(|(_, owner, _)| owner.unwrap_or(name).to_owned())
+    };
+    let first_owner = setup.subnets.iter().find_map(owner);
+    let key = match subnet.chosen_uid(name) {
+        _ if first_owner != owner(subnet) => "coldkey",
+        Some(_) => "uid",
+        None => "count",
+    };
+    Some(format!("subnet.{index}.{}", subnet.key_of(name, key)))
 }
 
 /// The account of the file that is to blame for an error in this field of the genesis, which sorts accounts by key.
@@ -105,6 +187,7 @@ fn invalid_balance(setup: &NetworkSpec, field: &str) -> Option<usize> {
 fn path_of_field(setup: &NetworkSpec, field: &str) -> Option<String> {
     let steps: Vec<&str> = field.split(['.', '[', ']']).filter(|step| !step.is_empty()).collect();
     match steps[..] {
+        ["subnets", index, "neurons", uid] => path_of_neuron(setup, index.parse().ok()?, uid.parse().ok()?),
         ["subnets", index, ref rest @ ..] => {
             let lacks_alpha =
                 rest == ["tao"] && setup.subnets.get(index.parse::<usize>().ok()?)?.alpha.is_zero();
@@ -124,7 +207,7 @@ fn path_of_field(setup: &NetworkSpec, field: &str) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    use crate::scenario::read_setup;
+    use crate::scenario::{read, read_setup};
 
     #[test]
     fn an_error_has_the_line_of_its_cause() {
@@ -157,5 +240,78 @@ mod tests {
             let is_there = text.lines().nth(line - 1).is_some_and(|line| line.ends_with("# here"));
             assert!(is_there && sentence.contains(says), "{text}\nline {line}: {sentence}");
         }
+    }
+
+    /// Asserts that the error of a scenario is short, and in the line that ends with `# here`.
+    fn assert_is_here(rest: &str) {
+        let text = format!("schema = 1\nname = 'a'\ntime.until.blocks = 5\n[[subnet]]\nname = 's'\n{rest}");
+        let (line, _, sentence) = read(&text).expect_err(rest).in_file();
+        let is_there = text.lines().nth(line - 1).is_some_and(|line| line.ends_with("# here"));
+        assert!(is_there && sentence.len() < 600, "{rest}\nline {line}: {sentence}");
+    }
+
+    #[test]
+    fn an_error_of_a_subnet_has_the_line_of_its_key() {
+        let table = [
+            "market = { share = '80%' } # here",
+            "[subnet.market]\nshare = '1%'\nprice = 7 # here",
+            "[subnet.market]\nshare = '1%'\nminers_sell = 'x' # here",
+            "tao = 5 # here\nmarket.tao = 5",
+            "market.share = '1%'\nmarket.tao = 9000000 # here",
+            "market.share = '1%'\nmarket.tao = 0 # here",
+            "market = true\nparams.market = 1 # here",
+            "market = true\nstarted = false # here",
+            "market = true\n[[subnet]]\nname = 't'\nmarket = true # here",
+            "netuid = 0 # here",
+            "netuid = 2\n[[subnet]]\nname = 't'\nnetuid = 2 # here",
+            "owner = 'a b' # here",
+            "[[subnet]]\nname = 's' # here\n[[subnet]]\nname = 't'\nowner = 's'",
+            "miners = [\n{ name = 'a' },\n{ name = 'a' }, # here\n]\n[[account]]\nname = 'a'",
+        ];
+        table.into_iter().for_each(assert_is_here);
+        let of_second_miner = [
+            "uid = 5000 # here",
+            "uid = 300 # here",
+            "uid = 1 # here",
+            "joins = 3\nuid = 9 # here",
+            "count = 300 # here",
+            "count = 5000 # here",
+            "coldkey = 'x y' # here",
+            "[[subnet]]\nname = 't'\n[[subnet.miners]]\nname = 'b'\ncoldkey = 'other' # here",
+        ];
+        for key in of_second_miner {
+            let first = "[[subnet.miners]]\nname = 'a'\ncount = 2\nuid = 0";
+            assert_is_here(&format!("{first}\n[[subnet.miners]]\nname = 'b'\n{key}"));
+        }
+    }
+
+    #[test]
+    fn an_error_of_an_action_or_an_assertion_has_the_line_of_its_name() {
+        let table = [
+            "[at.do.set-param]\nname = 'kappa'\nvalue = '1'\nsubnet = 'zz' # here",
+            "[at.do.lock]\nfrom = 'owner'\nalpha = 1\nto = 'zz' # here",
+            "[at.do.send]\nowner = [\n{ remark = 'a' },\n{ transfer = { to = 'zz', tao = 1 } }, # here\n]",
+            "[at.do.send]\nowner = [\n{ remark = 'a' },\n{ set-param = { name = 'zz', value = '1' } }, # here\n]",
+            "[at.do.send]\nowner = []\nzz = [] # here",
+            "do.partition = [\n['n0'],\n['n9'], # here\n]",
+            "do = 'heal'\n[[assert]]\nexpr = '''\n1 > 0 &&\nzz(1)''' # here",
+        ];
+        for action in table {
+            assert_is_here(&format!("[[at]]\nblock = 1\n{action}"));
+        }
+    }
+
+    #[test]
+    fn an_error_stays_short_whatever_the_file_has() {
+        let (word, words) = ("ü".repeat(20_000), "x y ".repeat(5_000));
+        let accounts: String = (0..300).map(|at| format!("[[account]]\nname = 'a{at}'\n")).collect();
+        let table = [
+            format!("owner = '{word}' # here"),
+            format!("'{word}' = 1 # here"),
+            format!("params.kappa = '{word}' # here"),
+            format!("miners = '{words}' # here"),
+            format!("{accounts}[[at]]\nblock = 1\ndo.waive-take = 'ZZ' # here"),
+        ];
+        table.iter().for_each(|rest| assert_is_here(rest));
     }
 }

@@ -1,6 +1,7 @@
 //! Parses TOML, and adds hints to the parser's errors.
 
 use super::{HarnessError, Table, Value, lints, nearest};
+use crate::harness::spec::tables::path_of_wrong_key;
 use serde::de::DeserializeOwned;
 use taonet_chain::{genesis::runtime::read_toml, text::pasted};
 
@@ -11,7 +12,12 @@ pub(super) fn parse<T: DeserializeOwned>(text: &str) -> Result<T, HarnessError> 
 /// Like [`parse`], but the key `runtime` becomes a parameter of the network.
 pub(super) fn parse_with_runtime<T: DeserializeOwned>(text: &str) -> Result<T, HarnessError> {
     lints::check_counts(text)?;
-    read_toml(text, &["network", "params"]).map_err(|(message, span)| unreadable(text, span, &message))
+    read_toml(text, &["network", "params"]).map_err(|(message, span)| {
+        match path_of_wrong_key(text, &message) {
+            Some(path) => HarnessError::at_value(text, &path, message),
+            None => unreadable(text, span, &message),
+        }
+    })
 }
 
 /// The error for a message of the TOML parser, with a hint.

@@ -1,0 +1,51 @@
+//! The neurons of block 0. The state keeps lists by UID, so all neurons of a subnet are written at once.
+
+use super::{GenesisSubnet, build::set_owner};
+use crate::{
+    Error,
+    ledger::{
+        epochs::{self, Slot},
+        neurons::{self, Neuron},
+    },
+    state::Overlay,
+};
+use std::collections::BTreeSet;
+
+impl GenesisSubnet {
+    /// Registers the neurons in a genesis at `height`. The subnet has `max` slots.
+    pub(super) fn add_neurons(
+        &self,
+        state: &mut Overlay<'_>,
+        field: &str,
+        max: u16,
+        height: u64,
+    ) -> Result<(), Error> {
+        let (mut all, mut slots, mut hotkeys) = (Vec::new(), Vec::new(), BTreeSet::new());
+        for (index, neuron) in self.neurons.iter().enumerate() {
+            let (field, hotkey) = (format!("{field}.neurons[{index}]"), neuron.hotkey);
+            set_owner(state, &field, &hotkey, &neuron.coldkey)?;
+            if !hotkeys.insert(hotkey) {
+                let sentence = format!("the hotkey {hotkey} is listed twice");
+                return Err(Error::genesis(field, sentence, "List each hotkey of a subnet once."));
+            }
+            let Some(uid) = u16::try_from(index).ok().filter(|uid| *uid < max) else {
+                let sentence = format!("the subnet has slots for only {max} neurons");
+                let remedy =
+                    "Remove neurons, or raise max_allowed_uids: up to 256, or to 2500 with Null consensus.";
+                return Err(Error::genesis(field, sentence, remedy));
+            };
+            let registered_at = neuron.history.as_ref().map_or(height, |history| history.registered_at);
+            all.push(Neuron { hotkey, registered_at });
+            slots.push(match &neuron.history {
+                Some(history) => neuron.restore(state, self.netuid, uid, history, &field)?,
+                None => Slot { permit: neuron.permit, ..Slot::new(height) },
+            });
+        }
+        // A subnet without neurons has no lists in the state.
+        if !all.is_empty() {
+            neurons::fill(state, self.netuid, &all);
+            epochs::put_slots(state, self.netuid, 0, &slots);
+        }
+        Ok(())
+    }
+}
