@@ -70,6 +70,18 @@ test-install: setup
 check-apple:
 	@sh scripts/check-apple.sh
 
+# The vectors and the pinned runs on Arm Linux, under qemu-user. It needs a cross compiler, which the script names.
+.PHONY: test-arm
+test-arm:
+	@sh scripts/test-arm.sh $(ARGS)
+
+# An image has the program and the tools of this computer, so this must be Linux. It is checked before anything compiles.
+ifneq ($(filter image test-image localnet-files test-localnet,$(MAKECMDGOALS)),)
+ifneq ($(shell uname),Linux)
+$(error the images can only be built on Linux; run this in a Linux container or virtual machine)
+endif
+endif
+
 # The container images: the program, and a stand-in for subtensor-localnet. This and its test need podman.
 image: localnet-files
 	@podman build -f scripts/Containerfile -t taonet:$$($(TARGET)/dist/image/bin/taonet --version | cut -d' ' -f2) $(TARGET)/dist/image

@@ -17,7 +17,8 @@ import os
 import subprocess
 import threading
 import time
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from http.server import BaseHTTPRequestHandler
+from socketserver import ThreadingTCPServer
 
 from btauth import Receiver, Refused
 
@@ -90,12 +91,14 @@ def follow():
     permits = {neuron["hotkey"] for neuron in neurons if neuron["validator_permit"]}
     me = next(neuron for neuron in neurons if neuron["hotkey"] == receiver.me)
     if not me["axon"] or (me["axon"]["ip"], me["axon"]["port"]) != server.server_address:
-        taonet("axon", "set", NETUID, "--ip", IP, "--port", str(server.server_port))
-        print(f"serving on port {server.server_port}", flush=True)
+        taonet("axon", "set", NETUID, "--ip", IP, "--port", str(server.server_address[1]))
+        print(f"serving on port {server.server_address[1]}", flush=True)
 
 
 receiver = Receiver(taonet("query", "account")["account"])
-server = ThreadingHTTPServer((IP, int(PORT)), Axon)
+# `HTTPServer` would look up this computer's name, which can take half a minute on macOS.
+ThreadingTCPServer.allow_reuse_address = ThreadingTCPServer.daemon_threads = True
+server = ThreadingTCPServer((IP, int(PORT)), Axon)
 threading.Thread(target=server.serve_forever, daemon=True).start()
 while True:
     try:

@@ -13,8 +13,9 @@ import subprocess
 import sys
 import threading
 from collections import Counter
-from http.server import BaseHTTPRequestHandler, HTTPServer
+from http.server import BaseHTTPRequestHandler
 from pathlib import Path
+from socketserver import TCPServer
 
 BOOK = Path(__file__).parent.parent / "docs" / "book"
 PARAGRAPHS = [
@@ -62,7 +63,8 @@ else:
     index = sqlite3.connect(":memory:", check_same_thread=False)
     index.execute(f"CREATE VIRTUAL TABLE book USING fts5(chapter, text, tokenize={sys.argv[1]})")
     index.executemany("INSERT INTO book VALUES (?, ?)", PARAGRAPHS)
-    server = HTTPServer(("127.0.0.1", 0), ChatCompletions)
+    # `HTTPServer` would look up this computer's name, which can take half a minute on macOS.
+    server = TCPServer(("127.0.0.1", 0), ChatCompletions)
     threading.Thread(target=server.serve_forever, daemon=True).start()
-    endpoint = f"http://127.0.0.1:{server.server_port}/v1"
+    endpoint = f"http://127.0.0.1:{server.server_address[1]}/v1"
     sys.exit(subprocess.call(["taonet", "miner", "--endpoint", endpoint, "--model", sys.argv[1]]))

@@ -77,4 +77,5 @@ mkdir -p "$dist/image/data"
 mv "$stage/bin" "$stage/licenses" "$dist/image"
 mv "$stage"/dist/*.whl "$dist"
 tar -czf "$dist/taonet-$version-$system-$machine.tar.gz" -C "$dist/image" bin licenses
+[ $system = linux ] || say "this wheel is for macOS only; for CI and images, run \`make wheel\` on Linux"
 ls "$dist"/taonet-*

@@ -45,6 +45,7 @@ tokio::task_local! {
 /// returned address has the port that the system chose.
 pub(crate) async fn listen(address: SocketAddr) -> Result<(TcpListener, SocketAddr), Error> {
     let failed = |source| Error::Listen { address, source };
+    crate::ports::check_unanswered(address).map_err(failed)?;
     let listener = TcpListener::bind(address).await.map_err(failed)?;
     let chosen = listener.local_addr().map_err(failed)?;
     Ok((listener, chosen))
@@ -63,7 +64,7 @@ pub(crate) async fn accept(
             Some(_) = open.join_next() => continue,
             accepted = listener.accept() => accepted,
         };
-        match accepted {
+        match accepted.and_then(|(stream, peer)| check_spare_files(&stream).map(|()| (stream, peer))) {
             Ok((stream, peer)) => match limiter.admit(peer.ip()) {
                 Some(connection) => {
                     // Send small answers without delay. An error is ignored, because the connection still works.
@@ -79,11 +80,20 @@ pub(crate) async fn accept(
                 None => tracing::debug!("{} has too many connections", peer.ip()),
             },
             Err(error) => {
-                tracing::warn!("cannot accept a connection: {error}");
+                let remedy = crate::error::remedy_for_open_files(&error.to_string()).unwrap_or_default();
+                tracing::warn!("cannot accept a connection: {error}. {remedy}");
                 sleep(ACCEPT_PAUSE).await;
             }
         }
     }
+}
+
+/// Fails if a connection has taken one of the last quarter of the files that this process may open. The database and
+/// the peers need those. The system hands out the lowest free descriptor, so all below this one are in use.
+fn check_spare_files(stream: &TcpStream) -> io::Result<()> {
+    let limit = rustix::process::getrlimit(rustix::process::Resource::Nofile).current.unwrap_or(u64::MAX);
+    let open = u64::from(std::os::fd::AsRawFd::as_raw_fd(stream).unsigned_abs());
+    if open < limit - limit / 4 { Ok(()) } else { Err(rustix::io::Errno::MFILE.into()) }
 }
 
 /// A plain or an encrypted connection to a server.

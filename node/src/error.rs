@@ -7,7 +7,10 @@ use std::{
     path::{Path, PathBuf},
     process::ExitCode,
 };
-use taonet_chain::{Code, Hash, text::printable};
+use taonet_chain::{
+    Code, Hash,
+    text::{places, printable, shortened},
+};
 
 /// A call, a query or a command failed.
 pub const EXIT_FAILED: u8 = 1;
@@ -39,6 +42,15 @@ const NO_SPACE: &str = "MiB are free on the disk";
 pub fn remedy_for_full_disk(message: &str) -> Option<&'static str> {
     let signs = ["No space left on device", "uota exceeded", NO_SPACE];
     signs.iter().any(|sign| message.contains(sign)).then_some(FREE_THE_DISK)
+}
+
+/// What to try if this message tells that a process has too many open files.
+#[doc(hidden)]
+pub fn remedy_for_open_files(message: &str) -> Option<&'static str> {
+    message.contains("Too many open files").then_some(
+        "The limit of open files is reached: use fewer clients or processes, or raise the hard limit (`ulimit -Hn`) \
+         and start again.",
+    )
 }
 
 /// Prints the error that ends a process, if there is one, and returns the exit code.
@@ -133,7 +145,14 @@ impl Error {
         sentence: impl ToString,
         remedy: impl Into<String>,
     ) -> Error {
-        Error::Config { file: file.into(), line, sentence: sentence.to_string(), remedy: remedy.into() }
+        let sentence = shortened(sentence.to_string());
+        Error::Config { file: file.into(), line, sentence, remedy: remedy.into() }
+    }
+
+    /// An error in the value of a TOML file at a path such as `p2p.peers.2`.
+    pub(crate) fn config_key(file: &Path, path: &str, sentence: impl ToString, remedy: &str) -> Error {
+        let line = crate::files::read(file).ok().and_then(|text| places::line_of(&text, path));
+        Error::config_at(file, line, sentence, remedy)
     }
 
     pub(crate) fn storage(dir: &Path, error: impl ToString) -> Error {
@@ -142,6 +161,9 @@ impl Error {
 
     /// What to try.
     pub fn remedy(&self) -> String {
+        if let Some(remedy) = remedy_for_open_files(&self.to_string()) {
+            return remedy.into();
+        }
         let remedy = match self {
             Error::Config { remedy, .. } | Error::Access(ApiError { remedy, .. }) => remedy,
             Error::OtherNetwork { .. } => {
@@ -237,6 +259,13 @@ impl From<Error> for ApiError {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn too_many_open_files_are_not_blamed_on_the_disk() {
+        let error =
+            Error::storage("db".as_ref(), "IO error: While open a file: db/12.sst: Too many open files");
+        assert!(error.remedy().contains("ulimit -Hn"), "{}", error.remedy());
+    }
 
     #[test]
     fn a_report_is_wrapped_below_its_first_word() {

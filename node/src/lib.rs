@@ -36,6 +36,8 @@ pub mod links;
 pub mod neuron_links;
 pub mod node;
 pub mod page;
+#[doc(hidden)]
+pub mod ports;
 pub mod refusals;
 pub mod roles;
 pub mod store;

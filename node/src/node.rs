@@ -327,18 +327,19 @@ async fn join_peers(
     registry: &mut Registry,
 ) -> Result<taonet_p2p::Network, Error> {
     let p2p = &config.settings.p2p;
-    let parse = |texts: &[String]| {
-        let addresses: Result<Vec<Address>, taonet_p2p::Error> =
-            texts.iter().map(|text| text.parse()).collect();
-        addresses.map_err(|error| {
-            Error::config(&config.dir.join(FILE_NAME), error, "correct the address under [p2p]")
-        })
+    let parse = |key: &str, texts: &[String]| {
+        let (file, remedy) = (config.dir.join(FILE_NAME), "correct the address under [p2p]");
+        let one = |(at, text): (usize, &String)| {
+            text.parse::<Address>()
+                .map_err(|error| Error::config_key(&file, &format!("p2p.{key}.{at}"), error, remedy))
+        };
+        texts.iter().enumerate().map(one).collect::<Result<Vec<_>, _>>()
     };
     let settings = taonet_p2p::Config {
         key: config.key.clone(),
         network,
-        listen: parse(&p2p.listen)?,
-        peers: parse(&p2p.peers)?,
+        listen: parse("listen", &p2p.listen)?,
+        peers: parse("peers", &p2p.peers)?,
         limits: taonet_p2p::Limits::default(),
         link_faults: links::load(&config.dir, &config.genesis)?,
     };

@@ -8,7 +8,9 @@
 //! 3. Metrics are served at `/metrics` in Prometheus' text format, or as OpenMetrics if the client accepts that. They
 //!    include the metrics of the peer-to-peer network.
 
-use crate::files;
+#[doc(hidden)]
+pub mod log_file;
+
 use prometheus_client::{
     encoding::text::encode,
     metrics::{counter::Counter, gauge::Gauge, histogram::Histogram},
@@ -16,10 +18,9 @@ use prometheus_client::{
 };
 use std::{
     env,
-    ffi::OsString,
-    fs::{self, File},
+    fs::File,
     io::{self, Read, Seek, SeekFrom},
-    path::{Path, PathBuf},
+    path::PathBuf,
     sync::{Arc, atomic::AtomicU64},
     thread,
     time::Duration,
@@ -106,26 +107,11 @@ pub fn keep_short() {
     thread::spawn(move || {
         loop {
             thread::sleep(CHECK_INTERVAL);
-            if let Err(error) = rotate(&log, MAX_LOG_BYTES) {
+            if let Err(error) = log_file::rotate(&log, MAX_LOG_BYTES) {
                 return eprintln!("cannot rotate the log {}: {error}", log.display());
             }
         }
     });
-}
-
-/// If the log has more than `longest` bytes, moves its contents to `<log>.old`. The file is emptied, not renamed,
-/// because the process keeps it open and appends to it.
-fn rotate(log: &Path, longest: u64) -> io::Result<()> {
-    if fs::symlink_metadata(log)?.len() <= longest {
-        return Ok(());
-    }
-    let file = files::append(log)?;
-    let mut old = OsString::from(log);
-    old.push(".old");
-    let mut text = Vec::new();
-    File::open(log)?.take(2 * longest).read_to_end(&mut text)?;
-    files::replace(Path::new(&old), &text)?;
-    file.set_len(0)
 }
 
 /// Returns up to `count` lines from the end of a log. The next read from `log` continues after them.
@@ -308,20 +294,5 @@ mod tests {
         write!(log, "first\n{long}\nlast\n").expect("written");
         assert_eq!(last_lines(&mut log, 2).expect("readable"), [long.as_str(), "last"]);
         assert_eq!(last_lines(&mut log, 9).expect("readable").len(), 3);
-    }
-
-    #[test]
-    fn a_log_that_is_too_long_is_moved_away_and_written_on() {
-        let folder = tempfile::tempdir().expect("a folder");
-        let log = folder.path().join("log");
-        let mut process = files::append(&log).expect("a log");
-        process.write_all(b"short\n").expect("written");
-        rotate(&log, 10).expect("done");
-        process.write_all(b"longer\n").expect("written");
-        rotate(&log, 10).expect("done");
-        process.write_all(b"new\n").expect("written");
-        assert_eq!(fs::read_to_string(&log).expect("readable"), "new\n");
-        let old = fs::read_to_string(folder.path().join("log.old")).expect("readable");
-        assert_eq!(old, "short\nlonger\n");
     }
 }

@@ -114,7 +114,14 @@ impl Config {
             format!("the {name} would be unencrypted on {address}, which is not a loopback address");
         let remedy = "set tls under [rpc] to a certificate (for the API only); or listen on 127.0.0.1 behind an \
                       SSH tunnel or a TLS proxy; or allow unencrypted connections with insecure = true";
-        Err(Error::config(&self.dir.join(FILE_NAME), sentence, remedy))
+        let (file, rpc) = (self.dir.join(FILE_NAME), &self.settings.rpc);
+        Err(match address {
+            _ if rpc.address == address => Error::config_key(&file, "rpc.address", sentence, remedy),
+            _ if rpc.substrate == Some(address) => {
+                Error::config_key(&file, "rpc.substrate", sentence, remedy)
+            }
+            _ => Error::config(&file, sentence, remedy),
+        })
     }
 }
 

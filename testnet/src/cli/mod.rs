@@ -14,7 +14,7 @@ mod offline;
 mod output;
 mod pipe;
 
-use crate::network::wrap;
+use crate::network::{process::open_files, wrap};
 use chain::{ask, commands, explain, queries, transactions, wait, wallet};
 use clap::{ArgMatches, Args, CommandFactory, FromArgMatches, Parser, Subcommand, error::ErrorKind};
 use input::{globals, names::Names, old_forms};
@@ -144,6 +144,7 @@ enum Command {
 
 /// Parses the command line and runs the command.
 pub fn run() -> ExitCode {
+    open_files::raise();
     let commands = chain_commands();
     let words = localnet::mark_ignored(old_forms::arguments());
     let names = &Names::new(&words);

@@ -29,7 +29,7 @@ use taonet_chain::Code;
 use taonet_node::{
     ApiError,
     client::Client,
-    error::{EXIT_CONFIG, EXIT_IN_USE, remedy_for_full_disk},
+    error::{EXIT_CONFIG, EXIT_IN_USE, remedy_for_full_disk, remedy_for_open_files},
     files,
     proto::Block,
     store::Syncs,
@@ -59,7 +59,12 @@ pub(super) fn failure(name: &str, check: impl fmt::Display) -> ApiError {
         "Run the command again. While a network exists, `taonet status` and `taonet logs` show more.";
     let sentence = format!("{name}: {check}");
     // Of a log, only the last lines belong to this failure.
-    let remedy = sentence.lines().rev().take(5).find_map(remedy_for_full_disk).unwrap_or(remedy);
+    let remedy = sentence
+        .lines()
+        .rev()
+        .take(5)
+        .find_map(|line| remedy_for_full_disk(line).or(remedy_for_open_files(line)))
+        .unwrap_or(remedy);
     ApiError::new(Code::Unknown, "CommandFailed", sentence, remedy)
 }
 

@@ -21,7 +21,7 @@ use super::{
     },
 };
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, BTreeSet},
     env, fs, io,
     net::{Ipv4Addr, SocketAddr},
     path::{Path, PathBuf},
@@ -169,15 +169,20 @@ impl Options {
 
     /// Whether the description lets the start wait for this neuron.
     pub(super) fn waits_for(&self, neuron: &NeuronRecord) -> bool {
-        let mut subnets = self.setup.iter().flat_map(NetworkSpec::numbered);
-        let Some((_, subnet)) = subnets.find(|(netuid, _)| *netuid == neuron.netuid || self.fork.is_some())
-        else {
-            return true;
-        };
-        let name = neuron.uri.split("//").nth(1).unwrap_or_default();
-        let mut namesakes = subnet.miners.iter().filter(|one| one.name.eq_ignore_ascii_case(name));
-        let miner = namesakes.find(|one| keys::uri(&one.name, KeyName::Hot).as_ref() == Some(&neuron.uri));
-        miner.is_none_or(|miner| subnet.waits_for(&miner.name))
+        self.awaited()(neuron)
+    }
+
+    /// Like [`Options::waits_for`], for many neurons.
+    fn awaited(&self) -> impl Fn(&NeuronRecord) -> bool {
+        // On a fork, the first subnet describes the fork's, whatever its netuid.
+        let netuid = |own: u16| self.fork.is_none().then_some(own);
+        let subnets = self.setup.iter().flat_map(NetworkSpec::numbered);
+        let mut others = BTreeSet::new();
+        for (own, subnet) in subnets.take(if self.fork.is_some() { 1 } else { usize::MAX }) {
+            let miners = subnet.miners.iter().filter(|one| !subnet.waits_for(&one.name));
+            others.extend(miners.map(|one| (netuid(own), keys::uri(&one.name, KeyName::Hot))));
+        }
+        move |neuron| !others.contains(&(netuid(neuron.netuid), Some(neuron.uri.clone())))
     }
 
     /// Whether the genesis comes from the development preset, rather than from a fork or a description.
@@ -343,7 +348,8 @@ fn write(
     let second = second.filter(|port| *port == options.sdk_port.saturating_add(1));
     let neurons = neurons.into_iter().map(|neuron| neurons::write(neuron, dir, &mut ports));
     let neurons = neurons.collect::<io::Result<Vec<_>>>()?;
-    for neuron in neurons.iter().filter(|neuron| !options.waits_for(neuron)) {
+    let is_awaited = options.awaited();
+    for neuron in neurons.iter().filter(|neuron| !is_awaited(neuron)) {
         fs::write(neuron.log.with_file_name(NOT_AWAITED), "")?;
     }
     let preset = match (&options.fork, &options.setup) {
@@ -548,11 +554,12 @@ pub(crate) fn names_in_genesis(options: &Options) -> Names {
     }
     let Some(setup) = &options.setup else { return names };
     let neurons = if options.bare { Vec::new() } else { all };
+    let coldkeys = BTreeSet::from_iter(neurons.iter().map(|one| (&one.coldkey_uri, one.sdk_coldkey)));
+    let owners = BTreeSet::from_iter(setup.subnets.iter().map(|subnet| subnet.owner.as_str()));
     for name in setup.participants() {
         let uri = format!("//{name}");
-        let owns = |of_sdk| neurons.iter().any(|one| one.coldkey_uri == uri && one.sdk_coldkey == of_sdk);
-        let has_other_role =
-            DEV_ACCOUNTS.contains(&uri.as_str()) || setup.subnets.iter().any(|subnet| subnet.owner == name);
+        let owns = |of_sdk| coldkeys.contains(&(&uri, of_sdk));
+        let has_other_role = DEV_ACCOUNTS.contains(&uri.as_str()) || owners.contains(name);
         names.push((name.to_owned(), spelled(&uri, owns(true) && !owns(false) && !has_other_role)));
         names.push((format!("{name}.hot"), format!("{uri}//hot")));
     }

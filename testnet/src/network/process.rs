@@ -13,9 +13,13 @@
 //! 5. To stop a process, this module sends SIGTERM, and then SIGKILL after [`STOP_TIMEOUT`]. If the process is still
 //!    running after `2 * STOP_TIMEOUT`, it is reported to the caller. Such a process is blocked in the kernel, or
 //!    cannot be signaled.
-//! 6. Systems other than Linux have no `/proc`, so `ps.rs` asks `ps` and `lsof` there.
+//! 6. Systems other than Linux have no `/proc`, so `ps.rs` asks `ps` and `lsof` there. Its answer serves for a second
+//!    (`recent.rs`), except while a command waits for a process to stop, pause or resume.
 
+pub(crate) mod open_files;
+mod program;
 pub(crate) mod ps;
+pub(crate) mod recent;
 mod writers;
 
 pub use writers::Writers;
@@ -34,7 +38,10 @@ use std::{
     thread,
     time::{Duration, Instant},
 };
-use taonet_node::{files, telemetry::LOG_FILE_VARIABLE};
+use taonet_node::{
+    files, ports,
+    telemetry::{LOG_FILE_VARIABLE, log_file},
+};
 
 /// The environment variable that makes a process end with its supervisor. Its value is the path of the owner lock.
 pub(super) const SUPERVISOR_VARIABLE: &str = "TAONET_SUPERVISOR";
@@ -66,6 +73,7 @@ impl Process {
     /// # Errors
     /// Fails if the log cannot be opened or the program cannot be started.
     pub fn start(command: &mut Command, log: &Path) -> io::Result<Process> {
+        log_file::end_line(log)?;
         let file = files::append(log)?;
         command.env(LOG_FILE_VARIABLE, log).stdin(Stdio::null()).stdout(file.try_clone()?).stderr(file);
         let child = command.process_group(0).spawn()?;
@@ -135,26 +143,17 @@ impl Process {
 
     /// The resident memory in bytes, or 0 if the process is not running.
     pub fn resident_bytes(&self) -> u64 {
-        let Some(stat) = stat(self.pid).filter(|stat| self.runs_as(stat)) else { return 0 };
-        let status = fs::read_to_string(format!("/proc/{}/status", self.pid)).unwrap_or_default();
-        let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:"));
-        let kilobytes = line.and_then(|line| line.trim().strip_suffix(" kB")?.parse::<u64>().ok());
-        kilobytes.map_or(stat.resident_bytes, |kilobytes| kilobytes * 1_024)
-    }
-
-    /// The resident memory of a neuron's program, in bytes.
-    pub(crate) fn resident_bytes_of_program(&self) -> u64 {
-        self.resident_bytes()
+        stat(self.pid)
+            .filter(|stat| self.runs_as(stat))
+            .map_or(0, |stat| program::resident_bytes(self.pid, &stat))
     }
 
     /// The processor time, in ticks of 10 ms, of the process group that this process has started. `None` if a process
     /// of that group is running or ready to run, or if the system does not tell.
     pub(super) fn ticks_of_sleeping_program(&self) -> Option<u64> {
-        let numbers = fs::read_dir("/proc").ok()?.flatten();
-        let all: Vec<Stat> =
-            numbers.filter_map(|entry| stat(entry.file_name().to_str()?.parse().ok()?)).collect();
-        let group = all.iter().find(|one| one.parent == u64::from(self.pid))?.group;
-        all.iter().filter(|one| one.group == group).map(|one| (one.state != 'R').then_some(one.ticks)).sum()
+        let all = if cfg!(target_os = "linux") { all_stats() } else { return None };
+        let group = all.values().find(|one| one.parent == u64::from(self.pid))?.group;
+        all.values().filter(|one| one.group == group).map(|one| (one.state != 'R').then_some(one.ticks)).sum()
     }
 
     /// Sends a signal, unless the PID now belongs to another process.
@@ -257,6 +256,7 @@ pub fn wait_until(reached: impl Fn() -> bool) -> bool {
             return false;
         }
         thread::sleep(POLL_INTERVAL);
+        recent::forget();
     }
     true
 }
@@ -274,6 +274,7 @@ pub fn stop_all(processes: &[Process]) -> Vec<Process> {
         let runs = |process: &Process| stats.get(&process.pid).is_some_and(|stat| process.runs_as(stat));
         let left: Vec<Process> = processes.iter().copied().filter(runs).collect();
         if left.is_empty() || started.elapsed() > 2 * STOP_TIMEOUT {
+            recent::forget();
             return left;
         }
         if started.elapsed() > STOP_TIMEOUT {
@@ -284,7 +285,7 @@ pub fn stop_all(processes: &[Process]) -> Vec<Process> {
 }
 
 /// What the system tells about a process.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Stat {
     state: char,
     parent: u64,
@@ -307,11 +308,20 @@ fn stats(pids: impl Iterator<Item = u32>) -> BTreeMap<u32, Stat> {
     }
 }
 
+/// The states of all processes.
+fn all_stats() -> BTreeMap<u32, Stat> {
+    if !cfg!(target_os = "linux") {
+        return ps::all();
+    }
+    let entries = fs::read_dir("/proc").into_iter().flatten().flatten();
+    stats(entries.filter_map(|entry| entry.file_name().to_str()?.parse().ok()))
+}
+
 /// Reads the state of a process. In `/proc/PID/stat` the name may contain spaces and parentheses, so the fields are
 /// counted from the last `)`.
 fn stat(pid: u32) -> Option<Stat> {
     if !cfg!(target_os = "linux") {
-        return ps::stats(&[pid]).remove(&pid);
+        return recent::stat(pid);
     }
     let text = fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
     let fields: Vec<&str> = text.rsplit_once(')')?.1.split_whitespace().collect();
@@ -352,7 +362,8 @@ impl Ports {
     /// might not set `SO_REUSEADDR`, which is needed to bind a port in `TIME_WAIT`.
     pub(super) fn reserve_plain(&mut self, wanted: u16) -> io::Result<u16> {
         let bind = |port| TcpListener::bind((Ipv4Addr::LOCALHOST, port));
-        let listener = bind(wanted).or_else(|_| bind(0))?;
+        let is_free = ports::check_unanswered((Ipv4Addr::LOCALHOST, wanted).into());
+        let listener = is_free.and_then(|()| bind(wanted)).or_else(|_| bind(0))?;
         let port = listener.local_addr()?.port();
         self.0.push(listener);
         Ok(port)

@@ -140,3 +140,14 @@ fn a_scenario_does_not_sync_its_blocks() {
     let synced = net.run("scenario run buy-before-injection --on processes");
     assert!(!synced.is_empty() && !has_log(&synced), "{synced:?}");
 }
+
+#[test]
+fn a_network_that_ends_with_its_command_syncs_nothing() {
+    let net = Watched::new();
+    let line = "up --bare --nodes 1 --blocks instant";
+    let mut up = net.command(line).stdout(Stdio::piped()).spawn().expect("taonet runs");
+    BufReader::new(up.stdout.as_mut().expect("a pipe")).read_line(&mut String::new()).expect("it is up");
+    let syncs_blocks = net.syncs_blocks();
+    interrupt(&up);
+    assert!(up.wait().expect("it ends").success() && !syncs_blocks);
+}

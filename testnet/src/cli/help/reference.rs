@@ -40,8 +40,13 @@ const VARIABLES: &str = "\
 ";
 
 /// Variables by which taonet's own processes talk to each other.
-const INTERNAL: [&str; 4] =
-    ["TAONET_LOG_FILE", "TAONET_NEURON_DIR", "TAONET_SUPERVISOR", "TAONET_TEST_PIPES"];
+const INTERNAL: [&str; 5] = [
+    "TAONET_LOG_FILE",
+    "TAONET_NEURON_DIR",
+    "TAONET_SUPERVISOR",
+    "TAONET_TEST_PIPES",
+    "TAONET_USER_OPEN_FILES",
+];
 
 const EXIT_CODES: [(u8, &str); 7] = [
     (0, "success; also Ctrl-C in a command that only reads"),

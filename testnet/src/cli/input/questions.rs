@@ -6,6 +6,7 @@
 use super::toml_strings::{self, Found};
 use crate::cli::output::{CliError, remark};
 use std::path::Path;
+use taonet_chain::text::{places::line_at, shortened};
 use taonet_node::{files, roles::questions::Questions};
 use taonet_simulator::scenario::read::lints::is_like_path;
 use taonet_subnets::neurons::registry::AnyTask;
@@ -25,11 +26,12 @@ pub(crate) fn included(name: &str, text: &str, folder: &Path) -> Result<String, 
     };
     toml_strings::replace(text, |found: &Found<'_>| {
         let Some(subnet) = subnet_of(&found.path) else { return Ok(None) };
-        let place = format!("{name}: line {}", text[..found.span.start].matches('\n').count() + 1);
-        let questions = read(found.value, folder, subnet)
-            .map_err(|(sentence, remedy)| CliError::usage(format!("{place}: {sentence}"), &remedy))?;
+        let place = || format!("{name}: line {}", line_at(text, found.span.start));
+        let questions = read(found.value, folder, subnet).map_err(|(sentence, remedy)| {
+            CliError::usage(format!("{}: {}", place(), shortened(sentence)), &remedy)
+        })?;
         if let Some(text) = &questions.remark {
-            remark(&format!("{place}: in the questions, {text}"));
+            remark(&format!("{}: in the questions, {text}", place()));
         }
         // The line end tells a single question from a path.
         Ok((questions.text != found.value).then(|| questions.text + "\n"))

@@ -1,25 +1,38 @@
 //! The command `taonet logs`.
+//!
+//! Rules:
+//! 1. Stdout has only lines that processes wrote. Whatever is left out gets a note on stderr.
+//! 2. With `--follow`, members that are added, restarted or removed are followed too, each from its first line to its
+//!    last. The command ends when nothing runs any more.
+
+mod reader;
 
 use crate::{
     cli::{
         input::lookup::find,
-        output::{CliError, Outcome, block_on, reader_gone, stdout},
+        output::{CliError, Outcome, Output, block_on, reader_gone, stdout, system},
     },
-    network::record::Record,
+    network::{record::Record, stored::turn::Turn},
 };
 use clap::Args;
+use reader::{Item, Reader};
 use serde_json::json;
 use std::{
-    fs::File,
-    io::{self, Read, Seek, SeekFrom},
+    collections::BTreeMap,
+    io,
     process::ExitCode,
-    time::Duration,
+    time::{Duration, Instant},
 };
-use taonet_node::{cli::Global, telemetry::last_lines};
+use taonet_chain::text::printable_json;
+use taonet_node::cli::Global;
+use taonet_simulator::scenario::file::nearest;
 use tokio::{signal::ctrl_c, time::sleep};
 
 /// How often `taonet logs --follow` reads the files.
 const FOLLOW_INTERVAL: Duration = Duration::from_millis(200);
+
+/// How long `--follow` goes on while nothing runs, because another command may start the only node again.
+const RESTART_TIME: Duration = Duration::from_secs(3);
 
 #[derive(Debug, Args)]
 pub(crate) struct Logs {
@@ -37,62 +50,145 @@ impl Logs {
     /// Prints the last lines of each log. With `--follow`, also prints new lines until the network stops.
     pub(crate) fn run(self, global: &Global) -> Outcome {
         let record = find(global.network.as_deref())?;
-        let mut logs = self.open(&record);
-        if logs.is_empty() {
-            let message = format!("no such process in {}", record.id);
-            return Err(CliError::new(message, "`taonet status` shows the names."));
-        }
-        let json = global.json;
-        let shown = logs
-            .iter_mut()
-            .all(|(name, log)| print_log(name, &last_lines(log, self.lines).unwrap_or_default(), json));
-        if self.follow && shown {
+        self.check_names(&record)?;
+        let output = Output::from(global);
+        let mut shown = Shown { wanted: &self.names, readers: BTreeMap::new(), output, is_open: true };
+        shown.begin(&record, self.lines, self.follow)?;
+        if self.follow && shown.is_open {
             block_on(async {
                 tokio::select! {
-                    () = follow(&record, &mut logs, json) => {}
-                    () = reader_gone() => {}
-                    _ = ctrl_c() => {}
+                    ended = shown.follow(record) => ended,
+                    () = reader_gone() => Ok(()),
+                    _ = ctrl_c() => Ok(()),
                 }
-                Ok(())
             })?;
+            for (name, reader) in std::mem::take(&mut shown.readers) {
+                shown.finish(&name, reader)?;
+            }
         }
         Ok(ExitCode::SUCCESS)
     }
 
-    fn open(&self, record: &Record) -> Vec<(String, File)> {
-        let is_wanted = |name: &str| self.names.is_empty() || self.names.iter().any(|wanted| wanted == name);
-        let wanted = record.members().filter(|(name, ..)| is_wanted(name));
-        wanted.filter_map(|(name, _, log)| Some((name.to_owned(), File::open(log).ok()?))).collect()
+    fn check_names(&self, record: &Record) -> Result<(), CliError> {
+        let is_unknown = |name: &&str| record.member_names().all(|known| known != *name);
+        let unknown: Vec<&str> = self.names.iter().map(String::as_str).filter(is_unknown).collect();
+        let Some(first) = unknown.first() else { return Ok(()) };
+        let right = nearest(first, record.member_names()).map(|right| format!("Did you mean `{right}`? "));
+        let remedy = "`taonet status` shows the names. The log of a removed process is deleted.";
+        let message = format!("no such process in {}: {}", record.id, unknown.join(", "));
+        Err(CliError::new(message, &(right.unwrap_or_default() + remedy)))
     }
 }
 
-/// Prints new lines until the network stops or stdout is closed.
-async fn follow(record: &Record, logs: &mut [(String, File)], json: bool) {
-    while record.is_running() {
-        sleep(FOLLOW_INTERVAL).await;
-        if !logs.iter_mut().all(|(name, log)| print_log(name, &new_lines(log).unwrap_or_default(), json)) {
-            return;
+/// The logs that are being shown.
+struct Shown<'a> {
+    /// The names of their processes; empty for all.
+    wanted: &'a [String],
+    readers: BTreeMap<String, Reader>,
+    output: Output,
+    /// Whether stdout still takes lines.
+    is_open: bool,
+}
+
+impl Shown<'_> {
+    /// Opens the wanted logs that have no reader yet. A process that has never started has no log.
+    fn open_new(&self, record: &Record) -> Result<Vec<(String, Reader)>, CliError> {
+        let is_wanted =
+            |name: &str| self.wanted.is_empty() || self.wanted.iter().any(|wanted| wanted == name);
+        let new = record.members().filter(|(name, ..)| is_wanted(name) && !self.readers.contains_key(*name));
+        let open = |(name, _, log): (&str, _, _)| match Reader::open(log) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => None,
+            opened => {
+                Some(opened.map(|reader| (name.to_owned(), reader)).map_err(|error| unreadable(name, &error)))
+            }
+        };
+        new.filter_map(open).collect()
+    }
+
+    /// Prints the last `lines` of each log, and says which logs have more.
+    fn begin(&mut self, record: &Record, lines: usize, follows: bool) -> Result<(), CliError> {
+        let (opened, mut longer) = (self.open_new(record)?, Vec::new());
+        for name in self.wanted.iter().filter(|wanted| opened.iter().all(|(name, _)| name != *wanted)) {
+            self.output.warn(format!("note: {name} has no log; it has not been started"));
+        }
+        for (name, mut reader) in opened {
+            let all = reader.skip_to_last(lines).map_err(|error| unreadable(&name, &error))?;
+            longer.extend((all > lines).then(|| (all, name.clone())));
+            if follows {
+                self.print_new(&name, &mut reader)?;
+                self.readers.insert(name, reader);
+            } else {
+                self.finish(&name, reader)?;
+            }
+        }
+        if let Some((most, _)) = longer.iter().max().filter(|_| self.is_open) {
+            let counts: Vec<String> =
+                longer.iter().map(|(all, name)| format!("{} of {name}", all - lines)).collect();
+            let note = format!("earlier lines are left out: {}; --lines {most} shows all", counts.join(", "));
+            self.output.warn(taonet_node::error::wrap("note: ", 6, &note).trim_end());
+        }
+        Ok(())
+    }
+
+    /// Prints new lines until the network stops or stdout is closed.
+    async fn follow(&mut self, mut record: Record) -> Result<(), CliError> {
+        let mut last_seen = record.is_running().then(Instant::now);
+        while self.is_open {
+            if last_seen.is_none_or(|time| time.elapsed() > RESTART_TIME) || !record.dir.exists() {
+                self.output.warn(format!("note: nothing of {} runs, so no more lines come", record.id));
+                break;
+            }
+            sleep(FOLLOW_INTERVAL).await;
+            record.find_members();
+            for (name, mut reader) in std::mem::take(&mut self.readers) {
+                if reader.is_removed() {
+                    self.finish(&name, reader)?;
+                } else {
+                    self.print_new(&name, &mut reader)?;
+                    self.readers.insert(name, reader);
+                }
+            }
+            let added = self.open_new(&record)?;
+            self.readers.extend(added);
+            if !record.is_running() {
+                record.find_restarted();
+            }
+            if record.is_running() || Turn::is_taken(&record.dir) {
+                last_seen = Some(Instant::now());
+            }
+        }
+        Ok(())
+    }
+
+    /// Prints what the log has now, except an unfinished line.
+    fn print_new(&mut self, name: &str, reader: &mut Reader) -> Result<(), CliError> {
+        let read = reader.read(&mut |item| self.print(name, item));
+        read.map_err(|error| unreadable(name, &error))
+    }
+
+    /// Prints the rest of a log.
+    fn finish(&mut self, name: &str, mut reader: Reader) -> Result<(), CliError> {
+        self.print_new(name, &mut reader)?;
+        reader.unfinished_line().into_iter().for_each(|line| self.print(name, line));
+        Ok(())
+    }
+
+    fn print(&mut self, name: &str, item: Item) {
+        match item {
+            _ if !self.is_open => {}
+            Item::Note(note) => self.output.warn(format!("note: {name}: {note}")),
+            Item::Line(line) if self.output.json => {
+                self.is_open =
+                    stdout::print(&printable_json(&json!({ "name": name, "line": line }).to_string()));
+            }
+            Item::Line(line) => {
+                self.is_open =
+                    stdout::print(&crate::screen::for_terminal(&format!("{name:<6} {line}"), true));
+            }
         }
     }
 }
 
-/// Reads the lines that were added since the last call. If the log was truncated, reads it from the beginning.
-fn new_lines(log: &mut File) -> io::Result<Vec<String>> {
-    if log.metadata()?.len() < log.stream_position()? {
-        log.seek(SeekFrom::Start(0))?;
-    }
-    let mut added = Vec::new();
-    log.read_to_end(&mut added)?;
-    Ok(String::from_utf8_lossy(&added).lines().map(str::to_owned).collect())
-}
-
-/// Prints lines. Returns `false` if nothing more can be printed.
-fn print_log(name: &str, lines: &[String], json: bool) -> bool {
-    lines.iter().all(|line| {
-        stdout::print(&match json {
-            true => taonet_chain::text::printable_json(&json!({ "name": name, "line": line }).to_string())
-                .into_owned(),
-            false => crate::screen::for_terminal(&format!("{name:<6} {line}"), true),
-        })
-    })
+fn unreadable(name: &str, error: &io::Error) -> CliError {
+    system(format!("cannot read the log of {name}"), error).into()
 }

@@ -76,6 +76,8 @@ impl Run {
         let neuron = network.neurons.iter().find(|one| Some(&one.name) == self.neuron.as_ref());
         let home = neuron.map(|neuron| network.prepare_home(neuron)).transpose();
         let home = home.map_err(|error| system("the neuron's home cannot be written", &error))?;
+        crate::network::process::open_files::restore()
+            .map_err(|error| system("cannot set the limit of open files", &error))?;
         let error = Command::new(program)
             .args(arguments)
             .envs(variables)

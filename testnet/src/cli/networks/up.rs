@@ -401,7 +401,8 @@ impl Up {
     }
 
     fn syncs(&self) -> Syncs {
-        if self.no_sync { Syncs::Off } else { Syncs::On }
+        // A network without a name that runs in the foreground is removed when it stops.
+        if self.no_sync || self.name.is_none() && !self.detach { Syncs::Off } else { Syncs::On }
     }
 
     fn subnets(&self) -> Vec<String> {

@@ -49,7 +49,8 @@ impl From<ApiError> for CliError {
 pub(crate) fn system(what: impl Display, error: &io::Error) -> ApiError {
     let hint = match error.kind() {
         io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded => taonet_node::error::FREE_THE_DISK,
-        _ => "Check the permissions and limits (`ulimit -a`) of this user.",
+        _ => taonet_node::error::remedy_for_open_files(&error.to_string())
+            .unwrap_or("Check the permissions and limits (`ulimit -a`) of this user."),
     };
     ApiError::new(Code::Internal, "System", format!("{what}: {error}"), hint)
 }

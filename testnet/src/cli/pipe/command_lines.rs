@@ -45,6 +45,7 @@ impl CommandLines {
         let words: Vec<String> = serde_json::from_slice(line).ok()?;
         let words = Vec::from_iter(words.into_iter().map(OsString::from));
         output::forget_remarks();
+        crate::network::process::recent::forget();
         output::IS_QUIET.store(false, Ordering::Relaxed);
         let mut matches = self.grammar.try_get_matches_from_mut(&words).ok()?;
         if !self.serves(&matches) {

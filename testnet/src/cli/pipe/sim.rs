@@ -230,7 +230,7 @@ impl Simulation {
     pub(super) fn neurons(&self) -> Value {
         let record = |(netuid, name, owner, role): (u16, &str, &str, &str)| {
             json!({
-                "name": name, "netuid": netuid, "role": role, "hotkey": self.names.account(name).ok(),
+                "name": name, "netuid": netuid, "role": role, "hotkey": keys::account(name, KeyName::Hot),
                 "uri": keys::uri(name, KeyName::Hot), "coldkey_uri": keys::uri(owner, KeyName::Cold),
             })
         };

@@ -155,7 +155,7 @@ impl Fork {
             };
             let (hotkey, coldkey) = (account(&neuron.uri)?, account(&neuron.coldkey_uri)?);
             let old = sdk::Keys { hot: real.hotkey, cold: real.coldkey };
-            sdk::change_keys(&mut genesis, &old, &sdk::Keys { hot: hotkey, cold: coldkey });
+            sdk::change_keys(&mut genesis, &[(old, sdk::Keys { hot: hotkey, cold: coldkey })]);
             accounts.push(GenesisAccount { account: coldkey, balance: Tao::whole(1_000) });
         }
         accounts.into_iter().for_each(|account| genesis.fund_in_fork(account));

@@ -6,7 +6,7 @@ use super::Stat;
 use std::{collections::BTreeMap, path::PathBuf, process::Command};
 
 /// The fields that [`stat_of_line`] reads. `lstart` is five words.
-const FIELDS: [&str; 10] = ["-o", "pid=", "-o", "state=", "-o", "rss=", "-o", "time=", "-o", "lstart="];
+const FIELDS: [&str; 7] = ["pid=", "ppid=", "pgid=", "state=", "rss=", "time=", "lstart="];
 
 /// The states of those of these processes that exist.
 pub(crate) fn stats(pids: &[u32]) -> BTreeMap<u32, Stat> {
@@ -41,16 +41,21 @@ pub(crate) fn output_of(program: &str, words: &[&str]) -> String {
 }
 
 fn ps(which: &[&str]) -> BTreeMap<u32, Stat> {
-    output_of("ps", &[&FIELDS[..], which].concat()).lines().filter_map(stat_of_line).collect()
+    let fields = FIELDS.map(|field| ["-o", field]);
+    output_of("ps", &[fields.as_flattened(), which].concat()).lines().filter_map(stat_of_line).collect()
 }
 
-/// Reads a line of `ps`: `71 S+ 2048 0:01.50 Fri Dec  4 05:27:18 2026`.
+/// Reads a line of `ps`: `71 1 71 S+ 2048 0:01.50 Fri Dec  4 05:27:18 2026`.
 fn stat_of_line(line: &str) -> Option<(u32, Stat)> {
     let words: Vec<&str> = line.split_whitespace().collect();
-    let [pid, state, kibibytes, used, _, month, day, time, year] = words[..] else { return None };
+    let [pid, parent, group, state, kibibytes, used, _, month, day, time, year] = words[..] else {
+        return None;
+    };
     let month = "JanFebMarAprMayJunJulAugSepOctNovDec".find(month)? / 3 + 1;
     let stat = Stat {
         state: state.chars().next()?,
+        parent: parent.parse().ok()?,
+        group: group.parse().ok()?,
         ticks: ticks(used).unwrap_or(0),
         threads: 1,
         started: format!("{year}{month:02}{day:0>2}{}", time.replace(':', "")).parse().ok()?,
@@ -90,8 +95,9 @@ mod tests {
     #[test]
     fn the_output_of_ps_and_lsof_is_read() {
         let (pid, stat) =
-            stat_of_line("  71 T+  2048  61:01.50 Fri Dec  4 05:27:18 2026").expect("a process");
+            stat_of_line("  71 1 70 T+  2048  61:01.50 Fri Dec  4 05:27:18 2026").expect("a process");
         assert_eq!((pid, stat.state, stat.started), (71, 'T', 20_261_204_052_718));
+        assert_eq!((stat.parent, stat.group), (1, 70));
         assert_eq!((stat.resident_bytes, stat.ticks), (2 << 20, 366_150));
         assert_eq!(ticks("1-01:00:02"), Some(9_000_200));
         assert!(stat_of_line("").is_none());

@@ -136,11 +136,12 @@ pub(crate) fn write(
     ports: &mut Ports,
 ) -> io::Result<NeuronRecord> {
     let dir = network.join(&neuron.name);
-    let log = fs::read(dir.join("log")).unwrap_or_default();
+    let logs = taonet_node::telemetry::log_file::all(&dir.join("log"))
+        .map(|file| Some((fs::read(&file).ok()?, file)));
     remove_folder(&dir)?;
     let neuron = neurons::write(neuron, network, ports)?;
     if !is_awaited {
         fs::write(dir.join(NOT_AWAITED), "")?;
     }
-    fs::write(&neuron.log, log).map(|()| neuron)
+    logs.into_iter().flatten().try_for_each(|(bytes, file)| fs::write(file, bytes)).map(|()| neuron)
 }

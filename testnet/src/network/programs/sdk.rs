@@ -22,7 +22,7 @@ use crate::network::{
     neuron_links::ports::OwnLink,
     stored::record::{NeuronRecord, Record},
 };
-use std::{ffi::OsString, path::Path};
+use std::{collections::BTreeMap, ffi::OsString, path::Path};
 use taonet_chain::{AccountId, Genesis, genesis::GenesisAccount, keys::DEV_ACCOUNTS};
 use taonet_simulator::harness::NetworkSpec;
 
@@ -60,8 +60,8 @@ pub(crate) fn declared(mut setup: NetworkSpec, folder: &Path) -> NetworkSpec {
 
 /// Chooses ed25519 or sr25519 keys for each neuron (rules 2, 3 and 5).
 pub(crate) fn choose_keys(all: &mut [NeuronRecord], in_scenario: bool) -> Result<(), String> {
-    for index in 0..all.len() {
-        let neuron = &mut all[index];
+    let mut replaced = BTreeMap::new();
+    for neuron in all.iter_mut() {
         let Some(program) = &neuron.program else {
             if neuron.sdk.take() == Some(true) {
                 return Err(format!("{} has `sdk = true` but no custom program", neuron.name));
@@ -73,13 +73,18 @@ pub(crate) fn choose_keys(all: &mut [NeuronRecord], in_scenario: bool) -> Result
         neuron.sdk_coldkey = of_sdk && !in_scenario;
         let new = key::of_uri(&neuron.uri, of_sdk).map_err(|error| error.to_string())?.account.to_string();
         let old = std::mem::replace(&mut neuron.hotkey, new.clone());
-        // A validator's policy can name other neurons by their hotkeys, so replace the old hotkey in all policies.
-        for policy in all.iter_mut().filter_map(|other| other.policy.as_mut()) {
-            *policy = policy.replace(&old, &new);
-        }
+        replaced.extend((old != new).then_some((old, new)));
     }
+    // A validator's policy can name other neurons by their hotkeys, so replace the old hotkeys in all policies.
+    for policy in all.iter_mut().filter_map(|neuron| neuron.policy.as_mut()) {
+        let words = policy.split(|one: char| !one.is_ascii_alphanumeric());
+        let named: Vec<_> = words.filter_map(|word| replaced.get_key_value(word)).collect();
+        named.into_iter().for_each(|(old, new)| *policy = policy.replace(old, new));
+    }
+    let plain = all.iter().rev().filter(|one| one.sdk != Some(true)).map(|one| (&one.uri, one));
+    let plain = BTreeMap::from_iter(plain);
     for one in all.iter().filter(|one| one.sdk == Some(true)) {
-        if let Some(other) = all.iter().find(|other| other.uri == one.uri && other.sdk != one.sdk) {
+        if let Some(other) = plain.get(&one.uri) {
             let (one, other) = (&one.name, &other.name);
             return Err(format!(
                 "{one} uses the official SDK and {other} does not, so they cannot share a hotkey"
@@ -95,17 +100,20 @@ pub(crate) fn add_to(
     neurons: &[NeuronRecord],
     in_scenario: bool,
 ) -> Result<(), taonet_chain::Error> {
+    let (mut copies, mut changes) = (Vec::new(), Vec::new());
     if !in_scenario {
         for uri in DEV_ACCOUNTS {
-            copy_balance(genesis, account(uri)?, key::of_uri(uri, true)?.account);
+            copies.push((account(uri)?, key::of_uri(uri, true)?.account));
         }
     }
     for neuron in neurons.iter().filter(|neuron| neuron.sdk == Some(true)) {
         let old = Keys { hot: account(&neuron.uri)?, cold: account(&neuron.coldkey_uri)? };
         let cold = key::of_uri(&neuron.coldkey_uri, neuron.sdk_coldkey)?.account;
-        change_keys(genesis, &old, &Keys { hot: key::of_uri(&neuron.uri, true)?.account, cold });
-        copy_balance(genesis, old.cold, cold);
+        copies.push((old.cold, cold));
+        changes.push((old, Keys { hot: key::of_uri(&neuron.uri, true)?.account, cold }));
     }
+    change_keys(genesis, &changes);
+    copy_balances(genesis, &copies);
     Ok(())
 }
 
@@ -114,17 +122,19 @@ pub(crate) struct Keys {
     pub(crate) cold: AccountId,
 }
 
-/// Replaces a hotkey everywhere in the genesis. Wherever the hotkey is paired with `old.cold`, also replaces the
+/// Replaces each old hotkey everywhere in the genesis. Wherever it is paired with its old coldkey, also replaces the
 /// coldkey. Nominators keep their coldkeys.
-pub(crate) fn change_keys(genesis: &mut Genesis, old: &Keys, new: &Keys) {
+pub(crate) fn change_keys(genesis: &mut Genesis, changes: &[(Keys, Keys)]) {
+    // The first change of a hotkey counts.
+    let by_hotkey = BTreeMap::from_iter(changes.iter().rev().map(|(old, new)| (old.hot, (old, new))));
     let change = |hotkey: &mut AccountId, coldkey: &mut AccountId| {
-        if *hotkey == old.hot {
+        if let Some((old, new)) = by_hotkey.get(hotkey) {
             *hotkey = new.hot;
             *coldkey = if *coldkey == old.cold { new.cold } else { *coldkey };
         }
     };
-    if let Some(mut record) = genesis.fork() {
-        record.change_hotkey(&old.hot, &new.hot);
+    if let Some(mut record) = genesis.fork().filter(|_| !changes.is_empty()) {
+        changes.iter().for_each(|(old, new)| record.change_hotkey(&old.hot, &new.hot));
         genesis.set_fork(&record);
     }
     genesis.root.stakes.iter_mut().for_each(|stake| change(&mut stake.hotkey, &mut stake.coldkey));
@@ -134,16 +144,19 @@ pub(crate) fn change_keys(genesis: &mut Genesis, old: &Keys, new: &Keys) {
         subnet.stakes.iter_mut().for_each(|stake| change(&mut stake.hotkey, &mut stake.coldkey));
         for link in subnet.history.iter_mut().flat_map(|history| &mut history.children) {
             change(&mut link.parent, &mut link.coldkey);
-            link.child = if link.child == old.hot { new.hot } else { link.child };
+            link.child = by_hotkey.get(&link.child).map_or(link.child, |(_, new)| new.hot);
         }
     }
 }
 
-/// Gives a new account the same balance as the account `from`.
-fn copy_balance(genesis: &mut Genesis, from: AccountId, account: AccountId) {
-    let find = |wanted| genesis.accounts.iter().find(|one| one.account == wanted);
-    if let (Some(&GenesisAccount { balance, .. }), None) = (find(from), find(account)) {
-        genesis.accounts.push(GenesisAccount { account, balance });
+/// For each pair, gives the second account the same balance as the first, unless it has one.
+fn copy_balances(genesis: &mut Genesis, copies: &[(AccountId, AccountId)]) {
+    let mut balances = BTreeMap::from_iter(genesis.accounts.iter().map(|one| (one.account, one.balance)));
+    for &(from, account) in copies {
+        if let (Some(&balance), None) = (balances.get(&from), balances.get(&account)) {
+            balances.insert(account, balance);
+            genesis.accounts.push(GenesisAccount { account, balance });
+        }
     }
 }
 

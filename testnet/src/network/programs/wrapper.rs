@@ -12,7 +12,10 @@
 //! 4. On Linux, a stopped wrapper ends after the whole group. A program can outlast its shell, and keep its port open.
 
 use super::{sleeps, trouble, user_home, wallet::Watch};
-use crate::network::{process::Process, stored::record::FINISHED};
+use crate::network::{
+    process::{Process, open_files},
+    stored::record::FINISHED,
+};
 use rustix::process::{Pid, Signal, WaitOptions, kill_process_group, waitpgid};
 use std::{
     env,
@@ -23,7 +26,10 @@ use std::{
     process::{ExitCode, ExitStatus, Stdio},
     time::Duration,
 };
-use taonet_node::{files, telemetry};
+use taonet_node::{
+    files,
+    telemetry::{self, log_file},
+};
 use tokio::{
     process::Command,
     signal::unix::{SignalKind, signal},
@@ -51,7 +57,15 @@ pub fn wrap(folder: &Path, command: &str) -> ExitCode {
     telemetry::keep_short();
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     let dir = env::var_os(DIR_VARIABLE).map(PathBuf::from);
-    match runtime.and_then(|runtime| runtime.block_on(run(folder, command, dir.as_deref()))) {
+    let ended = open_files::restore()
+        .and(runtime)
+        .and_then(|runtime| runtime.block_on(run(folder, command, dir.as_deref())));
+    if let Some(Err(error)) =
+        env::var_os(telemetry::LOG_FILE_VARIABLE).map(|log| log_file::end_line(log.as_ref()))
+    {
+        eprintln!("\ncannot read the log: {error}");
+    }
+    match ended {
         Ok(None) => ExitCode::FAILURE,
         Ok(Some(status)) => {
             if status.success()
@@ -93,6 +107,7 @@ async fn run(folder: &Path, command: &str, dir: Option<&Path>) -> io::Result<Opt
         .envs(dir.map(sleeps::environment).transpose()?.unwrap_or_default())
         .envs(home.iter().map(|home| ("HOME", home)))
         .env_remove(DIR_VARIABLE)
+        .env_remove(open_files::VARIABLE)
         .args(["-c", command])
         .current_dir(folder)
         .stdin(Stdio::null())

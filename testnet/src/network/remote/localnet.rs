@@ -111,7 +111,10 @@ pub(crate) async fn start(home: &Home, choices: Choices) -> Result<Started, ApiE
 
 fn addresses(Choices { is_open, port, .. }: Choices) -> Vec<SocketAddr> {
     let host = if is_open { Ipv4Addr::UNSPECIFIED } else { Ipv4Addr::LOCALHOST };
-    let third = port.checked_add(2).filter(|third| TcpListener::bind((host, *third)).is_ok());
+    let is_free = |address| {
+        taonet_node::ports::check_unanswered(address).and_then(|()| TcpListener::bind(address)).is_ok()
+    };
+    let third = port.checked_add(2).filter(|third| is_free(SocketAddr::from((host, *third))));
     [port, port + 1].into_iter().chain(third).map(|port| SocketAddr::from((host, port))).collect()
 }
 

@@ -14,12 +14,13 @@
 
 use crate::network::{
     key,
-    process::{OwnerLock, Process, SUPERVISOR_VARIABLE, Writers, stop_all},
+    process::{OwnerLock, Process, SUPERVISOR_VARIABLE, Writers, open_files, stop_all},
     programs::user_home,
 };
 use serde::{Deserialize, Serialize};
 use std::{
     cell::LazyCell,
+    collections::BTreeSet,
     env,
     fs::{self, DirBuilder},
     io,
@@ -396,7 +397,8 @@ impl Record {
     /// Fails if the file of names cannot be written.
     pub fn add_names(&self, mut names: Vec<(String, String)>) -> io::Result<()> {
         let known = self.read_names()?;
-        names.retain(|name| !known.contains(name));
+        let stored = BTreeSet::from_iter(&known);
+        names.retain(|name| !stored.contains(name));
         if names.is_empty() { Ok(()) } else { self.write_names(&[known, names].concat()) }
     }
 
@@ -552,6 +554,7 @@ impl Home {
 pub(crate) fn taonet(network: &Record) -> io::Result<Command> {
     let own = network.binary == PathBuf::new();
     let mut command = Command::new(if own { env::current_exe()? } else { network.binary.clone() });
+    command.envs(open_files::for_child());
     if network.supervisor.is_some_and(|supervisor| supervisor.is_running()) {
         command.env(SUPERVISOR_VARIABLE, OwnerLock::file(&network.dir));
     } else {

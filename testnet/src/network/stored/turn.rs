@@ -51,6 +51,11 @@ impl Turn {
         let _ = fs::write(dir.join(HOLDER), format!("{work} (process {})", process::id()));
         Ok(Turn(folder))
     }
+
+    /// Whether a command is changing the network in `dir`.
+    pub(crate) fn is_taken(dir: &Path) -> bool {
+        File::open(dir).is_ok_and(|folder| matches!(folder.try_lock_shared(), Err(TryLockError::WouldBlock)))
+    }
 }
 
 impl Drop for Turn {

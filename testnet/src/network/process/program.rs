@@ -1,0 +1,54 @@
+//! The memory of a neuron's program.
+//!
+//! Rules:
+//! 1. A built-in neuron is one process, without children. A custom program is all that its wrapper has started: the
+//!    wrapper's descendants, and the orphans in their process groups. The wrapper itself does not count.
+//! 2. On Linux, memory that these processes share counts once. Other systems tell only the sum.
+
+use super::{Process, Stat, recent};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fs,
+};
+
+impl Process {
+    /// The resident memory of a neuron's program in bytes, or 0 if the neuron is not running.
+    pub(crate) fn resident_bytes_of_program(&self) -> u64 {
+        let started =
+            if self.is_running() { recent::all(|all| started_by(self.pid, all)) } else { Vec::new() };
+        let sizes = || started.iter().map(|(pid, stat)| (*pid, resident_bytes(*pid, stat)));
+        // A proportional size also divides the pages that other programs share, so the sum may be too small.
+        let sum = sizes().map(|(pid, whole)| bytes_in(pid, "smaps_rollup", "Pss:").unwrap_or(whole)).sum();
+        sizes().map(|(_, whole)| whole.max(sum)).max().unwrap_or_else(|| self.resident_bytes())
+    }
+}
+
+/// The processes of rule 1.
+fn started_by(wrapper: u32, all: &BTreeMap<u32, Stat>) -> Vec<(u32, Stat)> {
+    let (mut family, mut found) = (BTreeSet::from([u64::from(wrapper)]), Vec::new());
+    loop {
+        let known = found.len();
+        for (&pid, stat) in all {
+            // A group has the number of its first process.
+            let belongs = family.contains(&stat.parent) || family.contains(&stat.group);
+            if belongs && family.insert(pid.into()) {
+                found.push((pid, stat.clone()));
+            }
+        }
+        if found.len() == known {
+            return found;
+        }
+    }
+}
+
+/// The resident memory of one process.
+pub(super) fn resident_bytes(pid: u32, stat: &Stat) -> u64 {
+    bytes_in(pid, "status", "VmRSS:").unwrap_or(stat.resident_bytes)
+}
+
+/// Reads a line such as `VmRSS: 120 kB` from a file of `/proc`.
+fn bytes_in(pid: u32, file: &str, label: &str) -> Option<u64> {
+    let text = fs::read_to_string(format!("/proc/{pid}/{file}")).ok()?;
+    let size = text.lines().find_map(|line| line.strip_prefix(label))?;
+    Some(size.trim().strip_suffix(" kB")?.parse::<u64>().ok()? * 1_024)
+}

@@ -1,0 +1,81 @@
+//! A recent list of all processes. Without `/proc`, each list costs a start of `ps`, and a network's processes are
+//! checked hundreds of times a second.
+//!
+//! Rules:
+//! 1. A list serves for [`LIFETIME`]. A process that it lacks is asked about once, and added.
+//! 2. The kernel tells without a list that a process is gone, or that a child of this process has ended. So these two
+//!    are never out of date.
+
+use super::{Process, Stat, all_stats, ps};
+use rustix::{io::Errno, process::test_kill_process};
+use std::{
+    collections::BTreeMap,
+    sync::{Mutex, PoisonError},
+    time::{Duration, Instant},
+};
+
+const LIFETIME: Duration = Duration::from_secs(1);
+
+static RECENT: Mutex<Option<List>> = Mutex::new(None);
+
+struct List {
+    made: Instant,
+    stats: BTreeMap<u32, Stat>,
+}
+
+impl List {
+    fn stat(&mut self, pid: u32) -> Option<Stat> {
+        let process = Process { pid, started: 0 };
+        if test_kill_process(process.number()?) == Err(Errno::SRCH) {
+            return None;
+        }
+        if !self.stats.contains_key(&pid) {
+            self.stats.extend(ps::stats(&[pid]));
+        }
+        let stat = self.stats.get(&pid)?.clone();
+        Some(if process.ending().is_some() { Stat { state: 'Z', ..stat } } else { stat })
+    }
+}
+
+fn with_list<T>(read: impl FnOnce(&mut List) -> T) -> T {
+    let mut recent = RECENT.lock().unwrap_or_else(PoisonError::into_inner);
+    recent.take_if(|list| list.made.elapsed() > LIFETIME);
+    read(recent.get_or_insert_with(|| List { stats: all_stats(), made: Instant::now() }))
+}
+
+/// The state of a process.
+pub(super) fn stat(pid: u32) -> Option<Stat> {
+    with_list(|list| list.stat(pid))
+}
+
+/// Reads the states of all processes.
+pub(super) fn all<T>(read: impl FnOnce(&BTreeMap<u32, Stat>) -> T) -> T {
+    with_list(|list| read(&list.stats))
+}
+
+/// Makes the next check ask the system again.
+pub(crate) fn forget() {
+    *RECENT.lock().unwrap_or_else(PoisonError::into_inner) = None;
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use rustix::process::{WaitOptions, waitpid};
+    use std::process::Command;
+
+    #[test]
+    fn one_list_answers_all_checks_and_yet_an_end_shows_at_once() {
+        let mut list = List { made: Instant::now(), stats: ps::all() };
+        let log = tempfile::NamedTempFile::new().expect("a file");
+        let child =
+            Process::start(Command::new("tail").args(["-f", "/dev/null"]), log.path()).expect("it runs");
+        let mut state = || list.stat(child.pid).map(|stat| stat.state);
+        let (new, is_paused, listed) = (state(), child.pause(), state());
+        assert!(child.kill() && is_paused);
+        assert!(new.is_some() && listed == new && new != Some('T'), "`ps` must not be asked again");
+        assert_eq!(state(), Some('Z'));
+        waitpid(child.number(), WaitOptions::empty()).expect("a child");
+        assert_eq!(state(), None);
+    }
+}
