@@ -1,0 +1,42 @@
+#!/bin/sh
+# Builds the pure crates for Linux on Arm, and checks under qemu-user that the vectors and the pinned runs give the
+# results that they give on x86-64. No node runs. The arguments go to cargo.
+set -eu
+cd "$(dirname "$0")/.."
+
+say() { printf 'test-arm: %s\n' "$*" >&2; }
+die() { say "$1"; say "what to do: $2"; exit 1; }
+
+target=aarch64-unknown-linux-gnu
+# conda-forge has no newer standard library for this target. The pure crates compile with it.
+rust=1.94.0
+cache="${XDG_CACHE_HOME:-$HOME/.cache}/taonet/arm"
+mkdir -p "$cache"
+
+for tool in aarch64-linux-gnu-gcc qemu-aarch64; do
+    command -v $tool >/dev/null 2>&1 ||
+        die "$tool is missing" "install it (Debian: apt-get install gcc-aarch64-linux-gnu libc6-dev-arm64-cross qemu-user)"
+done
+if [ ! -d "$(rustc --print target-libdir --target $target)" ]; then
+    tools=$cache/rust-$rust
+    if [ ! -f "$tools/installed" ]; then
+        command -v micromamba >/dev/null 2>&1 || die "Rust's standard library for $target is missing" \
+            "run \`rustup target add $target\`, or install micromamba, with which this script installs it"
+        say "installing Rust $rust with its standard library for $target into $tools"
+        rm -rf "$tools"
+        micromamba create -y -q -p "$tools" -c conda-forge --no-deps libgcc libzlib \
+            "rust=$rust" "rust-std-$target=$rust" "rust-std-$(uname -m)-unknown-linux-gnu=$rust" >&2
+        : > "$tools/installed"
+    fi
+    export PATH="$tools/bin:$PATH"
+    set -- --ignore-rust-version "$@"
+fi
+
+export CARGO_TARGET_DIR="$cache/target" CC_aarch64_unknown_linux_gnu=aarch64-linux-gnu-gcc
+export CARGO_TARGET_AARCH64_UNKNOWN_LINUX_GNU_LINKER=aarch64-linux-gnu-gcc
+export CARGO_TARGET_AARCH64_UNKNOWN_LINUX_GNU_RUNNER="qemu-aarch64 -L /usr/aarch64-linux-gnu"
+
+say "compiling for $target with $(rustc --version)"
+cargo test --release --locked --target $target --lib -p taonet-conformance "$@"
+cargo test --release --locked --target $target --lib -p taonet-chain "$@" calls::tests::pinned
+say "the vectors and the pinned runs agree on $target"
