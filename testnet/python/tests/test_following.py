@@ -70,6 +70,22 @@ def test_no_epoch_waits_for_weights_that_the_chain_forbids(taonet, capsys):
     assert net["judge"].last_update > start
 
 
+def test_an_outdated_validator_is_awaited_again_after_its_update(taonet, capsys):
+    Path("version").write_text("1")
+    command = f"version=$(cat version); sleep 1; {LOOP.replace(SET, f'{SET} --version-key $version')}"
+    net = taonet.up(network(command), timeout=60)
+    net.timeout = 60
+    net.set_param("weights_version_key", 2)
+    for _ in range(2):
+        net.epochs(2)
+        assert "not waiting for judge" in capsys.readouterr().err
+        net.restart("judge")
+    Path("version").write_text("2")
+    net.restart("judge")
+    net.epochs(1)
+    assert "not waiting" not in capsys.readouterr().err and net["judge"].last_update > net.height - 10
+
+
 def test_a_start_does_not_wait_for_forbidden_weights(taonet, capsys):
     taonet.up(network(LOOP), params={"stake_threshold": 10**6}, timeout=60)
     assert re.search("not waiting for judge.*NotEnoughStakeToSetWeights", capsys.readouterr().err)

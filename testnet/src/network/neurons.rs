@@ -21,7 +21,7 @@ use super::{
     neuron_links::ports::{self, OwnLink},
     node::{NodeState, failure, not_running, request_failure, stuck, system_failure},
     process::{Ports, Process, stop_all, wait_until},
-    programs::{sdk, shim, wallet, wrapper},
+    programs::{sdk, shim, version_key, wallet, wrapper},
     stored::{
         record::{FINISHED, KILLED, NeuronRecord, NodeRecord, OPENED, RESTARTING, Record, UNDECIDED, taonet},
         syncs,
@@ -357,6 +357,10 @@ async fn replace_process(network: &mut Record, index: usize, client: &Client) ->
     }
     let nonce = neuron.next_nonce(client).await.map_err(request_failure)?;
     let system = |error| system_failure("a neuron could not be started", &error);
+    if neuron.role == VALIDATOR && neuron.program.is_some() {
+        let height = client.status().await.map_err(request_failure)?.height;
+        version_key::note_start(network, neuron, height).map_err(system)?;
+    }
     network.neurons[index].process = start(network, index).map_err(system)?;
     network.write().map_err(system)?;
     Ok(nonce)

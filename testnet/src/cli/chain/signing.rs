@@ -248,6 +248,11 @@ impl Session {
         // because files are looked up only for commits that are on the chain.
         let remove = || stored.iter().for_each(|file| drop(fs::remove_file(file)));
         let before = if status.dev && !signing.no_wait { self.client.control().await.ok() } else { None };
+        // These two calls take the nonce of a transaction that is pending already.
+        let may_drop =
+            before.is_some() && !matches!(call, Call::DisputeColdkeySwap | Call::FreezeColdkey { .. });
+        let account = signer.account();
+        let prepared = if may_drop { self.client.prepare(&account).await.ok() } else { None };
         let submitted = signer.submit(call.clone()).await.inspect_err(|error| {
             // Keep the secret if the connection was lost, because the node may already have accepted the call.
             if !matches!(error.code, Code::Unknown | Code::Internal) {
@@ -267,7 +272,13 @@ impl Session {
                 .result(&reply, || format!("submitted; see the result with\n  taonet query tx {}", reply.id));
             return Ok(());
         }
-        let mut executed = self.wait(submitted, before.map(|control| control.branch)).await?;
+        let dropped = async {
+            match &prepared {
+                Some(prepared) => stalled::dropped(&self.client, &account, prepared).await,
+                None => std::future::pending().await,
+            }
+        };
+        let mut executed = self.wait(submitted, before.map(|control| control.branch), dropped).await?;
         executed.error =
             executed.error.or(proxied::inner_error(&executed.events).map(|error| error.to_detail()));
         let executed = executed.into_result().inspect_err(|_| remove())?;
@@ -331,8 +342,14 @@ impl Session {
     }
 
     /// Waits until a transaction is executed. If blocks are made manually, mines a block or tells the user to mine one.
-    /// `branch` is the one that a development network was on before the transaction was signed.
-    async fn wait(&self, submitted: Submitted, branch: Option<u32>) -> Result<ExecutedTransaction, ApiError> {
+    /// `branch` is the one that a development network was on before the transaction was signed. `dropped` completes if
+    /// the node loses the transaction.
+    async fn wait(
+        &self,
+        submitted: Submitted,
+        branch: Option<u32>,
+        dropped: impl Future<Output = ApiError>,
+    ) -> Result<ExecutedTransaction, ApiError> {
         let _ = self.submitted.set(submitted.id);
         let executed = self.client.wait_for_transaction(&submitted.id, submitted.wait_until);
         let Some(branch) = branch else { return executed.await };
@@ -344,7 +361,11 @@ impl Session {
         } else if no_block_comes {
             self.output.warn("blocks are made manually: run `taonet dev mine 1` in another window");
         }
-        dev::unless_reverted(&self.client, branch, executed).await
+        tokio::select! {
+            biased;
+            executed = dev::unless_reverted(&self.client, branch, executed) => executed,
+            error = dropped => Err(error),
+        }
     }
 
     /// Warns if the call takes stake out of the root network while the signer has unclaimed root dividends. Those

@@ -12,12 +12,15 @@ use crate::{
     },
 };
 use std::{pin::pin, time::Duration};
-use taonet_chain::Hash;
-use taonet_node::{ApiError, Client, cli::Global};
-use tokio::time::timeout;
+use taonet_chain::{AccountId, Code, Hash};
+use taonet_node::{ApiError, Client, cli::Global, proto::Preparation};
+use tokio::time::{sleep, timeout};
 
 /// How often a command looks whether a node has been paused.
 const PAUSE_INTERVAL: Duration = Duration::from_secs(2);
+
+/// How often a pending transaction is checked.
+const PENDING_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Runs `work`, which needs blocks of this node.
 pub(crate) async fn needing_blocks<T>(
@@ -68,6 +71,23 @@ pub(crate) async fn naming_paused_nodes<T>(
             output.warn(format!(
                 "{name} has been paused, so this command waits for `taonet net resume {name}`"
             ));
+        }
+    }
+}
+
+/// Waits until the node has lost the transaction that `signer` has sent after `before`. That happens without a receipt:
+/// after a revert, or if a call without a fee has become invalid.
+pub(crate) async fn dropped(client: &Client, signer: &AccountId, before: &Preparation) -> ApiError {
+    loop {
+        sleep(PENDING_INTERVAL).await;
+        match client.prepare(signer).await {
+            Ok(now) if now.branch != before.branch => return ApiError::reverted(),
+            Ok(now) if now.nonce <= before.nonce => {
+                let sentence = "the node has dropped the transaction";
+                return ApiError::new(Code::Expired, "Dropped", sentence, "Send it again.");
+            }
+            // If the node is lost, the wait for the block fails.
+            _ => {}
         }
     }
 }

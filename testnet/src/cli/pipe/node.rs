@@ -27,16 +27,12 @@ use crate::cli::{
 use clap::ArgMatches;
 use serde_json::Value;
 use std::{rc::Rc, time::Duration};
-use taonet_chain::{AccountId, Code, Event, Genesis, Hash};
-use taonet_node::{
-    ApiError, Client,
-    client::BlockingClient,
-    proto::{self, Preparation},
-};
+use taonet_chain::{Code, Event, Genesis, Hash};
+use taonet_node::{ApiError, Client, client::BlockingClient, proto};
 use taonet_simulator::explain::{Record, payout::Payout, whole};
 use tokio::time::sleep;
 
-/// How often a pending transaction is checked, and how often the height is read if the node has no stream left.
+/// How often the height is read if the node has no stream left.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 pub(super) struct Node {
@@ -139,7 +135,7 @@ impl Node {
                         Ok(executed) => executed,
                         Err(error) => return Err(stalled::with_fate(error, client, Some(&submitted.id)).await),
                     },
-                    error = dropped(client, &origin, &before) => return Err(error),
+                    error = stalled::dropped(client, &origin, &before) => return Err(error),
                 };
                 match executed.into_result() {
                     Ok(_) => Ok(Value::Null),
@@ -147,21 +143,6 @@ impl Node {
                 }
             })
         })
-    }
-}
-
-/// Waits until the node has lost the transaction that `signer` has sent after `before` (rule 3).
-async fn dropped(client: &Client, signer: &AccountId, before: &Preparation) -> ApiError {
-    loop {
-        sleep(POLL_INTERVAL).await;
-        match client.prepare(signer).await {
-            Ok(now) if now.branch != before.branch || now.nonce <= before.nonce => {
-                let sentence = "the node has dropped the transaction";
-                return ApiError::new(Code::Expired, "Dropped", sentence, "Send it again.");
-            }
-            // If the node is lost, the wait for the block fails.
-            _ => {}
-        }
     }
 }
 

@@ -5,10 +5,14 @@
 //! 2. The official SDK sends only when *more* blocks than the rate limit have passed. So the rate limit counts for two
 //!    blocks longer here than on the chain.
 //! 3. The chain takes a commit without a permit, but would refuse its weights.
+//! 4. Only the program knows its version key, so that is judged by what it has sent (`programs/version_key.rs`).
 
 use crate::network::{
     neurons::VALIDATOR,
-    programs::on_chain::{metagraph, parameter},
+    programs::{
+        on_chain::{metagraph, parameter},
+        version_key::is_outdated,
+    },
     stored::{
         names::spelled,
         record::{NeuronRecord, Record},
@@ -47,6 +51,9 @@ pub(crate) async fn why(client: &Client, validator: &NeuronRecord) -> Result<Opt
     }
     if commits && !own.validator_permit && subnet.owner_hotkey != own.hotkey {
         return Ok(Some(CallError::NeuronNoValidatorPermit.into()));
+    }
+    if is_outdated(client, validator, own).await? {
+        return Ok(Some(CallError::IncorrectWeightVersionKey.into()));
     }
     let allowed_after = own.last_update.saturating_add(parameter(client, netuid, RATE_LIMIT).await?);
     let is_early = (1..allowed_after).contains(&own.last_update) && subnet.height <= allowed_after;

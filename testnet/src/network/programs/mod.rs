@@ -13,5 +13,6 @@ pub(crate) mod start_order;
 mod traceback;
 pub(crate) mod trouble;
 pub(crate) mod user_home;
+pub(crate) mod version_key;
 pub(crate) mod wallet;
 pub(crate) mod wrapper;

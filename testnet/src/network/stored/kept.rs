@@ -314,7 +314,9 @@ impl Running {
         }
         drop(held_back);
         for &(index, nonce) in &started {
-            serving::serving_again(&client, &self.record.neurons[index], nonce, self.record.slot_ms).await?;
+            let works =
+                serving::serving_again(&client, &self.record.neurons[index], nonce, self.record.slot_ms);
+            crate::network::blocks::awaited::saying(&self.record, screen, works).await?;
         }
         screen.done("neurons", format!("{} started", started.len()));
         Ok(())

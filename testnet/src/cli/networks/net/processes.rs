@@ -104,7 +104,8 @@ impl Action {
         for (index, (client, nonce)) in starting {
             let neuron = &record.neurons[index];
             screen.status(&format!(" waiting until {} works", neuron.name));
-            if let Err(failure) = serving::serving_again(&client, neuron, nonce, record.slot_ms).await {
+            let works = serving::serving_again(&client, neuron, nonce, record.slot_ms);
+            if let Err(failure) = crate::network::blocks::awaited::saying(record, screen, works).await {
                 done.retain(|one| *one != record.nodes.len() + index);
                 failed = failed.or(Some(failure));
             }
