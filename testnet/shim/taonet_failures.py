@@ -23,6 +23,7 @@ import time
 import weakref
 from contextlib import suppress
 from contextvars import ContextVar
+from functools import wraps
 from typing import TYPE_CHECKING, Any
 
 from taonet_shim import PATCHES, imported, methods
@@ -169,6 +170,7 @@ def before(notice: Function) -> Function:
     """A wrapper that shows the arguments of each call to `notice`."""
 
     def wrap(real: Function) -> Function:
+        @wraps(real)
         def function(*values: Any, **named: Any) -> Any:
             notice(*values, **named)
             return real(*values, **named)
@@ -254,6 +256,8 @@ def install(file: str) -> None:
         ],
         "asyncio.base_events": [methods("BaseEventLoop", "call_exception_handler", before(on_loop_error))],
         "os": [imported("system", before(on_command))],
+        # `pickle` looks for that function here.
+        "posix": [imported("system", lambda _: os.system)],
         "subprocess": [methods("Popen", "__init__", before(on_command))],
         "taonet._pipe": [methods("Pipe", "ask", on_pipe)],
         # SDK 9 and 10.

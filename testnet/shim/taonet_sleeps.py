@@ -78,6 +78,10 @@ class Sleeps:
                 finally:
                     worker.wakes_at = None
 
+            def __reduce__(self) -> str:
+                """Lets `pickle` pass it to another process by its name."""
+                return "sleep"
+
         return wraps(real)(Sleep())
 
     def async_sleep(self, real: Function) -> Function:
