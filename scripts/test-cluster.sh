@@ -44,6 +44,9 @@ for node in n0 n1 n2 n3; do
     ask taonet-$node --json query block $height | grep '"state_root"' >> "$work/roots"
 done
 [ "$(sort -u "$work/roots" | wc -l)" = 1 ]
+
+say "the budget spares one of the four nodes"
+kubectl wait pdb/taonet --for jsonpath='{.status.disruptionsAllowed}'=1 --timeout 5m
 kubectl delete deployment --all
 
 # Compares the field $1 of the command $2, as a Job and on this computer.

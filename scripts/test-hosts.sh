@@ -1,6 +1,6 @@
 #!/bin/sh
-# Runs the commands of "Plain hosts" in docs/book/many-machines.md on a new Python subnet. Each host is a network
-# namespace with a home of its own. It needs `ip`, and root or user namespaces.
+# Runs the commands of docs/book/many-machines.md: a shared network, and plain hosts on a new Python subnet. Each host is
+# a network namespace with a home of its own. It needs `ip`, and root or user namespaces.
 set -eu
 # All hosts and their processes end with this script.
 [ $$ = 1 ] || {
@@ -19,6 +19,23 @@ on() {
     TAONET_HOME=$host ip netns exec "$host" "$@" >> "$host.log" 2>&1 &
     echo $! > "$host.pid"
 }
+# Runs taonet on the host $1, and waits for its end.
+at() {
+    host=$1
+    shift
+    TAONET_HOME=$host ip netns exec "$host" taonet "$@"
+}
+# Waits until the status of the node at port 9850 of the host $1 matches $2.
+awaits() {
+    for _ in $(seq 900); do
+        at "$1" --json --rpc 127.0.0.1:9850 query status 2>&1 | grep -q "$2" && return
+        sleep 0.2
+    done
+    say "$1 never showed $2"
+    return 1
+}
+# The page's block of code with the number $1.
+code() { awk -v n="$1" '/^```/ { fences++; next } fences == 2 * n - 1' "$repository/docs/book/many-machines.md"; }
 
 repository=$(cd "$(dirname "$0")/.." && pwd)
 PATH="$(cd "${CARGO_TARGET_DIR:-target}/release" && pwd):$PATH:/usr/sbin"
@@ -38,8 +55,31 @@ for number in 1 2 3 4 5 6; do
     printf 'address add %s/24 dev eth0\nlink set eth0 up\nlink set lo up\n' $host | ip -netns $host -batch -
 done
 
-page=$(awk '/^```/ { fences++; next } fences == 1' "$repository/docs/book/many-machines.md" |
-    sed 's/\(.*\)# on \([0-9.]*\)$/on \2 \1/')
+say "two colleagues join a shared network"
+eval "at 10.0.0.1 $(code 1 | cut -d' ' -f2-) --bare"
+for host in 10.0.0.2 10.0.0.3; do eval "on $host $(code 2)"; done
+awaits 10.0.0.2 '"peers": 5'
+for port in 9850 9944; do
+    curl -fsS --noproxy '*' 10.0.0.1:$port -H content-type:application/json -d '{"id":1,"method":"eth_chainId"}' >/dev/null
+done
+at 10.0.0.1 dev checkpoint early
+account=$(awk '$1 == "Account" { print $2 }' 10.0.0.2.log)
+eval "at 10.0.0.1 --yes $(code 3 | cut -d' ' -f2- | sed "s/ACCOUNT/$account/")"
+at 10.0.0.1 dev mine 100
+awaits 10.0.0.2 "\"account\": \"$account"
+say "without n0, blocks need the colleague's votes"
+at 10.0.0.1 net kill n0
+at 10.0.0.3 --rpc 127.0.0.1:9850 --yes wallet transfer -k //Alice --to //Zed --amount 1
+at 10.0.0.1 net restart n0
+at 10.0.0.1 dev blocks manual
+at 10.0.0.1 dev revert early
+awaits 10.0.0.2 "$(at 10.0.0.1 --json dev mine 1 | grep '"hash"')"
+at 10.0.0.1 status >/dev/null
+kill "$(cat 10.0.0.2.pid)" "$(cat 10.0.0.3.pid)"
+at 10.0.0.1 down
+wait
+
+page=$(code 5 | sed 's/\(.*\)# on \([0-9.]*\)$/on \2 \1/')
 eval "$page"
 
 # A node that starts late observes some blocks before it votes. Until then the others cannot do without n3.

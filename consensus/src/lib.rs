@@ -137,7 +137,10 @@ impl Error {
                  write `network.preset = \"mainnet\"` in a file for `taonet up --setup`.",
             ),
             Error::InProgress => cannot_mine("Pause all nodes first, as `taonet dev` does."),
-            Error::NoQuorum => cannot_mine("Give a quorum to the authorities that have development keys."),
+            Error::NoQuorum => cannot_mine(
+                "Give the authorities with development keys more than two thirds of the power (`taonet authorities \
+                 set`), or let all vote: `taonet dev blocks interval`.",
+            ),
         }
     }
 

@@ -38,7 +38,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use taonet_chain::{
     AuthorityId, AuthoritySet, BlockId, Certificate, Evidence, Hash, Proposal, Signature, Vote, VoteKind,
 };
-use votes::{RoundMessages, Window};
+use votes::Window;
 
 pub use votes::{ROUNDS_AHEAD, ROUNDS_BEHIND, Validity};
 
@@ -294,11 +294,19 @@ impl Agreement {
 
     /// Whether there is a vote or a proposal of any round.
     pub(crate) fn has_messages(&self) -> bool {
-        let has_votes = |round: &RoundMessages| {
-            [VoteKind::Prevote, VoteKind::Precommit].iter().any(|kind| round.tally(*kind).power() > 0)
-        };
-        !self.beyond.is_empty()
-            || self.window.iter().any(|(_, round)| !round.proposals.is_empty() || has_votes(round))
+        self.senders().next().is_some()
+    }
+
+    /// The author of each vote and each proposal.
+    pub(crate) fn senders(&self) -> impl Iterator<Item = &AuthorityId> {
+        let in_window = self.window.iter().flat_map(|(_, round)| {
+            let votes =
+                round.tally(VoteKind::Prevote).votes().chain(round.tally(VoteKind::Precommit).votes());
+            votes
+                .map(|vote| &vote.voter)
+                .chain(round.proposals.iter().map(|(proposal, _)| &proposal.proposer))
+        });
+        self.beyond.keys().chain(in_window)
     }
 
     /// The first proposal seen in `round`.

@@ -88,6 +88,9 @@ requests! {
     status() -> proto::Status = chain.get_status(proto::GetStatusRequest {});
     /// The genesis.
     genesis() -> proto::Genesis = chain.get_genesis(proto::GetGenesisRequest {});
+    /// Where the nodes of a shared network listen.
+    #[doc(hidden)]
+    team(request: proto::GetTeamRequest) -> proto::Team = chain.get_team(request);
     /// The last block.
     last_block() -> proto::Block = chain.get_block(GetBlockRequest { block: None });
     /// The block at a height.

@@ -20,6 +20,7 @@ mod clock;
 mod mining;
 mod rejoin;
 mod revert;
+mod visitors;
 
 pub(crate) use mining::ControlStatus;
 pub(crate) use rejoin::Rejoin;
@@ -119,6 +120,8 @@ pub(crate) struct Parts {
     pub(crate) refusals: Arc<Refusals>,
     /// Whether the invariants of the economy are checked after every block.
     pub(crate) check_invariants: bool,
+    /// Whether the network is shared with other computers.
+    pub(crate) has_visitors: bool,
     /// Signals that the replica is open.
     pub(crate) ready: oneshot::Sender<()>,
     /// Resolves when the driver must stop.
@@ -171,6 +174,7 @@ async fn run(parts: Parts) -> Result<(), Error> {
         refusals: parts.refusals,
         timers: Timers::default(),
         check_invariants: parts.check_invariants,
+        has_visitors: parts.has_visitors,
         authorities: AuthoritySet::default(),
         last_block_ms: None,
         mining: None,
@@ -236,6 +240,7 @@ struct Driver {
     refusals: Arc<Refusals>,
     timers: Timers,
     check_invariants: bool,
+    has_visitors: bool,
     /// The authorities that were last sent to the network layer.
     authorities: AuthoritySet,
     last_block_ms: Option<u64>,
@@ -307,6 +312,7 @@ impl Driver {
         match event {
             Event::Connected(node) => self.step(Incoming::Connected(node), Origin::Driver).await,
             Event::Disconnected(node) => self.step(Incoming::Disconnected(node), Origin::Driver).await,
+            Event::Received { from, message, .. } if self.is_visitors_offer(&from, &message) => Ok(()),
             Event::Received { from, message, id } => {
                 let origin = Origin::Network(message.lane(), id);
                 self.step(Incoming::Received { from, message }, origin).await

@@ -42,11 +42,14 @@ pub mod refusals;
 pub mod roles;
 pub mod store;
 pub mod substrate;
+#[doc(hidden)]
+pub mod team;
 pub mod telemetry;
 
 mod calls;
 mod connections;
 mod driver;
+mod follower;
 mod rpc;
 
 /// The messages of the API. `proto/generate` generates them from `proto/taonet/v1`.

@@ -8,6 +8,7 @@ use crate::{
     driver::{self, MAX_WAITING_REQUESTS},
     error::Error,
     ethereum,
+    follower::{self, Follower},
     health::{self, monitor::Monitor, observer::Observer},
     links,
     neuron_links::NeuronLinks,
@@ -15,11 +16,12 @@ use crate::{
     rpc::{self, Branch, Context, Guard, Shared, StateReader},
     store::{Checkpoints, Revert, RocksStore, Syncs},
     substrate::{self, Options, Runtime},
+    team::{Roster, Team},
     telemetry::{Metrics, Progress},
 };
 use futures::future::OptionFuture;
 use prometheus_client::registry::Registry;
-use std::{net::SocketAddr, sync::Arc};
+use std::{net::SocketAddr, pin::pin, sync::Arc};
 use taonet_chain::Network;
 use taonet_consensus::{Config as ReplicaConfig, Control, Production, Store};
 use taonet_p2p::Address;
@@ -40,6 +42,8 @@ pub struct Handle {
     server: JoinHandle<()>,
     /// The addresses of the Substrate endpoint.
     pub(crate) substrate: Vec<SocketAddr>,
+    /// What a node needs that has joined the network of others.
+    joined: Option<Follower>,
 }
 
 /// The thread of a driver. Dropping this stops it.
@@ -70,16 +74,24 @@ pub(crate) async fn run_with(
     syncs: Syncs,
     stop: impl Future<Output = ()>,
 ) -> Result<(), Error> {
-    let dir = config.dir.clone();
-    health::note_end(&dir, None);
-    let failed = |error: &Error| health::note_end(&dir, Some(error));
-    let mut node = start(config, Some(options), syncs).await.inspect_err(failed)?;
-    node.substrate.iter().for_each(|address| tracing::info!("the Substrate endpoint is on {address}"));
-    tokio::select! {
-        () = stop => tracing::info!("stopping"),
-        error = end_reason(&mut node.driving.ended) => return Err(error).inspect_err(failed),
+    health::note_end(&config.dir, None);
+    let failed = |error: &Error| health::note_end(&config.dir, Some(error));
+    let mut stop = pin!(stop);
+    loop {
+        let mut node = start(config.clone(), Some(options), syncs).await.inspect_err(failed)?;
+        node.substrate.iter().for_each(|address| tracing::info!("the Substrate endpoint is on {address}"));
+        let port = node.peer_addresses.first().map_or(0, |address| address.socket().port());
+        let following = node.joined.as_ref().map(|follower| follower.follow(port));
+        let outdated = tokio::select! {
+            () = &mut stop => None,
+            error = end_reason(&mut node.driving.ended) => return Err(error).inspect_err(failed),
+            Some(outdated) = OptionFuture::from(following) => Some(outdated),
+        };
+        tracing::info!("stopping");
+        node.stop().await?;
+        let Some(team) = outdated.transpose()? else { return Ok(()) };
+        follower::start_afresh(&config, &team)?;
     }
-    node.stop().await
 }
 
 /// Lets the driver move to a new branch, and tells the servers. Meanwhile the reads of clients wait, so that no answer
@@ -156,7 +168,9 @@ pub(crate) async fn start(
     options: Option<&Options>,
     syncs: Syncs,
 ) -> Result<Handle, Error> {
-    let ports = Ports::open(&config, options).await?;
+    let team = Team::load(&config.dir)?.unwrap_or_default();
+    config.settings.p2p.listen.extend(team.peers_address().map(|address| Address::tcp(address).to_string()));
+    let ports = Ports::open(&config, &team, options).await?;
     let (address, substrate) = (ports.address, ports.substrate_addresses());
     config.settings.rpc.address = address;
     let access = config.settings.api_access(&config.dir)?;
@@ -186,8 +200,13 @@ pub(crate) async fn start(
         checkpoints: Checkpoints::of(&config.dir),
         reverts: revert,
         progress,
+        team: Roster::new(&config.dir, &team),
     });
     context.neuron_links.load(&config.dir, &config.genesis)?;
+    let joined = team.joined.map(|_| {
+        let (context, commands, branches) = (Arc::clone(&context), peers.commands.clone(), follow.clone());
+        Follower { dir: config.dir.clone(), context, commands, branches }
+    });
     let reader = Arc::new(StateReader::new(store.reader()));
     let monitor = Monitor::new(&context.name, &peers, context.metrics.clone());
     let driving =
@@ -206,7 +225,7 @@ pub(crate) async fn start(
             () = monitor.keep_log() => {}
         }
     });
-    Ok(Handle { address, access, peer_addresses, driving, server, substrate })
+    Ok(Handle { address, access, peer_addresses, driving, server, substrate, joined })
 }
 
 /// Starts a driver, and waits until its replica is open.
@@ -244,6 +263,7 @@ async fn drive(
         observer,
         refusals: Arc::clone(&context.refusals),
         check_invariants: config.settings.check_invariants,
+        has_visitors: context.team.has_visitors,
         ready: opened,
         stop: stopping,
     })?;
@@ -265,6 +285,8 @@ fn open_store(config: &Config, syncs: Syncs) -> Result<RocksStore, Error> {
 /// The open ports for clients.
 struct Ports {
     api: TcpListener,
+    /// The API for visitors, if the network is shared.
+    visitors: Option<TcpListener>,
     /// The address of the API.
     address: SocketAddr,
     credentials: ApiCredentials,
@@ -274,19 +296,21 @@ struct Ports {
 }
 
 impl Ports {
-    async fn open(config: &Config, options: Option<&Options>) -> Result<Ports, Error> {
+    async fn open(config: &Config, team: &Team, options: Option<&Options>) -> Result<Ports, Error> {
         let credentials = config.api_credentials()?;
         let (api, address) = listen(config.settings.rpc.address).await?;
+        let visitors = OptionFuture::from(team.visitors.map(listen)).await.transpose()?.map(|(api, _)| api);
         let (token, mut substrate) = (credentials.token.as_deref(), Vec::new());
         if let Some(options) = options {
-            for address in config.settings.rpc.substrate.iter().chain(&options.addresses) {
-                config.check_unencrypted("Substrate endpoint", *address)?;
-                let (listener, _) = listen(*address).await?;
+            let own = Vec::from_iter(config.settings.rpc.substrate.iter().chain(&options.addresses).copied());
+            own.iter().try_for_each(|address| config.check_unencrypted("Substrate endpoint", *address))?;
+            for address in team.opened(&own) {
+                let (listener, _) = listen(address).await?;
                 let guard = Guard::new(token, rpc::is_local(&listener) && token.is_none());
                 substrate.push((listener, guard.allowing_all_origins(options.allows_all_origins)));
             }
         }
-        Ok(Ports { api, address, credentials, substrate, options: options.cloned() })
+        Ok(Ports { api, visitors, address, credentials, substrate, options: options.cloned() })
     }
 
     fn substrate_addresses(&self) -> Vec<SocketAddr> {
@@ -297,7 +321,7 @@ impl Ports {
 /// Serves the API and the Substrate endpoint until the driver has ended. When this returns, neither server uses the
 /// database any more.
 async fn serve(
-    Ports { api, credentials, substrate, options, .. }: Ports,
+    Ports { api, visitors, credentials, substrate, options, .. }: Ports,
     shared: Shared,
     ethereum: Arc<ethereum::Endpoint>,
     peer_addresses: Vec<Address>,
@@ -308,7 +332,8 @@ async fn serve(
             substrate::Endpoint::new(options, shared.clone(), Arc::clone(&ethereum), peer_addresses);
         substrate::serve(substrate, Arc::new(endpoint))
     });
-    let api = rpc::serve(api, shared.clone(), credentials, monitoring, |body| ethereum.serve(body));
+    let api =
+        rpc::serve((api, visitors), shared.clone(), credentials, monitoring, |body| ethereum.serve(body));
     tokio::join!(api, OptionFuture::from(substrate));
     shared.reader.close().await;
 }
@@ -368,6 +393,8 @@ impl Handle {
     /// # Errors
     /// If the node had already failed, returns the error that stopped it.
     pub async fn stop(self) -> Result<(), Error> {
+        // The network's thread waits for commands as long as somebody can send them.
+        drop(self.joined);
         // The driver may have ended already.
         let _ = self.driving.stop.send(());
         let result = self.driving.ended.await;

@@ -130,11 +130,14 @@ impl<S: Store> Replica<S> {
             return Err(Error::NotDevelopment);
         }
         let agreement = &self.current.agreement;
-        let is_idle = agreement.step() == Step::Waiting && !self.has_messages() && self.received.is_none();
+        let has_key = |id: &&AccountId| keys.iter().any(|key| key.account() == **id);
+        // An authority with a key of its own may not have heard yet that the network is held. It cannot decide a block
+        // without those that mine, so it does not matter if it has begun the height.
+        let has_begun = agreement.senders().any(|id| has_key(&id));
+        let is_idle = agreement.step() == Step::Waiting && !has_begun && self.received.is_none();
         if !is_idle || !self.is_held() {
             return Err(Error::InProgress);
         }
-        let has_key = |id: &&AccountId| keys.iter().any(|key| key.account() == **id);
         let signers = agreement.authorities().iter().map(|authority| &authority.id).filter(has_key);
         let is_quorum = agreement.authorities().is_quorum(agreement.power_of(signers));
         if is_quorum { Ok(()) } else { Err(Error::NoQuorum) }

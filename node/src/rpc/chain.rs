@@ -4,7 +4,7 @@ use super::{
     blocks::{self, Answers, StoredBlock},
     context::{Context, Service, grpc_service, is_slow},
     convert::{self, ToProto},
-    history, state,
+    history, state, visitors,
 };
 use crate::{
     api_error::ApiError,
@@ -59,6 +59,10 @@ grpc_service! {
     async fn get_genesis(service, _: GetGenesisRequest) -> proto::Genesis {
         let Context { genesis, genesis_hash, .. } = &*service.context;
         Ok(proto::Genesis { hash: genesis_hash.to_string(), toml: genesis.to_toml() })
+    }
+
+    async fn get_team(service, request: GetTeamRequest) -> proto::Team {
+        visitors::team(&service.context, &request)
     }
 
     async fn watch_blocks(service, request: WatchBlocksRequest) -> Answers<proto::Block> {

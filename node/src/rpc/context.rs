@@ -18,6 +18,7 @@ use crate::{
     neuron_links::NeuronLinks,
     refusals::Refusals,
     store::{Checkpoints, Reader, Revert, View},
+    team::Roster,
     telemetry::{Metrics, Progress},
 };
 use std::{
@@ -71,6 +72,7 @@ pub(crate) struct Context {
     /// Where the calls of accounts are.
     pub(crate) calls: Mutex<Index>,
     pub(crate) checkpoints: Checkpoints,
+    pub(crate) team: Roster,
     /// Requests to revert to a checkpoint, each with the channel for its result.
     pub(crate) reverts: mpsc::Sender<(Revert, oneshot::Sender<Result<(), ApiError>>)>,
     /// The progress that the driver publishes. The channel closes when the driver ends.
@@ -405,6 +407,7 @@ pub(crate) fn without_driver() -> (tempfile::TempDir, Arc<Context>, Arc<StateRea
         calls: Mutex::default(),
         checkpoints: Checkpoints::of(folder.path()),
         reverts: mpsc::channel(1).0,
+        team: Roster::default(),
         progress: watch::channel(Default::default()).1,
     };
     let reader = Arc::new(StateReader::new(store.reader()));

@@ -20,6 +20,7 @@ mod guard;
 mod history;
 mod server;
 mod state;
+mod visitors;
 
 pub(crate) use blocks::StoredBlock;
 pub(crate) use context::{AddressQueues, Branch, Context, Shared, StateReader};
@@ -42,11 +43,12 @@ use axum::{
     body::Body,
     extract::Request,
     http::StatusCode,
-    middleware::{from_fn_with_state, map_response},
+    middleware::{from_fn, from_fn_with_state, map_response},
     response::{IntoResponse, Response},
     routing::{MethodRouter, any},
 };
 use context::Service;
+use futures::future::OptionFuture;
 use std::sync::Arc;
 use taonet_chain::Code as Kind;
 use tokio::{net::TcpListener, sync::Semaphore};
@@ -57,23 +59,33 @@ pub(crate) const MAX_ANSWER_BYTES: usize = 16 << 20;
 /// The size limit for a request. It is enough for the longest transaction in a gRPC message.
 const MAX_REQUEST_BYTES: usize = 64 * 1024;
 
-/// Serves clients on `listener` until the driver has ended. `json_rpc` answers the JSON that is posted to `/`.
+/// Serves clients on `listener`, and visitors on theirs, until the driver has ended. `json_rpc` answers the JSON that
+/// is posted to `/`.
 pub(crate) async fn serve<F: Future<Output = Response> + Send + 'static>(
-    listener: TcpListener,
+    (listener, for_visitors): (TcpListener, Option<TcpListener>),
     Shared { context, reader, history }: Shared,
     ApiCredentials { token, tls }: ApiCredentials,
     monitoring: Router,
     json_rpc: impl FnOnce(Body) -> F + Clone + Send + Sync + 'static,
 ) {
-    let stop = context.stopped();
-    let guard = Guard::new(token.as_deref(), is_local(&listener) && token.is_none() && tls.is_none());
+    let (stop, stop_visitors, is_joined) = (context.stopped(), context.stopped(), context.team.is_joined);
     let limiter = Arc::clone(&reader.limiter);
     let root = any(move |request: Request| async move {
         if is_json(&request) { json_rpc(request.into_body()).await } else { not_substrate().into_response() }
     });
     let batch_room = Arc::new(Semaphore::new(driver::MAX_WAITING_REQUESTS / 2));
     let service = Service { context: Arc::clone(&context), reader, history, batch_room };
-    let router = router(service, root, monitoring).await.layer(from_fn_with_state(guard, guard::check));
+    let all = router(service, root, monitoring).await;
+    let guarded = |listener: &TcpListener, is_owners: bool| {
+        let guard = Guard::new(token.as_deref(), is_local(listener) && token.is_none() && tls.is_none());
+        let router = if is_owners { all.clone() } else { all.clone().layer(from_fn(visitors::check)) };
+        router.layer(from_fn_with_state(guard, guard::check))
+    };
+    let of_visitors = OptionFuture::from(for_visitors.map(|listener| {
+        let router = guarded(&listener, false);
+        server::serve(listener, tls.clone(), router, Arc::clone(&limiter), stop_visitors)
+    }));
+    let router = guarded(&listener, !is_joined);
     // The ports of neurons have no TLS, so they must not offer what the common port protects with it.
     let (has_tls, common) = (tls.is_some(), router.clone());
     let of_neuron = move |link: &Arc<_>| match has_tls {
@@ -82,7 +94,7 @@ pub(crate) async fn serve<F: Future<Output = Response> + Send + 'static>(
     };
     let links = (&context.neuron_links, Port::Api);
     let of_neurons = neurons::serve(links, of_neuron, Arc::clone(&limiter), context.stopped());
-    tokio::join!(server::serve(listener, tls, router, limiter, stop), of_neurons);
+    tokio::join!(server::serve(listener, tls, router, limiter, stop), of_neurons, of_visitors);
 }
 
 /// Whether only this computer can reach a listener.

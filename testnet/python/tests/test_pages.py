@@ -56,7 +56,7 @@ def test_the_manifests_of_the_book_match_the_schema_of_kubernetes(subnet):
             kinds.add(one["kind"])
             for version in ("1.29", "1.37"):
                 kubernetes_validate.validate(one, version, strict=True)
-    assert kinds == {"ConfigMap", "Service", "PersistentVolumeClaim", "Deployment", "Job"}
+    assert kinds == {"ConfigMap", "Service", "PodDisruptionBudget", "PersistentVolumeClaim", "Deployment", "Job"}
 
 
 def test_the_page_on_signing_reproduces_the_vectors_and_is_accepted_by_a_node(taonet, tmp_path, monkeypatch):

@@ -100,7 +100,7 @@ enum Command {
     /// Check the implementation against a directory of golden test vectors
     #[command(subcommand)]
     Conformance(conformance::Conformance),
-    /// Run one node or neuron of a network that spans several computers
+    /// Run one node or neuron of a network that spans several computers, or join a shared network
     Start(machines::Start),
     /// Export a network or a job to another system
     #[command(subcommand)]
@@ -230,7 +230,7 @@ fn run_network_command(matches: &ArgMatches, names: &Names) -> Outcome {
         Command::Net(net) => net.run(global),
         Command::Processes(processes) => processes.run(global),
         Command::Wait(wait) => wait.run(names),
-        Command::Start(start) => start.run(output),
+        Command::Start(start) => start.run(global),
         Command::Export(export) => export.run(Taonet::command(), output),
         Command::Localnet(localnet) => localnet.run(output),
         Command::Join(join) => join.run(output),

@@ -83,6 +83,7 @@ use record::{Home, NeuronRecord, NodeRecord, Record};
 use std::{
     fs,
     io::{self, Write},
+    net::SocketAddrV4,
     time::Duration,
 };
 use stored::{
@@ -126,6 +127,8 @@ pub(crate) struct NewNetwork<'a> {
     pub(crate) syncs: Syncs,
     /// How blocks will be made. The start sets this mode only if no neuron needs blocks to get ready.
     pub(crate) production: Production,
+    /// The address at which other computers reach the network.
+    pub(crate) listen: Option<SocketAddrV4>,
 }
 
 impl<'a> NewNetwork<'a> {
@@ -137,6 +140,7 @@ impl<'a> NewNetwork<'a> {
             name: None,
             syncs: Syncs::On,
             production: Production::Interval,
+            listen: None,
         }
     }
 }
@@ -263,6 +267,7 @@ impl Running {
 
     async fn try_nodes(&mut self, new: NewNetwork<'_>, screen: &mut Screen) -> Result<(), ApiError> {
         let options = new.options;
+        remote::visitors::share(&self.record.dir, new.listen)?;
         let system = |error| system_failure("a process could not be started", &error);
         for index in 0..self.record.nodes.len() {
             let process = node::start(&self.record, &self.record.nodes[index]).map_err(system)?;

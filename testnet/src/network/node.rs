@@ -168,6 +168,7 @@ pub(super) fn set_arguments(dir: &Path, arguments: &[String]) -> io::Result<()> 
 
 /// Starts a node from its folder.
 pub(super) fn start(network: &Record, node: &NodeRecord) -> io::Result<Process> {
+    network.write_team()?;
     let mut command = taonet(network)?;
     command.arg("node").arg("--dir").arg(&node.dir);
     if syncs::of(&network.dir) == Syncs::Off {
@@ -219,7 +220,10 @@ pub async fn connected(nodes: &[Node]) -> Result<(), ApiError> {
     for node in nodes {
         let failed = |error: ApiError| node.record.failure(format!("cannot read its peers: {error}"));
         let waiting = async {
-            while (node.client.status().await.map_err(failed)?.peers as usize) < nodes.len() - 1 {
+            // A shared network has further peers, so their number says nothing.
+            let others = || nodes.iter().filter(|other| other.record.name != node.record.name);
+            let has_all = |peers: Vec<String>| others().all(|other| peers.contains(&other.record.authority));
+            while !has_all(node.client.status().await.map_err(failed)?.connected) {
                 sleep(POLL_INTERVAL).await;
             }
             Ok(())

@@ -29,6 +29,8 @@ mod rings;
 mod rules;
 mod runtimes;
 mod scenarios;
+#[cfg(target_os = "linux")]
+mod shared;
 #[cfg(all(target_os = "linux", not(target_feature = "crt-static")))]
 mod syncs;
 mod tidy;

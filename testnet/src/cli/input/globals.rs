@@ -21,15 +21,18 @@ const OF_A_NETWORK: &str = "down status page top net kill pause resume restart l
 
 /// The commands that use neither a network of this computer nor a node's API.
 const OF_NONE: &str =
-    "fork compare ls init playground lab sim scenario conformance start export localnet shim join node";
+    "fork compare ls init playground lab sim scenario conformance export localnet shim join node";
 
 /// Applies the rules to the command that was typed.
 pub(crate) fn of_command(matches: &ArgMatches, global: &Global) -> Result<Global, CliError> {
     let (mut global, name) = (global.clone(), matches.subcommand_name().unwrap_or_default());
     let is_typed = |option: &str| matches.value_source(option) == Some(ValueSource::CommandLine);
     let is_in = |list: &str| list.split(' ').any(|one| one == name);
+    let has = |option| matches.subcommand().is_some_and(|(_, own)| own.contains_id(option));
     let unused: &[&str] = match name {
         "status" => &[],
+        "up" if has("listen") => &["rpc", "token", "ca"],
+        "start" => &["network", "rpc"],
         "up" => &["rpc", "token", "ca", "insecure"],
         "node" | "localnet" => &["network", "rpc", "token", "ca"],
         _ if is_in(OF_NONE) => &["network", "rpc", "token", "ca", "insecure"],

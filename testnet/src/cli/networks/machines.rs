@@ -21,24 +21,39 @@ use crate::{
         hosts,
         kubernetes::{Manifests, yaml},
         record::Home,
+        remote::joining,
+        stored::folders::check_name,
     },
 };
 use clap::{Args, Subcommand};
 use serde_json::json;
-use std::{collections::BTreeMap, env, io, os::unix::process::CommandExt, path::PathBuf, process::ExitCode};
+use std::{
+    collections::BTreeMap,
+    env, io,
+    os::unix::process::CommandExt,
+    path::PathBuf,
+    process::{Command, ExitCode},
+};
 use taonet_chain::text::printable_json;
-use taonet_node::files::MAX_DATA_BYTES;
+use taonet_node::{cli::Global, client::Access, files::MAX_DATA_BYTES};
 use taonet_simulator::lab;
+
+/// The name of a node that joins, unless the user chooses one.
+const GUEST: &str = "guest";
 
 #[derive(Debug, Args)]
 pub(crate) struct Start {
-    /// The name of a node (n0, n1, …) or of a neuron in the network file
-    name: String,
+    /// The name of a node (n0, n1, …) or of a neuron in the network file. With --join, any name [default: guest]
+    #[arg(required_unless_present = "join")]
+    name: Option<String>,
+    /// Run a node of your own in the network at this address, such as 10.0.0.1 or 10.0.0.1:9850
+    #[arg(long, value_name = "ADDRESS", conflicts_with_all = ["hosts", "port", "workdir"])]
+    join: Option<String>,
     /// The network file; use the same file on every computer
-    #[arg(long, value_name = "FILE", env = hosts::SETUP, hide_env_values = true)]
-    setup: PathBuf,
+    #[arg(long, value_name = "FILE", env = hosts::SETUP, hide_env_values = true, required_unless_present = "join")]
+    setup: Option<PathBuf>,
     /// The host names or IPv4 addresses of the computers that run n0, n1, …
-    #[arg(long, required = true, value_delimiter = ',', value_parser = host)]
+    #[arg(long, required_unless_present = "join", value_delimiter = ',', value_parser = host)]
     hosts: Vec<String>,
     /// The port of a miner [default: a free one]
     #[arg(long)]
@@ -60,7 +75,22 @@ fn host(text: &str) -> Result<String, &'static str> {
 
 impl Start {
     /// Replaces this process with the process of the node or neuron.
-    pub(crate) fn run(self, output: Output) -> Outcome {
+    pub(crate) fn run(self, global: &Global) -> Outcome {
+        let (home, mut screen) = (Home::find(), Output::from(global).screen());
+        let name = self.name.as_deref().unwrap_or(GUEST);
+        let access = Access { insecure: self.insecure, ..global.access.clone() };
+        let failed = |error: io::Error| match error.kind() {
+            io::ErrorKind::InvalidInput => CliError::usage(error, "See `taonet start --help`."),
+            _ => system(format!("cannot start {name} in {}", home.path().display()), &error).into(),
+        };
+        if let Some(address) = &self.join {
+            check_name(name).map_err(|why| CliError::usage(why, "Choose another name, or leave it out."))?;
+            let dir = block_on(async {
+                Ok(joining::prepare(&home, (name, address), &access, &mut screen).await?)
+            })?;
+            let mut command = Command::new(env::current_exe().map_err(failed)?);
+            return Err(failed(command.arg("node").arg("--dir").arg(dir).exec()));
+        }
         if !self.insecure {
             let message =
                 "everybody who reaches these nodes controls the network, because its keys are public";
@@ -69,17 +99,15 @@ impl Start {
                 "Run the nodes only in a private network, and pass --insecure to accept the risk.",
             ));
         }
-        let (options, _) = network_file(&self.setup, self.workdir)?;
-        let file = self.setup.canonicalize().unwrap_or(self.setup);
-        let (home, member) = (Home::find(), (self.name.as_str(), self.port.unwrap_or(0)));
+        let file = self.setup.unwrap_or_default();
+        let (options, _) = network_file(&file, self.workdir)?;
+        let (file, member) = (file.canonicalize().unwrap_or(file), (name, self.port.unwrap_or(0)));
         block_on(async {
-            let command = hosts::command(&home, &options, &self.hosts, member, &mut output.screen()).await;
-            let error =
-                command.map_or_else(|error| error, |mut command| command.env(hosts::SETUP, file).exec());
-            if error.kind() == io::ErrorKind::InvalidInput {
-                return Err(CliError::usage(error, "See `taonet start --help`."));
-            }
-            Err(system(format!("cannot start {} in {}", self.name, home.path().display()), &error).into())
+            let command =
+                hosts::command_with(&home, &options, &self.hosts, member, &access, &mut screen).await;
+            Err(failed(
+                command.map_or_else(|error| error, |mut command| command.env(hosts::SETUP, file).exec()),
+            ))
         })
     }
 }
@@ -120,6 +148,9 @@ impl Export {
         let manifests = Manifests { name, image, programs_image };
         let objects = if let Some(file) = setup {
             let (options, text) = network_file(&file, None)?;
+            if let Some(warning) = manifests.warning(options.node_count()) {
+                output.warn(format!("warning: {warning}"));
+            }
             manifests.network(&options, &text)
         } else {
             let line = ["taonet"].into_iter().chain(words.iter().map(String::as_str)).chain(["--shard=0/1"]);

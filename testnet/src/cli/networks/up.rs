@@ -6,6 +6,7 @@
 //! the command ends with a report on the economy. A network with a name is kept, and `existing.rs` resumes it.
 
 mod existing;
+mod listen;
 mod report;
 
 use super::{
@@ -34,6 +35,7 @@ use serde_json::json;
 use std::{
     cell::{Cell, OnceCell},
     collections::BTreeSet,
+    net::SocketAddrV4,
     path::{Path, PathBuf},
     process::ExitCode,
 };
@@ -103,6 +105,13 @@ pub(crate) struct Up {
     /// The port for the official SDK and btcli, if it is free; 0 takes any free port
     #[arg(long, value_name = "PORT", default_value_t = plan::Options::default().sdk_port)]
     sdk_port: u16,
+    /// Let other computers use and join the network at this address, such as 10.0.0.1 or 0.0.0.0. Each node takes two
+    /// ports, from PORT on; the first is 9850 by default
+    #[arg(long, value_name = "IP[:PORT]", value_parser = listen::address, conflicts_with = "until_epoch")]
+    listen: Option<SocketAddrV4>,
+    /// Accept the risk of --listen: the network's keys are public, so anyone who can reach it can sign as any account
+    #[arg(long)]
+    insecure: bool,
     /// Start the network from a network file or a scenario; the file's programs run in the file's folder
     #[arg(long, value_name = "FILE", conflicts_with_all = ["preset", "nodes", "consensus"])]
     setup: Option<PathBuf>,
@@ -180,6 +189,7 @@ impl Up {
             let message = "the mainnet preset always makes a block every 12 s";
             return Err(CliError::usage(message, "Leave out --blocks or --preset."));
         }
+        self.check_consent()?;
         let mut screen = output.screen();
         block_on(async {
             let mut signals = Signals::listen()?;
@@ -227,6 +237,7 @@ impl Up {
         };
         let forked = fork.as_ref().map(|fork| fork.netuid);
         let options = self.options(fork)?;
+        self.check_ports(options.node_count())?;
         let first = options.setup.as_ref().and_then(|setup| Some(setup.numbered().next()?.0));
         let netuid = forked.or(first).unwrap_or(DEV_NETUID);
         if let (Some(fork), Some(setup)) = (&options.fork, &options.setup) {
@@ -242,9 +253,8 @@ impl Up {
         };
         let origin = self.origin(None)?;
         let production = self.production().unwrap_or(Production::Interval);
-        let (name, syncs) = (self.named(&origin), self.syncs());
-        let new =
-            NewNetwork { home: &home, options: &options, runtime: self.runtime, name, syncs, production };
+        let (name, syncs, runtime, listen) = (self.named(&origin), self.syncs(), self.runtime, self.listen);
+        let new = NewNetwork { home: &home, options: &options, runtime, name, syncs, production, listen };
         let network = Running::start_showing(new, screen, nodes_agree).await?;
         self.remember(&network.record)?;
         self.remark(&network.record, &options, screen);
@@ -294,10 +304,11 @@ impl Up {
         let (page, detach) = (super::page::address(&network.record)?, self.detach || !network.is_owned());
         self.is_up.set(true);
         self.introduce(&network.record, start, detach, screen);
+        listen::introduce(&network.record, screen);
         screen.line(format!(" See it live: {}\n", screen.bold(&page)));
         let (height, hash) = (network.agreement.height, &network.agreement.hash);
         let value = json!({ "ready_s": start.ready_s, "height": height, "hash": hash, "page": page,
-            "resumed": start.resumed,
+            "resumed": start.resumed, "listen": network.record.visitors_addresses().first(),
             "runtime": network.record.runtime().map(|runtime| runtime.number),
             "ethereum": self.ethereum(&network.record), "network": old_forms::with_binary(json!(network.record)) });
         if output.json || detach {

@@ -8,12 +8,14 @@
 //! 4. A node without a data folder may have lost the record of its earlier votes, and could then sign conflicting
 //!    votes. Such a node first asks the other nodes for their heights. If any other node has a block, the starting node
 //!    becomes a non-voting observer. If more than two thirds of the nodes have no block, the network is new and the
-//!    starting node votes immediately. While waiting for the answers, the node sends `NO_BLOCKS` to every peer that
-//!    connects.
+//!    starting node votes immediately. While waiting for the answers, the node sends `NO_BLOCKS` and the hash of its
+//!    genesis to every peer that connects. A host with another genesis has not answered yet, so a changed file can be
+//!    rolled out host by host.
 //! 5. A miner listens on the local IP address that its computer uses to connect to the nodes.
 //! 6. If the file names no revision, it is that of the chain which this computer has stored, or else which another
 //!    host is running, or else the newest.
 
+use super::{P2P_PORT, RPC_PORT, settings};
 use crate::{
     network::{
         neurons,
@@ -28,21 +30,17 @@ use crate::{
     screen::Screen,
 };
 use std::{
+    collections::BTreeSet,
     fs,
     future::pending,
     io,
-    net::{IpAddr, Ipv4Addr, SocketAddr, UdpSocket},
-    path::PathBuf,
+    net::{IpAddr, SocketAddr},
+    path::{Path, PathBuf},
     process::Command,
     time::Duration,
 };
-use taonet_chain::{DevOptions, Genesis};
-use taonet_node::{
-    Client,
-    config::{FILE_NAME, NodeFile, P2pSettings, RpcSettings, create_never_signed},
-    files,
-    proto::Status,
-};
+use taonet_chain::{Code, DevOptions, Genesis};
+use taonet_node::{ApiError, client::Access, config::create_never_signed, files, proto::Status};
 use taonet_p2p::Address;
 use taonet_simulator::harness::NetworkSpec;
 use tokio::{
@@ -52,16 +50,14 @@ use tokio::{
     time::{sleep, timeout},
 };
 
-/// The port for connections between nodes.
-pub(crate) const P2P_PORT: u16 = 30_333;
-/// The port of the API.
-pub(crate) const RPC_PORT: u16 = 9_850;
-
 /// The environment variable that holds the path of the network file.
 pub const SETUP: &str = "TAONET_SETUP";
 
 /// What a node sends on its peer-to-peer port while it waits for the others (rule 4).
 const NO_BLOCKS: [u8; 10] = *b"no blocks\n";
+
+/// The file with a node's key. It is written when it is known whether the node may vote at once (rule 4).
+const KEY: &str = "key";
 
 /// How long a host may take to answer. This is also the pause before all hosts are asked again.
 const ATTEMPT_TIME: Duration = Duration::from_secs(1);
@@ -94,12 +90,24 @@ pub async fn command(
     home: &Home,
     options: &Options,
     hosts: &[String],
-    (name, port): (&str, u16),
+    member: (&str, u16),
     screen: &mut Screen,
 ) -> io::Result<Command> {
-    let mut record = record(home, options, hosts).await?;
+    command_with(home, options, hosts, member, &Access::default(), screen).await
+}
+
+/// Like [`command`], with the credentials for the other hosts.
+pub(crate) async fn command_with(
+    home: &Home,
+    options: &Options,
+    hosts: &[String],
+    (name, port): (&str, u16),
+    access: &Access,
+    screen: &mut Screen,
+) -> io::Result<Command> {
+    let mut record = record(home, options, hosts, access).await?;
     if let Some(node) = record.nodes.iter().position(|node| node.name == name) {
-        return node_command(&record, node, hosts, screen).await;
+        return node_command(home, &record, node, hosts, access, screen).await;
     }
     let Some(index) = record.neurons.iter().position(|neuron| neuron.name == name) else {
         let known = record.member_names().collect::<Vec<_>>().join(" ");
@@ -123,19 +131,44 @@ fn folder_of(genesis: &Genesis) -> String {
     format!("lab-{}", hex::encode(&genesis.hash().0[..4]))
 }
 
+/// The folder with this name in the home. It is created if it does not exist.
+pub(super) fn folder(home: &Home, id: &str) -> io::Result<PathBuf> {
+    let dir = home.create(id).or_else(|error| home.path().join(id).canonicalize().map_err(|_| error))?;
+    files::check_own_folder(&dir).map(|()| dir)
+}
+
+/// The folder from which the node `name` was last started, of whichever chain.
+fn last_folder(home: &Home, name: &str) -> Option<PathBuf> {
+    let is_of_hosts = |dir: &PathBuf| {
+        let has_name = dir.file_name().is_some_and(|id| id.as_encoded_bytes().starts_with(b"lab-"));
+        has_name && files::check_own_folder(dir).is_ok() && Record::read(dir).is_err()
+    };
+    let started =
+        |dir: PathBuf| Some((fs::metadata(dir.join(KEY)).ok()?.modified().ok()?, dir.canonicalize().ok()?));
+    home.folders().filter(is_of_hosts).filter_map(|dir| started(dir.join(name))).max().map(|(_, dir)| dir)
+}
+
 /// The first of `all` whose chain is stored here, or else the one that a host is running.
-async fn existing<'a>(home: &Home, hosts: &[String], all: &'a [Genesis]) -> Option<&'a Genesis> {
+async fn existing<'a>(
+    home: &Home,
+    hosts: &[String],
+    access: &Access,
+    all: &'a [Genesis],
+) -> Option<&'a Genesis> {
     if let Some(stored) = all.iter().find(|genesis| home.path().join(folder_of(genesis)).exists()) {
         return Some(stored);
     }
-    let ask = |host: String| async move { timeout(ATTEMPT_TIME, status_of(&host)).await.ok().flatten() };
-    let running = JoinSet::from_iter(hosts.iter().cloned().map(ask)).join_all().await;
+    let ask = |host: String, access: Access| async move {
+        timeout(ATTEMPT_TIME, status_of(&host, &access)).await.ok()?.ok()
+    };
+    let running =
+        JoinSet::from_iter(hosts.iter().map(|host| ask(host.clone(), access.clone()))).join_all().await;
     all.iter()
         .find(|genesis| running.iter().flatten().any(|status| status.genesis == genesis.hash().to_string()))
 }
 
 /// Writes the genesis, and returns the record of the network.
-async fn record(home: &Home, options: &Options, hosts: &[String]) -> io::Result<Record> {
+async fn record(home: &Home, options: &Options, hosts: &[String], access: &Access) -> io::Result<Record> {
     if hosts.len() != usize::from(options.node_count()) {
         let (nodes, hosts) = (options.node_count(), hosts.len());
         return Err(invalid(format!(
@@ -149,10 +182,9 @@ async fn record(home: &Home, options: &Options, hosts: &[String]) -> io::Result<
     // Under a revision that refuses the file, no chain of it can exist.
     let all = options.setup.as_ref().map(NetworkSpec::under_each_revision).unwrap_or_default();
     let all = Vec::from_iter(all.into_iter().filter_map(|setup| of(Some(setup)).ok()));
-    let genesis = existing(home, hosts, &all).await.unwrap_or(&newest);
+    let genesis = existing(home, hosts, access, &all).await.unwrap_or(&newest);
     let id = folder_of(genesis);
-    let dir = home.create(&id).or_else(|error| home.path().join(&id).canonicalize().map_err(|_| error))?;
-    files::check_own_folder(&dir)?;
+    let dir = folder(home, &id)?;
     // Several nodes and neurons may start on this computer at the same time.
     files::write(&dir.join("genesis.toml"), genesis.to_toml().as_bytes())?;
     let node = |(index, host): (u16, &String)| {
@@ -187,59 +219,77 @@ async fn record(home: &Home, options: &Options, hosts: &[String]) -> io::Result<
 }
 
 async fn node_command(
+    home: &Home,
     record: &Record,
     index: usize,
     hosts: &[String],
+    access: &Access,
     screen: &mut Screen,
 ) -> io::Result<Command> {
     let node = &record.nodes[index];
-    let others = record.nodes.iter().filter(|other| other.name != node.name);
+    let last = last_folder(home, &node.name).filter(|last| *last != node.dir);
+    if let Some(old) = last.as_deref().and_then(Path::parent) {
+        let which = if node.dir.join(KEY).exists() { "an earlier" } else { "a new" };
+        let (new, old) = (record.dir.display(), old.display());
+        screen.line(format!(
+            "the network file now describes {which} chain, in {new}; the last one stays in {old}"
+        ));
+    }
     fs::create_dir_all(&node.dir)?;
-    let own = hosts[index].parse().ok().filter(|ip: &Ipv4Addr| UdpSocket::bind((*ip, 0)).is_ok());
-    let at = |port| SocketAddr::from((own.unwrap_or(Ipv4Addr::UNSPECIFIED), port));
-    if !node.dir.join(FILE_NAME).exists() {
-        let listener = TcpListener::bind(at(P2P_PORT)).await?;
+    let file = settings::write(record, index, hosts, last.as_deref())?;
+    if !node.dir.join(KEY).exists() {
+        let listener = TcpListener::bind((settings::own_ip(&hosts[index]), P2P_PORT)).await?;
         screen.line(format!("{} has no data yet, and waits for the other nodes", node.name));
         let tell = async {
+            let words = [&NO_BLOCKS[..], record.genesis.as_bytes()].concat();
             while let Ok((mut peer, _)) = listener.accept().await {
                 // If the write fails, the peer asks again.
-                let _ = peer.write_all(&NO_BLOCKS).await;
+                let _ = peer.write_all(&words).await;
             }
             pending().await
         };
-        if tokio::select! { is_new = is_new(hosts, index) => is_new, never = tell => never } {
+        // The hosts of one network usually have the same credentials.
+        let own =
+            file.api_access(&node.dir).map_err(|error| invalid(format!("{error}; {}", error.remedy())))?.1;
+        let Access { token, ca, .. } = access.clone();
+        let access = Access { token: token.or(own.token), ca: ca.or(own.ca), insecure: true };
+        let asking = is_new(hosts, index, &record.genesis, &access, screen);
+        if tokio::select! { is_new = asking => is_new, never = tell => never } {
             create_never_signed(&node.dir)?;
         }
     }
     // Rewrite the key file at every start to reset its permissions. Kubernetes makes the files of a volume
     // group-readable, and a node refuses a key file that others can read.
-    files::replace(&node.dir.join("key"), hex::encode(plan::key(&node.uri)?.seed()).as_bytes())?;
-    let (address, substrate) = (at(RPC_PORT), Some(at(sdk::PORT)));
-    let file = NodeFile {
-        name: node.name.clone(),
-        genesis: "../genesis.toml".into(),
-        p2p: P2pSettings {
-            listen: vec![Address::tcp(at(P2P_PORT)).to_string()],
-            peers: others.flat_map(|other| other.p2p.clone()).collect(),
-        },
-        rpc: RpcSettings { address, substrate, insecure: true, ..RpcSettings::default() },
-        ..NodeFile::default()
-    };
-    files::write(&node.dir.join(FILE_NAME), file.to_toml().as_bytes())?;
+    files::replace(&node.dir.join(KEY), hex::encode(plan::key(&node.uri)?.seed()).as_bytes())?;
     let mut command = taonet(record)?;
     command.arg("node").arg("--dir").arg(&node.dir);
     Ok(command)
 }
 
-/// Asks the other nodes until it is clear whether the network is new (rule 4).
-async fn is_new(hosts: &[String], own: usize) -> bool {
+/// Asks the other nodes until it is clear whether the chain of `genesis` is new (rule 4).
+async fn is_new(hosts: &[String], own: usize, genesis: &str, access: &Access, screen: &mut Screen) -> bool {
+    let mut said = BTreeSet::new();
     loop {
         let mut without_blocks = 1;
         for host in hosts.iter().filter(|host| **host != hosts[own]) {
-            match timeout(ATTEMPT_TIME, height_of(host)).await {
-                Ok(Some(0)) => without_blocks += 1,
-                Ok(Some(_)) => return false,
-                Ok(None) | Err(_) => {}
+            let obstacle = match timeout(ATTEMPT_TIME, chain_of(host, access)).await {
+                Ok(Ok((theirs, _))) if theirs != genesis => {
+                    format!(
+                        "{host} has another genesis; it counts once it is started with the same network file"
+                    )
+                }
+                Ok(Ok((_, 0))) => {
+                    without_blocks += 1;
+                    continue;
+                }
+                Ok(Ok(_)) => return false,
+                Ok(Err(error)) if error.code == Code::NotAuthorized => {
+                    format!("{host} does not count: {}. {}", error.sentence, error.remedy)
+                }
+                Ok(Err(_)) | Err(_) => continue,
+            };
+            if said.insert(obstacle.clone()) {
+                screen.line(obstacle);
             }
         }
         if 3 * without_blocks > 2 * hosts.len() {
@@ -249,17 +299,30 @@ async fn is_new(hosts: &[String], own: usize) -> bool {
     }
 }
 
-async fn status_of(host: &str) -> Option<Status> {
-    Client::connect(&format!("{host}:{RPC_PORT}")).await.ok()?.status().await.ok()
+async fn status_of(host: &str, access: &Access) -> Result<Status, ApiError> {
+    let ask = async |scheme| access.connect(&format!("{scheme}://{host}:{RPC_PORT}")).await?.status().await;
+    match ask("http").await {
+        Err(error) if error.name == "TlsNeeded" && access.ca.is_some() => {
+            ask("https").await.map_err(|failed| ApiError { sentence: failed.sentence, ..error })
+        }
+        answer => answer,
+    }
 }
 
-async fn height_of(host: &str) -> Option<u64> {
-    if let Some(status) = status_of(host).await {
-        return Some(status.height);
-    }
-    let mut sent = [0; NO_BLOCKS.len()];
-    TcpStream::connect((host, P2P_PORT)).await.ok()?.read_exact(&mut sent).await.ok()?;
-    (sent == NO_BLOCKS).then_some(0)
+/// The hash of a host's genesis, and its height.
+async fn chain_of(host: &str, access: &Access) -> Result<(String, u64), ApiError> {
+    let error = match status_of(host, access).await {
+        Ok(status) => return Ok((status.genesis, status.height)),
+        Err(error) if error.code == Code::NotAuthorized => return Err(error),
+        Err(error) => error,
+    };
+    let waiting = async {
+        // The hash has 64 hex digits.
+        let mut sent = [0; NO_BLOCKS.len() + 64];
+        TcpStream::connect((host, P2P_PORT)).await.ok()?.read_exact(&mut sent).await.ok()?;
+        Some((String::from_utf8_lossy(sent.strip_prefix(&NO_BLOCKS)?).into_owned(), 0))
+    };
+    waiting.await.ok_or(error)
 }
 
 /// Waits until a node accepts a connection, and returns the local IP address of that connection.
@@ -289,8 +352,9 @@ mod tests {
         let folder = tempfile::tempdir().expect("a folder");
         let home = Home::at(folder.path());
         home.create(STORED).expect("a folder");
-        let record =
-            record(&home, &Options::of(setup), &[String::new(), String::new()]).await.expect("a record");
+        let record = record(&home, &Options::of(setup), &[String::new(), String::new()], &Access::default())
+            .await
+            .expect("a record");
         assert_eq!(record.id, STORED);
     }
 }

@@ -6,8 +6,10 @@
 //! 2. Each node has a volume and a Service. The other nodes connect to the Service's DNS name. A node's old pod ends
 //!    before its new pod starts.
 //! 3. No pod runs as root. The root filesystem is read-only, except in pods that run a user's own miner or validator.
+//! 4. The scheduler spreads the nodes over the workers as far as it can. That is no condition, because a pod must also
+//!    run where its volume is. A disruption budget refuses to evict a node that the quorum needs.
 
-use super::hosts::{P2P_PORT, RPC_PORT, SETUP};
+use super::{P2P_PORT, RPC_PORT, hosts::SETUP};
 use crate::network::{neurons::MINER, plan::Options, programs::sdk, stored::record::NeuronRecord};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
@@ -40,7 +42,8 @@ impl Manifests {
         let hosts = nodes.iter().map(|node| self.name_of(node)).collect::<Vec<_>>().join(",");
         let mut all = vec![
             self.object("v1", "ConfigMap", &self.name, json!({ "data": { "network.toml": text } })),
-            self.service(&self.name, json!({ "taonet/network": self.name, "taonet/role": "node" })),
+            self.service(&self.name, self.all_nodes()),
+            self.budget(options.node_count()),
         ];
         all.extend(nodes.iter().flat_map(|node| self.node(node, &hosts)));
         for neuron in options.neurons()?.into_iter().filter(|neuron| !neuron.is_idle()) {
@@ -66,6 +69,31 @@ impl Manifests {
         checked(vec![self.object("batch/v1", "Job", &self.name, json!({ "spec": spec }))])
     }
 
+    /// The labels that the pods of all nodes have.
+    fn all_nodes(&self) -> Value {
+        json!({ "taonet/network": self.name, "taonet/role": "node" })
+    }
+
+    fn budget(&self, nodes: u16) -> Value {
+        let spec = json!({
+            "minAvailable": quorum(nodes), "selector": { "matchLabels": self.all_nodes() },
+            // A node that is not ready does not vote, so it need not hold up a drain.
+            "unhealthyPodEvictionPolicy": "AlwaysAllow",
+        });
+        self.object("policy/v1", "PodDisruptionBudget", &self.name, json!({ "spec": spec }))
+    }
+
+    /// Says what the disruption budget means for a network that can spare no node.
+    pub(crate) fn warning(&self, nodes: u16) -> Option<String> {
+        (quorum(nodes) == nodes).then(|| {
+            format!(
+                "with fewer than 4 authorities, blocks need every node, so `kubectl drain` will evict none. Set \
+                 `authorities = 4`, or accept a pause of the chain: kubectl delete pdb {}",
+                self.name
+            )
+        })
+    }
+
     fn node(&self, node: &str, hosts: &str) -> [Value; 3] {
         let name = self.name_of(node);
         // A node refuses unknown peers once its memory use reaches `memory_bytes`. Peers that are already connected can
@@ -88,11 +116,12 @@ impl Manifests {
         // New nodes must reach each other before any of them is ready.
         service["spec"]["publishNotReadyAddresses"] = json!(true);
         let volume = json!({ "name": "data", "persistentVolumeClaim": { "claimName": name } });
-        [
-            self.object("v1", "PersistentVolumeClaim", &name, json!({ "spec": claim })),
-            service,
-            self.deployment(&name, "node", container, volume),
-        ]
+        let mut deployment = self.deployment(&name, "node", container, volume);
+        deployment["spec"]["template"]["spec"]["topologySpreadConstraints"] = json!([{
+            "topologyKey": "kubernetes.io/hostname", "maxSkew": 1, "whenUnsatisfiable": "ScheduleAnyway",
+            "labelSelector": { "matchLabels": self.all_nodes() },
+        }]);
+        [self.object("v1", "PersistentVolumeClaim", &name, json!({ "spec": claim })), service, deployment]
     }
 
     fn neuron(&self, neuron: &NeuronRecord, hosts: &str) -> Result<Value, String> {
@@ -149,6 +178,11 @@ impl Manifests {
     fn name_of(&self, member: &str) -> String {
         format!("{}-{}", self.name, member.to_lowercase().replace('_', "-"))
     }
+}
+
+/// The fewest nodes that are more than two thirds of all.
+fn quorum(nodes: u16) -> u16 {
+    nodes - nodes.saturating_sub(1) / 3
 }
 
 fn start<'a>(member: &'a str, hosts: &'a str) -> [&'a str; 5] {
@@ -248,6 +282,23 @@ mod tests {
         let seconds: Option<u64> =
             ["periodSeconds", "failureThreshold"].iter().map(|key| probe[key].as_u64()).product();
         assert_eq!(seconds, Some(3_600));
+    }
+
+    #[test]
+    fn the_nodes_are_spread_and_a_drain_leaves_them_a_quorum() {
+        let all = network("{ name = 'a' }").expect("manifests");
+        let budget = &all.iter().find(|one| one["kind"] == "PodDisruptionBudget").expect("a budget")["spec"];
+        assert_eq!(budget["minAvailable"], 2);
+        let wanted = budget["selector"]["matchLabels"].as_object().expect("labels");
+        for one in all.iter().filter(|one| one["kind"] == "Deployment") {
+            let (pod, is_node) = (&one["spec"]["template"], one["metadata"]["name"] != "lab-a");
+            assert_eq!(wanted.iter().all(|(key, value)| pod["metadata"]["labels"][key] == *value), is_node);
+            let spread = &pod["spec"]["topologySpreadConstraints"][0];
+            assert_eq!(spread["labelSelector"] == budget["selector"], is_node);
+        }
+        assert_eq!([1, 2, 3, 4, 6, 7, 64].map(quorum), [1, 2, 3, 3, 5, 5, 43]);
+        let manifests = Manifests { name: "lab".into(), image: String::new(), programs_image: None };
+        assert_eq!([1, 3, 4].map(|nodes| manifests.warning(nodes).is_some()), [true, true, false]);
     }
 
     #[test]

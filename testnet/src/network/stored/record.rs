@@ -540,7 +540,7 @@ impl Home {
         self.folders().filter_map(why).filter(|(_, error)| !nothing_there.contains(&error.kind())).collect()
     }
 
-    pub(super) fn folders(&self) -> impl Iterator<Item = PathBuf> {
+    pub(crate) fn folders(&self) -> impl Iterator<Item = PathBuf> {
         fs::read_dir(&self.0).into_iter().flatten().flatten().map(|entry| entry.path())
     }
 

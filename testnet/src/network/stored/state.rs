@@ -317,7 +317,8 @@ impl Running {
     /// # Errors
     /// Fails if the file is invalid, the programs do not fit it, or a node or neuron does not start.
     pub async fn start_from(home: &Home, file: &Path, options: &Options) -> Result<Running, ApiError> {
-        Running::restore(home, StateFile::read(file)?, None, options, Syncs::On, &mut Screen::new(true)).await
+        let file = StateFile::read(file)?;
+        Running::restore(home, file, None, options, Syncs::On, None, &mut Screen::new(true)).await
     }
 
     pub(crate) async fn restore(
@@ -326,6 +327,7 @@ impl Running {
         name: Option<Named<'_>>,
         options: &Options,
         syncs: Syncs,
+        listen: Option<std::net::SocketAddrV4>,
         screen: &mut Screen,
     ) -> Result<Running, ApiError> {
         let programs = Programs::of(options, &file.neurons);
@@ -356,6 +358,7 @@ impl Running {
         let made = Named::write_origin(name, &dir)
             .and_then(|()| syncs::set(&dir, syncs))
             .map_err(unwritable)
+            .and_then(|()| network::remote::visitors::share(&dir, listen))
             .and_then(|()| file.write(&dir, &id, options))
             .and_then(|record| Running::own(record, options, false));
         let mut network = made.inspect_err(|_| drop(fs::remove_dir_all(&dir)))?;

@@ -16,7 +16,7 @@ use taonet_node::files;
 pub(super) const RESERVED: [&str; 2] = ["keys", "logs"];
 
 /// What a network's folder has besides its record and the folders of its nodes and neurons.
-const ENTRIES: [&str; 20] = [
+const ENTRIES: [&str; 21] = [
     "genesis.toml",
     "names",
     "names.new",
@@ -35,6 +35,7 @@ const ENTRIES: [&str; 20] = [
     ".copy.lock",
     ".market",
     NO_SYNC,
+    "listen.json",
     ".page",
     ".shim",
 ];
@@ -75,8 +76,8 @@ fn is_temporary(name: &str) -> bool {
 fn lock_unfinished(dir: &Path) -> Option<File> {
     let name = dir.file_name()?.to_str()?;
     // A network on several computers never has a record.
-    let is_of_hosts =
-        name.strip_prefix("lab-").is_some_and(|hash| hash.len() == 8 && hex::decode(hash).is_ok());
+    let hash = name.strip_prefix("lab-").or(name.strip_prefix("joined-"));
+    let is_of_hosts = hash.is_some_and(|hash| hash.len() == 8 && hex::decode(hash).is_ok());
     if is_of_hosts || name.contains('.') || RESERVED.contains(&name) {
         return None;
     }

@@ -234,6 +234,7 @@ impl Up {
         let is_from_file = self.check_resume(&record)?;
         let (mut options, was_running) = (self.programs()?, record.is_running());
         options.setup = if self.bare { None } else { options.setup };
+        self.share_again(&record)?;
         self.dir.get_or_init(|| record.dir.clone());
         crate::network::title(&record, screen);
         let sdk_port = self.has("sdk_port").then_some(self.sdk_port);
@@ -286,9 +287,10 @@ impl Up {
             ));
         }
         let (options, origin) = (self.programs()?, self.origin(Some(&file))?);
+        self.check_ports(1)?;
+        let (home, name) = (Home::find(), self.named(&origin));
         let network =
-            Running::restore(&Home::find(), file, self.named(&origin), &options, self.syncs(), screen)
-                .await?;
+            Running::restore(&home, file, name, &options, self.syncs(), self.listen, screen).await?;
         self.remember(&network.record)?;
         self.remark(&network.record, &options, screen);
         self.present_again(network, false, screen, output).await

@@ -1,0 +1,53 @@
+//! The API of a shared network (see [`crate::team`]): where its nodes listen, and what only its owner may ask.
+
+use super::{context::Context, convert, guard::Protocol};
+use crate::{
+    api_error::ApiError,
+    connections::{CLIENT, locked},
+    proto,
+    team::Team,
+};
+use axum::{extract::Request, http::StatusCode, middleware::Next, response::Response};
+use std::net::Ipv4Addr;
+use taonet_chain::Code;
+
+/// What is served of the package `taonet.v1`. A method that is added to another service is the owner's.
+const FOR_ALL: [&str; 5] =
+    ["Chain/", "Calls/ListCalls", "Development/GetControl", "Development/ListCheckpoints", "Links/GetLinks"];
+
+/// The middleware that refuses the owner's methods.
+pub(super) async fn check(request: Request, next: Next) -> Response {
+    let method = request.uri().path().strip_prefix("/taonet.v1.");
+    if method.is_none_or(|method| FOR_ALL.iter().any(|allowed| method.starts_with(allowed))) {
+        return next.run(request).await;
+    }
+    let sentence = "only the owner of a shared network controls its time and its links";
+    let remedy = "Ask the owner to run the command, on the computer of `taonet up`.";
+    let error = ApiError::new(Code::NotAuthorized, "OwnerOnly", sentence, remedy);
+    Protocol::of(request.headers()).reject(error, StatusCode::FORBIDDEN)
+}
+
+/// Answers `GetTeam`. The file is read each time, because nodes are added while this one runs.
+pub(super) fn team(context: &Context, request: &proto::GetTeamRequest) -> Result<proto::Team, ApiError> {
+    let team = Team::load(&context.team.dir)?.ok_or_else(|| {
+        let remedy = "Its owner can share it: taonet up --listen ADDRESS --insecure";
+        ApiError::new(Code::PolicyViolation, "NotShared", "this network is not shared", remedy)
+    })?;
+    let mut guests = locked(&context.team.guests);
+    if let Ok(port @ 1..) = u16::try_from(request.p2p_port) {
+        let host = CLIENT.try_with(|ip| *ip).ok().flatten().unwrap_or(Ipv4Addr::LOCALHOST.into()).to_string();
+        guests.insert(convert::account(&request.account)?, (host, port));
+    }
+    let peers = context.peers();
+    guests.retain(|account, _| peers.contains(account));
+    let guests = guests.iter().map(|(account, (host, port))| (account.to_string(), host.clone(), *port, 0));
+    let own = team.members.into_iter().map(|one| (one.account, one.host, one.p2p_port, one.api_port));
+    let member = |(account, host, p2p_port, api_port): (_, _, u16, u16)| proto::Member {
+        account,
+        host,
+        p2p_port: p2p_port.into(),
+        api_port: api_port.into(),
+    };
+    let members = own.chain(guests).map(member).collect();
+    Ok(proto::Team { genesis: context.genesis_hash.to_string(), instance: team.instance, members })
+}

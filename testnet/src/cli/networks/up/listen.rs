@@ -1,0 +1,81 @@
+//! `taonet up --listen`: the owner's consent, and what the owner is told.
+
+use super::Up;
+use crate::{
+    cli::{networks::status::substrate, output::CliError},
+    network::{
+        record::Record,
+        remote::{
+            RPC_PORT,
+            visitors::{self, HIGHEST_PORT},
+        },
+    },
+    screen::Screen,
+};
+use std::net::{Ipv4Addr, SocketAddrV4};
+
+/// Parses `IP` or `IP:PORT`.
+pub(super) fn address(text: &str) -> Result<SocketAddrV4, String> {
+    let address = text.parse().or_else(|_| text.parse().map(|ip| SocketAddrV4::new(ip, RPC_PORT))).ok();
+    address.filter(|address| (1..=HIGHEST_PORT).contains(&address.port())).ok_or_else(|| {
+        format!(
+            "use an IPv4 address of this computer or 0.0.0.0, and if you like a port up to {HIGHEST_PORT}"
+        )
+    })
+}
+
+impl Up {
+    pub(super) fn check_consent(&self) -> Result<(), CliError> {
+        if self.insecure || self.listen.is_none_or(|address| address.ip().is_loopback()) {
+            return Ok(());
+        }
+        Err(CliError::usage(
+            "everybody who reaches this address can sign as any account, sudo and the authorities too, because the \
+             network's keys are public",
+            "Share it only in a private network, and pass --insecure to accept the risk.",
+        ))
+    }
+
+    /// Checks that a new network of so many nodes can listen.
+    pub(super) fn check_ports(&self, nodes: u16) -> Result<(), CliError> {
+        Ok(self.listen.map_or(Ok(()), |address| visitors::check_free(address, 0..nodes))?)
+    }
+
+    /// Applies `--listen` to a network that is resumed. Without the option, it is shared as before.
+    pub(super) fn share_again(&self, record: &Record) -> Result<(), CliError> {
+        let Some(address) = self.listen.or(record.listen()) else { return Ok(()) };
+        if !record.is_running() {
+            visitors::check_free(address, record.node_numbers())?;
+            return Ok(visitors::share(&record.dir, Some(address))?);
+        }
+        if record.listen() == Some(address) {
+            return Ok(());
+        }
+        let (id, remedy) = (&record.id, format!("Stop it first: taonet down --keep {}", record.id));
+        Err(CliError::usage(format!("{id} is running, and does not listen on {address}"), &remedy))
+    }
+}
+
+/// Says how others use a shared network, and what they can do.
+pub(super) fn introduce(record: &Record, screen: &mut Screen) {
+    let all = record.visitors_addresses();
+    let ports = || all.iter().map(SocketAddrV4::port);
+    let (Some(first), Some(lowest), Some(highest)) = (all.first(), ports().min(), ports().max()) else {
+        return;
+    };
+    let host = match *first.ip() {
+        Ipv4Addr::UNSPECIFIED => "THIS-COMPUTER".to_owned(),
+        ip => ip.to_string(),
+    };
+    let (port, genesis) = (first.port(), record.genesis.get(..8).unwrap_or_default());
+    screen.line(format!(" Shared   on the ports {lowest} to {} of {host}; genesis {genesis}", highest + 1));
+    screen.line(format!("          RPC   http://{host}:{port}"));
+    if let Some((_, port)) = substrate(record).as_deref().and_then(|url| url.rsplit_once(':')) {
+        screen.line(format!("          SDK   ws://{host}:{port}"));
+    }
+    screen.line(format!("          Join  taonet start --join {host}:{port}"));
+    screen.line(
+        " The keys are public: a visitor can spend any account's TAO, and sign as sudo or as an authority.\n \
+         The page, mining, reverts, the block mode and link faults answer only on this computer.\n",
+    );
+}

@@ -1,0 +1,176 @@
+//! Adds a node to the network of somebody else: `taonet start --join`.
+//!
+//! Rules:
+//! 1. The genesis comes from the node at the address, and must have the hash that this node names. Peers check that
+//!    hash again when they connect.
+//! 2. The folder is named after the genesis. The key and `node.toml` are written once, and belong to the user.
+//! 3. If nobody answers at the address, the node of an earlier start goes on with the other nodes that it knows.
+//! 4. Only this computer can use the node's API. Its port for peers is open, so that joined nodes reach each other.
+
+use super::{P2P_PORT, RPC_PORT};
+use crate::{
+    network::{
+        process::Ports,
+        programs::sdk,
+        stored::{folders::unwritable, record::Home},
+    },
+    screen::Screen,
+};
+use std::{
+    fs, io,
+    net::{IpAddr, Ipv4Addr, SocketAddr, TcpListener},
+    path::{Path, PathBuf},
+    time::Duration,
+};
+use taonet_chain::{Code, Genesis, Keypair};
+use taonet_node::{
+    ApiError, Config,
+    client::Access,
+    config::{FILE_NAME, NodeFile, P2pSettings, RpcSettings, create_never_signed, save_key},
+    files,
+    proto::GetTeamRequest,
+    team::{Joined, Member, TEAM_FILE, Team},
+};
+use taonet_p2p::Address;
+use tokio::time::timeout;
+
+/// What precedes the hash of the genesis in the name of the folder.
+const PREFIX: &str = "joined-";
+
+/// How long the node at the address may take to send the genesis.
+const ANSWER_TIME: Duration = Duration::from_secs(60);
+
+/// Writes the folder of the node `name`, and returns it. `address` is a host, with or without a port and a scheme.
+pub(crate) async fn prepare(
+    home: &Home,
+    (name, address): (&str, &str),
+    access: &Access,
+    screen: &mut Screen,
+) -> Result<PathBuf, ApiError> {
+    let url = url_of(address);
+    // A wrong address or certificate is no reason for rule 3.
+    access.lazy(&url)?;
+    let late = |_| ApiError::not_found(format!("{url} has not answered in {ANSWER_TIME:?}"), "Try again.");
+    let dir = match timeout(ANSWER_TIME, fetch(&url, access)).await.map_err(late).flatten() {
+        Ok((genesis, team)) => write(home, name, &genesis, team)?,
+        Err(error) if matches!(error.code, Code::NotAuthorized | Code::PolicyViolation) => return Err(error),
+        Err(error) => {
+            let remedy = "Use the address that `taonet up --listen` printed. Check that the network runs, and that \
+                          no firewall closes its ports.";
+            let dir = earlier(home, name, &url);
+            let dir = dir.ok_or_else(|| ApiError { remedy: remedy.to_owned(), ..error.clone() })?;
+            screen.line(format!(" {}; going on with the nodes of the last start", error.sentence));
+            dir
+        }
+    };
+    let Config { settings, genesis, key, .. } = Config::load(&dir)?;
+    screen.done("network", format!("{}, genesis {}", genesis.id().escape_debug(), genesis.hash().short()));
+    screen.line(format!("\n Account  {}\n RPC      http://{}", key.account(), settings.rpc.address));
+    if let Some(address) = settings.rpc.substrate {
+        screen.line(format!(" SDK      ws://{address}"));
+    }
+    screen.line(format!(" Folder   {}\n", dir.display()));
+    Ok(dir)
+}
+
+fn url_of(address: &str) -> String {
+    let (scheme, host) = address.trim().split_once("://").unwrap_or(("http", address.trim()));
+    match host.trim_end_matches('/') {
+        socket if socket.contains(':') => format!("{scheme}://{socket}"),
+        host => format!("{scheme}://{host}:{RPC_PORT}"),
+    }
+}
+
+/// Asks for the genesis and the nodes (rule 1).
+async fn fetch(url: &str, access: &Access) -> Result<(Genesis, Team), ApiError> {
+    let client = access.connect(url).await?;
+    let theirs = client.status().await?.version;
+    let differs = |what: String| {
+        let ours = env!("CARGO_PKG_VERSION");
+        let remedy =
+            format!("Use the network's version of taonet, {}; this is {ours}.", theirs.escape_debug());
+        ApiError::new(Code::PolicyViolation, "OtherVersion", what, &remedy)
+    };
+    if theirs != env!("CARGO_PKG_VERSION") {
+        return Err(differs(format!("{url} runs another version")));
+    }
+    let answer = client.team(GetTeamRequest::default()).await?;
+    let genesis = Genesis::from_toml(&client.genesis().await?.toml);
+    let genesis =
+        genesis.map_err(|error| differs(format!("the genesis of {url} cannot be read: {error}")))?;
+    if genesis.hash().to_string() != answer.genesis {
+        return Err(differs(format!("the genesis of {url} does not have the hash that its node names")));
+    }
+    let Access { token, ca, insecure } = access.clone();
+    let ca = ca.map(|file| file.canonicalize().unwrap_or(file));
+    let joined = Some(Joined { address: url.to_owned(), token, ca, insecure });
+    let members = Member::all_of(&answer, url);
+    Ok((genesis, Team { instance: answer.instance, visitors: None, joined, members }))
+}
+
+/// Rule 2.
+fn write(home: &Home, name: &str, genesis: &Genesis, mut team: Team) -> Result<PathBuf, ApiError> {
+    let network = super::hosts::folder(home, &format!("{PREFIX}{}", genesis.hash().short()));
+    let dir = network.map_err(unwritable)?.join(name);
+    // The node itself finds out whether its database is outdated.
+    team.instance = Team::load(&dir)?.map_or(team.instance, |old| old.instance);
+    let is_local =
+        |one: &Member| one.host == "localhost" || one.host.parse().is_ok_and(|ip: IpAddr| ip.is_loopback());
+    let ip = if team.members.iter().all(is_local) { Ipv4Addr::LOCALHOST } else { Ipv4Addr::UNSPECIFIED };
+    let written = fs::create_dir_all(&dir)
+        .and_then(|()| files::write(&dir.join("genesis.toml"), genesis.to_toml().as_bytes()))
+        .and_then(|()| team.save(&dir))
+        .and_then(|()| write_once(&dir, name, ip));
+    written.map(|()| dir).map_err(unwritable)
+}
+
+/// Writes the key and the settings, unless they exist. The node listens for peers on `ip`.
+fn write_once(dir: &Path, name: &str, ip: Ipv4Addr) -> io::Result<()> {
+    if !dir.join("key").exists() {
+        let mut seed = [0; 32];
+        getrandom::fill(&mut seed).map_err(io::Error::other)?;
+        save_key(&dir.join("key"), &Keypair::from_seed(seed))?;
+        create_never_signed(dir)?;
+    }
+    if dir.join(FILE_NAME).exists() {
+        return Ok(());
+    }
+    // The usual ports are left to a network on this same computer.
+    let mut ports = Ports::default();
+    let mut free = |at: Ipv4Addr, usual: u16| {
+        let is_free = !ip.is_loopback() && TcpListener::bind((at, usual)).is_ok();
+        ports.reserve(if is_free { usual } else { 0 }).map(|port| SocketAddr::from((at, port)))
+    };
+    let (address, substrate) = (free(Ipv4Addr::LOCALHOST, RPC_PORT)?, free(Ipv4Addr::LOCALHOST, sdk::PORT)?);
+    let file = NodeFile {
+        name: name.to_owned(),
+        p2p: P2pSettings { listen: vec![Address::tcp(free(ip, P2P_PORT)?).to_string()], peers: Vec::new() },
+        rpc: RpcSettings { address, substrate: Some(substrate), ..RpcSettings::default() },
+        ..NodeFile::default()
+    };
+    files::write(&dir.join(FILE_NAME), file.to_toml().as_bytes())
+}
+
+/// The folder of the node `name` that has last joined through `url` (rule 3).
+fn earlier(home: &Home, name: &str, url: &str) -> Option<PathBuf> {
+    let has_joined = |dir: &PathBuf| {
+        let joined = Team::load(dir).ok().flatten().and_then(|team| team.joined);
+        joined.is_some_and(|joined| joined.address == url)
+    };
+    let own = home.folders().filter(|network| files::check_own_folder(network).is_ok());
+    let all = own.map(|network| network.join(name)).filter(has_joined);
+    all.max_by_key(|dir| fs::metadata(dir.join(TEAM_FILE)).and_then(|about| about.modified()).ok())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_address_needs_neither_a_scheme_nor_a_port() {
+        for address in ["lab", " lab:9850", "http://lab/", "http://lab:9850"] {
+            assert_eq!(url_of(address), "http://lab:9850");
+        }
+        assert_eq!(url_of("https://192.0.2.1:7000"), "https://192.0.2.1:7000");
+    }
+}

@@ -1,0 +1,112 @@
+//! The file `node.toml` of a node that `taonet start` runs. The user may change it.
+//!
+//! Rules:
+//! 1. A start changes only what `--hosts` decides: the addresses of the network's other nodes, and an address to listen
+//!    on that is no longer this node's. If those are right, the file is not written.
+//! 2. A new chain begins with the settings of the node's last chain, and with copies of the files that they name. So a
+//!    token is not lost with a change of the network file. `trust` and `trust_empty` stay with their chain.
+
+use super::{P2P_PORT, RPC_PORT};
+use crate::network::{plan::invalid, programs::sdk, stored::record::Record};
+use std::{
+    fs, io,
+    net::{IpAddr, Ipv4Addr, SocketAddr, UdpSocket},
+    path::{Component, Path},
+};
+use taonet_node::{
+    config::{FILE_NAME, NodeFile, P2pSettings, RpcSettings},
+    files,
+    team::{Member, Team},
+};
+use taonet_p2p::Address;
+
+fn is_here(ip: IpAddr) -> bool {
+    UdpSocket::bind((ip, 0)).is_ok()
+}
+
+/// The address on which the node of this host listens.
+pub(super) fn own_ip(host: &str) -> IpAddr {
+    host.parse().ok().filter(|ip| is_here(*ip)).unwrap_or(Ipv4Addr::UNSPECIFIED.into())
+}
+
+fn load(dir: &Path) -> io::Result<Option<NodeFile>> {
+    let file = dir.join(FILE_NAME);
+    let loaded = file.exists().then(|| NodeFile::load(&file)).transpose();
+    loaded.map_err(|error| invalid(format!("{error}; {}", error.remedy())))
+}
+
+/// Writes the files of the node `index`, and returns its settings. `last` is its folder for the last chain.
+pub(super) fn write(
+    record: &Record,
+    index: usize,
+    hosts: &[String],
+    last: Option<&Path>,
+) -> io::Result<NodeFile> {
+    let (node, ip) = (&record.nodes[index], own_ip(&hosts[index]));
+    let stored = load(&node.dir)?;
+    let (mut file, source) = match (&stored, last) {
+        (Some(file), _) => (file.clone(), node.dir.as_path()),
+        (None, Some(last)) => (carried_over(last, &node.dir)?.unwrap_or_else(|| new(&node.name, ip)), last),
+        (None, None) => (new(&node.name, ip), node.dir.as_path()),
+    };
+    let old_members = Team::load(source).ok().flatten().unwrap_or_default().members;
+    let old_ip = old_members.get(index).and_then(|member| member.host.parse().ok());
+    let moved = |old: SocketAddr| match Some(old.ip()) == old_ip || !is_here(old.ip()) {
+        true => SocketAddr::new(ip, old.port()),
+        false => old,
+    };
+    (file.rpc.address, file.rpc.substrate) = (moved(file.rpc.address), file.rpc.substrate.map(moved));
+    for text in &mut file.p2p.listen {
+        if let Some(old) =
+            text.parse().ok().map(|old: Address| old.socket()).filter(|old| moved(*old) != *old)
+        {
+            *text = Address::tcp(moved(old)).to_string();
+        }
+    }
+    let others = record.nodes.iter().filter(|other| other.name != node.name);
+    let others = Vec::from_iter(others.flat_map(|other| other.p2p.clone()));
+    let is_ours = |peer: &String| {
+        let account = peer.parse().ok().and_then(|address: Address| address.node());
+        account.is_some_and(|account| record.nodes.iter().any(|one| one.authority == account.to_string()))
+    };
+    file.p2p.peers.retain(|peer| others.contains(peer) || !is_ours(peer));
+    let missing = Vec::from_iter(others.into_iter().filter(|peer| !file.p2p.peers.contains(peer)));
+    file.p2p.peers.extend(missing);
+    if stored.as_ref() != Some(&file) {
+        files::write(&node.dir.join(FILE_NAME), file.to_toml().as_bytes())?;
+    }
+    let members = record.nodes.iter().zip(hosts).map(|(one, host)| Member {
+        account: one.authority.clone(),
+        host: host.clone(),
+        p2p_port: P2P_PORT,
+        api_port: RPC_PORT,
+    });
+    Team { members: members.collect(), ..Team::default() }.save(&node.dir).map(|()| file)
+}
+
+fn new(name: &str, ip: IpAddr) -> NodeFile {
+    let at = |port| SocketAddr::new(ip, port);
+    let (address, substrate) = (at(RPC_PORT), Some(at(sdk::PORT)));
+    NodeFile {
+        name: name.to_owned(),
+        genesis: "../genesis.toml".into(),
+        p2p: P2pSettings { listen: vec![Address::tcp(at(P2P_PORT)).to_string()], peers: Vec::new() },
+        rpc: RpcSettings { address, substrate, insecure: true, ..RpcSettings::default() },
+        ..NodeFile::default()
+    }
+}
+
+/// Rule 2.
+fn carried_over(last: &Path, dir: &Path) -> io::Result<Option<NodeFile>> {
+    let Some(mut file) = load(last)? else { return Ok(None) };
+    let tls = file.rpc.tls.iter_mut().flat_map(|tls| [&mut tls.certificate, &mut tls.key]);
+    for path in file.rpc.token.iter_mut().chain(tls) {
+        let old = last.join(&path);
+        if matches!(Vec::from_iter(path.components())[..], [Component::Normal(_)]) && old.is_file() {
+            fs::copy(old, dir.join(&path))?;
+        } else {
+            *path = old;
+        }
+    }
+    Ok(Some(NodeFile { genesis: "../genesis.toml".into(), trust: None, trust_empty: false, ..file }))
+}

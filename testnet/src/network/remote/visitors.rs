@@ -1,0 +1,125 @@
+//! Opens a network of this computer to others: `taonet up --listen`.
+//!
+//! Rules:
+//! 1. The nodes keep their loopback addresses, which the owner's commands and neurons use. Each also gets two ports for
+//!    visitors ([`taonet_node::team`]). They follow from the number of its key, so they never change.
+//! 2. The network's folder stores the address, so it also applies to nodes that start later. The consent was for this
+//!    folder, so a copy is not shared.
+
+use crate::network::stored::{
+    folders::unwritable,
+    record::{NodeRecord, Record},
+    seats::KEYS,
+};
+use serde::{Deserialize, Serialize};
+use std::{
+    fs, io,
+    net::{SocketAddrV4, TcpListener},
+    path::{Path, PathBuf},
+};
+use taonet_chain::DevOptions;
+use taonet_node::{
+    ApiError, files,
+    team::{Member, TEAM_FILE, Team},
+};
+
+/// The file of rule 2.
+const LISTEN: &str = "listen.json";
+
+/// The first port may be this high, so that those of all nodes exist.
+pub(crate) const HIGHEST_PORT: u16 = 65_000;
+
+#[derive(Serialize, Deserialize)]
+struct Listen {
+    address: SocketAddrV4,
+    /// The folder for which the user has named the address.
+    dir: PathBuf,
+    /// See [`Team::instance`].
+    instance: String,
+}
+
+impl Listen {
+    fn read(dir: &Path) -> Option<Listen> {
+        let listen: Listen = serde_json::from_str(&files::read_own(&dir.join(LISTEN)).ok()?).ok()?;
+        (listen.dir == dir && listen.address.port() <= HIGHEST_PORT).then_some(listen)
+    }
+}
+
+/// Shares the network in `dir` from the next start of its nodes on, if there is an address.
+pub(crate) fn share(dir: &Path, address: Option<SocketAddrV4>) -> Result<(), ApiError> {
+    let Some(address) = address else { return Ok(()) };
+    let mut entropy = [0; 8];
+    getrandom::fill(&mut entropy).map_err(|error| unwritable(io::Error::other(error)))?;
+    let instance = Listen::read(dir).map_or_else(|| hex::encode(entropy), |old| old.instance);
+    let text = serde_json::to_vec(&Listen { address, dir: dir.into(), instance }).map_err(io::Error::other);
+    text.and_then(|text| files::replace(&dir.join(LISTEN), &text)).map_err(unwritable)
+}
+
+/// The visitors' address of the node with this number. Its port for peers is the next one.
+fn address_of(first: SocketAddrV4, number: u16) -> SocketAddrV4 {
+    SocketAddrV4::new(*first.ip(), first.port() + 2 * number)
+}
+
+/// Checks that the nodes with these numbers can listen.
+pub(crate) fn check_free(
+    first: SocketAddrV4,
+    numbers: impl IntoIterator<Item = u16>,
+) -> Result<(), ApiError> {
+    let apis = numbers.into_iter().map(|number| address_of(first, number).port());
+    for port in apis.flat_map(|api| [api, api + 1]) {
+        let (ip, Err(error)) = (first.ip(), TcpListener::bind((*first.ip(), port))) else { continue };
+        let remedy = match error.kind() {
+            io::ErrorKind::AddrNotAvailable => {
+                "Name an address of this computer with --listen; 0.0.0.0 stands for all of them.".to_owned()
+            }
+            _ => format!("Each node needs two ports in a row. Name another first port: --listen {ip}:PORT"),
+        };
+        return Err(ApiError::invalid(format!("cannot listen on {ip}:{port}: {error}"), &remedy));
+    }
+    Ok(())
+}
+
+impl Record {
+    /// The address of `--listen`, if the network is shared.
+    pub(crate) fn listen(&self) -> Option<SocketAddrV4> {
+        Listen::read(&self.dir).map(|listen| listen.address)
+    }
+
+    /// The number of each node's key. A state file may also have other keys.
+    pub(crate) fn node_numbers(&self) -> impl Iterator<Item = u16> {
+        let number =
+            |node: &NodeRecord| (0..KEYS).find(|number| DevOptions::authority_uri(*number) == node.uri);
+        self.nodes.iter().zip(KEYS..).map(move |(node, other)| number(node).unwrap_or(other))
+    }
+
+    /// The address at which visitors reach each node; none if the network is not shared.
+    pub(crate) fn visitors_addresses(&self) -> Vec<SocketAddrV4> {
+        let all = |first| self.node_numbers().map(move |number| address_of(first, number));
+        self.listen().into_iter().flat_map(all).collect()
+    }
+
+    /// Tells every node where it listens for visitors, and where the others do. A running node reads the list anew.
+    pub(crate) fn write_team(&self) -> io::Result<()> {
+        let Some(Listen { instance, .. }) = Listen::read(&self.dir) else {
+            // A copy of a shared network still has the files (rule 2).
+            let files = self.nodes.iter().map(|node| node.dir.join(TEAM_FILE));
+            return files.filter(|file| file.exists()).try_for_each(fs::remove_file);
+        };
+        let addresses = self.visitors_addresses();
+        let member = |(node, api): (&NodeRecord, &SocketAddrV4)| Member {
+            account: node.authority.clone(),
+            host: String::new(),
+            p2p_port: api.port() + 1,
+            api_port: api.port(),
+        };
+        let members = self.nodes.iter().zip(&addresses).map(member).collect();
+        let mut team = Team { instance, members, ..Team::default() };
+        for (node, address) in self.nodes.iter().zip(addresses) {
+            team.visitors = Some(address.into());
+            if Team::load(&node.dir).ok().flatten().as_ref() != Some(&team) {
+                team.save(&node.dir)?;
+            }
+        }
+        Ok(())
+    }
+}
