@@ -86,7 +86,7 @@ async function poll() {
 /** The first problem of a network that is not well, with its remedy. */
 function verdict({ problems: [first, ...others] }) {
   const more = others.length > 0 ? ` (and ${others.length} more: see taonet status)` : '';
-  return first && `${first.sentence}${more}. Try: ${first.remedy}`;
+  return first && `not well: ${first.sentence}${more}. Try: ${first.remedy}`;
 }
 
 /** The last items. Marks of contract calls are dropped first. */

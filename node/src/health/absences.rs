@@ -7,6 +7,8 @@ use super::{
 };
 use taonet_chain::AccountId;
 
+const CHECK_ADDRESSES: &str = "check the addresses of its peers, and that no firewall closes their ports";
+
 /// Returns `2 of 4 authorities reachable, 3 needed`, with percentages if the authorities have different powers. Both
 /// arguments are a number of authorities and their power.
 pub fn describe_quorum((reached, power): (usize, u128), (all, all_power): (usize, u128)) -> String {
@@ -100,7 +102,17 @@ impl Seen {
             others.any(|other| self.is_closed(account, other) || self.is_closed(other, account))
         };
         let cut = Vec::from_iter(apart.extract_if(.., is_cut));
+        let is_refused = |account: &AccountId| self.trusted().any(|one| one.refused.contains(account));
+        let is_absent = |account: &mut AccountId| self.facts(account).is_none() && !is_refused(account);
+        let absent = Vec::from_iter(apart.extract_if(.., is_absent));
         let mut problems = Vec::from_iter(apart.iter().map(|account| self.not_connected(account, node)));
+        if !absent.is_empty() {
+            let (who, verb) = if absent.len() == 1 { ("authority", "is") } else { ("authorities", "are") };
+            let sentence =
+                format!("the {who} {} {verb} connected to no node that answers", self.names_of(&absent));
+            let remedy = format!("start each node that does not run. For one that runs, {CHECK_ADDRESSES}");
+            problems.push(Problem::passing("AuthorityAbsent", sentence, remedy));
+        }
         if !cut.is_empty() {
             let (names, name) = (self.names_of(&cut), self.name(&node.account));
             let remedy = match self.is_local() {
@@ -113,10 +125,10 @@ impl Seen {
         problems
     }
 
+    /// Why a node that has answered, or that was refused, is not connected to `node`.
     fn not_connected(&self, account: &AccountId, node: &Facts) -> Problem {
-        let (name, other, facts) = (self.name(account), self.name(&node.account), self.facts(account));
-        let is_refused = || self.trusted().any(|one| one.refused.contains(account));
-        if facts.map_or_else(is_refused, |facts| facts.genesis != node.genesis) {
+        let (name, other) = (self.name(account), self.name(&node.account));
+        if self.facts(account).is_none_or(|facts| facts.genesis != node.genesis) {
             let remedy = format!(
                 "start {name} from the same network file or genesis as {other}, whose genesis is {}",
                 node.genesis.short()
@@ -127,22 +139,8 @@ impl Seen {
                 remedy,
             );
         }
-        let check = "check that its peers' addresses are right, and that no firewall closes their ports";
-        match (facts, self.member(account)) {
-            (None, _) => {
-                let sentence = format!("the authority {name} is connected to no node that answers");
-                Problem::passing(
-                    "AuthorityAbsent",
-                    sentence,
-                    format!("start it on its computer, and {check}"),
-                )
-            }
-            (Some(_), member) => {
-                let sentence =
-                    format!("{name} is cut off from {other}, so blocks and transactions do not pass");
-                let remedy = if member.is_some() { self.restart(account) } else { check.into() };
-                Problem::passing("CutOff", sentence, remedy)
-            }
-        }
+        let sentence = format!("{name} is cut off from {other}, so blocks and transactions do not pass");
+        let remedy = format!("{}; if that does not help, {CHECK_ADDRESSES}", self.restart(account));
+        Problem::passing("CutOff", sentence, remedy)
     }
 }

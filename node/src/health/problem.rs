@@ -64,12 +64,19 @@ pub struct Verdict {
     pub notes: Vec<String>,
     /// The nodes to which a block is due, each with its height. Only a later look shows whether it comes.
     pub awaited: Vec<(AccountId, u64)>,
+    /// Whether the authorities that hear each other and may vote are too few.
+    pub(super) lacks_voters: bool,
 }
 
 impl Verdict {
     /// Whether there is no problem.
     pub fn is_well(&self) -> bool {
         self.problems.is_empty()
+    }
+
+    /// Whether some nodes can make blocks, although the network may not be well.
+    pub fn is_moving(&self) -> bool {
+        !self.lacks_voters && !self.problems.iter().any(Problem::stops_blocks)
     }
 
     /// Whether a later look may show other problems, although nobody has done anything.

@@ -76,7 +76,8 @@ impl Seen {
             let time = duration(overdue);
             let sentence =
                 format!("{name} has stayed at block {height} for {time}, and others have block {top}");
-            return verdict.problems.push(Problem::passing("Behind", sentence, self.restart(&node.account)));
+            let remedy = format!("{}; if that does not help, its log says why", self.restart(&node.account));
+            return verdict.problems.push(Problem::passing("Behind", sentence, remedy));
         }
         verdict.awaited.push((node.account, height));
         if top - height > NOTED_BLOCKS {

@@ -20,7 +20,7 @@ impl Seen {
     pub fn verdict(&self) -> Verdict {
         let mut verdict = Verdict::default();
         let Some(best) = self.best() else {
-            return Verdict { problems: self.not_answering(), ..verdict };
+            return Verdict { problems: self.not_answering(), lacks_voters: true, ..verdict };
         };
         let guests = self.silent.iter().filter(|account| !self.is_trusted(account));
         verdict
@@ -29,10 +29,19 @@ impl Seen {
         let missed_revert = self.missed_revert();
         let no_quorum = self.no_quorum(best).filter(|_| missed_revert.is_none());
         let is_halted = missed_revert.is_some() || (no_quorum.is_some() && !self.is_far_away(best));
+        let (heard, reached) = (self.heard_by(best), self.reached_by(best));
         if self.is_far_away(best) {
             verdict.notes.push("no authority is a peer of this node, so their state is unknown".into());
         } else {
             verdict.problems = no_quorum.map_or_else(|| self.absences(best), |problem| vec![problem]);
+            let mut voters = heard.clone();
+            voters.retain(|account| self.facts(account).is_none_or(|node| node.may_vote));
+            verdict.lacks_voters = !best.authorities.is_quorum(power_of(best, &voters));
+            voters.retain(|account| self.facts(account).is_none() && best.authorities.power(account) > 0);
+            let unknown = |account| {
+                format!("{} is connected but could not be asked, so its state is unknown", self.name(account))
+            };
+            verdict.notes.extend(voters.iter().map(unknown));
         }
         let forks = self.forks(best);
         let goes_on = !is_halted && forks.is_empty();
@@ -43,7 +52,6 @@ impl Seen {
         }
         verdict.problems.extend(forks);
         if goes_on {
-            let (heard, reached) = (self.heard_by(best), self.reached_by(best));
             let is_together =
                 |node: &&Facts| heard.contains(&node.account) && reached.contains(&node.account);
             self.judge_progress(best, &Vec::from_iter(self.nodes.iter().filter(is_together)), &mut verdict);

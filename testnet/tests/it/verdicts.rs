@@ -2,6 +2,7 @@
 //! Sound networks must stay well.
 
 use crate::{
+    accidents::{kill, mining},
     home::{Home, TAONET, nodes, number, text, until},
     kept::{column, refused, run, status},
     time::go_back_alone,
@@ -257,6 +258,7 @@ fn an_authority_that_only_observes_is_named() {
     fs::remove_dir_all(net.file("n2/db")).expect("removed");
     net.run("net restart n2");
     net.node_sees(0, &["AuthorityAbsent", "Observing"]);
+    assert_eq!(status(&net.home)["moving"], false, "two of four vote");
     net.mend(&["NodeDown", "Observing"]);
     assert_eq!(net.balance(), 2);
 }
@@ -311,17 +313,43 @@ fn a_block_that_is_ahead_of_the_clock_is_named() {
         trust: None,
         chunk_bytes: 1 << 20,
     };
-    let fast = UNIX_EPOCH.elapsed().expect("a time").as_millis() as u64 + 3_600_000;
+    let fast = UNIX_EPOCH.elapsed().expect("a time").as_millis() as u64 + 35_000;
     let mut replica = Replica::open(settings, store, fast, &mut Vec::new()).expect("it opens");
     replica.step(fast, Incoming::Wake(Timer::Start { height: replica.head().height + 1 }), &mut Vec::new());
     drop(replica);
     net.run("net restart n0");
-    let problem = &net.has(&["BlockAhead"])["problems"][0];
-    assert!(text(problem, "sentence").ends_with(" minutes ahead of the clock of n0"), "{problem}");
-    net.node_sees(0, &["BlockAhead"]);
+    assert!(net.get(0, "/health").1.contains(" s ahead of the clock of n0"));
     assert!(
         net.get(0, "/metrics").1.contains(&format!("\ntaonet_last_block_timestamp_seconds {}", fast / 1_000))
     );
+    net.mend(&["BlockAhead"]);
+}
+
+#[test]
+fn a_killed_command_and_a_vacant_seat_get_remedies_that_work() {
+    let net = Net::up("--bare --blocks instant --nodes 4");
+    kill(mining(&net.home));
+    net.mend(&["StillHeld"]);
+    for line in ["dev checkpoint c", "net remove n3", "dev revert c"] {
+        net.run(line);
+    }
+    net.mend(&["VacantSeat"]);
+}
+
+#[test]
+fn a_node_that_has_banned_its_peer_is_cut_off() {
+    let net = Net::up("--bare --blocks instant --nodes 1");
+    net.run("net add");
+    net.run("net kill n1");
+    net.run("dev mine 12000");
+    // The other node has pruned the next blocks, and offers a snapshot of a chain that this one does not trust.
+    let distrust = format!("trust = \"1:{}\"\nname =", "ab".repeat(32));
+    fs::remove_dir_all(net.file("n1/db")).expect("removed");
+    net.edit("n1/node.toml", "name =", &distrust);
+    net.run("net restart n1");
+    net.node_sees(1, &["NoQuorum"]);
+    net.edit("n1/node.toml", &distrust, "name =");
+    net.mend(&["CutOff"]);
 }
 
 #[test]
@@ -354,12 +382,9 @@ fn a_slow_idle_or_mining_network_is_well_also_from_afar() {
         net.run(line);
         is_well();
     }
-    let (height, mut command) = (number(&net.run("query status"), "height"), Command::new(TAONET));
-    command.args(["dev", "mine", "100000000"]).env("TAONET_HOME", net.home.0.path());
-    let mut mining = command.stdout(Stdio::null()).stderr(Stdio::null()).spawn().expect("taonet runs");
-    until("blocks are mined", || number(&net.run("query status"), "height") > height);
+    let command = mining(&net.home);
     is_well();
-    mining.kill().and_then(|()| mining.wait()).expect("it ends");
+    kill(command);
 
     for line in ["page", "top", "save file"] {
         let talk = String::from_utf8_lossy(&net.afar(0, line).stderr)

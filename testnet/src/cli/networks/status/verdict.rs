@@ -9,7 +9,7 @@ use crate::cli::output::{CliError, Output, failure_if, wrap};
 use serde_json::{Value, json};
 use std::{process::ExitCode, time::Duration};
 use taonet_chain::AccountId;
-use taonet_node::health::{Kind, Problem, Seen, Verdict};
+use taonet_node::health::{Kind, Seen, Verdict};
 use tokio::time::{Instant, sleep};
 
 /// See rule 2. Nodes find each other again in less time.
@@ -63,7 +63,7 @@ pub(super) fn with_json(verdict: &Verdict, mut value: Value) -> Value {
     }
     let lines = verdict.problems.iter().flat_map(|problem| [&problem.sentence, &problem.remedy]);
     value["warnings"] = json!(Vec::from_iter(lines));
-    value["moving"] = json!(!verdict.problems.iter().any(Problem::stops_blocks));
+    value["moving"] = json!(verdict.is_moving());
     value
 }
 
