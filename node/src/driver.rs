@@ -314,6 +314,7 @@ impl Driver {
             Event::Disconnected(node) => self.step(Incoming::Disconnected(node), Origin::Driver).await,
             Event::Received { from, message, .. } if self.is_visitors_offer(&from, &message) => Ok(()),
             Event::Received { from, message, id } => {
+                self.observer.heard(from);
                 let origin = Origin::Network(message.lane(), id);
                 self.step(Incoming::Received { from, message }, origin).await
             }

@@ -27,7 +27,7 @@ use tokio::{
     time::{Instant, sleep, sleep_until, timeout},
 };
 
-/// A peer that takes longer to answer is silent.
+/// A peer that neither answers nor sends anything else in this time is silent. One that only does not answer is busy.
 const SILENT_TIME: Duration = Duration::from_secs(5);
 const MIN_PAUSE: Duration = Duration::from_millis(50);
 
@@ -108,7 +108,9 @@ impl Monitor {
     async fn ask_peers(&self) -> Seen {
         let Some(own) = self.own.facts() else { return Seen::default() };
         let peers = Vec::from_iter(own.connected.iter().copied().filter(|peer| !own.closed.contains(peer)));
+        self.own.observer.take_heard();
         let answers = join_all(peers.iter().map(|peer| timeout(SILENT_TIME, self.reports.ask(*peer)))).await;
+        let heard = self.own.observer.take_heard();
         let mut seen = Seen { nodes: vec![own], ..Seen::default() };
         for (peer, answer) in peers.into_iter().zip(answers) {
             match answer {
@@ -117,6 +119,7 @@ impl Monitor {
                     let facts = report.and_then(|bytes| borsh::from_slice::<Facts>(&bytes).ok());
                     seen.nodes.extend(facts.filter(|facts| facts.account == peer));
                 }
+                _ if heard.contains(&peer) => {}
                 _ => seen.silent.push(peer),
             }
         }

@@ -4,7 +4,8 @@
 use super::facts::{Facts, Waiting, patience_ms};
 use crate::connections::locked;
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, BTreeSet},
+    mem,
     sync::{Arc, Mutex},
     time::{Duration, Instant},
 };
@@ -33,6 +34,7 @@ struct Observed {
     behind: Option<Instant>,
     watched: Option<Watched>,
     refused: BTreeMap<AccountId, Instant>,
+    heard: BTreeSet<AccountId>,
 }
 
 /// The transaction of [`Facts::waiting`], and when it was first seen.
@@ -63,6 +65,18 @@ impl Observer {
         {
             observed.refused.insert(peer, Instant::now());
         }
+    }
+
+    /// Notes that a peer has sent a message.
+    pub(crate) fn heard(&self, peer: AccountId) {
+        if let Some(observed) = locked(&self.0).as_mut() {
+            observed.heard.insert(peer);
+        }
+    }
+
+    /// The peers that have sent a message since the last call.
+    pub(crate) fn take_heard(&self) -> BTreeSet<AccountId> {
+        locked(&self.0).as_mut().map(|observed| mem::take(&mut observed.heard)).unwrap_or_default()
     }
 
     /// The facts, without the name and the links; `None` until the replica is open.
@@ -97,8 +111,18 @@ impl Observed {
             patience_ms: patience_ms(&config.timing),
             ..Facts::default()
         };
-        let refused = BTreeMap::new();
-        Observed { facts, at: now, missing: 0, moved: now, due: None, behind: None, watched: None, refused }
+        let (refused, heard) = (BTreeMap::new(), BTreeSet::new());
+        Observed {
+            facts,
+            at: now,
+            missing: 0,
+            moved: now,
+            due: None,
+            behind: None,
+            watched: None,
+            refused,
+            heard,
+        }
     }
 
     fn renew<S: Store>(&mut self, replica: &Replica<S>, config: &Config, clock_ms: Time, now: Instant) {
