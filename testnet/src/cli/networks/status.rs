@@ -35,7 +35,7 @@ use std::{
 };
 use taonet_chain::params::revisions::Revision;
 use taonet_node::{cli::Global, proto, store::Syncs};
-use tokio::time::timeout;
+use tokio::{task::JoinSet, time::timeout};
 
 /// A node that does not answer in this time is shown as silent.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(2);
@@ -349,15 +349,17 @@ pub(crate) fn why_no_blocks(quorum: Option<Quorum>, productions: &Productions) -
 
 /// Asks every node for its status. The entry is `None` if the node does not answer.
 pub(crate) async fn statuses(record: &Record) -> Vec<Option<proto::Status>> {
-    let mut statuses = Vec::new();
-    for node in &record.nodes {
+    let ask = |(index, node): (usize, NodeRecord)| async move {
         let status = async { node.connect().await.ok()?.status().await.ok() };
-        statuses.push(match NodeState::of(node.process) {
-            NodeState::Paused => None,
-            _ => timeout(ANSWER_TIMEOUT, status).await.ok().flatten(),
-        });
-    }
-    statuses
+        match NodeState::of(node.process) {
+            NodeState::Paused => (index, None),
+            _ => (index, timeout(ANSWER_TIMEOUT, status).await.ok().flatten()),
+        }
+    };
+    let requests = JoinSet::from_iter(record.nodes.clone().into_iter().enumerate().map(ask));
+    let mut answers = requests.join_all().await;
+    answers.sort_by_key(|(index, _)| *index);
+    answers.into_iter().map(|(_, status)| status).collect()
 }
 
 fn megabytes(bytes: u64) -> String {
