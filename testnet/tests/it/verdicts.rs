@@ -128,7 +128,11 @@ impl Net {
     /// execute a transfer.
     #[track_caller]
     fn mend(&self, names: &[&str]) {
-        let verdict = self.has(names);
+        self.follow(&self.has(names));
+    }
+
+    #[track_caller]
+    fn follow(&self, verdict: &Value) {
         let programs = Path::new(TAONET).parent().expect("a folder").display().to_string();
         let path = format!("{programs}:{}", env::var("PATH").expect("a path"));
         let commands = Vec::from_iter(text(&verdict["problems"][0], "remedy").split('`').skip(1).step_by(2));
@@ -297,11 +301,9 @@ fn a_block_that_does_not_come_fails_also_if_the_cause_is_unknown() {
     net.mend(&["NoBlocks"]);
 }
 
-#[test]
-fn a_block_that_is_ahead_of_the_clock_is_named() {
-    let net = Net::up("--preset mainnet --nodes 1");
+/// Lets the replica of n0 decide one block while its clock is fast, and returns the time of that block.
+fn decide_ahead(net: &Net, ahead_ms: u64) -> u64 {
     net.run("net kill n0");
-    // Let the node's replica decide one block while its clock is fast.
     let config = Config::load(&net.file("n0")).expect("its files");
     let store =
         RocksStore::open(&config.database(), &config.genesis, config.history()).expect("its database");
@@ -313,16 +315,28 @@ fn a_block_that_is_ahead_of_the_clock_is_named() {
         trust: None,
         chunk_bytes: 1 << 20,
     };
-    let fast = UNIX_EPOCH.elapsed().expect("a time").as_millis() as u64 + 35_000;
+    let fast = UNIX_EPOCH.elapsed().expect("a time").as_millis() as u64 + ahead_ms;
     let mut replica = Replica::open(settings, store, fast, &mut Vec::new()).expect("it opens");
     replica.step(fast, Incoming::Wake(Timer::Start { height: replica.head().height + 1 }), &mut Vec::new());
     drop(replica);
     net.run("net restart n0");
-    assert!(net.get(0, "/health").1.contains(" s ahead of the clock of n0"));
-    assert!(
-        net.get(0, "/metrics").1.contains(&format!("\ntaonet_last_block_timestamp_seconds {}", fast / 1_000))
-    );
-    net.mend(&["BlockAhead"]);
+    fast
+}
+
+#[test]
+fn a_block_that_is_ahead_of_the_clock_is_named() {
+    let net = Net::up("--preset mainnet --nodes 1");
+    // The remedy is to wait. A slow computer may have waited long enough before it asks, and needs a greater lead.
+    let unwell = [25_000, 100_000, 400_000].into_iter().find_map(|ahead_ms| {
+        decide_ahead(&net, ahead_ms);
+        Some(status(&net.home)).filter(|verdict| verdict["problems"][0]["name"] == "BlockAhead")
+    });
+    net.follow(&unwell.expect("it is named"));
+    let seconds = decide_ahead(&net, 3_600_000) / 1_000;
+    let problem = &net.has(&["BlockAhead"])["problems"][0];
+    assert!(text(problem, "sentence").ends_with(" minutes ahead of the clock of n0"), "{problem}");
+    net.node_sees(0, &["BlockAhead"]);
+    assert!(net.get(0, "/metrics").1.contains(&format!("\ntaonet_last_block_timestamp_seconds {seconds}")));
 }
 
 #[test]
@@ -347,9 +361,13 @@ fn a_node_that_has_banned_its_peer_is_cut_off() {
     fs::remove_dir_all(net.file("n1/db")).expect("removed");
     net.edit("n1/node.toml", "name =", &distrust);
     net.run("net restart n1");
-    net.node_sees(1, &["NoQuorum"]);
+    let mut verdict = Value::Null;
+    until("n1 bans n0", || {
+        verdict = status(&net.home);
+        column(&verdict, "problems", "name") == json!(["CutOff"])
+    });
     net.edit("n1/node.toml", &distrust, "name =");
-    net.mend(&["CutOff"]);
+    net.follow(&verdict);
 }
 
 #[test]
