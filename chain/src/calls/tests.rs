@@ -228,7 +228,10 @@ fn errors_of_development_calls() {
         account: accounts::subnet_account(1),
         call: Inner::new(call).expect("an ordinary call"),
     };
+    let at = |uid| Call::DevRegisterAt { netuid: 1, uid, hotkey: account("//new") };
     let rows: Vec<Row> = vec![
+        ("the UID of the owner's hotkey", |_| {}, "//Two", at(0), CallError::NoNeuronIdAvailable),
+        ("a UID that nobody has", |_| {}, "//Two", at(200), CallError::NoNeuronIdAvailable),
         ("above the supply cap", |_| {}, NOBODY, fund(NOBODY, MAX_SUPPLY), CallError::SupplyExhausted),
         ("too little to open an account", |_| {}, NOBODY, fund(NOBODY, 499), CallError::BelowMinimum),
         (

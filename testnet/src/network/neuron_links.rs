@@ -5,7 +5,8 @@
 //! 2. A neuron's faults last until they are healed or the network stops. They outlast restarts.
 //! 3. The calls that are to fail are counted by one node: the one that the neuron uses most.
 //! 4. A fault is refused if the counts show that it cannot reach the neuron.
-//! 5. No block waits for a neuron that is cut off, or that a fault has refused something in the current epoch.
+//! 5. No block waits for a neuron that is cut off or has run into its limit, or that another fault has refused
+//!    something in the current epoch.
 
 pub(crate) mod ports;
 mod traffic;
@@ -192,9 +193,9 @@ pub(crate) fn is_cut_off(neuron: &NeuronRecord) -> bool {
 
 /// Rule 5. `since` is the height at which the current epoch began. Asks the nodes only if the neuron has a fault.
 pub(crate) async fn is_excused(record: &Record, neuron: &NeuronRecord, since: u64) -> bool {
-    if !OwnLink::of(neuron).is_some_and(|own| own.has_faults()) {
-        return false;
-    }
+    let Some(own) = OwnLink::of(neuron).filter(OwnLink::has_faults) else { return false };
+    // A neuron that obeys `Retry-After` may be silent for many epochs.
+    let since = if own.faults.limit.is_some() { 0 } else { since };
     is_cut_off(neuron)
         || Reports::ask(record).await.of(neuron).is_some_and(|seen| seen.refused_at >= Some(since))
 }

@@ -153,3 +153,30 @@ fn a_built_in_validator_gets_an_address_with_its_first_fault() {
     let connections = number(&network.traffic("val-a"), "connections");
     until("it connects again", || number(&network.traffic("val-a"), "connections") > connections);
 }
+
+#[test]
+fn no_epoch_waits_for_a_validator_that_a_fault_keeps_from_its_weights() {
+    // It tries once for each epoch, and then waits for blocks.
+    let once =
+        "while true; do taonet weights set -u 1 --uids 2 --weights 1; taonet wait epoch; sleep 0.2; done";
+    let network = Network::start(1, once, WEIGHTS);
+    for (flags, hit) in
+        [("--fail-next 100", "failed"), ("--limit 0", "limited"), ("--cut", "cut"), ("--mute", "muted")]
+    {
+        network.run(&format!("net link judge {flags}"));
+        network.until_hit(hit, 0);
+        network.run("dev warp --epochs 2 --with-neurons");
+        network.run("net heal judge");
+    }
+    network.until_new_weights(0);
+}
+
+#[test]
+fn a_program_keeps_its_address_for_the_sdk_when_that_node_is_removed() {
+    let network = Network::start(4, &format!("echo $BT_CHAIN_ENDPOINT; {WEIGHTS}"), WEIGHTS);
+    let log = network.0.taonet(&["logs", "judge", "--lines", "100000"]).stdout;
+    let log = String::from_utf8_lossy(&log);
+    let address = log.split_whitespace().find_map(|word| word.strip_prefix("ws://")).expect("its address");
+    network.run("net remove n0");
+    std::net::TcpStream::connect(address).expect("another node listens there");
+}
