@@ -26,5 +26,9 @@ if notes := os.environ.get("TAONET_FAILURE_FILE"):
 
     taonet_failures.install(notes)
     taonet_sleeps.install(os.environ.get("TAONET_MAX_SLEEP_MS"), os.environ.get("TAONET_MAX_SLEEP_FILE"))
+if ports := os.environ.get("TAONET_SDK_PORTS"):
+    import taonet_address
+
+    taonet_address.install(ports)
 taonet_shim.install(os.environ.get("TAONET_SDK_URL"))
 run_hidden()

@@ -11,11 +11,12 @@ use std::{
 use taonet_node::files;
 
 /// The files of the shim. Python runs the last one, and each imports those before it.
-const FILES: [(&str, &str); 5] = [
+const FILES: [(&str, &str); 6] = [
     ("taonet_stacks.py", include_str!("../../../shim/taonet_stacks.py")),
     ("taonet_shim.py", include_str!("../../../shim/taonet_shim.py")),
     ("taonet_failures.py", include_str!("../../../shim/taonet_failures.py")),
     ("taonet_sleeps.py", include_str!("../../../shim/taonet_sleeps.py")),
+    ("taonet_address.py", include_str!("../../../shim/taonet_address.py")),
     ("sitecustomize.py", include_str!("../../../shim/sitecustomize.py")),
 ];
 
