@@ -8,6 +8,7 @@ from ._api import AnyNetwork
 from ._audit import Attack, Audit, AuditRow, Ballot, Turn
 from ._calls import Call, Calls
 from ._chain import Chain, Metagraph, Neuron
+from ._faults import Hits, Traffic
 from ._governance import Governance, Guard, Proposal
 from ._network import Network
 from ._program import TaonetError
@@ -29,6 +30,7 @@ __all__ = [
     "Event",
     "Governance",
     "Guard",
+    "Hits",
     "Metagraph",
     "Miner",
     "Network",
@@ -42,5 +44,6 @@ __all__ = [
     "Subnet",
     "Taonet",
     "TaonetError",
+    "Traffic",
     "Turn",
 ]

@@ -84,7 +84,7 @@ class NeuronFaults(ABC):
         fail_next: int | None = None,
         upgrade: bool = False,
     ) -> None:
-        """Adds faults to a neuron's link to the nodes, as `taonet net link` does. `loss` is a fraction, such as 0.01."""
+        """Adds faults to a neuron's link to the nodes, as `taonet net link` does. `loss` is a fraction."""
         __tracebackhide__ = True
         switches = {"cut": cut, "mute": mute, "stall": stall, "upgrade": upgrade}
         values: dict[str, object] = {"latency": time(latency), "jitter": time(jitter), "per": time(per)}

@@ -17,6 +17,7 @@ from ._calls import Calls
 from ._chain import Metagraph, Neuron
 from ._commands import Commands
 from ._description import Function, invalid
+from ._faults import NeuronFaults
 from ._governance import GovernanceQueries
 from ._pipe import Pipe
 from ._program import TaonetError, Wait
@@ -49,7 +50,7 @@ class Saved:
     timeout: Duration | None
 
 
-class Network(GovernanceQueries, AnyNetwork):
+class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
     """A network of real processes. Every method raises `TaonetError` if its command fails."""
 
     def __init__(self, record: Any, env: Mapping[str, str], folder: str | os.PathLike[str] = ".") -> None:
@@ -223,6 +224,19 @@ class Network(GovernanceQueries, AnyNetwork):
         hotkey = self._add(name, netuid, options + ["--policy", policy] * (policy != "honest"), timeout)
         return self.metagraph(netuid)[hotkey]
 
+    def replace(
+        self, name: str, newcomer: str, *, command: str = "", sdk: bool = False, timeout: Duration | None = None
+    ) -> Neuron:
+        """Gives the UID of a neuron to a new miner, which runs no program unless it has a `command`."""
+        __tracebackhide__ = True
+        netuid = self._neurons[self._known(name)]["netuid"]
+        options = ["--miner", "--replace", name, *self._program(newcomer, command, None, sdk)]
+        hotkey = self._add(newcomer, netuid, options, timeout)
+        if command:
+            # This block has the miner's axon.
+            self.blocks(1, wait=False, timeout=timeout)
+        return self.metagraph(netuid)[hotkey]
+
     def add_node(self, name: str | None = None, *, authority: bool = False, timeout: Duration | None = None) -> str:
         """Starts another node, waits until it has caught up, and returns its name. An authority votes on blocks."""
         __tracebackhide__ = True
@@ -383,6 +397,8 @@ class Network(GovernanceQueries, AnyNetwork):
         if alive := [name for name in stale if now[name] in ("running", "paused")]:
             self.run("kill", *alive)
         self.revert(SHARED)
+        if faulty := [row["name"] for row in self.run("net", "show")["neurons"] if row["faults"]]:
+            self.heal(*faulty)
         self._neurons, self._may_crash, self._killed = dict(saved.neurons), set(saved.may_crash), set()
         bring_back(name for name in lost if name not in self._nodes and name not in stale)
         # As at the start, a validator's first round finds the miners.
