@@ -175,6 +175,7 @@ def test_only_the_next_call_fails(net, url):
     after = net.traffic("judge")
     assert (after.hits.failed - before.hits.failed, after.calls - before.calls, after.faults) == (1, 2, [])
     assert net.balance(ZED.ss58_address) == balance + 1
+    assert [call.result for call in net.calls(BOB.ss58_address)][-2:] == ["refused", "executed"]
 
 
 def test_a_new_runtime_version_is_announced_and_the_sdk_follows(net, url):

@@ -68,7 +68,8 @@ pub(crate) async fn before_block(
             missing = None;
         }
         let (is_validator, mut ask_at) = (neuron.role == VALIDATOR, Instant::now());
-        while (missing.is_some() || is_validator && Some(started.elapsed()) < slot)
+        let has_slot = is_validator && !neuron_links::is_cut_off(neuron);
+        while (missing.is_some() || has_slot && Some(started.elapsed()) < slot)
             && !is_excused(&record.neurons[index])
         {
             let is_finished = neuron.is_finished();
