@@ -51,7 +51,8 @@ def test_the_owner_chooses_null_and_the_leader_decides(client, network, netuid):
 
     client.execute(bt.SetWeights(netuid=netuid, weights={1: 0.25, 2: 0.75}), ALICE).raise_for_failure()
     other = SUBTENSOR.set_weights(netuid=netuid, dests=[2], weights=[1], version_key=0)
-    with pytest.raises(Exception, match="(?i)permit"):
+    # The pool refuses a hotkey without the permit, with the custom error 255.
+    with pytest.raises(Exception, match="bad request"):
         client.submit_call(other, BOB, signer="hotkey").raise_for_failure()
     network.taonet(f"dev warp --epochs 1 -u {netuid}")
     neurons = client.subnets.metagraph(netuid).neurons
