@@ -93,7 +93,8 @@ impl Seen {
         let mut apart = Vec::from_iter(self.nodes.iter().map(|other| other.account).chain(unasked));
         apart.retain(|account| {
             let is_reverted = |other: &Facts| other.genesis == node.genesis && other.branch != node.branch;
-            !(heard.contains(account) && reached.contains(account))
+            let is_joined = heard.contains(account) && reached.contains(account);
+            !is_joined
                 && !self.facts(account).is_some_and(is_reverted)
                 && self.recorded.vacant.iter().all(|(vacant, _)| vacant != account)
         });

@@ -85,7 +85,7 @@ impl Awaited {
                     });
                     match forbidden::why(&client, neuron).await? {
                         Some(why) => {
-                            others.push((neuron.clone(), format!("{last}; {}", forbidden::sentence(&why))))
+                            others.push((neuron.clone(), format!("{last}; {}", forbidden::sentence(&why))));
                         }
                         None if set_in < Some(last_epoch) => self.add("weights", neuron, last),
                         None => others.push((neuron.clone(), last)),

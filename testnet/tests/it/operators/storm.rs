@@ -135,7 +135,7 @@ impl Storm {
             hangs |= time > SILENCE && (command.fate == Fate::Awaited || !has_spoken);
             match command.fate {
                 _ if hangs || signalled && time > 3 * PATIENCE && has_spoken => {
-                    command.child.kill().expect("it runs")
+                    command.child.kill().expect("it runs");
                 }
                 Fate::Killed(_) if gives_up => command.child.kill().expect("it runs"),
                 _ if gives_up && !signalled => interrupt(&command.child),
@@ -278,9 +278,9 @@ impl Storm {
             let count = self.pick(&[0, 1, 1, 1, 1, 1, 1, 1, 1, 2, 2, 3]);
             let lines = Vec::from_iter((0..count).map(|place| self.command(place)));
             if lines.is_empty() {
-                self.lose_a_database()?
+                self.lose_a_database()?;
             } else {
-                drop(self.together(&lines)?)
+                drop(self.together(&lines)?);
             }
             // The operator does not leave the network down for the rest of the storm.
             if lines.iter().any(|(line, _)| line.ends_with("down --keep")) {

@@ -16,7 +16,7 @@ use crate::{
         outlook::will_stop,
         process::Process,
         programs::serving,
-        record::Record,
+        record::{NodeRecord, Record},
     },
     screen::Screen,
 };
@@ -71,7 +71,7 @@ impl Action {
         }
         let (mut done, mut failed, mut starting) = (Vec::new(), None, Vec::new());
         let is_lost = |index: &usize| {
-            self == Action::Restart && record.nodes.get(*index).is_some_and(|node| node.has_lost_database())
+            self == Action::Restart && record.nodes.get(*index).is_some_and(NodeRecord::has_lost_database)
         };
         let lost = Vec::from_iter(chosen.iter().copied().filter(is_lost));
         for index in chosen {

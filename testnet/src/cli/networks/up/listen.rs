@@ -70,7 +70,7 @@ pub(super) fn introduce(record: &Record, screen: &mut Screen) {
     let (port, genesis) = (first.port(), record.genesis.get(..8).unwrap_or_default());
     screen.line(format!(" Shared   on the ports {lowest} to {} of {host}; genesis {genesis}", highest + 1));
     screen.line(format!("          RPC   http://{host}:{port}"));
-    if let Some((_, port)) = substrate(record).as_deref().and_then(|url| url.rsplit_once(':')) {
+    if let Some((_, port)) = substrate(record).and_then(|url| url.rsplit_once(':')) {
         screen.line(format!("          SDK   ws://{host}:{port}"));
     }
     screen.line(format!("          Join  taonet start --join {host}:{port}"));
