@@ -70,16 +70,6 @@ pub(crate) struct Wanted {
     pub(crate) last: usize,
 }
 
-/// The newest `last` calls of these accounts from the block `since` on.
-pub(crate) async fn of_network(
-    record: &Record,
-    accounts: &[AccountId],
-    since: u64,
-    last: usize,
-) -> Result<Calls, ApiError> {
-    Wanted { accounts: accounts.into(), since, until: None, last }.in_network(record).await
-}
-
 /// Lets the node in the folder `dir` log its refusals with the names of the network around that folder.
 pub(crate) fn name_signers(dir: &Path) {
     let network = dir.with_file_name("");

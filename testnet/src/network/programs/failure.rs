@@ -127,13 +127,6 @@ fn latest_run(log: &[String]) -> &[String] {
     &log[earlier.map_or(0, |end| end + 1)..]
 }
 
-/// The last traceback of a program's latest run; empty if there is none.
-#[allow(dead_code)]
-pub(crate) fn last_traceback(neuron: &NeuronRecord) -> Vec<String> {
-    let of_log = || Some(traceback::last(latest_run(&tail(&neuron.log, SEARCHED_LINES)))?.0.to_vec());
-    trouble::of(neuron).map(|one| one.traceback).or_else(of_log).unwrap_or_default()
-}
-
 /// Keeps the logs of a network that is about to be removed, and says in `error` where they are.
 pub(crate) fn with_kept_logs(record: &Record, mut error: ApiError) -> ApiError {
     if error.name != wallet::OPENED_WALLET && !error.sentence.contains(KEPT_IN) {
