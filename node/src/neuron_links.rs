@@ -6,7 +6,7 @@
 //! 1. `taonet` chooses the ports, and writes them with the faults into the node's folder. The node reads that file when
 //!    it starts. While it runs, clients change them through the API (`links.proto`).
 //! 2. The counts and the number of calls that are still to fail last until the node ends.
-//! 3. The faults of the bytes are those of a link between nodes ([`shaped`]). The others are refusals.
+//! 3. The faults of the bytes are those of a link between nodes (`shaped`). The others are refusals.
 
 mod counts;
 pub(crate) mod shaped;

@@ -5,7 +5,7 @@
 //! 2. If a parent process redirects the log to a file, it passes the path of that file in [`LOG_FILE_VARIABLE`]. When
 //!    the file gets too long, the child process moves the contents to `<file>.old`, replacing any earlier file of that
 //!    name.
-//! 3. Metrics are served at `/metrics` in Prometheus' text format, or as OpenMetrics if the client accepts that. They
+//! 3. Metrics are served at `/metrics` as OpenMetrics, or in Prometheus' text format if the client asks for it. They
 //!    include the metrics of the peer-to-peer network.
 
 #[doc(hidden)]

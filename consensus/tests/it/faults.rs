@@ -200,7 +200,7 @@ fn a_seed_has_one_digest() {
         assert_eq!(first, second, "seed {seed}");
         first.digest
     });
-    assert_eq!(digests, [0xe6d0_da7a_ac86_a236, 0x2c1b_b128_5375_9aad], "the digests are now {digests:#x?}");
+    assert_eq!(digests, [0xd951_1fb2_6d00_f901, 0x4111_8ddc_5d3e_e421], "the digests are now {digests:#x?}");
 }
 
 /// A valid genesis state, and a broken copy from which one funded account was deleted.

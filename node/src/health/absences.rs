@@ -24,7 +24,19 @@ pub fn describe_quorum((reached, power): (usize, u128), (all, all_power): (usize
 impl Seen {
     /// The problem if `node` hears no quorum. Its remedy mends all causes.
     pub fn no_quorum(&self, node: &Facts) -> Option<Problem> {
+        self.too_few(node, self.heard_by(node))
+    }
+
+    /// Like [`Seen::no_quorum`], without the authorities that have lost their logs and wait for an absent one.
+    pub fn no_voting_quorum(&self, node: &Facts) -> Option<Problem> {
         let mut heard = self.heard_by(node);
+        if node.authorities.iter().any(|seat| !heard.contains(&seat.id)) {
+            heard.retain(|account| self.facts(account).is_none_or(|one| one.may_vote));
+        }
+        self.too_few(node, heard)
+    }
+
+    fn too_few(&self, node: &Facts, mut heard: Vec<AccountId>) -> Option<Problem> {
         heard.retain(|account| node.authorities.power(account) > 0);
         let (power, all) = (power_of(node, &heard), &node.authorities);
         if all.is_quorum(power) {

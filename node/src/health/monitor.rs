@@ -167,7 +167,7 @@ impl Monitor {
         let _ = timeout(SCRAPE_TIME, self.verdict()).await;
         self.metrics.set_last_block(self.own.observer.facts().map_or(0, |facts| facts.block_ms));
         let accepted = headers.get(ACCEPT).and_then(|value| value.to_str().ok()).unwrap_or_default();
-        match accepted.contains("application/openmetrics-text") {
+        match accepted.contains("application/openmetrics-text") || !accepted.contains("text/plain") {
             true => (OPEN_METRICS, self.metrics.page()),
             false => (PLAIN_METRICS, self.metrics.plain_page()),
         }

@@ -165,7 +165,7 @@ fn hidden_outdated_and_expired_weights_say_why_they_do_not_count() {
     net.epoch();
     net.says(
         "explain neuron last",
-        &["is still hidden, and //last registered", "was dropped: it did not contain valid"],
+        &["is still hidden, and //last registered", "(IncorrectWeightVersionKey)"],
     );
 }
 

@@ -488,7 +488,10 @@ fn computers_that_share_only_the_file_make_one_network() {
     let mut members = vec![start(("n0", &homes[0]))];
     members[0].says("waits for the other nodes");
     let alone = TcpStream::connect((first.as_str(), 30_333)).and_then(read_to_string);
-    assert_eq!(alone.expect("text"), "no blocks\n", "a lone node should keep waiting for the other nodes");
+    assert!(
+        alone.expect("text").starts_with("no blocks\n"),
+        "a lone node should keep waiting for the other nodes"
+    );
     members.extend([("n1", &homes[1]), ("m", &homes[2])].map(start));
     for (line, says) in [("wait axon m", "m serves at"), ("subnets show 1", " m ")] {
         let mut command = Command::new(TAONET);

@@ -159,6 +159,17 @@ fn the_only_copy_of_the_chain_is_not_removed() {
     assert_eq!(run(&home, "wallet balance //Zed")["balance"], 1_000_000_000_u64);
 }
 
+#[test]
+fn an_authority_that_waits_for_a_stopped_one_is_no_part_of_a_quorum() {
+    let home = network("--blocks instant");
+    run(&home, "kill n2 n3");
+    fs::remove_dir_all(home.0.path().join("a/n2/db")).expect("deleted");
+    run(&home, "restart n2");
+    ends(spawn(&home, FUND), 1, &["no quorum", "`taonet net restart n3`"]);
+    run(&home, "net restart n3");
+    is_one_chain(&home);
+}
+
 /// Runs a command that must succeed, and returns what it has said on stderr.
 fn talk(home: &Home, line: &str) -> String {
     let output = home.taonet(&line.split(' ').collect::<Vec<_>>());

@@ -221,7 +221,8 @@ impl Backend for ClusterBackend {
     }
 
     fn advance(&mut self) -> Result<(), HarnessError> {
-        let next = self.first().1 + 1;
+        // A node may have crashed with a block that the others do not have yet.
+        let next = self.nodes().iter().map(|(_, height)| height + 1).max().unwrap_or(1);
         let names = self.names.clone();
         let has_next = |cluster: &Cluster| {
             names.iter().any(|name| cluster.finalized(name).is_ok_and(|height| height >= next))

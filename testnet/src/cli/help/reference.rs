@@ -32,7 +32,7 @@ const VARIABLES: &str = "\
 | `TAONET_SDK_URL` | set for a program of the official SDK: the network for which it makes [timelocks](timelocks.md) |
 | `TAONET_SDK_PORTS` | set for a neuron's program: the common port for the SDK, and [its own](faults.md#did-it-hit) |
 | `TAONET_NEURON_TIMEOUT` | how long a command [waits for a program](own-programs.md), such as `5min` |
-| `TAONET_MAX_SLEEP` | the [longest sleep](own-programs.md#long-sleeps) of the Python programs of a new network, such as `1s` |
+| `TAONET_MAX_SLEEP` | the [longest sleep](own-programs.md#long-sleeps) of Python programs, such as `1s` |
 | `TAONET_MAY_CRASH` | the neurons whose end is no failure, with commas between them |
 | `TAONET_MODEL_FIELDS` | a JSON object with [fields for each request](market.md) of a miner that asks a model |
 | `OPENAI_BASE_URL`, `OPENAI_API_KEY` | the server and the key of a miner that asks a model |

@@ -19,6 +19,9 @@ use tokio::time::{sleep, timeout};
 /// How often a command looks whether a node has been paused.
 const PAUSE_INTERVAL: Duration = Duration::from_secs(2);
 
+/// A wait for blocks that lasts longer than this gets a line. Five slots of the public network fit into it.
+const SILENT_WAIT: Duration = Duration::from_secs(60);
+
 /// How often a pending transaction is checked.
 const PENDING_INTERVAL: Duration = Duration::from_millis(500);
 
@@ -28,7 +31,15 @@ pub(crate) async fn needing_blocks<T>(
     client: &Client,
     work: impl Future<Output = Result<T, ApiError>>,
 ) -> Result<T, ApiError> {
-    unless(global, |health| health.why_no_block(client.address()), work).await
+    let mut work = pin!(unless(global, |health| health.why_no_block(client.address()), work));
+    if let Ok(done) = timeout(SILENT_WAIT, &mut work).await {
+        return done;
+    }
+    if keys::of_neuron().is_none() {
+        Output::from(global)
+            .warn("still waiting for a block; `taonet status` says whether the network is well");
+    }
+    work.await
 }
 
 /// Like [`needing_blocks`], for a command whose purpose is to wait. It outlasts a partition.

@@ -155,7 +155,8 @@ impl Health {
         if !seen.heard_by(node).iter().all(is_level) {
             return None;
         }
-        seen.no_quorum(node).map(|problem| self.missed_revert.clone().unwrap_or_else(|| problem.into()))
+        seen.no_voting_quorum(node)
+            .map(|problem| self.missed_revert.clone().unwrap_or_else(|| problem.into()))
     }
 
     fn index_of(&self, address: &str) -> Option<usize> {
