@@ -238,7 +238,12 @@ impl TimeControl {
         // This mode replaces the one that another command would restore.
         Held::remove(self.dir())?;
         let _holding = self.will_release(production)?;
-        self.produce(production, 0).await?;
+        let all = self.produce(production, 0).await?;
+        let started = all.iter().map(|control| control.started).max().unwrap_or(0);
+        if production == Production::Manual && all.iter().all(|control| control.height < started) {
+            // A height that only some nodes have started could neither be decided nor be mined.
+            self.produce(production, started).await?;
+        }
         Held::remove(self.dir())
     }
 

@@ -1,7 +1,8 @@
 //! Commands that change a network take turns.
 //!
 //! Rules:
-//! 1. A turn is a lock on the network's folder. The operating system releases it when its command ends or is killed.
+//! 1. A turn is a lock on a file. The operating system releases it when its command ends or is killed. The folder's
+//!    own lock is for nodes that migrate their databases, which they may do during a turn.
 //! 2. A command that has to wait says for whom. It waits without a limit, because mining can take hours.
 //! 3. No command keeps its turn while it waits for a user's program, which may need a turn itself.
 //! 4. `kill`, `pause` and `resume` stand for accidents, which wait for nobody. `save` and all queries change nothing.
@@ -16,7 +17,7 @@ use std::{
 };
 use taonet_node::{ApiError, files};
 
-/// The file that says whose turn it is.
+/// The file that is locked. It says whose turn it is.
 const HOLDER: &str = ".turn";
 
 /// Most turns are shorter than this, and a wait for them is not worth a line.
@@ -31,14 +32,17 @@ pub(crate) struct Turn(File);
 impl Turn {
     /// Waits for the turn on the network in `dir`. `work` completes the sentence "another command is …".
     pub(crate) async fn take(dir: &Path, work: &str) -> Result<Turn, ApiError> {
-        let (folder, begun, mut said) = (File::open(dir).map_err(unwritable)?, Instant::now(), String::new());
+        let path = dir.join(HOLDER);
+        // It is open only for reading, because a process that writes into the folder counts as a part of the network.
+        let file = File::open(&path).or_else(|_| files::append(&path).and_then(|_| File::open(&path)));
+        let (file, begun, mut said) = (file.map_err(unwritable)?, Instant::now(), String::new());
         loop {
-            match folder.try_lock() {
+            match file.try_lock() {
                 Ok(()) => break,
                 Err(TryLockError::Error(error)) => return Err(unwritable(error)),
                 Err(TryLockError::WouldBlock) if begun.elapsed() < SILENT_WAIT => {}
                 Err(TryLockError::WouldBlock) => {
-                    let holder = files::read_own(&dir.join(HOLDER)).unwrap_or_default();
+                    let holder = files::read_own(&path).unwrap_or_default();
                     if holder != said && !holder.is_empty() {
                         Screen::new(false).line(format!("waiting for its turn: another command is {holder}"));
                         said = holder;
@@ -47,19 +51,20 @@ impl Turn {
             }
             tokio::time::sleep(POLL_INTERVAL).await;
         }
-        // The file only informs others. On a full disk, commands that free some space must still get their turn.
-        let _ = fs::write(dir.join(HOLDER), format!("{work} (process {})", process::id()));
-        Ok(Turn(folder))
+        // The text only informs others. On a full disk, commands that free some space must still get their turn.
+        let _ = fs::write(&path, format!("{work} (process {})", process::id()));
+        Ok(Turn(file))
     }
 
     /// Whether a command is changing the network in `dir`.
     pub(crate) fn is_taken(dir: &Path) -> bool {
-        File::open(dir).is_ok_and(|folder| matches!(folder.try_lock_shared(), Err(TryLockError::WouldBlock)))
+        File::open(dir.join(HOLDER))
+            .is_ok_and(|file| matches!(file.try_lock_shared(), Err(TryLockError::WouldBlock)))
     }
 }
 
 impl Drop for Turn {
-    /// While another thread starts a program, the new process has a copy of the open folder, which would keep the lock.
+    /// While another thread starts a program, the new process has a copy of the open file, which would keep the lock.
     fn drop(&mut self) {
         let _ = self.0.unlock();
     }
