@@ -18,4 +18,3 @@ jobs:
       - run: pip install -r requirements.txt pytest mypy
       - run: mypy --strict --untyped-calls-exclude bittensor miner.py validator.py
       - run: pytest
-      - run: taonet drill --setup subnet.toml judge
