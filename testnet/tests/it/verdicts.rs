@@ -293,11 +293,12 @@ fn a_transaction_at_a_follower_that_nobody_hears_is_executed_after_the_remedy() 
 fn a_block_that_does_not_come_fails_also_if_the_cause_is_unknown() {
     let net = Net::up("--bare --blocks manual --nodes 2");
     net.produce(0, Production::Manual, number(&net.run("query status"), "height") + 1);
+    // The block is not due before its slot.
+    net.node_sees(1, &["NoBlocks"]);
     let verdict = net.has(&["NoBlocks"]);
     assert!(
         verdict["moving"] == false && text(&verdict["problems"][0], "sentence").contains("cause is unknown")
     );
-    net.node_sees(1, &["NoBlocks"]);
     net.mend(&["NoBlocks"]);
 }
 
