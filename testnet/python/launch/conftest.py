@@ -1,11 +1,15 @@
 """Tests of the subnet that `taonet init --python --sdk` writes. `make test-launch` runs them."""
 
 import os
+import re
 import signal
 import subprocess
 import time
+from pathlib import Path
 
 import pytest
+
+ROOT = Path(__file__).parents[3]
 
 
 def pytest_runtest_logstart():
@@ -22,10 +26,16 @@ def subnet(tmp_path_factory):
         for name in [name for name in os.environ if name.startswith(("BT_", "TAONET_"))]:
             patch.delenv(name)
         patch.setenv("HOME", str(home))
+        # Many programs start at once, and other suites run beside this one.
+        patch.setenv("TAONET_NEURON_TIMEOUT", "5min")
         subprocess.run(["taonet", "init", "--python", "--sdk", "series"], cwd=home, check=True)
         patch.chdir(home / "series")
         patch.syspath_prepend(home / "series")
         yield home / "series"
+
+
+def code(page, language):
+    return re.findall(rf"```{language}\n(.*?)```", (ROOT / page).read_text(encoding="utf-8"), re.DOTALL)
 
 
 def until(condition):

@@ -10,13 +10,7 @@ from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 
 import bittensor as bt
-from conftest import until
-
-ROOT = Path(__file__).parents[3]
-
-
-def code(page, language):
-    return re.findall(rf"```{language}\n(.*?)```", (ROOT / page).read_text(encoding="utf-8"), re.DOTALL)
+from conftest import code, until
 
 
 def test_the_workflow_passes_and_has_the_tests_that_the_pages_show(subnet):
@@ -24,8 +18,9 @@ def test_the_workflow_passes_and_has_the_tests_that_the_pages_show(subnet):
     for shown in code("README.md", "python") + code("docs/book/tutorial-python.md", "python"):
         assert all(part.strip() in tests for part in shown.split("\n\n")), shown
     steps = re.findall(r"- run: (?!pip )(.*)", (subnet / ".github/workflows/ci.yml").read_text())
-    assert [step.split()[0] for step in steps] == ["mypy", "pytest"]
-    for step in steps:
+    assert [step.split()[0] for step in steps] == ["mypy", "pytest", "taonet"]
+    # `test_drill.py` runs the last one.
+    for step in steps[:-1]:
         subprocess.run(step, shell=True, check=True)
     assert (subnet / "audit.html").exists()
 

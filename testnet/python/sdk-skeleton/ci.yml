@@ -18,3 +18,4 @@ jobs:
       - run: pip install -r requirements.txt pytest mypy
       - run: mypy --strict --untyped-calls-exclude bittensor miner.py validator.py
       - run: pytest
+      - run: taonet drill --setup subnet.toml judge

@@ -15,8 +15,6 @@ from taonet import Chain, Miner, TaonetError
 
 MAX_BODY = 32 * 1024
 TIMEOUT_SECONDS = 2
-# The errors of a validator that has just lost its permit or its UID.
-LOST = {"NeuronNoValidatorPermit", "NotEnoughStakeToSetWeights", "HotKeyNotRegisteredInSubNet"}
 
 
 def challenge():
@@ -97,5 +95,5 @@ if __name__ == "__main__":
             if scores:
                 chain.set_weights(scores)
         except TaonetError as error:
-            if error.name not in LOST:
-                raise
+            # The next block brings another attempt.
+            print(f"block {metagraph.height}: no weights: {error.name}: {error.sentence}")

@@ -8,6 +8,7 @@ from ._api import AnyNetwork
 from ._audit import Attack, Audit, AuditRow, Ballot, Turn
 from ._calls import Call, Calls
 from ._chain import Chain, Metagraph, Neuron
+from ._drill import Drill, DrillRow
 from ._faults import Hits, Traffic
 from ._governance import Governance, Guard, Proposal
 from ._network import Network
@@ -26,6 +27,8 @@ __all__ = [
     "Calls",
     "Chain",
     "Commitment",
+    "Drill",
+    "DrillRow",
     "EpochRow",
     "Event",
     "Governance",

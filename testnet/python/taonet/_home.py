@@ -14,6 +14,7 @@ import fcntl
 import os
 import shutil
 import subprocess
+import sys
 import tempfile
 import warnings
 from collections.abc import Iterator, Mapping
@@ -35,6 +36,9 @@ exec 3<&0
 ) &
 """
 
+# The variables of taonet that a network gets from the user's shell.
+PASSED_ON = ("TAONET_LOG", "TAONET_MAX_SLEEP", "TAONET_NEURON_TIMEOUT")
+
 # The descriptors of the pipes and the locks. A forked process must not keep them open.
 HELD: set[int] = set()
 
@@ -46,6 +50,18 @@ def release(*descriptors: int) -> None:
 
 
 os.register_at_fork(after_in_child=lambda: release(*HELD))
+
+
+def inherited(added: Mapping[str, str] | None) -> dict[str, str]:
+    """The variables for a network of this process."""
+    # Variables of the user's shell could name another network.
+    own = {key: value for key, value in os.environ.items() if key in PASSED_ON or not key.startswith("TAONET_")}
+    # The network's own home is temporary.
+    home = Path(os.environ.get("TAONET_HOME") or os.path.expanduser("~/.taonet"))
+    own["TAONET_KEPT_LOGS"] = str(home.absolute() / "logs")
+    # `python3` in a command is the Python of this test, also if its environment is not activated.
+    own["PATH"] = os.pathsep.join([os.path.dirname(sys.executable), *os.get_exec_path()])
+    return own | dict(added or {})
 
 
 @contextmanager

@@ -15,7 +15,8 @@ from ._audit import Auditor
 from ._awaited import NetworkWait
 from ._commands import Commands
 from ._description import Function, Market, Source, describe, drop_functions, invalid, locate, with_market
-from ._home import temporary_home
+from ._drill import Driller
+from ._home import inherited, temporary_home
 from ._network import SHARED, Network, for_waiting
 from ._pipe import Pipe
 from ._program import call
@@ -28,11 +29,8 @@ OF_GENESIS = re.compile(
     r"(network|account)\b|subnet\.[^.]+\.(params|tempo|tao|alpha|owner|started|shares_per_unit|.+\.(stake|root)$)"
 )
 
-# The variables of taonet that a network gets from the user's shell.
-PASSED_ON = ("TAONET_LOG", "TAONET_MAX_SLEEP", "TAONET_NEURON_TIMEOUT")
 
-
-class Taonet(Auditor):
+class Taonet(Auditor, Driller):
     """Starts networks, each with its own folder and ports. They end with the `with` block, or with the test.
 
     They also end, within seconds, if this process is killed.
@@ -91,14 +89,7 @@ class Taonet(Auditor):
             check_saved(params, with_runtime(overrides, runtime))
         if file is None and (params or overrides):
             raise invalid("the built-in network has no description to change", "Pass a file or a dict.")
-        # Variables of the user's shell could name another network.
-        own = {key: value for key, value in os.environ.items() if key in PASSED_ON or not key.startswith("TAONET_")}
-        # The network's own home is temporary.
-        home = Path(os.environ.get("TAONET_HOME") or os.path.expanduser("~/.taonet"))
-        own["TAONET_KEPT_LOGS"] = str(home.absolute() / "logs")
-        # `python3` in a command is the Python of this test, also if its environment is not activated.
-        own["PATH"] = os.pathsep.join([os.path.dirname(sys.executable), *os.get_exec_path()])
-        own = self._cleanup.enter_context(temporary_home(own | dict(env or {})))
+        own = self._cleanup.enter_context(temporary_home(inherited(env)))
         pipe = self._cleanup.enter_context(closing(Pipe(own)))
         if max_sleep is not None:
             own["TAONET_MAX_SLEEP"] = f"{(seconds(pipe, max_sleep) or 0) * 1000:.0f}ms"

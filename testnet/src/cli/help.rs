@@ -35,7 +35,7 @@ const GROUPS: [(&str, &str); 8] = [
     ("Run", "up down ls status logs save dev wait fork"),
     ("Change", "net kill pause resume restart"),
     ("Look", "page top explain history calls accounts query playground"),
-    ("Test", "init scenario compare run shim lab sim load conformance"),
+    ("Test", "init drill scenario compare run shim lab sim load conformance"),
     ("Serve", "miner validator ask gateway"),
     ("Transact", "wallet stake subnets weights axon hparams root tx"),
     ("Advanced", "lock collateral channel proxy guard governance safe-mode"),

@@ -18,7 +18,7 @@ use crate::network::{process::open_files, wrap};
 use chain::{ask, commands, explain, queries, transactions, wait, wallet};
 use clap::{ArgMatches, Args, CommandFactory, FromArgMatches, Parser, Subcommand, error::ErrorKind};
 use input::{globals, names::Names, old_forms};
-use networks::{dev, load, localnet, logs, machines, net, page, run, save, shim, status, up};
+use networks::{dev, drill, load, localnet, logs, machines, net, page, run, save, shim, status, up};
 use offline::{compare, conformance, fork, init, lab, playground, scenario, sim};
 use output::{Outcome, Output, stdout};
 use std::{ffi::OsString, path::PathBuf, process::ExitCode, sync::atomic::Ordering};
@@ -84,6 +84,8 @@ enum Command {
     Explain(explain::Explain),
     /// Create your own subnet in Python or Rust, with a miner, a validator and tests
     Init(init::Init),
+    /// Try the public network's faults on your validator, and judge whether its weights count again
+    Drill(drill::DrillCommand),
     /// Play with Yuma consensus, dynamic TAO and the supply in a browser; no network needs to run
     Playground(playground::Playground),
     /// Run experiments with the incentive mechanism
@@ -239,6 +241,7 @@ fn run_network_command(matches: &ArgMatches, names: &Names) -> Outcome {
         Command::Dev(dev) => dev.run(global, names),
         Command::Explain(explain) => explain.run(names),
         Command::Init(init) => init.run(output),
+        Command::Drill(drill) => drill.run(output),
         Command::Playground(playground) => playground.run(output),
         Command::Lab(lab) => lab.run(output),
         Command::Sim(sim) => sim.run(output),

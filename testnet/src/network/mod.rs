@@ -50,6 +50,7 @@
 pub mod backend;
 pub(crate) mod blocks;
 pub(crate) mod calls;
+pub(crate) mod drill;
 mod key;
 pub mod links;
 pub(crate) mod lost;
@@ -186,7 +187,17 @@ impl Running {
     pub(crate) async fn start_showing(
         new: NewNetwork<'_>,
         screen: &mut Screen,
+        nodes_agree: impl FnMut(&Screen),
+    ) -> Result<Running, ApiError> {
+        Running::start_paced(new, screen, nodes_agree, false).await
+    }
+
+    /// With `follows`, blocks are mined for the programs whatever the block time is, and stay on request afterwards.
+    async fn start_paced(
+        new: NewNetwork<'_>,
+        screen: &mut Screen,
         mut nodes_agree: impl FnMut(&Screen),
+        follows: bool,
     ) -> Result<Running, ApiError> {
         let options = new.options;
         loop {
@@ -219,7 +230,12 @@ impl Running {
             screen.status(" waiting until all miners and validators work");
             let since = Some(network.agreement.height);
             let serving = serving::serving_since(&network.nodes[0], &network.record, since, held_back);
-            let serving = network.with_early_blocks(options, serving);
+            let serving = async {
+                match follows {
+                    true => blocks::follow::during(&network.record, serving).await,
+                    false => network.with_early_blocks(options, serving).await,
+                }
+            };
             match awaited::saying(&network.record, screen, serving).await {
                 Ok(()) => {
                     let warnings = forbidden::warnings(&network.nodes[0].client, &network.record).await?;

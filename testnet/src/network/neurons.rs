@@ -57,7 +57,7 @@ use taonet_subnets::{
 pub use super::programs::wrapper::wrap;
 
 /// The roles of neurons. Each role name is also a subcommand: `taonet validator`, `taonet miner`.
-pub(super) const VALIDATOR: &str = "validator";
+pub(crate) const VALIDATOR: &str = "validator";
 pub(super) const MINER: &str = "miner";
 
 /// Creates the record of a neuron that has no folder yet. `keys` are the URIs of its hotkey and its coldkey.

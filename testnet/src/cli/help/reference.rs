@@ -6,7 +6,7 @@ use super::{groups, repeats};
 use crate::cli::{
     chain::commands::ChainCommand,
     chain_commands, grammar,
-    output::{EXIT_INTERRUPTED, EXIT_USAGE},
+    output::{EXIT_INTERRUPTED, EXIT_NOT_TRIED, EXIT_USAGE},
 };
 use clap::{Arg, Command};
 use std::{collections::BTreeMap, env, fs, path::Path};
@@ -54,10 +54,11 @@ const INTERNAL: [&str; 9] = [
     "TAONET_USER_OPEN_FILES",
 ];
 
-const EXIT_CODES: [(u8, &str); 7] = [
+const EXIT_CODES: [(u8, &str); 8] = [
     (0, "success; also Ctrl-C in a command that only reads"),
     (EXIT_FAILED, "a call, a query or a command failed, or an assertion did not hold"),
     (EXIT_USAGE, "the arguments or a file are invalid, or a scenario could not be run"),
+    (EXIT_NOT_TRIED, "drill: no row failed, but one was not tried"),
     (EXIT_STORAGE, "node, miner, validator: the database failed or is damaged, or the node cannot go on"),
     (EXIT_IN_USE, "node, miner, validator: a port or a folder is in use"),
     (EXIT_CONFIG, "node, miner, validator: the settings, the genesis or the folder are wrong"),

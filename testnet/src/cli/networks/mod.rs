@@ -1,6 +1,7 @@
 //! The commands that start, show, change and stop networks of processes.
 
 pub(crate) mod dev;
+pub(crate) mod drill;
 pub(crate) mod load;
 pub(crate) mod localnet;
 pub(crate) mod logs;

@@ -20,8 +20,8 @@ use std::{
 };
 use taonet_node::{ApiError, refusals};
 
-/// The number of failed starts whose logs are kept.
-const KEPT: usize = 10;
+/// The number of failures whose logs are kept. One drill can have thirteen.
+const KEPT: usize = 20;
 
 const KEPT_IN: &str = "the logs are kept in";
 
@@ -127,6 +127,13 @@ fn latest_run(log: &[String]) -> &[String] {
     &log[earlier.map_or(0, |end| end + 1)..]
 }
 
+/// The last traceback of a program's latest run; empty if there is none.
+#[allow(dead_code)]
+pub(crate) fn last_traceback(neuron: &NeuronRecord) -> Vec<String> {
+    let of_log = || Some(traceback::last(latest_run(&tail(&neuron.log, SEARCHED_LINES)))?.0.to_vec());
+    trouble::of(neuron).map(|one| one.traceback).or_else(of_log).unwrap_or_default()
+}
+
 /// Keeps the logs of a network that is about to be removed, and says in `error` where they are.
 pub(crate) fn with_kept_logs(record: &Record, mut error: ApiError) -> ApiError {
     if error.name != wallet::OPENED_WALLET && !error.sentence.contains(KEPT_IN) {
@@ -143,7 +150,7 @@ pub(crate) fn keep_logs(record: &Record) -> String {
     }
 }
 
-fn copy_logs(record: &Record) -> io::Result<PathBuf> {
+pub(crate) fn copy_logs(record: &Record) -> io::Result<PathBuf> {
     let all = env::var_os(KEPT_VARIABLE).map_or_else(|| record.dir.with_file_name("logs"), PathBuf::from);
     let folder = all.join(&record.id);
     DirBuilder::new().recursive(true).mode(0o700).create(&folder)?;

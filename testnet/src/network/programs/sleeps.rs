@@ -15,7 +15,7 @@ use taonet_node::{ApiError, files};
 use taonet_simulator::harness::{NetworkSpec, SubnetSpec};
 
 /// The variable with which a user sets the limit.
-const VARIABLE: &str = "TAONET_MAX_SLEEP";
+pub(crate) const VARIABLE: &str = "TAONET_MAX_SLEEP";
 
 fn file(network: &Path, netuid: u16) -> PathBuf {
     network.join(format!("max-sleep.{netuid}"))

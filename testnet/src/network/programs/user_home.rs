@@ -5,7 +5,7 @@
 //!    packages and credentials are found, and what the program writes into them arrives.
 //! 2. `.bittensor` is no link. Its `wallets` are those of the network's neurons, and `default` is the neuron's own.
 //! 3. What the program has created directly in its home moves to the user's home when the program ends, unless that
-//!    name is taken there.
+//!    name is taken there, or the home is [private](keep_private).
 //! 4. The links are removed when the program ends or the network stops, because a copy of the folder may follow them.
 //! 5. What is still in the home when its folder is removed moves to [`SAVED`], with a warning.
 
@@ -24,6 +24,9 @@ const OF_SDK: &str = ".bittensor";
 
 /// A folder in `~/.taonet`, or else beside the networks. No network can have its name.
 const SAVED: &str = "saved.files";
+
+/// A marker file beside the home.
+const PRIVATE: &str = "private-home";
 
 /// The folder that the program of the neuron in `dir` gets as its `HOME`.
 pub(crate) fn of(dir: &Path) -> PathBuf {
@@ -97,9 +100,17 @@ fn moved(from: &Path, to: &Path) -> bool {
     Command::new("mv").arg("-n").args([from, to]).status().is_ok() && fs::symlink_metadata(from).is_err()
 }
 
+/// Keeps a program from handing its files over, so that they reach no other network.
+pub(crate) fn keep_private(home: &Path) -> io::Result<()> {
+    fs::write(home.with_file_name(PRIVATE), "")
+}
+
 /// Hands new entries over to the user's home, and removes the links (rules 3 and 4).
 pub(super) fn hand_over(home: &Path) {
     unlink(home);
+    if home.with_file_name(PRIVATE).exists() {
+        return;
+    }
     let Some(users) = env::home_dir().filter(|users| users.is_dir()) else { return };
     for file in own_files(home) {
         let to = users.join(file.file_name().unwrap_or_default());

@@ -1,0 +1,123 @@
+"""The drill passes both generated validators, and finds each weakness that is planted in one."""
+
+import json
+import re
+import signal
+import subprocess
+import sys
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+import pytest
+from conftest import code, until
+from taonet import Taonet, TaonetError
+
+HERE = Path(__file__).parent
+# The weakness of each row, and what the row says about it.
+WEAK = {
+    "request-limit": "more than the allowed 60 in its second",
+    "half-dead-rpc": "it has set no weights in",
+    "silent-miner": "has not given up on the silent",
+    "dropped-rpc": "its loop has ended",
+    "slow-rpc": "its program has ended",
+    "refused-weights": "its program has ended",
+    "rate-limit": "its program has ended",
+    "weights-version": "goes on sending weights that cannot count",
+    "pruned-state": "its program has ended",
+    "runtime-upgrade": "its program has ended",
+    "reused-uid": "has never answered, and has",
+    "garbage-answers": "its program has ended",
+    "restart": "a restart resets its scores",
+}
+ERRORS = {
+    "dropped-rpc": "RpcConnectionError",
+    "slow-rpc": "TimeoutError",
+    "refused-weights": "FailedOnRequest",
+    "rate-limit": "bittensor.result.",
+    "weights-version": "IncorrectWeightVersionKey",
+    "pruned-state": "discarded",
+    "runtime-upgrade": "unknown runtime",
+    "garbage-answers": "JSONDecodeError",
+}
+
+
+def network(name, validator, miners=("one", "two")):
+    """Writes the generated network file with another validator, and with miners that start quickly."""
+    head = Path("subnet.toml").read_text().split("validators =")[0]
+    judge = f'{{ name = "judge", stake = "10000", sdk = true, command = "{validator}" }}'
+    light = (f'{{ name = "{one}", sdk = false, command = "python3 {HERE}/light_miner.py" }}' for one in miners)
+    Path(f"{name}.toml").write_text(f"{head}validators = [{judge}]\nminers = [{', '.join(light)}]\n")
+    return f"{name}.toml"
+
+
+@pytest.fixture(scope="module")
+def drills(subnet):
+    """Starts all drills, which mostly wait. Each test takes the result of its own."""
+    taonet, started = Taonet(subnet), {}
+    subprocess.run(["taonet", "init", "--python", "../plain"], check=True)
+    _, start, *loops = code("docs/book/drill.md", "python")
+    with ThreadPoolExecutor(1) as alone, ThreadPoolExecutor(5) as pool:
+        step = re.findall("- run: (taonet drill.*)", Path(".github/workflows/ci.yml").read_text())
+        started["sdk"] = alone.submit(subprocess.run, step, shell=True, stdout=subprocess.PIPE, text=True)
+        for row in WEAK:
+            file = network(row, f"python3 {HERE}/weak.py {row} --allow-private-ips")
+            # Two of them wait for ever, so only the timeout ends their rows.
+            timeout = 15 if row in ("half-dead-rpc", "silent-miner") else None
+            started[row] = pool.submit(taonet.drill, file, only=row, timeout=timeout)
+        started["plain"] = pool.submit(taonet.drill, "../plain/subnet.toml", "judge", jobs=13)
+        for name, loop in zip(["broken", "repaired"], loops):
+            Path(f"{name}.py").write_text(start + loop)
+            started[name] = pool.submit(taonet.drill, network(name, f"python3 {name}.py", ["one"]), only="dropped-rpc")
+        yield started
+        pool.shutdown(cancel_futures=True)
+
+
+def test_the_generated_validator_passes_every_row(drills):
+    done = drills["sdk"].result()
+    assert done.returncode == 0, done.stdout
+    assert sorted(re.findall(r"(?m)^(\S+) +passed", done.stdout)[:-1]) == sorted(WEAK)
+    for page in ("README.md", "docs/book/drill.md"):
+        assert set(re.findall(r"(?m)^([a-z-]+) +(?:passed|FAILED)", "".join(code(page, "text")))) <= set(WEAK)
+
+
+@pytest.mark.parametrize("name", WEAK)
+def test_a_weakness_fails_its_row(name, drills):
+    drill = drills[name].result()
+    row = drill[name]
+    assert not drill.passed and row.result == "failed" and WEAK[name] in row.sentence, str(drill)
+    assert ERRORS.get(name, "") in " ".join([*row.traceback, *row.last_lines, row.refusal or ""]), str(drill)
+    assert row.remedy and Path(row.logs, "judge.log").exists()
+
+
+def test_the_local_validator_passes_the_rows_that_apply_to_it(drills):
+    drill = drills["plain"].result()
+    others = {row.name: row.result for row in drill.rows if row.result != "passed"}
+    assert others == dict.fromkeys(["request-limit", "pruned-state", "runtime-upgrade"], "not_tried"), str(drill)
+    assert not drill.passed and "are the same with and without" in drill["restart"].sentence
+
+
+def test_the_repair_of_the_page_works(drills):
+    broken, repaired = drills["broken"].result(), drills["repaired"].result()
+    assert broken["dropped-rpc"].result == "failed" and f'File "{Path.cwd()}/broken.py"' in str(broken), str(broken)
+    assert repaired.passed and repaired["dropped-rpc"].blocks > 0, str(repaired)
+
+
+def test_no_row_is_tried_on_a_program_that_does_not_start(taonet):
+    file = network("crash", f"{sys.executable} -c '1/0'", [])
+    done = subprocess.run(["taonet", "--json", "drill", "--setup", file], stdout=subprocess.PIPE)
+    rows = json.loads(done.stdout)["rows"]
+    assert done.returncode == 3 and [row["result"] for row in rows] == ["not_tried"] * len(WEAK)
+    assert sum("ZeroDivisionError" in row["sentence"] for row in rows) == 1
+    with pytest.raises(TaonetError, match=r"no validator one with a program\ntry: Name one of: judge"):
+        taonet.drill(file, "one")
+
+
+def test_ctrl_c_leaves_nothing_behind(tmp_path, monkeypatch):
+    monkeypatch.setenv("TAONET_HOME", str(tmp_path / "home"))
+    file = network("idle", f"echo $$ > {tmp_path}/pid; exec sleep 600", [])
+    with subprocess.Popen(["taonet", "drill", "--setup", file]) as drill:
+        until(lambda: (tmp_path / "pid").exists() and (tmp_path / "pid").read_text())
+        drill.send_signal(signal.SIGINT)
+        assert drill.wait() == 130
+    assert subprocess.run(["ps", "-p", (tmp_path / "pid").read_text().strip()]).returncode
+    assert not [entry for entry in (tmp_path / "home").iterdir() if entry.is_dir()]

@@ -1,0 +1,88 @@
+"""Runs `taonet drill`, and reads its verdicts."""
+
+from __future__ import annotations
+
+import json
+import os
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass, field, fields
+from datetime import timedelta
+from pathlib import Path
+
+from ._description import locate
+from ._home import inherited, temporary_home
+from ._program import call
+from ._units import Duration
+
+
+@dataclass(frozen=True)
+class DrillRow:
+    """One fault of a drill. `result` is `passed`, `failed` or `not_tried`, and `sentence` says why.
+
+    Weights counted again after `blocks`. Only a row that has not passed has the other fields; `logs` is a folder.
+    """
+
+    name: str
+    result: str
+    sentence: str
+    blocks: int | None
+    refusal: str | None
+    traceback: list[str]
+    last_lines: list[str]
+    remedy: str | None
+    logs: str | None
+
+
+@dataclass(frozen=True)
+class Drill:
+    """The verdict on a validator. It has `passed` if every row has. `str` gives the table, and the evidence."""
+
+    passed: bool
+    rows: list[DrillRow] = field(repr=False)
+    _text: str = field(repr=False)
+
+    def __getitem__(self, name: str) -> DrillRow:
+        """The row with this name."""
+        for row in self.rows:
+            if row.name == name:
+                return row
+        raise KeyError(f"no row {name}; there are {', '.join(row.name for row in self.rows)}")
+
+    def __bool__(self) -> bool:
+        return self.passed
+
+    def __str__(self) -> str:
+        return self._text
+
+
+class Driller:
+    """The part of `Taonet` that drills."""
+
+    folder: Path
+
+    def drill(
+        self,
+        file: str | os.PathLike[str],
+        validator: str | None = None,
+        *,
+        only: Iterable[str] = (),
+        skip: Iterable[str] = (),
+        jobs: int | None = None,
+        timeout: Duration | None = None,
+        env: Mapping[str, str] | None = None,
+    ) -> Drill:
+        """Tries faults on a validator's program. [Drill your validator](drill.md) has the rows and the arguments.
+
+        `env` adds variables for the programs. The logs of rows that have not passed outlast the test.
+        """
+        __tracebackhide__ = True
+        words: list[object] = ["--json", "drill", "--setup", locate(self.folder, file)]
+        for flag, rows in (("--only", only), ("--skip", skip)):
+            words += [f"{flag}={row}" for row in ([rows] if isinstance(rows, str) else rows)]
+        timeout = timeout.total_seconds() if isinstance(timeout, timedelta) else timeout
+        words += [f"--{flag}={value}" for flag, value in (("jobs", jobs), ("timeout", timeout)) if value is not None]
+        words += [] if validator is None else ["--", validator]
+        with temporary_home(inherited(env)) as own:
+            verdict = json.loads(call(words, own, check=False))
+        rows = [DrillRow(*(row[one.name] for one in fields(DrillRow))) for row in verdict["rows"]]
+        return Drill(verdict["passed"], rows, verdict["text"])

@@ -1,0 +1,201 @@
+//! `taonet drill` tries faults on a validator's program, and prints a verdict for each.
+
+use crate::{
+    cli::{
+        input::lookup::Source,
+        output::{CliError, EXIT_INTERRUPTED, EXIT_NOT_TRIED, Outcome, Output, Signals, block_on, wrap},
+    },
+    network::{
+        drill::{Drill, Finding, Progress, Row, Subject, Verdict},
+        neurons::VALIDATOR,
+        plan::Options,
+    },
+    screen::{Screen, program},
+};
+use clap::{Args, ValueEnum};
+use serde_json::json;
+use std::{num::NonZero, path::PathBuf, process::ExitCode, thread, time::Duration};
+use taonet_chain::text::quoted;
+use taonet_subnets::values;
+use tokio::sync::{mpsc, watch};
+
+/// The longest sleep of a program, unless its subnet has a `max_sleep`.
+const MAX_SLEEP: Duration = Duration::from_secs(1);
+
+/// Rows mostly wait.
+const JOBS_PER_CORE: usize = 3;
+
+const MAX_TIMEOUT: Duration = Duration::from_secs(24 * 60 * 60);
+
+/// Where the sentence of a row begins.
+const INDENT: usize = 37;
+
+#[derive(Debug, Args)]
+pub(crate) struct DrillCommand {
+    /// The validator [default: the only one that has a command]
+    validator: Option<String>,
+    /// The network file with the commands of the validator and of its miners
+    #[arg(long, value_name = "FILE")]
+    setup: PathBuf,
+    /// Try only these rows
+    #[arg(long, value_name = "ROWS", value_delimiter = ',')]
+    only: Vec<Row>,
+    /// Leave out these rows
+    #[arg(
+        long,
+        value_name = "ROWS",
+        value_delimiter = ',',
+        conflicts_with = "only",
+        hide_possible_values = true
+    )]
+    skip: Vec<Row>,
+    /// How many rows run at once, each with all programs [default: three for each core]
+    #[arg(long, value_name = "N")]
+    jobs: Option<NonZero<usize>>,
+    /// How long the validator may take for a step, beyond three of its usual intervals between weights
+    #[arg(long, value_name = "TIME", default_value = "2min", value_parser = timeout)]
+    timeout: Duration,
+}
+
+fn timeout(text: &str) -> Result<Duration, String> {
+    let time = Duration::from_millis(values::millis(text, Some(1_000)).map_err(|error| error.to_string())?);
+    (time <= MAX_TIMEOUT).then_some(time).ok_or_else(|| "use at most 24h".to_owned())
+}
+
+fn word(verdict: Verdict) -> &'static str {
+    match verdict {
+        Verdict::Passed => "passed",
+        Verdict::Failed => "FAILED",
+        Verdict::NotTried => "not tried",
+    }
+}
+
+impl DrillCommand {
+    pub(crate) fn run(self, output: Output) -> Outcome {
+        let is_chosen =
+            |row: &Row| !self.skip.contains(row) && (self.only.is_empty() || self.only.contains(row));
+        let rows: Vec<Row> = Row::value_variants().iter().copied().filter(is_chosen).collect();
+        if rows.is_empty() {
+            return Err(CliError::usage("--skip leaves no row", "Skip fewer rows."));
+        }
+        let subject = self.subject()?;
+        // A drill takes minutes, so it shows its progress also with --json.
+        let (name, mut screen) = (subject.name.clone(), Screen::new(output.quiet));
+        screen.line(format!(" drilling {name}; each row gets a new network, and long sleeps are shortened"));
+        let Some(findings) = block_on(self.watch(subject, rows, &mut screen))? else {
+            return Ok(EXIT_INTERRUPTED.into());
+        };
+        let has = |verdict| findings.iter().any(|one| one.result == verdict);
+        let code = if has(Verdict::Failed) { 1 } else { EXIT_NOT_TRIED * u8::from(has(Verdict::NotTried)) };
+        let text = self.report(&name, &findings);
+        let value = json!({
+            "validator": name, "passed": code == 0, "seconds": screen.seconds(), "rows": findings, "text": text
+        });
+        output.result(&value, || text);
+        Ok(ExitCode::from(code))
+    }
+
+    fn subject(&self) -> Result<Subject, CliError> {
+        let source = Source::read(&self.setup)?;
+        let wrong = |what: String, hint: &str| CliError::usage(format!("{}: {what}", source.name), hint);
+        let mut setup = source.setup()?;
+        let shortened = setup.subnets.drain(..).map(|subnet| {
+            let limit = subnet.chosen_max_sleep().unwrap_or(MAX_SLEEP);
+            subnet.max_sleep(limit)
+        });
+        setup.subnets = shortened.collect();
+        // The faults are those of one connection, and more nodes would only take the processor.
+        setup.network.authorities = 1;
+        let options = Options { folder: source.folder.clone(), sdk_port: 0, ..Options::of(setup) };
+        let neurons = options.check_processes().and_then(|()| options.neurons());
+        let mut all = neurons.map_err(|what| wrong(what, "Correct the file and run it again."))?;
+        all.retain(|one| one.role == VALIDATOR && one.program.is_some() && !one.is_idle());
+        let names = Vec::from_iter(all.iter().map(|one| one.name.as_str())).join(" ");
+        let hint = format!("Name one of: {names}");
+        let validator = match (&self.validator, &all[..]) {
+            (_, []) => Err(wrong("no validator has a program".into(), "Give yours a `command`.")),
+            (None, [only]) => Ok(only),
+            (None, _) => Err(wrong("several validators have a program".into(), &hint)),
+            (Some(name), _) => (all.iter().find(|one| one.name == *name))
+                .ok_or_else(|| wrong(format!("there is no validator {name} with a program"), &hint)),
+        }?;
+        Ok(Subject { name: validator.name.clone(), netuid: validator.netuid, timeout: self.timeout, options })
+    }
+
+    /// Runs the rows, and shows which ones run. Returns `None` after a signal.
+    async fn watch(
+        &self,
+        subject: Subject,
+        rows: Vec<Row>,
+        screen: &mut Screen,
+    ) -> Result<Option<Vec<Finding>>, CliError> {
+        let cores = thread::available_parallelism().map_or(1, NonZero::get);
+        let (jobs, all) = (self.jobs.map_or(JOBS_PER_CORE * cores, NonZero::get), rows.len());
+        let (mut signals, mut signal) = (Signals::listen()?, None);
+        let ((cancel, is_cancelled), (show, mut events)) = (watch::channel(false), mpsc::unbounded_channel());
+        let drill = Drill::new(subject, is_cancelled, move |event| drop(show.send(event)));
+        let work = thread::spawn(move || drill.run(&rows, jobs));
+        let (mut running, mut done) = (Vec::new(), 0);
+        loop {
+            tokio::select! {
+                event = events.recv() => match event {
+                    Some(Progress::Began(row)) => running.push(row.to_string()),
+                    Some(Progress::Ended(row, verdict)) => {
+                        running.retain(|name| *name != row.to_string());
+                        done += usize::from(verdict.is_some());
+                        let verdict = verdict.map_or("did not start", word);
+                        screen.line(format!(" {:>4.0}s  {:<16} {verdict}", screen.seconds(), row.to_string()));
+                    }
+                    None => break,
+                },
+                name = signals.next() => {
+                    signal = Some(name);
+                    cancel.send_replace(true);
+                }
+                () = tokio::time::sleep(Duration::from_secs(1)) => {
+                    screen.long_progress(&format!(" {done} of {all} done; now {}", running.join(", ")));
+                }
+            }
+        }
+        let broken =
+            |_| CliError::new("the drill has ended with an internal error", "Report the lines above.");
+        let findings = work.join().map_err(broken)?;
+        screen.line(signal.map_or(String::new(), |signal| format!("{signal}: all processes stopped")));
+        Ok(signal.is_none().then_some(findings))
+    }
+
+    /// A line for each row, and then the evidence and the remedy of each row that has not passed.
+    fn report(&self, validator: &str, findings: &[Finding]) -> String {
+        let mut text = format!("{:<17}{:<10}{:>8}  what {validator} did\n", "row", "result", "blocks");
+        for one in findings {
+            let blocks = one.blocks.map_or("-".into(), |blocks| blocks.to_string());
+            let start = format!("{:<17}{:<10}{blocks:>8}  ", one.name, word(one.result));
+            text += &wrap(&start, INDENT, one.sentence.lines().next().unwrap_or_default());
+        }
+        for one in findings.iter().filter(|one| one.remedy.is_some()) {
+            text += &format!("\n{}: {}\n", one.name, word(one.result));
+            let lines = one.traceback.iter().chain(&one.last_lines).map(String::as_str);
+            text.extend(one.sentence.lines().skip(1).chain(lines).map(|line| format!("    {line}\n")));
+            let labelled =
+                [("  refused: ", &one.refusal), ("  try:     ", &one.remedy), ("  logs:    ", &one.logs)];
+            text.extend(
+                labelled.iter().filter_map(|(label, value)| Some(wrap(label, label.len(), value.as_ref()?))),
+            );
+        }
+        let with = |verdict| {
+            Vec::from_iter(findings.iter().filter(|one| one.result == verdict).map(|one| &*one.name))
+        };
+        let (passed, failed, not_tried) =
+            (with(Verdict::Passed), with(Verdict::Failed), with(Verdict::NotTried));
+        text += &format!("\n{} passed, {} failed, {} not tried", passed.len(), failed.len(), not_tried.len());
+        if let Some(row) = failed.first() {
+            let file = self.setup.to_string_lossy();
+            text += &format!(
+                "\nrepeat one with: {} drill --setup {} {validator} --only {row}",
+                program(),
+                quoted(&file)
+            );
+        }
+        text
+    }
+}

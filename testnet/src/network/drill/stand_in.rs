@@ -1,0 +1,164 @@
+//! A server in the place of a miner. It misbehaves, and counts how often it is asked.
+
+use serde_json::{Value, json};
+use std::{
+    io,
+    net::SocketAddr,
+    sync::{
+        Arc,
+        atomic::{AtomicUsize, Ordering},
+    },
+};
+use taonet_node::ApiError;
+use tokio::{
+    io::{AsyncReadExt, AsyncWriteExt, copy, sink},
+    net::{TcpListener, TcpStream},
+    task::{JoinHandle, JoinSet},
+};
+
+/// How many kinds of garbage [`garbage`] has.
+pub(super) const KINDS: usize = 9;
+
+/// The most bytes of a request that are read, and the size of the largest answer.
+const MAX_BYTES: usize = 8 << 20;
+
+/// More open connections are closed at once.
+const MAX_CONNECTIONS: usize = 64;
+
+/// What a stand-in does with a connection.
+#[derive(Clone, Copy)]
+pub(super) enum Manner {
+    HangsUp,
+    IsSilent,
+    /// Each answer is the next kind of garbage.
+    SendsGarbage,
+}
+
+#[derive(Default)]
+struct Counts {
+    asked: AtomicUsize,
+    ended: AtomicUsize,
+}
+
+/// It serves until it is dropped.
+pub(super) struct StandIn {
+    pub(super) address: SocketAddr,
+    counts: Arc<Counts>,
+    task: JoinHandle<()>,
+}
+
+impl Drop for StandIn {
+    fn drop(&mut self) {
+        self.task.abort();
+    }
+}
+
+impl StandIn {
+    pub(super) async fn listen(address: SocketAddr, manner: Manner) -> Result<StandIn, ApiError> {
+        let taken = |error: io::Error| {
+            let remedy = "Let the miner listen at BT_AXON_IP and BT_AXON_PORT, and publish that address.";
+            ApiError::invalid(format!("cannot take a miner's place at {address}: {error}"), remedy)
+        };
+        let listener = TcpListener::bind(address).await.map_err(taken)?;
+        let (address, counts) = (listener.local_addr().map_err(taken)?, Arc::<Counts>::default());
+        Ok(StandIn { address, task: tokio::spawn(serve(listener, manner, counts.clone())), counts })
+    }
+
+    /// The connections that were opened.
+    pub(super) fn asked(&self) -> usize {
+        self.counts.asked.load(Ordering::Relaxed)
+    }
+
+    /// The connections that have ended.
+    pub(super) fn ended(&self) -> usize {
+        self.counts.ended.load(Ordering::Relaxed)
+    }
+
+    /// Frees the port.
+    pub(super) async fn leave(mut self) {
+        self.task.abort();
+        let _ = (&mut self.task).await;
+    }
+}
+
+async fn serve(listener: TcpListener, manner: Manner, counts: Arc<Counts>) {
+    let mut open = JoinSet::new();
+    while let Ok((stream, _)) = listener.accept().await {
+        let (number, counts) = (counts.asked.fetch_add(1, Ordering::Relaxed), counts.clone());
+        while open.try_join_next().is_some() {}
+        if open.len() < MAX_CONNECTIONS {
+            open.spawn(async move {
+                // The validator may hang up at any time.
+                let _ = answer(stream, manner, number).await;
+                counts.ended.fetch_add(1, Ordering::Relaxed);
+            });
+        }
+    }
+}
+
+async fn answer(mut stream: TcpStream, manner: Manner, number: usize) -> io::Result<()> {
+    match manner {
+        Manner::HangsUp => return Ok(()),
+        Manner::IsSilent => {}
+        Manner::SendsGarbage => {
+            let mut request = Vec::new();
+            while body_of(&request).is_none()
+                && request.len() < MAX_BYTES
+                && stream.read_buf(&mut request).await? > 0
+            {}
+            stream.write_all(&garbage(number, body_of(&request).unwrap_or_default())).await?;
+            stream.shutdown().await?;
+        }
+    }
+    copy(&mut stream, &mut sink()).await.map(drop)
+}
+
+/// The body of an HTTP request, once it is complete. A request in another protocol has the empty body.
+fn body_of(request: &[u8]) -> Option<&[u8]> {
+    if !request.first()?.is_ascii_uppercase() {
+        return Some(&[]);
+    }
+    let (head, body) = request.split_at(request.windows(4).position(|bytes| bytes == b"\r\n\r\n")? + 4);
+    let head = String::from_utf8_lossy(head).to_lowercase();
+    let length =
+        head.lines().find_map(|line| line.strip_prefix("content-length:")?.trim().parse::<usize>().ok());
+    body.get(..length.unwrap_or(0))
+}
+
+fn garbage(number: usize, question: &[u8]) -> Vec<u8> {
+    let http = |status: &str, length: usize, body: &str| {
+        let head = "Content-Type: application/json\r\nConnection: close\r\nContent-Length";
+        format!("HTTP/1.1 {status}\r\n{head}: {length}\r\n\r\n{body}").into_bytes()
+    };
+    let ok = |body: &str| http("200 OK", body.len(), body);
+    // The SDK's miners return the request with its empty fields filled in.
+    let filled = |nonsense: Value| {
+        let mut fields: serde_json::Map<_, _> = serde_json::from_slice(question).unwrap_or_default();
+        fields.values_mut().filter(|value| value.is_null()).for_each(|value| *value = nonsense.clone());
+        ok(&Value::from(fields).to_string())
+    };
+    match number % KINDS {
+        0 => b"\xff\x00 no HTTP\r\n\r\n".to_vec(),
+        1 => http("500 Internal Server Error", 13, "<html></html>"),
+        2 => ok("{no JSON"),
+        3 => ok("[null]"),
+        4 => http("200 OK", 100, "{\"cut\": \"off"),
+        5 => ok(&format!("\"{}\"", "x".repeat(MAX_BYTES))),
+        6 => filled(json!("nonsense")),
+        7 => filled(json!(-1e308)),
+        _ => filled(json!([{}, null])),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_empty_fields_of_a_whole_request_are_filled() {
+        let request = b"POST / HTTP/1.1\r\nContent-Length: 16\r\n\r\n{\"a\":1,\"b\":null}";
+        assert!((0..request.len()).all(|length| body_of(&request[..length]).is_none()));
+        assert!(garbage(6, body_of(request).expect("a body")).ends_with(br#"{"a":1,"b":"nonsense"}"#));
+        assert_eq!(body_of(b"\x16\x03\x01"), Some(&[][..]));
+    }
+}
