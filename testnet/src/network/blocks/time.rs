@@ -437,9 +437,14 @@ impl TimeControl {
         if height == 0 {
             return Ok(());
         }
-        let expected = self.client().block_at(height).await?.hash;
+        // A node that has just taken a snapshot knows the hash of its last block, but does not store that block.
+        let hash_at = async |client: &Client| match client.status().await? {
+            status if status.height == height => Ok(status.hash),
+            _ => client.block_at(height).await.map(|block| block.hash),
+        };
+        let expected = hash_at(self.client()).await?;
         for node in &self.nodes {
-            let hash = node.client.block_at(height).await?.hash;
+            let hash = hash_at(&node.client).await?;
             if hash != expected {
                 let name = &node.record.name;
                 let sentence =
