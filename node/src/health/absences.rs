@@ -143,7 +143,8 @@ impl Seen {
         let (name, other) = (self.name(account), self.name(&node.account));
         if self.facts(account).is_none_or(|facts| facts.genesis != node.genesis) {
             let remedy = format!(
-                "start {name} from the same network file or genesis as {other}, whose genesis is {}",
+                "start {name} from the same network file or genesis as {other}, whose genesis is {}. If it then \
+                 refuses its database, move its folder db aside",
                 node.genesis.short()
             );
             return Problem::passing(

@@ -76,7 +76,8 @@ impl Seen {
             let time = duration(overdue);
             let sentence =
                 format!("{name} has stayed at block {height} for {time}, and others have block {top}");
-            let remedy = format!("{}; if that does not help, its log says why", self.restart(&node.account));
+            // A restart does not help if its peers have pruned the blocks that it lacks.
+            let remedy = format!("its log may say why. To go on, {}", self.sync_again(&node.account));
             return verdict.problems.push(Problem::passing("Behind", sentence, remedy));
         }
         verdict.awaited.push((node.account, height));
@@ -131,7 +132,8 @@ impl Seen {
             let (name, id, time) = (self.name(&node.account), waiting.id, duration(waiting.ms));
             let sentence =
                 format!("the transaction {id} has waited at {name} for {time}, and authorities lack it");
-            let remedy = format!("{}, which drops it, and then send it again", self.restart(&node.account));
+            let remedy =
+                format!("{}, which drops it, and then send it to an authority", self.restart(&node.account));
             Problem::passing("TransactionStuck", sentence, remedy)
         })
     }

@@ -56,6 +56,12 @@ impl Net {
         fs::write(self.file(path), text.replace(old, new)).expect("written");
     }
 
+    fn start_without_database(&self, node: &str) {
+        self.run(&format!("net kill {node}"));
+        fs::rename(self.file(node).join("db"), self.file(node).join("old")).expect("moved");
+        self.run(&format!("net restart {node}"));
+    }
+
     /// Talks to one node, as no command would.
     fn with<T>(&self, node: usize, work: impl AsyncFnOnce(Client) -> T) -> T {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime");
@@ -118,8 +124,8 @@ impl Net {
     fn has(&self, names: &[&str]) -> Value {
         let output = self.home.taonet(&["status", "--json"]);
         let verdict: Value = serde_json::from_slice(&output.stdout).expect("JSON");
+        assert_eq!(verdict["well"], names.is_empty(), "{verdict}");
         assert_eq!(column(&verdict, "problems", "name"), json!(names), "{verdict}");
-        assert_eq!(verdict["well"], names.is_empty());
         assert_eq!(output.status.success(), names.iter().all(|name| *name == "LinksCut"));
         verdict
     }
@@ -133,17 +139,48 @@ impl Net {
 
     #[track_caller]
     fn follow(&self, verdict: &Value) {
+        self.run_remedy(&verdict["problems"][0]);
+        self.has(&[]);
+        self.pay();
+    }
+
+    #[track_caller]
+    fn run_remedy(&self, problem: &Value) {
         let programs = Path::new(TAONET).parent().expect("a folder").display().to_string();
         let path = format!("{programs}:{}", env::var("PATH").expect("a path"));
-        let commands = Vec::from_iter(text(&verdict["problems"][0], "remedy").split('`').skip(1).step_by(2));
-        assert!(!commands.is_empty(), "{verdict}");
+        let commands = Vec::from_iter(text(problem, "remedy").split('`').skip(1).step_by(2));
+        assert!(!commands.is_empty(), "{problem}");
         for line in commands {
             let mut shell = Command::new("sh");
             shell.args(["-c", line]).env("PATH", &path).env("TAONET_HOME", self.home.0.path());
             let output = shell.stdin(Stdio::null()).output().expect("it runs");
             assert!(output.status.success(), "{line}: {}", String::from_utf8_lossy(&output.stderr));
         }
-        self.has(&[]);
+    }
+
+    /// Waits until `status` names these problems, which take some time to count.
+    #[track_caller]
+    fn will_have(&self, names: &[&str]) -> Value {
+        let mut verdict = Value::Null;
+        until(&format!("status names {names:?}"), || {
+            verdict = status(&self.home);
+            column(&verdict, "problems", "name") == json!(names)
+        });
+        verdict
+    }
+
+    /// Asks on a computer that knows only the address of n0. Its remedy is a sentence, and `steps` do what it says.
+    #[track_caller]
+    fn mend_afar(&self, name: &str, remedy: &str, steps: impl FnOnce()) {
+        let ask = || serde_json::from_slice::<Value>(&self.afar(0, "status --json").stdout).expect("JSON");
+        let mut verdict = Value::Null;
+        until(name, || {
+            verdict = ask();
+            verdict["problems"][0]["name"] == name
+        });
+        assert!(text(&verdict["problems"][0], "remedy").contains(remedy), "{verdict}");
+        steps();
+        until("it is well from afar", || ask()["well"] == true);
         self.pay();
     }
 
@@ -362,11 +399,7 @@ fn a_node_that_has_banned_its_peer_is_cut_off() {
     fs::remove_dir_all(net.file("n1/db")).expect("removed");
     net.edit("n1/node.toml", "name =", &distrust);
     net.run("net restart n1");
-    let mut verdict = Value::Null;
-    until("n1 bans n0", || {
-        verdict = status(&net.home);
-        column(&verdict, "problems", "name") == json!(["CutOff"])
-    });
+    let verdict = net.will_have(&["CutOff"]);
     net.edit("n1/node.toml", &distrust, "name =");
     net.follow(&verdict);
 }
@@ -381,7 +414,70 @@ fn a_node_with_another_genesis_is_named() {
     fs::remove_dir_all(net.file("n3/db")).expect("removed");
     net.run("net restart n3");
     net.has(&["OtherGenesis"]);
-    net.node_sees(0, &["OtherGenesis"]);
+    net.mend_afar("OtherGenesis", "from the same network file or genesis as n0", || {
+        net.edit("n3/node.toml", "other.toml", "../genesis.toml");
+        net.start_without_database("n3");
+    });
+    net.has(&[]);
+}
+
+#[test]
+fn a_node_that_stays_behind_and_a_transaction_that_it_does_not_pass_on_get_remedies_that_work() {
+    let net = Net::up("--bare --blocks instant --nodes 1");
+    let follower = text(&net.run("net add"), "rpc").to_owned();
+    net.run("net add");
+    net.pay();
+    net.run("net kill all");
+    // An archive node takes no snapshot, and the others will prune the blocks that it lacks.
+    net.edit("n2/node.toml", "archive = false", "archive = true");
+    ["n0", "n1"]
+        .iter()
+        .for_each(|name| net.edit(&format!("{name}/node.toml"), "history = 1000", "history = 2"));
+    for line in
+        ["net restart n0 n1", "dev fund //Yan 5", "dev mine 300", "net restart n2", "net link n0 n1 --cut"]
+    {
+        net.run(line);
+    }
+    // The only way to the authority leads through n2, whose state lacks the sender's balance.
+    let transfer = "wallet transfer -k //Yan -y --to //Zed --amount 1";
+    net.run(&format!("{transfer} --no-wait --rpc {follower}"));
+    let verdict = net.will_have(&["Behind", "TransactionStuck"]);
+    net.run_remedy(&verdict["problems"][1]);
+    let verdict = net.has(&["Behind"]);
+    net.run(&format!("{transfer} --rpc {}", net.rpc(0)));
+    net.follow(&verdict);
+    assert_eq!(net.balance(), 3);
+}
+
+#[test]
+fn the_remedies_for_nodes_of_other_computers_work() {
+    let net = Net::up("--bare --blocks manual --nodes 4");
+    let step = |line: &str| drop(net.run(line));
+    step("net kill n3");
+    net.mend_afar("AuthorityAbsent", "start each node that does not run", || step("net restart n3"));
+    step("net pause n3");
+    net.mend_afar("NodeSilent", "restart n3 on its computer", || step("net restart n3"));
+    step("net partition n3");
+    net.mend_afar("LinksCut", "run taonet net heal on the computer of the network", || step("net heal"));
+    net.produce(3, Production::Instant, 0);
+    net.mend_afar("ModesDiffer", "run taonet dev blocks manual on the", || step("dev blocks manual"));
+    step("net partition n3");
+    step(&format!("dev fund //Yan 1 --no-wait --rpc {}", net.rpc(3)));
+    [3, 0].into_iter().for_each(|node| net.mine_alone(node, 1));
+    net.home.taonet(&["net", "heal"]);
+    let remedy = "stop n3 on its computer, move its folder db aside, and start it again";
+    net.mend_afar("Fork", remedy, || net.start_without_database("n3"));
+    assert_eq!(net.balance(), 5);
+
+    step("net kill all");
+    (0..4).for_each(|node| fs::remove_dir_all(net.file(&format!("n{node}/db"))).expect("removed"));
+    net.home.taonet(&["net", "restart", "all"]);
+    let remedy = "put a copy of its database back if you have one, or else begin a new chain; create the file \
+                  never-signed in the folder of n0, and restart that node";
+    net.mend_afar("ChainIsGone", remedy, || {
+        fs::write(net.file("n0/never-signed"), "").expect("written");
+        step("net restart n0");
+    });
 }
 
 #[test]
