@@ -72,3 +72,20 @@ def test_an_outdated_commit_succeeds_and_fails_at_its_reveal(net):
         net.epochs(1)
     rows = [(one.result, one.error, one.arguments["version_key"]) for one in net.calls("judge")]
     assert rows == [("failed_at_reveal", "IncorrectWeightVersionKey", 3), ("revealed", None, 7)]
+
+
+def test_an_epoch_warns_if_the_weights_for_which_it_has_waited_fail_in_their_block(capsys):
+    once = "taonet weights set -u 1 --uids 1 --weights 1 --version-key 7; sleep 600"
+    neurons = {**NEURONS, "validators": [{**NEURONS["validators"][0], "command": once}]}
+    with Taonet() as taonet:
+        net = taonet.up({"network": {"authorities": 1}, "subnet": [{"name": "s", "tempo": 10, **neurons}]})
+        net.set_param("weights_version_key", 7)
+        with bt.Subtensor(net.sdk_url) as client:
+            net.epochs(1, wait=False)
+            for version_key in 7, 3:
+                net.blocks(8, wait=False)
+                assert set_weights(client, net, version_key, wait=False)[0]
+                net.epochs(1)
+                said = capsys.readouterr().err
+                assert ("without new weights of judge" in said) == ("IncorrectWeightVersionKey" in said), said
+                assert ("without new weights of judge" in said) == (version_key == 3), said

@@ -186,7 +186,7 @@ impl Row {
         self.call.ends_with("_weights") && !self.call.contains("emission")
     }
 
-    fn is_in_block(&self) -> bool {
+    pub(crate) fn is_in_block(&self) -> bool {
         ![Outcome::Refused, Outcome::Dropped, Outcome::Waiting].contains(&self.result)
     }
 

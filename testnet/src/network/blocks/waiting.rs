@@ -6,7 +6,7 @@
 //! 2. The last block before an epoch waits until every custom validator has submitted weights for that epoch. A
 //!    scenario waits only for a validator's first weights. Later weights might never arrive, because the scenario may
 //!    cut links. No block waits for weights that the chain would refuse (`forbidden.rs`), or for a neuron
-//!    that a fault of its connection keeps from sending.
+//!    that a fault of its connection keeps from sending. If the weights then fail in their block, a warning says so.
 //! 3. If a custom miner has been registered for at least [`BLOCKS_TO_SERVE`] blocks, a block waits until the miner has
 //!    submitted its axon, or any other first transaction.
 //! 4. No block waits for a neuron that is paused, was killed, has finished, or has crashed as `TAONET_MAY_CRASH`
@@ -17,6 +17,7 @@
 
 use super::forbidden;
 use crate::network::{
+    calls::{MAX_CALLS, Outcome, Wanted},
     neuron_links,
     neurons::VALIDATOR,
     node::{NodeState, request_failure},
@@ -67,6 +68,7 @@ pub(crate) async fn before_block(
         if missing.is_some() && has_done_its_part(client, neuron).await.map_err(request_failure)? {
             missing = None;
         }
+        left_out.extend(failed_weights(client, neuron, metagraph).await.map_err(request_failure)?);
         let (is_validator, mut ask_at) = (neuron.role == VALIDATOR, Instant::now());
         let has_slot = is_validator && !neuron_links::is_cut_off(neuron);
         while (missing.is_some() || has_slot && Some(started.elapsed()) < slot)
@@ -114,6 +116,23 @@ async fn excuse(
     }
     let refusal = if neuron.role == VALIDATOR { forbidden::why(client, neuron).await? } else { None };
     Ok(refusal.map(|refusal| forbidden::not_awaited(neuron, &refusal)))
+}
+
+/// A sentence if the next block runs an epoch, and all weights that the validator has sent for it have failed.
+async fn failed_weights(
+    client: &Client,
+    neuron: &NeuronRecord,
+    metagraph: Option<&Metagraph>,
+) -> Result<Option<String>, ApiError> {
+    let subnet = metagraph.and_then(|one| one.subnet.as_ref()).filter(|_| neuron.role == VALIDATOR);
+    let Some(subnet) = subnet.filter(|one| one.next_epoch_block == Some(one.height + 1)) else {
+        return Ok(None);
+    };
+    let (accounts, since) = (vec![neuron.account()?], subnet.last_epoch_block);
+    let mut calls = Wanted { accounts, since, until: None, last: MAX_CALLS }.at_node(client).await?.calls;
+    calls.retain(|call| call.is_about_weights() && call.is_in_block());
+    let failed = calls.last().filter(|_| calls.iter().all(|call| call.result == Outcome::Failed));
+    Ok(failed.map(|call| format!("the epoch runs without new weights of {}; {call}", neuron.name)))
 }
 
 /// Rule 4. A scenario also fails if a program has opened a wallet with the wrong keys, and then starts again.
