@@ -12,7 +12,7 @@ import pytest
 from conftest import code, until
 from taonet import Taonet, TaonetError
 
-HERE = Path(__file__).parent
+PROGRAMS = Path(__file__).parents[1] / "tests/drilled"
 # The weakness of each row, and what the row says about it.
 WEAK = {
     "request-limit": "more than the allowed 60 in its second",
@@ -45,7 +45,7 @@ def network(name, validator, miners=("one", "two")):
     """Writes the generated network file with another validator, and with miners that start quickly."""
     head = Path("subnet.toml").read_text().split("validators =")[0]
     judge = f'{{ name = "judge", stake = "10000", sdk = true, command = "{validator}" }}'
-    light = (f'{{ name = "{one}", sdk = false, command = "python3 {HERE}/light_miner.py" }}' for one in miners)
+    light = (f'{{ name = "{one}", sdk = false, command = "python3 {PROGRAMS}/light_miner.py" }}' for one in miners)
     Path(f"{name}.toml").write_text(f"{head}validators = [{judge}]\nminers = [{', '.join(light)}]\n")
     return f"{name}.toml"
 
@@ -60,7 +60,7 @@ def drills(subnet):
         step = re.findall("- run: (taonet drill.*)", Path(".github/workflows/ci.yml").read_text())
         started["sdk"] = alone.submit(subprocess.run, step, shell=True, stdout=subprocess.PIPE, text=True)
         for row in WEAK:
-            file = network(row, f"python3 {HERE}/weak.py {row} --allow-private-ips")
+            file = network(row, f"python3 {PROGRAMS}/weak.py {row} --allow-private-ips")
             # Two of them wait for ever, so only the timeout ends their rows.
             timeout = 15 if row in ("half-dead-rpc", "silent-miner") else None
             started[row] = pool.submit(taonet.drill, file, only=row, timeout=timeout)
@@ -108,6 +108,7 @@ def test_no_row_is_tried_on_a_program_that_does_not_start(taonet):
     rows = json.loads(done.stdout)["rows"]
     assert done.returncode == 3 and [row["result"] for row in rows] == ["not_tried"] * len(WEAK)
     assert sum("ZeroDivisionError" in row["sentence"] for row in rows) == 1
+    assert sum("taonet up --setup" in (row["remedy"] or "") for row in rows) == 1
     with pytest.raises(TaonetError, match=r"no validator one with a program\ntry: Name one of: judge"):
         taonet.drill(file, "one")
 

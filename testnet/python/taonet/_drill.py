@@ -12,7 +12,7 @@ from pathlib import Path
 from ._description import locate
 from ._home import inherited, temporary_home
 from ._program import call
-from ._units import Duration
+from ._units import Duration, is_number
 
 
 @dataclass(frozen=True)
@@ -73,7 +73,8 @@ class Driller:
     ) -> Drill:
         """Tries faults on a validator's program. [Drill your validator](drill.md) has the rows and the arguments.
 
-        `env` adds variables for the programs. The logs of rows that have not passed outlast the test.
+        `timeout` is also the limit for the start of a program. `env` adds variables for the programs. The logs of rows
+        that have not passed outlast the test.
         """
         __tracebackhide__ = True
         words: list[object] = ["--json", "drill", "--setup", locate(self.folder, file)]
@@ -82,7 +83,10 @@ class Driller:
         timeout = timeout.total_seconds() if isinstance(timeout, timedelta) else timeout
         words += [f"--{flag}={value}" for flag, value in (("jobs", jobs), ("timeout", timeout)) if value is not None]
         words += [] if validator is None else ["--", validator]
-        with temporary_home(inherited(env)) as own:
+        variables = inherited(env)
+        if timeout is not None:
+            variables.setdefault("TAONET_NEURON_TIMEOUT", f"{timeout}{'s' if is_number(timeout) else ''}")
+        with temporary_home(variables) as own:
             verdict = json.loads(call(words, own, check=False))
-        rows = [DrillRow(*(row[one.name] for one in fields(DrillRow))) for row in verdict["rows"]]
-        return Drill(verdict["passed"], rows, verdict["text"])
+        found = [DrillRow(*(row[one.name] for one in fields(DrillRow))) for row in verdict["rows"]]
+        return Drill(verdict["passed"], found, verdict["text"])

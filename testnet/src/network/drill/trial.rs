@@ -19,7 +19,9 @@ use crate::{
         node::{system_failure, tail},
         plan::Options,
         programs::{
+            failure::IF_IT_STILL_RUNS,
             on_chain::parameter,
+            serving::IF_IT_SLEEPS,
             trouble::{self, Kind},
             user_home,
         },
@@ -107,6 +109,19 @@ fn stretch() -> f64 {
     (ready.unwrap_or(0.0) / cores() as f64).clamp(1.0, MAX_STRETCH)
 }
 
+/// The error of a start, without the remedies that need a running network. A drill makes blocks without waiting, and
+/// has shortened the sleeps.
+fn for_a_drill(error: ApiError) -> ApiError {
+    let if_it_is_slow = "if the validator looks at a clock, counts many rounds or is not in Python, shorten its \
+                         interval between weights in its command";
+    let remedy = error.remedy.replace(IF_IT_SLEEPS, if_it_is_slow);
+    let remedy = match remedy.split_once(IF_IT_STILL_RUNS) {
+        Some((first, _)) => format!("{first}`taonet up --setup FILE` tries the start alone"),
+        None => remedy,
+    };
+    ApiError { remedy, ..error }
+}
+
 impl Drop for Trial {
     fn drop(&mut self) {
         self.network.record.stop();
@@ -127,7 +142,8 @@ impl Trial {
         options.folder = folder.path();
         prepare(&mut options);
         let new = NewNetwork { syncs: Syncs::Off, ..NewNetwork::new(&home, &options) };
-        let network = Running::start_paced(new, &mut Screen::new(true), |_| {}, true).await?;
+        let network = Running::start_paced(new, &mut Screen::new(true), |_| {}, true).await;
+        let network = network.map_err(for_a_drill)?;
         network.record.homes().try_for_each(|home| user_home::keep_private(&home)).map_err(unwritable)?;
         let height = TimeControl::of(&network.record).await?.switch_to(Production::Manual).await?;
         Ok(Trial {

@@ -74,8 +74,11 @@ pub(crate) fn of_program(neuron: &NeuronRecord, check: impl fmt::Display) -> Dia
     with_remedy(neuron, failure(&neuron.name, text), &refused)
 }
 
+/// How the remedy for a neuron ends.
+pub(crate) const IF_IT_STILL_RUNS: &str = "if the network still runs";
+
 fn with_remedy(neuron: &NeuronRecord, error: ApiError, refused: &[String]) -> Diagnosis {
-    let restart = format!("if the network still runs, `taonet restart {}` starts it again", neuron.name);
+    let restart = format!("{IF_IT_STILL_RUNS}, `taonet restart {}` starts it again", neuron.name);
     let netuid = |line: &String| line.split_once(": ")?.0.split_once(" on subnet ")?.1.parse::<u16>().ok();
     let other = refused.iter().rev().filter_map(netuid).find(|netuid| ![0, neuron.netuid].contains(netuid));
     let remedy = match (sdk::remedy(&error.sentence), &neuron.program, other) {
@@ -128,7 +131,6 @@ fn latest_run(log: &[String]) -> &[String] {
 }
 
 /// The last traceback of a program's latest run; empty if there is none.
-#[allow(dead_code)]
 pub(crate) fn last_traceback(neuron: &NeuronRecord) -> Vec<String> {
     let of_log = || Some(traceback::last(latest_run(&tail(&neuron.log, SEARCHED_LINES)))?.0.to_vec());
     trouble::of(neuron).map(|one| one.traceback).or_else(of_log).unwrap_or_default()
