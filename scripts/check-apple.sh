@@ -12,19 +12,8 @@ rust=1.96.0
 cache="${XDG_CACHE_HOME:-$HOME/.cache}/taonet/apple"
 mkdir -p "$cache"
 
-if [ ! -d "$(rustc --print target-libdir --target $target)" ]; then
-    tools=$cache/rust-$rust
-    if [ ! -f "$tools/installed" ]; then
-        command -v micromamba >/dev/null 2>&1 || die "Rust's standard library for $target is missing" \
-            "run \`rustup target add $target\`, or install micromamba, with which this script installs it"
-        say "installing Rust $rust with its standard library for $target into $tools"
-        rm -rf "$tools"
-        micromamba create -y -q -p "$tools" -c conda-forge --no-deps libgcc libzlib \
-            "rust=$rust" "rust-std-$target=$rust" "rust-std-$(uname -m)-unknown-linux-gnu=$rust" >&2
-        : > "$tools/installed"
-    fi
-    export PATH="$tools/bin:$PATH"
-fi
+. scripts/rust-target.sh
+rust_for $target $rust "$cache"
 
 # Stands in for Apple's C compiler and archiver, which only build scripts call: it writes an empty result.
 cat > "$cache/no-compiler" <<'STUB'

@@ -17,20 +17,9 @@ for tool in aarch64-linux-gnu-gcc qemu-aarch64; do
     command -v $tool >/dev/null 2>&1 ||
         die "$tool is missing" "install it (Debian: apt-get install gcc-aarch64-linux-gnu libc6-dev-arm64-cross qemu-user)"
 done
-if [ ! -d "$(rustc --print target-libdir --target $target)" ]; then
-    tools=$cache/rust-$rust
-    if [ ! -f "$tools/installed" ]; then
-        command -v micromamba >/dev/null 2>&1 || die "Rust's standard library for $target is missing" \
-            "run \`rustup target add $target\`, or install micromamba, with which this script installs it"
-        say "installing Rust $rust with its standard library for $target into $tools"
-        rm -rf "$tools"
-        micromamba create -y -q -p "$tools" -c conda-forge --no-deps libgcc libzlib \
-            "rust=$rust" "rust-std-$target=$rust" "rust-std-$(uname -m)-unknown-linux-gnu=$rust" >&2
-        : > "$tools/installed"
-    fi
-    export PATH="$tools/bin:$PATH"
-    set -- --ignore-rust-version "$@"
-fi
+. scripts/rust-target.sh
+rust_for $target $rust "$cache"
+set -- --ignore-rust-version "$@"
 
 export CARGO_TARGET_DIR="$cache/target" CC_aarch64_unknown_linux_gnu=aarch64-linux-gnu-gcc
 export CARGO_TARGET_AARCH64_UNKNOWN_LINUX_GNU_LINKER=aarch64-linux-gnu-gcc
