@@ -23,6 +23,8 @@ BOOK = Path(__file__).resolve().parents[1] / "docs/book"
 WIDTH = 400
 UNIT = 10**9
 BLOCKS_A_YEAR = 365.25 * 24 * 3600 / 12
+# The row of the introduction's table with the public network's TAO, and its date.
+PUBLIC_SUPPLY = re.compile(r"^\| TAO that exists.*?\| ([\d,]+) τ in (\w+ \d+) \|", re.MULTILINE)
 # Each colour on light and on dark.
 COLOURS = {
     "paper": ("#ffffff", "#0d1117"),
@@ -69,6 +71,19 @@ class Figure:
 
     def mark(self, point: Point, colour: str, shape: str = "m-4,0a4,4 0 1 0 0,-.1") -> None:
         self.parts.append(f'<path class="{colour}" d="{self.path([point])}{shape}z"/>')
+
+    def arrow(self, start: Point, end: Point, colour: str) -> None:
+        """A vertical or horizontal arrow, in pixels."""
+        x, y = ((to > since) - (to < since) for since, to in zip(start, end))
+        self.line([start, (end[0] - 8 * x, end[1] - 8 * y)], colour)
+        self.mark(end, colour, f"l{5 * y - 9 * x},{5 * x - 9 * y}l{-10 * y},{-10 * x}")
+
+    def card(self, one: Point, other: Point, colour: str, *lines: str) -> None:
+        """A box with lines of text in its middle, in pixels."""
+        self.box(one, other, colour)
+        middle = ((one[0] + other[0]) / 2, (one[1] + other[1]) / 2)
+        for number, line in enumerate(lines):
+            self.text(middle, line, shift=(0, 17 * number - 8.5 * (len(lines) - 1)))
 
     def svg(self) -> str:
         light, dark = ("".join(f".{name}{{color:{both[i]}}}" for name, both in COLOURS.items()) for i in (0, 1))
@@ -124,6 +139,41 @@ def network(lesson: str) -> Iterator[None]:
         yield
     finally:
         run("down")
+
+
+def overview() -> Figure:
+    figure = Figure("Keys, subnets, root, and the flow of money", 516)
+    figure.card((10, 38), (390, 66), "blue", "every block creates new TAO")
+    figure.line([(10, 100), (390, 100), (390, 322), (10, 322), (10, 100)], "grey", 1.5, "4")
+    figure.text((382, 112), "one of many subnets", "grey", "end")
+    figure.arrow((105, 66), (105, 126), "blue")
+    figure.text((114, 82), "shared by the price of each alpha", "blue", "start")
+    figure.card((20, 126), (190, 170), "blue", "its pool trades", "TAO and alpha")
+    figure.card((210, 126), (380, 170), "orange", "it creates its own", "token, alpha")
+    figure.arrow((295, 170), (295, 192), "orange")
+    figure.card((64, 192), (380, 220), "orange", "each epoch pays it out, by Yuma consensus")
+    for x, share in ((100, 18), (190, 41), (300, 41)):
+        figure.arrow((x, 220), (x, 262), "orange")
+        figure.text((x - 6, 238), f"{share} %", "orange", "end")
+        figure.arrow((x, 308), (x, 368), "orange")
+    figure.card((64, 262), (132, 308), "grey", "owner's", "hotkey")
+    figure.card((144, 262), (222, 308), "grey", "miners'", "hotkeys")
+    figure.card((284, 262), (380, 308), "grey", "validators'", "hotkeys")
+    figure.arrow((222, 294), (284, 294), "grey")
+    figure.text((253, 277), "answers", "grey")
+    figure.arrow((366, 262), (366, 220), "grey")
+    figure.text((359, 243), "weights", "grey", "end")
+    figure.text((245, 344), "pay, as stake", "orange")
+    figure.arrow((36, 270), (36, 170), "blue")
+    figure.arrow((36, 270), (36, 368), "blue")
+    figure.text((44, 344), "trade", "blue", "start")
+    figure.card((10, 368), (330, 412), "grey", "coldkeys", "own the hotkeys, the stake and the TAO")
+    figure.arrow((36, 412), (36, 460), "blue")
+    figure.text((44, 434), "stake TAO", "blue", "start")
+    figure.card((10, 460), (390, 504), "blue", "root (subnet 0)", "its stakers share the validators' pay on all subnets")
+    figure.arrow((366, 460), (366, 308), "grey")
+    figure.text((359, 436), "adds to validators' stake", "grey", "end")
+    return figure
 
 
 def agreement() -> Figure:
@@ -252,6 +302,14 @@ def supply() -> Figure:
                 label = f"{minted / UNIT:g} τ" + ("" if count else " a block")
                 plot.text(((start[0] + end[0]) / 2, (start[1] + end[1]) / 2), label, "blue", "start", (6, 11))
             run(f"dev fund //whale {(issued - halving['issuance']) // UNIT + 10}")
+    [(amount, date)] = PUBLIC_SUPPLY.findall((BOOK / "introduction.md").read_text(encoding="utf-8"))
+    public = int(amount.replace(",", ""))
+    # It has made blocks of 1 τ up to 10.5 million, and blocks of 0.5 τ since.
+    today = ((10.5e6 + 2 * (public - 10.5e6)) / BLOCKS_A_YEAR, public / 1e6)
+    plot.line([today, (8, 7.5)], "ink", 1)
+    plot.mark(today, "ink")
+    plot.text((8.2, 7.5), "the public network,", anchor="start")
+    plot.text((8.2, 7.5), f"{date}: {public / 1e6:.1f} million", anchor="start", shift=(0, 16))
     plot.line([(0, 21), (20, 21)], "orange", 1.5, "4")
     plot.text((0.3, 19.7), "the limit", "orange", "start")
     return plot
@@ -260,18 +318,18 @@ def supply() -> Figure:
 def cabal() -> Figure:
     result = ask(commands("gaming", "lab")[0])
     title = "Half of the stake is a cliff"
-    plot = Plot(title, x="the cabal's stake, in %", xs=range(0, 71, 10), y="the cabal's pay, in %", ys=[0, 50, 100])
-    plot.line([(0, 0), (70, 70)], "grey", 1.5, "4")
-    plot.text((70, 44), "pay = stake", "grey", "end")
+    x, y = "the cabal's stake, in %", "the honest side's pay, in %"
+    plot = Plot(title, x=x, xs=range(0, 71, 10), y=y, ys=[0, 50, 100])
+    plot.line([(0, 100), (70, 30)], "grey", 1.5, "4")
+    plot.text((70, 56), "pay = stake", "grey", "end")
     rows = dict(zip(result["question"]["agreements"], result["maps"][0]["kept"]))
     for agreement, colour in ((60, "orange"), (100, "blue")):
-        points = [(stake, 100 - kept / 10_000) for stake, kept in zip(result["question"]["cabals"], rows[agreement])]
+        points = [(stake, kept / 10_000) for stake, kept in zip(result["question"]["cabals"], rows[agreement])]
         plot.line(points, colour)
         for point in points:
             plot.mark(point, colour)
-    plot.text((43, 59), "the others judge carelessly", "orange", "end")
-    plot.text((49, 19), "the others", "blue", "start")
-    plot.text((49, 10), "judge well", "blue", "start")
+    plot.text((43, 41), "if it judges carelessly", "orange", "end")
+    plot.text((48, 90), "if it judges well", "blue", "start")
     return plot
 
 
@@ -285,7 +343,7 @@ def main() -> None:
     with tempfile.TemporaryDirectory() as folder:
         os.environ["TAONET_HOME"] = folder
         os.chdir(folder)
-        for draw in (agreement, clipping, emission, pool, supply, cabal):
+        for draw in (overview, agreement, clipping, emission, pool, supply, cabal):
             file, svg = BOOK / f"figures/{draw.__name__}.svg", draw().svg().encode()
             if not only_checks:
                 file.parent.mkdir(exist_ok=True)

@@ -1,6 +1,9 @@
 //! Shows the progress of a command on stderr: a line for each finished step, and a status line that is overwritten.
 //!
-//! Colors and the status line appear only on a terminal. `NO_COLOR` turns the colors off.
+//! Colors and the status line appear only on a terminal. `NO_COLOR` turns the colors off. A step fits 80
+//! columns. Any other line is broken between its words if the terminal is too narrow for it, and stays whole in a log.
+
+pub(crate) mod wrapping;
 
 use std::{
     env,
@@ -11,9 +14,13 @@ use std::{
 };
 use taonet_chain::text::{printable, printable_lines, quoted};
 use taonet_node::telemetry::wants_color;
+use wrapping::{NARROW, wrapped};
 
 /// The maximum width of a line, in columns.
 pub const WIDTH: usize = 100;
+
+/// The columns of a step's name and text. The tick and the time take the others.
+const STEP: usize = NARROW - 11;
 
 /// Returns the command that the user types to run this program. That is `taonet` if the program is on `PATH`, and the
 /// program's path otherwise, quoted for the shell.
@@ -80,15 +87,19 @@ impl Screen {
     pub fn done(&mut self, what: &str, detail: impl Display) {
         let tick = self.paint("32", "✔");
         let seconds = self.seconds();
-        self.line(format!(" {tick} {what:<14} {detail:<64} {seconds:>6.2}s"));
+        let lines = wrapped(&format!("{what:<9} {detail}"), STEP + 1, 10);
+        let more: String = lines[1..].iter().map(|line| format!("\n   {line}")).collect();
+        self.line(format!(" {tick} {:<STEP$} {seconds:>6.2}s{more}", lines[0]));
     }
 
     /// Prints a line.
     pub fn line(&mut self, text: impl Display) {
         self.end_status();
         if !self.quiet {
+            let text = for_terminal(&text.to_string(), self.color);
+            let text = wrapping::columns().map(|columns| fitted(&text, columns)).unwrap_or(text);
             // A closed stderr must not stop the command.
-            let _ = writeln!(stderr(), "{}", for_terminal(&text.to_string(), self.color));
+            let _ = writeln!(stderr(), "{text}");
         }
     }
 
@@ -132,6 +143,15 @@ impl Screen {
     }
 }
 
+/// Wraps each line that is wider than `columns`. A line with colors stays, because its codes take no room.
+fn fitted(text: &str, columns: usize) -> String {
+    let fit = |line: &str| match line.contains('\x1b') {
+        true => line.to_owned(),
+        false => wrapped(line, columns + 1, line.len() - line.trim_start().len() + 2).join("\n"),
+    };
+    Vec::from_iter(text.split('\n').map(fit)).join("\n")
+}
+
 /// Returns the escape codes that replace the last line with `text`. The codes turn line wrapping off. Otherwise, in a
 /// narrow window, every update would add a line.
 fn rewritten(text: &str) -> String {
@@ -148,6 +168,11 @@ mod tests {
         let text = "\x1b[32ma\x1b[0m\x1b[2J\u{202e}\u{9b}\r\n";
         assert_eq!(for_terminal(text, true), "\x1b[32ma\x1b[0m\\u{1b}[2J\\u{202e}\\u{9b}\\r\n");
         assert!(!for_terminal(text, false).contains('\x1b'));
+    }
+
+    #[test]
+    fn a_line_that_is_too_wide_breaks_between_words() {
+        assert_eq!(fitted(" one two three\n\n four  five\n", 11), " one two\n   three\n\n four  five\n");
     }
 
     #[test]

@@ -153,10 +153,15 @@ mod tests {
     #[test]
     fn the_book_lists_the_corrections() {
         assert!(CORRECTIONS.is_sorted_by_key(|(revision, _)| revision.0));
-        let rows = CORRECTIONS.iter().map(|(revision, text)| format!("| {revision} | {text} |"));
-        let table = format!("| revision | correction |\n|---|---|\n{}\n\n", Vec::from_iter(rows).join("\n"));
-        let page = include_str!("../../../docs/book/upgrade.md");
-        assert!(page.contains(&table), "docs/book/upgrade.md needs this table:\n{table}");
+        for (is_newest, name, page) in [
+            (true, "docs/book/upgrade.md", include_str!("../../../docs/book/upgrade.md")),
+            (false, "docs/old-releases.md", include_str!("../../../docs/old-releases.md")),
+        ] {
+            let own = CORRECTIONS.iter().filter(|(revision, _)| (*revision == Revision::LATEST) == is_newest);
+            let rows = Vec::from_iter(own.map(|(revision, text)| format!("| {revision} | {text} |")));
+            let table = format!("| revision | correction |\n|---|---|\n{}\n\n", rows.join("\n"));
+            assert!(format!("{page}\n").contains(&table), "{name} needs this table:\n{table}");
+        }
     }
 
     #[test]

@@ -149,6 +149,9 @@ pub fn run() -> ExitCode {
     open_files::raise();
     let commands = chain_commands();
     let words = localnet::mark_ignored(old_forms::arguments());
+    if let Some(code) = explain::terms::instead_of_topic(&words) {
+        return stdout::finish(code);
+    }
     let names = &Names::new(&words);
     let parse = || {
         match short_grammar(&words, names).try_get_matches_from(&words) {

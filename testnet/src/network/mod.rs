@@ -89,7 +89,7 @@ use std::{
 };
 use stored::{
     folders::{remove_folder, unwritable},
-    kept::{self, Named},
+    kept::Named,
     syncs,
 };
 use taonet_chain::params::runtimes::Runtime;
@@ -413,9 +413,8 @@ fn new_id(home: &Home, name: Option<Named<'_>>) -> Result<(String, String), ApiE
 }
 
 pub(crate) fn title(record: &Record, screen: &mut Screen) {
-    let (version, name) = (env!("CARGO_PKG_VERSION"), kept::short_name(&record.id));
     let title =
-        format!(" taonet {version}   network \"{name}\"   id {}   preset {}", record.id, record.preset);
+        format!(" taonet {}  network {}  preset {}", env!("CARGO_PKG_VERSION"), record.id, record.preset);
     screen.line(format!("{}\n", screen.bold(&title)));
 }
 

@@ -18,6 +18,7 @@ mod layout;
 mod logs;
 mod minimal_chain;
 mod neurons;
+mod newcomers;
 mod old_forms;
 mod operators;
 mod page;

@@ -1,4 +1,4 @@
-//! The files of the minimal chain, which ARCHITECTURE.md lists, use no extension apart from [`EXCEPTIONS`].
+//! The files of the minimal chain, which docs/map.md lists, use no extension apart from [`EXCEPTIONS`].
 //! The reading path through them names functions that exist, and is as long as it says.
 //! No rule of the chain asks for a correction outside `old_rules`.
 
@@ -40,9 +40,9 @@ const TABLES: [&str; 3] = ["chain/src/call.rs", "chain/src/calls/dispatch.rs", "
 const SHARED: [&str; 9] =
     ["authority", "beacon", "crypto", "error", "values", "query", "old_names", "hooks", "restrictions"];
 
-/// The rows with a link in the tables of a section of ARCHITECTURE.md.
-fn rows(heading: &str) -> Vec<String> {
-    let page = fs::read_to_string(root().join("ARCHITECTURE.md")).expect("a document is readable");
+/// The rows with a link in the tables of a section of a document.
+fn rows(document: &str, heading: &str) -> Vec<String> {
+    let page = fs::read_to_string(root().join(document)).expect("a document is readable");
     let (_, rest) = page.split_once(&format!("## {heading}\n")).expect("the section");
     let lines = rest.lines().take_while(|line| !line.starts_with("## "));
     lines.filter(|line| line.starts_with('|') && line.contains("](")).map(str::to_owned).collect()
@@ -57,7 +57,8 @@ fn quoted(text: &str) -> impl Iterator<Item = &str> {
 }
 
 fn listed() -> Vec<String> {
-    links(&rows("The minimal chain").concat()).map(str::to_owned).collect()
+    let rows = rows("docs/map.md", "The minimal chain").concat();
+    links(&rows).map(|link| link.trim_start_matches("../").to_owned()).collect()
 }
 
 /// What a row of the reading path asks to read: all of a file but its tests, or its first comment and some functions.
@@ -71,15 +72,17 @@ fn passage(file: &str, functions: &str) -> Vec<String> {
     for name in quoted(functions) {
         let start = code.iter().position(|line| line.contains(&format!("fn {name}(")));
         let start = start.unwrap_or_else(|| panic!("{file} has no function {name}"));
-        lines.extend(code[start..].iter().take_while(|line| *line != "}").cloned());
+        // A method ends at a brace that is indented like its first line.
+        let end = format!("{:1$}}}", "", code[start].len() - code[start].trim_start().len());
+        lines.extend(code[start..].iter().take_while(|line| **line != end).cloned());
     }
     lines
 }
 
 #[test]
-fn the_reading_path_quotes_the_code_and_has_about_2500_lines() {
-    let (path, mut length) = (rows("A reading path"), 0);
-    assert_eq!(path.len(), 12);
+fn the_reading_path_quotes_the_code_and_has_about_3000_lines() {
+    let (path, mut length) = (rows("ARCHITECTURE.md", "A reading path"), 0);
+    assert_eq!(path.len(), 17);
     for row in path {
         let [_, link, functions, notice] = row.split(" | ").collect::<Vec<_>>()[..] else {
             panic!("this row needs four cells: {row}")
@@ -90,7 +93,7 @@ fn the_reading_path_quotes_the_code_and_has_about_2500_lines() {
         }
         length += lines.len();
     }
-    assert!((2_250..=2_750).contains(&length), "the reading path has {length} lines");
+    assert!((2_700..=3_300).contains(&length), "the reading path has {length} lines");
 }
 
 /// The names in the imports of a file, and the modules in its paths. Comments and tests do not count.
@@ -144,7 +147,7 @@ fn the_reading_order_has_every_call_and_table_outside_the_extensions() {
     };
     let (listed, paths) = (listed(), sources().into_iter().map(|(path, _)| path).filter(is_minimal));
     let missing: Vec<String> = paths.filter(|path| !listed.contains(path)).collect();
-    nothing("these files are missing from the minimal chain in ARCHITECTURE.md", &missing);
+    nothing("these files are missing from the minimal chain in docs/map.md", &missing);
 }
 
 #[test]

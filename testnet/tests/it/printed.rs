@@ -312,14 +312,31 @@ fn as_on_the_page(printed: &str) -> String {
         _ => false,
     };
     let mut words = printed.split(|c: char| !c.is_ascii_alphanumeric() && c != '-');
-    let Some(id) = words.find(is_id) else { return printed.to_owned() };
-    let spoken = |id: &str| id.rsplit_once('-').map_or(String::new(), |(name, _)| name.to_owned());
-    printed.replace(id, ID).replace(&spoken(id), &spoken(ID))
+    words.find(is_id).map_or_else(|| printed.to_owned(), |id| printed.replace(id, ID))
 }
 
 #[test]
 fn the_commands_of_the_readme_work() {
     Reader::new().reads("README.md");
+}
+
+#[test]
+fn the_lesson_of_five_minutes_has_its_numbers() {
+    Reader::exact().reads("docs/book/introduction.md");
+}
+
+/// The network of lesson 2 still runs. Lesson 1 kills nodes and starts two networks, and lesson 3 names its subnets.
+#[test]
+fn the_lessons_work_beside_a_forgotten_network() {
+    let reader = Reader::exact();
+    let page = fs::read_to_string(root().join("docs/book/lesson-epoch.md")).expect("a page");
+    reader.takes(steps(&page).iter().find(|step| step.lines.len() > 1).expect("the start of its network"));
+    let running = || reader.home.json(&["ls", "--json"]);
+    let forgotten = running();
+    assert_eq!(forgotten[0]["state"], "running");
+    reader.reads("docs/book/lesson-blocks.md");
+    reader.reads("docs/book/lesson-pool.md");
+    assert_eq!(running(), forgotten);
 }
 
 #[test]
@@ -448,5 +465,5 @@ fn the_comparison_ignores_only_what_differs_between_runs() {
     }
     assert!(fits_exactly("n0 … 812a944d   0.5 τ", "n0 9 7d1712e4 0.5 τ"));
     assert!(!fits_exactly("paid 0.12345678 τ", "paid 0.12345679 τ"));
-    assert_eq!(as_on_the_page("bright-owl-00ff1a is \"bright-owl\""), format!("{ID} is \"quiet-falcon\""));
+    assert_eq!(as_on_the_page("network bright-owl-00ff1a"), format!("network {ID}"));
 }

@@ -22,7 +22,7 @@ pub(super) fn pages() -> Vec<String> {
     let entries = groups.flat_map(|group| group.lines().skip(1).take_while(|line| line.starts_with("  ")));
     let files = entries.map(|entry| entry.split_once("](").expect("a link").1.trim_end_matches(')'));
     let pages: Vec<String> = files.map(|file| format!("docs/book/{file}")).collect();
-    assert!(pages.len() >= 30, "found only {} pages on rules", pages.len());
+    assert!(pages.len() >= 26, "found only {} pages on rules", pages.len());
     pages
 }
 

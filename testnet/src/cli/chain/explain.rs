@@ -3,7 +3,7 @@
 //! The data comes from a node's public API; [`taonet_simulator::explain`] computes the explanation.
 
 mod market;
-mod terms;
+pub(crate) mod terms;
 
 use super::{calls, screens, signing::print_executed};
 use crate::{
@@ -157,9 +157,7 @@ impl Explain {
         let global = names.global();
         let node = || Node::connect(names, self.block);
         let Some(what) = self.what else {
-            let topics = Topic::augment_subcommands(clap::Command::new("explain"));
-            let topics: Vec<&str> = topics.get_subcommands().map(clap::Command::get_name).collect();
-            return terms::explain(&self.term.join(" "), &topics, global.into()).map(|()| ExitCode::SUCCESS);
+            return terms::explain(&self.term.join(" "), global.into());
         };
         match what {
             Topic::Stakers { hotkey } => node()?.stakers(&hotkey)?,

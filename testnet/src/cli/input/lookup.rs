@@ -1,6 +1,6 @@
 //! Finds the network that a command refers to. The user can give a network id, a node's address, or a network file.
 
-use super::questions;
+use super::{last_started, questions};
 use crate::{
     cli::output::{CliError, EXIT_USAGE, remark},
     network::{
@@ -34,7 +34,7 @@ const START: &str =
     "See `taonet ls`, start a network with `taonet up -d`, or name a node with --rpc http://host:port.";
 
 /// Finds the network whose id is `name` or begins with `name`. If several match and only one of them runs, returns the
-/// running one.
+/// running one. Without a name, [`last_started`] decides among several.
 pub(crate) fn find(name: Option<&str>) -> Result<Record, ApiError> {
     find_by(name, choose)
 }
@@ -50,14 +50,16 @@ fn find_by(
     choose: fn(Vec<Record>, &str) -> Result<Record, Vec<String>>,
 ) -> Result<Record, ApiError> {
     let home = Home::find();
-    choose(home.records(), name.unwrap_or_default()).map_err(|fitting| {
+    let last = |fitting| name.is_none().then(|| last_started::among(home.records())).flatten().ok_or(fitting);
+    choose(home.records(), name.unwrap_or_default()).or_else(last).map_err(|fitting: Vec<String>| {
         if fitting.is_empty() {
             let what = name.map_or("no network".to_owned(), |name| format!("no network `{name}`"));
             let sentence = format!("{what} in {}", home.path().display());
             return ApiError::new(Code::NotFound, "NetworkDown", sentence, START);
         }
         let sentence = format!("several networks match: {}", fitting.join(", "));
-        ApiError::new(Code::InvalidArgument, "WhichNetwork", sentence, "Name one with --network.")
+        let remedy = "Name one with --network NAME. `taonet down NAME` removes one that you do not need.";
+        ApiError::new(Code::InvalidArgument, "WhichNetwork", sentence, remedy)
     })
 }
 

@@ -2,6 +2,7 @@
 
 pub(crate) mod globals;
 pub(crate) mod keys;
+pub(crate) mod last_started;
 pub(crate) mod limits;
 pub(crate) mod lookup;
 pub(crate) mod names;

@@ -84,7 +84,8 @@ pub(crate) fn list(output: Output) -> Outcome {
 
 #[derive(Debug, Args)]
 pub(crate) struct Down {
-    /// The network's id or a prefix of the id; optional if there is only one network
+    /// The network's id or a prefix of the id; optional for the only network, and for the last one that was
+    /// started in this folder without a name
     id: Option<String>,
     /// Keep the network's folder, so that `taonet up --name` resumes it
     #[arg(long)]
@@ -180,9 +181,11 @@ pub(crate) struct Accounts {
 /// The heading for the list of a network's accounts.
 pub(crate) fn accounts_heading(record: &Record) -> &'static str {
     if record.preset == Preset::Localnet.name() {
-        return "Accounts (sr25519, as in btcli and the SDK; development only, never reuse; in taonet: sdk://Bob)";
+        return "Accounts (sr25519, as in btcli and the SDK; development only, never reuse)\n  \
+                In commands of taonet, write them as sdk://Alice, sdk://Bob and so on.";
     }
-    "Accounts (ed25519, development only, never reuse; btcli and the SDK use sr25519, so their addresses differ)"
+    "Accounts (ed25519, development only, never reuse)\n  \
+     btcli and the SDK use sr25519 keys, so their addresses differ."
 }
 
 impl Accounts {
@@ -201,9 +204,14 @@ impl Accounts {
 }
 
 /// Formats an account as one line, with its balance and purpose.
-pub(crate) fn account_line(account: &AccountRecord) -> String {
+fn account_line(account: &AccountRecord) -> String {
+    format!("{}  {}", balance_line(account), account.purpose)
+}
+
+/// Formats an account as one line, with its balance.
+pub(crate) fn balance_line(account: &AccountRecord) -> String {
     let tao = grouped(account.balance_rao / 1_000_000_000);
-    format!("  {:<9} {} {tao:>11} τ  {}", account.uri, account.address, account.purpose)
+    format!("  {:<9} {} {tao:>11} τ", account.uri, account.address)
 }
 
 #[derive(Debug, Args)]

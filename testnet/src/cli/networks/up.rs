@@ -7,10 +7,11 @@
 
 mod existing;
 mod listen;
+mod others;
 mod report;
 
 use super::{
-    status::{account_line, accounts_heading, substrate},
+    status::{accounts_heading, balance_line, substrate},
     watch,
 };
 use crate::{
@@ -305,6 +306,7 @@ impl Up {
         self.is_up.set(true);
         self.introduce(&network.record, start, detach, screen);
         listen::introduce(&network.record, screen);
+        others::introduce(&network.record, screen)?;
         screen.line(format!(" See it live: {}\n", screen.bold(&page)));
         let (height, hash) = (network.agreement.height, &network.agreement.hash);
         let value = json!({ "ready_s": start.ready_s, "height": height, "hash": hash, "page": page,
@@ -455,8 +457,8 @@ impl Up {
             _ => format!("every {} ms", record.slot_ms),
         };
         screen.line(format!("\n{}", screen.bold(accounts_heading(record))));
-        record.accounts.iter().take(5).for_each(|account| screen.line(account_line(account)));
-        screen.line(format!("  … all of them, with seeds: {program} accounts --seeds"));
+        record.accounts.iter().take(5).for_each(|account| screen.line(balance_line(account)));
+        screen.line(format!("  … all, with roles and seeds: {program} accounts --seeds"));
         screen.line(format!("\n RPC      {}      Metrics  {}", first.rpc, first.metrics));
         if let Some(url) = substrate(record) {
             screen.line(format!(" SDK      {url}         (for bittensor and btcli)"));
@@ -491,7 +493,7 @@ impl Up {
         }
         screen.line(match (self.name.is_some(), detach) {
             (true, true) => {
-                format!(" Stop: {program} down --keep {}; without --keep, it is removed\n", record.id)
+                format!(" Stop: {program} down --keep {}\n       Without --keep, it is removed.\n", record.id)
             }
             (true, false) => " Stop: Ctrl-C, which keeps the network\n".to_owned(),
             (false, true) => format!(" Stop: {program} down, which also removes the network\n"),

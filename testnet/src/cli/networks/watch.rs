@@ -8,7 +8,7 @@ use crate::{
         output::{CliError, exact, without_control_codes},
     },
     network::{Running, links::Quorum, node::NodeState, programs::serving, record::Record},
-    screen::{Screen, program},
+    screen::{Screen, program, wrapping::list},
 };
 use std::{
     cmp::Reverse,
@@ -178,8 +178,8 @@ impl Watch<'_> {
     }
 }
 
-/// Formats an epoch: ` epoch 3   see   α 1.2511 τ  see-3 nearest .58  …`. The line lists the miners with their methods
-/// and incentives, highest first. A second line shows what the miners collected from customers.
+/// Formats an epoch: ` epoch 3   see   α 1.2511 τ`. A second line lists the miners with their methods and incentives,
+/// highest first. A third shows what the miners collected from customers.
 fn epoch_line(
     metagraph: &Metagraph,
     subnet: &Subnet,
@@ -204,10 +204,13 @@ fn epoch_line(
     } else {
         String::new()
     };
-    let line = format!(" epoch {:<3} {name}α {:.4} τ  {}", subnet.epochs, price(subnet), shown.join("  "));
+    let mut lines = vec![format!(" epoch {:<3} {name}α {:.4} τ", subnet.epochs, price(subnet))];
     let paid = record.neurons.iter().rev().filter_map(|one| Some((&one.name, revenue.get(&one.hotkey)?)));
-    let paid: String = paid.map(|(miner, rao)| format!("  {miner} {} τ", exact(*rao))).collect();
-    if paid.is_empty() { line } else { format!("{line}\n{:1$}revenue{paid}", "", 13 + name.len()) }
+    let paid: Vec<String> = paid.map(|(miner, rao)| format!("{miner} {} τ", exact(*rao))).collect();
+    for (label, items) in [("   pay     ", shown), ("   revenue ", paid)] {
+        lines.extend((!items.is_empty()).then(|| list(label, &items)));
+    }
+    lines.join("\n")
 }
 
 fn status_line(height: u64, subnet: &Subnet, running: usize, record: &Record) -> String {
@@ -216,7 +219,7 @@ fn status_line(height: u64, subnet: &Subnet, running: usize, record: &Record) ->
     let neurons = record.neurons.iter().filter(|neuron| neuron.is_running() || neuron.is_finished());
     let resident: u64 = record.nodes.iter().filter_map(|node| node.process).map(|p| p.resident_bytes()).sum();
     format!(
-        " block {height} · epoch {} in {seconds:.1}s · α {:.4} τ · {running}/{} nodes · {}/{} neurons · rss {} MB",
+        " block {height} · epoch {} in {seconds:.1}s · α {:.4} τ · {running}/{} nodes · {}/{} neurons · {} MB",
         subnet.epochs + 1,
         price(subnet),
         record.nodes.len(),

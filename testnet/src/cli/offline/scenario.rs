@@ -10,7 +10,7 @@ mod list;
 use crate::{
     cli::{
         input::lookup::{Source, cannot_read},
-        output::{CliError, EXIT_USAGE, Outcome, Output, failure_if, remark},
+        output::{CliError, EXIT_USAGE, Outcome, Output, failure_if, remark, wrap},
     },
     network::backend,
     screen::{Screen, program},
@@ -293,10 +293,11 @@ impl Run {
         let mut text = format!(
             "{mark} {name:<30} {word:<7} {backend:<9} {height:>5} blocks {seconds:>7.2}s  root {root}\n{report}"
         );
-        if report.held()
-            && self.broken
-            && let Some(change) = &job.checked.scenario.fails_if
-        {
+        let change = job.checked.scenario.fails_if.as_ref().filter(|_| self.broken);
+        if let Some(change) = change.filter(|change| !report.held() && !change.about.is_empty()) {
+            text += &wrap("    the change: ", 6, &change.about);
+        }
+        if let Some(change) = change.filter(|_| report.held()) {
             let to = change.to.as_ref().map_or_else(|| "removed".to_owned(), |to| format!("set to {to}"));
             let path = &change.path;
             text += &format!("    all assertions hold, but at least one should fail with `{path}` {to}\n");

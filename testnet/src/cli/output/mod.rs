@@ -6,7 +6,7 @@
 //! 2. With `--json`, an error is a JSON document too, with the field `error`.
 //! 3. Every error comes with a hint.
 //! 4. No line is wider than [`WIDTH`](crate::screen::WIDTH) columns, unless it contains a word or a table cell that
-//!    cannot be shortened.
+//!    cannot be shortened. Errors and remarks also fit a narrower terminal.
 //! 5. Control characters are printed as escapes, wherever a text comes from.
 
 mod exit_code;
@@ -19,7 +19,7 @@ pub(crate) use exit_code::{
 pub(crate) use taonet_node::error::wrap;
 pub(crate) use taonet_simulator::explain::{amount, grouped};
 
-use crate::screen::{Screen, for_terminal};
+use crate::screen::{Screen, WIDTH, for_terminal, wrapping};
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 use std::{
@@ -50,11 +50,11 @@ impl Display for CliError {
         let ApiError { number, name, code, sentence, remedy, paid } = &self.error;
         let (first, rest) = sentence.split_once('\n').unwrap_or((sentence, ""));
         let kind = if *number == 0 { String::new() } else { format!("{name} ({number}, {code}): ") };
-        f.write_str(&wrap("error: ", 7, &format!("{kind}{first}")))?;
+        f.write_str(&for_stderr("error: ", &format!("{kind}{first}")))?;
         if !rest.is_empty() {
             writeln!(f, "{}", printable_lines(rest))?;
         }
-        f.write_str(&wrap("try:   ", 7, remedy))?;
+        f.write_str(&for_stderr("try:   ", remedy))?;
         match paid {
             Some(paid) => {
                 let (fee, height) = (exact(paid.fee), grouped(paid.height));
@@ -63,6 +63,15 @@ impl Display for CliError {
             None => Ok(()),
         }
     }
+}
+
+/// Wraps a text behind its label, for the terminal of stderr.
+fn for_stderr(label: &str, text: &str) -> String {
+    let Some(columns) = wrapping::columns().filter(|&columns| columns < WIDTH) else {
+        return wrap(label, label.len(), text);
+    };
+    let words = Vec::from_iter(text.split_whitespace().map(printable));
+    wrapping::wrapped(&format!("{label}{}", words.join(" ")), columns + 1, label.len()).join("\n") + "\n"
 }
 
 /// How a command prints.
@@ -171,7 +180,7 @@ pub(crate) fn forget_remarks() {
 pub(crate) fn remark(text: &str) {
     if !IS_QUIET.load(Ordering::Relaxed) && REMARKS.lock().is_ok_and(|mut made| made.insert(text.to_owned()))
     {
-        let _ = write!(io::stderr(), "{}", wrap("note: ", 6, text));
+        let _ = write!(io::stderr(), "{}", for_stderr("note: ", text));
     }
 }
 
@@ -299,7 +308,6 @@ pub(crate) fn ask(question: &str) -> Option<bool> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::screen::WIDTH;
     use taonet_chain::CallError;
     use taonet_node::api_error::Paid;
 

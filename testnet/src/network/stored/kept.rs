@@ -54,7 +54,7 @@ impl Named<'_> {
 }
 
 /// The two words of a random id, or the whole of another id.
-pub(crate) fn short_name(id: &str) -> &str {
+fn short_name(id: &str) -> &str {
     let is_random =
         |(_, end): &(&str, &str)| end.len() == 6 && end.bytes().all(|byte| byte.is_ascii_hexdigit());
     id.rsplit_once('-').filter(is_random).map_or(id, |(name, _)| name)

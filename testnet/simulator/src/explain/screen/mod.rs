@@ -158,9 +158,9 @@ fn exact(units: u64) -> String {
 }
 
 /// Why a young subnet gets little TAO, and what to do about it.
-pub const SLOW_MOVING_PRICE: &str = "a subnet's share of the TAO depends on its moving price, which starts at 0 and \
-    takes weeks to reach the pool's price. To speed that up: taonet dev set-param subnet_moving_alpha 0.1; \
-    taonet dev set-param ema_price_halving 10 -u SUBNET";
+pub const SLOW_MOVING_PRICE: &str = "a subnet's share of the TAO depends on its moving price, which takes weeks to \
+    reach the pool's price (after `subnets create`, it starts at 0). To speed that up: \
+    taonet dev set-param subnet_moving_alpha 0.1; taonet dev set-param ema_price_halving 10 -u SUBNET";
 
 /// A share between 0 and 1: `0.5000`.
 fn share(value: f64) -> String {

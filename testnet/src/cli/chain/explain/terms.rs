@@ -1,8 +1,21 @@
 //! `taonet explain TERM`: what a word of the glossary, a parameter, a fact of scenarios or an error means.
+//!
+//! Some terms begin with the name of a topic, as `validator` and `stake weight` do. They count as terms in three cases:
+//! 1. The words are no whole command of that topic: `explain validator`, `explain emission gate`.
+//! 2. They spell a term word by word: `explain validator trust`.
+//! 3. They are a topic alone, such as `explain epoch`, and no network runs or is named. With `--json` this stays an
+//!    error, because a program expects the topic's document.
 
-use crate::cli::output::{CliError, Output, wrap};
+use super::Topic;
+use crate::{
+    cli::output::{CliError, Outcome, Output, wrap},
+    network::record::{Home, Record},
+};
+use clap::{Arg, Args, Command, FromArgMatches, Subcommand};
 use serde::Serialize;
+use std::{ffi::OsString, process::ExitCode};
 use taonet_chain::params::{Param, Scope, names};
+use taonet_node::cli::Global;
 use taonet_simulator::{
     explain::error,
     scenario::{facts, file::nearest},
@@ -21,9 +34,9 @@ struct Meaning {
     see: Option<String>,
 }
 
-/// A term without the differences of case and spacing.
+/// A term without the differences of case, spacing and apostrophes.
 fn plain(term: &str) -> String {
-    term.to_lowercase().replace(['_', '-', ' '], "")
+    term.to_lowercase().replace(['_', '-', ' ', '\'', '’'], "")
 }
 
 /// The rows of the glossary: the spellings of a word, its meaning, and a command.
@@ -66,13 +79,41 @@ fn meanings(term: &str) -> Vec<Meaning> {
     found
 }
 
-/// Prints all meanings of a term. `topics` are the other things that `taonet explain` takes.
-pub(super) fn explain(term: &str, topics: &[&str], output: Output) -> Result<(), CliError> {
+/// The grammar of the other things that `taonet explain` takes.
+fn topics() -> Command {
+    Topic::augment_subcommands(Command::new("explain").no_binary_name(true))
+}
+
+/// Explains the term of a command line that the parser would take for a topic. `None` for any other command line.
+pub(crate) fn instead_of_topic(arguments: &[OsString]) -> Option<ExitCode> {
+    arguments.iter().find(|word| *word == "explain" || *word == "x")?;
+    let only_terms = Command::new("explain").alias("x").arg(Arg::new("term").num_args(1..));
+    let grammar = Global::augment_args(Command::new("taonet")).subcommand(only_terms);
+    let matches = grammar.try_get_matches_from(arguments).ok()?;
+    let global = Global::from_arg_matches(&matches).ok()?;
+    let words = Vec::from_iter(matches.subcommand()?.1.get_many::<String>("term")?.map(String::as_str));
+    topics().find_subcommand(words[0])?;
+    let (term, output) = (words.join(" "), Output::from(&global));
+    let is_spelled = |name: &str| name.split([' ', '_', '-']).count() == words.len();
+    meanings(&term).iter().find(|one| one.term.split(", ").any(is_spelled))?;
+    if words.len() == 1 && topics().try_get_matches_from(&words).is_ok() {
+        let is_named = global.network.is_some() || !global.rpc.is_empty();
+        if global.json || is_named || Home::find().records().iter().any(Record::is_running) {
+            return None;
+        }
+        output.note("note: no network runs, so this is only the meaning; `taonet up -d` starts one");
+    }
+    Some(explain(&term, output).unwrap_or_else(|error| output.error(&error)))
+}
+
+/// Prints all meanings of a term.
+pub(super) fn explain(term: &str, output: Output) -> Outcome {
     let found = meanings(term);
     if found.is_empty() {
+        let topics = topics();
+        let topics = topics.get_subcommands().map(Command::get_name);
         let terms = words().flat_map(|row| row.0).chain(Param::all().map(|param| param.name));
-        let similar =
-            nearest(&term.to_lowercase(), topics.iter().copied().chain(terms.map(|term| -> &str { term })));
+        let similar = nearest(&term.to_lowercase(), topics.chain(terms.map(|term| -> &str { term })));
         let similar =
             similar.map(|name| format!("Did you mean `taonet explain {name}`? ")).unwrap_or_default();
         let hint =
@@ -88,7 +129,7 @@ pub(super) fn explain(term: &str, topics: &[&str], output: Output) -> Result<(),
         format!("{}{kind}\n{}{see}", one.term, wrap("  ", 2, &one.meaning))
     };
     output.result(&found, || found.iter().map(text).collect::<Vec<_>>().join("\n"));
-    Ok(())
+    Ok(ExitCode::SUCCESS)
 }
 
 #[cfg(test)]

@@ -9,9 +9,12 @@
 //! 5. Color is never the only signal: each state also has a symbol or a word.
 
 use super::read::{Network, Proposal, Subnet};
-use crate::cli::{
-    chain::screens::safe_mode_notice,
-    output::{grouped, shorten, without_control_codes},
+use crate::{
+    cli::{
+        chain::screens::safe_mode_notice,
+        output::{grouped, shorten, without_control_codes},
+    },
+    screen::wrapping::{rewrapped, wrapped},
 };
 use serde::Serialize;
 use std::{collections::BTreeMap, fmt::Write};
@@ -123,9 +126,7 @@ impl View {
 
     fn body(&self) -> Vec<Line> {
         match &self.pager {
-            Some((text, _)) => {
-                text.lines().flat_map(|line| wrapped(line, self.width, INDENT)).map(plain).collect()
-            }
+            Some((text, _)) => rewrapped(text, self.width, INDENT).into_iter().map(plain).collect(),
             None => TABS[self.tab].1(&self.seen, self.cursor.0),
         }
     }
@@ -160,8 +161,7 @@ impl View {
 
     fn lines(&self) -> Vec<Line> {
         let View { width, height, .. } = *self;
-        let mut footer: Vec<Line> =
-            self.result.lines().flat_map(|line| wrapped(line, width, INDENT)).map(plain).collect();
+        let mut footer: Vec<Line> = rewrapped(&self.result, width, INDENT).into_iter().map(plain).collect();
         if let Some(prompt) = &self.prompt {
             footer =
                 wrapped(&format!("$ taonet {prompt}_"), width, INDENT).into_iter().map(heading).collect();
@@ -232,19 +232,6 @@ fn colored(text: &str) -> String {
         codes.push(letter);
     }
     codes
-}
-
-/// Wraps a line into parts that are narrower than `width`. Keeps repeated spaces, so that tables stay aligned.
-fn wrapped(line: &str, width: usize, indent: usize) -> Vec<String> {
-    let mut parts: Vec<String> = Vec::new();
-    for word in line.split(' ') {
-        match parts.last_mut() {
-            Some(part) if part.chars().chain(word.chars()).count() + 1 < width => part.extend([" ", word]),
-            Some(_) => parts.push(format!("{:indent$}{word}", "")),
-            None => parts.push(word.to_owned()),
-        }
-    }
-    parts
 }
 
 /// The name of a tab, and the function that renders the tab. The function's second argument is the selected column.
@@ -383,7 +370,9 @@ fn header(seen: &Overview) -> Vec<Line> {
             prices().map(|price| level((price - low) / (high - low).max(high / 100.0))).collect();
         lines.push(plain(format!("price  {price:.4} τ  {past}")));
         lines.extend(
-            note.map(|_| plain("       it takes all new TAO here: far too good for the public network")),
+            note.map(|_| {
+                plain("       this subnet gets all new TAO; a public subnet gets only a small part")
+            }),
         );
     }
     lines.extend(seen.network.safe_mode_until.map(|until| heading(format!("○ {}", safe_mode_notice(until)))));

@@ -81,8 +81,7 @@ impl Up {
         }
         let Some(setup) = &options.setup else { return };
         if self.workdir.is_some() && (self.bare || !setup.has_programs()) {
-            screen
-                .line(" --workdir has no effect: it is for the programs of the file, and none of them runs");
+            screen.line(" --workdir has no effect: it is for the programs of the file, and none runs");
         }
         if setup.network.link != taonet_simulator::sim::Link::default() {
             screen.line(" the file's `link` applies to scenarios only; here, use `taonet net link`");

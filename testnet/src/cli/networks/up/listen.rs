@@ -75,7 +75,8 @@ pub(super) fn introduce(record: &Record, screen: &mut Screen) {
     }
     screen.line(format!("          Join  taonet start --join {host}:{port}"));
     screen.line(
-        " The keys are public: a visitor can spend any account's TAO, and sign as sudo or as an authority.\n \
-         The page, mining, reverts, the block mode and link faults answer only on this computer.\n",
+        " The keys are public: a visitor can spend any account's TAO, and sign as\n \
+         sudo or as an authority. The page, mining, reverts, the block mode and link\n \
+         faults answer only on this computer.\n",
     );
 }

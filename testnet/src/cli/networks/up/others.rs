@@ -1,0 +1,31 @@
+//! What `taonet up` says about the other networks of this computer.
+
+use crate::{
+    cli::{
+        input::last_started,
+        output::{CliError, system},
+    },
+    network::record::{Home, Record},
+    screen::{
+        Screen, program,
+        wrapping::{NARROW, wrapped},
+    },
+};
+
+/// Lets the next commands find the network that has started. Names the others that run, because they may be forgotten.
+pub(super) fn introduce(started: &Record, screen: &mut Screen) -> Result<(), CliError> {
+    let all = Home::find().records();
+    let is_chosen = last_started::remember(started, &all)
+        .map_err(|error| system("the network's folder cannot be written", &error))?;
+    let others = all.iter().filter(|other| other.id != started.id && other.is_running());
+    let others = Vec::from_iter(others.map(|other| other.id.as_str()));
+    let Some(first) = others.first() else { return Ok(()) };
+    let choice = match is_chosen {
+        true => "In this folder, commands use the new network, unless --network names another.".to_owned(),
+        false => format!("So add --network {} to your commands.", started.id),
+    };
+    let note = format!(" Also running: {}. {choice}", others.join(", "));
+    screen.line(wrapped(&note, NARROW + 1, 1).join("\n"));
+    screen.line(format!(" To remove one: {} down {first}\n", program()));
+    Ok(())
+}
