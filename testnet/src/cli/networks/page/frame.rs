@@ -370,9 +370,7 @@ fn header(seen: &Overview) -> Vec<Line> {
             prices().map(|price| level((price - low) / (high - low).max(high / 100.0))).collect();
         lines.push(plain(format!("price  {price:.4} τ  {past}")));
         lines.extend(
-            note.map(|_| {
-                plain("       this subnet gets all new TAO; a public subnet gets only a small part")
-            }),
+            note.map(|_| plain("       this subnet takes all new TAO here; a public one gets a small part")),
         );
     }
     lines.extend(seen.network.safe_mode_until.map(|until| heading(format!("○ {}", safe_mode_notice(until)))));
