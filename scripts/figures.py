@@ -170,7 +170,7 @@ def overview() -> Figure:
     figure.card((10, 368), (330, 412), "grey", "coldkeys", "own the hotkeys, the stake and the TAO")
     figure.arrow((36, 412), (36, 460), "blue")
     figure.text((44, 434), "stake TAO", "blue", "start")
-    figure.card((10, 460), (390, 504), "blue", "root (subnet 0)", "its stakers share the validators' pay on all subnets")
+    figure.card((10, 460), (390, 504), "blue", "root (subnet 0)", "its stakers share validators' pay on all subnets")
     figure.arrow((366, 460), (366, 308), "grey")
     figure.text((359, 436), "adds to validators' stake", "grey", "end")
     return figure
