@@ -8,7 +8,7 @@
 //! 4. A subnet that is copied from another network gets its first emission block and its moving price from its recorded
 //!    history instead ([`super::history`]).
 
-use super::{Genesis, GenesisSubnet, ParamText, ParamTexts, Timing, extras};
+use super::{Genesis, GenesisSubnet, ParamText, ParamTexts, Timing, dumps, extras};
 use crate::{
     Error,
     authority::{AuthoritySet, ConsensusMode, MAX_AUTHORITIES},
@@ -243,9 +243,9 @@ impl GenesisSubnet {
         let mut values = params::new_subnet(state);
         added_params::start_subnet(state, self.netuid);
         let (place, table) = (Place::Subnet(self.netuid), format!("{field}.params"));
-        let texts = self.restore_params(&mut values);
+        let texts = self.restore_params(state, &mut values);
         set_params(state, place, &table, &texts, |id, value| values.set(id, value))?;
-        if is_new {
+        if is_new && !dumps::is_dump(&self.params) {
             check_slots(&values, null::is_null(state, self.netuid), &table)?;
         }
         values.subtoken_enabled |= self.started;
@@ -340,6 +340,7 @@ fn set_params(
     texts: &ParamTexts,
     mut set: impl FnMut(ParamId, i128) -> bool,
 ) -> Result<(), Error> {
+    let texts = dumps::settings(texts, added_params::runtime(state));
     for (name, ParamText(text)) in texts.iter().filter(|(name, _)| !extras::is_extra(place, name)) {
         let field = format!("{field}.{name}");
         let (own, text) = names::own_setting(name, text);
@@ -347,6 +348,9 @@ fn set_params(
             return Err(Error::genesis(field, format!("it is also set as {own}"), "Keep one of the two."));
         }
         let Some(param) = Param::by_name(own) else {
+            if let Some(sentence) = dumps::refusal(name) {
+                return Err(Error::genesis(field, sentence, "Write false, or leave it out."));
+            }
             let hint = names::similar(name).map(|right| format!("; did you mean `{right}`?"));
             let sentence = format!("there is no such parameter{}", hint.unwrap_or_default());
             return Err(Error::genesis(field, sentence, "`taonet hparams list` shows the names."));

@@ -29,6 +29,13 @@ pub const REVISION: Extra<Revision> =
 pub const SUBSTRATE_HASHES: Extra<bool> = Extra::new(header::SETTING, "Write true or false.");
 /// The table `[fork]`, as the hex of its Borsh encoding.
 pub const FORK: Extra<String> = Extra::new("fork", "Fork the subnet again.");
+/// The hash of the source's block after which a fork was made. [`Genesis::height`](super::Genesis::height) is its
+/// number.
+#[doc(hidden)]
+pub const SOURCE_HASH: Extra<String> = Extra::new("source_block_hash", "Fork the subnet again.");
+/// The subnet of a fork, if `--netuid` has chosen another one than its file names.
+#[doc(hidden)]
+pub const FORKED_NETUID: Extra<u16> = Extra::new("forked_netuid", INTEGER);
 /// The bar of the emission gate, with 64 fraction bits.
 pub const GATE_BAR: Extra<u128> = Extra::new("emission_gate_bar", INTEGER);
 /// The RAO that wait to enter a subnet's pool.
@@ -43,7 +50,10 @@ pub(super) const OF_SUBNET: [&str; 3] = [TAO_RESERVOIR.key, ALPHA_RESERVOIR.key,
 /// Whether `key` names one of these entries at `place`.
 pub(super) fn is_extra(place: Place, key: &str) -> bool {
     match place {
-        Place::Network => [REVISION.key, SUBSTRATE_HASHES.key, FORK.key, GATE_BAR.key].contains(&key),
+        Place::Network => {
+            [REVISION.key, SUBSTRATE_HASHES.key, FORK.key, SOURCE_HASH.key, FORKED_NETUID.key, GATE_BAR.key]
+                .contains(&key)
+        }
         Place::Subnet(netuid) => netuid != ROOT && OF_SUBNET.contains(&key),
         Place::NewSubnet => false,
     }

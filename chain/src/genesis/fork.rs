@@ -11,7 +11,7 @@ mod restore;
 
 use super::{
     Genesis, GenesisAccount,
-    extras::FORK,
+    extras::{FORK, FORKED_NETUID},
     history::{is_default, text},
     runtime,
     spellings::{self, located},
@@ -202,6 +202,15 @@ impl Genesis {
     /// The table `[fork]`; `None` if this is no fork, or a fork of version 0.1.0.
     pub fn fork(&self) -> Option<ForkRecord> {
         borsh::from_slice(&hex::decode(FORK.read(&self.params, "params").ok()?).ok()?).ok()
+    }
+
+    /// The subnet that was forked; `None` if this is no fork.
+    #[doc(hidden)]
+    pub fn forked_netuid(&self) -> Option<u16> {
+        let chosen = FORKED_NETUID.read(&self.params, "params").ok().filter(|netuid| *netuid > 0);
+        // A fork of version 0.1.0 has no table.
+        let with_neurons = self.subnets.iter().find(|subnet| self.height > 0 && !subnet.neurons.is_empty());
+        chosen.or(self.fork().map(|record| record.netuid)).or(with_neurons.map(|subnet| subnet.netuid))
     }
 
     /// Sets the table `[fork]`.

@@ -7,11 +7,11 @@
 //!    unchanged. Neurons keep their age and stay active, and the next epoch runs on schedule.
 //! 3. The histories describe the first mechanism of a subnet. The others are in the table [`fork`](super::fork).
 //! 4. Old state may break today's limits. So a subnet with a history may have an empty pool, more than 256 slots under
-//!    Yuma, and any value of the parameters in [`UNBOUNDED`].
+//!    Yuma, and any value of the parameters in [`UNBOUNDED`]. A dump of hyperparameters may have such values too.
 
 use super::{
     DevOptions, Genesis, GenesisAccount, GenesisNeuron, GenesisRootStake, GenesisSubnet, ParamText,
-    ParamTexts, presets,
+    ParamTexts, dumps, presets,
 };
 use crate::{
     Error,
@@ -20,14 +20,14 @@ use crate::{
     keys::DEV_ACCOUNTS,
     ledger::{
         accounts::{BURN_ACCOUNT, EXISTENTIAL_DEPOSIT},
-        children,
+        added_params, children,
         epochs::{self, Slot},
         identities,
         params::decimal,
         stakes,
         subnets::{self, Clock, Pending, Subnet},
     },
-    params::{NetworkParams, Param, ParamId, SubnetParams, Unit, WhoMaySet},
+    params::{NetworkParams, Param, ParamId, SubnetParams, Unit, WhoMaySet, names},
     state::Overlay,
 };
 use borsh::BorshSerialize;
@@ -45,7 +45,7 @@ const OWN_PARAMS: [&str; 3] = ["era_length", "min_authorities", "jail_blocks"];
 
 /// The parameters whose range binds only their setters: the rules work with every value of their type.
 #[doc(hidden)]
-pub const UNBOUNDED: [ParamId; 12] = [
+pub const UNBOUNDED: [ParamId; 13] = [
     ParamId::activity_cutoff,
     ParamId::activity_cutoff_factor,
     ParamId::alpha_high,
@@ -58,7 +58,15 @@ pub const UNBOUNDED: [ParamId; 12] = [
     ParamId::min_allowed_uids,
     ParamId::min_burn,
     ParamId::reveal_period,
+    ParamId::split_burn,
 ];
+
+/// The parameter and its value, if the parameter is one of [`UNBOUNDED`] and the value is outside its range.
+#[doc(hidden)]
+pub fn unbounded(name: &str, text: &str) -> Option<(&'static Param, i128)> {
+    let param = Param::by_name(names::own(name)).filter(|param| UNBOUNDED.contains(&param.id))?;
+    param.parse(text).filter(|value| !param.allows(*value)).map(|value| (param, value))
+}
 
 pub(super) fn is_default<T: Default + PartialEq>(value: &T) -> bool {
     *value == T::default()
@@ -196,20 +204,18 @@ impl GenesisSubnet {
     /// The parameters that are outside their ranges by rule 4, with their values.
     #[doc(hidden)]
     pub fn out_of_range(&self) -> Vec<(&'static Param, i128)> {
-        let outside = |id| {
-            let param = Param::by_id(id)?;
-            let value = param.parse(&self.params.get(param.name)?.0)?;
-            (self.history.is_some() && !param.allows(value)).then_some((param, value))
-        };
-        UNBOUNDED.into_iter().filter_map(outside).collect()
+        let is_copied = self.history.is_some() || dumps::is_dump(&self.params);
+        self.params.iter().filter(|_| is_copied).filter_map(|(name, text)| unbounded(name, &text.0)).collect()
     }
 
     /// Sets the parameters that are out of range but fit their types. Returns the others.
-    pub(super) fn restore_params(&self, values: &mut SubnetParams) -> ParamTexts {
+    pub(super) fn restore_params(&self, state: &mut Overlay<'_>, values: &mut SubnetParams) -> ParamTexts {
         let mut others = self.params.clone();
         for (param, value) in self.out_of_range() {
-            if values.set(param.id, value) {
-                others.remove(param.name);
+            if values.set(param.id, value) || added_params::restore(state, self.netuid, param.id, value) {
+                others.retain(|name, text| {
+                    names::own(name) != param.name || param.parse(&text.0) != Some(value)
+                });
             }
         }
         others

@@ -14,6 +14,8 @@
 
 mod build;
 #[doc(hidden)]
+#[doc(hidden)]
+pub mod dumps;
 pub mod extras;
 pub mod fork;
 pub mod history;

@@ -9,7 +9,7 @@
 //! 4. A copy of another network also names what the emission has stored there (`extras.rs`).
 
 use super::{
-    Genesis, GenesisSubnet, ParamText, ParamTexts,
+    Genesis, GenesisSubnet, ParamText, ParamTexts, dumps,
     extras::{ALPHA_RESERVOIR, GATE_BAR, OF_SUBNET, OWNER_CUT, REVISION, TAO_RESERVOIR},
     spellings::{self, Located, located},
 };
@@ -117,7 +117,7 @@ impl Genesis {
         let subnets = self.subnets.iter().enumerate();
         let subnets = subnets.map(|(index, subnet)| (format!("subnets[{index}].params"), &subnet.params));
         for (field, params) in fixed.into_iter().map(|(field, all)| (field.to_owned(), all)).chain(subnets) {
-            if let Some(name) = params.keys().find(|name| !runtime.has_name(name)) {
+            if let Some(name) = dumps::settings(params, runtime).keys().find(|name| !runtime.has_name(name)) {
                 let sentence = format!("runtime {} does not have this parameter", runtime.number);
                 let remedy = "Name a newer runtime at the top of the file, or leave the parameter out.";
                 return Err(Error::genesis(format!("{field}.{name}"), sentence, remedy));
@@ -143,9 +143,10 @@ impl Genesis {
                 return Err(Error::genesis(field, sentence, "Raise max_mechanism_count under [params]."));
             }
             if names_split(&subnet.params) || names_split(&self.new_subnet) {
-                emission::split(state, netuid)
-                    .check(U96F32::ZERO)
-                    .map_err(|error| refused(&field, error.into()))?;
+                let split = emission::split(state, netuid);
+                let checked =
+                    if subnet.history.is_some() { split.check_copy() } else { split.check(U96F32::ZERO) };
+                checked.map_err(|error| refused(&field, error.into()))?;
             } else if has_splits {
                 convert_cut(state, Place::Subnet(netuid), values.owner_cut_enabled)?;
             }

@@ -8,7 +8,7 @@
 //!    read again. So the number of readings is at most the number of keys.
 //! 4. Where an integer means base units or the chain's own integer, [`remarks`] says how it is read.
 
-use super::{Genesis, ParamText, ParamTexts, extras};
+use super::{Genesis, ParamText, ParamTexts, dumps, extras};
 use crate::{
     params::{Param, Unit, names},
     text::places::line_at,
@@ -171,7 +171,28 @@ pub fn remarks(text: &str, is_genesis: bool) -> Vec<String> {
     let more = found.get(REMARKS).map(|(at, _)| {
         format!("line {}: from here on, {} more integers are read likewise", line(*at), found.len() - REMARKS)
     });
-    first.chain(more).collect()
+    let cutoffs = if is_genesis { Vec::new() } else { of_cutoffs(file.get_ref()) };
+    let cutoffs =
+        cutoffs.into_iter().take(REMARKS).map(|(at, remark)| format!("line {}: {remark}", line(at)));
+    cutoffs.chain(first).chain(more).collect()
+}
+
+/// Remarks on the `activity_cutoff` of each subnet of a network file, and of new subnets.
+fn of_cutoffs(file: &DeTable<'_>) -> Vec<(usize, String)> {
+    let of_table = |(parent, key): (&Spanned<DeValue<'_>>, &str)| {
+        let table = parent.get_ref().get(key)?.get_ref().as_table()?;
+        let at = table.get("activity_cutoff")?.span().start;
+        let params: ParamTexts = table
+            .iter()
+            .filter_map(|(name, value)| Some((name.get_ref().to_string(), text_of(value.get_ref())?.into())))
+            .collect();
+        let tempo =
+            parent.get_ref().get("tempo").and_then(|tempo| values::count(&text_of(tempo.get_ref())?).ok());
+        Some((at, dumps::remark_on_cutoff(&params, tempo)?))
+    };
+    let subnets = file.get("subnet").and_then(|subnets| subnets.get_ref().as_array()).into_iter().flatten();
+    let tables = subnets.map(|subnet| (subnet, "params"));
+    tables.chain(file.get("network").map(|network| (network, "new_subnet"))).filter_map(of_table).collect()
 }
 
 /// Refuses a holding without quotes that could be whole tokens as well as base units. taonet writes none, so it is a

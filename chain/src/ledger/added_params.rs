@@ -101,6 +101,17 @@ pub(crate) fn set(state: &mut Overlay<'_>, place: Place, id: ParamId, value: i12
     true
 }
 
+/// Sets an added parameter of a subnet to a value outside its range. Returns false, and changes nothing, if there is no
+/// such parameter, or if the value does not fit its type.
+#[must_use]
+pub(crate) fn restore(state: &mut Overlay<'_>, netuid: u16, id: ParamId, value: i128) -> bool {
+    let fits = AddedSubnetParams::default().set(id, value);
+    if fits {
+        ADDED_SUBNET_PARAMS.put(state, &(netuid, id), &value);
+    }
+    fits
+}
+
 /// Gives a new subnet its values (rule 2).
 pub(crate) fn start_subnet(state: &mut Overlay<'_>, netuid: u16) {
     for (id, value) in Vec::from_iter(ADDED_NEW_SUBNET.iter(state)) {

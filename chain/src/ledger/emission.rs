@@ -9,9 +9,10 @@
 use super::{
     added_params::{self, Place},
     issuance, params,
-    subnets::{self, ROOT},
+    subnets::{self, Pending, ROOT},
 };
 use crate::{
+    old_rules,
     params::ParamId,
     state::{Overlay, StateRead, table::tables},
 };
@@ -26,6 +27,7 @@ use taonet_subnets::{
     },
     fixed::{U64F64, U96F32},
     pool::Reservoir,
+    yuma::mechanisms::Rounding,
 };
 
 tables! {
@@ -74,6 +76,20 @@ pub fn split(state: &dyn StateRead, netuid: u16) -> Split {
         [of.split_burn, of.split_recycle, of.split_owner, of.split_validator];
     let miner = [burn, recycle, owner, validator].into_iter().fold(WHOLE, u64::saturating_sub);
     Split { burn, recycle, owner, validator, miner }
+}
+
+/// How an epoch that pays `pending` rounds (emission.md section 12.3).
+#[doc(hidden)]
+pub fn rounding(state: &dyn StateRead, netuid: u16, pending: &Pending) -> Rounding {
+    // Each block of a tempo can round the validators' and root's parts one unit further down than the miners'.
+    let others = pending.validator.saturating_add(pending.root);
+    let is_half = pending.server.units().abs_diff(others.units()) <= u16::MAX.into();
+    let is_default = is_half && split(state, netuid) == Split::DEFAULT;
+    if is_default && !old_rules::block_step::pays_exact_budgets(state) {
+        Rounding::Down
+    } else {
+        Rounding::Exact
+    }
 }
 
 /// The split that equals the parameter `subnet_owner_cut`, if that cut is enabled.

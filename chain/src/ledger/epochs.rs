@@ -286,7 +286,9 @@ pub fn run(state: &mut Overlay<'_>, netuid: u16, block: u64, emission: Alpha) ->
     let combined = if null::is_null(state, netuid) {
         null::run(state, netuid, (&subnet, &ballots, split.as_deref()), block, emission)
     } else {
-        let (count, miners) = (ballots.len(), budgets(state, netuid).map(|pending| pending.server.units()));
+        let (count, pending) = (ballots.len(), budgets(state, netuid));
+        let rounding = super::emission::rounding(state, netuid, &pending.unwrap_or_default());
+        let miners = (pending.map(|pending| pending.server.units()), rounding);
         let indices = Vec::from_iter(indices(state, netuid));
         null::yuma_ran(state, netuid);
         let epoch = |number: usize, part| {
@@ -295,7 +297,7 @@ pub fn run(state: &mut Overlay<'_>, netuid: u16, block: u64, emission: Alpha) ->
             liquid::store(state, indices[number], &output.consensus);
             output
         };
-        mechanisms::funded_epochs_with(count, split.as_deref(), emission.units(), miners, epoch)
+        mechanisms::rounded_epochs_with(count, split.as_deref(), emission.units(), miners, epoch)
     };
     for ((index, incentive), (old_bonds, ballots)) in
         indices(state, netuid).zip(&combined.incentive).zip(old_bonds.iter().zip(&ballots))

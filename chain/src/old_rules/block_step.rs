@@ -17,3 +17,13 @@ pub(crate) fn drops_commits_silently(state: &dyn StateRead) -> bool {
 pub(crate) fn lets_gate_overflow(state: &dyn StateRead) -> bool {
     lacks(state, Correction::SmallNetworkBar)
 }
+
+/// A pool that gets no liquidity, and for which none waits, keeps its weights to the last unit.
+pub(crate) fn skips_idle_pools(state: &dyn StateRead) -> bool {
+    lacks(state, Correction::IdlePools)
+}
+
+/// The amounts of an epoch add up to its budgets under the default split too.
+pub(crate) fn pays_exact_budgets(state: &dyn StateRead) -> bool {
+    lacks(state, Correction::DefaultSplitRounding)
+}

@@ -59,6 +59,8 @@ corrections! {
     2 ProxyChecks "Under 495, only `Any` proxies can agree to pay fees, and no proxy hides a nested `batch_all`.";
     3 FreeFailures "An extrinsic without a fee that subtensor's pool accepts enters a block, even if it fails.";
     3 DroppedCommits "`TimelockedWeightsDropped` reports every dropped commit, and not only those of the SDK.";
+    3 IdlePools "Under 495, the weights of a pool are computed anew even in a block that gives it no liquidity.";
+    3 DefaultSplitRounding "Under 495, an epoch with the default split rounds each amount down, as under 425.";
 }
 
 impl ParamId {

@@ -13,6 +13,8 @@ use super::ParamId;
 pub struct Runtime {
     /// The public network's `spec_version`.
     pub number: u16,
+    /// The last `spec_version` that is known to have the same rules.
+    pub(crate) last_alike: u16,
     /// When the public network ran it.
     pub month: &'static str,
     /// The parameters in which the public network differed from the defaults. The preset `mainnet` has these values.
@@ -99,6 +101,7 @@ pub(crate) enum RuntimeRule {
 /// The rules of June 2026, which the recorded vectors pin.
 const R425: Runtime = Runtime {
     number: 425,
+    last_alike: 425,
     month: "June 2026",
     live_settings: &[],
     corrected_settings: &[],
@@ -129,6 +132,8 @@ const R425: Runtime = Runtime {
 
 const R495: Runtime = Runtime {
     number: 495,
+    // The notes of the releases 496 and 497 name no new call, migration or parameter.
+    last_alike: 497,
     month: "November 2026",
     // The public network's settings at block 9,579,058.
     live_settings: &[
@@ -230,6 +235,12 @@ impl Runtime {
     pub(crate) fn has_on_root(name: &str, value: i128) -> bool {
         let mut settings = Runtime::ALL.iter().flat_map(|runtime| runtime.root_settings);
         settings.any(|&(other, known)| other == name && i128::from(known) == value)
+    }
+
+    /// Whether the public network's runtime with this number is known to have these rules.
+    #[doc(hidden)]
+    pub fn has_rules_of(&self, number: u32) -> bool {
+        (self.number.into()..=self.last_alike.into()).contains(&number)
     }
 
     /// The newest runtime that is not newer than `number`, or the first one if all are newer.

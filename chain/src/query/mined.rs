@@ -2,6 +2,7 @@
 
 use crate::{
     ledger::{
+        emission,
         epochs::{self, Earnings},
         liquid, null,
     },
@@ -38,6 +39,7 @@ fn mined(state: &dyn StateRead, netuid: u16, indices: &[u16], block: u64, emissi
         validators: pending.validator.units(),
         root: pending.root.units(),
     });
+    let rounding = emission::rounding(state, netuid, &pending.unwrap_or_default());
     let parts = mechanisms::split_emission(emission, count, split.as_deref());
     let each = parts.into_iter().zip(budgets.by_mechanism(count, split.as_deref()));
     let alone = |((mut ballots, index), (part, budgets)): ((Vec<_>, &u16), (u64, Budgets))| {
@@ -46,7 +48,7 @@ fn mined(state: &dyn StateRead, netuid: u16, indices: &[u16], block: u64, emissi
         }
         let previous = liquid::previous(state, *index);
         let run = |_, part| yuma::epoch_after(&previous, &subnet, &mut ballots, block, part, &mut ());
-        mechanisms::funded_epochs_with(1, None, part, pending.map(|_| budgets.miners), run)
+        mechanisms::rounded_epochs_with(1, None, part, (pending.map(|_| budgets.miners), rounding), run)
     };
     ballots.into_iter().zip(indices).zip(each).map(alone).map(|one| one.total.server_emission).collect()
 }

@@ -207,6 +207,9 @@ fn inject(
     let subnet = &mut live.subnet;
     match reservoir {
         None => subnet.pool.deposit(tao_in, alpha_in),
+        Some(reservoir)
+            if (tao_in, alpha_in, *reservoir) == Default::default()
+                && old_rules::block_step::skips_idle_pools(state) => {}
         Some(reservoir) => {
             let before = *reservoir;
             (tao_in, alpha_in) = reservoir.inject(&mut subnet.pool, tao_in, alpha_in);

@@ -89,9 +89,20 @@ impl Split {
     /// # Errors
     /// The first limit that the split breaks.
     pub fn check(&self, root_baseline: U96F32) -> Result<(), SplitError> {
+        self.check_destroying(self.burn.saturating_add(self.recycle), root_baseline)
+    }
+
+    /// Checks the limits of a split that is copied from another network. It may burn any part, because it also burns
+    /// the parts that have no slot here.
+    #[doc(hidden)]
+    pub fn check_copy(&self) -> Result<(), SplitError> {
+        self.check_destroying(self.recycle, U96F32::ZERO)
+    }
+
+    fn check_destroying(&self, destroyed: u64, root_baseline: U96F32) -> Result<(), SplitError> {
         let (third, half) = (part_of_whole(33, 100), part_of_whole(50, 100));
         let limits = [
-            (self.burn.saturating_add(self.recycle) <= third, SplitError::TooMuchDestroyed),
+            (destroyed <= third, SplitError::TooMuchDestroyed),
             (self.owner <= third, SplitError::TooMuchForOwner),
             (self.validator <= half, SplitError::TooMuchForValidators),
             (self.miner >= third, SplitError::TooLittleForMiners),

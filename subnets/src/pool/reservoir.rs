@@ -3,6 +3,7 @@
 //! Rules:
 //! 1. New liquidity joins what waits already. All of it enters the pool if the pool's weights can keep the price.
 //! 2. Otherwise only the alpha enters, or else only the TAO, or else nothing. The rest waits for the next block.
+//! 3. The weights are computed even if there is no liquidity at all. Their rounding can then move them by one unit.
 
 use borsh::{BorshDeserialize, BorshSerialize};
 
@@ -23,8 +24,9 @@ impl Reservoir {
     pub fn inject(&mut self, pool: &mut Pool, tao: Tao, alpha: Alpha) -> (Tao, Alpha) {
         let (tao, alpha) = (self.tao.saturating_add(tao), self.alpha.saturating_add(alpha));
         let mut choices = [(tao, alpha), (Tao::ZERO, alpha), (tao, Alpha::ZERO)].into_iter();
-        let is_nothing = |tao: Tao, alpha: Alpha| tao.is_zero() && alpha.is_zero();
-        let entered = choices.find(|&(tao, alpha)| !is_nothing(tao, alpha) && pool.reweigh(tao, alpha));
+        let nothing = (Tao::ZERO, Alpha::ZERO);
+        let is_idle = (tao, alpha) == nothing;
+        let entered = choices.find(|&part| (is_idle || part != nothing) && pool.reweigh(part.0, part.1));
         let (tao_in, alpha_in) = entered.unwrap_or_default();
         pool.deposit(tao_in, alpha_in);
         *self = Reservoir { tao: tao.saturating_sub(tao_in), alpha: alpha.saturating_sub(alpha_in) };

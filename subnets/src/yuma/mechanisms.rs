@@ -105,6 +105,28 @@ pub fn funded_epochs_with(
     split: Option<&[u16]>,
     emission: u64,
     miners: Option<u64>,
+    run: impl FnMut(usize, u64) -> Output,
+) -> Combined {
+    rounded_epochs_with(count, split, emission, (miners, Rounding::Exact), run)
+}
+
+/// How an epoch with a budget for miners rounds its amounts (emission.md section 12.3).
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Rounding {
+    /// The amounts add up to the budgets.
+    Exact,
+    /// Each amount is rounded down, as in an epoch without budgets. The miners' budget must be half of the emission.
+    Down,
+}
+
+/// Like [`funded_epochs_with`], with a choice of the rounding.
+#[doc(hidden)]
+pub fn rounded_epochs_with(
+    count: usize,
+    split: Option<&[u16]>,
+    emission: u64,
+    (miners, rounding): (Option<u64>, Rounding),
     mut run: impl FnMut(usize, u64) -> Output,
 ) -> Combined {
     let Some(miners) = miners else { return epochs_with(count, split, emission, run) };
@@ -112,6 +134,14 @@ pub fn funded_epochs_with(
     epochs_with(count, split, emission, |m, part| {
         // An epoch that pays out 2^32 units shows each share with all of its fraction bits.
         let mut output = run(m, 1 << 32);
+        // Without any dividend, the shares would give miners the validators' half too.
+        if rounding == Rounding::Down && output.validator_emission.iter().any(|share| *share > 0) {
+            let all = [&mut output.server_emission, &mut output.validator_emission, &mut output.emission];
+            // The cast is lossless, because a share is at most 1.
+            let pay = |share: &mut u64| *share = ((u128::from(*share) * u128::from(part)) >> 32) as u64;
+            all.into_iter().flatten().for_each(pay);
+            return output;
+        }
         let divide =
             |budget, shares: &[u64]| apportion(budget, &Vec::from_iter(shares.iter().map(|&one| one.into())));
         output.server_emission = divide(budgets[m], &output.server_emission);
@@ -188,6 +218,29 @@ mod tests {
                 prop_assert_eq!(parts.iter().map(|&part| u128::from(part)).sum::<u128>(), u128::from(emission));
             }
         }
+    }
+
+    /// Pays `emission` by the shares of miners and validators, which have 32 fraction bits.
+    fn paid(emission: u64, miners: u64, rounding: Rounding, shares: [&[u64]; 2]) -> Vec<u64> {
+        let [server_emission, validator_emission] = shares.map(<[u64]>::to_vec);
+        let output = Output { server_emission, validator_emission, ..Output::default() };
+        rounded_epochs_with(1, None, emission, (Some(miners), rounding), |_, _| output.clone())
+            .total
+            .server_emission
+    }
+
+    /// What subnet 64 of the public network paid its UIDs 8, 194 and 235 in block 9,384,523, as recorded in the
+    /// repository `Adwaitbytes/preflight` (MIT). The emission and the shares were fitted to all 32 recorded amounts.
+    #[test]
+    fn rounding_down_gives_the_amounts_of_the_public_network() {
+        let shares: [&[u64]; 2] = [&[160_509_456, 361_419_879, 3_050_653], &[1 << 31]];
+        let amounts = paid(295_201_647_183, 147_600_823_680, Rounding::Down, shares);
+        assert_eq!(amounts, [11_032_134_247, 24_841_107_336, 209_677_450]);
+    }
+
+    #[test]
+    fn miners_keep_to_their_budget_if_no_validator_has_a_dividend() {
+        assert_eq!(paid(1_000, 500, Rounding::Down, [&[1 << 32], &[0]]), [500]);
     }
 
     #[test]

@@ -11,6 +11,7 @@ use crate::{
     scenario::{Scenario, SimBackend},
 };
 use std::fmt;
+use taonet_chain::genesis::dumps;
 use toml::{Table, Value};
 
 /// An old spelling, and today's.
@@ -27,9 +28,10 @@ const TOP_LEVEL: [Renamed; 7] = [
     ("new_subnet", "network.new_subnet"),
 ];
 
-/// Writes the top-level keys of a network file as they are called today. Every line keeps its number. Also returns all
-/// old spellings in the file, including those that the types read as serde aliases.
+/// Writes the top-level keys of a network file as they are called today, and pasted hyperparameters as TOML. Every line
+/// keeps its number. Also returns all old spellings in the file, including those that the types read as serde aliases.
 pub fn renew(text: &str) -> (String, Vec<Renamed>) {
+    let text = &dumps::as_toml(text);
     let table: Table = text.parse().unwrap_or_default();
     let is_old = |(old, _): &Renamed| table.contains_key(*old) && !table.contains_key("schema");
     let mut found: Vec<Renamed> = TOP_LEVEL.into_iter().filter(is_old).collect();

@@ -209,7 +209,7 @@ fn miners_get_their_budget_from_yuma() {
         (0, 0),
     ];
     for (yuma3, has_weights) in [("false", false), ("false", true), ("true", false), ("true", true)] {
-        let base = start(&of_subnet(&[("yuma3_enabled", yuma3)]));
+        let base = start(&of_subnet(&[("yuma3_enabled", yuma3), ("split_owner", "0")]));
         for (miners, validators) in budgets {
             let mut state = Overlay::new(&base);
             if has_weights {
@@ -227,6 +227,48 @@ fn miners_get_their_budget_from_yuma() {
             let expected = if has_weights { (miners, validators) } else { (0, miners + validators) };
             assert_eq!((mined, validated), expected, "yuma3: {yuma3}");
         }
+    }
+}
+
+/// The budgets are those of a tempo of 360 blocks.
+#[test]
+fn an_epoch_with_the_default_split_rounds_as_under_425() {
+    let paid = |genesis: Genesis, validator: u64| {
+        let base = start(&genesis);
+        let mut state = Overlay::new(&base);
+        set_weights(&mut state);
+        let (server, validator) = (Alpha::new(147_600_823_680), Alpha::new(validator));
+        let pending = Pending { server, validator, ..Pending::default() };
+        let run = |state: &mut Overlay<'_>| epochs::run(state, 1, 2, pending.for_epoch());
+        let earnings = epochs::with_budgets(&mut state, 1, &pending, run);
+        (earnings.iter().map(|one| one.incentive.units()).sum::<u64>(), earnings, epochs::emission(&state, 1))
+    };
+    let rounded = paid(latest_genesis(), 147_600_823_503);
+    assert_eq!(rounded, paid(dev_genesis(), 147_600_823_503));
+    assert!(rounded.0 < 147_600_823_680, "{rounded:?}");
+    let exact = [
+        paid(latest_genesis().with_revision("2".parse().expect("a revision")), 147_600_823_503),
+        paid(of_subnet(&[("split_owner", "10%")]), 147_600_823_503),
+        // Root's part was recycled, or the split was another during a part of the tempo.
+        paid(latest_genesis(), 120_000_000_000),
+        paid(latest_genesis(), 180_000_000_000),
+    ];
+    assert_eq!(exact.map(|(mined, ..)| mined), [147_600_823_680; 4]);
+}
+
+/// The pool is that of subnet 58 of the public network before block 9,240,382, as recorded in the repository
+/// `NoBSRecruiter/tao-subnet-trader`.
+#[test]
+fn a_pool_without_an_injection_is_reweighed() {
+    for (revision, after) in [("2", 499_999_992_362_835_860), ("latest", 499_999_992_362_835_859)] {
+        let mut genesis = of_subnet(&[("emission_enabled", "false")]);
+        let pool = &mut genesis.subnets[0];
+        (pool.tao, pool.alpha) = (Tao::new(1_336_921_386_971), Alpha::new(118_082_284_240_489));
+        pool.history.get_or_insert_default().quote_weight = 499_999_992_362_835_860;
+        let base = start(&genesis.with_revision(revision.parse().expect("a revision")));
+        let mut state = Overlay::new(&base);
+        step(&mut state, &block(1));
+        assert_eq!(subnet(&state, 1).pool.quote_weight.quote(), after, "{revision}");
     }
 }
 

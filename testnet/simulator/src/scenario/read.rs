@@ -37,8 +37,8 @@ use crate::{
 use places::{At, Invalid, Valid, invalid, located};
 use syntax::{parse, parse_with_runtime};
 use taonet_chain::{
-    genesis::{ParamText, ParamTexts, extras, runtime::KEY},
-    params::{Param, Scope, WhoMaySet, names},
+    genesis::{ParamText, ParamTexts, dumps, extras, history::unbounded, runtime::KEY},
+    params::{Param, Scope, WhoMaySet, names, runtimes::Runtime},
 };
 use taonet_subnets::neurons::{WeightSource, registry::AnyTask};
 use toml::{Table, Value};
@@ -72,7 +72,7 @@ pub fn of_change(text: &str, error: &HarnessError) -> HarnessError {
 /// # Errors
 /// The first error in the scenario or in its `fails_if` change (an edit that must make the scenario fail).
 pub fn read(text: &str) -> Result<Checked, HarnessError> {
-    let checked = read_unchanged(text)?;
+    let checked = read_unchanged(&dumps::as_toml(text))?;
     broken(&checked).transpose()?;
     Ok(checked)
 }
@@ -289,7 +289,11 @@ fn check_network(setup: &NetworkSpec) -> Valid {
     check_params("network.params", &params, true)?;
     check_params("network.new_subnet", &setup.network.new_subnet, false)?;
     for (index, subnet) in setup.subnets.iter().enumerate() {
-        check_params(&format!("subnet.{index}.params"), &subnet.chain_params(), false)?;
+        let mut params = subnet.chain_params();
+        // The values of another network may break today's limits.
+        let is_dump = dumps::is_dump(&params);
+        params.retain(|name, value| !is_dump || unbounded(name, &value.0).is_none());
+        check_params(&format!("subnet.{index}.params"), &params, false)?;
     }
     check_references(setup)?;
     let built = setup.unchecked_genesis().and_then(|genesis| Ok(genesis.build()?));
@@ -297,7 +301,7 @@ fn check_network(setup: &NetworkSpec) -> Valid {
 }
 
 fn check_params(path: &str, params: &ParamTexts, of_network: bool) -> Valid {
-    params.iter().try_for_each(|(name, ParamText(value))| {
+    dumps::settings(params, Runtime::LATEST).iter().try_for_each(|(name, ParamText(value))| {
         let path = format!("{path}.{name}");
         check_param(name, value, of_network, At::Key(path.clone()), At::Value(path)).map(drop)
     })
@@ -320,6 +324,9 @@ fn check_param(
     let fits = |param: &Param| (param.scope == Scope::Network) == of_network;
     let (own, value) = names::own_setting(name, value);
     let Some(param) = Param::by_name(own) else {
+        if let Some(sentence) = dumps::refusal(name) {
+            return Err(Invalid(value_at, sentence));
+        }
         let of_sdk = names::SDK_NAMES.into_iter().filter(|_| !of_network).map(|(name, _)| name);
         let right =
             nearest(name, Param::all().filter(|param| fits(param)).map(|param| param.name).chain(of_sdk));
@@ -333,7 +340,10 @@ fn check_param(
         return Err(Invalid(name_at, sentence));
     }
     if param.who == WhoMaySet::Constant {
-        return Err(Invalid(name_at, format!("`{name}` is a constant and cannot be set")));
+        return Err(Invalid(
+            name_at,
+            format!("`{name}` is a constant and cannot be set; it is always {}", param.default),
+        ));
     }
     let reason = match param.read(value) {
         Ok(number) if param.allows(number) => return Ok(param),

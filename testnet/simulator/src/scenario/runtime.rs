@@ -4,7 +4,7 @@
 
 use crate::harness::{HarnessError, NetworkSpec};
 use taonet_chain::{
-    genesis::{extras::REVISION, runtime::KEY},
+    genesis::{dumps, extras::REVISION, runtime::KEY},
     params::{Param, runtimes::Runtime},
     text::places,
 };
@@ -27,7 +27,7 @@ pub(super) fn check(text: &str, setup: &NetworkSpec) -> Result<(), HarnessError>
         setup.subnets.iter().enumerate().map(|(index, one)| (format!("subnet.{index}.params"), &one.params));
     for (path, params) in tables.into_iter().chain(subnets) {
         let is_lacking = |name: &&String| Param::by_name(name).is_some_and(|param| !runtime.has(param.id));
-        if let Some(name) = params.keys().find(is_lacking) {
+        if let Some(name) = dumps::settings(params, runtime).keys().find(is_lacking) {
             let (older, latest) = (runtime.number, Runtime::LATEST.number);
             let sentence = format!(
                 "`{name}` needs a newer runtime than {older}; write `runtime = {latest}` at the top of the file"

@@ -3,7 +3,7 @@
 
 use crate::explain::trace::{BlockTrace, EpochRun};
 use taonet_chain::{
-    ledger::{added_params, epochs, liquid, null::is_null},
+    ledger::{added_params, emission, epochs, liquid, null::is_null},
     state::StateRead,
     step::StepEvent,
 };
@@ -12,7 +12,7 @@ use taonet_subnets::{
     null::{self, Budgets},
     yuma::{
         self, Ballot, Output, Step, Trace,
-        mechanisms::{self, Combined},
+        mechanisms::{self, Combined, Rounding},
         stake,
     },
 };
@@ -23,6 +23,7 @@ pub(super) struct Replay<'a> {
     pub(super) is_null: bool,
     /// `None` if the runtime gives miners half.
     budgets: Option<Budgets>,
+    rounding: Rounding,
     /// For each mechanism, the consensus that liquid alpha used; empty if it used the epoch's own.
     previous: Vec<Vec<u16>>,
 }
@@ -30,8 +31,10 @@ pub(super) struct Replay<'a> {
 impl<'a> Replay<'a> {
     /// `before` is the state before the epoch's block.
     pub(super) fn new(ran: &'a EpochRun, trace: &BlockTrace, before: &dyn StateRead) -> Replay<'a> {
+        let mut rounding = Rounding::Exact;
         let took = trace.step_events.iter().find_map(|event| match event {
             StepEvent::Took { netuid, pending } if *netuid == ran.netuid => {
+                rounding = emission::rounding(before, ran.netuid, pending);
                 let (miners, validators) = (pending.server.units(), pending.validator.units());
                 Some(Budgets { miners, validators, root: pending.root.units() })
             }
@@ -48,6 +51,7 @@ impl<'a> Replay<'a> {
             ran,
             is_null: is_null(before, ran.netuid),
             budgets: took.filter(|_| added_params::runtime(before).owner_split),
+            rounding,
             previous: epochs::indices(before, ran.netuid).map(previous).collect(),
         }
     }
@@ -68,8 +72,8 @@ impl<'a> Replay<'a> {
             }
             _ => self.yuma(mechanism, part, &mut ()),
         };
-        let miners = self.budgets.map(|budgets| budgets.miners);
-        mechanisms::funded_epochs_with(ballots.len(), split.as_deref(), *emission, miners, run)
+        let miners = (self.budgets.map(|budgets| budgets.miners), self.rounding);
+        mechanisms::rounded_epochs_with(ballots.len(), split.as_deref(), *emission, miners, run)
     }
 
     /// Runs the Yuma epoch of one mechanism.
