@@ -9,8 +9,11 @@
 //!    needs no separate list of keys.
 //! 3. The fork limits the number of values and their total length.
 //! 4. A [`Download`] hands out each page before it asks for the next, so that its caller can save it.
+//!
+//! A [`check`] forks the subnet before its last epoch, and compares the next block with the source's.
 
 mod baskets;
+mod check;
 mod conversion;
 mod emission;
 mod harmless;
@@ -24,12 +27,16 @@ mod supply;
 #[cfg(test)]
 mod tests;
 
+pub use check::{Check, Compared, Difference};
+
+use crate::storage;
 use futures::future::LocalBoxFuture;
 use source::Source;
 use std::collections::BTreeMap;
 use taonet_chain::{
-    Genesis,
+    Code, Genesis,
     extrinsic::codec::{Decode, Encode},
+    genesis::extras::SOURCE_HASH,
 };
 use taonet_node::{
     api_error::ApiError,
@@ -63,7 +70,7 @@ pub fn fork_subnet_with<'a>(
     netuid: u16,
     progress: &'a mut dyn FnMut(&Progress),
 ) -> LocalBoxFuture<'a, Result<Genesis, ApiError>> {
-    Box::pin(async move { Download::default().fork(url, netuid, progress, &mut |_| {}).await })
+    Box::pin(async move { Download::default().fork(url, netuid, None, progress, &mut |_| {}).await })
 }
 
 /// Values of the state, by their raw keys.
@@ -95,47 +102,126 @@ impl Download {
         Some(Download { block, values, ..Download::default() })
     }
 
-    /// Like [`fork_subnet_with`]. It continues this download if the node has the state of its block. `save` gets each
-    /// page; the first has all values of a continued download.
+    /// Like [`fork_subnet_with`], after the block `height` if one is named. It continues this download if that has the
+    /// named block, or without one if the node has the state of its block. `save` gets each page; the first has all
+    /// values of a continued download.
     pub fn fork<'a>(
         &'a mut self,
         url: &'a str,
         netuid: u16,
+        height: Option<u64>,
         progress: &'a mut dyn FnMut(&Progress),
         save: &'a mut dyn FnMut(&[u8]),
     ) -> LocalBoxFuture<'a, Result<Genesis, ApiError>> {
         // Without the box, the future would be compiled in the caller's crate, with needless optimizations.
         Box::pin(async move {
             let mut node = Reader::open(url, progress).await?;
-            let known = self.values.iter().find_map(|(key, value)| Some((key, value.as_ref()?)));
-            if let Some((key, value)) = known {
-                self.is_resumed = node.return_to(&self.block, key, value).await?;
-            }
-            let mut source = Source::new(node.spec_version().await?, &node.metadata().await?)?;
-            let earlier = std::mem::take(&mut self.values);
-            if self.is_resumed {
-                save(&(node.block(), &earlier).encode());
-                source.values = earlier;
-            }
-            let genesis = loop {
-                check_size(url, &source, 0)?;
-                let missing = match convert(&source, netuid) {
-                    Ok(Err(missing)) => missing,
-                    Ok(Ok(genesis)) => break Ok(genesis),
-                    Err(error) => break Err(error),
-                };
-                let mut keys = missing.as_slice();
-                while !keys.is_empty() {
-                    check_size(url, &source, keys.len())?;
-                    let page = node.page(&mut keys).await?;
-                    save(&(node.block(), &page).encode());
-                    source.values.extend(page);
+            let Some(height) = height else {
+                let known = self.values.iter().find_map(|(key, value)| Some((key, value.as_ref()?)));
+                if let Some((key, value)) = known {
+                    self.is_resumed = node.return_to(&self.block, key, value).await?;
                 }
+                return Ok(self.copy(&mut node, url, netuid, save).await?.0);
             };
-            (self.is_complete, self.draft) = (true, source.draft.take());
-            genesis
+            go_to_named(&mut node, url, height).await?;
+            self.is_resumed = self.block == node.block();
+            let copied = self.copy(&mut node, url, netuid, save).await;
+            Ok(copied.map_err(|error| naming_block(error, url, height, LATER_BLOCK))?.0)
         })
     }
+
+    /// Copies the subnet after the block of `node`. Also returns what was read.
+    async fn copy(
+        &mut self,
+        node: &mut Reader<'_>,
+        url: &str,
+        netuid: u16,
+        save: &mut dyn FnMut(&[u8]),
+    ) -> Result<(Genesis, Source), ApiError> {
+        let mut source = Source::new(node.spec_version().await?, &node.metadata().await?)?;
+        let earlier = std::mem::take(&mut self.values);
+        if self.is_resumed {
+            save(&(node.block(), &earlier).encode());
+            source.values = earlier;
+        }
+        let mut genesis = loop {
+            check_size(url, &source, 0)?;
+            match convert(&source, netuid) {
+                Ok(Err(missing)) => fetch(node, url, &mut source, &missing, save).await?,
+                Ok(Ok(genesis)) => break Ok(genesis),
+                Err(error) => break Err(error),
+            }
+        };
+        (self.is_complete, self.draft) = (true, source.draft.take());
+        for copy in genesis.iter_mut().chain(&mut self.draft) {
+            SOURCE_HASH.write(&mut copy.params, node.block().to_owned());
+        }
+        Ok((genesis?, source))
+    }
+}
+
+/// Adds the values of `keys` to `source`.
+async fn fetch(
+    node: &mut Reader<'_>,
+    url: &str,
+    source: &mut Source,
+    mut keys: &[Vec<u8>],
+    save: &mut dyn FnMut(&[u8]),
+) -> Result<(), ApiError> {
+    while !keys.is_empty() {
+        check_size(url, source, keys.len())?;
+        let page = node.page(&mut keys).await?;
+        save(&(node.block(), &page).encode());
+        source.values.extend(page);
+    }
+    Ok(())
+}
+
+/// The number of the node's block, as its state has it.
+async fn number(node: &mut Reader<'_>) -> Result<u64, ApiError> {
+    let key = [storage::raw_key("System", "Number", &[])];
+    let value = node.page(&mut &key[..]).await?.into_values().flatten().next().unwrap_or_default();
+    Ok(u32::decode(&mut &*value).unwrap_or_default().into())
+}
+
+/// Changes from the last finalized block to the one that the user has named.
+async fn go_to_named(node: &mut Reader<'_>, url: &str, height: u64) -> Result<(), ApiError> {
+    let last = number(node).await?;
+    if height > last {
+        let sentence = format!("block {height} is not final yet: the last final block of {url} is {last}");
+        return Err(ApiError::not_found(
+            sentence,
+            "Name that block or an earlier one, or leave out --block.",
+        ));
+    }
+    go_to(node, height).await.map_err(|error| naming_block(error, url, height, LATER_BLOCK))
+}
+
+/// The name of the error for a state that the node does not have.
+const DISCARDED: &str = "StateDiscarded";
+
+/// What a user can do instead of naming an archive node, if `--block` names a pruned state.
+const LATER_BLOCK: &str = "Or name a later block.";
+
+/// Changes to a final block. Some nodes answer for a state that they lack as if it were empty, so its number is read.
+async fn go_to(node: &mut Reader<'_>, height: u64) -> Result<(), ApiError> {
+    match node.go_to(height).await? && number(node).await? == height {
+        true => Ok(()),
+        false => Err(ApiError::new(Code::Unknown, DISCARDED, "", "")),
+    }
+}
+
+/// If the error is about a pruned state, says which. `otherwise` is a second remedy.
+fn naming_block(error: ApiError, url: &str, height: u64, otherwise: &str) -> ApiError {
+    if error.name != DISCARDED {
+        return error;
+    }
+    let sentence = format!("{url} has pruned the state after block {height}, or has never had it");
+    let remedy = format!(
+        "Name an archive node, which keeps every state: wss://archive.chain.opentensor.ai:443, or a network that \
+         was started with `taonet up --archive`. {otherwise}"
+    );
+    ApiError { sentence, remedy, ..error }
 }
 
 /// Applies rule 3 to the values of `source`, and to those that are still `wanted`.

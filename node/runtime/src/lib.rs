@@ -32,7 +32,7 @@ use taonet_node::{
 };
 
 #[doc(hidden)]
-pub use fork::Download;
+pub use fork::{Check, Compared, Difference, Download};
 pub use fork::{fork_subnet, fork_subnet_with};
 
 /// The runtime that imitates Subtensor, the runtime of the public network.

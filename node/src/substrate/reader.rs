@@ -44,7 +44,7 @@ pub struct Progress {
     pub waiting: Option<(Duration, String)>,
 }
 
-/// Reads the state after the block that was the last finalized one when the reader was opened.
+/// Reads the state after one block. At first that is the last finalized one.
 pub struct Reader<'a> {
     url: &'a str,
     client: Option<Client>,
@@ -66,7 +66,7 @@ impl<'a> Reader<'a> {
         let mut reader =
             Reader { url, client: None, block, pause, page: MAX_PAGE, failures: 0, progress, report };
         reader.block = reader.call("chain_getFinalizedHead", |_| json!([])).await?;
-        match reader.block.is_string() {
+        match is_hash(&reader.block) {
             true => Ok(reader),
             false => Err(unreachable(url, "it names no finalized block")),
         }
@@ -94,6 +94,20 @@ impl<'a> Reader<'a> {
             self.block = block;
         }
         Ok(has_state)
+    }
+
+    /// Changes to the block with this number. Returns whether the node has such a block.
+    #[doc(hidden)]
+    pub async fn go_to(&mut self, height: u64) -> Result<bool, ApiError> {
+        let block = self.call("chain_getBlockHash", |_| json!([height])).await?;
+        if block.is_null() {
+            return Ok(false);
+        }
+        if !is_hash(&block) {
+            return Err(unreachable(self.url, format!("its hash of block {height} cannot be read")));
+        }
+        self.block = block;
+        Ok(true)
     }
 
     /// The `spec_version` of the block's runtime.
@@ -200,6 +214,10 @@ impl<'a> Reader<'a> {
             Cause::TooLong | Cause::Lost | Cause::Other => unreachable(self.url, reason),
         }
     }
+}
+
+fn is_hash(value: &Value) -> bool {
+    client::bytes(value).is_some_and(|bytes| bytes.len() == 32)
 }
 
 fn is_loopback(url: &str) -> bool {

@@ -62,13 +62,13 @@ pub(super) fn genesis(chain: &Source, netuid: u16) -> Result<Genesis, ApiError> 
     }
     baskets::add(chain, &mut genesis, &mut record, &owners);
     supply::fit_alpha(chain, &mut genesis, &mut record);
-    record.notes = chain.notes.take().into_iter().map(|(_, sentence)| sentence).collect();
+    record.notes = chain.notes.borrow().iter().map(|(_, sentence)| sentence.clone()).collect();
     genesis.set_fork(&record);
     Ok(genesis.with_revision(Revision::LATEST))
 }
 
 /// The subnets of the source, without root.
-fn netuids(chain: &Source) -> Vec<u16> {
+pub(super) fn netuids(chain: &Source) -> Vec<u16> {
     let exists = |netuid: &u16| chain.about(*netuid, || chain.get::<bool>("NetworksAdded", netuid));
     let mut all: Vec<u16> = (1..USUAL_NETUIDS).filter(exists).collect();
     let with_root: u16 =

@@ -7,7 +7,7 @@ use taonet_chain::{
 };
 use taonet_subnets::{
     emission::split::{Split, WHOLE},
-    fixed::U96F32,
+    values,
 };
 
 /// Adds the values to the subnet's parameters.
@@ -31,23 +31,25 @@ fn add_split(chain: &Source, subnet: &mut GenesisSubnet) {
     // Naming a part keeps the genesis from converting the cut.
     subnet.params.insert("split_owner".to_owned(), AddedSubnetParams::DEFAULT.split_owner.into());
     let Some(parts) = chain.find::<Vec<u64>>(NAME, &subnet.netuid) else { return };
-    // Missing parts are 0, and miners get the parts that taonet lacks.
-    let [burn, recycle, owner, validator, theirs] =
+    let [burn, recycle, owner, validator, miner] =
         std::array::from_fn(|index| parts.get(index).copied().unwrap_or(0));
-    let miner = [burn, recycle, owner, validator].into_iter().fold(WHOLE, u64::saturating_sub);
-    if Split::from_parts([burn, recycle, owner, validator, miner]).check(U96F32::ZERO).is_err() {
+    // Nobody gets the parts that taonet lacks.
+    let lacking = [burn, recycle, owner, validator, miner].into_iter().fold(WHOLE, u64::saturating_sub);
+    let burn = burn.saturating_add(lacking);
+    let rest = [burn, recycle, owner, validator].into_iter().fold(WHOLE, u64::saturating_sub);
+    if Split::from_parts([burn, recycle, owner, validator, rest]).check_copy().is_err() {
         return chain
             .note_on(subnet.netuid, "its split breaks the limits of a split; the fork has the default");
     }
     let ids = [ParamId::split_burn, ParamId::split_recycle, ParamId::split_owner, ParamId::split_validator];
     let values = ids.into_iter().zip([burn, recycle, owner, validator].map(i128::from));
     subnet.params.extend(texts(chain, Some(subnet.netuid), &values.collect()));
-    if theirs < miner {
-        chain.note_on(
-            subnet.netuid,
-            "its split has a part that taonet lacks, such as Gamma; miners get it here",
-        );
-    } else if theirs > miner {
-        chain.note_change(subnet.netuid, "the miners' part of its split", theirs, miner);
+    if lacking > 0 {
+        let part = values::show_percent(lacking, WHOLE);
+        let clause =
+            format!("its split gives {part} to what taonet lacks, such as Gamma; that part is burned here");
+        chain.note_on(subnet.netuid, clause);
+    } else if miner > rest {
+        chain.note_change(subnet.netuid, "the miners' part of its split", miner, rest);
     }
 }

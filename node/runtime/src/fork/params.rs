@@ -22,6 +22,10 @@ use taonet_chain::{
 
 type Values = BTreeMap<ParamId, i128>;
 
+/// The note on a subnet that uses commit-reveal.
+pub(super) const WITHOUT_COMMITS: &str =
+    "it uses commit-reveal; weights that are committed but not revealed are left out";
+
 /// The parameters that a source may lack, because no payment of the public network depends on them.
 const OPTIONAL: [ParamId; 10] = [
     ParamId::activity_cutoff,
@@ -63,8 +67,11 @@ pub(super) fn of_root(chain: &Source) -> ParamTexts {
 
 /// The parameters of a subnet that is copied without neurons and epochs.
 pub(super) fn of_market(chain: &Source, netuid: u16) -> ParamTexts {
-    let is_wanted =
-        |param: &Param| SubnetParams::DEFAULT.get(param.id).is_some() && param.id != ParamId::mechanism_count;
+    // A subnet emits if it accepts proofs of work, even if it accepts no burn.
+    let is_wanted = |param: &Param| {
+        SubnetParams::DEFAULT.get(param.id).is_some() && param.id != ParamId::mechanism_count
+            || param.id == ParamId::pow_registration_allowed
+    };
     let mut values = read(chain, Some(netuid), is_wanted);
     values.insert(ParamId::tempo, 0);
     if let Some(slots) = values.get_mut(&ParamId::max_allowed_uids) {
@@ -79,10 +86,7 @@ pub(super) fn of_forked(chain: &Source, netuid: u16, neurons: u16) -> ParamTexts
     let slots = values.entry(ParamId::max_allowed_uids).or_insert(MAX_UIDS.into());
     *slots = chain.clamp(netuid, "max_allowed_uids", *slots, neurons.into()..=i128::MAX);
     if values.get(&ParamId::commit_reveal_enabled) == Some(&1) {
-        chain.note_on(
-            netuid,
-            "it uses commit-reveal; weights that are committed but not revealed are left out",
-        );
+        chain.note_on(netuid, WITHOUT_COMMITS);
     }
     // Under Null the source shows one validator. The genesis has the number for Yuma, and saves it as the switch does.
     let saved = chain.find_if::<u16>(|rules| rules.null_consensus, "SavedYumaMaxAllowedValidators", &netuid);

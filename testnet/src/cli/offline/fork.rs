@@ -1,7 +1,9 @@
 //! `taonet fork` writes the genesis file of a fork. `taonet up --fork` and `taonet compare` open a fork with [`open`].
+//! `taonet fork --check` compares an epoch of the fork with the source's instead ([`check`]).
 //!
 //! Whenever a fork is made or opened, a warning says what is known to differ from its source.
 
+mod check;
 mod saved;
 
 use crate::{
@@ -18,7 +20,7 @@ use std::{cell::RefCell, convert::Infallible, path::Path, process::ExitCode};
 use taonet_chain::{
     Genesis,
     genesis::{
-        GenesisSubnet,
+        GenesisSubnet, dumps,
         extras::{FORK, REVISION},
         fork::check_whole_subnets,
         runtime,
@@ -27,6 +29,7 @@ use taonet_chain::{
     params::{revisions::Revision, runtimes::Runtime},
 };
 use taonet_node::{ApiError, config::read_genesis, substrate::Progress};
+use taonet_runtime::Download;
 use taonet_simulator::harness::NetworkSpec;
 
 /// A warning names this many of the items that are not modelled. The file has all.
@@ -42,11 +45,21 @@ pub(crate) struct ForkCommand {
     /// The subnet
     #[arg(long, short = 'u')]
     netuid: u16,
+    /// Copy the subnet as it was after this block; an old one needs an archive node [default: the last final block]
+    #[arg(long, value_name = "HEIGHT")]
+    block: Option<u64>,
+    /// Print no genesis, but run the subnet's last epoch in a fork, and compare the results with the source's. With
+    /// --block, check the last epoch up to that block. The exit code is 1 if they differ, or cannot be compared
+    #[arg(long)]
+    check: bool,
 }
 
 impl ForkCommand {
     pub(crate) fn run(self, output: Output) -> Outcome {
-        let genesis = block_on(read(&self.url, self.netuid, &mut output.screen(), output))?;
+        if self.check {
+            return check::run(&self, output);
+        }
+        let genesis = block_on(read(&self.url, self.netuid, self.block, &mut output.screen(), output))?;
         warn(&genesis, output);
         let mut plain = genesis.clone();
         FORK.remove(&mut plain.params);
@@ -54,7 +67,7 @@ impl ForkCommand {
         value[FORK.key] = json!(genesis.fork());
         output.result(&value, || toml_strings::escaped(genesis.to_toml()));
         if !stdout::has_failed() {
-            saved::remove_pages(self.netuid);
+            saved::Pages::of(self.netuid, self.block.is_some()).remove();
         }
         Ok(ExitCode::SUCCESS)
     }
@@ -66,7 +79,13 @@ pub(crate) fn bar(done: u64, all: u64) -> String {
     format!("[{}{}]", "█".repeat(full), "░".repeat(BAR - full))
 }
 
-async fn read(url: &str, netuid: u16, screen: &mut Screen, output: Output) -> Result<Genesis, CliError> {
+/// Runs `work`, shows its progress, and saves its pages. Returns its result and its download.
+async fn download<T>(
+    mut pages: saved::Pages,
+    screen: &mut Screen,
+    work: impl AsyncFnOnce(&mut Download, &mut dyn FnMut(&Progress), &mut dyn FnMut(&[u8])) -> Result<T, ApiError>,
+) -> Result<(T, Download), CliError> {
+    let netuid = pages.netuid;
     let shared = RefCell::new(&mut *screen);
     let progress = &mut |now: &Progress| {
         let mut screen = shared.borrow_mut();
@@ -82,20 +101,40 @@ async fn read(url: &str, netuid: u16, screen: &mut Screen, output: Output) -> Re
         screen
             .long_progress(&format!(" reading subnet {netuid} {bar} {done} of {wanted} values found so far"));
     };
-    let mut pages = saved::Pages::of(netuid);
-    let (was_interrupted, mut download) = (pages.path.exists(), pages.earlier().unwrap_or_default());
+    let mut download = pages.earlier().unwrap_or_default();
     let save = &mut |page: &[u8]| {
         if let Some(news) = pages.save(page) {
             shared.borrow_mut().line(news);
         }
     };
-    let genesis = download.fork(url, netuid, progress, save).await;
+    let result = work(&mut download, progress, save).await;
     screen.end_status();
-    let genesis = genesis.map_err(|error| pages.explain(&download, error))?;
-    if download.is_resumed {
-        output.warn("note: resumed an interrupted download, at its block. Fork again for the newest block.");
-    } else if was_interrupted {
-        output.warn("note: began anew, because this node cannot continue the interrupted download.");
+    Ok((result.map_err(|error| pages.explain(&download, error))?, download))
+}
+
+async fn read(
+    url: &str,
+    netuid: u16,
+    block: Option<u64>,
+    screen: &mut Screen,
+    output: Output,
+) -> Result<Genesis, CliError> {
+    let pages = saved::Pages::of(netuid, block.is_some());
+    let was_interrupted = pages.path.exists();
+    let (genesis, download) = download(pages, screen, async |download, progress, save| {
+        download.fork(url, netuid, block, progress, save).await
+    })
+    .await?;
+    match (block, download.is_resumed) {
+        (None, true) => {
+            output.warn(
+                "note: resumed an interrupted download, at its block. Fork again for the newest block.",
+            );
+        }
+        (None, false) if was_interrupted => {
+            output.warn("note: began anew, because this node cannot continue the interrupted download.");
+        }
+        _ => {}
     }
     let (height, runtime) = (grouped(genesis.height), genesis.runtime().number);
     screen.done("fork", format!("subnet {netuid} after block {height}, under runtime {runtime}"));
@@ -111,8 +150,8 @@ pub(crate) async fn open(
 ) -> Result<Fork, CliError> {
     let genesis = match (source.contains("://"), netuid) {
         (true, Some(netuid)) => {
-            let genesis = read(source, netuid, screen, output).await?;
-            match saved::keep(netuid, "toml", &genesis) {
+            let genesis = read(source, netuid, None, screen, output).await?;
+            match saved::Pages::of(netuid, false).keep("toml", &genesis) {
                 Ok(file) => screen.done("saved", file),
                 Err(why) => output.warn(format!("warning: {why}").as_str()),
             }
@@ -138,7 +177,7 @@ fn of_file(file: &str) -> Result<Genesis, CliError> {
         let message = format!("{file}: cannot be read: there is no such file");
         return Err(CliError::new(message, "Name a file, or a node with ws:// or wss://."));
     }
-    let text = read_genesis(file.as_ref()).map_err(ApiError::from)?;
+    let text = dumps::as_toml(&read_genesis(file.as_ref()).map_err(ApiError::from)?);
     check_holdings(&text).map_err(|error| {
         CliError::new(format!("{file}, {error}"), "Write the amount in quotes, in one of these two ways.")
     })?;
@@ -187,17 +226,15 @@ fn warnings(genesis: &Genesis) -> Vec<String> {
     };
     let (theirs, latest) = (record.source_runtime, Runtime::LATEST.number);
     let mut all = Vec::new();
-    if theirs != u32::from(own) {
-        let newer = if theirs > latest.into() {
-            format!(", and the newest that taonet has is {latest}")
-        } else {
-            String::new()
-        };
+    let is_newer = theirs > latest.into() && !Runtime::LATEST.has_rules_of(theirs);
+    if !genesis.runtime().has_rules_of(theirs) {
+        let newer =
+            if is_newer { format!(", and the newest that taonet has is {latest}") } else { String::new() };
         all.push(format!(
             "The source ran runtime {theirs}{newer}. The fork follows runtime {own}, so it can pay other amounts."
         ));
     }
-    if theirs > latest.into() && record.not_modelled.is_empty() {
+    if is_newer && record.not_modelled.is_empty() {
         all.push(
             "The source has no storage that is new to taonet, but its rules may have changed.".to_owned(),
         );

@@ -17,6 +17,11 @@ fn file(netuid: u16, ending: &str) -> PathBuf {
     Home::find().path().join(format!("fork-of-subnet-{netuid}.{ending}"))
 }
 
+/// How the name of a file with pages ends.
+fn ending(is_of_earlier_block: bool) -> &'static str {
+    if is_of_earlier_block { "earlier.part" } else { "part" }
+}
+
 fn cannot_save(path: &Path, error: &io::Error) -> String {
     format!("The download cannot be saved as {}: {error}.", path.display())
 }
@@ -30,30 +35,37 @@ fn write(netuid: u16, ending: &str, bytes: &[u8]) -> Result<String, String> {
     }
 }
 
-/// Saves a fork for `--fork FILE`, in place of its pages. Returns the name of the file.
-pub(super) fn keep(netuid: u16, ending: &str, genesis: &Genesis) -> Result<String, String> {
-    let name = write(netuid, ending, toml_strings::escaped(genesis.to_toml()).as_bytes())?;
-    remove_pages(netuid);
-    Ok(name)
-}
-
-/// Lets the next fork begin at the newest block.
-pub(super) fn remove_pages(netuid: u16) {
-    // There is no such file if it could not be written.
-    drop(fs::remove_file(file(netuid, "part")));
-}
-
 /// The file with the pages of a download. Each is written as it arrives, so that not even a kill loses one.
 pub(super) struct Pages {
-    netuid: u16,
+    pub(super) netuid: u16,
+    is_of_earlier_block: bool,
     pub(super) path: PathBuf,
     /// From the first page on: the open file, or why it cannot be written.
     file: Option<Result<File, String>>,
 }
 
 impl Pages {
-    pub(super) fn of(netuid: u16) -> Pages {
-        Pages { netuid, path: file(netuid, "part"), file: None }
+    /// The download of an earlier block has a file of its own, so that no fork of the newest block continues it.
+    pub(super) fn of(netuid: u16, is_of_earlier_block: bool) -> Pages {
+        Pages { netuid, is_of_earlier_block, path: file(netuid, ending(is_of_earlier_block)), file: None }
+    }
+
+    /// Who continues from the file.
+    fn next(&self) -> &'static str {
+        if self.is_of_earlier_block { "the next download of this block" } else { "the next fork" }
+    }
+
+    /// Saves a fork for `--fork FILE`, in place of its pages. Returns the name of the file.
+    pub(super) fn keep(&self, ending: &str, genesis: &Genesis) -> Result<String, String> {
+        let name = write(self.netuid, ending, toml_strings::escaped(genesis.to_toml()).as_bytes())?;
+        self.remove();
+        Ok(name)
+    }
+
+    /// Lets the next fork begin anew.
+    pub(super) fn remove(&self) {
+        // There is no such file if it could not be written.
+        drop(fs::remove_file(&self.path));
     }
 
     /// The download to continue, if there is one.
@@ -65,31 +77,35 @@ impl Pages {
     pub(super) fn save(&mut self, page: &[u8]) -> Option<String> {
         let path = &self.path;
         self.file = Some(match &mut self.file {
-            None => write(self.netuid, "part", page)
+            None => write(self.netuid, ending(self.is_of_earlier_block), page)
                 .and_then(|_| files::append(path).map_err(|error| cannot_save(path, &error))),
             Some(Ok(file)) => Err(cannot_save(path, &file.write_all(page).err()?)),
             Some(Err(_)) => return None,
         });
         Some(match &self.file {
             Some(Err(why)) => format!("warning: {why}"),
-            _ => format!(" if this is interrupted, the next fork continues from {}", path.display()),
+            _ => format!(" if this is interrupted, {} continues from {}", self.next(), path.display()),
         })
     }
 
     /// Says in the error of a fork where its download is.
     pub(super) fn explain(&self, download: &Download, mut error: ApiError) -> ApiError {
         let saved = match (&download.draft, &self.file) {
-            (Some(draft), _) => keep(self.netuid, "incomplete.toml", draft).map(|file| {
+            (Some(draft), _) => self.keep("incomplete.toml", draft).map(|file| {
                 format!("What could be read is in {file}; complete it, and pass it to `taonet up --fork`.")
             }),
             // That block has no such subnet, but a later one may have it.
             _ if download.is_complete => {
-                remove_pages(self.netuid);
+                self.remove();
                 return error;
             }
             (_, Some(Err(why))) => Err(why.clone()),
+            // The file has the pages of another block, or of one that this node cannot complete.
+            _ if self.is_of_earlier_block && (self.file.is_none() || error.name == "StateDiscarded") => {
+                return error;
+            }
             _ if self.path.exists() => {
-                Ok(format!("Unless you delete {}, the next fork continues from it.", self.path.display()))
+                Ok(format!("Unless you delete {}, {} continues from it.", self.path.display(), self.next()))
             }
             _ => return error,
         };

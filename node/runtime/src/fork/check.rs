@@ -1,0 +1,194 @@
+//! Checks taonet against another network: forks a subnet just before its last epoch, runs that block, and compares the
+//! results with those that the source has stored.
+//!
+//! Rules:
+//! 1. The fork runs no transactions. A block's transactions come after its emission and its epochs, so they cannot
+//!    change those. But they can overwrite what was stored.
+//! 2. A value that the source does not have, or that a transaction has overwritten, is *not compared*. It counts
+//!    neither as equal nor as different, and a sentence says why ([`compare`]).
+//! 3. A cause of a difference is named only if the state of the source shows it ([`causes`]).
+//! 4. One [`Reader`] sends all requests, so they keep to its rate.
+
+mod causes;
+mod compare;
+
+use super::{Download, fetch, go_to, go_to_named, naming_block, source::Source};
+use futures::future::LocalBoxFuture;
+use taonet_chain::{Code, Genesis, memory::MemoryChain, state::MemoryState};
+use taonet_node::{
+    ApiError,
+    substrate::{Progress, Reader},
+};
+
+/// The result of a check.
+#[derive(Debug, Default)]
+#[non_exhaustive]
+pub struct Check {
+    /// The block of the epoch.
+    pub block: u64,
+    /// Its hash.
+    pub hash: String,
+    /// The runtime of the source.
+    pub source_runtime: u32,
+    /// The runtime of the fork.
+    pub runtime: u16,
+    /// Each kind of value.
+    pub compared: Vec<Compared>,
+    /// Sentences on the values that were not compared.
+    pub not_compared: Vec<String>,
+    /// Sentences on what may explain the differences; empty if there are none.
+    pub causes: Vec<String>,
+}
+
+/// The values of one kind.
+#[derive(Debug, Default)]
+#[non_exhaustive]
+pub struct Compared {
+    /// What they are, such as "incentives".
+    pub what: &'static str,
+    /// Whether they are results of the epoch. Otherwise each subnet has one.
+    is_of_epoch: bool,
+    /// How many were compared.
+    pub count: usize,
+    /// Whether the source has values of this kind, of which none could be compared.
+    pub is_unknown: bool,
+    /// Those that differ, the largest difference first.
+    pub differences: Vec<Difference>,
+}
+
+/// A value that differs, as the integers that the chains store.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Difference {
+    /// The subnet.
+    pub netuid: u16,
+    /// Whose value it is, such as "UID 5".
+    pub of: String,
+    /// The value of the source.
+    pub source: u64,
+    /// The value of the fork.
+    pub fork: u64,
+}
+
+/// The fork before and after the block of the epoch.
+struct Replay {
+    netuid: u16,
+    block: u64,
+    before: MemoryState,
+    after: MemoryState,
+}
+
+impl Replay {
+    fn of(genesis: &Genesis, netuid: u16) -> Result<Replay, ApiError> {
+        let broken =
+            |error| ApiError::invalid(format!("the fork cannot start: {error}"), "Name another node.");
+        let mut chain = MemoryChain::new(genesis).map_err(broken)?;
+        let before = chain.state.clone();
+        chain.produce(Vec::new());
+        Ok(Replay { netuid, block: chain.head.height, before, after: chain.state })
+    }
+}
+
+impl Download {
+    /// Checks the last epoch of a subnet, or the last one up to the block `height`. The other arguments are those of
+    /// [`Download::fork`].
+    pub fn check<'a>(
+        &'a mut self,
+        url: &'a str,
+        netuid: u16,
+        height: Option<u64>,
+        progress: &'a mut dyn FnMut(&Progress),
+        save: &'a mut dyn FnMut(&[u8]),
+    ) -> LocalBoxFuture<'a, Result<Check, ApiError>> {
+        Box::pin(async move {
+            let mut node = Reader::open(url, progress).await?;
+            if let Some(height) = height {
+                go_to_named(&mut node, url, height).await?;
+            }
+            let mut source = Source::new(node.spec_version().await?, &node.metadata().await?)?;
+            let (block, next) = read(&mut node, url, &mut source, |chain| epochs(chain, netuid)).await??;
+            let otherwise = match (height, next) {
+                (Some(_), _) => "Or leave out --block.".to_owned(),
+                (None, Some(next)) => {
+                    format!("Or check right after the subnet's next epoch, in block {next}.")
+                }
+                (None, None) => "Or name a subnet that still runs epochs.".to_owned(),
+            };
+            let checked = self.check_block(&mut node, url, (netuid, block), save).await;
+            checked.map_err(|error| naming_block(error, url, block - 1, &otherwise))
+        })
+    }
+
+    async fn check_block(
+        &mut self,
+        node: &mut Reader<'_>,
+        url: &str,
+        (netuid, block): (u16, u64),
+        save: &mut dyn FnMut(&[u8]),
+    ) -> Result<Check, ApiError> {
+        go_to(node, block - 1).await?;
+        self.is_resumed = self.block == node.block();
+        let (genesis, mut source) = self.copy(node, url, netuid, save).await?;
+        let (replay, notes) = (Replay::of(&genesis, netuid)?, source.notes.take());
+        let earlier = read(node, url, &mut source, |chain| compare::Earlier::read(chain, &replay)).await?;
+        // The runtime of a block's parent executes the block, so the metadata stays.
+        go_to(node, block).await?;
+        source.values.clear();
+        let mut check = read(node, url, &mut source, |chain| compare::all(chain, &replay, &earlier)).await?;
+        let record = genesis.fork().unwrap_or_default();
+        (check.block, check.hash) = (block, node.block().to_owned());
+        (check.source_runtime, check.runtime) = (record.source_runtime, genesis.runtime().number);
+        let causes = |chain: &Source| causes::all(chain, &replay, &check, (&record, &notes));
+        check.causes = read(node, url, &mut source, causes).await?;
+        Ok(check)
+    }
+}
+
+/// Fetches values until `of` has all that it reads, and returns its result.
+async fn read<T>(
+    node: &mut Reader<'_>,
+    url: &str,
+    source: &mut Source,
+    of: impl Fn(&Source) -> T,
+) -> Result<T, ApiError> {
+    loop {
+        let result = of(source);
+        let checked = source.check();
+        let missing = Vec::from_iter(source.missing.take());
+        if missing.is_empty() {
+            return checked.map(|()| result);
+        }
+        fetch(node, url, source, &missing, &mut |_| {}).await?;
+    }
+}
+
+/// The block of a subnet's last epoch, which is above 0, and that of its next one.
+fn epochs(chain: &Source, netuid: u16) -> Result<(u64, Option<u64>), ApiError> {
+    let (exists, tempo): (bool, u16) = (chain.get("NetworksAdded", &netuid), chain.get("Tempo", &netuid));
+    let [last, since]: [u64; 2] =
+        ["LastMechansimStepBlock", "LastEpochBlock"].map(|name| chain.get(name, &netuid));
+    let next = (tempo > 0).then(|| since.saturating_add(tempo.into()));
+    if !exists || netuid == 0 {
+        let sentence = format!("that network has no subnet {netuid} with epochs");
+        return Err(ApiError::not_found(sentence, "Name another one with --netuid."));
+    }
+    if last == 0 {
+        let remedy = next.map_or("Name another subnet with --netuid.".to_owned(), |next| {
+            format!("Check after its first epoch, in block {next}.")
+        });
+        let sentence = format!("subnet {netuid} has run no epoch, so there is nothing to compare");
+        return Err(ApiError::new(Code::NotFound, "NoEpoch", sentence, &remedy));
+    }
+    Ok((last, next))
+}
+
+/// The numbers in words, such as "UIDs 3, 4, 7". Of many, only the first are named.
+fn listed(noun: &str, numbers: &[u16]) -> String {
+    const NAMED: usize = 12;
+    let named = Vec::from_iter(numbers.iter().take(NAMED).map(u16::to_string)).join(", ");
+    match numbers.len() {
+        1 => format!("{noun} {named}"),
+        ..=NAMED => format!("{noun}s {named}"),
+        all => format!("{noun}s {named} and {} more", all - NAMED),
+    }
+}

@@ -1,0 +1,314 @@
+"""`fork --check` and `fork --block` on local networks, directly and through a gateway that changes their answers."""
+
+import json
+import subprocess
+from pathlib import Path
+
+import pytest
+from bittensor_core import Runtime
+from stand_in import place
+from test_fork import QUERY, gateway, other_runtime, refusal, renamed
+from websockets.sync.client import connect
+
+FILE = """
+runtime = {runtime}
+network = {{ authorities = 1, params = {{ {network} }} }}
+
+[[subnet]]
+name = "other"
+netuid = 2
+tempo = 7
+tao = 9000
+
+[[subnet]]
+name = "mine"
+netuid = 1
+tempo = 10
+params = {{ {subnet} }}
+validators = [{{ name = "small", stake = 3000 }}, {{ name = "large", stake = 7000, root = 9000 }}]
+miners = [{{ name = "poor" }}, {{ name = "good" }}, {{ name = "fair" }}]
+"""
+WHOLE = 2**64 - 1
+
+
+@pytest.fixture
+def started(start, tmp_path):
+    """Starts a source whose validators have set weights. Its next epoch is in block 10."""
+    networks = []
+
+    def started(runtime=495, network="", subnet=""):
+        networks.append(begin(start, tmp_path, runtime, network, subnet))
+        return networks[-1]
+
+    yield started
+    for network in networks:
+        network.run("taonet", "kill", "all")
+
+
+def begin(start, folder, runtime=495, network="", subnet=""):
+    file = folder / "source.toml"
+    file.write_text(FILE.format(runtime=runtime, network=network, subnet=subnet))
+    source = start("--setup", str(file), "--bare", "--blocks", "instant", "--sdk-port", "0")
+    source.taonet("weights set 1 --uids 2,3,4 --weights 1,6,3 -k large")
+    return source
+
+
+@pytest.fixture(scope="module")
+def source(start, tmp_path_factory):
+    """Its last epoch ran in block 20, and its last block is 23."""
+    network = begin(start, tmp_path_factory.mktemp("source"))
+    for command in ["weights set 1 --uids 2,3,4 --weights 2,7,1 -k small", "dev warp --epochs 2 -u 1", "dev mine 3"]:
+        network.taonet(command)
+    return network
+
+
+@pytest.fixture(scope="module")
+def key(source):
+    """Gives the raw key of an item."""
+    with connect(source.url, max_size=None) as node:
+        node.send(json.dumps({"jsonrpc": "2.0", "id": 1, "method": "state_getMetadata", "params": []}))
+        codec = Runtime(bytes.fromhex(json.loads(node.recv())["result"][2:]), 495, 1)
+    return lambda item, *parts: "0x" + codec.storage_key(*place(item), list(parts)).hex()
+
+
+def fork(source, *flags, url=None):
+    command = ["taonet", "fork", url or source.url, "--netuid", "1", *map(str, flags)]
+    return subprocess.run(command, env=source.environment, capture_output=True, text=True)
+
+
+def check(source, *flags, url=None):
+    done = fork(source, "--check", "--json", *flags, url=url)
+    result = json.loads(done.stdout)
+    assert done.returncode == (result.get("verdict") != "equal"), done.stdout
+    return result
+
+
+def differing(result):
+    return {kind["what"] for kind in result["values"] if kind["equal"] < kind["compared"]}
+
+
+def counts(result):
+    return {kind["what"]: kind["compared"] for kind in result["values"]}
+
+
+def hash_of(source, block):
+    with connect(source.url) as node:
+        node.send(json.dumps({"jsonrpc": "2.0", "id": 1, "method": "chain_getBlockHash", "params": [block]}))
+        return json.loads(node.recv())["result"]
+
+
+def changing(changes, block=None, answer=lambda _, forward: forward()):
+    """Passes the values of some raw keys through their functions, after one block or after all."""
+
+    def changed(request, forward):
+        reply = answer(request, forward)
+        if request["method"] == QUERY and block in (None, request["params"][1]):
+            for pair in reply["result"][0]["changes"]:
+                pair[1] = changes.get(pair[0], lambda value: value)(pair[1])
+        return reply
+
+    return changed
+
+
+def in_the_epochs_block(source, *commands):
+    """Makes the next epoch's block, with the transactions of these commands."""
+    source.taonet("dev blocks manual")
+    subnet = source.taonet("subnets show 1")["subnet"]
+    source.taonet(f"dev mine {subnet['next_epoch_block'] - subnet['height'] - 1}")
+    for command in commands:
+        source.taonet(f"{command} --no-wait")
+    source.taonet("dev mine 1")
+
+
+def test_a_fork_equals_its_source(source):
+    result = check(source)
+    assert (result["block"], result["hash"]) == (20, hash_of(source, 20))
+    assert (result["verdict"], result["not_compared"], result["causes"]) == ("equal", [], [])
+    assert list(counts(result).values()) == [5, 5, 6, 5, 2, 2, 2, 2, 2]
+    assert "incentives 5 of 5 equal" in " ".join(fork(source, "--check").stdout.split())
+    assert [check(source, "--block", block)["block"] for block in (10, 19, 20)] == [10, 10, 20]
+    assert check(source, "--block", 9)["error"]["name"] == "NoEpoch"
+    assert not list(Path(source.environment["TAONET_HOME"]).glob("*.part"))
+
+
+@pytest.mark.parametrize(
+    ("runtime", "subnet"),
+    [
+        (425, "yuma3_enabled = false"),
+        (495, 'epoch_consensus = "null"'),
+        (495, 'mechanism_count = 2, max_allowed_uids = 64, liquid_alpha_enabled = true, split_burn = "5%"'),
+    ],
+)
+def test_other_sound_sources_are_equal_too(started, runtime, subnet):
+    source = started(runtime, subnet=subnet)
+    if runtime == 495:
+        source.taonet("dev set-param 2 pow_registration_allowed true")
+        source.taonet("dev set-param 2 registration_allowed false")
+    source.taonet("dev warp --epochs 3 -u 1")
+    result = check(source)
+    assert result["verdict"] == "equal" and counts(result)["alpha for participants"] == 2, result
+
+
+def test_a_source_with_another_rule_is_noticed(started):
+    source = started(network='share_rule = "flow"')
+    source.taonet("dev warp --epochs 1 -u 1")
+    result = check(source)
+    assert "TAO into pools" in differing(result) and "incentives" not in differing(result)
+    assert len(result["causes"]) == 1 and "share_rule" in result["causes"][0]
+
+
+@pytest.mark.parametrize(
+    ("item", "value", "expected"),
+    [
+        ("Yuma3On", "0x00", "bonds"),
+        ("Kappa", "0xffff", "incentives"),
+        ("TaoWeight", "0x0000000000000000", "dividends"),
+        ("PendingServerEmission", "0x0000000000000000", "emission of neurons"),
+        ("TotalIssuance", "0x" + (12 * 10**15).to_bytes(8, "little").hex(), "TAO for chain buys"),
+    ],
+)
+def test_a_source_that_does_not_follow_its_state_is_noticed(source, key, item, value, expected):
+    """To the fork, such a source has other rules."""
+    raw = key(item) if item in ("TaoWeight", "TotalIssuance") else key(item, 1)
+    with gateway(source, changing({raw: lambda _: value}, answer=other_runtime(497))) as url:
+        result, text = check(source, url=url), fork(source, "--check", url=url).stdout
+    assert result["verdict"] == "different" and expected in differing(result)
+    assert "a rule that taonet leaves out" in result["causes"][-1] and "runtime" not in " ".join(result["causes"])
+    [largest] = (kind["largest_differences"] for kind in result["values"] if kind["what"] == expected)
+    sizes = [abs(one["source"] - one["fork"]) for one in largest]
+    assert sizes == sorted(sizes, reverse=True) and f"{largest[0]['source']:,}" in text and "are equal" not in text
+
+
+def test_one_unit_is_a_difference_and_a_newer_runtime_is_named(source, key):
+    def last_byte_but_one(value):
+        return value[:-4] + f"{int(value[-4:-2], 16) ^ 1:02x}" + value[-2:]
+
+    newer = other_runtime(601, lambda metadata: renamed(metadata, "SubnetTaoFlow", "SubnetTariffs"))
+    with gateway(source, changing({key("Incentive", 1): last_byte_but_one}, hash_of(source, 20), newer)) as url:
+        result = check(source, url=url)
+    [one] = result["values"][0]["largest_differences"]
+    assert (differing(result), one["of"], abs(one["source"] - one["fork"])) == ({"incentives"}, "UID 4", 1)
+    assert "a newer runtime, 601" in result["causes"][0] and "SubnetTariffs" in result["causes"][1]
+
+
+def test_what_the_source_lacks_is_not_called_equal(source, key):
+    lacking = other_runtime(495, lambda metadata: renamed(metadata, "SubnetTaoInEmission", "SubnetTaoInFormerly"))
+    with gateway(source, changing({key("Dividends", 1): lambda _: None}, hash_of(source, 20), lacking)) as url:
+        result, text = check(source, url=url), " ".join(fork(source, "--check", url=url).stdout.split())
+    assert (result["verdict"], len(result["not_compared"])) == ("unknown", 2), result
+    assert "dividends not compared" in text and "TAO into pools not compared" in text and "are equal" not in text
+
+
+def test_what_a_transaction_has_overwritten_is_not_compared(started):
+    full = "max_allowed_uids = 5, min_allowed_uids = 1, immunity_period = 0, min_non_immune_uids = 0"
+    source = started(425, subnet=full)
+    source.taonet("dev warp --epochs 1 -u 1")
+    source.taonet("dev set-param 2 registration_allowed false")
+    in_the_epochs_block(source, "stake add -u 1 -H large --amount 5 -k bob", "subnets register -u 1 -k eve -H //new")
+    result = check(source)
+    assert (result["verdict"], counts(result)["incentives"], counts(result)["TAO into pools"]) == ("equal", 4, 1)
+    [registration, trade, old] = result["not_compared"]
+    assert "a registration" in registration and "subnet 1: a trade in that block" in trade and "subnet 2" in old
+
+
+def test_weights_that_were_still_encrypted_are_named(started):
+    source = started()
+    source.taonet("dev set-param 1 commit_reveal_enabled true")
+    source.taonet("weights set 1 --uids 2,3,4 --weights 9,1,1 -k large")
+    source.taonet("dev warp --epochs 1 -u 1")
+    result = check(source)
+    assert "incentives" in differing(result) and "UID 1 were still encrypted" in result["causes"][0], result
+    source.taonet("dev warp --epochs 1 -u 1")
+    assert check(source)["verdict"] == "equal"
+
+
+@pytest.mark.parametrize("how", ["error", "no block", "empty"])
+@pytest.mark.parametrize(("flags", "remedy"), [("--check", "next epoch, in block 30"), ("--block=19", "a later block")])
+def test_a_pruned_state_is_named_with_its_remedy(source, how, flags, remedy):
+    pruned = hash_of(source, 19)
+
+    def answer(request, forward):
+        if how == "no block" and request["params"] == [19]:
+            return {"result": None}
+        if pruned not in request["params"]:
+            return forward()
+        return refusal(4003, "State already discarded") if how == "error" else {"result": [{"changes": []}]}
+
+    with gateway(source, answer) as url:
+        done = fork(source, flags, "--json", url=url)
+    error = json.loads(done.stdout)["error"]
+    assert (done.returncode, error["name"]) == (1, "StateDiscarded") and "after block 19" in error["sentence"]
+    assert "archive node" in error["remedy"] and remedy in error["remedy"]
+
+
+def test_a_check_needs_few_requests_and_obeys_a_limit(source):
+    requests, handshakes = [], []
+
+    def answer(request, forward):
+        requests.append(request)
+        return forward() if len(requests) % 9 else refusal(-32005, "Limit exceeded", retry_after_ms=0)
+
+    with gateway(source, answer, handshakes.append) as url:
+        assert check(source, url=url) == check(source)
+    assert len(handshakes) == 1 and 9 < len(requests) < 50
+
+
+def test_a_fork_of_a_block_is_the_same_twice(started):
+    source = started()
+    source.taonet("dev mine 12")
+    then, height = fork(source).stdout, source.taonet("query status")["height"]
+    source.taonet("dev mine 12")
+    assert fork(source, "--block", height).stdout == then == fork(source, "--block", height).stdout
+    assert fork(source).stdout != then
+    assert f"\nheight = {height}\n" in then and f'source_block_hash = "{hash_of(source, height)}"' in then
+    assert f"the last final block of {source.url} is {height + 12}" in " ".join(
+        fork(source, "--block", height + 13).stderr.split()
+    )
+
+
+def test_an_interrupted_download_continues_only_for_its_block(source):
+    def limited(most, pages):
+        def answer(request, forward):
+            pages.append(request)
+            return forward() if len(pages) <= most else refusal(429, "Too Many Requests", retry_after=86_400)
+
+        return answer
+
+    def requests(most, *flags):
+        pages = []
+        with gateway(source, limited(most, pages)) as url:
+            return fork(source, *flags, url=url).stdout, len(pages)
+
+    newest, (old, count), other = fork(source).stdout, requests(99, "--block", 5), fork(source, "--block", 6).stdout
+    assert requests(10, "--block", 5)[0] == "" and fork(source).stdout == newest
+    assert requests(99, "--block", 5) == (old, count - 4)
+    assert requests(10, "--block", 5)[0] == "" and fork(source, "--block", 6).stdout == other
+
+
+@pytest.mark.parametrize(("version", "is_warned"), [(494, True), (496, False), (497, False), (498, True)])
+def test_runtimes_with_the_same_rules_get_no_warning(source, version, is_warned):
+    with gateway(source, other_runtime(version)) as url:
+        done = fork(source, url=url)
+    assert (done.returncode, "warning" in done.stderr) == (0, is_warned), done.stderr
+
+
+@pytest.mark.parametrize(
+    "parts",
+    [
+        # Subnet 3 of the public network in block 9,602,145, as recorded in the repository `JSONbored/metagraphed`.
+        [0, 0, 3_320_413_933_267_719_290, 6_640_827_866_535_438_581, 6_640_827_866_535_438_583],
+        # With the missing 20 %, more is burned than an owner may choose.
+        [WHOLE // 5, WHOLE // 10, WHOLE // 100, WHOLE * 15 // 100, WHOLE * 34 // 100],
+    ],
+)
+def test_nobody_gets_the_part_of_a_split_that_is_not_modelled(source, key, start, tmp_path, parts):
+    stored = "0x14" + b"".join(part.to_bytes(8, "little") for part in parts).hex()
+    with gateway(source, changing({key("SubnetEmissionWeights", 1): lambda _: stored})) as url:
+        done = fork(source, url=url)
+    (tmp_path / "fork.toml").write_text(done.stdout)
+    copy = start("--fork", str(tmp_path / "fork.toml"), "--nodes", "1", "--blocks", "manual", "--sdk-port", "0")
+    assert copy.taonet("subnets split 1")["weights"] == [WHOLE - sum(parts[1:]), *parts[1:]]
+    assert "is burned here" in " ".join(done.stderr.split())
+    copy.taonet("dev warp --epochs 2")
+    mined = sum(one["emission"] for one in copy.taonet("subnets show")["neurons"][2:])
+    assert mined == pytest.approx(10 * 10**9 * parts[4] / WHOLE, abs=100)
