@@ -46,7 +46,8 @@ class AnyNetwork(ABC):
     """A `Network` or a `Sim`. Amounts are in TAO and alpha, and proportions are from 0 to 1.
 
     A name means its coldkey where money moves, and its hotkey where a neuron is meant. Each transaction makes a block.
-    If there is no subnet 1, and only one subnet has neurons, the default `netuid` means that subnet.
+    In a fork, the default `netuid` means the forked subnet. If there is no subnet 1, and only one subnet has neurons,
+    it means that subnet.
     """
 
     def __init__(self, pipe: Pipe, neurons: Iterable[Any]) -> None:
@@ -179,16 +180,18 @@ class AnyNetwork(ABC):
     def __getitem__(self, name: str) -> Neuron:
         """A neuron of any subnet, as the chain has it now."""
         __tracebackhide__ = True
-        neuron = self._neurons.get(name, {"netuid": 1, "hotkey": name})
+        if name not in self._neurons:
+            return self.metagraph()[name]
+        neuron = self._neurons[name]
         metagraph = self.metagraph(neuron["netuid"])
-        if name in self._neurons and neuron["hotkey"] not in metagraph:
+        if neuron["hotkey"] not in metagraph:
             raise KeyError(f"{name} has no UID on subnet {neuron['netuid']}")
         return metagraph[neuron["hotkey"]]
 
     def __contains__(self, name: str) -> bool:
         """Whether a neuron has a UID now."""
-        neuron = self._neurons.get(name, {"netuid": 1, "hotkey": name})
-        return neuron["hotkey"] in self.metagraph(neuron["netuid"])
+        neuron = self._neurons.get(name)
+        return neuron["hotkey"] in self.metagraph(neuron["netuid"]) if neuron else name in self.metagraph()
 
     def subnet(self, netuid: int = 1) -> Subnet:
         """The price, the pool, the epochs and the cost of a registration."""

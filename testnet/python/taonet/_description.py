@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Callable, Iterator, Mapping
+from dataclasses import is_dataclass
 from datetime import timedelta
 from numbers import Integral
 from pathlib import Path
@@ -58,16 +59,44 @@ def describe(
         description, folder = answer["description"], Path(answer["folder"])
     for path, value in overrides.items():
         override(description, path, plain(value))
-    for name, value in params.items():
-        text, of_network = to_chain(pipe, name, value)
-        network = description.setdefault("network", {})
+    of_subnets, rows = {}, rows_of(params)
+    is_raw = is_dump(rows)
+    for name, value in rows.items():
+        text, of_network = (plain(value), False) if is_raw else to_chain(pipe, name, value)
         if of_network:
-            network.setdefault("params", {})[name] = text
-        for subnet in [] if of_network else subnets(description, f"the parameter {name}"):
-            subnet.setdefault("params", {})[name] = text
-            if name == "tempo":
-                subnet.pop("tempo", None)
+            description.setdefault("network", {}).setdefault("params", {})[name] = text
+        else:
+            of_subnets[name] = text
+    for subnet in subnets(description, f"the parameter {next(iter(of_subnets))}") if of_subnets else []:
+        # The description may have a parameter under another of its names.
+        old, new = subnet.get("params", {}), pipe.ask("own_names", names=list(of_subnets))
+        kept = (name for name, own in zip(old, pipe.ask("own_names", names=list(old))) if own not in new)
+        subnet["params"] = {name: old[name] for name in kept} | of_subnets
+        if "tempo" in of_subnets:
+            subnet.pop("tempo", None)
     return description, folder
+
+
+def rows_of(params: Any) -> dict[str, Any]:
+    """The values by name, also of the SDK's `SubnetHyperparameters`, and of the list in the JSON of `btcli` 9."""
+    __tracebackhide__ = True
+    if isinstance(params, list) and all(isinstance(row, Mapping) and "hyperparameter" in row for row in params):
+        return {row["hyperparameter"]: row["value"] for row in params}
+    if not isinstance(params, Mapping) and not is_dataclass(params):
+        raise invalid(f"`params` is a {type(params).__name__}", 'Use a dict such as {"tempo": 20}.')
+    rows = dict(params if isinstance(params, Mapping) else vars(params))
+    # SDK 10 keeps newer parameters in this field, and has `None` for those that the chain no longer shows.
+    rows |= rows.pop("hyperparameters", {})
+    return {name: value for name, value in rows.items() if value is not None} if is_dump(rows) else rows
+
+
+def is_dump(rows: Mapping[str, Any]) -> bool:
+    """Whether the SDK or `btcli` has printed these, so that numbers are the chain's integers.
+
+    `AnyNetwork.params` has `max_weight_limit` too, but as the fraction 1.
+    """
+    limit = rows.get("max_weight_limit", rows.get("max_weights_limit"))
+    return "user_liquidity_enabled" in rows or str(limit) == "65535"
 
 
 def with_market(overrides: Mapping[str, Any] | None, market: Market | None) -> dict[str, Any]:

@@ -7,6 +7,7 @@ import math
 import os
 import warnings
 from collections.abc import Iterable, Mapping
+from contextlib import closing
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -18,6 +19,7 @@ from ._chain import Metagraph, Neuron
 from ._commands import Commands
 from ._description import Function, invalid
 from ._faults import NeuronFaults
+from ._forked import default_to
 from ._governance import GovernanceQueries
 from ._pipe import Pipe
 from ._program import TaonetError, Wait
@@ -74,6 +76,9 @@ class Network(GovernanceQueries, NeuronFaults, AnyNetwork):
         self._command_env = for_waiting(env, None, [])
         self._sdk_blocks = SdkBlocks(env, self._call)
         super().__init__(Pipe(env), record["neurons"])
+        if record.get("preset") == "fork":
+            with closing(Pipe(env)) as pipe:
+                default_to(self, pipe.ask("netuid"))
 
     def __repr__(self) -> str:
         return f"<Network {self.id}>"

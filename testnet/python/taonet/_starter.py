@@ -73,7 +73,8 @@ class Taonet(Auditor, Driller):
         `file` is looked up in `folder`, and then in the current folder. `options` and `blocks` are those of
         `taonet up`. `env` adds variables for the programs. `runtime` is a number such as 495, or `"latest"`.
 
-        `params` sets parameters of the network and of all subnets, in the units of `AnyNetwork.params`. `overrides`
+        `params` sets parameters of the network and of all subnets, in the units of `AnyNetwork.params`. It may also be
+        a subnet's hyperparameters as the SDK returns them, or as `btcli` prints them in JSON. `overrides`
         changes the description by paths such as `subnet.0.miners.lazy.command`; `None` removes a key or an entry.
         `market` places the first subnet among others: `True`, or a dict such as `{"share": 0.01}`.
 

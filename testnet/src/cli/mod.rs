@@ -245,7 +245,7 @@ fn run_network_command(matches: &ArgMatches, names: &Names) -> Outcome {
         Command::Playground(playground) => playground.run(output),
         Command::Lab(lab) => lab.run(output),
         Command::Sim(sim) => sim.run(output),
-        Command::Load(load) => load.run(global),
+        Command::Load(load) => load.run(names),
         Command::Scenario(scenario) => scenario.run(output),
         Command::Conformance(conformance) => conformance.run(output),
         Command::Miner(mut miner) => {

@@ -74,6 +74,10 @@ enum Request {
     Write { description: Table },
     /// The unit of a parameter, its integer for 1, and whether it belongs to the whole network.
     Unit { name: String },
+    /// The parameters' own names for these, which may be the SDK's.
+    OwnNames { names: Vec<String> },
+    /// The subnet that a command means if it names none.
+    Netuid {},
     /// The URI of a participant's coldkey, and whether it is a development account. Another text stays as it is.
     Participant { name: String },
     /// Reads a duration.
@@ -149,6 +153,10 @@ impl Pipe {
                 })?;
                 Ok(json!([param.unit, reads::integer_for_one(param), matches!(param.scope, Scope::Network)]))
             }
+            (Request::OwnNames { names }, _) => {
+                Ok(names.iter().map(|name| params::names::own(name)).collect())
+            }
+            (Request::Netuid {}, _) => Ok(self.names.netuid(None).into()),
             (Request::Participant { name }, _) => {
                 let uri = if is_other_account(&name) { None } else { keys::uri(&name, KeyName::Cold) };
                 let uri = uri.unwrap_or(name);

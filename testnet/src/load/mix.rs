@@ -2,16 +2,13 @@
 //!
 //! The accounts are divided among the kinds in these proportions. The shares of `stake` and `weights` are rounded up,
 //! and the remaining accounts send transfers. A transfer moves a tiny amount to the next account. A stake transaction
-//! stakes to a neuron of subnet 1. An account that sets weights is registered on subnet 1 and gives all its weight to
+//! stakes to a neuron of one subnet. An account that sets weights is registered there, and gives all its weight to
 //! itself. The chain accepts such a self-weight even if the account has no validator permit.
 
 use std::{fmt, str::FromStr};
 use taonet_chain::{AccountId, Body, Call, Hash, Keypair, Transaction};
 use taonet_subnets::amount::Tao;
 use taonet_subnets::values;
-
-/// The subnet on which the accounts stake and register.
-pub(super) const NETUID: u16 = 1;
 
 /// The amount that one transaction stakes. It is a few times the minimum stake.
 const STAKE: Tao = Tao::new(5_000_000);
@@ -100,12 +97,12 @@ pub(super) fn transfer(to: AccountId) -> Call {
     Call::Transfer { to, amount: Tao::new(1_000) }
 }
 
-pub(super) fn stake(hotkey: AccountId) -> Call {
-    Call::AddStake { hotkey, netuid: NETUID, amount: STAKE }
+pub(super) fn stake(netuid: u16, hotkey: AccountId) -> Call {
+    Call::AddStake { hotkey, netuid, amount: STAKE }
 }
 
-pub(super) fn weights(uid: u16) -> Call {
-    Call::SetWeights { netuid: NETUID, uids: vec![uid], values: vec![u16::MAX], version_key: 0 }
+pub(super) fn weights(netuid: u16, uid: u16) -> Call {
+    Call::SetWeights { netuid, uids: vec![uid], values: vec![u16::MAX], version_key: 0 }
 }
 
 #[cfg(test)]

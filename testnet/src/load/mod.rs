@@ -75,6 +75,8 @@ pub struct Load {
     pids: Vec<u32>,
     genesis: Hash,
     slot_ms: u64,
+    /// The subnet on which the accounts stake and register.
+    netuid: u16,
     senders: Vec<Sender>,
 }
 
@@ -110,6 +112,17 @@ impl Load {
     /// # Errors
     /// Fails if a node does not answer, or a payer has no money.
     pub async fn prepare(target: Target, payers: &[String], accounts: usize, mix: &Mix) -> Outcome<Load> {
+        Load::prepare_on(taonet_chain::genesis::DEV_NETUID, target, payers, accounts, mix).await
+    }
+
+    /// Like [`Load::prepare`], for the subnet `netuid` instead of subnet 1.
+    pub(crate) async fn prepare_on(
+        netuid: u16,
+        target: Target,
+        payers: &[String],
+        accounts: usize,
+        mix: &Mix,
+    ) -> Outcome<Load> {
         let mut clients = Vec::new();
         for (address, access) in &target.nodes {
             clients.push(access.connect(address).await?);
@@ -120,8 +133,14 @@ impl Load {
         let further = (0..accounts).map(|index| format!("//load//{index}"));
         let uris = payers.iter().cloned().chain(further);
         let keys = uris.map(|uri| Keypair::from_uri(&uri)).collect::<Result<Vec<Keypair>, _>>()?;
-        let mut load =
-            Load { clients, pids: target.pids, genesis, slot_ms: status.slot_ms, senders: Vec::new() };
+        let mut load = Load {
+            clients,
+            pids: target.pids,
+            genesis,
+            slot_ms: status.slot_ms,
+            netuid,
+            senders: Vec::new(),
+        };
         let (rich, poor) = keys.split_at(payers.len());
         load.fund(rich, poor).await?;
         load.senders = load.assign(&keys, payers.len(), mix).await?;
@@ -159,11 +178,14 @@ impl Load {
                 if index < payers { Kind::Transfer } else { mix.kind(index - payers, keys.len() - payers) };
             let call = match kind {
                 Kind::Transfer => mix::transfer(next),
-                Kind::Stake => mix::stake(match validator {
-                    Some(hotkey) => hotkey,
-                    None => *validator.insert(self.a_validator().await?),
-                }),
-                Kind::Weights => mix::weights(self.register(&keys[0], key.account()).await?),
+                Kind::Stake => mix::stake(
+                    self.netuid,
+                    match validator {
+                        Some(hotkey) => hotkey,
+                        None => *validator.insert(self.a_validator().await?),
+                    },
+                ),
+                Kind::Weights => mix::weights(self.netuid, self.register(&keys[0], key.account()).await?),
             };
             senders.push(Sender { key: key.clone(), call });
         }
@@ -175,26 +197,26 @@ impl Load {
         self.senders.iter().filter(|sender| matches!(sender.call, Call::SetWeights { .. })).count()
     }
 
-    /// Picks a hotkey on the first subnet to stake to.
+    /// Picks a hotkey on the subnet to stake to.
     async fn a_validator(&self) -> Outcome<AccountId> {
-        let metagraph = self.clients[0].metagraph(mix::NETUID).await?;
+        let metagraph = self.clients[0].metagraph(self.netuid).await?;
         let neuron = metagraph.neurons.first().ok_or("there is no neuron to stake to")?;
         Ok(neuron.hotkey.parse()?)
     }
 
-    /// Returns the UID of `hotkey` on the first subnet, and registers the hotkey first if it has no UID. `payer` pays
+    /// Returns the UID of `hotkey` on the subnet, and registers the hotkey first if it has no UID. `payer` pays
     /// for the registration, because the price rises with each registration and soon exceeds a new account's balance.
     async fn register(&self, payer: &Keypair, hotkey: AccountId) -> Outcome<u16> {
         if let Some(uid) = self.uid(&hotkey).await? {
             return Ok(uid);
         }
-        let call = Call::BurnedRegister { netuid: mix::NETUID, hotkey };
+        let call = Call::BurnedRegister { netuid: self.netuid, hotkey };
         self.clients[0].signer(payer.clone()).execute(call).await?.into_result()?;
         self.uid(&hotkey).await?.ok_or_else(|| "a registered account has no UID".into())
     }
 
     async fn uid(&self, hotkey: &AccountId) -> Outcome<Option<u16>> {
-        let metagraph = self.clients[0].metagraph(mix::NETUID).await?;
+        let metagraph = self.clients[0].metagraph(self.netuid).await?;
         let neuron = metagraph.neurons.iter().find(|neuron| neuron.hotkey == hotkey.to_string());
         Ok(neuron.map(|neuron| u16::try_from(neuron.uid)).transpose()?)
     }

@@ -28,7 +28,7 @@ pub(crate) struct History {
     /// The name or UID of a neuron [default: the whole subnet]
     #[arg(value_name = "NEURON")]
     neuron: Option<String>,
-    /// The subnet [default: the neuron's subnet, or 1]
+    /// The subnet [default: the neuron's subnet, or the forked or the first subnet]
     #[arg(long, short = 'u')]
     netuid: Option<u16>,
     /// The number of epochs

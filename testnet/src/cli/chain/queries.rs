@@ -458,7 +458,7 @@ struct Subnet {
     /// Short for --netuid
     #[arg(value_name = "NETUID", hide = true)]
     positional: Option<u16>,
-    /// The subnet [default: the first subnet]
+    /// The subnet [default: the forked or the first subnet]
     #[arg(long = "netuid", short = 'u')]
     named: Option<u16>,
 }

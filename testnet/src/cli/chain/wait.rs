@@ -23,7 +23,7 @@ use crate::{
         output::{CliError, Outcome, Output, block_on},
     },
     network::{
-        blocks::awaited::Awaited,
+        blocks::{awaited::Awaited, time::next_epoch},
         programs::{
             failure::{keep_logs, of_program},
             serving, trouble,
@@ -46,7 +46,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(250);
 pub(crate) struct Wait {
     #[command(subcommand)]
     goal: Goal,
-    /// The subnet [default: the neuron's subnet, or TAONET_NETUID, or the first subnet]
+    /// The subnet [default: the neuron's subnet, or TAONET_NETUID, or the forked or the first subnet]
     #[arg(long, short = 'u', global = true)]
     netuid: Option<u16>,
     /// Fail after this time: seconds, or a duration such as 1.5s or 5min
@@ -180,7 +180,7 @@ impl Wait {
     }
 }
 
-/// Returns `TAONET_NETUID`, or else the first subnet. If the hotkey is registered only on other subnets,
+/// Returns `TAONET_NETUID`, or else the default subnet. If the hotkey is registered only on other subnets,
 /// returns the first of those subnets instead.
 async fn default_netuid(client: &Client, hotkey: Option<AccountId>, names: &Names) -> Result<u16, ApiError> {
     let text = env::var("TAONET_NETUID").ok().filter(|text| !text.is_empty());
@@ -239,8 +239,11 @@ impl Goal {
                 let subnet = client.subnet(netuid).await?;
                 let (epoch, block) = (subnet.epochs, subnet.last_epoch_block);
                 let text = format!("epoch {epoch} ran in block {block}");
-                (epoch >= *number.get_or_insert(epoch + 1))
-                    .then(|| (json!({ "epoch": epoch, "height": block }), text))
+                let has_run = epoch >= *number.get_or_insert(epoch + 1);
+                if !has_run {
+                    next_epoch(&subnet)?;
+                }
+                has_run.then(|| (json!({ "epoch": epoch, "height": block }), text))
             }
             Goal::Block { height } => {
                 let now = client.status().await?.height;

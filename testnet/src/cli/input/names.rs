@@ -47,13 +47,14 @@ use std::{
     thread,
 };
 use taonet_chain::{
-    AccountId, CallError, Code, Genesis, Keypair, SigningKey,
+    AccountId, CallError, Code, Keypair, SigningKey,
     ethereum::Address,
+    genesis::DEV_NETUID,
     keys::DEV_ACCOUNTS,
     ledger::governance::{DEPOSITS, HOLDERS},
 };
 use taonet_node::{
-    ApiError, Client, cli::Global, client::BlockingClient, config, files, proto::Status, roles::RoleArgs,
+    ApiError, Client, cli::Global, client::BlockingClient, config, proto::Status, roles::RoleArgs,
 };
 use taonet_simulator::explain;
 
@@ -340,7 +341,7 @@ impl Names {
     }
 
     /// Resolves a UID or the name of a neuron to a netuid and a hotkey. If `netuid` is `None`, a UID refers to the
-    /// first subnet, and a name refers to the first subnet on which the neuron is registered.
+    /// default subnet, and a name refers to the first subnet on which the neuron is registered.
     pub(crate) async fn neuron(
         &self,
         client: &Client,
@@ -408,15 +409,10 @@ impl Names {
         command.mut_subcommands(|command| self.for_subnets(command))
     }
 
-    /// The subnet that a command means. If it names none: subnet 1, or the first subnet of a genesis that lacks subnet
-    /// 1.
+    /// The subnet that a command means. If it names none: the forked subnet, or else subnet 1, or else the first subnet
+    /// of the genesis.
     pub(crate) fn netuid(&self, named: Option<u16>) -> u16 {
-        let first = || {
-            let text = files::read_own(&record(self.0.global.get()?)?.dir.join("genesis.toml")).ok()?;
-            let netuids = Genesis::from_toml(&text).ok()?.subnets.into_iter().map(|subnet| subnet.netuid);
-            netuids.min_by_key(|netuid| *netuid != 1)
-        };
-        named.or_else(first).unwrap_or(1)
+        named.or_else(|| Some(record(self.0.global.get()?)?.default_netuid())).unwrap_or(DEV_NETUID)
     }
 
     /// Resolves a number or the name of a subnet to a netuid.

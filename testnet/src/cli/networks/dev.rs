@@ -22,7 +22,7 @@ use crate::{
         outlook::will_stop,
         record::{Home, NodeRecord, Record},
         stored::turn::Turn,
-        time::{TimeControl, mode_name},
+        time::{TimeControl, mode_name, next_epoch},
     },
     screen::Screen,
 };
@@ -38,7 +38,7 @@ use taonet_node::{
     ApiError, Client,
     cli::Global,
     config::DATABASE_NAME,
-    proto::{Epochs, Mined, Production, mine_request::Until},
+    proto::{Epochs, Mined, Production, Subnet, mine_request::Until},
     store::Saved,
 };
 use taonet_subnets::{
@@ -337,7 +337,7 @@ async fn mine(
             Some(record) => {
                 // Each block takes a turn of its own, because the neurons' programs may need one meanwhile.
                 drop(turn.take());
-                time_control.mine_with_neurons(record, goal.blocks.max(1), show).await?
+                goal.mine_with_neurons(time_control, record, show).await?
             }
             None => time_control.mine(until, |mined| show(mined, None)).await?,
         };
@@ -418,7 +418,7 @@ struct Length {
 pub(crate) struct Warp {
     #[command(flatten)]
     length: Length,
-    /// The subnet to which --epochs refers [default: the first subnet]
+    /// The subnet to which --epochs refers [default: the forked or the first subnet]
     #[arg(long, short = 'u')]
     netuid: Option<u16>,
     /// Mint nothing: mine every block until the halving, even if it takes hours
@@ -444,9 +444,38 @@ struct Goal {
     blocks: u64,
     /// The TAO that was minted to reach a halving sooner, in RAO.
     minted: u64,
+    /// If the goal is in epochs: the subnet, and how many epochs it will have run in the end.
+    epochs: Option<(u16, u64)>,
+}
+
+/// The blocks until a subnet will have run `count` more epochs, unless one is put off.
+fn blocks_of_epochs(subnet: &Subnet, count: u64) -> Result<u64, ApiError> {
+    let first = next_epoch(subnet)?.saturating_sub(subnet.height).max(1);
+    Ok(first + u64::from(subnet.tempo) * count.saturating_sub(1))
 }
 
 impl Goal {
+    /// Mines on until the epochs have really run: a busy block defers an epoch, and a neuron may change the tempo.
+    async fn mine_with_neurons(
+        &self,
+        time_control: &TimeControl,
+        record: &Record,
+        mut show: impl FnMut(&Mined, Option<&str>),
+    ) -> Result<Mined, ApiError> {
+        let (mut blocks, mut made) = (self.blocks.max(1), 0);
+        loop {
+            let with_earlier = |mined: &Mined| Mined { blocks: made + mined.blocks, ..mined.clone() };
+            let show = |mined: &Mined, waiting: Option<&str>| show(&with_earlier(mined), waiting);
+            let mined = with_earlier(&time_control.mine_with_neurons(record, blocks, show).await?);
+            let Some((netuid, wanted)) = self.epochs else { return Ok(mined) };
+            let subnet = time_control.client().subnet(netuid).await?;
+            if subnet.epochs >= wanted {
+                return Ok(mined);
+            }
+            (blocks, made) = (blocks_of_epochs(&subnet, wanted - subnet.epochs)?, mined.blocks);
+        }
+    }
+
     /// Computes how many blocks to mine on a paused network. If a halving is far away and `may_mint` is set, mints the
     /// missing TAO first.
     async fn new(
@@ -456,12 +485,14 @@ impl Goal {
         screen: &mut Screen,
     ) -> Result<Goal, ApiError> {
         let client = time_control.client();
+        let mut epochs = None;
         let blocks = match until {
             Until::Blocks(count) => *count,
             Until::Epochs(Epochs { netuid, count }) => {
-                let subnet = client.subnet(u16::try_from(*netuid).unwrap_or_default()).await?;
-                let next = subnet.next_epoch_block.unwrap_or_default().saturating_sub(subnet.height);
-                next + u64::from(subnet.tempo) * count.saturating_sub(1)
+                let netuid = u16::try_from(*netuid).unwrap_or_default();
+                let subnet = client.subnet(netuid).await?;
+                epochs = Some((netuid, subnet.epochs + count));
+                blocks_of_epochs(&subnet, *count)?
             }
             Until::Halving(_) => {
                 let economy = client.economy().await?;
@@ -475,7 +506,7 @@ impl Goal {
                         "the next halving is {blocks} blocks away, but it depends only on how much TAO exists:\n\
                          minted {whole} τ for {HOLDER}, so the halving is in {LAST} blocks; --no-mint mints nothing"
                     ));
-                    return Ok(Goal { blocks: LAST, minted });
+                    return Ok(Goal { blocks: LAST, minted, epochs });
                 }
                 blocks
             }
@@ -483,7 +514,7 @@ impl Goal {
         if blocks > MANY {
             screen.line(format!("{blocks} blocks to mine; Ctrl-C stops mining and keeps the mined blocks"));
         }
-        Ok(Goal { blocks, minted: 0 })
+        Ok(Goal { blocks, minted: 0, epochs })
     }
 
     fn progress(&self, mined: &Mined, seconds: f64) -> String {
@@ -553,7 +584,7 @@ mod tests {
 
     #[test]
     fn progress_shows_the_goal_the_speed_and_the_time_left() {
-        let goal = Goal { blocks: 8_495_000, minted: 0 };
+        let goal = Goal { blocks: 8_495_000, minted: 0, epochs: None };
         let mined = Mined { blocks: 1_000, height: 1_100, ..Mined::default() };
         let text = goal.progress(&mined, 10.0);
         assert_eq!(text, " block 1100 · 1000 of 8495000 mined · 100 blocks a second · 24 h left");

@@ -8,7 +8,7 @@
 
 use crate::{
     cli::{
-        input::{limits, lookup::find, spellings},
+        input::{limits, lookup::find, names::Names, spellings},
         output::{self, CliError, Outcome, Output, failure_if, system},
     },
     load::{self, Arrival, Length, Load as Engine, Mix, Plan, Round, Target},
@@ -17,7 +17,7 @@ use crate::{
 use clap::Args;
 use serde_json::json;
 use taonet_consensus::mempool::MAX_PER_ACCOUNT;
-use taonet_node::{ApiError, cli::Global, proto::Production};
+use taonet_node::{ApiError, proto::Production};
 
 /// The number of blocks to wait before the measurement starts. The transaction queues fill up during these blocks.
 const WARM_UP: usize = 8;
@@ -61,7 +61,8 @@ fn length(text: &str) -> Result<std::time::Duration, String> {
 
 impl Load {
     /// Sends the transactions and prints the report. The exit code is 1 if blocks were late during a flood.
-    pub(crate) fn run(self, global: &Global) -> Outcome {
+    pub(crate) fn run(self, names: &Names) -> Outcome {
+        let (global, netuid) = (names.global(), names.netuid(None));
         if let Some(count) = self.flood {
             load::check_count(count).map_err(|error| CliError { error, exit_code: output::EXIT_USAGE })?;
         }
@@ -77,7 +78,7 @@ impl Load {
         let runtime = runtime.map_err(|error| system("cannot start the runtime", &error))?;
         let round = runtime.block_on(async {
             let (address, access) = target.nodes.first().cloned().unwrap_or_default();
-            let sent = async { Ok(self.send(target, &mut screen).await) };
+            let sent = async { Ok(self.send(target, netuid, &mut screen).await) };
             super::stalled::awaiting_blocks(global, &access.lazy(&address)?, sent).await?
         });
         screen.end_status();
@@ -95,7 +96,7 @@ impl Load {
         Ok(failure_if(self.flood.is_some() && !on_time))
     }
 
-    async fn send(&self, target: Target, screen: &mut Screen) -> load::Outcome<Round> {
+    async fn send(&self, target: Target, netuid: u16, screen: &mut Screen) -> load::Outcome<Round> {
         if let Some((address, access)) = target.nodes.first()
             && access.lazy(address)?.control().await.is_ok_and(|now| now.production() == Production::Manual)
         {
@@ -103,13 +104,15 @@ impl Load {
         }
         let payers = if self.from.is_empty() { Engine::development_payers() } else { self.from.clone() };
         let nodes = target.nodes.len();
-        let engine = Engine::prepare(target, &payers, self.accounts.into(), &self.mix).await?;
+        let engine = Engine::prepare_on(netuid, target, &payers, self.accounts.into(), &self.mix).await?;
         let accounts = engine.accounts();
         screen.done("accounts", format!("{accounts} with a balance, on {nodes} nodes; {}", self.mix));
         if let count @ 1.. = engine.neurons() {
             screen.done(
                 "neurons",
-                format!("{count} accounts stay registered on subnet 1, which raises its registration cost"),
+                format!(
+                    "{count} accounts stay registered on subnet {netuid}, which raises its registration cost"
+                ),
             );
         }
         let mut watch = |arrival: &Arrival, pending| screen.status(&status(arrival, pending));

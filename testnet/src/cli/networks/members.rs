@@ -49,7 +49,7 @@ pub(crate) struct Add {
     /// Add a validator: fund its coldkey, register it, stake, and start it
     #[arg(long, group = "neuron")]
     validator: bool,
-    /// The neuron's subnet; optional if there is only one
+    /// The neuron's subnet; optional in a fork, or if there is only one
     #[arg(long, short = 'u', requires = "neuron")]
     netuid: Option<u16>,
     /// Run your own program, as with `taonet up --run`; with "" nothing runs

@@ -40,7 +40,7 @@ use taonet_chain::Code;
 use taonet_node::{
     ApiError,
     client::Client,
-    proto::{Control, Mined, Production, mine_request::Until},
+    proto::{Control, Mined, Production, Subnet, mine_request::Until},
 };
 use taonet_subnets::neurons::Policy;
 use tokio::{
@@ -462,6 +462,15 @@ impl TimeControl {
         let sentence = format!("{}, and all nodes must take part", list(&self.absent));
         Err(ApiError::new(Code::PolicyViolation, "NodesMissing", sentence, &remedies(&self.absent)))
     }
+}
+
+/// The block in which a subnet's next epoch is due. Fails if it runs no epochs.
+pub(crate) fn next_epoch(subnet: &Subnet) -> Result<u64, ApiError> {
+    subnet.next_epoch_block.ok_or_else(|| {
+        let remedy =
+            "Name one with a tempo above 0, with --netuid. In a fork, only the forked subnet has epochs.";
+        ApiError::not_found(format!("subnet {} runs no epochs", subnet.netuid), remedy)
+    })
 }
 
 /// The hotkeys of the running validators. Excludes a validator if its policy takes it offline after `height`.

@@ -241,7 +241,7 @@ impl Chain {
         let mut subnets = self.client.subnets().await?.subnets;
         subnets.retain(|subnet| subnet.netuid != 0);
         let all: Vec<u16> = subnets.iter().filter_map(|subnet| subnet.netuid.try_into().ok()).collect();
-        let sentence = match (named, &all[..]) {
+        let sentence = match (named.or_else(|| self.record.forked_netuid()), &all[..]) {
             (Some(netuid), _) if all.contains(&netuid) => return Ok(netuid),
             (None, &[only]) => return Ok(only),
             (_, []) => {

@@ -19,8 +19,8 @@ use std::{cmp::Reverse, collections::BTreeMap};
 use taonet_chain::{
     Genesis,
     genesis::{
-        DevOptions, GenesisAccount, GenesisAuthority, GenesisNeuron, GenesisSubnet, ParamTexts,
-        extras::REVISION,
+        DEV_NETUID, DevOptions, GenesisAccount, GenesisAuthority, GenesisNeuron, GenesisSubnet, ParamTexts,
+        extras::{FORKED_NETUID, REVISION},
     },
     params::names,
 };
@@ -42,7 +42,7 @@ pub struct Fork {
 impl Fork {
     /// Forks subnet `netuid`, or by default the first subnet that has neurons. `None` if no such subnet exists.
     pub fn new(genesis: Genesis, netuid: Option<u16>) -> Option<Fork> {
-        let netuid = netuid.or(genesis.fork().map(|record| record.netuid));
+        let netuid = netuid.or(genesis.forked_netuid());
         let mut subnets = genesis.subnets.iter();
         let subnet =
             subnets.find(|one| netuid.map_or(!one.neurons.is_empty(), |netuid| netuid == one.netuid));
@@ -134,6 +134,9 @@ impl Fork {
     ) -> Result<Genesis, String> {
         let account = |uri: &str| key::account(uri).map_err(|error| error.to_string());
         let mut genesis = self.genesis.clone();
+        if genesis.forked_netuid().unwrap_or(DEV_NETUID) != self.netuid {
+            FORKED_NETUID.write(&mut genesis.params, self.netuid);
+        }
         genesis.authorities.clear();
         for index in 0..authorities {
             let account = account(&DevOptions::authority_uri(index))?;

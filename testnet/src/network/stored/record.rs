@@ -30,8 +30,8 @@ use std::{
     process::Command,
 };
 use taonet_chain::{
-    AccountId,
-    genesis::{ParamTexts, extras::REVISION, runtime::read_toml},
+    AccountId, Genesis,
+    genesis::{DEV_NETUID, ParamTexts, extras::REVISION, runtime::read_toml},
     params::{revisions::Revision, runtimes::Runtime},
 };
 use taonet_node::{
@@ -281,6 +281,25 @@ impl Record {
     /// The revision of the network's rules; `None` if its genesis cannot be read, or names an unknown one.
     pub(crate) fn revision(&self) -> Option<Revision> {
         REVISION.read(&self.params()?, "params").ok()
+    }
+
+    /// The subnet that a command means if it names none: the forked one, or else subnet 1, or else the first of the
+    /// genesis.
+    pub(crate) fn default_netuid(&self) -> u16 {
+        let of_genesis = |genesis: Genesis| {
+            let netuids = genesis.subnets.iter().map(|subnet| subnet.netuid);
+            genesis.forked_netuid().or(netuids.min_by_key(|netuid| *netuid != DEV_NETUID))
+        };
+        self.read_genesis().and_then(of_genesis).unwrap_or(DEV_NETUID)
+    }
+
+    /// The subnet that was forked; `None` if the network is no fork.
+    pub(crate) fn forked_netuid(&self) -> Option<u16> {
+        self.read_genesis()?.forked_netuid()
+    }
+
+    fn read_genesis(&self) -> Option<Genesis> {
+        Genesis::from_toml(&files::read_own(&self.dir.join("genesis.toml")).ok()?).ok()
     }
 
     fn params(&self) -> Option<ParamTexts> {

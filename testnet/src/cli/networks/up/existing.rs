@@ -25,7 +25,6 @@ use crate::{
 };
 use clap::{ArgMatches, parser::ValueSource};
 use std::collections::BTreeMap;
-use taonet_chain::genesis::DEV_NETUID;
 use taonet_consensus::Production as Stored;
 use taonet_node::{cli::Global, files, proto::Production};
 use taonet_simulator::harness::spec::SDK_SLOT_MS;
@@ -304,7 +303,8 @@ impl Up {
         output: Output,
     ) -> Outcome {
         let production = Productions::ask(&network.record).await.common();
-        let netuid = network.record.netuids().first().copied().unwrap_or(DEV_NETUID);
+        let netuid =
+            network.record.netuids().first().copied().unwrap_or_else(|| network.record.default_netuid());
         let start = Start { netuid, subnets: &[], ready_s: screen.seconds(), production, resumed };
         self.present(network, &start, screen, output).await
     }
