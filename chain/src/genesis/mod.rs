@@ -14,8 +14,8 @@
 
 mod build;
 #[doc(hidden)]
-#[doc(hidden)]
 pub mod dumps;
+#[doc(hidden)]
 pub mod extras;
 pub mod fork;
 pub mod history;
