@@ -2,7 +2,7 @@
 //
 // Rule: the plots of the facts that the assertions name come first, unless the scenario lists its plots.
 
-const { about, note, plots, participants, report, recording } = JSON.parse($('#recording').textContent);
+const { about, note, plots, participants, report, recording, netuid: forked } = JSON.parse($('#recording').textContent);
 
 /** The panels that show a fact for everybody. Any other fact gets a panel of its own. */
 const PANEL_OF_FACT = {
@@ -96,4 +96,4 @@ const usual = [...factPanels(), ...subnets.length ? USUAL_PANELS : [], ...nodeNa
 new Set(plots.length ? plots : usual).forEach(name => addPanel(name));
 if (recording.marks.length) addPanel('events', $('#side'));
 $('#panels section')?.classList.add('first');
-choose({ cursor: report.height, range: [0, report.height] });
+choose({ netuid: forked ?? state.netuid, cursor: report.height, range: [0, report.height] });

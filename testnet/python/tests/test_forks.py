@@ -1,5 +1,6 @@
 """A fork means its subnet, and dumps of hyperparameters go back in."""
 
+import json
 import subprocess
 from dataclasses import make_dataclass
 
@@ -46,6 +47,10 @@ def test_every_default_is_the_forked_subnet(taonet, fork, tmp_path):
     assert net.register("late").uid == 3 and net.run("net", "add", "idle", "--miner", "--run", "")["netuid"] == 64
     assert net.run("subnets", "show")["subnet"]["netuid"] == net.run("explain", "epoch")["netuid"] == 64
     assert net.run("wait", "epoch", 4)["epoch"] >= 4
+    assert '"netuid":64' in net.report(tmp_path / "report.html").read_text(encoding="utf-8")
+    afar = {"PATH": net.environment()["PATH"], "TAONET_HOME": str(tmp_path)}
+    command = ["taonet", "--json", "--rpc", net.run("status")["nodes"][0]["rpc"], "subnets", "show"]
+    assert json.loads(subprocess.check_output(command, env=afar))["subnet"]["netuid"] == 64
     saved = taonet.up(state=net.save(tmp_path / "saved.taonet"))
     assert len(saved.metagraph().neurons) == 5
 

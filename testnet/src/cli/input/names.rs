@@ -47,7 +47,7 @@ use std::{
     thread,
 };
 use taonet_chain::{
-    AccountId, CallError, Code, Keypair, SigningKey,
+    AccountId, CallError, Code, Genesis, Keypair, SigningKey,
     ethereum::Address,
     genesis::DEV_NETUID,
     keys::DEV_ACCOUNTS,
@@ -412,7 +412,14 @@ impl Names {
     /// The subnet that a command means. If it names none: the forked subnet, or else subnet 1, or else the first subnet
     /// of the genesis.
     pub(crate) fn netuid(&self, named: Option<u16>) -> u16 {
-        named.or_else(|| Some(record(self.0.global.get()?)?.default_netuid())).unwrap_or(DEV_NETUID)
+        let default = || {
+            let global = self.0.global.get()?;
+            // If the node does not answer, the command's own request says why.
+            let of_node =
+                || Genesis::from_toml(&ask(global, Client::genesis).ok()?.toml).ok()?.forked_netuid();
+            record(global).map(|record| record.default_netuid()).or_else(of_node)
+        };
+        named.or_else(default).unwrap_or(DEV_NETUID)
     }
 
     /// Resolves a number or the name of a subnet to a netuid.
@@ -426,13 +433,7 @@ impl Names {
             return Ok(0);
         };
         self.distrust(&format!("any owner can name a subnet `{text}`"), "Use the netuid.");
-        let fetch =
-            || BlockingClient::connect(&lookup::address(global)?, &global.access)?.ask(Client::subnets);
-        // `BlockingClient` runs its own tokio runtime, which is not allowed inside an async task. The caller may be
-        // such a task, so use a new thread.
-        let answer =
-            thread::scope(|scope| scope.spawn(fetch).join()).unwrap_or_else(|_| Err(ApiError::stopping()));
-        let all = answer.map_err(|error| format!("{error}. {}", error.remedy))?.subnets;
+        let all = ask(global, Client::subnets).map_err(|error| format!("{error}. {}", error.remedy))?.subnets;
         let found: Vec<_> = all.iter().filter(|subnet| subnet.name == text).collect();
         match found.as_slice() {
             [one] => u16::try_from(one.netuid).map_err(|error| error.to_string()),
@@ -441,6 +442,20 @@ impl Names {
             _ => Err("several subnets have this name; use the number from `taonet subnets list`".into()),
         }
     }
+}
+
+/// Asks the node of a command, also while its arguments are read.
+fn ask<T: Send>(
+    global: &Global,
+    request: impl AsyncFnOnce(&Client) -> Result<T, ApiError> + Send,
+) -> Result<T, ApiError> {
+    let fetch = || {
+        BlockingClient::connect(&lookup::address(global)?, &global.access)?
+            .ask(async |client| request(client).await)
+    };
+    // `BlockingClient` runs its own tokio runtime, which is not allowed inside an async task. The caller may be such a
+    // task, so use a new thread.
+    thread::scope(|scope| scope.spawn(fetch).join()).unwrap_or_else(|_| Err(ApiError::stopping()))
 }
 
 /// The URI of the development account with this name, in any case.

@@ -62,6 +62,7 @@ pub(super) fn of_node(client: &BlockingClient, names: &Names, about: String) -> 
     for neuron in lookup::record(global).into_iter().flat_map(|record| record.neurons) {
         page["participants"][&neuron.name] = json!(Participant { role: neuron.role, method: neuron.method });
     }
+    page["netuid"] = lookup::record(global).and_then(|record| record.forked_netuid()).into();
     Ok(html(&page.to_string()))
 }
 
